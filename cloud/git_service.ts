@@ -64,7 +64,18 @@ class GitService extends ManagedService {
     this.#context = context;
     this.#host = {
       root,
-      fetch: createGitHost({ root, basePath: "/git", create: this.#create }),
+      fetch: createGitHost({
+        root,
+        basePath: "/git",
+        create: this.#create,
+        signal: context.signal,
+        onPacked: (name, error) =>
+          context.record?.({
+            level: error ? "warn" : "info",
+            service: this.name,
+            message: error ? `Housekeeping of ${name} failed: ${error.message}` : `Packed ${name}`,
+          }),
+      }),
     };
     return [];
   }

@@ -7,6 +7,7 @@ import { setImmediate } from "node:timers";
 import { RequestScope } from "./_request_scope.ts";
 import { type ByteString, concatBytes, decodeText, encodeText } from "./_bytes.ts";
 import { isDirectory } from "./_files.ts";
+import { Housekeeper } from "./_housekeeper.ts";
 import { GitError } from "./errors.ts";
 import { MemoryObjectStore } from "./object_store.ts";
 import { FLUSH, packet } from "./pkt_line.ts";
@@ -96,6 +97,14 @@ export interface GitHostOptions {
   readonly timeoutMs?: number;
   /** Longest that a client may neither send nor take anything (milliseconds). Default two minutes. */
   readonly idleTimeoutMs?: number;
+  /**
+   * Called when a repository has been packed, with the error if that failed. After a push the host packs
+   * in a thread of its own where `gc.auto` (1,000 loose objects) or `gc.autoPackLimit` (50) is exceeded;
+   * `receive.autogc = false` turns that off.
+   */
+  readonly onPacked?: (repository: string, error?: Error) => void;
+  /** Ends packing, which would otherwise keep the process alive until it is done. */
+  readonly signal?: AbortSignal;
 }
 
 const NAME = /^(?:[A-Za-z0-9_][A-Za-z0-9._-]{0,199}\/)*[A-Za-z0-9_][A-Za-z0-9._-]{0,199}$/;
@@ -267,6 +276,12 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
   const bodyLimit = options.maxBodySize ?? 2 * 1024 ** 3;
   const requestLimit = options.maxRequestSize ?? 10 * 1024 ** 2;
   const maxConcurrent = options.maxConcurrent ?? 256;
+  const timeoutMs = options.timeoutMs ?? 3_600_000;
+  const housekeeper = new Housekeeper({
+    pushTimeoutMs: timeoutMs,
+    signal: options.signal,
+    report: options.onPacked,
+  });
   let active = 0;
   const plain = (status: number, text: string, headers: Record<string, string> = {}): Response =>
     new Response(`${text}\n`, { status, headers: { "content-type": "text/plain", ...headers } });
@@ -333,7 +348,7 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
     }
     active++;
     const scope = new RequestScope({
-      timeoutMs: options.timeoutMs ?? 3_600_000,
+      timeoutMs,
       idleTimeoutMs: options.idleTimeoutMs ?? 120_000,
     });
     scope.onClose(() => void active--);
@@ -373,6 +388,7 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
           ...(update && { update: (command, context) => update(name, command, context) }),
           postReceive: (list, context) => {
             adoptHead(repository, list);
+            housekeeper.afterPush(name, repository);
             return postReceive?.(name, list, context);
           },
         });
