@@ -79,7 +79,7 @@ export class RequestHead {
 }
 
 /** Finds the fields of a head or of trailers in a buffer, line by line. */
-class FieldScanner {
+export class FieldScanner {
   spans: number[] = [];
   /**
    * Takes one line.
@@ -395,7 +395,7 @@ function readConnection(head: RequestHead, connection: string): void {
   head.upgrade = options.includes("upgrade");
 }
 
-function readLength(value: string): number {
+export function readLength(value: string): number {
   if (!/^\d{1,16}$/.test(value) || !Number.isSafeInteger(Number(value))) {
     bad("Invalid Content-Length");
   }

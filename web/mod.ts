@@ -6,6 +6,7 @@ export { type ByteStream, fromNodeSocket, streamPair } from "./byte_stream.ts";
 export * from "./http1.ts";
 export { HttpWorkers, type ServeWorkersOptions } from "./http_workers.ts";
 export * from "./http1_limits.ts";
+export * from "./http_client.ts";
 export * from "./http_error.ts";
 export * from "./multipart.ts";
 export * from "./path_params.ts";
