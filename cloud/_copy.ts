@@ -7,15 +7,12 @@ export type EntryFilter = (path: string, entry: Deno.DirEntry) => boolean;
 /**
  * Copies a folder into another that is there, but for what that has already. What disappears meanwhile
  * is left out. A file that a program changes in place goes on changing in the copy.
- *
- * @returns How many files were copied.
  */
 export async function copyFolder(
   from: string,
   to: string,
   includes: EntryFilter = () => true,
-): Promise<number> {
-  let copied = 0;
+): Promise<void> {
   const folders = [""];
   for (let path = folders.pop(); path !== undefined; path = folders.pop()) {
     for (const entry of await listFolder(join(from, path))) {
@@ -27,11 +24,10 @@ export async function copyFolder(
       } else if (entry.isSymlink) {
         await Deno.symlink(await Deno.readLink(join(from, inner)), join(to, inner));
       } else if (entry.isFile) {
-        if (await linkOrCopy(join(from, inner), join(to, inner))) copied++;
+        await linkOrCopy(join(from, inner), join(to, inner));
       }
     }
   }
-  return copied;
 }
 
 async function listFolder(path: string): Promise<Deno.DirEntry[]> {
@@ -43,19 +39,17 @@ async function listFolder(path: string): Promise<Deno.DirEntry[]> {
   }
 }
 
-/** Links a file, or copies it where links don't work; false where it is gone, or there already. */
-export async function linkOrCopy(from: string, to: string): Promise<boolean> {
+/** Links a file, or copies it where links don't work, unless it is gone or there already. */
+export async function linkOrCopy(from: string, to: string): Promise<void> {
   try {
     await Deno.link(from, to);
   } catch (error) {
     const { NotFound, AlreadyExists } = Deno.errors;
-    if (error instanceof NotFound || error instanceof AlreadyExists) return false;
+    if (error instanceof NotFound || error instanceof AlreadyExists) return;
     try {
       await Deno.copyFile(from, to);
     } catch (failed) {
       if (!(failed instanceof NotFound)) throw failed;
-      return false;
     }
   }
-  return true;
 }
