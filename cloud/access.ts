@@ -124,7 +124,7 @@ export class Access {
    */
   authenticate(authorization: string | null | undefined): string | undefined {
     if (this.#expected === undefined) return "";
-    const [, scheme, credentials] = /^(Basic|Bearer) +(\S{1,4096})$/i.exec(authorization ?? "") ??
+    const [, scheme, credentials] = /^(Basic|Bearer) +(\S.{0,4095})$/i.exec(authorization ?? "") ??
       [];
     if (credentials === undefined) return undefined;
     let username = "";

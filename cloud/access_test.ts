@@ -157,3 +157,9 @@ Deno.test("a stack's password guards console, files, pushes and Redis", async ()
   await stack.stop();
   await Deno.remove(dataDir, { recursive: true });
 });
+
+Deno.test("`Access` takes a password with spaces as a bearer token", () => {
+  const access = new Access({ password: "open sesame" });
+  assertEquals(access.authenticate("Bearer open sesame"), "");
+  assertEquals(access.authenticate("Bearer open"), undefined);
+});
