@@ -79,7 +79,9 @@ Deno.test("The playground answers over HTTP from a thread, and refuses what is t
   assertEquals((await (await ask("json", "[1, 2")).json()).offset, 5);
   // On a busy machine an engine may run out of time, which it says.
   for (let isBusy = true; isBusy;) {
-    const report: MonkeyReport = await (await ask("monkey", "1 + 2")).json();
+    const text = await (await ask("monkey", "1 + 2")).text();
+    if (text.includes("stopped after 4000 ms")) continue;
+    const report: MonkeyReport = JSON.parse(text);
     const results = report.engines.map(({ result }) => result);
     isBusy = results.includes("error: stopped after 250 ms");
     if (!isBusy) assertEquals(results, ["3", "3", "3", "3", "3"]);
@@ -110,7 +112,7 @@ Deno.test(`the playground works in a browser${reason}`, {
   const agree = `(${status}.startsWith("All engines agree") ||
     (document.querySelector("#engine-rows")?.textContent.includes("stopped after") &&
       document.getElementById("monkey-run").click(), false))`;
-  await page.waitFor(agree, 60_000);
+  await page.waitFor(agree);
   assertEquals(
     await page.evaluate(
       `[...document.querySelectorAll("#engine-rows tr")].map((r) => r.cells[0].textContent + "=" + r.cells[1].textContent)`,
@@ -142,7 +144,7 @@ Deno.test(`the playground works in a browser${reason}`, {
   await page.waitFor(`document.querySelectorAll("#monkey-marks mark").length === 2`);
   assertEquals(await page.evaluate(status), "2 problems");
   const phone = await browser.open(url, 390, 844);
-  await phone.waitFor(agree, 60_000);
+  await phone.waitFor(agree);
   assertEquals(
     await phone.evaluate(
       "document.documentElement.scrollWidth - document.documentElement.clientWidth",

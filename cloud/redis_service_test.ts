@@ -147,6 +147,9 @@ Deno.test("The Redis page shows a key's type, size and time left, and changes an
 
 Deno.test("The Redis page shows functions that are loaded, and slow scripts", async () => {
   await withConsole(async ({ command, get }) => {
+    // On a busy machine any command may be slow.
+    await command("CONFIG SET slowlog-log-slower-than -1");
+    await command("SLOWLOG RESET");
     assert(!(await get("redis")).includes("Slow commands"));
     await command("CONFIG SET slowlog-log-slower-than 0");
     const code = "#!lua name=lib\\nredis.register_function('one', function() return 1 end)";

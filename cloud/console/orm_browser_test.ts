@@ -26,7 +26,7 @@ Deno.test(`the database's page remembers statements in the browser${reason}`, {
     await page.evaluate(
       `window.isOld = true; ${value} = "${statement}"; document.querySelector("#statement-form .primary").click()`,
     );
-    await page.waitFor(`!window.isOld && ${isThere}`, 30_000);
+    await page.waitFor(`!window.isOld && ${isThere}`);
   }
   assertEquals(await page.evaluate(history), ["SELECT 1", "SELECT 2"]);
   await page.evaluate(`document.querySelectorAll("#history-list button")[1].click()`);

@@ -54,7 +54,8 @@ export class Chromium implements AsyncDisposable {
     const process = new Deno.Command(executable, {
       args: [
         "--headless",
-        "--no-sandbox",
+        // Chromium has no sandbox for root.
+        ...(Deno.uid() === 0 ? ["--no-sandbox"] : []),
         "--disable-gpu",
         "--disable-quic",
         "--no-first-run",
@@ -184,7 +185,7 @@ export class Page {
   async navigate(url: string): Promise<void> {
     await this.evaluate("window.isOld = true");
     await this.send("Page.navigate", { url });
-    await this.waitFor("!window.isOld && document.readyState === 'complete'");
+    await this.waitFor("!window.isOld");
   }
 
   /** The value of a JavaScript expression in the page. */
@@ -199,10 +200,11 @@ export class Page {
     return result.value;
   }
 
-  /** Waits until an expression is true. */
-  async waitFor(expression: string, timeoutMs = 10_000): Promise<void> {
+  /** Waits until the page has run its scripts and an expression is true. */
+  async waitFor(expression: string, timeoutMs = 120_000): Promise<void> {
     const end = Date.now() + timeoutMs;
-    while (!(await this.evaluate(expression).catch(() => false))) {
+    const condition = `document.readyState === "complete" && (${expression})`;
+    while (!(await this.evaluate(condition).catch(() => false))) {
       if (Date.now() > end) throw new Error(`Timed out waiting for ${expression}`);
       await new Promise((resolve) => setTimeout(resolve, 50));
     }
