@@ -1,7 +1,12 @@
 /** What `install --print` prints: a systemd unit and a Dockerfile that start the stack directly. */
+import { denoArguments, IS_LOCAL } from "./_program.ts";
 import { START_OPTIONS } from "./_start_arguments.ts";
 
-const PACKAGE = "jsr:@groundwork/std/cloud/cli";
+/** The command line inside the image, and how it gets there. */
+const PACKAGE = IS_LOCAL ? "/opt/package/cloud/cli.js" : "jsr:@groundwork/std/cloud/cli";
+const FETCH_PACKAGE = IS_LOCAL
+  ? "# The tarball that `deno task pack` makes.\nADD groundwork-std-*.tgz /opt/"
+  : `RUN deno cache ${PACKAGE}`;
 const DEFAULT_PORTS = {
   port: 8000,
   "files-port": 8001,
@@ -31,17 +36,12 @@ function passedOn(given: Options): string[] {
  * and take the password from a file that only the service can read.
  */
 export function formatInstallation(given: Options): string {
-  const program = Deno.mainModule.startsWith("file:")
-    ? decodeURIComponent(new URL(Deno.mainModule).pathname)
-    : Deno.mainModule;
   const options = passedOn(given);
   const folder = given.data ?? "/var/lib/groundwork";
   const host = given.host ?? "127.0.0.1";
   const command = [
     Deno.execPath(),
-    "run",
-    "-A",
-    program,
+    ...denoArguments("cloud"),
     "start",
     "--data",
     folder,
@@ -95,7 +95,7 @@ FROM denoland/deno:${Deno.version.deno}
 ENV NO_COLOR=1
 RUN mkdir /data && chown deno:deno /data
 USER deno
-RUN deno cache ${PACKAGE}
+${FETCH_PACKAGE}
 VOLUME /data
 EXPOSE ${ports.join(" ")}
 HEALTHCHECK CMD ["deno", "run", "-A", "${PACKAGE}", "status", "--data", "/data"]

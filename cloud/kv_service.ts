@@ -2,11 +2,12 @@ import { join, resolve } from "@std/path";
 import { CorruptionError, Database, DatabaseLockedError, ReadOnlyError } from "../kv/mod.ts";
 import { kvPage } from "./console/kv.ts";
 import { ManagedService } from "./_managed_service.ts";
+import { shellCommand } from "./_program.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "./service.ts";
 
 /**
  * A service that opens a key-value store in the folder `kv` of the data folder, with a few entries to
- * begin with, and as a page of the console. While it runs, no other program can open the store.
+ * begin with, and as a page of the console. While it runs, no other program can write to the store.
  */
 export function kvService(): Service {
   return new KvService();
@@ -33,7 +34,8 @@ class KvService extends ManagedService {
         });
       }
       if (error instanceof CorruptionError) {
-        throw new Error(`${error.message}; "deno task kv --db ${path} repair" keeps the rest`, {
+        const repair = shellCommand("kv", "--db", path, "repair");
+        throw new Error(`${error.message}; "${repair}" keeps the rest`, {
           cause: error,
         });
       }
@@ -49,7 +51,7 @@ class KvService extends ManagedService {
     return [{
       label: "LevelDB folder",
       url: path,
-      hint: "One process at a time: stop the stack to open it elsewhere.",
+      hint: "Other programs may read it; stop the stack to write to it.",
     }];
   }
 

@@ -2,6 +2,7 @@ import { join, resolve } from "@std/path";
 import { type Column, type Database, integer, sql, sqlite, table, text } from "../orm/mod.ts";
 import { ormPage } from "./console/orm.ts";
 import { ManagedService } from "./_managed_service.ts";
+import { shellCommand } from "./_program.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "./service.ts";
 
 const artists = table("artists", {
@@ -60,7 +61,7 @@ class OrmService extends ManagedService {
     return [{
       label: "SQLite",
       url: `sqlite:${path}`,
-      command: `deno run -A jsr:@groundwork/std/orm/cli shell sqlite:${path}`,
+      command: shellCommand("orm", "shell", `sqlite:${path}`),
     }];
   }
 
