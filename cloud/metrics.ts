@@ -1,13 +1,10 @@
 /**
- * Counts and latencies of HTTP requests in bounded memory, for people to look at.
- *
- * Each of the last seconds has its count, its errors and a histogram of latencies whose buckets
- * grow by a twelfth; percentiles are read from those, so they are exact to about four percent and
- * cost the same however many requests there were.
+ * Counts and latencies of the stack's requests: totals in a registry, which `/metrics` exports, and an
+ * exponential histogram for each of the last seconds, from which the console reads percentiles.
  *
  * @module
  */
-import type { Middleware } from "../web/mod.ts";
+import { ExponentialHistogram, Metrics, type Middleware } from "../web/mod.ts";
 
 /** A request that was answered. */
 export interface RequestRecord {
@@ -53,21 +50,6 @@ export interface MetricsSummary {
   readonly requestsPerSecond: number;
 }
 
-/** What one service has answered since the start. */
-export interface ServiceTotals {
-  /** The service. */
-  readonly service: string;
-  /** Requests by the first digit of their status, `"2xx"`. */
-  readonly byStatus: Readonly<Record<string, number>>;
-  /** Requests that took at most as long as each of {@linkcode LATENCY_BOUNDS_MS}, in their order. */
-  readonly atMost: readonly number[];
-  /** Time until responses began, in all, in milliseconds. */
-  readonly sumMs: number;
-}
-
-/** Latencies by which requests are counted for good, in milliseconds. */
-export const LATENCY_BOUNDS_MS: readonly number[] = [1, 5, 25, 100, 500, 2_500, 10_000];
-
 /** Options of {@linkcode RequestMetrics}. */
 export interface RequestMetricsOptions {
   /**
@@ -86,28 +68,23 @@ export interface RequestMetricsOptions {
   now?: () => number;
 }
 
-const BUCKETS_PER_OCTAVE = 8;
-const SMALLEST_MS = 0.01;
-/** Up to 0.01 ms * 2^24, about 168 seconds; what is slower counts as that. */
-const BUCKETS = 24 * BUCKETS_PER_OCTAVE;
+/** Latencies are clamped to this range, which keeps percentiles within five percent. */
+const SHORTEST_MS = 0.01;
+const LONGEST_MS = 160_000;
+const MAX_BUCKETS = 200;
 const MAX_PATH = 200;
 
-function bucketOf(durationMs: number): number {
-  const bucket = Math.floor(
-    Math.log2(Math.max(durationMs, SMALLEST_MS) / SMALLEST_MS) * BUCKETS_PER_OCTAVE,
-  );
-  return Math.min(bucket, BUCKETS - 1);
-}
-
-/** The geometric middle of a bucket, in milliseconds. */
-function middleOf(bucket: number): number {
-  return SMALLEST_MS * 2 ** ((bucket + 0.5) / BUCKETS_PER_OCTAVE);
+/** The requests of one second since the start. */
+interface Second {
+  readonly number: number;
+  readonly latencies: ExponentialHistogram;
+  errors: number;
 }
 
 /**
  * Measures HTTP requests: as middleware of an `App`, or by {@linkcode RequestMetrics.record}.
  *
- * Memory is fixed: a histogram of 192 buckets for each second of the window, and the last requests.
+ * Memory is bounded: a histogram of 200 buckets for each second of the window, and the last requests.
  * Recording is O(1).
  *
  * @example
@@ -126,22 +103,25 @@ function middleOf(bucket: number): number {
  * ```
  */
 export class RequestMetrics {
+  /** The registry that `/metrics` exports. Services may register metrics of their own in it. */
+  readonly registry: Metrics = new Metrics();
+  readonly #requests = this.registry.counter("groundwork_http_requests_total", {
+    help: "HTTP requests by service and status.",
+    labels: ["service", "status"],
+  });
+  readonly #durations = this.registry.histogram("groundwork_http_request_duration_seconds", {
+    help: "Time until the response began.",
+    labels: ["service"],
+    buckets: [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10],
+  });
   readonly #windowSeconds: number;
   readonly #recentLimit: number;
   readonly #now: () => number;
   readonly #startMs: number;
   /** One slot a second, one more than the window for the second that runs. */
-  readonly #seconds: Int32Array;
-  readonly #requests: Uint32Array;
-  readonly #errors: Uint32Array;
-  readonly #histograms: Uint32Array[];
+  readonly #seconds: Second[] = [];
   readonly #recent: RequestRecord[] = [];
-  readonly #totals = new Map<
-    string,
-    { byStatus: Record<string, number>; atMost: number[]; sumMs: number }
-  >();
   #sequence = 0;
-  #totalErrors = 0;
 
   /** Starts measuring. */
   constructor(options: RequestMetricsOptions = {}) {
@@ -149,11 +129,6 @@ export class RequestMetrics {
     this.#recentLimit = options.recentLimit ?? 100;
     this.#now = options.now ?? (() => performance.now());
     this.#startMs = this.#now();
-    const slots = this.#windowSeconds + 1;
-    this.#seconds = new Int32Array(slots).fill(-1);
-    this.#requests = new Uint32Array(slots);
-    this.#errors = new Uint32Array(slots);
-    this.#histograms = Array.from({ length: slots }, () => new Uint32Array(BUCKETS));
   }
 
   /** Seconds that are kept. */
@@ -173,51 +148,23 @@ export class RequestMetrics {
 
   /** Counts a request that was answered now. */
   record(request: Omit<RequestRecord, "sequence" | "timeMs">): void {
-    const slot = this.#slot(this.uptimeSeconds);
-    this.#requests[slot]!++;
-    if (request.status >= 500) {
-      this.#errors[slot]!++;
-      this.#totalErrors++;
-    }
-    this.#histograms[slot]![bucketOf(request.durationMs)]!++;
+    const { service, path, status, durationMs } = request;
+    this.#requests.labels({ service, status: `${Math.floor(status / 100)}xx` }).inc();
+    this.#durations.labels({ service }).observe(durationMs / 1_000);
+    const second = this.#currentSecond();
+    second.latencies.observe(Math.min(Math.max(durationMs, SHORTEST_MS), LONGEST_MS));
+    if (status >= 500) second.errors++;
     this.#sequence++;
-    this.#addToTotals(request);
-    const { path } = request;
     const entry: RequestRecord = {
       sequence: this.#sequence,
       timeMs: Date.now(),
-      service: request.service,
+      service,
       method: request.method,
       path: path.length > MAX_PATH ? path.slice(0, MAX_PATH - 1) + "…" : path,
-      status: request.status,
-      durationMs: request.durationMs,
+      status,
+      durationMs,
     };
     this.#recent[(this.#sequence - 1) % this.#recentLimit] = entry;
-  }
-
-  #addToTotals({ service, status, durationMs }: Omit<RequestRecord, "sequence" | "timeMs">): void {
-    let totals = this.#totals.get(service);
-    if (totals === undefined) {
-      totals = { byStatus: {}, atMost: LATENCY_BOUNDS_MS.map(() => 0), sumMs: 0 };
-      this.#totals.set(service, totals);
-    }
-    const kind = `${Math.floor(status / 100)}xx`;
-    totals.byStatus[kind] = (totals.byStatus[kind] ?? 0) + 1;
-    totals.sumMs += durationMs;
-    for (let i = LATENCY_BOUNDS_MS.length - 1; i >= 0; i--) {
-      if (durationMs > LATENCY_BOUNDS_MS[i]!) break;
-      totals.atMost[i]!++;
-    }
-  }
-
-  /** What each service has answered since the start. */
-  totals(): ServiceTotals[] {
-    return [...this.#totals].map(([service, { byStatus, atMost, sumMs }]) => ({
-      service,
-      byStatus: { ...byStatus },
-      atMost: [...atMost],
-      sumMs,
-    }));
   }
 
   /** Middleware that records each request as answered by `service`. */
@@ -266,51 +213,33 @@ export class RequestMetrics {
     const elapsed = Math.min(this.#windowSeconds, Math.max(1, current + 1));
     return {
       totalRequests: this.#sequence,
-      totalErrors: this.#totalErrors,
+      totalErrors: [...this.#requests]
+        .filter(([{ status }]) => status === "5xx")
+        .reduce((sum, [, counter]) => sum + counter.snapshot().value, 0),
       window,
       requestsPerSecond: window.requests / elapsed,
     };
   }
 
-  /** The slot of `second`, emptied of what it held before. */
-  #slot(second: number): number {
-    const slot = second % this.#seconds.length;
-    if (this.#seconds[slot] !== second) {
-      this.#seconds[slot] = second;
-      this.#requests[slot] = 0;
-      this.#errors[slot] = 0;
-      this.#histograms[slot]!.fill(0);
+  #currentSecond(): Second {
+    const number = this.uptimeSeconds;
+    const slot = number % (this.#windowSeconds + 1);
+    if (this.#seconds[slot]?.number !== number) {
+      this.#seconds[slot] = { number, errors: 0, latencies: new ExponentialHistogram(MAX_BUCKETS) };
     }
-    return slot;
+    return this.#seconds[slot]!;
   }
 
-  #summarize(seconds: readonly number[]): SecondSummary {
-    const merged = new Uint32Array(BUCKETS);
-    let requests = 0;
+  #summarize(numbers: readonly number[]): SecondSummary {
+    const latencies = new ExponentialHistogram(MAX_BUCKETS);
     let errors = 0;
-    for (const second of seconds) {
-      const slot = second % this.#seconds.length;
-      if (second < 0 || this.#seconds[slot] !== second || this.#requests[slot] === 0) continue;
-      requests += this.#requests[slot]!;
-      errors += this.#errors[slot]!;
-      const histogram = this.#histograms[slot]!;
-      for (let bucket = 0; bucket < BUCKETS; bucket++) merged[bucket]! += histogram[bucket]!;
+    for (const number of numbers) {
+      const second = this.#seconds[number % (this.#windowSeconds + 1)];
+      if (second?.number !== number) continue;
+      latencies.merge(second.latencies);
+      errors += second.errors;
     }
-    const percentile = (share: number): number | undefined => {
-      if (requests === 0) return undefined;
-      let left = Math.ceil(requests * share);
-      for (let bucket = 0; bucket < BUCKETS; bucket++) {
-        left -= merged[bucket]!;
-        if (left <= 0) return middleOf(bucket);
-      }
-      return middleOf(BUCKETS - 1);
-    };
-    return {
-      requests,
-      errors,
-      p50: percentile(0.5),
-      p90: percentile(0.9),
-      p99: percentile(0.99),
-    };
+    const [p50, p90, p99] = [0.5, 0.9, 0.99].map((share) => latencies.quantile(share));
+    return { requests: latencies.count, errors, p50, p90, p99 };
   }
 }

@@ -14,7 +14,7 @@ import { ICON, LAYOUT, NOT_FOUND } from "./console/layout.ts";
 import { overviewPage } from "./console/overview.ts";
 import { SCRIPT } from "./console/script.ts";
 import { STYLE } from "./console/style.ts";
-import { formatMetrics, METRICS_TYPE } from "./_metrics_text.ts";
+import { stackMetrics } from "./_stack_metrics.ts";
 import { serviceApp } from "./service_app.ts";
 import type {
   ConsoleMount,
@@ -126,10 +126,8 @@ export function createConsoleApp(context: ServiceContext): App {
     isQuiet: (path) => QUIET.test(path),
     beforePassword: (open) => open.get("/healthz", (c) => answerHealth(c, context)),
   });
-  app.get("/metrics", async (c) => {
-    const text = await formatMetrics(context);
-    return c.body(text, 200, { "content-type": METRICS_TYPE, "cache-control": "no-store" });
-  });
+  const metrics = stackMetrics(context);
+  app.get("/metrics", (c) => metrics.fetch(c.req));
   const console = new ConsoleFrame(app, context);
   const pages: ConsolePage[] = [];
   for (const { page } of context.services) {

@@ -37,3 +37,16 @@ export function checkGiven(owner: string, options: object, names: readonly strin
     }
   }
 }
+
+/**
+ * Returns an option that must be a whole number. `NaN`, as an unset environment variable gives it,
+ * fails every comparison and would switch a limit off.
+ *
+ * @throws {RangeError} If it is not a safe integer of at least `least`.
+ */
+export function checkInteger(owner: string, name: string, value: number, least: number): number {
+  if (Number.isSafeInteger(value) && value >= least) return value;
+  throw new RangeError(
+    `Cannot use ${owner}: "${name}" must be an integer of at least ${least}, not ${value}`,
+  );
+}

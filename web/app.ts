@@ -7,13 +7,14 @@ import { peekBody } from "./_peek.ts";
 import { Context, type ContextHost, type Middleware, type RouteHandler } from "./context.ts";
 import type { ConnectionInfo } from "./handler.ts";
 import { HttpError } from "./http_error.ts";
+import { requestIds } from "./_observed.ts";
 import { checkGiven } from "./_options.ts";
 import { forwarded } from "./_forwarded.ts";
 import { TrustedProxies } from "./_trusted_proxies.ts";
 import { Signer } from "./cookies.ts";
 import type { Log } from "./log.ts";
 import { RouteGroup } from "./route_group.ts";
-import { asLazyRequest, withUrl } from "./_http1_request.ts";
+import { asLazyRequest } from "./_http1_request.ts";
 import { inflated } from "./_inflate.ts";
 import { toBodyError } from "./_body_error.ts";
 import { MalformedPathError, type RouteMatch, Router, type RouterOptions } from "./router.ts";
@@ -175,7 +176,8 @@ export class App<Variables extends object = Record<string, unknown>>
     if (this.#options.log !== undefined) {
       const message = "request failed";
       const time = new Date();
-      return this.#options.log({ time, level: "error", message, requestId, method, path, error });
+      const ids = requestIds(context);
+      return this.#options.log({ time, level: "error", message, ...ids, method, path, error });
     }
     const what = `${method} ${escapeControls(path)}${
       requestId === undefined ? "" : ` ${requestId}`

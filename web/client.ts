@@ -1,3 +1,4 @@
+import { traceRequest } from "./trace.ts";
 import type { JsonResponse } from "./context.ts";
 import type { PathParams } from "./path_params.ts";
 
@@ -196,7 +197,8 @@ export function client<Application>(
     const init: RequestInit = { method: name, headers };
     if (body !== undefined) init.body = body;
     if (request.signal !== undefined) init.signal = request.signal;
-    return send(new Request(target, init));
+    const outgoing = new Request(target, init);
+    return traceRequest(outgoing, async () => await send(outgoing));
   };
   return {
     get: method("GET"),

@@ -11,6 +11,10 @@ export interface LogEntry {
   message: string;
   /** The request's id, as {@linkcode requestId} gave it. */
   requestId?: string | undefined;
+  /** The id of the request's trace, as {@linkcode trace} gave it. */
+  traceId?: string;
+  /** The id of the request's span. */
+  spanId?: string;
   /** The request's method. */
   method?: string;
   /** The request's raw path, without the query, which may hold secrets. */

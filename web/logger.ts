@@ -1,5 +1,6 @@
 import { escapeControls, formatTime } from "./_log_text.ts";
 import { writeLine } from "./_line_writer.ts";
+import { finalResponse, requestIds } from "./_observed.ts";
 import { checkOptions } from "./_options.ts";
 import type { Middleware } from "./context.ts";
 import type { Log } from "./log.ts";
@@ -93,12 +94,7 @@ export function logger(options: LoggerOptions = {}): Middleware {
   return async (c, next) => {
     const time = new Date();
     const started = performance.now();
-    let response: Response;
-    try {
-      response = await next();
-    } catch (error) {
-      response = await c.errorResponse(error);
-    }
+    const response = await finalResponse(c, next);
     const { method, path, info } = c;
     const { status } = response;
     const durationMs = performance.now() - started;
@@ -109,7 +105,7 @@ export function logger(options: LoggerOptions = {}): Middleware {
         time,
         level: "info",
         message: "request",
-        requestId,
+        ...requestIds(c),
         method,
         path,
         status,

@@ -1,3 +1,9 @@
+/**
+ * An HTTP server and application framework: routing, middleware, files, templates, rate limits,
+ * metrics and tracing. HTTP/2 is `@groundwork/std/web/http2`; HTTP/3 is left out.
+ *
+ * @module
+ */
 export * from "./handler.ts";
 export * from "./app.ts";
 export * from "./context.ts";
@@ -20,6 +26,17 @@ export * from "./cache_rule.ts";
 export * from "./serve_file.ts";
 export * from "./static.ts";
 export * from "./template.ts";
+export * from "./metrics.ts";
+export * from "./metric_family.ts";
+export * from "./metric_types.ts";
+export { Counter, Gauge, Histogram } from "./instruments.ts";
+export * from "./exponential_histogram.ts";
+export * from "./http_metrics.ts";
+export * from "./process_metrics.ts";
+export * from "./trace.ts";
+export * from "./span.ts";
+export { readTraceContext, type TraceContext, writeTraceContext } from "./trace_context.ts";
+export * from "./otlp_exporter.ts";
 export * from "./basic_auth.ts";
 export * from "./bearer_auth.ts";
 export * from "./body_limit.ts";

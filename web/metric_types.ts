@@ -1,0 +1,87 @@
+/** The data model of metrics: what a registry collects, and what the exporters read. */
+
+/** Label values by label name. */
+export type Labels = Readonly<Record<string, string>>;
+
+/** The span in which a value was measured. A {@linkcode Span} fits. */
+export interface SpanIds {
+  /** The trace's id: 32 hexadecimal digits. */
+  readonly traceId: string;
+  /** The span's id: 16 hexadecimal digits. */
+  readonly spanId: string;
+}
+
+/** One measurement that links a metric to a trace. */
+export interface Exemplar extends SpanIds {
+  /** The measured value. */
+  readonly value: number;
+  /** The time of the measurement, in epoch milliseconds. */
+  readonly timeMs: number;
+}
+
+/** The value of a counter or a gauge. */
+export interface NumberPoint {
+  /** The current value. */
+  readonly value: number;
+  /** The latest exemplar of a counter. */
+  readonly exemplar?: Exemplar | undefined;
+}
+
+/** The state of a histogram with fixed buckets. */
+export interface HistogramPoint {
+  /** The number of observations. */
+  readonly count: number;
+  /** Their sum. */
+  readonly sum: number;
+  /** The inclusive upper bounds, ascending, without infinity. */
+  readonly bounds: readonly number[];
+  /** Observations in each bucket, not cumulative; the last counts those above all bounds. */
+  readonly counts: readonly number[];
+  /** The latest exemplar of each bucket. */
+  readonly exemplars: readonly (Exemplar | undefined)[];
+}
+
+/** Consecutive buckets of an exponential histogram. */
+export interface BucketRange {
+  /** The index of the first bucket. */
+  readonly offset: number;
+  /** Observations in each bucket. */
+  readonly counts: readonly number[];
+}
+
+/** The state of an exponential histogram: bucket `i` is `(b^i, b^(i+1)]`, where `b = 2^(2^-scale)`. */
+export interface ExponentialPoint {
+  /** The number of observations. */
+  readonly count: number;
+  /** Their sum. */
+  readonly sum: number;
+  /** The resolution. */
+  readonly scale: number;
+  /** Observations of zero. */
+  readonly zeroCount: number;
+  /** The buckets of positive values. */
+  readonly positive: BucketRange;
+  /** The buckets of negative values, by magnitude. */
+  readonly negative: BucketRange;
+}
+
+/** All series of one metric of a given type, at one moment. */
+export interface MetricOf<Type extends string, Point> {
+  /** The metric's name. */
+  readonly name: string;
+  /** Its description. */
+  readonly help: string;
+  /** Its type. */
+  readonly type: Type;
+  /** One point for each combination of label values. */
+  readonly points: readonly (Point & { readonly labels: Labels })[];
+}
+
+/** All series of one metric at one moment. */
+export type MetricSnapshot =
+  | MetricOf<"counter" | "gauge", NumberPoint>
+  | MetricOf<"histogram", HistogramPoint>
+  | MetricOf<"exponential_histogram", ExponentialPoint>;
+
+/** Reports metrics whose values are kept elsewhere. Called at each collection. */
+export type Collector = () => readonly MetricSnapshot[] | Promise<readonly MetricSnapshot[]>;

@@ -1,0 +1,150 @@
+import { SAMPLED_FLAG, type TraceContext } from "./trace_context.ts";
+
+/** Attributes of a span, an event or a service. Those that are `undefined` are left out. */
+export type Attributes = Readonly<Record<string, string | number | boolean | undefined>>;
+
+/** The role of a span in its trace. */
+export type SpanKind = "internal" | "server" | "client" | "producer" | "consumer";
+
+/** Something that happened during a span. */
+export interface SpanEvent {
+  /** The event's name. */
+  readonly name: string;
+  /** Its time, in epoch milliseconds. */
+  readonly timeMs: number;
+  /** Its details. */
+  readonly attributes: Attributes;
+}
+
+/** The properties that a span has from its start. */
+export interface SpanStart extends TraceContext {
+  /** The operation, from a small set: `GET /users/:id`. */
+  readonly name: string;
+  /** Its role. */
+  readonly kind: SpanKind;
+  /** The id of its parent; `undefined` for the root of a trace. */
+  readonly parentSpanId: string | undefined;
+}
+
+/** A span that has ended. */
+export interface FinishedSpan extends SpanStart {
+  /** Its start, in epoch milliseconds with a fraction. */
+  readonly startMs: number;
+  /** Its duration by the monotonic clock, in milliseconds. */
+  readonly durationMs: number;
+  /** Its attributes. */
+  readonly attributes: Attributes;
+  /** Its events, oldest first. */
+  readonly events: readonly SpanEvent[];
+  /** Why it failed; `undefined` if it did not. */
+  readonly error: string | undefined;
+}
+
+/** The destination of sampled spans, such as an {@linkcode OtlpExporter}. */
+export interface SpanExporter {
+  /** Takes a span. It must neither throw nor wait. */
+  export(span: FinishedSpan): void;
+}
+
+const MAX_ITEMS = 128;
+const MAX_TEXT_LENGTH = 4_096;
+
+let originMs = performance.timeOrigin;
+
+/** Epoch time with the monotonic clock's resolution; it follows when the wall clock is set. */
+function toEpochMs(monotonicMs: number): number {
+  const driftMs = Date.now() - (originMs + monotonicMs);
+  if (Math.abs(driftMs) > 100) originMs += driftMs;
+  return originMs + monotonicMs;
+}
+
+function bounded(attributes: Attributes): Attributes {
+  return Object.fromEntries(
+    Object.entries(attributes).filter(([, value]) => value !== undefined).slice(0, MAX_ITEMS).map(
+      (
+        [name, value],
+      ) => [name, typeof value === "string" ? value.slice(0, MAX_TEXT_LENGTH) : value],
+    ),
+  );
+}
+
+/**
+ * A timed operation in a trace, started by a {@linkcode Tracer}. It keeps up to 128 attributes and
+ * 128 events, with texts of up to 4,096 characters, and nothing if it is not sampled.
+ */
+export class Span implements TraceContext, Disposable {
+  /** The trace's id. */
+  readonly traceId: string;
+  /** The span's id. */
+  readonly spanId: string;
+  /** The trace flags. */
+  readonly flags: number;
+  /** The vendors' `tracestate`. */
+  readonly traceState: string;
+  readonly #start: SpanStart;
+  readonly #monotonicStartMs = performance.now();
+  readonly #startMs = toEpochMs(this.#monotonicStartMs);
+  readonly #events: SpanEvent[] = [];
+  #attributes: Attributes = {};
+  #error: string | undefined;
+  /** Set while the span is recording. */
+  #exporter: SpanExporter | undefined;
+
+  /** Starts a span; applications use {@linkcode Tracer.startSpan}. */
+  constructor(start: SpanStart, exporter: SpanExporter | undefined) {
+    this.traceId = start.traceId;
+    this.spanId = start.spanId;
+    this.flags = start.flags;
+    this.traceState = start.traceState;
+    this.#start = start;
+    this.#exporter = this.isSampled ? exporter : undefined;
+  }
+
+  /** Whether the trace is recorded. */
+  get isSampled(): boolean {
+    return (this.flags & SAMPLED_FLAG) !== 0;
+  }
+
+  /** Adds or replaces attributes. */
+  setAttributes(attributes: Attributes): void {
+    if (this.#exporter === undefined) return;
+    this.#attributes = bounded({ ...this.#attributes, ...attributes });
+  }
+
+  /** Records an event at the current time. */
+  addEvent(name: string, attributes: Attributes = {}): void {
+    if (this.#exporter === undefined || this.#events.length >= MAX_ITEMS) return;
+    const timeMs = this.#startMs + performance.now() - this.#monotonicStartMs;
+    this.#events.push({ name, timeMs, attributes: bounded(attributes) });
+  }
+
+  /** Marks the span as failed. An `Error` is also recorded as an `exception` event. */
+  fail(reason: unknown): void {
+    const isError = reason instanceof Error;
+    this.#error = String(isError ? reason.message : reason).slice(0, MAX_TEXT_LENGTH);
+    if (!isError) return;
+    this.addEvent("exception", {
+      "exception.type": reason.name,
+      "exception.message": reason.message,
+      "exception.stacktrace": reason.stack,
+    });
+  }
+
+  /** Ends the span and exports it. Later calls do nothing. */
+  end(): void {
+    this.#exporter?.export({
+      ...this.#start,
+      startMs: this.#startMs,
+      durationMs: performance.now() - this.#monotonicStartMs,
+      attributes: this.#attributes,
+      events: this.#events,
+      error: this.#error,
+    });
+    this.#exporter = undefined;
+  }
+
+  /** Ends the span. */
+  [Symbol.dispose](): void {
+    this.end();
+  }
+}
