@@ -1,19 +1,8 @@
 /** kawanet/msgpack-test-suite. */
 import { assert, assertEquals } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
-import { fromFileUrl } from "@std/path";
+import { conformanceTest } from "./_test_suites.ts";
 import { decodeMessagePack, encodeMessagePack, MessagePackExtension } from "./mod.ts";
-
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??
-  fromFileUrl(new URL("../../shared/suites", import.meta.url));
-
-function read(path: string): string | undefined {
-  try {
-    return Deno.readTextFileSync(`${SUITES}/${path}`);
-  } catch {
-    return undefined;
-  }
-}
 
 interface MessagePackCase {
   msgpack: string[];
@@ -29,26 +18,22 @@ interface MessagePackCase {
   ext?: [number, string];
 }
 
-const messagePack = read("msgpack/msgpack-test-suite.json");
-
-Deno.test({
-  name: `MessagePack: all forms of every value are read, and one of them is written${
-    messagePack === undefined ? " (ignored: the suite msgpack is absent)" : ""
-  }`,
-  ignore: messagePack === undefined,
-  fn() {
-    const groups: Record<string, MessagePackCase[]> = JSON.parse(messagePack!);
-    for (const test of Object.values(groups).flat()) {
-      const expected = messagePackValue(test);
-      for (const hex of test.msgpack) {
-        const value = decodeMessagePack(decodeHex(hex.replaceAll("-", "")));
-        assertEquals(typeof value === "number" ? value + 0 : value, expected, hex);
-      }
-      const written = encodeHex(encodeMessagePack(expected));
-      const forms = test.msgpack.map((hex) => hex.replaceAll("-", ""));
-      assert(forms.includes(written), `${Deno.inspect(expected)}: ${written} is not in ${forms}`);
+conformanceTest("MessagePack: all forms of every value are read, and one is written", {
+  suite: "msgpack",
+}, (folder) => {
+  const groups: Record<string, MessagePackCase[]> = JSON.parse(
+    Deno.readTextFileSync(`${folder}/msgpack-test-suite.json`),
+  );
+  for (const test of Object.values(groups).flat()) {
+    const expected = messagePackValue(test);
+    for (const hex of test.msgpack) {
+      const value = decodeMessagePack(decodeHex(hex.replaceAll("-", "")));
+      assertEquals(typeof value === "number" ? value + 0 : value, expected, hex);
     }
-  },
+    const written = encodeHex(encodeMessagePack(expected));
+    const forms = test.msgpack.map((hex) => hex.replaceAll("-", ""));
+    assert(forms.includes(written), `${Deno.inspect(expected)}: ${written} is not in ${forms}`);
+  }
 });
 
 function messagePackValue(test: MessagePackCase): unknown {

@@ -8,6 +8,7 @@ import {
   type FieldDescriptorProto,
   type FileDescriptorProto,
   MAX_FIELD_NUMBER,
+  type UninterpretedOption,
 } from "./descriptor.ts";
 import { ProtoSyntaxError } from "./error.ts";
 import { ProtoRegistry } from "./registry.ts";
@@ -17,6 +18,8 @@ type SymbolKind = "package" | "message" | "enum" | "service" | "field";
 
 const MESSAGE = 11;
 const ENUM = 14;
+/** string, group, message and bytes. */
+const UNPACKABLE = [9, 10, MESSAGE, 12];
 
 /**
  * Resolves the names and options of a parsed file and adds it to a registry that holds its imports. `optionTypes` has the types of
@@ -62,6 +65,8 @@ class Linker {
   /** Files whose names can be used: imports, and what those import publicly. */
   readonly #visible = new Set<string>();
   readonly #packages = new Set<string>();
+  /** The extensions so far, as extended message and number. */
+  readonly #extensions = new Set<string>();
 
   constructor(parsed: ParsedFile, registry: ProtoRegistry) {
     this.#parsed = parsed;
@@ -170,7 +175,15 @@ class Linker {
       }
       jsonNames.set(field.jsonName!, field.name!);
     }
+    if (this.#file.syntax === "proto3" && message.extensionRange.length > 0) {
+      this.#report(message, "messages of proto3 have no extension ranges");
+    }
     this.#fields(message.field, name);
+    for (const field of message.field) {
+      if (isSet(field, "packed") && (field.label !== 3 || UNPACKABLE.includes(field.type!))) {
+        this.#report(field, "only repeated numbers, booleans and enums can be packed");
+      }
+    }
     this.#fields(message.extension, name);
     for (const inner of message.nestedType) this.#message(inner, name);
     for (const inner of message.enumType) this.#enum(inner);
@@ -180,8 +193,7 @@ class Linker {
     if (this.#file.syntax === "proto3" && type.value[0]?.number !== 0) {
       this.#report(type.value[0] ?? type, "the first value of an enum is 0 in proto3");
     }
-    const aliased = (type.options?.uninterpretedOption as { name: { namePart: string }[] }[])
-      ?.some((option) => option.name[0]!.namePart === "allow_alias");
+    const aliased = isSet(type, "allow_alias");
     const numbers = new Map<number, string>();
     for (const value of type.value) {
       const other = numbers.get(value.number!);
@@ -249,6 +261,11 @@ class Linker {
         `'${found.name}' is not open to an extension with number ${field.number}`,
       );
     }
+    const key = `${found.name} ${field.number}`;
+    if (this.#extensions.has(key)) {
+      this.#report(field, `'${found.name}' has an extension with number ${field.number} already`);
+    }
+    this.#extensions.add(key);
     if (field.label === 2) this.#report(field, "an extension can't be required");
   }
 
@@ -334,6 +351,14 @@ class Linker {
       ...help === undefined ? {} : { help },
     });
   }
+}
+
+/** Whether an element says `option = true`; its options are not interpreted yet. */
+function isSet(element: FieldDescriptorProto | EnumDescriptorProto, option: string): boolean {
+  const statements = (element.options?.uninterpretedOption ?? []) as UninterpretedOption[];
+  return statements.some(({ name: [first], identifierValue }) =>
+    first!.namePart === option && !first!.isExtension && identifierValue === "true"
+  );
 }
 
 function join(scope: string, name: string): string {

@@ -13,6 +13,7 @@ function general(value: number, digits: number): string {
 function special(value: number): string | undefined {
   if (value === Infinity) return "inf";
   if (value === -Infinity) return "-inf";
+  if (Object.is(value, -0)) return "-0";
   return Number.isNaN(value) ? "nan" : undefined;
 }
 
@@ -20,20 +21,15 @@ function special(value: number): string | undefined {
 export function formatDouble(value: number): string {
   const text = special(value);
   if (text !== undefined) return text;
-  if (Object.is(value, -0)) return "-0";
   const short = general(value, 15);
   return Number(short) === value ? short : general(value, 17);
 }
 
-/** A float as descriptors and text format write it: 6 digits, more where that does not bring back the value. */
+/** A float as descriptors and text format write it: 6 digits, 9 where that does not bring back the value. */
 export function formatFloat(value: number): string {
-  const text = special(value);
-  if (text !== undefined) return text;
-  if (Object.is(value, -0)) return "-0";
   const float = Math.fround(value);
-  for (const digits of [6, 7, 8]) {
-    const short = general(float, digits);
-    if (Math.fround(Number(short)) === float) return short;
-  }
-  return general(float, 9);
+  const text = special(float);
+  if (text !== undefined) return text;
+  const short = general(float, 6);
+  return Math.fround(Number(short)) === float ? short : general(float, 9);
 }

@@ -492,7 +492,7 @@ class ProtoParser {
         const negative = s.accept("-");
         const value = this.#number();
         if (value === undefined) return undefined;
-        const number = Number(negative ? -value : value);
+        const number = negative ? -Number(value) : Number(value);
         return type === "float" ? formatFloat(number) : formatDouble(number);
       }
       default: {

@@ -68,6 +68,7 @@ const FILES = {
       enum E { ONE = -1; TWO = 2; }
       extensions 100 to 199, 500 to max;
     }
+    message Floats { optional float pi = 1 [default = 3.14159265]; optional double zero = 2 [default = -0]; }
     message Set { option message_set_wire_format = true; extensions 4 to max; }
     extend Old { optional int32 extra = 100; repeated group Late = 101 { optional int32 x = 1; } }
     message Scope { extend Old { optional Scope scope = 102; } }`,
@@ -194,6 +195,12 @@ Deno.test("parseProto() says where a file is wrong, and what helps", async () =>
     [
       `${proto3}message A { string s = 1 [packed = maybe]; }`,
       "the option 'packed' is true or false",
+    ],
+    [`${proto3}message A { repeated string s = 1 [packed = true]; }`, "can be packed"],
+    [`${proto3}message A { extensions 5; }`, "no extension ranges"],
+    [
+      "message A { extensions 2; } extend A { optional bool a = 2; optional bool b = 2; }",
+      "number 2 already",
     ],
     ["message A { int32 x = 1; }", "expected optional, required or repeated, found 'int32'"],
     [`${proto3}message A { string s = 1 [default = "x"]; }`, "fields of proto3 have no defaults"],

@@ -4,29 +4,16 @@
  */
 import { assert, assertEquals } from "@std/assert";
 import { fromFileUrl } from "@std/path";
+import { existsSync } from "node:fs";
+import { conformanceTest } from "../_test_suites.ts";
 
-const SUITES = Deno.env.get("GROUNDWORK_SUITES") ??
-  fromFileUrl(new URL("../../../shared/suites", import.meta.url));
-const PACKAGE = `${SUITES}/protobuf`;
-const RUNNER = `${PACKAGE}/bin/conformance_test_runner-linux-x64`;
+const LEVELS = [
+  { name: "proto2 and proto3", flags: [], cases: ["2779", "434"] },
+  { name: "up to edition 2023", flags: ["--maximum_edition", "2023"], cases: ["5567", "883"] },
+];
 
-function exists(path: string): boolean {
-  try {
-    Deno.statSync(path);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-const present = exists(RUNNER);
-
-Deno.test({
-  name: `all cases of binary, JSON and text format up to edition 2023${
-    present ? "" : " (ignored: the suite protobuf is absent)"
-  }`,
-  ignore: !present,
-  async fn() {
+for (const { name, flags, cases } of LEVELS) {
+  conformanceTest(`binary, JSON and text format, ${name}`, { suite: "protobuf" }, async (suite) => {
     const folder = await Deno.makeTempDir();
     try {
       const root = fromFileUrl(new URL("../../", import.meta.url));
@@ -38,22 +25,21 @@ Deno.test({
         "--no-check",
         `--import-map=${root}.ci/std_npm.json`,
         program,
-        `${PACKAGE}/include`,
+        `${suite}/include`,
       ];
       const script = `${folder}/program`;
       const quoted = command.map((part) => `'${part.replaceAll("'", "'\\''")}'`).join(" ");
       await Deno.writeTextFile(script, `#!/bin/sh\nexec ${quoted}\n`, { mode: 0o755 });
-      const libraries = `${PACKAGE}/libraries`;
-      const loader = exists(libraries)
+      const libraries = `${suite}/libraries`;
+      const loader = existsSync(libraries)
         ? [`${libraries}/ld-linux-x86-64.so.2`, "--library-path", libraries]
         : [];
-      const start = [...loader, RUNNER];
+      const start = [...loader, `${suite}/bin/conformance_test_runner-linux-x64`];
       const { code, stderr } = await new Deno.Command(start[0]!, {
         args: [
           ...start.slice(1),
           "--enforce_recommended",
-          "--maximum_edition",
-          "2023",
+          ...flags,
           "--output_dir",
           folder,
           script,
@@ -65,13 +51,14 @@ Deno.test({
           /CONFORMANCE SUITE (\w+): (\d+) successes, (\d+) skipped, (\d+) expected failures, (\d+) unexpected failures/g,
         ),
       ];
-      assertEquals(results.map((result) => result.slice(1)), [
-        ["PASSED", "5567", "0", "0", "0"],
-        ["PASSED", "883", "0", "0", "0"],
-      ], report.slice(-3_000));
+      assertEquals(
+        results.map((result) => result.slice(1)),
+        cases.map((count) => ["PASSED", count, "0", "0", "0"]),
+        report.slice(-3_000),
+      );
       assert(code === 0, report.slice(-3_000));
     } finally {
       await Deno.remove(folder, { recursive: true });
     }
-  },
-});
+  });
+}
