@@ -42,16 +42,15 @@ export const VERSION = 1;
 /** What both directions begin with. */
 export const MAGIC: Uint8Array = new TextEncoder().encode("GWRPC");
 
+/** The longest `Service.method`, in bytes. */
+export const MAX_NAME_BYTES = 1_024;
+
 /** Why a server refuses a handshake; 0 accepts it. */
 export const Refusal = { CODEC: 1, VERSION: 2, BUSY: 3 } as const;
 
 /** Whether something iterates by itself: a generator, or what has an async iterator. Arrays and maps are values. */
 export function isStream(value: unknown): value is AsyncIterable<unknown> | Iterable<unknown> {
   if (typeof value !== "object" || value === null) return false;
-  const prototype = Object.getPrototypeOf(value);
-  if (prototype === Object.prototype || prototype === Array.prototype || prototype === null) {
-    return false;
-  }
   return Symbol.asyncIterator in value ||
     (Symbol.iterator in value && typeof (value as { next?: unknown }).next === "function");
 }

@@ -61,6 +61,8 @@ const IDLE_WRITER_BYTES = 1_024;
 
 /** Takes the frames of a channel. */
 export interface FrameHandler {
+  /** Whether input waits while output is backed up. Only servers do that: if both ends did, each would wait for the other. */
+  readonly pausesReading: boolean;
   /** Takes the bytes before the first frame; returns how many were used, or 0 if there are too few. */
   handshake(bytes: Uint8Array): number;
   /** Takes a frame. The reader stands on its content and ends with it; its bytes are valid until this returns. */
@@ -174,7 +176,7 @@ export class FrameChannel {
   /** Resolves when everything is sent. */
   async finish(): Promise<void> {
     this.flush();
-    while (this.#writing) await (this.#drained ??= Promise.withResolvers()).promise;
+    while (this.#writing && !this.closed) await (this.#drained ??= Promise.withResolvers()).promise;
   }
 
   /** Reads until the connection ends. */
@@ -252,7 +254,9 @@ export class FrameChannel {
       }
       // What the frames made is sent at once: waiting for a microtask would cost time.
       this.flush();
-      while (this.writer.pos > PAUSE_BYTES && this.#writing) {
+      while (
+        this.writer.pos > PAUSE_BYTES && this.#writing && handler.pausesReading && !this.closed
+      ) {
         await (this.#drained ??= Promise.withResolvers()).promise;
       }
       busyMs += performance.now() - now;

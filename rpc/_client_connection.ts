@@ -1,7 +1,19 @@
 import type { ByteReader } from "./_byte_reader.ts";
-import { CallFlag, isStream, MAGIC, Release, ResultKind, Special, VERSION } from "./_call_frame.ts";
+import {
+  CallFlag,
+  isStream,
+  MAGIC,
+  MAX_NAME_BYTES,
+  Release,
+  ResultKind,
+  Special,
+  VERSION,
+} from "./_call_frame.ts";
 import { Frame, FrameChannel, type FrameHandler, type RpcStream } from "./_channel.ts";
 import type { Deadline, Deadlines } from "./_deadlines.ts";
+import { pickOptions } from "./_options.ts";
+import { callOnResult } from "./_outer_call.ts";
+import { Queue } from "./_queue.ts";
 import { readError, type StreamHost, StreamReceiver, StreamSender } from "./_streams.ts";
 import { createStub } from "./_stub.ts";
 import { type CodecMessage, readValue, type RpcCodec, writeValue } from "./codec.ts";
@@ -55,10 +67,13 @@ interface Handle {
 
 /** Calls that wait for others to end, beyond which a client refuses more. */
 const MAX_QUEUED = 65_536;
+/** How long closing waits for a server that does not read. */
+const LINGER_MS = 1_000;
 
 class Pending implements Deadline {
   slot?: Set<Deadline> | undefined;
   keep = false;
+  deadlineMs = Infinity;
   /** Which call it is on its connection, counted from 1 as they are sent. */
   sequence = 0;
   /** Where the flags stand while the frame can still be changed. */
@@ -94,6 +109,7 @@ const take = (resolve: (value: unknown) => void, reject: (reason: unknown) => vo
 /** The client's side of one connection. */
 export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
   readonly channel: FrameChannel;
+  readonly pausesReading = false;
   codec!: RpcCodec;
   /** Settles when the handshake is over. */
   readonly ready: Promise<void>;
@@ -106,8 +122,10 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
   readonly #ready = Promise.withResolvers<void>();
   readonly #numbers = new Map<MethodName, number>();
   readonly #pending = new Map<number, Pending>();
-  #queue: { pending: Pending; args: unknown[]; target: Target | undefined }[] = [];
-  #queueHead = 0;
+  /** Calls that wait for a place or for their arguments. */
+  readonly #unsent = new Map<number, Pending>();
+  readonly #queue = new Queue<{ pending: Pending; args: unknown[]; target: Target | undefined }>();
+  #sendingQueued = false;
   #lastId = 0;
   #sent = 0;
   /** Calls that a closing server took. */
@@ -140,7 +158,12 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
 
   /** Calls that run or wait. */
   get active(): number {
-    return this.#pending.size + this.#queue.length - this.#queueHead;
+    return this.#pending.size + this.#unsent.size;
+  }
+
+  /** Whether the next call is sent at once. */
+  get #hasRoom(): boolean {
+    return this.#pending.size < this.#maxCalls && this.#queue.length === 0;
   }
 
   async #run(): Promise<void> {
@@ -165,19 +188,18 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
     this.channel.close();
     this.#ready.reject(reason);
     const notSent = new RpcError(reason.code, reason.message, { cause: reason, notStarted: true });
-    for (const pending of [...this.#pending.values()]) {
+    this.#queue.clear();
+    for (const pending of [...this.#pending.values(), ...this.#unsent.values()]) {
       const taken = pending.sequence > 0 && pending.sequence <= this.#taken;
       this.#settle(pending, taken ? reason : notSent);
     }
-    const queue = this.#queue.slice(this.#queueHead);
-    this.#queue = [];
-    this.#queueHead = 0;
-    for (const { pending } of queue) this.#settle(pending, notSent);
   }
 
   /** Sends what is waiting to be sent, then ends the connection. */
   async close(reason: RpcError): Promise<void> {
-    if (!this.channel.closed) await this.channel.finish();
+    const linger = setTimeout(() => this.end(reason), LINGER_MS);
+    await this.channel.finish();
+    clearTimeout(linger);
     this.end(reason);
     await this.finished;
   }
@@ -214,6 +236,7 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
     const call = new RpcCall<unknown>(take);
     const pending = new Pending(this, call, takenResolve, takenReject, name, options);
     call.owner = this;
+    call.id = this.#nextId();
     if (this.#reason !== undefined) {
       this.#settle(
         pending,
@@ -231,90 +254,76 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
       signal.addEventListener("abort", pending.onAbort, { once: true });
     }
     if (options.timeoutMs !== undefined && options.timeoutMs !== Infinity) {
+      if (!(options.timeoutMs > 0)) {
+        pending.expire();
+        return call;
+      }
+      pending.deadlineMs = performance.now() + options.timeoutMs;
       this.#deadlines.add(pending, options.timeoutMs);
     }
-    call.id = this.#nextId();
-    const waits = this.#waitsFor(args);
-    if (waits !== undefined) {
-      this.#pending.set(call.id, pending);
-      void this.#callLater(pending, args, waits, target);
-    } else this.#enqueue(pending, args, target);
+    if (this.#mustAwait(args)) void this.#callLater(pending, args, target);
+    else this.#enqueue(pending, args, target);
     return call;
   }
 
   /** Numbers go round after four thousand million calls; those in use are passed over. */
   #nextId(): number {
-    do this.#lastId = (this.#lastId + 1) >>> 0; while (this.#pending.has(this.#lastId));
+    do this.#lastId = (this.#lastId + 1) >>> 0; while (
+      this.#pending.has(this.#lastId) || this.#unsent.has(this.#lastId)
+    );
     return this.#lastId;
   }
 
   #enqueue(pending: Pending, args: unknown[], target: Target | undefined): void {
-    if (this.#pending.size < this.#maxCalls && this.#queueHead === this.#queue.length) {
-      this.#pending.set(pending.call.id, pending);
-      this.#send(pending, args, target);
-    } else if (this.#queue.length - this.#queueHead >= MAX_QUEUED) {
+    if (this.#hasRoom) this.#send(pending, args, target);
+    else if (this.#queue.length >= MAX_QUEUED) {
       this.#settle(
         pending,
         new RpcError("overloaded", "Too many calls wait", { notStarted: true }),
       );
-    } else this.#queue.push({ pending, args, target });
+    } else {
+      this.#unsent.set(pending.call.id, pending);
+      this.#queue.push({ pending, args, target });
+    }
   }
 
   #sendQueued(): void {
-    while (this.#queueHead < this.#queue.length && this.#pending.size < this.#maxCalls) {
-      const { pending, args, target } = this.#queue[this.#queueHead++]!;
-      if (this.#queueHead === this.#queue.length) {
-        this.#queue = [];
-        this.#queueHead = 0;
-      }
+    // A call that fails to be written ends, which leads here again.
+    if (this.#sendingQueued) return;
+    this.#sendingQueued = true;
+    while (this.#queue.length > 0 && this.#pending.size < this.#maxCalls) {
+      const { pending, args, target } = this.#queue.shift()!;
       // It may have been given up meanwhile.
-      if (pending.call.over) continue;
-      this.#pending.set(pending.call.id, pending);
-      this.#send(pending, args, target);
+      if (this.#unsent.delete(pending.call.id)) this.#send(pending, args, target);
     }
+    this.#sendingQueued = false;
   }
 
-  /** The promises among the arguments that the server can't wait for itself. */
-  #waitsFor(args: readonly unknown[]): Promise<unknown>[] | undefined {
-    let waits: Promise<unknown>[] | undefined;
+  /** Whether an argument is a promise that the server can't wait for itself. */
+  #mustAwait(args: readonly unknown[]): boolean {
     for (const arg of args) {
-      if (arg instanceof Promise && !(arg instanceof RpcCall && this.#keep(arg))) {
-        (waits ??= []).push(arg);
-      }
+      if (arg instanceof Promise && !(arg instanceof RpcCall && this.#keep(arg))) return true;
     }
-    return waits;
+    return false;
   }
 
-  async #callLater(
-    pending: Pending,
-    args: unknown[],
-    waits: readonly Promise<unknown>[],
-    target: Target | undefined,
-  ): Promise<void> {
+  async #callLater(pending: Pending, args: unknown[], target: Target | undefined): Promise<void> {
+    this.#unsent.set(pending.call.id, pending);
     try {
-      const values = await Promise.all(waits);
-      args = args.map((arg) => {
-        const index = waits.indexOf(arg as Promise<unknown>);
-        return index < 0 ? arg : values[index];
-      });
+      const values = await Promise.all(args);
+      if (this.#unsent.delete(pending.call.id)) this.#enqueue(pending, values, target);
     } catch (error) {
       this.#settle(pending, error);
-      return;
     }
-    if (!pending.call.over) this.#send(pending, args, target);
   }
 
   /** Asks the server to keep a call's result. Possible while its frame has not left; false otherwise. */
   #keep(call: RpcCall<unknown>): boolean {
-    if (call.owner !== this || call.over) return false;
+    // A result is released when it arrives, so the call that needs it has to leave before.
+    if (call.owner !== this || call.over || !this.#hasRoom) return false;
     // Should it fail, the call that needs it fails as well: that is where the error shows.
     call.catch(() => {});
     const pending = this.#pending.get(call.id);
-    // One that waits in the queue is sent with the mark.
-    const queued = pending === undefined
-      ? this.#queue.find((entry, index) => index >= this.#queueHead && entry.pending.call === call)
-      : undefined;
-    if (queued !== undefined) return queued.pending.keep = true;
     if (pending === undefined) return false;
     if (pending.keep) return true;
     if (pending.batch !== this.channel.batches) return false;
@@ -327,15 +336,17 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
     const { channel } = this;
     const { writer } = channel;
     const start = channel.begin(Frame.CALL, call.id);
+    this.#pending.set(call.id, pending);
     const methods = this.#numbers.size;
     let streams: [StreamSender, AsyncIterable<unknown> | Iterable<unknown>][] | undefined;
     try {
-      let flags = pending.keep ? CallFlag.KEEP : 0;
+      let flags = 0;
       pending.flagsAt = writer.pos++;
       pending.batch = channel.batches;
-      if (options.timeoutMs !== undefined && options.timeoutMs !== Infinity) {
+      if (pending.deadlineMs !== Infinity) {
         flags |= CallFlag.TIMEOUT;
-        writer.varint(Math.min(Math.ceil(options.timeoutMs), 0xffff_ffff));
+        const remainingMs = Math.max(0, Math.ceil(pending.deadlineMs - performance.now()));
+        writer.varint(Math.min(remainingMs, 0xffff_ffff));
       }
       if (options.metadata !== undefined) {
         flags |= CallFlag.METADATA;
@@ -398,6 +409,9 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
 
   #writeText(text: string): void {
     const bytes = new TextEncoder().encode(text);
+    if (bytes.length > MAX_NAME_BYTES) {
+      throw new RpcError("invalid_argument", "The method's name is too long", { notStarted: true });
+    }
     this.channel.writer.varint(bytes.length);
     this.channel.writer.raw(bytes);
   }
@@ -435,8 +449,11 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
     const pending = this.#pending.get(id);
     switch (type) {
       case Frame.RESULT:
-        // A late reply to a call that was given up.
         if (pending !== undefined) this.#result(pending, reader);
+        else if (reader.buf[reader.skip(1)] === ResultKind.OBJECT) {
+          // A late reply to a call that was given up: nobody else will release its object.
+          this.#release(reader.varint(), Release.OBJECT);
+        }
         return;
       case Frame.ERROR:
         if (pending !== undefined) this.#settle(pending, readError(reader));
@@ -460,7 +477,8 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
         pending?.senders?.get(reader.varint())?.stop();
         return;
       case Frame.PING:
-        this.channel.send(Frame.PONG, id);
+        // Output that waits is a sign of life too, and a server that never reads gets no pile of these.
+        if (this.channel.writer.pos === 0) this.channel.send(Frame.PONG, id);
         return;
       case Frame.PONG:
         return;
@@ -484,8 +502,9 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
     try {
       const kind = reader.buf[reader.skip(1)];
       if (kind === ResultKind.VALUE) value = readValue(this.codec, reader, pending.name.response);
-      else if (kind === ResultKind.OBJECT) value = this.#stubOf(reader.varint());
-      else if (kind === ResultKind.STREAM) {
+      else if (kind === ResultKind.OBJECT) {
+        value = this.#stubOf(reader.varint(), inherited(pending));
+      } else if (kind === ResultKind.STREAM) {
         const { response } = pending.name;
         pending.receiver = new StreamReceiver(this, pending.call.id, 0, response, () => {
           this.#forget(pending);
@@ -520,8 +539,7 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
   }
 
   cancel(call: RpcCall<unknown>, reason: unknown): void {
-    const pending = this.#pending.get(call.id) ??
-      this.#queue.find((entry) => entry?.pending.call === call)?.pending;
+    const pending = this.#pending.get(call.id) ?? this.#unsent.get(call.id);
     if (pending !== undefined) {
       this.give(pending, reason ?? new RpcError("canceled", "The call was given up"));
     }
@@ -538,8 +556,8 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
       for (const sender of pending.senders.values()) sender.stop();
     }
     if (pending.keep && !this.channel.closed) this.#release(call.id, Release.RESULT);
-    this.#pending.delete(call.id);
-    if (this.#queueHead < this.#queue.length) this.#sendQueued();
+    if (!this.#pending.delete(call.id)) this.#unsent.delete(call.id);
+    if (this.#queue.length > 0) this.#sendQueued();
   }
 
   #release(number: number, kind: number): void {
@@ -548,11 +566,11 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
     this.channel.end(start);
   }
 
-  #stubOf(number: number): object {
+  #stubOf(number: number, options: CallOptions): object {
     let released = false;
     const stub = createStub((method) => {
       const name = methodName("", method);
-      return (...args) => this.call(name, args, {}, { flag: CallFlag.OBJECT, number });
+      return (...args) => this.call(name, args, options, { flag: CallFlag.OBJECT, number });
     });
     return Object.defineProperties(stub, {
       [HANDLE]: { value: { connection: this, number } satisfies Handle },
@@ -569,14 +587,18 @@ export class ClientConnection implements FrameHandler, StreamHost, CallOwner {
     return createStub((method) => {
       const name = methodName("", method);
       return (...args) => {
-        if (this.#keep(call)) {
-          return this.call(name, args, {}, { flag: CallFlag.RESULT, number: call.id });
+        if (!this.#mustAwait(args) && this.#keep(call)) {
+          const options = inherited(this.#pending.get(call.id)!);
+          return this.call(name, args, options, { flag: CallFlag.RESULT, number: call.id });
         }
         // Too late for the server to keep the result: it comes here first.
-        return call.then((object) =>
-          (object as Record<string, (...args: unknown[]) => unknown>)[method]!(...args)
-        );
+        return callOnResult(call, method, args);
       };
     });
   }
+}
+
+/** The options of calls on an object: those of the call that returned it. */
+function inherited({ options }: Pending): CallOptions {
+  return pickOptions(options, ["metadata", "timeoutMs"]);
 }

@@ -23,12 +23,13 @@ export class Deadlines {
 
   /** Adds a deadline that is so many milliseconds away. */
   add(deadline: Deadline, timeoutMs: number): void {
+    this.remove(deadline);
     const now = Math.floor(performance.now() / this.#tickMs);
     if (this.#timer === undefined) {
       this.#tick = now;
       this.#timer = setInterval(() => this.#run(), this.#tickMs);
     }
-    const tick = now + 1 + Math.ceil(timeoutMs / this.#tickMs);
+    const tick = now + 1 + Math.ceil(Math.max(0, timeoutMs) / this.#tickMs);
     let slot = this.#slots.get(tick);
     if (slot === undefined) this.#slots.set(tick, slot = new Set());
     slot.add(deadline);

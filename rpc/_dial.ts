@@ -5,7 +5,7 @@ import { fromWebSocket } from "./transports.ts";
 
 /** Options of a connection. */
 export interface DialOptions {
-  /** Certificates to trust besides the system's, as PEM text, for `tls:`, `https:` and `wss:`. */
+  /** Certificates to trust besides the system's, as PEM text, for `tls:` and `https:`. */
   caCerts?: string[];
 }
 
@@ -31,18 +31,21 @@ export async function dial(address: string, options: DialOptions): Promise<RpcSt
   }
   const hostname = url.hostname.replace(/^\[|\]$/g, "");
   const tls = options.caCerts === undefined ? {} : { caCerts: options.caCerts };
+  const connect = async () => {
+    const connection = await Deno.connect({ hostname, port });
+    connection.setNoDelay(true);
+    return connection;
+  };
+  const connectTls = () => Deno.connectTls({ hostname, port, ...tls });
   switch (url.protocol) {
-    case "tcp:": {
-      const connection = await Deno.connect({ hostname, port });
-      connection.setNoDelay(true);
-      return connection;
-    }
+    case "tcp:":
+      return await connect();
     case "tls:":
-      return await Deno.connectTls({ hostname, port, ...tls });
+      return await connectTls();
     case "http:":
-      return await leaveHttp(() => Deno.connect({ hostname, port }), url);
+      return await leaveHttp(connect, url);
     case "https:":
-      return await leaveHttp(() => Deno.connectTls({ hostname, port, ...tls }), url);
+      return await leaveHttp(connectTls, url);
     default:
       throw new RpcError(
         "invalid_argument",

@@ -12,16 +12,24 @@ export interface ErrorData {
 
 const MAX_CAUSES = 8;
 const MAX_TEXT = 10_000;
+/** An object that is thrown may contain errors, which are printed with their stacks. */
+const STACK_LINES = /\n +at .*/g;
 
 /** Describes what was thrown, without its stack. */
 export function describeError(error: unknown, causes = MAX_CAUSES): ErrorData {
   if (!(error instanceof Error)) {
     return {
       name: "Error",
-      message: shorten(typeof error === "string" ? error : Deno.inspect(error)),
+      message: shorten(
+        typeof error === "string" ? error : Deno.inspect(error).replace(STACK_LINES, ""),
+      ),
     };
   }
-  const data: ErrorData = { name: shorten(error.name), message: shorten(error.message) };
+  // A subclass that sets no `name` inherits "Error".
+  const name = error.name === "Error" && !Object.hasOwn(error, "name")
+    ? error.constructor.name || "Error"
+    : String(error.name);
+  const data: ErrorData = { name: shorten(name), message: shorten(String(error.message)) };
   const { code } = error as { code?: unknown };
   if (typeof code === "string" || typeof code === "number") data.code = code;
   if (error instanceof RpcError) data.notStarted = error.notStarted;

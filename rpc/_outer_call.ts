@@ -1,21 +1,36 @@
 import { createStub } from "./_stub.ts";
+import { eitherSignal } from "./_wait.ts";
 import { type CallOwner, RpcCall } from "./rpc_call.ts";
+import { RpcError } from "./rpc_error.ts";
 
-type Methods = Record<string, (...args: unknown[]) => unknown>;
+type Methods = Record<string, (...args: unknown[]) => RpcCall<unknown>>;
 
-/** A call whose result another promise gives. */
+/** A call that takes several steps. `run` gets a signal that aborts with `cancel()` or the caller's own signal. */
 export function outerCall(
-  result: Promise<unknown>,
-  cancel: (reason: unknown) => void,
+  signal: AbortSignal | undefined,
+  run: (signal: AbortSignal) => Promise<unknown>,
 ): RpcCall<unknown> {
-  const call = new RpcCall<unknown>((resolve) => resolve(result));
+  const controller = new AbortController();
+  const call = new RpcCall<unknown>((resolve) => resolve(run(eitherSignal(controller, signal))));
   call.owner = {
-    cancel: (_call, reason) => cancel(reason),
-    // The object is not on its way on one connection: its methods are called when it has come.
-    pipeline: (own) =>
-      createStub((method) => (...args) =>
-        own.then((object) => (object as Methods)[method]!(...args))
-      ),
+    cancel: (_call, reason) =>
+      controller.abort(reason ?? new RpcError("canceled", "The call was given up")),
+    pipeline: (own) => createStub((method) => (...args) => callOnResult(own, method, args)),
   } satisfies CallOwner;
   return call;
+}
+
+/** Calls a method of the object that another call returns, once that has arrived. */
+export function callOnResult(
+  source: RpcCall<unknown>,
+  method: string,
+  args: unknown[],
+): RpcCall<unknown> {
+  return outerCall(undefined, async (signal) => {
+    const object = await source as Methods;
+    signal.throwIfAborted();
+    const call = object[method]!(...args);
+    signal.addEventListener("abort", () => call.cancel(signal.reason));
+    return await call;
+  });
 }

@@ -3,6 +3,7 @@ import {
   CallFlag,
   isStream,
   MAGIC,
+  MAX_NAME_BYTES,
   Refusal,
   Release,
   ResultKind,
@@ -48,17 +49,21 @@ export interface ServerHost {
 interface KnownMethod {
   readonly service: string;
   readonly method: string;
-  readonly bound: BoundMethod | undefined;
+  bound: BoundMethod | undefined;
   readonly request: CodecMessage;
   readonly response: CodecMessage;
 }
 
 const NO_METADATA: Readonly<Record<string, string>> = Object.freeze({});
 const MAX_METHODS = 4_096;
+/** Streams and references stand among the first so many arguments. */
+const MAX_SPECIAL_ARGUMENTS = 256;
 
 class ServerCall implements RpcContext, Deadline {
   args: unknown[] = [];
   metadata: Readonly<Record<string, string>> = NO_METADATA;
+  /** Whether the method itself was entered. */
+  started = false;
   ended = false;
   deadlineMs = Infinity;
   startMs = 0;
@@ -100,9 +105,23 @@ class ServerCall implements RpcContext, Deadline {
   /** Tells the method that nobody waits any more. */
   abort(reason: RpcError): void {
     this.ended = true;
+    this.kept?.reject(reason);
     this.#controller?.abort(reason);
     this.sender?.stop();
     for (const receiver of this.receivers?.values() ?? []) receiver.end(true, reason);
+  }
+
+  /** Runs the method with this call as its context. */
+  invoke({ run, target }: BoundMethod): unknown {
+    // An interceptor may have waited beyond the end of the call.
+    if (this.ended) this.signal.throwIfAborted();
+    this.started = true;
+    const before = enterContext(this);
+    try {
+      return run.apply(target, this.args);
+    } finally {
+      enterContext(before);
+    }
   }
 
   expire(): void {
@@ -114,6 +133,7 @@ class ServerCall implements RpcContext, Deadline {
 export class ServerConnection implements FrameHandler, StreamHost {
   readonly channel: FrameChannel;
   readonly remoteAddr: Deno.Addr | undefined;
+  readonly pausesReading = true;
   codec!: RpcCodec;
   /** A client passes over what is too large for it, and says so to its caller. */
   readonly maxMessageBytes = Infinity;
@@ -125,6 +145,8 @@ export class ServerConnection implements FrameHandler, StreamHost {
   readonly #kept = new Map<number, Promise<unknown>>();
   readonly #objects = new Map<number, RpcTarget>();
   #lastObject = 0;
+  /** Methods that have not returned, including those of cancelled calls. */
+  #unsettled = 0;
   /** Calls that came, until none are taken any more. */
   #taken = 0;
   #draining = false;
@@ -139,6 +161,11 @@ export class ServerConnection implements FrameHandler, StreamHost {
   /** Calls that run. */
   get active(): number {
     return this.#calls.size;
+  }
+
+  /** Looks up the methods again after the server's services have changed. */
+  rebind(): void {
+    for (const known of this.#methods) known.bound = this.#host.find(known.service, known.method);
   }
 
   /** Serves until the connection ends. */
@@ -233,8 +260,8 @@ export class ServerConnection implements FrameHandler, StreamHost {
       case Frame.CANCEL: {
         const call = this.#calls.get(id);
         if (call !== undefined) {
-          this.#forget(call, true);
           call.abort(new RpcError("canceled", "The client gave up"));
+          this.#forget(call, true);
         }
         return;
       }
@@ -273,7 +300,7 @@ export class ServerConnection implements FrameHandler, StreamHost {
     );
     const call = this.#calls.get(id);
     if (type === Frame.CALL) sendError(this.channel, Frame.ERROR, id, error);
-    else if (call !== undefined) this.#fail(call, error);
+    else if (call !== undefined) this.#interrupt(call, error);
   }
 
   #release(id: number, kind: number): void {
@@ -292,17 +319,19 @@ export class ServerConnection implements FrameHandler, StreamHost {
       sendError(this.channel, Frame.ERROR, id, error);
       return;
     }
+    if (this.#calls.has(id)) throw new RpcError("protocol", `The call id ${id} is in use`);
     this.#taken = (this.#taken + 1) >>> 0;
     let call: ServerCall | undefined;
     let waits: (() => Promise<void>) | undefined;
     try {
       const flags = reader.buf[reader.skip(1)]!;
       let timeoutMs = flags & CallFlag.TIMEOUT ? reader.varint() : Infinity;
-      const metadata = flags & CallFlag.METADATA ? readMetadata(reader) : NO_METADATA;
+      const metadata = flags & CallFlag.METADATA ? readMessagePack(reader) : undefined;
       const source = flags & (CallFlag.OBJECT | CallFlag.RESULT) ? reader.varint() : -1;
       const known = source < 0 ? this.#known(reader) : this.#nameOfObject(reader);
       call = new ServerCall(this, id, known);
-      call.metadata = metadata;
+      // Checked after the method's number is known, which later calls rely on.
+      if (metadata !== undefined) call.metadata = checkMetadata(metadata);
       const target = source < 0
         ? undefined
         : flags & CallFlag.OBJECT
@@ -315,7 +344,9 @@ export class ServerConnection implements FrameHandler, StreamHost {
           notStarted: true,
         });
       }
-      if (this.#calls.size >= this.#host.limits.callsPerConnection) {
+      const { callsPerConnection } = this.#host.limits;
+      // Cancelling frees a call's place, but a method may ignore its signal and go on.
+      if (this.#calls.size >= callsPerConnection || this.#unsettled >= 2 * callsPerConnection) {
         throw new RpcError("overloaded", "Too many calls run at once", { notStarted: true });
       }
       if (flags & CallFlag.KEEP) this.#keep(call);
@@ -353,7 +384,7 @@ export class ServerConnection implements FrameHandler, StreamHost {
     if (index !== this.#methods.length || index >= MAX_METHODS) {
       throw new RpcError("protocol", "A method has a number that is not the next one");
     }
-    const name = reader.text(reader.varint());
+    const name = readName(reader);
     const dot = name.lastIndexOf(".");
     const service = name.slice(0, Math.max(0, dot));
     const method = name.slice(dot + 1);
@@ -364,7 +395,7 @@ export class ServerConnection implements FrameHandler, StreamHost {
 
   /** The name of a method of an object; which one it is shows when the object is there. */
   #nameOfObject(reader: ByteReader): KnownMethod {
-    return knownMethod("", reader.text(reader.varint()), undefined);
+    return knownMethod("", readName(reader), undefined);
   }
 
   #readArguments(reader: ByteReader, known: KnownMethod): unknown[] {
@@ -382,6 +413,11 @@ export class ServerConnection implements FrameHandler, StreamHost {
       const index = reader.varint();
       const kind = reader.varint();
       const number = reader.varint();
+      if (index >= MAX_SPECIAL_ARGUMENTS || places.has(index)) {
+        throw new RpcError("invalid_argument", "The call has too many arguments", {
+          notStarted: true,
+        });
+      }
       if (kind === Special.STREAM) {
         const message = { ...call.known.request, kind: "request" as const };
         call.receivers ??= new Map();
@@ -433,7 +469,6 @@ export class ServerConnection implements FrameHandler, StreamHost {
         bound = { target: target as object, run, schema: undefined, latencies };
       }
       if (call.ended) return;
-      this.#calls.delete(call.id);
       this.#start(call, bound!);
     } catch (error) {
       this.#fail(call, error);
@@ -450,8 +485,8 @@ export class ServerConnection implements FrameHandler, StreamHost {
     try {
       if (bound.schema !== undefined) call.args = checkArguments(bound.schema, call);
       result = intercept === undefined
-        ? bound.run.apply(bound.target, call.args)
-        : intercept(call, () => bound.run.apply(bound.target, call.args));
+        ? call.invoke(bound)
+        : intercept(call, () => call.invoke(bound));
     } catch (error) {
       this.#fail(call, error);
       return;
@@ -463,10 +498,14 @@ export class ServerConnection implements FrameHandler, StreamHost {
       return;
     }
     this.#register(call);
-    (result as PromiseLike<unknown>).then(
-      (value) => this.#finish(call, value),
-      (error) => this.#fail(call, error),
-    );
+    this.#unsettled++;
+    (result as PromiseLike<unknown>).then((value) => {
+      this.#unsettled--;
+      this.#finish(call, value);
+    }, (error) => {
+      this.#unsettled--;
+      this.#fail(call, error);
+    });
   }
 
   #register(call: ServerCall): void {
@@ -479,11 +518,21 @@ export class ServerConnection implements FrameHandler, StreamHost {
   expire(call: ServerCall): void {
     if (call.ended) return;
     const error = new RpcError("timeout", `${call.service}.${call.method} took too long`);
-    this.#fail(call, error);
+    this.#interrupt(call, error);
+  }
+
+  /** Fails a call whose method still runs. Its argument streams throw: they must not look complete. */
+  #interrupt(call: ServerCall, error: RpcError): void {
     call.abort(error);
+    this.#forget(call, true);
+    sendError(this.channel, Frame.ERROR, call.id, error);
   }
 
   #fail(call: ServerCall, error: unknown): void {
+    if (call.started && error instanceof RpcError && error.notStarted) {
+      // That was true of a call which the method made; this one must not be repeated.
+      error = new RpcError(error.code, error.message, { cause: error.cause });
+    }
     call.kept?.reject(error);
     if (call.ended) return;
     this.#forget(call, true);
@@ -506,13 +555,16 @@ export class ServerConnection implements FrameHandler, StreamHost {
   }
 
   #finish(call: ServerCall, value: unknown): void {
-    call.kept?.resolve(value);
-    if (call.ended) return;
-    if (this.channel.closed) return;
+    if (call.ended || this.channel.closed) return discard(value);
     if (isStream(value)) {
+      // The client and a pipelined call would each get a part of the items.
+      call.kept?.reject(
+        new RpcError("invalid_argument", "Await a stream before passing it to another call"),
+      );
       this.#sendStream(call, value);
       return;
     }
+    call.kept?.resolve(value);
     const { channel } = this;
     const start = channel.begin(Frame.RESULT, call.id);
     try {
@@ -537,6 +589,7 @@ export class ServerConnection implements FrameHandler, StreamHost {
 
   #hold(target: RpcTarget): number {
     if (this.#objects.size >= this.#host.limits.objectsPerConnection) {
+      dispose(target);
       throw new RpcError("overloaded", "Too many objects are held");
     }
     this.#objects.set(++this.#lastObject, target);
@@ -570,8 +623,13 @@ function knownMethod(
   };
 }
 
-function readMetadata(reader: ByteReader): Readonly<Record<string, string>> {
-  const metadata = readMessagePack(reader);
+function readName(reader: ByteReader): string {
+  const length = reader.varint();
+  if (length > MAX_NAME_BYTES) throw new RpcError("protocol", "A method's name is too long");
+  return reader.text(length);
+}
+
+function checkMetadata(metadata: unknown): Readonly<Record<string, string>> {
   const valid = typeof metadata === "object" && metadata !== null &&
     Object.values(metadata).every((value) => typeof value === "string");
   if (!valid) throw new RpcError("invalid_argument", "The metadata is not a map of texts");
@@ -602,6 +660,12 @@ function notHeld(): RpcError {
   return new RpcError("not_found", "The object was released, or the call that made it is over", {
     notStarted: true,
   });
+}
+
+/** Frees a result that nobody waits for. */
+function discard(value: unknown): void {
+  if (value instanceof RpcTarget) dispose(value);
+  else if (value instanceof ReadableStream) value.cancel().catch(() => {});
 }
 
 function dispose(target: RpcTarget): void {

@@ -1,6 +1,7 @@
 import type { ByteReader } from "./_byte_reader.ts";
 import { Frame, type FrameChannel } from "./_channel.ts";
 import { describeError, restoreError } from "./_errors.ts";
+import { Queue } from "./_queue.ts";
 import { type CodecMessage, readValue, type RpcCodec, writeValue } from "./codec.ts";
 import { enterContext, type RpcContext } from "./context.ts";
 import { readMessagePack, writeMessagePack } from "./message_pack.ts";
@@ -131,7 +132,7 @@ export class StreamSender {
 
   /** The consumer took so many bytes. */
   credit(sizeBytes: number): void {
-    this.#creditBytes += sizeBytes;
+    this.#creditBytes = Math.min(WINDOW_BYTES, this.#creditBytes + sizeBytes);
     this.#wakeUp();
   }
 
@@ -165,9 +166,8 @@ export class StreamReceiver implements AsyncIterableIterator<unknown> {
   readonly #id: number;
   readonly #stream: number;
   readonly #message: CodecMessage;
-  readonly #onEnd: () => void;
-  #items: Item[] = [];
-  #head = 0;
+  readonly #onEnd: (() => void)[];
+  readonly #items = new Queue<Item>();
   #heldBytes = 0;
   #takenBytes = 0;
   #ended = false;
@@ -186,7 +186,13 @@ export class StreamReceiver implements AsyncIterableIterator<unknown> {
     this.#id = id;
     this.#stream = stream;
     this.#message = message;
-    this.#onEnd = onEnd;
+    this.#onEnd = [onEnd];
+  }
+
+  /** Calls back when no more items will arrive; at once if that is so already. */
+  whenEnded(callback: () => void): void {
+    if (this.#ended) callback();
+    else this.#onEnd.push(callback);
   }
 
   /** Takes the content of an item. */
@@ -214,7 +220,7 @@ export class StreamReceiver implements AsyncIterableIterator<unknown> {
     this.#ended = true;
     this.#failed = failed;
     this.#error = error;
-    this.#onEnd();
+    for (const callback of this.#onEnd) callback();
     for (const waiting of this.#waiting.splice(0)) {
       this.#last().then(waiting.resolve, waiting.reject);
     }
@@ -239,12 +245,8 @@ export class StreamReceiver implements AsyncIterableIterator<unknown> {
   }
 
   next(): Promise<IteratorResult<unknown>> {
-    if (this.#head < this.#items.length) {
-      const { value, size } = this.#items[this.#head++]!;
-      if (this.#head === this.#items.length) {
-        this.#items = [];
-        this.#head = 0;
-      }
+    if (this.#items.length > 0) {
+      const { value, size } = this.#items.shift()!;
       this.#heldBytes -= size;
       this.#took(size);
       return Promise.resolve({ done: false, value });
@@ -256,8 +258,7 @@ export class StreamReceiver implements AsyncIterableIterator<unknown> {
   }
 
   return(value?: unknown): Promise<IteratorResult<unknown>> {
-    this.#items = [];
-    this.#head = 0;
+    this.#items.clear();
     if (!this.#ended) {
       const { channel } = this.#host;
       if (!channel.closed) {

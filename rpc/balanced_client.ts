@@ -1,14 +1,17 @@
 import { isStream } from "./_call_frame.ts";
 import { Latencies } from "./_latencies.ts";
 import { outerCall } from "./_outer_call.ts";
+import { CALL_OPTIONS, checkOptions, CLIENT_OPTIONS, pickOptions } from "./_options.ts";
+import { Resolution } from "./_resolution.ts";
+import { StreamReceiver } from "./_streams.ts";
 import { createStub } from "./_stub.ts";
+import { connectedWithin, eitherSignal, wait } from "./_wait.ts";
 import { type BalancePolicy, type Candidate, powerOfTwo } from "./balance.ts";
 import { CircuitBreaker, type CircuitBreakerOptions } from "./circuit_breaker.ts";
 import { type CallOptions, RpcClient, type RpcClientOptions } from "./client.ts";
 import type { Endpoint, Resolver } from "./endpoint.ts";
 import { OutlierEjection, type OutlierEjectionOptions } from "./outlier_ejection.ts";
 import type { Remote } from "./remote.ts";
-import { staticResolver, wait } from "./resolvers.ts";
 import { backoffMs, type BackoffOptions, RetryBudget, type RetryBudgetOptions } from "./retry.ts";
 import type { RpcCall } from "./rpc_call.ts";
 import { RpcError } from "./rpc_error.ts";
@@ -63,19 +66,20 @@ class Member implements Candidate {
   readonly breaker: CircuitBreaker;
   readonly #options: RpcClientOptions;
   #client: Promise<RpcClient> | undefined;
+  /** The client once it has connected. */
+  connected: RpcClient | undefined;
   #retired = false;
 
-  constructor(endpoint: Endpoint, options: BalancedClientOptions) {
+  constructor(endpoint: Endpoint, options: BalancedClientOptions, closing: AbortSignal) {
     this.endpoint = endpoint;
     this.breaker = new CircuitBreaker(options.circuitBreaker);
-    const { signal: _, ...rest } = options;
-    this.#options = rest;
+    this.#options = { ...pickOptions(options, CLIENT_OPTIONS), signal: closing };
   }
 
   client(): Promise<RpcClient> {
     if (this.#client === undefined) {
       this.#client = RpcClient.connect(this.endpoint.url, this.#options);
-      this.#client.catch(() => this.#client = undefined);
+      this.#client.then((client) => this.connected = client, () => this.#client = undefined);
     }
     return this.#client;
   }
@@ -109,7 +113,45 @@ interface Attempt {
 /** Calls between two looks at how long they take. */
 const WINDOW_CALLS = 1_000;
 const MIN_SAMPLES = 20;
-const REFRESH_PAUSE_MS = 1_000;
+const OPTIONS = [
+  ...CLIENT_OPTIONS,
+  "policy",
+  "idempotent",
+  "retries",
+  "retryBudget",
+  "backoff",
+  "hedging",
+  "circuitBreaker",
+  "outlierEjection",
+  "refreshMs",
+] as const;
+const BALANCED_CALL_OPTIONS = [...CALL_OPTIONS, "key"] as const;
+
+/** Calls that compete: the first success cancels the others, but not its own stream. */
+class Race {
+  readonly calls: Promise<unknown>[] = [];
+  readonly #losers = new Set<AbortController>();
+  #won = false;
+
+  constructor(readonly signal: AbortSignal | undefined) {}
+
+  add(call: (signal: AbortSignal) => Promise<unknown>): void {
+    const controller = new AbortController();
+    this.#losers.add(controller);
+    const result = call(eitherSignal(controller, this.signal));
+    result.then(() => {
+      if (!this.#won) this.#losers.delete(controller);
+      this.#won = true;
+    }, () => {});
+    this.calls.push(result);
+  }
+
+  cancelLosers(): void {
+    for (const loser of this.#losers) {
+      loser.abort(new RpcError("canceled", "Another call was faster"));
+    }
+  }
+}
 
 /**
  * Calls a service that runs in several places: chooses one for each call, tries another one where that is safe, and rests those that
@@ -130,7 +172,7 @@ const REFRESH_PAUSE_MS = 1_000;
  */
 export class BalancedClient implements AsyncDisposable {
   readonly #options: BalancedClientOptions;
-  readonly #resolver: Resolver;
+  readonly #resolution: Resolution;
   readonly #policy: BalancePolicy;
   readonly #retryBudget: RetryBudget;
   readonly #hedgeBudget: RetryBudget;
@@ -139,14 +181,16 @@ export class BalancedClient implements AsyncDisposable {
   readonly #closing = new AbortController();
   readonly #members = new Map<string, Member>();
   #list: Member[] = [];
-  #watching: Promise<void> = Promise.resolve();
-  #refreshing: Promise<void> | undefined;
-  #refreshedMs = -Infinity;
   #latencies = new Latencies();
   #lastDelayMs: number | undefined;
 
-  private constructor(resolver: Resolver, options: BalancedClientOptions) {
-    this.#resolver = resolver;
+  private constructor(
+    endpoints: Resolver | readonly (string | Endpoint)[],
+    options: BalancedClientOptions,
+  ) {
+    checkOptions("BalancedClient", options, OPTIONS);
+    const signal = eitherSignal(this.#closing, options.signal);
+    this.#resolution = new Resolution(endpoints, signal, (found) => this.#update(found));
     this.#options = options;
     this.#policy = options.policy ?? powerOfTwo();
     this.#retryBudget = new RetryBudget(options.retryBudget);
@@ -168,11 +212,9 @@ export class BalancedClient implements AsyncDisposable {
     endpoints: Resolver | readonly (string | Endpoint)[],
     options: BalancedClientOptions = {},
   ): Promise<BalancedClient> {
-    const resolver = "resolve" in endpoints ? endpoints : staticResolver(endpoints);
-    const client = new BalancedClient(resolver, options);
+    const client = new BalancedClient(endpoints, options);
     options.signal?.throwIfAborted();
-    client.#update(await resolver.resolve(options.signal ?? client.#closing.signal));
-    client.#watching = client.#watch();
+    await client.#resolution.start(options.refreshMs);
     options.signal?.addEventListener("abort", () => void client.close(), {
       once: true,
       signal: client.#closing.signal,
@@ -185,35 +227,6 @@ export class BalancedClient implements AsyncDisposable {
     return this.#usable().map((member) => member.endpoint);
   }
 
-  async #watch(): Promise<void> {
-    const { signal } = this.#closing;
-    while (!signal.aborted) {
-      try {
-        for await (const endpoints of this.#resolver.watch?.(signal) ?? []) {
-          if (signal.aborted) return;
-          this.#update(endpoints);
-        }
-      } catch {
-        // The last list is better than none.
-      }
-      await wait(this.#options.refreshMs ?? 30_000, signal);
-      if (!signal.aborted) await this.#refresh();
-    }
-  }
-
-  /** Asks the resolver again, once a second at most. */
-  #refresh(): Promise<void> {
-    if (
-      this.#refreshing === undefined && performance.now() - this.#refreshedMs > REFRESH_PAUSE_MS
-    ) {
-      this.#refreshedMs = performance.now();
-      this.#refreshing = this.#resolver.resolve(this.#closing.signal)
-        .then((endpoints) => this.#update(endpoints), () => {})
-        .finally(() => this.#refreshing = undefined);
-    }
-    return this.#refreshing ?? Promise.resolve();
-  }
-
   #update(endpoints: readonly Endpoint[]): void {
     const urls = new Set(endpoints.map((endpoint) => endpoint.url));
     for (const [url, member] of this.#members) {
@@ -224,7 +237,7 @@ export class BalancedClient implements AsyncDisposable {
     for (const endpoint of endpoints) {
       const known = this.#members.get(endpoint.url);
       if (known === undefined) {
-        this.#members.set(endpoint.url, new Member(endpoint, this.#options));
+        this.#members.set(endpoint.url, new Member(endpoint, this.#options, this.#closing.signal));
       } else known.endpoint = endpoint;
     }
     this.#outliers.keep(urls);
@@ -268,21 +281,16 @@ export class BalancedClient implements AsyncDisposable {
 
   /** Calls a method by its full name, `Service.method`. */
   call(name: string, args: unknown[] = [], options: BalancedCallOptions = {}): RpcCall<unknown> {
-    const controller = new AbortController();
-    const signal = options.signal === undefined
-      ? controller.signal
-      : AbortSignal.any([options.signal, controller.signal]);
+    return outerCall(
+      options.signal,
+      (signal) => this.#run(this.#attempt(name, args, { ...options, signal })),
+    );
+  }
+
+  #attempt(name: string, args: unknown[], options: BalancedCallOptions): Attempt {
+    checkOptions("a call", options, BALANCED_CALL_OPTIONS);
     const timeoutMs = options.timeoutMs ?? this.#options.timeoutMs ?? Infinity;
-    const attempt: Attempt = {
-      name,
-      args,
-      options: { ...options, signal },
-      tried: new Set(),
-      deadlineMs: performance.now() + timeoutMs,
-    };
-    return outerCall(this.#run(attempt), (reason) => {
-      controller.abort(reason ?? new RpcError("canceled", "The call was given up"));
-    });
+    return { name, args, options, tried: new Set(), deadlineMs: performance.now() + timeoutMs };
   }
 
   async #run(attempt: Attempt): Promise<unknown> {
@@ -319,7 +327,8 @@ export class BalancedClient implements AsyncDisposable {
     member.breaker.begin();
     const startMs = performance.now();
     try {
-      const client = await member.client();
+      const client = member.connected ??
+        await connectedWithin(member.client(), attempt.deadlineMs - startMs, signal);
       signal.throwIfAborted();
       const timeoutMs = attempt.deadlineMs - performance.now();
       const value = await client.call(attempt.name, attempt.args, {
@@ -327,6 +336,11 @@ export class BalancedClient implements AsyncDisposable {
         signal,
         timeoutMs,
       });
+      if (value instanceof StreamReceiver) {
+        // A stream is load, and keeps a retired endpoint connected, until it ends.
+        member.active++;
+        value.whenEnded(() => member.done());
+      }
       this.#measure(performance.now() - startMs);
       member.breaker.succeeded();
       this.#outliers.add(url, false);
@@ -339,7 +353,7 @@ export class BalancedClient implements AsyncDisposable {
         if (failed) member.breaker.failed();
         else member.breaker.succeeded();
         this.#outliers.add(url, failed);
-        if (failed && error.code === "unavailable") void this.#refresh();
+        if (failed && error.code === "unavailable") void this.#resolution.refresh();
       }
       throw error;
     } finally {
@@ -360,10 +374,12 @@ export class BalancedClient implements AsyncDisposable {
     const { maxCalls = 2 } = hedging;
     const delayMs = hedging.delayMs ?? this.#lastDelayMs ??
       (this.#latencies.calls < MIN_SAMPLES ? undefined : this.#latencies.quantileMs(0.95));
-    const controller = new AbortController();
-    const signal = AbortSignal.any([attempt.options.signal!, controller.signal]);
+    const signal = attempt.options.signal!;
+    const race = new Race(signal);
+    const { calls } = race;
+    const send = (own: AbortSignal) => this.#once(this.#pick(attempt), attempt, own);
     this.#hedgeBudget.deposit();
-    const calls = [this.#once(this.#pick(attempt), attempt, signal)];
+    race.add(send);
     try {
       while (delayMs !== undefined && calls.length < Math.min(maxCalls, this.#list.length)) {
         const late = Symbol();
@@ -373,26 +389,25 @@ export class BalancedClient implements AsyncDisposable {
           wait(delayMs, AbortSignal.any([signal, timer.signal])).then(() => late),
         ]).finally(() => timer.abort());
         if (first !== late) return first;
-        if (signal.aborted) break;
+        if (signal.aborted || this.#usable().length === 0) break;
         // Without budget the call waits once more: what there is goes to those that are late the longest.
         if (!this.#hedgeBudget.withdraw()) continue;
-        calls.push(this.#once(this.#pick(attempt), attempt, signal));
+        race.add(send);
       }
       return await Promise.any(calls);
     } catch (error) {
       throw error instanceof AggregateError ? error.errors[0] : error;
     } finally {
-      controller.abort(new RpcError("canceled", "Another call was faster"));
-      for (const call of calls) call.catch(() => {});
+      race.cancelLosers();
     }
   }
 
+  /** For each endpoint, a function that calls it. */
   #toAll(
     name: string,
     args: unknown[],
     options: CallOptions,
-    signal: AbortSignal,
-  ): Promise<unknown>[] {
+  ): ((signal: AbortSignal) => Promise<unknown>)[] {
     if (this.#list.length === 0) {
       throw new RpcError("unavailable", `Cannot call ${name}: there are no endpoints`, {
         notStarted: true,
@@ -401,10 +416,8 @@ export class BalancedClient implements AsyncDisposable {
     if (args.some(isStream)) {
       throw new RpcError("invalid_argument", "A stream can't be sent to several endpoints");
     }
-    const deadlineMs = performance.now() +
-      (options.timeoutMs ?? this.#options.timeoutMs ?? Infinity);
-    const attempt: Attempt = { name, args, options, tried: new Set(), deadlineMs };
-    return this.#list.map((member) => this.#once(member, attempt, signal));
+    const attempt = this.#attempt(name, args, options);
+    return this.#list.map((member) => (signal) => this.#once(member, attempt, signal));
   }
 
   /**
@@ -417,9 +430,9 @@ export class BalancedClient implements AsyncDisposable {
     options: CallOptions = {},
   ): Promise<unknown[]> {
     const controller = new AbortController();
-    const signal = AbortSignal.any([controller.signal, ...options.signal ? [options.signal] : []]);
+    const signal = eitherSignal(controller, options.signal);
     try {
-      return await Promise.all(this.#toAll(name, args, options, signal));
+      return await Promise.all(this.#toAll(name, args, options).map((call) => call(signal)));
     } catch (error) {
       controller.abort(new RpcError("canceled", "Another endpoint failed", { cause: error }));
       throw error;
@@ -432,13 +445,9 @@ export class BalancedClient implements AsyncDisposable {
    * @throws {AggregateError} With all errors, if no endpoint succeeds.
    */
   async race(name: string, args: unknown[] = [], options: CallOptions = {}): Promise<unknown> {
-    const controller = new AbortController();
-    const signal = AbortSignal.any([controller.signal, ...options.signal ? [options.signal] : []]);
-    try {
-      return await Promise.any(this.#toAll(name, args, options, signal));
-    } finally {
-      controller.abort(new RpcError("canceled", "Another endpoint was faster"));
-    }
+    const race = new Race(options.signal);
+    for (const call of this.#toAll(name, args, options)) race.add(call);
+    return await Promise.any(race.calls).finally(() => race.cancelLosers());
   }
 
   /** Ends all connections; calls that run fail with `canceled`. */
@@ -446,7 +455,7 @@ export class BalancedClient implements AsyncDisposable {
     this.#closing.abort(new RpcError("canceled", "The client was closed"));
     await Promise.all(this.#list.map((member) => member.close()));
     this.#list = [];
-    await this.#watching;
+    await this.#resolution.finished;
   }
 
   /** The same as {@linkcode BalancedClient.close}. */

@@ -9,8 +9,10 @@ import {
 import { Deadlines } from "./_deadlines.ts";
 import { dial, type DialOptions } from "./_dial.ts";
 import { KeepAlive } from "./_keep_alive.ts";
+import { CALL_OPTIONS, checkOptions, CLIENT_OPTIONS } from "./_options.ts";
 import { outerCall } from "./_outer_call.ts";
 import { createStub } from "./_stub.ts";
+import { connectedWithin } from "./_wait.ts";
 import { DEFAULT_CODECS, type RpcCodec } from "./codec.ts";
 import type { RpcClientInterceptor, RpcClientRequest } from "./interceptors.ts";
 import type { Remote } from "./remote.ts";
@@ -63,6 +65,7 @@ export class RpcClient implements AsyncDisposable {
   #leaving = new Set<ClientConnection>();
   readonly #keepAlive: KeepAlive;
   #closed = false;
+  #stopConnecting: ((reason: RpcError) => void) | undefined;
   #removeAbort: (() => void) | undefined;
 
   private constructor(address: string, open: () => Promise<RpcStream>, options: RpcClientOptions) {
@@ -103,6 +106,7 @@ export class RpcClient implements AsyncDisposable {
   }
 
   static async #start(client: RpcClient): Promise<RpcClient> {
+    checkOptions("RpcClient", client.#options, CLIENT_OPTIONS);
     const { signal } = client.#options;
     signal?.throwIfAborted();
     if (signal !== undefined) {
@@ -127,6 +131,7 @@ export class RpcClient implements AsyncDisposable {
     const { connectTimeoutMs = 10_000, maxMessageBytes = 16_777_216 } = this.#options;
     const late = Promise.withResolvers<never>();
     late.promise.catch(() => {});
+    this.#stopConnecting = late.reject;
     const timer = setTimeout(() => {
       late.reject(
         new RpcError(
@@ -198,6 +203,7 @@ export class RpcClient implements AsyncDisposable {
   }
 
   #merge(options: CallOptions): CallOptions {
+    checkOptions("a call", options, CALL_OPTIONS);
     const { timeoutMs, metadata } = this.#options;
     const merged: CallOptions = { ...options };
     if (merged.timeoutMs === undefined && timeoutMs !== undefined) merged.timeoutMs = timeoutMs;
@@ -217,18 +223,16 @@ export class RpcClient implements AsyncDisposable {
       metadata: { ...options.metadata },
       timeoutMs: options.timeoutMs,
     };
-    let sent: RpcCall<unknown> | undefined;
-    const last = (): Promise<unknown> => {
-      const changed: CallOptions = { ...options, metadata: request.metadata };
-      if (request.timeoutMs === undefined) delete changed.timeoutMs;
-      else changed.timeoutMs = request.timeoutMs;
-      return sent = this.#send(name, request.args, changed);
-    };
-    const run = interceptors.reduceRight<() => Promise<unknown>>(
-      (next, interceptor) => async () => await interceptor(request, next),
-      last,
-    );
-    return outerCall(run(), (reason) => sent?.cancel(reason));
+    return outerCall(options.signal, (signal) => {
+      const last = (): Promise<unknown> => {
+        const { args, metadata, timeoutMs = Infinity } = request;
+        return this.#send(name, args, { signal, metadata, timeoutMs });
+      };
+      return interceptors.reduceRight<() => Promise<unknown>>(
+        (next, interceptor) => async () => await interceptor(request, next),
+        last,
+      )();
+    });
   }
 
   #send(name: MethodName, args: unknown[], options: CallOptions): RpcCall<unknown> {
@@ -238,7 +242,7 @@ export class RpcClient implements AsyncDisposable {
     }
     if (this.#closed) {
       const error = new RpcError("canceled", "The client was closed", { notStarted: true });
-      return outerCall(Promise.reject(error), () => {});
+      return outerCall(undefined, () => Promise.reject(error));
     }
     if (connection !== undefined) {
       // It ends when its last call has.
@@ -246,15 +250,15 @@ export class RpcClient implements AsyncDisposable {
       this.#leaving.add(connection);
       void connection.finished.then(() => this.#leaving.delete(connection));
     }
-    let sent: RpcCall<unknown> | undefined;
-    let givenUp: { reason: unknown } | undefined;
-    const result = this.#connect().then((fresh) => {
-      if (givenUp !== undefined) throw givenUp.reason;
-      return sent = fresh.call(name, args, options);
-    });
-    return outerCall(result, (reason) => {
-      if (sent !== undefined) sent.cancel(reason);
-      else givenUp = { reason: reason ?? new RpcError("canceled", "The call was given up") };
+    return outerCall(options.signal, async (signal) => {
+      const { timeoutMs = Infinity } = options;
+      const deadlineMs = performance.now() + timeoutMs;
+      const fresh = await connectedWithin(this.#connect(), timeoutMs, signal);
+      return await fresh.call(name, args, {
+        ...options,
+        signal,
+        timeoutMs: deadlineMs - performance.now(),
+      });
     });
   }
 
@@ -271,6 +275,7 @@ export class RpcClient implements AsyncDisposable {
     this.#removeAbort?.();
     this.#keepAlive.stop();
     const reason = new RpcError("canceled", "The client was closed");
+    this.#stopConnecting?.(reason);
     const connections = [this.#connection, ...this.#leaving];
     await Promise.all(connections.map((connection) => connection?.close(reason)));
     this.#deadlines.clear();

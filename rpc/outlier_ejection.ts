@@ -80,7 +80,8 @@ export class OutlierEjection {
         record.times = Math.max(0, record.times - 1);
         continue;
       }
-      if (out + 1 > this.#records.size * maxPart) break;
+      // One may always go, or a service with three endpoints could eject none.
+      if (maxPart === 0 || out > 0 && out + 1 > this.#records.size * maxPart) break;
       record.untilMs = now + ejectionMs * ++record.times;
       out++;
     }

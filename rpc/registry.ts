@@ -1,5 +1,6 @@
 import { App, bearerAuth, bodyLimit, type Context, type HttpServer, serve } from "../web/mod.ts";
 import { type Deadline, Deadlines } from "./_deadlines.ts";
+import { checkOptions, pickOptions } from "./_options.ts";
 import { checkEndpoint, type Endpoint } from "./endpoint.ts";
 import { checkedLimits } from "./limits.ts";
 
@@ -89,6 +90,8 @@ export class RpcRegistry implements AsyncDisposable {
   readonly #services = new Map<string, Service>();
   readonly #deadlines = new Deadlines(50);
   readonly #closing = new AbortController();
+  /** Tells clients that the registry has restarted, and may not know all endpoints yet. */
+  readonly #instance = crypto.randomUUID();
   #count = 0;
   // The wall clock only sets where revisions begin.
   #revision = Date.now();
@@ -96,6 +99,7 @@ export class RpcRegistry implements AsyncDisposable {
 
   /** Makes a registry that does not listen. */
   constructor(options: Pick<RpcRegistryOptions, "token" | "limits"> = {}) {
+    checkOptions("RpcRegistry", options, ["token", "limits"]);
     this.#limits = checkedLimits(DEFAULT_RPC_REGISTRY_LIMITS, options.limits);
     const app = new App();
     app.use((c, next) => refuseBrowsers(c) ?? next());
@@ -118,7 +122,8 @@ export class RpcRegistry implements AsyncDisposable {
    */
   // deno-lint-ignore require-await -- so that errors reject
   static async start(options: RpcRegistryOptions = {}): Promise<RpcRegistry> {
-    const registry = new RpcRegistry(options);
+    checkOptions("RpcRegistry", options, ["port", "hostname", "token", "limits", "signal"]);
+    const registry = new RpcRegistry(pickOptions(options, ["token", "limits"]));
     const { port = 9_999, hostname = "127.0.0.1" } = options;
     const server = serve({ port, hostname }, registry.fetch);
     registry.#server = server;
@@ -237,6 +242,7 @@ export class RpcRegistry implements AsyncDisposable {
         }
       });
     }
+    c.header("registry-instance", this.#instance);
     const after = c.query("after");
     if (after === undefined) return c.json(this.endpoints(name));
     const waitMs = Math.min(Number(c.query("waitMs") ?? 30_000), this.#limits.waitMs);

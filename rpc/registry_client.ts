@@ -1,6 +1,5 @@
+import { eitherSignal, wait } from "./_wait.ts";
 import { checkEndpoint, type Endpoint, type Resolver } from "./endpoint.ts";
-import type { ServiceEndpoints } from "./registry.ts";
-import { wait } from "./resolvers.ts";
 import { RpcError } from "./rpc_error.ts";
 
 /** Options for talking to an `RpcRegistry`. */
@@ -23,26 +22,45 @@ export interface Registration extends AsyncDisposable {
   close(): Promise<void>;
 }
 
+/** Options of {@linkcode registryResolver}. */
+export interface RegistryResolverOptions extends RegistryClientOptions {
+  /** How long known endpoints are kept after the registry restarts, so that they can register again, in milliseconds. @default {15000} */
+  restartGraceMs?: number;
+}
+
+/** How long the registry may take to respond, beyond the wait that a request asks for. */
+const RESPONSE_TIMEOUT_MS = 5_000;
+const LONG_POLL_MS = 30_000;
+
 async function ask(
   registry: string | URL,
   path: string,
-  options: RegistryClientOptions,
-  init: RequestInit,
-): Promise<Response> {
+  { token }: RegistryClientOptions,
+  { waitMs = 0, signal, ...init }: {
+    method?: string;
+    body?: string;
+    signal?: AbortSignal;
+    waitMs?: number;
+  },
+): Promise<{ text: string; headers: Headers }> {
   const url = new URL(path, String(registry).replace(/\/*$/, "/"));
-  const headers = new Headers(init.headers);
-  if (options.token !== undefined) headers.set("authorization", `Bearer ${options.token}`);
+  const headers: HeadersInit = token === undefined ? {} : { authorization: `Bearer ${token}` };
+  const timeout = new AbortController();
+  const timer = setTimeout(() => timeout.abort(), waitMs + RESPONSE_TIMEOUT_MS);
   let response: Response;
+  let text: string;
   try {
-    response = await fetch(url, { ...init, headers });
+    response = await fetch(url, { ...init, headers, signal: eitherSignal(timeout, signal) });
+    text = await response.text();
   } catch (cause) {
     throw new RpcError("unavailable", `The registry at ${url.host} can't be reached`, { cause });
+  } finally {
+    clearTimeout(timer);
   }
-  if (response.ok) return response;
-  const text = (await response.text()).trim().slice(0, 200);
+  if (response.ok) return { text, headers: response.headers };
   throw new RpcError(
     "unavailable",
-    `The registry at ${url.host} responds ${response.status}: ${text}`,
+    `The registry at ${url.host} responds ${response.status}: ${text.trim().slice(0, 200)}`,
   );
 }
 
@@ -67,17 +85,19 @@ export async function registerEndpoint(
   const body = JSON.stringify({ ...checked, ttlMs });
   const closing = new AbortController();
   const { signal } = closing;
+  // The registry may grant less than was asked for.
+  let grantedMs = ttlMs;
   const renew = async () => {
     for (const name of services) {
       const response = await ask(registry, pathOf(name), options, { method: "PUT", body, signal });
-      await response.body?.cancel();
+      grantedMs = Number(JSON.parse(response.text).ttlMs) || ttlMs;
     }
   };
   await renew();
   const renewing = (async () => {
     while (!signal.aborted) {
       // Three tries within a lease, and not all servers at the same moment.
-      await wait(ttlMs / 3 * (0.8 + Math.random() * 0.2), signal);
+      await wait(grantedMs / 3 * (0.8 + Math.random() * 0.2), signal);
       if (signal.aborted) return;
       await renew().catch((error) => signal.aborted || onError(error));
     }
@@ -88,35 +108,75 @@ export async function registerEndpoint(
     await renewing;
     const query = `?url=${encodeURIComponent(checked.url)}`;
     // A registry that is away forgets the endpoint by itself.
-    await Promise.allSettled(services.map(async (name) => {
-      const response = await ask(registry, pathOf(name) + query, options, { method: "DELETE" });
-      await response.body?.cancel();
-    }));
+    await Promise.allSettled(
+      services.map((name) => ask(registry, pathOf(name) + query, options, { method: "DELETE" })),
+    );
   };
   return { close, [Symbol.asyncDispose]: close };
+}
+
+/** Bridges a restart of the registry, which knows an endpoint again only after its next heartbeat. */
+class RestartGrace {
+  #instance: string | null = null;
+  #last: readonly Endpoint[] = [];
+  #unconfirmed: readonly Endpoint[] = [];
+  #untilMs = 0;
+
+  constructor(readonly graceMs: number) {}
+
+  /** The time until the list changes by itself. */
+  get remainingMs(): number {
+    return this.#unconfirmed.length === 0
+      ? Infinity
+      : Math.max(0, Math.ceil(this.#untilMs - performance.now()));
+  }
+
+  /** Adds to a registry's list the endpoints that it may not have heard from yet. */
+  complete(instance: string | null, listed: readonly Endpoint[]): readonly Endpoint[] {
+    if (instance !== this.#instance) {
+      this.#instance = instance;
+      this.#unconfirmed = this.#last;
+      this.#untilMs = performance.now() + this.graceMs;
+    }
+    const urls = new Set(listed.map(({ url }) => url));
+    this.#unconfirmed = this.remainingMs === 0
+      ? []
+      : this.#unconfirmed.filter(({ url }) => !urls.has(url));
+    return this.#last = [...listed, ...this.#unconfirmed];
+  }
 }
 
 /** The endpoints that an `RpcRegistry` knows for a service, with each change. While the registry is away the last list stays. */
 export function registryResolver(
   registry: string | URL,
   service: string,
-  options: RegistryClientOptions = {},
+  options: RegistryResolverOptions = {},
 ): Resolver {
-  const get = async (query: string, signal: AbortSignal): Promise<ServiceEndpoints> => {
-    const response = await ask(registry, pathOf(service) + query, options, { signal });
-    const { revision, endpoints } = await response.json();
-    return { revision: Number(revision), endpoints: (endpoints as unknown[]).map(checkEndpoint) };
+  const grace = new RestartGrace(options.restartGraceMs ?? 15_000);
+  const get = async (after: number, signal: AbortSignal) => {
+    const waitMs = after < 0 ? 0 : Math.min(LONG_POLL_MS, grace.remainingMs);
+    const query = after < 0 ? "" : `?after=${after}&waitMs=${waitMs}`;
+    const { text, headers } = await ask(registry, pathOf(service) + query, options, {
+      signal,
+      waitMs,
+    });
+    const { revision, endpoints } = JSON.parse(text);
+    return {
+      revision: Number(revision),
+      endpoints: grace.complete(headers.get("registry-instance"), endpoints.map(checkEndpoint)),
+    };
   };
   return {
-    resolve: async (signal) => (await get("", signal)).endpoints,
+    resolve: async (signal) => (await get(-1, signal)).endpoints,
     async *watch(signal) {
-      for (let revision = -1, failures = 0; !signal.aborted;) {
+      for (let revision = -1, failures = 0, last = ""; !signal.aborted;) {
         try {
-          const now = await get(revision < 0 ? "" : `?after=${revision}`, signal);
+          const now = await get(revision, signal);
           failures = 0;
-          if (now.revision === revision) continue;
           revision = now.revision;
-          yield now.endpoints;
+          const text = JSON.stringify(now.endpoints);
+          if (text !== last) yield now.endpoints;
+          last = text;
         } catch {
           if (signal.aborted) return;
           await wait(Math.min(10_000, 100 * 2 ** failures++) * (0.5 + Math.random() / 2), signal);

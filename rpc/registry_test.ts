@@ -48,8 +48,10 @@ Deno.test("a resolver watches the registry, and keeps the last list while it is 
     version: "1.2",
     metadata: { os: "linux" },
   };
-  const lease = await registerEndpoint(registry.url, ["Arith", "Text"], endpoint);
-  const resolver = registryResolver(registry.url, "Arith");
+  const lease = await registerEndpoint(registry.url, ["Arith", "Text"], endpoint, {
+    ttlMs: 600_000,
+  });
+  const resolver = registryResolver(registry.url, "Arith", { restartGraceMs: 500 });
   assertEquals(await resolver.resolve(never), [endpoint]);
   const stop = new AbortController();
   const changes = resolver.watch!(stop.signal)[Symbol.asyncIterator]();
@@ -60,10 +62,11 @@ Deno.test("a resolver watches the registry, and keeps the last list while it is 
   const later = changes.next();
   await registry.close();
   await assertRejects(() => resolver.resolve(never), RpcError, "can't be reached");
-  // A registry that starts anew knows nothing until the servers renew.
+  // A registry that starts anew knows nothing until the servers renew: they stay for a while.
   await using again = await RpcRegistry.start({ port: Number(port) });
   again.register("Arith", "tcp://c:1");
-  assertEquals((await later).value, [{ url: "tcp://c:1" }]);
+  assertEquals((await later).value, [{ url: "tcp://c:1" }, endpoint, { url: "tcp://b:1" }]);
+  assertEquals((await changes.next()).value, [{ url: "tcp://c:1" }]);
   stop.abort();
   await changes.return?.();
   await lease.close();

@@ -1,4 +1,7 @@
+import { wait } from "./_wait.ts";
 import { checkEndpoint, type Endpoint, type Resolver } from "./endpoint.ts";
+
+const SRV_ZERO_WEIGHT = 0.01;
 
 /** Endpoints that never change, as URLs or with more about them. */
 export function staticResolver(endpoints: readonly (string | Endpoint)[]): Resolver {
@@ -66,22 +69,9 @@ export function dnsResolver(name: string, options: DnsResolverOptions = {}): Res
       const lowest = Math.min(...records.map((record) => record.priority));
       return records.filter((record) => record.priority === lowest).map((record) => ({
         url: `tcp://${record.target.replace(/\.$/, "")}:${record.port}`,
-        weight: record.weight,
+        // In SRV records 0 means "no preference", not "no calls" (RFC 2782).
+        weight: record.weight || SRV_ZERO_WEIGHT,
       }));
     },
   };
-}
-
-/** Waits, at most until the signal aborts. */
-export function wait(timeMs: number, signal: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    if (signal.aborted) return resolve();
-    const done = () => {
-      clearTimeout(timer);
-      signal.removeEventListener("abort", done);
-      resolve();
-    };
-    const timer = setTimeout(done, timeMs);
-    signal.addEventListener("abort", done, { once: true });
-  });
 }

@@ -12,9 +12,10 @@ import {
 } from "./_server_connection.ts";
 import type { FrameChannel, RpcStream } from "./_channel.ts";
 import { KeepAlive } from "./_keep_alive.ts";
+import { checkOptions, pickOptions } from "./_options.ts";
 import { Refusal } from "./_call_frame.ts";
+import { MAX_TIMER_MS } from "./_wait.ts";
 import { DEFAULT_CODECS, type RpcCodec } from "./codec.ts";
-
 import type { RpcServerInterceptor } from "./interceptors.ts";
 import { checkedLimits, DEFAULT_RPC_SERVER_LIMITS, type RpcServerLimits } from "./limits.ts";
 import { RpcError } from "./rpc_error.ts";
@@ -82,6 +83,9 @@ export interface RpcServerStats {
   methods: Record<string, MethodStats>;
 }
 
+const SERVER_OPTIONS = ["services", "codecs", "interceptors", "limits", "log"] as const;
+const LISTEN_OPTIONS = ["port", "hostname", "path", "tls", "signal"] as const;
+
 interface Service {
   target: object;
   methods: ReadonlyMap<string, Method>;
@@ -131,6 +135,7 @@ export class RpcServer implements AsyncDisposable {
 
   /** Makes a server that does not listen yet. */
   constructor(options: RpcServerOptions = {}) {
+    checkOptions("RpcServer", options, SERVER_OPTIONS);
     const { codecs = DEFAULT_CODECS, interceptors = [] } = options;
     const limits = checkedLimits(DEFAULT_RPC_SERVER_LIMITS, options.limits);
     this.#log = options.log ?? (() => {});
@@ -161,8 +166,9 @@ export class RpcServer implements AsyncDisposable {
    * @throws {ListenError} If the port or path can't be had.
    */
   static async start(options: RpcServerOptions & RpcListenOptions = {}): Promise<RpcServer> {
-    const server = new RpcServer(options);
-    await server.listen(options);
+    checkOptions("RpcServer", options, [...SERVER_OPTIONS, ...LISTEN_OPTIONS]);
+    const server = new RpcServer(pickOptions(options, SERVER_OPTIONS));
+    await server.listen(pickOptions(options, LISTEN_OPTIONS));
     return server;
   }
 
@@ -182,6 +188,7 @@ export class RpcServer implements AsyncDisposable {
     if (!/^[\w$-]+(\.[\w$-]+)*$/.test(name)) {
       throw new RpcError("invalid_argument", `Cannot register '${name}': it is not a name`);
     }
+    checkOptions("register()", options, ["methods", "schemas"]);
     const methods = methodsOf(service, options.methods);
     const schemas = options.schemas ?? {};
     const missing = Object.keys(schemas).find((method) => !methods.has(method));
@@ -192,6 +199,7 @@ export class RpcServer implements AsyncDisposable {
       );
     }
     this.#services.set(name, { target: service, methods, schemas });
+    for (const connection of this.#connections) connection.rebind();
     return this;
   }
 
@@ -230,6 +238,10 @@ export class RpcServer implements AsyncDisposable {
   async listen(options: RpcListenOptions = {}): Promise<void> {
     if (this.#closing !== undefined) throw new RpcError("unavailable", "The server is closed");
     const { port = 0, hostname = "127.0.0.1", path, tls, signal } = options;
+    checkOptions("listen()", options, LISTEN_OPTIONS);
+    if (path !== undefined && tls !== undefined) {
+      throw new TypeError("Cannot use tls on a Unix socket");
+    }
     let listener: Deno.Listener;
     try {
       listener = path !== undefined
@@ -296,7 +308,7 @@ export class RpcServer implements AsyncDisposable {
     this.#keepAlive.start();
     const greeting = setTimeout(() => {
       if (!connection.greeted) connection.channel.close();
-    }, limits.handshakeTimeoutMs);
+    }, Math.min(limits.handshakeTimeoutMs, MAX_TIMER_MS));
     try {
       await connection.run();
     } catch (error) {
@@ -387,7 +399,7 @@ export class RpcServer implements AsyncDisposable {
     for (const listener of this.#listeners) listener.close();
     let timer: ReturnType<typeof setTimeout> | undefined;
     const patience = new Promise<void>((resolve) => {
-      timer = setTimeout(resolve, timeoutMs);
+      timer = setTimeout(resolve, Math.min(timeoutMs, MAX_TIMER_MS));
     });
     const drained = Promise.all([...this.#connections].map((connection) => connection.drain()));
     await Promise.race([drained, patience]);
