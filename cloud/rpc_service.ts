@@ -1,6 +1,7 @@
 import { join } from "@std/path";
 import { RpcRegistry } from "../rpc/mod.ts";
 import {
+  GRPC_HTTP2_LIMITS,
   GrpcError,
   GrpcServer,
   HealthImplementation,
@@ -77,7 +78,7 @@ class RpcService extends ManagedService {
       option: "--grpc-port",
       http2: http2({
         onStream: server.onStream,
-        limits: { streams: 1_000, idleTimeoutMs: Infinity },
+        limits: GRPC_HTTP2_LIMITS,
       }),
     };
     const listening = this.#listening = await listenHttp(context, choice, app.fetch);

@@ -123,7 +123,8 @@ function sample(message: MessageType, depth = 0): object | null {
 
 function describeMethod(method: MethodType): Record<string, unknown> {
   const { input, output, clientStreaming: isStream } = method;
-  const first = sample(input);
+  // A well-known type such as `Empty` is shown in its own form.
+  const first = sample(input) ?? (input.name === "Value" ? null : input.toJson({}));
   const request = JSON.stringify(isStream ? [first] : first, null, 2);
   const types = [...new Set([input, output])].map((type) => printDefinition(type));
   return {
@@ -203,7 +204,7 @@ async function call(
     `${what}, ${Math.round(performance.now() - start)} ms`;
   try {
     const given = JSON.parse(text);
-    const requests = (Array.isArray(given) ? given : [given]).map((one) =>
+    const requests = (method.clientStreaming && Array.isArray(given) ? given : [given]).map((one) =>
       method.input.fromJson(one)
     );
     await using channel = new GrpcChannel(target);
@@ -222,7 +223,9 @@ async function call(
     return { response: responses.join("\n") || "(no response)", outcome: outcomeOf("OK") };
   } catch (error) {
     const { message } = error as Error;
-    const what = error instanceof GrpcError ? `${statusName(error.code)}: ${message}` : message;
+    const what = error instanceof GrpcError
+      ? `${statusName(error.code)}: ${error.details}`
+      : message;
     return { response: responses.join("\n"), outcome: outcomeOf(what) };
   }
 }
@@ -256,7 +259,7 @@ export function rpcPage(open: () => OpenRpc | undefined): ConsolePage {
         };
         try {
           // Other servers are asked only if the registry has them.
-          const isOwn = server === "";
+          const isOwn = server === "" || server === `grpc://${current.address}`;
           if (!isOwn && !instances.some(({ url }) => url === server)) {
             return console.render(
               c,

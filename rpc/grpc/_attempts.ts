@@ -1,6 +1,7 @@
 /** Calls that are sent more than once: gRFC A6. */
 import type { CallOptions } from "./client_call.ts";
-import { pause } from "./_pause.ts";
+import { eitherSignal } from "../_wait.ts";
+import { deadlineOf } from "./_deadline.ts";
 import { Metadata } from "./metadata.ts";
 import type { MethodPolicy, ServiceConfig } from "./service_config.ts";
 import { GrpcError, type StatusObject } from "./status.ts";
@@ -9,7 +10,8 @@ import { GrpcError, type StatusObject } from "./status.ts";
 export type Attempt = (options: CallOptions) => Promise<unknown>;
 
 const PUSHBACK = "grpc-retry-pushback-ms";
-const PREVIOUS = "grpc-previous-rpc-attempts";
+/** The field that tells a server how many attempts came before. */
+export const PREVIOUS = "grpc-previous-rpc-attempts";
 
 /** Stops retries while too many calls fail. */
 export class Throttle {
@@ -29,6 +31,11 @@ export class Throttle {
   /** Counts a failure; returns whether there may be another try. */
   failed(): boolean {
     this.#tokens = Math.max(0, this.#tokens - 1);
+    return this.isOpen;
+  }
+
+  /** Whether there may be another attempt. */
+  get isOpen(): boolean {
     return this.#tokens > this.#maxTokens / 2 || this.#maxTokens === Infinity;
   }
 }
@@ -41,14 +48,14 @@ function pushbackOf(error: GrpcError): number | "never" | undefined {
 }
 
 /** The options of one of several attempts: its status is told by whoever decides that it counts. */
-function optionsOf(options: CallOptions, attempt: number, deadline: number | undefined): {
+function optionsOf(options: CallOptions, attempt: number, deadline: number): {
   own: CallOptions;
   tell: () => void;
 } {
   const told: (() => void)[] = [];
   const own: CallOptions = { ...options };
   delete own.timeoutMs;
-  if (deadline !== undefined) own.deadline = deadline;
+  own.deadline = deadline;
   const { onMetadata, onStatus } = options;
   if (onMetadata !== undefined) own.onMetadata = (found) => told.push(() => onMetadata(found));
   if (onStatus !== undefined) {
@@ -61,47 +68,22 @@ function optionsOf(options: CallOptions, attempt: number, deadline: number | und
   return { own, tell: () => told.forEach((each) => each()) };
 }
 
-function deadlineOf({ deadline, timeoutMs }: CallOptions): number | undefined {
-  if (deadline !== undefined) return Number(deadline);
-  return timeoutMs === undefined ? undefined : Date.now() + timeoutMs;
-}
-
-/** Makes a call as its policy says. */
-export async function callByPolicy(
-  attempt: Attempt,
-  { retry, hedging }: MethodPolicy,
+/** The wait before a call that has failed `failures` times is sent again, in milliseconds; `undefined` if it may not be. */
+export function retryDelayMs(
+  error: GrpcError,
+  failures: number,
+  retry: MethodPolicy["retry"],
   throttle: Throttle,
-  options: CallOptions,
-): Promise<unknown> {
-  if (hedging !== undefined) return await hedge(attempt, hedging, throttle, options);
-  if (retry === undefined) return await attempt(options);
-  const deadline = deadlineOf(options);
-  let backoffMs = retry.initialMs;
-  for (let count = 0;; count++) {
-    const { own, tell } = optionsOf(options, count, deadline);
-    try {
-      const response = await attempt(own);
-      throttle.succeeded();
-      tell();
-      return response;
-    } catch (error) {
-      const asked = error instanceof GrpcError ? pushbackOf(error) : undefined;
-      const mayRetry = error instanceof GrpcError && retry.codes.has(error.code) &&
-        throttle.failed() && asked !== "never" && count + 1 < retry.attempts;
-      const waitMs = typeof asked === "number" ? asked : Math.random() * backoffMs;
-      if (!mayRetry || options.signal?.aborted || Date.now() + waitMs >= (deadline ?? Infinity)) {
-        tell();
-        throw error;
-      }
-      // An abort ends the pause; the next attempt says so.
-      await pause(waitMs, options.signal).catch(() => {});
-      backoffMs = Math.min(retry.maxMs, backoffMs * retry.multiplier);
-    }
-  }
+): number | undefined {
+  if (retry === undefined || !retry.codes.has(error.code)) return undefined;
+  const asked = pushbackOf(error);
+  if (!throttle.failed() || asked === "never" || failures >= retry.attempts) return undefined;
+  return asked ??
+    Math.random() * Math.min(retry.maxMs, retry.initialMs * retry.multiplier ** (failures - 1));
 }
 
 /** Sends the call again each time it is late; the first response ends the others. */
-async function hedge(
+export async function hedge(
   attempt: Attempt,
   { attempts, delayMs, codes }: NonNullable<MethodPolicy["hedging"]>,
   throttle: Throttle,
@@ -109,14 +91,12 @@ async function hedge(
 ): Promise<unknown> {
   const deadline = deadlineOf(options);
   const done = new AbortController();
-  const signal = options.signal === undefined
-    ? done.signal
-    : AbortSignal.any([done.signal, options.signal]);
+  const signal = eitherSignal(done, options.signal);
   const { promise, resolve, reject } = Promise.withResolvers<unknown>();
   let sent = 0;
   let running = 0;
   let timer: ReturnType<typeof setTimeout> | undefined;
-  let isThrottled = false;
+  let isThrottled = !throttle.isOpen;
   const send = async () => {
     clearTimeout(timer);
     const { own, tell } = optionsOf({ ...options, signal }, sent++, deadline);
@@ -124,7 +104,6 @@ async function hedge(
     if (sent < attempts && !isThrottled) timer = setTimeout(send, delayMs);
     try {
       const response = await attempt(own);
-      throttle.succeeded();
       if (!done.signal.aborted) tell();
       resolve(response);
     } catch (error) {
@@ -132,9 +111,9 @@ async function hedge(
       if (done.signal.aborted) return;
       const isFatal = !(error instanceof GrpcError) || !codes.has(error.code);
       const asked = isFatal ? "never" : pushbackOf(error);
-      isThrottled ||= !throttle.failed() || asked === "never";
+      if (isFatal || !throttle.failed() || asked === "never") isThrottled = true;
+      clearTimeout(timer);
       if (!isFatal && !isThrottled && sent < attempts) {
-        clearTimeout(timer);
         timer = setTimeout(send, typeof asked === "number" ? asked : 0);
         return;
       }

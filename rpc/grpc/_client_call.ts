@@ -1,20 +1,26 @@
-/** One call as the client has it. */
+/**
+ * One call as the client has it. Until the response begins, the call may take several attempts
+ * (gRFC A6); what was sent is kept so long, and replayed for each.
+ */
 import {
   type HeaderField,
   type Http2Client,
   type Http2ClientStream,
   Http2Error,
-  type Http2ErrorCode,
 } from "../../web/http2/mod.ts";
-import type { Connector } from "./channel.ts";
-import type { CallOptions, ClientDuplexStream } from "./client_call.ts";
+import { MAX_TIMER_MS, wait } from "../_wait.ts";
+import { PREVIOUS, retryDelayMs, type Throttle } from "./_attempts.ts";
 import { ACCEPTED } from "./_compression.ts";
-import { formatTimeout, MAX_TIMER_MS } from "./_deadline.ts";
-import { frameMessage, MessageReader } from "./_framing.ts";
+import { deadlineOf, formatTimeout } from "./_deadline.ts";
+import { fieldOf, frameMessage, MessageReader } from "./_framing.ts";
+import { headError, localError, trailersError } from "./_response_status.ts";
+import type { Connector } from "./channel.ts";
+import type { CallOptions, ClientDuplexStream, ClientInterceptor } from "./client_call.ts";
 import type { GrpcLimits } from "./limits.ts";
 import { Metadata } from "./metadata.ts";
 import type { MethodDefinition } from "./service.ts";
-import { decodeDetails, GrpcError, status, type StatusCode, type StatusObject } from "./status.ts";
+import type { MethodPolicy } from "./service_config.ts";
+import { GrpcError, status, type StatusCode, type StatusObject } from "./status.ts";
 
 const CONTENT_TYPE: HeaderField = ["content-type", "application/grpc"];
 const TRAILERS: HeaderField = ["te", "trailers"];
@@ -22,188 +28,232 @@ const ACCEPT_ENCODING: HeaderField = ["grpc-accept-encoding", ACCEPTED];
 const USER_AGENT: HeaderField = ["user-agent", "grpc-groundwork/1"];
 /** How often a call is sent again that no server has seen. */
 const MAX_RESENDS = 3;
+/** How much of a stream of requests is kept for another attempt. */
+const MAX_REPLAY_BYTES = 262_144;
+const NO_BYTES = new Uint8Array(0);
 
-/** HTTP/2's errors as statuses: gRPC over HTTP2, "Errors". */
-const CODES: Partial<Record<Http2ErrorCode, StatusCode>> = {
-  refused_stream: status.UNAVAILABLE,
-  connection_lost: status.UNAVAILABLE,
-  cancel: status.CANCELLED,
-  enhance_your_calm: status.RESOURCE_EXHAUSTED,
-  inadequate_security: status.PERMISSION_DENIED,
-};
-
-/** Statuses of HTTP where a response has none of gRPC: "HTTP to gRPC Status Code Mapping". */
-const HTTP_CODES: Record<number, StatusCode> = {
-  400: status.INTERNAL,
-  401: status.UNAUTHENTICATED,
-  403: status.PERMISSION_DENIED,
-  404: status.UNIMPLEMENTED,
-  429: status.UNAVAILABLE,
-  502: status.UNAVAILABLE,
-  503: status.UNAVAILABLE,
-  504: status.UNAVAILABLE,
-};
-
-function fieldOf(fields: readonly HeaderField[], name: string): string | undefined {
-  for (let index = 0; index < fields.length; index++) {
-    if (fields[index]![0] === name) return fields[index]![1];
-  }
-  return undefined;
+/** What all calls of one method share. */
+export interface CallSetup {
+  readonly channel: Connector;
+  readonly method: MethodDefinition<unknown, unknown>;
+  readonly limits: GrpcLimits;
+  readonly policy: MethodPolicy;
+  readonly throttle: Throttle;
+  readonly interceptors: readonly ClientInterceptor[];
 }
 
 export class ClientCallCore implements ClientDuplexStream<unknown, unknown> {
-  readonly #channel: Connector;
-  readonly #method: MethodDefinition<unknown, unknown>;
+  readonly #setup: CallSetup;
   readonly #options: CallOptions;
-  readonly #limits: GrpcLimits;
   readonly #deadlineMs: number;
-  readonly #opened: Promise<Http2ClientStream> | undefined;
+  /** Resolves when the response has begun or the call has ended. */
+  readonly #committed = Promise.withResolvers<void>();
+  #outgoing: Metadata | undefined;
+  /** The stream of the attempt that runs. */
   #stream: Http2ClientStream | undefined;
+  #report: ((code: StatusCode) => void) | undefined;
+  #failures = 0;
+  #resends = 0;
+  /** What was sent, as long as there may be another attempt. */
+  #replay: Uint8Array[] | undefined = [];
+  #replayBytes = 0;
+  #isSent = false;
+  /** Holds writers back while no attempt runs. */
+  #opened: PromiseWithResolvers<void> | undefined;
+  #head: readonly HeaderField[] = [];
   #reader: MessageReader | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** Why this end gave up. */
-  #givenUp: GrpcError | undefined;
-  #connecting: AbortController | undefined;
-  #credentials: Metadata | undefined;
+  /** Aborts when the call ends. */
+  #waits: AbortController | undefined;
   #status: StatusObject | undefined;
   #statusWaiter: PromiseWithResolvers<StatusObject> | undefined;
-  #metadata: PromiseWithResolvers<Metadata> | undefined;
-  #hasHead = false;
+  /** The error that the consumer has not been thrown yet. */
+  #error: unknown;
+  /** Resolves when the interceptors of a call that was sent have returned. */
+  #intercepted: Promise<void> | undefined;
   /** Ends the source of requests where the call is over before it. */
   #stopSource: (() => void) | undefined;
 
-  constructor(
-    channel: Connector,
-    method: MethodDefinition<unknown, unknown>,
-    options: CallOptions,
-    limits: GrpcLimits,
-  ) {
-    this.#channel = channel;
-    this.#method = method;
+  constructor(setup: CallSetup, options: CallOptions) {
+    this.#setup = setup;
     this.#options = options;
-    this.#limits = limits;
-    const { deadline, timeoutMs, signal } = options;
-    this.#deadlineMs = deadline !== undefined
-      ? Number(deadline)
-      : timeoutMs !== undefined
-      ? Date.now() + timeoutMs
-      : Infinity;
-    if (Number.isNaN(this.#deadlineMs)) throw new TypeError("The deadline is no point in time");
-    const leftMs = this.#deadlineMs - Date.now();
-    if (leftMs <= 0) this.#givenUp = new GrpcError(status.DEADLINE_EXCEEDED, "Deadline exceeded");
-    else if (leftMs < MAX_TIMER_MS) {
-      this.#timer = setTimeout(
-        () => this.#giveUp(status.DEADLINE_EXCEEDED, "Deadline exceeded"),
-        leftMs,
-      );
-    }
-    if (signal?.aborted) this.#onAbort();
-    else signal?.addEventListener("abort", this.#onAbort, { once: true });
-    const { ready } = channel;
-    const isReady = ready !== undefined && options.credentials === undefined;
-    if (isReady && this.#givenUp === undefined) this.#open(ready);
+    const { metadata, signal } = options;
+    this.#outgoing = metadata === undefined ? undefined : new Metadata(metadata);
+    this.#deadlineMs = deadlineOf(options);
+    const leftMs = this.#deadlineMs === Infinity ? Infinity : this.#deadlineMs - Date.now();
+    if (leftMs <= 0) this.#expire();
+    else if (signal?.aborted) this.handleEvent();
     else {
-      this.#opened = this.#openLater();
-      this.#opened.catch(() => {});
+      if (leftMs < MAX_TIMER_MS) this.#timer = setTimeout(() => this.#expire(), leftMs);
+      signal?.addEventListener("abort", this);
+      if (setup.interceptors.length === 0) void this.#attempt();
+      else this.#intercept();
     }
-  }
-
-  readonly #onAbort = (): void => {
-    const { reason } = this.#options.signal!;
-    this.#giveUp(
-      status.CANCELLED,
-      reason instanceof Error ? reason.message : "Cancelled on client",
-    );
-  };
-
-  #giveUp(code: StatusCode, details: string): void {
-    if (this.#givenUp !== undefined || this.#status !== undefined) return;
-    this.#givenUp = new GrpcError(code, details);
-    this.#stream?.cancel();
-    this.#connecting?.abort(this.#givenUp);
-  }
-
-  cancel(): void {
-    this.#giveUp(status.CANCELLED, "Cancelled on client");
   }
 
   getPeer(): string {
-    return this.#channel.getTarget();
+    return this.#setup.channel.getTarget();
   }
 
-  // Sending.
+  // Attempts.
 
-  #open(connection: Http2Client): Http2ClientStream {
-    const { metadata, compression } = this.#options;
+  #intercept(): void {
+    const call = { path: this.#setup.method.path, metadata: this.#outgoing ??= new Metadata() };
+    const returned = Promise.withResolvers<void>();
+    const send = async () => {
+      if (this.#intercepted !== undefined) {
+        throw new TypeError("An interceptor can call next() once: use a retryPolicy");
+      }
+      this.#intercepted = returned.promise;
+      void this.#attempt();
+      const found = await this.status;
+      if (found.code !== status.OK) throw found;
+    };
+    const run = this.#setup.interceptors.reduceRight<() => Promise<void>>(
+      (next, interceptor) => async () => await interceptor(call, next),
+      send,
+    );
+    run().then(() => {
+      if (this.#status === undefined) throw new Error("An interceptor did not await next()");
+    }).catch((thrown) => {
+      if (thrown !== this.#status) this.#finish(this.#error = localError(thrown));
+    }).finally(returned.resolve);
+  }
+
+  /** Sends the call until its response begins or it may not be sent again; never rejects. */
+  async #attempt(): Promise<void> {
+    const { channel, method: { path } } = this.#setup;
+    const { credentials, key, waitForReady } = this.#options;
+    while (this.#status === undefined) {
+      try {
+        const proof = credentials &&
+          new Metadata(await credentials({ path, target: this.getPeer() }));
+        const connection = channel.pick(key) ??
+          await (waitForReady ? channel.waitForReady(this.#signal, key) : channel.connect(key));
+        if (this.#status !== undefined) return;
+        const response = await this.#open(connection, proof).response;
+        const error = headError(response);
+        if (error !== undefined) throw error;
+        return this.#commit(response.fields);
+      } catch (thrown) {
+        const error = localError(thrown);
+        const delayMs = this.#delayAfter(error);
+        if (delayMs === undefined || Date.now() + delayMs >= this.#deadlineMs) {
+          return this.#finish(error);
+        }
+        this.#endAttempt(error.code);
+        if (delayMs > 0) await wait(delayMs, this.#signal);
+      }
+    }
+  }
+
+  get #signal(): AbortSignal {
+    this.#waits ??= new AbortController();
+    if (this.#status !== undefined) this.#waits.abort();
+    return this.#waits.signal;
+  }
+
+  #delayAfter(error: GrpcError): number | undefined {
+    if (this.#replay === undefined) return undefined;
+    const isUnseen = error.cause instanceof Http2Error && error.cause.unprocessed;
+    if (isUnseen && this.#resends++ < MAX_RESENDS) return 0;
+    return retryDelayMs(error, ++this.#failures, this.#setup.policy.retry, this.#setup.throttle);
+  }
+
+  #open(connection: Http2Client, proof: Metadata | undefined): Http2ClientStream {
+    const { compression = "identity" } = this.#options;
     const fields: HeaderField[] = [CONTENT_TYPE, TRAILERS, ACCEPT_ENCODING, USER_AGENT];
     if (this.#deadlineMs < Infinity) {
       fields.push(["grpc-timeout", formatTimeout(this.#deadlineMs - Date.now())]);
     }
-    if (compression !== undefined && compression !== "identity") {
-      fields.push(["grpc-encoding", compression]);
+    if (compression !== "identity") fields.push(["grpc-encoding", compression]);
+    if (this.#failures > 0) fields.push([PREVIOUS, String(this.#failures)]);
+    if (this.#outgoing !== undefined) fields.push(...this.#outgoing.toFields());
+    if (proof !== undefined) fields.push(...proof.toFields());
+    const stream = this.#stream = connection.request({
+      method: "POST",
+      path: this.#setup.method.path,
+      fields,
+    });
+    this.#report = this.#setup.channel.track?.(connection);
+    const replay = this.#replay!;
+    for (let index = 0; index < replay.length; index++) {
+      stream.write(replay[index]!, this.#isSent && index === replay.length - 1).catch(ignore);
     }
-    if (metadata !== undefined) {
-      const all = metadata instanceof Metadata ? metadata : new Metadata(metadata);
-      fields.push(...all.toFields());
-    }
-    if (this.#credentials !== undefined) fields.push(...this.#credentials.toFields());
-    const stream = connection.request({ method: "POST", path: this.#method.path, fields });
-    this.#stream = stream;
-    this.#reader = new MessageReader(stream, this.#limits.receiveMessageBytes);
+    this.#opened?.resolve();
+    this.#opened = undefined;
     return stream;
   }
 
-  async #openLater(): Promise<Http2ClientStream> {
-    if (this.#givenUp !== undefined) throw this.#givenUp;
-    this.#connecting = new AbortController();
-    const { signal } = this.#connecting;
-    const aborted = Promise.withResolvers<never>();
-    aborted.promise.catch(() => {});
-    signal.addEventListener("abort", () => aborted.reject(signal.reason), { once: true });
-    const connecting = this.#options.waitForReady
-      ? this.#channel.waitForReady(signal)
-      : this.#channel.connect();
-    connecting.catch(() => {});
-    const connection = await Promise.race([connecting, aborted.promise]);
-    const { credentials } = this.#options;
-    if (credentials !== undefined) {
-      const context = { path: this.#method.path, target: this.getPeer() };
-      const proof = Promise.resolve(credentials(context));
-      this.#credentials = new Metadata(await Promise.race([proof, aborted.promise]));
-    }
-    this.#connecting = undefined;
-    return this.#open(connection);
+  #commit(fields: readonly HeaderField[]): void {
+    if (this.#status !== undefined) return;
+    this.#replay = undefined;
+    this.#head = fields;
+    this.#reader = new MessageReader(this.#stream!, this.#setup.limits.receiveMessageBytes);
+    this.#reader.encoding = fieldOf(fields, "grpc-encoding") ?? "identity";
+    this.#committed.resolve();
+    this.#options.onMetadata?.(Metadata.fromFields(fields));
   }
 
-  #frame(message: unknown): Uint8Array<ArrayBuffer> {
-    const bytes = this.#method.requestSerialize(message);
-    const { sendMessageBytes } = this.#limits;
-    if (bytes.length > sendMessageBytes) {
-      throw new GrpcError(
-        status.RESOURCE_EXHAUSTED,
-        `Attempted to send message larger than max (${bytes.length} vs. ${sendMessageBytes})`,
+  #endAttempt(code: StatusCode): void {
+    // Unread responses would keep their part of the connection's window.
+    if (code !== status.OK) this.#stream?.discard();
+    this.#stream?.cancel();
+    this.#report?.(code);
+    this.#stream = this.#report = undefined;
+  }
+
+  // Sending.
+
+  /** Serializes a message; one that can't be sent fails the call. */
+  #frame(message: unknown): Uint8Array {
+    const { method, limits } = this.#setup;
+    try {
+      return frameMessage(
+        method.requestSerialize(message),
+        this.#options.compression ?? "identity",
+        limits.sendMessageBytes,
+      );
+    } catch (error) {
+      this.#finish(localError(error));
+      return NO_BYTES;
+    }
+  }
+
+  #send(bytes: Uint8Array, end: boolean): Promise<void> {
+    if (this.#status !== undefined || this.#isSent) {
+      return Promise.reject(
+        this.#status instanceof GrpcError
+          ? this.#status
+          : new GrpcError(status.CANCELLED, "The call takes no more requests"),
       );
     }
-    return frameMessage(bytes, this.#options.compression ?? "identity");
+    this.#isSent = end;
+    this.#replay?.push(bytes);
+    this.#replayBytes += bytes.length;
+    if (this.#stream === undefined) return (this.#opened ??= Promise.withResolvers()).promise;
+    if (!end && this.#replayBytes > MAX_REPLAY_BYTES) this.#replay = undefined;
+    return this.#stream.write(bytes, end);
   }
 
-  async write(message: unknown): Promise<void> {
-    const framed = this.#frame(message);
-    try {
-      const stream = this.#stream ?? await this.#opened!;
-      await stream.write(framed);
-    } catch (error) {
-      throw this.#toStatus(error);
-    }
+  write(message: unknown): Promise<void> {
+    const written = this.#send(this.#frame(message), false).catch((error) => {
+      if (this.#status instanceof GrpcError) throw this.#status;
+      // The next attempt sends what this one could not.
+      if (this.#replay === undefined || !(error instanceof Http2Error)) throw localError(error);
+    });
+    // Code written for grpc-js does not await this; it gets the status where it reads.
+    written.catch(ignore);
+    return written;
   }
 
-  async end(): Promise<void> {
-    try {
-      const stream = this.#stream ?? await this.#opened!;
-      await stream.end();
-    } catch {
-      // How the call ended is told where its response is read.
-    }
+  end(): Promise<void> {
+    return this.#send(NO_BYTES, true).catch(ignore);
+  }
+
+  /** Sends the request of a call that has a single one. */
+  sendOnly(request: unknown): void {
+    this.#send(this.#frame(request), true).catch(ignore);
   }
 
   /** Sends all messages; a failure of their source cancels the call. */
@@ -212,40 +262,20 @@ export class ClientCallCore implements ClientDuplexStream<unknown, unknown> {
       const iterator = Symbol.asyncIterator in requests
         ? requests[Symbol.asyncIterator]()
         : requests[Symbol.iterator]();
-      this.#stopSource = () => void Promise.resolve(iterator.return?.()).catch(() => {});
-      while (true) {
-        const next = await iterator.next();
-        // The server may respond before it has read everything.
-        if (next.done || this.#status !== undefined) break;
-        await this.write(next.value);
+      this.#stopSource = () => void Promise.resolve().then(() => iterator.return?.()).catch(ignore);
+      if (this.#status !== undefined) return this.#stopSource();
+      for (let next = await iterator.next(); !next.done; next = await iterator.next()) {
+        try {
+          await this.write(next.value);
+        } catch {
+          // The server may respond before it has read everything: the response says how the call ended.
+          return;
+        }
       }
       this.#stopSource = undefined;
       await this.end();
     } catch (error) {
-      if (this.#status !== undefined || this.#stream?.signal.aborted) return;
-      const details = error instanceof Error ? error.message : String(error);
-      this.#giveUp(error instanceof GrpcError ? error.code : status.CANCELLED, details);
-    }
-  }
-
-  /** Makes the whole call with one request and one response. */
-  async unary(request: unknown): Promise<unknown> {
-    try {
-      const framed = this.#frame(request);
-      for (let resends = 0;; resends++) {
-        const stream = this.#stream ?? await this.#opened!;
-        stream.write(framed, true);
-        try {
-          return await this.single();
-        } catch (error) {
-          const { cause } = error as GrpcError;
-          const isUnseen = cause instanceof Http2Error && cause.unprocessed;
-          if (!isUnseen || resends >= MAX_RESENDS || this.#givenUp !== undefined) throw error;
-          this.#open(await this.#channel.connect());
-        }
-      }
-    } catch (error) {
-      throw this.#finish(this.#toStatus(error));
+      this.#finish(localError(error, status.CANCELLED));
     }
   }
 
@@ -253,149 +283,122 @@ export class ClientCallCore implements ClientDuplexStream<unknown, unknown> {
 
   /** The response of a call that has a single one. */
   async single(): Promise<unknown> {
-    const response = await this.#receive();
-    if (response === null) {
-      throw this.#finish(new GrpcError(status.INTERNAL, "The server sent no message"));
-    }
-    if (await this.#receive() !== null) {
-      this.#stream!.cancel();
-      throw this.#finish(new GrpcError(status.INTERNAL, "The server sent more than one message"));
-    }
-    return this.#deserialize(response);
-  }
-
-  #deserialize(bytes: Uint8Array): unknown {
+    await this.#committed.promise;
+    let response: unknown;
     try {
-      return this.#method.responseDeserialize(bytes);
+      if (this.#status === undefined) {
+        const reader = this.#reader!;
+        const bytes = await reader.next();
+        if (bytes !== null && !reader.isEnded && await reader.next() !== null) {
+          throw new GrpcError(status.INTERNAL, "The server sent more than one message");
+        }
+        const success = this.#readTrailers();
+        if (bytes === null) throw new GrpcError(status.INTERNAL, "The server sent no message");
+        response = this.#deserialize(bytes);
+        this.#finish(success);
+      }
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
-      const failure = new GrpcError(status.INTERNAL, `Cannot read the response: ${reason}`);
-      throw this.#finish(failure);
+      this.#finish(localError(error));
     }
+    if (this.#intercepted !== undefined) await this.#intercepted;
+    if (this.#error !== undefined) throw this.#error;
+    return response;
   }
-
-  /**
-   * The next message, `null` at the end of a call that succeeded.
-   *
-   * @throws {GrpcError} The status of one that did not.
-   */
-  async #receive(): Promise<Uint8Array | null> {
-    let error: unknown;
-    try {
-      const stream = this.#stream ?? await this.#opened!;
-      if (!this.#hasHead) {
-        const { status: httpStatus, fields } = await stream.response;
-        this.#readHead(httpStatus, fields);
-      }
-      const bytes = await this.#reader!.next();
-      if (bytes !== null) return bytes;
-      const { fields } = await stream.response;
-      const trailers = stream.trailers.length > 0 ? stream.trailers : fields;
-      error = statusOf(trailers);
-      if (error === undefined) {
-        this.#finish({ code: status.OK, details: "OK", metadata: Metadata.fromFields(trailers) });
-        return null;
-      }
-    } catch (thrown) {
-      error = thrown;
-      this.#stream?.cancel();
-    }
-    const found = this.#toStatus(error);
-    // A call that no server has seen may be sent again: it has not ended.
-    if (found.cause instanceof Http2Error && found.cause.unprocessed) throw found;
-    throw this.#finish(found);
-  }
-
-  #readHead(httpStatus: number, fields: readonly HeaderField[]): void {
-    this.#hasHead = true;
-    const type = fieldOf(fields, "content-type") ?? "";
-    if (httpStatus !== 200 || !type.startsWith("application/grpc")) {
-      if (fieldOf(fields, "grpc-status") === undefined) {
-        const details = `Received HTTP status ${httpStatus} with content-type "${type}"`;
-        throw new GrpcError(HTTP_CODES[httpStatus] ?? status.UNKNOWN, details);
-      }
-    }
-    this.#reader!.encoding = fieldOf(fields, "grpc-encoding") ?? "identity";
-    const { onMetadata } = this.#options;
-    if (onMetadata === undefined && this.#metadata === undefined) return;
-    const metadata = Metadata.fromFields(fields);
-    onMetadata?.(metadata);
-    this.#metadata?.resolve(metadata);
-  }
-
-  #toStatus(error: unknown): GrpcError {
-    if (this.#givenUp !== undefined) return this.#givenUp;
-    if (error instanceof GrpcError) return error;
-    if (error instanceof Http2Error) {
-      const code = CODES[error.code] ?? status.INTERNAL;
-      return new GrpcError(code, error.message, undefined, { cause: error });
-    }
-    const details = error instanceof Error ? error.message : String(error);
-    return new GrpcError(status.INTERNAL, details, undefined, { cause: error });
-  }
-
-  #finish<S extends StatusObject>(found: S): S {
-    if (this.#status !== undefined) return found;
-    this.#status = found;
-    clearTimeout(this.#timer);
-    this.#options.signal?.removeEventListener("abort", this.#onAbort);
-    this.#options.onStatus?.(found);
-    this.#statusWaiter?.resolve(found);
-    this.#metadata?.resolve(new Metadata());
-    this.#stopSource?.();
-    // The server has said all; where this end has not, nobody will read the rest.
-    this.#stream?.cancel();
-    return found;
-  }
-
-  get metadata(): Promise<Metadata> {
-    if (this.#metadata === undefined) {
-      this.#metadata = Promise.withResolvers();
-      if (this.#status !== undefined) this.#metadata.resolve(new Metadata());
-      this.#stream?.response.then(({ fields }) => {
-        this.#metadata!.resolve(Metadata.fromFields(fields));
-      }, () => {});
-    }
-    return this.#metadata.promise;
-  }
-
-  get status(): Promise<StatusObject> {
-    if (this.#statusWaiter === undefined) {
-      this.#statusWaiter = Promise.withResolvers();
-      if (this.#status !== undefined) this.#statusWaiter.resolve(this.#status);
-    }
-    return this.#statusWaiter.promise;
-  }
-
-  // Iterating.
 
   async next(): Promise<IteratorResult<unknown>> {
-    if (this.#status !== undefined) return { done: true, value: undefined };
-    const bytes = await this.#receive();
-    if (bytes === null) return { done: true, value: undefined };
-    return { done: false, value: this.#deserialize(bytes) };
+    if (this.#reader === undefined) await this.#committed.promise;
+    try {
+      if (this.#status === undefined) {
+        const bytes = await this.#reader!.next();
+        if (bytes !== null) return { done: false, value: this.#deserialize(bytes) };
+        this.#finish(this.#readTrailers());
+      }
+    } catch (error) {
+      this.#finish(localError(error));
+    }
+    await this.#intercepted;
+    const error = this.#error;
+    this.#error = undefined;
+    if (error !== undefined) throw error;
+    return { done: true, value: undefined };
   }
 
-  // deno-lint-ignore require-await -- an iterator's return() gives a promise
-  async return(): Promise<IteratorResult<unknown>> {
-    if (this.#status === undefined) {
-      this.cancel();
-      if (this.#givenUp !== undefined) this.#finish(this.#givenUp);
-    }
-    return { done: true, value: undefined };
+  return(): Promise<IteratorResult<unknown>> {
+    if (this.#status === undefined) this.cancel();
+    this.#error = undefined;
+    return Promise.resolve({ done: true, value: undefined });
   }
 
   [Symbol.asyncIterator](): this {
     return this;
   }
+
+  #deserialize(bytes: Uint8Array): unknown {
+    try {
+      return this.#setup.method.responseDeserialize(bytes);
+    } catch (error) {
+      throw new GrpcError(
+        status.INTERNAL,
+        `Cannot read the response: ${localError(error).details}`,
+      );
+    }
+  }
+
+  /** The status of a complete response; throws any but `OK`. */
+  #readTrailers(): StatusObject {
+    const trailers = this.#stream?.trailers.length ? this.#stream.trailers : this.#head;
+    const error = trailersError(trailers);
+    if (error !== undefined) throw error;
+    return { code: status.OK, details: "OK", metadata: Metadata.fromFields(trailers) };
+  }
+
+  get metadata(): Promise<Metadata> {
+    return this.#committed.promise.then(() => Metadata.fromFields(this.#head));
+  }
+
+  get status(): Promise<StatusObject> {
+    if (this.#status !== undefined) return Promise.resolve(this.#status);
+    return (this.#statusWaiter ??= Promise.withResolvers()).promise;
+  }
+
+  // Ending.
+
+  cancel(): void {
+    this.#finish(new GrpcError(status.CANCELLED, "Cancelled on client"));
+  }
+
+  /** The listener of the caller's signal. */
+  handleEvent(): void {
+    const { reason } = this.#options.signal!;
+    if (reason instanceof Error) this.#finish(new GrpcError(status.CANCELLED, reason.message));
+    else this.cancel();
+  }
+
+  #expire(): void {
+    this.#finish(new GrpcError(status.DEADLINE_EXCEEDED, "Deadline exceeded"));
+  }
+
+  /** Ends the call: the first status counts. */
+  #finish(found: StatusObject): void {
+    if (this.#status !== undefined) return;
+    this.#status = found;
+    if (found.code === status.OK) this.#setup.throttle.succeeded();
+    else this.#error = found;
+    this.#replay = undefined;
+    if (this.#timer !== undefined) clearTimeout(this.#timer);
+    this.#options.signal?.removeEventListener("abort", this);
+    this.#endAttempt(found.code);
+    this.#waits?.abort();
+    this.#opened?.reject(found);
+    if (this.#reader === undefined) this.#committed.resolve();
+    this.#statusWaiter?.resolve(found);
+    this.#stopSource?.();
+    try {
+      this.#options.onStatus?.(found);
+    } catch (error) {
+      this.#error = error;
+    }
+  }
 }
 
-/** The error that trailers tell of, if they do. */
-function statusOf(trailers: readonly HeaderField[]): GrpcError | undefined {
-  const code = fieldOf(trailers, "grpc-status");
-  if (code === "0") return undefined;
-  if (code === undefined) return new GrpcError(status.UNKNOWN, "The server sent no grpc-status");
-  const number = /^\d{1,2}$/.test(code) && Number(code) <= 16 ? Number(code) : status.UNKNOWN;
-  const details = decodeDetails(fieldOf(trailers, "grpc-message") ?? "");
-  return new GrpcError(number as StatusCode, details, Metadata.fromFields(trailers));
-}
+function ignore(): void {}

@@ -1,4 +1,5 @@
 /** Deadlines travel as the time that is left: at most eight digits and a unit. */
+import type { CallOptions } from "./client_call.ts";
 
 const UNITS: readonly (readonly [unit: string, ms: number])[] = [
   ["n", 1e-6],
@@ -9,8 +10,6 @@ const UNITS: readonly (readonly [unit: string, ms: number])[] = [
   ["H", 3_600_000],
 ];
 const MOST = 99_999_999;
-/** Timers take no more; a later deadline is none. */
-export const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** Writes a `grpc-timeout`: never less than what is left. */
 export function formatTimeout(ms: number): string {
@@ -27,4 +26,14 @@ export function parseTimeout(text: string): number | undefined {
   const match = /^(\d{1,8})([numSMH])$/.exec(text);
   if (match === null) return undefined;
   return Number(match[1]) * UNITS.find(([unit]) => unit === match[2])![1];
+}
+
+/** The earlier of a call's `deadline` and `timeoutMs`, in epoch milliseconds. */
+export function deadlineOf({ deadline = Infinity, timeoutMs }: CallOptions): number {
+  const deadlineMs = Math.min(
+    Number(deadline),
+    timeoutMs === undefined ? Infinity : Date.now() + timeoutMs,
+  );
+  if (Number.isNaN(deadlineMs)) throw new TypeError("The deadline is not a point in time");
+  return deadlineMs;
 }

@@ -2,15 +2,47 @@
  * Messages on a stream: a byte that says whether one is compressed, its length in 32 bits, itself.
  * A prefix, or a message, may lie across any number of DATA frames.
  */
-import type { Http2Stream } from "../../web/http2/mod.ts";
+import { concat } from "@std/bytes";
+import type { HeaderField, Http2Stream } from "../../web/http2/mod.ts";
 import { compress, type Compression, decompress } from "./_compression.ts";
 import { GrpcError, status } from "./status.ts";
 
 export const PREFIX_BYTES = 5;
 const NOTHING = new Uint8Array(0);
 
-/** Puts the prefix before a message. */
-export function frameMessage(message: Uint8Array, encoding: Compression): Uint8Array<ArrayBuffer> {
+/** The first value of a header field. */
+export function fieldOf(fields: readonly HeaderField[], name: string): string | undefined {
+  for (let index = 0; index < fields.length; index++) {
+    if (fields[index]![0] === name) return fields[index]![1];
+  }
+  return undefined;
+}
+
+/** Refuses a message that is received if it is larger than the limit. */
+export function checkReceivedSize(sizeBytes: number, maxBytes: number): void {
+  if (sizeBytes <= maxBytes) return;
+  throw new GrpcError(
+    status.RESOURCE_EXHAUSTED,
+    `Received message larger than max (${sizeBytes} vs. ${maxBytes})`,
+  );
+}
+
+/**
+ * Puts the prefix before a message.
+ *
+ * @throws {GrpcError} If the message is larger than `maxBytes`.
+ */
+export function frameMessage(
+  message: Uint8Array,
+  encoding: Compression,
+  maxBytes = Infinity,
+): Uint8Array<ArrayBuffer> {
+  if (message.length > maxBytes) {
+    throw new GrpcError(
+      status.RESOURCE_EXHAUSTED,
+      `Attempted to send message larger than max (${message.length} vs. ${maxBytes})`,
+    );
+  }
   const compressed = encoding === "identity" ? undefined : compress(message, encoding);
   const body = compressed ?? message;
   const { length } = body;
@@ -25,14 +57,14 @@ export function frameMessage(message: Uint8Array, encoding: Compression): Uint8A
 }
 
 export class MessageReader {
-  readonly #stream: Http2Stream;
+  readonly #stream: Pick<Http2Stream, "read" | "readNow">;
   readonly #maxBytes: number;
   /** How compressed messages are; set once the peer's fields have come. */
   encoding = "identity";
   #chunk: Uint8Array = NOTHING;
   #at = 0;
 
-  constructor(stream: Http2Stream, maxBytes: number) {
+  constructor(stream: Pick<Http2Stream, "read" | "readNow">, maxBytes: number) {
     this.#stream = stream;
     this.#maxBytes = maxBytes;
   }
@@ -59,12 +91,7 @@ export class MessageReader {
     if (flag > 1) {
       throw new GrpcError(status.INTERNAL, `A message begins with an invalid flag: ${flag}`);
     }
-    if (length > this.#maxBytes) {
-      throw new GrpcError(
-        status.RESOURCE_EXHAUSTED,
-        `Received message larger than max (${length} vs. ${this.#maxBytes})`,
-      );
-    }
+    checkReceivedSize(length, this.#maxBytes);
     this.#at += PREFIX_BYTES;
     if (this.#chunk.length - this.#at < length) await this.#join(length);
     const message = this.#chunk.subarray(this.#at, this.#at + length);
@@ -95,13 +122,7 @@ export class MessageReader {
       pieces.push(piece);
       bytes += piece.length;
     }
-    const joined = new Uint8Array(bytes);
-    let offset = 0;
-    for (const piece of pieces) {
-      joined.set(piece, offset);
-      offset += piece.length;
-    }
-    this.#chunk = joined;
+    this.#chunk = concat(pieces);
     this.#at = 0;
   }
 }

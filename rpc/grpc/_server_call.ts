@@ -3,8 +3,9 @@ import type { MethodType } from "../protobuf/mod.ts";
 import type { HeaderField, Http2ServerStream } from "../../web/http2/mod.ts";
 import { clientCertificateOf, Http2Error } from "../../web/http2/mod.ts";
 import type { Latencies } from "../_latencies.ts";
+import { MAX_TIMER_MS } from "../_wait.ts";
 import { ACCEPTED, type Compression, isKnown } from "./_compression.ts";
-import { MAX_TIMER_MS, parseTimeout } from "./_deadline.ts";
+import { parseTimeout } from "./_deadline.ts";
 import { frameMessage, MessageReader } from "./_framing.ts";
 import type { GrpcLimits } from "./limits.ts";
 import { Metadata } from "./metadata.ts";
@@ -56,6 +57,7 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
   #abort: AbortController | undefined;
   #isHeadSent = false;
   #isEnded = false;
+  #interruption: GrpcError | undefined;
   #ending: PromiseWithResolvers<void> | undefined;
 
   constructor(
@@ -120,6 +122,7 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
   }
 
   sendMetadata(metadata: Metadata): void {
+    if (this.#isEnded) return;
     if (this.#isHeadSent) throw new TypeError("Cannot send metadata after the first message");
     this.#initial = metadata;
     this.#sendHead();
@@ -129,18 +132,36 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
     this.#trailer = metadata;
   }
 
-  async write(message: unknown): Promise<void> {
-    if (this.#isEnded) throw new GrpcError(status.CANCELLED, "The call is over");
-    const bytes = this.#method.definition.responseSerialize(message);
-    const { sendMessageBytes } = this.#host.limits;
-    if (bytes.length > sendMessageBytes) {
-      throw new GrpcError(
-        status.RESOURCE_EXHAUSTED,
-        `Attempted to send message larger than max (${bytes.length} vs. ${sendMessageBytes})`,
+  write(message: unknown): Promise<void> {
+    const written = this.#write(message);
+    // Handlers written for grpc-js don't await this: a client that leaves must not end the process.
+    written.catch(ignore);
+    return written;
+  }
+
+  #write(message: unknown): Promise<void> {
+    if (this.#isEnded) return Promise.reject(new GrpcError(status.CANCELLED, "The call is over"));
+    try {
+      const bytes = this.#method.definition.responseSerialize(message);
+      const framed = frameMessage(bytes, this.#encoding, this.#host.limits.sendMessageBytes);
+      this.#sendHead();
+      return this.#stream.write(framed);
+    } catch (cause) {
+      const error = cause instanceof GrpcError ? cause : new GrpcError(
+        status.INTERNAL,
+        `Cannot write the response: ${toGrpcError(cause).details}`,
       );
+      this.#interrupt(error);
+      return Promise.reject(error);
     }
-    this.#sendHead();
-    await this.#stream.write(frameMessage(bytes, this.#encoding));
+  }
+
+  /** Ends a call whose handler may still run. */
+  #interrupt(error: GrpcError): void {
+    this.#interruption = error;
+    this.#sendStatus(error);
+    (this.#abort ??= new AbortController()).abort(error);
+    this.end();
   }
 
   end(): void {
@@ -165,7 +186,10 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
 
   async #next(): Promise<Uint8Array | null> {
     try {
-      return await this.#reader.next();
+      const bytes = this.#interruption === undefined ? await this.#reader.next() : null;
+      // The rest of the requests was dropped: what came so far must not look complete.
+      if (this.#interruption !== undefined) throw this.#interruption;
+      return bytes;
     } catch (error) {
       if (error instanceof Http2Error) throw new GrpcError(status.CANCELLED, "The client left");
       throw error;
@@ -222,10 +246,7 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
     this.#deadlineMs = Date.now() + timeoutMs;
     if (timeoutMs > MAX_TIMER_MS) return;
     this.#timer = setTimeout(() => {
-      const error = new GrpcError(status.DEADLINE_EXCEEDED, "Deadline exceeded");
-      this.#sendStatus(error);
-      this.#abort?.abort(error);
-      this.end();
+      this.#interrupt(new GrpcError(status.DEADLINE_EXCEEDED, "Deadline exceeded"));
     }, timeoutMs);
     // A handler that goes on for a client that left has no deadline to meet.
     this.#stream.closed.catch(() => clearTimeout(this.#timer));
@@ -250,20 +271,20 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
         throw new GrpcError(status.INTERNAL, "The handler gave no response");
       }
       // Not awaited: the trailers follow at once.
-      this.write(response).catch(() => {});
+      void this.write(response);
+      if (this.#interruption !== undefined) throw this.#interruption;
       return;
     }
     const result = handler(this, callbackMissing);
-    if (isIterable(result)) {
-      await this.#sendAll(result);
-    } else if (result === undefined) {
+    if (result === undefined) {
       this.#ending ??= Promise.withResolvers();
       const { signal } = this;
       if (signal.aborted) return;
       signal.addEventListener("abort", () => this.end(), { once: true });
       await this.#ending.promise;
     } else {
-      await result;
+      const responses = isIterable(result) ? result : await result;
+      if (isIterable(responses)) await this.#sendAll(responses);
     }
   }
 
@@ -278,8 +299,8 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
     try {
       while (true) {
         const next = await iterator.next();
-        if (next.done || this.#isEnded) return;
-        await this.write(next.value);
+        if (next.done) return;
+        await this.#write(next.value);
       }
     } catch (error) {
       stop();
@@ -339,6 +360,8 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
     this.#stream.discard();
   }
 }
+
+function ignore(): void {}
 
 function callbackMissing(): never {
   throw new TypeError("A handler that uses its callback must have two parameters");

@@ -16,8 +16,11 @@ export interface Target {
  */
 export function parseTarget(name: string | URL, secure: boolean): Target {
   const [, path] = /^unix:(?:\/\/(?=\/))?(.+)$/.exec(String(name)) ?? [];
+  if (secure && (path !== undefined || String(name).startsWith("http://"))) {
+    throw new TypeError(`Cannot use tls with ${name}: name the server as host:port or https://…`);
+  }
   if (path !== undefined) return { name: `unix:${path}`, url: "http://localhost", path };
-  const text = String(name).replace(/^(?:dns|ipv4|ipv6):(?:\/\/[^/]*\/)?/, "");
+  const text = String(name).replace(/^(?:dns|ipv4|ipv6):(?:\/\/[^/]*\/)?|^(?:tcp|grpc):\/\//, "");
   const isUrl = /^https?:\/\//.test(text);
   const url = isUrl ? text : `${secure ? "https" : "http"}://${text}`;
   if (!URL.canParse(url) || (/^[a-z][a-z+.-]*:\//.test(text) && !isUrl)) {

@@ -2,6 +2,7 @@
  * gRPC-Web and the Connect protocol, seen as the streams that calls run on: their requests become
  * gRPC's messages, and what a call sends becomes a `Response`.
  */
+import { concat } from "@std/bytes";
 import { decodeBase64, encodeBase64 } from "@std/encoding";
 import {
   type HeaderField,
@@ -10,7 +11,9 @@ import {
   type Http2ServerStream,
 } from "../../web/http2/mod.ts";
 import type { MethodType } from "../protobuf/mod.ts";
-import { PREFIX_BYTES } from "./_framing.ts";
+import { decompress } from "./_compression.ts";
+import { formatTimeout } from "./_deadline.ts";
+import { checkReceivedSize, fieldOf, MessageReader, PREFIX_BYTES } from "./_framing.ts";
 import { Metadata } from "./metadata.ts";
 import { errorDetails } from "./rich_status.ts";
 import { decodeDetails, GrpcError, status, type StatusCode } from "./status.ts";
@@ -76,10 +79,6 @@ function envelope(flag: number, body: Uint8Array): Uint8Array<ArrayBuffer> {
   return bytes;
 }
 
-function fieldOf(fields: readonly HeaderField[], name: string): string | undefined {
-  return fields.find((field) => field[0] === name)?.[1];
-}
-
 export class WebStream implements Http2ServerStream {
   readonly id = 1;
   readonly trailers: readonly HeaderField[] = [];
@@ -95,16 +94,29 @@ export class WebStream implements Http2ServerStream {
   readonly #output: TransformStream<Uint8Array, Uint8Array>;
   readonly #writer: WritableStreamDefaultWriter<Uint8Array>;
   #isRead = false;
-  #pending: Uint8Array = new Uint8Array(0);
+  readonly #maxBytes: number;
+  /** Reads the envelopes of a stream of JSON messages. */
+  readonly #envelopes: MessageReader;
   #head: HeaderField[] = [];
   #message: Uint8Array = new Uint8Array(0);
 
   /** `method` is needed for JSON only. */
-  constructor(request: Request, format: WebFormat, method: MethodType | undefined) {
+  constructor(
+    request: Request,
+    format: WebFormat,
+    method: MethodType | undefined,
+    maxBytes: number,
+  ) {
     this.#format = format;
     this.#method = method;
     this.signal = request.signal;
     this.request = readHead(request, format);
+    this.#maxBytes = maxBytes;
+    this.#envelopes = new MessageReader(
+      { read: () => this.#readChunk(), readNow: () => undefined },
+      maxBytes,
+    );
+    this.#envelopes.encoding = fieldOf(this.request.fields, "grpc-encoding") ?? "identity";
     this.#body = request.body?.getReader();
     const { promise, resolve } = Promise.withResolvers<Response>();
     this.response = promise;
@@ -129,47 +141,42 @@ export class WebStream implements Http2ServerStream {
     if (kind === "connect-unary") {
       if (this.#isRead) return null;
       this.#isRead = true;
-      const body = await this.#readAll();
-      const isCompressed = fieldOf(this.request.fields, "grpc-encoding") !== undefined;
-      return envelope(isCompressed ? 1 : 0, isJson ? this.#fromJson(body) : body);
+      const { encoding } = this.#envelopes;
+      let body: Uint8Array = await this.#readAll(this.#maxBytes);
+      if (encoding !== "identity" && body.length > 0) {
+        body = await decompress(body, encoding, this.#maxBytes);
+      }
+      return envelope(0, isJson ? this.#fromJson(body) : body);
     }
     if (!isJson) return await this.#readChunk();
-    while (!this.#hasEnvelope()) {
-      const chunk = await this.#readChunk();
-      if (chunk === null) return null;
-      this.#pending = join([this.#pending, chunk]);
-    }
-    const end = PREFIX_BYTES + lengthOf(this.#pending);
-    const message = this.#pending.subarray(PREFIX_BYTES, end);
-    this.#pending = this.#pending.subarray(end);
-    return envelope(0, this.#fromJson(message));
-  }
-
-  #hasEnvelope(): boolean {
-    const { length } = this.#pending;
-    return length >= PREFIX_BYTES && length >= PREFIX_BYTES + lengthOf(this.#pending);
+    const message = await this.#envelopes.next();
+    return message === null ? null : envelope(0, this.#fromJson(message));
   }
 
   async #readChunk(): Promise<Uint8Array<ArrayBuffer> | null> {
     if (this.#format.isText) {
       if (this.#isRead) return null;
       this.#isRead = true;
+      const text = await this.#readAll(Math.ceil((this.#maxBytes + PREFIX_BYTES) / 3 + 1) * 4);
       // Pieces may be padded each for itself.
-      const pieces = decoder.decode(await this.#readAll()).match(/[^=]+=*/g) ?? [];
-      return join(pieces.map((piece) => decodeBase64(piece)));
+      const pieces = decoder.decode(text).match(/[^=]+=*/g) ?? [];
+      return concat(pieces.map((piece) => decodeBase64(piece)));
     }
     const { done, value } = await this.#body?.read() ?? { done: true, value: undefined };
     return done ? null : value as Uint8Array<ArrayBuffer>;
   }
 
-  async #readAll(): Promise<Uint8Array<ArrayBuffer>> {
+  async #readAll(maxBytes: number): Promise<Uint8Array<ArrayBuffer>> {
     const chunks: Uint8Array[] = [];
+    let sizeBytes = 0;
     while (this.#body !== undefined) {
       const { done, value } = await this.#body.read();
       if (done) break;
+      sizeBytes += value.length;
+      checkReceivedSize(sizeBytes, maxBytes);
       chunks.push(value);
     }
-    return join(chunks);
+    return concat(chunks);
   }
 
   #fromJson(body: Uint8Array): Uint8Array {
@@ -205,19 +212,18 @@ export class WebStream implements Http2ServerStream {
     if (end) {
       const isInHead = kind === "grpc-web";
       if (isInHead) this.#writer.close().catch(() => {});
-      else void this.end(fields);
+      else this.end(fields).catch(() => {});
     }
   }
 
-  async write(framed: Uint8Array): Promise<void> {
-    if (this.#format.kind === "connect-unary") {
-      const message = framed.subarray(PREFIX_BYTES);
-      this.#message = this.#format.isJson ? this.#toJson(message) : message;
-    } else {
-      await this.#send(
-        this.#format.isJson ? envelope(0, this.#toJson(framed.subarray(PREFIX_BYTES))) : framed,
-      );
-    }
+  /** Throws at once if the message has no JSON form, so that the call fails instead of losing it. */
+  write(framed: Uint8Array): Promise<void> {
+    const { kind, isJson } = this.#format;
+    const binary = framed.subarray(PREFIX_BYTES);
+    const message = isJson ? this.#toJson(binary) : binary;
+    if (kind !== "connect-unary") return this.#send(isJson ? envelope(0, message) : framed);
+    this.#message = message;
+    return Promise.resolve();
   }
 
   async #send(bytes: Uint8Array): Promise<void> {
@@ -262,7 +268,8 @@ export class WebStream implements Http2ServerStream {
   }
 
   discard(): void {
-    this.#body?.cancel().catch(() => {});
+    // The HTTP server disposes of a body that was not read.
+    this.#body?.releaseLock();
   }
 
   cancel(): void {
@@ -278,8 +285,12 @@ function readHead(request: Request, { kind }: WebFormat): Http2Request {
   for (const [name, value] of request.headers) {
     const isEncoding =
       name === (kind === "connect-unary" ? "content-encoding" : "connect-content-encoding");
-    if (name === "connect-timeout-ms") fields.push(["grpc-timeout", `${value.slice(0, 8)}m`]);
-    else if (isEncoding && value !== "identity") fields.push(["grpc-encoding", value]);
+    if (name === "connect-timeout-ms") {
+      fields.push([
+        "grpc-timeout",
+        /^\d{1,10}$/.test(value) ? formatTimeout(Number(value)) : value,
+      ]);
+    } else if (isEncoding && value !== "identity") fields.push(["grpc-encoding", value]);
     // What this end sends stays uncompressed.
     else if (name !== "grpc-accept-encoding" && !name.startsWith("connect-")) {
       fields.push([name, value]);
@@ -315,18 +326,4 @@ function connectError(trailers: readonly HeaderField[]): ConnectError | undefine
 
 function custom(trailers: readonly HeaderField[]): HeaderField[] {
   return trailers.filter(([name]) => !name.startsWith("grpc-") && name !== "content-type");
-}
-
-function lengthOf(bytes: Uint8Array): number {
-  return new DataView(bytes.buffer, bytes.byteOffset).getUint32(1);
-}
-
-function join(chunks: readonly Uint8Array[]): Uint8Array<ArrayBuffer> {
-  const joined = new Uint8Array(chunks.reduce((bytes, chunk) => bytes + chunk.length, 0));
-  let offset = 0;
-  for (const chunk of chunks) {
-    joined.set(chunk, offset);
-    offset += chunk.length;
-  }
-  return joined;
 }

@@ -1,10 +1,13 @@
 import type { Http2Client } from "../../web/http2/mod.ts";
 import { type BalancePolicy, type Candidate, roundRobin } from "../balance.ts";
 import type { Endpoint, Resolver } from "../endpoint.ts";
-import { staticResolver } from "../resolvers.ts";
-import { pause } from "./_pause.ts";
+import { CHANNEL_OPTIONS, checkOptions } from "../_options.ts";
+import { Resolution } from "../_resolution.ts";
+import { eitherSignal, wait } from "../_wait.ts";
+import { CircuitBreaker, type CircuitBreakerOptions } from "../circuit_breaker.ts";
+import { OutlierEjection, type OutlierEjectionOptions } from "../outlier_ejection.ts";
 import { type Connector, GrpcChannel, type GrpcChannelOptions } from "./channel.ts";
-import { GrpcError, status } from "./status.ts";
+import { GrpcError, status, type StatusCode } from "./status.ts";
 
 /** Options of a {@linkcode BalancedChannel}. */
 export interface BalancedChannelOptions extends GrpcChannelOptions {
@@ -12,20 +15,33 @@ export interface BalancedChannelOptions extends GrpcChannelOptions {
   policy?: BalancePolicy;
   /** How often a resolver that can't watch is asked, in milliseconds. @default {30000} */
   refreshMs?: number;
+  /** Stops calling a server after failures in a row. @default {off} */
+  circuitBreaker?: CircuitBreakerOptions;
+  /** Leaves out servers that fail more than the others. @default {off} */
+  outlierEjection?: OutlierEjectionOptions;
 }
+
+const RETRY_MS = 1_000;
+/** The statuses that count against a server. */
+const FAILURES: readonly StatusCode[] = [
+  status.UNAVAILABLE,
+  status.DEADLINE_EXCEEDED,
+  status.INTERNAL,
+];
 
 /** A server and the way to it. */
 class Member implements Candidate {
   endpoint: Endpoint;
+  active = 0;
+  /** Whether the last attempt to connect failed. */
+  unreachable = false;
   readonly channel: GrpcChannel;
+  readonly breaker: CircuitBreaker | undefined;
 
-  constructor(endpoint: Endpoint, options: GrpcChannelOptions) {
+  constructor(endpoint: Endpoint, options: BalancedChannelOptions) {
     this.endpoint = endpoint;
-    this.channel = new GrpcChannel(endpoint.url.replace(/^(?:tcp|grpc):\/\//, ""), options);
-  }
-
-  get active(): number {
-    return this.channel.ready?.streams ?? 0;
+    this.channel = new GrpcChannel(endpoint.url, options);
+    this.breaker = options.circuitBreaker && new CircuitBreaker(options.circuitBreaker);
   }
 }
 
@@ -44,19 +60,33 @@ class Member implements Candidate {
  */
 export class BalancedChannel implements Connector, AsyncDisposable {
   readonly #options: BalancedChannelOptions;
-  readonly #resolver: Resolver;
+  readonly #resolution: Resolution;
+  readonly #outliers: OutlierEjection | undefined;
+  readonly #owners = new WeakMap<Http2Client, Member>();
+  readonly #retiring = new Set<GrpcChannel>();
   readonly #policy: BalancePolicy;
   readonly #members = new Map<string, Member>();
   readonly #closing = new AbortController();
   #resolving: Promise<void> | undefined;
-  #watching: Promise<void> | undefined;
 
   /** Makes a channel to the servers that a resolver knows, or to a list of them. */
   constructor(
     servers: Resolver | readonly (string | Endpoint)[],
     options: BalancedChannelOptions = {},
   ) {
-    this.#resolver = "resolve" in servers ? servers : staticResolver(servers);
+    checkOptions("BalancedChannel", options, [
+      ...CHANNEL_OPTIONS,
+      "policy",
+      "refreshMs",
+      "circuitBreaker",
+      "outlierEjection",
+    ]);
+    this.#resolution = new Resolution(
+      servers,
+      this.#closing.signal,
+      (found) => this.#update(found),
+    );
+    this.#outliers = options.outlierEjection && new OutlierEjection(options.outlierEjection);
     this.#options = options;
     this.#policy = options.policy ?? roundRobin();
   }
@@ -71,34 +101,80 @@ export class BalancedChannel implements Connector, AsyncDisposable {
     return [...this.#members.keys()].join(",");
   }
 
-  /** A connection that takes calls, if there is one. */
-  get ready(): Http2Client | undefined {
-    const members = [...this.#members.values()];
-    const open = members.filter(({ channel }) => {
-      if (channel.ready !== undefined) return true;
-      // One that was lost is looked for anew, beside the calls.
-      channel.connect().catch(() => {});
-      return false;
+  /** Chooses a connection for a call, if one is open. */
+  pick(key?: string): Http2Client | undefined {
+    return this.#choose(key)?.channel.pick();
+  }
+
+  #usable(): Member[] {
+    return [...this.#members.values()].filter(({ breaker, endpoint }) =>
+      breaker?.ready !== false && !this.#outliers?.isEjected(endpoint.url)
+    );
+  }
+
+  #choose(key: string | undefined): Member | undefined {
+    const candidates = this.#usable().filter((member) => {
+      if (member.channel.state === "READY") return true;
+      if (member.channel.state !== "CONNECTING") this.#dial(member).catch(() => {});
+      // A key waits for its own server rather than go to whichever connects first.
+      return key !== undefined && !member.unreachable;
     });
-    return open.length === 0 ? undefined : this.#policy(open, {}).channel.ready;
+    if (candidates.length === 0) return undefined;
+    return this.#policy(candidates, key === undefined ? {} : { key });
+  }
+
+  async #dial(member: Member): Promise<Http2Client> {
+    try {
+      const connection = await member.channel.connect();
+      member.unreachable = false;
+      if (!this.#owners.has(connection)) {
+        this.#owners.set(connection, member);
+        void connection.closed.then(() => this.#resolution.refresh());
+      }
+      return connection;
+    } catch (error) {
+      member.unreachable = true;
+      void this.#resolution.refresh();
+      throw error;
+    }
+  }
+
+  /** Counts an attempt on a connection; the function that it returns takes the attempt's status. */
+  track(connection: Http2Client): (code: StatusCode) => void {
+    const member = this.#owners.get(connection);
+    if (member === undefined) return () => {};
+    member.active++;
+    member.breaker?.begin();
+    return (code) => {
+      member.active--;
+      if (code === status.CANCELLED) return member.breaker?.abandoned();
+      const failed = FAILURES.includes(code);
+      if (failed) member.breaker?.failed();
+      else member.breaker?.succeeded();
+      this.#outliers?.add(member.endpoint.url, failed);
+    };
   }
 
   /**
-   * Connects to the first server that can be reached.
+   * Connects to the server that the policy chooses, or to the first that can be reached.
    *
    * @throws {GrpcError} `UNAVAILABLE` if there is none.
    */
-  async connect(): Promise<Http2Client> {
-    this.#closing.signal.throwIfAborted();
+  async connect(key?: string): Promise<Http2Client> {
+    if (this.#closing.signal.aborted) {
+      throw new GrpcError(status.UNAVAILABLE, "The channel has been closed");
+    }
     await (this.#resolving ??= this.#start());
-    const { ready } = this;
-    if (ready !== undefined) return ready;
-    const connecting = [...this.#members.values()].map(({ channel }) => channel.connect());
+    for (let chosen = this.#choose(key); chosen !== undefined; chosen = this.#choose(key)) {
+      const connection = await this.#dial(chosen).catch(() => undefined);
+      if (connection !== undefined) return connection;
+    }
     try {
-      return await Promise.any(connecting);
+      return await Promise.any(this.#usable().map((member) => this.#dial(member)));
     } catch (error) {
+      void this.#resolution.refresh();
       const [reason] = (error as AggregateError).errors;
-      throw reason ?? new GrpcError(status.UNAVAILABLE, "The service runs nowhere");
+      throw reason ?? new GrpcError(status.UNAVAILABLE, "The service has no usable endpoint");
     }
   }
 
@@ -107,21 +183,21 @@ export class BalancedChannel implements Connector, AsyncDisposable {
    *
    * @throws The signal's reason when it aborts.
    */
-  async waitForReady(signal?: AbortSignal): Promise<Http2Client> {
+  async waitForReady(signal?: AbortSignal, key?: string): Promise<Http2Client> {
     while (true) {
+      signal?.throwIfAborted();
       try {
-        return await this.connect();
+        return await this.connect(key);
       } catch (error) {
         if (this.#closing.signal.aborted) throw error;
-        await pause(RETRY_MS, signal);
+        await wait(RETRY_MS, eitherSignal(this.#closing, signal));
       }
     }
   }
 
   async #start(): Promise<void> {
     try {
-      this.#update(await this.#resolver.resolve(this.#closing.signal));
-      this.#watching = this.#watch();
+      await this.#resolution.start(this.#options.refreshMs);
     } catch (error) {
       this.#resolving = undefined;
       const reason = error instanceof Error ? error.message : String(error);
@@ -129,31 +205,15 @@ export class BalancedChannel implements Connector, AsyncDisposable {
     }
   }
 
-  async #watch(): Promise<void> {
-    const { signal } = this.#closing;
-    const { refreshMs = 30_000 } = this.#options;
-    while (!signal.aborted) {
-      try {
-        if (this.#resolver.watch !== undefined) {
-          for await (const endpoints of this.#resolver.watch(signal)) this.#update(endpoints);
-        }
-        await pause(refreshMs, signal);
-        this.#update(await this.#resolver.resolve(signal));
-      } catch {
-        // The last list is better than none.
-        await pause(RETRY_MS, signal).catch(() => {});
-      }
-    }
-  }
-
   #update(endpoints: readonly Endpoint[]): void {
-    if (this.#closing.signal.aborted) return;
     const urls = new Set(endpoints.map(({ url }) => url));
     for (const [url, { channel }] of this.#members) {
       if (urls.has(url)) continue;
       this.#members.delete(url);
-      channel.retire();
+      this.#retiring.add(channel);
+      void channel.retire().then(() => this.#retiring.delete(channel));
     }
+    this.#outliers?.keep(urls);
     for (const endpoint of endpoints) {
       const known = this.#members.get(endpoint.url);
       if (known !== undefined) {
@@ -162,15 +222,16 @@ export class BalancedChannel implements Connector, AsyncDisposable {
       }
       const member = new Member(endpoint, this.#options);
       this.#members.set(endpoint.url, member);
-      member.channel.connect().catch(() => {});
+      this.#dial(member).catch(() => {});
     }
   }
 
   /** Closes all connections; calls that run are cancelled. */
   async close(): Promise<void> {
     this.#closing.abort(new Error("The channel has been closed"));
-    await this.#watching;
-    await Promise.all([...this.#members.values()].map(({ channel }) => channel.close()));
+    await this.#resolution.finished;
+    const channels = [...this.#members.values()].map(({ channel }) => channel);
+    await Promise.all([...channels, ...this.#retiring].map((channel) => channel.close()));
   }
 
   /** Closes. */
@@ -178,5 +239,3 @@ export class BalancedChannel implements Connector, AsyncDisposable {
     await this.close();
   }
 }
-
-const RETRY_MS = 1_000;

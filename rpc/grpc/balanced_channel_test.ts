@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects } from "@std/assert";
+import { consistentHash } from "../balance.ts";
 import type { Endpoint } from "../endpoint.ts";
 import { Items } from "./_test_service.ts";
 import { BalancedChannel, grpcClient, GrpcError, GrpcServer, status } from "./mod.ts";
@@ -52,4 +53,58 @@ Deno.test("BalancedChannel says so when the service runs nowhere", async () => {
   await using channel = new BalancedChannel([]);
   const error = await assertRejects(() => grpcClient(Items, channel).get({ text: "" }), GrpcError);
   assertEquals(error.code, status.UNAVAILABLE);
+});
+
+Deno.test("BalancedChannel takes turns with credentials too, and keeps a key on its server", async () => {
+  await using a = await startPlace("a");
+  await using b = await startPlace("b");
+  await using turns = new BalancedChannel([url(a), url(b)]);
+  await using hashed = new BalancedChannel([url(a), url(b)], { policy: consistentHash() });
+  const keys = Array.from({ length: 40 }, (_, index) => `user ${index}`);
+  const places = (channel: BalancedChannel) => {
+    const client = grpcClient(Items, channel, { call: { credentials: () => ({ token: "t" }) } });
+    return Promise.all(keys.map(async (key) => (await client.get({ text: "" }, { key })).text));
+  };
+  await turns.connect();
+  await untilAll(turns, "READY");
+  assertEquals((await places(turns)).filter((place) => place === "a").length, 20);
+  const first = await places(hashed);
+  assertEquals(new Set(first), new Set(["a", "b"]));
+  assertEquals(await places(hashed), first);
+});
+
+Deno.test("BalancedChannel asks its resolver again when a connection drops", async () => {
+  await using a = await startPlace("a");
+  await using b = await startPlace("b");
+  let current = a;
+  await using channel = new BalancedChannel({
+    resolve: () => Promise.resolve([{ url: url(current) }]),
+  }, { refreshMs: Infinity });
+  const client = grpcClient(Items, channel, { call: { waitForReady: true } });
+  assertEquals(await client.get({ text: "" }), { text: "a" });
+  current = b;
+  await a.close();
+  assertEquals(await client.get({ text: "" }), { text: "b" });
+});
+
+Deno.test("BalancedChannel leaves out a server that fails, by circuit breaker or as an outlier", async () => {
+  await using good = await startPlace("good");
+  await using bad = await new GrpcServer().add(Items, {
+    get: () => Promise.reject(new GrpcError(status.UNAVAILABLE, "sick")),
+  }).start({ port: 0 });
+  let calls = 0;
+  const now = () => calls;
+  for (
+    const options of [{ circuitBreaker: { failures: 3, now } }, {
+      outlierEjection: { intervalMs: 6, minCalls: 3, now },
+    }]
+  ) {
+    calls = 0;
+    await using channel = new BalancedChannel([url(good), url(bad)], options);
+    await channel.connect();
+    await untilAll(channel, "READY");
+    let failures = 0;
+    while (calls++ < 20) await grpcClient(Items, channel).get({ text: "" }).catch(() => failures++);
+    assertEquals(failures, 3);
+  }
 });

@@ -1,7 +1,8 @@
 import { Http2Client, type Http2ClientTls, type Http2Limits } from "../../web/http2/mod.ts";
-import { pause } from "./_pause.ts";
+import { eitherSignal, wait } from "../_wait.ts";
 import { parseTarget, type Target } from "./_target.ts";
-import { GrpcError, status } from "./status.ts";
+import { GRPC_HTTP2_LIMITS } from "./limits.ts";
+import { GrpcError, status, type StatusCode } from "./status.ts";
 
 /** Options of a {@linkcode GrpcChannel}. */
 export interface GrpcChannelOptions {
@@ -15,12 +16,14 @@ export interface GrpcChannelOptions {
 
 /** What calls need of a channel. */
 export interface Connector {
-  /** A connection that takes calls, if there is one. */
-  readonly ready: Http2Client | undefined;
+  /** Chooses a connection for a call, if one is open. */
+  pick(key?: string): Http2Client | undefined;
   /** Connects, or says why that fails. */
-  connect(): Promise<Http2Client>;
+  connect(key?: string): Promise<Http2Client>;
   /** Connects, and tries again until that works. */
-  waitForReady(signal?: AbortSignal): Promise<Http2Client>;
+  waitForReady(signal?: AbortSignal, key?: string): Promise<Http2Client>;
+  /** Counts an attempt on a connection; the function that it returns takes the attempt's status. */
+  track?(connection: Http2Client): (code: StatusCode) => void;
   /** What calls go to. */
   getTarget(): string;
 }
@@ -47,6 +50,8 @@ export class GrpcChannel implements Connector, AsyncDisposable {
   readonly #options: GrpcChannelOptions;
   #connection: Http2Client | undefined;
   #connecting: Promise<Http2Client> | undefined;
+  /** The current connection, and older ones on which calls still run. */
+  readonly #connections = new Set<Http2Client>();
   #isClosed = false;
   #failure: GrpcError | undefined;
   #pauseMs = FIRST_PAUSE_MS;
@@ -77,7 +82,7 @@ export class GrpcChannel implements Connector, AsyncDisposable {
   }
 
   /** The connection, if there is one that takes calls. */
-  get ready(): Http2Client | undefined {
+  pick(): Http2Client | undefined {
     return this.#connection?.isOpen ? this.#connection : undefined;
   }
 
@@ -88,7 +93,7 @@ export class GrpcChannel implements Connector, AsyncDisposable {
    */
   async connect(): Promise<Http2Client> {
     if (this.#isClosed) throw new GrpcError(status.UNAVAILABLE, "The channel has been closed");
-    const { ready } = this;
+    const ready = this.pick();
     if (ready !== undefined) return ready;
     if (this.#connecting === undefined) {
       if (this.#failure !== undefined && performance.now() < this.#retryAtMs) throw this.#failure;
@@ -109,7 +114,10 @@ export class GrpcChannel implements Connector, AsyncDisposable {
         return await this.connect();
       } catch (error) {
         if (this.#isClosed) throw error;
-        await pause(Math.max(10, this.#retryAtMs - performance.now()), signal);
+        await wait(
+          Math.max(10, this.#retryAtMs - performance.now()),
+          eitherSignal(this.#closing, signal),
+        );
       }
     }
   }
@@ -123,7 +131,7 @@ export class GrpcChannel implements Connector, AsyncDisposable {
     );
     try {
       const { url, path } = this.#target;
-      const limits = http2Limits === undefined ? {} : { limits: http2Limits };
+      const limits = { limits: { ...GRPC_HTTP2_LIMITS, ...http2Limits } };
       const connection = path === undefined
         ? await Http2Client.connect(url, {
           signal: AbortSignal.any([timeout.signal, this.#closing.signal]),
@@ -132,6 +140,8 @@ export class GrpcChannel implements Connector, AsyncDisposable {
         })
         : new Http2Client(await Deno.connect({ transport: "unix", path }), url, limits);
       this.#connection = connection;
+      this.#connections.add(connection);
+      void connection.closed.then(() => this.#connections.delete(connection));
       this.#failure = undefined;
       this.#pauseMs = FIRST_PAUSE_MS;
       return connection;
@@ -152,10 +162,12 @@ export class GrpcChannel implements Connector, AsyncDisposable {
   }
 
   /** Closes the connection once the calls that run are complete. */
-  retire(): void {
+  async retire(): Promise<void> {
     this.#isClosed = true;
     this.#closing.abort(new Error("the channel has been closed"));
+    await this.#connecting?.catch(() => {});
     this.#connection?.shutdown();
+    await Promise.all([...this.#connections].map(({ closed }) => closed));
   }
 
   /** Closes the connection; calls that run are cancelled. */
@@ -163,7 +175,7 @@ export class GrpcChannel implements Connector, AsyncDisposable {
     this.#isClosed = true;
     this.#closing.abort(new Error("the channel has been closed"));
     await this.#connecting?.catch(() => {});
-    await this.#connection?.close();
+    await Promise.all([...this.#connections].map((connection) => connection.close()));
   }
 
   /** Closes. */

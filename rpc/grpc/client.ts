@@ -1,9 +1,17 @@
-import { ClientCallCore } from "./_client_call.ts";
+import { CHANNEL_OPTIONS, checkOptions } from "../_options.ts";
+import { checkedLimits } from "../limits.ts";
+import { type CallSetup, ClientCallCore } from "./_client_call.ts";
 import type { BalancedChannel } from "./balanced_channel.ts";
-import { type Connector, GrpcChannel, type GrpcChannelOptions } from "./channel.ts";
-import type { CallOptions, ClientDuplexStream, ClientReadableStream } from "./client_call.ts";
-import { callByPolicy, Throttle } from "./_attempts.ts";
-import { completeLimits, type GrpcLimits } from "./limits.ts";
+import { GrpcChannel, type GrpcChannelOptions } from "./channel.ts";
+import type {
+  CallOptions,
+  ClientDuplexStream,
+  ClientInterceptor,
+  ClientReadableStream,
+} from "./client_call.ts";
+import { hedge, Throttle } from "./_attempts.ts";
+import { DEFAULT_GRPC_LIMITS, type GrpcLimits } from "./limits.ts";
+import { Metadata } from "./metadata.ts";
 import {
   definitionOf,
   type IsUntyped,
@@ -13,7 +21,7 @@ import {
   type ServiceDefinition,
 } from "./service.ts";
 
-import { type MethodPolicy, policyOf, type ServiceConfig } from "./service_config.ts";
+import { policyOf, type ServiceConfig } from "./service_config.ts";
 
 import type { MethodShape, ServiceType } from "../protobuf/mod.ts";
 
@@ -25,6 +33,8 @@ export interface GrpcClientOptions extends GrpcChannelOptions {
   call?: CallOptions;
   /** Timeouts, retries and hedging by method. */
   serviceConfig?: ServiceConfig;
+  /** Run around each call, the first one outermost; around each attempt of a hedged call. */
+  interceptors?: readonly ClientInterceptor[];
 }
 
 /** Requests that are sent one after another. */
@@ -59,7 +69,11 @@ export type GrpcClient<S extends Service> =
     : S extends ServiceDefinition
       ? { readonly [Name in keyof S as Name | Uncapitalize<Name & string>]: ClientMethod<S[Name]> }
     : never)
-  & AsyncDisposable;
+  & AsyncDisposable
+  & {
+    /** Closes the channel, unless it is shared. A method `Close` of the service takes this name. */
+    close(): Promise<void>;
+  };
 
 /**
  * Makes a client of a service. It connects with its first call.
@@ -85,66 +99,86 @@ export function grpcClient<S extends Service>(
   target: string | URL | GrpcChannel | BalancedChannel,
   options: GrpcClientOptions = {},
 ): GrpcClient<S> {
+  checkOptions("grpcClient()", options, [
+    ...CHANNEL_OPTIONS,
+    "limits",
+    "call",
+    "serviceConfig",
+    "interceptors",
+  ]);
+  const { interceptors = [] } = options;
   const isOwn = typeof target === "string" || target instanceof URL;
   const channel = isOwn ? new GrpcChannel(target, options) : target;
-  const limits = completeLimits(options.limits);
-  const client: Record<string | symbol, unknown> = {
-    [Symbol.asyncDispose]: async () => {
-      if (isOwn) await channel.close();
-    },
+  const limits = checkedLimits(DEFAULT_GRPC_LIMITS, options.limits);
+  const close = async () => {
+    if (isOwn) await channel.close();
   };
+  const client: Record<string | symbol, unknown> = { close, [Symbol.asyncDispose]: close };
   const throttle = new Throttle(options.serviceConfig?.retryThrottling);
   for (const [name, method] of Object.entries(definitionOf(service))) {
     const policy = policyOf(options.serviceConfig, method.path);
-    const defaults = { ...policy.defaults, ...options.call };
-    const call = callerOf(channel, method, defaults, limits, policy, throttle);
+    const defaults = mergeOptions(policy.defaults, options.call);
+    const call = callerOf({ channel, method, limits, policy, throttle, interceptors }, defaults);
     client[name] = client[localNameOf(name, method)] = call;
   }
   return client as GrpcClient<S>;
 }
 
-function callerOf(
-  channel: Connector,
-  method: MethodDefinition<unknown, unknown>,
-  defaults: CallOptions,
-  limits: GrpcLimits,
-  policy: MethodPolicy,
-  throttle: Throttle,
-): (request: unknown, options?: CallOptions) => unknown {
-  const start = (options: CallOptions | undefined) =>
-    new ClientCallCore(
-      channel,
-      method,
-      options === undefined ? defaults : { ...defaults, ...options },
-      limits,
+const CALL_OPTIONS = [
+  "metadata",
+  "credentials",
+  "deadline",
+  "timeoutMs",
+  "signal",
+  "waitForReady",
+  "key",
+  "compression",
+  "onMetadata",
+  "onStatus",
+] as const;
+
+/** A call's own options replace the defaults, its metadata key by key. */
+function mergeOptions(defaults: CallOptions, own: CallOptions | undefined): CallOptions {
+  if (own === undefined) return defaults;
+  if (own instanceof Metadata || typeof own === "function") {
+    throw new TypeError(
+      "A call takes options and no callback: await client.method(request, { metadata })",
     );
-  if (!method.requestStream && !method.responseStream) {
-    if (policy.retry === undefined && policy.hedging === undefined) {
-      return (request, options) => start(options).unary(request);
+  }
+  checkOptions("a call", own, CALL_OPTIONS);
+  const merged = { ...defaults, ...own };
+  if (own.deadline !== undefined && own.timeoutMs === undefined) delete merged.timeoutMs;
+  if (defaults.metadata !== undefined && "metadata" in own) {
+    merged.metadata = {
+      ...new Metadata(defaults.metadata).toJSON(),
+      ...new Metadata(own.metadata).toJSON(),
+    };
+  }
+  return merged;
+}
+
+function callerOf(
+  setup: CallSetup,
+  defaults: CallOptions,
+): (request: unknown, options?: CallOptions) => unknown {
+  const { method: { requestStream, responseStream }, policy: { hedging }, throttle } = setup;
+  const start = (request: unknown, options: CallOptions) => {
+    const call = new ClientCallCore(setup, options);
+    if (!requestStream) call.sendOnly(request);
+    else if (request !== undefined || !responseStream) {
+      void call.sendAll(request as Requests<unknown>);
     }
-    return (request, options) =>
-      callByPolicy((own) => start(own).unary(request), policy, throttle, {
-        ...defaults,
-        ...options,
-      });
-  }
-  if (!method.requestStream) {
-    return (request, options) => {
-      const call = start(options);
-      call.sendAll([request]);
-      return call;
-    };
-  }
-  if (method.responseStream) {
-    return (requests, options) => {
-      const call = start(options);
-      if (requests !== undefined) call.sendAll(requests as Requests<unknown>);
-      return call;
-    };
-  }
-  return (requests, options) => {
-    const call = start(options);
-    call.sendAll(requests as Requests<unknown>);
-    return call.single();
+    return call;
   };
+  if (responseStream) return (request, own) => start(request, mergeOptions(defaults, own));
+  if (requestStream || hedging === undefined) {
+    return (request, own) => start(request, mergeOptions(defaults, own)).single();
+  }
+  return (request, own) =>
+    hedge(
+      (options) => start(request, options).single(),
+      hedging,
+      throttle,
+      mergeOptions(defaults, own),
+    );
 }

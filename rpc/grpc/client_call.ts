@@ -16,6 +16,8 @@ export interface CallOptions {
   signal?: AbortSignal;
   /** Waits for a server that can't be reached, instead of failing at once. */
   waitForReady?: boolean;
+  /** For a `BalancedChannel` whose policy sends the same key to the same server. */
+  key?: string;
   /** How messages are compressed. */
   compression?: Compression;
   /** Called with what the server sends before its first message. */
@@ -24,6 +26,20 @@ export interface CallOptions {
   onStatus?: (status: StatusObject) => void;
 }
 
+/** A call that a client is about to make. */
+export interface OutgoingCall {
+  /** The method's path: `/package.Service/Method`. */
+  readonly path: string;
+  /** The metadata to send; an interceptor may change it before `next()`. */
+  readonly metadata: Metadata;
+}
+
+/**
+ * Runs around the calls of a client, streams included. `next()` sends the call, resolves when it has
+ * ended, and throws the status of one that failed. What the interceptor throws is the call's status.
+ */
+export type ClientInterceptor = (call: OutgoingCall, next: () => Promise<void>) => Promise<void>;
+
 /**
  * A call whose response is a stream: `for await (const response of call)`. Leaving the loop cancels
  * the call; a status other than `OK` is thrown there.
@@ -31,7 +47,7 @@ export interface CallOptions {
 export interface ClientReadableStream<Response> extends AsyncIterableIterator<Response> {
   /** What the server sends before its first message. */
   readonly metadata: Promise<Metadata>;
-  /** How the call ended; never rejects. */
+  /** How the call ended, once its responses are read; never rejects. */
   readonly status: Promise<StatusObject>;
   /** Gives up. */
   cancel(): void;

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { delay } from "@std/async";
 import { type Item, Items } from "./_test_service.ts";
 import {
   type CallOptions,
@@ -6,6 +7,7 @@ import {
   errorDetails,
   errorDetailType,
   grpcClient,
+  type GrpcClientOptions,
   GrpcError,
   GrpcServer,
   type GrpcServerOptions,
@@ -43,9 +45,10 @@ const echo: ServiceHandlers<typeof Items> = {
 async function start(
   handlers: ServiceHandlers<typeof Items> = echo,
   options: GrpcServerOptions = {},
+  clientOptions: GrpcClientOptions = {},
 ) {
   const server = await new GrpcServer(options).add(Items, handlers).start({ port: 0 });
-  const client = grpcClient(Items, `localhost:${server.port}`);
+  const client = grpcClient(Items, `localhost:${server.port}`, clientOptions);
   return {
     server,
     client,
@@ -381,4 +384,187 @@ Deno.test("grpcClient() asks for credentials for each call", async () => {
   const refused = () => Promise.reject(new GrpcError(status.UNAUTHENTICATED, "log in first"));
   const error = await failure(test.client.get({ text: "" }, { credentials: refused }));
   assertEquals(error.code, status.UNAUTHENTICATED);
+});
+
+Deno.test("GrpcServer sends any text as the details of a status", async () => {
+  await using test = await start({
+    get: ({ request }: Call) => Promise.reject(new GrpcError(status.NOT_FOUND, request.text)),
+  });
+  for (const text of ["no such room: ", " ", "", "\n100 %", "ä".repeat(100_000)]) {
+    const { code, details } = await failure(test.client.get({ text }));
+    assertEquals([code, details], [status.NOT_FOUND, text.slice(0, 1_024)]);
+  }
+});
+
+Deno.test("GrpcServer fails a call whose response can't be sent", async () => {
+  await using test = await start({
+    get: ({ request }: Call) => request.text === "" ? { text: 1n } : request,
+    list(call: Call) {
+      call.write(call.request);
+      call.end();
+    },
+  }, { limits: { sendMessageBytes: 50 } });
+  const large = { text: "x".repeat(50) };
+  assertEquals((await failure(test.client.get(large))).code, status.RESOURCE_EXHAUSTED);
+  assertEquals((await failure(all(test.client.list(large)))).code, status.RESOURCE_EXHAUSTED);
+  assert(
+    (await failure(test.client.get({ text: "" }))).details.startsWith("Cannot write the response"),
+  );
+});
+
+Deno.test("writes that nobody awaits are harmless after a call has ended, on both sides", async () => {
+  const written = Promise.withResolvers<void>();
+  await using test = await start({
+    talk(call: Call) {
+      call.sendMetadata(new Metadata());
+      call.signal.onabort = () => written.resolve(void call.write({ text: "late" }));
+    },
+  });
+  const call = test.client.talk();
+  await call.metadata;
+  call.cancel();
+  call.write({ text: "late" });
+  await written.promise;
+  assertEquals((await call.status).code, status.CANCELLED);
+});
+
+Deno.test("GrpcServer streams what an async handler returns", async () => {
+  await using test = await start({ list: () => Promise.resolve([{ text: "a" }]) });
+  assertEquals(await all(test.client.list({ text: "" })), [{ text: "a" }]);
+});
+
+Deno.test("streams that nobody reads stop their source and stall no other call", async () => {
+  let sent = 0;
+  await using test = await start({
+    ...echo,
+    *list() {
+      while (sent < 1_000) yield { text: "x".repeat(65_536), count: sent++ };
+    },
+  });
+  const calls = Array.from({ length: 8 }, () => test.client.list({ text: "" }));
+  for (let round = 0; round < 20; round++) {
+    await test.client.get({ text: "" }, { timeoutMs: 20_000 });
+  }
+  assert(sent <= 8 * 5, `${sent} messages were produced`);
+  for (const call of calls) call.cancel();
+});
+
+Deno.test("cancelling many calls leaves the connection and its other calls alone", async () => {
+  await using test = await start();
+  const [kept, ...calls] = Array.from({ length: 900 }, () => test.client.talk());
+  await test.client.get({ text: "" });
+  for (const call of calls) call.cancel();
+  await kept!.write({ text: "a" });
+  await kept!.end();
+  assertEquals(await all(kept!), [{ text: "A" }]);
+});
+
+Deno.test("grpcClient() runs interceptors around all kinds of calls, and merges metadata", async () => {
+  const log: string[] = [];
+  await using test = await start(
+    {
+      ...echo,
+      get: ({ metadata }: Call) => ({
+        text: ["a", "b", "c"].map((key) => metadata.get(key)).join(),
+      }),
+      collect: () => Promise.reject(new GrpcError(status.NOT_FOUND, "")),
+    },
+    {},
+    {
+      call: { metadata: { a: "1", b: "1" } },
+      interceptors: [
+        async ({ path }, next) =>
+          void log.push(`${path} ${await next().then(() => 0, ({ code }) => code)}`),
+        async ({ metadata }, next) => {
+          await delay(1);
+          metadata.set("c", "3");
+          await next();
+        },
+      ],
+    },
+  );
+  assertEquals(await test.client.get({ text: "" }, { metadata: { b: "2" } }), { text: "1,2,3" });
+  assertEquals(await all(test.client.talk([{ text: "a" }])), [{ text: "A" }]);
+  assertEquals((await failure(test.client.collect([]))).code, status.NOT_FOUND);
+  assertEquals(log, ["/test.Items/Get 0", "/test.Items/Talk 0", "/test.Items/Collect 5"]);
+  await using refusing = await start(echo, {}, {
+    interceptors: [() => Promise.reject(new GrpcError(status.UNAUTHENTICATED, ""))],
+  });
+  assertEquals((await failure(refusing.client.get({ text: "" }))).code, status.UNAUTHENTICATED);
+  assertEquals(refusing.server.stats().calls, 0);
+});
+
+Deno.test("grpcClient() retries streams until the response begins or too much was sent", async () => {
+  const retryPolicy = {
+    maxAttempts: 3,
+    initialBackoff: "0.001s",
+    maxBackoff: "0.001s",
+    backoffMultiplier: 1,
+    retryableStatusCodes: [status.UNAVAILABLE],
+  };
+  await using test = await start(
+    {
+      async *talk(call: Call) {
+        const items = await all(call);
+        if (items[0]!.text === "begun") call.sendMetadata(new Metadata());
+        if (call.metadata.get("grpc-previous-rpc-attempts")[0] !== "2") {
+          throw new GrpcError(
+            status.UNAVAILABLE,
+            "busy",
+          );
+        }
+        yield* items;
+      },
+    },
+    {},
+    { serviceConfig: { methodConfig: [{ name: [{}], retryPolicy }] } },
+  );
+  const items = [{ text: "a" }, { text: "b" }];
+  assertEquals(await all(test.client.talk(items)), items);
+  for (const text of ["begun", "x".repeat(300_000)]) {
+    await failure(all(test.client.talk([{ text }])));
+  }
+  assertEquals(test.server.stats().calls, 5);
+});
+
+Deno.test("calls go on without a failure while connections reach their maximum age", async () => {
+  await using server = await new GrpcServer().add(Items, {
+    ...echo,
+    list: (call: Call) => [{ text: call.getPeer() }],
+  }).start({ port: 0, http2Limits: { maxAgeMs: 20 } });
+  await using client = grpcClient(Items, `127.0.0.1:${server.port}`);
+  const long = client.talk();
+  const peers = new Set<string>();
+  while (peers.size < 3) {
+    for await (const { text } of client.list({ text: "" })) peers.add(text);
+    await delay(5);
+  }
+  await long.write({ text: "a" });
+  assertEquals((await long.next()).value, { text: "A" });
+  await client.close();
+  assertEquals((await failure(long.next())).code, status.CANCELLED);
+});
+
+Deno.test("grpcClient() gives up on a server that does not reply to keepalive pings", async () => {
+  using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  await using client = grpcClient(Items, `127.0.0.1:${silent.addr.port}`, {
+    http2Limits: { keepaliveMs: 20, keepaliveTimeoutMs: 20, headTimeoutMs: Infinity },
+  });
+  const failed = failure(client.get({ text: "" }));
+  using _connection = await silent.accept();
+  assertEquals((await failed).code, status.UNAVAILABLE);
+});
+
+Deno.test("options that would be ignored are errors", async () => {
+  await using test = await start();
+  assertThrows(() => new GrpcServer({ interceptor: [] } as never), TypeError, '"interceptor"');
+  assertThrows(() => grpcClient(Items, "localhost:1", { ssl: true } as never), TypeError, '"ssl"');
+  assertThrows(() => grpcClient(Items, "http://localhost:1", { tls: true }), TypeError, "tls");
+  assertThrows(
+    () => test.client.get({ text: "" }, new Metadata() as never),
+    TypeError,
+    "{ metadata }",
+  );
+  assertThrows(() => new Metadata({ connection: "close" }), TypeError, "connection");
+  assertThrows(() => new Metadata({ id: 5 as never }), TypeError, "a string");
 });

@@ -101,10 +101,12 @@ export class HealthImplementation {
         continue;
       }
       const change = Promise.withResolvers<void>();
-      this.#watchers.add(change.resolve);
-      signal.addEventListener("abort", () => change.resolve(), { once: true });
+      const wake = () => change.resolve();
+      this.#watchers.add(wake);
+      signal.addEventListener("abort", wake);
       await change.promise;
-      this.#watchers.delete(change.resolve);
+      signal.removeEventListener("abort", wake);
+      this.#watchers.delete(wake);
     }
   }
 }

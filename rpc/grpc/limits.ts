@@ -1,3 +1,5 @@
+import type { Http2Limits } from "../../web/http2/mod.ts";
+
 /** Bounds on the messages of a call. */
 export interface GrpcLimits {
   /** A message that is received, in bytes, before and after it is decompressed. @default {4194304} */
@@ -12,18 +14,13 @@ export const DEFAULT_GRPC_LIMITS: Readonly<GrpcLimits> = {
   sendMessageBytes: Infinity,
 };
 
-/**
- * Completes limits with the defaults.
- *
- * @throws {RangeError} If one is unknown or no positive number.
- */
-export function completeLimits(given: Partial<GrpcLimits> = {}): GrpcLimits {
-  const limits = { ...DEFAULT_GRPC_LIMITS };
-  for (const [name, limit] of Object.entries(given)) {
-    if (!Object.hasOwn(limits, name)) throw new RangeError(`There is no limit ${name}`);
-    if (limit === undefined) continue;
-    if (!(limit > 0)) throw new RangeError(`The limit ${name} must be a positive number: ${limit}`);
-    limits[name as keyof GrpcLimits] = limit;
-  }
-  return limits;
-}
+/** Where gRPC needs other limits than a website does: pass them to `http2()` beside `GrpcServer.onStream`. */
+export const GRPC_HTTP2_LIMITS: Readonly<Partial<Http2Limits>> = {
+  streams: 1_000,
+  idleTimeoutMs: Infinity,
+  // Room for the windows of all streams, so that those which nobody reads can't stall the others.
+  connectionWindowBytes: 268_435_456,
+  // Deadlines and hedging cancel calls as a matter of course.
+  resets: 10_000,
+  resetsPerSecond: 1_000,
+};

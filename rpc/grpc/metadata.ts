@@ -14,6 +14,19 @@ const SHOWN = new Set([
   "grpc-previous-rpc-attempts",
   "grpc-retry-pushback-ms",
 ]);
+/** Fields that describe a connection or a body: sent on as metadata, they would break the call. */
+const TRANSPORT = new Set([
+  "connection",
+  "content-encoding",
+  "content-length",
+  "content-type",
+  "host",
+  "keep-alive",
+  "proxy-connection",
+  "te",
+  "transfer-encoding",
+  "upgrade",
+]);
 /** Printable ASCII. */
 const TEXT = /^[ -~]*$/;
 
@@ -64,7 +77,7 @@ export class Metadata {
     this.#fields = undefined;
     for (const [name, value] of fields) {
       if (name.startsWith("grpc-") && !SHOWN.has(name)) continue;
-      if (name === "content-type" || name === "te") continue;
+      if (TRANSPORT.has(name)) continue;
       if (!name.endsWith("-bin")) this.#push(name, value);
       else for (const part of value.split(",")) this.#push(name, decodeBinary(part));
     }
@@ -144,10 +157,10 @@ export class Metadata {
 
 function checkEntry(key: string, value: MetadataValue): string {
   const name = key.toLowerCase();
-  if (!KEY.test(name) || (name.startsWith("grpc-") && !SHOWN.has(name))) {
+  if (!KEY.test(name) || TRANSPORT.has(name) || (name.startsWith("grpc-") && !SHOWN.has(name))) {
     throw new TypeError(`Cannot use ${JSON.stringify(key)} as a key of metadata`);
   }
-  if (name.endsWith("-bin") !== value instanceof Uint8Array) {
+  if (name.endsWith("-bin") ? !(value instanceof Uint8Array) : typeof value !== "string") {
     const wanted = name.endsWith("-bin") ? "a Uint8Array" : "a string";
     throw new TypeError(`The metadata value of ${name} must be ${wanted}`);
   }

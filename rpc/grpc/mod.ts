@@ -9,7 +9,7 @@ export * from "./channel.ts";
 export * from "./client.ts";
 export * from "./client_call.ts";
 export * from "./health.ts";
-export { DEFAULT_GRPC_LIMITS, type GrpcLimits } from "./limits.ts";
+export { DEFAULT_GRPC_LIMITS, GRPC_HTTP2_LIMITS, type GrpcLimits } from "./limits.ts";
 export * from "./metadata.ts";
 export * from "./reflection.ts";
 export * from "./reflection_client.ts";

@@ -20,11 +20,13 @@ import { onStopSignal } from "../../parser/platform.ts";
 import type { ServiceType } from "../protobuf/mod.ts";
 import { debugPage } from "../_debug_page.ts";
 import { Latencies } from "../_latencies.ts";
+import { checkOptions } from "../_options.ts";
+import { checkedLimits } from "../limits.ts";
 import type { RpcServerStats } from "../server.ts";
 import type { Compression } from "./_compression.ts";
 import { type ServedMethod, ServerCallCore } from "./_server_call.ts";
 import { formatOf, WebStream } from "./_web_stream.ts";
-import { completeLimits, type GrpcLimits } from "./limits.ts";
+import { DEFAULT_GRPC_LIMITS, GRPC_HTTP2_LIMITS, type GrpcLimits } from "./limits.ts";
 import type { MethodHandler, ServerInterceptor } from "./server_call.ts";
 import {
   definitionOf,
@@ -139,8 +141,9 @@ export class GrpcServer implements AsyncDisposable {
    * @throws {RangeError} If a limit is unknown or no positive number.
    */
   constructor(options: GrpcServerOptions = {}) {
+    checkOptions("GrpcServer", options, ["limits", "compression", "interceptors"]);
     this.#host = {
-      limits: completeLimits(options.limits),
+      limits: checkedLimits(DEFAULT_GRPC_LIMITS, options.limits),
       compression: options.compression ?? "identity",
       interceptors: options.interceptors ?? [],
     };
@@ -227,7 +230,12 @@ export class GrpcServer implements AsyncDisposable {
       const isWrongMethod = request.method !== "POST";
       return new Response(null, { status: isWrongMethod ? 405 : 415, headers: { allow: "POST" } });
     }
-    const stream = new WebStream(request, format, served.schema);
+    const stream = new WebStream(
+      request,
+      format,
+      served.schema,
+      this.#host.limits.receiveMessageBytes,
+    );
     new ServerCallCore(stream, info, served, this.#host).run();
     return await stream.response;
   };
@@ -252,7 +260,7 @@ export class GrpcServer implements AsyncDisposable {
     others.signal?.throwIfAborted();
     const protocol = http2({
       onStream: this.onStream,
-      limits: { streams: 1_000, idleTimeoutMs: Infinity, ...http2Limits },
+      limits: { ...GRPC_HTTP2_LIMITS, ...http2Limits },
     });
     const calls = new App();
     if (corsOptions !== undefined) calls.use(cors({ exposeHeaders: EXPOSED, ...corsOptions }));
@@ -335,6 +343,9 @@ async function listen(
   handler: FetchHandler,
 ): Promise<Listening> {
   const { clientCertificates, ...own } = options;
+  if (path !== undefined && own.tls !== undefined) {
+    throw new TypeError("Cannot use tls on a Unix socket");
+  }
   if (clientCertificates !== undefined) {
     return await listenForKnown(own, clientCertificates, handler);
   }

@@ -36,9 +36,9 @@ export interface MethodConfig {
   waitForReady?: boolean;
   /** Time for each call. */
   timeout?: string;
-  /** Retries, for calls with one request and one response. */
+  /** Retries, until the response begins or a stream has sent more than 256 KiB. */
   retryPolicy?: RetryPolicy;
-  /** Hedging, for the same calls; not together with retries. */
+  /** Hedging, for unary calls; not together with retries. */
   hedgingPolicy?: HedgingPolicy;
 }
 

@@ -89,7 +89,7 @@ export class GrpcError extends Error implements StatusObject {
   ) {
     super(`${code} ${statusName(code)}: ${details}`, options);
     this.code = code;
-    this.details = details;
+    this.details = String(details);
     this.metadata = metadata;
   }
 }
@@ -117,16 +117,20 @@ export function toGrpcError(error: unknown): GrpcError {
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** Percent-encodes a `grpc-message`: all but printable ASCII, and the percent sign. */
+/** Peers refuse trailers of more than 8 KiB, and the status would be lost with them. */
+const MAX_DETAILS_BYTES = 2_048;
+
+/** Percent-encodes a `grpc-message`: all but printable ASCII, the percent sign, and spaces at its ends. */
 export function encodeDetails(details: string): string {
-  if (/^[ -$&-~]*$/.test(details)) return details;
+  const bytes = new Uint8Array(Math.min(details.length * 3, MAX_DETAILS_BYTES));
+  const { written } = encoder.encodeInto(details, bytes);
   let encoded = "";
-  for (const byte of encoder.encode(details)) {
+  for (const byte of bytes.subarray(0, written)) {
     encoded += byte >= 0x20 && byte <= 0x7e && byte !== 0x25
       ? String.fromCharCode(byte)
       : `%${byte.toString(16).toUpperCase().padStart(2, "0")}`;
   }
-  return encoded;
+  return encoded.replace(/^ | $/g, "%20");
 }
 
 /** Decodes a `grpc-message`; what is no percent-encoding stays as it came. */

@@ -1,5 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { decodeBase64 } from "@std/encoding";
+import { gzipSync } from "node:zlib";
 import { parseProto } from "../protobuf/mod.ts";
 import { GrpcError, GrpcServer, Metadata, type ServerCall, status } from "./mod.ts";
 
@@ -105,4 +106,25 @@ Deno.test("GrpcServer leaves other requests to the application, and answers pref
   });
   await preflight.body?.cancel();
   assertEquals(preflight.headers.get("access-control-allow-origin"), "https://shop.example");
+});
+
+Deno.test("GrpcServer reads compressed JSON by Connect, within the limit on messages", async () => {
+  await using test = await start();
+  const greet = async (json: string) => {
+    const headers = { "content-type": "application/json", "content-encoding": "gzip" };
+    const body = new Uint8Array(gzipSync(json));
+    return await (await fetch(`${test.url}/Greet`, { method: "POST", headers, body })).json();
+  };
+  assertEquals(await greet('{"name":"Ada"}'), { name: "Hello, Ada" });
+  assertEquals((await greet(`${" ".repeat(5_000_000)}{}`)).code, "resource_exhausted");
+  for (
+    const [prefix, code] of [[[0, 9, 0, 0, 0], "resource_exhausted"], [
+      [0, 0, 0, 0, 9],
+      "internal",
+    ]] as const
+  ) {
+    const response = await test.post("Repeat", "application/connect+json", new Uint8Array(prefix));
+    const end = new TextDecoder().decode((await response.bytes()).subarray(5));
+    assertEquals(JSON.parse(end).error.code, code);
+  }
 });
