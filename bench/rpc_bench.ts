@@ -119,9 +119,12 @@ async function serveAll(): Promise<void> {
   );
   const ports: Ports = {
     ours: ours.port,
-    echo: listen((connection) => {
+    echo: listen(async (connection) => {
       connection.setNoDelay(true);
-      void connection.readable.pipeTo(connection.writable).catch(() => {});
+      const buffer = new Uint8Array(1_024);
+      for (let count; (count = await connection.read(buffer)) !== null;) {
+        await connection.write(buffer.subarray(0, count));
+      }
     }),
     capnweb: listen((connection) => {
       new RpcSession(new LineTransport(connection), new CapnwebArith());

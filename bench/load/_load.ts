@@ -12,8 +12,18 @@ export interface Subject {
 /** Starts a script of this folder, which prints its port as its first line. */
 export async function startSubject(script: string, ...args: string[]): Promise<Subject> {
   const map = Deno.args.filter((argument) => argument.startsWith("--import-map"));
-  const child = new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", "--no-check", ...map, new URL(script, import.meta.url).href, ...args],
+  const url = new URL(script, import.meta.url).href;
+  return await spawnSubject(Deno.execPath(), ["run", "-A", "--no-check", ...map, url, ...args]);
+}
+
+/** The same on Node.js. */
+export function startNodeSubject(script: string, ...args: string[]): Promise<Subject> {
+  return spawnSubject("node", [`${import.meta.dirname}/${script}`, ...args]);
+}
+
+async function spawnSubject(program: string, args: string[]): Promise<Subject> {
+  const child = new Deno.Command(program, {
+    args,
     stdin: "null",
     stdout: "piped",
     stderr: "inherit",
