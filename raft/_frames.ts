@@ -68,3 +68,9 @@ export function decodeFrame(frame: Uint8Array): Frame {
   const error = new RaftError((code ?? "protocol") as RaftErrorCode, message ?? "");
   return { kind: "error", id, error };
 }
+
+/** The type of the message in a frame, or else the frame's kind. */
+export function kindOf(bytes: Uint8Array): string {
+  const frame = decodeFrame(bytes);
+  return frame.kind === "message" ? frame.message.type : frame.kind;
+}

@@ -351,6 +351,8 @@ export class Replica<Result> {
       if (softState !== undefined || hardState !== undefined && hardState.term !== this.#term) {
         this.#term = this.core.term;
         this.#options.changed?.();
+        // A read that waits for a leader need not wait for its retry.
+        if (this.#askedReads.length > 0 && this.core.lead !== NO_MEMBER) this.#readTicks = Infinity;
       }
       for (const { index, context } of readStates) this.#confirmReads(index, context);
       for (const message of messages) {

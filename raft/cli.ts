@@ -138,7 +138,7 @@ class Command {
       output(`Cluster: [${addresses.join(", ")}]`);
       output("[FOLLOWER] Waiting for leader...");
     }
-    lines.begin(server.status(), hadEntries, () => server.readIndex());
+    lines.begin(server.status(), hadEntries, () => server.member.node.readIndex());
     const { promise, resolve, reject } = Promise.withResolvers<void>();
     server.finished.then(resolve, reject);
     this.#signal.addEventListener("abort", () => resolve(), { once: true });

@@ -42,9 +42,28 @@ function etcdMember(id: MemberId, address: string): Uint8Array {
   return new TextEncoder().encode(`{"id":${id},"peerURLs":[${url}],"name":"${name}"}`);
 }
 
+/** Options of {@linkcode RaftNode.propose}. */
+export interface ProposeOptions extends OperationOptions {
+  /** Rejects with `no_leader`, rather than forward the proposal, unless this member leads in this term. */
+  leaderTerm?: number;
+}
+
+/** Options of {@linkcode RaftNode.readIndex}. */
+export interface ReadOptions extends OperationOptions {
+  /**
+   * Accepts a state that misses writes of the last so many milliseconds, by this member's clock alone. A distant
+   * member then asks the leader once in that time, and serves the other reads itself. Default: 0.
+   */
+  maxStalenessMs?: number;
+}
+
+/** Ticks between checks whether another member should lead. */
+const HANDOVER_TICKS = 20 * TICKS_PER_HEARTBEAT;
+
 interface Request {
   to: MemberId;
-  purpose: Purpose;
+  /** Whether it is meant for the leader, and so is in vain once there is another. */
+  isForLeader: boolean;
   frame: Uint8Array;
   settled: Settled<Uint8Array>;
 }
@@ -103,7 +122,15 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   #timer: ReturnType<typeof setInterval> | undefined;
   #closed = false;
   #flushing = false;
-  #nextRequest = 1;
+  #ticks = 0;
+  /** The tick at which each member's last frame arrived. */
+  readonly #heardAt = new Map<MemberId, number>();
+  /** The index applied at the last check for a handover: a successor must have come this far. */
+  #handoverIndex = Infinity;
+  /** When the last confirmed read began: the state has all that was committed before. */
+  #freshAt = -Infinity;
+  /** Random, so that a response to a request from before a restart matches none. */
+  #nextRequest = Math.floor(Math.random() * 2 ** 48);
   readonly #requests = new Map<number, Request>();
   /** Woken when the leader changes. */
   readonly #leaderWaiters = new Set<() => void>();
@@ -149,11 +176,60 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       await node.close();
       throw error;
     }
-    node.#timer = setInterval(() => node.#replica.tick(), node.#tickMs);
+    node.#timer = setInterval(() => node.#tick(), node.#tickMs);
     // Who is alone need not wait for others.
     if (node.#isAlone()) node.#replica.core.campaign();
     node.#flush();
     return node;
+  }
+
+  /** The leader, where one is known. */
+  get leader(): MemberId | undefined {
+    const { lead } = this.#replica.core;
+    return lead === NO_MEMBER ? undefined : lead;
+  }
+
+  /** The current term. */
+  get term(): number {
+    return this.#replica.core.term;
+  }
+
+  /** Why nothing can be written at the moment, such as a full disk. */
+  get diskError(): Error | undefined {
+    return this.#replica.diskError;
+  }
+
+  /** Whether a member was heard from within the longest election timeout. Only a leader hears from all. */
+  isActive(id: MemberId): boolean {
+    const silentMs = (this.#ticks - (this.#heardAt.get(id) ?? -Infinity)) * this.#tickMs;
+    return id === this.id || silentMs <= 2 * (this.#options.electionMs ?? 150);
+  }
+
+  /** Starts an election without waiting for the timeout. A leader that has its quorum stays. */
+  campaign(): void {
+    this.#assertOpen();
+    this.#replica.core.campaign();
+    this.#flush();
+  }
+
+  #tick(): void {
+    if (++this.#ticks % HANDOVER_TICKS === 0 && this.leader === this.id) this.#handOver();
+    this.#replica.tick();
+  }
+
+  /** Leaves leadership to a better member: one that is preferred, or any if this one cannot write. */
+  #handOver(): void {
+    const { isPreferredLeader = () => true } = this.#options;
+    const canWrite = this.diskError === undefined;
+    if (canWrite && isPreferredLeader(this.id)) return;
+    const { core } = this.#replica;
+    const { progress, confState } = core.status();
+    const successor = confState.voters.find((id) =>
+      id !== this.id && this.isActive(id) && progress.get(id)!.match >= this.#handoverIndex &&
+      (!canWrite || isPreferredLeader(id))
+    );
+    this.#handoverIndex = this.#replica.applied;
+    if (successor !== undefined) core.transferLeadership(successor);
   }
 
   get #tickMs(): number {
@@ -222,11 +298,11 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   #changed(): void {
     const { lead } = this.#replica.core;
     // Nobody knows whether the former leader has appended what it was sent.
-    for (const [number, { to, purpose }] of this.#requests) {
-      if (purpose !== "propose" || to === lead) continue;
+    for (const [number, { to, isForLeader }] of this.#requests) {
+      if (!isForLeader || to === lead) continue;
       this.#settleRequest(
         number,
-        new RaftError("outcome_unknown", "The leader was lost while it had the proposal"),
+        new RaftError("outcome_unknown", "The leader was lost while it had the request"),
       );
     }
     if (lead !== NO_MEMBER) {
@@ -272,7 +348,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * Rejects with a `RaftError`: `outcome_unknown` where it may or may not be committed later,
    * `no_leader` or `timeout` where it certainly is not in the log, `too_large`, `closed`.
    */
-  async propose(data: Uint8Array, options: OperationOptions = {}): Promise<Outcome<Result>> {
+  async propose(data: Uint8Array, options: ProposeOptions = {}): Promise<Outcome<Result>> {
     const { maxProposalBytes = 16 * 2 ** 20 } = this.#options;
     if (!(data instanceof Uint8Array) || data.length === 0) {
       throw new RaftError("invalid_argument", "A proposal must be a Uint8Array with some bytes");
@@ -310,10 +386,14 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   async #propose(
     type: EntryType,
     data: Uint8Array,
-    options: OperationOptions,
+    options: ProposeOptions,
   ): Promise<Outcome<Result>> {
     using deadline = new Deadline(options);
     for (;;) {
+      const { leaderTerm } = options;
+      if (leaderTerm !== undefined && (leaderTerm !== this.term || this.leader !== this.id)) {
+        throw new RaftError("no_leader", `This member does not lead in term ${leaderTerm}`);
+      }
       const release = this.#replica.recall();
       try {
         const position = await this.#place(type, data, deadline);
@@ -336,7 +416,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   /** Has the leader append an entry, and gives its position. */
   async #place(type: EntryType, data: Uint8Array, deadline: Deadline): Promise<Position> {
-    const leader = await this.#findLeader(deadline);
+    const leader = this.leader ?? await this.#findLeader(deadline);
     if (leader === this.id) {
       return await deadline.wait<Position>((settled) => {
         this.#replica.propose({ type, data }, settled);
@@ -370,13 +450,17 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * Resolves when this member's state machine has all that was committed before the call, so that reads
    * of it are linearizable. Gives the index up to which it has.
    */
-  async readIndex(options: OperationOptions = {}): Promise<number> {
+  async readIndex(options: ReadOptions = {}): Promise<number> {
     this.#assertOpen();
+    const now = performance.now();
+    if (now - this.#freshAt < (options.maxStalenessMs ?? 0)) return this.#replica.applied;
     using deadline = new Deadline(options);
-    return await deadline.wait<number>((settled) => {
+    const index = await deadline.wait<number>((settled) => {
       this.#replica.read(settled);
       this.#flush();
     }, this.#replica.core.lead === NO_MEMBER ? "no_leader" : "timeout");
+    this.#freshAt = Math.max(this.#freshAt, now);
+    return index;
   }
 
   /** Sends bytes to a member, by default the leader, and gives the answer of its `onRequest`. */
@@ -401,7 +485,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     const number = this.#nextRequest++;
     const waiting = deadline.wait<Uint8Array>((settled) => {
       const frame = encodeRequest(number, purpose, data);
-      this.#requests.set(number, { to, purpose, frame, settled });
+      this.#requests.set(number, { to, isForLeader: to === this.leader, frame, settled });
       this.#transport.send(to, frame);
     }, lateCode);
     return waiting.finally(() => this.#requests.delete(number));
@@ -427,6 +511,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   #receive(from: MemberId, bytes: Uint8Array): void {
     if (this.#closed) return;
+    this.#heardAt.set(from, this.#ticks);
     let frame: Frame;
     try {
       frame = decodeFrame(bytes);
@@ -502,6 +587,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     core.transferLeadership(to);
     this.#flush();
     while (core.lead !== to) {
+      this.#assertOpen();
       await deadline.wait<void>((settled) => {
         this.#leaderWaiters.add(() => settled(undefined));
       }, "timeout");

@@ -69,6 +69,11 @@ export interface RaftNodeOptions<Result> {
    * Default: false.
    */
   leaseReads?: boolean;
+  /**
+   * Whether a member should lead, by its region for example. A leader that should not hands over to an
+   * up-to-date voter that should. Default: all should.
+   */
+  isPreferredLeader?: (id: MemberId) => boolean;
   /** Carries messages. Default: a {@linkcode TcpTransport} at the member's own address. */
   transport?: Transport;
   /** Writes files. Default: the machine's disk. */
@@ -96,6 +101,7 @@ const OPTION_NAMES = new Set([
   "maxUncommittedBytes",
   "maxProposalBytes",
   "leaseReads",
+  "isPreferredLeader",
   "transport",
   "disk",
   "memberContext",

@@ -220,6 +220,8 @@ Deno.test("RaftNode speaks TCP, and refuses members of other clusters", async ()
     await stranger.start({ receive() {}, unreachable() {} });
     stranger.setAddress(2n, members.get(2n)!);
     assertEquals(await stranger.sendLarge(2n, encode("?")), false);
+    stranger.send(2n, encode("?"));
+    while (refusals.length === 0) await new Promise((resolve) => setTimeout(resolve, 10));
     assert(refusals[0]?.includes("belongs to cluster 1, not 2"), refusals[0]);
     await nodes[0]!.propose(encode("still here"));
   } finally {

@@ -4,6 +4,8 @@
  * with a length of 4 bytes before them. The other end says `+` when it agrees, or `-` and why not. A
  * large frame has a connection of its own, and a second `+` says that it arrived.
  */
+import { concat } from "@std/bytes";
+import { dial, writeAll } from "./_sockets.ts";
 import { RaftError } from "./errors.ts";
 import type { Transport, TransportHandler } from "./transport.ts";
 import type { MemberId } from "./types.ts";
@@ -13,7 +15,7 @@ const HELLO_BYTES = MAGIC.length + 25;
 const LARGE = 1;
 const MIN_BACKOFF_MS = 10;
 const MAX_BACKOFF_MS = 250;
-const CONNECT_TIMEOUT_MS = 1000;
+const CONNECT_TIMEOUT_MS = 2000;
 
 /** A stream of bytes, such as a `Deno.Conn`. */
 export interface ByteStream {
@@ -51,7 +53,7 @@ export interface TcpTransportOptions {
   limits?: Partial<TransportLimits>;
   /** Opens a connection, for TLS or tests. Default: `Deno.connect()`. */
   connect?: (address: string) => Promise<ByteStream>;
-  /** Takes a line when a connection is refused. */
+  /** Takes a line when a member cannot be reached. */
   log?: (text: string) => void;
 }
 
@@ -59,6 +61,8 @@ interface Peer {
   address: string;
   stream: ByteStream | undefined;
   connecting: boolean;
+  /** Why the last attempt to connect failed; the same reason is logged once. */
+  failure?: string | undefined;
   backoffMs: number;
   nextAttempt: number;
   queue: Uint8Array[];
@@ -115,6 +119,11 @@ export class TcpTransport implements Transport {
     }
   }
 
+  /** Whether it is known where a member is. */
+  hasAddress(id: MemberId): boolean {
+    return this.#peers.has(id);
+  }
+
   /** Says where a member is; `undefined` for one that has left. */
   setAddress(id: MemberId, address: string | undefined): void {
     const peer = this.#peers.get(id);
@@ -138,7 +147,8 @@ export class TcpTransport implements Transport {
   send(to: MemberId, frame: Uint8Array): void {
     const peer = this.#peers.get(to);
     if (peer === undefined || this.#closed) return;
-    const waits = peer.stream === undefined && !peer.connecting && Date.now() < peer.nextAttempt;
+    const waits = peer.stream === undefined && !peer.connecting &&
+      performance.now() < peer.nextAttempt;
     if (waits || peer.queuedBytes + frame.length > this.#limits.maxQueuedBytes) {
       this.#reportLater(to, [frame]);
       return;
@@ -180,6 +190,7 @@ export class TcpTransport implements Transport {
         else connecting.then((late) => late.close(), () => {});
       }, CONNECT_TIMEOUT_MS);
     });
+    timeout.catch(() => {});
     try {
       const opened = stream = await Promise.race([connecting, timeout]);
       if (this.#closed) {
@@ -191,8 +202,7 @@ export class TcpTransport implements Transport {
       const answer = await readSome(opened);
       if (answer[0] === 43) return opened;
       const reason = new TextDecoder().decode(answer.subarray(1));
-      this.#options.log?.(`${address} refused the connection: ${reason || "it was closed"}`);
-      throw new RaftError("protocol", reason);
+      throw new RaftError("protocol", reason || "the connection was closed");
     } catch (error) {
       if (stream !== undefined) this.#drop(stream);
       throw error;
@@ -206,9 +216,14 @@ export class TcpTransport implements Transport {
     let stream: ByteStream;
     try {
       stream = await this.#dial(to, peer.address, 0);
-    } catch {
+    } catch (error) {
+      const { message } = error as Error;
+      if (message !== peer.failure && !this.#closed) {
+        this.#options.log?.(`cannot connect to ${peer.address}: ${message}`);
+      }
+      peer.failure = message;
       peer.connecting = false;
-      peer.nextAttempt = Date.now() + peer.backoffMs * (0.5 + Math.random() / 2);
+      peer.nextAttempt = performance.now() + peer.backoffMs * (0.5 + Math.random() / 2);
       peer.backoffMs = Math.min(peer.backoffMs * 2, MAX_BACKOFF_MS);
       this.#lose(to, peer);
       return;
@@ -216,6 +231,7 @@ export class TcpTransport implements Transport {
     peer.connecting = false;
     if (this.#peers.get(to) !== peer) return this.#drop(stream);
     peer.stream = stream;
+    peer.failure = undefined;
     peer.backoffMs = MIN_BACKOFF_MS;
     peer.nextAttempt = 0;
     this.#flushLater(to, peer);
@@ -274,16 +290,10 @@ export class TcpTransport implements Transport {
     }
   }
 
-  /** Whether the first bytes of a connection are those of a member, on a port that serves others, too. */
-  static isPeer(firstBytes: Uint8Array): boolean {
-    return firstBytes.length > 0 &&
-      firstBytes.every((byte, i) => i >= MAGIC.length || byte === MAGIC[i]);
-  }
-
-  /** Serves a connection to its end. `firstBytes` were read from it already. */
-  async accept(stream: ByteStream, firstBytes: Uint8Array = new Uint8Array()): Promise<void> {
+  /** Serves a connection to its end. */
+  async accept(stream: ByteStream): Promise<void> {
     this.#streams.add(stream);
-    const reader = new FrameReader(stream, firstBytes);
+    const reader = new FrameReader(stream);
     // Who connects and says nothing does not stay.
     const timer = setTimeout(() => this.#drop(stream), CONNECT_TIMEOUT_MS);
     try {
@@ -315,7 +325,9 @@ export class TcpTransport implements Transport {
   }
 
   #refusal(hello: Uint8Array): string | undefined {
-    if (!TcpTransport.isPeer(hello)) return "this port speaks the protocol of Raft members";
+    if (!MAGIC.every((byte, i) => byte === hello[i])) {
+      return "this port speaks the protocol of Raft members";
+    }
     const view = new DataView(hello.buffer, hello.byteOffset + MAGIC.length);
     const { clusterId, id } = this.#options;
     const [cluster, to] = [view.getBigUint64(0), view.getBigUint64(16)];
@@ -358,36 +370,13 @@ export function parseAddress(address: string): { hostname: string; port: number 
   return { hostname: match[1] ?? (match[2] || "0.0.0.0"), port };
 }
 
-async function connect(address: string): Promise<ByteStream> {
-  if (address.startsWith("unix:")) {
-    return await Deno.connect({ transport: "unix", path: address.slice(5) });
-  }
-  const connection = await Deno.connect(parseAddress(address));
-  connection.setNoDelay(true);
-  return connection;
-}
-
-async function writeAll(stream: ByteStream, bytes: Uint8Array): Promise<void> {
-  for (let done = 0; done < bytes.length;) {
-    done += await stream.write(bytes.subarray(done)) ?? bytes.length - done;
-  }
+function connect(address: string): Promise<ByteStream> {
+  return dial(address.startsWith("unix:") ? { path: address.slice(5) } : parseAddress(address));
 }
 
 async function readSome(stream: ByteStream): Promise<Uint8Array> {
   const buffer = new Uint8Array(256);
   return buffer.subarray(0, await stream.read(buffer) ?? 0);
-}
-
-function concat(parts: readonly Uint8Array[]): Uint8Array {
-  let length = 0;
-  for (const part of parts) length += part.length;
-  const whole = new Uint8Array(length);
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  return whole;
 }
 
 /** Cuts a stream into frames, each in memory of its own, because entries keep it. */
@@ -397,10 +386,8 @@ class FrameReader {
   #start = 0;
   #end = 0;
 
-  constructor(stream: ByteStream, firstBytes: Uint8Array) {
+  constructor(stream: ByteStream) {
     this.#stream = stream;
-    this.#buffer.set(firstBytes);
-    this.#end = firstBytes.length;
   }
 
   async take(length: number): Promise<Uint8Array> {

@@ -1,4 +1,5 @@
 import { setImmediate } from "node:timers";
+import { kindOf } from "./_frames.ts";
 import type { MemberId } from "./types.ts";
 
 /** Takes what arrives. */
@@ -38,6 +39,13 @@ export class MemoryNetwork {
   readonly #handlers = new Map<MemberId, TransportHandler>();
   readonly #isolated = new Set<MemberId>();
 
+  readonly #observe: ((from: MemberId, to: MemberId, kind: string) => void) | undefined;
+
+  /** Makes a network. `observe` sees each frame that is delivered: its kind is `MsgApp`, for example. */
+  constructor(observe?: (from: MemberId, to: MemberId, kind: string) => void) {
+    this.#observe = observe;
+  }
+
   /** Cuts a member off from all others, or connects it again. */
   isolate(id: MemberId, isolated = true): void {
     if (isolated) this.#isolated.add(id);
@@ -49,6 +57,7 @@ export class MemoryNetwork {
     const deliver = (to: MemberId, frame: Uint8Array): boolean => {
       const isCut = this.#isolated.has(id) || this.#isolated.has(to);
       const handler = isCut ? undefined : this.#handlers.get(to);
+      if (handler !== undefined) this.#observe?.(id, to, kindOf(frame));
       setImmediate(() => {
         if (handler !== undefined) handler.receive(id, frame);
         else this.#handlers.get(id)?.unreachable(to, [frame]);

@@ -1,7 +1,5 @@
-import { randomBytes } from "node:crypto";
+import type { Authenticator } from "./_authenticator.ts";
 import type { Backend, ServiceMethods, Unary } from "./_backend.ts";
-import { etcdError } from "./_errors.ts";
-import { hashPassword } from "./auth_store.ts";
 
 /** The methods, and the requests of the log that they become. */
 const REQUESTS: Record<string, string> = {
@@ -22,29 +20,23 @@ const REQUESTS: Record<string, string> = {
   roleRevokePermission: "authRoleRevokePermission",
 };
 
-export function authService(backend: Backend): ServiceMethods {
+export function authService(backend: Backend, authenticator: Authenticator): ServiceMethods {
   const unary: Record<string, Unary> = {};
   for (const [method, kind] of Object.entries(REQUESTS)) {
     unary[method] = async (request, context) => {
-      const { auth } = backend.state;
-      // Users may ask about themselves and their roles.
-      const isOwn = method === "userGet" && request.name === context.user ||
-        method === "roleGet" && auth.users.get(context.user ?? "")?.roles.includes(request.role);
-      if (!isOwn) auth.checkAdmin(context.user);
-      if (method !== "userAdd" && method !== "userChangePassword") {
-        return await backend.propose(kind, request, context);
-      }
-      const noPassword = request.options?.noPassword ?? false;
-      if (request.name === "") throw etcdError("user name is empty");
-      const password = noPassword ? "" : hashPassword(request.password);
+      if (method === "authEnable" && backend.state.members.size > 1) backend.checkPeersArePrivate();
+      if (request.password === undefined) return await backend.propose(kind, request, context);
+      // The log checks it again; this check spares the hash.
+      backend.state.auth.checkAdmin(context.user);
+      const password = request.options?.noPassword
+        ? ""
+        : await authenticator.hash(request.password);
       return await backend.propose(kind, { ...request, password }, context);
     };
   }
   unary["authenticate"] = async ({ name, password }, context) => {
-    await backend.synchronize(context);
-    backend.state.auth.checkPassword(name, password);
-    const simpleToken = `${randomBytes(12).toString("hex")}.${backend.state.index}`;
-    return await backend.propose("authenticate", { name, simpleToken }, context);
+    const token = await authenticator.authenticate(name, password, context);
+    return { header: backend.header(), token };
   };
   return { unary };
 }

@@ -1,25 +1,34 @@
 /** What the services share: the node, its state, and the way of a request through the log. */
 import { randomBytes } from "node:crypto";
 import type { EtcdApi } from "../_etcd_api.ts";
+import { defined } from "../_defined.ts";
 import { RaftError } from "../errors.ts";
-import type { RaftNode } from "../node.ts";
+import type { ProposeOptions, RaftNode } from "../node.ts";
 import { etcdError } from "./_errors.ts";
-import type { Lessor } from "./_lessor.ts";
-import type { AnyMessage } from "./_messages.ts";
-import type { WatchHub } from "./_watch_hub.ts";
-import type { Applied, EtcdState } from "./state.ts";
+import { ROOT } from "./_auth_store.ts";
+import { Lessor } from "./_lessor.ts";
+import { type AnyMessage, NO_SPACE } from "./_messages.ts";
+import { WatchHub } from "./_watch_hub.ts";
+import { type Applied, EtcdState, takesSpace } from "./_state.ts";
+import type { EtcdMemberOptions } from "./member.ts";
+import { DEFAULT_ETCD_LIMITS, type EtcdLimits } from "./member_options.ts";
 
 /** Who asks, and until when it matters. */
 export interface Context {
   /** The user, where authentication is enabled. */
-  user: string | undefined;
-  signal: AbortSignal;
+  readonly user: string | undefined;
+  readonly signal: AbortSignal;
 }
 
+/** The member itself as a caller. */
+export const INTERNAL: Context = { user: ROOT, signal: new AbortController().signal };
+
+export type Requests = AsyncIterable<AnyMessage> | Iterable<AnyMessage>;
+
 /** A method with one response, or with a stream of them. */
-export type Unary = (request: AnyMessage, context: Context) => Promise<AnyMessage>;
+export type Unary = (request: AnyMessage, context: Context) => AnyMessage | Promise<AnyMessage>;
 export type Streaming = (
-  requests: AsyncIterable<AnyMessage>,
+  requests: Requests,
   context: Context,
 ) => AsyncIterable<AnyMessage>;
 
@@ -27,11 +36,6 @@ export type Streaming = (
 export interface ServiceMethods {
   unary: Record<string, Unary>;
   streaming?: Record<string, Streaming>;
-}
-
-export interface BackendLimits {
-  maxRequestBytes: number;
-  maxTxnOperations: number;
 }
 
 /** A random id of 63 bits, which fits etcd's signed numbers. */
@@ -48,6 +52,7 @@ function toEtcdError(error: unknown): unknown {
       return etcdError("request is too large");
     case "closed":
       return etcdError("server stopped");
+    case "proposal_dropped":
     case "timeout":
       return etcdError("request timed out");
     case "outcome_unknown":
@@ -61,64 +66,110 @@ function toEtcdError(error: unknown): unknown {
 
 export class Backend {
   readonly api: EtcdApi;
+  readonly options: EtcdMemberOptions;
+  readonly limits: EtcdLimits;
+  readonly electionMs: number;
   readonly state: EtcdState;
-  readonly hub: WatchHub;
-  readonly lessor: Lessor;
-  readonly limits: BackendLimits;
+  readonly hub = new WatchHub();
+  readonly lessor = new Lessor();
+  readonly closing = new AbortController();
+  /** Aborted and replaced when there has been no leader for a while. */
+  leaderLost = new AbortController();
+  leaderChanges = 0;
   node!: RaftNode<Applied>;
 
-  constructor(parts: Pick<Backend, "api" | "state" | "hub" | "lessor" | "limits">) {
-    this.api = parts.api;
-    this.state = parts.state;
-    this.hub = parts.hub;
-    this.lessor = parts.lessor;
-    this.limits = parts.limits;
+  constructor(api: EtcdApi, options: EtcdMemberOptions, membersChanged: () => void) {
+    this.api = api;
+    this.options = options;
+    this.limits = { ...DEFAULT_ETCD_LIMITS, ...defined(options.limits ?? {}) };
+    this.electionMs = options.electionMs ?? 150;
+    this.state = new EtcdState(api, {
+      changed: (change) => this.hub.changed(change),
+      leaseStarted: (lease) => this.lessor.start(lease),
+      leaseRevoked: (id) => this.lessor.delete(id),
+      membersChanged,
+      restored: (previousRevision) => {
+        this.hub.restored(previousRevision);
+        this.restartLeases();
+      },
+    });
+  }
+
+  /** Clients get an election timeout more, to find the new leader. */
+  restartLeases(): void {
+    this.lessor.restartAll(this.state.leases.values(), this.electionMs);
+  }
+
+  /** Users and roles protect nothing where a client can write to the log as a member. */
+  checkPeersArePrivate(): void {
+    if (this.options.isTransportExposed) {
+      throw etcdError("with authentication, members need a peer secret or ports of their own");
+    }
   }
 
   header(revision = this.state.store.revision): AnyMessage {
-    return {
-      clusterId: this.node.clusterId,
-      memberId: this.node.id,
-      revision: BigInt(revision),
-      raftTerm: BigInt(this.node.status().term),
-    };
+    const { clusterId, id, term } = this.node;
+    return { clusterId, memberId: id, revision: BigInt(revision), raftTerm: BigInt(term) };
+  }
+
+  /** The cluster's alarms, and this member's while its disk is full: that one cannot be logged. */
+  alarms(): { memberID: bigint; alarm: number }[] {
+    const { id, diskError } = this.node;
+    return [...this.state.alarms, ...(diskError ? [{ memberID: id, alarm: NO_SPACE }] : [])];
   }
 
   /** Sends a request through the log, and gives the response with its header. */
-  async propose(kind: string, body: AnyMessage, { user, signal }: Context): Promise<AnyMessage> {
-    const data = this.api.InternalRaftRequest.encode({
-      header: {
-        ID: randomId(),
-        username: user ?? "",
-        authRevision: BigInt(this.state.auth.revision),
-      },
-      [kind]: body,
-    });
-    if (data.length > this.limits.maxRequestBytes) throw etcdError("request is too large");
-    let applied: Applied;
-    try {
-      applied = (await this.node.propose(data, { signal })).result;
-    } catch (error) {
-      throw toEtcdError(error);
+  propose(kind: string, body: AnyMessage, context: Context): Promise<AnyMessage> {
+    return this.#propose(kind, body, context.user, this.#bounds(context));
+  }
+
+  /** Proposes a decision that rests on this leader's clock: it must not reach a later leader. */
+  proposeAsLeader(kind: string, body: AnyMessage): Promise<AnyMessage> {
+    return this.#propose(kind, body, ROOT, { leaderTerm: this.node.term });
+  }
+
+  /** Only the wait for a leader is long enough to be worth the cost of a signal. */
+  #bounds(context: Context): ProposeOptions {
+    return this.node.leader === undefined ? { signal: context.signal } : {};
+  }
+
+  async #propose(
+    kind: string,
+    body: AnyMessage,
+    username: string | undefined,
+    options: ProposeOptions,
+  ): Promise<AnyMessage> {
+    const { node, state, limits } = this;
+    const header = username === undefined ? undefined : { username };
+    const data = this.api.InternalRaftRequest.encode({ header, [kind]: body });
+    if (data.length > limits.maxRequestBytes) throw etcdError("request is too large");
+    if (node.diskError !== undefined) throw etcdError("mvcc: database space exceeded");
+    if (state.store.sizeBytes + data.length > limits.quotaBytes && takesSpace(kind, body)) {
+      const alarm = { action: "ACTIVATE", memberID: node.id, alarm: NO_SPACE };
+      if (!state.isFull) await this.propose("alarm", alarm, INTERNAL);
+      throw etcdError("mvcc: database space exceeded");
     }
-    if (applied.error !== undefined) throw applied.error;
-    return { ...applied.response, header: this.header(applied.revision) };
+    const { result } = await node.propose(data, options).catch(throwEtcdError);
+    if (result.error !== undefined) throw result.error;
+    result.response.header = this.header(result.revision);
+    return result.response;
   }
 
   /** Waits until this member has all that was written before. */
-  async synchronize({ signal }: Pick<Context, "signal">): Promise<void> {
-    try {
-      await this.node.readIndex({ signal });
-    } catch (error) {
-      throw toEtcdError(error);
-    }
+  synchronize(context: Context): Promise<unknown> {
+    return this.node.readIndex(this.#bounds(context)).catch(throwEtcdError);
   }
 
-  async run<T>(act: () => Promise<T>): Promise<T> {
-    try {
-      return await act();
-    } catch (error) {
-      throw toEtcdError(error);
-    }
+  /** Waits until this member is recent enough for a read; returns undefined where any state will do. */
+  prepareRead(isSerializable: boolean, context: Context): Promise<unknown> | undefined {
+    if (!isSerializable) return this.synchronize(context);
+    const { maxStalenessMs } = this.options;
+    if (maxStalenessMs === undefined) return undefined;
+    return this.node.readIndex({ ...this.#bounds(context), maxStalenessMs }).catch(throwEtcdError);
   }
+}
+
+/** Rethrows an error of the node as the one that etcd's clients know. */
+export function throwEtcdError(error: unknown): never {
+  throw toEtcdError(error);
 }

@@ -2,12 +2,14 @@
  * The state as etcd 3.4 stores it in its database file: a bucket for each part. Versions of keys have
  * their revision as key: two big-endian numbers of 8 bytes with `_` between, and `t` behind a deletion.
  */
-import { setImmediate } from "node:timers";
+import { Buffer } from "node:buffer";
+import { nextTurn } from "../_sleep.ts";
+import { decodeMember, encodeMember } from "./_cluster_member.ts";
 import type { EtcdApi } from "../_etcd_api.ts";
 import { type Buckets, decodeBolt, encodeBolt, type Pair } from "./_bolt.ts";
-import { AuthStore } from "./auth_store.ts";
-import { MvccStore, type MvccStore as Store, toText } from "./mvcc_store.ts";
-import type { EtcdState } from "./state.ts";
+import { AuthStore } from "./_auth_store.ts";
+import { MvccStore, type MvccStore as Store, toText } from "./_mvcc_store.ts";
+import type { EtcdState } from "./_state.ts";
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -31,9 +33,16 @@ function revision(main: number, sub: number, isDeleted = false): Uint8Array {
   return bytes;
 }
 
-function sorted(pairs: readonly (readonly [string, Uint8Array])[]): Pair[] {
-  return pairs.toSorted(([a], [b]) => a < b ? -1 : 1)
-    .map(([key, value]) => [encoder.encode(key), value]);
+function sorted(pairs: readonly (readonly [string | Uint8Array, Uint8Array])[]): Pair[] {
+  return pairs.map((
+    [key, value],
+  ): Pair => [typeof key === "string" ? encoder.encode(key) : key, value])
+    .sort(([a], [b]) => Buffer.compare(a, b));
+}
+
+/** The SHA-256 that follows the database in a backup. */
+export async function hashBackup(database: Uint8Array): Promise<Uint8Array> {
+  return new Uint8Array(await crypto.subtle.digest("SHA-256", database as Uint8Array<ArrayBuffer>));
 }
 
 type StoredVersion = ReturnType<Store["versions"]>[number];
@@ -55,7 +64,7 @@ export async function encodeState(state: EtcdState, api: EtcdApi): Promise<Uint8
   const pairs: Pair[] = [];
   for (const version of versions) {
     pairs.push(toPair(version, api));
-    if (pairs.length % TURN_SIZE === 0) await new Promise((resolve) => setImmediate(resolve));
+    if (pairs.length % TURN_SIZE === 0) await nextTurn();
   }
   return encodeBolt(new Map([["key", pairs], ...others]));
 }
@@ -76,10 +85,14 @@ function encodeOthers(state: EtcdState, api: EtcdApi): Buckets {
     ],
     [
       "lease",
-      [...leases.values()].sort((a, b) =>
-        BigInt.asUintN(64, a.id) < BigInt.asUintN(64, b.id) ? -1 : 1
-      )
-        .map(({ id, ttl }) => [number(id), api.StoredLease.encode({ ID: id, TTL: BigInt(ttl) })]),
+      sorted(
+        [...leases.values()].map((
+          { id, ttl, remainingTtl },
+        ) => [
+          number(id),
+          api.StoredLease.encode({ ID: id, TTL: BigInt(ttl), RemainingTTL: BigInt(remainingTtl) }),
+        ]),
+      ),
     ],
     [
       "auth",
@@ -107,29 +120,16 @@ function encodeOthers(state: EtcdState, api: EtcdApi): Buckets {
         api.Role.encode({ name: encoder.encode(name), keyPermission }),
       ])),
     ],
-    [
-      "alarm",
-      [...alarms].flatMap(([memberID, kinds]) =>
-        [...kinds].map((alarm): Pair => [
-          api.AlarmMember.encode({ memberID, alarm }),
-          new Uint8Array(),
-        ])
-      ),
-    ],
+    ["alarm", sorted(alarms.map((alarm) => [api.AlarmMember.encode(alarm), new Uint8Array()]))],
     ["cluster", sorted([["clusterVersion", encoder.encode("3.4.0")]])],
     [
       "members",
-      sorted([...members.values()].map(({ ID, name, peerURLs, clientURLs, isLearner }) => {
-        const rest = JSON.stringify({
-          peerURLs,
-          ...(isLearner && { isLearner }),
-          name,
-          ...(clientURLs.length > 0 && { clientURLs }),
-        });
-        return [ID.toString(16), encoder.encode(`{"id":${ID},${rest.slice(1)}`)];
-      })),
+      sorted([...members.values()].map((one) => [one.ID.toString(16), encodeMember(one)])),
     ],
-    ["members_removed", []],
+    [
+      "members_removed",
+      sorted([...state.removed].map((id) => [id.toString(16), encoder.encode("removed")])),
+    ],
   ]);
 }
 
@@ -139,7 +139,7 @@ export function decodeState(state: EtcdState, data: Uint8Array, api: EtcdApi): v
   const pairs = (name: string) => buckets.get(name) ?? [];
   const named = (name: string) => new Map(pairs(name).map(([key, value]) => [toText(key), value]));
   const meta = named("meta");
-  const compacted = meta.get("finishedCompactRev");
+  const compacted = meta.get("scheduledCompactRev") ?? meta.get("finishedCompactRev");
   const last = meta.get("revision");
   state.store = MvccStore.load(
     pairs("key").map(([key, value]) => {
@@ -152,8 +152,13 @@ export function decodeState(state: EtcdState, data: Uint8Array, api: EtcdApi): v
   );
   state.leases = new Map(
     pairs("lease").map(([, value]) => {
-      const { ID, TTL } = api.StoredLease.decode(value);
-      return [ID, { id: ID, ttl: Number(TTL), keys: new Set() }];
+      const { ID, TTL, RemainingTTL } = api.StoredLease.decode(value);
+      return [ID, {
+        id: ID,
+        ttl: Number(TTL),
+        remainingTtl: Number(RemainingTTL),
+        keys: new Set(),
+      }];
     }),
   );
   for (const { kv } of state.store.versions()) {
@@ -175,18 +180,10 @@ export function decodeState(state: EtcdState, data: Uint8Array, api: EtcdApi): v
     const { name, keyPermission } = api.Role.decode(value);
     auth.roles.set(decoder.decode(name), keyPermission);
   }
-  state.alarms = new Map();
-  for (const [key] of pairs("alarm")) {
-    const { memberID, alarm } = api.AlarmMember.decode(key);
-    state.alarms.set(memberID, (state.alarms.get(memberID) ?? new Set()).add(alarm));
-  }
+  state.alarms = pairs("alarm").map(([key]) => api.AlarmMember.decode(key));
+  const idOf = (key: Uint8Array) => BigInt(`0x${toText(key)}`);
   state.members = new Map(
-    pairs("members").map(([key, value]) => {
-      const ID = BigInt(`0x${toText(key)}`);
-      const { name = "", peerURLs = [], clientURLs = [], isLearner = false } = JSON.parse(
-        decoder.decode(value),
-      );
-      return [ID, { ID, name, peerURLs, clientURLs, isLearner }];
-    }),
+    pairs("members").map(([key, value]) => [idOf(key), decodeMember(idOf(key), value)]),
   );
+  state.removed = new Set(pairs("members_removed").map(([key]) => idOf(key)));
 }

@@ -1,72 +1,132 @@
-import type { Backend, ServiceMethods } from "./_backend.ts";
-import { randomId } from "./_backend.ts";
+import { type ConfChangeSingle, NO_BYTES } from "../types.ts";
+import {
+  type Backend,
+  type Context,
+  randomId,
+  type ServiceMethods,
+  throwEtcdError,
+} from "./_backend.ts";
+import { type ClusterMember, encodeMember } from "./_cluster_member.ts";
 import { etcdError } from "./_errors.ts";
-import type { ClusterMember } from "./state.ts";
+import { askLeader } from "./_leader_requests.ts";
+import type { AnyMessage } from "./_messages.ts";
 
-const encoder = new TextEncoder();
+/** Changes of membership, and the checks that keep an operator from losing the quorum by one. */
+class Membership {
+  readonly #backend: Backend;
 
-/** A member as etcd stores it in the log. */
-function contextOf(
-  { ID, name, peerURLs }: Pick<ClusterMember, "ID" | "name" | "peerURLs">,
-): Uint8Array {
-  return encoder.encode(`{"id":${ID},${JSON.stringify({ peerURLs, name }).slice(1)}`);
+  constructor(backend: Backend) {
+    this.#backend = backend;
+  }
+
+  get #members(): ClusterMember[] {
+    return [...this.#backend.state.members.values()];
+  }
+
+  list(): AnyMessage {
+    return {
+      header: this.#backend.header(),
+      members: this.#members.sort((a, b) => a.ID < b.ID ? -1 : 1).map(toMessage),
+    };
+  }
+
+  async add({ peerURLs, isLearner }: AnyMessage, context: Context): Promise<AnyMessage> {
+    await this.#authorize(context);
+    if (this.#backend.state.auth.enabled) this.#backend.checkPeersArePrivate();
+    const member = { ID: randomId(), name: "", peerURLs, clientURLs: [], isLearner };
+    this.#checkUrls(member);
+    // A single member has no other way to grow.
+    if (!isLearner && this.#members.length > 1) {
+      await this.#checkQuorum([...this.#members, member], context);
+    }
+    const type = isLearner ? "ConfChangeAddLearnerNode" : "ConfChangeAddNode";
+    return { ...await this.#change(type, member, context), member };
+  }
+
+  async remove({ ID }: AnyMessage, context: Context): Promise<AnyMessage> {
+    const member = await this.#find(ID, context);
+    await this.#checkQuorum(this.#members.filter((other) => other !== member), context);
+    return await this.#change("ConfChangeRemoveNode", member, context);
+  }
+
+  async update({ ID, peerURLs }: AnyMessage, context: Context): Promise<AnyMessage> {
+    const member = { ...await this.#find(ID, context), peerURLs };
+    this.#checkUrls(member);
+    return await this.#change("ConfChangeUpdateNode", member, context);
+  }
+
+  async promote({ ID }: AnyMessage, context: Context): Promise<AnyMessage> {
+    const member = await this.#find(ID, context);
+    if (!member.isLearner) throw etcdError("can only promote a learner member");
+    if (!await askLeader(this.#backend, "isInSync", ID, context)) {
+      throw etcdError("can only promote a learner member which is in sync with leader");
+    }
+    return await this.#change("ConfChangeAddNode", member, context);
+  }
+
+  async #authorize(context: Context): Promise<void> {
+    await this.#backend.synchronize(context);
+    this.#backend.state.auth.checkAdmin(context.user);
+    if (this.#backend.options.hasFixedMembers) {
+      throw etcdError("the members of this cluster are fixed");
+    }
+  }
+
+  async #find(id: bigint, context: Context): Promise<ClusterMember> {
+    await this.#authorize(context);
+    const member = this.#backend.state.members.get(id);
+    if (member === undefined) throw etcdError("member not found");
+    return member;
+  }
+
+  #checkUrls({ ID, peerURLs }: ClusterMember): void {
+    const isUrl = (url: string) => /^(?:https?:\/\/[^/,\s]+:\d{1,5}|unixs?:\/\/[^,]+)$/.test(url);
+    if (peerURLs.length === 0 || !peerURLs.every(isUrl)) {
+      throw etcdError("given member URLs are invalid");
+    }
+    const taken = this.#members.flatMap((other) => other.ID === ID ? [] : other.peerURLs);
+    if (peerURLs.some((url) => taken.includes(url))) throw etcdError("Peer URLs already exists");
+  }
+
+  /** Refuses a membership unless most of its voters are running. */
+  async #checkQuorum(members: readonly ClusterMember[], context: Context): Promise<void> {
+    const voters = members.filter(({ isLearner }) => !isLearner);
+    if (voters.length === 0) {
+      throw etcdError("re-configuration failed due to not enough started members");
+    }
+    if (this.#backend.options.strictReconfigCheck === false) return;
+    const active = await Promise.all(
+      voters.map(({ ID }) => askLeader(this.#backend, "isActive", ID, context)),
+    );
+    if (active.filter(Boolean).length * 2 <= voters.length) throw etcdError("unhealthy cluster");
+  }
+
+  async #change(
+    type: ConfChangeSingle["type"],
+    member: ClusterMember,
+    { signal }: Context,
+  ): Promise<AnyMessage> {
+    const context = type === "ConfChangeRemoveNode" ? NO_BYTES : encodeMember(member);
+    await this.#backend.node.changeMembership([{ type, nodeId: member.ID }], { context, signal })
+      .catch(throwEtcdError);
+    return this.list();
+  }
 }
 
-function checkUrls(urls: readonly string[]): void {
-  const isUrl = (url: string) =>
-    URL.canParse(url) && /^(https?|unixs?):$/.test(new URL(url).protocol);
-  if (urls.length === 0 || !urls.every(isUrl)) throw etcdError("given member URLs are invalid");
+function toMessage({ ID, name, peerURLs, clientURLs, isLearner }: ClusterMember): AnyMessage {
+  return { ID, name, peerURLs, clientURLs, isLearner };
 }
 
 export function clusterService(backend: Backend): ServiceMethods {
-  const { state } = backend;
-  const members = () => [...state.members.values()].map((member) => ({ ...member }));
-  const change = (type: string, member: ClusterMember, signal: AbortSignal) =>
-    backend.run(() =>
-      backend.node.changeMembership(
-        [{ type: type as "ConfChangeAddNode", nodeId: member.ID }],
-        { context: type === "ConfChangeRemoveNode" ? new Uint8Array() : contextOf(member), signal },
-      )
-    );
-  const find = (id: bigint) => {
-    const member = state.members.get(id);
-    if (member === undefined) throw etcdError("member not found");
-    return member;
-  };
+  const membership = new Membership(backend);
   return {
     unary: {
-      async memberList(_, context) {
-        await backend.synchronize(context);
-        return { header: backend.header(), members: members() };
-      },
-      async memberAdd({ peerURLs, isLearner }, { user, signal }) {
-        state.auth.checkAdmin(user);
-        checkUrls(peerURLs);
-        const known = members().flatMap((member) => member.peerURLs);
-        if (peerURLs.some((url: string) => known.includes(url))) {
-          throw etcdError("Peer URLs already exists");
-        }
-        const member = { ID: randomId(), name: "", peerURLs, clientURLs: [], isLearner };
-        await change(isLearner ? "ConfChangeAddLearnerNode" : "ConfChangeAddNode", member, signal);
-        return { header: backend.header(), member, members: members() };
-      },
-      async memberRemove({ ID }, { user, signal }) {
-        state.auth.checkAdmin(user);
-        await change("ConfChangeRemoveNode", find(ID), signal);
-        return { header: backend.header(), members: members() };
-      },
-      async memberUpdate({ ID, peerURLs }, { user, signal }) {
-        state.auth.checkAdmin(user);
-        checkUrls(peerURLs);
-        await change("ConfChangeUpdateNode", { ...find(ID), peerURLs }, signal);
-        return { header: backend.header(), members: members() };
-      },
-      async memberPromote({ ID }, { user, signal }) {
-        state.auth.checkAdmin(user);
-        if (!find(ID).isLearner) throw etcdError("can only promote a learner member");
-        await change("ConfChangeAddNode", find(ID), signal);
-        return { header: backend.header(), members: members() };
-      },
+      // Served without a quorum, when an operator needs it most.
+      memberList: () => membership.list(),
+      memberAdd: (request, context) => membership.add(request, context),
+      memberRemove: (request, context) => membership.remove(request, context),
+      memberUpdate: (request, context) => membership.update(request, context),
+      memberPromote: (request, context) => membership.promote(request, context),
     },
   };
 }

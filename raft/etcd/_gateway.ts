@@ -1,8 +1,10 @@
 /** The services as JSON over HTTP, as etcd's gateway has them: for curl, and for programs such as Patroni. */
-import type { EtcdApi } from "../_etcd_api.ts";
+import { clientCertificateOf, type ConnectionInfo } from "../../web/http2/mod.ts";
 import { GrpcError, status } from "../../rpc/grpc/mod.ts";
 import type { AnyMessage } from "./_messages.ts";
-import type { Context, ServiceMethods } from "./_backend.ts";
+import type { Backend } from "./_backend.ts";
+import { commonNameOf, type Dispatcher } from "./_dispatcher.ts";
+import { etcdError } from "./_errors.ts";
 
 /** Paths below `/v3/`, with service and method. */
 const ROUTES: Record<string, [service: string, method: string]> = {
@@ -77,10 +79,14 @@ function errorBody(error: unknown): { body: AnyMessage; httpStatus: number } {
   return { body: { error: text, message: text, code }, httpStatus: HTTP_STATUS[code] ?? 500 };
 }
 
-const MAX_MESSAGE_BYTES = 8 * 1024 * 1024;
+/** JSON with base 64 is longer than the request that it stands for. */
+const JSON_EXPANSION = 4;
 
 /** Cuts a body into the JSON objects that follow each other in it. */
-async function* readObjects(body: ReadableStream<Uint8Array> | null): AsyncGenerator<string> {
+async function* readObjects(
+  body: ReadableStream<Uint8Array> | null,
+  maxLength: number,
+): AsyncGenerator<string> {
   if (body === null) return;
   let text = "";
   let depth = 0;
@@ -88,9 +94,7 @@ async function* readObjects(body: ReadableStream<Uint8Array> | null): AsyncGener
   let at = 0;
   for await (const chunk of body.pipeThrough(new TextDecoderStream() as AnyMessage)) {
     text += chunk;
-    if (text.length > MAX_MESSAGE_BYTES) {
-      throw new GrpcError(status.INVALID_ARGUMENT, "the message is too long");
-    }
+    if (text.length > maxLength) throw etcdError("request is too large");
     for (; at < text.length; at++) {
       const character = text[at];
       if (inText) {
@@ -109,30 +113,24 @@ async function* readObjects(body: ReadableStream<Uint8Array> | null): AsyncGener
 }
 
 export class Gateway {
-  readonly #api: EtcdApi;
-  readonly #services: ReadonlyMap<string, ServiceMethods>;
-  readonly #context: (token: string | undefined, method: string, signal: AbortSignal) => Context;
+  readonly #backend: Backend;
+  readonly #dispatcher: Dispatcher;
 
-  constructor(
-    api: EtcdApi,
-    services: ReadonlyMap<string, ServiceMethods>,
-    context: (token: string | undefined, method: string, signal: AbortSignal) => Context,
-  ) {
-    this.#api = api;
-    this.#services = services;
-    this.#context = context;
+  constructor(backend: Backend, dispatcher: Dispatcher) {
+    this.#backend = backend;
+    this.#dispatcher = dispatcher;
   }
 
   /** Answers a request to a method; undefined where the path is none. */
-  async fetch(request: Request): Promise<Response | undefined> {
+  async fetch(request: Request, info: ConnectionInfo): Promise<Response | undefined> {
     const path = /^\/v3(?:alpha|beta)?\/(.+)$/.exec(new URL(request.url).pathname)?.[1];
-    const route = path === undefined ? undefined : ROUTES[path];
+    const route = path !== undefined && Object.hasOwn(ROUTES, path) ? ROUTES[path] : undefined;
     if (route === undefined) return undefined;
     if (request.method !== "POST") {
       return Response.json({ error: "Method Not Allowed", code: 12 }, { status: 501 });
     }
     const [service, method] = route;
-    const schema = this.#api[service].method(method);
+    const schema = this.#backend.api[service].method(method);
     const toRequest = (text: string) => {
       try {
         return schema.input.fromJsonString(text, { ignoreUnknown: true });
@@ -142,18 +140,27 @@ export class Gateway {
     };
     const toJson = (message: AnyMessage) => schema.output.toJson(message, { protoNames: true });
     try {
-      const token = request.headers.get("authorization") ?? undefined;
-      const context = this.#context(token, method, request.signal);
-      const { unary, streaming } = this.#services.get(service)!;
+      const cancelled = new AbortController();
+      const context = await this.#dispatcher.admit(method, {
+        token: request.headers.get("authorization") || undefined,
+        commonName: commonNameOf(clientCertificateOf(info)),
+        requiresLeader: request.headers.get("grpc-metadata-hasleader") === "true",
+        signal: AbortSignal.any([request.signal, cancelled.signal]),
+      });
+      const { unary, streaming } = this.#dispatcher.services.get(service)!;
+      const objects = readObjects(
+        request.body,
+        JSON_EXPANSION * this.#backend.limits.maxRequestBytes,
+      );
       if (unary[method] !== undefined) {
-        const text = await request.text();
-        const response = await unary[method](toRequest(text.trim() === "" ? "{}" : text), context);
-        return Response.json(toJson(response));
+        let first: string | undefined;
+        for await (const text of objects) first ??= text;
+        return Response.json(toJson(await unary[method](toRequest(first ?? "{}"), context)));
       }
       const requests = async function* () {
-        for await (const text of readObjects(request.body)) yield toRequest(text);
+        for await (const text of objects) yield toRequest(text);
       };
-      return this.#stream(streaming![method]!(requests(), context), toJson);
+      return this.#stream(streaming![method]!(requests(), context), toJson, cancelled);
     } catch (error) {
       const { body, httpStatus } = errorBody(error);
       return Response.json(body, { status: httpStatus });
@@ -163,6 +170,7 @@ export class Gateway {
   #stream(
     responses: AsyncIterable<AnyMessage>,
     toJson: (message: AnyMessage) => AnyMessage,
+    cancelled: AbortController,
   ): Response {
     const encoder = new TextEncoder();
     const iterator = responses[Symbol.asyncIterator]();
@@ -173,12 +181,15 @@ export class Gateway {
           if (done) return controller.close();
           controller.enqueue(encoder.encode(`${JSON.stringify({ result: toJson(value) })}\n`));
         } catch (error) {
-          const { body } = errorBody(error);
+          if (cancelled.signal.aborted) return;
+          const { body: { code, message }, httpStatus } = errorBody(error);
+          const body = { grpc_code: code, http_code: httpStatus, message };
           controller.enqueue(encoder.encode(`${JSON.stringify({ error: body })}\n`));
           controller.close();
         }
       },
       async cancel() {
+        cancelled.abort();
         await iterator.return?.();
       },
     });

@@ -1,12 +1,12 @@
 import type { Backend, ServiceMethods } from "./_backend.ts";
 import { etcdError } from "./_errors.ts";
 import type { RequestOp, TxnRequest } from "./_messages.ts";
-import { checkPut, checkTxn, runTxn, writes } from "./_txn.ts";
+import { checkPut, checkTxn, runTxn, someStep } from "./_txn.ts";
 
 /** Whether all that a transaction reads may be old. */
 function isSerializable({ success, failure }: TxnRequest): boolean {
   const steps: RequestOp[] = [...success, ...failure];
-  return steps.every(({ requestRange }) => requestRange?.serializable ?? false);
+  return steps.length > 0 && steps.every(({ requestRange }) => requestRange?.serializable ?? false);
 }
 
 export function kvService(backend: Backend): ServiceMethods {
@@ -15,13 +15,13 @@ export function kvService(backend: Backend): ServiceMethods {
     unary: {
       async range(request, context) {
         if (request.key.length === 0) throw etcdError("key is not provided");
-        if (!request.serializable) await backend.synchronize(context);
+        await backend.prepareRead(request.serializable, context);
         state.auth.checkRead(context.user, request.key, request.rangeEnd);
         return { ...state.store.range(request), header: backend.header() };
       },
-      async put(request, context) {
+      put(request, context) {
         checkPut(request);
-        return await backend.propose("put", request, context);
+        return backend.propose("put", request, context);
       },
       async deleteRange(request, context) {
         if (request.key.length === 0) throw etcdError("key is not provided");
@@ -29,8 +29,10 @@ export function kvService(backend: Backend): ServiceMethods {
       },
       async txn(request, context) {
         checkTxn(request, limits.maxTxnOperations);
-        if (writes(request)) return await backend.propose("txn", request, context);
-        if (!isSerializable(request)) await backend.synchronize(context);
+        if (someStep(request, (step) => !step.requestRange)) {
+          return await backend.propose("txn", request, context);
+        }
+        await backend.prepareRead(isSerializable(request), context);
         state.auth.checkTxn(context.user, request);
         const header = backend.header();
         return runTxn(state.store, request, header, () => {});

@@ -1,37 +1,70 @@
 /**
- * When leases run out. Only the leader's clock counts. A new leader gives each lease its whole time again,
- * since it does not know when it was renewed last.
+ * The expiry of leases. Only the leader's monotonic clock counts. A new leader does not know when a lease was
+ * renewed last, so it grants the time that was left at the last checkpoint, or all of it.
  */
-import type { StoredLease } from "./state.ts";
+import type { StoredLease } from "./_state.ts";
+
+/** Times are milliseconds of `performance.now()`. */
+interface Timer {
+  expiresAt: number;
+  /** When the lease was last renewed or checkpointed. */
+  recordedAt: number;
+  /** Whether a checkpoint is in the log, or on its way there: a renewal has to cancel it. */
+  isCheckpointed: boolean;
+}
 
 export class Lessor {
-  /** By id, in milliseconds of `performance.now()`. */
-  readonly #expiry = new Map<bigint, number>();
+  readonly #timers = new Map<bigint, Timer>();
 
-  renew({ id, ttl }: StoredLease): void {
-    this.#expiry.set(id, performance.now() + ttl * 1000);
+  /** Starts a lease's timer from what the log says of it. */
+  start({ id, ttl, remainingTtl }: StoredLease, graceMs = 0): void {
+    const now = performance.now();
+    const expiresAt = now + (remainingTtl || ttl) * 1000 + graceMs;
+    this.#timers.set(id, { expiresAt, recordedAt: now, isCheckpointed: remainingTtl > 0 });
+  }
+
+  restartAll(leases: Iterable<StoredLease>, graceMs: number): void {
+    this.#timers.clear();
+    for (const lease of leases) this.start(lease, graceMs);
+  }
+
+  /** Gives a lease its whole time, and tells whether a checkpoint says otherwise. */
+  renew({ id, ttl, remainingTtl }: StoredLease): boolean {
+    const timer = this.#timers.get(id)!;
+    timer.recordedAt = performance.now();
+    timer.expiresAt = timer.recordedAt + ttl * 1000;
+    return timer.isCheckpointed || remainingTtl > 0;
   }
 
   delete(id: bigint): void {
-    this.#expiry.delete(id);
+    this.#timers.delete(id);
   }
 
-  extendAll(leases: Iterable<StoredLease>): void {
-    this.#expiry.clear();
-    for (const lease of leases) this.renew(lease);
+  remainingMs(id: bigint): number {
+    return Math.max(0, (this.#timers.get(id)?.expiresAt ?? 0) - performance.now());
   }
 
-  remainingSeconds(id: bigint): number {
-    return Math.ceil(((this.#expiry.get(id) ?? 0) - performance.now()) / 1000);
-  }
-
-  /** The leases that have run out, at most so many. */
+  /** The leases that have expired, at most `limit`. */
   expired(limit: number): bigint[] {
     const now = performance.now();
     const expired: bigint[] = [];
-    for (const [id, at] of this.#expiry) {
-      if (at <= now && expired.push(id) >= limit) break;
+    for (const [id, { expiresAt }] of this.#timers) {
+      if (expiresAt <= now && expired.push(id) >= limit) break;
     }
     return expired;
+  }
+
+  /** The seconds left to leases that were not renewed or checkpointed for an interval. */
+  takeCheckpoints(intervalMs: number, limit: number): { ID: bigint; remainingTTL: bigint }[] {
+    const now = performance.now();
+    const checkpoints = [];
+    for (const [ID, timer] of this.#timers) {
+      if (now - timer.recordedAt < intervalMs || timer.expiresAt <= now) continue;
+      timer.recordedAt = now;
+      timer.isCheckpointed = true;
+      const remainingTTL = BigInt(Math.ceil((timer.expiresAt - now) / 1000));
+      if (checkpoints.push({ ID, remainingTTL }) >= limit) break;
+    }
+    return checkpoints;
   }
 }

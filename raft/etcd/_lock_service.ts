@@ -2,10 +2,10 @@
  * Locks and elections: whoever has the oldest key under a name holds it. The keys go with leases, so they
  * vanish with whoever does not renew them.
  */
-import type { Backend, Context, ServiceMethods } from "./_backend.ts";
+import { NO_BYTES } from "../types.ts";
+import { type Backend, type Context, INTERNAL, randomId, type ServiceMethods } from "./_backend.ts";
 import { etcdError } from "./_errors.ts";
 import type { AnyMessage, KeyValue, RangeRequest } from "./_messages.ts";
-import { Watcher } from "./_watch_hub.ts";
 
 const encoder = new TextEncoder();
 /** For who names no lease. */
@@ -47,46 +47,46 @@ class Queue {
     value: Uint8Array,
     context: Context,
   ): Promise<{ header: AnyMessage; kv: KeyValue }> {
-    let ID = lease;
-    if (ID === 0n) {
-      const random = { ID: BigInt(Math.floor(Math.random() * 2 ** 52)) + 1n, TTL: DEFAULT_TTL };
-      ({ ID } = await this.#backend.propose("leaseGrant", random, context));
-    }
+    const backend = this.#backend;
+    const ID = lease || randomId();
+    if (lease === 0n) await backend.propose("leaseGrant", { ID, TTL: DEFAULT_TTL }, context);
     const key = new Uint8Array([...name, ...encoder.encode(`/${ID.toString(16)}`)]);
-    const response = await this.#backend.propose("txn", {
-      compare: [{ key, target: "CREATE", result: "EQUAL", createRevision: 0n }],
-      success: [{ requestPut: { key, value, lease: ID } }],
-      failure: [{ requestRange: { key } }],
+    const put = { requestPut: { key, value, lease: ID } };
+    // A second call with the same lease keeps its place in the queue.
+    const { responses } = await backend.propose("txn", {
+      compare: [],
+      success: [put, { requestRange: { key } }],
     }, context);
-    const mine = response.succeeded
-      ? response.header.revision
-      : response.responses[0].responseRange.kvs[0].createRevision;
-    await this.#waitForTurn(name, mine, context);
-    const kv = this.#backend.state.store.get(key);
-    if (kv === undefined) throw etcdError("requested lease not found");
-    return { header: this.#backend.header(), kv };
+    const own: KeyValue = responses[1].responseRange.kvs[0];
+    try {
+      await this.#waitForTurn(name, own.createRevision, context);
+    } catch (error) {
+      // A caller that gave up must not get the lock later, unless it has called again meanwhile.
+      await backend.propose("txn", {
+        compare: [{ key, target: "MOD", result: "EQUAL", modRevision: own.modRevision }],
+        success: [{ requestDeleteRange: { key } }],
+      }, INTERNAL).catch(() => {});
+      throw error;
+    }
+    const kv = backend.state.store.get(key);
+    if (kv?.createRevision !== own.createRevision) throw etcdError("requested lease not found");
+    return { header: backend.header(), kv };
   }
 
   /** Watches the key right before its own, so that a release wakes one. */
-  async #waitForTurn(name: Uint8Array, mine: bigint, { signal }: Context): Promise<void> {
+  async #waitForTurn(name: Uint8Array, own: bigint, { signal }: Context): Promise<void> {
     const { state, hub } = this.#backend;
-    for (;;) {
-      signal.throwIfAborted();
-      const before = prefixRange(name, { sortOrder: 2, maxCreateRevision: mine - 1n });
-      const [previous] = state.store.range(before).kvs;
-      if (previous === undefined) return;
-      const { promise, resolve } = Promise.withResolvers<void>();
-      const watcher = new Watcher(previous.key, new Uint8Array(), 0, resolve);
-      watcher.waiting = [];
-      hub.add(watcher);
-      signal.addEventListener("abort", () => resolve(), { once: true });
-      await promise;
-      hub.delete(watcher);
+    const before = prefixRange(name, { sortOrder: 2, maxCreateRevision: own - 1n });
+    for (let previous; (previous = state.store.range(before).kvs[0]) !== undefined;) {
+      await hub.nextChange(previous.key, NO_BYTES, signal);
     }
   }
 
-  first(name: Uint8Array): KeyValue | undefined {
-    return this.#backend.state.store.range(prefixRange(name, {})).kvs[0];
+  first(name: Uint8Array, { user }: Context): KeyValue | undefined {
+    const { store, auth } = this.#backend.state;
+    const range = prefixRange(name, {});
+    auth.checkRead(user, range.key, range.rangeEnd);
+    return store.range(range).kvs[0];
   }
 }
 
@@ -108,14 +108,14 @@ export function lockService(backend: Backend): ServiceMethods {
 
 export function electionService(backend: Backend): ServiceMethods {
   const queue = new Queue(backend);
-  const { state, hub } = backend;
+  const { hub } = backend;
   /** Changes a leader's key, if it is still that of the same leadership. */
-  const whileLeading = async (leader: AnyMessage, step: AnyMessage, context: Context) => {
-    const response = await backend.propose("txn", {
+  const whileLeading = (leader: AnyMessage, step: AnyMessage, context: Context) => {
+    if (!leader?.key.length) throw new Error('"leader" field must be provided');
+    return backend.propose("txn", {
       compare: [{ key: leader.key, target: "CREATE", result: "EQUAL", createRevision: leader.rev }],
       success: [step],
     }, context);
-    return response;
   };
   return {
     unary: {
@@ -125,44 +125,35 @@ export function electionService(backend: Backend): ServiceMethods {
         return { header, leader };
       },
       async proclaim({ leader, value }, context) {
-        const step = { requestPut: { key: leader.key, value, lease: leader.lease } };
+        const step = { requestPut: { key: leader?.key, value, lease: leader?.lease } };
         const { header, succeeded } = await whileLeading(leader, step, context);
         if (!succeeded) throw new Error("election: not leader");
         return { header };
       },
       async leader({ name }, context) {
         await backend.synchronize(context);
-        const kv = queue.first(name);
+        const kv = queue.first(name, context);
         if (kv === undefined) throw new Error("election: no leader");
         return { header: backend.header(), kv };
       },
       async resign({ leader }, context) {
-        const step = { requestDeleteRange: { key: leader.key } };
+        const step = { requestDeleteRange: { key: leader?.key } };
         return { header: (await whileLeading(leader, step, context)).header };
       },
     },
     streaming: {
-      async *observe(requests, { signal }) {
+      async *observe(requests, context) {
         for await (const { name } of requests) {
           const { key, rangeEnd } = prefixRange(name, {});
-          let wake = () => {};
-          const watcher = new Watcher(key, rangeEnd, state.store.revision + 1, () => wake());
-          watcher.waiting = [];
-          hub.add(watcher);
-          try {
-            let last: KeyValue | undefined;
-            while (!signal.aborted) {
-              const woken = new Promise<void>((resolve) => wake = resolve);
-              signal.addEventListener("abort", () => wake(), { once: true });
-              const kv = queue.first(name);
-              if (kv !== undefined && kv !== last) yield { header: backend.header(), kv };
-              last = kv;
-              await woken;
+          for (let last = 0n;;) {
+            const kv = queue.first(name, context);
+            if (kv === undefined || kv.modRevision === last) {
+              await hub.nextChange(key, rangeEnd, context.signal);
+            } else {
+              last = kv.modRevision;
+              yield { header: backend.header(), kv };
             }
-          } finally {
-            hub.delete(watcher);
           }
-          return;
         }
       },
     },

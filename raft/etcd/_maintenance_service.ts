@@ -1,63 +1,86 @@
-import { createHash } from "node:crypto";
 import { crc32c } from "../_crc32c.ts";
-import type { Backend, ServiceMethods } from "./_backend.ts";
+import { nextTurn } from "../_sleep.ts";
+import { type Backend, type ServiceMethods, throwEtcdError } from "./_backend.ts";
+import { hashBackup } from "./_backup.ts";
 import { etcdError } from "./_errors.ts";
+import { type AnyMessage, ETCD_VERSION, NO_SPACE } from "./_messages.ts";
 
-/** The version of etcd whose interface this is. */
-export const ETCD_VERSION = "3.4.23";
 const CHUNK_BYTES = 32 * 1024;
+const VERSIONS_PER_TURN = 1000;
+const LIST_ALARMS = 0;
+
+/** A checksum of all versions up to a revision, for comparing members. */
+async function hashUpTo(backend: Backend, revision: number): Promise<AnyMessage> {
+  const { store } = backend.state;
+  store.checkRevision(revision);
+  const response = {
+    header: backend.header(),
+    compactRevision: BigInt(store.compactRevision || -1),
+    hash: 0,
+  };
+  let count = 0;
+  for (const { key, main, kv } of store.versions()) {
+    if (revision > 0 && main > revision) break;
+    response.hash = crc32c(backend.api.KeyValue.encode(kv ?? { key }), response.hash);
+    if (++count % VERSIONS_PER_TURN === 0) await nextTurn();
+  }
+  return response;
+}
+
+function statusOf(backend: Backend): AnyMessage {
+  const { id, term, leader, commit, applied, members } = backend.node.status();
+  const size = BigInt(backend.state.store.sizeBytes);
+  const alarms = backend.alarms().map(({ memberID, alarm }) =>
+    `memberID:${memberID} alarm:${alarm === NO_SPACE ? "NOSPACE" : "CORRUPT"} `
+  );
+  return {
+    header: backend.header(),
+    version: ETCD_VERSION,
+    dbSize: size,
+    dbSizeInUse: size,
+    leader: leader ?? 0n,
+    raftIndex: BigInt(commit),
+    raftTerm: BigInt(term),
+    raftAppliedIndex: BigInt(applied),
+    errors: leader === undefined ? ["etcdserver: no leader", ...alarms] : alarms,
+    isLearner: members.learners.includes(id),
+  };
+}
 
 export function maintenanceService(backend: Backend): ServiceMethods {
-  const { state, api } = backend;
-  const hash = (revision: number): number => {
-    let crc = 0;
-    for (const { key, main, kv } of state.store.versions()) {
-      if (main <= revision) crc = crc32c(api.KeyValue.encode(kv ?? { key }), crc);
-    }
-    return crc;
-  };
+  const { state } = backend;
   return {
     unary: {
-      alarm: (request, context) => backend.propose("alarm", request, context),
-      status() {
-        const { term, leader, commit, applied, members } = backend.node.status();
-        const size = BigInt(state.store.sizeBytes);
-        const errors = leader === undefined ? ["etcdserver: no leader"] : [];
-        for (const [memberID, kinds] of state.alarms) {
-          for (const kind of kinds) {
-            errors.push(`memberID:${memberID} alarm:${kind === 1 ? "NOSPACE" : "CORRUPT"} `);
-          }
+      async alarm(request, context) {
+        if (request.action !== LIST_ALARMS) {
+          state.auth.checkAdmin(context.user);
+          return await backend.propose("alarm", request, context);
         }
-        return Promise.resolve({
-          header: backend.header(),
-          version: ETCD_VERSION,
-          dbSize: size,
-          dbSizeInUse: size,
-          leader: leader ?? 0n,
-          raftIndex: BigInt(commit),
-          raftTerm: BigInt(term),
-          raftAppliedIndex: BigInt(applied),
-          errors,
-          isLearner: members.learners.includes(backend.node.id),
-        });
+        if (backend.node.diskError === undefined) await backend.synchronize(context);
+        const alarms = backend.alarms().filter(({ alarm }) => [0, alarm].includes(request.alarm));
+        return { header: backend.header(), alarms };
       },
+      status: () => statusOf(backend),
       // Compacted space is free at once.
-      defragment: () => Promise.resolve({ header: backend.header() }),
-      hash: () => Promise.resolve({ header: backend.header(), hash: hash(state.store.revision) }),
-      hashKV({ revision }) {
-        const upTo = Number(revision) || state.store.revision;
-        if (upTo > state.store.revision) {
-          throw etcdError("mvcc: required revision is a future revision");
-        }
-        const compactRevision = BigInt(state.store.compactRevision);
-        return Promise.resolve({ header: backend.header(), hash: hash(upTo), compactRevision });
+      defragment(_, { user }) {
+        state.auth.checkAdmin(user);
+        return { header: backend.header() };
+      },
+      async hash(_, { user }) {
+        state.auth.checkAdmin(user);
+        const { header, hash } = await hashUpTo(backend, 0);
+        return { header, hash };
+      },
+      hashKV({ revision }, { user }) {
+        state.auth.checkAdmin(user);
+        return hashUpTo(backend, Number(revision));
       },
       async moveLeader({ targetID }, { user, signal }) {
         state.auth.checkAdmin(user);
         const { role, members } = backend.node.status();
         if (role !== "leader") throw etcdError("not leader");
         if (!members.voters.includes(targetID)) throw etcdError("bad leader transferee");
-        await backend.run(() => backend.node.transferLeadership(targetID, { signal }));
+        await backend.node.transferLeadership(targetID, { signal }).catch(throwEtcdError);
         return { header: backend.header() };
       },
     },
@@ -65,14 +88,14 @@ export function maintenanceService(backend: Backend): ServiceMethods {
       async *snapshot(_, { user }) {
         state.auth.checkAdmin(user);
         const database = await state.snapshot();
-        const sum = createHash("sha256").update(database).digest();
+        const sum = await hashBackup(database);
         const size = database.length + sum.length;
         const header = backend.header();
         for (let at = 0; at < database.length; at += CHUNK_BYTES) {
           const blob = database.subarray(at, at + CHUNK_BYTES);
           yield { header, remainingBytes: BigInt(size - at - blob.length), blob };
         }
-        yield { header, remainingBytes: 0n, blob: new Uint8Array(sum) };
+        yield { header, remainingBytes: 0n, blob: sum };
       },
     },
   };

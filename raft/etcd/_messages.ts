@@ -1,5 +1,11 @@
 /** The messages of etcd's interface that the store works with, with the names that `rpc/protobuf` gives them. */
 
+/** The version of etcd whose interface this is. */
+export const ETCD_VERSION = "3.4.23";
+export const CLUSTER_VERSION = "3.4";
+/** The kind of alarm that refuses writes which take space. */
+export const NO_SPACE = 1;
+
 export interface KeyValue {
   readonly key: Uint8Array;
   readonly createRevision: bigint;

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { etcdError } from "./_errors.ts";
 import type { AnyMessage, Compare, KeyValue, RequestOp, TxnRequest } from "./_messages.ts";
-import { endOf, isInRange, type MvccStore, toText } from "./mvcc_store.ts";
+import { endOf, isInRange, type MvccStore, toText } from "./_mvcc_store.ts";
 
 const TARGETS = ["version", "createRevision", "modRevision", "value", "lease"] as const;
 
@@ -42,12 +42,25 @@ const EVERYTHING = {
   maxCreateRevision: 0n,
 };
 
-export function compareAll(store: MvccStore, compares: readonly Compare[]): boolean {
+function compareAll(store: MvccStore, compares: readonly Compare[]): boolean {
   return compares.every((compare) => {
     if (compare.rangeEnd.length === 0) return holds(store.get(compare.key), compare);
     const { kvs } = store.range({ ...EVERYTHING, key: compare.key, rangeEnd: compare.rangeEnd });
     return kvs.length === 0 ? holds(undefined, compare) : kvs.every((kv) => holds(kv, compare));
   });
+}
+
+/** The outcome of each transaction on the path taken. Nested conditions see the store before any write. */
+function decide(
+  store: MvccStore,
+  request: TxnRequest,
+  outcomes = new Map<TxnRequest, boolean>(),
+): Map<TxnRequest, boolean> {
+  const succeeded = compareAll(store, request.compare);
+  for (const { requestTxn } of succeeded ? request.success : request.failure) {
+    if (requestTxn) decide(store, requestTxn, outcomes);
+  }
+  return outcomes.set(request, succeeded);
 }
 
 /** Runs a transaction inside of `store.write()`, or outside if it only reads. */
@@ -56,13 +69,14 @@ export function runTxn(
   request: TxnRequest,
   header: AnyMessage,
   checkLease: (lease: bigint) => void,
+  outcomes = decide(store, request),
 ): AnyMessage {
-  const succeeded = compareAll(store, request.compare);
+  const succeeded = outcomes.get(request);
   const responses = (succeeded ? request.success : request.failure).map((step): AnyMessage => {
     const { requestRange, requestPut, requestDeleteRange, requestTxn } = step;
     if (requestRange) return { responseRange: { header, ...store.range(requestRange) } };
     if (requestPut) {
-      checkLease(requestPut.lease);
+      if (requestPut.lease !== 0n) checkLease(requestPut.lease);
       const previous = store.put(requestPut);
       return {
         responsePut: { header, ...(requestPut.prevKv && previous && { prevKv: previous }) },
@@ -73,29 +87,35 @@ export function runTxn(
       const prevKvs = requestDeleteRange.prevKv ? deleted : [];
       return { responseDeleteRange: { header, deleted: BigInt(deleted.length), prevKvs } };
     }
-    return { responseTxn: runTxn(store, requestTxn!, header, checkLease) };
+    return { responseTxn: runTxn(store, requestTxn!, header, checkLease, outcomes) };
   });
   return { header, succeeded, responses };
 }
 
-export function writes({ success, failure }: TxnRequest): boolean {
+/** Whether any operation, on any branch and at any depth, passes a test. */
+export function someStep(
+  { success, failure = [] }: TxnRequest,
+  test: (step: RequestOp) => boolean,
+): boolean {
   return [...success, ...failure].some((step) =>
-    step.requestPut || step.requestDeleteRange || step.requestTxn && writes(step.requestTxn)
+    step.requestTxn ? someStep(step.requestTxn, test) : test(step)
   );
 }
 
 /** Refuses transactions that etcd refuses, before they get into the log. */
 export function checkTxn(request: TxnRequest, maxOperations: number): void {
   const { compare, success, failure } = request;
-  if (Math.max(compare.length, success.length, failure.length) > maxOperations) {
+  const count = Math.max(compare.length, success.length, failure.length);
+  if (count > maxOperations) {
     throw etcdError("too many operations in txn request");
   }
   for (const { key } of compare) if (key.length === 0) throw etcdError("key is not provided");
   for (const steps of [success, failure]) {
     for (const step of steps) {
       const { requestTxn, requestPut, requestRange, requestDeleteRange } = step;
-      if (requestTxn) checkTxn(requestTxn, maxOperations);
+      if (requestTxn) checkTxn(requestTxn, maxOperations - count);
       const one = requestPut ?? requestRange ?? requestDeleteRange;
+      if (!one && !requestTxn) throw etcdError("key not found");
       if (one?.key.length === 0) throw etcdError("key is not provided");
       if (requestPut) checkPut(requestPut);
     }

@@ -1,23 +1,31 @@
 /** Brings changes to those who watch: by key where they watch one, by going through the rest. */
 import type { Event } from "./_messages.ts";
-import { type Change, endOf, isInRange, type MvccStore, toText } from "./mvcc_store.ts";
+import { type Change, endOf, isInRange, type MvccStore, toText } from "./_mvcc_store.ts";
 
-/** Events that wait for a watcher before it has to read them from the store again. */
+/** Changes that wait for a watcher before it has to read them from the store again. */
 const MAX_WAITING = 10_000;
+/** Revisions that a watcher goes through at a time, as in etcd. */
+const BATCH_REVISIONS = 1000;
+/** A batch ends with the revision that fills it, so that clients with a limit on messages can take it. */
+const BATCH_BYTES = 1024 * 1024;
+
+export function eventBytes({ kv, prevKv }: Event): number {
+  return kv.key.length + kv.value.length + (prevKv?.value.length ?? 0) + 40;
+}
 
 export class Watcher {
   readonly from: string;
   readonly end: string | null | undefined;
   /** The first revision that it has not been given. */
-  next: number;
+  #next: number;
   /** Changes that wait for it; undefined while it has to catch up from the store. */
-  waiting: Change[] | undefined;
+  #waiting: Change[] | undefined;
   readonly #wake: () => void;
 
   constructor(key: Uint8Array, rangeEnd: Uint8Array, next: number, wake: () => void) {
     this.from = toText(key);
     this.end = endOf(rangeEnd);
-    this.next = next;
+    this.#next = next;
     this.#wake = wake;
   }
 
@@ -26,33 +34,44 @@ export class Watcher {
     return found.length === 0 ? undefined : { revision, events: found };
   }
 
+  /** Whether it has been given all that the store has. */
+  get isSynced(): boolean {
+    return this.#waiting?.length === 0;
+  }
+
   push(change: Change): void {
-    if (this.waiting !== undefined && this.waiting.push(change) > MAX_WAITING) {
-      this.next = this.waiting[0]!.revision;
-      this.waiting = undefined;
-    }
-    this.#wake();
+    if (change.revision < this.#next) return;
+    if (this.#waiting !== undefined && this.#waiting.push(change) > MAX_WAITING) {
+      this.restart(change.revision);
+    } else this.#wake();
   }
 
-  /** The changes that have come up. It must not be called for a revision that is compacted. */
-  take(store: MvccStore): Change[] {
-    let changes = this.waiting;
-    if (changes === undefined) {
-      changes = [];
-      for (const change of store.changesFrom(this.next)) {
-        const selected = this.select(change);
-        if (selected !== undefined) changes.push(selected);
+  /** The next batch of events, of whole revisions; undefined if they were compacted. */
+  take(store: MvccStore): Event[] | undefined {
+    const waiting = this.#waiting;
+    if (waiting === undefined && this.#next < store.compactRevision) return undefined;
+    const events: Event[] = [];
+    let [count, bytes] = [0, 0];
+    for (const change of waiting ?? store.changesFrom(this.#next)) {
+      for (const event of (waiting ? change : this.select(change))?.events ?? []) {
+        events.push(event);
+        bytes += eventBytes(event);
       }
+      this.#next = change.revision + 1;
+      if (++count < BATCH_REVISIONS && bytes < BATCH_BYTES) continue;
+      waiting?.splice(0, count);
+      return events;
     }
-    this.waiting = [];
-    this.next = store.revision + 1;
-    return changes;
+    this.#waiting = [];
+    return events;
   }
 
-  /** Goes through the store again, which was replaced. */
-  restart(): void {
-    this.next = this.waiting?.[0]?.revision ?? this.next;
-    this.waiting = undefined;
+  /** Reads from the store again; all changes up to `revision` have been pushed. */
+  restart(revision: number): void {
+    if (this.#waiting !== undefined) {
+      this.#next = this.#waiting[0]?.revision ?? Math.max(this.#next, revision + 1);
+    }
+    this.#waiting = undefined;
     this.#wake();
   }
 }
@@ -83,6 +102,7 @@ export class WatchHub {
   }
 
   changed(change: Change): void {
+    if (this.#single.size === 0 && this.#ranges.size === 0) return;
     const byKey = new Map<string, Event[]>();
     for (const event of change.events) {
       const key = toText(event.kv.key);
@@ -101,8 +121,25 @@ export class WatchHub {
     }
   }
 
-  restored(): void {
-    for (const watchers of this.#single.values()) for (const one of watchers) one.restart();
-    for (const watcher of this.#ranges) watcher.restart();
+  /** Resolves when a key in a range may have changed; rejects with the signal's reason. */
+  async nextChange(key: Uint8Array, rangeEnd: Uint8Array, signal: AbortSignal): Promise<void> {
+    signal.throwIfAborted();
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const wake = () => resolve();
+    const watcher = new Watcher(key, rangeEnd, 0, wake);
+    this.add(watcher);
+    signal.addEventListener("abort", wake);
+    await promise;
+    signal.removeEventListener("abort", wake);
+    this.delete(watcher);
+    signal.throwIfAborted();
+  }
+
+  /** The store was replaced by a snapshot. */
+  restored(previousRevision: number): void {
+    for (const watchers of this.#single.values()) {
+      for (const one of watchers) one.restart(previousRevision);
+    }
+    for (const watcher of this.#ranges) watcher.restart(previousRevision);
   }
 }

@@ -1,154 +1,226 @@
-import type { Backend, Context, ServiceMethods } from "./_backend.ts";
-import { etcdError } from "./_errors.ts";
+import { nextTurn } from "../_sleep.ts";
+import type { Backend, Context, Requests, ServiceMethods } from "./_backend.ts";
 import type { AnyMessage, Event } from "./_messages.ts";
-import { Watcher } from "./_watch_hub.ts";
+import { eventBytes, Watcher } from "./_watch_hub.ts";
 
 /** Bytes of events in a message, where the client can put parts together. */
 const FRAGMENT_BYTES = 1024 * 1024;
-const PROGRESS_INTERVAL_MS = 600_000;
+/** The id of a response that belongs to no watch, or to all. */
+const NO_WATCH = -1n;
+const PERMISSION_DENIED = "rpc error: code = PermissionDenied desc = etcdserver: permission denied";
 
 interface Watch {
   id: bigint;
   watcher: Watcher;
   request: AnyMessage;
-  quietSince: number;
+  /** Whether it had no event since the last round of progress notifications. */
+  isIdle: boolean;
+  isProgressDue: boolean;
+  /** The revision of users and roles at which its permission was checked. */
+  authRevision: number;
 }
 
-function sizeOf({ kv, prevKv }: Event): number {
-  return kv.key.length + kv.value.length + (prevKv?.value.length ?? 0) + 40;
-}
-
-/** The watches of one stream. */
+/**
+ * The watches of one stream. One loop takes requests and sends events, so responses are in order, and a client
+ * that does not read is not read from either.
+ */
 class WatchStream {
   readonly #backend: Backend;
   readonly #context: Context;
   readonly #watches = new Map<bigint, Watch>();
-  readonly #responses: AnyMessage[] = [];
+  /** The watches that may have something to send. */
+  readonly #pending = new Set<Watch>();
+  #request: { message: AnyMessage; done: () => void } | undefined;
   #nextId = 0n;
   #wake: () => void = () => {};
-  #ended = false;
+  #isProgressRequested = false;
+  #hasRequestsEnded = false;
+  #failure: unknown;
 
   constructor(backend: Backend, context: Context) {
     this.#backend = backend;
     this.#context = context;
   }
 
-  async *run(requests: AsyncIterable<AnyMessage>): AsyncGenerator<AnyMessage> {
-    const reading = this.#read(requests);
-    const timer = setInterval(() => this.#wake(), PROGRESS_INTERVAL_MS / 10);
+  async *run(requests: Requests): AsyncGenerator<AnyMessage> {
+    const { signal } = this.#context;
+    const timer = setInterval(
+      () => this.#notifyIdle(),
+      this.#backend.options.watchProgressMs ?? 600_000,
+    );
     const onAbort = () => this.#wake();
-    this.#context.signal.addEventListener("abort", onAbort);
+    signal.addEventListener("abort", onAbort);
+    this.#read(requests);
     try {
-      while (!this.#context.signal.aborted) {
+      for (;;) {
         const woken = new Promise<void>((resolve) => this.#wake = resolve);
-        yield* this.#responses.splice(0);
-        for (const watch of this.#watches.values()) yield* this.#take(watch);
-        if (this.#ended && this.#watches.size === 0 && this.#responses.length === 0) break;
-        if (this.#responses.length === 0) await woken;
+        signal.throwIfAborted();
+        if (this.#failure !== undefined) throw this.#failure;
+        yield* this.#responses();
+        if (this.#hasRequestsEnded && this.#watches.size === 0 && this.#failure === undefined) {
+          return;
+        }
+        await (this.#pending.size > 0 ? nextTurn() : woken);
       }
     } finally {
       clearInterval(timer);
-      this.#context.signal.removeEventListener("abort", onAbort);
-      for (const { watcher } of this.#watches.values()) this.#backend.hub.delete(watcher);
+      signal.removeEventListener("abort", onAbort);
+      for (const watch of this.#watches.values()) this.#remove(watch);
     }
-    await reading;
   }
 
-  async #read(requests: AsyncIterable<AnyMessage>): Promise<void> {
+  async #read(requests: Requests): Promise<void> {
     try {
-      for await (const { createRequest, cancelRequest, progressRequest } of requests) {
-        if (createRequest) this.#create(createRequest);
-        else if (cancelRequest) this.#cancel(cancelRequest.watchId);
-        else if (progressRequest) this.#respond(-1n, {});
-        this.#wake();
+      for await (const message of requests) {
+        await new Promise<void>((done) => {
+          this.#request = { message, done };
+          this.#wake();
+        });
       }
-    } catch {
-      // the client has left
+    } catch (error) {
+      this.#failure = error;
     }
-    this.#ended = true;
+    this.#hasRequestsEnded = true;
     this.#wake();
   }
 
-  #respond(watchId: bigint, fields: AnyMessage): void {
-    this.#responses.push({ header: this.#backend.header(), watchId, ...fields });
+  *#responses(): Generator<AnyMessage> {
+    if (this.#request !== undefined) {
+      const { message: { createRequest, cancelRequest, progressRequest }, done } = this.#request;
+      this.#request = undefined;
+      const cancelled = this.#watches.get(cancelRequest?.watchId);
+      if (createRequest) yield this.#create(createRequest);
+      if (cancelled) yield this.#cancel(cancelled, {});
+      if (progressRequest) this.#isProgressRequested = true;
+      done();
+    }
+    for (const watch of [...this.#pending]) yield* this.#take(watch);
+    // Progress promises that no earlier event will follow.
+    if (this.#isProgressRequested && this.#pending.size === 0) {
+      this.#isProgressRequested = false;
+      yield this.#response(NO_WATCH, {});
+    }
   }
 
-  #create(request: AnyMessage): void {
-    const { store, auth } = this.#backend.state;
-    let id: bigint = request.watchId;
-    if (id === 0n) {
-      while (this.#watches.has(this.#nextId)) this.#nextId++;
-      id = this.#nextId++;
-    }
-    const refuse = (cancelReason: string) => {
-      this.#respond(-1n, { created: true, canceled: true, cancelReason });
-    };
-    if (this.#watches.has(id)) return refuse("etcdserver: duplicate watch id");
-    // An empty key stands for the first one.
-    const key = request.key.length === 0 ? Uint8Array.of(0) : request.key;
+  #response(watchId: bigint, fields: AnyMessage): AnyMessage {
+    return { header: this.#backend.header(), watchId, ...fields };
+  }
+
+  #isPermitted({ key, rangeEnd }: AnyMessage): boolean {
     try {
-      auth.checkRead(this.#context.user, key, request.rangeEnd);
+      this.#backend.state.auth.checkRead(this.#context.user, key, rangeEnd);
+      return true;
     } catch {
-      return refuse(etcdError("permission denied").details);
+      return false;
     }
+  }
+
+  #create(request: AnyMessage): AnyMessage {
+    const { state: { store, auth }, hub, limits } = this.#backend;
+    const refuse = (cancelReason: string) =>
+      this.#response(NO_WATCH, { created: true, canceled: true, cancelReason });
+    // An empty key stands for the first one.
+    if (request.key.length === 0) request.key = Uint8Array.of(0);
     const start = Number(request.startRevision);
-    const next = start > 0 ? start : store.revision + 1;
-    const watcher = new Watcher(key, request.rangeEnd, next, () => this.#wake());
-    this.#watches.set(id, { id, watcher, request, quietSince: performance.now() });
-    this.#backend.hub.add(watcher);
-    this.#respond(id, { created: true });
-  }
-
-  #cancel(id: bigint): void {
-    const watch = this.#watches.get(id);
-    if (watch === undefined) return;
-    this.#watches.delete(id);
-    this.#backend.hub.delete(watch.watcher);
-    this.#respond(id, { canceled: true });
-  }
-
-  *#take(watch: Watch): Generator<AnyMessage> {
-    const { id, watcher, request } = watch;
-    const { store } = this.#backend.state;
-    if (watcher.waiting === undefined && watcher.next < store.compactRevision) {
-      this.#watches.delete(id);
-      this.#backend.hub.delete(watcher);
-      const compactRevision = BigInt(store.compactRevision);
-      yield { header: this.#backend.header(), watchId: id, canceled: true, compactRevision };
-      return;
-    }
-    // Revisions in the future are waited for.
-    if (watcher.waiting === undefined && watcher.next > store.revision + 1) return;
-    const skipped = new Set<number>(request.filters);
-    const events = watcher.take(store).flatMap((change) =>
-      change.events.filter(({ type, kv }) =>
-        !skipped.has(type) && Number(kv.modRevision) >= Number(request.startRevision)
-      )
+    const watcher = new Watcher(
+      request.key,
+      request.rangeEnd,
+      start > 0 ? start : store.revision + 1,
+      () => this.#schedule(watch),
     );
-    const now = performance.now();
-    if (events.length === 0) {
-      if (!request.progressNotify || now - watch.quietSince < PROGRESS_INTERVAL_MS) return;
-      watch.quietSince = now;
-      yield { header: this.#backend.header(), watchId: id };
-      return;
+    if (!this.#isPermitted(request)) return refuse(PERMISSION_DENIED);
+    if (typeof watcher.end === "string" && watcher.end <= watcher.from) {
+      return refuse("mvcc: watcher range is empty");
     }
-    watch.quietSince = now;
-    const messages = request.prevKv ? events : events.map(({ type, kv }) => ({ type, kv }));
-    if (!request.fragment) {
-      yield { header: this.#backend.header(), watchId: id, events: messages };
-      return;
+    if (this.#watches.size >= limits.maxWatchesPerStream) {
+      return refuse("etcdserver: too many requests");
     }
-    for (let from = 0; from < events.length;) {
-      let to = from;
-      for (let bytes = 0; to < events.length && (to === from || bytes < FRAGMENT_BYTES); to++) {
-        bytes += sizeOf(events[to]!);
-      }
-      const fragment = to < events.length;
-      const header = this.#backend.header();
-      yield { header, watchId: id, fragment, events: messages.slice(from, to) };
-      from = to;
+    while (this.#watches.has(this.#nextId)) this.#nextId++;
+    const id: bigint = request.watchId || this.#nextId++;
+    if (this.#watches.has(id)) {
+      return refuse("mvcc: duplicate watch ID provided on the WatchStream");
+    }
+    const watch: Watch = {
+      id,
+      watcher,
+      request,
+      isIdle: true,
+      isProgressDue: false,
+      authRevision: auth.revision,
+    };
+    this.#watches.set(id, watch);
+    this.#pending.add(watch);
+    hub.add(watcher);
+    return this.#response(id, { created: true });
+  }
+
+  #schedule(watch: Watch): void {
+    this.#pending.add(watch);
+    this.#wake();
+  }
+
+  #notifyIdle(): void {
+    for (const watch of this.#watches.values()) {
+      watch.isProgressDue = watch.isIdle && watch.request.progressNotify;
+      watch.isIdle = true;
+      if (watch.isProgressDue) this.#schedule(watch);
     }
   }
+
+  #remove(watch: Watch): void {
+    this.#watches.delete(watch.id);
+    this.#pending.delete(watch);
+    this.#backend.hub.delete(watch.watcher);
+  }
+
+  #cancel(watch: Watch, fields: AnyMessage): AnyMessage {
+    this.#remove(watch);
+    return this.#response(watch.id, { canceled: true, ...fields });
+  }
+
+  #take(watch: Watch): AnyMessage[] {
+    const { id, watcher, request } = watch;
+    const { store, auth } = this.#backend.state;
+    if (watch.authRevision !== auth.revision && !this.#isPermitted(request)) {
+      return [this.#cancel(watch, { cancelReason: PERMISSION_DENIED })];
+    }
+    watch.authRevision = auth.revision;
+    const events = watcher.take(store)?.filter(({ type }) => !request.filters.includes(type))
+      .map((event) => request.prevKv ? event : { ...event, prevKv: undefined });
+    if (events === undefined) {
+      return [this.#cancel(watch, { compactRevision: BigInt(store.compactRevision) })];
+    }
+    if (watcher.isSynced) this.#pending.delete(watch);
+    const hasBegun = request.startRevision <= store.revision + 1;
+    if (events.length === 0 && !(watch.isProgressDue && watcher.isSynced && hasBegun)) return [];
+    watch.isProgressDue = false;
+    watch.isIdle = events.length === 0;
+    // Some clients resume from the header's revision, so it must not run ahead of the events.
+    const header = this.#backend.header(
+      watcher.isSynced ? store.revision : Number(events.at(-1)!.kv.modRevision),
+    );
+    const parts = request.fragment ? fragments(events) : [events];
+    return parts.map((events, i) => ({
+      header,
+      watchId: id,
+      events,
+      fragment: i < parts.length - 1,
+    }));
+  }
+}
+
+function fragments(events: readonly Event[]): Event[][] {
+  const parts: Event[][] = [[]];
+  let bytes = 0;
+  for (const event of events) {
+    if (bytes > 0 && bytes + eventBytes(event) > FRAGMENT_BYTES) {
+      parts.push([]);
+      bytes = 0;
+    }
+    parts.at(-1)!.push(event);
+    bytes += eventBytes(event);
+  }
+  return parts;
 }
 
 export function watchService(backend: Backend): ServiceMethods {

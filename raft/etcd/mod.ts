@@ -3,5 +3,14 @@
  *
  * @module
  */
+export * from "./local_cluster.ts";
+export * from "./member.ts";
+export {
+  DEFAULT_ETCD_LIMITS,
+  type EtcdAuthOptions,
+  type EtcdLimits,
+  type EtcdOptions,
+  type ExternalAuth,
+} from "./member_options.ts";
 export * from "./restore.ts";
 export * from "./server.ts";

@@ -1,4 +1,3 @@
-import { createHash } from "node:crypto";
 import { Buffer } from "node:buffer";
 import { absolutePath } from "../../parser/platform.ts";
 import { etcdApi } from "../_etcd_api.ts";
@@ -7,7 +6,9 @@ import { RaftError } from "../errors.ts";
 import { DurableLogStore } from "../_log_store.ts";
 import { EMPTY_CONF_STATE, type MemberId, NO_MEMBER } from "../types.ts";
 import { SEGMENT_BYTES } from "../_wal.ts";
-import { EtcdState } from "./state.ts";
+import { hashBackup } from "./_backup.ts";
+import { initialMember } from "./_cluster_member.ts";
+import { EtcdState } from "./_state.ts";
 
 /** For whom a backup is restored. */
 export interface RestoreOptions {
@@ -35,28 +36,15 @@ export async function restoreBackup(backup: Uint8Array, options: RestoreOptions)
   // Whoever copied the database file itself has no hash behind it.
   const hasHash = backup.length % 512 === HASH_BYTES;
   const database = hasHash ? backup.subarray(0, -HASH_BYTES) : backup;
-  const sum = createHash("sha256").update(database).digest();
-  if (hasHash && Buffer.compare(sum, backup.subarray(-HASH_BYTES)) !== 0) {
+  if (hasHash && Buffer.compare(await hashBackup(database), backup.subarray(-HASH_BYTES)) !== 0) {
     throw new RaftError("corrupted", "The backup is damaged: its hash does not fit");
   }
-  const nothing = () => {};
-  const state = new EtcdState(await etcdApi(), {
-    changed: nothing,
-    leaseGranted: nothing,
-    leaseRevoked: nothing,
-    membersChanged: nothing,
-    restored: nothing,
-  });
+  const state = new EtcdState(await etcdApi());
   const position = { index: 1, term: 1 };
   state.restore(database, position);
-  state.alarms.clear();
-  state.members = new Map(Array.from(members, ([ID, address]) => [ID, {
-    ID,
-    name: `node-${ID.toString(16)}`,
-    peerURLs: address === "" ? [] : [`http://${address}`],
-    clientURLs: [],
-    isLearner: false,
-  }]));
+  state.alarms = [];
+  state.removed.clear();
+  state.members = new Map(Array.from(members, ([id, address]) => [id, initialMember(id, address)]));
   const confState = { ...EMPTY_CONF_STATE, voters: [...members.keys()] };
   await write(options.dataDir, { memberId: id, clusterId }, {
     ...position,

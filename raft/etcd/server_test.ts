@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
 import { EtcdClient } from "../client.ts";
 import { etcdPath, findProgram, freePort, RealEtcd } from "../testdata/real_etcd.ts";
+import { restoreBackup } from "./restore.ts";
 import { EtcdServer, type EtcdServerOptions } from "./server.ts";
 
 async function withServer(
@@ -79,10 +80,10 @@ Deno.test("EtcdServer.watch gives past and present changes once and in order", (
 
 Deno.test("EtcdServer ends leases that nobody renews, and their keys", () =>
   withServer({}, async (client) => {
-    const { ID } = await client.call("Lease", "leaseGrant", { TTL: 1n });
+    const { ID } = await client.call("Lease", "leaseGrant", { TTL: 3n });
     await client.put("mortal", "", { lease: ID });
-    const { TTL, keys } = await client.call("Lease", "leaseTimeToLive", { ID, keys: true });
-    assertEquals([TTL, keys.length], [1n, 1]);
+    const { grantedTTL, keys } = await client.call("Lease", "leaseTimeToLive", { ID, keys: true });
+    assertEquals([grantedTTL, keys.length], [3n, 1]);
     while (await client.get("mortal") !== undefined) await new Promise((r) => setTimeout(r, 50));
     assertEquals((await client.call("Lease", "leaseTimeToLive", { ID })).TTL, -1n);
   }));
@@ -160,7 +161,7 @@ Deno.test("EtcdServer refuses writes over its quota until there is room", () =>
     });
     await client.put("k", "fits");
     await assertRejects(
-      () => client.put("k", "x".repeat(2 ** 21)),
+      () => client.put("k", "x".repeat(1.75 * 2 ** 20)),
       GrpcError,
       "request is too large",
     );
@@ -209,7 +210,7 @@ Deno.test("three EtcdServers go on without one, and take it back", async () => {
     for (let i = 0; i < 50; i++) await client.put(`k${i}`, String(i));
     assertEquals((await client.get("a"))!.text(), "1");
     servers[leader] = await start(leader);
-    await servers[leader]!.readIndex();
+    await servers[leader]!.member.node.readIndex();
     assertEquals(servers[leader]!.stats().revision, servers[(leader + 1) % 3]!.stats().revision);
     await lease.close();
     assertEquals(await client.get("a"), undefined);
@@ -243,7 +244,7 @@ Deno.test({
       await client.put("big", "x".repeat(20_000));
       const listing = await client.list({ prefix: "" });
       await run(`127.0.0.1:${server.port}`, "snapshot", "save", `${folder}/ours.db`);
-      assertEquals(await server.snapshot(), await Deno.readFile(`${folder}/ours.db`));
+      assertEquals(await server.member.snapshot(), await Deno.readFile(`${folder}/ours.db`));
       const etcd = new RealEtcd();
       await Deno.remove(etcd.dataDir, { recursive: true });
       await run("", "snapshot", "restore", `${folder}/ours.db`, ...[
@@ -258,7 +259,7 @@ Deno.test({
       await real.put("written by", "etcd");
       await run(etcd.endpoint, "snapshot", "save", `${folder}/theirs.db`);
       const dataDir = `${folder}/restored`;
-      await EtcdServer.restore(await Deno.readFile(`${folder}/theirs.db`), { dataDir });
+      await restoreBackup(await Deno.readFile(`${folder}/theirs.db`), { dataDir });
       await withServer({ dataDir }, async (again) => {
         assertEquals(await again.list({ prefix: "" }), await real.list({ prefix: "" }));
       });

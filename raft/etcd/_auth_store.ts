@@ -1,9 +1,9 @@
 /** Users, roles and what they may do. All changes come through the log; passwords are hashed before. */
 import { Buffer } from "node:buffer";
-import { randomBytes, scryptSync, timingSafeEqual } from "node:crypto";
+import { NO_BYTES } from "../types.ts";
 import { etcdError } from "./_errors.ts";
 import type { AnyMessage, RequestOp, TxnRequest } from "./_messages.ts";
-import { endOf, toText } from "./mvcc_store.ts";
+import { endOf, toText } from "./_mvcc_store.ts";
 
 export interface Permission {
   /** 0: read, 1: write, 2: both. */
@@ -20,34 +20,26 @@ export interface User {
   roles: string[];
 }
 
-const ROOT = "root";
-const TOKEN_TTL_MS = 300_000;
+export const ROOT = "root";
 
-/** Hashes a password, with the cost and the salt before it. */
-export function hashPassword(password: string): string {
-  const salt = randomBytes(16);
-  const hash = scryptSync(password, salt, 32);
-  return `scrypt$${salt.toString("base64")}$${hash.toString("base64")}`;
+/** Sorts after every key, whose characters are bytes. */
+const NO_END = "\u0100";
+
+/** A range as a half-open interval; the end of a single key is right behind it. */
+function intervalOf({ key, rangeEnd }: Pick<Permission, "key" | "rangeEnd">): [string, string] {
+  const [from, to] = [toText(key), endOf(rangeEnd)];
+  return [from, to === undefined ? `${from}\0` : to ?? NO_END];
 }
 
-function isPassword(password: string, stored: string): boolean {
-  const [kind, salt, hash] = stored.split("$");
-  if (kind !== "scrypt" || salt === undefined || hash === undefined) return false;
-  const expected = Buffer.from(hash, "base64");
-  const found = scryptSync(password, Buffer.from(salt, "base64"), expected.length);
-  return timingSafeEqual(found, expected);
-}
-
-/** Whether one range lies within another; the end of a single key is right behind it. */
-function covers(permission: Permission, key: Uint8Array, rangeEnd: Uint8Array): boolean {
-  const limits = (key: Uint8Array, end: Uint8Array): [string, string | null] => {
-    const from = toText(key);
-    const to = endOf(end);
-    return [from, to === undefined ? `${from}\0` : to];
-  };
-  const [from, to] = limits(permission.key, permission.rangeEnd);
-  const [wantedFrom, wantedTo] = limits(key, rangeEnd);
-  return wantedFrom >= from && (to === null || wantedTo !== null && wantedTo <= to);
+/** Whether permissions together leave no gap in a range. */
+function cover(permissions: readonly Permission[], key: Uint8Array, rangeEnd: Uint8Array): boolean {
+  let [next, end] = intervalOf({ key, rangeEnd });
+  for (const [from, to] of permissions.map(intervalOf).sort(([a], [b]) => a < b ? -1 : 1)) {
+    if (from > next || to <= next) continue;
+    if (to >= end) return true;
+    next = to;
+  }
+  return false;
 }
 
 export class AuthStore {
@@ -55,35 +47,30 @@ export class AuthStore {
   revision = 1;
   readonly users = new Map<string, User>();
   readonly roles = new Map<string, Permission[]>();
+  /** Simple tokens, the least recently used first. */
   readonly #tokens = new Map<string, { name: string; usedAt: number }>();
 
-  /** Checks a password; the log need not know it. */
-  checkPassword(name: string, password: string): void {
-    if (!this.enabled) throw etcdError("authentication is not enabled");
-    const user = this.users.get(name);
-    if (user === undefined || user.noPassword || !isPassword(password, user.password)) {
-      throw etcdError("authentication failed, invalid user ID or password");
-    }
-  }
-
   addToken(name: string, token: string): void {
-    const now = performance.now();
-    for (const [old, { usedAt }] of this.#tokens) {
-      if (now - usedAt > TOKEN_TTL_MS) this.#tokens.delete(old);
-    }
-    this.#tokens.set(token, { name, usedAt: now });
+    this.#tokens.delete(token);
+    this.#tokens.set(token, { name, usedAt: performance.now() });
   }
 
-  /** Who sends a token; undefined while nobody has to say. */
-  userOf(token: string | undefined): string | undefined {
-    if (!this.enabled) return undefined;
-    if (token === undefined) throw etcdError("user name is empty");
-    const known = this.#tokens.get(token);
-    if (known === undefined || performance.now() - known.usedAt > TOKEN_TTL_MS) {
-      throw etcdError("invalid auth token");
+  /** The user of a simple token, whose time starts again. */
+  useToken(token: string): string | undefined {
+    const name = this.#tokens.get(token)?.name;
+    if (name !== undefined) this.addToken(name, token);
+    return name;
+  }
+
+  expireTokens(unusedSince: number): void {
+    for (const [token, { usedAt }] of this.#tokens) {
+      if (usedAt > unusedSince) return;
+      this.#tokens.delete(token);
     }
-    known.usedAt = performance.now();
-    return known.name;
+  }
+
+  #revokeTokens(user: string): void {
+    for (const [token, { name }] of this.#tokens) if (name === user) this.#tokens.delete(token);
   }
 
   isRoot(name: string): boolean {
@@ -95,23 +82,23 @@ export class AuthStore {
   }
 
   #check(name: string | undefined, wanted: 0 | 1, key: Uint8Array, rangeEnd: Uint8Array): void {
-    if (!this.enabled || name === undefined || this.isRoot(name)) return;
-    const permissions = this.users.get(name)?.roles.flatMap((role) => this.roles.get(role) ?? []);
-    const allowed = permissions?.some((permission) =>
-      (permission.permType === 2 || permission.permType === wanted) &&
-      covers(permission, key, rangeEnd)
-    );
-    if (!allowed) throw etcdError("permission denied");
+    if (!this.enabled) return;
+    if (name === undefined) throw etcdError("user name is empty");
+    if (this.isRoot(name)) return;
+    const permissions = (this.users.get(name)?.roles ?? [])
+      .flatMap((role) => this.roles.get(role) ?? [])
+      .filter(({ permType }) => permType === 2 || permType === wanted);
+    if (!cover(permissions, key, rangeEnd)) throw etcdError("permission denied");
   }
 
-  checkRead(name: string | undefined, key: Uint8Array, rangeEnd: Uint8Array): void {
+  checkRead(name: string | undefined, key: Uint8Array, rangeEnd: Uint8Array = NO_BYTES): void {
     this.#check(name, 0, key, rangeEnd);
   }
 
   checkWrite(
     name: string | undefined,
     key: Uint8Array,
-    rangeEnd: Uint8Array = new Uint8Array(),
+    rangeEnd: Uint8Array = NO_BYTES,
   ): void {
     this.#check(name, 1, key, rangeEnd);
   }
@@ -119,15 +106,15 @@ export class AuthStore {
   checkTxn(name: string | undefined, { compare, success, failure }: TxnRequest): void {
     if (!this.enabled) return;
     for (const { key, rangeEnd } of compare) this.checkRead(name, key, rangeEnd);
-    for (const step of [...success, ...failure]) this.#checkStep(name, step);
+    for (const step of [...success, ...failure]) this.checkStep(name, step);
   }
 
-  #checkStep(name: string | undefined, step: RequestOp): void {
+  checkStep(name: string | undefined, step: RequestOp): void {
     const { requestRange, requestPut, requestDeleteRange, requestTxn } = step;
     if (requestRange) this.checkRead(name, requestRange.key, requestRange.rangeEnd);
     if (requestPut) {
       this.checkWrite(name, requestPut.key);
-      if (requestPut.prevKv) this.checkRead(name, requestPut.key, new Uint8Array());
+      if (requestPut.prevKv) this.checkRead(name, requestPut.key);
     }
     if (requestDeleteRange) {
       const { key, rangeEnd, prevKv } = requestDeleteRange;
@@ -150,7 +137,11 @@ export class AuthStore {
   }
 
   /** Applies a request of the log, by the name that it has there. */
-  apply(kind: string, request: AnyMessage): AnyMessage {
+  apply(kind: string, request: AnyMessage, user: string | undefined): AnyMessage {
+    // Users may ask about themselves and their roles.
+    const isOwn = kind === "authUserGet" && request.name === user ||
+      kind === "authRoleGet" && this.users.get(user ?? "")?.roles.includes(request.role);
+    if (!isOwn) this.checkAdmin(user);
     const response = this.#apply(kind, request);
     if (!/Get$|List$/.test(kind)) this.revision++;
     return response;
@@ -176,16 +167,18 @@ export class AuthStore {
         return {};
       }
       case "authUserGet":
-        return { roles: this.#user(name).roles };
+        return { roles: [...this.#user(name).roles] };
       case "authUserList":
         return { users: [...this.users.keys()].sort() };
       case "authUserDelete":
         if (this.enabled && name === ROOT) throw etcdError("invalid auth management");
         this.#user(name);
         this.users.delete(name);
+        this.#revokeTokens(name);
         return {};
       case "authUserChangePassword":
-        this.#user(name).password = request.password;
+        if (!this.#user(name).noPassword) this.#user(name).password = request.password;
+        this.#revokeTokens(name);
         return {};
       case "authUserGrantRole": {
         const { roles } = this.#user(user);
@@ -209,7 +202,7 @@ export class AuthStore {
         this.roles.set(name, []);
         return {};
       case "authRoleGet":
-        return { perm: role === ROOT ? [ALL] : this.#role(role) };
+        return { perm: role === ROOT ? [ALL] : [...this.#role(role)] };
       case "authRoleList":
         return { roles: [...this.roles.keys()].sort() };
       case "authRoleDelete":
@@ -223,6 +216,7 @@ export class AuthStore {
       case "authRoleGrantPermission": {
         const permissions = this.#role(name);
         const { perm } = request;
+        if (!perm) throw etcdError("permission not given");
         const at = permissions.findIndex((one) => isSameRange(one, perm));
         if (at >= 0) permissions[at] = perm;
         else permissions.push(perm);

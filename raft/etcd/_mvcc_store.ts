@@ -41,6 +41,10 @@ export function toText(bytes: Uint8Array): string {
   return Buffer.prototype.latin1Slice.call(bytes, 0, bytes.length);
 }
 
+export function fromText(text: string): Uint8Array {
+  return Buffer.from(text, "latin1");
+}
+
 /** The end of a range: undefined for a single key, `null` where there is none. */
 export function endOf(rangeEnd: Uint8Array): string | null | undefined {
   if (rangeEnd.length === 0) return undefined;
@@ -86,11 +90,19 @@ export class MvccStore {
   compactRevision = 0;
   /** Roughly the bytes that keys and values take. */
   sizeBytes = 0;
+  /** Operations since the store was loaded, for metrics. */
+  puts = 0;
+  deletes = 0;
   readonly #histories = new Map<string, History>();
   readonly #keys = new SortedKeys();
   /** What has changed since the compaction, in order. */
   #changes: Change[] = [];
   #writing: { main: number; events: Event[] } | undefined;
+
+  /** The number of keys, with deleted ones that are not compacted yet. */
+  get keyCount(): number {
+    return this.#keys.size;
+  }
 
   /** Runs what writes as one transaction, and gives what it changed. After an exception nothing has. */
   write<T>(run: () => T): { result: T; change: Change | undefined } {
@@ -156,6 +168,7 @@ export class MvccStore {
       lease: ignoreLease ? previous!.lease : lease,
     };
     this.#add(text, kv.key, kv);
+    this.puts++;
     events.push({ type: 0, kv, prevKv: previous });
     return previous;
   }
@@ -176,6 +189,7 @@ export class MvccStore {
       };
       events.push({ type: 1, kv, prevKv: previous });
     }
+    this.deletes++;
     return deleted;
   }
 
@@ -201,12 +215,17 @@ export class MvccStore {
     }
   }
 
-  range(request: RangeRequest): RangeResponse {
-    const revision = Number(request.revision);
+  /** Throws unless a revision can be read; 0 is the current one. */
+  checkRevision(revision: number): void {
     if (revision > this.revision) throw etcdError("mvcc: required revision is a future revision");
     if (revision > 0 && revision < this.compactRevision) {
       throw etcdError("mvcc: required revision has been compacted");
     }
+  }
+
+  range(request: RangeRequest): RangeResponse {
+    const revision = Number(request.revision);
+    this.checkRevision(revision);
     const found = this.#find(request.key, request.rangeEnd, revision > 0 ? revision : undefined);
     const limit = Number(request.limit);
     if (request.countOnly) {
@@ -304,7 +323,7 @@ export class MvccStore {
         prevKv: previous,
       });
     }
-    store.revision = Math.max(store.revision, revision);
+    store.revision = Math.max(store.revision, revision, compactRevision);
     return store;
   }
 }

@@ -1,0 +1,165 @@
+/** The way from a call, by gRPC or JSON, to the method that serves it. */
+import { GrpcServer, type ServerCall } from "../../rpc/grpc/mod.ts";
+import type { ClientCertificate } from "../../web/http2/mod.ts";
+import { authService } from "./_auth_service.ts";
+import { Authenticator, type Credentials } from "./_authenticator.ts";
+import type { Backend, Context, ServiceMethods } from "./_backend.ts";
+import { CallCounter } from "./_call_counter.ts";
+import { clusterService } from "./_cluster_service.ts";
+import { etcdError } from "./_errors.ts";
+import { kvService } from "./_kv_service.ts";
+import { leaseService } from "./_lease_service.ts";
+import { electionService, lockService } from "./_lock_service.ts";
+import { maintenanceService } from "./_maintenance_service.ts";
+import type { AnyMessage } from "./_messages.ts";
+import { watchService } from "./_watch_service.ts";
+
+/** The client of a call. Its properties are read only when they are needed, since they cost time. */
+export interface Caller extends Credentials {
+  /** Whether it would rather fail than wait on a member without a leader. */
+  readonly requiresLeader: boolean;
+  readonly signal: AbortSignal;
+}
+
+type GrpcCall = ServerCall<AnyMessage, AnyMessage>;
+
+/**
+ * Methods that need no user, as in etcd: clients find the cluster before they log in, and keep
+ * leases alive for longer than a token lasts.
+ */
+const PUBLIC_METHODS = new Set(["status", "memberList", "leaseKeepAlive"]);
+/** A request this much over the limit still gets etcd's error rather than gRPC's. */
+const GRPC_OVERHEAD_BYTES = 512 * 1024;
+
+export function commonNameOf(certificate: ClientCertificate | undefined): string | undefined {
+  return /^CN=(.+)$/m.exec(certificate?.subject ?? "")?.[1];
+}
+
+class GrpcCaller implements Caller {
+  readonly #call: GrpcCall;
+
+  constructor(call: GrpcCall) {
+    this.#call = call;
+  }
+  get token(): string | undefined {
+    const { metadata } = this.#call;
+    return (metadata.get("token")[0] ?? metadata.get("authorization")[0])?.toString();
+  }
+  get commonName(): string | undefined {
+    return commonNameOf(this.#call.getAuthContext().sslPeerCertificate);
+  }
+  get requiresLeader(): boolean {
+    return this.#call.metadata.get("hasleader")[0] === "true";
+  }
+  get signal(): AbortSignal {
+    return this.#call.signal;
+  }
+}
+
+class CallContext implements Context {
+  readonly user: string | undefined;
+  readonly #caller: Caller;
+  readonly #backend: Backend;
+  #signal: AbortSignal | undefined;
+
+  constructor(user: string | undefined, caller: Caller, backend: Backend) {
+    this.user = user;
+    this.#caller = caller;
+    this.#backend = backend;
+  }
+
+  get signal(): AbortSignal {
+    const { closing, leaderLost } = this.#backend;
+    return this.#signal ??= AbortSignal.any([
+      this.#caller.signal,
+      closing.signal,
+      ...(this.#caller.requiresLeader ? [leaderLost.signal] : []),
+    ]);
+  }
+}
+
+export class Dispatcher {
+  readonly services: ReadonlyMap<string, ServiceMethods>;
+  readonly authenticator: Authenticator;
+  readonly calls = new CallCounter();
+  readonly grpc: GrpcServer;
+  readonly #backend: Backend;
+
+  constructor(backend: Backend) {
+    this.#backend = backend;
+    this.authenticator = new Authenticator(backend);
+    this.services = new Map([
+      ["KV", kvService(backend)],
+      ["Watch", watchService(backend)],
+      ["Lease", leaseService(backend)],
+      ["Cluster", clusterService(backend)],
+      ["Maintenance", maintenanceService(backend)],
+      ["Auth", authService(backend, this.authenticator)],
+      ["Lock", lockService(backend)],
+      ["Election", electionService(backend)],
+    ]);
+    this.grpc = new GrpcServer({
+      interceptors: [this.calls.interceptor, ...backend.options.interceptors ?? []],
+      limits: {
+        receiveMessageBytes: backend.limits.maxRequestBytes + GRPC_OVERHEAD_BYTES,
+        sendMessageBytes: 2 ** 31 - 1,
+      },
+    });
+    for (const [name, methods] of this.services) {
+      this.grpc.add(backend.api[name], this.#grpcHandlers(methods));
+    }
+  }
+
+  /** Admits a call, or throws etcd's error. */
+  admit(method: string, caller: Caller): Context | Promise<Context> {
+    const backend = this.#backend;
+    backend.closing.signal.throwIfAborted();
+    if (backend.node.leader === undefined && caller.requiresLeader) throw etcdError("no leader");
+    if (!this.authenticator.isActive || method === "authenticate") {
+      return new CallContext(undefined, caller, backend);
+    }
+    return this.authenticator.identify(caller, PUBLIC_METHODS.has(method))
+      .then((user) => new CallContext(user, caller, backend));
+  }
+
+  #grpcHandlers({ unary, streaming = {} }: ServiceMethods): Record<string, AnyMessage> {
+    const handlers: Record<string, (call: GrpcCall) => unknown> = {};
+    const admit = (name: string, call: GrpcCall) => this.admit(name, new GrpcCaller(call));
+    for (const [name, run] of Object.entries(unary)) {
+      handlers[name] = (call) => {
+        const context = admit(name, call);
+        return context instanceof Promise
+          ? context.then((admitted) => run(call.request, admitted))
+          : run(call.request, context);
+      };
+    }
+    for (const [name, run] of Object.entries(streaming)) {
+      handlers[name] = async function* (call) {
+        const context = await admit(name, call);
+        yield* run(
+          call.request === undefined ? untilAborted(call, context.signal) : [call.request],
+          context,
+        );
+      };
+    }
+    return handlers;
+  }
+}
+
+/** Stops waiting for a client's next request when the signal is aborted, and throws its reason. */
+async function* untilAborted<T>(
+  requests: AsyncIterable<T>,
+  signal: AbortSignal,
+): AsyncGenerator<T> {
+  const iterator = requests[Symbol.asyncIterator]();
+  for (;;) {
+    signal.throwIfAborted();
+    const { promise, resolve, reject } = Promise.withResolvers<IteratorResult<T>>();
+    const abort = () => reject(signal.reason);
+    signal.addEventListener("abort", abort);
+    iterator.next().then(resolve, reject);
+    const { done, value } = await promise.finally(() => signal.removeEventListener("abort", abort));
+    if (done) return;
+    yield value;
+  }
+}

@@ -1,0 +1,67 @@
+/**
+ * Requests that only the leader can serve: it keeps the time of leases and the progress of members.
+ * A request is a name, a space and an id, as text; the response is a number.
+ */
+import { sleep } from "../_sleep.ts";
+import { RaftError } from "../errors.ts";
+import { type Backend, type Context, throwEtcdError } from "./_backend.ts";
+import { fromText, toText } from "./_mvcc_store.ts";
+
+const RETRY_MS = 50;
+const TIMEOUT_MS = 5000;
+/** The share of the log that a learner needs for its promotion, as in etcd. */
+const IN_SYNC_SHARE = 0.9;
+
+const HANDLERS = {
+  /** The lease's TTL in seconds, or -1 if it is gone. */
+  async renewLease(backend: Backend, ID: bigint): Promise<number> {
+    const { state, lessor } = backend;
+    const lease = state.leases.get(ID);
+    // The revocation of an expired lease may be in the log already.
+    if (lease === undefined || lessor.remainingMs(ID) === 0) return -1;
+    if (lessor.renew(lease)) {
+      await backend.proposeAsLeader("leaseCheckpoint", { checkpoints: [{ ID, remainingTTL: 0n }] });
+    }
+    return lease.ttl;
+  },
+  /** The whole seconds that the lease has left, or -1 if it is gone. */
+  leaseTimeToLive({ state, lessor }: Backend, id: bigint): number {
+    return state.leases.has(id) ? Math.floor(lessor.remainingMs(id) / 1000) : -1;
+  },
+  isActive: ({ node }: Backend, id: bigint): boolean => node.isActive(id),
+  isInSync({ node }: Backend, id: bigint): boolean {
+    const { progress, commit } = node.status();
+    return node.isActive(id) && (progress.get(id) ?? 0) >= commit * IN_SYNC_SHARE;
+  },
+};
+
+type RequestName = keyof typeof HANDLERS;
+
+/** Asks the leader, and again after a change of leaders. */
+export async function askLeader(
+  { node }: Backend,
+  name: RequestName,
+  id: bigint,
+  { signal }: Context,
+): Promise<number> {
+  for (const end = performance.now() + TIMEOUT_MS;; await sleep(RETRY_MS, signal)) {
+    try {
+      return Number(toText(await node.ask(fromText(`${name} ${id}`), { signal })));
+    } catch (error) {
+      if (signal.aborted || performance.now() > end) throwEtcdError(error);
+    }
+  }
+}
+
+/** The leader's side of {@linkcode askLeader}. */
+export async function serveLeaderRequest(
+  backend: Backend,
+  request: Uint8Array,
+): Promise<Uint8Array> {
+  const [name, id] = toText(request).split(" ") as [RequestName, string];
+  const { node } = backend;
+  // A leader that was paused may have been replaced.
+  await node.readIndex();
+  if (node.leader !== node.id) throw new RaftError("no_leader", "This member no longer leads");
+  return fromText(String(Number(await HANDLERS[name](backend, BigInt(id)))));
+}

@@ -1,0 +1,67 @@
+/** Listening and dialling by etcd's URLs: `http`, `https`, `unix` and `unixs`. */
+import { http2, type Http2Options, serveTls } from "../../web/http2/mod.ts";
+import { type Handler, serve } from "../../web/mod.ts";
+import { RaftError } from "../errors.ts";
+import { parseAddress } from "../tcp_transport.ts";
+import { invalidOption } from "./member_options.ts";
+import type { EtcdTls } from "./server.ts";
+
+export type Location =
+  & { isSecure: boolean }
+  & ({ hostname: string; port: number } | { path: string });
+
+export interface Listener {
+  /** The URL that was asked for, with the port that was assigned. */
+  readonly url: string;
+  readonly hostname: string;
+  readonly port: number;
+  close(): Promise<void>;
+}
+
+/** The member has ended all calls by then; this bounds the wait for clients that do not read. */
+const SHUTDOWN_TIMEOUT_MS = 1000;
+
+export function parseUrl(url: string): Location {
+  const [, scheme, secure, rest] = /^(http|unix)(s?):\/\/(.+?)\/?$/.exec(url) ?? [];
+  if (rest === undefined) {
+    throw new RaftError("invalid_argument", `"${url}" is not a URL such as http://localhost:2379`);
+  }
+  return { isSecure: secure === "s", ...(scheme === "unix" ? { path: rest } : parseAddress(rest)) };
+}
+
+export async function listen(
+  url: string,
+  tls: EtcdTls | undefined,
+  handler: Handler,
+  http2Options?: Http2Options,
+): Promise<Listener> {
+  const { isSecure, ...place } = parseUrl(url);
+  const shared = {
+    shutdownTimeoutMs: SHUTDOWN_TIMEOUT_MS,
+    ...(http2Options && { http2: http2(http2Options) }),
+  };
+  const listening = (
+    { hostname, port }: Pick<Listener, "hostname" | "port">,
+    close: () => Promise<void>,
+  ) => (
+    { url: url.replace(/:0\/?$/, `:${port}`), hostname, port, close }
+  );
+  if ("path" in place) {
+    if (isSecure) throw invalidOption(`TLS on a Unix socket (${url}) is not supported`);
+    const server = serve({ ...shared, ...place }, handler);
+    return listening({ hostname: place.path, port: 0 }, () => server.shutdown());
+  }
+  if (!isSecure) {
+    const server = serve({ ...shared, ...place }, handler);
+    return listening(server.addr, () => server.shutdown());
+  }
+  if (tls === undefined) throw invalidOption(`${url} needs a certificate and a key`);
+  const { cert, key, authorities, revocationLists = [] } = tls;
+  const server = await serveTls({
+    ...shared,
+    ...place,
+    certificates: [{ cert, key }],
+    ...(authorities && { clientCertificates: { authorities, revocationLists } }),
+  }, handler);
+  return listening(server, () => server.close());
+}

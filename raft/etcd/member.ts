@@ -1,0 +1,285 @@
+import { Buffer } from "node:buffer";
+import type { ByteStream, ConnectionInfo, Http2ServerStream } from "../../web/http2/mod.ts";
+import { defined } from "../_defined.ts";
+import { type EtcdApi, etcdApi } from "../_etcd_api.ts";
+import { sleep } from "../_sleep.ts";
+import { type EtcdMessage, KeyValue, type WatchEvent } from "../client.ts";
+import { RaftError } from "../errors.ts";
+import { RaftNode } from "../node.ts";
+import type { NodeStatus } from "../node_options.ts";
+import { MemoryNetwork, type Transport } from "../transport.ts";
+import { Backend, INTERNAL } from "./_backend.ts";
+import { hashBackup } from "./_backup.ts";
+import { encodeMember, initialMember } from "./_cluster_member.ts";
+import { Dispatcher } from "./_dispatcher.ts";
+import { etcdError } from "./_errors.ts";
+import { Gateway } from "./_gateway.ts";
+import { Housekeeper } from "./_housekeeper.ts";
+import { serveLeaderRequest } from "./_leader_requests.ts";
+import { checkHealth, monitor } from "./_monitoring.ts";
+import { checkEtcdOptions, type EtcdOptions } from "./member_options.ts";
+
+/** Options of an {@linkcode EtcdMember}. */
+export interface EtcdMemberOptions extends EtcdOptions {
+  /** Carries messages to the other members. Default: none can be reached. */
+  transport?: Transport;
+  /** Whether clients could pose as members. Authentication would be in vain then, and is refused. */
+  isTransportExposed?: boolean;
+  /** Refuses changes of membership, for a transport that reaches no others. Default: false. */
+  hasFixedMembers?: boolean;
+}
+
+/** The figures of a store. */
+export interface EtcdStats {
+  /** The current revision. */
+  revision: number;
+  /** Bytes of keys and values with their history; the quota applies to them. */
+  keyBytes: number;
+  /** The number of leases. */
+  leases: number;
+  /** The number of watches on this member. */
+  watchers: number;
+}
+
+const HOUSEKEEPING_MS = 200;
+/** A single member that cannot write starts all the same after this time. */
+const SINGLE_START_MS = 5000;
+/** Election timeouts without a leader before streams that require one are ended, as in etcd. */
+const LEADERLESS_TIMEOUTS = 3;
+
+/**
+ * A member of a replicated store with etcd's API, without a port of its own: give `onStream` and `fetch` to
+ * an HTTP server. `EtcdServer` does that.
+ *
+ * @example
+ * ```ts
+ * import { EtcdMember } from "@groundwork/std/raft/etcd";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using member = await EtcdMember.start();
+ * const { header } = await member.call("KV", "put", { key: new TextEncoder().encode("name") });
+ * assertEquals(header.revision, 2n);
+ * ```
+ */
+export class EtcdMember implements AsyncDisposable {
+  readonly #backend: Backend;
+  readonly #transport: Transport;
+  readonly #dispatcher: Dispatcher;
+  readonly #gateway: Gateway;
+  readonly #housekeeper: Housekeeper;
+  #timer: ReturnType<typeof setInterval> | undefined;
+  #published!: Promise<boolean>;
+  #finished!: Promise<void>;
+  /** The last term that had a leader. */
+  #leaderTerm = 0;
+  #leaderlessMs = 0;
+
+  private constructor(options: EtcdMemberOptions, transport: Transport, api: EtcdApi) {
+    this.#transport = transport;
+    this.#backend = new Backend(api, options, () => this.#learnAddresses());
+    this.#dispatcher = new Dispatcher(this.#backend);
+    this.#gateway = new Gateway(this.#backend, this.#dispatcher);
+    this.#housekeeper = new Housekeeper(this.#backend);
+  }
+
+  /** Opens the log and starts; a single member leads when this resolves. Rejects like `RaftNode.start()`. */
+  static async start(options: EtcdMemberOptions = {}): Promise<EtcdMember> {
+    const {
+      transport = new MemoryNetwork().transport(options.id ?? 1n),
+      isTransportExposed: _,
+      hasFixedMembers: __,
+      ...shared
+    } = options;
+    checkEtcdOptions(shared);
+    const member = new EtcdMember(options, transport, await etcdApi());
+    await member.#start();
+    return member;
+  }
+
+  async #start(): Promise<void> {
+    const backend = this.#backend;
+    const { state, options } = backend;
+    const { id = 1n, members = new Map([[id, ""]]), preferredRegion, clusterId, join } = options;
+    const { dataDir, disk, heartbeatMs, electionMs, snapshotEntries, log } = options;
+    backend.node = await RaftNode.start({
+      id,
+      members,
+      transport: this.#transport,
+      stateMachine: state,
+      maxProposalBytes: backend.limits.maxRequestBytes,
+      memberContext: (id, address) => encodeMember(initialMember(id, address)),
+      onRequest: (request) => serveLeaderRequest(backend, request),
+      onStatus: (status) => this.#statusChanged(status),
+      isPreferredLeader: (id) =>
+        preferredRegion === undefined || state.members.get(id)?.region === preferredRegion,
+      ...defined({ clusterId, join, dataDir, disk, heartbeatMs, electionMs, snapshotEntries, log }),
+    });
+    this.#finished = backend.node.finished.finally(() => this.#stopServing());
+    this.#finished.catch(() => {});
+    this.#learnAddresses();
+    this.#timer = setInterval(() => this.#tick(), HOUSEKEEPING_MS);
+    this.#published = this.#publish();
+    if (state.members.size === 1 && state.members.has(id)) {
+      await Promise.race([this.#published, sleep(SINGLE_START_MS, backend.closing.signal)]);
+    }
+  }
+
+  /** The member's Raft node. */
+  get node(): RaftNode {
+    return this.#backend.node as RaftNode;
+  }
+
+  /** Resolves to true when the cluster has recorded this member's name and URLs, false if it stops before. */
+  get published(): Promise<boolean> {
+    return this.#published;
+  }
+
+  /** Resolves when the member is closed or removed from its cluster; rejects when it had to stop. */
+  get finished(): Promise<void> {
+    return this.#finished;
+  }
+
+  /** False while a client that posed as a member would get around authentication. */
+  get admitsPeers(): boolean {
+    return !(this.#backend.options.isTransportExposed && this.#dispatcher.authenticator.isActive);
+  }
+
+  /** Whether a member was removed from the cluster. */
+  wasRemoved(id: bigint): boolean {
+    return this.#backend.state.removed.has(id);
+  }
+
+  /** Serves an HTTP/2 stream if it is a gRPC call, and tells whether it was. */
+  onStream(stream: Http2ServerStream, connection: ByteStream): boolean {
+    return this.#dispatcher.grpc.onStream(stream, connection);
+  }
+
+  /** Serves the JSON gateway, `/health`, `/metrics` and `/version`. It does not check `Origin` or `Host`. */
+  async fetch(request: Request, info: ConnectionInfo): Promise<Response> {
+    return await this.#gateway.fetch(request, info) ??
+      await monitor(new URL(request.url).pathname, this.#backend, this.#dispatcher) ??
+      new Response("404 page not found\n", { status: 404 });
+  }
+
+  /** Calls a unary method as `root`, with messages like those of `EtcdClient.call()`. */
+  async call(service: string, method: string, request: EtcdMessage): Promise<EtcdMessage> {
+    const run = this.#dispatcher.services.get(service)?.unary[method];
+    if (run === undefined) {
+      throw new RaftError("invalid_argument", `There is no unary method ${service}.${method}`);
+    }
+    // Encoded both ways, so that defaults are filled in and the caller shares no bytes with the store.
+    const { input, output } = this.#backend.api[service].method(method);
+    return output.decode(output.encode(await run(input.decode(input.encode(request)), INTERNAL)));
+  }
+
+  /** The latest events that have not been compacted, newest first. Their bytes must not be changed. */
+  recentEvents(limit: number): WatchEvent[] {
+    const { store } = this.#backend.state;
+    return [...store.changesFrom(store.revision - limit + 1)]
+      .flatMap(({ events }) => events.slice(-limit)).slice(-limit).reverse()
+      .map(({ type, kv, prevKv }) => ({
+        type: type === 0 ? "put" : "delete",
+        kv: new KeyValue(kv),
+        previous: prevKv && new KeyValue(prevKv),
+      }));
+  }
+
+  /** Resolves if the member has a quorum and no alarm; rejects with the reason otherwise. */
+  check(): Promise<void> {
+    return checkHealth(this.#backend);
+  }
+
+  /**
+   * A backup of what this member has applied, as `etcdctl snapshot save` writes it: a bbolt database followed
+   * by its SHA-256. It needs no quorum; after `node.readIndex()` it has every acknowledged write.
+   */
+  async snapshot(): Promise<Uint8Array> {
+    const database = await this.#backend.state.snapshot();
+    const { buffer, byteOffset, length } = Buffer.concat([database, await hashBackup(database)]);
+    return new Uint8Array(buffer, byteOffset, length);
+  }
+
+  /** The figures of the store. */
+  stats(): EtcdStats {
+    const { state, hub } = this.#backend;
+    const { revision, sizeBytes } = state.store;
+    return { revision, keyBytes: sizeBytes, leases: state.leases.size, watchers: hub.size };
+  }
+
+  /** Addresses in the options win over those in the log, until `member update` changes them. */
+  #learnAddresses(): void {
+    const { state, options } = this.#backend;
+    for (const [id, { peerURLs, isMoved }] of state.members) {
+      if (peerURLs.length > 0 && (isMoved || !options.members?.has(id))) {
+        this.#transport.setAddress(id, peerURLs.join(","));
+      }
+    }
+  }
+
+  async #publish(): Promise<boolean> {
+    const { node, options, closing } = this.#backend;
+    const id = node.id.toString(16);
+    const { name = `node-${id}`, advertiseClientUrls: clientURLs = [], region } = options;
+    const Val = JSON.stringify({ name, clientURLs, region });
+    while (!closing.signal.aborted) {
+      try {
+        await this.#backend.propose("v2", {
+          Method: "PUT",
+          Path: `/0/members/${id}/attributes`,
+          Val,
+        }, INTERNAL);
+        return true;
+      } catch {
+        await sleep(HOUSEKEEPING_MS, closing.signal);
+      }
+    }
+    return false;
+  }
+
+  #statusChanged(status: NodeStatus): void {
+    const backend = this.#backend;
+    if (status.leader !== undefined && status.term !== this.#leaderTerm) {
+      this.#leaderTerm = status.term;
+      backend.leaderChanges++;
+      if (status.role === "leader") backend.restartLeases();
+    }
+    backend.options.onStatus?.(status);
+  }
+
+  #tick(): void {
+    const backend = this.#backend;
+    const { node, state } = backend;
+    if (state.removed.has(node.id)) {
+      backend.options.log?.({
+        level: "error",
+        message: "the member has been removed from the cluster",
+      });
+      return void this.close();
+    }
+    for (const id of state.removed) this.#transport.setAddress(id, undefined);
+    this.#leaderlessMs = node.leader === undefined ? this.#leaderlessMs + HOUSEKEEPING_MS : 0;
+    if (this.#leaderlessMs > LEADERLESS_TIMEOUTS * backend.electionMs) {
+      backend.leaderLost.abort(etcdError("no leader"));
+      backend.leaderLost = new AbortController();
+    }
+    this.#dispatcher.authenticator.expireTokens();
+    this.#housekeeper.run();
+  }
+
+  #stopServing(): void {
+    this.#backend.closing.abort(etcdError("server stopped"));
+    clearInterval(this.#timer);
+  }
+
+  /** Ends all calls, and stops the member. */
+  async close(): Promise<void> {
+    this.#stopServing();
+    await this.node.close();
+    await this.#published;
+  }
+
+  /** The same as {@linkcode close}. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.close();
+  }
+}
