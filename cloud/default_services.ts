@@ -3,6 +3,7 @@ import { gitService } from "./git_service.ts";
 import { kvService } from "./kv_service.ts";
 import { ormService } from "./orm_service.ts";
 import { playgroundService } from "./playground_service.ts";
+import { raftService } from "./raft_service.ts";
 import { redisService } from "./redis_service.ts";
 import { rpcService } from "./rpc_service.ts";
 import type { Service } from "./service.ts";
@@ -18,6 +19,8 @@ export interface DefaultServicesOptions {
   redisPort?: number;
   /** Port of gRPC and the registry; where another port is 0 and this is left out, any. */
   grpcPort?: number;
+  /** Port of etcd's API; where another port is 0 and this is left out, any. */
+  etcdPort?: number;
 }
 
 /**
@@ -28,6 +31,7 @@ export function defaultServices(options: DefaultServicesOptions = {}): Service[]
   const { port, filesPort, redisPort } = options;
   const isAnywhere = port === 0 || filesPort === 0 || redisPort === 0;
   const grpcPort = options.grpcPort ?? (isAnywhere ? 0 : undefined);
+  const etcdPort = options.etcdPort ?? (isAnywhere ? 0 : undefined);
   return [
     fileHost(filesPort === undefined ? {} : { port: filesPort }),
     redisService(redisPort === undefined ? {} : { port: redisPort }),
@@ -35,6 +39,7 @@ export function defaultServices(options: DefaultServicesOptions = {}): Service[]
     ormService(),
     gitService(),
     rpcService(grpcPort === undefined ? {} : { port: grpcPort }),
+    raftService(etcdPort === undefined ? {} : { port: etcdPort }),
     playgroundService(),
     webConsole(port === undefined ? {} : { port }),
   ];

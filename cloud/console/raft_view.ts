@@ -1,0 +1,175 @@
+/** The markup, styles and script of the Raft page. The script fills in all that changes. */
+
+const POSITIONS = [[180, 52], [62, 222], [298, 222]] as const;
+
+/** A link for each direction, side by side. */
+const LINKS = POSITIONS.flatMap(([x1, y1], from) =>
+  POSITIONS.map(([x2, y2], to) => {
+    if (from === to) return "";
+    const shift = `translate(${(y2 - y1) / 45} ${(x1 - x2) / 45})`;
+    return `<path class="raft-link" data-link="${from + 1}-${
+      to + 1
+    }" d="M${x1} ${y1}L${x2} ${y2}" transform="${shift}"/>`;
+  })
+).join("");
+
+const DISCS = POSITIONS.map(([x, y], i) =>
+  `<g class="raft-disc" id="disc-${
+    i + 1
+  }" transform="translate(${x} ${y})"><circle r="46"/><text y="-3" class="raft-name">Node ${
+    i + 1
+  }</text><text y="15"></text></g>`
+).join("");
+
+export const TEMPLATE: string = `
+<div class="page-head">
+<h1>Raft</h1>
+{{if .command}}<p class="copy"><code>{{.command}}</code><button class="button plain" type="button" data-copy="{{.command}}" hidden><span class="label">Copy</span><span class="sr"> {{.command}}</span></button></p>{{end}}
+</div>
+<noscript><p class="banner">This page needs JavaScript.</p></noscript>
+<p class="banner" role="alert" id="raft-problem" hidden></p>
+<div class="grid two">
+<section class="panel" aria-labelledby="cluster-title">
+<div class="panel-head"><h2 id="cluster-title">Cluster</h2><span class="badge" id="raft-summary" role="status"></span></div>
+<svg class="raft-drawing" viewBox="0 0 360 274" aria-hidden="true">${LINKS}${DISCS}</svg>
+<dl class="facts raft-messages" aria-label="Messages sent">
+<div><dt>Heartbeats</dt><dd data-kinds="MsgHeartbeat"></dd></div>
+<div><dt>Appends</dt><dd data-kinds="MsgApp"></dd></div>
+<div><dt>Vote requests</dt><dd data-kinds="MsgPreVote MsgVote"></dd></div>
+<div><dt>Snapshots</dt><dd data-kinds="MsgSnap"></dd></div>
+</dl>
+</section>
+<div class="stack">
+{{- range .ids}}
+<form class="panel raft-node" id="node-{{.}}" method="post" action="/raft" aria-labelledby="title-{{.}}">
+<input type="hidden" name="node" value="{{.}}">
+<div class="panel-head"><div class="row"><h2 id="title-{{.}}">Node {{.}}</h2><span class="badge" data-field="role"></span></div>
+<div class="row"><button class="button" name="action" value="partition">Partition</button><button class="button" name="action" value="restart">Restart</button><button class="button danger" name="action" value="stop">Stop</button></div></div>
+<dl><div><dt>Term</dt><dd data-field="term"></dd></div><div><dt>Last index</dt><dd data-field="lastIndex"></dd></div><div><dt>Committed</dt><dd data-field="commit"></dd></div><div><dt>Applied</dt><dd data-field="applied"></dd></div></dl>
+</form>
+{{- end}}
+</div>
+</div>
+<div class="grid two raft-store">
+<section class="panel" aria-labelledby="keys-title">
+<div class="panel-head"><h2 id="keys-title">Keys <span class="muted small" id="raft-count"></span></h2><input class="field code" id="raft-prefix" type="search" placeholder="Filter by prefix" aria-label="Filter by prefix"></div>
+<form class="row" id="raft-write" method="post" action="/raft"><input class="field code" name="key" placeholder="Key" aria-label="Key" required autocomplete="off"><input class="field code" name="value" placeholder="Value" aria-label="Value" autocomplete="off"><button class="button primary" name="action" value="put">Put</button><button class="button danger" name="action" value="delete">Delete</button></form>
+<div class="table-wrap"><table><thead><tr><th scope="col" class="raft-text">Key</th><th scope="col" class="raft-text">Value</th><th scope="col" class="num wide">Version</th><th scope="col" class="num wide">Created</th><th scope="col" class="num">Revision</th></tr></thead><tbody id="raft-keys"></tbody></table><p class="empty">No keys. Put one here, or with etcdctl.</p></div>
+</section>
+<section class="panel" aria-labelledby="watch-title">
+<div class="panel-head"><h2 id="watch-title">Watch</h2><span class="muted small">Newest first</span></div>
+<div class="table-wrap"><table><thead><tr><th scope="col" class="when">Revision</th><th scope="col" class="method">Event</th><th scope="col" class="raft-text">Key</th><th scope="col" class="raft-text">Value</th></tr></thead><tbody id="raft-events"></tbody></table><p class="empty">Changes appear here as they are committed.</p></div>
+</section>
+</div>
+`;
+
+export const STYLE: string = `
+.raft-drawing { display: block; width: 100%; max-width: 390px; margin: 0 auto 16px; }
+.raft-link { stroke: var(--line); stroke-width: 1.5; stroke-linecap: round; }
+.raft-link[data-state="busy"] { stroke: var(--accent); stroke-width: 4; stroke-dasharray: 0 16; }
+.raft-link[data-state="cut"] { stroke: var(--bad); stroke-dasharray: 3 7; opacity: .5; }
+@media (prefers-reduced-motion: no-preference) { .raft-link[data-state="busy"] { animation: raft-flow .5s linear infinite; } }
+@keyframes raft-flow { to { stroke-dashoffset: -16; } }
+.raft-disc circle { fill: var(--raised); stroke: var(--line-strong); stroke-width: 1.5; }
+.raft-disc[data-tone="ok"] circle { fill: var(--ok-soft); stroke: var(--ok); stroke-width: 2.5; }
+.raft-disc[data-tone="warn"] circle { fill: var(--warn-soft); stroke: var(--warn); }
+.raft-disc[data-tone="bad"] circle { fill: var(--bad-soft); stroke: var(--bad); }
+.raft-disc text { text-anchor: middle; font-size: 11px; fill: var(--muted); }
+.raft-disc .raft-name { font-size: 14px; font-weight: 620; fill: var(--text); }
+.raft-messages { justify-content: center; font-variant-numeric: tabular-nums; }
+.raft-node dl { display: grid; grid-template-columns: repeat(4, 1fr); gap: 8px; }
+.raft-node dt { color: var(--muted); font-size: 12.5px; white-space: nowrap; }
+.raft-node dd { font-size: 17px; font-weight: 600; font-variant-numeric: tabular-nums; min-height: 1.5em; }
+.raft-node :disabled { opacity: .45; pointer-events: none; }
+.raft-store { align-items: start; }
+.raft-store table:has(td) + .empty { display: none; }
+td.raft-text { width: 40%; max-width: 0; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; font: 12.5px/1.7 var(--mono); }
+#raft-prefix { width: 180px; }
+#raft-count { font-weight: 400; margin-left: 4px; }
+#raft-write { margin-bottom: 10px; }
+`;
+
+export const SCRIPT: string = `
+const POLL_MS = 400;
+const TONES = { leader: "ok", follower: "off", stopped: "bad" };
+const byId = (id) => document.getElementById(id);
+let links = {};
+let shown = {};
+
+/** Leaves equal text alone, so that selections last and screen readers stay quiet. */
+function setText(element, value) {
+  const text = value?.toLocaleString("en") ?? "–";
+  if (element.textContent !== text) element.textContent = text;
+}
+
+function showSummary(text, tone) {
+  setText(byId("raft-summary"), text);
+  byId("raft-summary").dataset.tone = tone;
+}
+
+function showNode(node) {
+  const [form, disc] = [byId("node-" + node.id), byId("disc-" + node.id)];
+  for (const field of form.querySelectorAll("[data-field]")) setText(field, node[field.dataset.field]);
+  disc.dataset.tone = form.querySelector(".badge").dataset.tone = TONES[node.role] ?? "warn";
+  setText(disc.lastChild, node.role);
+  const [partition, restart, stop] = form.querySelectorAll("button");
+  partition.value = node.isPartitioned ? "reconnect" : "partition";
+  setText(partition, node.isPartitioned ? "Reconnect" : "Partition");
+  stop.disabled = node.role === "stopped";
+  setText(restart, stop.disabled ? "Start" : "Restart");
+}
+
+function showCluster({ nodes, messages }) {
+  nodes.forEach(showNode);
+  const connected = nodes.filter((node) => node.role !== "stopped" && !node.isPartitioned);
+  const leader = connected.find((node) => node.role === "leader");
+  if (connected.length < 2) showSummary("No quorum", "bad");
+  else if (leader) showSummary("Node " + leader.id + " leads term " + leader.term, "ok");
+  else showSummary("Electing a leader", "warn");
+  for (const { dataset } of document.querySelectorAll("[data-link]")) {
+    const isCut = dataset.link.split("-").some((id) => nodes[id - 1].isPartitioned);
+    dataset.state = isCut ? "cut" : messages.links[dataset.link] > links[dataset.link] ? "busy" : "idle";
+  }
+  links = messages.links;
+  for (const count of document.querySelectorAll("[data-kinds]")) {
+    setText(count, count.dataset.kinds.split(" ").reduce((sum, kind) => sum + (messages.kinds[kind] ?? 0), 0));
+  }
+}
+
+function showRows(body, rows, revisionColumn) {
+  const headings = body.parentNode.querySelectorAll("th");
+  body.replaceChildren();
+  for (const values of rows) {
+    const row = body.insertRow();
+    row.classList.toggle("fresh", values[revisionColumn] > shown.revision);
+    values.forEach((value, i) =>
+      Object.assign(row.insertCell(), { textContent: value, title: value, className: headings[i].className }));
+  }
+}
+
+async function refresh() {
+  const prefix = byId("raft-prefix").value;
+  const query = new URLSearchParams({ prefix, revision: prefix === shown.prefix ? shown.revision : "" });
+  const state = await (await fetch(location.origin + "/raft/stats?" + query)).json();
+  showCluster(state);
+  if (!state.store) return;
+  const { keys, events, count } = state.store;
+  showRows(byId("raft-keys"), keys, 4);
+  showRows(byId("raft-events"), events, 0);
+  setText(byId("raft-count"), count > keys.length ? keys.length + " of " + count.toLocaleString("en") : count);
+  shown = { prefix, revision: state.revision };
+}
+
+document.querySelector("main").addEventListener("submit", async (event) => {
+  event.preventDefault();
+  const body = new URLSearchParams(new FormData(event.target, event.submitter));
+  const problem = await fetch(location.origin + "/raft", { method: "POST", body })
+    .then((response) => response.text(), () => "The stack cannot be reached.");
+  Object.assign(byId("raft-problem"), { textContent: problem, hidden: problem === "" });
+});
+
+(async function poll() {
+  if (!document.hidden) await refresh().catch(() => showSummary("Not reachable", "bad"));
+  setTimeout(poll, POLL_MS);
+})();
+`;
