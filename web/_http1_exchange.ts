@@ -424,8 +424,9 @@ export class ExchangeInfo implements ConnectionInfo {
     if (method !== "CONNECT" && (!upgrade || minorVersion === 0)) {
       throw new TypeError("Cannot upgrade a connection whose client did not ask for it");
     }
-    const response = new Response(null);
-    exchange.upgraded = { response, headers: new Headers(headers), take };
+    // Fields that middleware adds to the response, cookies say, are sent too.
+    const response = new Response(null, { headers });
+    exchange.upgraded = { response, headers: response.headers, take };
     return response;
   }
 }

@@ -16,6 +16,18 @@ import { Clock, TICK_MS } from "./_server_clock.ts";
 import { TakenStream } from "./_taken_stream.ts";
 import { TrustedProxies } from "./_trusted_proxies.ts";
 
+/** The names of `ServeConnectionOptions`. */
+export const CONNECTION_OPTIONS = {
+  signal: true,
+  limits: true,
+  shutdownTimeoutMs: true,
+  onError: true,
+  log: true,
+  trustedProxies: true,
+  http2: true,
+  connect: true,
+} as const;
+
 /** A connection as the server holds it. */
 interface Served {
   /** Whether it could be closed now without a loss. */

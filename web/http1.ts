@@ -4,7 +4,7 @@ import type { Handler, ProtocolHandler } from "./handler.ts";
 import type { Http1Limits } from "./http1_limits.ts";
 import { type HttpWorkers, type ServeWorkersOptions, startWorkers } from "./http_workers.ts";
 import type { Log } from "./log.ts";
-import { HttpHost } from "./_http_host.ts";
+import { CONNECTION_OPTIONS, HttpHost } from "./_http_host.ts";
 import { linesWritten } from "./_line_writer.ts";
 import { Listener } from "./_listener.ts";
 import { checkGiven, checkOptions } from "./_options.ts";
@@ -136,17 +136,6 @@ export class ListenError extends Error {
     this.code = code;
   }
 }
-
-const CONNECTION_OPTIONS = {
-  signal: true,
-  limits: true,
-  shutdownTimeoutMs: true,
-  onError: true,
-  log: true,
-  trustedProxies: true,
-  http2: true,
-  connect: true,
-} as const;
 
 const SERVE_OPTIONS = {
   ...CONNECTION_OPTIONS,

@@ -245,7 +245,12 @@ export class Connection implements StreamHost, SenderHost {
     if (stream === undefined || stream.isRemoteDone) {
       if (stream === undefined) this.#checkOver(streamId, "DATA");
       else this.#provoked(stream, "stream_closed");
+      if (size === 0) this.#budgets.idleFrame();
       return this.#credit(size);
+    }
+    if (!this.#owner.isServer && !stream.hasHead) {
+      this.#credit(size);
+      return this.#provoked(stream, "protocol_error", "DATA came before the response's head");
     }
     stream.receiveWindow -= size;
     if (stream.receiveWindow < 0) {
@@ -266,6 +271,8 @@ export class Connection implements StreamHost, SenderHost {
     } else if (!isLast) {
       this.#budgets.idleFrame();
     }
+    // The window has shrunk, so credit that was held back may be due.
+    this.#credit(0);
     if (isLast) this.#remoteDone(stream, NO_FIELDS);
   }
 
@@ -290,12 +297,14 @@ export class Connection implements StreamHost, SenderHost {
     const { streamId, isLast, fields } = block;
     const { isServer } = this.#owner;
     if (block.isSelfDependent) {
+      this.#budgets.reset();
       if (isServer) this.#lastPeerId = Math.max(this.#lastPeerId, streamId);
       return this.#resetId(streamId, "protocol_error");
     }
     const stream = this.streams.get(streamId);
     if (stream === undefined) {
       if (isServer && streamId > this.#lastPeerId) return this.#open(streamId, fields, isLast);
+      if (isServer) this.#budgets.idleFrame();
       return this.#checkOver(streamId, "HEADERS");
     }
     if (stream.isRemoteDone) return this.#provoked(stream, "stream_closed");
@@ -379,7 +388,7 @@ export class Connection implements StreamHost, SenderHost {
     if ((flags & frame.ACK) !== 0) {
       this.#expect("The acknowledgement of SETTINGS", 0, false);
       this.#isAcknowledged = true;
-      return;
+      return this.#budgets.idleFrame();
     }
     this.#expect("SETTINGS", payloadBytes, false);
     this.#budgets.idleFrame();
@@ -396,17 +405,19 @@ export class Connection implements StreamHost, SenderHost {
       // gRPC's clients ask less often when they are told so by this name.
       this.#budgets.idleFrame("too_many_pings");
       this.sender.acknowledgePing(bytes.subarray(payloadStart, payloadEnd));
-    } else if (mark === GOODBYE_PING) {
+    } else if (mark === GOODBYE_PING && this.#goodbye === "announced") {
       this.#sayGoodbye();
-    } else if (mark !== KEEPALIVE_PING) {
-      const ping = this.#pings.shift();
-      ping?.resolve(performance.now() - ping.sentMs);
+    } else {
+      const ping = mark === 0 ? this.#pings.shift() : undefined;
+      if (ping === undefined) this.#budgets.idleFrame();
+      else ping.resolve(performance.now() - ping.sentMs);
     }
   }
 
   #receiveGoaway(): void {
     const { bytes, payloadStart, payloadEnd, payloadBytes } = this.#input;
     this.#expect("GOAWAY", Math.max(8, payloadBytes), false);
+    this.#budgets.idleFrame();
     this.isClosing = true;
     if (!this.#owner.isServer) {
       const lastId = this.#input.uint32() & frame.MAX_STREAM_ID;
@@ -461,7 +472,8 @@ export class Connection implements StreamHost, SenderHost {
 
   #credit(count: number): void {
     this.#uncredited += count;
-    if (this.#uncredited * 2 < this.#limits.connectionWindowBytes || this.#isClosed) return;
+    // Measured against what is left, not the whole window: unread streams may hold most of that.
+    if (this.#uncredited < Math.max(1, this.#receiveWindow) || this.#isClosed) return;
     this.sender.windowUpdate(0, this.#uncredited);
     this.#receiveWindow += this.#uncredited;
     this.#uncredited = 0;
@@ -479,6 +491,7 @@ export class Connection implements StreamHost, SenderHost {
     this.#nextId += 2;
     this.sender.sendHead(stream, pseudo, fields, stream.isEnding && !stream.hasQueued);
     if (stream.hasQueued) this.sender.sendQueued(stream);
+    if (this.#nextId > frame.MAX_STREAM_ID) this.shutdown();
   }
 
   localDone(stream: StreamCore): void {
@@ -598,6 +611,7 @@ export class Connection implements StreamHost, SenderHost {
     if (this.#isClosed) return;
     this.#isClosed = this.isClosing = true;
     stopTicking(this);
+    this.sender.output.stop();
     clearTimeout(this.#lingerTimer);
     for (const stream of this.streams.values()) stream.fail(reason);
     this.streams.clear();

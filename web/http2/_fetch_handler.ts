@@ -15,7 +15,6 @@ const EMPTY = new Uint8Array(0);
 
 interface Upgrade {
   readonly response: Response;
-  readonly headers: Headers;
   readonly take: (connection: UpgradedConnection) => void | Promise<void>;
 }
 
@@ -64,9 +63,9 @@ export class FetchExchange implements ConnectionInfo {
     return this.#source.trailers;
   }
 
+  // deno-lint-ignore require-await -- failures are rejections, as over HTTP/1
   async earlyHints(headers: HeadersInit): Promise<void> {
     if (this.#hasResponded) throw new TypeError("Cannot send early hints after the response began");
-    await Promise.resolve();
     this.#stream.respond(103, [...new Headers(headers)]);
   }
 
@@ -78,8 +77,8 @@ export class FetchExchange implements ConnectionInfo {
     if (this.#stream.request.method !== "CONNECT") {
       throw new TypeError("Cannot upgrade a connection whose client did not ask for it");
     }
-    const response = new Response(null);
-    this.#upgrade = { response, headers: new Headers(headers), take };
+    const response = new Response(null, { headers });
+    this.#upgrade = { response, take };
     return response;
   }
 
@@ -131,8 +130,8 @@ export class FetchExchange implements ConnectionInfo {
     this.#completed?.reject(error);
   }
 
-  async #handOver({ headers, take }: Upgrade): Promise<void> {
-    const fields = fieldsOf([...headers], 200)
+  async #handOver({ response, take }: Upgrade): Promise<void> {
+    const fields = fieldsOf([...response.headers], 200)
       .filter(([name]) => name !== "sec-websocket-accept");
     this.#hasResponded = true;
     this.#stream.readTimeoutMs = this.#stream.sendTimeoutMs = Infinity;

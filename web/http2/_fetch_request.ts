@@ -108,7 +108,11 @@ export class FetchRequest implements RequestSource {
 
   async #nextChunk(): Promise<Uint8Array<ArrayBuffer> | null> {
     try {
+      if (this.#bodyBytes === 0) this.#stream.sendContinue();
       const chunk = this.#stream.readNow() ?? await this.#stream.read();
+      if (this.#stream.isDiscarding) {
+        throw new TypeError("Cannot read a request's body after its response was sent");
+      }
       if (chunk === null) {
         this.#bodyDone();
         return null;

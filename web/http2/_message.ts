@@ -1,4 +1,5 @@
 /** What makes header fields a request, a response or trailers: RFC 9113, section 8. */
+import { isValidHost } from "../_http1_parser.ts";
 import type { HeaderField } from "./hpack.ts";
 import type { Http2Request } from "./stream.ts";
 
@@ -8,6 +9,8 @@ export class MalformedMessage extends Error {}
 const NAME = /^[!#$%&'*+\-.^_`|~0-9a-z]+$/;
 /** Also a space or a tab at either end: RFC 9113, section 8.2.1. */
 const BAD_VALUE = /[\0\r\n]|^[\t ]|[\t ]$/;
+/** As in a request line of HTTP/1.1, which a proxy may make of it. */
+const PATH = /^\/[!->@-~]*(?:\?[!-~\x80-\xff]*)?$/;
 const CONTENT_LENGTH = /^\d{1,15}$/;
 
 /** A message's head as this end needs it. */
@@ -89,10 +92,24 @@ export function readRequest(fields: readonly HeaderField[]): ReceivedRequest {
     return { method, scheme: "", authority, path: "", fields: rest, contentLength };
   }
   if (scheme === undefined || path === undefined) refuse(":scheme or :path is missing");
-  if (path[0] !== "/" && !(path === "*" && method === "OPTIONS")) refuse(":path is invalid");
+  if (!PATH.test(path) && !(path === "*" && method === "OPTIONS")) refuse(":path is invalid");
   if (protocol !== undefined && method !== "CONNECT") refuse(":protocol needs CONNECT");
   const request = { method, scheme, authority: authority ?? "", path, fields: rest, contentLength };
   return protocol === undefined ? request : { ...request, protocol };
+}
+
+/**
+ * Whether a URL can be put together from a request's parts, none holding a piece of another: section
+ * 8.3.1. gRPC needs none, and its clients name Unix sockets and resolvers as the authority.
+ */
+export function hasValidUrl({ scheme, authority, path, fields }: Http2Request): boolean {
+  let host = authority;
+  for (const field of fields) {
+    if (field[0] !== "host") continue;
+    host ||= field[1];
+    if (host.toLowerCase() !== field[1].toLowerCase()) return false;
+  }
+  return isValidHost(host) && (scheme === "https" || scheme === "http" || path === "");
 }
 
 /** A response's head, final or interim. */

@@ -21,6 +21,7 @@ export class Output {
   sink: ByteSink = NOTHING;
   /** Since when a write has been waiting without progress, or 0; set by {@linkcode stalledMs}. */
   #stalledSinceMs = 0;
+  #writingBytes = 0;
   #isWriting = false;
   #isBroken = false;
   readonly #stream: ByteStream;
@@ -40,6 +41,11 @@ export class Output {
     return this.sink.length;
   }
 
+  /** The bytes that wait, and those that are being written. */
+  get unsentBytes(): number {
+    return this.sink.length + this.#writingBytes;
+  }
+
   /** Gives the buffer to append to; what is appended is written soon. */
   open(): ByteSink {
     if (this.sink === NOTHING) this.sink = kept.pop() ?? new ByteSink(BUFFER_BYTES);
@@ -55,6 +61,12 @@ export class Output {
     if (!this.#isWriting || this.#isBroken) return Promise.resolve();
     this.#emptied ??= Promise.withResolvers();
     return this.#emptied.promise;
+  }
+
+  /** Ends all waiting: not every kind of stream interrupts a write when it is closed. */
+  stop(): void {
+    this.#isBroken = true;
+    this.#emptied?.resolve();
   }
 
   /** For how long the peer has taken nothing, as seen by a caller that comes now and then. */
@@ -73,10 +85,11 @@ export class Output {
         let offset = 0;
         while (offset < sink.length) {
           const rest = sink.bytes.subarray(offset, sink.length);
+          this.#writingBytes = rest.length;
           const writing = this.#stream.write(rest);
           if (offset === 0) this.#refill();
           offset += await writing ?? rest.length;
-          this.#stalledSinceMs = 0;
+          this.#stalledSinceMs = this.#writingBytes = 0;
         }
         keep(sink);
       }

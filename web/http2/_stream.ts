@@ -166,7 +166,9 @@ export class StreamCore implements Http2ServerStream, Http2ClientStream {
    * @returns Whether the body has its stated length.
    */
   receiveEnd(trailers: readonly HeaderField[]): boolean {
-    if (this.#statedBytes >= 0 && this.#receivedBytes !== this.#statedBytes) return false;
+    // Bytes that were dropped were not counted.
+    const isStated = this.#statedBytes >= 0 && !this.isDiscarding;
+    if (isStated && this.#receivedBytes !== this.#statedBytes) return false;
     this.trailers = trailers;
     this.isRemoteDone = true;
     this.#reader?.resolve(null);
@@ -231,6 +233,12 @@ export class StreamCore implements Http2ServerStream, Http2ClientStream {
   respond(status: number, fields: readonly HeaderField[] = NO_FIELDS, end = false): void {
     checkOutgoing(fields);
     this.respondChecked(status, fields, end);
+  }
+
+  /** Tells a client that waits for it to send its body: RFC 9110, section 10.1.1. */
+  sendContinue(): void {
+    if (this.#isHeadSent || this.#receivedBytes > 0) return;
+    if (this.request.fields.some(([name]) => name === "expect")) this.respond(100);
   }
 
   /** As `respond()`, for fields that are known to be valid. */

@@ -16,10 +16,11 @@ export function startTestServer(
   options: Http2Options & { tls?: TlsOptions; port?: number } = {},
 ): TestServer {
   const errors: unknown[] = [];
+  const { port = 0, tls, ...own } = options;
   const server = serve({
-    port: options.port ?? 0,
-    http2: http2(options),
-    ...(options.tls === undefined ? {} : { tls: options.tls }),
+    port,
+    http2: http2(own),
+    ...(tls === undefined ? {} : { tls }),
     onError(error) {
       errors.push(error);
       return new Response("Internal Server Error", { status: 500 });

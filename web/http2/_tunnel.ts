@@ -43,6 +43,8 @@ export class Tunnel implements UpgradedConnection {
   }
 
   close(): void {
+    // An end would wait behind bytes for which the peer may never open its window.
+    if (this.#stream.hasQueued) return this.#stream.cancel();
     if (!this.#stream.isLocalDone) this.#stream.end().catch(() => {});
     this.#stream.discard();
   }

@@ -125,6 +125,12 @@ export class Http2Client implements AsyncDisposable {
     return this.#connection.streams.size;
   }
 
+  /** Whether a request would be sent at once, rather than wait for its turn or fail. */
+  get hasFreeStream(): boolean {
+    const { isClosing, streams, sender } = this.#connection;
+    return !isClosing && streams.size < sender.peerStreams;
+  }
+
   /** Whether the server takes extended CONNECT; known once its first frame has come. */
   get takesExtendedConnect(): boolean {
     return this.#connection.sender.peerConnects;
@@ -159,7 +165,7 @@ export class Http2Client implements AsyncDisposable {
       const stop = () => signal.removeEventListener("abort", onAbort);
       stream.closed.then(stop, stop);
     }
-    if (this.#waiting.length === 0 && this.#hasTurn()) {
+    if (this.#waiting.length === 0 && this.hasFreeStream) {
       this.#connection.request(stream, pseudo, fields);
     } else {
       this.#waiting.push({ stream, pseudo, fields });
@@ -228,18 +234,13 @@ export class Http2Client implements AsyncDisposable {
     await this.close();
   }
 
-  #hasTurn(): boolean {
-    const { isClosing, streams, sender } = this.#connection;
-    return !isClosing && streams.size < sender.peerStreams;
-  }
-
   #sendWaiting(): void {
     if (this.#connection.isClosing) {
       const reason = "Cannot send a request: the connection is closing";
       const error = new Http2Error("refused_stream", reason);
       for (const { stream } of this.#waiting.splice(0)) stream.fail(error);
     }
-    while (this.#waiting.length > 0 && this.#hasTurn()) {
+    while (this.#waiting.length > 0 && this.hasFreeStream) {
       const { stream, pseudo, fields } = this.#waiting.shift()!;
       if (stream.error === undefined) this.#connection.request(stream, pseudo, fields);
     }

@@ -26,6 +26,10 @@ const id = (turn: number) => turn * 2 + 1;
 const floods: Record<string, (peer: TestPeer, turn: number) => Promise<void>> = {
   PING: (peer) => peer.send(frame.PING, 0, 0, new Uint8Array(8)),
   SETTINGS: (peer) => peer.settings([]),
+  "acknowledgements of PING": (peer) => peer.send(frame.PING, frame.ACK, 0, new Uint8Array(8)),
+  "acknowledgements of SETTINGS": (peer) => peer.send(frame.SETTINGS, frame.ACK, 0),
+  GOAWAY: (peer) => peer.send(frame.GOAWAY, 0, 0, new Uint8Array(8)),
+  "HEADERS for a stream that was reset": (peer) => peer.headers(1, [[":method", "GET"]]),
   PRIORITY: (peer) => peer.send(frame.PRIORITY, 0, 9, [0, 0, 0, 0, 1]),
   "unknown frames": (peer) => peer.send(0x42, 0, 0),
   "tiny WINDOW_UPDATE": (peer) => peer.send(frame.WINDOW_UPDATE, 0, 0, uint32(1)),

@@ -11,6 +11,7 @@ export type {
   ProtocolHandler,
   ProtocolHost,
   UpgradedConnection,
+  UpgradedRequest,
 } from "../handler.ts";
 export * from "./acme.ts";
 export * from "./client.ts";

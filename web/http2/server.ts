@@ -1,13 +1,15 @@
 import { decodeBase64Url } from "@std/encoding";
-import type { Handler, ProtocolHost, UpgradedConnection } from "../handler.ts";
+import type { Handler, ProtocolHost, UpgradedConnection, UpgradedRequest } from "../handler.ts";
 import type { ByteStream } from "../byte_stream.ts";
+import { checkOptions } from "../_options.ts";
 import { Connection, type ConnectionOwner } from "./_connection.ts";
 import { HTTP1_FIELDS } from "./_fetch_fields.ts";
 import { FetchExchange } from "./_fetch_handler.ts";
 import type { HeaderField } from "./hpack.ts";
 import { completeLimits, type Http2Limits } from "./http2_limits.ts";
+import { hasValidUrl } from "./_message.ts";
 import type { StreamCore } from "./_stream.ts";
-import type { Http2ServerStream } from "./stream.ts";
+import type { Http2Request, Http2ServerStream } from "./stream.ts";
 
 /** Options of {@linkcode http2}. */
 export interface Http2Options {
@@ -20,20 +22,6 @@ export interface Http2Options {
   onStream?: (stream: Http2ServerStream, connection: ByteStream) => boolean;
 }
 
-/** A request of HTTP/1.1 that asked for HTTP/2: RFC 7540, section 3.2. */
-export interface UpgradedRequest {
-  /** The `HTTP2-Settings` field. */
-  readonly settings: string;
-  /** The method. */
-  readonly method: string;
-  /** Path and query. */
-  readonly target: string;
-  /** The `Host` field. */
-  readonly host: string;
-  /** All fields, as they came. */
-  readonly fields: readonly (readonly [name: string, value: string])[];
-}
-
 /**
  * Makes the HTTP/2 side of a server (RFC 9113): a function that serves one connection.
  *
@@ -42,14 +30,17 @@ export interface UpgradedRequest {
 export function http2(
   options: Http2Options = {},
 ): (stream: UpgradedConnection, host: ProtocolHost, first?: UpgradedRequest) => Promise<void> {
+  checkOptions("http2()", options, { limits: true, onStream: true });
   const limits = completeLimits(options.limits);
   return async (bytes, host, first) => {
     const connection: Connection = new Connection(bytes, new Owner(bytes, limits, host, options));
     const onAbort = () => connection.shutdown();
+    // SETTINGS go first, also where the server is shutting down already.
+    const running = connection.run(first === undefined ? undefined : readUpgraded(first));
     if (host.signal.aborted) onAbort();
     host.signal.addEventListener("abort", onAbort, { once: true });
     try {
-      await connection.run(first === undefined ? undefined : readUpgraded(first));
+      await running;
     } finally {
       host.signal.removeEventListener("abort", onAbort);
     }
@@ -84,7 +75,7 @@ class Owner implements ConnectionOwner {
   readonly limits: Http2Limits;
   readonly isServer = true;
   readonly #bytes: ByteStream;
-  readonly #host: ProtocolHost & { readonly connect?: Handler | undefined };
+  readonly #host: ProtocolHost;
   readonly #onStream: Http2Options["onStream"];
   /** Handlers that run, those of cancelled streams too. */
   #running = 0;
@@ -113,15 +104,20 @@ class Owner implements ConnectionOwner {
       stream.closed.then(ended, ended);
       return;
     }
-    const { method, protocol } = stream.request;
-    const isTunnel = method === "CONNECT" && protocol === undefined;
-    const handler = isTunnel ? this.#host.connect ?? notImplemented : this.#host.handler;
+    const handler = this.#handlerFor(stream.request);
     new FetchExchange(stream, this.#bytes, this.#host, this.limits).run(handler).then(ended);
+  }
+
+  #handlerFor(request: Http2Request): Handler {
+    const { method, protocol } = request;
+    if (!hasValidUrl(request)) return () => new Response("Invalid authority\n", { status: 400 });
+    if (method === "CONNECT" && protocol === undefined) return this.#host.connect ?? notImplemented;
+    return method === "TRACE" || method === "TRACK" ? notImplemented : this.#host.handler;
   }
 
   changed(): void {}
 }
 
-function notImplemented(): Response {
-  return new Response("Method CONNECT is not supported\n", { status: 501 });
+function notImplemented({ method }: Request): Response {
+  return new Response(`Method ${method} is not supported\n`, { status: 501 });
 }

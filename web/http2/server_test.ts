@@ -298,3 +298,54 @@ Deno.test("http2() goes on with the request that a connection was upgraded with"
   own.close();
   await served;
 });
+
+Deno.test("http2() refuses parts of a URL that hold a piece of another", async () => {
+  await using server = startTestServer(() => new Response(""));
+  using peer = await TestPeer.connect(server.port);
+  const changes = [
+    { ":authority": "localhost/admin?" },
+    { ":authority": "user@localhost" },
+    { ":scheme": "http://localhost/admin?" },
+    { ":path": "/a HTTP/1.1" },
+    { ":path": "/ad\tmin" },
+    { host: "other" },
+  ];
+  for (const [index, change] of changes.entries()) {
+    await peer.headers(index * 2 + 1, Object.entries({ ...Object.fromEntries(GET), ...change }));
+    const reply = await peer.until(({ streamId }) => streamId === index * 2 + 1);
+    if (":path" in change) assertEquals(reply.type, frame.RST_STREAM);
+    else assertEquals(peer.decode(reply)[0], [":status", "400"], JSON.stringify(change));
+  }
+});
+
+Deno.test("http2() takes an upload while unread streams hold most of the window", async () => {
+  const done = Promise.withResolvers<void>();
+  await using server = startTestServer(async (request) => {
+    if (request.url.endsWith("/later")) await done.promise;
+    return new Response(String((await request.bytes()).length));
+  });
+  await using client = await connect(server.port);
+  const upload = async (path: string) =>
+    await (await client.fetch(path, { method: "PUT", body: new Uint8Array(2e6) })).text();
+  const later = [upload("/later"), upload("/later"), upload("/later")];
+  assertEquals(await upload("/now"), "2000000");
+  done.resolve();
+  assertEquals(await Promise.all(later), ["2000000", "2000000", "2000000"]);
+});
+
+Deno.test("http2() does not blame a client for the body that a handler ignored", async () => {
+  await using server = startTestServer(() => new Response("done"));
+  using peer = await TestPeer.connect(server.port);
+  await peer.headers(1, [...POST, ["content-length", "2"]], false);
+  await peer.untilType(frame.DATA);
+  await peer.send(frame.DATA, frame.END_STREAM, 1, [1, 2]);
+  await peer.send(frame.PING, 0, 0, new Uint8Array(8));
+  assertEquals((await peer.next())?.type, frame.PING);
+});
+
+Deno.test("http2() sends 100 Continue when the handler reads the body", async () => {
+  await using server = startTestServer(async (request) => new Response(await request.text()));
+  using peer = await TestPeer.connect(server.port);
+  await peer.headers(1, [...POST, ["expect", "100-continue"]], false);
+  assertEquals(peer.decode(await peer.untilType(frame.HEADERS)), [[":status", "100"]]);
+});

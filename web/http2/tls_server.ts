@@ -4,7 +4,8 @@ import { createSecureContext, createServer, type SecureContext, type TLSSocket }
 import { fromNodeSocket } from "../byte_stream.ts";
 import type { ConnectionInfo, Handler } from "../handler.ts";
 import { type HttpServerStats, ListenError, type ServeConnectionOptions } from "../http1.ts";
-import { HttpHost } from "../_http_host.ts";
+import { CONNECTION_OPTIONS, HttpHost } from "../_http_host.ts";
+import { checkGiven, checkOptions } from "../_options.ts";
 import { RevocationList } from "./_crl.ts";
 
 /** A certificate with its key, as PEM text. */
@@ -50,12 +51,8 @@ export interface ClientCertificate {
   readonly certificate: X509Certificate;
 }
 
-/** The certificates of open connections, by the client's address and port. */
-const clients = new Map<string, ClientCertificate>();
-
-function keyOf(address: Deno.Addr): string {
-  return "hostname" in address ? `${address.hostname} ${address.port}` : "";
-}
+/** By the connection's own address object: an equal address that a header claims finds nothing. */
+const clients = new WeakMap<Deno.Addr, ClientCertificate>();
 
 /**
  * The certificate that a client has shown to {@linkcode serveTls}; `undefined` if it has none. Give it
@@ -64,7 +61,7 @@ function keyOf(address: Deno.Addr): string {
 export function clientCertificateOf(
   connection: Pick<ConnectionInfo, "remoteAddr">,
 ): ClientCertificate | undefined {
-  return clients.get(keyOf(connection.remoteAddr));
+  return clients.get(connection.remoteAddr);
 }
 
 /** Finds the certificate for the name that a client asks for. */
@@ -116,16 +113,15 @@ export async function serveTls(
   options: ServeTlsOptions,
   handler: Handler | { fetch: Handler },
 ): Promise<TlsServer> {
+  checkTlsOptions(options);
   const { port = 8_443, hostname = "127.0.0.1", signal, shutdownTimeoutMs = 10_000 } = options;
   const { certificates, clientCertificates, ...connectionOptions } = options;
-  if (clientCertificates !== undefined && options.trustedProxies !== undefined) {
-    throw new TypeError("Behind a proxy, clientCertificates would prove who the proxy is");
-  }
   const ca = [...clientCertificates?.authorities ?? []];
   let names = new Certificates(certificates, ca);
   const authorities = ca.map((pem) => new X509Certificate(pem));
-  const revoked = (clientCertificates?.revocationLists ?? [])
-    .map((pem) => new RevocationList(pem, authorities));
+  const readLists = (lists: readonly string[]) =>
+    lists.map((pem) => new RevocationList(pem, authorities));
+  let revoked = readLists(clientCertificates?.revocationLists ?? []);
   const isRequired = clientCertificates !== undefined && clientCertificates.isRequired !== false;
   const host = new HttpHost(connectionOptions, handler);
   const [first] = certificates;
@@ -147,12 +143,10 @@ export async function serveTls(
     if (shown !== undefined && revoked.some((list) => list.refuses(shown.serialNumber))) {
       return stream.close();
     }
-    const key = keyOf(stream.remoteAddr);
-    if (shown !== undefined) clients.set(key, shown);
+    if (shown !== undefined) clients.set(stream.remoteAddr, shown);
     try {
       await host.serve(stream);
     } finally {
-      clients.delete(key);
       stream.close();
     }
   }
@@ -175,13 +169,35 @@ export async function serveTls(
       listener.close();
       void host.shutdown(shutdownTimeoutMs);
     },
-    exchange: (next) => names = new Certificates(next, ca),
+    exchange: (next) => {
+      names = new Certificates(next, ca);
+      // For clients that ask for no name.
+      listener.setSecureContext({ ...next[0], ca });
+    },
+    revoke: (lists) => revoked = readLists(lists),
   });
   const onAbort = () => void server.close();
   if (signal?.aborted) onAbort();
   else signal?.addEventListener("abort", onAbort, { once: true });
   host.finished.then(() => signal?.removeEventListener("abort", onAbort));
   return server;
+}
+
+/** A misspelt or empty option must not let everybody in. */
+function checkTlsOptions(options: ServeTlsOptions): void {
+  const own = { port: true, hostname: true, certificates: true, clientCertificates: true } as const;
+  checkOptions("serveTls()", options, { ...CONNECTION_OPTIONS, ...own });
+  checkGiven("serveTls()", options, ["clientCertificates"]);
+  const { clientCertificates } = options;
+  if (clientCertificates === undefined) return;
+  const known = { authorities: true, isRequired: true, revocationLists: true } as const;
+  checkOptions("clientCertificates", clientCertificates, known);
+  if (!(clientCertificates.authorities?.length > 0)) {
+    throw new TypeError("Cannot check client certificates without authorities");
+  }
+  if (options.trustedProxies !== undefined) {
+    throw new TypeError("Behind a proxy, clientCertificates would prove who the proxy is");
+  }
 }
 
 /** The certificate of a client, if it has shown one that an authority has signed. */
@@ -197,6 +213,7 @@ interface TlsControl {
   readonly stats: () => HttpServerStats;
   readonly close: () => void;
   readonly exchange: (certificates: readonly TlsCertificate[]) => void;
+  readonly revoke: (lists: readonly string[]) => void;
 }
 
 /** A running server; see {@linkcode serveTls}. */
@@ -233,6 +250,15 @@ export class TlsServer implements AsyncDisposable {
    */
   setCertificates(certificates: readonly TlsCertificate[]): void {
     this.#control.exchange(certificates);
+  }
+
+  /**
+   * Checks new connections against other revocation lists, as PEM text.
+   *
+   * @throws {TypeError} If no authority has signed one of them. Those in use stay then.
+   */
+  setRevocationLists(lists: readonly string[]): void {
+    this.#control.revoke(lists);
   }
 
   /** Takes no more connections, and resolves when the requests that run are complete. */

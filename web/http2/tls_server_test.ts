@@ -31,6 +31,8 @@ Deno.test({
     assertEquals([await isTrusted("one.test"), await isTrusted("a.many.test")], [true, true]);
     assertThrows(() => server.setCertificates([]), TypeError);
     assertEquals(await isTrusted("one.test"), true);
+    server.setCertificates([await authority!.issue("nameless", "subjectAltName=IP:127.0.0.1")]);
+    assertEquals(await isTrusted("127.0.0.1"), true);
     const taken = () =>
       serveTls({ port: server.port, certificates: [one] }, () => new Response(""));
     assertEquals((await assertRejects(taken, ListenError)).code, "in_use");
@@ -69,6 +71,17 @@ Deno.test({
     for (const other of [bob, eve, {}]) assertEquals(await ask(other), undefined);
     using client = Deno.createHttpClient({ caCerts: [ca], ...ada, http2: false });
     assertEquals(await (await fetch(url, { client })).text(), "CN=ada");
+    await authority!.revoke("ada");
+    server.setRevocationLists([await authority!.revocationList()]);
+    assertEquals(await ask(ada), undefined);
+    for (
+      const wrong of [{ clientCertificate: { authorities: [ca] } }, {
+        clientCertificates: { authorities: [] },
+      }]
+    ) {
+      const options = { port: 0, certificates: [certificate], ...wrong };
+      await assertRejects(() => serveTls(options, () => new Response("")), TypeError);
+    }
   },
 });
 
