@@ -80,6 +80,7 @@ export function hostnameOf(url: URL): string {
 export class Connector {
   /** Host and port, or the socket's path, for messages. */
   readonly name: string;
+  readonly origin: string;
   readonly #options: DialOptions;
   readonly #place: Omit<DialTarget, "address" | "signal">;
 
@@ -87,6 +88,7 @@ export class Connector {
     const isSecure = origin.protocol === "https:";
     const port = Number(origin.port || (isSecure ? 443 : 80));
     this.name = options.socketPath ?? origin.host;
+    this.origin = origin.origin;
     this.#options = options;
     this.#place = {
       hostname: hostnameOf(origin),

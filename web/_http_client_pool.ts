@@ -19,6 +19,15 @@ export interface HttpClientStats {
   queued: number;
 }
 
+/** The way to one origin, over either version of HTTP. */
+export interface Transport {
+  /** Sends a request. Its body is untouched if the error says `unprocessed`. */
+  send(request: OutgoingRequest): Promise<IncomingResponse>;
+  stats(): HttpClientStats;
+  /** Closes all connections; requests that run or queue fail. */
+  close(): void | Promise<void>;
+}
+
 interface Queued extends PromiseWithResolvers<IncomingResponse> {
   readonly request: OutgoingRequest;
   readonly deadlineMs: number;
@@ -27,7 +36,7 @@ interface Queued extends PromiseWithResolvers<IncomingResponse> {
 /** How often deadlines are looked at. */
 const TICK_MS = 50;
 
-export class Pool implements ConnectionOwner {
+export class Pool implements ConnectionOwner, Transport {
   readonly name: string;
   readonly limits: HttpClientLimits;
   /** Counts ticks, so it stands still while the program is too busy to read what has come. */
@@ -59,7 +68,6 @@ export class Pool implements ConnectionOwner {
     return { connections: this.#size, idle: this.#idle.length, queued: this.#queue.size };
   }
 
-  /** Sends a request. Its body is untouched if the error says `unprocessed`. */
   send(request: OutgoingRequest): Promise<IncomingResponse> {
     if (request.signal?.aborted) return Promise.reject(request.signal.reason);
     if (this.#isUnreferenced) this.#startTicker();
@@ -156,7 +164,6 @@ export class Pool implements ConnectionOwner {
     }
   }
 
-  /** Closes all connections; requests that run or queue fail. */
   close(): void {
     const reason = new HttpClientError("closed", `The client for ${this.name} was closed`);
     this.#closing.abort(reason);

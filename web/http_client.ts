@@ -1,9 +1,10 @@
 import { Buffer } from "node:buffer";
 import { Connector, DIAL_OPTIONS, type DialOptions } from "./_http_client_dial.ts";
 import { HttpClientError } from "./_http_client_error.ts";
+import { Http2Pool } from "./_http_client_http2.ts";
 import { DEFAULT_HTTP_CLIENT_LIMITS, type HttpClientLimits } from "./_http_client_limits.ts";
 import { type OutgoingRequest, sourceOf, TOKEN } from "./_http_client_message.ts";
-import { type HttpClientStats, Pool } from "./_http_client_pool.ts";
+import { type HttpClientStats, Pool, type Transport } from "./_http_client_pool.ts";
 import { CONNECTION_WRITES } from "./_http_client_request.ts";
 import { ClientResponse, headersOf, type HttpClientResponse } from "./_http_client_response.ts";
 import { withDefaults } from "./_limits.ts";
@@ -25,6 +26,8 @@ export type { HttpClientResponse } from "./_http_client_response.ts";
 export interface HttpClientOptions extends DialOptions {
   /** Sizes and timeouts; those not given are {@linkcode DEFAULT_HTTP_CLIENT_LIMITS}. */
   limits?: Partial<HttpClientLimits>;
+  /** Speaks HTTP/2 only: by ALPN with TLS, with prior knowledge without. @default {false} */
+  http2?: boolean;
 }
 
 /** Options of {@linkcode HttpClient.request}. */
@@ -79,7 +82,7 @@ const REQUEST_OPTIONS = {
 export class HttpClient implements AsyncDisposable {
   readonly #options: HttpClientOptions;
   readonly #limits: HttpClientLimits;
-  readonly #pools = new Map<string, Pool>();
+  readonly #pools = new Map<string, Transport>();
   #isClosed = false;
 
   /**
@@ -89,7 +92,7 @@ export class HttpClient implements AsyncDisposable {
    * @throws {RangeError} If a limit is not a positive number.
    */
   constructor(options: HttpClientOptions = {}) {
-    checkOptions("HttpClient", options, { ...DIAL_OPTIONS, limits: true });
+    checkOptions("HttpClient", options, { ...DIAL_OPTIONS, limits: true, http2: true });
     checkGiven("HttpClient", options, ["checkAddress", "socketPath"]);
     this.#options = options;
     this.#limits = withDefaults("HttpClient's limits", DEFAULT_HTTP_CLIENT_LIMITS, options.limits);
@@ -116,12 +119,17 @@ export class HttpClient implements AsyncDisposable {
     }
   }
 
-  #poolOf(url: URL): Pool {
+  #poolOf(url: URL): Transport {
     const { origin } = url;
     let pool = this.#pools.get(origin);
     if (pool === undefined) {
-      const connector = new Connector(url, this.#options, "http/1.1");
-      pool = new Pool(connector, this.#limits, () => this.#pools.delete(origin));
+      const { http2 } = this.#options;
+      const connector = new Connector(url, this.#options, http2 ? "h2" : "http/1.1");
+      pool = new (http2 ? Http2Pool : Pool)(
+        connector,
+        this.#limits,
+        () => this.#pools.delete(origin),
+      );
       this.#pools.set(origin, pool);
     }
     return pool;
@@ -134,12 +142,11 @@ export class HttpClient implements AsyncDisposable {
     return { connections: sum("connections"), idle: sum("idle"), queued: sum("queued") };
   }
 
-  /** Closes all connections but upgraded ones. Requests that still run fail with the code `closed`. */
-  close(): Promise<void> {
+  /** Closes all connections but those that left HTTP/1.1. Requests that still run fail. */
+  async close(): Promise<void> {
     this.#isClosed = true;
-    for (const pool of this.#pools.values()) pool.close();
+    await Promise.all([...this.#pools.values()].map((pool) => pool.close()));
     this.#pools.clear();
-    return Promise.resolve();
   }
 
   /** Closes. */

@@ -63,4 +63,5 @@ export * from "./timeout.ts";
 export * from "./timing.ts";
 export * from "./unhandled.ts";
 export * from "./validate.ts";
+export * from "./websocket.ts";
 export { CertificateError, type TlsFiles } from "./tls_files.ts";

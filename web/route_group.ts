@@ -5,6 +5,8 @@ import type { Context, Middleware, RouteHandler } from "./context.ts";
 import type { ConnectionInfo } from "./handler.ts";
 import type { JoinedPathParams } from "./path_params.ts";
 import type { RouteMethod } from "./route_types.ts";
+import type { WebSocketConnection } from "./websocket_connection.ts";
+import { WebSocketAcceptor, type WebSocketServerOptions } from "./_websocket_accept.ts";
 
 type Registered = Middleware | readonly Middleware[] | RouteHandler;
 
@@ -81,6 +83,30 @@ export class RouteGroup<
       this.#add(method, pattern, [handler]);
     }
     return this;
+  }
+
+  /**
+   * Registers a WebSocket route; see {@linkcode upgradeWebSocket}. Middleware runs before the upgrade,
+   * so a login can refuse it. What the handler throws goes to the application's error handler.
+   *
+   * @throws {TypeError} If the handler is not a function, or an option is unknown.
+   */
+  ws<Pattern extends string>(
+    pattern: Pattern,
+    handler: (
+      socket: WebSocketConnection,
+      context: Context<JoinedPathParams<Prefix, Pattern>, Variables>,
+    ) => unknown,
+    options: WebSocketServerOptions = {},
+  ): this {
+    if (typeof handler !== "function") {
+      throw new TypeError(`Cannot add the WebSocket route "${pattern}": it has no handler`);
+    }
+    const acceptor = new WebSocketAcceptor(options);
+    return this.on("GET", pattern, (c) => {
+      const report = (error: unknown) => void c.errorResponse(error);
+      return acceptor.accept(c.req, c.info, (socket) => handler(socket, c), report);
+    });
   }
 
   /**

@@ -1,0 +1,93 @@
+/** The words and numbers of RFC 6455. */
+import { createHash } from "node:crypto";
+
+/** A message: text or bytes. */
+export type WebSocketMessage = string | Uint8Array;
+
+/** Section 5.2. Those from `Close` on are control frames. */
+export const enum Opcode {
+  Continuation = 0,
+  Text = 1,
+  Binary = 2,
+  Close = 8,
+  Ping = 9,
+  Pong = 10,
+}
+
+/** Bits of a frame's first byte. */
+export const FIN = 0x80;
+export const COMPRESSED = 0x40;
+/** The bit of its second byte. */
+export const MASKED = 0x80;
+export const MAX_CONTROL_BYTES = 125;
+
+/** Section 7.4.1. */
+export const enum CloseCode {
+  Normal = 1000,
+  GoingAway = 1001,
+  ProtocolError = 1002,
+  NoStatus = 1005,
+  Abnormal = 1006,
+  InvalidData = 1007,
+  TooBig = 1009,
+  InternalError = 1011,
+}
+
+/** Whether a close frame may carry the code: section 7.4 and IANA's registry. */
+export function isSendable(code: number): boolean {
+  return Number.isInteger(code) &&
+    (code >= 1000 && code <= 1003 || code >= 1007 && code <= 1014 || code >= 3000 && code <= 4999);
+}
+
+/** The peer broke a rule or a limit; the connection closes with the code. */
+export class Violation extends Error {
+  readonly closeCode: CloseCode;
+
+  constructor(closeCode: CloseCode, message: string) {
+    super(message);
+    this.closeCode = closeCode;
+  }
+}
+
+/** A handshake that failed, or a connection that has ended. */
+export class WebSocketError extends Error {
+  /** `WebSocketError`. */
+  override readonly name = "WebSocketError";
+  /** `refused` where the server sent another status than 101. */
+  readonly code: "refused" | "invalid_handshake" | "closed";
+  /** The status of a refusal. */
+  readonly status: number | undefined;
+
+  /** Makes an error. */
+  constructor(code: WebSocketError["code"], message: string, status?: number) {
+    super(message);
+    this.code = code;
+    this.status = status;
+  }
+}
+
+/** The `Sec-WebSocket-Accept` for a key: section 4.2.2. */
+export function acceptValue(key: string): string {
+  return createHash("sha1").update(`${key}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`).digest("base64");
+}
+
+/** Below this a view of words costs more than it saves. */
+const WORDWISE_BYTES = 128;
+
+/**
+ * Masks or unmasks bytes in place: section 5.3. The key's lowest byte is for the first of them.
+ *
+ * @returns The key for the bytes that follow.
+ */
+export function applyMask(bytes: Uint8Array, start: number, end: number, key: number): number {
+  let at = start;
+  if (end - at >= WORDWISE_BYTES) {
+    const view = new DataView(bytes.buffer, bytes.byteOffset, end);
+    for (; at + 4 <= end; at += 4) view.setInt32(at, view.getInt32(at, true) ^ key, true);
+  }
+  for (; at < end; at++) {
+    bytes[at]! ^= key;
+    key = key >>> 8 | key << 24;
+  }
+  return key;
+}
