@@ -66,6 +66,8 @@ export function compareBytes(a: Uint8Array, b: Uint8Array): number {
 }
 
 const LOOP_LIMIT = 160;
+/** A whole array needs no `subarray()`, so `set()` pays off sooner. */
+const WHOLE_LOOP_LIMIT = 24;
 
 /** Copies a range into `target`; a loop where the range is short, because `set` needs a view. */
 export function copyRange(
@@ -75,7 +77,8 @@ export function copyRange(
   target: Uint8Array,
   at: number,
 ): void {
-  if (length <= LOOP_LIMIT) {
+  if (length > WHOLE_LOOP_LIMIT && length === source.length) target.set(source, at);
+  else if (length <= LOOP_LIMIT) {
     for (let i = 0; i < length; i++) target[at + i] = source[start + i]!;
   } else {
     target.set(source.subarray(start, start + length), at);

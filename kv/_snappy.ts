@@ -12,6 +12,25 @@ import { readVarint, varintEnd, writeVarint } from "./_bytes.ts";
 const HASH_BITS = 14;
 const table = new Uint16Array(1 << HASH_BITS);
 const FRAGMENT = 65536;
+/** Longer literals are copied by `set()`, whose call costs as much as a loop over this many bytes. */
+const LOOP_BYTES = 256;
+
+function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** Copies forward, four bytes at a time; in one array, the target must be at least that far behind the source. */
+function copyWords(
+  source: DataView,
+  from: number,
+  length: number,
+  target: DataView,
+  to: number,
+): void {
+  let i = 0;
+  for (; i + 4 <= length; i += 4) target.setInt32(to + i, source.getInt32(from + i, true), true);
+  for (; i < length; i++) target.setUint8(to + i, source.getUint8(from + i));
+}
 
 /** The most bytes that {@linkcode snappyCompress} writes for `length` bytes of input. */
 export function snappyBound(length: number): number {
@@ -41,6 +60,8 @@ function compressFragment(
   at: number,
 ): number {
   const end = base + length;
+  const source = viewOf(input);
+  const target = viewOf(output);
   let literal = base;
   if (length >= 15) {
     let bits = 8;
@@ -51,43 +72,45 @@ function compressFragment(
     let i = base + 1;
     let skip = 32;
     while (i <= limit) {
-      const word = input[i]! | input[i + 1]! << 8 | input[i + 2]! << 16 | input[i + 3]! << 24;
+      const word = source.getInt32(i, true);
       const slot = Math.imul(word, 0x1e35a7bd) >>> shift;
       const match = base + table[slot]!;
       table[slot] = i - base;
-      if (
-        match >= i || input[match] !== input[i] || input[match + 1] !== input[i + 1] ||
-        input[match + 2] !== input[i + 2] || input[match + 3] !== input[i + 3]
-      ) {
+      if (match >= i || source.getInt32(match, true) !== word) {
         i += skip >>> 5; // the longer nothing matched, the larger the steps
         skip++;
         continue;
       }
       skip = 32;
-      if (literal < i) at = emitLiteral(input, literal, i - literal, output, at);
+      if (literal < i) {
+        at = emitLiteralTag(i - literal, output, at);
+        copyWords(source, literal, i - literal, target, at);
+        at += i - literal;
+      }
       const offset = i - match;
       let matched = 4;
+      while (
+        i + matched + 4 <= end &&
+        source.getInt32(match + matched, true) === source.getInt32(i + matched, true)
+      ) matched += 4;
       while (i + matched < end && input[match + matched] === input[i + matched]) matched++;
       at = emitCopy(offset, matched, output, at);
       i += matched;
       literal = i;
       if (i <= limit) {
         const p = i - 1;
-        const before = input[p]! | input[p + 1]! << 8 | input[p + 2]! << 16 | input[p + 3]! << 24;
+        const before = source.getInt32(p, true);
         table[Math.imul(before, 0x1e35a7bd) >>> shift] = p - base;
       }
     }
   }
-  return literal < end ? emitLiteral(input, literal, end - literal, output, at) : at;
+  if (literal === end) return at;
+  at = emitLiteralTag(end - literal, output, at);
+  output.set(input.subarray(literal, end), at);
+  return at + end - literal;
 }
 
-function emitLiteral(
-  input: Uint8Array,
-  start: number,
-  length: number,
-  output: Uint8Array,
-  at: number,
-): number {
+function emitLiteralTag(length: number, output: Uint8Array, at: number): number {
   const n = length - 1;
   if (n < 60) {
     output[at++] = n << 2;
@@ -99,12 +122,7 @@ function emitLiteral(
     output[at++] = n;
     output[at++] = n >>> 8;
   }
-  if (length <= 64) {
-    for (let i = 0; i < length; i++) output[at + i] = input[start + i]!;
-  } else {
-    output.set(input.subarray(start, start + length), at);
-  }
-  return at + length;
+  return at;
 }
 
 function emitCopy(offset: number, length: number, output: Uint8Array, at: number): number {
@@ -145,6 +163,8 @@ export function snappyDecompress(
   let i = varintEnd;
   if (i < 0 || size > 0xffff_ffff || size > (length - (i - start)) * 22) return undefined;
   const output = new Uint8Array(size);
+  const source = viewOf(input);
+  const target = viewOf(output);
   let at = 0;
   while (i < end) {
     const tag = input[i++]!;
@@ -160,8 +180,8 @@ export function snappyDecompress(
       }
       n++;
       if (n > end - i || n > size - at) return undefined;
-      if (n <= 48) {
-        for (let k = 0; k < n; k++) output[at + k] = input[i + k]!;
+      if (n <= LOOP_BYTES) {
+        copyWords(source, i, n, target, at);
       } else {
         output.set(input.subarray(i, i + n), at);
       }
@@ -187,8 +207,10 @@ export function snappyDecompress(
       i += 4;
     }
     if (offset === 0 || offset > at || n > size - at) return undefined;
-    // Forward and byte by byte: the source may overlap what is being written.
-    for (let from = at - offset, stop = at + n; at < stop;) output[at++] = output[from++]!;
+    // Forward: the source may overlap what is being written.
+    if (offset >= 4) copyWords(target, at - offset, n, target, at);
+    else for (let k = 0; k < n; k++) output[at + k] = output[at - offset + k]!;
+    at += n;
   }
   return at === size ? output : undefined;
 }

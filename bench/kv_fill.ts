@@ -1,0 +1,84 @@
+/**
+ * `kv` beside classic-level with default options: random writes in batches of 1,000, how long a batch waits at worst, and
+ * cold reads, which are the first read of every key after reopening. Medians of five rounds over 200,000 entries of 100 bytes.
+ *
+ *     deno run -A bench/kv_fill.ts
+ */
+import { ClassicLevel } from "npm:classic-level@3.0.0";
+import { Database } from "../kv/mod.ts";
+
+const ENTRIES = Number(Deno.env.get("KV_BENCH_ENTRIES") ?? 200_000);
+const BATCH = 1000;
+const ROUNDS = 5;
+
+type Put = { type: "put"; key: Uint8Array; value: Uint8Array };
+
+interface Store {
+  write(batch: Put[]): Promise<void>;
+  getSync(key: Uint8Array): Uint8Array | undefined;
+  close(): Promise<void>;
+}
+
+const STORES: Record<string, (path: string) => Promise<Store>> = {
+  groundwork: (path) => Database.open(path),
+  async "classic-level"(path) {
+    const encodings = { keyEncoding: "view", valueEncoding: "view" };
+    const db = new ClassicLevel<Uint8Array, Uint8Array>(path, encodings);
+    await db.open();
+    return Object.assign(db, { write: (batch: Put[]) => db.batch(batch) });
+  },
+};
+
+function shuffled<T>(items: T[]): T[] {
+  return items.map((item) => ({ item, rank: Math.random() })).sort((a, b) => a.rank - b.rank)
+    .map(({ item }) => item);
+}
+
+function quantile(values: number[], part: number): number {
+  return values.toSorted((a, b) => a - b)[Math.floor((values.length - 1) * part)]!;
+}
+
+// Half of each value is random, so that blocks compress to about one half.
+const bytes = new Uint8Array(ENTRIES * 116);
+const puts = shuffled(Array.from({ length: ENTRIES }, (_, i) => i)).map((number, i): Put => {
+  const entry = bytes.subarray(i * 116, (i + 1) * 116);
+  new TextEncoder().encodeInto(`${number}`.padStart(16, "0") + "abcdefghij".repeat(5), entry);
+  crypto.getRandomValues(entry.subarray(66));
+  return { type: "put", key: entry.subarray(0, 16), value: entry.subarray(16) };
+});
+const keys = shuffled(puts).map(({ key }) => key.slice());
+
+async function round(open: (path: string) => Promise<Store>): Promise<Record<string, number>> {
+  const folder = await Deno.makeTempDir();
+  let db = await open(folder);
+  try {
+    const waits: number[] = [];
+    for (let at = 0; at < ENTRIES; at += BATCH) {
+      const started = performance.now();
+      await db.write(puts.slice(at, at + BATCH));
+      waits.push(performance.now() - started);
+    }
+    await db.close();
+    db = await open(folder);
+    const started = performance.now();
+    for (const key of keys) if (db.getSync(key) === undefined) throw new Error("A key is missing");
+    return {
+      "cold read, µs": (performance.now() - started) * 1000 / ENTRIES,
+      "write, µs": waits.reduce((sum, wait) => sum + wait) * 1000 / ENTRIES,
+      "batch 99 %, ms": quantile(waits, 0.99),
+      "longest batch, ms": quantile(waits, 1),
+    };
+  } finally {
+    await db.close();
+    await Deno.remove(folder, { recursive: true });
+  }
+}
+
+for (const [name, open] of Object.entries(STORES)) {
+  const rounds: Record<string, number>[] = [];
+  for (let i = 0; i < ROUNDS; i++) rounds.push(await round(open));
+  const medians = Object.keys(rounds[0]!).map((figure) =>
+    `${figure}: ${quantile(rounds.map((each) => each[figure]!), 0.5).toFixed(2)}`
+  );
+  console.log(`${name.padEnd(14)} ${medians.join("; ")}`);
+}
