@@ -458,6 +458,12 @@ function explain(error: unknown): string {
   if (error instanceof EncodingError && error.codec === "json lines") {
     return `${message}; what came before may have been written`;
   }
+  if (/^Requires (read|write) access/.test(message)) {
+    return `${message}; reading needs --allow-read for the folder, writing also --allow-write`;
+  }
+  if (/permission denied|read-only file system/i.test(message)) {
+    return `${message}; check the folder's owner and mode (get, scan, stats, verify, export and backup only read it)`;
+  }
   return message;
 }
 

@@ -251,3 +251,15 @@ Deno.test("`kv --help` states commands and permissions", () =>
     assertEquals(code, 0);
     assertStringIncludes(output, "Permissions: --allow-read for DIR");
   }));
+
+Deno.test("`kv` names the permissions that it lacks", { permissions: "none" }, async () => {
+  let said = "";
+  const streams = {
+    output() {},
+    progress() {},
+    error: (line: string) => said = line,
+    input: ReadableStream.from([]),
+  };
+  assertEquals(await main(["--db", `${import.meta.dirname}/absent`, "set", "a", "1"], streams), 1);
+  assertStringIncludes(said, "writing also --allow-write");
+});

@@ -95,9 +95,27 @@ function bytesOf(name: string, field: unknown): Uint8Array {
   );
 }
 
+/** Forms of files that are taken for JSON Lines, by the line that gives them away. */
+const MISTAKES: readonly (readonly [RegExp, string])[] = [
+  [/^\s*\[/, 'it begins a JSON array, which "json lines --from-array" converts'],
+  [/^\s*```/, "it is a Markdown fence"],
+  [/^\s*(\/[/*]|#)/, "comments are not allowed"],
+  [/\r./, "lines must end with LF, not with CR alone"],
+  [/,\s*(\}\s*)?$/, "it has a trailing comma"],
+];
+
+function parseLine(line: string): unknown {
+  try {
+    return codecs.json.decode(codecs.utf8.encode(line));
+  } catch (cause) {
+    const mistake = MISTAKES.find(([pattern]) => pattern.test(line));
+    throw mistake ? new EncodingError("json", mistake[1], { cause }) : cause;
+  }
+}
+
 /** What a line stands for. Throws `EncodingError` where it is none. */
 export function fromJsonLine(line: string): PutOperation {
-  const parsed = codecs.json.decode(codecs.utf8.encode(line)) as Record<string, unknown> | null;
+  const parsed = parseLine(line) as Record<string, unknown> | null;
   if (typeof parsed !== "object" || parsed === null || Array.isArray(parsed)) {
     throw new EncodingError("json lines", "it is no object");
   }

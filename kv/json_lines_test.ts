@@ -179,3 +179,16 @@ Deno.test("`importJsonLines()` names the encoding of a file that is not UTF-8", 
   const marked = new TextEncoder().encode('\ufeff{"key":"a","value":"1"}\n');
   assertEquals((await importJsonLines(db, ReadableStream.from([marked]))).entries, 1);
 });
+
+Deno.test("`fromJsonLine()` names the usual mistakes", () => {
+  const cases = {
+    "[": "array",
+    "```": "Markdown",
+    "// a": "comments",
+    "{}\r{}": "CR",
+    '{"a":1,}': "comma",
+  };
+  for (const [line, cause] of Object.entries(cases)) {
+    assertThrows(() => fromJsonLine(line), EncodingError, cause);
+  }
+});
