@@ -3,7 +3,7 @@
  * would mean "everything" or "for ever". An option that is `undefined` counts as absent.
  */
 import { DatabaseOptionsError } from "./errors.ts";
-import type { Operation } from "./operation.ts";
+import type { Operation, PutOperation } from "./operation.ts";
 
 /** What other stores call an option, and its name here. */
 const ELSEWHERE: Readonly<Record<string, string>> = {
@@ -13,7 +13,6 @@ const ELSEWHERE: Readonly<Record<string, string>> = {
   max: "lte",
   expireIn: "ttl",
   expiresIn: "ttl",
-  ttlMs: "ttl",
   expiresAt: "expires",
   cacheSize: "cacheBytes",
   writeBufferSize: "memtableBytes",
@@ -29,7 +28,7 @@ const RANGE = ["from", "to", "gt", "gte", "lt", "lte", "prefix"] as const;
 export const OPTIONS = {
   read: new Set(["snapshot"]),
   write: new Set(["sync"]),
-  put: new Set(["sync", "ttl", "expires"]),
+  put: new Set(["sync", "ttl", "ttlMs", "expires"]),
   range: new Set<string>(RANGE),
   watch: new Set([...RANGE, "signal"]),
   iterator: new Set([...RANGE, "snapshot", "reverse", "limit", "signal"]),
@@ -92,6 +91,12 @@ export function checkSignal(signal: unknown): void {
   throw new DatabaseOptionsError(`\`signal\` is an AbortSignal, not ${quote(signal)}`);
 }
 
+/** Refuses a time that is not a number: the string "1000", added to the clock, would mean for ever. */
+function checkMilliseconds(name: string, value: unknown): void {
+  if (value === undefined || typeof value === "number") return;
+  throw new DatabaseOptionsError(`\`${name}\` is a number of milliseconds, not ${quote(value)}`);
+}
+
 /** The greatest number of entries: all for a negative one, as in level. */
 export function limitOf(limit: unknown): number {
   if (limit === undefined) return Infinity;
@@ -138,11 +143,14 @@ function checkOperation(operation: Operation): void {
       case "type":
       case "key":
       case "value":
-      case "ttl":
-      case "expires":
       case "from":
       case "to":
       case "sequence": // events of `watch()` can be written as they are
+        break;
+      case "ttl":
+      case "ttlMs":
+      case "expires":
+        checkMilliseconds(name, (operation as PutOperation)[name]);
         break;
       default:
         checkNames("an operation", operation, OPERATION);
@@ -151,7 +159,7 @@ function checkOperation(operation: Operation): void {
 }
 
 const OPERATION: ReadonlySet<string> = new Set([
-  ..."type key value ttl expires from to sequence".split(" "),
+  ..."type key value ttl ttlMs expires from to sequence".split(" "),
 ]);
 const TYPES: Readonly<Record<string, string>> = { del: "delete", remove: "delete", set: "put" };
 

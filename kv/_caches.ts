@@ -90,24 +90,22 @@ export interface CachedTable {
   evict(): void;
 }
 
-/** Open tables, bounded in bytes of index and filter, and in number (each holds a descriptor). */
+/** Open tables, bounded in bytes of index and filter. */
 export class TableCache<T extends CachedTable> {
   tables: T[] = [];
   limitBytes: number;
-  limitCount: number;
   sizeBytes = 0;
   hand = 0;
 
-  constructor(limitBytes: number, limitCount: number) {
+  constructor(limitBytes: number) {
     this.limitBytes = limitBytes;
-    this.limitCount = limitCount;
   }
 
   /** Keeps a table open; at least this one stays. */
   add(table: T): void {
     while (
       this.tables.length > 0 &&
-      (this.sizeBytes + table.sizeBytes > this.limitBytes || this.tables.length >= this.limitCount)
+      this.sizeBytes + table.sizeBytes > this.limitBytes
     ) {
       if (this.hand >= this.tables.length) this.hand = 0;
       const old = this.tables[this.hand]!;

@@ -222,13 +222,7 @@ export class Compactor {
         throw error;
       }
       this.#created = [];
-      const sink = {
-        create: () => {
-          const table = host.files.createTable();
-          this.#created.push(table.number);
-          return table;
-        },
-      };
+      const sink = host.files.tableSink(this.#created);
       this.#job = new CompactionJob(this.#plan(picked.target), cursors, sink, host.files.path);
       this.#picked = picked;
     });

@@ -14,10 +14,10 @@ import {
 import { bloomHash } from "./_bloom.ts";
 import { copyRange, EMPTY, writeFixed32 } from "./_bytes.ts";
 import { writeFixed64, writeVarint } from "./_bytes.ts";
-import { CompactionJob } from "./_compaction.ts";
 import { Compactor } from "./_compactor.ts";
 import type { Cursor } from "./_cursor.ts";
 import { DatabaseFiles } from "./_files.ts";
+import { Flush } from "./_flush.ts";
 import { LevelCursor } from "./_level_cursor.ts";
 import { GroupCommit } from "./_group_commit.ts";
 import { LookUp } from "./_look_up.ts";
@@ -66,6 +66,21 @@ export interface CutLog {
   readonly reason: string;
 }
 
+/** Bytes flushed for each byte written. */
+const FLUSH_PACE = 2;
+/** The most steps that a flush takes. */
+const FLUSH_SLICES = 64;
+/** How full the memtable is when a background sync of its log starts, which leaves little for the one at the end. */
+const SYNC_AHEAD_FROM = 0.75;
+
+/** A full memtable on its way to tables, and the log that holds its batches until then. */
+interface Frozen {
+  readonly flush: Flush;
+  readonly log: { number: number; sizeBytes: number };
+  dueBytes: number;
+  hasFailed?: true;
+}
+
 /** An open database. */
 export class Engine {
   readonly files: DatabaseFiles;
@@ -111,6 +126,9 @@ export class Engine {
   readonly #slab = new Slab();
   readonly #lookUp: LookUp;
   readonly #commits: GroupCommit;
+  #frozen: Frozen | undefined;
+  /** A flushed memtable whose memory the next one takes. */
+  #spare: Memtable | undefined;
   /** Up to where the log and its batches are with the operating system. */
   #settledBytes = 0;
   #settledSequence = 0;
@@ -137,6 +155,18 @@ export class Engine {
     this.#lookUp = new LookUp(this);
     this.#commits = new GroupCommit(this);
     this.compactor = new Compactor(this);
+  }
+
+  /** The memtable before the current one, until its flush is done. */
+  get immutable(): Memtable | undefined {
+    return this.#frozen?.flush.memtable;
+  }
+
+  /** The numbers of all logs, oldest first. */
+  logNumbers(): number[] {
+    if (this.readOnly) return this.replayedLogs.map((log) => log.number);
+    const full = this.#frozen ? [...this.oldLogs, this.#frozen.log] : this.oldLogs;
+    return [...full.map((log) => log.number), this.logNumber];
   }
 
   /** A table that look-ups pass through in vain. */
@@ -210,6 +240,7 @@ export class Engine {
   #cursors(version: Version, sequence: number, fill: boolean): Cursor[] {
     const cursors: Cursor[] = [];
     if (this.memtable.count > 0) cursors.push(this.memtable.cursor(sequence));
+    if (this.immutable) cursors.push(this.immutable.cursor(sequence));
     try {
       for (const table of version.levels[0]!) cursors.push(this.files.reader(table).cursor(fill));
     } catch (error) {
@@ -281,7 +312,8 @@ export class Engine {
 
   /** Makes an edit durable, then shows it to readers. Created files are made durable with it. */
   apply(edit: Edit): void {
-    const { sequence, logNumber } = this;
+    const { sequence } = this;
+    const logNumber = this.#frozen?.log.number ?? this.logNumber;
     const manifest = this.manifest!;
     this.#syncing(() => this.files.fs.syncDirectory(this.files.path));
     const full = { logNumber, nextFile: this.files.next, lastSequence: sequence, ...edit };
@@ -331,71 +363,79 @@ export class Engine {
     return oldest;
   }
 
-  /** Writes the memtable to one table of level 0. */
-  writeMemtable(isLowest = true): Table[] {
-    if (this.memtable.count === 0) return [];
-    const numbers: number[] = [];
-    const job = new CompactionJob(
-      {
-        oldest: this.oldestSequence(),
-        expired: this.oldestTime(),
-        deeper: isLowest && this.version.bytes.every((bytes) => bytes === 0) ? [] : undefined,
-        compression: this.options.compression,
-        blockBytes: this.options.blockBytes,
-      },
-      [this.memtable.cursor()],
-      {
-        create: () => {
-          const table = this.files.createTable();
-          numbers.push(table.number);
-          return table;
-        },
-      },
-      this.files.path,
-    );
-    try {
-      job.step(Infinity);
-    } catch (error) {
-      job.abort();
-      for (const number of numbers) this.removeTable(number);
-      throw error;
-    }
-    return job.added;
+  /** Writes everything in memory to tables. */
+  flush(): void {
+    this.#rotate();
+    this.#advanceFlush(Infinity);
   }
 
-  /** Writes the memtable out and goes on with an empty one and a new log. */
-  flush(): void {
+  /** Freezes the memtable and goes on with an empty one and a new log. */
+  #rotate(): void {
     if (this.memtable.count === 0) return;
     this.drainLog();
-    const added = this.writeMemtable();
-    let next: { log: LogWriter; number: number } | undefined;
-    try {
-      next = this.createLog();
-      const placed = added.map((table) => ({ level: 0, table }));
-      this.apply({ logNumber: next.number, removed: [], added: placed });
-    } catch (error) {
-      next?.log.file.close();
-      // After a failed sync the manifest may name them: the next open finds out.
-      if (next && this.poison === undefined) {
-        this.files.remove(this.files.nameOf(next.number, "log"));
-      }
-      for (const table of added) this.removeTable(table.number);
-      throw error;
-    }
-    const { log, number } = next;
-    const old = { number: this.logNumber, sizeBytes: this.log!.sizeBytes };
-    this.log!.file.close();
+    this.#advanceFlush(Infinity);
+    const old = this.log!;
+    // Otherwise a power cut could keep batches of the new log and lose earlier ones.
+    this.#syncing(() => old.file.sync());
+    const { log, number } = this.createLog();
+    this.#frozen = {
+      flush: new Flush(this, this.memtable),
+      log: { number: this.logNumber, sizeBytes: old.sizeBytes },
+      dueBytes: 0,
+    };
+    this.memtable = new Memtable(this.#spare);
+    this.#spare = undefined;
     this.log = log;
     this.logNumber = number;
     this.durable = this.marked = this.sequence;
     this.settle();
-    const spare = this.scans.size === 0 &&
-      this.memtable.sizeBytes <= 2 * this.options.memtableBytes;
-    this.memtable = new Memtable(spare ? this.memtable : undefined);
+    old.file.close();
+    this.#syncing(() => this.files.fs.syncDirectory(this.files.path));
+  }
+
+  /** Writes some of the frozen memtable; after the last of it, tables take its place. */
+  #advanceFlush(bytes: number): void {
+    if (this.#frozen === undefined) return;
+    const { flush, log } = this.#frozen;
+    const added = flush.step(bytes)?.map((table) => ({ level: 0, table }));
+    if (added === undefined) return;
+    try {
+      this.apply({ logNumber: this.logNumber, removed: [], added });
+    } catch (error) {
+      flush.discard();
+      throw error;
+    }
+    this.#frozen = undefined;
+    if (this.scans.size === 0 && flush.memtable.sizeBytes <= 2 * this.options.memtableBytes) {
+      this.#spare = flush.memtable;
+    }
     this.counters.flushes++;
-    this.oldLogs.push(old);
+    this.oldLogs.push(log);
     this.trimLogs();
     this.compactor.wake();
+  }
+
+  /** Does the share of the flush that falls to a write of this size. */
+  #paceFlush(size: number): void {
+    const frozen = this.#frozen;
+    if (frozen === undefined || frozen.hasFailed) return;
+    frozen.dueBytes += size * FLUSH_PACE;
+    if (frozen.dueBytes < this.options.memtableBytes / FLUSH_SLICES) return;
+    try {
+      this.guard("a flush", () => this.#advanceFlush(frozen.dueBytes));
+      frozen.dueBytes = 0;
+    } catch {
+      // The log has the data. The write that needs the room tries again and reports the error.
+      frozen.hasFailed = true;
+    }
+  }
+
+  /** Makes room in the memtable for a batch. */
+  #makeRoom(size: number): void {
+    const filled = (this.memtable.sizeBytes + size) / this.options.memtableBytes;
+    if (filled > 1) return this.guard("a flush", () => this.#rotate());
+    this.#paceFlush(size);
+    if (filled > SYNC_AHEAD_FROM && this.log!.sizeBytes > CHUNK_BYTES) this.#commits.syncAhead();
   }
 
   /** Removes logs beyond what is kept for readers of changes. */
@@ -462,7 +502,7 @@ export class Engine {
     try {
       checkOperations(operations);
       if (options !== undefined) {
-        checkNames("a write", options, OPTIONS.put);
+        checkNames("a write", options, OPTIONS.write);
         checkFlag("sync", options.sync);
       }
       return this.#accept(operations, options?.sync === true);
@@ -486,9 +526,7 @@ export class Engine {
 
   #commit(operations: readonly CommittedOperation[], count: number, size: number): void {
     this.compactor.pace(size);
-    if (
-      this.memtable.sizeBytes + size > this.options.memtableBytes && this.memtable.count > 0
-    ) this.guard("a flush", () => this.flush());
+    this.#makeRoom(size);
     this.writable();
     const log = this.log!;
     const { memtable, rowCache } = this;
@@ -587,6 +625,7 @@ export class Engine {
   closeFiles(): void {
     this.closing = this.closed = true;
     this.compactor.stop();
+    this.#frozen?.flush.discard();
     for (const listener of [...this.closeListeners]) listener();
     for (const scan of [...this.scans]) scan.close();
     for (const table of this.version.all()) {
@@ -607,7 +646,8 @@ export class Engine {
     try {
       await this.compactor.pause();
       if (this.closed || this.readOnly || this.poison !== undefined) return;
-      if (this.durable !== this.sequence) await this.#commits.syncSoon();
+      if (this.durable !== this.sequence || this.#commits.syncing) await this.#commits.syncSoon();
+      if (!this.closed) this.#paceFlush(Infinity);
     } finally {
       if (!this.closed) this.closeFiles();
       resolve();

@@ -1,5 +1,6 @@
 /** The files of a database: their names and numbers, and the tables that are open. */
 import { BlockCache, TableCache } from "./_caches.ts";
+import type { TableSink } from "./_compaction.ts";
 import { TableReader } from "./_table_reader.ts";
 import type { Table } from "./_version.ts";
 import { CorruptionError } from "./errors.ts";
@@ -32,12 +33,16 @@ export class DatabaseFiles {
   next = 2;
   /** The tables of a database that is only read, which may be gone from its folder. */
   readonly held = new Map<number, StorageFile>();
+  /** The open files of cached tables, oldest first. An index stays cached when its descriptor has to go. */
+  readonly #descriptors = new Map<number, StorageFile>();
+  readonly #maxDescriptors: number;
 
   constructor(path: string, fs: FileSystem, limits: FileLimits) {
     this.path = path;
     this.fs = fs;
     this.blockCache = new BlockCache(limits.blockBytes);
-    this.tableCache = new TableCache(limits.tableBytes, limits.openTables);
+    this.tableCache = new TableCache(limits.tableBytes);
+    this.#maxDescriptors = limits.openTables;
   }
 
   nameOf(number: number, kind: "ldb" | "log" | "sst"): string {
@@ -55,7 +60,15 @@ export class DatabaseFiles {
   }
 
   #openReader(table: Table): TableReader {
-    const { name, file } = this.openTable(table.number);
+    const { number } = table;
+    const { name } = this.#acquire(number);
+    const open = () => this.#descriptors.get(number) ?? this.#acquire(number).file;
+    const file: StorageFile = {
+      ...NOT_WRITTEN,
+      read: (target, position) => open().read(target, position),
+      size: () => open().size(),
+      close: () => this.#closeDescriptor(number),
+    };
     let reader: TableReader;
     try {
       reader = new TableReader(file, name, table.number, this.blockCache);
@@ -72,6 +85,23 @@ export class DatabaseFiles {
     table.reader = reader;
     this.tableCache.add(reader);
     return reader;
+  }
+
+  /** Opens the file of a table, in place of the oldest one when there are too many. */
+  #acquire(number: number): { name: string; file: StorageFile } {
+    this.#closeDescriptor(number);
+    if (this.#descriptors.size >= this.#maxDescriptors) {
+      this.#closeDescriptor(this.#descriptors.keys().next().value!);
+    }
+    const opened = this.openTable(number);
+    this.#descriptors.set(number, opened.file);
+    return opened;
+  }
+
+  #closeDescriptor(number: number): void {
+    const file = this.#descriptors.get(number);
+    this.#descriptors.delete(number);
+    file?.close();
   }
 
   /** Closes a table that nobody reads any more. */
@@ -101,6 +131,17 @@ export class DatabaseFiles {
   createTable(): { number: number; file: StorageFile } {
     const number = this.next++;
     return { number, file: this.fs.create(this.nameOf(number, "ldb")) };
+  }
+
+  /** Creates the tables of a job and notes their numbers in `created`. */
+  tableSink(created: number[]): TableSink {
+    return {
+      create: () => {
+        const table = this.createTable();
+        created.push(table.number);
+        return table;
+      },
+    };
   }
 
   /** Removes a file that is not needed. Failing is harmless: the next open tries again. */

@@ -45,6 +45,8 @@ export class GroupCommit {
   #nextGroup: Group | undefined;
   /** How long a sync took lately. */
   #syncMs = 0;
+  /** The log for which `syncAhead()` was called last. */
+  #aheadOf = 0;
 
   constructor(host: CommitHost) {
     this.#host = host;
@@ -91,6 +93,19 @@ export class GroupCommit {
     return this.#nextGroup.promise;
   }
 
+  /** Whether a sync is under way. */
+  get syncing(): boolean {
+    return this.#syncing;
+  }
+
+  /** Syncs in another thread, once for each log. Nobody waits for it: a failure meets the next write. */
+  syncAhead(): void {
+    if (this.#aheadOf === this.#host.logNumber) return;
+    this.#aheadOf = this.#host.logNumber;
+    this.syncSoon().catch(() => {});
+    this.#nextGroup!.waiters--;
+  }
+
   async #syncGroup(): Promise<void> {
     const host = this.#host;
     for (let group; (group = this.#nextGroup) !== undefined;) {
@@ -112,7 +127,7 @@ export class GroupCommit {
           host.poison ??= error;
           throw new ReadOnlyError("an fsync", error);
         }
-        // A log that was left meanwhile needs no mark: its batches are in a durable table.
+        // A log that was left meanwhile needs no mark: it was synced then.
         if (logNumber === host.logNumber) host.durable = Math.max(host.durable, sequence);
         group.resolve();
       } catch (error) {

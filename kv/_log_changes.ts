@@ -12,11 +12,10 @@ export function* loggedBatches(engine: Engine, since: number): Generator<Committ
   let done = -1;
   for (;;) {
     engine.usable();
-    const logs = [...engine.oldLogs.map((log) => log.number), engine.logNumber];
-    const number = logs.find((log) => log > done);
+    const number = engine.logNumbers().find((log) => log > done);
     if (number === undefined) break;
-    done = number;
-    if (number === engine.logNumber && !engine.readOnly) {
+    const { sequence, logNumber } = engine;
+    if (number === logNumber && !engine.readOnly) {
       engine.guard("a write", () => engine.drainLog());
     }
     for (const batch of readBatches(engine, number, position)) {
@@ -26,6 +25,8 @@ export function* loggedBatches(engine: Engine, since: number): Generator<Committ
       position = batch.sequence + batch.operations.length - 1;
       yield batch;
     }
+    // The current log is read again if it grew while the reader took its batches.
+    if (number !== logNumber || sequence === engine.sequence) done = number;
   }
   if (position < engine.sequence) throw new ChangesGoneError(since, engine.sequence);
 }

@@ -16,6 +16,7 @@ export interface LookUpHost {
   readonly files: DatabaseFiles;
   readonly rowCache: RowCache;
   readonly memtable: Memtable;
+  readonly immutable: Memtable | undefined;
   readonly version: Version;
   readonly sequence: number;
   /** Told of a table that many look-ups went through in vain. */
@@ -59,9 +60,14 @@ export class LookUp {
   /** The value as it is stored. */
   findStored(key: Uint8Array, sequence: number): Found | undefined {
     const host = this.#host;
-    const { memtable, rowCache } = host;
+    const { immutable, rowCache } = host;
     const hash = bloomHash(key, 0, key.length);
-    const node = memtable.find(key, hash, sequence);
+    let { memtable } = host;
+    let node = memtable.find(key, hash, sequence);
+    if (node === 0 && immutable !== undefined) {
+      memtable = immutable;
+      node = memtable.find(key, hash, sequence);
+    }
     if (node !== 0) {
       const { nodes } = memtable;
       const length = nodes[node + 3]!;

@@ -316,7 +316,7 @@ export interface DatabaseStats {
 /** The figures of this moment. */
 export function statsOf(engine: Engine): DatabaseStats {
   engine.usable();
-  const { version, compactor, memtable } = engine;
+  const { version, compactor, memtable, immutable } = engine;
   const { blockCache, tableCache } = engine.files;
   return {
     sequence: engine.sequence,
@@ -326,7 +326,10 @@ export function statsOf(engine: Engine): DatabaseStats {
       sizeBytes: version.bytes[level]!,
       score: scoreOf(version, level),
     })),
-    memtable: { entries: memtable.count, sizeBytes: memtable.sizeBytes },
+    memtable: {
+      entries: memtable.count + (immutable?.count ?? 0),
+      sizeBytes: memtable.sizeBytes + (immutable?.sizeBytes ?? 0),
+    },
     logBytes: engine.log?.sizeBytes ?? engine.replayedLogs.reduce((sum, { end }) => sum + end, 0),
     blockCache: {
       sizeBytes: blockCache.sizeBytes + engine.rowCache.sizeBytes,

@@ -32,7 +32,7 @@ export function putOperation(
 ): PutOperation {
   if (options === undefined) return { type: "put", key, value };
   checkNames("put()", options, OPTIONS.put);
-  const { ttl, expires } = options;
+  const { ttl = options.ttlMs, expires } = options;
   return ttl !== undefined
     ? { type: "put", key, value, ttl }
     : expires !== undefined
@@ -100,7 +100,7 @@ export function sizeOfBatch(operations: readonly CommittedOperation[], ttl: bool
       if (valueLength > MAX_VALUE + (ttl ? EXPIRING_BYTES : 0)) {
         throw new LimitError("value", MAX_VALUE, valueLength);
       }
-      if (!ttl && (operation.ttl !== undefined || operation.expires !== undefined)) {
+      if (!ttl && (operation.ttl ?? operation.ttlMs ?? operation.expires) !== undefined) {
         throw new DatabaseOptionsError(
           "Cannot give an entry a lifetime: the database was not created with `ttl: true`",
         );
@@ -118,7 +118,7 @@ function wrapValues(operations: readonly CommittedOperation[]): CommittedOperati
   const now = Date.now();
   return operations.map((operation) => {
     if (operation.type !== "put") return operation;
-    const { key, ttl } = operation;
+    const { key, ttl = operation.ttlMs } = operation;
     let { expires } = operation;
     if (ttl !== undefined) {
       if (!(ttl > 0)) throw new DatabaseOptionsError(`A lifetime of ${ttl} ms is not positive`);

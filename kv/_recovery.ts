@@ -4,6 +4,7 @@
  */
 import { visitBatch } from "./_batch_format.ts";
 import type { Engine } from "./_engine.ts";
+import { Flush, type FlushHost } from "./_flush.ts";
 import { isMark, LogWriter, readLog, refuseLoss } from "./_log.ts";
 import { Memtable } from "./_memtable.ts";
 import {
@@ -85,31 +86,32 @@ export function readManifest(fs: FileSystem, path: string): ManifestState {
 }
 
 /** What an engine is filled with. */
-export type RecoveryTarget = Pick<
-  Engine,
-  | "apply"
-  | "comparator"
-  | "createLog"
-  | "cuts"
-  | "durable"
-  | "files"
-  | "log"
-  | "logNumber"
-  | "manifest"
-  | "manifestNumber"
-  | "marked"
-  | "memtable"
-  | "oldLogs"
-  | "options"
-  | "readOnly"
-  | "replayedBatches"
-  | "replayedLogs"
-  | "sequence"
-  | "settle"
-  | "trimLogs"
-  | "version"
-  | "writeMemtable"
->;
+export type RecoveryTarget =
+  & FlushHost
+  & Pick<
+    Engine,
+    | "apply"
+    | "comparator"
+    | "createLog"
+    | "cuts"
+    | "durable"
+    | "files"
+    | "log"
+    | "logNumber"
+    | "manifest"
+    | "manifestNumber"
+    | "marked"
+    | "memtable"
+    | "oldLogs"
+    | "options"
+    | "readOnly"
+    | "replayedBatches"
+    | "replayedLogs"
+    | "sequence"
+    | "settle"
+    | "trimLogs"
+    | "version"
+  >;
 
 const FILE = /^(?:MANIFEST-(\d+)|(\d+)\.(ldb|sst|log|dbtmp))$/;
 
@@ -260,7 +262,8 @@ class Replay {
 
   writeOut(): void {
     // The version knows nothing of the tables so far: what they hold may be deleted in these.
-    this.added.push(...this.engine.writeMemtable(this.added.length === 0));
+    const flush = new Flush(this.engine, this.engine.memtable, this.added.length === 0);
+    this.added.push(...flush.step(Infinity)!);
     this.engine.memtable = new Memtable();
   }
 }

@@ -25,7 +25,11 @@ export class Turns {
     if (this.#isTaken) {
       const { promise, resolve, reject } = Promise.withResolvers<boolean>();
       const enter = () => resolve(true);
-      const abort = () => reject(signal!.reason);
+      const leave = () => this.#waiting = this.#waiting.filter((other) => other !== enter);
+      const abort = () => {
+        leave(); // at once: a turn handed over in the same tick would never end
+        reject(signal!.reason);
+      };
       const timer = setTimeout(() => resolve(false), MAX_WAIT_MS);
       signal?.addEventListener("abort", abort);
       this.#waiting.push(enter);
@@ -35,7 +39,7 @@ export class Turns {
       } finally {
         clearTimeout(timer);
         signal?.removeEventListener("abort", abort);
-        if (!hasTurn) this.#waiting = this.#waiting.filter((other) => other !== enter);
+        if (!hasTurn) leave();
       }
       if (!hasTurn) return () => {};
     }

@@ -237,3 +237,26 @@ Deno.test("`Database.open()` takes a URL, and keeps its folder when the process 
     await Deno.remove(root, { recursive: true });
   }
 });
+
+Deno.test("A lifetime that would be lost is refused", async () => {
+  await sample(async (db, users) => {
+    const put = users.putOperation("x", "1");
+    const calls = [
+      () => db.write([put], { ttl: 5 } as never),
+      () => db.write([{ ...put, expires: new Date() } as never]),
+      () => users.put("x", "1", { ttl: "5" as never }),
+    ];
+    for (const call of calls) await assertRejects(call, DatabaseOptionsError);
+  });
+});
+
+Deno.test("`ttlMs` is `ttl` in every way to write", async () => {
+  await using db = await Database.open("/db", { fileSystem: new MemoryFileSystem(), ttl: true });
+  const [value, life] = [bytes("1"), { ttlMs: 1e9 }];
+  await db.put(bytes("a"), value, life);
+  await db.write([{ type: "put", key: bytes("b"), value, ...life }]);
+  await db.batch().put(bytes("c"), value, life).write();
+  await db.transaction((tx) => tx.put(bytes("d"), value, life));
+  await db.namespace("n").put(bytes("e"), value, life);
+  assertEquals([...db.keys()].filter((key) => db.expiresSync(key)! < Infinity).length, 5);
+});

@@ -85,10 +85,10 @@ export interface DatabaseOptions {
   readonly cacheBytes?: number;
   /**
    * Greatest size of the indexes and filters of open tables, in bytes. About 1/30 of the tables' size; reads of what is not in
-   * memory become many times slower where it is too small. Default 64 MiB.
+   * memory become many times slower where it is too small. By default it grows with the tables that are read, up to 1 GiB.
    */
   readonly tableCacheBytes?: number;
-  /** The most tables open at a time; each holds a file descriptor. Default 1000. */
+  /** The most file descriptors held for reading tables. Default 1000. */
   readonly maxOpenTables?: number;
   /** Size at which a block of a table is closed, in bytes before compression. Default 4096. */
   readonly blockBytes?: number;
@@ -168,7 +168,7 @@ function engineOptions(options: DatabaseOptions): EngineOptions {
   return {
     memtableBytes: options.memtableBytes ?? share(1 / 8, 65536, 4 * MIB),
     cacheBytes: options.cacheBytes ?? share(1 / 2, 65536, 32 * MIB),
-    tableCacheBytes: options.tableCacheBytes ?? share(1 / 4, 65536, 64 * MIB),
+    tableCacheBytes: options.tableCacheBytes ?? share(1 / 4, 65536, 1024 * MIB),
     maxOpenTables: options.maxOpenTables ?? 1000,
     blockBytes: options.blockBytes ?? 4096,
     compression: options.compression ?? "snappy",
@@ -415,7 +415,7 @@ export class Database implements AsyncDisposable {
     } catch (error) {
       return Promise.reject(error);
     }
-    return this.#engine.write([operation], options);
+    return this.#engine.write([operation], options && { sync: options.sync });
   }
 
   /** Removes a key, if it is there. Errors as {@linkcode Database.write}. */

@@ -10,6 +10,8 @@ export interface PutOperation {
   readonly value: Uint8Array;
   /** Lifetime in milliseconds from the write on; only in a database opened with `ttl`. */
   readonly ttl?: number | undefined;
+  /** The same as `ttl`, by the name that the other modules use. */
+  readonly ttlMs?: number | undefined;
   /** The end of its life in milliseconds since the epoch; only in a database opened with `ttl`. */
   readonly expires?: number | undefined;
 }
@@ -58,6 +60,8 @@ export interface WriteOptions {
 export interface PutOptions extends WriteOptions {
   /** Lifetime in milliseconds from the write on; only in a database opened with `ttl`. */
   readonly ttl?: number | undefined;
+  /** The same as `ttl`, by the name that the other modules use. */
+  readonly ttlMs?: number | undefined;
   /** The end of its life in milliseconds since the epoch; only in a database opened with `ttl`. */
   readonly expires?: number | undefined;
 }

@@ -12,7 +12,7 @@
  */
 import { Buffer } from "node:buffer";
 import { checkBytes, checkChoice, checkNames, checkOperations, OPTIONS } from "./_arguments.ts";
-import { rangeOperation } from "./_operations.ts";
+import { putOperation, rangeOperation } from "./_operations.ts";
 import { textOf } from "./_bytes.ts";
 import { type Bounds, boundsOf } from "./_range.ts";
 import { turnIfDue } from "../parser/event_loop.ts";
@@ -488,17 +488,20 @@ export class Transaction {
   put(
     key: Uint8Array,
     value: Uint8Array,
-    options?: { readonly ttl?: number | undefined; readonly expires?: number | undefined },
+    options?: {
+      readonly ttl?: number | undefined;
+      readonly ttlMs?: number | undefined;
+      readonly expires?: number | undefined;
+    },
   ): void {
     this.#writable();
     checkBytes("key", key);
     checkBytes("value", value);
-    checkNames("put()", options, OPTIONS.put);
     this.#writes.set({
       text: textOf(key),
       key: copyOf(key),
       value: copyOf(value),
-      lifetime: options,
+      lifetime: options && putOperation(key, value, options),
     });
   }
 
@@ -533,7 +536,7 @@ export class Transaction {
     checkOperations(operations);
     for (const operation of operations) {
       if (operation.type === "put") {
-        const { key, value, ttl, expires } = operation;
+        const { key, value, ttl = operation.ttlMs, expires } = operation;
         this.put(
           key,
           value,
