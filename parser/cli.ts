@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { Output, writeAll } from "./_output.ts";
+import { VERSION } from "./command_line.ts";
 import { replaceFile } from "./platform.ts";
 import { type CommandIo, runJsonCommand } from "./json/_cli.ts";
 import { runLuaCommand } from "./lua/_cli.ts";
@@ -18,33 +20,8 @@ Usage:
 Each has its own --help.
 `;
 
-const WRITE_AT_UNITS = 65_536;
-
-/** Collects small writes, so that a tree of a million lines is not a million system calls. */
-class Output {
-  #text = "";
-  readonly #target: { writeSync(bytes: Uint8Array): number };
-  readonly #encoder = new TextEncoder();
-
-  constructor(target: { writeSync(bytes: Uint8Array): number }) {
-    this.#target = target;
-  }
-
-  write(text: string): void {
-    this.#text += text;
-    if (this.#text.length >= WRITE_AT_UNITS) this.flush();
-  }
-
-  flush(): void {
-    const bytes = this.#encoder.encode(this.#text);
-    this.#text = "";
-    for (let at = 0; at < bytes.length;) at += this.#target.writeSync(bytes.subarray(at));
-  }
-}
-
 async function runJson(args: readonly string[]): Promise<number> {
   const output = new Output(Deno.stdout);
-  const errors = new Output(Deno.stderr);
   const io: CommandIo = {
     stdin: () => Deno.stdin.readable,
     async open(path) {
@@ -60,6 +37,7 @@ async function runJson(args: readonly string[]): Promise<number> {
           createNew: true,
           ...(mode === null ? {} : { mode }),
         });
+        if (mode !== null) await Deno.chmod(temporary, mode); // the umask has taken bits away
         replaceFile(temporary, target);
       } catch (error) {
         await Deno.remove(temporary).catch(() => {});
@@ -69,8 +47,7 @@ async function runJson(args: readonly string[]): Promise<number> {
     write: (text) => output.write(text),
     writeError(text) {
       output.flush();
-      errors.write(text);
-      errors.flush();
+      writeAll(Deno.stderr, text);
     },
     color: Deno.stdout.isTerminal() && !Deno.noColor,
     progress: Deno.stderr.isTerminal(),
@@ -95,6 +72,10 @@ async function main(args: readonly string[]): Promise<number> {
       return runLuaCommand(rest);
     case "monkey":
       return await runMonkeyCommand(rest);
+    case "--version":
+      console.log(VERSION);
+      return 0;
+    case "-h":
     case "--help":
     case "help":
       console.log(USAGE);

@@ -1,3 +1,4 @@
+import { checkOptions } from "./_options.ts";
 import {
   type Automaton,
   buildAutomaton,
@@ -121,6 +122,7 @@ export class Lexer<K extends string = string> {
    * needs more than 20,000 states.
    */
   constructor(rules: readonly TokenRule<K>[], options: LexerOptions = {}) {
+    checkOptions(options, { maxModeDepth: "number", lazy: "boolean" });
     this.#maxModeDepth = options.maxModeDepth ?? 10_000;
     const names = ["error", "end"];
     const kinds = new Map<string, number>();

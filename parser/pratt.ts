@@ -1,3 +1,4 @@
+import { checkOptions } from "./_options.ts";
 import type { TokenStream } from "./token_stream.ts";
 
 /** An operator before its operand. */
@@ -137,6 +138,7 @@ export class PrattParser<K extends string, N> {
     grammar: PrattGrammar<K, N>,
     options: PrattOptions = {},
   ) {
+    checkOptions(options, { maxDepth: "number", expected: "any" });
     const numbers = new Map(lexer.names.map((name, kind) => [name, kind]));
     const unknown = Object.keys(grammar).find((name) => !TABLES.has(name));
     if (unknown !== undefined) {
@@ -216,6 +218,7 @@ export class PrattParser<K extends string, N> {
       } else {
         const atom = this.#atoms[kind];
         if (atom === undefined) {
+          if (stream.atEnd) this.#completeOperand(stream);
           stream.unexpected(this.#expected);
           return undefined;
         }
@@ -273,6 +276,7 @@ export class PrattParser<K extends string, N> {
           refused = -1;
           break;
         }
+        if (stream.atEnd) this.#completeOperator(stream, min, refused);
         const frame = frames.at(-1);
         if (frame === undefined) return value;
         if (frame.type === PREFIX) value = frame.prefix!.build(frame.token, value);
@@ -301,6 +305,25 @@ export class PrattParser<K extends string, N> {
         min = frame.minimum;
       }
     }
+  }
+
+  /** Notes the tokens that can begin an operand. */
+  #completeOperand(stream: TokenStream<K>): void {
+    if (stream.panicking) return;
+    stream.lexer.names.forEach((name, kind) => {
+      if (this.#atoms[kind] ?? this.#prefix[kind] ?? this.#groups[kind]) {
+        stream.completions.add(name as K);
+      }
+    });
+  }
+
+  /** Notes the operators that can extend the operand. */
+  #completeOperator(stream: TokenStream<K>, min: number, refused: number): void {
+    stream.lexer.names.forEach((name, kind) => {
+      const infix = this.#infix[kind];
+      const power = (infix ?? this.#postfix[kind] ?? this.#calls[kind])?.power ?? 0;
+      if (power * 2 > min && infix?.power !== refused) stream.completions.add(name as K);
+    });
   }
 
   #tooDeep(stream: TokenStream<K>): undefined {

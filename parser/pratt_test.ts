@@ -127,3 +127,21 @@ Deno.test("PrattParser() refuses rules that would never run", () => {
   }
   for (const [grammar, reason] of tables) assertThrows(() => make(grammar), TypeError, reason);
 });
+
+Deno.test("TokenStream.completions has the tokens that may follow the text", () => {
+  const lexer = new Lexer([..."p1+<();"].map((name) => ({ name, literal: name })));
+  const build = () => 0;
+  const parser = new PrattParser<string, number>(lexer, {
+    atoms: { 1: (stream) => stream.advance() },
+    infix: { "+": { power: 2, build }, "<": { power: 1, associativity: "none", build } },
+    groups: { "(": { close: ")", build } },
+  });
+  const complete = (text: string) => {
+    const stream = new TokenStream(lexer, text);
+    stream.expect("p");
+    parser.parse(stream);
+    stream.expect(";");
+    return [...stream.completions].sort().join("");
+  };
+  assertEquals(["", "p1+", "p(1", "p1<1", "p1;"].map(complete), ["p", "(1", ")+<", "+;", ""]);
+});

@@ -1,3 +1,4 @@
+import { checkOptions } from "./_options.ts";
 import { unicodeWidth } from "@std/cli";
 
 /**
@@ -72,6 +73,7 @@ export interface PrintOptions {
  * ```
  */
 export function printDocument(document: Document, options: PrintOptions = {}): string {
+  checkOptions(options, { width: "number", indentation: "any" });
   const { width = 80, indentation = "  " } = options;
   const out: string[] = [];
   const stack: [level: number, flat: boolean, document: Document][] = [[0, false, document]];

@@ -1,3 +1,4 @@
+import { checkOptions } from "./_options.ts";
 import type { Diagnostic } from "./diagnostic.ts";
 import { END_TOKEN, ERROR_TOKEN, type Lexer, TokenBuffer } from "./lexer.ts";
 import { SourceText, type Span } from "./span.ts";
@@ -68,6 +69,11 @@ export class TokenStream<K extends string = string> {
   readonly lexer: Lexer<K>;
   /** Findings so far, in the order they were made. */
   readonly diagnostics: Diagnostic[] = [];
+  /**
+   * The kinds that the parser asked for at the end of the text. After parsing the text before an editor's cursor, these are
+   * the tokens that may come next.
+   */
+  readonly completions: Set<K> = new Set();
   /** Index of the current token. */
   index = 0;
   /** Kind of the current token. */
@@ -96,6 +102,7 @@ export class TokenStream<K extends string = string> {
     source: SourceText | string,
     options: TokenStreamOptions<K> = {},
   ) {
+    checkOptions(options, { maxDiagnostics: "number", pairs: "any", describe: "any" });
     this.lexer = lexer;
     this.source = typeof source === "string" ? new SourceText(source) : source;
     this.#maxDiagnostics = options.maxDiagnostics ?? 100;
@@ -139,6 +146,7 @@ export class TokenStream<K extends string = string> {
 
   /** Whether the current token is of this kind. */
   at(name: K): boolean {
+    if (this.kind === END_TOKEN && !this.panicking) this.completions.add(name);
     return this.kind === this.lexer.kind(name);
   }
 
@@ -171,7 +179,7 @@ export class TokenStream<K extends string = string> {
 
   /** Consumes the current token if it is of this kind. */
   accept(name: K): boolean {
-    if (this.kind !== this.lexer.kind(name)) return false;
+    if (!this.at(name)) return false;
     this.advance();
     return true;
   }

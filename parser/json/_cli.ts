@@ -234,17 +234,17 @@ async function checkSchema(
   input: Input,
   io: CommandIo,
 ): Promise<number> {
+  const { dialect } = input;
   const documents: Record<string, unknown> = {};
   const uriOf = (name: string) => new URL(encodeURI(name), "file:///").href;
   for (const other of others) {
-    documents[uriOf(other)] = parse(await input.bytes(other), { bom: "skip" });
+    documents[uriOf(other)] = parse(await input.bytes(other), { dialect, bom: "skip" });
   }
-  const schema = new JsonSchema(parse(await input.bytes(schemaFile), { bom: "skip" }), {
+  const schema = new JsonSchema(parse(await input.bytes(schemaFile), { dialect, bom: "skip" }), {
     documents,
     uri: uriOf(schemaFile),
   });
   const { text } = decodeText(await input.bytes(file));
-  const { dialect } = input;
   const issues = schema.validate(parse(text, { dialect, numbers: "source" }));
   const { name } = input;
   if (issues.length === 0) io.write(`${name}: valid\n`);
@@ -321,6 +321,7 @@ async function printLines(
   const stream = fromArray
     ? new JsonParseStream({ ...reading, numbers, select: "$[*]" })
     : new JsonLinesParseStream({ bom: "skip", numbers });
+  input.readsLines = !fromArray;
   let first = true;
   for await (const value of (await input.open(file)).pipeThrough(stream)) {
     const text = stringify(value, writing);
@@ -354,6 +355,8 @@ async function validateFiles(
 /** What a command reads. */
 class Input {
   dialect: JsonDialect = "json";
+  /** Whether the text is meant to be JSON Lines. */
+  readsLines = false;
   /** What messages call the text that was read last. */
   name = "standard input";
   readonly #io: CommandIo;
@@ -428,6 +431,7 @@ class Input {
       if (/^\s*```/.test(text)) {
         return "It has Markdown around it: take the lines between the fences\n";
       }
+      if (this.readsLines) return linesHint(text, error.line);
       if (this.dialect !== "json") return "";
       if (isValid(text, "jsonc")) {
         return "It has comments or a comma behind the last item: say --dialect jsonc\n";
@@ -443,6 +447,15 @@ class Input {
       throw new Error("Cannot explain the error", { cause: error });
     }
   }
+}
+
+/** The likely reason why a line is not JSON Lines; empty if there is none. */
+function linesHint(text: string, number: number): string {
+  if (isValid(text, "json")) return "It is one JSON text: for an array, say --from-array\n";
+  const line = text.split("\n")[number - 1] ?? "";
+  if (line.trim().includes("\r")) return "Its lines end with CR alone: JSON Lines needs LF\n";
+  const isJsonc = isValid(`[${line}\n]`, "jsonc");
+  return isJsonc ? "JSON Lines allows one value a line, and no comments or trailing commas\n" : "";
 }
 
 function isValid(text: string, dialect: JsonDialect): boolean {

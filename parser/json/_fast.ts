@@ -12,6 +12,7 @@
  * as one literal. Where code generation is forbidden, or too many shapes came by, members are stored
  * one by one.
  */
+import { flat, FLATTEN_EVERY } from "./_flat.ts";
 import { quote } from "./_quote.ts";
 
 /** What `parseFast()` returns for text that is not strict JSON. */
@@ -294,6 +295,8 @@ for (let i = 0; i < 16; i++) {
  */
 function readString(text: string, source: Uint8Array, start: number, at: number): string | null {
   let delta = shift;
+  let flattened = "";
+  let escapes = 0;
   let result = "";
   let from = start - delta;
   for (;;) {
@@ -307,9 +310,13 @@ function readString(text: string, source: Uint8Array, start: number, at: number)
       shift = delta;
       endAt = at + 1;
       const tail = text.slice(from, at - delta);
-      return result === "" ? tail : result + tail;
+      return result === "" ? tail : flattened + result + tail;
     } else if (code === 92) {
       result += text.slice(from, at - delta);
+      if (++escapes % FLATTEN_EVERY === 0) {
+        flattened += flat(result);
+        result = "";
+      }
       const letter = source[at + 1]!;
       if (letter === 117) {
         const a = HEX[source[at + 2]!]!;

@@ -5,6 +5,7 @@
  * Tokens go to the handler as numbers and strings, no object a token. Open containers are one
  * byte each, nothing recurses.
  */
+import { flat, FLATTEN_EVERY } from "./_flat.ts";
 import { excerptOf, type JsonErrorCode, type JsonLocation, JsonSyntaxError } from "./error.ts";
 import { isIdentifierPart, isIdentifierStart, isJson5Space } from "./_unicode.ts";
 
@@ -145,6 +146,9 @@ export class Scanner {
   #tokenStart = 0;
   /** Decoded part of the open token, from earlier pieces or before an escape. */
   #decoded = "";
+  /** The part of an open string before `#decoded`, and the escapes since it last grew. */
+  #flattened = "";
+  #escapes = 0;
   /** Source of the open token in earlier pieces. */
   #source = "";
   #quote = 34;
@@ -606,6 +610,7 @@ export class Scanner {
       }
       if (code === 92) {
         this.#decoded += text.slice(from, at);
+        if (++this.#escapes === FLATTEN_EVERY) this.#flatten();
         this.#open = IN_ESCAPE;
         return at + 1;
       }
@@ -621,6 +626,12 @@ export class Scanner {
     }
     this.#decoded += text.slice(from);
     return length;
+  }
+
+  #flatten(): void {
+    this.#flattened += flat(this.#decoded);
+    this.#decoded = "";
+    this.#escapes = 0;
   }
 
   #escape(at: number): number {
@@ -718,7 +729,8 @@ export class Scanner {
 
   #endString(end: number): void {
     const start = this.#tokenStart;
-    let value = this.#decoded;
+    let value = this.#flattened + this.#decoded;
+    this.#flattened = "";
     if (value.length > this.#maxTokenLength) this.#tooLong();
     if (this.#surrogates && this.#loneSurrogates !== "allow" && !value.isWellFormed()) {
       if (this.#loneSurrogates === "error") {

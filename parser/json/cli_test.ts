@@ -253,3 +253,24 @@ Deno.test("`json` reads UTF-16, and says what may be wrong with a text", async (
     }
   }
 });
+
+Deno.test("`json lines` says why a file is not JSON Lines", async () => {
+  const cases = {
+    "[\n1\n]": "--from-array",
+    "1\r2\r": "CR alone",
+    "// a\n1": "no comments",
+    "1\n[2,]": "trailing commas",
+  };
+  for (const [file, hint] of Object.entries(cases)) {
+    const { code, err } = await run(["lines", "file"], "", { file });
+    assert(code === 1 && err.includes(hint), err);
+  }
+});
+
+Deno.test("`json schema --dialect` holds for the schema too", async () => {
+  const { out } = await run(["schema", "--dialect=jsonc", "a", "s"], "", {
+    a: "1",
+    s: "{} // all",
+  });
+  assertEquals(out, "a: valid\n");
+});

@@ -1,3 +1,5 @@
+import { checkOptions } from "../_options.ts";
+import { PARSE } from "./_option_rules.ts";
 import { skipSpace, skipString, skipValue } from "./_bytes_scan.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { parse, type ParseOptions, validate } from "./parse.ts";
@@ -56,6 +58,7 @@ export class JsonDocument {
    * @param options How `get()` parses; the dialect is always `json`.
    */
   constructor(input: string | Uint8Array, options: Omit<ParseOptions, "dialect" | "reviver"> = {}) {
+    checkOptions(options, PARSE);
     this.#bytes = typeof input === "string" ? new TextEncoder().encode(input) : input;
     this.#options = options;
   }

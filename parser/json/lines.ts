@@ -1,3 +1,5 @@
+import { checkOptions } from "../_options.ts";
+import { LINES } from "./_option_rules.ts";
 import { turnIfDue } from "../event_loop.ts";
 import { JsonSyntaxError } from "./error.ts";
 import { parse, type ParseOptions } from "./parse.ts";
@@ -34,6 +36,7 @@ export class JsonLinesParseStream extends TransformStream<Uint8Array, unknown> {
    * of the stream.
    */
   constructor(options: JsonLinesParseOptions = {}) {
+    checkOptions(options, LINES);
     const lines = new LineSplitter(options);
     super({
       transform(chunk, controller) {
@@ -58,10 +61,10 @@ class LineSplitter {
   /** Where the current line starts in the stream. */
   #offset = 0;
 
-  constructor(options: JsonLinesParseOptions) {
+  constructor({ onError, maxLineBytes, ...options }: JsonLinesParseOptions) {
     this.#options = options;
-    this.#onError = options.onError;
-    this.#maxLineBytes = options.maxLineBytes ?? DEFAULT_MAX_LINE_BYTES;
+    this.#onError = onError;
+    this.#maxLineBytes = maxLineBytes ?? DEFAULT_MAX_LINE_BYTES;
   }
 
   push(chunk: Uint8Array, controller: TransformStreamDefaultController<unknown>): void {

@@ -27,6 +27,7 @@ export * from "./edit.ts";
 export * from "./format.ts";
 export * from "./document.ts";
 export * from "./pointer.ts";
+export * from "./patch.ts";
 export * from "./schema.ts";
 export * from "./path.ts";
 export * from "./i_regexp.ts";

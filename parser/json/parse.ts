@@ -1,3 +1,5 @@
+import { checkOptions } from "../_options.ts";
+import { PARSE } from "./_option_rules.ts";
 import { Builder } from "./_builder.ts";
 import { FAILED, parseFast } from "./_fast.ts";
 import { revive } from "./_revive.ts";
@@ -70,6 +72,7 @@ export interface ParseOptions {
  * ```
  */
 export function parse(input: string | Uint8Array, options: ParseOptions = {}): unknown {
+  checkOptions(options, PARSE);
   const value = read(input, options);
   return options.reviver === undefined ? value : revive(value, options.reviver);
 }
@@ -113,6 +116,7 @@ const IGNORE_TOKENS: TokenHandler = { onToken() {} };
  * @throws {JsonSyntaxError} Where `parse()` would.
  */
 export function validate(input: string | Uint8Array, options: ParseOptions = {}): void {
+  checkOptions(options, PARSE);
   const scanner = new Scanner(IGNORE_TOKENS, {
     ...options,
     byteOffsets: typeof input !== "string",

@@ -1,3 +1,5 @@
+import { checkOptions } from "../_options.ts";
+import { PARSE_STREAM } from "./_option_rules.ts";
 import { turnIfDue } from "../event_loop.ts";
 import { Builder } from "./_builder.ts";
 import { FAILED, parsePrefix, prefixEnd, prefixEndUnits } from "./_fast.ts";
@@ -355,6 +357,7 @@ export class JsonParseStream implements TransformStream<Uint8Array, unknown> {
    * @throws {JsonPointerError} For a malformed pointer.
    */
   constructor(options: JsonParseStreamOptions = {}) {
+    checkOptions(options, PARSE_STREAM);
     const handler = new SelectingHandler(options);
     const push = new BytePush(handler, options);
     handler.attach(push);
@@ -466,6 +469,7 @@ export async function validateStream(
   source: ReadableStream<Uint8Array>,
   options: JsonParseStreamOptions = {},
 ): Promise<void> {
+  checkOptions(options, PARSE_STREAM);
   const push = new BytePush({ onToken() {} }, options);
   for await (const chunk of source) {
     push.push(chunk);

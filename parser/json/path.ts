@@ -1,3 +1,4 @@
+import { checkOptions } from "../_options.ts";
 import { JsonPathError } from "./_path_error.ts";
 import { type Location, PathEvaluator } from "./_path_eval.ts";
 
@@ -50,6 +51,7 @@ export class JsonPath {
    * @throws {JsonPathError} With code `syntax`, where it is malformed or not well-typed.
    */
   constructor(query: string, options: JsonPathOptions = {}) {
+    checkOptions(options, { maxNodes: "number" });
     this.source = query;
     this.#evaluator = new PathEvaluator(query, options.maxNodes);
   }

@@ -1,3 +1,4 @@
+import { checkOptions } from "../_options.ts";
 import { decimalOf, isNumeric, type Numeric } from "./_decimal.ts";
 import { METASCHEMAS, SCHEMA_2020_12 } from "./_schema_meta.ts";
 import {
@@ -58,6 +59,7 @@ export class JsonSchema {
    * @throws {JsonSchemaError} For a schema that breaks the rules for schemas or is written for another draft.
    */
   constructor(schema: unknown, options: JsonSchemaOptions = {}) {
+    checkOptions(options, { documents: "any", uri: "any" });
     if (!isObject(schema) && typeof schema !== "boolean") {
       throw new JsonSchemaError(
         "invalid",

@@ -1,3 +1,5 @@
+import { checkOptions } from "../_options.ts";
+import { TOKEN_STREAM, TOKENIZE } from "./_option_rules.ts";
 import { toNumber } from "./_builder.ts";
 import { turnIfDue } from "../event_loop.ts";
 import { BytePush, BYTES_PER_UNIT } from "./_push.ts";
@@ -162,6 +164,7 @@ export function* tokenize(
   input: string | Uint8Array,
   options: TokenizeOptions = {},
 ): Generator<JsonToken> {
+  checkOptions(options, TOKENIZE);
   const bytes = typeof input !== "string";
   const maker = new TokenMaker(options.comments ?? false, bytes);
   const scanner = new Scanner(maker, { ...options, byteOffsets: bytes });
@@ -216,6 +219,7 @@ export function* tokenize(
 export class JsonTokenStream extends TransformStream<Uint8Array, JsonToken> {
   /** Makes a stream; errors of the text are `JsonSyntaxError`s with offsets in bytes. */
   constructor(options: JsonTokenStreamOptions = {}) {
+    checkOptions(options, TOKEN_STREAM);
     const maker = new TokenMaker(options.comments ?? false, true);
     const push = new BytePush(maker, options);
     maker.scanner = push.scanner;

@@ -1,6 +1,8 @@
 /** The command line of Monkey; `parser/cli.ts monkey` calls it. */
+import { Buffer } from "node:buffer";
+import { writeAll } from "../_output.ts";
 import { type Arguments, readArguments, readNumber, UsageError, VERSION } from "../command_line.ts";
-import { decodeText, encodeText, SourceText, TextEncodingError } from "../mod.ts";
+import { decodeText, encodeText, SourceText, TextEncodingError, Utf8Stream } from "../mod.ts";
 import { MonkeyDebugger } from "./debugger.ts";
 import { Interrupt } from "./_interrupt.ts";
 import { MonkeyError, MonkeySyntaxError } from "./errors.ts";
@@ -87,12 +89,16 @@ export async function runMonkeyCommand(argv: readonly string[]): Promise<number>
 }
 
 function report(error: unknown): number {
+  if (error instanceof Deno.errors.BrokenPipe) return 0; // the reader has seen enough
   const color = Deno.stderr.isTerminal() && !Deno.noColor;
   if (error instanceof UsageError) {
     console.error(`monkey: ${error.message}; see --help`);
     return 2;
   }
-  if (error instanceof TextEncodingError) {
+  if (
+    error instanceof TextEncodingError || error instanceof Deno.errors.IsADirectory ||
+    error instanceof Deno.errors.PermissionDenied
+  ) {
     console.error(`monkey: ${error.message}`);
     return 1;
   }
@@ -136,12 +142,16 @@ function readOptions(
   const files = flags["allow-files"]
     ? { files: { read: readText, write: writeText }, readModule: readText }
     : {};
-  const output = (line: string) => console.log(line);
   try {
     return new Monkey(given) && { engine: engine as MonkeyEngine, output, ...given, ...files };
   } catch (error) {
     throw new UsageError((error as Error).message);
   }
+}
+
+/** Prints a line; unlike `console.log`, it throws when the reader has left. */
+function output(line: string): void {
+  writeAll(Deno.stdout, `${line}\n`);
 }
 
 /** Writes a file, one that exists in the encoding that it has. */
@@ -187,7 +197,7 @@ function check(source: SourceText): number {
 }
 
 function format(source: SourceText): number {
-  Deno.stdout.writeSync(new TextEncoder().encode(formatMonkey(source)));
+  writeAll(Deno.stdout, formatMonkey(source));
   return 0;
 }
 
@@ -201,13 +211,15 @@ async function* lines(prompt: () => string, history: readonly string[]): AsyncGe
       yield line;
     }
   }
+  // Bytes are split as Latin-1, so that each line is decoded whole and refused if it is not UTF-8.
+  const decode = (line: string) => decodeText(Buffer.from(line, "latin1"), "<stdin>").text;
   let rest = "";
-  for await (const text of Deno.stdin.readable.pipeThrough(new TextDecoderStream())) {
-    const parts = (rest + text).split("\n");
+  for await (const chunk of Deno.stdin.readable.pipeThrough(new Utf8Stream())) {
+    const parts = (rest + Buffer.from(chunk).toString("latin1")).split(/\r?\n|\r(?!$)/);
     rest = parts.pop()!;
-    yield* parts;
+    yield* parts.map(decode);
   }
-  if (rest !== "") yield rest;
+  if (rest !== "") yield decode(rest);
 }
 
 async function repl(options: MonkeyOptions): Promise<number> {
@@ -215,18 +227,19 @@ async function repl(options: MonkeyOptions): Promise<number> {
   const session = new MonkeyRepl({ ...options, color: terminal && !Deno.noColor });
   if (terminal) console.log("Monkey. :help shows the commands, Ctrl-D leaves.");
   using interrupt = terminal ? new Interrupt() : undefined;
+  await interrupt?.ready;
   let incomplete = false;
   for await (const line of lines(() => incomplete ? ".. " : ">> ", session.history)) {
     const answer = session.feed(line, interrupt ? { signal: interrupt.next() } : {});
-    if (answer.text !== "") console.log(answer.text);
-    if (answer.quit) return 0;
+    if (answer.text !== "") output(answer.text);
     incomplete = answer.incomplete;
+    if (answer.quit) break;
   }
   if (incomplete) {
     const answer = session.feed("");
-    if (answer.text !== "") console.log(answer.text);
+    if (answer.text !== "") output(answer.text);
   }
-  return 0;
+  return terminal || session.failures === 0 ? 0 : 1;
 }
 
 const DEBUG_HELP =

@@ -8,6 +8,8 @@ const LISTENER = `onmessage = ({ data }) => {
 
 /** Tells whether the user wants a run to end; a program's `signal`. */
 export class Interrupt implements Disposable {
+  /** Resolves once the worker listens, or has failed to start. */
+  readonly ready: Promise<unknown>;
   readonly #flag = new Int32Array(new SharedArrayBuffer(4));
   readonly #worker: Worker;
   readonly #ignore = () => {};
@@ -16,6 +18,9 @@ export class Interrupt implements Disposable {
     const script = `data:application/javascript,${encodeURIComponent(LISTENER)}`;
     this.#worker = new Worker(script, { type: "module" });
     this.#worker.onerror = (event) => event.preventDefault(); // then Ctrl-C does nothing
+    this.ready = new Promise((resolve) => {
+      for (const type of ["message", "error"]) this.#worker.addEventListener(type, resolve);
+    });
     this.#worker.postMessage(this.#flag);
     Deno.addSignalListener("SIGINT", this.#ignore);
   }

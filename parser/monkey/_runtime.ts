@@ -129,16 +129,21 @@ export class Runtime {
     return this.#cells;
   }
 
+  /** The error that ends the run, once it is aborted or out of time. */
+  interruption(): MonkeyError | undefined {
+    if (this.limits.signals.some((signal) => signal?.aborted)) {
+      return new MonkeyError("the run was aborted", "aborted");
+    }
+    if (performance.now() <= this.#deadline) return undefined;
+    return new MonkeyError(`ran longer than ${this.limits.timeoutMs} ms`, "time-limit");
+  }
+
   /** Called when a slice of steps is used up. */
   refill(): void {
     this.#steps += this.#slice;
     this.#slice = 0;
-    if (this.limits.signals.some((signal) => signal?.aborted)) {
-      throw new MonkeyError("the run was aborted", "aborted");
-    }
-    if (performance.now() > this.#deadline) {
-      throw new MonkeyError(`ran longer than ${this.limits.timeoutMs} ms`, "time-limit");
-    }
+    const interruption = this.interruption();
+    if (interruption !== undefined) throw interruption;
     const left = this.limits.maxSteps - this.#steps;
     if (left <= 0) {
       throw new MonkeyError(`ran more than ${this.limits.maxSteps} steps`, "step-limit");

@@ -6,6 +6,7 @@ import { type Bytecode, type HotLoop, Op, positionOf } from "./_code.ts";
 import { compileFunction, type CompileOptions } from "./_compiler.ts";
 import { MonkeyError } from "./errors.ts";
 import { joinTemplate, makeHash } from "./_evaluator.ts";
+import { PendingCall } from "./_host_call.ts";
 import {
   binary,
   index,
@@ -72,6 +73,8 @@ export class Vm {
   hook: StatementHook | undefined;
   /** When to hand control back to the host (`performance.now()`); Infinity for never. */
   yieldAt = Infinity;
+  /** The call of a host function for which the VM has paused. */
+  pending: PendingCall | undefined;
   // Frames below the current one, of all nested runs.
   readonly #codes: Bytecode[] = [];
   readonly #functions: MonkeyFunction[] = [];
@@ -109,6 +112,13 @@ export class Vm {
     this.#top = 0;
     this.#nesting = 0;
     this.#current = undefined;
+    this.pending = undefined;
+  }
+
+  /** Supplies the result of the pending call, before `resume()`. */
+  deliver(value: Value): void {
+    this.#runtime.stack[this.#runtime.stackTop - 1] = value;
+    this.pending = undefined;
   }
 
   /** Runs a function of the program at a depth, on the stack above what is in use. */
@@ -221,7 +231,16 @@ export class Vm {
     runtime.stackTop = first + count;
     runtime.depth = depth;
     runtime.sites[depth] = site;
-    const value = callee.call(runtime, args);
+    let value = PAUSED;
+    try {
+      value = callee.call(runtime, args);
+    } catch (error) {
+      // A call further inside has another callee, or a trace already.
+      const isOwn = error instanceof PendingCall && error.callee === callee &&
+        error.trace.length === 0;
+      if (!isOwn || this.#nesting > 0 || this.yieldAt === Infinity) throw error;
+      this.pending = error;
+    }
     runtime.rootTop = rootTop;
     runtime.hostUsed = hostUsed;
     return value;
@@ -743,6 +762,7 @@ export class Vm {
                 this.#top = top;
                 stack[first - 1] = this.#builtin(callee, first, count, site, depth);
                 sp = first;
+                if (this.pending) return this.#pause(bytecode, fn, ip, base, top, sp, depth);
                 continue;
               }
               const next = (callee.code.bytecode ?? this.bytecode(callee.code)) as Bytecode;
@@ -830,6 +850,7 @@ export class Vm {
         const value = this.#builtin(callee, sp - count, count, site, depth);
         sp = returnTo;
         stack[sp++] = value;
+        if (this.pending) return this.#pause(bytecode, fn, ip, base, top, sp, depth);
       }
     } catch (error) {
       const { code } = bytecode;

@@ -1,3 +1,5 @@
+import { checkOptions, type OptionRules } from "../_options.ts";
+import { turnIfDue } from "../event_loop.ts";
 import { SourceText } from "../mod.ts";
 import { makeNode, type ProgramNode } from "./ast.ts";
 import { CORE_BUILTINS, MONKEY_BUILTINS, type MonkeyFiles, standardModule } from "./_builtins.ts";
@@ -5,13 +7,14 @@ import { disassemble } from "./_code.ts";
 import { MonkeyError, MonkeySyntaxError } from "./errors.ts";
 import { Evaluator } from "./_evaluator.ts";
 import { fromHost, type HostInput, type HostValue, toHost } from "./host.ts";
+import { hostBuiltin } from "./_host_call.ts";
 import { Jit } from "./_jit.ts";
 import { expandMacros, type MacroTable } from "./_macro.ts";
 import { parseMonkey } from "./parser.ts";
 import { Runtime } from "./_runtime.ts";
 import { FunctionCode, type GlobalSlot } from "./ast.ts";
 import { GlobalScope, resolveProgram } from "./_scope.ts";
-import { MonkeyBuiltin, MonkeyFunction, MonkeyHash, type Value } from "./values.ts";
+import { MonkeyFunction, MonkeyHash, type Value } from "./values.ts";
 import { Vm } from "./_vm.ts";
 import { Wasm } from "./_wasm.ts";
 
@@ -189,13 +192,13 @@ export class Monkey {
 
   /**
    * Runs a program in the VM and gives control back to the host's event loop every few milliseconds, so that timers run and
-   * the `signal` can end it. Otherwise as {@linkcode Monkey.run}. One run at a time.
+   * the `signal` can end it. It waits for host functions that return a promise, except inside `try`, `map`, `filter`,
+   * `reduce`, `sort` and `import`. Otherwise as {@linkcode Monkey.run}. One run at a time.
    */
   async runAsync(source: string | SourceText, options: MonkeyRunOptions = {}): Promise<Value> {
     const main = new MonkeyFunction(this.compile(source), []);
     const vm = this.#vm;
-    const restore = this.#limit(options);
-    this.#enter();
+    const restore = this.#enter(options);
     // What another engine runs cannot be paused.
     const { tier } = vm;
     vm.tier = undefined;
@@ -203,7 +206,11 @@ export class Monkey {
       const slice = () => vm.yieldAt = performance.now() + 8;
       let value = this.#guarded(() => (slice(), vm.start(main)));
       while (value === undefined) {
-        await new Promise((resolve) => setTimeout(resolve, 0));
+        if (vm.pending === undefined) await new Promise((resolve) => setTimeout(resolve, 0));
+        else {
+          vm.deliver(await vm.pending.result(this.#runtime));
+          await turnIfDue(8);
+        }
         value = this.#guarded(() => (slice(), vm.resume()), false);
       }
       return value;
@@ -211,7 +218,6 @@ export class Monkey {
       vm.yieldAt = Infinity;
       vm.tier = tier;
       restore();
-      this.#busy = false;
     }
   }
 
@@ -332,32 +338,29 @@ export class Monkey {
     });
   }
 
-  /** One run at a time: the stacks belong to it. */
-  #enter(): void {
-    if (this.#busy) throw new MonkeyError("another run of this session is under way", "denied");
-    this.#busy = true;
-  }
-
   #alone<T>(action: () => T, options: MonkeyRunOptions = {}): T {
-    const restore = this.#limit(options);
-    this.#enter();
+    const restore = this.#enter(options);
     try {
       return this.#guarded(action);
     } finally {
       restore();
-      this.#busy = false;
     }
   }
 
-  /** Narrows the limits for one run; gives what takes that back. */
-  #limit(options: MonkeyRunOptions): () => void {
+  /** Takes the session for one run and narrows its limits; returns the function that undoes both. */
+  #enter(options: MonkeyRunOptions): () => void {
     checkOptions(options, RUN_OPTIONS);
+    if (this.#busy) throw new MonkeyError("another run of this session is under way", "denied");
+    this.#busy = true;
     const { limits } = this.#runtime;
     const { maxSteps, timeoutMs, signals } = limits;
     limits.maxSteps = Math.min(maxSteps, options.maxSteps ?? Infinity);
     limits.timeoutMs = Math.min(timeoutMs, options.timeoutMs ?? Infinity);
     if (options.signal) limits.signals = [...signals, options.signal];
-    return () => Object.assign(limits, { maxSteps, timeoutMs, signals });
+    return () => {
+      Object.assign(limits, { maxSteps, timeoutMs, signals });
+      this.#busy = false;
+    };
   }
 
   #guarded<T>(action: () => T, begin = true): T {
@@ -434,30 +437,12 @@ export class Monkey {
 }
 
 const ENGINES: ReadonlySet<string> = new Set(["auto", "eval", "vm", "jit", "wasm"]);
-const RUN_OPTIONS: readonly string[] = ["signal", "timeoutMs", "maxSteps"];
-const OPTIONS: readonly string[] = [
-  ...RUN_OPTIONS,
-  ..."engine hotAfter output maxDepth maxCells functions readModule files".split(" "),
-];
-
-/** Refuses options that nobody reads: a misspelt limit would be none. */
-function checkOptions(options: object, known: readonly string[]): void {
-  for (const [name, value] of Object.entries(options)) {
-    if (value === undefined || known.includes(name)) continue;
-    throw new TypeError(`Unknown option "${name}": there are ${known.join(", ")}`);
-  }
-}
-
-function hostBuiltin(name: string, fn: HostFunction): MonkeyBuiltin {
-  return new MonkeyBuiltin(name, (runtime, args) => {
-    try {
-      return fromHost(runtime, fn(...args.map((arg) => toHost(arg, runtime))) ?? null);
-    } catch (error) {
-      if (error instanceof MonkeyError) throw error;
-      throw new MonkeyError(`${name}: ${error instanceof Error ? error.message : String(error)}`);
-    }
-  }, true);
-}
+const RUN_OPTIONS: OptionRules = { signal: "any", timeoutMs: "number", maxSteps: "number" };
+/** The constructor checks the ranges of the limits itself. */
+const OPTIONS: OptionRules = Object.fromEntries(
+  "signal timeoutMs maxSteps engine hotAfter output maxDepth maxCells functions readModule files"
+    .split(" ").map((name) => [name, "any"]),
+);
 
 /**
  * Runs a program in a session of its own.

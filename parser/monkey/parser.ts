@@ -216,6 +216,7 @@ class MonkeyParser {
   #tooDeep(node: MonkeyNode): undefined {
     this.stream.error(`this nests deeper than ${MAX_TREE_DEPTH} levels`, {
       code: "too-deep",
+      help: "each operator of a chain is a level: split it with parentheses or `let`",
       span: { start: node.start, end: Math.min(node.end, node.start + 1) },
     });
     return undefined;

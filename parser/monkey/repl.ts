@@ -50,6 +50,7 @@ export class MonkeyRepl {
   #printed: string[] = [];
   #pending = "";
   #count = 0;
+  #failures = 0;
   #options: MonkeyRunOptions = {};
 
   /** Makes a session; `color` paints the answers for a terminal. `output` of the options is replaced by the answer. */
@@ -63,6 +64,11 @@ export class MonkeyRepl {
   /** Inputs so far, oldest first; at most 1,000. */
   get history(): readonly string[] {
     return this.#history;
+  }
+
+  /** The number of inputs that ended in an error. */
+  get failures(): number {
+    return this.#failures;
   }
 
   /** Takes one line of input. Errors of programs are part of the answer; what earlier lines have defined stays. */
@@ -105,6 +111,7 @@ export class MonkeyRepl {
       if (error instanceof MonkeySyntaxError) text = error.render({ color: this.#color });
       else if (error instanceof MonkeyError) text = this.#paint(error.render(), "31");
       else throw error;
+      this.#failures++;
       return [...this.#printed, text].join("\n");
     }
   }

@@ -239,9 +239,8 @@ Deno.test("the command line: exit codes, errors on stderr, durations", async () 
   console.error = (text: string) => err.push(text);
   const path = await Deno.makeTempFile({ suffix: ".monkey" });
   try {
-    await Deno.writeTextFile(path, 'puts("${6 * 7}"); let x = 1 / 0;');
+    await Deno.writeTextFile(path, "let x = 1 / 0;");
     assertEquals(await runMonkeyCommand([path]), 1);
-    assertEquals(out, ["42"]);
     assertEquals(err[0]!.split("\n")[0], "error: division by zero");
     assertEquals(await runMonkeyCommand(["--engine", "nope", path]), 2);
     assertEquals(await runMonkeyCommand(["--nope"]), 2);

@@ -1,0 +1,254 @@
+/** JSON Patch (RFC 6902) and JSON Merge Patch (RFC 7396). */
+import { checkOptions } from "../_options.ts";
+import { setMember } from "./_builder.ts";
+import { equal } from "./equal.ts";
+import { indexOf, JsonPointer, JsonPointerError } from "./pointer.ts";
+
+/** One operation of a JSON Patch; `path` and `from` are JSON Pointers. */
+export type PatchOperation =
+  | { readonly op: "add" | "replace" | "test"; readonly path: string; readonly value: unknown }
+  | { readonly op: "remove"; readonly path: string }
+  | { readonly op: "move" | "copy"; readonly path: string; readonly from: string };
+
+/** Options of {@linkcode applyPatch}. */
+export interface PatchOptions {
+  /** The most values that all `copy` operations may create; each one can double the document. Default 1,000,000. */
+  maxCopiedNodes?: number;
+}
+
+/** A JSON Patch that cannot be applied. */
+export class JsonPatchError extends Error {
+  /** Always `"JsonPatchError"`. */
+  override readonly name = "JsonPatchError";
+  /** The cause: a malformed operation, a path that leads nowhere, a `test` that failed, or `maxCopiedNodes`. */
+  readonly code: "invalid" | "not_found" | "test_failed" | "too_large";
+  /** The index of the operation in the patch. */
+  readonly index: number;
+
+  /** Made by `applyPatch()`. */
+  constructor(code: JsonPatchError["code"], index: number, reason: string) {
+    super(`Cannot apply operation ${index} of the patch: ${reason}`);
+    this.code = code;
+    this.index = index;
+  }
+}
+
+type Members = Record<string, unknown>;
+
+/** Whether a value is a JSON object; a `JsonNumber` is not. */
+function isObject(value: unknown): value is Members {
+  if (typeof value !== "object" || value === null) return false;
+  const prototype = Object.getPrototypeOf(value);
+  return prototype === null || prototype === Object.prototype;
+}
+
+/** A deep copy; `count` is called for each value. */
+function clone(value: unknown, count?: () => void): unknown {
+  const root: Members = { value };
+  const pending: object[] = [root];
+  for (let parent; (parent = pending.pop()) !== undefined;) {
+    for (const [key, child] of Object.entries(parent)) {
+      count?.();
+      if (!Array.isArray(child) && !isObject(child)) continue;
+      const copy = Array.isArray(child) ? [...child] : { ...child };
+      setMember(parent as Members, key, copy);
+      pending.push(copy);
+    }
+  }
+  return root.value;
+}
+
+/**
+ * Applies a JSON Patch (RFC 6902) to a copy of a JSON value and returns the copy.
+ *
+ * @throws {JsonPatchError} If an operation is malformed or fails.
+ *
+ * @example
+ * ```ts
+ * import { applyPatch } from "@groundwork/std/parser/json";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(applyPatch({ a: [2] }, [{ op: "add", path: "/a/0", value: 1 }]), { a: [1, 2] });
+ * ```
+ */
+export function applyPatch(
+  value: unknown,
+  patch: readonly PatchOperation[],
+  options: PatchOptions = {},
+): unknown {
+  checkOptions(options, { maxCopiedNodes: "number" });
+  if (!Array.isArray(patch)) throw new JsonPatchError("invalid", 0, "the patch is not an array");
+  const patcher = new Patcher(clone(value), options.maxCopiedNodes ?? 1_000_000);
+  for (const operation of patch) patcher.apply(operation);
+  return patcher.root;
+}
+
+class Patcher {
+  root: unknown;
+  #copiesLeft: number;
+  #index = -1;
+
+  constructor(root: unknown, maxCopiedNodes: number) {
+    this.root = root;
+    this.#copiesLeft = maxCopiedNodes;
+  }
+
+  apply(operation: PatchOperation): void {
+    this.#index++;
+    const path = this.#pointer("path", operation?.path);
+    switch (operation.op) {
+      case "add":
+        return this.#add(path, this.#value(operation));
+      case "remove":
+        return void this.#remove(path);
+      case "replace":
+        this.#get(path);
+        this.root = path.set(this.root, this.#value(operation));
+        return;
+      case "move":
+        return this.#move(this.#pointer("from", operation.from), path);
+      case "copy":
+        return this.#add(path, this.#copy(this.#pointer("from", operation.from)));
+      case "test":
+        if (equal(this.#value(operation), this.#get(path))) return;
+        return this.#fail("test_failed", `"${path}" has another value`);
+      default:
+        this.#fail("invalid", '"op" must be add, remove, replace, move, copy or test');
+    }
+  }
+
+  #pointer(name: string, text: unknown): JsonPointer {
+    try {
+      if (typeof text === "string" && !text.startsWith("#")) return new JsonPointer(text);
+    } catch (error) {
+      if (!(error instanceof JsonPointerError)) throw error;
+    }
+    this.#fail("invalid", `"${name}" must be a JSON Pointer`);
+  }
+
+  #value({ value }: { readonly value: unknown }): unknown {
+    return value === undefined ? this.#fail("invalid", '"value" is missing') : clone(value);
+  }
+
+  #parent(path: JsonPointer): unknown[] | Members {
+    const parent = JsonPointer.from(path.tokens.slice(0, -1)).get(this.root);
+    if (Array.isArray(parent) || isObject(parent)) return parent;
+    this.#fail("not_found", `no object or array holds "${path}"`);
+  }
+
+  #get(path: JsonPointer): unknown {
+    if (path.tokens.length > 0) this.#parent(path);
+    const value = path.get(this.root);
+    return value === undefined ? this.#fail("not_found", `there is no value at "${path}"`) : value;
+  }
+
+  #add(path: JsonPointer, value: unknown): void {
+    const last = path.tokens.at(-1);
+    if (last === undefined) return void (this.root = value);
+    const parent = this.#parent(path);
+    if (!Array.isArray(parent)) return setMember(parent, last, value);
+    const index = last === "-" ? parent.length : indexOf(last);
+    if (index < 0 || index > parent.length) {
+      this.#fail("not_found", `"${path}" is outside the array`);
+    }
+    parent.splice(index, 0, value);
+  }
+
+  #remove(path: JsonPointer): unknown {
+    if (path.tokens.length === 0) this.#fail("invalid", "the whole document cannot be removed");
+    this.#get(path);
+    return path.remove(this.root);
+  }
+
+  #move(from: JsonPointer, to: JsonPointer): void {
+    if (`${to}`.startsWith(`${from}/`)) this.#fail("invalid", "a value cannot move into itself");
+    if (`${to}` === `${from}`) this.#get(from);
+    else this.#add(to, this.#remove(from));
+  }
+
+  #copy(from: JsonPointer): unknown {
+    return clone(this.#get(from), () => {
+      if (--this.#copiesLeft < 0) this.#fail("too_large", "it copies more than maxCopiedNodes");
+    });
+  }
+
+  #fail(code: JsonPatchError["code"], reason: string): never {
+    throw new JsonPatchError(code, this.#index, reason);
+  }
+}
+
+/**
+ * Makes a JSON Patch that turns one JSON value into another. Arrays are compared by position, except for the items that both
+ * end with, so one insertion or removal is one operation; the patch is not always the shortest.
+ *
+ * @example
+ * ```ts
+ * import { diff } from "@groundwork/std/parser/json";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(diff({ a: [1, 2, 3] }, { a: [1, 3] }), [{ op: "remove", path: "/a/1" }]);
+ * ```
+ */
+export function diff(before: unknown, after: unknown): PatchOperation[] {
+  const patch: PatchOperation[] = [];
+  const pending = [{ path: "", a: before, b: after }];
+  for (const { path, a, b } of pending) {
+    const children = childPairs(a, b);
+    if (children !== undefined) {
+      for (const [key, a, b] of children) {
+        pending.push({ path: path + JsonPointer.from([key]), a, b });
+      }
+    } else if (equal(a, b)) continue;
+    else if (b === undefined) patch.push({ op: "remove", path });
+    else patch.push({ op: a === undefined ? "add" : "replace", path, value: clone(b) });
+  }
+  return patch;
+}
+
+function member(object: Members, key: string): unknown {
+  return Object.hasOwn(object, key) ? object[key] : undefined;
+}
+
+/** The children of two containers of one kind, side by side; a missing one is undefined. */
+function childPairs(a: unknown, b: unknown): [string | number, unknown, unknown][] | undefined {
+  if (isObject(a) && isObject(b)) {
+    return Object.keys({ ...a, ...b }).map((key) => [key, member(a, key), member(b, key)]);
+  }
+  if (!Array.isArray(a) || !Array.isArray(b)) return undefined;
+  let [endA, endB] = [a.length, b.length];
+  while (endA !== endB && endA > 0 && endB > 0 && equal(a[endA - 1], b[endB - 1])) endA--, endB--;
+  // Each removal moves the following items down, so all removals have the same index.
+  return Array.from({ length: Math.max(endA, endB) }, (_, i) => [
+    Math.min(i, endB),
+    i < endA ? a[i] : undefined,
+    i < endB ? b[i] : undefined,
+  ]);
+}
+
+/**
+ * Applies a JSON Merge Patch (RFC 7396) to a copy of a JSON value: objects merge, `null` removes a member, and any other value
+ * replaces the old one.
+ *
+ * @example
+ * ```ts
+ * import { mergePatch } from "@groundwork/std/parser/json";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(mergePatch({ a: 1, b: { c: 2 } }, { a: null, b: { d: 3 } }), { b: { c: 2, d: 3 } });
+ * ```
+ */
+export function mergePatch(value: unknown, patch: unknown): unknown {
+  if (!isObject(patch)) return clone(patch);
+  const root = isObject(value) ? clone(value) as Members : {};
+  const pending: [Members, Members][] = [[root, patch]];
+  for (const [target, changes] of pending) {
+    for (const [key, change] of Object.entries(changes)) {
+      if (change === null) delete target[key];
+      else if (isObject(change)) {
+        if (!isObject(member(target, key))) setMember(target, key, {});
+        pending.push([target[key] as Members, change]);
+      } else if (change !== undefined) setMember(target, key, clone(change));
+    }
+  }
+  return root;
+}

@@ -1,0 +1,23 @@
+/** json-patch/json-patch-tests: every case that the suite does not disable. */
+import { assertEquals, assertThrows } from "@std/assert";
+import { existsSync } from "node:fs";
+import { applyPatch, diff, JsonPatchError } from "./patch.ts";
+
+const SUITES = Deno.env.get("GROUNDWORK_SUITES") ?? `${import.meta.dirname}/../../../shared/suites`;
+const ROOT = `${SUITES}/json/patch`;
+const ignore = !existsSync(ROOT);
+const note = ignore ? " (ignored: the suite json/patch is absent)" : "";
+
+Deno.test(`\`applyPatch()\` passes the JSON Patch suite${note}`, { ignore }, () => {
+  const cases = ["tests", "spec_tests"]
+    .flatMap((name) => JSON.parse(Deno.readTextFileSync(`${ROOT}/${name}.json`)))
+    .filter(({ disabled }) => !disabled);
+  for (const { doc, patch, expected, error, comment } of cases) {
+    if (error !== undefined) assertThrows(() => applyPatch(doc, patch), JsonPatchError, "", error);
+    else {
+      assertEquals(applyPatch(doc, patch), expected, comment);
+      assertEquals(applyPatch(doc, diff(doc, expected)), expected, comment);
+    }
+  }
+  assertEquals(cases.length, 108);
+});
