@@ -1,5 +1,5 @@
-/** Request bodies that the client compressed: RFC 9110, section 8.4. */
-import { Duplex } from "node:stream";
+/** Bodies with a content coding: RFC 9110, section 8.4. */
+import { type Duplex, pipeline, Readable } from "node:stream";
 import { createBrotliDecompress, createGunzip, createInflate } from "node:zlib";
 import { listOf } from "./_headers.ts";
 import { HttpError } from "./http_error.ts";
@@ -19,12 +19,23 @@ const ENGINES: Readonly<Record<string, () => Duplex>> = {
  * The codings to undo, in that order; none where one is not known, as the handler has to deal with such a
  * body itself.
  */
-function codingsOf(headers: Headers): string[] {
+export function codingsOf(headers: Headers): string[] {
   const codings = listOf(headers.get("content-encoding") ?? "")
     .filter((coding) => coding !== "identity");
   const isKnown = codings.length <= MAX_CODINGS &&
     codings.every((coding) => Object.hasOwn(ENGINES, coding));
   return isKnown ? codings.reverse() : [];
+}
+
+/**
+ * Undoes codings as the bytes come. Errors of any stage reach the reader, and ending early stops all of
+ * them. `Duplex.toWeb()` is no option: it throws uncaught when its reader cancels.
+ */
+export function decode(source: AsyncIterable<Uint8Array>, codings: readonly string[]): Readable {
+  return codings.reduce<Readable>(
+    (stream, coding) => pipeline(stream, ENGINES[coding]!(), () => {}),
+    Readable.from(source, { objectMode: false }),
+  );
 }
 
 /** The same request with its body unpacked, if it came compressed. */
@@ -65,21 +76,14 @@ function inflate(
   codings: readonly string[],
   maxBytes: number,
 ): ReadableStream<Uint8Array> {
-  let stream = source;
-  for (const coding of codings) {
-    const engine = Duplex.toWeb(ENGINES[coding]!()) as unknown as TransformStream<
-      Uint8Array,
-      Uint8Array
-    >;
-    stream = stream.pipeThrough(engine);
-  }
-  const reader = stream.getReader();
+  const stream = decode(source, codings);
+  const chunks = stream[Symbol.asyncIterator]();
   let size = 0;
   return new ReadableStream<Uint8Array>({
     async pull(controller) {
-      let result: ReadableStreamReadResult<Uint8Array>;
+      let result: IteratorResult<Uint8Array>;
       try {
-        result = await reader.read();
+        result = await chunks.next();
       } catch (error) {
         if (error instanceof HttpError) throw error;
         throw new HttpError(400, "Cannot unpack the request's body: it is damaged", {
@@ -89,12 +93,12 @@ function inflate(
       if (result.done) return controller.close();
       size += result.value.byteLength;
       if (size > maxBytes) {
-        reader.cancel().catch(() => {});
+        stream.destroy();
         throw new HttpError(413, "Request body too large");
       }
       // Node's buffers are parts of larger ones: a copy can be handed over.
       controller.enqueue(new Uint8Array(result.value));
     },
-    cancel: (reason) => reader.cancel(reason),
+    cancel: () => void stream.destroy(),
   }, { highWaterMark: 0 });
 }

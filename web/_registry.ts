@@ -29,9 +29,12 @@ export function pathMatcher(pattern: string): (path: string) => RouteMatch<true>
   // A malformed path throws here, and is answered with 400.
   return (path) =>
     router.match("*", path) ??
-      (path.includes("%") && /%(?:2f|5c)/i.test(path)
-        ? router.match("*", normalizePath(path.replace(/%(?:2f|5c)/gi, "/")))
-        : undefined);
+      (path.includes("%") ? router.match("*", withSlashesDecoded(path)) : undefined);
+}
+
+/** A path as a handler sees it that takes encoded slashes for slashes. */
+export function withSlashesDecoded(path: string): string {
+  return normalizePath(path.replace(/%(?:2f|5c)/gi, "/"));
 }
 
 /** The same request for another path. */

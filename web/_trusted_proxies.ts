@@ -27,7 +27,8 @@ export class TrustedProxies {
   read(peer: Deno.Addr, field: (name: string) => string | null): Forwarded | undefined {
     // A Unix socket has no address: who may use it is the file system's matter.
     if ("hostname" in peer && !this.#ranges.has(peer.hostname)) return undefined;
-    const forwarded = field("forwarded");
+    // nginx, haproxy and cloud balancers write X-Forwarded-For and pass a client's own Forwarded on.
+    const forwarded = field("x-forwarded-for") === null ? field("forwarded") : null;
     return forwarded === null ? this.#readSeparate(field) : this.#readForwarded(forwarded);
   }
 

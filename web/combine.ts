@@ -1,3 +1,4 @@
+import { withSlashesDecoded } from "./_registry.ts";
 import type { Context, Middleware, Next } from "./context.ts";
 import { Router } from "./router.ts";
 
@@ -61,7 +62,9 @@ export function every(...middleware: Middleware[]): Middleware {
   const run = (c: Context, index: number, next: Next): Promise<Response> => {
     if (index === middleware.length) return next();
     const inner = () => run(c, index + 1, next);
-    return Promise.try(() => middleware[index]!(c, inner)).then((response) => response ?? c.res);
+    return Promise.try(() => middleware[index]!(c, inner)).then((response) =>
+      c.accept(response ?? c.res)
+    );
   };
   return (c, next) => run(c, 0, next);
 }
@@ -96,5 +99,7 @@ export function except(
   }
   const router = new Router<true>({ trailingSlash: "ignore" });
   for (const pattern of [condition].flat()) router.add("*", pattern, true);
-  return (c, next) => router.match("*", c.path) === undefined ? inner(c, next) : next();
+  const isExempt = (path: string) => router.match("*", path) !== undefined;
+  return (c, next) =>
+    isExempt(c.path) && isExempt(withSlashesDecoded(c.path)) ? next() : inner(c, next);
 }

@@ -66,3 +66,21 @@ Deno.test("`ipRules()` goes by addresses and ranges", async () => {
   }];
   for (const rules of bad) assertThrows(() => ipRules(rules as never), TypeError);
 });
+
+Deno.test("`every()` hands an inner refusal to a middleware that returns nothing", async () => {
+  const app = new App().use(every(async (_, next) => void await next(), (c) => c.text("no", 403)));
+  assertEquals((await app.request("/")).status, 403);
+});
+
+Deno.test("`except()` does not exempt a path that leaves by encoded slashes", async () => {
+  const app = new App().use(except("/public/*", (c) => c.text("no", 403)));
+  app.get("/*", (c) => c.text("in"));
+  assertEquals((await app.request("/public/a%2Fb")).status, 200);
+  assertEquals((await app.request("/public/..%2Fprivate")).status, 403);
+});
+
+Deno.test("`ipRules()` behind a proxy ignores a `Forwarded` that the client wrote", async () => {
+  const app = new App({ trustedProxies: ["loopback"] }).use(ipRules({ allow: ["private"] }));
+  const headers = { forwarded: "for=10.0.0.1", "x-forwarded-for": "203.0.113.9" };
+  assertEquals((await app.request("/", { headers })).status, 403);
+});

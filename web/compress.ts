@@ -202,7 +202,9 @@ function compressStream(
     },
     async pull(controller) {
       try {
-        const { done, value } = await reader.read();
+        let { done, value } = await reader.read();
+        // An empty chunk makes no output, and a pull without output is never repeated.
+        while (value?.length === 0) ({ done, value } = await reader.read());
         if (done) {
           await new Promise<void>((resolve) => {
             compressor.once("end", resolve);
@@ -219,7 +221,7 @@ function compressStream(
       }
     },
     async cancel(reason) {
-      compressor.destroy();
+      compressor.removeAllListeners("data").destroy();
       await reader.cancel(reason);
     },
   }, { highWaterMark: 0 });

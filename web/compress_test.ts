@@ -168,3 +168,13 @@ Deno.test("`compress()` tells caches of its choice on 304 too", async () => {
   assertEquals([again.status, again.headers.get("etag")], [304, tag]);
   assertEquals(again.headers.get("vary"), "Accept-Encoding");
 });
+
+Deno.test("`compress()` goes on after empty chunks", async () => {
+  const chunks = ReadableStream.from(
+    ["a", "", "", "b"].map((text) => new TextEncoder().encode(text)),
+  );
+  const app = new App().use(compress());
+  app.get("/", (c) => c.stream(chunks, 200, { "content-type": "text/plain" }));
+  const { body } = await app.request("/", { headers: { "accept-encoding": "gzip" } });
+  assertEquals(await new Response(body!.pipeThrough(new DecompressionStream("gzip"))).text(), "ab");
+});

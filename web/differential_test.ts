@@ -1,6 +1,6 @@
 /**
  * The same seeded requests to the same handlers under `serve()` and `Deno.serve()`: every difference is
- * a fault, or stands in `KNOWN` with its reason. Some hundred requests by default, 10,000 with
+ * a fault, or stands in `KNOWN_FIELDS` with its reason. Some hundred requests by default, 10,000 with
  * `GROUNDWORK_SOAK=1`.
  */
 import { assertEquals } from "@std/assert";

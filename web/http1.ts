@@ -254,7 +254,7 @@ function serveHere(
 
 /** PEM text in part, or files in part, would else be plain HTTP or a puzzling error. */
 function checkTls(tls: TlsOptions | TlsFiles): void {
-  const known = "certFile" in tls || "keyFile" in tls
+  const known: Record<string, true> = "certFile" in tls || "keyFile" in tls
     ? { certFile: true, keyFile: true } as const
     : { cert: true, key: true } as const;
   checkOptions("serve({ tls })", tls, known);

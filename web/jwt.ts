@@ -16,6 +16,7 @@ export type JwtAlgorithm =
   | "PS512"
   | "ES256"
   | "ES384"
+  | "ES512"
   | "EdDSA";
 
 /** A key: text for HMAC, PEM text or a JWK for the others, or a `CryptoKey`. */
@@ -100,6 +101,15 @@ export interface VerifyJwtOptions {
 }
 
 const MAX_TOKEN_LENGTH = 16_384;
+const VERIFY_OPTIONS = {
+  algorithm: true,
+  key: true,
+  issuer: true,
+  audience: true,
+  clockSkewSeconds: true,
+  requiredClaims: true,
+  now: true,
+} as const;
 const encoder = new TextEncoder();
 
 interface Scheme {
@@ -121,7 +131,10 @@ function schemeOf(algorithm: JwtAlgorithm): Scheme {
       };
     case "ES":
       return {
-        key: { name: "ECDSA", namedCurve: algorithm === "ES256" ? "P-256" : "P-384" },
+        key: {
+          name: "ECDSA",
+          namedCurve: algorithm === "ES512" ? "P-521" : `P-${algorithm.slice(2)}`,
+        },
         sign: { name: "ECDSA", hash },
       };
     case "Ed":
@@ -165,7 +178,7 @@ async function importFresh(
   }
   if (algorithm.startsWith("HS")) {
     const bytes = typeof key === "string" ? encoder.encode(key) : new Uint8Array(key);
-    if (/^\s*-----BEGIN /.test(String(key))) {
+    if (Buffer.from(bytes).includes("-----BEGIN ")) {
       // Else who knows the public key could sign with it.
       throw new TypeError(`Cannot use a key pair for ${algorithm}: it needs a secret`);
     }
@@ -231,6 +244,7 @@ function decodeJson(part: string): Record<string, unknown> {
  * @throws {TypeError} If the key does not fit the algorithm, or is missing.
  */
 export async function verifyJwt(token: string, options: VerifyJwtOptions): Promise<JwtClaims> {
+  checkOptions("verifyJwt()", options, VERIFY_OPTIONS);
   checkGiven("verifyJwt()", options, ["algorithm", "key", "issuer", "audience"]);
   const algorithms: readonly string[] = [options.algorithm].flat();
   const parts = token.length > MAX_TOKEN_LENGTH ? [] : token.split(".");
@@ -385,16 +399,7 @@ export interface JwtAuthOptions extends VerifyJwtOptions {
  * @throws {TypeError} If there is no algorithm or key.
  */
 export function jwtAuth(options: JwtAuthOptions): Middleware {
-  checkOptions("jwtAuth()", options, {
-    algorithm: true,
-    key: true,
-    issuer: true,
-    audience: true,
-    clockSkewSeconds: true,
-    requiredClaims: true,
-    now: true,
-    token: true,
-  });
+  checkOptions("jwtAuth()", options, { ...VERIFY_OPTIONS, token: true });
   checkGiven("jwtAuth()", options, ["algorithm", "key", "issuer", "audience", "token"]);
   if (!options.key || !options.algorithm) {
     throw new TypeError("Cannot use jwtAuth() without an algorithm and a key");
@@ -404,14 +409,15 @@ export function jwtAuth(options: JwtAuthOptions): Middleware {
     const challenge = `Bearer realm="Restricted"${error === undefined ? "" : `, error="${error}"`}`;
     return new HttpError(401, "Unauthorized", { headers: { "www-authenticate": challenge } });
   };
-  const takeToken = options.token ??
+  const { token: customToken, ...verifyOptions } = options;
+  const takeToken = customToken ??
     ((c: Context): string | undefined =>
       /^Bearer +([\w.-]+)$/i.exec(c.req.headers.get("authorization") ?? "")?.[1]);
   return async (c, next) => {
     const token = takeToken(c);
     if (token === undefined) throw refuse();
     try {
-      c.set("jwt", await verifyJwt(token, options));
+      c.set("jwt", await verifyJwt(token, verifyOptions));
     } catch (error) {
       throw error instanceof JwtError ? refuse("invalid_token") : error;
     }

@@ -152,3 +152,21 @@ Deno.test("`jwtAuth()` answers 401 with a challenge", async () => {
     assertThrows(() => jwtAuth(options as VerifyJwtOptions), TypeError);
   }
 });
+
+Deno.test("`verifyJwt()` refuses a misspelt check, and a PEM file's bytes as a secret", async () => {
+  const options = { algorithm: "HS256", key: "a secret of 16 bytes or more" } as const;
+  const token = await signJwt({ exp: 2 ** 32 }, options);
+  await assertRejects(() => verifyJwt(token, { ...options, aud: "a" } as never), TypeError, "aud");
+  const key = new TextEncoder().encode(
+    "-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----",
+  );
+  await assertRejects(() => verifyJwt(token, { ...options, key }), TypeError, "key pair");
+});
+
+Deno.test("`verifyJwt()` takes ES512 keys on the curve P-521", async () => {
+  const scheme = { name: "ECDSA", namedCurve: "P-521" };
+  const pair = await crypto.subtle.generateKey(scheme, true, ["sign", "verify"]);
+  const token = await signJwt({ exp: 2 ** 32 }, { algorithm: "ES512", key: pair.privateKey });
+  const key = await crypto.subtle.exportKey("jwk", pair.publicKey);
+  assertEquals(await verifyJwt(token, { algorithm: "ES512", key }), { exp: 2 ** 32 });
+});

@@ -46,14 +46,14 @@ export function methodOverride(handler: Handler, options: MethodOverrideOptions 
     const type = request.headers.get("content-type") ?? "";
     if (method === null && field !== false && /^application\/x-www-form-urlencoded\b/i.test(type)) {
       // Read as a whole, and handed on: a form without files is small.
-      const lazy = asLazyRequest(request);
-      const text = await lazy.text();
+      request = asLazyRequest(request);
+      const text = await request.text();
       method = new URLSearchParams(text).get(field);
       body = text;
     }
     const wanted = method?.toUpperCase();
     if (wanted === undefined || !METHODS.has(wanted)) {
-      return await handler(body === undefined ? request : asLazyRequest(request), info);
+      return await handler(request, info);
     }
     const { url, headers, signal } = request;
     const init = { method: wanted, headers, signal, body: body ?? request.body, duplex: "half" };

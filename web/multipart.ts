@@ -6,14 +6,19 @@
  *
  * @module
  */
+import { dirname, join } from "@std/path";
 import { Buffer } from "node:buffer";
+import { absolutePath, replaceFile } from "../parser/platform.ts";
 import { trimBlanks } from "./_headers.ts";
+import { withDefaults } from "./_limits.ts";
 import { HttpError } from "./http_error.ts";
 
 /** Bounds on what a form may hold. */
 export interface MultipartLimits {
   /** The number of parts; 413 beyond. @default {1000} */
   parts: number;
+  /** The most fields of a URL-encoded form, which {@linkcode readForm} reads too. */
+  urlencodedFields: number;
   /** The headers of one part in bytes; 431 beyond. @default {16384} */
   headerBytes: number;
   /** The name of a field in UTF-16 code units; 400 beyond. @default {200} */
@@ -27,6 +32,7 @@ export interface MultipartLimits {
 /** The {@linkcode MultipartLimits} unless told otherwise. */
 export const DEFAULT_MULTIPART_LIMITS: Readonly<MultipartLimits> = {
   parts: 1_000,
+  urlencodedFields: 100_000,
   headerBytes: 16_384,
   nameLength: 200,
   fieldBytes: 1_048_576,
@@ -246,13 +252,26 @@ export class MultipartPart {
   }
 
   /**
-   * Writes the content to a file of your choice, chunk by chunk.
+   * Writes the content to a file of your choice, chunk by chunk. A failure leaves no partial file.
    *
    * @returns The number of bytes.
    * @throws {Deno.errors.AlreadyExists} If there is a file, unless `overwrite` is set.
    */
   async save(path: string | URL, options: { overwrite?: boolean } = {}): Promise<number> {
-    await Deno.writeFile(path, this.body, { createNew: !options.overwrite });
+    const target = absolutePath(path);
+    // An upload that breaks off must neither leave half a file nor destroy the one it replaces.
+    const written = options.overwrite
+      ? join(dirname(target), `.${crypto.randomUUID()}.part`)
+      : target;
+    const mode = await Deno.stat(target).then(({ mode }) => mode, () => null) ?? 0o666;
+    const file = await Deno.open(written, { write: true, createNew: true, mode });
+    try {
+      await this.body.pipeTo(file.writable);
+      if (written !== target) replaceFile(written, target);
+    } catch (error) {
+      await Deno.remove(written);
+      throw error;
+    }
     return this.#size;
   }
 
@@ -296,12 +315,12 @@ export async function* readMultipart(
   source: MultipartSource,
   limits: Partial<MultipartLimits> = {},
 ): AsyncGenerator<MultipartPart, void, void> {
-  const all = { ...DEFAULT_MULTIPART_LIMITS, ...limits };
+  const all = withDefaults("readMultipart()", DEFAULT_MULTIPART_LIMITS, limits);
   const type = source.headers.get("content-type") ?? "";
   if (!/^multipart\/form-data[ \t]*(?:;|$)/i.test(type)) {
     throw new HttpError(415, "Cannot read the form: its type is not multipart/form-data");
   }
-  const match = /;[ \t]*boundary=(?:"([^"]{1,70})"|([^;,\s"]{1,70}))/i.exec(type);
+  const match = /;[ \t]*boundary=(?:"([^"]{1,70})"|([^;, \t"]{1,70}))/i.exec(type);
   const boundary = match?.[1] ?? match?.[2];
   if (boundary === undefined) bad("its type has no boundary");
   if (source.body === null) bad("there is no body");
@@ -340,7 +359,7 @@ function parseHeaders(head: string): Headers {
   return headers;
 }
 
-const PARAMETER = /;[ \t]*([\w!#$%&'*+.^`|~-]+)[ \t]*=[ \t]*(?:"((?:[^"\\]|\\.)*)"|([^;\s"]*))/g;
+const PARAMETER = /;[ \t]*([\w!#$%&'*+.^`|~-]+)[ \t]*=[ \t]*(?:"((?:[^"\\]|\\.)*)"|([^; \t"]*))/g;
 
 /** The parameters of `Content-Disposition: form-data`. Names are UTF-8, with three characters escaped. */
 function parseDisposition(head: string): Map<string, string> {
@@ -379,8 +398,10 @@ class UrlencodedDecoder {
   /** The characters of an escape that has begun, and how many there are. */
   readonly #escape = Buffer.alloc(3);
   #escapeLength = 0;
+  #fieldsLeft: number;
 
-  constructor(form: FormData) {
+  constructor(form: FormData, maxFields: number) {
+    this.#fieldsLeft = maxFields;
     this.#form = form;
   }
 
@@ -433,6 +454,7 @@ class UrlencodedDecoder {
   }
 
   #pair(): void {
+    if (this.#fieldsLeft-- <= 0) throw new HttpError(413, "The form has too many fields");
     const text = this.#take();
     if (this.#name !== undefined) this.#form.append(this.#name, text);
     else if (text !== "") this.#form.append(text, "");
@@ -457,7 +479,8 @@ export async function readForm(
   const form = new FormData();
   const type = source.headers.get("content-type") ?? "";
   if (/^application\/x-www-form-urlencoded[ \t]*(?:;|$)/i.test(type)) {
-    const decoder = new UrlencodedDecoder(form);
+    const { urlencodedFields } = withDefaults("readForm()", DEFAULT_MULTIPART_LIMITS, limits);
+    const decoder = new UrlencodedDecoder(form, urlencodedFields);
     if (source.body !== null) { for await (const chunk of source.body) decoder.push(chunk); }
     decoder.end();
     return form;

@@ -196,3 +196,41 @@ Deno.test("What the client got wrong in a body is answered with 400, and `onErro
   await app.request("/json", { method: "POST", body: "{" });
   assertEquals(seen instanceof HttpError && seen.cause instanceof SyntaxError, true);
 });
+
+Deno.test("A handler may cancel a compressed body at any point", async () => {
+  const app = new App().post("/:bytes", async (c) => {
+    let left = Number(c.param("bytes"));
+    for await (const chunk of c.req.body!) if ((left -= chunk.length) < 0) break;
+    return c.text("enough");
+  });
+  const body = new Uint8Array(gzipSync(" ".repeat(5_000_000)));
+  for (const bytes of [1, 100_000, 4_000_000]) {
+    const init = { method: "POST", body, headers: { "content-encoding": "gzip" } };
+    assertEquals(await (await app.request(`/${bytes}`, init)).text(), "enough");
+  }
+});
+
+Deno.test("`readForm()` limits URL-encoded fields, and refuses a misspelt limit", async () => {
+  const form = () => new Response(new URLSearchParams("a=1&b=2&c=3"));
+  assertEquals((await readForm(form(), { urlencodedFields: 3 })).get("c"), "3");
+  await assertRejects(() => readForm(form(), { urlencodedFields: 2 }), HttpError, "too many");
+  await assertRejects(() => readForm(form(), { fileSize: 1 } as never), TypeError, "fileSize");
+});
+
+Deno.test("`MultipartPart.save()` leaves the folder as it was when an upload fails", async () => {
+  const folder = await Deno.makeTempDir();
+  const save = async (name: string, overwrite: boolean, content: string) => {
+    const form = new FormData();
+    form.append("file", new Blob([content]));
+    for await (const part of readMultipart(new Response(form), { partBytes: 5 })) {
+      await part.save(join(folder, name), { overwrite });
+    }
+  };
+  await save("a", true, "old");
+  await assertRejects(() => save("a", true, "too large"), HttpError);
+  await assertRejects(() => save("b", false, "too large"), HttpError);
+  await assertRejects(() => save("a", false, "new"), Deno.errors.AlreadyExists);
+  assertEquals([...Deno.readDirSync(folder)].map(({ name }) => name), ["a"]);
+  assertEquals(await Deno.readTextFile(join(folder, "a")), "old");
+  await Deno.remove(folder, { recursive: true });
+});

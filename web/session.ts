@@ -80,13 +80,13 @@ export class Session<Values extends object = Record<string, unknown>> {
   /** Sets a value. */
   set<Name extends keyof Values & string>(name: Name, value: Values[Name]): void {
     this.#content.values[name] = value;
-    if (this.#state === "same") this.#state = "changed";
+    this.#markChanged();
   }
 
   /** Removes a value. */
   delete(name: keyof Values & string): void {
     delete this.#content.values[name];
-    if (this.#state === "same") this.#state = "changed";
+    this.#markChanged();
   }
 
   /** Reads a message that the page before has left for this one. */
@@ -96,7 +96,7 @@ export class Session<Values extends object = Record<string, unknown>> {
   flash(...[name, message]: [name: string, message?: unknown]): unknown {
     if (arguments.length === 1) return this.#old[name];
     this.#content.flashes[name] = message;
-    if (this.#state === "same") this.#state = "changed";
+    this.#markChanged();
   }
 
   /**
@@ -107,7 +107,7 @@ export class Session<Values extends object = Record<string, unknown>> {
     this.#state = "rotated";
   }
 
-  /** Forgets everything: for logging out. */
+  /** Forgets everything: for logging out. Values and messages set after it start a new session. */
   destroy(): void {
     this.#content = { values: Object.create(null), flashes: Object.create(null) };
     this.#old = Object.create(null);
@@ -117,6 +117,11 @@ export class Session<Values extends object = Record<string, unknown>> {
   /** The contents, as they are kept. */
   toJSON(): unknown {
     return this.#content;
+  }
+
+  #markChanged(): void {
+    if (this.#state === "same") this.#state = "changed";
+    else if (this.#state === "destroyed") this.#state = "rotated";
   }
 }
 

@@ -23,6 +23,11 @@ function browse(options: SessionOptions) {
     c.get("session").destroy();
     return c.text("");
   });
+  app.post("/leave", (c) => {
+    c.get("session").destroy();
+    c.get("session").flash("notice", "bye");
+    return c.text("");
+  });
   app.get("/cached", (c) => {
     c.get("session").set("seen", true);
     return c.text("", 200, { "cache-control": "public, max-age=60" });
@@ -110,4 +115,14 @@ Deno.test("`MemorySessionStore` forgets what is over, and the oldest beyond its 
   store.set("c", "3", 60_000);
   store.set("d", "4", 60_000);
   assertEquals([store.get("a"), store.get("c"), store.get("d")], [undefined, "3", "4"]);
+});
+
+Deno.test("`Session.flash()` after `destroy()` starts a new session", async () => {
+  const { ask, cookie, steal } = browse({});
+  await ask("/login", "POST");
+  const old = cookie();
+  await ask("/leave", "POST");
+  assertEquals(await (await ask("/read")).json(), [null, "bye"]);
+  steal(old);
+  assertEquals(await (await ask("/read")).json(), [null, null]);
 });

@@ -115,6 +115,9 @@ export class ValidationError extends HttpError {
   }
 }
 
+/** The most issues reported for one part: a long array can have one for each element. */
+const MAX_ISSUES = 100;
+
 type Parts = Record<string, unknown>;
 
 /** Pairs as an object: one value as it is, several as a list. */
@@ -227,7 +230,8 @@ export function validate<
         valid[part] = result.value;
         continue;
       }
-      for (const { message, path } of result.issues) {
+      if (result.issues.length === 0) issues.push({ in: part, path: "", message: "invalid" });
+      for (const { message, path } of [...result.issues].slice(0, MAX_ISSUES)) {
         issues.push({ in: part, path: describePath(path), message });
       }
     }

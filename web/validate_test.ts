@@ -97,3 +97,14 @@ Deno.test("`validate()` reads forms with files, and lets errors with a status pa
   assertThrows(() => validate({ jsn: Item } as object, () => new Response()), TypeError);
   assertThrows(() => validate({ json: undefined } as never, () => new Response()), TypeError);
 });
+
+Deno.test("`validate()` refuses a failure without issues, and reports 100 at most", async () => {
+  for (const [count, reported] of [[0, 1], [500, 100]]) {
+    const issues = Array(count).fill({ message: "wrong" });
+    const query = {
+      "~standard": { version: 1, vendor: "test", validate: () => ({ issues }) },
+    } as const;
+    const response = await new App().get("/", validate({ query }, (c) => c.json({}))).request("/");
+    assertEquals([response.status, (await response.json()).errors.length], [400, reported]);
+  }
+});
