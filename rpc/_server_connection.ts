@@ -147,6 +147,8 @@ export class ServerConnection implements FrameHandler, StreamHost {
   #lastObject = 0;
   /** Methods that have not returned, including those of cancelled calls. */
   #unsettled = 0;
+  /** When the last method returned, which is when the next of a batch begins: reading the clock costs 5 % of a call. */
+  #endedMs = 0;
   /** Calls that came, until none are taken any more. */
   #taken = 0;
   #draining = false;
@@ -478,7 +480,7 @@ export class ServerConnection implements FrameHandler, StreamHost {
   #start(call: ServerCall, bound: BoundMethod): void {
     let result: unknown;
     const { intercept } = this.#host;
-    call.startMs = performance.now();
+    call.startMs = Math.max(this.#endedMs, this.channel.lastReadMs);
     call.latencies = bound.latencies;
     bound.latencies.active++;
     const before = enterContext(call);
@@ -498,6 +500,7 @@ export class ServerConnection implements FrameHandler, StreamHost {
       return;
     }
     this.#register(call);
+    this.#endedMs = performance.now();
     this.#unsettled++;
     (result as PromiseLike<unknown>).then((value) => {
       this.#unsettled--;
@@ -545,7 +548,8 @@ export class ServerConnection implements FrameHandler, StreamHost {
     this.#host.deadlines.remove(call);
     if (call.latencies !== undefined) {
       call.latencies.active--;
-      call.latencies.add(performance.now() - call.startMs, failed);
+      this.#endedMs = performance.now();
+      call.latencies.add(this.#endedMs - call.startMs, failed);
     }
     if (call.receivers !== undefined) {
       // The client need not go on sending what nobody reads.

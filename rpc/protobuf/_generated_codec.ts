@@ -209,12 +209,7 @@ export function generateDecoder(
         `case ${tag}: ${messageOr(field, read, "undefined", `${property}.push(x);`)} continue;`,
       );
       if (WIRE_TYPES[kind] === 2) continue;
-      cases.push(
-        `case ${
-          (id << 3 | 2) >>> 0
-        }: { const a = ${property}, e = r.end; r.end = r.length() + r.pos;`,
-        `while (r.pos < r.end) a.push(${read}); r.end = e; continue; }`,
-      );
+      cases.push(packedCase(field, property));
       continue;
     }
     const oneof = field.proto.oneofIndex;
@@ -248,6 +243,15 @@ return (r, g, into) => {
   return m;
 };`;
   return build<Decoder>(tools, source);
+}
+
+/** A packed list gets its final length at once: growing it costs more than reading the numbers. */
+function packedCase(field: FieldType, property: string): string {
+  return `case ${(field.number << 3 | 2) >>> 0}: { const e = r.end; r.end = r.length() + r.pos;
+        let a = ${property}, i = a.length;
+        if (i === 0) a = ${property} = new Array(r.packedCount(${WIRE_TYPES[field.type]}));
+        while (r.pos < r.end) a[i++] = ${readSource(field)};
+        r.end = e; continue; }`;
 }
 
 function readSource(field: FieldType): string {

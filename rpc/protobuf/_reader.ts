@@ -140,6 +140,15 @@ export class Reader {
     return this.lo;
   }
 
+  /** How many complete values of a wire type are left. */
+  packedCount(wireType: number): number {
+    const { buf, pos, end } = this;
+    if (wireType !== 0) return (end - pos) >>> (wireType === 1 ? 3 : 2);
+    let count = end - pos;
+    for (let at = pos; at < end; at++) count -= buf[at]! >>> 7;
+    return count;
+  }
+
   int32(): number {
     const { buf, pos } = this;
     const byte = buf[pos]!;

@@ -2,7 +2,7 @@
 /**
  * A chat on the command line.
  *
- * Usage: `deno run --allow-net --allow-read --allow-env jsr:@groundwork/std/rpc/examples/chat connect`
+ * Usage: `deno task chat connect`
  *
  * @module
  */

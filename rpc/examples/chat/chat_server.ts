@@ -2,7 +2,7 @@
 /**
  * A chat server that speaks gRPC.
  *
- * Usage: `deno run --allow-net --allow-read --allow-write jsr:@groundwork/std/rpc/examples/chat_server`
+ * Usage: `deno task chat-server`
  *
  * @module
  */
