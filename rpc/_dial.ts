@@ -1,3 +1,4 @@
+import { connectWebSocket } from "../web/mod.ts";
 import type { RpcStream } from "./_channel.ts";
 import { leaveHttp } from "./_http_stream.ts";
 import { RpcError } from "./rpc_error.ts";
@@ -5,7 +6,7 @@ import { fromWebSocket } from "./transports.ts";
 
 /** Options of a connection. */
 export interface DialOptions {
-  /** Certificates to trust besides the system's, as PEM text, for `tls:` and `https:`. */
+  /** Certificates to trust besides the system's, as PEM text, for `tls:`, `https:` and `wss:`. */
   caCerts?: string[];
 }
 
@@ -21,7 +22,10 @@ export async function dial(address: string, options: DialOptions): Promise<RpcSt
     return await Deno.connect({ transport: "unix", path });
   }
   const url = URL.parse(/^[a-z]+:\/\//i.test(address) ? address : `tcp://${address}`);
-  if (url?.protocol === "ws:" || url?.protocol === "wss:") return fromWebSocket(new WebSocket(url));
+  const tls = options.caCerts === undefined ? {} : { caCerts: options.caCerts };
+  if (url?.protocol === "ws:" || url?.protocol === "wss:") {
+    return fromWebSocket(await connectWebSocket(url, { tls, compression: false }));
+  }
   const port = Number(url?.port || DEFAULT_PORTS[url?.protocol ?? ""]);
   if (url === null || !(port > 0) || url.hostname === "") {
     throw new RpcError(
@@ -30,7 +34,6 @@ export async function dial(address: string, options: DialOptions): Promise<RpcSt
     );
   }
   const hostname = url.hostname.replace(/^\[|\]$/g, "");
-  const tls = options.caCerts === undefined ? {} : { caCerts: options.caCerts };
   const connect = async () => {
     const connection = await Deno.connect({ hostname, port });
     connection.setNoDelay(true);

@@ -83,6 +83,8 @@ Deno.test("broadcast() calls all, and the first error cancels the others", async
 
 Deno.test("race() gives the first success and cancels the others", async () => {
   await using rpc = await start(3);
+  // A call that is cancelled while it connects never reaches its server.
+  await rpc.client.broadcast("Place.name");
   rpc.places[0]!.delayMs = 10_000;
   rpc.places[1]!.fail = true;
   assertEquals(await rpc.client.race("Place.name"), "c");
@@ -133,16 +135,18 @@ Deno.test("a late call is hedged, and the loser cancelled", async () => {
     idempotent: ["Place.name"],
     hedging: { delayMs: 10, budget: { minPerSecond: 100 } },
   });
+  await rpc.client.broadcast("Place.name");
   rpc.places[0]!.delayMs = 10_000;
   assertEquals(await rpc.client.call("Place.name"), "b");
   while (rpc.places[0]!.canceled === 0) await sleep(5);
-  assertEquals(rpc.places.map((place) => place.calls), [1, 1]);
+  assertEquals(rpc.places.map((place) => place.calls), [2, 2]);
 });
 
 Deno.test("an endpoint that can't be reached rests, and comes back", async () => {
+  let nowMs = 0;
   await using rpc = await start(1, {
     retries: 0,
-    circuitBreaker: { failures: 2, openMs: 100 },
+    circuitBreaker: { failures: 2, openMs: 100, now: () => nowMs },
   });
   const { port } = rpc.servers[0]!;
   await rpc.servers[0]!.close();
@@ -150,7 +154,7 @@ Deno.test("an endpoint that can't be reached rests, and comes back", async () =>
   await assertRejects(() => rpc.client.call("Place.name"), RpcError, "all endpoints rest");
   assertEquals(rpc.client.endpoints, []);
   await using _again = await RpcServer.start({ port, services: { Place: new Place("z") } });
-  while (rpc.client.endpoints.length === 0) await sleep(10);
+  nowMs = 100;
   assertEquals(await rpc.client.call("Place.name"), "z");
 });
 

@@ -124,14 +124,17 @@ Deno.test("random frames end a connection or get an error, and harm no other", a
 });
 
 Deno.test("a half handshake and silence are cut off after their time", async () => {
-  await using rpc = await start({ limits: { handshakeTimeoutMs: 50 } });
-  assertEquals(await exchange(rpc.server, HELLO.subarray(0, 6)), new Uint8Array());
-  assertEquals(await exchange(rpc.server), new Uint8Array());
-  assertEquals(await rpc.client.call("Echo.same", [1]), 1);
+  await using server = await RpcServer.start({ services, limits: { handshakeTimeoutMs: 50 } });
+  // In process, so that its own handshake is in time on a busy machine.
+  await using client = await RpcClient.connect(server);
+  assertEquals(await exchange(server, HELLO.subarray(0, 6)), new Uint8Array());
+  assertEquals(await exchange(server), new Uint8Array());
+  assertEquals(server.stats().connections, 1);
+  assertEquals(await client.call("Echo.same", [1]), 1);
 });
 
 Deno.test("a client that does not reply is cut off, one that does stays", async () => {
-  await using rpc = await start({ limits: { keepAliveMs: 60 } });
+  await using rpc = await start({ limits: { keepAliveMs: 1_000 } });
   await exchange(rpc.server, HELLO);
   assertEquals(rpc.server.stats().connections, 1);
   assertEquals(await rpc.client.call("Echo.same", [1]), 1);
@@ -238,12 +241,23 @@ Deno.test("values that a codec can't write fail their call, in either direction"
 Deno.test("idle connections cost little, and calls beside them work", async () => {
   const count = Deno.env.get("GROUNDWORK_SOAK") === undefined ? 300 : 10_000;
   await using rpc = await start();
-  const idle = await Promise.all(
-    Array.from({ length: count }, () => Deno.connect({ port: rpc.server.port })),
-  );
-  for (const connection of idle) await connection.write(HELLO);
+  // In a process of their own: both ends together would need 20,000 descriptors.
+  const script = `for (let i = 0; i < ${count}; i++) {
+    const connection = await Deno.connect({ hostname: "127.0.0.1", port: ${rpc.server.port} });
+    await connection.write(new Uint8Array([${HELLO}]));
+    await connection.read(new Uint8Array(64));
+  }
+  console.log("connected");
+  await Deno.stdin.read(new Uint8Array(1));`;
+  const idle = new Deno.Command(Deno.execPath(), {
+    args: ["eval", "--no-config", script],
+    stdin: "piped",
+    stdout: "piped",
+  }).spawn();
+  for await (const _ of idle.stdout) break;
   const calls = Array.from({ length: 1_000 }, (_, i) => rpc.client.call("Echo.same", [i]));
   assertEquals((await Promise.all(calls)).length, 1_000);
   assertEquals(rpc.server.stats().connections, count + 1);
-  for (const connection of idle) connection.close();
+  await idle.stdin.close();
+  assert((await idle.status).success);
 });

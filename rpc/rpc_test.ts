@@ -1,5 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
-import { type Handler, serve } from "../web/mod.ts";
+import { connectWebSocket, type Handler, serve } from "../web/mod.ts";
 import {
   callContext,
   cborCodec,
@@ -230,13 +230,13 @@ Deno.test("the time for a call is limited by the client and by the server, and t
   await using rpc = await start({ limits: { handleTimeoutMs: 200 } });
   const hasty = rpc.client.service<Arith>("Arith", { timeoutMs: 20 });
   const error = await assertRejects(
-    () => hasty.sleep(2_000),
+    () => hasty.sleep(600_000),
     RpcError,
     "Arith.sleep took too long",
   );
   assertEquals(error.code, "timeout");
   assertEquals((await rpc.local.aborted.promise as RpcError).name, "RpcError");
-  const byServer = await assertRejects(() => rpc.remote.sleep(2_000), RpcError);
+  const byServer = await assertRejects(() => rpc.remote.sleep(600_000), RpcError);
   assertEquals(byServer.code, "timeout");
   assertEquals(await rpc.remote.multiply({ a: 1, b: 1 }), 1);
 });
@@ -272,7 +272,7 @@ Deno.test("connecting takes no longer than its time, and says why it failed", as
 Deno.test("a call is cancelled by a signal or by itself, and its late result is dropped", async () => {
   await using rpc = await start();
   const controller = new AbortController();
-  const call = rpc.client.call("Arith.sleep", [30], { signal: controller.signal });
+  const call = rpc.client.call("Arith.sleep", [600_000], { signal: controller.signal });
   controller.abort(new Error("enough"));
   await assertRejects(() => call, Error, "enough");
   assertEquals((await rpc.local.aborted.promise as RpcError).code, "canceled");
@@ -432,6 +432,7 @@ Deno.test("calls go over Unix sockets, HTTP, WebSockets and between threads", as
     server,
     `${http}/_rpc_`,
     `http://127.0.0.1:${upgrades.addr.port}`,
+    `ws://127.0.0.1:${upgrades.addr.port}/_rpc_`,
     `ws://127.0.0.1:${deno.addr.port}/_rpc_`,
   ];
   for (const url of targets) {
@@ -447,9 +448,17 @@ Deno.test("calls go over Unix sockets, HTTP, WebSockets and between threads", as
     "HTTP/1.1 200 OK",
   );
   await assertRejects(
-    () => RpcClient.connect(`ws://127.0.0.1:${upgrades.addr.port}/_rpc_`),
+    () => RpcClient.connect(`ws://127.0.0.1:${upgrades.addr.port}/other`),
     RpcError,
   );
+  for (const { addr } of [upgrades, deno]) {
+    const headers = { origin: "https://other.example" };
+    await assertRejects(
+      () => connectWebSocket(`ws://127.0.0.1:${addr.port}/_rpc_`, { headers }),
+      Error,
+      "403",
+    );
+  }
   const { port1, port2 } = new MessageChannel();
   const served = server.serve(fromMessagePort(port2));
   {
@@ -483,7 +492,7 @@ Deno.test("the debug page lists services, methods and calls, and escapes names",
 Deno.test("a lost connection fails the calls that run, and the next one connects again", async () => {
   const rpc = await start();
   const { port, url } = rpc.server;
-  const running = rpc.remote.sleep(5_000);
+  const running = rpc.remote.sleep(600_000);
   const lost = assertRejects(() => running, RpcError);
   rpc.server.close();
   await sleep(5);

@@ -17,8 +17,9 @@ Deno.test({
       tls,
       services: { Echo: { same: (x: unknown) => x } },
     });
-    const web = serve({ port: 0, tls, connect: server.fetch }, () => new Response("hello"));
-    for (const url of [server.url, `https://localhost:${web.addr.port}/_rpc_`]) {
+    const web = serve({ port: 0, tls, connect: server.fetch }, server.fetch);
+    const place = `localhost:${web.addr.port}/_rpc_`;
+    for (const url of [server.url, `https://${place}`, `wss://${place}`]) {
       await using client = await RpcClient.connect(url, { caCerts: [ca] });
       const big = new Uint8Array(500_000).fill(3);
       assertEquals(await client.call("Echo.same", [big]), big);

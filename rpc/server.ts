@@ -1,4 +1,4 @@
-import { type ConnectionInfo, ListenError } from "../web/mod.ts";
+import { type ConnectionInfo, ListenError, upgradeWebSocket } from "../web/mod.ts";
 import { debugPage } from "./_debug_page.ts";
 import { Deadlines } from "./_deadlines.ts";
 import { UPGRADE_NAME } from "./_http_stream.ts";
@@ -335,14 +335,18 @@ export class RpcServer implements AsyncDisposable {
         await this.serve(connection, info.remoteAddr);
       });
     }
+    if (upgrade === "websocket" && info?.upgrade !== undefined) {
+      return upgradeWebSocket(
+        request,
+        info,
+        (socket) => this.serve(fromWebSocket(socket), info.remoteAddr),
+      );
+    }
+    // Under Deno.serve.
     if (upgrade === "websocket") {
       const origin = request.headers.get("origin");
       if (origin !== null && URL.parse(origin)?.host !== request.headers.get("host")) {
         return new Response("This origin may not connect\n", { status: 403 });
-      }
-      // Only Deno.serve makes requests that this can upgrade; our own server hands over the connection above.
-      if (info?.upgrade !== undefined) {
-        return new Response("No WebSocket here: connect to the http address\n", { status: 501 });
       }
       // The address is gone once the request is upgraded.
       const remoteAddr = info?.remoteAddr;

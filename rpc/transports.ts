@@ -1,10 +1,16 @@
+import type { WebSocketConnection } from "../web/mod.ts";
 import type { RpcStream } from "./_channel.ts";
 
 /** Bytes that a WebSocket may hold before writing waits. */
 const BUFFER_BYTES = 1_048_576;
+/** The largest message that is sent; peers and proxies limit their size. */
+const MESSAGE_BYTES = 1_048_576;
+/** Unread input at which a platform WebSocket is closed: it has no way to slow its peer down. */
+const MAX_UNREAD_BYTES = 268_435_456;
 
 /** Chunks that come by themselves, read as a stream. */
 class ChunkStream implements RpcStream {
+  unreadBytes = 0;
   readonly #chunks: Uint8Array[] = [];
   readonly #send: (bytes: Uint8Array<ArrayBuffer>) => Promise<void> | void;
   readonly #end: () => void;
@@ -18,7 +24,8 @@ class ChunkStream implements RpcStream {
   }
 
   push(chunk: Uint8Array): void {
-    if (chunk.length === 0) return;
+    if (chunk.length === 0 || this.#closed) return;
+    this.unreadBytes += chunk.length;
     this.#chunks.push(chunk);
     this.#wake?.();
   }
@@ -47,13 +54,15 @@ class ChunkStream implements RpcStream {
       }
     }
     this.#chunks.splice(0, used);
+    this.unreadBytes -= at;
     return at;
   }
 
-  async write(bytes: Uint8Array): Promise<void> {
+  async write(bytes: Uint8Array): Promise<number> {
     if (this.#ended) throw new Deno.errors.BrokenPipe("The other end is gone");
     // The buffer is used again once this returns.
-    await this.#send(bytes.slice());
+    await this.#send(bytes.slice(0, MESSAGE_BYTES));
+    return Math.min(bytes.length, MESSAGE_BYTES);
   }
 
   close(): void {
@@ -98,8 +107,33 @@ export function fromMessagePort(port: MessagePort | Worker): RpcStream {
   return stream;
 }
 
-/** A stream over a WebSocket that is open or opening. The socket belongs to the stream then. */
-export function fromWebSocket(socket: WebSocket): RpcStream {
+/** A stream over a WebSocket of `web`, or one of the platform that is open or opening. The socket belongs to the stream then. */
+export function fromWebSocket(socket: WebSocketConnection | WebSocket): RpcStream {
+  if (!("receive" in socket)) return fromPlatformWebSocket(socket);
+  let rest: Uint8Array = new Uint8Array(0);
+  return {
+    async read(buffer) {
+      while (rest.length === 0) {
+        const message = await socket.receive();
+        if (!(message instanceof Uint8Array)) return null;
+        rest = message;
+      }
+      const count = Math.min(rest.length, buffer.length);
+      buffer.set(rest.subarray(0, count));
+      rest = rest.subarray(count);
+      return count;
+    },
+    async write(bytes) {
+      const message = bytes.subarray(0, MESSAGE_BYTES);
+      if (!socket.send(message)) throw new Deno.errors.BrokenPipe("The WebSocket was closed");
+      await socket.drain();
+      return message.length;
+    },
+    close: () => void socket.close(),
+  };
+}
+
+function fromPlatformWebSocket(socket: WebSocket): RpcStream {
   socket.binaryType = "arraybuffer";
   const opened = Promise.withResolvers<void>();
   const stream = new ChunkStream(
@@ -116,6 +150,7 @@ export function fromWebSocket(socket: WebSocket): RpcStream {
   socket.addEventListener("open", () => opened.resolve());
   socket.addEventListener("message", ({ data }) => {
     if (data instanceof ArrayBuffer) stream.push(new Uint8Array(data));
+    if (stream.unreadBytes > MAX_UNREAD_BYTES) stream.close();
   });
   socket.addEventListener("close", () => {
     opened.reject(new Deno.errors.ConnectionRefused("The WebSocket was closed"));

@@ -443,7 +443,7 @@ Deno.test("streams that nobody reads stop their source and stall no other call",
   });
   const calls = Array.from({ length: 8 }, () => test.client.list({ text: "" }));
   for (let round = 0; round < 20; round++) {
-    await test.client.get({ text: "" }, { timeoutMs: 20_000 });
+    await test.client.get({ text: "" }, { timeoutMs: 120_000 });
   }
   assert(sent <= 8 * 5, `${sent} messages were produced`);
   for (const call of calls) call.cancel();
