@@ -3,84 +3,45 @@
  * git URL, and as a clone that Deno imports. Runs an example a module on Deno and on Node.js, and the
  * stack with all its pages.
  */
+import { assertStringIncludes } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
-import { ROOT } from "./_project.ts";
+import { checkPages, checkWorkers, EXAMPLES, run, withStack } from "./_installed.ts";
+import { readConfig, ROOT } from "./_project.ts";
 
 const NODE_VERSIONS = ["20", "22"];
-const EXAMPLES = join(ROOT, ".ci", "install_examples.mjs");
+const DENO_RUN = [Deno.execPath(), "run", "-A"];
 const suffix = Deno.build.os === "windows" ? ".cmd" : "";
+const config = readConfig();
+const specifiers = Object.keys(config.exports).map((name) => config.name + name.slice(1));
 
-/** Runs a program and returns what it printed; an error shows that. */
-async function run(cwd: string, program: string, ...args: string[]): Promise<string> {
-  const { success, stdout, stderr } = await new Deno.Command(program, {
-    args,
-    cwd,
-    stdin: "null",
-    env: { NO_COLOR: "1" },
-  }).output();
-  const text = new TextDecoder().decode(stdout);
-  if (success) return text;
-  throw new Error(
-    `${program} ${args.join(" ")} failed:\n${text}${new TextDecoder().decode(stderr)}`,
-  );
-}
-
-/** Starts the stack from an installed package, and asks for every page that its menu names. */
-async function runStack(folder: string): Promise<number> {
-  const ports = ["--port=0", "--files-port=0", "--redis-port=0"];
-  const stack = new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", "npm:@groundwork/std/cloud/cli", "start", ...ports],
-    cwd: folder,
-    stdout: "piped",
-    stderr: "inherit",
-    env: { NO_COLOR: "1" },
-  }).spawn();
-  const lines = stack.stdout.pipeThrough(new TextDecoderStream()).getReader();
-  try {
-    let printed = "";
-    let url: string | undefined;
-    while (url === undefined) {
-      const { done, value } = await lines.read();
-      if (done) throw new Error(`The stack ended:\n${printed}`);
-      printed += value;
-      url = /http:\/\/127\.0\.0\.1:\d+\//.exec(printed)?.[0];
-    }
-    const page = await (await fetch(url)).text();
-    const paths = [...page.matchAll(/href="(\/[a-z]+)"/g)].map((match) => match[1]!);
-    if (paths.length === 0) throw new Error(`The console's menu names no page:\n${page}`);
-    for (const path of new Set(paths)) {
-      const response = await fetch(new URL(path, url));
-      await response.body?.cancel();
-      if (!response.ok) throw new Error(`${path} of the console gives ${response.status}`);
-    }
-    return new Set(paths).size;
-  } finally {
-    stack.kill("SIGTERM");
-    while (!(await lines.read()).done);
-    await stack.status;
+async function installAndUse(folder: string, source: string): Promise<void> {
+  await run(folder, [`npm${suffix}`, "install", source]);
+  await Deno.copyFile(EXAMPLES, join(folder, "examples.mjs"));
+  const examples = ["examples.mjs", ...specifiers];
+  await run(folder, [...DENO_RUN, ...examples]);
+  for (const version of NODE_VERSIONS) {
+    await run(folder, [`npx${suffix}`, "-y", "-p", `node@${version}`, "node", ...examples]);
   }
+  console.log(`ok     the examples on Deno and Node.js ${NODE_VERSIONS.join(" and ")}`);
+  for (const cli of specifiers.filter((name) => name.endsWith("/cli"))) {
+    const expected = cli.includes("/git/") ? "git version" : config.version;
+    assertStringIncludes(await run(folder, [...DENO_RUN, `npm:${cli}`, "--version"]), expected);
+  }
+  await withStack(folder, [`npm:${config.name}/cloud/cli`], async (url) => {
+    await checkPages(url);
+    await checkWorkers(url);
+  });
+  console.log("ok     the command lines, and the stack with its pages and workers");
 }
 
 async function fromTarball(folder: string): Promise<void> {
   const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
-  await run(ROOT, Deno.execPath(), "run", "-A", ...std, ".ci/pack.ts", ...std);
-  const { version } = JSON.parse(await Deno.readTextFile(join(ROOT, "deno.json")));
-  await run(folder, `npm${suffix}`, "install", join(ROOT, `groundwork-std-${version}.tgz`));
-  await Deno.copyFile(EXAMPLES, join(folder, "examples.mjs"));
-  console.log(await run(folder, Deno.execPath(), "run", "-A", "examples.mjs"));
-  for (const version of NODE_VERSIONS) {
-    const node = ["-y", "-p", `node@${version}`, "node"];
-    await run(folder, `npx${suffix}`, ...node, "examples.mjs");
-    console.log(`ok     the same on Node.js ${version}`);
-  }
-  console.log(`ok     the stack, with ${await runStack(folder)} pages`);
+  await run(ROOT, [...DENO_RUN, ...std, ".ci/pack.ts", ...std]);
+  await installAndUse(folder, join(ROOT, `groundwork-std-${config.version}.tgz`));
 }
 
-async function fromGit(folder: string): Promise<void> {
-  const url = `git+${toFileUrl(ROOT).href.replace(/\/$/, "")}`;
-  await run(folder, `npm${suffix}`, "install", url);
-  await Deno.copyFile(EXAMPLES, join(folder, "examples.mjs"));
-  await run(folder, Deno.execPath(), "run", "-A", "examples.mjs");
+function fromGit(folder: string): Promise<void> {
+  return installAndUse(folder, `git+${toFileUrl(ROOT).href.replace(/\/$/, "")}`);
 }
 
 async function fromClone(folder: string): Promise<void> {
@@ -89,7 +50,7 @@ async function fromClone(folder: string): Promise<void> {
     'import { parse } from "@groundwork/std/parser/json";\nconsole.log(parse("[1, 2]"));\n',
   );
   const map = join(ROOT, ".ci", "std_npm.json");
-  const printed = await run(folder, Deno.execPath(), "run", `--import-map=${map}`, "main.ts");
+  const printed = await run(folder, [...DENO_RUN, `--import-map=${map}`, "main.ts"]);
   if (printed.trim() !== "[ 1, 2 ]") throw new Error(`The clone's parser printed ${printed}`);
 }
 

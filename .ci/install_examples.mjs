@@ -1,22 +1,16 @@
-/** One small program a module, for Deno and Node.js alike, as somebody writes it who installed the package. */
+/**
+ * One small program a module, for Deno and Node.js alike, as somebody writes it who
+ * installed the package. Writes into the working directory; the arguments are all exports.
+ */
 import assert from "node:assert/strict";
-import { mkdtemp, rm } from "node:fs/promises";
-import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 
 const hasSqlite = process.getBuiltinModule?.("node:sqlite") !== undefined;
-const folder = await mkdtemp(join(tmpdir(), "groundwork-install-"));
-const load = (name) => import(name === "" ? "@groundwork/std" : `@groundwork/std/${name}`);
+const folder = `data-${process.pid}`;
+const load = (name) => import(`@groundwork/std/${name}`);
 
 const examples = {
-  async ""() {
-    assert.ok(Object.keys(await load("")).length > 0);
-  },
-  async parser() {
-    const { Lexer } = await load("parser");
-    assert.equal(typeof Lexer, "function");
-  },
   async "parser/json"() {
     const { edit, JsonPath, parse } = await load("parser/json");
     const store = parse('{"books": [{"title": "Go", "price": 20}, {"title": "C", "price": 30}]}');
@@ -35,11 +29,17 @@ const examples = {
   async "cache/redis"() {
     const { RedisServer } = await load("cache/redis");
     const { RedisClient } = await load("cache/redis_client");
-    const server = await RedisServer.start({ port: 0 });
-    const redis = await RedisClient.connect(`redis://127.0.0.1:${server.port}`);
-    assert.deepEqual(await Promise.all([redis.set("a", "hello"), redis.get("a")]), [true, "hello"]);
-    redis.close();
-    await server.close();
+    for (const expected of [1, 2]) {
+      const server = await RedisServer.start({
+        port: 0,
+        dir: join(folder, "redis"),
+        aof: "appendonly.aof",
+      });
+      const redis = await RedisClient.connect(`redis://127.0.0.1:${server.port}`);
+      assert.equal(await redis.incr("starts"), expected);
+      await redis.close();
+      await server.close();
+    }
   },
   async kv() {
     const { Database } = await load("kv");
@@ -48,6 +48,7 @@ const examples = {
       const visits = db.namespace("visits", { keyEncoding: "utf8", valueEncoding: "utf8" });
       assert.equal(await visits.get("ada"), expected);
       await visits.put("ada", "1");
+      await db.compactRange();
       await db.close();
     }
   },
@@ -65,10 +66,6 @@ const examples = {
     );
     await db.close();
   },
-  async "orm/postgres"() {
-    const { PostgresPool } = await load("orm/postgres");
-    assert.equal(typeof PostgresPool, "function");
-  },
   async web() {
     const { App, serve } = await load("web");
     const app = new App();
@@ -79,27 +76,68 @@ const examples = {
     await server.shutdown();
   },
   async git() {
-    const { MemoryRepository, Repository } = await load("git");
+    const { MemoryRepository } = await load("git");
     const repository = MemoryRepository.init();
     repository.add("hello.txt", new TextEncoder().encode("Hello, World!\n"));
     repository.commit({ author: "Ada <ada@example.com> 0 +0000", message: "First\n" });
     const messages = [];
     for await (const { commit } of repository.log()) messages.push(commit.message);
     assert.deepEqual(messages, ["First\n"]);
-    assert.equal(typeof Repository.open, "function");
   },
-  async "rpc/protobuf"() {
-    assert.ok(Object.keys(await load("rpc/protobuf")).length > 0);
+  async "git, on disk"() {
+    const { Repository } = await load("git");
+    const path = join(folder, "repository.git");
+    const created = Repository.init(path, { bare: true });
+    const newId = created.objects.write("blob", new TextEncoder().encode("Hello, World!\n"));
+    created.refs.update({ name: "refs/tags/hello", newId });
+    created.close();
+    const opened = Repository.open(path);
+    assert.equal(opened.refs.id("refs/tags/hello"), "8ab686eafeb1f44702738c8b0f24f2567c36da6d");
+    assert.ok(opened.objects.has(newId));
+    opened.close();
+  },
+  async rpc() {
+    const { RpcClient, RpcServer } = await load("rpc");
+    const server = await RpcServer.start({
+      port: 0,
+      services: { Arith: { square: (x) => x * x } },
+    });
+    const client = await RpcClient.connect(server.url);
+    assert.equal(await client.service("Arith").square(7), 49);
+    await client.close();
+    await server.close();
   },
   async "rpc/grpc"() {
-    assert.equal(typeof (await load("rpc/grpc")).GrpcServer, "function");
+    const { grpcClient, GrpcServer } = await load("rpc/grpc");
+    const { parseProto } = await load("rpc/protobuf");
+    const { Rooms } = await parseProto(`syntax = "proto3";
+      message Room { string name = 1; } service Rooms { rpc Get(Room) returns (Room); }`);
+    const server = await new GrpcServer().add(Rooms, { get: (call) => call.request }).start({
+      port: 0,
+    });
+    const rooms = grpcClient(Rooms, `127.0.0.1:${server.port}`);
+    assert.equal((await rooms.get({ name: "general" })).name, "general");
+    await rooms[Symbol.asyncDispose]();
+    await server.close();
   },
   async raft() {
-    assert.equal(typeof (await load("raft")).RaftCore, "function");
+    const { EtcdServer } = await load("raft/etcd");
+    const { EtcdClient } = await load("raft/client");
+    for (const expected of [undefined, "green"]) {
+      const server = await EtcdServer.start({ port: 0, dataDir: join(folder, "etcd") });
+      const client = await EtcdClient.connect(`127.0.0.1:${server.port}`);
+      assert.equal((await client.get("colour"))?.text(), expected);
+      await client.put("colour", "green");
+      await client.close();
+      await server.close();
+    }
   },
-  async "cloud, which needs Deno"() {
-    if (globalThis.Deno) assert.equal(typeof (await load("cloud")).Stack, "function");
-    else await assert.rejects(load("cloud"), /needs Deno/);
+  async "every export loads, or says that it needs Deno"() {
+    for (const name of process.argv.slice(2)) {
+      await import(name).catch((error) => {
+        if (globalThis.Deno || !/needs Deno/.test(error.message)) throw error;
+      });
+    }
   },
 };
 
@@ -107,11 +145,10 @@ let failed = 0;
 for (const [name, run] of Object.entries(examples)) {
   try {
     await run();
-    console.log(`ok     ${name || "."}`);
+    console.log(`ok     ${name}`);
   } catch (error) {
     failed++;
-    console.log(`FAILED ${name || "."}: ${error.stack}`);
+    console.log(`FAILED ${name}: ${error.stack}`);
   }
 }
-await rm(folder, { recursive: true });
 process.exit(failed === 0 ? 0 : 1);

@@ -1,0 +1,82 @@
+/** What is tried on a copy of the package, however it was installed: the examples and the stack. */
+import { assert, assertStringIncludes } from "@std/assert";
+import { join } from "@std/path";
+import { ROOT } from "./_project.ts";
+
+export const EXAMPLES: string = join(ROOT, ".ci", "install_examples.mjs");
+
+type Environment = Record<string, string>;
+
+/** Runs a program and returns what it printed; an error shows that. */
+export async function run(
+  cwd: string,
+  [program, ...args]: string[],
+  env: Environment = {},
+): Promise<string> {
+  const { success, stdout, stderr } = await new Deno.Command(program!, {
+    args,
+    cwd,
+    stdin: "null",
+    env: { NO_COLOR: "1", ...env },
+  }).output();
+  const text = new TextDecoder().decode(stdout);
+  if (success) return text;
+  throw new Error(
+    `${program} ${args.join(" ")} failed:\n${text}${new TextDecoder().decode(stderr)}`,
+  );
+}
+
+/** Runs the stack by these arguments of `deno run -A` while `use` has its console's URL. */
+export async function withStack(
+  cwd: string,
+  program: string[],
+  use: (url: string) => Promise<void>,
+  env: Environment = {},
+): Promise<void> {
+  const stack = new Deno.Command(Deno.execPath(), {
+    args: ["run", "-A", ...program, "start", "--port=0", "--files-port=0", "--redis-port=0"],
+    cwd,
+    stdout: "piped",
+    stderr: "inherit",
+    env: { NO_COLOR: "1", ...env },
+  }).spawn();
+  const output = stack.stdout.pipeThrough(new TextDecoderStream()).getReader();
+  let printed = "";
+  let url: string | undefined;
+  try {
+    while (url === undefined) {
+      const { done, value } = await output.read();
+      if (done) throw new Error(`The stack ended:\n${printed}`);
+      printed += value;
+      url = /console\s.*?(http:\S+\/)/.exec(printed)?.[1];
+    }
+    await use(url);
+  } finally {
+    if (url !== undefined) stack.kill("SIGTERM");
+    while (!(await output.read()).done);
+    await stack.status;
+  }
+}
+
+/** Requests every page that the console's menu names. */
+export async function checkPages(url: string): Promise<void> {
+  const page = await (await fetch(url)).text();
+  const paths = [...page.matchAll(/href="(\/[a-z]+)"/g)].map((match) => match[1]!);
+  assert(paths.length > 0, `The console's menu names no page:\n${page}`);
+  for (const path of new Set([...paths, "/healthz"])) {
+    const response = await fetch(new URL(path, url));
+    await response.body?.cancel();
+    assert(response.ok, `${path} of the console gives ${response.status}`);
+  }
+}
+
+/** Uses the pages that start a thread or a process from a file of the package. */
+export async function checkWorkers(url: string): Promise<void> {
+  const post = async (path: string, body: BodyInit): Promise<string> =>
+    await (await fetch(url + path, { method: "POST", body })).text();
+  assertStringIncludes(
+    await post("orm", new URLSearchParams({ statement: "SELECT 1111 * 1111" })),
+    "1234321",
+  );
+  assertStringIncludes(await post("playground/monkey", "1111 * 1111"), "1234321");
+}
