@@ -12,6 +12,7 @@ const DEFAULT_PORTS = {
   "files-port": 8001,
   "redis-port": 6379,
   "grpc-port": 50_051,
+  "etcd-port": 2_379,
 } as const;
 
 type Options = Readonly<Record<typeof START_OPTIONS[number], string | undefined>>;
@@ -48,7 +49,7 @@ export function formatInstallation(given: Options): string {
     "--host",
     host,
   ];
-  const ports = (["port", "files-port", "redis-port", "grpc-port"] as const).map((name) =>
+  const ports = (Object.keys(DEFAULT_PORTS) as (keyof typeof DEFAULT_PORTS)[]).map((name) =>
     given[name] ?? DEFAULT_PORTS[name]
   );
   const start = [

@@ -18,6 +18,8 @@ export interface StartArguments {
   redisPort: number | undefined;
   /** Port of gRPC and the registry, if asked for. */
   grpcPort?: number;
+  /** Port of the replicated store, if asked for. */
+  etcdPort?: number;
   /** Address to listen on. */
   hostname: string;
   /** Folder for what is kept. */
@@ -44,6 +46,7 @@ export const START_OPTIONS = [
   "files-port",
   "redis-port",
   "grpc-port",
+  "etcd-port",
   "host",
   "data",
   "password",
@@ -71,6 +74,7 @@ export function parseStart(args: readonly string[]): StartArguments | "help" | "
   const seconds = readNumber("stop-timeout", text["stop-timeout"], 1, 86_400);
   const options = {
     grpcPort: readPort("grpc-port", text["grpc-port"]),
+    etcdPort: readPort("etcd-port", text["etcd-port"]),
     password,
     passwordFile,
     publicUrl: text["public-url"],

@@ -72,12 +72,13 @@ function createStack(
   }
 }
 
-function servicesOf({ port, filesPort, redisPort, grpcPort }: StartArguments): Service[] {
+function servicesOf({ port, filesPort, redisPort, grpcPort, etcdPort }: StartArguments): Service[] {
   return defaultServices({
     ...(port === undefined ? {} : { port }),
     ...(filesPort === undefined ? {} : { filesPort }),
     ...(redisPort === undefined ? {} : { redisPort }),
     ...(grpcPort === undefined ? {} : { grpcPort }),
+    ...(etcdPort === undefined ? {} : { etcdPort }),
   });
 }
 

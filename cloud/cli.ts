@@ -35,6 +35,7 @@ Options of start:
   --files-port <number>   Port of the file host.               [default: 8001]
   --redis-port <number>   Port of the Redis server.            [default: 6379]
   --grpc-port <number>    Port of gRPC and the registry.       [default: 50051]
+  --etcd-port <number>    Port of the replicated store.        [default: 2379]
                           0 stands for any. A folder's first start takes the
                           next free port where a default is taken; from then on
                           the folder keeps its ports.

@@ -101,7 +101,10 @@ Deno.test("a running stack is looked at, reloaded, backed up and stopped by othe
     assertEquals(logs.stdout.split("\n").length, 2, logs.stdout);
     assertMatch(backup.stderr, /^Backup written to .*a\.tar\.gz: [\d.]+ kiB\n$/i);
     const restore = await run(["restore", `${folder}/a.tar.gz`, "--data", `${folder}/b`]);
-    assertMatch(restore.stderr, /^Restored files, redis, kv, orm, git, rpc to .*; all checked\n$/);
+    assertMatch(
+      restore.stderr,
+      /^Restored files, redis, kv, orm, git, rpc, raft to .*; all checked\n$/,
+    );
     const again = await run(["restore", `${folder}/a.tar.gz`, "--data", `${folder}/b`]);
     assertEquals(again.code, 1);
     assertStringIncludes(again.stderr, "it is not empty");

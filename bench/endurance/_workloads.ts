@@ -45,7 +45,7 @@ export async function createWorkloads(
   const sql = (statement: string) => request(`${urls.console}orm`, { statement });
   await sql("CREATE TABLE endurance (id INTEGER PRIMARY KEY, value TEXT)");
   await git(".", "init", "-q", workTree);
-  const pages = ["", "redis", "kv", "orm", "git", "rpc", "metrics"];
+  const pages = ["", "redis", "kv", "orm", "git", "rpc", "raft", "metrics"];
   return [
     { name: "health", pauseMs: 250, run: () => request(`${urls.console}healthz`) },
     {
@@ -78,12 +78,9 @@ export async function createWorkloads(
       name: "sql",
       pauseMs: 3_000,
       async run(round) {
-        const page = await sql(
-          `REPLACE INTO endurance VALUES (${
-            round % 100
-          }, '${VALUE}') RETURNING 'round-' || ${round}`,
-        );
-        assert(page.includes(`round-${round}`), "the row was not written");
+        await sql(`REPLACE INTO endurance VALUES (${round % 20}, 'round-${round}.') RETURNING id`);
+        const page = await request(`${urls.console}orm?table=endurance`);
+        assert(page.includes(`round-${round}.`), "the row was not written");
       },
     },
     {
@@ -94,7 +91,15 @@ export async function createWorkloads(
         assert((await request(`${urls.console}rpc`, call)).includes("SERVING"));
       },
     },
-    //ETCD
+    {
+      name: "etcd",
+      pauseMs: 200,
+      run: (round) =>
+        request(
+          `${urls.raft}/v3/kv/put`,
+          JSON.stringify({ key: btoa(`key:${round % 1_000}`), value: btoa(VALUE.slice(0, 256)) }),
+        ),
+    },
     {
       name: "git",
       pauseMs: 3_000,

@@ -75,9 +75,9 @@ async function sample(minute: number): Promise<void> {
   const metrics = await request(`${consoleUrl}metrics`);
   const read = (name: string) => Number(new RegExp(`^${name} (\\S+)`, "m").exec(metrics)?.[1]);
   console.log(JSON.stringify({
-    minute,
+    minute: Math.round(minute),
     residentMb: Math.round(read("process_resident_memory_bytes") / 1e6),
-    heapMb: Math.round(read("groundwork_heap_bytes") / 1e6),
+    heapMb: Math.round(read("deno_heap_used_bytes") / 1e6),
     descriptors: read("process_open_fds"),
     cloneMs: await timeClone(`${urls.git}endurance.git`),
     gitCloneMs: await timeClone(`${scratch}/work`),

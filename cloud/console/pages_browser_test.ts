@@ -51,23 +51,17 @@ Deno.test(`no page cuts anything off or has too little contrast${reason}`, {
   await run("HSET user:1 name Ada email ada@example.com");
 
   const pages = [
-    "",
-    "files/",
-    "redis",
+    ...services.flatMap(({ page }) => page?.path.slice(1) ?? []),
     `redis?hex=${hex("user:1")}`,
     `redis?hex=${hex("long:".repeat(30))}&done=Saved.`,
-    "kv",
     `kv?prefix=!planets!%3D&hex=${hex("!planets!=earth")}`,
-    "orm",
     "orm?table=albums&view=structure",
-    "git",
     "git?repo=engine.git",
     "git?repo=engine.git&view=log",
     "git?repo=engine.git&view=branches",
     "git?repo=engine.git&view=commit",
     "git?repo=engine.git&view=blame&path=README.md",
     "rpc?method=/groundwork.chat.v1.ChatService/SendMessage",
-    "playground",
     "nothing",
   ];
   await using browser = await Chromium.launch(executable!);
@@ -123,8 +117,8 @@ Deno.test(`on a phone every page is a touch away${reason}`, {
     const { left, right, top, bottom, height } = link.getBoundingClientRect();
     return left >= 0 && right <= innerWidth && top >= 0 && bottom <= innerHeight && height >= 44;
   })`);
-  assertEquals(boxes, Array(8).fill(true));
-  await page.evaluate(`${links}.at(-1).click()`);
+  assertEquals(boxes, Array(services.filter((service) => service.page).length).fill(true));
+  await page.evaluate(`${links}.find((link) => link.pathname === "/playground").click()`);
   await page.waitFor(`document.querySelector("h1").textContent === "Playground"`);
   await stack.stop();
   await Deno.remove(dataDir, { recursive: true });
