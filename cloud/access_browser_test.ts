@@ -1,9 +1,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { RedisClient } from "../cache/redis_client/mod.ts";
 import { serve } from "../web/mod.ts";
-import { fileHost } from "./file_host.ts";
-import { gitService } from "./git_service.ts";
-import { kvService } from "./kv_service.ts";
+import { defaultServices } from "./default_services.ts";
 import { redisService } from "./redis_service.ts";
 import { Stack } from "./stack.ts";
 import { Chromium, findChromium } from "./testdata/chromium.ts";
@@ -20,17 +18,15 @@ Deno.test(`a page under another name reaches no port of the stack${reason}`, {
   const dataDir = await Deno.makeTempDir();
   await Deno.mkdir(`${dataDir}/files`);
   await Deno.writeTextFile(`${dataDir}/files/secret.txt`, "a secret");
-  const services = [
-    fileHost({ port: 0 }),
-    redisService({ port: 0 }),
-    kvService(),
-    gitService(),
-    webConsole({ port: 0 }),
-  ];
+  const services = defaultServices({ port: 0, filesPort: 0, redisPort: 0 });
   await using stack = new Stack(services, { dataDir });
   await stack.start();
   const files = new URL(stack.services[0]!.endpoints[0]!.url);
   const console = new URL(stack.services.at(-1)!.endpoints[0]!.url);
+  const urls = services.flatMap(({ endpoints }) => endpoints.map(({ url }) => url));
+  const ports = [
+    ...new Set(urls.filter((url) => url.startsWith("http:")).map((url) => new URL(url).port)),
+  ];
   // The other site's own server, on this machine too.
   await using site = serve(
     { port: 0 },
@@ -42,8 +38,7 @@ Deno.test(`a page under another name reaches no port of the stack${reason}`, {
     for (
       const [port, path] of [
         [files.port, "/secret.txt"],
-        [files.port, "/"],
-        [console.port, "/"],
+        ...ports.map((port) => [port, "/"]),
         [console.port, "/files/secret.txt"],
         [console.port, "/api/status"],
         [console.port, "/git/a.git/info/refs?service=git-upload-pack"],
@@ -62,17 +57,21 @@ Deno.test(`a page under another name reaches no port of the stack${reason}`, {
 
   await t.step("from its own origin", async () => {
     const page = await browser.open(`http://other.example:${site.addr.port}/`, 800, 600);
-    const before = stack.metrics.sequence;
-    for (const target of [files.href, console.href, `${console.href}kv`, `${console.href}git/`]) {
+    const paths = ["", "kv", "git/", "services", "v3/kv/put", "grpc.health.v1.Health/Check"];
+    const targets = ports.flatMap((port) =>
+      paths.map((path) => `http://127.0.0.1:${port}/${path}`)
+    );
+    for (const target of targets) {
+      const before = stack.metrics.sequence;
       for (const method of ["GET", "POST"]) {
         const options = `{ method: "${method}", mode: "no-cors" }`;
         await page.evaluate(`fetch("${target}", ${options}).catch(() => {})`);
         await page.evaluate(`fetch("${target}", { method: "${method}" }).catch(() => {})`);
       }
+      const statuses = stack.metrics.recent(before).map(({ status }) => status);
+      assert(statuses.length >= 2, `the browser sends them to ${target}`);
+      assertEquals(statuses.filter((status) => status !== 403), [], target);
     }
-    const statuses = stack.metrics.recent(before).map(({ status }) => status);
-    assert(statuses.length >= 8, "the browser sends them");
-    assertEquals(statuses.filter((status) => status !== 403), []);
   });
 
   await t.step("nor Redis, whose port takes no command from a request", async () => {

@@ -1,6 +1,21 @@
 /**
  * The stack: services composed into one program, and its web console.
  *
+ * It is one process on one machine, without containers, scheduler or TLS.
+ *
+ * @example
+ * ```ts
+ * import { redisService, Stack, webConsole } from "@groundwork/std/cloud";
+ * import { assert } from "@std/assert";
+ *
+ * const dataDir = await Deno.makeTempDir();
+ * const stack = new Stack([redisService({ port: 0 }), webConsole({ port: 0 })], { dataDir });
+ * await stack.start();
+ * assert(stack.health().ok);
+ * await stack.stop();
+ * await Deno.remove(dataDir, { recursive: true });
+ * ```
+ *
  * @module
  */
 export { Access, type AccessOptions } from "./access.ts";
