@@ -10,20 +10,10 @@ import { join } from "@std/path";
 import type { Handler } from "./handler.ts";
 import { serve } from "./http1.ts";
 import { staticFiles } from "./static.ts";
+import { randomFrom } from "./testdata/random.ts";
 
 const REQUESTS = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 10_000 : 400;
 const SEED = Number(Deno.env.get("SEED") ?? 20_250_110);
-
-/** Numbers that a seed repeats: mulberry32. */
-function randomFrom(seed: number): (below: number) => number {
-  let state = seed >>> 0;
-  return (below) => {
-    state = (state + 0x6d2b79f5) >>> 0;
-    let value = Math.imul(state ^ (state >>> 15), state | 1);
-    value ^= value + Math.imul(value ^ (value >>> 7), value | 61);
-    return ((value ^ (value >>> 14)) >>> 0) % below;
-  };
-}
 
 /** What a response is, whoever framed it. */
 interface Answer {

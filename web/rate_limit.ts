@@ -1,0 +1,111 @@
+import {
+  Bucket,
+  TimeLog,
+  VirtualSchedule,
+  WeightedCounts,
+  WindowCount,
+} from "./_rate_algorithms.ts";
+import { MemoryRateLimiter, type RateLimiterOptions } from "./memory_rate_limiter.ts";
+
+/** Options of the limiters that have a steady rate. */
+export interface SteadyRateOptions extends RateLimiterOptions {
+  /** The period that the rate refers to; 1,000 by default. */
+  periodMs?: number;
+}
+
+/**
+ * Allows a burst, and refills at a steady rate. The usual choice for an API.
+ *
+ * @example
+ * ```ts
+ * import { TokenBucket } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const limiter = new TokenBucket(10, 2, { now: () => 0 });
+ * assertEquals([1, 2, 3].map(() => limiter.allow("ada")), [true, true, false]);
+ * assertEquals(limiter.status("ada"), { limit: 2, remaining: 0, resetInMs: 200 });
+ * ```
+ */
+export class TokenBucket extends MemoryRateLimiter {
+  /** Makes buckets of `burst` tokens that gain `rate` tokens a second. */
+  constructor(rate: number, burst: number, { periodMs, ...options }: SteadyRateOptions = {}) {
+    super(new Bucket("token-bucket", rate, burst, periodMs), options);
+  }
+}
+
+/**
+ * Spaces requests evenly. With `allow()` it is the leaky bucket as a meter; with `wait()` it is the
+ * leaky bucket as a queue, of `maxWaiting` places.
+ */
+export class LeakyBucket extends MemoryRateLimiter {
+  /** Makes buckets that hold `capacity` units and leak `rate` units a second. */
+  constructor(rate: number, capacity = 1, { periodMs, ...options }: SteadyRateOptions = {}) {
+    super(new Bucket("leaky-bucket", rate, capacity, periodMs), options);
+  }
+}
+
+/** The generic cell rate algorithm: the decisions of a token bucket, from a theoretical arrival time. */
+export class Gcra extends MemoryRateLimiter {
+  /** Allows `rate` units a second, and `burst` at once. */
+  constructor(rate: number, burst: number, { periodMs, ...options }: SteadyRateOptions = {}) {
+    super(new VirtualSchedule("gcra", rate, burst, periodMs), options);
+  }
+}
+
+/**
+ * Counts in a window that opens with a key's first request. Up to twice the limit can pass around the
+ * end of a window; {@linkcode SlidingWindow} prevents that.
+ */
+export class FixedWindow extends MemoryRateLimiter {
+  /** Allows `limit` units in each window. */
+  constructor(limit: number, windowMs: number, options?: RateLimiterOptions) {
+    super(new WindowCount("fixed-window", limit, windowMs), options);
+  }
+}
+
+/** Estimates a sliding window from two counts, as if the previous window's requests had come evenly. */
+export class SlidingWindow extends MemoryRateLimiter {
+  /** Allows about `limit` units in any span of `windowMs`. */
+  constructor(limit: number, windowMs: number, options?: RateLimiterOptions) {
+    super(new WeightedCounts("sliding-window", limit, windowMs), options);
+  }
+}
+
+/** An exact sliding window. It keeps the time of each unit, so a key costs O(limit) memory. */
+export class SlidingLog extends MemoryRateLimiter {
+  /** Allows at most `limit` units in any span of `windowMs`. */
+  constructor(limit: number, windowMs: number, options?: RateLimiterOptions) {
+    super(new TimeLog("sliding-log", limit, windowMs), options);
+  }
+}
+
+/** One setting from which each algorithm takes its part; see {@linkcode RATE_LIMITERS}. */
+export interface RateSetting {
+  /** Units in each window. */
+  readonly rate: number;
+  /** The burst of the token bucket and of GCRA. */
+  readonly burst: number;
+  /** The window, in milliseconds. */
+  readonly windowMs: number;
+}
+
+/** Makes a limiter from a {@linkcode RateSetting}. */
+export type RateLimiterFactory = (
+  setting: RateSetting,
+  options?: RateLimiterOptions,
+) => MemoryRateLimiter;
+
+/** The algorithms by the names that a command line or a configuration file gives them. */
+export const RATE_LIMITERS: ReadonlyMap<string, RateLimiterFactory> = new Map(
+  Object.entries<RateLimiterFactory>({
+    "token-bucket": ({ rate, burst, windowMs }, options) =>
+      new TokenBucket(rate, burst, { ...options, periodMs: windowMs }),
+    "gcra": ({ rate, burst, windowMs }, options) =>
+      new Gcra(rate, burst, { ...options, periodMs: windowMs }),
+    "leaky-bucket": ({ rate, windowMs }, options) =>
+      new LeakyBucket(rate, 1, { ...options, periodMs: windowMs }),
+    "fixed-window": ({ rate, windowMs }, options) => new FixedWindow(rate, windowMs, options),
+    "sliding-window": ({ rate, windowMs }, options) => new SlidingWindow(rate, windowMs, options),
+    "sliding-log": ({ rate, windowMs }, options) => new SlidingLog(rate, windowMs, options),
+  }),
+);
