@@ -8,13 +8,8 @@ import {
   status,
 } from "../rpc/grpc/mod.ts";
 import { type EtcdApi, etcdApi } from "./_etcd_api.ts";
+import { sleep } from "./_sleep.ts";
 import { RaftError } from "./errors.ts";
-
-/** A stream both ways, as gRPC gives it. */
-export interface Stream<Request, Response> extends AsyncIterable<Response> {
-  write(request: Request): Promise<void>;
-  cancel(): void;
-}
 
 /** Bounds the time of a call. */
 export interface CallBounds {
@@ -23,10 +18,17 @@ export interface CallBounds {
 }
 
 const DEFAULT_TIMEOUT_MS = 5000;
-const PAUSE_MS = 50;
+const PAUSE_MS = 25;
 
+/** A server that is frozen or cut off is left after this time. etcd refuses pings more often than every 5 s. */
+const KEEPALIVE = { keepaliveMs: 10_000, keepaliveTimeoutMs: 5000 };
+/** A listing is one message, however many keys it has. */
+const LIMITS = { receiveMessageBytes: 2 ** 31 - 1 };
+/** What servers say of a token that has expired. */
+export const STALE_TOKEN = /invalid auth token|revision (?:of auth store|in header) is old/;
 /** What servers say when they have certainly not done what was asked. */
-const REFUSED = /no leader|not leader|too many requests/;
+const NO_LEADER = "etcdserver: no leader";
+const LEADERLESS_METHODS = new Set(["status", "memberList"]);
 
 // deno-lint-ignore no-explicit-any -- messages get their types at run time
 export type AnyMessage = any;
@@ -40,30 +42,53 @@ export function toBytes(value: string | Uint8Array): Uint8Array {
   throw new RaftError("invalid_argument", "Keys and values are texts or a Uint8Array");
 }
 
+/** Whether an error says that the server was lost, rather than that it refuses the request. */
+export function isLost(error: unknown): boolean {
+  if (error instanceof RaftError) return error.code === "no_leader" || error.code === "timeout";
+  const codes: number[] = [status.UNAVAILABLE, status.DEADLINE_EXCEEDED, status.CANCELLED];
+  return error instanceof GrpcError && codes.includes(error.code);
+}
+
+interface Server {
+  readonly target: string;
+  readonly channel: GrpcChannel;
+  readonly services: Map<string, AnyMessage>;
+}
+
 export class Endpoints {
   readonly #targets: readonly string[];
   readonly #options: GrpcChannelOptions;
-  readonly #channels = new Map<
-    string,
-    { channel: GrpcChannel; services: Map<string, AnyMessage> }
-  >();
+  readonly #user: { name: string; password: string } | undefined;
+  readonly #servers = new Map<string, Server>();
+  readonly #closing = new AbortController();
   #api!: EtcdApi;
   #current = 0;
-  /** Sent with each call, once a user has signed in. */
+  /** Sent with each call, once the user has logged in. */
   #token: string | undefined;
-  signIn: (() => Promise<void>) | undefined;
+  #authenticating: Promise<void> | undefined;
 
-  constructor(targets: readonly string[], options: GrpcChannelOptions) {
+  constructor(
+    targets: readonly string[],
+    options: GrpcChannelOptions,
+    user?: { name: string; password: string },
+  ) {
     this.#targets = targets;
-    this.#options = options;
+    this.#options = {
+      connectTimeoutMs: 2000,
+      ...options,
+      http2Limits: { ...KEEPALIVE, ...options.http2Limits },
+    };
+    this.#user = user;
   }
 
-  async open(): Promise<void> {
+  async open(bounds: CallBounds): Promise<void> {
     this.#api = await etcdApi();
+    await this.authenticate(bounds);
   }
 
-  set token(token: string) {
-    this.#token = token;
+  /** Aborted when the client is closed. */
+  get closed(): AbortSignal {
+    return this.#closing.signal;
   }
 
   /** The server that is asked first. */
@@ -71,59 +96,80 @@ export class Endpoints {
     return this.#targets[this.#current]!;
   }
 
-  #service(target: string, name: string): { channel: GrpcChannel; service: AnyMessage } {
-    let open = this.#channels.get(target);
-    if (open === undefined) {
-      open = { channel: new GrpcChannel(target, this.#options), services: new Map() };
-      this.#channels.set(target, open);
-    }
-    let service = open.services.get(name);
-    if (service === undefined) {
-      open.services.set(name, service = grpcClient(this.#api[name], open.channel));
-    }
-    return { channel: open.channel, service };
+  /** Gets a new token, if there is a user; concurrent callers share it. */
+  async authenticate({ timeoutMs }: CallBounds = {}): Promise<void> {
+    if (this.#user === undefined) return;
+    await (this.#authenticating ??= this.call(
+      "Auth",
+      "authenticate",
+      this.#user,
+      { timeoutMs },
+      true,
+    )
+      .then(({ token }) => void (this.#token = token))
+      .finally(() => this.#authenticating = undefined));
   }
 
-  #callOptions({ signal }: CallBounds, timeoutMs?: number): CallOptions {
-    return {
-      ...(signal && { signal }),
-      ...(timeoutMs !== undefined && { timeoutMs }),
-      ...(this.#token !== undefined && { metadata: { token: this.#token } }),
-    };
+  /** Moves on from a server, unless another call has done so already. */
+  #leave(target: string): void {
+    if (target === this.current) this.#current = (this.#current + 1) % this.#targets.length;
   }
 
-  /** Connects to the first server that answers, beginning with the one that did so last. */
-  async #connect(name: string, end: number, signal?: AbortSignal): Promise<AnyMessage> {
-    for (let failures = 0;; failures++) {
+  #server(): Server {
+    const target = this.current;
+    let server = this.#servers.get(target);
+    if (server === undefined) {
+      server = { target, channel: new GrpcChannel(target, this.#options), services: new Map() };
+      this.#servers.set(target, server);
+    }
+    return server;
+  }
+
+  /** Connects to the first server that responds, beginning with the one that did so last. */
+  async #connect(end: number, signal?: AbortSignal): Promise<Server> {
+    for (let attempts = 1;; attempts++) {
       signal?.throwIfAborted();
-      const { channel, service } = this.#service(this.current, name);
+      this.closed.throwIfAborted();
+      const server = this.#server();
       try {
-        await channel.connect();
-        return service;
-      } catch (error) {
-        this.#next();
-        if (performance.now() > end) {
-          const tried = this.#targets.join(", ");
-          throw new RaftError("no_leader", `No server answers at ${tried}`, { cause: error });
-        }
+        if (server.channel.state !== "READY") await server.channel.connect();
+        return server;
+      } catch (cause) {
+        this.#leave(server.target);
         // A channel that could not connect fails at once for a while: a new one tries again.
-        await this.#forget(channel);
-        if (failures % this.#targets.length === this.#targets.length - 1) {
-          await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
+        if (this.#servers.get(server.target) === server) this.#servers.delete(server.target);
+        await server.channel.close();
+        if (performance.now() > end) {
+          const reason = `No server answers at ${this.#targets.join(", ")} (${
+            (cause as GrpcError).details
+          })`;
+          throw new RaftError("no_leader", reason, { cause });
         }
+        if (attempts % this.#targets.length === 0) await sleep(PAUSE_MS, this.closed);
       }
     }
   }
 
-  #next(): void {
-    this.#current = (this.#current + 1) % this.#targets.length;
-  }
-
-  async #forget(channel: GrpcChannel): Promise<void> {
-    for (const [target, open] of this.#channels) {
-      if (open.channel === channel) this.#channels.delete(target);
+  #invoke(
+    { channel, services }: Server,
+    name: string,
+    method: string,
+    request: AnyMessage,
+    { signal, timeoutMs }: CallBounds,
+  ): AnyMessage {
+    if (!services.has(name)) {
+      services.set(name, grpcClient(this.#api[name], channel, { limits: LIMITS }));
     }
-    await channel.close();
+    const metadata: Record<string, string> = {};
+    if (this.#token !== undefined && method !== "authenticate") metadata.token = this.#token;
+    // A server without a leader then refuses at once, so that even a write can go to another.
+    if (!request?.serializable && !LEADERLESS_METHODS.has(method)) metadata.hasleader = "true";
+    const options: CallOptions = {
+      metadata,
+      ...(signal && { signal }),
+      ...(timeoutMs && { timeoutMs }),
+    };
+    return services.get(name)[method](request, options);
   }
 
   /**
@@ -139,47 +185,67 @@ export class Endpoints {
   ): Promise<AnyMessage> {
     const { signal, timeoutMs = DEFAULT_TIMEOUT_MS } = bounds;
     const end = performance.now() + timeoutMs;
-    for (let renewed = false;;) {
-      const client = await this.#connect(service, end, signal);
-      const left = Math.max(1, end - performance.now());
+    // A frozen server must leave time for the next. Who waits for a lock would lose their place.
+    const maySplit = isRead && this.#targets.length > 1 && service !== "Lock" &&
+      service !== "Election";
+    for (let mayRenew = method !== "authenticate";;) {
+      const server = await this.#connect(end, signal);
+      const leftMs = Math.max(
+        1,
+        Math.min(end - performance.now(), maySplit ? timeoutMs / 2 : Infinity),
+      );
       try {
-        return await client[method](request, this.#callOptions(bounds, left));
-      } catch (error) {
+        return await this.#invoke(server, service, method, request, { signal, timeoutMs: leftMs });
+      } catch (cause) {
         signal?.throwIfAborted();
-        if (!(error instanceof GrpcError)) throw error;
-        const isLate = performance.now() >= end;
-        if (error.code === status.UNAUTHENTICATED && this.signIn !== undefined && !renewed) {
-          renewed = true;
-          await this.signIn(); // tokens expire
+        if (!(cause instanceof GrpcError)) throw cause;
+        if (mayRenew && STALE_TOKEN.test(cause.details)) {
+          mayRenew = false;
+          await this.authenticate(bounds);
           continue;
         }
-        const isLost = error.code === status.UNAVAILABLE ||
-          error.code === status.DEADLINE_EXCEEDED;
-        if (!isLost) throw error;
-        if ((isRead || REFUSED.test(error.details)) && !isLate) {
-          this.#next();
-          await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
-          continue;
+        if (!isLost(cause)) throw cause;
+        this.#leave(server.target);
+        const code = cause.details === NO_LEADER
+          ? "no_leader"
+          : isRead
+          ? "timeout"
+          : "outcome_unknown";
+        if (code === "outcome_unknown" || performance.now() + 2 * PAUSE_MS >= end) {
+          throw new RaftError(code, cause.details, { cause });
         }
-        const code = isRead ? "timeout" : "outcome_unknown";
-        throw new RaftError(code, error.details, { cause: error });
+        await sleep(PAUSE_MS, this.closed);
       }
     }
   }
 
-  /** Opens a stream to the first server that answers. */
-  async stream<Request, Response>(
+  /** Opens a stream to the first server that responds, sends one request, and yields the responses. */
+  async *stream(
     service: string,
     method: string,
+    request: AnyMessage,
     bounds: CallBounds,
-  ): Promise<Stream<Request, Response>> {
-    const end = performance.now() + (bounds.timeoutMs ?? DEFAULT_TIMEOUT_MS);
-    const client = await this.#connect(service, end, bounds.signal);
-    return client[method](undefined, this.#callOptions(bounds));
+  ): AsyncGenerator<AnyMessage> {
+    const server = await this.#connect(
+      performance.now() + (bounds.timeoutMs ?? DEFAULT_TIMEOUT_MS),
+      bounds.signal,
+    );
+    const stream = this.#invoke(server, service, method, undefined, bounds);
+    try {
+      // Where the call has failed already, reading tells why.
+      await stream.write(request).catch(() => {});
+      yield* stream;
+    } catch (error) {
+      if (isLost(error) && !bounds.signal?.aborted) this.#leave(server.target);
+      throw error;
+    } finally {
+      stream.cancel();
+    }
   }
 
   async close(): Promise<void> {
-    for (const { channel } of this.#channels.values()) await channel.close();
-    this.#channels.clear();
+    this.#closing.abort(new RaftError("closed", "The client is closed"));
+    for (const { channel } of this.#servers.values()) await channel.close();
+    this.#servers.clear();
   }
 }

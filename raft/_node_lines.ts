@@ -7,7 +7,7 @@ export class NodeLines {
   #hadEntries: number | undefined;
   #readIndex: (() => Promise<number>) | undefined;
   #campaignTerm = 0;
-  #leader: bigint | undefined;
+  #leaderTerm = 0;
   #hasCaughtUp = false;
 
   constructor(print: (line: string) => void) {
@@ -27,15 +27,16 @@ export class NodeLines {
 
   show({ id, role, term, leader }: NodeStatus): void {
     if (this.#readIndex === undefined) return;
-    if (role === "pre_candidate" || role === "candidate") {
-      const campaign = role === "candidate" ? term : term + 1;
+    if (role !== "follower") {
+      const campaign = role === "pre_candidate" ? term + 1 : term;
       if (campaign > this.#campaignTerm) {
         this.#print(`[CANDIDATE] Starting election for term ${campaign}`);
       }
       this.#campaignTerm = Math.max(this.#campaignTerm, campaign);
     }
-    if (leader === undefined || leader === this.#leader) return;
-    this.#leader = leader;
+    if (leader === undefined || term === this.#leaderTerm) return;
+    this.#leaderTerm = term;
+    this.#hasCaughtUp ||= leader === id;
     if (leader === id) this.#print(`[LEADER] Elected! Term: ${term}`);
     else if (this.#hadEntries === undefined || this.#hasCaughtUp) {
       this.#print(`[FOLLOWER] Leader is node ${leader}`);

@@ -156,7 +156,8 @@ export class Replica<Result> {
           type: "EntryConfChange",
           data: encodeConfChangeV1({ type: "ConfChangeAddNode", nodeId: id }, context),
         }));
-      store.append({ term: 1, vote: NO_MEMBER, commit: entries.length }, entries);
+      // The first leader continues these entries in their own term, since all members have them.
+      store.append({ term: 0, vote: NO_MEMBER, commit: entries.length }, entries);
       store.write();
       store.sync((error) => error === undefined ? start(store) : done(error));
     };

@@ -61,6 +61,14 @@ export function segmentsIn(disk: Disk, directory: string): Segment[] {
   return segments;
 }
 
+/** The owner of a log, from its last segment alone; undefined where there is no log. */
+export function readWalOwner(disk: Disk, directory: string): WalMetadata | undefined {
+  const last = segmentsIn(disk, directory).slice(-1);
+  return last.length === 0
+    ? undefined
+    : new WalReader(disk, directory, last, true).contents.metadata;
+}
+
 /** Reads all segments of a log. */
 export class WalReader {
   readonly contents: WalContents = {
@@ -77,8 +85,16 @@ export class WalReader {
   position = 0;
   #path = "";
 
-  constructor(disk: Disk, directory: string) {
-    this.segments = segmentsIn(disk, directory);
+  readonly #stopsAtMetadata: boolean;
+
+  constructor(
+    disk: Disk,
+    directory: string,
+    segments = segmentsIn(disk, directory),
+    stopsAtMetadata = false,
+  ) {
+    this.segments = segments;
+    this.#stopsAtMetadata = stopsAtMetadata;
     for (const segment of this.segments) {
       this.#path = `${directory}/${segment.name}`;
       this.lastSegment = disk.read(this.#path);
@@ -120,6 +136,7 @@ export class WalReader {
         this.#fail(problem);
       }
       this.position = end;
+      if (this.#stopsAtMetadata && this.metadata !== undefined) return;
     }
   }
 

@@ -1,8 +1,12 @@
 /**
- * Three processes whose members are killed, stopped and cut off, with twenty clients: what they saw must
+ * Three processes of `raft node` are killed, stopped and cut off, under twenty gRPC clients: what they saw must
  * be linearizable, and what was acknowledged must be there in the end. `GROUNDWORK_SOAK` makes it 200 rounds.
  */
 import { assert, assertEquals } from "@std/assert";
+import { EtcdClient } from "./client.ts";
+import { RaftError } from "./errors.ts";
+import { eventually, pause, RAFT_COMMAND, spawn } from "./testdata/processes.ts";
+import { freePort } from "./testdata/real_etcd.ts";
 import { type Command, registerModel } from "./simulation/_register_machine.ts";
 import { checkLinearizability, type Operation } from "./simulation/linearizability.ts";
 
@@ -10,14 +14,7 @@ const ROUNDS = Deno.env.has("GROUNDWORK_SOAK") ? 200 : 4;
 const CLIENTS = 20;
 const KEYS = 5;
 
-function freePort(): number {
-  using listener = Deno.listen({ port: 0, hostname: "127.0.0.1" });
-  return (listener.addr as Deno.NetAddr).port;
-}
-
-const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
-
-/** A connection between two members that can be cut. */
+/** A connection between two members that can be cut: it falls silent, and is reset when the cut ends. */
 class Link {
   readonly port: number;
   readonly #listener: Deno.Listener;
@@ -35,8 +32,7 @@ class Link {
   async #serve(): Promise<void> {
     for await (const near of this.#listener) {
       this.#connections.add(near);
-      if (this.isCut) this.#drop(near);
-      else this.#connect(near);
+      this.#connect(near);
     }
   }
 
@@ -44,10 +40,13 @@ class Link {
     try {
       const far = await Deno.connect({ port: this.#target, hostname: "127.0.0.1" });
       this.#connections.add(far);
+      for (const end of [near, far]) (end as Deno.TcpConn).setNoDelay(true);
       const copy = async (from: Deno.Conn, to: Deno.Conn) => {
         const buffer = new Uint8Array(65536);
         for (let n = await from.read(buffer); n !== null; n = await from.read(buffer)) {
-          for (let done = 0; done < n;) done += await to.write(buffer.subarray(done, n));
+          for (let done = 0; done < n && !this.isCut;) {
+            done += await to.write(buffer.subarray(done, n));
+          }
         }
       };
       await Promise.race([copy(near, far), copy(far, near)]).catch(() => {});
@@ -62,163 +61,157 @@ class Link {
     if (this.#connections.delete(connection)) connection.close();
   }
 
-  cut(): void {
-    this.isCut = true;
+  reset(): void {
+    this.isCut = false;
     for (const connection of this.#connections) this.#drop(connection);
   }
 
   close(): void {
     this.#listener.close();
-    this.cut();
+    this.reset();
   }
 }
 
 class Member {
-  readonly id: number;
-  readonly clientPort = freePort();
-  readonly peerPort = freePort();
+  readonly port = freePort();
+  readonly endpoint = `127.0.0.1:${this.port}`;
   readonly dataDir = Deno.makeTempDirSync();
   links: Link[] = [];
   process: Deno.ChildProcess | undefined;
-
-  constructor(id: number) {
-    this.id = id;
-  }
+  client!: EtcdClient;
 
   async start(members: Member[]): Promise<void> {
-    const addresses = members.map((other, i) => {
-      const port = other === this ? this.peerPort : this.links[i]!.port;
-      return `${other.id}=127.0.0.1:${port}`;
-    });
-    const program = new URL("testdata/member.ts", import.meta.url).pathname;
-    const importMap = Deno.env.get("GROUNDWORK_IMPORT_MAP") ??
-      new URL("../.ci/std_npm.json", import.meta.url).pathname;
-    this.process = new Deno.Command(Deno.execPath(), {
-      args: [
-        ...["run", "-A", "--no-check", `--import-map=${importMap}`, program, String(this.id)],
-        ...[this.dataDir, String(this.clientPort), ...addresses],
-      ],
-      stdout: "piped",
-    }).spawn();
-    const reader = this.process.stdout.getReader();
-    const { value } = await reader.read();
-    assertEquals(new TextDecoder().decode(value).trim(), "ready");
-    reader.cancel();
-  }
-
-  signal(signal: Deno.Signal): void {
-    this.process?.kill(signal);
+    const cluster = members.map((other, i) =>
+      other === this ? this.endpoint : `127.0.0.1:${this.links[i]!.port}`
+    );
+    const id = String(members.indexOf(this) + 1);
+    this.process = spawn([
+      ...RAFT_COMMAND,
+      "node",
+      "--id",
+      id,
+      "--cluster",
+      cluster.join(),
+      "--data-dir",
+      this.dataDir,
+    ]);
+    this.client = await EtcdClient.connect(this.endpoint, { timeoutMs: 120_000 });
   }
 
   async kill(): Promise<void> {
-    this.signal("SIGKILL");
+    this.process?.kill("SIGKILL");
     await this.process?.status;
     this.process = undefined;
+    await this.client?.close();
   }
 
-  async role(): Promise<string | undefined> {
-    try {
-      const response = await fetch(`http://127.0.0.1:${this.clientPort}/`, {
-        signal: AbortSignal.timeout(500),
-      });
-      return (await response.json()).role;
-    } catch {
-      return undefined;
-    }
+  async leads(): Promise<boolean> {
+    await this.client.get("caught up");
+    const { header, leader } = await this.client.call("Maintenance", "status", {}, {}, true);
+    return leader === header.memberId;
   }
 }
 
 class Chaos {
-  readonly members = [1, 2, 3].map((id) => new Member(id));
+  readonly members = [new Member(), new Member(), new Member()];
   readonly history: Operation<Command, string>[] = [];
+  /** Each acknowledged write with its revision. */
+  readonly acknowledged: string[] = [];
+  /** Milliseconds from the loss of a leader to the acknowledgement of a write that began after it. */
+  readonly failovers: number[] = [];
+  readonly #lastSeen = new Map<string, string>();
   round = 0;
-  running = true;
-  lastWrite = 0;
-  #client = 0;
 
-  async request(member: Member, command: Command): Promise<{ status: number; output?: string }> {
-    const response = await fetch(`http://127.0.0.1:${member.clientPort}/`, {
-      method: "POST",
-      body: JSON.stringify(command),
-      signal: AbortSignal.timeout(3000),
-    });
-    return { status: response.status, ...await response.json() };
+  async #execute(client: EtcdClient, input: Command): Promise<string> {
+    if (input.kind === "get") return (await client.get(input.key))?.text() ?? "";
+    const { key, value } = input;
+    const { succeeded, revision } = input.kind === "put"
+      ? { succeeded: true, revision: await client.put(key, value) }
+      : await client.transaction({
+        if: [{ key, target: "value", is: "=", to: input.expected }],
+        then: [{ type: "put", key, value }],
+      });
+    if (!succeeded) return "no";
+    this.acknowledged.push(`${revision} ${key} ${value}`);
+    this.#lastSeen.set(key, value);
+    return "ok";
   }
 
-  /** One operation, on some member; false where it certainly had no effect. */
-  async operate(client: number, member: Member, input: Command): Promise<boolean> {
-    const operation: Operation<Command, string> = {
-      client,
-      input,
-      call: performance.now(),
-      output: undefined,
-      return: Infinity,
-    };
-    let result: { status: number; output?: string } | undefined;
+  async #operate(number: number, client: EtcdClient, input: Command): Promise<void> {
+    const begun = { client: number, input, call: performance.now() };
     try {
-      result = await this.request(member, input);
-    } catch {
-      // It may have got there.
+      const output = await this.#execute(client, input);
+      this.history.push({ ...begun, output, return: performance.now() });
+    } catch (error) {
+      if (!(error instanceof RaftError)) throw error;
+      // Any other code promises that there was no effect, and the checker holds it to that.
+      if (error.code === "outcome_unknown") {
+        this.history.push({ ...begun, output: undefined, return: Infinity });
+      }
     }
-    const isLost = result?.output === undefined;
-    if (result?.status === 503 || isLost && input.kind === "get") return false;
-    if (!isLost) {
-      operation.output = result!.output;
-      operation.return = performance.now();
-      if (input.kind !== "get") this.lastWrite = operation.return;
-    }
-    this.history.push(operation);
-    return !isLost;
   }
 
-  async runClient(): Promise<void> {
-    let client = this.#client++;
-    let target = client % 3;
-    for (let i = 0; this.running; i++) {
+  async runClient(number: number): Promise<void> {
+    // Half of the clients stay with one member, so that a deposed leader is asked too.
+    const endpoints = (number % 2 === 0 ? [0] : [0, 1, 2]).map((i) =>
+      this.members[(number + i) % 3]!.endpoint
+    );
+    await using client = await eventually(() => EtcdClient.connect(endpoints, { timeoutMs: 3000 }));
+    for (let i = 0; this.round < ROUNDS; i++) {
       // Keys of its own for each round, so that the checker need not remember the whole run.
       const key = `${this.round}/${Math.floor(Math.random() * KEYS)}`;
       const kind = (["get", "put", "cas"] as const)[Math.floor(Math.random() * 3)]!;
-      const value = `${client}.${i}`;
-      const input: Command = kind === "get"
-        ? { kind, key }
-        : kind === "put"
-        ? { kind, key, value }
-        : { kind, key, expected: "", value };
-      if (!await this.operate(client, this.members[target]!, input)) {
-        client = this.#client++;
-        target = (target + 1) % 3;
-      }
-      await sleep(Math.random() * 20);
+      const expected = this.#lastSeen.get(key) ?? "none";
+      await this.#operate(
+        number,
+        client,
+        { kind, key, expected, value: `${number}.${i}` } as Command,
+      );
+      await pause(Math.random() * 100);
     }
   }
 
-  async leader(): Promise<Member> {
-    for (;;) {
-      for (const member of this.members) if (await member.role() === "leader") return member;
-      await sleep(20);
-    }
-  }
-
-  /** Does one thing to a member, the leader as a rule, and gives what ends it. */
-  async disturb(): Promise<() => Promise<void>> {
-    const leader = await this.leader();
-    const others = this.members.filter((member) => member !== leader);
-    const hit = this.round % 4 === 3 ? others[0]! : leader;
+  /** Does one thing to a member, and returns what ends it. */
+  async #disturb(hit: Member): Promise<() => unknown> {
     if (this.round % 3 === 0) {
       await hit.kill();
       return () => hit.start(this.members);
     }
     if (this.round % 3 === 1) {
-      hit.signal("SIGSTOP");
-      return () => Promise.resolve(hit.signal("SIGCONT"));
+      hit.process!.kill("SIGSTOP");
+      return () => hit.process!.kill("SIGCONT");
     }
-    const at = this.members.indexOf(hit);
-    const links = [...hit.links, ...others.map((member) => member.links[at]!)];
-    for (const link of links) link.cut();
-    return () => {
-      for (const link of links) link.isCut = false;
-      return Promise.resolve();
-    };
+    const links = [
+      ...hit.links,
+      ...this.members.map(({ links }) => links[this.members.indexOf(hit)]!),
+    ];
+    for (const link of links) link.isCut = true;
+    return () => links.forEach((link) => link.reset());
+  }
+
+  async runRound(): Promise<void> {
+    await pause(200);
+    const leader = await eventually(async () =>
+      this.members[(await Promise.all(this.members.map((member) => member.leads()))).indexOf(true)]
+    );
+    const [follower, survivor] = this.members.filter((member) => member !== leader);
+    const hit = this.round % 4 === 3 ? follower! : leader;
+    const start = performance.now();
+    const end = await this.#disturb(hit);
+    await eventually(() => survivor!.client.put("probe", ""));
+    if (hit === leader) this.failovers.push(performance.now() - start);
+    await pause(100);
+    await end();
+  }
+
+  /** Every write that a member has, in order. */
+  async writesOf({ client }: Member, lastRevision: bigint): Promise<string[]> {
+    const writes = [];
+    for await (const { kv } of client.watch({ prefix: "" }, { revision: 1n })) {
+      writes.push(`${kv.modRevision} ${kv.name} ${kv.text()}`);
+      if (kv.modRevision === lastRevision) break;
+    }
+    return writes;
   }
 }
 
@@ -228,46 +221,36 @@ Deno.test({
   ignore: Deno.build.os === "windows",
   async fn() {
     const chaos = new Chaos();
-    const { members } = chaos;
-    for (const member of members) member.links = members.map((other) => new Link(other.peerPort));
-    const failovers: number[] = [];
+    const { members, history, acknowledged, failovers } = chaos;
+    for (const member of members) member.links = members.map((other) => new Link(other.port));
     try {
       await Promise.all(members.map((member) => member.start(members)));
-      await chaos.leader();
-      const clients = Array.from({ length: CLIENTS }, () => chaos.runClient());
-      for (; chaos.round < ROUNDS; chaos.round++) {
-        await sleep(200);
-        const start = performance.now();
-        const end = await chaos.disturb();
-        const hit = performance.now();
-        // The time until a client hears that something was written again.
-        while (chaos.lastWrite < hit + 20 && performance.now() < start + 20_000) await sleep(5);
-        failovers.push(chaos.lastWrite - hit);
-        await end();
-      }
-      chaos.running = false;
-      await Promise.all(clients);
-      // Everything is still there, whoever is asked.
-      for (const [i, member] of members.entries()) {
-        for (let round = 0; round < ROUNDS; round++) {
-          const key = `${round}/${(round + i) % KEYS}`;
-          while (!await chaos.operate(-1, member, { kind: "get", key })) await sleep(50);
-        }
-      }
+      const clients = Promise.allSettled(
+        Array.from({ length: CLIENTS }, (_, i) => chaos.runClient(i)),
+      );
+      for (; chaos.round < ROUNDS; chaos.round++) await chaos.runRound();
+      assertEquals((await clients).filter(({ status }) => status === "rejected"), []);
+      const last = await eventually(() => members[0]!.client.put("probe", ""));
+      const [first, ...others] = await Promise.all(members.map((one) => chaos.writesOf(one, last)));
+      assertEquals(others, [first, first]);
+      assertEquals(new Set(acknowledged).difference(new Set(first)), new Set());
     } finally {
+      chaos.round = ROUNDS;
       for (const member of members) {
-        member.signal("SIGCONT");
         await member.kill();
         for (const link of member.links) link.close();
         await Deno.remove(member.dataDir, { recursive: true });
       }
     }
-    const { result } = checkLinearizability(registerModel, chaos.history);
-    assertEquals(result, "linearizable");
-    assert(chaos.history.length > 20 * ROUNDS, `only ${chaos.history.length} operations`);
-    if (Deno.env.has("GROUNDWORK_SOAK")) {
-      const median = failovers.sort((a, b) => a - b)[failovers.length >> 1]!;
-      console.log(`${chaos.history.length} operations; writes again after ${median.toFixed(0)} ms`);
-    }
+    assertEquals(checkLinearizability(registerModel, history).result, "linearizable");
+    assert(acknowledged.length > ROUNDS, `only ${acknowledged.length} writes`);
+    if (!Deno.env.has("GROUNDWORK_SOAK")) return;
+    const sorted = failovers.sort((a, b) => a - b).map(Math.round);
+    console.log(`${history.length} operations, ${acknowledged.length} acknowledged writes`);
+    console.log(
+      `${sorted.length} failovers: median ${sorted[sorted.length >> 1]} ms, longest ${
+        sorted.at(-1)
+      } ms`,
+    );
   },
 });

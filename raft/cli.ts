@@ -13,10 +13,14 @@ import {
 } from "../parser/command_line.ts";
 import { onStopSignal } from "../parser/platform.ts";
 import { EtcdClient } from "./client.ts";
-import { EtcdServer } from "./etcd/mod.ts";
+import { defined } from "./_defined.ts";
+import { runEtcd } from "./_etcd_command.ts";
+import { nextTurn, sleep } from "./_sleep.ts";
+import { readVariable } from "./etcd/_flags.ts";
+import { EtcdServer, restoreBackup } from "./etcd/mod.ts";
 import { NodeLines } from "./_node_lines.ts";
 import { parseAddress } from "./tcp_transport.ts";
-import { FAULT_KINDS, simulate } from "./simulation/mod.ts";
+import { drawHistory, FAULT_KINDS, simulate } from "./simulation/mod.ts";
 
 const DEFAULT_CLUSTER = "localhost:8001,localhost:8002,localhost:8003";
 
@@ -26,6 +30,8 @@ A key-value store that is replicated on several nodes, with etcd's API.
 
   node --id N --cluster HOST:PORT,…   run node N of the cluster
       --data-dir FOLDER               where its log lies [default: node-N.raft]
+  restore FILE --id N --cluster …     make that folder from a backup, for each node
+  etcd [FLAGS]                        run a node with etcd's flags: TLS, quota, compaction; see etcd --help
   set KEY VALUE                       write a value
   get KEY                             read it
   watch KEY                           print its changes
@@ -34,14 +40,19 @@ A key-value store that is replicated on several nodes, with etcd's API.
   status                              the nodes, and who leads
   members                             the members, with their addresses
       --endpoint HOST:PORT,…          nodes to ask in turn [default: ${DEFAULT_CLUSTER}]
+      --user NAME:PASSWORD            log in; also RAFT_USER
+      --cacert FILE                   use TLS, and trust this authority
+      --cert FILE --key FILE          with this client certificate
   simulate                            run simulated clusters through faults
       --seed N --runs M               the first seed, and how many [default: 0 and 100]
       --steps N                       operations of the clients in each [default: 200]
       --faults KIND,…                 of ${FAULT_KINDS.join(", ")}
+      --html FILE                     draw a history that is not linearizable
 
   -h, --help    --version
 
-Needs --allow-net; node also --allow-read and --allow-write for its folder, lock --allow-run.
+Nodes that have RAFT_PEER_SECRET set require it of each other.
+Needs --allow-net and --allow-env; nodes also --allow-read and --allow-write, lock --allow-run.
 Exits with 0, 1 when something failed, 2 for arguments that make no sense; lock with the code of its command.
 `;
 
@@ -53,18 +64,17 @@ export interface RaftStreams {
   error: (line: string) => void;
 }
 
-type Options = Arguments<
-  "id" | "cluster" | "data-dir" | "endpoint" | "seed" | "runs" | "steps" | "faults",
-  never,
-  never
->;
+const OPTIONS = [
+  ...["id", "cluster", "data-dir", "endpoint", "user", "cacert", "cert", "key"] as const,
+  ...["seed", "runs", "steps", "faults", "html"] as const,
+];
+
+type Options = Arguments<typeof OPTIONS[number], never, never>;
 
 /** Waits this long for the other nodes to have what was written. */
 const REPLICATION_WAIT_MS = 300;
 /** A node that has found a leader by then need not say that it waits for one. */
-const QUIET_START_MS = 200;
-
-const sleep = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
+const QUIET_START_MS = 700;
 
 class Command {
   readonly #options: Options;
@@ -90,15 +100,28 @@ class Command {
     return (this.#options.text.endpoint ?? DEFAULT_CLUSTER).split(",");
   }
 
-  #connect(): Promise<EtcdClient> {
-    return EtcdClient.connect(this.#endpoints);
+  #connect(endpoints = this.#endpoints, timeoutMs?: number): Promise<EtcdClient> {
+    const { text } = this.#options;
+    const [name, password] = (text.user ?? readVariable("RAFT_USER"))?.split(/:(.*)/s) ?? [];
+    if (name && password === undefined) throw new UsageError("--user needs NAME:PASSWORD.");
+    const [ca, cert, key] = [text.cacert, text.cert, text.key].map((path) =>
+      path && Deno.readTextFileSync(path)
+    );
+    return EtcdClient.connect(
+      endpoints,
+      defined({
+        timeoutMs,
+        user: name ? { name, password: password! } : undefined,
+        tls: ca || cert ? defined({ caCerts: ca ? [ca] : undefined, cert, key }) : undefined,
+      }),
+    );
   }
 
   /** Asks each node by itself; undefined where it does not answer. */
   async #askEach<T>(ask: (client: EtcdClient) => Promise<T>): Promise<(T | undefined)[]> {
     return await Promise.all(this.#endpoints.map(async (endpoint) => {
       try {
-        await using client = await EtcdClient.connect(endpoint, { timeoutMs: REPLICATION_WAIT_MS });
+        await using client = await this.#connect([endpoint], REPLICATION_WAIT_MS);
         return await ask(client);
       } catch {
         return undefined;
@@ -106,23 +129,44 @@ class Command {
     }));
   }
 
-  async node(): Promise<number> {
-    this.#words();
+  #readNode(): { id: bigint; members: Map<bigint, string>; dataDir: string } {
     const { text } = this.#options;
     const addresses = (text.cluster ?? DEFAULT_CLUSTER).split(",");
+    addresses.forEach(parseAddress);
+    if (new Set(addresses).size < addresses.length) {
+      throw new UsageError("--cluster has an address twice.");
+    }
     const id = readNumber("id", text.id, 1, addresses.length);
-    if (id === undefined) throw new UsageError("node needs --id.");
+    if (id === undefined) throw new UsageError("--id is missing.");
+    const members = new Map(addresses.map((address, i) => [BigInt(i + 1), address]));
+    return { id: BigInt(id), members, dataDir: text["data-dir"] ?? `node-${id}.raft` };
+  }
+
+  async restore(): Promise<number> {
+    const [file] = this.#words("FILE") as [string];
+    const node = this.#readNode();
+    await restoreBackup(await Deno.readFile(file), node);
+    this.#streams.output(`Restored node ${node.id} to ${node.dataDir}`);
+    return 0;
+  }
+
+  async node(): Promise<number> {
+    this.#words();
+    const { id, members, dataDir } = this.#readNode();
+    const addresses = [...members.values()];
     const { output } = this.#streams;
-    const { hostname, port } = parseAddress(addresses[id - 1]!);
+    const { hostname, port } = parseAddress(members.get(id)!);
     output(`Node ${id} starting...`);
     const lines = new NodeLines(output);
     await using server = await EtcdServer.start({
-      id: BigInt(id),
+      id,
       name: `node-${id}`,
       hostname,
       port,
-      members: new Map(addresses.map((address, i) => [BigInt(i + 1), address])),
-      dataDir: text["data-dir"] ?? `node-${id}.raft`,
+      members,
+      dataDir,
+      signal: this.#signal,
+      ...defined({ peerSecret: readVariable("RAFT_PEER_SECRET") }),
       onStatus: (status) => lines.show(status),
       log: ({ level, message }) => {
         if (level === "error") this.#streams.error(message);
@@ -132,17 +176,14 @@ class Command {
     const hadEntries = lastIndex > addresses.length ? lastIndex : undefined;
     for (let waited = 0; waited < QUIET_START_MS; waited += 10) {
       if (server.status().leader !== undefined) break;
-      await sleep(10);
+      await sleep(10, this.#signal);
     }
     if (server.status().leader === undefined) {
       output(`Cluster: [${addresses.join(", ")}]`);
       output("[FOLLOWER] Waiting for leader...");
     }
     lines.begin(server.status(), hadEntries, () => server.member.node.readIndex());
-    const { promise, resolve, reject } = Promise.withResolvers<void>();
-    server.finished.then(resolve, reject);
-    this.#signal.addEventListener("abort", () => resolve(), { once: true });
-    await promise;
+    await server.finished;
     return 0;
   }
 
@@ -268,20 +309,24 @@ class Command {
       hash = result.hash;
       if (result.violation !== undefined) {
         violations++;
+        if (text.html && result.report) {
+          await Deno.writeTextFile(text.html, drawHistory(result.report));
+        }
         error(`seed ${seed}: ${result.violation}`);
       }
       const done = seed - first + 1;
       if (done % 100 === 0 || done === runs) {
         output(`${done} of ${runs} runs, ${violations} violations, last trace ${hash}`);
       }
-      await sleep(0); // lets a signal through
+      await nextTurn(); // lets a signal through
     }
     return violations === 0 ? 0 : 1;
   }
 }
 
 const COMMANDS = [
-  ...["node", "set", "get", "watch", "lock", "elect", "status", "members", "simulate"] as const,
+  ...["node", "restore", "simulate"] as const,
+  ...["set", "get", "watch", "lock", "elect", "status", "members"] as const,
 ];
 
 /** Runs a command, and gives its exit code. `signal` ends those that go on until they are told. */
@@ -291,12 +336,11 @@ export async function main(
   signal: AbortSignal = new AbortController().signal,
 ): Promise<number> {
   return await runCommand(async () => {
+    if (args[0] === "etcd") return await runEtcd(args.slice(1), streams, signal);
     // What follows `--` belongs to another command.
     const end = args.indexOf("--");
     const own = end < 0 ? args : args.slice(0, end);
-    const options = readArguments(own, {
-      text: ["id", "cluster", "data-dir", "endpoint", "seed", "runs", "steps", "faults"],
-    });
+    const options = readArguments(own, { text: OPTIONS });
     if (options === "help" || options === "version") {
       streams.output(options === "help" ? USAGE.trimEnd() : VERSION);
       return 0;

@@ -34,7 +34,7 @@ Deno.test("raft node, set, get, status and lock, as in the manual", async () => 
     "Node 1 starting...",
     `Cluster: [${cluster.replaceAll(",", ", ")}]`,
     "[FOLLOWER] Waiting for leader...",
-    "[CANDIDATE] Starting election for term 2",
+    "[CANDIDATE] Starting election for term 1",
   ]);
   nodes.push(start(1), start(2));
   const leads = () =>

@@ -1,11 +1,15 @@
 import type { GrpcChannelOptions } from "../rpc/grpc/mod.ts";
-import { type CallBounds, Endpoints, toBytes } from "./_endpoints.ts";
+import { type CallBounds, Endpoints, isLost, STALE_TOKEN, toBytes } from "./_endpoints.ts";
+import type { Endpoint, Resolver } from "../rpc/mod.ts";
+import { register, type Registration, resolver } from "./_discovery.ts";
+import { sleep } from "./_sleep.ts";
 import { RaftError } from "./errors.ts";
 import { Leadership, Lease, Lock } from "./lease.ts";
 
 /** Bytes, or a text that is sent as UTF-8. */
 export type Bytes = string | Uint8Array;
 
+export type { Registration };
 export { Held, Leadership, Lease, Lock } from "./lease.ts";
 
 /** A message of etcd's interface, as `rpc/protobuf` has it: its type is known at run time only. */
@@ -49,6 +53,7 @@ export interface ListOptions extends GetOptions {
   sort?: { by: "key" | "version" | "create" | "mod" | "value"; descending?: boolean };
 }
 
+const WATCH_RETRY_MS = 50;
 const decoder = new TextDecoder();
 
 /** A key with its value and its history. */
@@ -142,7 +147,7 @@ export interface WatchOptions {
 
 /** The end of the range of keys that begin with a prefix; one zero byte stands for no end. */
 function prefixEnd(prefix: Uint8Array): Uint8Array {
-  const end = prefix.slice();
+  const end = Uint8Array.from(prefix);
   for (let i = end.length - 1; i >= 0; i--) {
     if (end[i]! < 255) {
       end[i]!++;
@@ -174,6 +179,9 @@ function rangeOf(range: KeyRange): { key: Uint8Array; rangeEnd?: Uint8Array } {
 
 function toComparison({ key, target, is, to }: Comparison): EtcdMessage {
   const result = { "=": "EQUAL", "!=": "NOT_EQUAL", "<": "LESS", ">": "GREATER" }[is];
+  if (result === undefined || to === undefined) {
+    throw new RaftError("invalid_argument", 'A comparison needs "is" (=, !=, < or >) and "to"');
+  }
   const names = { create: "createRevision", mod: "modRevision" } as const;
   const field = target === "create" || target === "mod" ? names[target] : target;
   const value = target === "value" ? toBytes(to as Bytes) : to;
@@ -211,7 +219,8 @@ export class EtcdClient implements AsyncDisposable {
 
   private constructor(endpoints: readonly string[], options: EtcdClientOptions) {
     this.#options = options;
-    this.#endpoints = new Endpoints(endpoints, options);
+    const { user, timeoutMs: _, ...channel } = options;
+    this.#endpoints = new Endpoints(endpoints, channel, user);
   }
 
   /** Connects to the first server that answers, and signs in. */
@@ -223,16 +232,7 @@ export class EtcdClient implements AsyncDisposable {
     if (targets.length === 0) throw new RaftError("invalid_argument", "No server was named");
     const client = new EtcdClient(targets, options);
     try {
-      await client.#endpoints.open();
-      const { user } = options;
-      if (user !== undefined) {
-        client.#endpoints.signIn = async () => {
-          const request = { name: user.name, password: user.password };
-          const { token } = await client.call("Auth", "authenticate", request, {}, true);
-          client.#endpoints.token = token;
-        };
-        await client.#endpoints.signIn();
-      }
+      await client.#endpoints.open(options);
       await client.call("Maintenance", "status", {}, {}, true);
     } catch (error) {
       await client.close();
@@ -303,12 +303,21 @@ export class EtcdClient implements AsyncDisposable {
     transaction: { if?: readonly Comparison[]; then?: readonly Step[]; else?: readonly Step[] },
     options: RequestOptions = {},
   ): Promise<TransactionResult> {
+    // A misspelt `if` would make the write unconditional.
+    const unknown = Object.keys(transaction).find((name) => !["if", "then", "else"].includes(name));
+    if (unknown !== undefined) {
+      throw new RaftError(
+        "invalid_argument",
+        `A transaction has if, then and else, not "${unknown}"`,
+      );
+    }
     const request = {
       compare: (transaction.if ?? []).map(toComparison),
       success: (transaction.then ?? []).map(toStep),
       failure: (transaction.else ?? []).map(toStep),
     };
-    const response = await this.call("KV", "txn", request, options);
+    const isRead = [...request.success, ...request.failure].every((step) => step.requestRange);
+    const response = await this.call("KV", "txn", request, options, isRead);
     return {
       succeeded: response.succeeded,
       revision: response.header.revision,
@@ -323,42 +332,67 @@ export class EtcdClient implements AsyncDisposable {
    * `RaftError` (`compacted`) where changes that it has not seen are gone.
    */
   async *watch(range: KeyRange, options: WatchOptions = {}): AsyncGenerator<WatchEvent> {
-    const { signal, previous = false } = options;
-    let next = options.revision ?? 0n;
-    while (!signal?.aborted) {
-      let stream;
+    const { revision: startRevision = 0n, previous: prevKv = false } = options;
+    const signal = AbortSignal.any([
+      this.#endpoints.closed,
+      ...(options.signal ? [options.signal] : []),
+    ]);
+    const request = { ...rangeOf(range), startRevision, prevKv, progressNotify: true };
+    for (; !signal.aborted; await sleep(WATCH_RETRY_MS, signal)) {
       try {
-        stream = await this.#endpoints.stream<EtcdMessage, EtcdMessage>("Watch", "watch", {
-          signal,
-        });
-        await stream.write({
-          createRequest: { ...rangeOf(range), startRevision: next, prevKv: previous },
-        });
-        for await (const response of stream) {
-          if (response.compactRevision > 0n) {
-            const reason = `Changes before revision ${response.compactRevision} are gone`;
-            throw new RaftError("compacted", reason);
-          }
-          if (response.canceled) throw new RaftError("protocol", response.cancelReason);
-          // From now on nothing may be missed, whether there was a change yet or not.
-          if (response.created && next === 0n) next = response.header.revision + 1n;
-          for (const { type, kv, prevKv } of response.events) {
-            next = kv.modRevision + 1n;
-            yield {
-              type: type === "DELETE" || type === 1 ? "delete" : "put",
-              kv: new KeyValue(kv),
-              previous: prevKv && new KeyValue(prevKv),
-            };
-          }
-        }
+        // Unlike a call, a watch with an expired token is refused for good by etcd.
+        await this.#endpoints.authenticate();
+        yield* this.#watchOnce(request, signal);
       } catch (error) {
-        if (signal?.aborted) return;
-        if (error instanceof RaftError) throw error;
-        await new Promise((resolve) => setTimeout(resolve, 50));
-      } finally {
-        stream?.cancel();
+        if (!signal.aborted && !isLost(error) && !STALE_TOKEN.test(String(error))) throw error;
       }
     }
+  }
+
+  /** Watches on one server, and keeps in the request where the next has to resume. */
+  async *#watchOnce(
+    createRequest: { startRevision: bigint },
+    signal: AbortSignal,
+  ): AsyncGenerator<WatchEvent> {
+    for await (
+      const response of this.#endpoints.stream("Watch", "watch", { createRequest }, { signal })
+    ) {
+      const { header, compactRevision, canceled, created, events } = response;
+      if (compactRevision > 0n) {
+        throw new RaftError("compacted", `Changes before revision ${compactRevision} are gone`);
+      }
+      if (canceled) throw new RaftError("protocol", response.cancelReason);
+      const isUpToDate = created ? createRequest.startRevision === 0n : events.length === 0;
+      if (isUpToDate && header.revision >= createRequest.startRevision) {
+        createRequest.startRevision = header.revision + 1n;
+      }
+      for (const { type, kv, prevKv } of events) {
+        createRequest.startRevision = kv.modRevision + 1n;
+        yield {
+          type: type === 1 ? "delete" : "put",
+          kv: new KeyValue(kv),
+          previous: prevKv && new KeyValue(prevKv),
+        };
+      }
+    }
+  }
+
+  /**
+   * Registers an instance of a service. It disappears `ttlMs` (10,000 by default) after its process has died, and
+   * comes back by itself after an outage.
+   */
+  async register(
+    service: string,
+    endpoint: string | Endpoint,
+    options: { ttlMs?: number } = {},
+  ): Promise<Registration> {
+    const described = typeof endpoint === "string" ? { url: endpoint } : endpoint;
+    return await register(this, service, described, { ...options, signal: this.#endpoints.closed });
+  }
+
+  /** Resolves and watches the instances of a service; the balanced clients of `rpc` take it. */
+  resolver(service: string): Required<Resolver> {
+    return resolver(this, service);
   }
 
   /** Takes a lease, which is kept alive until it is closed. Keys that go with it are deleted with it. */

@@ -1,9 +1,11 @@
-import type { AnyMessage, Endpoints } from "./_endpoints.ts";
+import { type Endpoints, STALE_TOKEN } from "./_endpoints.ts";
 import type { Bytes, EtcdClient, RequestOptions, Step } from "./client.ts";
 import { RaftError } from "./errors.ts";
 import { sleep } from "./_sleep.ts";
 
 const DEFAULT_TTL_MS = 10_000;
+const MAX_TIMER_MS = 2 ** 31 - 1;
+const RETRY_MS = 50;
 const encoder = new TextEncoder();
 
 /** A promise that this client is alive. Keys that go with it are deleted when it ends. */
@@ -14,16 +16,21 @@ export class Lease implements AsyncDisposable {
   readonly #endpoints: Endpoints;
   readonly #lost = new AbortController();
   readonly #closed = new AbortController();
-  #ttlMs: number;
-  #expiresAt: number;
-  #keeping: Promise<void>;
+  readonly #ttlMs: number;
+  readonly #keeping: Promise<void>;
+  #expiry: ReturnType<typeof setTimeout> | undefined;
 
-  private constructor(client: EtcdClient, endpoints: Endpoints, id: bigint, ttlMs: number) {
+  private constructor(
+    client: EtcdClient,
+    endpoints: Endpoints,
+    { ID, TTL }: { ID: bigint; TTL: bigint },
+    askedAt: number,
+  ) {
     this.#client = client;
     this.#endpoints = endpoints;
-    this.id = id;
-    this.#ttlMs = ttlMs;
-    this.#expiresAt = performance.now() + ttlMs;
+    this.id = ID;
+    this.#ttlMs = Math.min(Number(TTL) * 1000, MAX_TIMER_MS);
+    this.#extend(askedAt);
     this.#keeping = this.#keepAlive();
   }
 
@@ -35,9 +42,19 @@ export class Lease implements AsyncDisposable {
   ): Promise<Lease> {
     // etcd counts whole seconds.
     const seconds = Math.ceil((options.ttlMs ?? DEFAULT_TTL_MS) / 1000);
-    const request = { ID: 0n, TTL: BigInt(seconds) };
-    const { ID, TTL } = await client.call("Lease", "leaseGrant", request, options);
-    return new Lease(client, endpoints, ID, Number(TTL) * 1000);
+    if (!Number.isSafeInteger(seconds) || seconds < 1) {
+      throw new RaftError("invalid_argument", "ttlMs must be a positive number");
+    }
+    const askedAt = performance.now();
+    // It is safe to repeat: a lease that nobody knows of expires.
+    const granted = await client.call(
+      "Lease",
+      "leaseGrant",
+      { TTL: BigInt(seconds) },
+      options,
+      true,
+    );
+    return new Lease(client, endpoints, granted, askedAt);
   }
 
   /** Aborted when the lease has run out, so that whoever relies on it stops. */
@@ -45,45 +62,41 @@ export class Lease implements AsyncDisposable {
     return this.#lost.signal;
   }
 
-  async #keepAlive(): Promise<void> {
-    const { signal } = this.#closed;
-    while (!signal.aborted && performance.now() < this.#expiresAt) {
-      try {
-        const stream = await this.#endpoints.stream<AnyMessage, AnyMessage>(
-          "Lease",
-          "leaseKeepAlive",
-          { signal, timeoutMs: Math.max(1, this.#expiresAt - performance.now()) },
-        );
-        try {
-          await this.#renew(stream, signal);
-        } finally {
-          stream.cancel();
-        }
-      } catch {
-        // The next server is asked, as long as there is time.
-      }
-      await sleep(Math.min(100, this.#ttlMs / 20), signal);
-    }
-    if (!signal.aborted) this.#lost.abort(new RaftError("timeout", "The lease has run out"));
+  /** The time runs from the request, not from the response, so the holder gives up before the server does. */
+  #extend(askedAt: number): void {
+    clearTimeout(this.#expiry);
+    this.#expiry = setTimeout(
+      () => this.#expire(),
+      Math.max(0, askedAt + this.#ttlMs - performance.now()),
+    );
   }
 
-  async #renew(
-    stream: AsyncIterable<AnyMessage> & { write(request: AnyMessage): Promise<void> },
-    signal: AbortSignal,
-  ): Promise<void> {
-    // The time runs from when it was asked, not from the answer.
-    let asked = performance.now();
-    await stream.write({ ID: this.id });
-    for await (const { TTL } of stream) {
-      if (TTL <= 0n) {
-        this.#expiresAt = 0;
-        return;
+  #expire(): void {
+    this.#lost.abort(new RaftError("timeout", "The lease has expired"));
+  }
+
+  async #keepAlive(): Promise<void> {
+    const signal = AbortSignal.any([this.#closed.signal, this.lost, this.#endpoints.closed]);
+    while (!signal.aborted) {
+      try {
+        await this.#renew(signal);
+        await sleep(this.#ttlMs / 3, signal);
+      } catch (error) {
+        if (STALE_TOKEN.test(String(error))) await this.#endpoints.authenticate().catch(() => {});
+        await sleep(RETRY_MS, signal);
       }
-      this.#expiresAt = asked + Number(TTL) * 1000;
-      await sleep(this.#ttlMs / 3, signal);
-      if (signal.aborted) return;
-      asked = performance.now();
-      await stream.write({ ID: this.id });
+    }
+    clearTimeout(this.#expiry);
+    if (!this.#closed.signal.aborted) this.#lost.abort(signal.reason);
+  }
+
+  async #renew(signal: AbortSignal): Promise<void> {
+    const askedAt = performance.now();
+    const bounds = { signal, timeoutMs: this.#ttlMs / 3 };
+    for await (
+      const { TTL } of this.#endpoints.stream("Lease", "leaseKeepAlive", { ID: this.id }, bounds)
+    ) {
+      return TTL > 0n ? this.#extend(askedAt) : this.#expire();
     }
   }
 
@@ -167,7 +180,7 @@ async function hold<T>(
   const lease = await client.lease(options);
   try {
     const signals = [lease.lost, ...(options.signal ? [options.signal] : [])];
-    const timeoutMs = options.timeoutMs ?? 2 ** 31 - 1;
+    const timeoutMs = options.timeoutMs ?? MAX_TIMER_MS;
     return await take(lease, { signal: AbortSignal.any(signals), timeoutMs });
   } catch (error) {
     await lease.close();

@@ -57,6 +57,8 @@ export interface ReadOptions extends OperationOptions {
   maxStalenessMs?: number;
 }
 
+/** Longer than the transport's longest backoff and a default election timeout together. */
+const START_GRACE_MS = 600;
 /** Ticks between checks whether another member should lead. */
 const HANDOVER_TICKS = 20 * TICKS_PER_HEARTBEAT;
 
@@ -214,7 +216,14 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   #tick(): void {
     if (++this.#ticks % HANDOVER_TICKS === 0 && this.leader === this.id) this.#handOver();
-    this.#replica.tick();
+    if (!this.#isListeningFirst()) this.#replica.tick();
+  }
+
+  /** After its start a member gives the others time to reach it. One does not wait, so a cold start is quick. */
+  #isListeningFirst(): boolean {
+    const { core } = this.#replica;
+    return this.#ticks * this.#tickMs < START_GRACE_MS && this.leader === undefined &&
+      core.state === "StateFollower" && core.status().confState.voters.some((id) => id < this.id);
   }
 
   /** Leaves leadership to a better member: one that is preferred, or any if this one cannot write. */

@@ -74,7 +74,7 @@ Deno.test({
     }
     const text = await run(dump!, [dataDir]);
     assert(text.includes("nodes=[abc]"), text);
-    assert(text.includes("nodeID=abc clusterID=def term=2 commitIndex=62"), text);
+    assert(text.includes("nodeID=abc clusterID=def term=1 commitIndex=62"), text);
     assert(/^lastIndex=62$/m.test(text), text);
     await Deno.remove(dataDir, { recursive: true });
   },

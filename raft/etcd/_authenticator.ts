@@ -91,7 +91,7 @@ export class Authenticator {
     if (token !== undefined && external?.verify(token)) return ROOT;
     const { enabled } = this.#backend.state.auth;
     if (token === undefined) {
-      if (enabled && commonName !== undefined) return commonName;
+      if (enabled && this.#options.commonNames && commonName !== undefined) return commonName;
       throw etcdError("user name is empty");
     }
     const user = enabled &&

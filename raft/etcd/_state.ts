@@ -239,6 +239,13 @@ export class EtcdState implements StateMachine<Applied> {
     this.#listener?.membersChanged();
   }
 
+  /** Drops what belonged to the cluster that a backup came from. */
+  forgetCluster(): void {
+    this.members.clear();
+    this.removed.clear();
+    this.alarms = [];
+  }
+
   snapshot(): Promise<Uint8Array> {
     return encodeState(this, this.#api);
   }

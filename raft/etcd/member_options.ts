@@ -41,6 +41,8 @@ export interface EtcdAuthOptions {
   tokenTtlMs?: number;
   /** Issues JWTs instead of simple tokens. A member without `signingKey` only verifies them. */
   jwt?: { algorithm: JwtAlgorithm; verificationKey: JwtKey; signingKey?: JwtKey };
+  /** Takes the common name of a verified client certificate as the user. Default: false. */
+  commonNames?: boolean;
   /** A password of the program that embeds the member. */
   external?: ExternalAuth;
 }
@@ -124,6 +126,7 @@ const AUTH_TYPES = {
   bcryptCost: "number",
   tokenTtlMs: "number",
   jwt: "object",
+  commonNames: "boolean",
   external: "object",
 };
 

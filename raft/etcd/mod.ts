@@ -3,6 +3,7 @@
  *
  * @module
  */
+export * from "./bootstrap.ts";
 export * from "./local_cluster.ts";
 export * from "./member.ts";
 export {

@@ -42,8 +42,7 @@ export async function restoreBackup(backup: Uint8Array, options: RestoreOptions)
   const state = new EtcdState(await etcdApi());
   const position = { index: 1, term: 1 };
   state.restore(database, position);
-  state.alarms = [];
-  state.removed.clear();
+  state.forgetCluster();
   state.members = new Map(Array.from(members, ([id, address]) => [id, initialMember(id, address)]));
   const confState = { ...EMPTY_CONF_STATE, voters: [...members.keys()] };
   await write(options.dataDir, { memberId: id, clusterId }, {

@@ -15,7 +15,7 @@ export interface EtcdTls {
   cert: string;
   /** The private key. */
   key: string;
-  /** Requires a client certificate from one of these authorities. Its common name is the user. */
+  /** Requires a client certificate from one of these authorities. */
   authorities?: readonly string[];
   /** Lists of client certificates that were revoked. */
   revocationLists?: readonly string[];
@@ -51,6 +51,8 @@ export interface EtcdServerOptions extends EtcdOptions {
   peerSecret?: string;
   /** Concurrent calls on one connection; each watch stream is one. Default: 10,000. */
   maxConcurrentStreams?: number;
+  /** Closes the server. */
+  signal?: AbortSignal;
 }
 
 const SERVER_TYPES: Record<Exclude<keyof EtcdServerOptions, keyof EtcdOptions>, string> = {
@@ -62,6 +64,7 @@ const SERVER_TYPES: Record<Exclude<keyof EtcdServerOptions, keyof EtcdOptions>, 
   tls: "object",
   peerTls: "object",
   peerSecret: "string",
+  signal: "object",
   maxConcurrentStreams: "number",
 };
 const TLS_TYPES = {
@@ -87,6 +90,9 @@ function memberOptionsOf(options: EtcdServerOptions): EtcdOptions {
   // As from an environment variable that is not set: that must not open the cluster.
   if ("peerSecret" in options && !options.peerSecret) throw invalidOption("peerSecret is empty");
   if (options.listenClientUrls?.length === 0) throw invalidOption("listenClientUrls is empty");
+  if (options.peerTls && !options.listenPeerUrls) {
+    throw invalidOption("peerTls needs listenPeerUrls");
+  }
   return pick(false);
 }
 
@@ -133,6 +139,7 @@ function refuseBrowsers(
 export class EtcdServer implements AsyncDisposable {
   readonly #options: EtcdServerOptions;
   readonly #listeners: Listener[] = [];
+  readonly #refusedBy = new Set<string>();
   #ownUrls: string[] = [];
   #member: EtcdMember | undefined;
   #transport!: TcpTransport;
@@ -155,6 +162,11 @@ export class EtcdServer implements AsyncDisposable {
       await server.#closeListeners();
       throw error;
     }
+    const { signal } = options;
+    const close = () => void server.close();
+    if (signal?.aborted) close();
+    signal?.addEventListener("abort", close);
+    server.finished.catch(() => {}).then(() => signal?.removeEventListener("abort", close));
     return server;
   }
 
@@ -229,7 +241,6 @@ export class EtcdServer implements AsyncDisposable {
       isTransportExposed,
     });
     this.#finished = this.#member.finished.finally(() => this.#closeListeners());
-    this.#finished.catch(() => {});
   }
 
   get #isTransportExposed(): boolean {
@@ -253,10 +264,16 @@ export class EtcdServer implements AsyncDisposable {
     try {
       return await connectPeer(address, sender, this.#options);
     } catch (error) {
-      if (error instanceof PeerRefusal && error.status === GONE) {
-        this.#options.log?.({ level: "error", message: error.message });
-        this.#member?.close();
+      if (!(error instanceof PeerRefusal) || error.status >= 500) throw error;
+      // Unlike a member that is down, this does not pass by itself.
+      if (!this.#refusedBy.has(address)) {
+        this.#options.log?.({
+          level: "error",
+          message: `${address} refuses this member: ${error.message}`,
+        });
       }
+      this.#refusedBy.add(address);
+      if (error.status === GONE) this.#member?.close();
       throw error;
     }
   }

@@ -8,7 +8,11 @@ import { SimulatedMember, type Surroundings } from "./_member.ts";
 import { SimulatedNetwork } from "./_network.ts";
 import { Random } from "./_random.ts";
 import { type Command, registerModel } from "./_register_machine.ts";
-import { checkLinearizability, type Operation } from "./linearizability.ts";
+import {
+  checkLinearizability,
+  type LinearizabilityReport,
+  type Operation,
+} from "./linearizability.ts";
 
 /** Something that must never happen. */
 export class Violation extends Error {}
@@ -30,6 +34,7 @@ export class SimulatedCluster {
   readonly network: SimulatedNetwork;
   readonly history: Operation<Command, string>[] = [];
   members: SimulatedMember[] = [];
+  report: LinearizabilityReport<Command, string> | undefined;
   /** Whether some file was damaged; another could be one too many. */
   hasRotted = false;
   /** Told of each new leader. */
@@ -161,6 +166,9 @@ export class SimulatedCluster {
     if (known === id) return;
     if (known !== undefined) throw new Violation(`Members ${known} and ${id} lead term ${term}`);
     this.#leaders.set(term, id);
+    this.#checkLogsMatch(member);
+    // A new leader may not know yet what its predecessor acknowledged.
+    this.probe(member);
     this.onLeader?.(member);
     const last = this.#chosen.findLast((one) => one !== undefined && one.seenTerm < term)?.entry;
     if (last === undefined) return;
@@ -283,8 +291,45 @@ export class SimulatedCluster {
       }
       while (this.clock.step(next));
     }
+    this.#checkLogsMatch(this.leader()!);
+    this.#readFinalValues();
     for (const { output } of this.history) this.#mix(output?.length ?? -1);
-    const { result } = checkLinearizability(registerModel, this.history);
-    if (result !== "linearizable") throw new Violation("The clients' history is not linearizable");
+    const report = checkLinearizability(registerModel, this.history);
+    if (report.result === "linearizable") return;
+    this.report = report;
+    throw new Violation("The clients' history is not linearizable");
+  }
+
+  /** No acknowledged write is lost: the final values are part of the history. */
+  #readFinalValues(): void {
+    const { values } = this.leader()!.machine;
+    const time = { call: this.clock.now + 1, return: this.clock.now + 1 };
+    for (const key of KEYS) {
+      const client = this.#nextClientNumber++;
+      this.history.push({
+        client,
+        input: { kind: "get", key },
+        output: values[key] ?? "",
+        ...time,
+      });
+    }
+  }
+
+  /** Log matching: logs that have the same term at an index have the same terms before it. */
+  #checkLogsMatch(leader: SimulatedMember): void {
+    const { core } = leader.replica!;
+    for (const { id, replica } of this.members) {
+      let hasMatched = false;
+      for (let index = Math.min(core.lastIndex, replica?.core.lastIndex ?? 0); index > 0; index--) {
+        const [own, other] = [core.termOf(index), replica!.core.termOf(index)];
+        if (own === undefined || other === undefined) break;
+        if (hasMatched && own !== other) {
+          throw new Violation(
+            `The logs of ${leader.id} and ${id} differ at ${index}, but not after`,
+          );
+        }
+        hasMatched = own === other;
+      }
+    }
   }
 }

@@ -16,5 +16,6 @@
  *
  * @module
  */
+export * from "./draw_history.ts";
 export * from "./linearizability.ts";
 export * from "./simulate.ts";

@@ -1,6 +1,6 @@
 import { SimulatedCluster, Violation } from "./_cluster.ts";
 import { FAULTS } from "./_faults.ts";
-import type { Operation } from "./linearizability.ts";
+import type { LinearizabilityReport, Operation } from "./linearizability.ts";
 
 /** A command of a simulated client. */
 export interface SimulatedCommand {
@@ -42,6 +42,8 @@ export interface SimulationResult {
   timeMs: number;
   /** What the clients did and saw. */
   history: readonly Operation<SimulatedCommand, string>[];
+  /** The failed check, where the history is not linearizable; `drawHistory()` takes it. */
+  report: LinearizabilityReport<SimulatedCommand, string> | undefined;
 }
 
 /** What can go wrong in a simulation. */
@@ -74,5 +76,6 @@ export function simulate(options: SimulationOptions): SimulationResult {
     hash: (cluster.hash >>> 0).toString(16).padStart(8, "0"),
     timeMs: cluster.clock.now,
     history: cluster.history,
+    report: cluster.report,
   };
 }

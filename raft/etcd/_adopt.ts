@@ -1,0 +1,36 @@
+/**
+ * Takes over a data directory that `etcdctl snapshot restore` made. Its log is valid as it is. etcd keeps the
+ * database beside the snapshot, in `member/snap/db`; here it belongs inside.
+ */
+import { promisify } from "node:util";
+import { etcdApi } from "../_etcd_api.ts";
+import { SnapshotFiles } from "../_snapshot_files.ts";
+import { WalReader } from "../_wal_reader.ts";
+import { decodeConfChange } from "../conf_change.ts";
+import { RealDisk } from "../disk.ts";
+import { EtcdState } from "./_state.ts";
+import { invalidOption } from "./member_options.ts";
+
+/** Does nothing to a directory of ours. After a crash it can run again: the database is removed last. */
+export async function adoptRestoredDirectory(dataDir: string): Promise<void> {
+  const disk = new RealDisk();
+  const folder = `${dataDir}/member/snap`;
+  if (!disk.list(folder).includes("db")) return;
+  using _lock = { [Symbol.dispose]: disk.lock(`${dataDir}/LOCK`) };
+  const { entries, snapshots } = new WalReader(disk, `${dataDir}/member/wal`).contents;
+  const mark = snapshots.at(-1);
+  if (mark?.index !== entries.length || entries.some(({ type }) => type === "EntryNormal")) {
+    throw invalidOption(
+      `etcd has run in ${dataDir}; move its data with etcdctl snapshot save and restore`,
+    );
+  }
+  const files = new SnapshotFiles(disk, folder);
+  const snapshot = files.load(mark);
+  const state = new EtcdState(await etcdApi());
+  state.restore(disk.read(`${folder}/db`), snapshot);
+  state.forgetCluster();
+  for (const entry of entries) state.changeMembership(decodeConfChange(entry), snapshot);
+  await promisify(files.save.bind(files))({ ...snapshot, data: await state.snapshot() });
+  disk.remove(`${folder}/db`);
+  await promisify(disk.syncDirectory.bind(disk))(folder);
+}

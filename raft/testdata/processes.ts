@@ -1,0 +1,40 @@
+/** Nodes as processes of their own. */
+import { fromFileUrl } from "@std/path";
+
+const pathOf = (relative: string) => fromFileUrl(new URL(relative, import.meta.url));
+const isFromJsr = !import.meta.resolve("@std/path").startsWith("file:");
+
+/** The command line of `raft`, with `@std` from where this process has it. */
+export const RAFT_COMMAND: readonly string[] = [
+  ...[
+    Deno.execPath(),
+    "run",
+    "-A",
+    "--no-check",
+    "--no-lock",
+    `--config=${pathOf("../../deno.json")}`,
+  ],
+  ...(isFromJsr ? [] : [`--import-map=${pathOf("../../.ci/std_npm.json")}`]),
+  pathOf("../cli.ts"),
+];
+
+export function spawn([program, ...args]: readonly string[]): Deno.ChildProcess {
+  return new Deno.Command(program!, { args, stdout: "null", stderr: "null" }).spawn();
+}
+
+export const pause = (ms: number): Promise<void> =>
+  new Promise((resolve) => setTimeout(resolve, ms));
+
+/** Tries until the result is truthy; errors count as not yet, for two minutes. */
+export async function eventually<T>(attempt: () => T | Promise<T>): Promise<NonNullable<T>> {
+  let cause: unknown;
+  for (const end = performance.now() + 120_000; performance.now() < end; await pause(20)) {
+    try {
+      const result = await attempt();
+      if (result) return result;
+    } catch (error) {
+      cause = error;
+    }
+  }
+  throw new Error(`It never came true: ${attempt}`, { cause });
+}
