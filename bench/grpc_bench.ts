@@ -5,6 +5,7 @@
 import { Buffer } from "node:buffer";
 import { grpcClient, GrpcServer, type MethodDefinition, type ServerCall } from "../rpc/grpc/mod.ts";
 import { parseProto } from "../rpc/protobuf/mod.ts";
+import { bench, takeTurns } from "./_rpc_turns.ts";
 
 // By a name that the compiler doesn't follow: the package's types change global ones.
 const PACKAGE: string = "npm:@grpc/grpc-js@1.14.3";
@@ -113,22 +114,24 @@ const peers = { "groundwork": await startOurs(), "grpc-js": await startGrpcJs() 
 for (const [name, peer] of Object.entries(peers)) {
   const baseline = name === "groundwork";
   if (await peer.list() !== REQUEST.count) throw new Error(`${name} loses messages`);
-  Deno.bench({
+  bench({
     name,
     group: "gRPC: unary, one at a time",
     baseline,
     fn: async () => void await peer.get(),
   });
-  Deno.bench({
+  bench({
     name,
     group: `gRPC: unary, ${CALLS} at a time`,
     baseline,
     fn: async () => void await Promise.all(Array.from({ length: CALLS }, () => peer.get())),
   });
-  Deno.bench({
+  bench({
     name,
     group: `gRPC: a stream of ${REQUEST.count} messages`,
     baseline,
     fn: async () => void await peer.list(),
   });
 }
+
+await takeTurns({ rounds: 30, sliceMs: 150 });

@@ -9,6 +9,7 @@ import { fetchRequestHandler } from "npm:@trpc/server@11.25.2/adapters/fetch";
 import { createBirpc } from "npm:birpc@4.2.0";
 import { RpcSession, RpcTarget, type RpcTransport } from "npm:capnweb@0.12.0";
 import { BalancedClient, type BalancedClientOptions, RpcClient, RpcServer } from "../rpc/mod.ts";
+import { bench, takeTurns } from "./_rpc_turns.ts";
 
 interface Pair {
   a: number;
@@ -170,7 +171,7 @@ async function addBenches(): Promise<void> {
   for (const [name, multiply] of peers) {
     const baseline = name === "groundwork";
     if (await multiply({ a: 7, b: 8 }) !== 56) throw new Error(`${name} can't multiply`);
-    Deno.bench({
+    bench({
       name,
       group: "RPC: one call at a time",
       baseline,
@@ -178,7 +179,7 @@ async function addBenches(): Promise<void> {
         await multiply({ a: 7, b: 8 });
       },
     });
-    Deno.bench({
+    bench({
       name,
       group: "RPC: 1,000 calls at once",
       baseline,
@@ -187,7 +188,7 @@ async function addBenches(): Promise<void> {
       },
     });
   }
-  Deno.bench({
+  bench({
     name: "TCP echo of 24 bytes",
     group: "RPC: one call at a time",
     async fn() {
@@ -255,4 +256,5 @@ if (Deno.args[0] === "serve") await serveAll();
 else {
   await measureHedging();
   await addBenches();
+  await takeTurns({ rounds: 40, sliceMs: 150 });
 }

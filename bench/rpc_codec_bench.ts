@@ -6,6 +6,7 @@ import { decode as msgpackDecode, encode as msgpackEncode } from "npm:@msgpack/m
 import { decode as cborxDecode, encode as cborxEncode } from "npm:cbor-x@1.6.9";
 import { pack, unpack } from "npm:msgpackr@2.1.3";
 import { decodeCbor, decodeMessagePack, encodeCbor, encodeMessagePack } from "../rpc/mod.ts";
+import { bench, takeTurns } from "./_rpc_turns.ts";
 
 const VALUES: Record<string, unknown> = {
   "a call's arguments": [{ a: 7, b: 8 }],
@@ -56,13 +57,13 @@ for (const [format, codecs] of Object.entries(FORMATS)) {
     for (const [codec, encode, decode] of codecs) {
       const bytes = new Uint8Array(encode(value));
       const baseline = codec === "groundwork";
-      Deno.bench({
+      bench({
         name: codec,
         group: `${format}: write ${name}`,
         baseline,
         fn: () => void encode(value),
       });
-      Deno.bench({
+      bench({
         name: codec,
         group: `${format}: read ${name}`,
         baseline,
@@ -71,3 +72,5 @@ for (const [format, codecs] of Object.entries(FORMATS)) {
     }
   }
 }
+
+await takeTurns({ rounds: 400, sliceMs: 0.5 });

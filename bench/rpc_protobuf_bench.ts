@@ -6,6 +6,7 @@ import { create, createFileRegistry, fromBinary, toBinary } from "npm:@bufbuild/
 import { FileDescriptorSetSchema } from "npm:@bufbuild/protobuf@2.13.0/wkt";
 import protobufjs from "npm:protobufjs@8.8.1";
 import { parseProto, wellKnownTypes } from "../rpc/protobuf/mod.ts";
+import { bench, takeTurns } from "./_rpc_turns.ts";
 
 const TEXT = `
 syntax = "proto3";
@@ -64,20 +65,22 @@ for (const [name, [typeName, message]] of Object.entries(MESSAGES)) {
   if (toBinary(es, esMessage).length !== bytes.length) throw new Error(`${name} differs`);
   const write = `Protocol Buffers: write ${name}`;
   const read = `Protocol Buffers: read ${name}`;
-  Deno.bench({
+  bench({
     name: "groundwork",
     group: write,
     baseline: true,
     fn: () => void type.encode(message, SHARED),
   });
-  Deno.bench({ name: "protobufjs", group: write, fn: () => void js.encode(jsMessage).finish() });
-  Deno.bench({ name: "protobuf-es", group: write, fn: () => void toBinary(es, esMessage) });
-  Deno.bench({
+  bench({ name: "protobufjs", group: write, fn: () => void js.encode(jsMessage).finish() });
+  bench({ name: "protobuf-es", group: write, fn: () => void toBinary(es, esMessage) });
+  bench({
     name: "groundwork",
     group: read,
     baseline: true,
     fn: () => void type.decode(bytes),
   });
-  Deno.bench({ name: "protobufjs", group: read, fn: () => void js.decode(bytes) });
-  Deno.bench({ name: "protobuf-es", group: read, fn: () => void fromBinary(es, bytes) });
+  bench({ name: "protobufjs", group: read, fn: () => void js.decode(bytes) });
+  bench({ name: "protobuf-es", group: read, fn: () => void fromBinary(es, bytes) });
 }
+
+await takeTurns({ rounds: 400, sliceMs: 0.5 });

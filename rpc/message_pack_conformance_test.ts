@@ -1,4 +1,4 @@
-/** kawanet/msgpack-test-suite. */
+/** kawanet/msgpack-test-suite, in `$GROUNDWORK_SUITES/msgpack`. */
 import { assert, assertEquals } from "@std/assert";
 import { decodeHex, encodeHex } from "@std/encoding";
 import { conformanceTest } from "./_test_suites.ts";

@@ -1,6 +1,19 @@
 /**
  * Remote procedure calls between programs in TypeScript: the types of a service's class are all that its clients need.
  *
+ * Left out: calls from server to client, compression, and clients in other languages (use `rpc/grpc` for those).
+ *
+ * @example
+ * ```ts
+ * import { RpcClient, RpcServer } from "@groundwork/std/rpc";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const Text = { upper: (text: string) => text.toUpperCase() };
+ * await using server = await RpcServer.start({ port: 0, services: { Text } });
+ * await using client = await RpcClient.connect(server.url);
+ * assertEquals(await client.service<typeof Text>("Text").upper("hi"), "HI");
+ * ```
+ *
  * @module
  */
 export { CborSimple, CborTag, decodeCbor, encodeCbor } from "./cbor.ts";

@@ -2,6 +2,22 @@
  * gRPC in both directions on the project's own HTTP/2: servers, clients and the four patterns of
  * calls, with the names of grpc-js.
  *
+ * Left out: xDS, grpclb, the channelz protocol, hedging of streams, and Connect's GET requests.
+ *
+ * @example
+ * ```ts
+ * import { grpcClient, GrpcServer } from "@groundwork/std/rpc/grpc";
+ * import { parseProto } from "@groundwork/std/rpc/protobuf";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const { Echo } = await parseProto(`syntax = "proto3";
+ *   message Note { string text = 1; }
+ *   service Echo { rpc Say(Note) returns (Note); }`);
+ * await using server = await new GrpcServer().add(Echo, { say: (call) => call.request }).start({ port: 0 });
+ * await using echo = grpcClient(Echo, `127.0.0.1:${server.port}`);
+ * assertEquals(await echo.say({ text: "hi" }), { text: "hi" });
+ * ```
+ *
  * @module
  */
 export * from "./balanced_channel.ts";
