@@ -1,8 +1,9 @@
 /** The library `cjson`, as far as its defaults and settings go in version 2.1. */
 import { checkInteger, checkText } from "./_arguments.ts";
 import { raise } from "./_errors.ts";
+import { replaceBytes } from "./_format.ts";
 import type { Machine } from "./_machine.ts";
-import { formatGeneral, parseNumber } from "./_number.ts";
+import { formatGeneral, numberToString, parseNumber } from "./_number.ts";
 import { isTrue, type LuaFunction, typeOf, Userdata } from "./_operators.ts";
 import { LuaTable } from "./table.ts";
 
@@ -28,13 +29,8 @@ const ESCAPES: Record<string, string> = {
   "\r": "\\r",
 };
 
-function quote(text: string): string {
-  const escaped = text.replace(
-    // deno-lint-ignore no-control-regex
-    /["\\/\x00-\x1f\x7f]/g,
-    (char) => ESCAPES[char] ?? `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
-  return `"${escaped}"`;
+function escapeOf(char: string): string {
+  return ESCAPES[char] ?? `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
 /** The functions by name. */
@@ -87,8 +83,8 @@ export function cjsonLibrary(
     encode_number_precision: (value: unknown) => {
       if (value !== undefined) {
         const wanted = checkInteger(value, 1, "encode_number_precision");
-        if (wanted < 1 || wanted > 16) {
-          raise("bad argument #1 to 'encode_number_precision' (expected integer between 1 and 16)");
+        if (wanted < 1 || wanted > 14) {
+          raise("bad argument #1 to 'encode_number_precision' (expected integer between 1 and 14)");
         }
         settings.precision = wanted;
       }
@@ -114,6 +110,8 @@ export function cjsonLibrary(
 class Encoder {
   readonly #parts: string[] = [];
   #steps = 0;
+  /** Bytes of all strings so far. */
+  #bytes = 0;
 
   constructor(readonly machine: Machine, readonly settings: Settings, readonly nothing: Userdata) {}
 
@@ -124,12 +122,18 @@ class Encoder {
 
   #value(value: unknown, depth: number): void {
     if ((++this.#steps & 1023) === 0) this.machine.spend(1024);
-    if (typeof value === "string") this.#parts.push(quote(value));
+    if (typeof value === "string") this.#parts.push(this.#quote(value));
     else if (typeof value === "number") this.#parts.push(this.#number(value));
     else if (typeof value === "boolean") this.#parts.push(String(value));
     else if (value === undefined || value === this.nothing) this.#parts.push("null");
     else if (value instanceof LuaTable) this.#table(value, depth + 1);
     else raise(`Cannot serialise ${typeOf(value)}: type not supported`);
+  }
+
+  #quote(text: string): string {
+    this.machine.allocate(this.#bytes += text.length, text.length);
+    // deno-lint-ignore no-control-regex
+    return `"${replaceBytes(this.machine, text, /["\\/\x00-\x1f\x7f]/g, escapeOf)}"`;
   }
 
   #number(value: number): string {
@@ -138,11 +142,12 @@ class Encoder {
       if (encodeInvalid === "null") return "null";
       if (!encodeInvalid) raise("Cannot serialise number: must not be NaN or Inf");
     }
-    return formatGeneral(value, this.settings.precision);
+    const { precision } = this.settings;
+    return precision === 14 ? numberToString(value) : formatGeneral(value, precision);
   }
 
   #table(table: LuaTable, depth: number): void {
-    if (depth > this.settings.encodeDepth) raise(`Cannot serialise, excessive depth (${depth})`);
+    if (depth > this.settings.encodeDepth) raise(`Cannot serialise, excessive nesting (${depth})`);
     const parts = this.#parts;
     const length = this.#arrayLength(table);
     if (length > 0) {
@@ -156,9 +161,13 @@ class Encoder {
     let between = "{";
     for (const [key, value] of table) {
       if (typeof key !== "string" && typeof key !== "number") {
-        raise("Cannot serialise table: table key must be a number or string");
+        raise(`Cannot serialise ${typeOf(key)}: table key must be a number or string`);
       }
-      parts.push(between, typeof key === "string" ? quote(key) : `"${this.#number(key)}"`, ":");
+      parts.push(
+        between,
+        typeof key === "string" ? this.#quote(key) : `"${this.#number(key)}"`,
+        ":",
+      );
       this.#value(value, depth);
       between = ",";
     }
@@ -209,13 +218,12 @@ class Decoder {
     while (" \t\n\r".includes(this.text[this.#at] ?? "x")) this.#at++;
   }
 
-  #fail(wanted: string): never {
-    const { text } = this;
-    const found = this.#at >= text.length ? "T_END" : this.#tokenName();
+  #fail(wanted: string, found: string = this.#tokenName()): never {
     raise(`Expected ${wanted} but found ${found} at character ${this.#at + 1}`);
   }
 
   #tokenName(): string {
+    if (this.#at >= this.text.length) return "T_END";
     const names: Record<string, string> = {
       "{": "T_OBJ_BEGIN",
       "}": "T_OBJ_END",
@@ -227,12 +235,14 @@ class Decoder {
     };
     const rest = this.text.slice(this.#at, this.#at + 5);
     return names[rest[0]!] ??
-      (/^[-\d]/.test(rest)
+      (/^-?\d/.test(rest)
         ? "T_NUMBER"
         : /^(?:true|false)/.test(rest)
         ? "T_BOOLEAN"
         : /^null/.test(rest)
         ? "T_NULL"
+        : rest[0] === "-"
+        ? "invalid number"
         : "invalid token");
   }
 
@@ -257,7 +267,7 @@ class Decoder {
       }
     }
     const pattern =
-      /-?(?:0[xX][0-9a-fA-F]+|\d+(?:\.\d*)?(?:[eE][-+]?\d+)?|(?:inf(?:inity)?|nan))/iy;
+      /[-+]?(?:0[xX][0-9a-fA-F]+|\d+(?:\.\d*)?(?:[eE][-+]?\d+)?|(?:inf(?:inity)?|nan))/iy;
     pattern.lastIndex = this.#at;
     const found = pattern.exec(text)?.[0];
     if (
@@ -326,19 +336,19 @@ class Decoder {
     for (;;) {
       const char = text[this.#at];
       if (char === '"') break;
-      if (char === undefined || char < " ") this.#fail("value");
+      if (char === undefined || char === "\0") this.#fail("value", "unexpected end of string");
       if (char !== "\\") {
         this.#at++;
         continue;
       }
       result += text.slice(start, this.#at);
-      const escape = text[++this.#at] ?? "";
+      const escape = text[this.#at + 1] ?? "";
       const at = '"\\/bfnrt'.indexOf(escape);
       if (escape === "u") result += this.#unicode();
       else if (escape !== "" && at >= 0) {
         result += '"\\/\b\f\n\r\t'[at];
-        this.#at++;
-      } else this.#fail("value");
+        this.#at += 2;
+      } else this.#fail("value", "invalid escape code");
       start = this.#at;
     }
     return result + text.slice(start, this.#at++);
@@ -351,15 +361,15 @@ class Decoder {
 
   /** A code point, as bytes of UTF-8. */
   #unicode(): string {
-    let code = this.#unit(this.#at + 1);
-    if (Number.isNaN(code) || (code & 0xfc00) === 0xdc00) this.#fail("value");
-    this.#at += 5;
-    if ((code & 0xfc00) === 0xd800) {
-      const low = this.text.startsWith("\\u", this.#at) ? this.#unit(this.#at + 2) : NaN;
-      if ((low & 0xfc00) !== 0xdc00) this.#fail("value");
+    let code = this.#unit(this.#at + 2);
+    const low = this.text.startsWith("\\u", this.#at + 6) ? this.#unit(this.#at + 8) : NaN;
+    if ((code & 0xfc00) === 0xd800 && (low & 0xfc00) === 0xdc00) {
       code = 0x10000 + ((code & 0x3ff) << 10) + (low & 0x3ff);
       this.#at += 6;
+    } else if (Number.isNaN(code) || (code & 0xf800) === 0xd800) {
+      this.#fail("value", "invalid unicode escape code");
     }
+    this.#at += 6;
     return String.fromCharCode(...new TextEncoder().encode(String.fromCodePoint(code)));
   }
 }

@@ -26,7 +26,7 @@ function head(code: number, size: 1 | 2 | 4, count: number): string {
 }
 
 function packNumber(value: number): string {
-  if (!Number.isInteger(value) || Math.abs(value) >= 2 ** 63) {
+  if (!Number.isInteger(value) || value >= 2 ** 63 || value < -(2 ** 63)) {
     return Math.fround(value) === value
       ? `\xca${bytes(4, (view) => view.setFloat32(0, value))}`
       : `\xcb${bytes(8, (view) => view.setFloat64(0, value))}`;
@@ -69,8 +69,8 @@ export function cmsgpackLibrary(machine: Machine): Record<string, unknown> {
     else if (typeof value === "boolean") parts.push(value ? "\xc3" : "\xc2");
     else if (!(value instanceof LuaTable) || depth === MAX_NESTING) parts.push("\xc0");
     else {
-      machine.spend(4);
       const entries = [...value];
+      machine.spend(4 + entries.length);
       const isArray = entries.every(([key], i) => key === i + 1);
       if (isArray) {
         parts.push(collection(0x90, 0xdc, entries.length));
@@ -105,6 +105,7 @@ export function cmsgpackLibrary(machine: Machine): Record<string, unknown> {
       if (args.length === 0) raise("bad argument #0 to 'pack' (MessagePack pack needs input.)");
       const parts: string[] = [];
       for (const value of args) pack(value, 0, parts);
+      machine.allocate(parts.reduce((sum, part) => sum + part.length, 0));
       return parts.join("");
     },
     unpack: (text) => unpack(checkText(text, 1, "unpack"), 0, 0),
@@ -134,8 +135,10 @@ class Reader {
   }
 
   #count(size: number): number {
-    const view = this.#view(size);
-    return size === 1 ? view.getUint8(0) : size === 2 ? view.getUint16(0) : view.getUint32(0);
+    const bytes = this.#take(size);
+    let count = 0;
+    for (let i = 0; i < size; i++) count = count * 256 + bytes.charCodeAt(i);
+    return count;
   }
 
   value(depth: number): unknown {
@@ -186,9 +189,9 @@ class Reader {
   }
 
   #array(count: number, depth: number): LuaTable {
-    const values: unknown[] = [undefined];
-    for (let i = 0; i < count; i++) values.push(this.value(depth + 1));
-    return LuaTable.take(values);
+    const table = new LuaTable();
+    for (let i = 1; i <= count; i++) table.set(i, this.value(depth + 1));
+    return table;
   }
 
   #map(count: number, depth: number): LuaTable {

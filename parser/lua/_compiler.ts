@@ -47,8 +47,8 @@ export interface CompiledChunk {
   prototypes: Prototype[];
 }
 
-/** Turns of a loop between two looks at the clock. */
-const LOOP_TURNS = 128;
+/** Stands for the size of a frame until it is known; literals cannot contain it, as they escape it. */
+const ROOM = "\0";
 /** Longest expression that is not cut into pieces: the engine parses nested ones by recursion. */
 const MAX_EXPRESSION = 4_000;
 /** Stack that a function takes beside its variables, in words. */
@@ -138,7 +138,6 @@ class FunctionCompiler {
   #scratch = 0;
   #mostScratch = 0;
   readonly #loops: Loop[] = [];
-  readonly #room = "@ROOM@";
 
   constructor(readonly chunk: ChunkCompiler, readonly node: FunctionNode, readonly id: number) {
     this.#lines = [node.line, node.line];
@@ -156,7 +155,7 @@ class FunctionCompiler {
       this.#share(node.argTable);
     }
     this.#block(node.body);
-    this.#emit(`S.room+=${this.#room};return EMPTY;`);
+    this.#emit(`S.room+=${ROOM};return EMPTY;`);
     const temporaries = numbered("t", this.#mostTemporaries);
     const scratch = numbered("x", this.#mostScratch);
     const locals = [...this.#variables, ...temporaries];
@@ -174,7 +173,7 @@ class FunctionCompiler {
     const room = String(FRAME_WORDS + slots.split(",").length + scratch.length);
     const body =
       `try{for(;;)switch(pc){case 0:if((S.room-=${room})<0||--S.fuel<0){pc=1;$.enter();}case 1:${
-        this.#code.join("\n").replaceAll(this.#room, room)
+        this.#code.join("\n").replaceAll(ROOM, room)
       }}}catch(e){throw e===SIG?$.save(F${id},pc,[${slots}]):$.left(e,F${id},pc);}`;
     const own = [...(isReflective ? [`D=$.activate(E)`] : []), ...locals, ...scratch].map((
       name,
@@ -187,7 +186,7 @@ class FunctionCompiler {
       lines: this.#lines,
       counts: this.#counts,
       tails: this.#tails,
-      resumeText: `return (s,pc,v)=>{let [${slots}]=s,q=${LOOP_TURNS}${
+      resumeText: `return (s,pc,v)=>{let [${slots}]=s${
         scratch.map((name) => `,${name}`).join("")
       };S.room-=${room};${body}}`,
       resume: () => {
@@ -201,7 +200,7 @@ class FunctionCompiler {
     };
     const text = `(${["E", ...cells].join(",")})=>function(${
       formal.join(",")
-    }){let pc=0,v,q=${LOOP_TURNS}${own};${body}}`;
+    }){let pc=0,v${own};${body}}`;
     return { prototype, text };
   }
 
@@ -347,7 +346,7 @@ class FunctionCompiler {
   #turn(loop: Loop & { head: number }): void {
     const stop = this.#case();
     this.#emit(
-      `if(--q<0){pc=${stop};q=$.tick(${LOOP_TURNS});}case ${stop}:pc=${loop.head};continue;`,
+      `if(--S.fuel<0){pc=${stop};$.tick();}case ${stop}:pc=${loop.head};continue;`,
     );
     this.#emit(`case ${loop.end}:`);
     this.#loops.pop();
@@ -450,7 +449,7 @@ class FunctionCompiler {
     const only = values.length === 1 ? values[0]! : undefined;
     if (only !== undefined && (only.kind === "call" || only.kind === "method")) {
       this.#call(only, "return");
-      this.#emit(`S.room+=${this.#room};return v;`);
+      this.#emit(`S.room+=${ROOM};return v;`);
       return;
     }
     let code: string;
@@ -458,7 +457,7 @@ class FunctionCompiler {
     else if (values.length === 0) code = "EMPTY";
     else if (only !== undefined) code = "va.length===1?va[0]:va";
     else code = `[${this.#list(values).join(",")}]`;
-    this.#emit(`v=${code};S.room+=${this.#room};return v;`);
+    this.#emit(`v=${code};S.room+=${ROOM};return v;`);
   }
 
   /** Gives the values of a list to variables of the code; the list may be longer or shorter. */
@@ -709,7 +708,12 @@ class FunctionCompiler {
 
   #binary(first: string, expression: Extract<Expression, { kind: "binary" }>): string {
     const { operator, left, right, line } = expression;
-    const [a, b] = this.#together([first], [right]) as [string, string];
+    // Lua reads a local variable from its register when the operator runs, after a call on the right changed it.
+    const isRegister = left.kind === "local" && left.variable.owner === this.node &&
+      operator !== "..";
+    const [a, b] = isRegister
+      ? [first, this.#value(right)]
+      : this.#together([first], [right]) as [string, string];
     if (operator === "==" || operator === "~=") {
       const not = operator === "==" ? "" : "!";
       if (isConstant(left) || isConstant(right)) return `(${a}${not === "" ? "===" : "!=="}${b})`;

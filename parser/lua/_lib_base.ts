@@ -26,7 +26,9 @@ export const next: LuaFunction = (table, key) => {
   return entry.length === 0 ? undefined : entry;
 };
 
-const stepArray: LuaFunction = (table: LuaTable, index: number) => {
+const stepArray: LuaFunction = (table, control) => {
+  checkTable(table, 1, "ipairs");
+  const index = checkInteger(control, 2, "ipairs");
   const value = table.get(index + 1);
   return value === undefined ? undefined : [index + 1, value];
 };
@@ -38,6 +40,7 @@ export interface BaseHost {
   loader: () => Loader;
   globals: LuaTable;
   print: (line: string) => void;
+  memoryUsage: () => number;
 }
 
 /** Values of `unpack`. */
@@ -53,6 +56,7 @@ export function unpack(table: LuaTable, from = 1, to = table.length): unknown {
 export function baseLibrary(host: BaseHost): Record<string, unknown> {
   const { operators, machine, globals } = host;
   const loadText = (source: string, name: string): unknown => {
+    machine.spend(source.length);
     try {
       return host.loader().load(source, name);
     } catch (error) {
@@ -77,7 +81,7 @@ export function baseLibrary(host: BaseHost): Record<string, unknown> {
     assert: (...args: unknown[]) => {
       if (args.length === 0) raise("bad argument #1 to 'assert' (value expected)");
       if (isTrue(args[0])) return args;
-      throw new Raised(args.length > 1 ? args[1] : "assertion failed!");
+      raise(args[1] === undefined ? "assertion failed!" : checkText(args[1], 2, "assert"));
     },
     collectgarbage: (what: unknown = "collect") => {
       const known = ["collect", "stop", "restart", "count", "step", "setpause", "setstepmul"];
@@ -85,9 +89,9 @@ export function baseLibrary(host: BaseHost): Record<string, unknown> {
         raise(`bad argument #1 to 'collectgarbage' (invalid option '${String(what)}')`);
       }
       // JavaScript collects when it wants to.
-      return what === "count" ? [machine.steps / 1024 + 20, 0] : what === "step" ? true : 0;
+      return what === "count" ? host.memoryUsage() / 1024 : what === "step" ? true : 0;
     },
-    gcinfo: () => Math.floor(machine.steps / 1024 + 20),
+    gcinfo: () => Math.floor(host.memoryUsage() / 1024),
     error: (value: unknown, level: unknown = 1) => {
       const depth = checkInteger(level, 2, "error");
       if (typeof value !== "string" && typeof value !== "number") throw new Raised(value);
@@ -100,6 +104,8 @@ export function baseLibrary(host: BaseHost): Record<string, unknown> {
       checkTable(table, 2, "setfenv");
       const environment = environmentOf(value, "setfenv");
       if (environment === undefined) raise("'setfenv' cannot change environment of given object");
+      // Programs that are loaded later would get these globals.
+      if (environment === host.loader().environment) checkWritable(environment.t);
       environment.t = table as LuaTable;
       return value === 0
         ? EMPTY
@@ -149,6 +155,7 @@ export function baseLibrary(host: BaseHost): Record<string, unknown> {
         }
         if (part === undefined || part === "") break;
         if (typeof part !== "string") return [undefined, "reader function must return a string"];
+        machine.allocate(source.length + part.length, part.length + 64);
         source += part;
         // What is wrong from the start is not read to its end.
         if (Number.isInteger(Math.log2(count)) && isHopeless(source)) break;
@@ -186,7 +193,7 @@ export function baseLibrary(host: BaseHost): Record<string, unknown> {
           const outer = machine.handled;
           machine.handled = error;
           try {
-            return [false, ...listOf(machine.call(operators.callable(handler), error.value))];
+            return [false, operators.callOne(handler, error.value)];
           } catch (second) {
             if (second instanceof Abort) throw second;
             return [false, "error in error handling"];
@@ -222,8 +229,8 @@ export function baseLibrary(host: BaseHost): Record<string, unknown> {
     },
     tonumber: (...args: unknown[]) => {
       if (args.length === 0) raise("bad argument #1 to 'tonumber' (value expected)");
-      const [value, baseValue] = args;
-      const base = optionalInteger(baseValue, 10, 2, "tonumber");
+      const value = args[0];
+      const base = optionalInteger(args[1], 10, 2, "tonumber");
       if (base === 10) {
         return typeof value === "number"
           ? value
@@ -303,7 +310,7 @@ export function coroutineLibrary({ machine }: BaseHost): Record<string, LuaFunct
       if (coroutine.status !== "suspended") {
         return [
           false,
-          `cannot resume ${coroutine.status === "dead" ? "dead" : "non-suspended"} coroutine`,
+          `cannot resume ${coroutine.status} coroutine`,
         ];
       }
       return machine.resume(
@@ -320,7 +327,7 @@ export function coroutineLibrary({ machine }: BaseHost): Record<string, LuaFunct
       return (...args: unknown[]) => {
         if (coroutine.status !== "suspended") {
           raise(
-            `cannot resume ${coroutine.status === "dead" ? "dead" : "non-suspended"} coroutine`,
+            `cannot resume ${coroutine.status} coroutine`,
           );
         }
         return machine.resume(coroutine, args, (values) => values, (error) => {

@@ -1,16 +1,15 @@
 /** The functions of `string`. Strings are bytes. */
-import { checkInteger, checkNumber, checkText, optionalInteger, toInteger } from "./_arguments.ts";
+import { checkInteger, checkText, optionalInteger } from "./_arguments.ts";
 import { raise } from "./_errors.ts";
 import { EMPTY } from "./_loader.ts";
 import { MAX_VALUES } from "./_lib_base.ts";
-import type { Machine } from "./_machine.ts";
-import { formatExponent, formatFixed, formatGeneral } from "./_number.ts";
+import { listOf, type Machine } from "./_machine.ts";
+import { format, PIECE_BYTES, replaceBytes } from "./_format.ts";
 import { isTrue, type LuaFunction, type Operators, typeOf } from "./_operators.ts";
 import { isPlain, Matcher } from "./_pattern.ts";
 import { LuaTable } from "./table.ts";
 
-/** Longest string. */
-export const MAX_TEXT = 512 * 1024 * 1024 - 64;
+const NOT_ASCII = /[\x80-\xff]/;
 
 /** A position from the start, or from the end when it is negative. */
 function position(at: number, length: number): number {
@@ -36,53 +35,50 @@ export function stringLibrary(
       return at < 0 ? undefined : [at + 1, at + pattern.length];
     }
     const matcher = new Matcher(machine, text, pattern);
-    const isAnchored = pattern.startsWith("^");
-    for (let s = start; s <= text.length; s++) {
-      const end = matcher.at(s, isAnchored ? 1 : 0);
-      if (end >= 0) {
-        if (!wantsPlace) return matcher.captures(s, end);
-        return [s + 1, end, ...(matcher.starts.length > 0 ? matcher.captures(s, end) : [])];
-      }
-      if (isAnchored) break;
-    }
-    return undefined;
+    if (!matcher.search(start)) return undefined;
+    return wantsPlace
+      ? matcher.appendCaptures([matcher.start + 1, matcher.end])
+      : matcher.results();
   };
-  const gmatch: LuaFunction = (source, patternValue) => {
+  const gmatch: LuaFunction = (source, pattern) => {
     const text = checkText(source, 1, "gmatch");
-    const pattern = checkText(patternValue, 2, "gmatch");
+    const matcher = new Matcher(machine, text, checkText(pattern, 2, "gmatch"), false);
     let at = 0;
     return () => {
-      const matcher = new Matcher(machine, text, pattern);
-      for (let s = at; s <= text.length; s++) {
-        const end = matcher.at(s, 0);
-        if (end < 0) continue;
-        at = end === s ? end + 1 : end;
-        return matcher.captures(s, end);
-      }
-      at = text.length + 1;
-      return undefined;
+      if (!matcher.search(at)) return EMPTY;
+      at = matcher.next;
+      return matcher.results();
     };
   };
-  const replacement = (value: unknown, matcher: Matcher, start: number, end: number): string => {
-    const whole = matcher.text.slice(start, end);
-    let result: unknown;
-    if (typeof value === "string") {
-      return value.includes("%")
-        ? value.replace(/%([^])?/g, (_, char: string | undefined) => {
-          if (char === undefined || char < "0" || char > "9") return char ?? "\0";
-          const found = char === "0" ? whole : matcher.capture(Number(char) - 1, start, end);
-          return operators.toText(found);
-        })
-        : value;
+  /** A replacement with its `%0` to `%9` filled in. */
+  const expand = (template: string, matcher: Matcher): string => {
+    let result = "";
+    let from = 0;
+    for (let at = template.indexOf("%"); at >= 0; at = template.indexOf("%", from)) {
+      const digit = template.charCodeAt(at + 1) - 48;
+      result += template.slice(from, at);
+      if (digit >= 1 && digit <= 9) result += matcher.capture(digit - 1);
+      else result += digit === 0 ? matcher.whole : template[at + 1] ?? "\0";
+      from = at + 2;
+      machine.spend(1);
     }
-    if (value instanceof LuaTable) {
-      result = operators.index(value, matcher.capture(0, start, end), 0);
-    } else result = operators.callOne(value, ...matcher.captures(start, end));
-    if (!isTrue(result)) return whole;
+    return result + template.slice(from);
+  };
+  const replacement = (value: unknown, matcher: Matcher): string => {
+    if (typeof value === "string") return expand(value, matcher);
+    const result = value instanceof LuaTable
+      ? operators.index(value, matcher.capture(0), 0)
+      : operators.callOne(value, ...listOf(matcher.results()));
+    if (!isTrue(result)) return matcher.whole;
     if (typeof result !== "string" && typeof result !== "number") {
       raise(`invalid replacement value (a ${typeOf(result)})`);
     }
     return operators.toText(result);
+  };
+  /** `lower` and `upper`: only the letters of ASCII change. */
+  const changeCase = (text: string, change: (text: string) => string): string => {
+    machine.allocate(text.length);
+    return NOT_ASCII.test(text) ? replaceBytes(machine, text, /[A-Za-z]+/g, change) : change(text);
   };
   return {
     byte: (source, from, to) => {
@@ -94,14 +90,19 @@ export function stringLibrary(
       if (start > end) return EMPTY;
       if (start === end) return text.charCodeAt(start - 1);
       if (end - start >= MAX_VALUES) raise("string slice too long");
-      return Array.from({ length: end - start + 1 }, (_, i) => text.charCodeAt(start - 1 + i));
+      const codes: number[] = [];
+      for (let i = start - 1; i < end; i++) codes.push(text.charCodeAt(i));
+      return codes;
     },
-    char: (...args) =>
-      args.map((value, i) => {
-        const code = checkInteger(value, i + 1, "char");
+    char: (...args) => {
+      let text = "";
+      for (let i = 0; i < args.length; i++) {
+        const code = checkInteger(args[i], i + 1, "char");
         if (code < 0 || code > 255) raise(`bad argument #${i + 1} to 'char' (invalid value)`);
-        return String.fromCharCode(code);
-      }).join(""),
+        text += String.fromCharCode(code);
+      }
+      return text;
+    },
     dump: (value) => {
       const text = typeof value === "function" ? dump(value) : undefined;
       return text ?? raise("unable to dump given function");
@@ -120,48 +121,39 @@ export function stringLibrary(
         raise("bad argument #3 to 'gsub' (string/function/table expected)");
       }
       const limit = optionalInteger(most, text.length + 1, 4, "gsub");
-      const isAnchored = pattern.startsWith("^");
       const matcher = new Matcher(machine, text, pattern);
-      const parts: string[] = [];
-      let s = 0;
+      let result = "";
       let kept = 0;
       let count = 0;
-      while (count < limit) {
-        const end = matcher.at(s, isAnchored ? 1 : 0);
-        if (end >= 0) {
-          count++;
-          if (kept < s) parts.push(text.slice(kept, s));
-          parts.push(replacement(value, matcher, s, end));
-          kept = end;
-        }
-        if (end > s) s = end;
-        else if (s < text.length) {
-          s++;
-        } else break;
-        if (end >= 0) kept = end;
-        if (isAnchored) break;
+      for (let at = 0; count < limit && matcher.search(at); at = matcher.next) {
+        result += text.slice(kept, matcher.start) + replacement(value, matcher);
+        kept = matcher.end;
+        count++;
+        if (matcher.isAnchored) break;
       }
-      if (count === 0) return [text, 0];
-      parts.push(text.slice(kept));
-      return [joined(parts, machine), count];
+      machine.allocate(result.length);
+      return [result + text.slice(kept), count];
     },
     len: (source) => checkText(source, 1, "len").length,
-    lower: (source) =>
-      checkText(source, 1, "lower").replace(/[A-Z]+/g, (letters) => letters.toLowerCase()),
+    lower: (source) => changeCase(checkText(source, 1, "lower"), (text) => text.toLowerCase()),
     match: (...args) => find(args, false),
     rep: (source, times) => {
       const text = checkText(source, 1, "rep");
       const count = checkInteger(times, 2, "rep");
       if (count <= 0 || text === "") return "";
-      if (text.length * count > MAX_TEXT) raise("not enough memory", 0);
-      machine.spend(text.length * count >> 6);
-      return text.repeat(count);
+      machine.allocate(text.length * count);
+      // Unlike `repeat()`, `join()` takes its memory at once, where the limit sees it.
+      return [text, text.repeat(count - 1)].join("");
     },
     reverse: (source) => {
       const text = checkText(source, 1, "reverse");
-      machine.spend(text.length >> 4);
       let reversed = "";
-      for (let i = text.length - 1; i >= 0; i--) reversed += text[i];
+      for (let at = text.length; at > 0;) {
+        const codes: number[] = [];
+        while (at > 0 && codes.length < PIECE_BYTES) codes.push(text.charCodeAt(--at));
+        reversed += String.fromCharCode(...codes);
+        machine.spend(codes.length >> 4);
+      }
       return reversed;
     },
     sub: (source, from, to) => {
@@ -170,150 +162,6 @@ export function stringLibrary(
       const last = position(optionalInteger(to, -1, 3, "sub"), text.length);
       return text.slice(Math.max(0, first - 1), Math.max(0, last));
     },
-    upper: (source) =>
-      checkText(source, 1, "upper").replace(/[a-z]+/g, (letters) => letters.toUpperCase()),
+    upper: (source) => changeCase(checkText(source, 1, "upper"), (text) => text.toUpperCase()),
   };
-}
-
-function joined(parts: readonly string[], machine: Machine): string {
-  let size = 0;
-  for (const part of parts) size += part.length;
-  machine.spend(size >> 6);
-  return parts.join("");
-}
-
-const QUOTED: Record<string, string> = {
-  '"': '\\"',
-  "\\": "\\\\",
-  "\n": "\\\n",
-  "\r": "\\r",
-  "\0": "\\000",
-};
-
-/** `string.format`. */
-function format(machine: Machine, args: unknown[]): string {
-  const pattern = checkText(args[0], 1, "format");
-  let at = 0;
-  const next = (): [unknown, number] => {
-    if (++at >= args.length) raise(`bad argument #${at + 1} to 'format' (no value)`);
-    return [args[at], at + 1];
-  };
-  const parts: string[] = [];
-  const directive = /%([-+ #0]*)(\d*)(?:(\.)(\d*))?([^])?/y;
-  let from = 0;
-  for (let i = pattern.indexOf("%"); i >= 0; i = pattern.indexOf("%", from)) {
-    parts.push(pattern.slice(from, i));
-    if (pattern[i + 1] === "%") {
-      parts.push("%");
-      from = i + 2;
-      continue;
-    }
-    directive.lastIndex = i;
-    const [whole, flags, width, dot, digits, kind] = directive.exec(pattern)!;
-    from = i + whole.length;
-    if (flags!.length > 5) raise("invalid format (repeated flags)");
-    if (width!.length > 2 || (digits ?? "").length > 2) {
-      raise("invalid format (width or precision too long)");
-    }
-    const precision = dot === undefined ? undefined : Number(digits);
-    parts.push(
-      pad(
-        convert(kind ?? "", flags!, precision, next),
-        flags!,
-        Number(width),
-        kind!,
-        precision,
-      ),
-    );
-  }
-  parts.push(pattern.slice(from));
-  return joined(parts, machine);
-}
-
-function convert(
-  kind: string,
-  flags: string,
-  precision: number | undefined,
-  next: () => [unknown, number],
-): string {
-  switch (kind) {
-    case "c":
-      return String.fromCharCode(checkInteger(...argument(next)) & 255);
-    case "d":
-    case "i":
-      return signed(
-        integerText(BigInt(toInteger(checkNumber(...argument(next)))), precision),
-        flags,
-      );
-    case "u":
-    case "o":
-    case "x":
-    case "X": {
-      const value = BigInt.asUintN(64, BigInt(toInteger(checkNumber(...argument(next)))));
-      const base = kind === "o" ? 8 : kind === "u" ? 10 : 16;
-      let text = value.toString(base).padStart(precision ?? 1, "0");
-      if (precision === 0 && value === 0n) text = "";
-      if (flags.includes("#") && value !== 0n) {
-        text = (base === 8 ? "0" : base === 16 ? "0x" : "") + text;
-      }
-      return kind === "X" ? text.toUpperCase() : text;
-    }
-    case "e":
-    case "E":
-    case "f":
-    case "g":
-    case "G": {
-      const value = checkNumber(...argument(next));
-      const digits = precision ?? 6;
-      const lower = kind.toLowerCase();
-      const text = lower === "e"
-        ? formatExponent(value, digits)
-        : lower === "f"
-        ? formatFixed(value, digits)
-        : formatGeneral(value, digits, flags.includes("#"));
-      return signed(kind === lower ? text : text.toUpperCase(), flags);
-    }
-    case "q": {
-      const text = checkText(...argument(next));
-      return `"${text.replace(/["\\\n\r\0]/g, (char) => QUOTED[char]!)}"`;
-    }
-    case "s": {
-      const text = checkText(...argument(next));
-      return precision === undefined ? text : text.slice(0, precision);
-    }
-  }
-  raise(`invalid option '%${kind}' to 'format'`);
-}
-
-function argument(next: () => [unknown, number]): [unknown, number, string] {
-  return [...next(), "format"];
-}
-
-function integerText(value: bigint, precision: number | undefined): string {
-  if (precision === 0 && value === 0n) return "";
-  const digits = (value < 0n ? -value : value).toString().padStart(precision ?? 1, "0");
-  return value < 0n ? `-${digits}` : digits;
-}
-
-function signed(text: string, flags: string): string {
-  if (text.startsWith("-")) return text;
-  return flags.includes("+") ? `+${text}` : flags.includes(" ") ? ` ${text}` : text;
-}
-
-function pad(
-  text: string,
-  flags: string,
-  width: number,
-  kind: string,
-  precision: number | undefined,
-): string {
-  if (text.length >= width) return text;
-  if (flags.includes("-")) return text.padEnd(width);
-  const isNumber = /[diuoxXeEfgG]/.test(kind);
-  const isInteger = /[diuoxX]/.test(kind);
-  const zeros = flags.includes("0") && isNumber && !(isInteger && precision !== undefined) &&
-    /\d/.test(text);
-  if (!zeros) return text.padStart(width);
-  const head = /^(?:[-+ ]?0[xX]|[-+ ])/.exec(text)?.[0] ?? "";
-  return head + text.slice(head.length).padStart(width - head.length, "0");
 }

@@ -52,7 +52,7 @@ export function tableLibrary(operators: Operators, machine: Machine): Record<str
         parts.push(text);
         if ((i & 1023) === 0) machine.spend(1024);
       }
-      machine.spend(size >> 6);
+      machine.allocate(size);
       return parts.join(between);
     },
     foreach: (table, visit) => {
@@ -75,13 +75,23 @@ export function tableLibrary(operators: Operators, machine: Machine): Record<str
       if (args.length === 2) table.set(length + 1, second);
       else if (args.length === 3) {
         const at = checkInteger(second, 2, "insert");
-        if (at > length || at < 1) table.set(at, third);
-        else table.insert(at, third, length);
+        if (at > length) table.set(at, third);
+        else if (at < 1) {
+          for (let i = length; i >= at; i--) {
+            table.set(i + 1, table.get(i));
+            machine.spend(1);
+          }
+          table.set(at, third);
+        } else {
+          machine.spend(length - at >> 3);
+          table.insert(at, third, length);
+        }
       } else raise("wrong number of arguments to 'insert'");
       return EMPTY;
     },
     maxn: (table) => {
       checkTable(table, 1, "maxn");
+      machine.spend(table.length);
       let most = 0;
       for (const [key] of table) if (typeof key === "number" && key > most) most = key;
       return most;
@@ -92,6 +102,7 @@ export function tableLibrary(operators: Operators, machine: Machine): Record<str
       const { length } = table;
       const at = optionalInteger(position, length, 2, "remove");
       if (at < 1 || at > length) return EMPTY;
+      machine.spend(length - at >> 3);
       return table.remove(at, length);
     },
     setn: (table) => {
@@ -114,7 +125,9 @@ export function tableLibrary(operators: Operators, machine: Machine): Record<str
 function sort(table: LuaTable, less: (a: unknown, b: unknown) => boolean, machine: Machine): void {
   const values = [undefined, ...table.toArray()];
   const swap = (i: number, j: number): void => {
-    [values[i], values[j]] = [values[j], values[i]];
+    const value = values[i];
+    values[i] = values[j];
+    values[j] = value;
   };
   const ranges: [number, number][] = [[1, values.length - 1]];
   const write = (): void => {

@@ -10,6 +10,8 @@ import { LuaTable } from "./table.ts";
 export const EMPTY: unknown[] = [];
 /** Programs with these words look at functions from outside: then each one keeps what it was made of. */
 const REFLECTIVE = /\b(?:[gs]etfenv|debug|dump)\b/;
+/** The same without the library `debug`, where the bare words are common in comments and commands. */
+const REFLECTIVE_IN_SANDBOX = /\b(?:[gs]etfenv|string\.dump)\b/;
 /** What `string.dump` begins with, as bytecode does. */
 const DUMP_MARK = "\x1bLua";
 
@@ -52,20 +54,21 @@ export class Loader {
     { info: FunctionInfo; value: LuaFunction }
   >();
   readonly #runtime: Record<string, unknown>;
-  #top: Activation | undefined;
+  /** The innermost open call. */
+  top: Activation | undefined;
   #isReflective = false;
 
   /**
    * @param operators Operators of the state.
    * @param next The function `next`, which loops call without a call.
    * @param globals The global variables.
-   * @param readsDumps Whether what `string.dump` has made can be loaded.
+   * @param hasSystem Whether there is `debug`, and what `string.dump` has made can be loaded.
    */
   constructor(
     readonly operators: Operators,
     next: LuaFunction,
     globals: LuaTable,
-    readonly readsDumps: boolean,
+    readonly hasSystem: boolean,
   ) {
     const { machine } = operators;
     this.environment = { t: globals };
@@ -87,7 +90,7 @@ export class Loader {
       at: (activation: Activation, line: number, callee?: string) => {
         activation.line = line;
         activation.callee = callee;
-        this.#top = activation;
+        this.top = activation;
       },
     };
     for (
@@ -115,9 +118,9 @@ export class Loader {
    */
   load(source: string, name: string): LuaFunction {
     const environment = { t: this.environment.t };
-    if (this.readsDumps && source.startsWith(DUMP_MARK)) return this.#undump(source, environment);
+    if (this.hasSystem && source.startsWith(DUMP_MARK)) return this.#undump(source, environment);
     // From the first program on that looks at functions, all of them can be looked at.
-    this.#isReflective ||= REFLECTIVE.test(source);
+    this.#isReflective ||= (this.hasSystem ? REFLECTIVE : REFLECTIVE_IN_SANDBOX).test(source);
     const shown = chunkName(name);
     const chunk = compileLua(parseLua(source, shown), shown, this.#isReflective);
     const [main] = this.#instantiate(chunk, name, source);
@@ -199,14 +202,14 @@ export class Loader {
   /** Notes that a function begins. */
   #activate(environment: { t: LuaTable }): Activation {
     const { info, value } = this.#byEnvironment.get(environment)!;
-    const outer = this.#top;
+    const outer = this.top;
     const { line } = info.prototype;
     return { info, value, outer, line, callee: undefined, name: outer?.callee };
   }
 
   /** The open call that many levels up; 1 is the one that has called the library. */
   activation(level: number): Activation | undefined {
-    let activation = this.#top;
+    let activation = this.top;
     for (let i = 1; i < level; i++) activation = activation?.outer;
     return level < 1 ? undefined : activation;
   }

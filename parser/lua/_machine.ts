@@ -13,11 +13,14 @@
  */
 import type { Prototype } from "./_compiler.ts";
 import { Raised } from "./_errors.ts";
+import { LuaLimitError } from "./errors.ts";
 
 /** Words of the JavaScript stack that compiled functions may take: half of what Deno and Node have. */
 const STACK_WORDS = 36_000;
-/** Calls between two looks at the clock. */
-const SLICE_CALLS = 5_000;
+/** Steps between two checks of the clock and the limits. */
+const SLICE_STEPS = 5_000;
+/** Longest string that V8 can hold. */
+const MAX_STRING_BYTES = 512 * 1024 * 1024 - 64;
 /** Library functions inside one another that call back: the limit of the reference implementation. */
 const MAX_NESTED = 200;
 /** Words that a library function takes that calls back. */
@@ -53,7 +56,7 @@ export class Signal {
 /** Ends a program for good: no `pcall` stops it. */
 export class Abort {
   /** @param error What the host gets. */
-  constructor(readonly error: Error) {}
+  constructor(readonly error: LuaLimitError) {}
 }
 
 /** A coroutine. */
@@ -70,12 +73,13 @@ export class Coroutine {
 export interface MachineLimits {
   maxDepth: number;
   maxSteps: number;
+  maxBytes: number;
 }
 
 /** Runs the functions of one Lua state. */
 export class Machine {
   /** Counters that compiled code changes: words of stack that are left, and calls before the clock is looked at. */
-  readonly counters = { room: STACK_WORDS, fuel: SLICE_CALLS };
+  readonly counters = { room: STACK_WORDS, fuel: SLICE_STEPS };
   /** What is thrown to stop. */
   readonly signal: Signal = new Signal();
   /** The coroutine that runs, or undefined for the main program. */
@@ -84,8 +88,12 @@ export class Machine {
   handled: Raised | undefined;
   /** Calls and turns of loops so far. */
   steps = 0;
-  /** Called every few thousand steps; may throw an {@linkcode Abort}. Returns whether to pause. */
-  onSlice: (isPinned: boolean) => boolean = () => false;
+  /** Called every few thousand steps; may throw an {@linkcode Abort}. Returns whether a pause is due. */
+  onSlice: () => boolean = () => false;
+  /** Steps of library functions since the last check. */
+  #work = 0;
+  /** Whether a pause became due where the program could not stop. */
+  #isPauseDue = false;
   /** Library functions that call back and cannot stop, in this coroutine and in all. */
   #nested = 0;
   #pinned = 0;
@@ -133,41 +141,63 @@ export class Machine {
   /** A function begins, and the stack is nearly full or it is time to look at the clock. */
   enter(): void {
     const { counters, signal } = this;
-    if (counters.fuel < 0) this.#slice();
+    if (counters.fuel < 0) this.tick();
     if (counters.room >= 0) return;
     signal.reason = "deep";
     throw signal;
   }
 
-  /** A loop has made that many turns; returns how many it may make until the next time. */
-  tick(turns: number): number {
-    if ((this.counters.fuel -= turns) < 0) this.#slice();
-    return turns;
+  /** Starts counting for a run that has made that many steps. */
+  reset(steps: number): void {
+    this.steps = steps;
+    this.#work = 0;
+    this.counters.fuel = SLICE_STEPS;
+    this.#isPauseDue = false;
   }
 
-  #slice(): void {
-    this.steps += SLICE_CALLS - this.counters.fuel;
-    this.counters.fuel = SLICE_CALLS;
-    if (this.steps > this.limits.maxSteps) {
-      throw new Abort(
-        new RangeError(`the program has made more than ${this.limits.maxSteps} steps`),
-      );
-    }
-    if (!this.onSlice(this.#pinned > 0) || this.#pinned > 0) return;
+  /** Compiled code has run out of fuel: checks the limits, and pauses if that is due and possible. */
+  tick(): void {
+    this.counters.fuel = SLICE_STEPS;
+    this.#check(SLICE_STEPS);
+    if (!this.#isPauseDue || this.#pinned > 0) return;
+    this.#isPauseDue = false;
     this.signal.reason = "pause";
     throw this.signal;
   }
 
+  #check(steps: number): void {
+    const { maxSteps } = this.limits;
+    if ((this.steps += steps) > maxSteps) {
+      throw new Abort(
+        new LuaLimitError("steps", `the program has made more than ${maxSteps} steps`),
+      );
+    }
+    this.#isPauseDue = this.onSlice();
+  }
+
+  /** Makes the next step of compiled code take a pause that is due. */
+  #pauseSoon(): void {
+    if (!this.#isPauseDue || this.#pinned > 0) return;
+    this.steps -= this.counters.fuel;
+    this.counters.fuel = 0;
+  }
+
   /** Spends steps in a library function that may take long: a pattern that backtracks, a long text. */
   spend(steps: number): void {
-    if ((this.counters.fuel -= steps) < 0) {
-      this.#pinned++;
-      try {
-        this.#slice();
-      } finally {
-        this.#pinned--;
-      }
+    const work = this.#work += steps;
+    if (work < SLICE_STEPS) return;
+    this.#work = 0;
+    this.#check(work);
+    this.#pauseSoon();
+  }
+
+  /** Announces a string of `size` bytes, of which `copied` are new; refuses one that cannot fit. */
+  allocate(size: number, copied = size): void {
+    if (size > MAX_STRING_BYTES) throw new Raised("not enough memory");
+    if (size > this.limits.maxBytes) {
+      throw new Abort(new LuaLimitError("memory", "not enough memory"));
     }
+    this.spend(copied >> 6);
   }
 
   /**
@@ -245,6 +275,7 @@ export class Machine {
       this.#nested--;
       this.#pinned--;
       counters.room = room;
+      this.#pauseSoon();
     }
   }
 

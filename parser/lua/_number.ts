@@ -1,23 +1,37 @@
 /** Numbers as C reads and prints them: `strtod`, and the conversions of `printf`. */
 
-const DECIMAL = /^[+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?$/;
-const HEXADECIMAL = /^([+-]?)0[xX]([0-9a-fA-F]*)\.?([0-9a-fA-F]*)(?:[pP]([+-]?\d+))?$/;
+const DECIMAL = /^[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?$/;
+const HEXADECIMAL = /^([+-]?)0[xX]([0-9a-fA-F]*)(?:\.([0-9a-fA-F]*))?(?:[pP]([+-]?\d+))?$/;
 const SPECIAL = /^([+-]?)(inf|infinity|nan(?:\([A-Za-z0-9_]*\))?)$/i;
+
+/** The value of 1 to 15 digits, which nearly all numeric strings are; otherwise -1. */
+function parseDigits(text: string): number {
+  if (text.length === 0 || text.length > 15) return -1;
+  let value = 0;
+  for (let i = 0; i < text.length; i++) {
+    const digit = text.charCodeAt(i) - 48;
+    if (digit < 0 || digit > 9) return -1;
+    value = value * 10 + digit;
+  }
+  return value;
+}
 
 /** The number that a text is, with blanks around it; undefined when it is none. */
 export function parseNumber(text: string): number | undefined {
-  // Short decimal texts are nearly all there are.
-  const code = text.charCodeAt(0);
-  if (text.length < 15 && code >= 48 && code <= 57 && /^\d+$/.test(text)) return +text;
-  const bare = text.replace(/^[ \t-\r]+|[ \t-\r]+$/g, "");
+  const integer = parseDigits(text);
+  if (integer >= 0) return integer;
+  // `trim()` takes the byte 0xa0 for a blank.
+  if (text.includes("\xa0")) return undefined;
+  const bare = text.trim();
   if (DECIMAL.test(bare)) return Number(bare);
   const hex = HEXADECIMAL.exec(bare);
   if (hex !== null) {
-    const digits = hex[2]! + hex[3]!;
+    const fraction = hex[3] ?? "";
+    const digits = hex[2]! + fraction;
     if (digits === "") return undefined;
     // Sixteen digits at a time stay exact until the last addition rounds.
     let value = Number(`0x${digits}`);
-    value *= 2 ** (Number(hex[4] ?? 0) - 4 * hex[3]!.length);
+    value *= 2 ** (Number(hex[4] ?? 0) - 4 * fraction.length);
     return hex[1] === "-" ? -value : value;
   }
   const special = SPECIAL.exec(bare);
@@ -69,7 +83,8 @@ export function formatFixed(value: number, precision: number): string {
     text = BigInt(size).toString() + (precision > 0 ? `.${"0".repeat(precision)}` : "");
   } else {
     text = size.toFixed(Math.min(precision, 100));
-    if (precision < 60) {
+    // Only an odd multiple of 2^-(precision + 1) lies half-way between two results.
+    if (precision < 60 && size * 2 ** (precision + 1) % 2 === 1) {
       const exact = size.toFixed(Math.min(100, precision + 40));
       const tail = exact.slice(exact.length - 40);
       if (/^50*$/.test(tail)) {

@@ -1,6 +1,6 @@
 /** What operators do when their operands are not what compiled code expects: metatables, conversions, errors. */
 import { fail, raise, Raised } from "./_errors.ts";
-import { Coroutine, listOf, type Machine } from "./_machine.ts";
+import { Coroutine, type Machine } from "./_machine.ts";
 import { numberToString, parseNumber } from "./_number.ts";
 import { LuaTable } from "./table.ts";
 
@@ -44,6 +44,10 @@ export function toNumber(value: unknown): number | undefined {
 /** `a ^ b` as C has it: one to any power is one. */
 export function power(a: number, b: number): number {
   return a === 1 || (a === -1 && !Number.isFinite(b) && b === b) ? 1 : a ** b;
+}
+
+function isText(value: unknown): boolean {
+  return typeof value === "string" || typeof value === "number";
 }
 
 function calculate(operation: string, a: number, b: number): number {
@@ -93,8 +97,10 @@ export class GlobalSite {
 
 /** The operators of one state. */
 export class Operators {
-  /** Metatables of types whose values share one: strings as a rule. */
+  /** Metatables of types whose values share one. */
   readonly #typeMetatables = new Map<string, LuaTable>();
+  /** That of strings, kept apart: each call of a string's method needs it. */
+  #stringMetatable: LuaTable | undefined;
   readonly #addresses = new WeakMap<WeakKey, string>();
   #count = 0;
 
@@ -103,6 +109,7 @@ export class Operators {
 
   /** The metatable of a value. */
   metatableOf(value: unknown): LuaTable | undefined {
+    if (typeof value === "string") return this.#stringMetatable;
     if (value instanceof LuaTable || value instanceof Userdata) return value.metatable;
     return this.#typeMetatables.get(typeOf(value));
   }
@@ -110,6 +117,7 @@ export class Operators {
   /** Gives a value, or all values of its type, a metatable. */
   setMetatable(value: unknown, metatable: LuaTable | undefined): void {
     if (value instanceof LuaTable || value instanceof Userdata) value.metatable = metatable;
+    else if (typeof value === "string") this.#stringMetatable = metatable;
     else if (metatable === undefined) this.#typeMetatables.delete(typeOf(value));
     else this.#typeMetatables.set(typeOf(value), metatable);
   }
@@ -245,12 +253,11 @@ export class Operators {
 
   /** `a .. b`. */
   concat = (a: unknown, b: unknown, line: number, nameA?: string, nameB?: string): unknown => {
-    const isText = (value: unknown): boolean =>
-      typeof value === "string" || typeof value === "number";
     if (isText(a) && isText(b)) {
-      const text = this.toText(a) + this.toText(b);
-      this.machine.spend(text.length >> 6);
-      return text;
+      const left = this.toText(a);
+      const right = this.toText(b);
+      this.machine.allocate(left.length + right.length, Math.min(left.length, right.length));
+      return left + right;
     }
     const handler = this.metamethod(a, "__concat") ?? this.metamethod(b, "__concat");
     if (handler !== undefined) return this.#meta(line, handler, a, b);
@@ -379,5 +386,3 @@ export class Operators {
 export function isTrue(value: unknown): boolean {
   return value !== undefined && value !== false;
 }
-
-export { listOf, Raised };

@@ -66,6 +66,10 @@ const OPERATORS = [
   "or",
 ];
 
+const PATTERN_ITEMS =
+  "a b . %a %d %s %W [ab] [^a] [a-c1] %( ( ) () (a*) (.-) (%w+) %1 %b() %f[%w] ^ $ [ %".split(" ");
+const TEXT_ITEMS = ["a", "a", "b", "c", "1", " ", "(", ")", "^"];
+
 /** Programs of one seed. */
 export class ProgramGenerator {
   #state: number;
@@ -73,7 +77,9 @@ export class ProgramGenerator {
   #loops = 0;
 
   constructor(seed: number) {
-    this.#state = seed >>> 0;
+    // Neighbouring seeds must not begin alike.
+    const mixed = Math.imul(seed, 0x9e3779b1);
+    this.#state = Math.imul(mixed ^ mixed >>> 15, 0x85ebca6b) >>> 0;
   }
 
   #number(below: number): number {
@@ -222,12 +228,31 @@ export class ProgramGenerator {
     return text;
   }
 
+  #sequence(most: number, item: () => string): string {
+    return Array.from({ length: this.#number(most + 1) }, item).join("");
+  }
+
+  /** Uses a random pattern, which may be malformed, in every way. */
+  #matching(): string {
+    const text = this.#sequence(10, () => this.#pick(TEXT_ITEMS));
+    const pattern = this.#sequence(
+      3,
+      () => this.#pick(PATTERN_ITEMS) + this.#pick(["", "", "", ..."*+-?"]),
+    );
+    return `matching('${text}', '${pattern}')`;
+  }
+
+  /** Sets (lower case) and clears (upper case) integer keys in any order. */
+  #filling(): string {
+    return `filling('${this.#sequence(16, () => this.#pick([..."abcdefabcdefABCDEF"]))}')`;
+  }
+
   /** The next program. */
   next(): string {
     this.#depth = this.#loops = 0;
     const start = "local a, b, c, d, t, u = 1, 'two', 3.5, nil, {1, 2, x = 3}, {}\n" +
       "local function f(x) return x, 1 end\nlocal g = f\n";
-    const lines = [start];
+    const lines = [start, this.#matching(), this.#filling()];
     for (let i = 3 + this.#number(5); i > 0; i--) lines.push(this.#statement());
     return lines.join("\n");
   }
@@ -265,6 +290,20 @@ function limit()
   calls = calls + 1
   if calls > 200 then error("enough", 0) end
   return calls % 4 == 0
+end
+function matching(s, pattern)
+  show(pcall(string.find, s, pattern))
+  show(pcall(string.match, s, pattern, 2))
+  show(pcall(string.gsub, s, pattern, "<%1>"))
+  local iterate = string.gmatch(s, pattern)
+  for _ = 1, 2 do show(pcall(iterate)) end
+end
+function filling(steps)
+  local t, count = {}, 0
+  for i = 1, #steps do t[steps:byte(i) % 32] = steps:byte(i) > 96 and i or nil end
+  show(t, t[#t + 1], #t == 0 or t[#t] ~= nil)
+  for key in pairs(t) do t[key], count = nil, count + 1 end
+  show(count, t)
 end
 function run(source)
   out, size, calls = {}, 0, 0

@@ -1,9 +1,10 @@
 import { assertEquals } from "@std/assert";
+import { Buffer } from "node:buffer";
 import { HARNESS, ProgramGenerator } from "./_test_programs.ts";
 import { encodeLua, Lua, type LuaFunction } from "./mod.ts";
 
-const PROGRAMS = 400;
-const SEED = 1;
+const PROGRAMS = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 100_000 : 500;
+const BATCH = 500;
 
 function hasLua(): boolean {
   try {
@@ -14,30 +15,42 @@ function hasLua(): boolean {
   }
 }
 
+/** The line that each program prints in `lua5.1`. */
+async function reference(programs: readonly string[]): Promise<string[]> {
+  const calls = programs.map((each) => `io.write(run([=========[\n${each}]=========]), "\\n")`);
+  const file = await Deno.makeTempFile({ suffix: ".lua" });
+  try {
+    await Deno.writeTextFile(file, HARNESS + calls.join("\n"));
+    const { stdout } = await new Deno.Command("lua5.1", { args: [file] }).output();
+    return Buffer.from(stdout).toString("latin1").split("\n");
+  } finally {
+    await Deno.remove(file);
+  }
+}
+
 Deno.test({
-  name: `random programs print what they do in Lua 5.1${hasLua() ? "" : " (lua5.1 is missing)"}`,
+  name: `${PROGRAMS} random programs print what they do in Lua 5.1${
+    hasLua() ? "" : " (lua5.1 is missing)"
+  }`,
   ignore: !hasLua(),
   async fn() {
-    const programs = Array.from(
-      { length: PROGRAMS },
-      (_, i) => new ProgramGenerator(SEED + i).next(),
-    );
-    const calls = programs.map((each) => `io.write(run([=========[\n${each}]=========]), "\\n")`);
-    const file = await Deno.makeTempFile({ suffix: ".lua" });
-    try {
-      await Deno.writeTextFile(file, HARNESS + calls.join("\n"));
-      const { stdout } = await new Deno.Command("lua5.1", { args: [file] }).output();
-      const expected = new TextDecoder("latin1").decode(stdout).split("\n");
-      const lua = new Lua();
-      lua.run(HARNESS);
-      const run = lua.globals.get("run") as LuaFunction;
+    const lua = new Lua();
+    lua.run(HARNESS);
+    const run = lua.globals.get("run") as LuaFunction;
+    const differing: number[] = [];
+    for (let seed = 0; seed < PROGRAMS; seed += BATCH) {
+      const programs = Array.from(
+        { length: BATCH },
+        (_, i) => new ProgramGenerator(seed + i).next(),
+      );
+      const expected = await reference(programs);
       programs.forEach((program, i) => {
         const [printed] = lua.run(run, [encodeLua(program)]);
-        const bytes = Uint8Array.from(String(printed), (char) => char.charCodeAt(0));
-        assertEquals(new TextDecoder("latin1").decode(bytes), expected[i], `seed ${SEED + i}`);
+        if (printed === expected[i]) return;
+        differing.push(seed + i);
+        console.log(JSON.stringify({ seed: seed + i, printed, expected: expected[i] }));
       });
-    } finally {
-      await Deno.remove(file);
     }
+    assertEquals(differing, [], "seeds of programs that differ");
   },
 });

@@ -31,12 +31,12 @@ export class LuaLimitError extends Error {
   /**
    * A limit that was reached.
    *
-   * @param code `steps`, `memory` or `aborted`.
+   * @param code `steps`, `memory`, `time` or `aborted`.
    * @param message What happened.
    * @param options The cause.
    */
   constructor(
-    readonly code: "steps" | "memory" | "aborted",
+    readonly code: "steps" | "memory" | "time" | "aborted",
     message: string,
     options?: ErrorOptions,
   ) {

@@ -34,7 +34,7 @@ export interface LuaOptions {
    * Whether programs get `io`, `os` and `debug`: then they can do what the process may. Default no.
    */
   system?: boolean;
-  /** Says how much memory the process uses, in bytes; needed for `maxBytes`. */
+  /** Says how much memory the process uses, in bytes; needed for `maxBytes` and `collectgarbage("count")`. */
   memoryUsage?: () => number;
 }
 
@@ -42,10 +42,17 @@ export interface LuaOptions {
 export interface LuaRunOptions {
   /** Ends the run when it is aborted. */
   signal?: AbortSignal;
+  /**
+   * How long {@linkcode LuaRun.step} may exceed its budget where the program cannot pause: in a pattern, a
+   * metamethod or a callback of the library. The run then ends with the code `time`. Default unlimited.
+   */
+  maxOverrunMs?: number;
 }
 
-/** How often the memory is looked at, in slices. */
-const MEMORY_INTERVAL = 8;
+/** Steps between two checks of the memory. */
+const MEMORY_STEPS = 40_000;
+/** Most time that one slice adds to an overrun: a process that was stopped has not been running. */
+const MAX_SLICE_MS = 250;
 
 /**
  * A state of Lua 5.1: global variables, and the programs that share them.
@@ -70,22 +77,24 @@ export class Lua {
   readonly #operators: Operators;
   readonly #loader: Loader;
   readonly #options: LuaOptions;
-  #signal: AbortSignal | undefined;
-  #sliceEnd = Infinity;
-  #bytesBefore = 0;
-  #slices = 0;
+  /** The run that has the thread. */
+  #run: Run | undefined;
 
   /**
    * Makes a state with the libraries of Lua that touch nothing outside (base, coroutine, table, string, math), and
    * those that Redis adds: `bit`, `cjson`, `cmsgpack` and `struct`.
    */
   constructor(options: LuaOptions = {}) {
+    if (options.limits?.maxBytes !== undefined && options.memoryUsage === undefined) {
+      throw new TypeError("Cannot limit the memory of Lua: limits.maxBytes needs memoryUsage");
+    }
     this.#options = options;
     const machine = this.#machine = new Machine({
       maxDepth: options.limits?.maxDepth ?? 20_000,
       maxSteps: options.limits?.maxSteps ?? Infinity,
+      maxBytes: options.limits?.maxBytes ?? Infinity,
     });
-    machine.onSlice = (isPinned) => this.#onSlice(isPinned);
+    machine.onSlice = () => this.#run !== undefined && this.#onSlice(this.#run);
     const operators = this.#operators = new Operators(machine);
     this.#loader = new Loader(operators, next, this.globals, options.system === true);
     const host = {
@@ -93,6 +102,7 @@ export class Lua {
       machine,
       globals: this.globals,
       loader: () => this.#loader,
+      memoryUsage: options.memoryUsage ?? (() => 0),
       print: options.print ?? ((line: string) => console.log(decodeLua(line))),
     };
     for (const [name, value] of Object.entries(baseLibrary(host))) this.globals.set(name, value);
@@ -126,22 +136,28 @@ export class Lua {
     return table;
   }
 
-  #onSlice(isPinned: boolean): boolean {
-    if (this.#signal?.aborted) {
+  #onSlice(run: Run): boolean {
+    const { signal } = run.options;
+    if (signal?.aborted) {
       throw new Abort(
-        new LuaLimitError("aborted", "the program was aborted", { cause: this.#signal.reason }),
+        new LuaLimitError("aborted", "the program was aborted", { cause: signal.reason }),
       );
     }
-    const { memoryUsage, limits } = this.#options;
-    if (
-      memoryUsage !== undefined && limits?.maxBytes !== undefined &&
-      ++this.#slices % MEMORY_INTERVAL === 0
-    ) {
-      if (memoryUsage() - this.#bytesBefore > limits.maxBytes) {
+    const { steps, limits: { maxBytes } } = this.#machine;
+    if (maxBytes < Infinity && steps >= run.memoryCheckAt) {
+      run.memoryCheckAt = steps + MEMORY_STEPS;
+      const bytes = this.#options.memoryUsage!();
+      run.leastBytes = Math.min(run.leastBytes, bytes);
+      if (bytes - run.leastBytes > maxBytes) {
         throw new Abort(new LuaLimitError("memory", "not enough memory"));
       }
     }
-    return !isPinned && performance.now() > this.#sliceEnd;
+    return run.isOverdue();
+  }
+
+  /** Counts the work of a host function as that many steps, so that limits and pauses come in time. */
+  spend(steps: number): void {
+    this.#machine.spend(steps);
   }
 
   /**
@@ -199,37 +215,28 @@ export class Lua {
     options: LuaRunOptions = {},
   ): LuaRun {
     const main = typeof program === "function" ? program : this.load(program);
-    return new Run(
-      (run, frames, budgetMs) => this.#step(run, frames, budgetMs, options),
-      () => main(...args),
-    );
+    return new Run(this.#step, () => main(...args), options);
   }
 
-  /** Goes on with a run; returns its results, or undefined when the time was over before. */
-  #step(
-    start: (() => unknown) | undefined,
-    frames: Frame[],
-    budgetMs: number,
-    { signal }: LuaRunOptions,
-  ): unknown[] | undefined {
+  /** Goes on with a run; returns its results, or undefined when it has paused. */
+  readonly #step = (run: Run, start: (() => unknown) | undefined): unknown[] | undefined => {
     const machine = this.#machine;
-    if (start !== undefined) {
-      machine.steps = 0;
-      this.#bytesBefore = this.#options.memoryUsage?.() ?? 0;
-    }
-    const [outerSignal, outerEnd] = [this.#signal, this.#sliceEnd];
-    this.#signal = signal;
-    this.#sliceEnd = performance.now() + budgetMs;
+    const outer = this.#run;
+    const activation = this.#loader.top;
+    // A run that a host function starts counts towards the run that called it.
+    if (outer === undefined) machine.reset(run.steps);
+    this.#run = run;
     try {
-      return listOf(machine.go(frames, start, undefined));
+      return listOf(machine.go(run.frames, start, undefined));
     } catch (error) {
       if (error === machine.signal) return undefined;
       throw hostError(error, this.#operators);
     } finally {
-      this.#signal = outerSignal;
-      this.#sliceEnd = outerEnd;
+      run.steps = machine.steps;
+      this.#run = outer;
+      this.#loader.top = activation;
     }
-  }
+  };
 }
 
 /** A program that runs a piece at a time; see {@linkcode Lua.start}. */
@@ -245,39 +252,51 @@ export interface LuaRun {
   step(budgetMs: number): boolean;
 }
 
-type Go = (
-  start: (() => unknown) | undefined,
-  frames: Frame[],
-  budgetMs: number,
-) => unknown[] | undefined;
+type Go = (run: Run, start: (() => unknown) | undefined) => unknown[] | undefined;
 
 class Run implements LuaRun {
   results: unknown[] = [];
-  readonly #frames: Frame[] = [];
+  readonly frames: Frame[] = [];
+  steps = 0;
+  /** The count of steps at which the memory is checked next, and the least that was in use so far. */
+  memoryCheckAt = 0;
+  leastBytes = Infinity;
   readonly #go: Go;
   #start: (() => unknown) | undefined;
+  /** The rest of the budget, negative in an overrun, and when it was last updated. */
+  #leftMs = 0;
+  #checkedAt: number | undefined;
 
-  constructor(go: Go, start: () => unknown) {
+  constructor(go: Go, start: () => unknown, readonly options: LuaRunOptions) {
     this.#go = go;
     this.#start = start;
   }
 
   step(budgetMs: number): boolean {
     const start = this.#start;
-    this.#start = undefined;
-    const results = this.#go(start, this.#frames, budgetMs);
+    this.#start = this.#checkedAt = undefined;
+    this.#leftMs = budgetMs;
+    const results = this.#go(this, start);
     if (results === undefined) return false;
     this.results = results;
     return true;
   }
+
+  /** Whether the budget is used up. Time counts from the first call, so short runs never read the clock. */
+  isOverdue(): boolean {
+    if (this.#leftMs === Infinity) return false;
+    const now = performance.now();
+    this.#leftMs -= Math.min(now - (this.#checkedAt ?? now), MAX_SLICE_MS);
+    this.#checkedAt = now;
+    const { maxOverrunMs = Infinity } = this.options;
+    if (-this.#leftMs <= maxOverrunMs) return this.#leftMs <= 0;
+    const message = `a pattern, metamethod or callback ran for more than ${maxOverrunMs} ms`;
+    throw new Abort(new LuaLimitError("time", message));
+  }
 }
 
 function hostError(error: unknown, operators: Operators): unknown {
-  if (error instanceof Abort) {
-    return error.error instanceof LuaLimitError
-      ? error.error
-      : new LuaLimitError("steps", error.error.message);
-  }
+  if (error instanceof Abort) return error.error;
   if (!(error instanceof Raised)) return error;
   const { value } = error;
   const message = typeof value === "string" || typeof value === "number"

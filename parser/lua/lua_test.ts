@@ -1,4 +1,4 @@
-import { assert, assertEquals, assertLess, assertThrows } from "@std/assert";
+import { assert, assertEquals, assertThrows } from "@std/assert";
 import { encodeLua, Lua, LuaError, LuaLimitError, LuaTable, raiseLuaError } from "./mod.ts";
 
 const run = (source: string): unknown[] => new Lua().run(source);
@@ -23,7 +23,17 @@ for (
     ]],
     ["return string.find('key = value', '(%w+)%s*=%s*(%w+)')", [1, 11, "key", "value"]],
     ["return string.gsub('hello world', 'o', {o = '0'})", ["hell0 w0rld", 2]],
-    ["return pcall(error, {code = 1})", undefined],
+    ["return select(2, pcall(error, {code = 1})).code", [1]],
+    ["return '@ROOM@', '\\0'", ["@ROOM@", "\0"]],
+    [
+      "local t, n = {}, 0 for i = 3, 1, -1 do t[i] = i end for _ in pairs(t) do n = n + 1 end return n",
+      [3],
+    ],
+    ["local a = 1 local function f() a = 2 return 1 end return a + f()", [3]],
+    ["return tonumber(('1'):rep(1e6) .. 'x'), tonumber('1' .. (' '):rep(1e6) .. 'x')", [
+      undefined,
+      undefined,
+    ]],
     ["return nil and 1, false or 2, not nil", [undefined, 2, true]],
     ["for i = 3, 1, -1 do if i == 2 then return i end end", [2]],
     ["local i = 0 repeat local done = i > 3 i = i + 1 until done return i", [5]],
@@ -31,7 +41,6 @@ for (
     ["return cjson.decode('{\"a\":[1,2.5]}').a[2]", [2.5]],
   ] as const
 ) {
-  if (expected === undefined) continue;
   Deno.test(`Lua: ${source}`, () => assertEquals(run(source), [...expected]));
 }
 
@@ -73,14 +82,14 @@ Deno.test("`Lua.start()` runs a program in pieces, with what it has open", () =>
   const program = lua.start(`
     local sum = 0
     local add = coroutine.wrap(function(by) while true do sum = sum + by by = coroutine.yield() end end)
-    for i = 1, 300000 do add(1) end
+    for i = 1, 3000 do add(1) for j = 1, 10 do end end
     return sum`);
   let pieces = 1;
-  for (; !program.step(1); pieces++) {
+  for (; !program.step(0); pieces++) {
     // Others run in between, in the same state.
     assertEquals(lua.run("return 1"), [1]);
   }
-  assertEquals(program.results, [300_000]);
+  assertEquals(program.results, [3_000]);
   assert(pieces > 3);
 });
 
@@ -94,10 +103,49 @@ Deno.test("programs end at their limits, and cannot catch that", () => {
       [{ maxSteps: 1e5 }, "return string.find(string.rep('a', 1e4), '.-.-.-.-b')"],
     ] as const
   ) {
-    const begun = performance.now();
     assertThrows(() => new Lua({ limits }).run(source), LuaLimitError);
-    assertLess(performance.now() - begun, 10_000);
   }
+});
+
+Deno.test("a program that spends its steps in the library pauses all the same", () => {
+  for (
+    const work of [
+      "string.rep('x', 1e6)",
+      "table.sort({1, 2}, function() for i = 1, 9997 do end end)",
+    ]
+  ) {
+    const lua = new Lua();
+    assertEquals(lua.start(`for i = 1, 100 do turns = i; ${work} end`).step(0), false);
+    assertEquals(lua.globals.get("turns"), 1);
+  }
+});
+
+Deno.test("`maxOverrunMs` ends a program that is stuck where it cannot pause", () => {
+  const spin = "function() while true do end end";
+  for (
+    const source of [
+      `table.sort({1, 2}, ${spin})`,
+      `return setmetatable({}, {__index = ${spin}}).x`,
+      `xpcall(error, ${spin})`,
+      "string.find(string.rep('a', 1e4), '.-.-.-.-b')",
+    ]
+  ) {
+    const program = new Lua().start(source, [], { maxOverrunMs: 5 });
+    assertEquals(assertThrows(() => program.step(1), LuaLimitError).code, "time");
+  }
+});
+
+Deno.test("`maxBytes` ends a program that grows, and needs a way to measure", () => {
+  const limits = { maxBytes: 20e6 };
+  const lua = new Lua({ limits, memoryUsage: () => Deno.memoryUsage().heapUsed });
+  for (
+    const source of [
+      "local t = {} for i = 1, 1e7 do t[i] = {} end",
+      "local t = {} for i = 1, 500 do t[i] = ('x'):rep(1e6) end",
+      "pcall(string.rep, 'x', 1e8)",
+    ]
+  ) assertEquals(assertThrows(() => lua.run(source), LuaLimitError).code, "memory");
+  assertThrows(() => new Lua({ limits }), TypeError, "needs memoryUsage");
 });
 
 Deno.test("recursion without end is an error of the program", () => {

@@ -1,5 +1,5 @@
 /** Lua's tables. */
-import { fail } from "./_errors.ts";
+import { fail, raise } from "./_errors.ts";
 
 /** An entry outside the array part; entries are chained in the order in which their keys came. */
 interface Slot {
@@ -17,6 +17,8 @@ const NONE: unknown[] = [undefined];
 const END: unknown[] = [];
 /** Removed entries that are kept in any case. */
 const MIN_DEAD = 16;
+/** Most values in the array part, as in the reference implementation; V8 aborts at about twice that. */
+const MAX_ARRAY = 2 ** 26;
 
 /**
  * A Lua table.
@@ -53,7 +55,9 @@ export class LuaTable {
 
   /** A table with these values at 1, 2, 3 … */
   static of(values: readonly unknown[]): LuaTable {
-    return LuaTable.take([undefined, ...values]);
+    const array: unknown[] = [undefined];
+    for (let i = 0; i < values.length; i++) array.push(values[i]);
+    return LuaTable.take(array);
   }
 
   /** Makes a table of an array whose place 0 is not used; the array belongs to the table from then on. */
@@ -161,22 +165,37 @@ export class LuaTable {
   #push(value: unknown): void {
     if (this.#array === NONE) this.#array = [undefined, value];
     else this.#array.push(value);
+    if (this.#hash !== undefined) this.#migrate(this.#hash);
+    const count = this.#array.length - 1;
+    if (count <= this.#capacity) return;
+    if (count > MAX_ARRAY) {
+      this.#array.length = MAX_ARRAY + 1;
+      raise("table overflow");
+    }
+    this.#capacity = 1 << 32 - Math.clz32(count - 1);
+  }
+
+  /** Takes the last index of the array part out of the hash part, and moves the values that follow it over. */
+  #migrate(hash: Map<unknown, Slot>): void {
     const array = this.#array;
-    if (array.length - 1 > this.#capacity) {
-      this.#capacity = 2 ** Math.ceil(Math.log2(array.length - 1));
-    }
-    if (this.#hash === undefined) return;
-    // What follows may have been set before.
+    this.#retire(hash, hash.get(array.length - 1));
     for (
-      let slot = this.#hash.get(array.length);
-      slot !== undefined;
-      slot = this.#hash.get(array.length)
+      let slot = hash.get(array.length);
+      slot?.value !== undefined;
+      slot = hash.get(array.length)
     ) {
-      if (slot.value === undefined) return;
       array.push(slot.value);
-      slot.value = undefined;
-      this.#dead++;
+      this.#retire(hash, slot);
     }
+  }
+
+  /** Hides an entry from its key until the next compaction: a traversal must go on in the array part. */
+  #retire(hash: Map<unknown, Slot>, slot: Slot | undefined): void {
+    if (slot === undefined) return;
+    if (slot.value !== undefined) this.#dead++;
+    slot.value = undefined;
+    hash.delete(slot.key);
+    hash.set(slot.key = slot, slot);
   }
 
   #setHash(key: unknown, value: unknown): void {
@@ -285,7 +304,7 @@ export class LuaTable {
       array.length - 1 === length
     ) {
       const last = array[length];
-      array.copyWithin(index + 1, index, length);
+      for (let i = length; i > index; i--) array[i] = array[i - 1];
       array[index] = value;
       this.#push(last);
       return;
@@ -299,7 +318,7 @@ export class LuaTable {
     const value = this.get(index);
     const array = this.#array;
     if (!this.#holes && index >= 1 && array.length - 1 === length) {
-      array.copyWithin(index, index + 1);
+      for (let i = index; i < length; i++) array[i] = array[i + 1];
       array.pop();
       return value;
     }

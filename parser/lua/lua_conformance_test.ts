@@ -1,0 +1,25 @@
+import { assertEquals } from "@std/assert";
+import { existsSync } from "node:fs";
+import { encodeLua, Lua } from "./mod.ts";
+
+const suites = Deno.env.get("GROUNDWORK_SUITES") ??
+  new URL("../../../shared/suites", import.meta.url).pathname;
+const folder = `${suites}/lua`;
+const isMissing = !existsSync(folder);
+
+/** The other files of the official suite test the C API, hooks, files or the garbage collector. */
+const FILES = "calls constructs errors events literals locals math nextvar pm sort strings vararg";
+
+for (const name of FILES.split(" ")) {
+  Deno.test({
+    name: `lua/${name}.lua${isMissing ? " (ignored: the suite is not here)" : ""}`,
+    ignore: isMissing,
+    fn() {
+      const lines: string[] = [];
+      const lua = new Lua({ system: true, print: (line) => lines.push(line) });
+      lua.run("package.path = ...", [encodeLua(`${folder}/?.lua`)]);
+      lua.run(lua.load(Deno.readFileSync(`${folder}/${name}.lua`), `@${name}.lua`));
+      assertEquals(lines.at(-1), "OK");
+    },
+  });
+}
