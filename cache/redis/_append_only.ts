@@ -7,51 +7,21 @@
  * it succeeds. After a sync that fails nobody knows what the disk holds, so nothing more is written to that file:
  * only a rewrite, which leaves it behind, ends that.
  */
-import type { EffectSink, Engine } from "./_engine.ts";
+import type { Effect, EffectSink, Engine } from "./_engine.ts";
 import { AofManifest } from "./_aof_manifest.ts";
 import { AofError, countCommands, hasPreamble, replayAof } from "./_aof_reader.ts";
 import { exists, type Files, folderOf, reasonOf, writeAll } from "./_files.ts";
 import type { ImageWriter } from "./_image.ts";
-import { allocate, writeLatin1 } from "./_values.ts";
+import { EffectBuffer } from "./_effect_buffer.ts";
 
-/** Effects that are collected before they are written, in characters. */
-const BUFFER_CHARS = 1 << 20;
-
-/** Commands and transactions as protocol text, with a SELECT where the database changes. */
-export class EffectText {
-  #selected = -1;
-
-  /** Forgets which database was selected. */
-  reset(): void {
-    this.#selected = -1;
-  }
-
-  /** The text of the effects of one unit. */
-  of(effects: readonly { db: number; args: readonly string[] }[]): string {
-    let text = "";
-    const put = (args: readonly string[]): void => {
-      text += `*${args.length}\r\n`;
-      for (const arg of args) text += `$${arg.length}\r\n${arg}\r\n`;
-    };
-    if (effects.length > 1) put(["MULTI"]);
-    for (const { db, args } of effects) {
-      if (db !== this.#selected) {
-        this.#selected = db;
-        put(["SELECT", String(db)]);
-      }
-      put(args);
-    }
-    if (effects.length > 1) put(["EXEC"]);
-    return text;
-  }
-}
+/** Effects that are collected before they are written. */
+const BUFFER_BYTES = 1 << 20;
 
 /** The append-only set of a server. */
 export class AppendOnly implements EffectSink {
   #manifest!: AofManifest;
   #fd = -1;
-  readonly #text: EffectText = new EffectText();
-  #pending = "";
+  readonly #pending: EffectBuffer = new EffectBuffer();
   /** Whether effects were added since the last attempt to write. */
   #added = false;
   #unsynced = false;
@@ -223,22 +193,21 @@ export class AppendOnly implements EffectSink {
     this.#fd = fd;
     this.#length = 0;
     this.#unsynced = false;
-    this.#text.reset();
+    this.#pending.deselect();
   }
 
   /** Takes the effects of a unit. */
-  append(effects: readonly { db: number; args: string[] }[]): void {
-    this.#pending += this.#text.of(effects);
+  append(effects: readonly Effect[]): void {
+    this.#pending.add(effects);
     this.#added = true;
-    if (this.#pending.length > BUFFER_CHARS && this.engine.sinkFault === "") this.#write();
+    if (this.#pending.length > BUFFER_BYTES && this.engine.sinkFault === "") this.#write();
   }
 
   /** Writes what was collected; false when that failed. Whatever reached the file in part is cut off again. */
   #write(): boolean {
     if (this.#fd < 0 || this.#poisoned) return false;
     if (this.#pending.length === 0) return true;
-    const bytes = allocate(this.#pending.length);
-    writeLatin1(bytes, this.#pending);
+    const bytes = this.#pending.contents;
     try {
       writeAll(this.files, this.#fd, bytes);
     } catch (error) {
@@ -250,7 +219,7 @@ export class AppendOnly implements EffectSink {
       }
       return false;
     }
-    this.#pending = "";
+    this.#pending.clear();
     this.#length += bytes.length;
     this.#size += bytes.length;
     this.#unsynced = true;
@@ -274,6 +243,13 @@ export class AppendOnly implements EffectSink {
       this.engine.timing.recordLatency("aof-fsync-always", Math.round(ms));
     }
     return true;
+  }
+
+  /** Writes and syncs now, whatever appendfsync says. */
+  makeDurable(): boolean {
+    // A sync that runs in the background may not have ended.
+    this.#unsynced ||= this.#syncing !== null;
+    return this.#write() && this.#sync();
   }
 
   #failed(what: string, error: unknown): void {
@@ -368,7 +344,7 @@ export class AppendOnly implements EffectSink {
       if (!active) return;
       kept = manifest.files.length;
       // What a poisoned file lacks is in the image.
-      if (this.#poisoned) this.#pending = "";
+      if (this.#poisoned) this.#pending.clear();
       else if (!this.#write() || !this.#sync()) throw new Error(this.engine.sinkFault);
       this.#openIncrement();
     };
@@ -401,6 +377,8 @@ export class AppendOnly implements EffectSink {
     if (this.#write()) this.#sync();
     this.#release(this.#fd);
     this.#fd = -1;
+    // What could not be written will be in the base of the next set: it must not follow that too.
+    this.#pending.clear();
     this.engine.sink = null;
     this.engine.beforeFlush = null;
     this.engine.sinkFault = "";

@@ -12,6 +12,8 @@ const EXPIRE_PAUSE_MS = 12;
 const EXPIRE_SAMPLE = 20;
 /** Keys evicted before a command at most. */
 const MAX_EVICTIONS = 10_000;
+/** Least value of maxmemory-clients that counts, so that a connection can always raise it again. */
+const MIN_CLIENTS_BYTES = 128 * 1024;
 
 /** Timers of a server. */
 export class Background {
@@ -58,6 +60,7 @@ export class Background {
     this.#expireCycle();
     this.#sample();
     this.#clients();
+    this.#evictClients();
     if (engine.pausedClients.length > 0 && engine.pauseUntil <= engine.now) {
       const clients = engine.pausedClients;
       engine.pausedClients = [];
@@ -116,6 +119,25 @@ export class Background {
         client.closing = true;
         client.transport.close(true);
       }
+    }
+  }
+
+  /** Disconnects the largest clients until all together are within maxmemory-clients. */
+  #evictClients(): void {
+    const { engine } = this;
+    const limit = engine.config.number("maxmemory-clients");
+    if (limit === 0) return;
+    const clients = [...engine.clients.values()].filter((client) => !engine.followers.has(client));
+    let excess = clients.reduce((sum, client) => sum + client.memoryBytes, 0) -
+      Math.max(limit, MIN_CLIENTS_BYTES);
+    if (excess <= 0) return;
+    for (const client of clients.sort((a, b) => b.memoryBytes - a.memoryBytes)) {
+      if (excess <= 0) return;
+      if (client.noEvict) continue;
+      excess -= client.memoryBytes;
+      engine.stats.evictedClients++;
+      engine.logSeldom(`Clients are disconnected: maxmemory-clients allows ${limit} bytes`);
+      client.transport?.close(true);
     }
   }
 

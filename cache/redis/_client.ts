@@ -151,6 +151,11 @@ export class Client {
     this.parser.maxBulkBytes = engine.maxBulkBytes;
   }
 
+  /** Estimated bytes of its buffers. */
+  get memoryBytes(): number {
+    return 2048 + this.parser.bufferBytes + this.queueBytes + (this.transport?.pendingBytes() ?? 0);
+  }
+
   /** Leaves a transaction. */
   leaveTransaction(): void {
     this.queue = null;

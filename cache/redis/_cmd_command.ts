@@ -2,6 +2,7 @@
 import type { Client } from "./_client.ts";
 import { type Command, type CommandRow, keyPositions } from "./_command.ts";
 import { help } from "./_cmd_keys.ts";
+import { describeDocs } from "./_command_docs.ts";
 import type { Engine } from "./_engine.ts";
 import { FLAG } from "./_flags.ts";
 import { globMatch } from "./_glob.ts";
@@ -71,7 +72,7 @@ function describeCommand(client: Client, command: Command): void {
     client.array(1);
     client.map(3);
     client.bulk("flags");
-    client.simples(command.flags & FLAG.write ? ["RW", "UPDATE"] : ["RO", "ACCESS"]);
+    client.simples(command.flags & FLAG.write ? ["RW", "update"] : ["RO", "access"]);
     client.bulk("begin_search");
     client.map(2);
     client.bulk("type");
@@ -119,23 +120,6 @@ export function commandAll(client: Client): void {
   const all = client.engine.commands.all();
   client.array(all.length);
   for (const command of all) describeCommand(client, command);
-}
-
-function describeDocs(client: Client, command: Command): void {
-  const children = [...(command.children?.values() ?? [])];
-  client.bulk(command.fullName);
-  client.map(children.length > 0 ? 4 : 3);
-  client.bulk("summary");
-  client.bulk(command.summary);
-  client.bulk("since");
-  client.bulk("1.0.0");
-  client.bulk("group");
-  client.bulk(command.group);
-  if (children.length > 0) {
-    client.bulk("subcommands");
-    client.map(children.length);
-    for (const child of children) describeDocs(client, child);
-  }
 }
 
 function commandDocs(client: Client, args: string[]): void {
@@ -191,7 +175,7 @@ function getKeys(client: Client, args: string[], withFlags: boolean): void {
   for (const at of positions) {
     if (withFlags) client.array(2);
     client.bulk(request[at]!);
-    if (withFlags) client.simples(command.flags & FLAG.write ? ["RW", "UPDATE"] : ["RO", "ACCESS"]);
+    if (withFlags) client.simples(command.flags & FLAG.write ? ["RW", "update"] : ["RO", "access"]);
   }
 }
 

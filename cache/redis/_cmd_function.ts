@@ -121,7 +121,7 @@ function stats(client: Client): void {
     client.bulk("command");
     client.bulks(running.command);
     client.bulk("duration_ms");
-    client.int(Math.floor(performance.now() - running.started));
+    client.int(Date.now() - running.started);
   }
   client.bulk("engines");
   client.map(1);

@@ -4,7 +4,7 @@ import { integer } from "./_args.ts";
 import type { Client } from "./_client.ts";
 import type { CommandRow } from "./_command.ts";
 import { help } from "./_cmd_keys.ts";
-import { killScript, sha1 } from "./_scripting.ts";
+import { killScript } from "./_scripting.ts";
 import { CommandError, SYNTAX_ERROR } from "./_values.ts";
 
 /** Keys and further arguments of EVAL and FCALL. @throws the reply. */
@@ -14,7 +14,8 @@ export function splitKeys(args: readonly string[], noNumber: CommandError): [Lua
     throw new CommandError("ERR Number of keys can't be greater than number of args");
   }
   if (count < 0) throw new CommandError("ERR Number of keys can't be negative");
-  return [LuaTable.of(args.slice(3, 3 + count)), LuaTable.of(args.slice(3 + count))];
+  // The first element of each stands for the unused index 0.
+  return [LuaTable.take(args.slice(2, 3 + count)), LuaTable.take(args.slice(2 + count))];
 }
 
 const NO_NUMBER = new CommandError("ERR value is not an integer or out of range");
@@ -22,13 +23,12 @@ const NO_NUMBER = new CommandError("ERR value is not an integer or out of range"
 function run(client: Client, args: string[], byHash: boolean, readOnly: boolean): void {
   const { scripts } = client.engine;
   const [keys, rest] = splitKeys(args, NO_NUMBER);
-  const hash = byHash ? args[1]!.toLowerCase() : sha1(args[1]!);
-  const script = byHash ? scripts.get(hash) : scripts.add(args[1]!, hash, false);
+  const script = byHash ? scripts.get(args[1]!) : scripts.add(args[1]!, false);
   if (script === undefined) throw new CommandError("NOSCRIPT No matching script. Please use EVAL.");
   const { scripting } = scripts;
   scripting.lua.globals.set("KEYS", keys);
   scripting.lua.globals.set("ARGV", rest);
-  const { main, flags } = script;
+  const { main, flags, hash } = script;
   scripting.run({
     client,
     main,
@@ -114,11 +114,16 @@ export const SCRIPT_COMMANDS: readonly CommandRow[] = [
 
 /** Subcommands of SCRIPT. */
 export const SCRIPT_SUBCOMMANDS: readonly CommandRow[] = [
-  ["load", 3, "s", 0, 0, 0, (c, a) => {
-    const hash = sha1(a[2]!);
-    c.engine.scripts.add(a[2]!, hash, true);
-    c.bulk(hash);
-  }, "Keeps a script"],
+  [
+    "load",
+    3,
+    "s",
+    0,
+    0,
+    0,
+    (c, a) => c.bulk(c.engine.scripts.add(a[2]!, true).hash),
+    "Keeps a script",
+  ],
   ["show", 3, "s", 0, 0, 0, (c, a) => {
     const script = c.engine.scripts.get(a[2]!.toLowerCase());
     if (script === undefined) {

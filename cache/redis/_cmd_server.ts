@@ -55,6 +55,8 @@ function checkedChanges(client: Client, args: string[]): Map<string, string> {
       const refusal = config.refusal(name, value);
       if (refusal !== undefined) throw new ConfigError(refusal);
       engine.host?.checkConfig(name, value);
+      const caveat = config.caveat(name, value);
+      if (caveat !== undefined) engine.log("warning", caveat);
       changes.set(name, value);
     } catch (error) {
       if (!(error instanceof ConfigError || error instanceof CommandError)) throw error;
@@ -344,7 +346,7 @@ export const SERVER_COMMANDS: readonly CommandRow[] = [
     "When the last snapshot was written",
   ],
   ["shutdown", -1, "asltxB", 0, 0, 0, shutdown, "Ends the server"],
-  ["role", 1, "ltFd", 0, 0, 0, (c) => {
+  ["role", 1, "sltFd", 0, 0, 0, (c) => {
     c.array(3);
     c.bulk("master");
     c.int(0);
@@ -363,9 +365,9 @@ export const SERVER_COMMANDS: readonly CommandRow[] = [
         "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.",
       );
     }
-    c.engine.beforeFlush?.();
+    const isDurable = c.engine.sink?.makeDurable?.() ?? false;
     c.array(2);
-    c.int(c.engine.sink === null ? 0 : 1);
+    c.int(Number(isDurable));
     c.int(0);
   }, "Waits for the append-only file"],
   [

@@ -29,7 +29,7 @@ export function absoluteExpiry(
 
 function get(client: Client, args: string[]): void {
   const value = client.db.read(args[1]!);
-  if (typeof value === "string") client.raw("$" + value.length + "\r\n" + value + "\r\n");
+  if (typeof value === "string") client.bulk(value);
   else client.bulkOrNull(client.db.readStringOf(value));
 }
 
@@ -41,7 +41,7 @@ function set(client: Client, args: string[]): void {
     db.put(key, value);
     db.touch(key);
     if (engine.pubsub.notifyFlags !== 0) engine.pubsub.notify("$", "set", key, db.index);
-    client.raw("+OK\r\n");
+    client.ok();
     return;
   }
   let condition = "";

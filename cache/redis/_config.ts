@@ -34,7 +34,7 @@ export function parseMemory(text: string): number | undefined {
 /** name kind default [min max | choices], one a line; `!` marks what cannot be changed at run time. */
 const TABLE = `
 port number 6379 0 65535 !
-bind text *
+bind text * !
 unixsocket text - !
 unixsocketperm text 0 !
 dir text .
@@ -91,7 +91,7 @@ hll-sparse-max-bytes memory 3000
 lfu-log-factor number 10 0 2147483647
 lfu-decay-time number 1 0 2147483647
 hz number 10 1 500
-dynamic-hz bool yes
+dynamic-hz bool no
 activerehashing bool yes
 active-expire-effort number 1 1 10
 activedefrag bool no
@@ -138,7 +138,7 @@ io-threads-do-reads bool no !
 repl-backlog-size memory 1048576
 repl-backlog-ttl number 3600 0 2147483647
 repl-diskless-sync bool yes
-repl-diskless-sync-delay number 5 0 2147483647
+repl-diskless-sync-delay number 0 0 2147483647
 repl-diskless-load enum disabled disabled,on-empty-db,swapdb
 repl-timeout number 60 1 2147483647
 repl-ping-replica-period number 10 1 2147483647
@@ -155,7 +155,7 @@ import-mode bool no
 hide-user-data-from-log bool no
 extended-redis-compatibility bool no
 ignore-warnings text -
-shutdown-timeout number 10 0 2147483647
+shutdown-timeout number 0 0 2147483647
 shutdown-on-sigint text default
 shutdown-on-sigterm text default
 propagation-error-behavior text ignore
@@ -204,6 +204,35 @@ const FIXED: Record<string, string> = {
   "io-threads-do-reads": "everything runs on one thread",
   "oom-score-adj": "scores are not adjusted: a supervisor can do it",
   "watchdog-period": "there is no watchdog",
+  "syslog-ident": "there is no syslog: use logfile",
+  "syslog-facility": "there is no syslog: use logfile",
+  "aof-use-rdb-preamble": "the base of the append-only file is always in RDB format",
+  "aof-timestamp-enabled": "the append-only file has no timestamps",
+  "no-appendfsync-on-rewrite": "the append-only file is synced during rewrites too",
+  "maxmemory-eviction-tenacity": "at most 10,000 keys are evicted before a command",
+  "active-expire-effort": "expiry takes at most a quarter of the time",
+  "key-load-delay": "loading is not slowed down",
+  "close-on-oom": "clients get an OOM error",
+  "shutdown-timeout": "shutting down does not wait for replicas",
+  "repl-diskless-sync": "replicas always get their snapshot over the socket",
+  "repl-timeout": "only client-output-buffer-limit disconnects a silent replica",
+  "repl-backlog-size": "there is no partial resynchronization",
+  "repl-backlog-ttl": "there is no partial resynchronization",
+  "repl-disable-tcp-nodelay": "TCP_NODELAY is always set",
+  "dual-channel-replication-enabled": "a replica has one connection",
+  "propagation-error-behavior": "it cannot be chosen",
+  "import-mode": "Redis 7.2 has no such mode",
+  "hide-user-data-from-log": "Redis 7.2 has no such mode",
+  "extended-redis-compatibility": "Redis 7.2 has no such mode",
+  "max-new-connections-per-cycle": "the runtime accepts connections",
+  "locale-collate": "strings are compared by their bytes",
+};
+/** The same for parameters that Redis' own file sets without anybody having chosen it. */
+const HARMLESS: Record<string, string> = {
+  "dynamic-hz": "hz does not change with the number of clients",
+  "activerehashing": "tables grow a segment at a time",
+  "repl-diskless-sync-delay": "a replica gets its snapshot at once",
+  "repl-diskless-sync-max-replicas": "a replica gets its snapshot at once",
   "tcp-backlog": "the system's backlog is used",
   "rdbcompression": "files are written without compression",
   "rdb-save-incremental-fsync": "files are synced once, at their end",
@@ -215,8 +244,11 @@ const FIXED: Record<string, string> = {
   "disable-thp": "pages are the runtime's",
   "jemalloc-bg-thread": "memory is the runtime's",
 };
-/** Those of them that Redis' own file sets without anybody having chosen it. */
-const HARMLESS = new Set(Object.keys(FIXED).slice(8));
+/** Parameters that change no reply, and that tools set in passing: any value is accepted, with a warning. */
+const IGNORED: Record<string, string> = {
+  "list-compress-depth": "lists are not compressed",
+  "rdb-key-save-delay": "saving is not slowed down",
+};
 
 /** Pairs of names for one parameter. */
 const ALIASES: Record<string, string> = {
@@ -251,7 +283,7 @@ export class Config {
   readonly #numbers: Map<string, number> = new Map<string, number>();
   readonly #limits: Map<string, OutputLimit> = new Map<string, OutputLimit>();
   readonly #given: Set<string> = new Set<string>();
-  readonly #fixed: Map<string, string> = new Map<string, string>();
+  readonly #defaults: Map<string, string> = new Map<string, string>();
   /** What a redis.conf asks for and is not done, one line each. */
   readonly warnings: string[] = [];
   /** The same, for what matters to nobody. */
@@ -273,11 +305,8 @@ export class Config {
       };
       this.#parameters.set(name, parameter);
       const text = initial === "-" ? "" : initial.replaceAll("_", " ");
-      this.#store(
-        name,
-        kind === "text" ? (initial === "-" ? "" : initial.replaceAll("_", " ")) : text,
-      );
-      if (FIXED[name] !== undefined) this.#fixed.set(name, this.text(name));
+      this.#store(name, text);
+      this.#defaults.set(name, this.text(name));
     }
   }
 
@@ -306,7 +335,13 @@ export class Config {
 
   /** Why a parameter cannot have a value, or undefined. */
   refusal(name: string, text: string): string | undefined {
-    return text === this.#fixed.get(name) ? undefined : FIXED[name];
+    return text === this.#defaults.get(name) ? undefined : FIXED[name] ?? HARMLESS[name];
+  }
+
+  /** The warning for a value that is accepted and has no effect, or undefined. */
+  caveat(name: string, text: string): string | undefined {
+    if (IGNORED[name] === undefined || text === this.#defaults.get(name)) return undefined;
+    return `${name} ${text} has no effect: ${IGNORED[name]}`;
   }
 
   /** Sets a parameter at the start; what cannot be done is a warning. @throws {ConfigError} */
@@ -317,9 +352,11 @@ export class Config {
   #giveBytes(name: string, value: string): void {
     const text = this.check(name, value);
     const refusal = this.refusal(name, text);
+    const caveat = this.caveat(name, text);
+    if (caveat !== undefined) this.warnings.push(caveat);
     this.#given.add(name);
     if (refusal === undefined) return this.set(name, text);
-    (HARMLESS.has(name) ? this.notices : this.warnings).push(`${name} ${text}: ${refusal}`);
+    (name in HARMLESS ? this.notices : this.warnings).push(`${name} ${text}: ${refusal}`);
   }
 
   /** A number, or a size in bytes. */

@@ -37,13 +37,15 @@ export interface Effect {
   /** The command. */
   args: string[];
   /** Who gets it: {@linkcode TO_FILES}, {@linkcode TO_FOLLOWERS}, or both. */
-  to?: number;
+  to: number;
 }
 
 /** Where effects go. */
 export interface EffectSink {
   /** Takes the effects of one unit. */
   append(effects: readonly Effect[]): void;
+  /** Puts all effects so far on the disk; false when that failed. */
+  makeDurable?(): boolean;
 }
 
 /** What the server around the engine does for commands. */
@@ -178,6 +180,8 @@ export class Engine {
   beforeFlush: (() => void) | null = null;
   /** Frees memory by the policy; false when it cannot. */
   makeRoom: () => boolean = () => true;
+  /** Whether memory was over the limit when the running request began; nothing is evicted inside one. */
+  wasFull = false;
   /** Takes entries of the log. */
   onLog: (entry: RedisLogEntry) => void = logWarnings;
   /** Whether scripts may run commands that they may not run: DEBUG SET-DISABLE-DENY-SCRIPTS. */
@@ -273,10 +277,7 @@ export class Engine {
   /** Used memory by estimate, in bytes: keys, buffers, tables. */
   usedMemory(): number {
     let clients = 0;
-    for (const client of this.clients.values()) {
-      clients += 2048 + client.parser.bufferBytes + client.queueBytes +
-        (client.transport?.pendingBytes() ?? 0);
-    }
+    for (const client of this.clients.values()) clients += client.memoryBytes;
     this.#clientBytes = clients;
     return this.roughMemory();
   }
@@ -315,7 +316,10 @@ export class Engine {
   /** Adds an effect of the running unit. */
   alsoPropagate(db: number, args: string[]): void {
     if ((this.sink === null && this.feed === null) || this.loading) return;
-    this.#effects.push({ db, args, to: this.effectsTo });
+    const targets = NOT_IN_FILES.has(args[0]!.toLowerCase())
+      ? TO_FOLLOWERS
+      : TO_FILES | TO_FOLLOWERS;
+    this.#effects.push({ db, args, to: this.effectsTo & targets });
     if (this.#depth === 0) this.flushEffects();
   }
 
@@ -329,17 +333,8 @@ export class Engine {
   }
 
   #emit(effects: Effect[]): void {
-    const goesTo = (effect: Effect, target: number): boolean =>
-      effect.to === undefined || (effect.to & target) !== 0;
-    if (this.feed !== null) {
-      const followed = effects.filter((effect) => goesTo(effect, TO_FOLLOWERS));
-      if (followed.length > 0) this.feed.append(followed);
-    }
-    if (this.sink === null) return;
-    const kept = effects.filter((effect) =>
-      !NOT_IN_FILES.has(effect.args[0]!.toLowerCase()) && goesTo(effect, TO_FILES)
-    );
-    if (kept.length > 0) this.sink.append(kept);
+    if (this.feed !== null) deliver(effects, TO_FOLLOWERS, this.feed);
+    if (this.sink !== null) deliver(effects, TO_FILES, this.sink);
   }
 
   /** Counts an error reply by its code. */
@@ -411,8 +406,12 @@ export class Engine {
     }
     this.call(client, command, args);
     if (this.#leaving === null) return this.#afterCall(client);
-    this.#leaving.rest.push(() => this.#afterCall(client));
-    this.#setAside(this.#leaving);
+    this.#giveWay(this.#leaving, client);
+  }
+
+  #giveWay(suspension: Suspension, client: Client): void {
+    suspension.rest.push(() => this.#afterCall(client));
+    this.#setAside(suspension);
   }
 
   #enqueue(client: Client, command: Command, args: string[]): void {
@@ -453,7 +452,7 @@ export class Engine {
       return `ERR Can't execute '${command.fullName}': only (P|S)SUBSCRIBE / ` +
         "(P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context";
     }
-    if (this.#evictable && this.#suspension === null && !this.makeRoom()) {
+    if (this.#suspension === null && (this.wasFull = this.#evictable && !this.makeRoom())) {
       const queued = command.name === "exec" && client.queue !== null &&
         client.queue.some((entry) => (entry.command.flags & FLAG.denyoom) !== 0);
       if ((flags & FLAG.denyoom) !== 0 || queued) return OUT_OF_MEMORY;
@@ -470,7 +469,10 @@ export class Engine {
   whyReadOnly(): string | undefined {
     const fault = this.#diskFault();
     if (fault !== undefined) return fault;
-    return this.#minReplicas > 0 ? "NOREPLICAS Not enough good replicas to write." : undefined;
+    if (this.#minReplicas === 0) return undefined;
+    const maxLagMs = this.config.number("min-replicas-max-lag") * 1000;
+    if (maxLagMs === 0 || this.followers.countGood(maxLagMs) >= this.#minReplicas) return undefined;
+    return "NOREPLICAS Not enough good replicas to write.";
   }
 
   #diskFault(): string | undefined {
@@ -577,6 +579,9 @@ export class Engine {
     if (this.dirty !== dirtyBefore && (command.flags & FLAG.write) !== 0) {
       const db = client.db.index;
       const to = this.effectsTo;
+      if (this.rewritten === null && this.#depth === 0 && this.#effects.length === 0) {
+        return this.#emit([{ db, args, to }]);
+      }
       if (this.rewritten === null) this.#effects.push({ db, args, to });
       else for (const each of this.rewritten) this.#effects.push({ db, args: each, to });
     }
@@ -602,7 +607,7 @@ export class Engine {
     this.current = outer;
     if (this.dirty !== dirtyBefore && (this.sink !== null || this.feed !== null)) {
       for (const args of (this.rewritten ?? []) as string[][]) {
-        this.#effects.push({ db: client.db.index, args });
+        this.#effects.push({ db: client.db.index, args, to: this.effectsTo });
       }
     }
     if (this.#depth === 0) this.flushEffects();
@@ -821,6 +826,13 @@ const SUBSCRIBED_COMMANDS = new Set([
   "quit",
   "reset",
 ]);
+
+/** Hands a sink the effects that are meant for it. */
+function deliver(effects: Effect[], target: number, sink: EffectSink): void {
+  const isMeant = (effect: Effect): boolean => (effect.to & target) !== 0;
+  const meant = effects.every(isMeant) ? effects : effects.filter(isMeant);
+  if (meant.length > 0) sink.append(meant);
+}
 
 function clip(text: string): string {
   return text.length > 128 ? text.slice(0, 128) : text;

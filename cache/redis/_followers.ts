@@ -5,18 +5,13 @@
 import type { Client } from "./_client.ts";
 import type { Effect, EffectSink, Engine } from "./_engine.ts";
 import { turn } from "../../parser/event_loop.ts";
-import { CommandError, toBytes } from "./_values.ts";
+import { CommandError, toBytes, toByteString } from "./_values.ts";
+import { EffectBuffer } from "./_effect_buffer.ts";
 
 /** Bytes of an image that may wait for a client. */
 const MAX_WAITING_BYTES = 1024 * 1024;
 const WAIT_MS = 2;
 const PING = "*1\r\n$4\r\nPING\r\n";
-
-function protocol(args: readonly string[]): string {
-  let text = `*${args.length}\r\n`;
-  for (const arg of args) text += `$${arg.length}\r\n${arg}\r\n`;
-  return text;
-}
 
 interface Held {
   texts: string[];
@@ -30,7 +25,7 @@ export class Followers implements EffectSink {
   readonly #takesMarks: WeakSet<Client> = new WeakSet<Client>();
   /** Clients that have been sent an image with a mark and have not said that they have it. */
   readonly #sent: Set<Client> = new Set<Client>();
-  #selected = -1;
+  readonly #buffer: EffectBuffer = new EffectBuffer();
 
   /** @param engine The server's state. */
   constructor(readonly engine: Engine) {}
@@ -68,7 +63,7 @@ export class Followers implements EffectSink {
       dropped: () => client.closing,
       onStart: () => {
         this.#held.set(client, { texts: [], bytes: 0 });
-        this.#selected = -1;
+        this.#buffer.deselect();
         this.engine.feed = this;
       },
       async write(bytes) {
@@ -110,6 +105,15 @@ export class Followers implements EffectSink {
     return this.#held.size;
   }
 
+  /** How many have the image and were heard from within that time. */
+  countGood(maxLagMs: number): number {
+    let count = 0;
+    for (const [client, held] of this.#held) {
+      if (held === null && this.engine.now - client.lastActive <= maxLagMs) count++;
+    }
+    return count;
+  }
+
   /** Forgets a client that has gone. */
   delete(client: Client): void {
     this.#held.delete(client);
@@ -119,15 +123,9 @@ export class Followers implements EffectSink {
 
   /** Passes effects on. */
   append(effects: readonly Effect[]): void {
-    let text = "";
-    if (effects.length > 1) text += protocol(["MULTI"]);
-    for (const { db, args } of effects) {
-      if (db !== this.#selected) text += protocol(["SELECT", String(db)]);
-      this.#selected = db;
-      text += protocol(args);
-    }
-    if (effects.length > 1) text += protocol(["EXEC"]);
-    this.#send(text);
+    this.#buffer.add(effects);
+    this.#send(toByteString(this.#buffer.contents));
+    this.#buffer.clear();
   }
 
   /** Lets the clients know that the server is there. */

@@ -1,5 +1,11 @@
 /** Libraries of functions: loaded once, called by name, kept in snapshots and the append-only file. */
-import { LuaError, type LuaFunction, LuaTable, raiseLuaError } from "../../parser/lua/mod.ts";
+import {
+  LuaError,
+  type LuaFunction,
+  LuaLimitError,
+  LuaTable,
+  raiseLuaError,
+} from "../../parser/lua/mod.ts";
 import type { Engine } from "./_engine.ts";
 import { globMatch } from "./_glob.ts";
 import { tableOf } from "./_lua_client.ts";
@@ -133,9 +139,15 @@ export class Functions {
     this.#loading = library;
     this.#use(true);
     try {
-      const run = lua.start(lua.loadBytes(body, "@user_function"));
-      if (!run.step(LOAD_MS)) throw new CommandError("ERR FUNCTION LOAD timeout");
+      // What is in a file was accepted once: a slow machine must not lose it.
+      const budgetMs = this.engine.loading ? Infinity : LOAD_MS;
+      const run = lua.start(lua.loadBytes(body, "@user_function"), [], { maxOverrunMs: 0 });
+      while (!run.step(budgetMs));
     } catch (error) {
+      if (error instanceof LuaLimitError) {
+        const reason = error.code === "time" ? "FUNCTION LOAD timeout" : error.message;
+        throw new CommandError(`ERR Error registering functions: ERR ${reason}`);
+      }
       if (!(error instanceof LuaError)) throw error;
       const { value } = error;
       const text = value instanceof LuaTable

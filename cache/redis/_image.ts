@@ -1,4 +1,5 @@
 /** Writes images of the databases: at once, or in steps beside the running server. */
+import { turn } from "../../parser/event_loop.ts";
 import type { Engine } from "./_engine.ts";
 import { type Files, folderOf, writeAll } from "./_files.ts";
 import { Snapshot } from "./_snapshot.ts";
@@ -67,6 +68,8 @@ export class ImageWriter {
   /** Writes an image in steps; false when it was dropped meanwhile. */
   async stream(aofBase: boolean, target: ImageTarget): Promise<boolean> {
     const { engine } = this;
+    // No image shows half of a script.
+    while (engine.isSuspended) await turn();
     const waiting: Uint8Array[] = [];
     const snapshot = new Snapshot(engine, (bytes) => waiting.push(bytes), aofBase);
     engine.snapshot = snapshot;

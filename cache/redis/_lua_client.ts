@@ -34,7 +34,7 @@ export class LuaClient extends Client {
   /** Forgets the reply of the command before. */
   begin(): void {
     this.reply = undefined;
-    this.#open.length = 0;
+    if (this.#open.length > 0) this.#open.length = 0;
     this.errors = 0;
   }
 

@@ -2,7 +2,7 @@
 import { LuaError, type LuaFunction, LuaTable } from "../../parser/lua/mod.ts";
 import type { Engine } from "./_engine.ts";
 import { readShebang, type ScriptFlags } from "./_script_flags.ts";
-import { Scripting } from "./_scripting.ts";
+import { Scripting, sha1 } from "./_scripting.ts";
 import { CommandError } from "./_values.ts";
 
 /** Scripts of EVAL that are kept; those of SCRIPT LOAD all are. */
@@ -12,13 +12,19 @@ interface Script {
   main: LuaFunction;
   flags: ScriptFlags;
   source: string;
-  /** Whether it was loaded on purpose. */
-  isLoaded: boolean;
+  hash: string;
+  /** When it was used last, in uses of the cache. */
+  usedAt: number;
 }
 
 /** The scripts of a server. */
 export class ScriptCache {
   readonly #scripts: Map<string, Script> = new Map<string, Script>();
+  /** Those that only EVAL brought. */
+  readonly #evictable: Set<Script> = new Set<Script>();
+  /** The script that was used last: comparing is cheaper than hashing. */
+  #last: Script | undefined;
+  #uses = 0;
   #scripting: Scripting | undefined;
   /** Scripts of EVAL that made room for others. */
   evicted = 0;
@@ -56,21 +62,23 @@ export class ScriptCache {
 
   /** A script by its hash. */
   get(hash: string): Script | undefined {
-    return this.#scripts.get(hash);
+    const script = this.#last?.hash === hash
+      ? this.#last
+      : this.#scripts.get(hash) ?? this.#scripts.get(hash.toLowerCase());
+    if (script !== undefined) script.usedAt = ++this.#uses;
+    return this.#last = script;
   }
 
-  /** Compiles a script, unless that was done before. @throws the reply for one that is no Lua. */
-  add(source: string, hash: string, isLoaded: boolean): Script {
-    const known = this.#scripts.get(hash);
-    if (known !== undefined) {
-      known.isLoaded ||= isLoaded;
-      if (!known.isLoaded) {
-        // What was used last goes last.
-        this.#scripts.delete(hash);
-        this.#scripts.set(hash, known);
-      }
-      return known;
-    }
+  /** Compiles a script, unless that was done before. @throws the reply for one that is not Lua. */
+  add(source: string, isLoaded: boolean): Script {
+    const hash = this.#last?.source === source ? this.#last.hash : sha1(source);
+    const script = this.get(hash) ?? this.#compile(source, hash);
+    if (isLoaded) this.#evictable.delete(script);
+    else if (this.#evictable.size > MAX_EVAL_SCRIPTS) this.#evict();
+    return script;
+  }
+
+  #compile(source: string, hash: string): Script {
     const flags = readShebang(source);
     const text = source.startsWith("#!") ? source.replace(/^[^\n]*/, "") : source;
     let main: LuaFunction;
@@ -80,28 +88,23 @@ export class ScriptCache {
       if (!(error instanceof LuaError)) throw error;
       throw new CommandError(`ERR Error compiling script (new function): ${String(error.value)}`);
     }
-    const script = { main, flags, source, isLoaded };
+    const script = { main, flags, source, hash, usedAt: ++this.#uses };
     this.#scripts.set(hash, script);
-    if (!isLoaded) this.#makeRoom();
+    this.#evictable.add(script);
     return script;
   }
 
-  #makeRoom(): void {
-    let count = 0;
-    let oldest: string | undefined;
-    for (const [hash, { isLoaded }] of this.#scripts) {
-      if (isLoaded) continue;
-      oldest ??= hash;
-      count++;
-    }
-    if (count <= MAX_EVAL_SCRIPTS) return;
-    this.#scripts.delete(oldest!);
+  #evict(): void {
+    const oldest = [...this.#evictable].reduce((a, b) => a.usedAt < b.usedAt ? a : b);
+    this.#evictable.delete(oldest);
+    this.#scripts.delete(oldest.hash);
     this.evicted++;
   }
 
   /** Forgets all scripts, and everything that the state of Lua holds. */
   flush(): void {
     this.#scripts.clear();
-    this.#scripting = undefined;
+    this.#evictable.clear();
+    this.#scripting = this.#last = undefined;
   }
 }

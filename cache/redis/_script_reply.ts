@@ -73,7 +73,8 @@ function lineOf(text: string): string {
 
 /** A number as an argument of a command: an integer where it is one, else its shortest digits. */
 export function argumentOf(value: number): string {
-  if (Number.isInteger(value) && Math.abs(value) < 2 ** 52) return String(value + 0);
+  if (Number.isSafeInteger(value)) return String(value);
+  if (Number.isInteger(value) && Math.abs(value) <= 2 ** 62) return String(BigInt(value));
   if (!Number.isFinite(value)) return value !== value ? "nan" : value > 0 ? "inf" : "-inf";
   const [mantissa, power] = Math.abs(value).toExponential().split("e") as [string, string];
   const digits = mantissa.replace(".", "");

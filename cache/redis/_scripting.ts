@@ -5,6 +5,7 @@
  * suspended command of the engine, so that others hear that the server is busy, and can end it.
  */
 import { createHash } from "node:crypto";
+import { getHeapStatistics } from "node:v8";
 import {
   Lua,
   LuaError,
@@ -27,11 +28,24 @@ import { CommandError, toBytes } from "./_values.ts";
 
 /** How long a script runs before others have a turn. */
 const SLICE_MS = 10;
-/** Memory that a script may add to the process. */
+/** Least time for which a script may hold the thread where it cannot give way; then it ends with an error. */
+const MIN_OVERRUN_MS = 5_000;
+/** Steps that a command counts as when its time may grow with the data. */
+const SLOW_COMMAND_STEPS = 500;
+/** Memory that a script may add to the process, if that is no more than a quarter of the heap. */
 const MAX_SCRIPT_BYTES = 1024 * 1024 * 1024;
 const LOG_LEVELS: RedisLogEntry["level"][] = ["debug", "verbose", "notice", "warning"];
 /** What Lua has and scripts do not. */
 const HIDDEN = ["print"];
+/** In Redis `pcall` gives the text of an error reply, not its table. */
+const PCALL = `
+  local pcall, type, rawget = pcall, type, rawget
+  local function unwrap(ok, ...)
+    local text = not ok and type((...)) == "table" and rawget((...), "err")
+    if type(text) == "string" then return ok, text end
+    return ok, ...
+  end
+  return function(callee, ...) return unwrap(pcall(callee, ...)) end`;
 
 /** A script that is going to run. */
 export interface ScriptCall {
@@ -51,11 +65,11 @@ export interface ScriptCall {
 }
 
 /** A script that runs. */
-export interface RunningScript extends ScriptCall {
+export interface RunningScript extends Omit<ScriptCall, "main" | "args"> {
+  /** Epoch milliseconds. */
   started: number;
   /** Whether it has called a command that writes: then it cannot be ended any more. */
   wrote: boolean;
-  isFull: boolean;
   abort: AbortController;
 }
 
@@ -95,14 +109,16 @@ export class Scripting {
   /** The table `redis`. */
   readonly api: LuaTable = new LuaTable();
   readonly #client: LuaClient;
+  /** Shared by runs until one is killed: making one costs more than a short script. */
+  #abort = new AbortController();
 
   /** @param engine The server's state. */
   constructor(readonly engine: Engine) {
     this.#client = new LuaClient(engine);
     this.lua = new Lua({
       print: () => {},
-      limits: { maxBytes: MAX_SCRIPT_BYTES },
-      memoryUsage: () => Deno.memoryUsage().heapUsed,
+      limits: { maxBytes: Math.min(MAX_SCRIPT_BYTES, getHeapStatistics().heap_size_limit / 4) },
+      memoryUsage: () => getHeapStatistics().used_heap_size,
     });
     const { globals } = this.lua;
     for (const name of HIDDEN) globals.set(name, undefined);
@@ -110,6 +126,8 @@ export class Scripting {
     globals.set("os", tableOf("clock", () => performance.now() / 1000));
     globals.set("redis", this.api);
     globals.set("server", this.api);
+    globals.set("pcall", this.lua.run(PCALL)[0]);
+    (this.lua.run("return getmetatable('')")[0] as LuaTable).isReadOnly = true;
   }
 
   /** Makes the global variables read-only, and unknown ones an error. */
@@ -128,7 +146,7 @@ export class Scripting {
     const single = (name: "err" | "ok", args: unknown[]): unknown => {
       const [text] = args;
       if (args.length !== 1 || typeof text !== "string") {
-        refuse("wrong number or type of arguments");
+        return tableOf("err", "ERR wrong number or type of arguments");
       }
       if (name === "ok") return tableOf(name, text);
       return tableOf(name, errorText(text.startsWith("-") ? text : `-${text}`));
@@ -140,7 +158,14 @@ export class Scripting {
       status_reply: (...args: unknown[]) => single("ok", args),
       sha1hex: (...args: unknown[]) => {
         if (args.length !== 1) refuse("wrong number of arguments");
-        return sha1(typeof args[0] === "number" ? argumentOf(args[0]) : String(args[0] ?? ""));
+        const [value] = args;
+        const text = typeof value === "number"
+          ? argumentOf(value)
+          : typeof value === "string"
+          ? value
+          : "";
+        this.lua.spend(text.length >> 4);
+        return sha1(text);
       },
       log: (...args: unknown[]) => {
         if (args.length < 2) refuse("redis.log() requires two arguments or more.");
@@ -204,14 +229,17 @@ export class Scripting {
     if (running === undefined) {
       refuse("redis.call/pcall can only be called inside a script invocation");
     }
-    if (values.length === 0) refuse("Please specify at least one argument for this redis lib call");
-    const args = values.map((value) => {
-      if (typeof value === "string") return value;
-      if (typeof value !== "number") {
-        refuse("Lua redis lib command arguments must be strings or integers");
+    if (values.length === 0) {
+      return tableOf("err", "ERR Please specify at least one argument for this redis lib call");
+    }
+    for (let i = 0; i < values.length; i++) {
+      const value = values[i];
+      if (typeof value === "number") values[i] = argumentOf(value);
+      else if (typeof value !== "string") {
+        return tableOf("err", "ERR Lua redis lib command arguments must be strings or integers");
       }
-      return argumentOf(value);
-    });
+    }
+    const args = values as string[];
     const { engine } = this;
     const command = engine.commands.lookup(args);
     const problem = this.#problem(running, command, args);
@@ -222,6 +250,7 @@ export class Scripting {
       table.set("ignore_error_stats_update", true);
       return table;
     }
+    if (!command!.quick) this.lua.spend(SLOW_COMMAND_STEPS);
     if (command!.flags & FLAG.write) running.wrote = true;
     const client = this.#client;
     client.begin();
@@ -254,46 +283,55 @@ export class Scripting {
     if (!(flags & FLAG.write) || running.wrote) return undefined;
     const fault = this.engine.whyReadOnly();
     if (fault !== undefined) return `-${fault}`;
-    if (running.isFull && !running.flags.allowOom && flags & FLAG.denyoom) {
+    if (this.engine.wasFull && !running.flags.allowOom && flags & FLAG.denyoom) {
       return "-OOM command not allowed when used memory > 'maxmemory'.";
     }
     return undefined;
   }
 
+  /** Checks the flags that a script declares against the state of the server. @throws the reply. */
+  #admit({ flags, readOnly }: ScriptCall): void {
+    if (!flags.declared || flags.noWrites) return;
+    const fault = this.engine.whyReadOnly();
+    if (fault?.startsWith("MISCONF")) {
+      throw new CommandError(
+        `${fault} Writable scripts are blocked. Use 'no-writes' flag for read only scripts.`,
+      );
+    }
+    if (fault !== undefined) throw new CommandError(fault);
+    if (readOnly) {
+      throw new CommandError("ERR Can not execute a script with write flag using *_ro command.");
+    }
+    if (this.engine.wasFull && !flags.allowOom) {
+      throw new CommandError(
+        "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'",
+      );
+    }
+  }
+
   /** Runs a script and replies with what it returns, now or later. @throws the reply when it may not run. */
   run(call: ScriptCall): void {
+    this.#admit(call);
     const { engine } = this;
-    const { client, flags } = call;
-    const isFull = !engine.makeRoom();
-    if (flags.declared) {
-      if (!flags.noWrites) {
-        const fault = engine.whyReadOnly();
-        if (fault !== undefined) {
-          throw new CommandError(
-            fault.startsWith("MISCONF")
-              ? `${fault} Writable scripts are blocked. Use 'no-writes' flag for read only scripts.`
-              : fault,
-          );
-        }
-        if (call.readOnly) {
-          throw new CommandError(
-            "ERR Can not execute a script with write flag using *_ro command.",
-          );
-        }
-      }
-      if (isFull && !flags.allowOom && !flags.noWrites) {
-        throw new CommandError(
-          "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'",
-        );
-      }
-    }
-    const abort = new AbortController();
-    const started = performance.now();
-    const readOnly = call.readOnly || (flags.declared && flags.noWrites);
-    this.engine.script = { ...call, readOnly, started, abort, isFull, wrote: false };
+    const { client, flags, name, command, kind } = call;
+    if (this.#abort.signal.aborted) this.#abort = new AbortController();
+    const abort = this.#abort;
+    const readOnly = call.readOnly || flags.noWrites;
+    engine.script = {
+      client,
+      flags,
+      name,
+      command,
+      kind,
+      readOnly,
+      abort,
+      started: engine.now,
+      wrote: false,
+    };
     this.#client.db = client.db;
     this.#client.resp = 2;
-    const run = this.lua.start(call.main, call.args, { signal: abort.signal });
+    const maxOverrunMs = Math.max(MIN_OVERRUN_MS, engine.config.number("busy-reply-threshold"));
+    const run = this.lua.start(call.main, call.args, { signal: abort.signal, maxOverrunMs });
     // Files that are loaded wait for nobody.
     const budget = engine.loading || client.transport === null ? Infinity : SLICE_MS;
     if (!this.#step(run, budget)) engine.suspend(client, () => this.#step(run, SLICE_MS));
@@ -328,9 +366,12 @@ export class Scripting {
         : error.message;
       return `ERR ${why} script: ${running.name}.`;
     }
-    if (!(error instanceof LuaError)) throw error;
+    // Nothing catches an exception of a script that has given way: it would end the process.
+    if (!(error instanceof LuaError)) {
+      return `ERR internal error: ${error} script: ${running.name}.`;
+    }
     const { value, trace } = error;
-    let text = typeof value === "string" || typeof value === "number" ? `ERR ${value}` : "";
+    let text = `ERR ${value instanceof Object ? "unknown error" : value ?? "nil"}`;
     let place = trace[0] === undefined ? undefined : `@${trace[0]}`;
     if (value instanceof LuaTable) {
       const given = value.get("err");

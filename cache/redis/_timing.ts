@@ -98,6 +98,7 @@ export class Timing {
     if (usec >= this.#slowThreshold || this.latencyThreshold > 0) {
       this.#slow(client, command, args, usec);
     }
+    this.redacted = null;
   }
 
   /** Reads the clock, and shares the time among the commands since the last reading. */
@@ -142,7 +143,6 @@ export class Timing {
       this.recordLatency(fast ? "fast-command" : "command", Math.round(usec / 1000));
     }
     let shown = this.redacted ?? args;
-    this.redacted = null;
     if (usec < this.#slowThreshold || (command.flags & FLAG.skipSlowlog) !== 0) return;
     if (shown.length > SLOW_ARGUMENTS) {
       const left = shown.length - SLOW_ARGUMENTS + 1;

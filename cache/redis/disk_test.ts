@@ -184,3 +184,27 @@ Deno.test("what a killed process left behind is removed at the next start, and n
     ]);
   });
 });
+
+Deno.test("`WAITAOF` counts the file only when it is synced", async () => {
+  await withFolder(async (dir) => {
+    const rig = new Rig(dir, { appendonly: "yes", appendfsync: "no" });
+    let syncs = 0;
+    rig.disk.files.sync = () => void syncs++;
+    rig.call("SET", "a", "1");
+    assertEquals([rig.call("WAITAOF", "1", "0", "0"), syncs], ["*2\r\n:1\r\n:0", 1]);
+    rig.disk.room = 0;
+    rig.call("SET", "b", "1");
+    assertEquals(rig.call("WAITAOF", "1", "0", "0"), "*2\r\n:0\r\n:0");
+    await rig.end();
+  });
+});
+
+Deno.test("a tail that is cut off the append-only file is logged", async () => {
+  await withFolder(async (dir) => {
+    await new Rig(dir, { appendonly: "yes" }).end();
+    await Deno.writeTextFile(`${dir}/appendonlydir/appendonly.aof.1.incr.aof`, "*3\r\n$3\r\nSE");
+    const rig = new Rig(dir, { appendonly: "yes" });
+    assertStringIncludes(rig.log.join(), "its last 10 bytes were dropped");
+    await rig.end();
+  });
+});

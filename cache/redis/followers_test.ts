@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { HAS_REDIS, startReal, WITHOUT_REDIS } from "../redis_client/servers_test.ts";
-import { Wire } from "./_test_wire.ts";
+import { message, Wire } from "./_test_wire.ts";
 import { RedisServer } from "./server.ts";
 
 Deno.test({
@@ -31,5 +31,9 @@ Deno.test({
       await new Promise((resolve) => setTimeout(resolve, 20));
     }
     assertEquals(await replica.call("debug", "digest"), await wire.call("debug", "digest"));
+    await wire.call("config", "set", "min-replicas-to-write", "1", "min-replicas-max-lag", "600");
+    assertEquals(await wire.call("set", "a", "1"), "OK");
+    await wire.call("config", "set", "min-replicas-to-write", "2");
+    assertEquals(message(await wire.call("set", "a", "1")).split(" ")[0], "NOREPLICAS");
   },
 });

@@ -108,3 +108,30 @@ Deno.test("`RedisServer.start()` takes its texts as UTF-8, as clients send them"
   assertEquals(await wire.call("save"), "OK");
   assert((await Deno.stat(`${folder}/dump.rdb`)).isFile);
 });
+
+Deno.test("`CONFIG SET` refuses by name what it would not do", async () => {
+  await using server = await RedisServer.start({ port: 0 });
+  using wire = await Wire.to(server);
+  for (
+    const line of [
+      "bind 127.0.0.2",
+      "aof-timestamp-enabled yes",
+      "shutdown-timeout 5",
+      "repl-timeout 1",
+    ]
+  ) {
+    const [name, value] = line.split(" ") as [string, string];
+    assertStringIncludes(message(await wire.call("CONFIG", "SET", name, value)), `'${name}') - `);
+  }
+});
+
+Deno.test("`maxmemory-clients` disconnects the largest client, and only it", async () => {
+  await using server = await RedisServer.start({ port: 0, log: () => {} });
+  using large = await Wire.to(server);
+  using small = await Wire.to(server);
+  await large.call("MULTI");
+  await large.call("SET", "a", "x".repeat(2e6));
+  await small.call("CONFIG", "SET", "maxmemory-clients", "1mb");
+  await assertRejects(() => large.read());
+  assertStringIncludes(String(await small.call("INFO", "stats")), "evicted_clients:1\r");
+});

@@ -85,6 +85,15 @@ besideRedis("errors of scripts read the same", [
     "return string.rep",
     "local a = nil; return a.b",
     "return 1 +",
+    "return {pcall(redis.call, 'nope')}",
+    "return {type(redis.pcall()), type(redis.pcall({})), type(redis.error_reply())}",
+    "error()",
+    "assert(false, 'mine')",
+    "return {xpcall(function() error('a') end, function(e) return e, 2 end)}",
+    "return cjson.decode('\"a\\tb\"')",
+    "return cjson.decode('\"abc')",
+    'return cjson.decode([["a\\ud800"]])',
+    "local t = {} t[1] = t return cjson.encode(t)",
     "redis.setresp(4)",
     "redis.log(9, 'x')",
   ].map((script) => evaluate(script)),
@@ -151,14 +160,34 @@ Deno.test("a script that runs too long can be ended by others, unless it has wri
 
   await spinning.send(
     "eval",
-    `redis.call('set', 'a', 1) local begun = os.clock()
-    while os.clock() - begun < 1.5 do end return 'done'`,
+    `redis.call('set', 'a', 1) ${SPIN}`,
     "0",
   );
   await untilBusy(other);
   assertMatch(message(await other.call("script", "kill")), /^UNKILLABLE/);
-  assertEquals(await spinning.read(), "done");
-  assertEquals(await other.call("get", "a"), "1");
+  // SIGTERM waits for such a script; SHUTDOWN NOSAVE still gets through.
+  const closing = server.close();
+  await other.send("shutdown", "nosave");
+  await closing;
+});
+
+Deno.test("a script leaves nothing behind for the next one", async () => {
+  await using server = await RedisServer.start({ port: 0, log: () => {} });
+  using wire = await Wire.to(server);
+  for (const script of ["getmetatable('').__index = {}", "setfenv(0, {x = 1})", "string.x = 1"]) {
+    assertMatch(message(await wire.call(...evaluate(script))), /readonly table/);
+  }
+  assertEquals(await wire.call(...evaluate("return type(('x'):len())")), "number");
+});
+
+Deno.test("a script in a transaction evicts nothing", async () => {
+  const parameters = { maxmemory: "3mb", "maxmemory-policy": "allkeys-random" };
+  await using server = await RedisServer.start({ port: 0, parameters });
+  using wire = await Wire.to(server);
+  await wire.call("multi");
+  await wire.call("setrange", "big", "4000000", "x");
+  await wire.call(...evaluate("return redis.call('exists', 'big')"));
+  assertEquals(await wire.call("exec"), [4_000_001, 1]);
 });
 
 Deno.test("nobody sees half of what a long script does", async () => {
@@ -189,6 +218,7 @@ for (
       "return cjson.decode(string.rep('[', 1e5))",
       /too many nested|nesting|Found too/,
     ],
+    ["backtracking", "return string.find(string.rep('a', 1e4), '.-.-.-.-b')", /more than 5000 ms/],
     ["patterns", "return string.find(string.rep('a', 1e5), string.rep('(a', 40))", /captures/],
   ] as const
 ) {
@@ -221,11 +251,12 @@ Deno.test("scripts in a transaction, and under CLIENT PAUSE WRITE", async () => 
   await wire.call("get", "n");
   assertEquals(await wire.call("exec"), [1, 2, "2"]);
 
-  await other.call("client", "pause", "150", "write");
+  await other.call("client", "pause", "600000", "write");
   assertEquals(await wire.call("eval_ro", "return redis.call('get', 'n')", "0"), "2");
-  const begun = performance.now();
-  await wire.call("eval", "return 1", "0");
-  assert(performance.now() - begun > 100);
+  await wire.send("eval", "return redis.call('incr', 'n')", "0");
+  for (let i = 0; i < 5; i++) assertEquals(await other.call("get", "n"), "2");
+  await other.call("client", "unpause");
+  assertEquals(await wire.read(), 3);
 });
 
 Deno.test("functions are there again after a restart, from a snapshot and from the log", async () => {

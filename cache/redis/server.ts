@@ -171,6 +171,9 @@ export class RedisServer implements AsyncDisposable {
   readonly #address: Deno.Addr;
   #closing: Promise<void> | undefined;
   #ended = false;
+  /** Whether closing may end a script that has written, and whether it did. */
+  #mayCutScript = false;
+  #hasCutScript = false;
 
   private constructor(
     engine: Engine,
@@ -309,6 +312,7 @@ export class RedisServer implements AsyncDisposable {
   }
 
   #greet(conn: Conn): void {
+    if (this.#hasCutScript) return conn.close();
     const engine = this.#engine;
     const { config } = engine;
     engine.stats.connections++;
@@ -360,7 +364,12 @@ export class RedisServer implements AsyncDisposable {
    */
   close(options: RedisCloseOptions = {}): Promise<void> {
     if (this.#ended) return this.#finished.promise;
-    this.#closing ??= this.#close(options).finally(() => this.#closing = undefined);
+    // This also reaches an earlier call that waits for a script.
+    this.#mayCutScript ||= options.force === true || options.save === false;
+    this.#closing ??= this.#close(options).finally(() => {
+      this.#closing = undefined;
+      this.#mayCutScript = false;
+    });
     return this.#closing;
   }
 
@@ -368,12 +377,15 @@ export class RedisServer implements AsyncDisposable {
     // A SHUTDOWN runs inside a command: let it return first.
     await Promise.resolve();
     const persistence = this.#persistence;
-    const isWhole = await this.#endScript(force || save === false);
     try {
-      await persistence.prepareEnd();
-      if (isWhole && (save ?? persistence.savesAtEnd)) persistence.saveAtEnd();
+      do {
+        await this.#endScripts();
+        await persistence.prepareEnd();
+      } while (this.#engine.isSuspended);
+      if (!this.#hasCutScript && (save ?? persistence.savesAtEnd)) persistence.saveAtEnd();
     } catch (error) {
       const message = `Cannot end without loss: ${(error as Error).message.replace(/^ERR /, "")}`;
+      force ||= this.#hasCutScript;
       this.#engine.log("warning", `${message}. ${force ? "Ending all the same." : "Going on."}`);
       if (!force) throw new RedisServerError("ERR_SAVE", message, { cause: error });
     }
@@ -391,18 +403,20 @@ export class RedisServer implements AsyncDisposable {
     this.#finished.resolve();
   }
 
-  /**
-   * Waits for the end of a script that runs, or ends it: one that has written only where `isForced`, and then
-   * nothing that it did is kept. Returns whether all data is as whole commands left it.
-   */
-  async #endScript(isForced: boolean): Promise<boolean> {
+  /** Ends scripts that have not written, and waits for the others; of one that is cut short nothing is kept. */
+  async #endScripts(): Promise<void> {
     const engine = this.#engine;
-    const { script } = engine;
-    if (script === undefined || !engine.isSuspended) return true;
-    if (script.wrote && isForced) engine.sink = engine.feed = null;
-    if (!script.wrote || isForced) script.abort.abort();
-    while (engine.isSuspended) await turn();
-    return !script.wrote || !isForced;
+    while (engine.isSuspended) {
+      const script = engine.script!;
+      if (script.wrote && this.#mayCutScript) {
+        this.#hasCutScript = true;
+        engine.sink = engine.feed = null;
+        // Nobody may read its half, or have a write acknowledged that no file gets.
+        for (const connection of this.#connections) connection.close(true);
+      }
+      if (!script.wrote || this.#mayCutScript) script.abort.abort();
+      await turn();
+    }
   }
 
   #removeNames(): void {

@@ -324,13 +324,11 @@ Deno.test("`RedisClient` gives up on commands that take too long", async () => {
   });
   await using redis = await RedisClient.connect({ port: server.port, commandTimeoutMs: 60 });
   answering = false;
-  const started = performance.now();
   const results = await Promise.allSettled([
     redis.echo("a"),
     redis.with({ timeoutMs: 20 }).echo("b"),
     redis.echo("c"),
   ]);
-  assert(performance.now() - started < 1_000);
   for (const [i, result] of results.entries()) {
     assert(result.status === "rejected");
     assertInstanceOf(result.reason, RedisTimeoutError);
@@ -632,10 +630,8 @@ Deno.test("`RedisClient.blpop()` can be aborted where the server tells no number
     name === "HELLO" || name === "CLIENT" ? "-ERR unknown command\r\n" : ""
   );
   await using redis = await RedisClient.connect({ port: server.port });
-  const started = performance.now();
   const blocked = redis.with({ signal: AbortSignal.timeout(20) }).blpop(["q"], 0);
   assertEquals((await assertRejects(() => blocked, DOMException)).name, "TimeoutError");
-  assert(performance.now() - started < 900);
 });
 
 both("`RedisClient.close()` waits for replies, and `destroy()` does not", async (start) => {

@@ -136,3 +136,41 @@ Deno.test("`RedisCluster` runs a command on all nodes where Redis says so, and j
   assert(log.length === 1);
   for (const node of nodes) await node[Symbol.asyncDispose]();
 });
+
+Deno.test("a command behind a large reply does not time out while that arrives", async () => {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  const [size, drops] = [2_000_000, 30];
+  // The clock passes the limit three times over, a tenth with each drop.
+  const { now } = performance;
+  let nowMs = 1;
+  performance.now = () => nowMs;
+  const serving = (async () => {
+    using conn = await listener.accept();
+    const writer = conn.writable.getWriter();
+    const send = (text: string) => writer.write(new TextEncoder().encode(text));
+    const buffer = new Uint8Array(4096);
+    for (;;) {
+      const requests = new TextDecoder().decode(buffer.subarray(0, (await conn.read(buffer))!));
+      if (requests.includes("large")) break;
+      await send("-ERR unknown command\r\n".repeat(requests.split("*").length - 1));
+    }
+    await send(`$${size + drops}\r\n${"x".repeat(size)}`);
+    for (let i = 0; i < drops; i++, nowMs += 2) {
+      await new Promise((resolve) => setTimeout(resolve, 5));
+      await send("x");
+    }
+    await send("\r\n+behind\r\n");
+    await conn.read(buffer);
+  })();
+  try {
+    await using redis = await RedisClient.connect({
+      port: listener.addr.port,
+      commandTimeoutMs: 20,
+    });
+    const [large, behind] = await Promise.all([redis.get("large"), redis.echo("behind")]);
+    assertEquals([large!.length, behind], [size + drops, "behind"]);
+  } finally {
+    performance.now = now;
+    await serving;
+  }
+});

@@ -1,0 +1,66 @@
+import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { HAS_REDIS, startReal, WITHOUT_REDIS } from "../redis_client/servers_test.ts";
+import { Wire } from "./_test_wire.ts";
+import { RedisServer } from "./server.ts";
+
+async function cli(server: { port: number }, args: string[], input = ""): Promise<string> {
+  const child = new Deno.Command("redis-cli", {
+    args: ["-p", String(server.port), ...args],
+    stdin: "piped",
+    stdout: "piped",
+    stderr: "null",
+  }).spawn();
+  await new Blob([input]).stream().pipeTo(child.stdin);
+  return new TextDecoder().decode((await child.output()).stdout);
+}
+
+function withRedis(name: string, fn: () => Promise<void>): void {
+  Deno.test({ name: name + WITHOUT_REDIS, ignore: !HAS_REDIS, fn });
+}
+
+withRedis("redis-cli shows the syntax of commands as it does with Redis", async () => {
+  await using own = await RedisServer.start({ port: 0 });
+  await using real = await startReal({});
+  for (const name of ["set", "zadd", "sort", "xadd", "eval"]) {
+    const syntax = async (server: { port: number }) =>
+      (await cli(server, ["help", name])).trim().split("\n")[0]!;
+    assertStringIncludes(await syntax(own), "key");
+    assertEquals(await syntax(own), await syntax(real));
+  }
+});
+
+withRedis("`redis-cli --rdb` takes keys and functions along, in both directions", async () => {
+  const dir = await Deno.makeTempDir();
+  try {
+    await using real = await startReal({ args: ["--repl-diskless-sync-delay", "0"] });
+    const library =
+      "#!lua name=l\nredis.register_function('f', function() return redis.call('get', 'a') end)";
+    await cli(real, ["set", "a", "kept"]);
+    await cli(real, ["function", "load", library]);
+    await cli(real, ["--rdb", `${dir}/dump.rdb`]);
+    await using own = await RedisServer.start({ port: 0, dir });
+    await cli(own, ["--rdb", `${dir}/copy.rdb`]);
+    await using back = await startReal({ args: ["--dir", dir, "--dbfilename", "copy.rdb"] });
+    assertEquals(await cli(back, ["fcall", "f", "0"]), "kept\n");
+  } finally {
+    await Deno.remove(dir, { recursive: true });
+  }
+});
+
+Deno.test("`COMMAND INFO` and `INFO` have what clients and exporters read", async () => {
+  await using server = await RedisServer.start({ port: 0 });
+  using wire = await Wire.to(server);
+  assertStringIncludes(String(await wire.call("command", "info", "get")), "flags,RO,access,");
+  const info = String(await wire.call("info"));
+  for (
+    const field of [
+      "used_cpu_sys",
+      "used_cpu_user",
+      "mem_fragmentation_ratio",
+      "evicted_clients",
+      "latest_fork_usec",
+    ]
+  ) {
+    assertMatch(info, new RegExp(`^${field}:[0-9.]+\r$`, "m"));
+  }
+});
