@@ -2,6 +2,8 @@ import type { CacheOptions, CacheStats, EvictionReason, Loader } from "./cache.t
 import type { LoadOptions, SetOptions } from "./cache.ts";
 import type { EvictionPolicy } from "./eviction_policy.ts";
 import { type Flight, Singleflight } from "./singleflight.ts";
+import { LruPolicy } from "./_lru_policy.ts";
+import type { SlotList } from "./_slot_list.ts";
 import { TimerWheel } from "./_timer_wheel.ts";
 
 /** One less than the number of entries at which a JavaScript `Map` throws. */
@@ -11,7 +13,7 @@ const FIRST_CAPACITY = 64;
 const HAND_OVER_STEPS = 16;
 const OPTION_NAMES: readonly string[] = [
   ...["maxEntries", "maxBytes", "sizeOf", "ttlMs", "staleWhileRevalidateMs", "staleIfErrorMs"],
-  ...["refreshAheadMs", "onEvict", "now"],
+  ...["refreshAheadMs", "renewOnUse", "sweepIntervalMs", "onEvict", "now"],
 ];
 const SET_OPTION_NAMES: readonly string[] = ["ttlMs", "sizeBytes", "signal"];
 
@@ -24,6 +26,11 @@ const SET_OPTION_NAMES: readonly string[] = ["ttlMs", "sizeBytes", "signal"];
  */
 export class CacheEngine<K, V> {
   readonly #policy: EvictionPolicy<K>;
+  /** The list of an LRU policy, used directly: with several policies in a program, calls are not inlined. */
+  readonly #recency: SlotList | undefined;
+  /** The lifetime of each slot, where hits renew it. */
+  readonly #lifetimes: number[] | undefined;
+  readonly #timer: ReturnType<typeof setInterval> | undefined;
   readonly #maxEntries: number;
   readonly #maxBytes: number;
   readonly #options: CacheOptions<K, V>;
@@ -68,6 +75,11 @@ export class CacheEngine<K, V> {
       checkTime(name, options[name] ?? 0);
     }
     this.#policy = policy;
+    if (policy instanceof LruPolicy) this.#recency = policy.list;
+    if (options.renewOnUse === true) this.#lifetimes = [0];
+    if (options.sweepIntervalMs !== undefined) {
+      this.#timer = sweepEvery(new WeakRef(this), options.sweepIntervalMs);
+    }
     this.#options = options;
     this.#maxEntries = maxEntries ?? MAX_ENTRIES;
     this.#maxBytes = maxBytes ?? Infinity;
@@ -91,11 +103,13 @@ export class CacheEngine<K, V> {
     const slot = this.#index.get(key);
     if (slot === undefined || (this.#wheel !== undefined && !this.#isFresh(slot))) {
       this.#misses++;
-      this.#policy.miss?.(key);
+      if (this.#recency === undefined) this.#policy.miss?.(key);
       return undefined;
     }
     this.#hits++;
-    this.#policy.hit(slot, this.#weight(slot));
+    if (this.#recency !== undefined) this.#recency.moveToHead(slot);
+    else this.#policy.hit(slot, this.#weight(slot));
+    if (this.#lifetimes !== undefined) this.#schedule(slot, this.#lifetimes[slot]!);
     return this.#values[slot];
   }
 
@@ -111,6 +125,7 @@ export class CacheEngine<K, V> {
 
   set(key: K, value: V, options?: SetOptions): boolean {
     if (this.#flights.size > 0) this.#flights.forget(key);
+    if (options === undefined && this.#recycle(key, value)) return true;
     const stored = this.#store(key, value, options);
     this.#notify();
     return stored;
@@ -130,6 +145,11 @@ export class CacheEngine<K, V> {
     this.#flights.forgetAll();
     for (const slot of this.#index.values()) this.#drop(slot, "cleared");
     this.#notify();
+  }
+
+  dispose(): void {
+    clearInterval(this.#timer);
+    this.clear();
   }
 
   async getOrLoad(key: K, loader: Loader<K, V>, options: LoadOptions = {}): Promise<V> {
@@ -251,6 +271,22 @@ export class CacheEngine<K, V> {
     return true;
   }
 
+  /** The usual write to a full LRU without sizes, times or listener: the new key takes the oldest slot. */
+  #recycle(key: K, value: V): boolean {
+    const recency = this.#recency;
+    if (recency === undefined || recency.length < this.#maxEntries) return false;
+    const index = this.#index;
+    if ((this.#sizes ?? this.#wheel ?? this.#events) !== undefined || index.has(key)) return false;
+    const slot = recency.tail;
+    index.delete(this.#keys[slot] as K);
+    index.set(key, slot);
+    this.#keys[slot] = key;
+    this.#values[slot] = value;
+    recency.moveToHead(slot);
+    this.#evictions++;
+    return true;
+  }
+
   #replace(slot: number, key: K, value: V, sizeBytes: number, ttlMs: number): boolean {
     const old = this.#values[slot] as V;
     const reason = this.#isFresh(slot) ? "replaced" : "expired";
@@ -278,6 +314,7 @@ export class CacheEngine<K, V> {
   }
 
   #schedule(slot: number, ttlMs: number): void {
+    if (this.#lifetimes !== undefined) this.#lifetimes[slot] = ttlMs;
     if (this.#wheel === undefined) {
       if (ttlMs === Infinity) return;
       this.#wheel = new TimerWheel(this.#now());
@@ -384,6 +421,21 @@ export class CacheEngine<K, V> {
       }
     }, signal);
   }
+}
+
+function sweepEvery(
+  cache: WeakRef<{ sweep(): number }>,
+  intervalMs: number,
+): ReturnType<typeof setInterval> {
+  if (!(intervalMs >= 1 && intervalMs < 2 ** 31)) {
+    throw new RangeError(`sweepIntervalMs must be a number from 1 to 2^31 - 1: ${intervalMs}`);
+  }
+  const timer = setInterval(() => {
+    if (cache.deref()?.sweep() === undefined) clearInterval(timer);
+  }, intervalMs);
+  // Timers of browsers have no such method.
+  (timer as { unref?(): void }).unref?.();
+  return timer;
 }
 
 function checkTime(name: string, value: number): void {

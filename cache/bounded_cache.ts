@@ -95,6 +95,6 @@ export class BoundedCache<K, V> implements Cache<K, V> {
 
   /** Drops every entry; the listener hears of them as cleared. */
   [Symbol.dispose](): void {
-    this.engine.clear();
+    this.engine.dispose();
   }
 }

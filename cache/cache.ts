@@ -30,6 +30,17 @@ export interface CacheOptions<K, V> {
   /** How long an entry is fresh after it was set, in milliseconds. Without it, for ever. */
   ttlMs?: number;
   /**
+   * Whether a hit starts the entry's lifetime again; `peek()` and `has()` never do.
+   *
+   * @default {false}
+   */
+  renewOnUse?: boolean;
+  /**
+   * How often a timer drops expired entries, in milliseconds. It keeps neither the process nor the cache
+   * alive, and disposal stops it. Without it they go with later writes.
+   */
+  sweepIntervalMs?: number;
+  /**
    * How long after its time an entry may still be handed out by `getOrLoad()` while it is loaded
    * anew in the background, in milliseconds (RFC 5861, section 3).
    *

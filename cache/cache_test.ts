@@ -456,3 +456,35 @@ Deno.test("a loader gets the value whose time is over, and `remainingMs()` says 
   assertEquals(cache.remainingMs("a"), undefined);
   assertEquals(await cache.getOrLoad("a", (_key, _signal, previous) => (previous ?? 0) + 1), 2);
 });
+
+Deno.test("`renewOnUse` gives an entry its own lifetime again with each hit", () => {
+  let nowMs = 0;
+  const cache = new LruCache<string, number>({
+    maxEntries: 9,
+    ttlMs: 100,
+    renewOnUse: true,
+    now: () => nowMs,
+  });
+  cache.set("used", 1, { ttlMs: 500 });
+  cache.set("peeked", 2);
+  nowMs = 60;
+  cache.get("used");
+  cache.peek("peeked");
+  assertEquals([cache.remainingMs("used"), cache.remainingMs("peeked")], [500, 40]);
+});
+
+Deno.test("`sweepIntervalMs` drops expired entries of a cache that nobody uses", async () => {
+  const reasons: EvictionReason[] = [];
+  using cache = new LruCache({
+    maxEntries: 9,
+    ttlMs: 1,
+    sweepIntervalMs: 5,
+    onEvict: (_key, _value, reason) => reasons.push(reason),
+  });
+  cache.set("a", 1);
+  for (let i = 0; i < 2_000 && cache.size > 0; i++) {
+    await new Promise((resolve) => setTimeout(resolve, 5));
+  }
+  assertEquals(reasons, ["expired"]);
+  assertThrows(() => new LruCache({ maxEntries: 1, sweepIntervalMs: 0 }), RangeError);
+});

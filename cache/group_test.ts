@@ -264,10 +264,39 @@ Deno.test("a copy of a hot key lasts no longer than `hotTtlMs`", async () => {
     remove: () => Promise.resolve(),
   };
   group.connect({ pick: () => peer, others: () => [peer] });
-  const end = performance.now() + 90;
-  while (performance.now() < end) await group.get("a");
-  assertEquals(asked, 1);
-  await new Promise((resolve) => setTimeout(resolve, 60));
-  await group.get("a");
-  assertEquals(asked, 2);
+  const { now } = Date;
+  try {
+    for (const [nowMs, expected] of [[0, 1], [99, 1], [100, 2]] as const) {
+      Date.now = () => nowMs;
+      await group.get("a");
+      assertEquals(asked, expected);
+    }
+  } finally {
+    Date.now = now;
+  }
+});
+
+Deno.test("a caller that comes just as a load ends does not load again", async () => {
+  for (let steps = 0; steps < 12; steps++) {
+    const group = new Group({
+      name: "late",
+      maxBytes: 10_000,
+      load: () => Promise.resolve(encoder.encode("v")),
+    });
+    const first = group.getForPeer("a");
+    for (let i = 0; i < steps; i++) await undefined;
+    await Promise.all([first, group.get("a")]);
+    assertEquals(group.stats().localLoads, 1, `after ${steps} steps`);
+  }
+});
+
+Deno.test("`PeerPool.fetch()` leaves `request.signal` alone, of which `Deno.serve` warns", async () => {
+  const pool = new PeerPool({ self: "http://self.test" });
+  pool.register(
+    new Group({ name: "g", maxBytes: 10_000, load: () => Promise.resolve(encoder.encode("v")) }),
+  );
+  const request = new Request("http://self.test/_groundwork/g/a");
+  let reads = 0;
+  Object.defineProperty(request, "signal", { get: () => void reads++ });
+  assertEquals([(await pool.fetch(request)).status, reads], [200, 0]);
 });

@@ -1,36 +1,6 @@
 import { BoundedCache } from "./bounded_cache.ts";
 import type { CacheOptions } from "./cache.ts";
-import type { EvictionPolicy } from "./eviction_policy.ts";
-import { Links, SlotList } from "./_slot_list.ts";
-
-class LruPolicy<K> implements EvictionPolicy<K> {
-  readonly #links = new Links();
-  readonly #list = new SlotList(this.#links);
-
-  resize(capacity: number): void {
-    this.#links.resize(capacity);
-  }
-
-  insert(slot: number): void {
-    this.#list.pushHead(slot);
-  }
-
-  hit(slot: number): void {
-    this.#list.moveToHead(slot);
-  }
-
-  remove(slot: number): void {
-    this.#list.remove(slot);
-  }
-
-  victim(): number {
-    return this.#list.tail;
-  }
-
-  slots(): Iterable<number> {
-    return this.#list.slots();
-  }
-}
+import { LruPolicy } from "./_lru_policy.ts";
 
 /**
  * Evicts the entry that was used the longest ago. The choice when recently used things are used

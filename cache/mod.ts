@@ -6,6 +6,7 @@
  *   bytes, and share one interface, {@linkcode Cache}.
  * - {@linkcode Group} and {@linkcode PeerPool} spread one cache over many processes, after groupcache;
  *   {@linkcode HashRing} is the consistent hashing beneath.
+ * - {@linkcode TieredCache} puts a cache in front of a shared store.
  * - {@linkcode Singleflight} makes concurrent callers share one call.
  *
  * @module
@@ -23,4 +24,5 @@ export * from "./peer_pool.ts";
 export * from "./s3_fifo.ts";
 export * from "./sieve.ts";
 export * from "./singleflight.ts";
+export * from "./tiered_cache.ts";
 export * from "./tiny_lfu.ts";

@@ -1,0 +1,75 @@
+import type { Cache, Loader, LoadOptions, SetOptions } from "./cache.ts";
+import { Singleflight } from "./singleflight.ts";
+
+/** The second tier of a {@linkcode TieredCache}: Redis, a database, a `Map`. Methods may return promises. */
+export interface CacheStore<K, V> {
+  /** Returns the value, or `undefined` where there is none. */
+  get(key: K): V | undefined | Promise<V | undefined>;
+  /** Stores a value; `ttlMs` is the lifetime that the caller gave, if any. */
+  set(key: K, value: V, ttlMs?: number): unknown;
+  /** Removes a value. */
+  delete(key: K): unknown;
+}
+
+/**
+ * A cache in the process in front of a slower store that processes share. Errors of the store reach the caller.
+ * Another process's write is seen once the local copy expires, so give the local cache a `ttlMs`.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { LruCache, TieredCache } from "@groundwork/std/cache";
+ *
+ * const shared = new Map([["a", 1]]);
+ * const cache = new TieredCache(new LruCache<string, number>({ maxEntries: 100, ttlMs: 5_000 }), shared);
+ * assertEquals(await cache.getOrLoad("a", () => 0), 1);
+ * assertEquals(await cache.getOrLoad("b", () => 2), shared.get("b"));
+ * ```
+ */
+export class TieredCache<K, V> {
+  readonly #local: Cache<K, V>;
+  readonly #store: CacheStore<K, V>;
+  /** Tells a load that its key was written meanwhile. */
+  readonly #flights = new Singleflight<K, V>();
+
+  /** Puts a cache in front of a store. */
+  constructor(local: Cache<K, V>, store: CacheStore<K, V>) {
+    this.#local = local;
+    this.#store = store;
+  }
+
+  /** Returns the value from the first tier that has it, or loads it into both. `ttlMs` is for the store. */
+  getOrLoad(key: K, loader: Loader<K, V>, options: LoadOptions = {}): Promise<V> {
+    const { ttlMs, ...local } = options;
+    const load: Loader<K, V> = (_, signal, previous) =>
+      this.#flights.run(key, async (flight) => {
+        const stored = await this.#store.get(key);
+        if (stored !== undefined) return stored;
+        const value = await loader(key, signal, previous);
+        if (!flight.forgotten) await this.#store.set(key, value, ttlMs);
+        return value;
+      }, signal);
+    return this.#local.getOrLoad(key, load, local);
+  }
+
+  /** Writes a value to the store and drops the local copy. */
+  set(key: K, value: V, options: Pick<SetOptions, "ttlMs"> = {}): Promise<void> {
+    return this.#write(key, () => this.#store.set(key, value, options.ttlMs));
+  }
+
+  /** Removes a value from both tiers. */
+  delete(key: K): Promise<void> {
+    return this.#write(key, () => this.#store.delete(key));
+  }
+
+  /** Loads that began before the write ended store nothing afterwards. */
+  async #write(key: K, write: () => unknown): Promise<void> {
+    this.#flights.forget(key);
+    try {
+      await write();
+    } finally {
+      this.#flights.forget(key);
+      this.#local.delete(key);
+    }
+  }
+}
