@@ -3,12 +3,29 @@
  * 1, 16 and 64, values of 64 bytes, 100,000 keys; and the memory that a million keys take. The two take turns, and
  * the best of the rounds counts.
  *
- * `--pipeline=64` runs one depth only, `--memory` the memory only.
+ * `--pipeline=64` runs one depth only, `--memory` the memory only, `--commands=set,eval-loop` some commands only.
+ * `--aof` gives both an append-only file (everysec, no rewrites). `--cpu` divides by the server's processor time
+ * instead of the elapsed time, for a machine that is doing other work.
  */
-const ROUNDS = 2;
+const ROUNDS = 3;
 /** Until the collector of an idle program has given memory back: it starts after eight seconds of rest. */
 const REST_MS = 25_000;
-const COMMANDS = ["set", "get", "incr", "lpush", "zadd", "hset"];
+/** Scripts with their keys and arguments. */
+const SCRIPTS: Record<string, string[]> = {
+  "eval-limiter": [
+    `local count = redis.call("incrby", KEYS[1], ARGV[1])
+    if count == tonumber(ARGV[1]) then redis.call("pexpire", KEYS[1], ARGV[2]) end
+    return { count, redis.call("pttl", KEYS[1]) }`,
+    ...["1", "limit:__rand_int__", "1", "60000"],
+  ],
+  "eval-loop": ["local sum = 0 for i = 1, 1000 do sum = sum + i % 7 end return sum", "0"],
+};
+const option = (name: string): string | undefined =>
+  Deno.args.find((argument) => argument.startsWith(`--${name}=`))?.slice(name.length + 3);
+const COMMANDS = option("commands")?.split(",") ??
+  ["set", "get", "incr", "lpush", "zadd", "hset", ...Object.keys(SCRIPTS)];
+const WITH_AOF = Deno.args.includes("--aof");
+const BY_CPU = Deno.args.includes("--cpu");
 const REQUESTS: Record<number, number> = { 1: 60_000, 16: 400_000, 64: 800_000 };
 const KEYS = 1_000_000;
 
@@ -16,7 +33,7 @@ const server = `
 import { RedisServer } from ${
   JSON.stringify(new URL("../../cache/redis/mod.ts", import.meta.url).href)
 };
-const server = await RedisServer.start({ port: Number(Deno.args[0]), parameters: { save: "", "enable-debug-command": "yes" } });
+const server = await RedisServer.start({ port: Number(Deno.args[0]), parameters: JSON.parse(Deno.args[1]) });
 await server.finished;
 `;
 
@@ -41,13 +58,35 @@ async function ready(port: number): Promise<void> {
   }
 }
 
-async function measure(port: number, command: string, pipeline: number): Promise<number> {
+/** Processor time of all threads of a process. */
+async function cpuSeconds(pid: number): Promise<number> {
+  const fields = (await Deno.readTextFile(`/proc/${pid}/stat`)).split(" ");
+  return (Number(fields[13]) + Number(fields[14])) / 100;
+}
+
+async function measure(
+  port: number,
+  pid: number,
+  command: string,
+  pipeline: number,
+): Promise<number> {
   await cli(port, "flushall");
   const args = ["-p", String(port), "-c", "50", "-P", String(pipeline), "-d", "64", "-r", "100000"];
-  args.push("-n", String(REQUESTS[pipeline]), "-t", command, "-q", "--csv");
-  const { stdout } = await new Deno.Command("redis-benchmark", { args, stderr: "null" }).output();
-  const line = new TextDecoder().decode(stdout).trim().split("\n").at(-1)!;
-  return Number(line.split(",")[1]!.replaceAll('"', ""));
+  const script = SCRIPTS[command];
+  const requests = Math.min(REQUESTS[pipeline]!, script === undefined ? Infinity : 100_000);
+  args.push(
+    "-n",
+    String(requests),
+    "--csv",
+    ...script === undefined ? ["-t", command] : ["eval", ...script],
+  );
+  const before = await cpuSeconds(pid);
+  const { success, stdout } = await new Deno.Command("redis-benchmark", { args, stderr: "null" })
+    .output();
+  if (!success) throw new Error(`redis-benchmark failed on ${command}`);
+  if (BY_CPU) return requests / (await cpuSeconds(pid) - before);
+  // The rate stands before six latencies.
+  return Number(new TextDecoder().decode(stdout).split('","').at(-7));
 }
 
 async function residentBytes(pid: number): Promise<number> {
@@ -55,20 +94,40 @@ async function residentBytes(pid: number): Promise<number> {
   return Number(/VmRSS:\s+(\d+)/.exec(status)![1]) * 1024;
 }
 
-const script = await Deno.makeTempFile({ suffix: ".ts" });
+const folder = await Deno.makeTempDir();
+const script = `${folder}/server.ts`;
 await Deno.writeTextFile(script, server);
 const map = Deno.args.filter((argument) => argument.startsWith("--import-map"))
   .map((argument) => `--import-map=${Deno.realPathSync(argument.slice("--import-map=".length))}`);
 /** Starts both servers anew: ours first. */
 async function servers<T>(use: (ports: number[], pids: number[]) => Promise<T>): Promise<T> {
   const ports = [freePort(), freePort()];
+  const parameters = () => ({
+    dir: Deno.makeTempDirSync({ dir: folder }),
+    bind: "127.0.0.1",
+    save: "",
+    appendonly: WITH_AOF ? "yes" : "no",
+    "auto-aof-rewrite-percentage": "0",
+  });
   const processes = [
     new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", "--no-check", ...map, script, String(ports[0])],
+      args: [
+        "run",
+        "-A",
+        "--no-check",
+        ...map,
+        script,
+        String(ports[0]),
+        JSON.stringify(parameters()),
+      ],
       stdout: "null",
     }).spawn(),
     new Deno.Command("redis-server", {
-      args: ["--port", String(ports[1]), "--save", "", "--enable-debug-command", "yes"],
+      args: [
+        "--port",
+        String(ports[1]),
+        ...Object.entries(parameters()).flatMap(([name, value]) => [`--${name}`, value]),
+      ],
       stdout: "null",
     }).spawn(),
   ];
@@ -88,17 +147,23 @@ function report(group: string, ours: number, peer: number, ratio: number, unit: 
   console.log(JSON.stringify({ ...row, ratio: Number(ratio.toFixed(3)) }));
 }
 
-async function compareSpeed([ours, theirs]: number[]): Promise<void> {
-  const only = Deno.args.find((argument) => argument.startsWith("--pipeline="))?.slice(11);
+async function compareSpeed([ours, theirs]: number[], pids: number[]): Promise<void> {
+  const only = option("pipeline");
   for (const pipeline of only === undefined ? [1, 16, 64] : [Number(only)]) {
     for (const command of COMMANDS) {
       let mine = 0;
       let peer = 0;
       for (let round = 0; round < ROUNDS; round++) {
-        mine = Math.max(mine, await measure(ours!, command, pipeline));
-        peer = Math.max(peer, await measure(theirs!, command, pipeline));
+        mine = Math.max(mine, await measure(ours!, pids[0]!, command, pipeline));
+        peer = Math.max(peer, await measure(theirs!, pids[1]!, command, pipeline));
       }
-      report(`redis: ${command}, pipeline ${pipeline}`, mine, peer, mine / peer, "requests/s");
+      report(
+        `redis: ${command}, pipeline ${pipeline}${WITH_AOF ? ", AOF" : ""}`,
+        mine,
+        peer,
+        mine / peer,
+        BY_CPU ? "requests/CPU s" : "requests/s",
+      );
     }
   }
 }
@@ -130,5 +195,5 @@ try {
     await servers(compareMemory);
   }
 } finally {
-  await Deno.remove(script);
+  await Deno.remove(folder, { recursive: true });
 }
