@@ -226,7 +226,7 @@ export class Vm {
     if (!(callee instanceof MonkeyBuiltin)) {
       throw new MonkeyError(`not a function: ${typeName(callee as Value)}`);
     }
-    const { rootTop, hostUsed } = runtime;
+    const { rootTop } = runtime;
     const args = runtime.stack.slice(first, first + count) as Value[];
     runtime.stackTop = first + count;
     runtime.depth = depth;
@@ -242,7 +242,6 @@ export class Vm {
       this.pending = error;
     }
     runtime.rootTop = rootTop;
-    runtime.hostUsed = hostUsed;
     return value;
   }
 

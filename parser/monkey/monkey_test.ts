@@ -722,6 +722,12 @@ Deno.test("a builtin that calls functions gives back what it took of the host's 
       assertEquals(used.length, 9, engine);
       assertEquals(used.slice(6), used.slice(0, 3), engine);
       assert(used[0]! > used[2]!, engine);
+      // A function that has moved to the JIT returns to a caller in the VM.
+      used.length = 0;
+      new Monkey({ engine, hotAfter: 1 }).run(
+        `${g} let h = fn() { [g()] }; type(0); h(); h(); h(); type(0);`,
+      );
+      assertEquals(used.at(-1), used[0], engine);
     }
   } finally {
     probe.call = call;
