@@ -1,15 +1,17 @@
 /**
  * `kv` beside classic-level with default options: random writes in batches of 1,000, how long a batch waits at worst, and
- * cold reads, which are the first read of every key after reopening. Medians of five rounds over 200,000 entries of 100 bytes.
+ * cold reads, which are the first read of every key after reopening. Medians of three interleaved rounds
+ * over 200,000 entries of 100 bytes. `--cpu` counts the CPU time of all threads, for a machine that others use too.
  *
- *     deno run -A bench/kv_fill.ts
+ *     deno run -A bench/kv_fill.ts [--cpu]
  */
+import process from "node:process";
 import { ClassicLevel } from "npm:classic-level@3.0.0";
 import { Database } from "../kv/mod.ts";
 
 const ENTRIES = Number(Deno.env.get("KV_BENCH_ENTRIES") ?? 200_000);
 const BATCH = 1000;
-const ROUNDS = 5;
+const ROUNDS = Number(Deno.env.get("KV_BENCH_ROUNDS") ?? 3);
 
 type Put = { type: "put"; key: Uint8Array; value: Uint8Array };
 
@@ -28,6 +30,12 @@ const STORES: Record<string, (path: string) => Promise<Store>> = {
     return Object.assign(db, { write: (batch: Put[]) => db.batch(batch) });
   },
 };
+
+function now(): number {
+  if (!Deno.args.includes("--cpu")) return performance.now();
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1000;
+}
 
 function shuffled<T>(items: T[]): T[] {
   return items.map((item) => ({ item, rank: Math.random() })).sort((a, b) => a.rank - b.rank)
@@ -54,16 +62,16 @@ async function round(open: (path: string) => Promise<Store>): Promise<Record<str
   try {
     const waits: number[] = [];
     for (let at = 0; at < ENTRIES; at += BATCH) {
-      const started = performance.now();
+      const started = now();
       await db.write(puts.slice(at, at + BATCH));
-      waits.push(performance.now() - started);
+      waits.push(now() - started);
     }
     await db.close();
     db = await open(folder);
-    const started = performance.now();
+    const started = now();
     for (const key of keys) if (db.getSync(key) === undefined) throw new Error("A key is missing");
     return {
-      "cold read, µs": (performance.now() - started) * 1000 / ENTRIES,
+      "cold read, µs": (now() - started) * 1000 / ENTRIES,
       "write, µs": waits.reduce((sum, wait) => sum + wait) * 1000 / ENTRIES,
       "batch 99 %, ms": quantile(waits, 0.99),
       "longest batch, ms": quantile(waits, 1),
@@ -74,9 +82,11 @@ async function round(open: (path: string) => Promise<Store>): Promise<Record<str
   }
 }
 
-for (const [name, open] of Object.entries(STORES)) {
-  const rounds: Record<string, number>[] = [];
-  for (let i = 0; i < ROUNDS; i++) rounds.push(await round(open));
+const results: Record<string, Record<string, number>[]> = {};
+for (let i = 0; i < ROUNDS; i++) {
+  for (const [name, open] of Object.entries(STORES)) (results[name] ??= []).push(await round(open));
+}
+for (const [name, rounds] of Object.entries(results)) {
   const medians = Object.keys(rounds[0]!).map((figure) =>
     `${figure}: ${quantile(rounds.map((each) => each[figure]!), 0.5).toFixed(2)}`
   );

@@ -1,8 +1,9 @@
 /**
  * How long clients of a server wait while the same process works on a database of 1,000,000 entries:
  * a scan, a loop of reads, an export. A client in a worker sends one request after the other.
+ * `--cpu` counts the CPU time that the process used during a request, for a machine that others use too.
  *
- *     deno run -A bench/kv_latency.ts
+ *     deno run -A bench/kv_latency.ts [--cpu]
  */
 import { Database, exportJsonLines } from "../kv/mod.ts";
 
@@ -11,6 +12,9 @@ const encoder = new TextEncoder();
 const keyOf = (i: number) => encoder.encode(`${i}`.padStart(16, "0"));
 
 const client = `
+  import process from "node:process";
+  const cpuMs = ({ user, system } = process.cpuUsage()) => (user + system) / 1000;
+  const now = ${Deno.args.includes("--cpu")} ? cpuMs : () => performance.now();
   const waits = [];
   let ends = false;
   self.onmessage = async ({ data }) => {
@@ -18,9 +22,9 @@ const client = `
     ends = false;
     waits.length = 0;
     while (!ends) {
-      const started = performance.now();
+      const started = now();
       await (await fetch(data)).text();
-      waits.push(performance.now() - started);
+      waits.push(now() - started);
       await new Promise((resolve) => setTimeout(resolve, 1));
     }
     waits.sort((a, b) => a - b);
