@@ -7,7 +7,7 @@
  *                with the block's handle: offset(varint) size(varint)
  *     footer  := metaindex handle, index handle, zeros up to 40 bytes, magic number(8 bytes)
  */
-import { zstdCompressSync } from "node:zlib";
+import zlib from "node:zlib";
 import { BlockBuilder } from "./_block.ts";
 import { FILTER_NAME, FilterBuilder } from "./_bloom.ts";
 import { ByteWriter, compareRanges, EMPTY, writeFixed32 } from "./_bytes.ts";
@@ -154,7 +154,7 @@ export class TableBuilder {
         type = 1;
       }
     } else if (compression === "zstd" && length <= MAX_ZSTD_BLOCK) {
-      const packed = zstdCompressSync(raw.subarray(0, length));
+      const packed = zlib.zstdCompressSync(raw.subarray(0, length));
       if (packed.length < length - (length >>> 3)) {
         out.set(packed, outLength);
         size = packed.length;

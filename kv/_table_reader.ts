@@ -1,5 +1,5 @@
 /** Reads sorted tables; their form is at the top of `_table_builder.ts`. */
-import { zstdDecompressSync } from "node:zlib";
+import zlib from "node:zlib";
 import { Block, BlockCursor, BlockDamage, type BlockOwner, readPlainBlock } from "./_block.ts";
 import { FILTER_NAME, FilterReader } from "./_bloom.ts";
 import {
@@ -171,7 +171,9 @@ export class TableReader implements BlockOwner, CachedTable {
     if (type === 1) plain = snappyDecompress(bytes, 0, size);
     else if (type === 2) {
       try {
-        plain = zstdDecompressSync(bytes.subarray(0, size), { maxOutputLength: MAX_ZSTD_BLOCK });
+        plain = zlib.zstdDecompressSync(bytes.subarray(0, size), {
+          maxOutputLength: MAX_ZSTD_BLOCK,
+        });
       } catch {
         // reported below
       }
