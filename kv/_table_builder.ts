@@ -14,6 +14,7 @@ import { ByteWriter, compareRanges, EMPTY, writeFixed32 } from "./_bytes.ts";
 import { crc32c, maskCrc } from "./_crc32c.ts";
 import { internalKey, TRAILER_BYTES, writeTrailer } from "./_internal_key.ts";
 import { snappyBound, snappyCompress } from "./_snappy.ts";
+import { DatabaseOptionsError } from "./errors.ts";
 import type { StorageFile } from "./file_system.ts";
 
 /** The last eight bytes of a table. */
@@ -27,6 +28,15 @@ export type Compression = "none" | "snappy" | "zstd";
 
 /** The largest block that is compressed with zstd, and so the most that reading one may give. */
 export const MAX_ZSTD_BLOCK: number = 2 ** 26;
+
+/** Features that older versions of Node.js lack. */
+export const runtimeHas = { zstd: "zstdDecompressSync" in zlib };
+
+/** Throws where the runtime has no zstd. That is not damage, which a repair would drop. */
+export function requireZstd(): void {
+  if (runtimeHas.zstd) return;
+  throw new DatabaseOptionsError("This runtime has no zstd: use Deno, or a newer Node.js");
+}
 
 const WRITE_BYTES = 65536;
 const FILTER_BITS = 10;

@@ -16,7 +16,13 @@ import { crc32c, maskCrc } from "./_crc32c.ts";
 import { Cursor } from "./_cursor.ts";
 import { MAX_SEQUENCE, readSequence, TRAILER_BYTES } from "./_internal_key.ts";
 import { snappyDecompress } from "./_snappy.ts";
-import { BLOCK_TRAILER_BYTES, FOOTER_BYTES, MAGIC, MAX_ZSTD_BLOCK } from "./_table_builder.ts";
+import {
+  BLOCK_TRAILER_BYTES,
+  FOOTER_BYTES,
+  MAGIC,
+  MAX_ZSTD_BLOCK,
+  requireZstd,
+} from "./_table_builder.ts";
 import { CorruptionError } from "./errors.ts";
 import type { StorageFile } from "./file_system.ts";
 
@@ -170,6 +176,7 @@ export class TableReader implements BlockOwner, CachedTable {
     let plain: Uint8Array | undefined;
     if (type === 1) plain = snappyDecompress(bytes, 0, size);
     else if (type === 2) {
+      requireZstd();
       try {
         plain = zlib.zstdDecompressSync(bytes.subarray(0, size), {
           maxOutputLength: MAX_ZSTD_BLOCK,

@@ -20,6 +20,7 @@ import { type ManifestState, readManifest, recover } from "./_recovery.ts";
 import { destroy, repair, type RepairReport } from "./_repair.ts";
 import { KeySource, PairSource, ValueSource } from "./_scan.ts";
 import { LEVELDB_COMPARATOR, OWN_COMPARATOR, TTL_COMPARATOR } from "./_version.ts";
+import { requireZstd } from "./_table_builder.ts";
 import { Batch } from "./batch.ts";
 import {
   changesOf,
@@ -152,6 +153,7 @@ const DESTROY_OPTIONS: ReadonlySet<string> = new Set(["fileSystem"]);
 function engineOptions(options: DatabaseOptions): EngineOptions {
   checkNames("Database.open()", options, OPEN_OPTIONS);
   checkChoice("compression", options.compression, ["none", "snappy", "zstd"]);
+  if (options.compression === "zstd") requireZstd();
   checkChoice("compaction", options.compaction, ["thread", "worker"]);
   for (const name of FLAGS) {
     checkFlag(name, options[name]);

@@ -1,8 +1,10 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
+import { runtimeHas } from "./_table_builder.ts";
 import {
   ChangesGoneError,
   Database,
   type DatabaseOptions,
+  DatabaseOptionsError,
   MemoryFileSystem,
   WriteError,
 } from "./mod.ts";
@@ -116,4 +118,24 @@ Deno.test("`Database.changes()` and `watch()` give nothing that was undone, or s
   await assertRejects(() => changes.next(), ChangesGoneError);
   await assertRejects(() => watch.next(), ChangesGoneError);
   await db.close();
+});
+
+Deno.test("A runtime without zstd says so, and `Database.repair()` drops nothing there", async () => {
+  const options = { compression: "zstd", levelDbCompatible: false } as const;
+  const { disk: fileSystem, db } = await open(options);
+  await db.ingest([[bytes("a"), new Uint8Array(1000)]]);
+  await db.close();
+  runtimeHas.zstd = false;
+  try {
+    await assertRejects(() => open(options), DatabaseOptionsError, "no zstd");
+    await assertRejects(
+      () => Database.repair("/db", { fileSystem }),
+      DatabaseOptionsError,
+      "no zstd",
+    );
+  } finally {
+    runtimeHas.zstd = true;
+  }
+  await using again = await Database.open("/db", { fileSystem });
+  assertEquals(keys(again), ["a"]);
 });

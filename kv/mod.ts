@@ -11,8 +11,8 @@
  *   use, `verify()` and `repair()` are for files that are damaged.
  *
  * LevelDB, and what is built on it, opens the files too, unless `ttl` or zstd was asked for when the
- * database was created. One process has a database open at a time. Needs `--allow-read` and
- * `--allow-write` for its folder.
+ * database was created. One process writes at a time, others may use `readOnly`. Needs `--allow-read` and
+ * `--allow-write` for its folder. There is no server, replication, secondary index or encryption.
  *
  * @example
  * ```ts
