@@ -1,6 +1,19 @@
 /**
  * Parsing: JSON, and a toolkit (lexer, Pratt parser, recovery, diagnostics, pretty-printer).
  *
+ * Grammars are written in TypeScript: there is no parser generator and no incremental parsing.
+ *
+ * @example
+ * ```ts
+ * import { Lexer, TokenStream } from "@groundwork/std/parser";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const lexer = new Lexer([{ name: "word", pattern: "[a-z]+" }, { name: "=", literal: "=" }]);
+ * const stream = new TokenStream(lexer, "port=");
+ * for (const kind of ["word", "=", "word"] as const) stream.expect(kind);
+ * assertEquals(stream.diagnostics[0]!.message, "expected 'word', found the end of the input");
+ * ```
+ *
  * @module
  */
 export * from "./span.ts";

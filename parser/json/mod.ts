@@ -1,8 +1,9 @@
 /**
  * JSON: a strict parser that says exactly where a text is wrong, tokens, streams in constant memory, JSON Lines, JSONC and JSON5,
- * edits that keep comments, JSON Pointer, JSONPath with I-Regexp, and documents read lazily.
+ * edits that keep comments, JSON Pointer, Patch and Schema, JSONPath with I-Regexp, and documents read lazily.
  *
- * Nothing here recurses over its input: a million levels parse, print and compare.
+ * Nothing here recurses over its input: a million levels parse, print and compare. There is no transformation language
+ * like jq's, and JSON Schema is draft 2020-12 only.
  *
  * @example
  * ```ts

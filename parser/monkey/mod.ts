@@ -2,6 +2,16 @@
  * Monkey: the language of "Writing An Interpreter In Go" and "Writing A Compiler In Go" (Thorsten Ball), with what a usable
  * language needs beside it, and five ways to run it that agree.
  *
+ * Programs have no network, processes or files, except through what the host hands over.
+ *
+ * @example
+ * ```ts
+ * import { runMonkey } from "@groundwork/std/parser/monkey";
+ * import { assertEquals } from "@std/assert";
+ *
+ * assertEquals(runMonkey("let double = fn(x) { x * 2 }; double(21)", { maxSteps: 1000 }), 42);
+ * ```
+ *
  * @module
  */
 export { childrenOf, depthOf, MAX_TREE_DEPTH } from "./ast.ts";
