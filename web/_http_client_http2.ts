@@ -29,6 +29,10 @@ export class Http2Pool implements Transport {
     this.#onEmpty = onEmpty;
   }
 
+  get isAtRest(): boolean {
+    return this.#clients.size === 0 && !this.#connecting && this.#sweeper === undefined;
+  }
+
   stats(): HttpClientStats {
     const idle = [...this.#clients.keys()].filter(({ streams }) => streams === 0).length;
     return { connections: this.#clients.size, idle, queued: this.#queued };

@@ -6,7 +6,7 @@ export type Field = readonly [name: string, value: string];
 
 /** A body that comes piece by piece. It must be read to its end or cancelled. */
 export interface BodySource {
-  /** The next piece, the caller's own; `null` at the end. */
+  /** The next piece, never empty and the caller's own; `null` at the end. */
   read(): Promise<Uint8Array | null>;
   /** Drops the rest. */
   cancel(): void;
@@ -75,13 +75,22 @@ export function sourceOf(
   trailers?: () => Promise<readonly Field[]>,
 ): BodySource {
   const reader = stream.getReader();
+  let isCancelled = false;
   const source = {
     trailers: [] as readonly Field[],
-    cancel: () => void reader.cancel().catch(() => {}),
+    cancel(): void {
+      isCancelled = true;
+      reader.cancel().catch(() => {});
+    },
     async read(): Promise<Uint8Array | null> {
-      const { done, value } = await reader.read();
-      if (value instanceof Uint8Array) return value;
-      if (!done) throw new TypeError("A request's body must be a stream of Uint8Array");
+      for (let next = await reader.read(); !next.done; next = await reader.read()) {
+        if (!(next.value instanceof Uint8Array)) {
+          throw new TypeError("A request's body must be a stream of Uint8Array");
+        }
+        if (next.value.length > 0) return next.value;
+      }
+      // A stream that was cancelled ends like one that is complete.
+      if (isCancelled) throw new TypeError("The request's body was cancelled");
       source.trailers = await trailers?.() ?? [];
       return null;
     },

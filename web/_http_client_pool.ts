@@ -21,6 +21,8 @@ export interface HttpClientStats {
 
 /** The way to one origin, over either version of HTTP. */
 export interface Transport {
+  /** Whether it holds neither a connection nor a timer, so that it needs no closing. */
+  readonly isAtRest: boolean;
   /** Sends a request. Its body is untouched if the error says `unprocessed`. */
   send(request: OutgoingRequest): Promise<IncomingResponse>;
   stats(): HttpClientStats;
@@ -58,6 +60,10 @@ export class Pool implements ConnectionOwner, Transport {
     this.limits = limits;
     this.#connector = connector;
     this.#onEmpty = onEmpty;
+  }
+
+  get isAtRest(): boolean {
+    return this.#ticker === undefined;
   }
 
   get #size(): number {

@@ -64,7 +64,6 @@ async function writeLong(output: Output, head: string, request: OutgoingRequest)
 
 async function writeChunks(output: Output, body: BodySource): Promise<void> {
   for (let chunk = await body.read(); chunk !== null; chunk = await body.read()) {
-    if (chunk.length === 0) continue;
     await output.writeText(`${chunk.length.toString(16)}\r\n`);
     await output.writeBytes(chunk);
     await output.writeText("\r\n");

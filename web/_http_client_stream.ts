@@ -65,7 +65,7 @@ export class Http2Exchange implements BodySource {
   async response(connection: ByteStream): Promise<IncomingResponse> {
     const stream = this.#stream;
     // A server may end the stream once it has responded; the response stays good then.
-    this.#sendBody().catch((error) => error === stream.error || this.#fail(error));
+    this.#sendBody().catch((error) => stream.error ?? this.#fail(error));
     const { status, fields } = await stream.response.catch((error) => this.#rethrow(error))
       .finally(() => clearTimeout(this.#headTimer));
     if (this.#request.upgrade !== undefined && status < 300) {

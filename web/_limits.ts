@@ -1,5 +1,10 @@
 import { checkOptions } from "./_options.ts";
 
+/** Names as `checkOptions()` takes them. */
+export function known(names: readonly string[]): Record<string, true> {
+  return Object.fromEntries(names.map((name) => [name, true]));
+}
+
 /**
  * Fills in the limits that were not given.
  *
@@ -11,7 +16,7 @@ export function withDefaults<Limits extends Record<keyof Limits, number>>(
   defaults: Readonly<Limits>,
   given: Partial<Limits> = {},
 ): Limits {
-  checkOptions(owner, given, Object.fromEntries(Object.keys(defaults).map((name) => [name, true])));
+  checkOptions(owner, given, known(Object.keys(defaults)));
   const entries = Object.entries(given).filter(([, value]) => value !== undefined);
   for (const [name, value] of entries) {
     if (typeof value === "number" && value > 0) continue;

@@ -1,5 +1,6 @@
 /** How two ends agree on permessage-deflate: RFC 7692, section 7.1. */
 import { trimBlanks } from "./_headers.ts";
+import { known } from "./_limits.ts";
 import { checkOptions } from "./_options.ts";
 
 /** Parameters of permessage-deflate (RFC 7692). Where both ends set one, the thriftier counts. */
@@ -38,7 +39,7 @@ export function compressionOf(
 ): WebSocketCompression | undefined {
   if (typeof given === "boolean") return given ? {} : undefined;
   const names = [...FLAGS.values(), ...WINDOWS.values(), "thresholdBytes"];
-  checkOptions("compression", given, Object.fromEntries(names.map((name) => [name, true])));
+  checkOptions("compression", given, known(names));
   for (const name of WINDOWS.values()) {
     if (BITS.test(String(given[name] ?? MAX_WINDOW_BITS))) continue;
     throw new RangeError(`Cannot use compression: ${name} must be from 8 to 15`);

@@ -7,6 +7,7 @@ import { type OutgoingRequest, sourceOf, TOKEN } from "./_http_client_message.ts
 import { type HttpClientStats, Pool, type Transport } from "./_http_client_pool.ts";
 import { CONNECTION_WRITES } from "./_http_client_request.ts";
 import { ClientResponse, headersOf, type HttpClientResponse } from "./_http_client_response.ts";
+import { sendTraced } from "./_http_client_trace.ts";
 import { withDefaults } from "./_limits.ts";
 import { checkGiven, checkOptions } from "./_options.ts";
 
@@ -112,7 +113,8 @@ export class HttpClient implements AsyncDisposable {
     const request = outgoingOf(parsed, init);
     try {
       init.signal?.throwIfAborted();
-      return new ClientResponse(await this.#poolOf(parsed).send(request), this.#limits.bodyBytes);
+      const response = await sendTraced(this.#poolOf(parsed), parsed.origin, request);
+      return new ClientResponse(response, this.#limits.bodyBytes);
     } catch (error) {
       if (!(request.body instanceof Uint8Array)) request.body?.cancel();
       throw error;

@@ -65,6 +65,7 @@ export * from "./log.ts";
 export * from "./logger.ts";
 export * from "./method_override.ts";
 export * from "./proxy.ts";
+export * from "./proxy_fetch.ts";
 export * from "./recovery.ts";
 export * from "./redirect_to_https.ts";
 export * from "./request_id.ts";

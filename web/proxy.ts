@@ -1,162 +1,163 @@
-import { ownResponse } from "./_fetched.ts";
-import { listOf } from "./_headers.ts";
-import { checkOptions } from "./_options.ts";
-import { Context } from "./context.ts";
 import type { ConnectionInfo } from "./handler.ts";
 import { HttpError } from "./http_error.ts";
+import { HttpCache } from "./proxy/_cache.ts";
+import { Call } from "./proxy/_call.ts";
+import { Environment } from "./proxy/_environment.ts";
+import { respond } from "./proxy/_respond.ts";
+import { NoUpstreamError, Route } from "./proxy/_route.ts";
+import { routesOf } from "./proxy/_settings.ts";
+import { OVERLOAD_CODES } from "./proxy/_upstream.ts";
+import type { ReverseProxyOptions } from "./proxy/options.ts";
+import type { ReverseProxyStats } from "./proxy/stats.ts";
+import { HttpClientError } from "./_http_client_error.ts";
+import type { OutgoingRequest } from "./_http_client_message.ts";
+import { pathOf } from "./_path.ts";
+import { TrustedProxies } from "./_trusted_proxies.ts";
 
-/** Options of {@linkcode proxy}. */
-export interface ProxyOptions {
-  /**
-   * The path and query to ask for, below the upstream's own path.
-   *
-   * @default {those of the request}
-   */
-  path?: string;
-  /** Headers to set on the request, or to leave out where the value is `undefined`. */
-  headers?: Readonly<Record<string, string | undefined>>;
-  /**
-   * How long the upstream may take until its response begins, in milliseconds; 504 beyond.
-   *
-   * @default {60000}
-   */
-  timeoutMs?: number;
-  /** Where the request came from; {@linkcode Context} knows it. */
-  info?: Pick<ConnectionInfo, "remoteAddr" | "secure">;
-  /**
-   * Sends the request.
-   *
-   * @default {fetch}
-   */
-  fetch?: (request: Request) => Promise<Response>;
-}
-
-/** Fields that belong to one connection, not to the message: RFC 9110, section 7.6.1. */
-const HOP_BY_HOP = [
-  "connection",
-  "keep-alive",
-  "proxy-authenticate",
-  "proxy-authorization",
-  "proxy-connection",
-  "te",
-  "trailer",
-  "transfer-encoding",
-  "upgrade",
-];
-
-function withoutHopByHop(from: Headers): Headers {
-  const headers = new Headers(from);
-  const named = listOf(headers.get("connection") ?? "");
-  for (const name of [...HOP_BY_HOP, ...named]) {
-    try {
-      headers.delete(name);
-    } catch {
-      // `Connection` names something that is no field.
-    }
-  }
-  return headers;
-}
+export * from "./proxy/options.ts";
+export * from "./proxy/stats.ts";
 
 /**
- * Answers a request with the response of another server. Both bodies stream, uncompressed: put
- * {@linkcode compress} in front. Redirects and errors of the upstream go to the client. What concerns the connection is left out,
- * and the upstream learns of the client by `X-Forwarded-For`, `-Proto` and `-Host`, in place of what the
- * client itself said there. When the client leaves, the request to the upstream ends.
+ * A reverse proxy and load balancer, as a handler: middleware and other routes stand beside it. Bodies,
+ * trailers and WebSockets stream both ways, to upstreams that speak HTTP/1.1 or HTTP/2.
  *
- * Nothing is tried again. An upstream that cannot be reached is a 502, one that takes too long a 504.
+ * Its own responses are 404 where no route matches, 502 for an upstream that fails, 503 where none is
+ * available and 504 for one that takes too long.
  *
  * @example
  * ```ts
- * import { App, proxy, serve } from "@groundwork/std/web";
+ * import { ReverseProxy, serve } from "@groundwork/std/web";
  * import { assertEquals } from "@std/assert";
  *
- * await using upstream = serve({ port: 0 }, (request) => {
- *   return Response.json([new URL(request.url).pathname, request.headers.get("x-forwarded-host")]);
- * });
- * const app = new App();
- * app.all("/api/*", (c) => proxy(c, upstream.url));
- * assertEquals(await (await app.request("/api/users")).json(), ["/api/users", "localhost"]);
- * ```
+ * await using a = serve({ port: 0 }, () => new Response("a"));
+ * await using b = serve({ port: 0 }, () => new Response("b"));
+ * await using proxy = await ReverseProxy.start({ upstreams: [a.url, b.url] });
+ * await using server = serve({ port: 0 }, proxy);
  *
- * @param upstream The other server; a path that it has comes before the request's.
- * @throws {HttpError} 502 or 504.
- * @throws {TypeError} If the upstream is not an HTTP URL.
+ * assertEquals(await (await fetch(server.url)).text(), "a");
+ * assertEquals(await (await fetch(server.url)).text(), "b");
+ * ```
  */
-export async function proxy(
-  // deno-lint-ignore no-explicit-any
-  from: Request | Context<any, any>,
-  upstream: string | URL,
-  options: ProxyOptions = {},
-): Promise<Response> {
-  const known = { path: true, headers: true, timeoutMs: true, info: true, fetch: true } as const;
-  checkOptions("proxy()", options, known);
-  const request = from instanceof Context ? from.req : from;
-  const info = options.info ?? (from instanceof Context ? from.info : undefined);
-  const { method, signal } = request;
-  const asked = new URL(request.url);
-  const base = new URL(upstream);
-  if (!/^https?:$/.test(base.protocol)) {
-    throw new TypeError(`Cannot send a request on to "${base.href}": it is not an HTTP URL`);
+export class ReverseProxy implements AsyncDisposable {
+  readonly #environment: Environment;
+  #routes: readonly Route[] = [];
+  #trusted: TrustedProxies | undefined;
+  #cache: HttpCache | undefined;
+  #reloading: Promise<void> = Promise.resolve();
+  #isClosed = false;
+
+  private constructor(options: ReverseProxyOptions) {
+    this.#environment = new Environment(options);
   }
-  // Joined as text, so that no path can name another host.
-  const path = options.path ?? asked.pathname + asked.search;
-  const url = base.origin + base.pathname.replace(/\/$/, "") + (path.startsWith("/") ? "" : "/") +
-    path;
-  const headers = withoutHopByHop(request.headers);
-  headers.delete("host");
-  headers.delete("expect");
-  // `fetch` decodes what is compressed, to no use: compress() does it once, for the client.
-  headers.set("accept-encoding", "identity");
-  describeClient(headers, asked, info);
-  for (const [name, value] of Object.entries(options.headers ?? {})) {
-    if (value === undefined) headers.delete(name);
-    else headers.set(name, value);
+
+  /**
+   * Looks up the upstreams' names and begins their health checks.
+   *
+   * @throws {TypeError} If an option is unknown or invalid.
+   * @throws {RangeError} If a number is out of range.
+   */
+  static async start(options: ReverseProxyOptions): Promise<ReverseProxy> {
+    const proxy = new ReverseProxy(options);
+    await proxy.reload(options);
+    return proxy;
   }
-  const deadline = new AbortController();
-  const timeoutMs = options.timeoutMs ?? 60_000;
-  const timer = setTimeout(
-    () => deadline.abort(new HttpError(504, "The upstream took too long")),
-    timeoutMs,
-  );
-  const init: RequestInit & { duplex?: "half" } = {
-    method,
-    headers,
-    redirect: "manual",
-    signal: AbortSignal.any([signal, deadline.signal]),
+
+  /** Forwards a request. Bound to the proxy, so it can be handed over as it is. */
+  readonly fetch = async (request: Request, info: ConnectionInfo): Promise<Response> => {
+    this.#environment.counts.requests++;
+    try {
+      const call = new Call(request, info, this.#trusted);
+      const route = this.#routes.find((each) => each.matches(call));
+      if (route === undefined) throw new HttpError(this.#isClosed ? 503 : 404);
+      const { replayBytes, requestHeaders } = route.settings;
+      const path = route.upstreamPath(call.path);
+      const body = call.body(replayBytes);
+      const outgoing = call.outgoing(path, requestHeaders, body && await body);
+      const forward = (request: OutgoingRequest) => route.forward(call, request);
+      const response = await (this.#cache?.fetch({ url: call.url, request: outgoing, forward }) ??
+        forward(outgoing));
+      return respond(response, route.responseFields(call, response.fields), info);
+    } catch (error) {
+      return this.#refusalFor(error, request).toResponse();
+    }
   };
-  if (method !== "GET" && method !== "HEAD" && hasBody(request)) {
-    init.body = request.body;
-    init.duplex = "half";
-  }
-  try {
-    const response = await (options.fetch ?? fetch)(new Request(url, init));
-    const { status, statusText, body, headers: given } = ownResponse(response);
-    return new Response(body, { status, statusText, headers: withoutHopByHop(given) });
-  } catch (error) {
-    if (signal.aborted) throw signal.reason;
-    if (error instanceof HttpError) throw error;
-    if (deadline.signal.aborted) throw deadline.signal.reason;
-    throw new HttpError(502, "The upstream cannot be reached", { cause: error });
-  } finally {
-    clearTimeout(timer);
-  }
-}
 
-/** A body of no bytes is not announced: some servers refuse `DELETE` with one. */
-function hasBody({ headers }: Request): boolean {
-  return headers.has("transfer-encoding") || (headers.get("content-length") ?? "0") !== "0" ||
-    !headers.has("content-length") && headers.has("content-type");
-}
-
-function describeClient(headers: Headers, url: URL, info: ProxyOptions["info"]): void {
-  // What the client says of itself is hearsay.
-  for (const name of ["forwarded", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto"]) {
-    headers.delete(name);
+  #refusalFor(error: unknown, { method, url, signal }: Request): HttpError {
+    if (error instanceof HttpError) return error;
+    // For the access log: nobody reads it.
+    if (signal.aborted) return new HttpError(499);
+    if (!(error instanceof HttpClientError || error instanceof NoUpstreamError)) throw error;
+    this.#environment.counts.failures++;
+    this.#environment.log("error", "request was not forwarded", {
+      method,
+      path: pathOf(url),
+      reason: error.message,
+    });
+    if (error instanceof HttpClientError && !OVERLOAD_CODES.includes(error.code)) {
+      return new HttpError(error.code.endsWith("timeout") ? 504 : 502);
+    }
+    return new HttpError(503, undefined, { headers: { "retry-after": "1" } });
   }
-  headers.set("x-forwarded-host", url.host);
-  headers.set("x-forwarded-proto", info?.secure ? "https" : url.protocol.slice(0, -1));
-  const address = info?.remoteAddr;
-  if (address !== undefined && "hostname" in address) {
-    headers.set("x-forwarded-for", address.hostname);
+
+  /**
+   * Replaces the options, but for `log`, `resolve` and `dial`. Requests and tunnels that run go on, upstreams
+   * keep their health, and the cache stays unless its options change.
+   *
+   * @throws {TypeError | RangeError} As {@linkcode start} does; the options in use stay then.
+   */
+  reload(options: ReverseProxyOptions): Promise<void> {
+    const reloading = this.#reloading.then(() => this.#apply(options));
+    this.#reloading = reloading.catch(() => {});
+    return reloading;
+  }
+
+  async #apply(options: ReverseProxyOptions): Promise<void> {
+    if (this.#isClosed) throw new TypeError("Cannot reload a proxy that is closed");
+    const routes = routesOf(options).map((settings) => new Route(settings, this.#environment));
+    const trusted = options.trustedProxies && new TrustedProxies(options.trustedProxies);
+    const cache = options.cache
+      ? new HttpCache(options.cache === true ? {} : options.cache)
+      : undefined;
+    await Promise.all(
+      routes.map(({ name, upstreams }) =>
+        upstreams.refresh(this.#routes.find((old) => old.name === name)?.upstreams.members ?? [])
+      ),
+    );
+    this.#replaceRoutes(routes);
+    this.#trusted = trusted;
+    if (JSON.stringify(cache?.options) !== JSON.stringify(this.#cache?.options)) {
+      this.#cache = cache;
+    }
+  }
+
+  #replaceRoutes(routes: readonly Route[]): void {
+    for (const { upstreams } of this.#routes) upstreams.retire();
+    this.#routes = routes;
+  }
+
+  /** Drops the cached responses whose URL, as clients ask for it, starts with a prefix; by default all. */
+  purge(prefix = ""): void {
+    this.#cache?.purge(prefix);
+  }
+
+  /** Counts so far, and the state of each upstream. */
+  stats(): ReverseProxyStats {
+    const routes = this.#routes.map(({ name, settings: { balance }, upstreams: { members } }) => (
+      { name, balance, upstreams: members.map((member) => member.stats()) }
+    ));
+    return { ...this.#environment.counts, routes, cache: this.#cache?.stats() };
+  }
+
+  /** Ends health checks and pooled connections. Requests that run fail, so shut the server down first. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#reloading;
+    this.#replaceRoutes([]);
+    await this.#environment.close();
+  }
+
+  /** Closes. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 }

@@ -1,0 +1,153 @@
+/** A client's request, read once into the form that routes, balancers and upstreams need. */
+import { setImmediate } from "node:timers/promises";
+import type { ConnectionInfo } from "../handler.ts";
+import { HttpError } from "../http_error.ts";
+import { listOf } from "../_headers.ts";
+import {
+  type BodySource,
+  type Field,
+  fieldValue,
+  type OutgoingRequest,
+  sourceOf,
+} from "../_http_client_message.ts";
+import { headersOf } from "../_http_client_response.ts";
+import { normalizePath } from "../_path.ts";
+import type { TrustedProxies } from "../_trusted_proxies.ts";
+import { describesClient, endToEnd, type FieldChanges, safeTrailers } from "./_fields.ts";
+
+const URL_PARTS = /^(\w+):\/\/(?:[^/?#]*@)?([^/?#]*)([^?#]*)([^#]*)/;
+const VIA = "1.1 groundwork";
+/** A request that has passed so many proxies goes round in circles. */
+const MAX_HOPS = 16;
+/** The upstream's connection writes the first two; CGI would turn `Proxy` into `HTTP_PROXY`. */
+const NOT_FORWARDED: ReadonlySet<string> = new Set(["host", "content-length", "expect", "proxy"]);
+
+export class Call {
+  readonly request: Request;
+  readonly info: ConnectionInfo;
+  readonly fields: readonly Field[];
+  /** Scheme, host and address are the client's own, also behind a trusted proxy. */
+  readonly scheme: string;
+  readonly host: string;
+  readonly address: string;
+  /** In its normal form: the upstream gets the path that was routed. */
+  readonly path: string;
+  /** With its question mark, or empty. */
+  readonly query: string;
+  /** The upstream that responded. */
+  upstreamId: string | undefined;
+  readonly #peer: string;
+
+  constructor(request: Request, info: ConnectionInfo, trusted: TrustedProxies | undefined) {
+    const parts = URL_PARTS.exec(request.url)!;
+    const { remoteAddr, secure = parts[1] === "https" } = info;
+    this.request = request;
+    this.info = info;
+    this.fields = [...request.headers];
+    const told = trusted?.read(remoteAddr, (name) => this.field(name) ?? null);
+    this.#peer = "hostname" in remoteAddr ? remoteAddr.hostname : "unknown";
+    this.scheme = told?.protocol ?? (secure ? "https" : "http");
+    this.host = (told?.host ?? parts[2]!).toLowerCase();
+    this.address = told?.address?.hostname ?? this.#peer;
+    this.path = normalizePath(decodeUnreserved(parts[3] || "/"));
+    this.query = parts[4]!;
+    // Only a target in absolute form can bring these, which would break out of `Forwarded`.
+    if (/["\\]/.test(this.host)) throw new HttpError(400, "Invalid host");
+  }
+
+  get url(): string {
+    return `${this.scheme}://${this.host}${this.path}${this.query}`;
+  }
+
+  field(name: string): string | undefined {
+    return fieldValue(this.fields, name);
+  }
+
+  /** The body; `undefined`, without a promise, where there is certainly none. */
+  body(replayBytes: number): Promise<OutgoingRequest["body"]> | undefined {
+    const { request, info } = this;
+    const length = this.#statedLength();
+    if (length === 0) return undefined;
+    // A `Request` has no stream for these, but the project's servers read their bodies at once.
+    if (request.method === "GET" || request.method === "HEAD") {
+      return length > 0 || this.field("transfer-encoding") ? request.bytes() : undefined;
+    }
+    if (length > 0 && length <= replayBytes) return request.bytes();
+    if (request.body === null) return undefined;
+    const source = sourceOf(request.body, async () => safeTrailers([...await info.trailers ?? []]));
+    return length > 0 ? Promise.resolve(source) : unlessEmpty(source);
+  }
+
+  #statedLength(): number {
+    const stated = this.field("content-length");
+    return stated !== undefined && /^\d{1,15}$/.test(stated) ? Number(stated) : -1;
+  }
+
+  /** The request for an upstream. */
+  outgoing(path: string, changes: FieldChanges, body: OutgoingRequest["body"]): OutgoingRequest {
+    return {
+      method: this.request.method,
+      target: path + this.query,
+      host: this.host,
+      fields: changes.apply(this.#forwardedFields()),
+      body,
+      contentLength: body === undefined ? -1 : this.#statedLength(),
+      upgrade: body === undefined ? this.#upgrade() : undefined,
+      signal: this.request.signal,
+      onInterim: (status, fields) => {
+        if (status === 103) this.info.earlyHints?.(headersOf(endToEnd(fields))).catch(() => {});
+      },
+    };
+  }
+
+  #forwardedFields(): Field[] {
+    const { address, host, scheme } = this;
+    if ((this.field("via")?.split(",").length ?? 0) >= MAX_HOPS) throw new HttpError(508);
+    const fields = endToEnd(this.fields)
+      .filter((field) => !NOT_FORWARDED.has(field[0]) && !describesClient(field[0]));
+    const node = address.includes(":") ? `"[${address}]"` : address;
+    fields.push(
+      ["forwarded", `for=${node};host="${host}";proto=${scheme}`],
+      ["x-forwarded-for", address === this.#peer ? address : `${address}, ${this.#peer}`],
+      ["x-forwarded-host", host],
+      ["x-forwarded-proto", scheme],
+      ["via", VIA],
+    );
+    // gRPC servers insist on it.
+    if (this.field("te")?.includes("trailers")) fields.push(["te", "trailers"]);
+    return fields;
+  }
+
+  #upgrade(): string | undefined {
+    const protocol = this.field("upgrade");
+    if (protocol === undefined || this.info.upgrade === undefined) return undefined;
+    // A tunnel that carries HTTP would take requests past the routes.
+    if (/\b(?:h2|http\b|tls\b)/i.test(protocol)) return undefined;
+    return listOf(this.field("connection") ?? "").includes("upgrade") ? protocol : undefined;
+  }
+}
+
+/** `/%61dmin` is `/admin`: RFC 3986, section 6.2.2.2. */
+function decodeUnreserved(path: string): string {
+  if (!path.includes("%")) return path;
+  // After a stray percent sign, decoded digits would form a new escape.
+  if (/%(?![\da-f]{2})/i.test(path)) throw new HttpError(400, "Malformed path");
+  return path.replace(/%[2-7][\da-f]/gi, (escape) => {
+    const char = decodeURIComponent(escape);
+    return /[\w.~-]/.test(char) ? char : escape;
+  });
+}
+
+/** A request without a body has an empty stream too, and some servers refuse `DELETE` in chunks. */
+async function unlessEmpty(source: BodySource): Promise<BodySource | undefined> {
+  const ahead = [source.read()];
+  const first = await Promise.race([ahead[0], setImmediate()]);
+  if (first === null && source.trailers.length === 0) return undefined;
+  return {
+    read: () => ahead.pop() ?? source.read(),
+    cancel: () => source.cancel(),
+    get trailers() {
+      return source.trailers;
+    },
+  };
+}

@@ -1,0 +1,27 @@
+import type { LogEntry } from "../log.ts";
+import type { Transport } from "../_http_client_pool.ts";
+import type { ReverseProxyOptions } from "./options.ts";
+
+/** What all routes of a proxy share, also across reloads. */
+export class Environment {
+  readonly counts = { requests: 0, retries: 0, failures: 0 };
+  readonly options: Pick<ReverseProxyOptions, "log" | "resolve" | "dial">;
+  /** The pools of upstreams that are gone. They finish their requests, then time out. */
+  #draining: Transport[] = [];
+
+  constructor(options: ReverseProxyOptions) {
+    this.options = options;
+  }
+
+  log(level: LogEntry["level"], message: string, details: Record<string, unknown>): void {
+    this.options.log?.({ time: new Date(), level, message, ...details });
+  }
+
+  drain(transport: Transport): void {
+    this.#draining = [...this.#draining, transport].filter(({ isAtRest }) => !isAtRest);
+  }
+
+  async close(): Promise<void> {
+    await Promise.all(this.#draining.splice(0).map((transport) => transport.close()));
+  }
+}

@@ -1,0 +1,69 @@
+/** An upstream's response on its way to the client: a `Response`, or a tunnel. */
+import { turnIfDue } from "../../parser/event_loop.ts";
+import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
+import { markStreaming } from "../_headers.ts";
+import {
+  discard,
+  type Field,
+  fieldValue,
+  type IncomingResponse,
+  streamOf,
+} from "../_http_client_message.ts";
+import { headersOf } from "../_http_client_response.ts";
+import { startTimer, type Timer } from "../_limits.ts";
+import { safeTrailers } from "./_fields.ts";
+
+const TUNNEL_BUFFER_BYTES = 16_384;
+/** How long one direction of a tunnel may be silent after the other has ended. */
+const HALF_CLOSED_MS = 30_000;
+
+export function respond(
+  response: IncomingResponse,
+  fields: readonly Field[],
+  info: ConnectionInfo,
+): Response {
+  const { status, statusText, body, upgraded } = response;
+  const init = { status, statusText, headers: fields as [string, string][] };
+  if (status === 204 || status === 205 || status === 304) {
+    discard(response);
+    return new Response(null, init);
+  }
+  if (upgraded !== undefined || !(body instanceof Uint8Array)) {
+    // Middleware may send another response, and never read this one.
+    const drop = () => discard(response);
+    info.completed?.then(drop, drop);
+  }
+  if (upgraded !== undefined) return info.upgrade!(init.headers, (near) => tunnel(near, upgraded));
+  if (body instanceof Uint8Array) {
+    return new Response(body.length === 0 ? null : body as Uint8Array<ArrayBuffer>, init);
+  }
+  info.sendTrailers?.(() => headersOf(safeTrailers(body.trailers)));
+  const stream = streamOf(body);
+  return new Response(fieldValue(fields, "content-length") ? stream : markStreaming(stream), init);
+}
+
+async function tunnel(near: UpgradedConnection, far: UpgradedConnection): Promise<void> {
+  let timer: Timer;
+  let isClosed = false;
+  function close(): void {
+    isClosed = true;
+    clearTimeout(timer);
+    near.close();
+    far.close();
+  }
+  function closeIfSilent(): void {
+    clearTimeout(timer);
+    if (!isClosed) timer = startTimer(close, HALF_CLOSED_MS);
+  }
+  async function copy(from: UpgradedConnection, to: UpgradedConnection): Promise<void> {
+    const buffer = new Uint8Array(TUNNEL_BUFFER_BYTES);
+    for (let count = await from.read(buffer); count !== null; count = await from.read(buffer)) {
+      if (timer !== undefined) closeIfSilent();
+      await to.write(buffer.subarray(0, count));
+      if (count === buffer.length) await turnIfDue();
+    }
+    closeIfSilent();
+    await to.closeWrite();
+  }
+  await Promise.all([copy(near, far), copy(far, near)]).then(close, close);
+}

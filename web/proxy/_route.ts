@@ -1,0 +1,126 @@
+/** One route: which requests are its own, how they are rewritten, and the attempts to forward them. */
+import { parseCookies } from "../cookies.ts";
+import { HttpError } from "../http_error.ts";
+import { HttpClientError } from "../_http_client_error.ts";
+import {
+  discard,
+  type Field,
+  type IncomingResponse,
+  isRepeatable,
+  type OutgoingRequest,
+} from "../_http_client_message.ts";
+import type { Call } from "./_call.ts";
+import type { Environment } from "./_environment.ts";
+import { type RouteSettings, TARGET } from "./_settings.ts";
+import type { Upstream } from "./_upstream.ts";
+import { UpstreamGroup } from "./_upstream_group.ts";
+
+/** Two dots that some servers take for a segment, once they have decoded the path. */
+const HIDDEN_PARENT = /(?:\/|%2f|%5c)\.\.(?:$|[/;]|%2f|%5c)/i;
+
+/** No upstream could be tried. */
+export class NoUpstreamError extends Error {}
+
+function isBelow(path: string, prefix: string): boolean {
+  return path.startsWith(prefix) && "/?#".includes(path.charAt(prefix.length));
+}
+
+function replacePrefix(path: string, prefix: string, replacement: string): string {
+  return (replacement + path.slice(prefix.length)).replace(/^[/\\]*/, "/");
+}
+
+export class Route {
+  readonly name: string;
+  readonly settings: RouteSettings;
+  readonly upstreams: UpstreamGroup;
+  readonly #environment: Environment;
+
+  constructor(settings: RouteSettings, environment: Environment) {
+    this.name = settings.host + (settings.path || "/");
+    this.settings = settings;
+    this.upstreams = new UpstreamGroup(settings, environment);
+    this.#environment = environment;
+  }
+
+  matches(call: Call): boolean {
+    const { host, path } = this.settings;
+    if (!isBelow(call.path, path)) return false;
+    if (host === "") return true;
+    const name = call.host.replace(/\.?(?::\d*)?$/, "");
+    return host[0] === "*" ? name.endsWith(host.slice(1)) : name === host;
+  }
+
+  /** @throws {HttpError} 400 if an upstream could read the path as one outside of the route. */
+  upstreamPath(path: string): string {
+    const { path: prefix, rewrite } = this.settings;
+    if ((prefix || rewrite) && HIDDEN_PARENT.test(path)) throw new HttpError(400, "Ambiguous path");
+    if (rewrite === undefined) return path;
+    const rewritten = typeof rewrite === "string"
+      ? replacePrefix(path, prefix, rewrite)
+      : rewrite(path);
+    if (TARGET.test(rewritten)) return rewritten;
+    throw new TypeError("rewrite() must return a percent-encoded path that starts with a slash");
+  }
+
+  /** Tries one upstream after another, as long as that is safe. */
+  async forward(call: Call, request: OutgoingRequest): Promise<IncomingResponse> {
+    const { retries, failureStatuses } = this.settings;
+    const key = this.#keyOf(call);
+    const tried: Upstream[] = [];
+    let upstream = this.upstreams.pick(key, tried);
+    if (upstream === undefined) throw new NoUpstreamError("No upstream is available");
+    for (;; this.#environment.counts.retries++) {
+      const mayRetry: boolean = tried.push(upstream) <= retries;
+      try {
+        const response: IncomingResponse = await upstream.send(request);
+        call.upstreamId = upstream.id;
+        const isRetried: boolean = mayRetry && failureStatuses.includes(response.status) &&
+          isRepeatable(request);
+        upstream = isRetried ? this.upstreams.pick(key, tried) : undefined;
+        if (upstream === undefined) return response;
+        discard(response);
+      } catch (error) {
+        if (!mayRetry || !(error instanceof HttpClientError)) throw error;
+        if (!error.unprocessed && !isRepeatable(request)) throw error;
+        // A stream that crossed a GOAWAY can go to the same server, on a new connection.
+        const wasRefused = error.unprocessed && error.code === "connection_lost";
+        upstream = this.upstreams.pick(key, wasRefused ? [] : tried);
+        if (upstream === undefined) throw error;
+      }
+    }
+  }
+
+  #keyOf(call: Call): string | undefined {
+    const { balance, hashKey, stickyCookie } = this.settings;
+    if (balance !== "sticky" && balance !== "consistent-hash") return undefined;
+    const key = balance === "sticky" ? `cookie:${stickyCookie}` : hashKey;
+    if (key === "address" || key === "path") return call[key];
+    const name = key.slice(key.indexOf(":") + 1);
+    if (key.startsWith("header")) return call.field(name.toLowerCase());
+    if (key.startsWith("query")) return new URLSearchParams(call.query).get(name) ?? undefined;
+    return parseCookies(call.field("cookie") ?? "").get(name);
+  }
+
+  /** The fields for the client. They are made behind the cache, which must not keep the cookie. */
+  responseFields(call: Call, received: readonly Field[]): readonly Field[] {
+    const { balance, stickyCookie, path, rewrite, responseHeaders } = this.settings;
+    const fields = responseHeaders.apply(
+      typeof rewrite === "string"
+        ? received.map((field) => this.#unrewritten(field, rewrite, call))
+        : received,
+    );
+    const id = call.upstreamId;
+    if (balance !== "sticky" || id === undefined || id === this.#keyOf(call)) return fields;
+    const cookie = `${stickyCookie}=${id}; Path=${path || "/"}; HttpOnly; SameSite=Lax`;
+    return [...fields, ["set-cookie", call.scheme === "https" ? `${cookie}; Secure` : cookie]];
+  }
+
+  #unrewritten(field: Field, rewrite: string, { host }: Call): Field {
+    if (field[0] !== "location") return field;
+    const [, origin = "", named = host, path = ""] = /^((?:https?:)?\/\/([^/]*))?(.*)$/.exec(
+      field[1],
+    )!;
+    if (named !== host || path[0] !== "/" || !isBelow(path, rewrite)) return field;
+    return ["location", origin + replacePrefix(path, rewrite, this.settings.path)];
+  }
+}

@@ -1,0 +1,94 @@
+/** The upstreams of a route, as their names resolve from time to time. */
+import { isIP } from "node:net";
+import { deadline } from "@std/async";
+import { hostnameOf, resolveBySystem } from "../_http_client_dial.ts";
+import { messageOf } from "../_http_client_error.ts";
+import { startTimer, type Timer } from "../_limits.ts";
+import { STRATEGIES } from "./_balancer.ts";
+import type { Environment } from "./_environment.ts";
+import type { RouteSettings, Target } from "./_settings.ts";
+import { Upstream } from "./_upstream.ts";
+
+const LOOKUP_TIMEOUT_MS = 10_000;
+const MAX_ADDRESSES = 256;
+
+/** `localhost` is one server, whichever of its addresses that listens on. */
+function hasName({ origin }: Target): boolean {
+  return origin.hostname !== "localhost" && !isIP(hostnameOf(origin));
+}
+
+export class UpstreamGroup {
+  members: readonly Upstream[] = [];
+  readonly #settings: RouteSettings;
+  readonly #environment: Environment;
+  #timer: Timer;
+  #isRetired = false;
+
+  constructor(settings: RouteSettings, environment: Environment) {
+    this.#settings = settings;
+    this.#environment = environment;
+  }
+
+  /** Looks up the names, now and at intervals. `before` are the members so far, or before a reload. */
+  async refresh(before: readonly Upstream[]): Promise<void> {
+    const { targets, resolveIntervalMs } = this.#settings;
+    const addresses = await Promise.all(targets.map((target) => this.#addressesOf(target, before)));
+    if (this.#isRetired) return;
+    const members = targets.flatMap((target, index) =>
+      addresses[index]!.map((address) => this.#memberFor(target, address, before))
+    );
+    for (const member of this.members) if (!members.includes(member)) member.retire();
+    this.members = members;
+    if (targets.some(hasName)) {
+      this.#timer = startTimer(() => this.refresh(members), resolveIntervalMs);
+    }
+  }
+
+  async #addressesOf(target: Target, before: readonly Upstream[]): Promise<(string | undefined)[]> {
+    if (!hasName(target)) return [undefined];
+    const { resolve = resolveBySystem } = this.#environment.options;
+    try {
+      const found = await deadline(
+        Promise.resolve(resolve(target.origin.hostname)),
+        LOOKUP_TIMEOUT_MS,
+      );
+      if (found.length === 0) throw new Error("the name has no address");
+      return [...new Set(found)].sort().slice(0, MAX_ADDRESSES);
+    } catch (error) {
+      this.#environment.log("warn", "upstream's name is not resolved", {
+        upstream: target.url,
+        reason: messageOf(error),
+      });
+      // The servers have probably outlived the resolver.
+      return before.filter((each) => each.target.url === target.url).map(({ address }) => address);
+    }
+  }
+
+  #memberFor(target: Target, address: string | undefined, before: readonly Upstream[]): Upstream {
+    const same = before.find((each) => each.target.url === target.url && each.address === address);
+    if (same?.target === target) return same;
+    const member = new Upstream(target, address, this.#settings, this.#environment);
+    if (same !== undefined) member.inherit(same);
+    return member;
+  }
+
+  /** Chooses an upstream that was not tried yet: a healthy one, else a backup, else an ejected one. */
+  pick(key: string | undefined, tried: readonly Upstream[]): Upstream | undefined {
+    const { balance, circuitBreaker } = this.#settings;
+    const left = tried.length === 0
+      ? this.members
+      : this.members.filter((each) => !tried.includes(each));
+    let candidates = left.filter(({ health, target }) => health.isAvailable && !target.backup);
+    if (candidates.length === 0) candidates = left.filter(({ health }) => health.isAvailable);
+    if (candidates.length === 0 && !circuitBreaker.failFast) {
+      candidates = left.filter(({ health }) => health.state !== "down");
+    }
+    return candidates.length === 0 ? undefined : STRATEGIES[balance](candidates, key);
+  }
+
+  retire(): void {
+    this.#isRetired = true;
+    clearTimeout(this.#timer);
+    for (const member of this.members) member.retire();
+  }
+}

@@ -1,0 +1,126 @@
+import type { ClientTlsOptions, Dialer, HttpClientLimits, Resolver } from "../http_client.ts";
+import type { Log } from "../log.ts";
+
+/** A way to choose an upstream. All of them respect weights, so `weighted` is `round-robin`. */
+export type BalanceStrategy =
+  | "round-robin"
+  | "weighted"
+  | "least-connections"
+  | "power-of-two"
+  | "consistent-hash"
+  | "sticky";
+
+/** A server behind the proxy. */
+export interface UpstreamOptions {
+  /**
+   * `host:port`, `http://…` or `https://…` for HTTP/1.1; `h2c://…` or `h2://…` for HTTP/2 without and with
+   * TLS; `unix:PATH` or `h2c+unix:PATH`. Each address of a name is an upstream of its own.
+   */
+  url: string;
+  /** Its share of the requests. @default {1} */
+  weight?: number;
+  /** Gets requests only while no other can. @default {false} */
+  backup?: boolean;
+}
+
+/** Active health checks: a `GET` at intervals, which passes with a status below 400. */
+export interface HealthCheckOptions {
+  /** The path to ask for. */
+  path: string;
+  /** Time between checks. @default {5000} */
+  intervalMs?: number;
+  /** Time for one check. @default {2000} */
+  timeoutMs?: number;
+  /** Passes in a row that bring an upstream back. @default {2} */
+  rise?: number;
+  /** Failures in a row that take it out. @default {3} */
+  fall?: number;
+}
+
+/** Passive health checks: an upstream whose requests fail is ejected, then tried one request at a time. */
+export interface CircuitBreakerOptions {
+  /** Failures in a row that eject an upstream. @default {5} */
+  failures?: number;
+  /** Successful trials in a row that bring it back. @default {2} */
+  successes?: number;
+  /** Time until the first trial; it doubles with each that fails. @default {1000} */
+  openMs?: number;
+  /** The longest such time. @default {30000} */
+  maxOpenMs?: number;
+  /** Responds 503 while all upstreams are ejected, instead of trying them anyway. @default {false} */
+  failFast?: boolean;
+}
+
+/** Where and how requests are forwarded. */
+export interface ForwardOptions {
+  /** The servers. */
+  upstreams?: readonly (string | UpstreamOptions)[];
+  /** How one of them is chosen. @default {"round-robin"} */
+  balance?: BalanceStrategy;
+  /** The key of `consistent-hash`. Requests without it go round robin. @default {"address"} */
+  hashKey?: "address" | "path" | `${"header" | "cookie" | "query"}:${string}`;
+  /** The cookie of `sticky`. @default {"upstream"} */
+  stickyCookie?: string;
+  /** Active health checks. @default {none} */
+  healthCheck?: HealthCheckOptions;
+  /** Passive health checks. */
+  circuitBreaker?: CircuitBreakerOptions;
+  /** Statuses that count as failures, for retries and the circuit breaker. @default {none} */
+  failureStatuses?: readonly number[];
+  /** Further upstreams to try, where nothing was sent or the request can be repeated. @default {2} */
+  retries?: number;
+  /** Bodies of a stated length up to this are read first, so that they can be repeated. @default {65536} */
+  replayBytes?: number;
+  /** Time between lookups of the upstreams' names. @default {10000} */
+  resolveIntervalMs?: number;
+  /** Sends the client's `Host` rather than the upstream's. @default {true} */
+  preserveHost?: boolean;
+  /** Fields to set on requests, or to remove where the value is `null`. */
+  requestHeaders?: Readonly<Record<string, string | null>>;
+  /** The same for responses. */
+  responseHeaders?: Readonly<Record<string, string | null>>;
+  /** Timeouts and connections, for each upstream. */
+  limits?: Partial<HttpClientLimits>;
+  /** Certificates for upstreams with TLS. */
+  tls?: ClientTlsOptions;
+}
+
+/** The requests of a host and a path. The most specific host wins, then the longest path. */
+export interface ProxyRoute extends ForwardOptions {
+  /** A name without a port, or `*.example.com` for all below one. @default {any} */
+  host?: string;
+  /** A prefix of whole segments: `/api` takes `/api` and `/api/users`. @default {"/"} */
+  path?: string;
+  /** The prefix that replaces {@linkcode path}, undone in `Location`; or a function of the whole path. */
+  rewrite?: string | ((path: string) => string);
+}
+
+/** Options of the shared cache (RFC 9111), which is kept in memory. */
+export interface ProxyCacheOptions {
+  /** All stored responses; the least recently used go first. @default {67108864} */
+  maxBytes?: number;
+  /** One body; larger ones pass through. @default {8388608} */
+  maxEntryBytes?: number;
+  /** Time that a request waits for another that fetches the same URL. @default {5000} */
+  lockTimeoutMs?: number;
+  /** How stale a response that does not forbid it may be while upstreams are unreachable. @default {60000} */
+  maxStaleMs?: number;
+  /** Stores responses with `Set-Cookie`, so that all clients get that cookie. @default {false} */
+  storeCookies?: boolean;
+}
+
+/** Options of a {@linkcode ReverseProxy}. Its own `upstreams` take what no route does. */
+export interface ReverseProxyOptions extends ForwardOptions {
+  /** Routes, which inherit the {@linkcode ForwardOptions} that they leave out. */
+  routes?: readonly ProxyRoute[];
+  /** Proxies in front whose `Forwarded` and `X-Forwarded-*` are believed, as for `serve()`. */
+  trustedProxies?: readonly string[];
+  /** Caches responses. @default {false} */
+  cache?: boolean | ProxyCacheOptions;
+  /** Takes failed requests and changes of health. @default {none} */
+  log?: Log;
+  /** Looks up the upstreams' names. @default {the system's resolver} */
+  resolve?: Resolver;
+  /** Opens connections. @default {sockets of the system} */
+  dial?: Dialer;
+}
