@@ -1,0 +1,45 @@
+/** The optional fields of an error or a notice (PostgreSQL 15, section 55.8). */
+export interface SqlErrorFields {
+  /** A secondary message. */
+  detail?: string | undefined;
+  /** A suggested remedy. */
+  hint?: string | undefined;
+  /** The position in the statement, counted from 1. */
+  position?: number | undefined;
+  /** The context, such as the stack of functions. */
+  where?: string | undefined;
+  /** The schema of the object concerned. */
+  schema?: string | undefined;
+  /** The table concerned. */
+  table?: string | undefined;
+  /** The column concerned. */
+  column?: string | undefined;
+  /** The data type concerned. */
+  dataType?: string | undefined;
+  /** The violated constraint. */
+  constraint?: string | undefined;
+  /** The name of the PostgreSQL routine that reports this error, where drivers depend on it. */
+  routine?: string | undefined;
+}
+
+/** A failed statement, with PostgreSQL's SQLSTATE and message. */
+export class SqlError extends Error {
+  /** The name of the class. */
+  override readonly name = "SqlError";
+  /** The five characters of SQLSTATE, such as `23505`. */
+  readonly code: string;
+  /** The detail, hint, position and the names of the objects concerned. */
+  readonly fields: SqlErrorFields;
+
+  /** Creates an error with the SQLSTATE `code`. */
+  constructor(code: string, message: string, fields: SqlErrorFields = {}) {
+    super(message);
+    this.code = code;
+    this.fields = fields;
+  }
+}
+
+/** The error for a feature of PostgreSQL that the engine lacks. */
+export function unsupported(feature: string, position?: number): SqlError {
+  return new SqlError("0A000", `${feature} is not supported`, { position });
+}
