@@ -1,6 +1,8 @@
+import { crawlService } from "./crawl_service.ts";
 import { fileHost } from "./file_host.ts";
 import { gitService } from "./git_service.ts";
 import { kvService } from "./kv_service.ts";
+import { limiterService } from "./limiter_service.ts";
 import { ormService } from "./orm_service.ts";
 import { playgroundService } from "./playground_service.ts";
 import { raftService } from "./raft_service.ts";
@@ -40,6 +42,8 @@ export function defaultServices(options: DefaultServicesOptions = {}): Service[]
     gitService(),
     rpcService(grpcPort === undefined ? {} : { port: grpcPort }),
     raftService(etcdPort === undefined ? {} : { port: etcdPort }),
+    limiterService(),
+    crawlService(),
     playgroundService(),
     webConsole(port === undefined ? {} : { port }),
   ];

@@ -20,10 +20,12 @@
  */
 export { Access, type AccessOptions } from "./access.ts";
 export * from "./backup.ts";
+export * from "./crawl_service.ts";
 export * from "./default_services.ts";
 export * from "./file_host.ts";
 export * from "./git_service.ts";
 export * from "./kv_service.ts";
+export * from "./limiter_service.ts";
 export * from "./log.ts";
 export * from "./metrics.ts";
 export * from "./playground_service.ts";

@@ -6,6 +6,7 @@ import type { Handler } from "./handler.ts";
 import type { WorkerMessage } from "./http_workers.ts";
 import { HttpHost } from "./_http_host.ts";
 import { linesWritten } from "./_line_writer.ts";
+import { setWorkerData } from "./worker_data.ts";
 
 /** The thread's end of the channel, which the types of the main thread lack. */
 const channel = globalThis as unknown as {
@@ -20,6 +21,7 @@ let shutdownTimeoutMs = 10_000;
 async function start(message: WorkerMessage & { type: "start" }): Promise<void> {
   const { module, port, options } = message;
   shutdownTimeoutMs = options.shutdownTimeoutMs ?? shutdownTimeoutMs;
+  setWorkerData(options.workerData);
   const { default: handler } = await import(module) as {
     default?: Handler | { fetch: Handler };
   };

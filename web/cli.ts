@@ -1,12 +1,21 @@
 /**
- * The command line of `web`: serves a folder.
+ * The command line of `web`: a file server and the tools around it.
  *
  * @module
  */
-import { readArguments, readPort, runCommand, UsageError } from "../parser/command_line.ts";
+import {
+  didYouMean,
+  readArguments,
+  readPort,
+  runCommand,
+  UsageError,
+  VERSION,
+} from "../parser/command_line.ts";
 import { App } from "./app.ts";
+import { crawlCommand } from "./crawler/_command.ts";
 import type { Handler } from "./handler.ts";
 import { type HttpServer, ListenError, serve } from "./http1.ts";
+import { limitCommand } from "./_limit_command.ts";
 import { writeLine } from "./_line_writer.ts";
 import { describeReach, networkAddresses } from "./_reach.ts";
 import { logger } from "./logger.ts";
@@ -157,18 +166,8 @@ function listen(options: ServeArguments, handler: Handler): HttpServer {
   }
 }
 
-async function main(args: readonly string[]): Promise<number> {
-  const [command, ...rest] = args;
-  if (command !== undefined && /^(?:--help|-h|help)$/.test(command)) {
-    console.log(USAGE);
-    return 0;
-  }
-  if (command !== "serve") {
-    throw new UsageError(
-      command === undefined ? "A command is missing: serve" : `Unknown command "${command}"`,
-    );
-  }
-  const options = parseServeArguments(rest);
+async function serveCommand(args: readonly string[]): Promise<number> {
+  const options = parseServeArguments(args);
   if (options === "help") {
     console.log(USAGE);
     return 0;
@@ -188,6 +187,32 @@ async function main(args: readonly string[]): Promise<number> {
     const message = error instanceof Error ? error.message : String(error);
     throw new Error(`Cannot serve "${options.root}": ${message}`, { cause: error });
   }
+}
+
+const COMMANDS = [
+  { name: "serve", summary: "Serve a folder over HTTP.", run: serveCommand },
+  { name: "crawl", summary: "Crawl a site, and save its pages as JSON.", run: crawlCommand },
+  { name: "limit", summary: "Try a rate limiter.", run: limitCommand },
+];
+
+const OVERVIEW = `Usage: deno task web <command> [options]
+
+Commands:
+${COMMANDS.map(({ name, summary }) => `  ${name.padEnd(8)}${summary}`).join("\n")}
+
+<command> --help shows its options and permissions.
+`;
+
+async function main([word, ...args]: readonly string[]): Promise<number> {
+  const names = COMMANDS.map(({ name }) => name);
+  if (word === undefined) throw new UsageError(`A command is missing: ${names.join(", ")}`);
+  if (/^(?:--help|-h|help|--version)$/.test(word)) {
+    console.log(word === "--version" ? VERSION : OVERVIEW);
+    return 0;
+  }
+  const command = COMMANDS.find(({ name }) => name === word);
+  if (command !== undefined) return await command.run(args);
+  throw new UsageError(`Unknown command "${word}".${didYouMean(word, names)}`);
 }
 
 if (import.meta.main) Deno.exit(await runCommand(() => main(Deno.args)));

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows }
 import { join } from "@std/path";
 import { describeReach } from "./_reach.ts";
 import { createServeHandler, parseServeArguments, UsageError } from "./cli.ts";
+import { App, serve } from "./mod.ts";
 
 const CLI = new URL("./cli.ts", import.meta.url).href;
 const LINE = /^\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\] [\d.]+:\d+ - [A-Z]+ \S+ - \d{3} - \d+ms$/;
@@ -16,6 +17,7 @@ function command(args: string[]): Deno.Command {
       "--no-check",
       "--allow-net",
       "--allow-read",
+      ...(args[0] === "crawl" ? ["--allow-write"] : []),
       ...(usesNpm ? [`--import-map=${map}`] : []),
       CLI,
       ...args,
@@ -141,7 +143,8 @@ Deno.test("the command line says what is wrong", async () => {
   ]);
   assertEquals(help.code, 0);
   assertStringIncludes(help.stdout, "Permissions: --allow-net --allow-read");
-  assertEquals([none.code, none.stderr], [2, "A command is missing: serve; see --help\n"]);
+  assertEquals(none.code, 2);
+  assertMatch(none.stderr, /^A command is missing: serve, .*; see --help\n$/);
   assertEquals([unknown.code, unknown.stderr], [2, 'Unknown option "--nope"; see --help\n']);
   assertEquals(missing.code, 1);
   assertMatch(missing.stderr, /^Cannot serve "\/does\/not\/exist": /);
@@ -185,5 +188,70 @@ Deno.test("`serve` listens, logs, and stops on a signal", {
     while (!(await reader.read()).done);
     const { code } = await process.status;
     assertEquals([code, await new Response(process.stderr).text()], [0, ""]);
+  });
+});
+
+Deno.test("`limit` prints its transcript", async () => {
+  const { stdout } = await run("limit --algorithm token-bucket --rate 10 --burst 5".split(" "));
+  assertEquals(
+    stdout,
+    `
+Sending requests...
+Request 1: ✓ Allowed (tokens: 4)
+Request 2: ✓ Allowed (tokens: 3)
+Request 3: ✓ Allowed (tokens: 2)
+Request 4: ✓ Allowed (tokens: 1)
+Request 5: ✓ Allowed (tokens: 0)
+Request 6: ✗ Denied (waiting 100ms)
+[100ms passes]
+Request 7: ✓ Allowed (tokens: 0)
+`,
+  );
+});
+
+Deno.test("`crawl` prints its transcript, and saves what it has on Ctrl-C", async () => {
+  const hanging = Promise.withResolvers<void>();
+  const site = new App()
+    .get("/", (c) => c.html("<title>Home</title><a href=/></a><a href=/gone></a>"))
+    .get("/shop", (c) => c.html("<a class=price href=/hang>4.50</a>"))
+    .get("/hang", (c) => (hanging.resolve(), c.body(new ReadableStream())));
+  await using server = serve({ port: 0, shutdownTimeoutMs: 1 }, site);
+  const { url } = server;
+  await withFolder(async (root) => {
+    const output = join(root, "results.json");
+    const crawl = (args: string) => ["crawl", "--output", output, ...args.split(" ")];
+    const { stdout } = await run(crawl(`--url ${url} --depth 3 --workers 10 --delay 100ms`));
+    assertEquals(
+      stdout.replace(/\d+\.\ds/, "12.3s"),
+      `Starting crawl of ${url}
+  Max depth: 3
+  Workers: 10
+  Delay between requests: 100ms
+
+[Worker 1] Fetching: ${url}/
+[Worker 1] Found 2 links on /
+[Worker 2] Fetching: ${url}/gone
+[Worker 2] Error: ${url}/gone (404 not found)
+
+Crawl complete!
+  Pages fetched: 1
+  Time elapsed: 12.3s
+  Errors: 1 (404 not found)
+
+Results saved to: ${output}
+`,
+    );
+    const [{ fetched_at, ...page }] = JSON.parse(await Deno.readTextFile(output)).pages;
+    assertEquals(page, { url: `${url}/`, title: "Home", links: [`${url}/`, `${url}/gone`] });
+    assertMatch(fetched_at, /^[\d-]{10}T[\d:]{8}Z$/);
+
+    const child = command(crawl(`--url ${url}/shop --live --select price=.price`)).spawn();
+    await hanging.promise;
+    child.kill("SIGINT");
+    const live = new TextDecoder().decode((await child.output()).stdout);
+    assertMatch(live, /^┌─{57}┐\n│ Active: 0\/10 workers \| Queue: 1 \| Done: 1 \| Err: 0 +│\n/);
+    assertMatch(live, /\n│ █{23}░{24} 50% +│\n└─{57}┘\n\nCrawl interrupted\.\n/);
+    const { pages, status } = JSON.parse(await Deno.readTextFile(output));
+    assertEquals([pages[0].data, status], [{ price: ["4.50"] }, "interrupted"]);
   });
 });

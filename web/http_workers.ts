@@ -24,6 +24,8 @@ export interface ServeWorkersOptions extends
   workers?: number;
   /** Serves HTTPS instead of HTTP. */
   tls?: TlsOptions;
+  /** Cloned for each thread, which reads it by {@linkcode workerData}; a `SharedArrayBuffer` is shared. */
+  workerData?: unknown;
 }
 
 /** What a thread is told, and what it tells. */
@@ -34,7 +36,7 @@ export type WorkerMessage =
     port: number;
     options: Pick<
       ServeWorkersOptions,
-      "hostname" | "limits" | "shutdownTimeoutMs" | "trustedProxies" | "tls"
+      "hostname" | "limits" | "shutdownTimeoutMs" | "trustedProxies" | "tls" | "workerData"
     >;
   }
   | { type: "ready"; port: number }
@@ -201,15 +203,16 @@ export async function startWorkers(
     onListen: true,
     workers: true,
     tls: true,
+    workerData: true,
   });
   const { workers = navigator.hardwareConcurrency, hostname = "127.0.0.1" } = options;
   if (!Number.isSafeInteger(workers) || workers < 1) {
     throw new RangeError(`Cannot serve on ${workers} threads`);
   }
   let { port = 8_000 } = options;
-  const { limits, shutdownTimeoutMs, trustedProxies, tls } = options;
+  const { limits, shutdownTimeoutMs, trustedProxies, tls, workerData } = options;
   const given = Object.fromEntries(
-    Object.entries({ hostname, limits, shutdownTimeoutMs, trustedProxies, tls })
+    Object.entries({ hostname, limits, shutdownTimeoutMs, trustedProxies, tls, workerData })
       .filter(([, value]) => value !== undefined),
   );
   const start = async (): Promise<Thread> => {

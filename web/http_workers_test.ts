@@ -7,7 +7,9 @@ const MODULE = new URL("./testdata/worker_app.ts", import.meta.url);
 const options = { sanitizeOps: false, sanitizeResources: false };
 
 Deno.test("`serve({ workers })` serves from several threads on one port", options, async () => {
-  await using server = await serve({ port: 0, workers: 2 }, MODULE);
+  const workerData = new Int32Array(new SharedArrayBuffer(4));
+  await using server = await serve({ port: 0, workers: 2, workerData }, MODULE);
+  assertEquals(workerData[0], 2);
   const ids = new Set<string>();
   // The system spreads connections, not requests.
   const headers = { connection: "close" };

@@ -2,6 +2,16 @@
  * An HTTP server and application framework: routing, middleware, files, templates, rate limits,
  * metrics and tracing. HTTP/2 is `@groundwork/std/web/http2`; HTTP/3 is left out.
  *
+ * @example
+ * ```ts
+ * import { App, serve } from "@groundwork/std/web";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const app = new App().get("/hello/:name", (c) => c.text(`Hello, ${c.param("name")}`));
+ * await using server = serve({ port: 0 }, app);
+ * assertEquals(await (await fetch(`${server.url}/hello/Ada`)).text(), "Hello, Ada");
+ * ```
+ *
  * @module
  */
 export * from "./handler.ts";
@@ -11,6 +21,7 @@ export { BodyWriter, type StreamSource } from "./body_writer.ts";
 export { type ByteStream, fromNodeSocket, streamPair } from "./byte_stream.ts";
 export * from "./http1.ts";
 export { HttpWorkers, type ServeWorkersOptions } from "./http_workers.ts";
+export { workerData } from "./worker_data.ts";
 export * from "./http1_limits.ts";
 export * from "./http_client.ts";
 export * from "./http_error.ts";

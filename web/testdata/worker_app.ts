@@ -1,7 +1,10 @@
 /** What the threads of `http_workers_test.ts` serve. */
 import { App } from "../app.ts";
+import { workerData } from "../worker_data.ts";
 
 const id = crypto.randomUUID();
+const started = workerData<Int32Array | undefined>();
+if (started !== undefined) Atomics.add(started, 0, 1);
 
 export default new App()
   .get("/id", (c) => c.text(id))

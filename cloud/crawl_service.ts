@@ -1,0 +1,34 @@
+import type { CrawlOptions } from "../web/crawler/mod.ts";
+import { CrawlJob } from "./_crawl_job.ts";
+import { ManagedService } from "./_managed_service.ts";
+import { type CrawlControl, crawlPage } from "./console/crawl.ts";
+import type { ConsolePage, Service } from "./service.ts";
+
+/**
+ * A page of the console that runs one crawl at a time, of up to 2,000 URLs, and keeps the last result
+ * in memory. Whoever may use the console can make it fetch any host that the stack can reach.
+ */
+export function crawlService(): Service {
+  return new CrawlService();
+}
+
+class CrawlService extends ManagedService implements CrawlControl {
+  readonly name = "crawl";
+  readonly description = "Crawls a site, finds broken links and extracts values.";
+  readonly page: ConsolePage = crawlPage(this);
+  job: CrawlJob | undefined;
+
+  crawl(url: string, options: CrawlOptions): void {
+    if (this.state !== "running") throw new Error("Cannot crawl: the service is not running");
+    if (this.job?.isRunning) throw new Error("Cannot crawl: stop the running crawl first");
+    this.job = new CrawlJob(url, options);
+  }
+
+  protected override open(): [] {
+    return [];
+  }
+
+  protected override async close(): Promise<void> {
+    await this.job?.stop();
+  }
+}

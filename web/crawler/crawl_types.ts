@@ -1,0 +1,115 @@
+import type { DialOptions } from "../http_client.ts";
+
+/** The bounds of a crawl. */
+export interface CrawlLimits {
+  /** The most URLs that are visited, redirects and errors included. */
+  urls: number;
+  /** The approximate size of all results, which are held in memory. */
+  resultBytes: number;
+  /** The largest page, after decompression. */
+  bodyBytes: number;
+  /** The most links kept of one page. */
+  links: number;
+  /** The most redirects in a row. */
+  redirects: number;
+  /** The time for one attempt, from connecting to the body's end. */
+  timeoutMs: number;
+}
+
+/** The limits that apply unless others are given. */
+export const DEFAULT_CRAWL_LIMITS: Readonly<CrawlLimits> = {
+  urls: 100_000,
+  resultBytes: 268_435_456,
+  bodyBytes: 10_485_760,
+  links: 10_000,
+  redirects: 10,
+  timeoutMs: 30_000,
+};
+
+/** Options of a {@linkcode Crawler}. */
+export interface CrawlOptions {
+  /** The most links between the start and a page; 3 by default. */
+  depth?: number | undefined;
+  /** The most requests at once; 10 by default. */
+  workers?: number | undefined;
+  /** The least time between two requests to one host; 100 by default. A longer `Crawl-delay` wins. */
+  delayMs?: number | undefined;
+  /** Further attempts after a network error, 408, 429 or 5xx; 2 by default. */
+  retries?: number | undefined;
+  /** Hosts to crawl beside the start's, as in `URL.host`; `"*"` for all. */
+  hosts?: readonly string[];
+  /** Whether the pages in the site's sitemaps are crawled too, at depth 1. */
+  sitemaps?: boolean;
+  /** Values to extract by name: a CSS selector for texts, with `@name` after it for an attribute. */
+  select?: Readonly<Record<string, string>>;
+  /** The `User-Agent`, whose first word is looked up in robots.txt; `groundwork/VERSION` by default. */
+  userAgent?: string | undefined;
+  /** Further headers, such as a login. They are sent to the start URL's origin only. */
+  headers?: HeadersInit;
+  /** Private addresses or ranges that may be connected to, such as `10.0.0.0/8`. */
+  allowAddresses?: readonly string[];
+  /** A file that records each result. A later crawl with it fetches only what is missing. */
+  statePath?: string | undefined;
+  /** Bounds in place of {@linkcode DEFAULT_CRAWL_LIMITS}. */
+  limits?: Partial<CrawlLimits>;
+  /** A resolver, a dialer or TLS settings in place of the system's. */
+  network?: Pick<DialOptions, "resolve" | "dial" | "tls">;
+  /** Stops the crawl, which then resolves with what it has. */
+  signal?: AbortSignal;
+  /** Takes progress as it happens; workers count from 1. */
+  onEvent?: (event: CrawlEvent, worker: number) => void;
+}
+
+/** A page that was fetched. One that is not HTML has neither title nor links, and is not downloaded. */
+export interface CrawledPage {
+  /** Its normalised URL, after redirects. */
+  readonly url: string;
+  /** Its title; empty if it has none. */
+  readonly title: string;
+  /** Its distinct links, those to other hosts too, without those marked `nofollow`. */
+  readonly links: readonly string[];
+  /** When it was fetched, in epoch milliseconds. */
+  readonly fetchedAtMs: number;
+  /** The values of each selector, in document order. */
+  readonly data?: Readonly<Record<string, readonly string[]>>;
+}
+
+/** A URL that gave no page. */
+export interface CrawlProblem {
+  /** The URL. */
+  readonly url: string;
+  /** The cause in a few words, such as `404 not found`. */
+  readonly reason: string;
+  /** The message of the underlying error, if there is one. */
+  readonly detail?: string;
+}
+
+/** A step of a crawl. */
+export type CrawlEvent =
+  | { readonly type: "fetch"; readonly url: string }
+  | { readonly type: "page"; readonly page: CrawledPage }
+  | { readonly type: "error" | "skip"; readonly problem: CrawlProblem };
+
+/** The progress of a crawl. */
+export interface CrawlStats {
+  /** Workers that have a URL. */
+  readonly active: number;
+  /** URLs that wait. */
+  readonly queued: number;
+  /** Pages fetched. */
+  readonly pages: number;
+  /** URLs that failed. */
+  readonly errors: number;
+}
+
+/** The results of a crawl, with those from its state file. */
+export interface CrawlResult {
+  /** Whether it reached every page, was stopped, or met the limit `urls` or `resultBytes`. */
+  readonly status: "complete" | "interrupted" | "limit_reached";
+  /** The pages. */
+  readonly pages: readonly CrawledPage[];
+  /** The URLs that failed. */
+  readonly errors: readonly CrawlProblem[];
+  /** The URLs that robots.txt disallows, or that redirect to a host outside the crawl. */
+  readonly skipped: readonly CrawlProblem[];
+}
