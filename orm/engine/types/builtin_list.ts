@@ -1,0 +1,7 @@
+import * as builtin from "./builtin.ts";
+import type { Type } from "./type.ts";
+
+/** The built-in types in the order of their OIDs, without the array types. */
+export const BUILTIN_TYPES: readonly Type[] = Object.values<Type>(builtin).sort((a, b) =>
+  a.oid - b.oid
+);

@@ -1,0 +1,210 @@
+/** Time zones: those of the platform's database, abbreviations, and POSIX specifications. */
+import {
+  civilOf,
+  daysInMonth,
+  daysOf,
+  modulo,
+  pad,
+  SECOND,
+  type Timestamp,
+  UNIX_EPOCH,
+  weekdayOf,
+} from "./calendar.ts";
+import { invalidParameter, raise } from "./errors.ts";
+import * as exact from "./exact.ts";
+import { memoize } from "./memoize.ts";
+import type { CallContext } from "./type.ts";
+
+/** Instants are seconds since 2000, and offsets are seconds east of Greenwich. */
+export interface TimeZone {
+  readonly name: string;
+  offsetAt(instant: number): number;
+  abbreviationAt(instant: number): string;
+}
+
+const DAY_SECONDS = 86400;
+const CYCLE_SECONDS = 146097 * DAY_SECONDS;
+
+/** Abbreviations, each group after its offset in hours. */
+const ABBREVIATIONS = new Map(
+  `-10 HST TAHT, -9 AKST, -8 PST AKDT, -7 MST PDT, -6 CST MDT, -5 EST CDT COT PET ACT, -4 AST EDT BOT,
+  -3.5 NST, -3 ADT ART BRT UYT CLST WGT, -2.5 NDT, -2 BRST FNT, -1 AZOT,
+  0 UTC UCT UT GMT Z ZULU WET, 1 CET MET MEZ BST WAT WETDST, 2 CEST MEST MESZ EET IST SAST CETDST METDST,
+  3 EEST MSK EAT IDT FET EETDST, 3.5 IRT, 4 MSD MUT RET SCT, 4.5 AFT, 5 PKT UZT MVT, 5.75 NPT, 6 BDT BTT, 6.5 MMT,
+  7 ICT, 8 HKT SGT AWST PHT MYT CCT, 9 JST KST, 9.5 ACST, 10 AEST, 10.5 ACDT, 11 AEDT,
+  12 NZST NZT FJT, 13 NZDT`.split(",").flatMap((group) => {
+    const [hours, ...names] = group.trim().split(" ");
+    return names.map((name) => [name, Number(hours) * 3600] as const);
+  }),
+);
+
+/** Prints `+HH`, with minutes and seconds where they are not zero. */
+export function formatOffset(offset: number, withMinutes = false): string {
+  const size = Math.abs(offset);
+  const minutes = withMinutes || size % 3600 !== 0 ? `:${pad(size / 60 % 60 | 0)}` : "";
+  return `${offset < 0 ? "-" : "+"}${pad(size / 3600 | 0)}${minutes}${
+    size % 60 ? `:${pad(size % 60)}` : ""
+  }`;
+}
+
+/** Reads `[+-]H[:M[:S]]` as seconds. */
+function parseOffset(text: string): number {
+  const [hours = 0, minutes = 0, seconds = 0] = text.match(/\d+/g)?.map(Number) ?? [];
+  return (hours * 3600 + minutes * 60 + seconds) * (/[-−]/.test(text) ? -1 : 1) + 0;
+}
+
+export function fixedZone(offset: number, name = "", abbreviation = name): TimeZone {
+  return { name, offsetAt: () => offset, abbreviationAt: () => abbreviation };
+}
+
+/** Looks up how the platform names a zone at an instant. Its rules repeat every 400 years. */
+function zoneNamer(
+  timeZone: string,
+  timeZoneName: "longOffset" | "short" | "long",
+  locale = "en-US",
+): (instant: number) => string {
+  let format: Intl.DateTimeFormat | undefined;
+  return (instant) => {
+    format ??= new Intl.DateTimeFormat(locale, { timeZone, timeZoneName });
+    const near = instant > CYCLE_SECONDS
+      ? CYCLE_SECONDS + instant % CYCLE_SECONDS
+      : Math.max(instant, -CYCLE_SECONDS);
+    return format.formatToParts(near * 1000 - UNIX_EPOCH / 1000).find(({ type }) =>
+      type === "timeZoneName"
+    )!.value;
+  };
+}
+
+/** The platform has no table of abbreviations, but most follow from the English names of a zone. */
+function abbreviator(name: string, offsetAt: TimeZone["offsetAt"]): TimeZone["abbreviationAt"] {
+  const short = ["en-US", "en-GB", "en-AU", "en-ZA", "en-CA"].map((locale) =>
+    zoneNamer(name, "short", locale)
+  );
+  const long = zoneNamer(name, "long");
+  const named = memoize((instant: number) => {
+    for (const namer of short) if (/^[A-Z]+$/.test(namer(instant))) return namer(instant);
+    const words = long(instant);
+    if (words.startsWith("Moscow")) return words.includes("Summer") ? "MSD" : "MSK";
+    if (words.startsWith("Hong Kong Standard")) return "HKT";
+    if (/^(Japan|Korea|China|India |Israel|Cuba|Philippine)/.test(words)) {
+      return words.replace(/[^A-Z]/g, "");
+    }
+  });
+  const winterAndSummer = [daysOf(2005, 1, 15) * DAY_SECONDS, daysOf(2005, 7, 15) * DAY_SECONDS];
+  return (instant) => {
+    const offset = offsetAt(instant);
+    if (offset % 900 !== 0 && offset === offsetAt(-CYCLE_SECONDS)) return "LMT";
+    // Names are only recorded from 1970 on.
+    const alike = winterAndSummer.find((other) => offsetAt(other) === offset);
+    return named(instant * SECOND < UNIX_EPOCH ? alike ?? instant : instant) ??
+      formatOffset(offset).replaceAll(":", "");
+  };
+}
+
+function platformZone(given: string): TimeZone | undefined {
+  // The platform also knows offsets and three-letter aliases, which are not in the IANA database.
+  if (/^[^a-z]|^(?![cemw]et|[ehm]st|prc|ro[ck])[a-z]{3}$/i.test(given)) return undefined;
+  let canonical: string;
+  try {
+    canonical = new Intl.DateTimeFormat("en-US", { timeZone: given }).resolvedOptions().timeZone;
+  } catch {
+    return undefined;
+  }
+  const namer = zoneNamer(canonical, "longOffset");
+  const atMidnight = memoize((day: number) => parseOffset(namer(day * DAY_SECONDS)), 8192);
+  const offsetAt = (instant: number) => {
+    const day = Math.floor(instant / DAY_SECONDS);
+    const offset = atMidnight(day);
+    return offset === atMidnight(day + 1) ? offset : parseOffset(namer(instant));
+  };
+  const name = canonical.toLowerCase() === given.toLowerCase() ? canonical : given;
+  return { name, offsetAt, abbreviationAt: abbreviator(canonical, offsetAt) };
+}
+
+const NAME = "([A-Z_/]*|<[^>]*>)";
+const OFFSET = "[+-]?\\d{1,3}(?::[0-5]?\\d){0,2}";
+const RULE = `((?:M\\d\\d?\\.[1-5]\\.[0-6]|J?\\d{1,3})(?:/${OFFSET})?)`;
+const POSIX = new RegExp(
+  `^${NAME}(${OFFSET})(?:(?=[A-Z<])${NAME}(${OFFSET})?(?:,${RULE},${RULE})?)?$`,
+);
+
+/** The local time at which a POSIX rule takes effect in a year. */
+function transition(rule: string, year: number): number {
+  const [date = "", time = "2"] = rule.split("/");
+  const [number = 0, week = 0, weekday = 0] = date.match(/\d+/g)!.map(Number);
+  let days = daysOf(year, 1, number + 1);
+  if (date[0] === "J") days = number < 60 ? days - 1 : daysOf(year, 3, number - 59);
+  if (date[0] === "M") {
+    const earliest = daysOf(year, number, Math.min(week * 7, daysInMonth(year, number)) - 6);
+    days = earliest + modulo(weekday - weekdayOf(earliest), 7);
+  }
+  return days * DAY_SECONDS + parseOffset(time);
+}
+
+/** PostgreSQL 15, appendix B.5. */
+function posixZone(name: string): TimeZone | undefined {
+  const match = POSIX.exec(name);
+  if (match === null) return undefined;
+  const [, standardName, west, summerName, summerWest, start = "M3.2.0", end = "M11.1.0"] = match;
+  const standard = 0 - parseOffset(west!);
+  if (Math.abs(standard) >= 7 * DAY_SECONDS) return undefined;
+  const summer = summerWest === undefined ? standard + 3600 : 0 - parseOffset(summerWest);
+  const isSummer = (instant: number) => {
+    if (summerName === undefined) return false;
+    const { year } = civilOf(Math.floor((instant + standard) / DAY_SECONDS));
+    const from = transition(start, year) - standard;
+    const to = transition(end, year) - summer;
+    return from < to ? instant >= from && instant < to : instant >= from || instant < to;
+  };
+  return {
+    name,
+    offsetAt: (instant) => isSummer(instant) ? summer : standard,
+    abbreviationAt: (instant) =>
+      (isSummer(instant) ? summerName : standardName)!.replace(/[<>]/g, ""),
+  };
+}
+
+/** Finds a zone by its full name or POSIX specification. */
+export const findZone: (name: string) => TimeZone | undefined = memoize((name: string) => {
+  const upper = name.toUpperCase();
+  if (upper === "UTC" || upper === "GMT") return fixedZone(0, upper);
+  return name.length > 255 ? undefined : platformZone(name) ?? posixZone(upper);
+});
+
+/** Finds a zone as input does, where an abbreviation comes first. */
+export function findInputZone(name: string): TimeZone | undefined {
+  const offset = ABBREVIATIONS.get(name.toUpperCase());
+  return offset === undefined ? findZone(name) : fixedZone(offset, name.toUpperCase());
+}
+
+export function requireZone(name: string): TimeZone {
+  return findInputZone(name) ?? raise(invalidParameter(`time zone "${name}" not recognized`));
+}
+
+export function sessionZone(context: CallContext): TimeZone {
+  return findZone(context.setting("timezone"))!;
+}
+
+export function instantOf(timestamp: Timestamp): number {
+  return Number(exact.divideFloor(timestamp, SECOND));
+}
+
+export function toLocal(timestamp: Timestamp, zone: TimeZone): Timestamp {
+  return exact.add(timestamp, zone.offsetAt(instantOf(timestamp)) * SECOND);
+}
+
+/** A skipped local time takes the offset before the change, and a repeated one that after it. */
+export function offsetOfLocal(local: Timestamp, zone: TimeZone): number {
+  const seconds = instantOf(local);
+  const after = zone.offsetAt(seconds + DAY_SECONDS);
+  return zone.offsetAt(seconds - after) === after ? after : zone.offsetAt(seconds - DAY_SECONDS);
+}
+
+export function fromLocal(local: Timestamp, zone: TimeZone): Timestamp {
+  return exact.subtract(local, offsetOfLocal(local, zone) * SECOND);
+}
+
+/** The start of the transaction. */
+export function currentTimestamp(context: CallContext): number {
+  return context.transactionMicros + UNIX_EPOCH;
+}
