@@ -198,9 +198,9 @@ class FunctionCompiler {
       parameters: parameters.length,
       isVararg: node.isVararg,
     };
-    const text = `(${["E", ...cells].join(",")})=>function(${
-      formal.join(",")
-    }){let pc=0,v${own};${body}}`;
+    const code = `function(${formal.join(",")}){let pc=0,v${own};${body}}`;
+    // V8 compiles a function in parentheses at once; otherwise it parses it again for each level.
+    const text = `(function(${["E", ...cells].join(",")}){return ${id === 0 ? `(${code})` : code}})`;
     return { prototype, text };
   }
 
@@ -919,8 +919,5 @@ function numberCode(value: number): string {
 
 /** A byte string as a literal of JavaScript, which has no other way out of its quotes. */
 function quote(text: string): string {
-  return JSON.stringify(text).replace(
-    /[\u007f-\uffff]/g,
-    (char) => `\\u${char.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+  return JSON.stringify(text);
 }

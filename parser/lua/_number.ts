@@ -20,9 +20,10 @@ function parseDigits(text: string): number {
 export function parseNumber(text: string): number | undefined {
   const integer = parseDigits(text);
   if (integer >= 0) return integer;
-  // `trim()` takes the byte 0xa0 for a blank.
-  if (text.includes("\xa0")) return undefined;
-  const bare = text.trim();
+  // C stops reading at a zero byte; `trim()` would take the byte 0xa0 for a blank.
+  const visible = text.split("\0", 1)[0]!;
+  if (visible.includes("\xa0")) return undefined;
+  const bare = visible.trim();
   if (DECIMAL.test(bare)) return Number(bare);
   const hex = HEXADECIMAL.exec(bare);
   if (hex !== null) {

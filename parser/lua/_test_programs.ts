@@ -93,7 +93,8 @@ export class ProgramGenerator {
 
   #constant(): string {
     return this.#pick([
-      ...["0", "1", "2", "3", "10", "0.5", "1e3", "7.25", "100000", "0x1F", "3.0", "1e15"],
+      // Zero is computed: lua5.1 keeps the constants 0 and -0 of a function in one slot, so the first one wins.
+      ...["(#'')", "1", "2", "3", "10", "0.5", "1e3", "7.25", "100000", "0x1F", "3.0", "1e15"],
       ...[
         "'x'",
         "'10'",
@@ -313,6 +314,6 @@ function run(source)
     local ok, message = pcall(chunk)
     out[#out + 1] = ok and "end" or "error " .. text(message, 0)
   else out[#out + 1] = "syntax " .. problem end
-  return (table.concat(out, "|"):gsub("[\n\r]", "~"):gsub("0x%x+", "ADDRESS"))
+  return (table.concat(out, "|"):gsub("[\n\r]", "~"):gsub("%-nan", "nan"):gsub("0x%x+", "ADDRESS"))
 end
 `;

@@ -24,6 +24,7 @@ for (
     ["return string.find('key = value', '(%w+)%s*=%s*(%w+)')", [1, 11, "key", "value"]],
     ["return string.gsub('hello world', 'o', {o = '0'})", ["hell0 w0rld", 2]],
     ["return select(2, pcall(error, {code = 1})).code", [1]],
+    ["return '12\\0x' + 1", [13]],
     ["return '@ROOM@', '\\0'", ["@ROOM@", "\0"]],
     [
       "local t, n = {}, 0 for i = 3, 1, -1 do t[i] = i end for _ in pairs(t) do n = n + 1 end return n",
