@@ -10,7 +10,8 @@
  * Conventions: nil is `undefined`; a list of values is an array, one value is itself. Names in the code: `n…` local
  * variables (cells `{ v }` when functions inside use them), `t…` values that are needed after a call, `x…` others.
  */
-import type { BinaryOperator, Expression, FunctionNode, Statement, Variable } from "./_ast.ts";
+import type { Expression, FunctionNode, Statement, Variable } from "./_ast.ts";
+import { isConstant, OPERATIONS, truthOf } from "./_constants.ts";
 
 /** A compiled function: what is needed to go on with it, and to name its lines. */
 export interface Prototype {
@@ -54,18 +55,17 @@ const MAX_EXPRESSION = 4_000;
 /** Stack that a function takes beside its variables, in words. */
 const FRAME_WORDS = 24;
 
-const OPERATIONS: Partial<Record<BinaryOperator, string>> = {
-  "+": "add",
-  "-": "sub",
-  "*": "mul",
-  "/": "div",
-  "%": "mod",
-  "^": "pow",
-};
-
-/** Compiles a chunk. `reflective` functions know their variables and can get another environment. */
-export function compileLua(chunk: FunctionNode, name: string, reflective: boolean): CompiledChunk {
-  const compiler = new ChunkCompiler(name, reflective);
+/**
+ * Compiles a chunk. `reflective` functions know their variables and can get another environment;
+ * `traced` ones, which are reflective too, report each statement.
+ */
+export function compileLua(
+  chunk: FunctionNode,
+  name: string,
+  reflective: boolean,
+  traced = false,
+): CompiledChunk {
+  const compiler = new ChunkCompiler(name, reflective || traced, traced);
   compiler.add(chunk);
   return compiler.finish();
 }
@@ -76,7 +76,7 @@ class ChunkCompiler {
   readonly #queue: FunctionNode[] = [];
   readonly #globals = new Map<string, number>();
 
-  constructor(readonly name: string, readonly reflective: boolean) {}
+  constructor(readonly name: string, readonly reflective: boolean, readonly traced: boolean) {}
 
   /** Number of a function, which is compiled later. */
   add(node: FunctionNode): number {
@@ -138,6 +138,8 @@ class FunctionCompiler {
   #scratch = 0;
   #mostScratch = 0;
   readonly #loops: Loop[] = [];
+  /** Local variables in scope. */
+  readonly #visible: Variable[] = [];
 
   constructor(readonly chunk: ChunkCompiler, readonly node: FunctionNode, readonly id: number) {
     this.#lines = [node.line, node.line];
@@ -200,7 +202,9 @@ class FunctionCompiler {
     };
     const code = `function(${formal.join(",")}){let pc=0,v${own};${body}}`;
     // V8 compiles a function in parentheses at once; otherwise it parses it again for each level.
-    const text = `(function(${["E", ...cells].join(",")}){return ${id === 0 ? `(${code})` : code}})`;
+    const text = `(function(${["E", ...cells].join(",")}){return ${
+      id === 0 ? `(${code})` : code
+    }})`;
     return { prototype, text };
   }
 
@@ -232,6 +236,7 @@ class FunctionCompiler {
 
   #declare(variable: Variable, value: string): void {
     const name = nameOf(variable);
+    this.#visible.push(variable);
     if (!this.#variables.includes(name)) this.#variables.push(name);
     this.#emit(variable.captured ? `${name}={v:${value}};` : `${name}=${value};`);
   }
@@ -283,10 +288,24 @@ class FunctionCompiler {
   // Statements.
 
   #block(statements: readonly Statement[]): void {
+    const visible = this.#visible;
+    const outer = visible.length;
     for (const statement of statements) {
+      const before = visible.length;
       this.#temporaries = this.#peak = this.#scratch = 0;
+      if (this.chunk.traced) this.#trace(statement.line);
       this.#statement(statement);
+      if (statement.kind === "for" || statement.kind === "forin") visible.length = before;
     }
+    visible.length = outer;
+  }
+
+  /** Reports a statement to a debugger, which may pause before it. */
+  #trace(line: number): void {
+    const entries = [...this.node.upvalues, ...this.node.parameters, ...this.#visible]
+      .map((variable) => `[${quote(variable.name)},${access(variable)}]`);
+    const stop = this.#case(line);
+    this.#emit(`pc=${stop};$.trace(D,${line},[${entries.join(",")}]);case ${stop}:`);
   }
 
   #statement(statement: Statement): void {
@@ -574,8 +593,7 @@ class FunctionCompiler {
       case "or": {
         // Where a constant decides, only the other side is left.
         const { kind, left, right } = expression;
-        const isFalse = left.kind === "nil" || left.kind === "false";
-        return isConstant(left) && isFalse === (kind === "or") ? this.#describe(right) : "";
+        return truthOf(left) === (kind === "and") ? this.#describe(right) : "";
       }
       case "local":
         name = `${
@@ -894,11 +912,6 @@ function access(variable: Variable): string {
 /** Whether code gives the same value later on, whatever runs in between. */
 function isStable(code: string): boolean {
   return /^(?:[nth]\d+|-?[\d.]+(?:e[+-]?\d+)?|undefined|true|false|"(?:[^"\\]|\\.)*")$/.test(code);
-}
-
-function isConstant({ kind }: Expression): boolean {
-  return kind === "string" || kind === "number" || kind === "nil" || kind === "true" ||
-    kind === "false";
 }
 
 function isMany({ kind }: Expression): boolean {

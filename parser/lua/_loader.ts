@@ -41,6 +41,17 @@ export interface Activation {
   name: string | undefined;
 }
 
+/** A statement that is about to run. */
+export interface LuaLine {
+  /** Its line. */
+  line: number;
+  /** The local variables and upvalues that it sees. */
+  variables: Map<string, unknown>;
+  /** Lines of the open calls, innermost first; at most 100. */
+  callers: number[];
+}
+
+type OnLine = (at: LuaLine) => boolean;
 type Factory = (environment: { t: LuaTable }, ...cells: { v: unknown }[]) => LuaFunction;
 
 /** Loads chunks, and remembers what their functions are made of. */
@@ -116,23 +127,38 @@ export class Loader {
    *
    * @throws {LuaSyntaxFault}
    */
-  load(source: string, name: string): LuaFunction {
+  load(source: string, name: string, onLine?: OnLine): LuaFunction {
     const environment = { t: this.environment.t };
     if (this.hasSystem && source.startsWith(DUMP_MARK)) return this.#undump(source, environment);
     // From the first program on that looks at functions, all of them can be looked at.
     this.#isReflective ||= (this.hasSystem ? REFLECTIVE : REFLECTIVE_IN_SANDBOX).test(source);
     const shown = chunkName(name);
-    const chunk = compileLua(parseLua(source, shown), shown, this.#isReflective);
-    const [main] = this.#instantiate(chunk, name, source);
+    const chunk = compileLua(
+      parseLua(source, shown),
+      shown,
+      this.#isReflective,
+      onLine !== undefined,
+    );
+    const [main] = this.#instantiate(chunk, name, source, onLine);
     const value = main!(environment);
     const prototype = chunk.prototypes[0]!;
     this.#remember(value, { prototype, environment, cells: [], name, source });
     return value;
   }
 
-  #instantiate(chunk: CompiledChunk, name: string, source: string): Factory[] {
+  #instantiate(chunk: CompiledChunk, name: string, source: string, onLine?: OnLine): Factory[] {
     const runtime = {
       ...this.#runtime,
+      trace: ({ outer }: Activation, line: number, entries: [string, unknown][]): void => {
+        const { machine } = this.operators;
+        const callers: number[] = [];
+        for (; outer !== undefined && callers.length < 100; outer = outer.outer) {
+          callers.push(outer.line);
+        }
+        if (machine.canPause && onLine!({ line, variables: new Map(entries), callers })) {
+          machine.pause();
+        }
+      },
       closure: (
         prototype: Prototype,
         factory: Factory,

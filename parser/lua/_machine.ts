@@ -95,7 +95,7 @@ export class Machine {
   /** Whether a pause became due where the program could not stop. */
   #isPauseDue = false;
   /** Library functions that call back and cannot stop, in this coroutine and in all. */
-  #nested = 0;
+  nested = 0;
   #pinned = 0;
 
   /** @param limits Limits. */
@@ -147,8 +147,9 @@ export class Machine {
     throw signal;
   }
 
-  /** Starts counting for a run that has made that many steps. */
-  reset(steps: number): void {
+  /** Starts counting from where a run has paused, or from zero. */
+  reset(steps: number, nested: number): void {
+    this.nested = nested;
     this.steps = steps;
     this.#work = 0;
     this.counters.fuel = SLICE_STEPS;
@@ -159,7 +160,16 @@ export class Machine {
   tick(): void {
     this.counters.fuel = SLICE_STEPS;
     this.#check(SLICE_STEPS);
-    if (!this.#isPauseDue || this.#pinned > 0) return;
+    if (this.#isPauseDue && this.canPause) this.pause();
+  }
+
+  /** Whether no function of the library is waiting for the code that runs. */
+  get canPause(): boolean {
+    return this.#pinned === 0;
+  }
+
+  /** Stops compiled code until its run is continued. */
+  pause(): never {
     this.#isPauseDue = false;
     this.signal.reason = "pause";
     throw this.signal;
@@ -259,8 +269,8 @@ export class Machine {
   call(callee: (...args: unknown[]) => unknown, ...args: unknown[]): unknown {
     const { counters, signal } = this;
     const { room } = counters;
-    if (this.#nested >= MAX_NESTED || room < NATIVE_WORDS) throw new Raised("stack overflow", 0, 1);
-    this.#nested++;
+    if (this.nested >= MAX_NESTED || room < NATIVE_WORDS) throw new Raised("stack overflow", 0, 1);
+    this.nested++;
     this.#pinned++;
     counters.room -= NATIVE_WORDS;
     try {
@@ -272,7 +282,7 @@ export class Machine {
       counters.room = room - NATIVE_WORDS;
       return this.go(frames, undefined, undefined);
     } finally {
-      this.#nested--;
+      this.nested--;
       this.#pinned--;
       counters.room = room;
       this.#pauseSoon();
@@ -287,17 +297,17 @@ export class Machine {
   ): unknown {
     const { counters, signal } = this;
     const { room } = counters;
-    const nested = this.#nested;
+    const nested = this.nested;
     counters.room -= NATIVE_WORDS;
     // Lua 5.1 cannot yield across a protected call.
-    this.#nested++;
+    this.nested++;
     const fail = (error: unknown): unknown => {
-      this.#nested = nested;
+      this.nested = nested;
       if (error instanceof Abort) throw error;
       return failed(error instanceof Raised ? error : this.#translated(error));
     };
     const resume = (value: unknown): unknown => {
-      this.#nested = nested;
+      this.nested = nested;
       return done(value);
     };
     let value: unknown;
@@ -317,7 +327,7 @@ export class Machine {
 
   /** Yields the running coroutine. */
   yield(values: unknown[]): never {
-    if (this.coroutine === undefined || this.#nested > 0) {
+    if (this.coroutine === undefined || this.nested > 0) {
       throw new Raised("attempt to yield across metamethod/C-call boundary");
     }
     this.signal.reason = "yield";
@@ -348,13 +358,13 @@ export class Machine {
     const { signal, counters } = this;
     const { room } = counters;
     const outer = this.coroutine;
-    const nested = this.#nested;
+    const nested = this.nested;
     if (room < NATIVE_WORDS) throw new Raised("C stack overflow", 0, 1);
     counters.room -= NATIVE_WORDS;
     if (outer !== undefined) outer.status = "normal";
     coroutine.status = "running";
     this.coroutine = coroutine;
-    this.#nested = 0;
+    this.nested = 0;
     let next: Coroutine["status"] = "dead";
     try {
       value = this.go(coroutine.frames, start, value);
@@ -376,7 +386,7 @@ export class Machine {
       coroutine.status = next;
       if (outer !== undefined) outer.status = "running";
       this.coroutine = outer;
-      this.#nested = nested;
+      this.nested = nested;
       counters.room = room;
     }
     return value instanceof Raised ? failed(value) : done(listOf(value));

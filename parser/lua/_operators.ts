@@ -50,7 +50,8 @@ function isText(value: unknown): boolean {
   return typeof value === "string" || typeof value === "number";
 }
 
-function calculate(operation: string, a: number, b: number): number {
+/** Applies an arithmetic operation by its name. */
+export function calculate(operation: string, a: number, b: number): number {
   switch (operation) {
     case "add":
       return a + b;

@@ -1,3 +1,4 @@
+import { checkOptions } from "../_options.ts";
 import { Abort, Coroutine, type Frame, listOf, Machine } from "./_machine.ts";
 import { Raised } from "./_errors.ts";
 import { LuaError, LuaLimitError } from "./errors.ts";
@@ -10,7 +11,7 @@ import { stringLibrary } from "./_lib_string.ts";
 import { debugLibrary, ioLibrary, osLibrary, packageLibrary } from "./_lib_system.ts";
 import { tableLibrary } from "./_lib_table.ts";
 import { LuaSyntaxFault } from "./_lexer.ts";
-import { Loader } from "./_loader.ts";
+import { Loader, type LuaLine } from "./_loader.ts";
 import { type LuaFunction, Operators } from "./_operators.ts";
 import { LuaTable } from "./table.ts";
 
@@ -85,6 +86,12 @@ export class Lua {
    * those that Redis adds: `bit`, `cjson`, `cmsgpack` and `struct`.
    */
   constructor(options: LuaOptions = {}) {
+    checkOptions(options, { limits: "any", print: "any", system: "boolean", memoryUsage: "any" });
+    checkOptions(options.limits ?? {}, {
+      maxSteps: "number",
+      maxDepth: "number",
+      maxBytes: "number",
+    });
     if (options.limits?.maxBytes !== undefined && options.memoryUsage === undefined) {
       throw new TypeError("Cannot limit the memory of Lua: limits.maxBytes needs memoryUsage");
     }
@@ -136,13 +143,17 @@ export class Lua {
     return table;
   }
 
-  #onSlice(run: Run): boolean {
+  #checkSignal(run: Run): void {
     const { signal } = run.options;
     if (signal?.aborted) {
       throw new Abort(
         new LuaLimitError("aborted", "the program was aborted", { cause: signal.reason }),
       );
     }
+  }
+
+  #onSlice(run: Run): boolean {
+    this.#checkSignal(run);
     const { steps, limits: { maxBytes } } = this.#machine;
     if (maxBytes < Infinity && steps >= run.memoryCheckAt) {
       run.memoryCheckAt = steps + MEMORY_STEPS;
@@ -177,11 +188,12 @@ export class Lua {
   /**
    * Like {@linkcode Lua.load}, for a program that is a Lua string already.
    *
+   * @param onLine For debuggers: called before each statement at which the program can pause; `true` pauses it.
    * @throws {LuaError} With the code `syntax`.
    */
-  loadBytes(bytes: string, name?: string): LuaFunction {
+  loadBytes(bytes: string, name?: string, onLine?: (at: LuaLine) => boolean): LuaFunction {
     try {
-      return this.#loader.load(bytes, name ?? bytes);
+      return this.#loader.load(bytes, name ?? bytes, onLine);
     } catch (error) {
       if (!(error instanceof LuaSyntaxFault)) throw error;
       throw new LuaError("syntax", decodeLua(error.message), error.message, [], error.incomplete);
@@ -224,15 +236,17 @@ export class Lua {
     const outer = this.#run;
     const activation = this.#loader.top;
     // A run that a host function starts counts towards the run that called it.
-    if (outer === undefined) machine.reset(run.steps);
+    if (outer === undefined) machine.reset(run.steps, run.nested);
     this.#run = run;
     try {
+      this.#checkSignal(run);
       return listOf(machine.go(run.frames, start, undefined));
     } catch (error) {
       if (error === machine.signal) return undefined;
       throw hostError(error, this.#operators);
     } finally {
       run.steps = machine.steps;
+      run.nested = machine.nested;
       this.#run = outer;
       this.#loader.top = activation;
     }
@@ -257,7 +271,9 @@ type Go = (run: Run, start: (() => unknown) | undefined) => unknown[] | undefine
 class Run implements LuaRun {
   results: unknown[] = [];
   readonly frames: Frame[] = [];
+  /** The counters of the machine when it paused. */
   steps = 0;
+  nested = 0;
   /** The count of steps at which the memory is checked next, and the least that was in use so far. */
   memoryCheckAt = 0;
   leastBytes = Infinity;
