@@ -1,3 +1,4 @@
+import { checkNames } from "./_option_names.ts";
 import type { CacheOptions, CacheStats, EvictionReason, Loader } from "./cache.ts";
 import type { LoadOptions, SetOptions } from "./cache.ts";
 import type { EvictionPolicy } from "./eviction_policy.ts";
@@ -440,14 +441,4 @@ function sweepEvery(
 
 function checkTime(name: string, value: number): void {
   if (!(value >= 0)) throw new RangeError(`${name} must be a number of at least 0: ${value}`);
-}
-
-/** Refuses the names of other libraries' options, which would be without effect. */
-function checkNames(options: object, known: readonly string[]): void {
-  if (typeof options !== "object") throw new TypeError(`Options must be an object: ${options}`);
-  for (const name in options) {
-    if (!known.includes(name)) {
-      throw new TypeError(`Unknown option "${name}": there are ${known.join(", ")}`);
-    }
-  }
 }

@@ -1,3 +1,4 @@
+import { checkNames } from "./_option_names.ts";
 import { LruCache } from "./lru.ts";
 import { PeerError } from "./peer_error.ts";
 import { Singleflight } from "./singleflight.ts";
@@ -157,6 +158,7 @@ export class Group {
    * @throws {RangeError} If the name is empty or `maxBytes` is not positive.
    */
   constructor(options: GroupOptions) {
+    checkNames(options, ["name", "maxBytes", "load", "hotQps", "hotTtlMs"]);
     if (options.name === "") throw new RangeError("A group's name must not be empty");
     this.name = options.name;
     this.#options = { hotQps: DEFAULT_HOT_QPS, hotTtlMs: DEFAULT_HOT_TTL_MS, ...options };

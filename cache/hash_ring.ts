@@ -1,3 +1,4 @@
+import { checkNames } from "./_option_names.ts";
 import { crc32 } from "node:zlib";
 
 /** How a {@linkcode HashRing} places its nodes. */
@@ -55,6 +56,7 @@ export class HashRing {
    * @throws {RangeError} If `replicas` is out of its range.
    */
   constructor(nodes: Iterable<string> = [], options: HashRingOptions = {}) {
+    checkNames(options, ["replicas", "hash"]);
     const { replicas = DEFAULT_REPLICAS } = options;
     if (!Number.isInteger(replicas) || replicas < 1 || replicas > MAX_REPLICAS) {
       throw new RangeError(`replicas must be an integer from 1 to ${MAX_REPLICAS}: ${replicas}`);

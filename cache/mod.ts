@@ -9,6 +9,17 @@
  * - {@linkcode TieredCache} puts a cache in front of a shared store.
  * - {@linkcode Singleflight} makes concurrent callers share one call.
  *
+ * The Redis server and client are modules of their own. Left out: saving a cache to disk, and finding peers.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { LruCache } from "@groundwork/std/cache";
+ *
+ * const lengths = new LruCache<string, number>({ maxEntries: 1_000, ttlMs: 60_000 });
+ * assertEquals(await lengths.getOrLoad("four", (key) => key.length), 4);
+ * ```
+ *
  * @module
  */
 export * from "./cache.ts";

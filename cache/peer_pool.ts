@@ -1,3 +1,4 @@
+import { checkNames } from "./_option_names.ts";
 import { timingSafeEqual } from "@std/crypto";
 import { createHash } from "node:crypto";
 import type { Group, Peer, PeerDirectory, PeerValue } from "./group.ts";
@@ -193,6 +194,17 @@ export class PeerPool implements PeerDirectory {
    * @throws {TypeError} If a base URL is none, or the secret is empty.
    */
   constructor(options: PeerPoolOptions) {
+    checkNames(options, [
+      "self",
+      "peers",
+      "secret",
+      "timeoutMs",
+      "maxValueBytes",
+      "retryMs",
+      "fetch",
+      "replicas",
+      "hash",
+    ]);
     if ("secret" in options && (typeof options.secret !== "string" || options.secret === "")) {
       throw new TypeError(
         `Cannot make a pool: its secret is ${

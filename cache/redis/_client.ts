@@ -1,6 +1,7 @@
 /** A connection as the commands see it: replies, modes, transaction, subscriptions. */
 import type { Db } from "./_db.ts";
 import type { Command } from "./_command.ts";
+import type { Debugger } from "./_debugger.ts";
 import type { Engine } from "./_engine.ts";
 import { formatDouble } from "./_numbers.ts";
 import { RequestParser } from "./resp.ts";
@@ -97,6 +98,10 @@ export class Client {
   outBefore = "";
   /** CLIENT REPLY. */
   replyMode: "on" | "off" | "skip" | "skip-next" = "on";
+  /** SCRIPT DEBUG. */
+  debugMode: "no" | "yes" | "sync" = "no";
+  /** The session that takes its requests, once a script is being debugged. */
+  debugger: Debugger | undefined;
   /** CLIENT NO-EVICT. */
   noEvict = false;
   /** CLIENT NO-TOUCH. */

@@ -4,6 +4,8 @@ import { integer } from "./_args.ts";
 import type { Client } from "./_client.ts";
 import type { CommandRow } from "./_command.ts";
 import { help } from "./_cmd_keys.ts";
+import { Debugger } from "./_debugger.ts";
+import { forkClient } from "./_fork.ts";
 import { killScript } from "./_scripting.ts";
 import { CommandError, SYNTAX_ERROR } from "./_values.ts";
 
@@ -21,6 +23,10 @@ export function splitKeys(args: readonly string[], noNumber: CommandError): [Lua
 const NO_NUMBER = new CommandError("ERR value is not an integer or out of range");
 
 function run(client: Client, args: string[], byHash: boolean, readOnly: boolean): void {
+  if (client.debugMode !== "no" && client.debugger === undefined) {
+    if (byHash) throw new CommandError("ERR Please use EVAL instead of EVALSHA for debugging");
+    return runDebugged(client, args, readOnly);
+  }
   const { scripts } = client.engine;
   const [keys, rest] = splitKeys(args, NO_NUMBER);
   const script = byHash ? scripts.get(args[1]!) : scripts.add(args[1]!, false);
@@ -28,7 +34,10 @@ function run(client: Client, args: string[], byHash: boolean, readOnly: boolean)
   const { scripting } = scripts;
   scripting.lua.globals.set("KEYS", keys);
   scripting.lua.globals.set("ARGV", rest);
-  const { main, flags, hash } = script;
+  const { flags, hash, source } = script;
+  const main = client.debugger === undefined
+    ? script.main
+    : scripts.load(source, client.debugger.onLine);
   scripting.run({
     client,
     main,
@@ -39,6 +48,25 @@ function run(client: Client, args: string[], byHash: boolean, readOnly: boolean)
     command: args,
     kind: "script",
   });
+}
+
+/** Starts a debugging session; it ends with the script, or with the reason why that cannot run. */
+function runDebugged(client: Client, args: string[], readOnly: boolean): void {
+  if (client.inExec) throw new CommandError("ERR scripts cannot be debugged in a transaction");
+  client.engine.flushOutput();
+  const runner = client.debugMode === "yes" ? forkClient(client) : client;
+  const { engine } = runner;
+  client.debugger = runner.debugger = new Debugger(client, engine.scripts.scripting.lua, args[1]!);
+  try {
+    if (runner === client) return run(client, args, false, readOnly);
+    engine.execute(runner, args);
+  } finally {
+    if (engine.script === undefined) {
+      client.debugger.end();
+      runner.closing = true;
+    }
+  }
+  engine.finish();
 }
 
 /** The keys of EVAL and FCALL. */
@@ -60,14 +88,10 @@ function flush(client: Client, args: string[]): void {
 
 function debug(client: Client, args: string[]): void {
   const mode = args[2]!.toLowerCase();
-  if (!["no", "yes", "sync"].includes(mode)) {
+  if (mode !== "no" && mode !== "yes" && mode !== "sync") {
     throw new CommandError("ERR Use SCRIPT DEBUG YES/SYNC/NO");
   }
-  if (mode !== "no") {
-    throw new CommandError(
-      "ERR there is no debugger for scripts here: run them with parser/cli.ts lua",
-    );
-  }
+  client.debugMode = mode;
   client.ok();
 }
 
@@ -140,7 +164,7 @@ export const SCRIPT_SUBCOMMANDS: readonly CommandRow[] = [
     killScript(c.engine, "script");
     c.ok();
   }, "Ends the script that runs"],
-  ["debug", 3, "s", 0, 0, 0, debug, "Refused: there is no debugger"],
+  ["debug", 3, "s", 0, 0, 0, debug, "Runs the next EVAL in the debugger"],
   [
     "help",
     2,
@@ -155,6 +179,8 @@ export const SCRIPT_SUBCOMMANDS: readonly CommandRow[] = [
       "    Tells which scripts are kept.",
       "FLUSH [ASYNC|SYNC]",
       "    Forgets all scripts.",
+      "DEBUG YES|SYNC|NO",
+      "    Debugs the next EVAL, on a copy of the data or on the data itself.",
       "KILL",
       "    Ends the script that runs, if it has not written.",
     ]),

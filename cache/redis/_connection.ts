@@ -155,6 +155,10 @@ export class Connection implements Transport {
         const args = this.#held ?? parser.next();
         this.#held = null;
         if (args === null) return;
+        if (client.debugger !== undefined) {
+          client.debugger.take(args);
+          continue;
+        }
         if (engine.mustWait(client)) {
           this.#held = args;
           return;

@@ -78,6 +78,8 @@ interface Suspension {
   since: number;
   /** Goes on for a while; true when the command has ended. */
   step: () => boolean;
+  /** Waits between two steps. */
+  wait: () => Promise<void>;
   /** What follows its end, from the inside out. */
   rest: (() => void)[];
   /** State of the engine in the middle of the command. */
@@ -112,8 +114,6 @@ export class Engine {
   readonly started: number = Date.now();
   /** Random identity of this run. */
   readonly runId: string;
-  /** Commands by name. */
-  readonly commands: CommandTable = new CommandTable();
   /** Databases. */
   readonly dbs: Db[] = [];
   /** Connections by number. */
@@ -209,8 +209,11 @@ export class Engine {
   /** When warnings about states that last were logged. */
   readonly #loggedAt: Map<string, number> = new Map<string, number>();
 
-  /** @param config Parameters. */
-  constructor(readonly config: Config) {
+  /**
+   * @param config Parameters.
+   * @param commands Commands by name.
+   */
+  constructor(readonly config: Config, readonly commands: CommandTable = new CommandTable()) {
     const id = crypto.getRandomValues(new Uint8Array(20));
     this.runId = Array.from(id, (byte) => byte.toString(16).padStart(2, "0")).join("");
     const count = config.number("databases");
@@ -659,8 +662,15 @@ export class Engine {
    * Called by a running command that wants to give way to the event loop: `step` goes on with it, and returns
    * true when it has ended.
    */
-  suspend(client: Client, step: () => boolean): void {
-    this.#leaving = { client, since: performance.now(), step, rest: [], state: this.#state() };
+  suspend(client: Client, step: () => boolean, wait: () => Promise<void> = turn): void {
+    this.#leaving = {
+      client,
+      since: performance.now(),
+      step,
+      wait,
+      rest: [],
+      state: this.#state(),
+    };
   }
 
   /** Called by a command that runs others, such as EXEC: what it does after a suspended one. */
@@ -708,7 +718,7 @@ export class Engine {
       now: Date.now(),
     });
     if (this.#waiting.length > 0 && this.isBusy) this.#resumeWaiting();
-    turn().then(() => this.#goOn(suspension));
+    suspension.wait().then(() => this.#goOn(suspension));
   }
 
   #goOn(suspension: Suspension): void {

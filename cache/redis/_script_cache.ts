@@ -1,5 +1,5 @@
 /** Scripts by their hash. */
-import { LuaError, type LuaFunction, LuaTable } from "../../parser/lua/mod.ts";
+import { LuaError, type LuaFunction, type LuaLine, LuaTable } from "../../parser/lua/mod.ts";
 import type { Engine } from "./_engine.ts";
 import { readShebang, type ScriptFlags } from "./_script_flags.ts";
 import { Scripting, sha1 } from "./_scripting.ts";
@@ -80,18 +80,21 @@ export class ScriptCache {
 
   #compile(source: string, hash: string): Script {
     const flags = readShebang(source);
-    const text = source.startsWith("#!") ? source.replace(/^[^\n]*/, "") : source;
-    let main: LuaFunction;
-    try {
-      main = this.scripting.lua.loadBytes(text, "@user_script");
-    } catch (error) {
-      if (!(error instanceof LuaError)) throw error;
-      throw new CommandError(`ERR Error compiling script (new function): ${String(error.value)}`);
-    }
+    const main = this.load(source);
     const script = { main, flags, source, hash, usedAt: ++this.#uses };
     this.#scripts.set(hash, script);
     this.#evictable.add(script);
     return script;
+  }
+
+  /** The function of a script, which is not kept. @throws the reply for one that is not Lua. */
+  load(source: string, onLine?: (at: LuaLine) => boolean): LuaFunction {
+    try {
+      return this.scripting.lua.loadBytes(source.replace(/^#![^\n]*/, ""), "@user_script", onLine);
+    } catch (error) {
+      if (!(error instanceof LuaError)) throw error;
+      throw new CommandError(`ERR Error compiling script (new function): ${String(error.value)}`);
+    }
   }
 
   #evict(): void {

@@ -137,8 +137,10 @@ export class Scripting {
 
   #functions(): Record<string, unknown> {
     const { engine } = this;
+    const session = () => engine.script?.client.debugger;
     const call = (args: unknown[], isProtected: boolean): unknown => {
       const reply = this.#call(args);
+      session()?.logCommand(args, reply);
       const error = reply instanceof LuaTable ? reply.get("err") : undefined;
       if (!isProtected && error !== undefined) raiseLuaError(reply);
       return reply;
@@ -204,8 +206,11 @@ export class Scripting {
         }
         return true;
       },
-      breakpoint: () => false,
-      debug: () => [],
+      breakpoint: () => session()?.stopSoon() ?? false,
+      debug: (...args: unknown[]) => {
+        session()?.logValues(args);
+        return [];
+      },
       LOG_DEBUG: 0,
       LOG_VERBOSE: 1,
       LOG_NOTICE: 2,
@@ -334,7 +339,9 @@ export class Scripting {
     const run = this.lua.start(call.main, call.args, { signal: abort.signal, maxOverrunMs });
     // Files that are loaded wait for nobody.
     const budget = engine.loading || client.transport === null ? Infinity : SLICE_MS;
-    if (!this.#step(run, budget)) engine.suspend(client, () => this.#step(run, SLICE_MS));
+    if (!this.#step(run, budget)) {
+      engine.suspend(client, () => this.#step(run, SLICE_MS), client.debugger?.wait);
+    }
   }
 
   /** Goes on with the script; true when it has ended and the reply is written. */
@@ -342,11 +349,13 @@ export class Scripting {
     const running = this.engine.script!;
     const { client } = running;
     try {
+      if (client.debugger?.serve() === false && !running.abort.signal.aborted) return false;
+      if (client.debugger?.isAborted) running.abort.abort();
       if (!run.step(budgetMs)) return false;
-      this.#end();
+      this.#end(client);
       replyWith(client, run.results[0], this.#client.resp);
     } catch (error) {
-      this.#end();
+      this.#end(client);
       const isCounted = error instanceof LuaError && error.value instanceof LuaTable &&
         error.value.get("ignore_error_stats_update") === true;
       client.error(this.#errorReply(running, error), isCounted);
@@ -354,14 +363,18 @@ export class Scripting {
     return true;
   }
 
-  #end(): void {
+  #end(client: Client): void {
+    client.debugger?.end();
+    client.closing ||= client.debugger !== undefined;
     this.engine.script = undefined;
     this.engine.effectsTo = TO_FILES | TO_FOLLOWERS;
   }
 
   #errorReply(running: RunningScript, error: unknown): string {
     if (error instanceof LuaLimitError) {
-      const why = error.code === "aborted"
+      const why = running.client.debugger?.isAborted
+        ? "script aborted for user request"
+        : error.code === "aborted"
         ? `Script killed by user with ${running.kind.toUpperCase()} KILL...`
         : error.message;
       return `ERR ${why} script: ${running.name}.`;

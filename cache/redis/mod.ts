@@ -4,6 +4,19 @@
  * - {@linkcode RedisServer} runs in this process: `await using redis = await RedisServer.start({ port: 0 })`.
  * - {@linkcode RequestParser}, {@linkcode ReplyParser} and {@linkcode encodeRequest} are the protocol.
  *
+ * Left out: ACL rules, TLS, cluster mode, modules, and being a replica.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { RedisServer } from "@groundwork/std/cache/redis";
+ * import { RedisClient } from "@groundwork/std/cache/redis_client";
+ *
+ * await using server = await RedisServer.start({ port: 0 });
+ * await using redis = await RedisClient.connect({ port: server.port });
+ * assertEquals(await redis.command("EVAL", "return 6 * 7", 0), 42);
+ * ```
+ *
  * @module
  */
 export { formatLogEntry, type RedisLogEntry } from "./_log.ts";

@@ -1,4 +1,5 @@
 /** The Redis-compatible server: sockets, timers and files around the engine. */
+import { checkNames } from "../_option_names.ts";
 import { basename, dirname } from "@std/path";
 import { absolutePath } from "../../parser/platform.ts";
 import { Background } from "./_background.ts";
@@ -84,6 +85,19 @@ function secret(name: string, value: string | undefined): string {
 
 /** The parameters that options and a redis.conf give. @throws {Error} for one that is refused. */
 function configure(options: RedisServerOptions): Config {
+  checkNames(options, [
+    "port",
+    "hostname",
+    "dir",
+    "aof",
+    "appendfsync",
+    "password",
+    "config",
+    "parameters",
+    "configFile",
+    "onLoading",
+    "log",
+  ]);
   const config = new Config();
   if (options.config !== undefined) config.load(options.config);
   if (options.port !== undefined) config.give("port", String(options.port));
@@ -363,6 +377,7 @@ export class RedisServer implements AsyncDisposable {
    * it all the same.
    */
   close(options: RedisCloseOptions = {}): Promise<void> {
+    checkNames(options, ["save", "force"]);
     if (this.#ended) return this.#finished.promise;
     // This also reaches an earlier call that waits for a script.
     this.#mayCutScript ||= options.force === true || options.save === false;

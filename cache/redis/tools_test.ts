@@ -64,3 +64,36 @@ Deno.test("`COMMAND INFO` and `INFO` have what clients and exporters read", asyn
     assertMatch(info, new RegExp(`^${field}:[0-9.]+\r$`, "m"));
   }
 });
+
+const DEBUGGED = `local a = {1, 'two', {x = true}}
+redis.call('rpush', KEYS[1], #a)
+redis.debug('here', a)
+local b = redis.call('lrange', KEYS[1], 0, -1)
+redis.breakpoint()
+b = redis.call('mget', 'no')
+return redis.call('llen', KEYS[1])`;
+const SESSION =
+  "p,s,p,p KEYS,p z,b,b 4 99 x,b,c,t,b -4 -4 0,l 2 1,s,e 1+1,e x x,r llen k,m 5,z,c,w,s,s,";
+
+for (const [mode, length] of [["--ldb", "1\n"], ["--ldb-sync-mode", "2\n"]] as const) {
+  withRedis(`\`redis-cli ${mode}\` debugs a script as it does with Redis`, async () => {
+    await using own = await RedisServer.start({ port: 0 });
+    await using real = await startReal({});
+    const file = await Deno.makeTempFile();
+    const debug = async (server: { port: number }, source: string, commands: string) => {
+      await Deno.writeTextFile(file, source);
+      return await cli(server, [mode, "--eval", file, "k"], commands.replaceAll(",", "\n"));
+    };
+    try {
+      for (const server of [own, real]) await cli(server, ["rpush", "k", "before"]);
+      assertEquals(await debug(own, DEBUGGED, SESSION), await debug(real, DEBUGGED, SESSION));
+      assertEquals(await debug(own, "return +", ""), await debug(real, "return +", ""));
+      assertStringIncludes(await debug(own, DEBUGGED, "s,a,"), "script aborted for user request");
+      // A client that leaves does not keep the server waiting.
+      await debug(own, "return 1", "");
+      assertEquals(await cli(own, ["llen", "k"]), length);
+    } finally {
+      await Deno.remove(file);
+    }
+  });
+}

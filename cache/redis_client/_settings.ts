@@ -1,4 +1,5 @@
 /** Options as the client uses them: read from URLs, checked, with defaults. */
+import { checkNames } from "../_option_names.ts";
 import { RedisUsageError } from "./errors.ts";
 import type {
   RedisClientOptions,
@@ -77,8 +78,41 @@ export function parseRedisUrl(text: string | URL): RedisClientOptions {
   return options;
 }
 
-/** Fills in the defaults, and checks the limits. */
-export function resolveOptions(options: RedisClientOptions): Settings {
+const OPTION_NAMES = [
+  "hostname",
+  "port",
+  "path",
+  "username",
+  "password",
+  "db",
+  "clientName",
+  "protocol",
+  "tls",
+  "connectTimeoutMs",
+  "commandTimeoutMs",
+  "keepAliveMs",
+  "maxOfflineCommands",
+  "maxPendingCommands",
+  "maxReadRetries",
+  "reconnect",
+  "maxDedicatedConnections",
+  "maxReplyBytes",
+  "maxReplyElements",
+  "maxReplyDepth",
+  "onState",
+  "signal",
+];
+
+/** Fills in the defaults, and checks the limits. `others` are further options that the caller reads. */
+export function resolveOptions(
+  options: RedisClientOptions,
+  others: readonly string[] = [],
+): Settings {
+  checkNames(options, [...OPTION_NAMES, ...others]);
+  if (typeof options.tls === "object") checkNames(options.tls, ["caCerts", "cert", "key"]);
+  if (typeof options.reconnect === "object") {
+    checkNames(options.reconnect, ["baseMs", "maxMs", "maxAttempts"]);
+  }
   const number = (name: keyof RedisClientOptions, fallback: number, least: number): number => {
     const value = options[name] ?? fallback;
     if (typeof value !== "number" || !(value >= least)) {

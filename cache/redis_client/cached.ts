@@ -1,3 +1,4 @@
+import { checkNames } from "../_option_names.ts";
 import { checkCommand, execute } from "./_core.ts";
 import type { Decode, Pending } from "./_command.ts";
 import { isCacheable, isReadOnly } from "./_command_table.ts";
@@ -81,6 +82,7 @@ class CachingExecutor implements RedisExecutor {
   readonly #send = (command: Pending): void => this.#link.execute(command);
 
   constructor(settings: Settings, options: RedisCacheOptions, blocking: RedisExecutor) {
+    checkNames(options, ["maxEntries", "maxReplySize"]);
     this.#maxEntries = options.maxEntries ?? 10_000;
     this.#maxReplySize = options.maxReplySize ?? 65_536;
     this.#blocking = blocking;

@@ -1,3 +1,4 @@
+import { checkNames } from "../_option_names.ts";
 import { ClientCore } from "./_core.ts";
 import { backoffMs, pause } from "./_link.ts";
 import { createCachedReads, type RedisCachedReads, type RedisCacheOptions } from "./cached.ts";
@@ -162,6 +163,7 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
    * @param options With a signal, an abort ends the wait for a connection.
    */
   async session(options: { signal?: AbortSignal } = {}): Promise<RedisSession> {
+    checkNames(options, ["signal"]);
     const { pool } = this.#core;
     return createSession(await pool.acquire(options.signal), (done) => pool.release(done));
   }
@@ -196,6 +198,7 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
     body: (session: RedisSession) => Promise<{ exec(): Promise<R | null> } | undefined>,
     options: RedisTransactionOptions = {},
   ): Promise<R | undefined> {
+    checkNames(options, ["maxAttempts", "signal"]);
     const { maxAttempts = 16, signal = NEVER_ABORTED } = options;
     for (let attempt = 1; attempt <= maxAttempts; attempt++) {
       signal.throwIfAborted();
@@ -273,6 +276,7 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
     names: RedisString | readonly RedisString[],
     options: RedisSubscribeOptions = {},
   ): Promise<RedisSubscription<S>> {
+    checkNames(options, ["bytes", "maxWaiting", "maxWaitingSize"]);
     const list = typeof names === "string" || names instanceof Uint8Array ? [names] : names;
     if (list.length === 0) throw new RedisUsageError("Cannot subscribe to no channel");
     if (this.#closed) throw new RedisUsageError("Cannot subscribe: the client is closed");

@@ -628,9 +628,35 @@ export class RedisCluster extends RedisCommands<string> implements AsyncDisposab
       hostname: hostname ?? "127.0.0.1",
       port: port ?? 6379,
     }));
-    const core = new ClusterCore(seeds, resolveOptions(client), options);
+    const settings = resolveOptions(client, [
+      "readFrom",
+      "splitMultiKey",
+      "maxRedirections",
+      "mapAddress",
+    ]);
+    const core = new ClusterCore(seeds, settings, options);
     await core.open(options.signal);
     return new RedisCluster(core);
+  }
+
+  /** The keys of all nodes that match a glob. */
+  override keys(pattern: RedisString): Promise<string[]> {
+    return super.keys(pattern);
+  }
+
+  /** The number of keys on all nodes. */
+  override dbsize(): Promise<number> {
+    return super.dbsize();
+  }
+
+  /** Removes all keys of all nodes. */
+  override flushdb(): Promise<void> {
+    return super.flushdb();
+  }
+
+  /** Removes all keys of all nodes. */
+  override flushall(): Promise<void> {
+    return super.flushall();
   }
 
   /** The slot of a key, 0 to 16,383. */

@@ -1,9 +1,21 @@
+import { checkNames } from "../_option_names.ts";
 import * as replies from "./_replies.ts";
 import { unexpected } from "./_command.ts";
 import { isBlocking } from "./_command_table.ts";
 import { RedisReplyError } from "./errors.ts";
 import type { RedisArgument, RedisReply, RedisString } from "./reply.ts";
 import type { RedisScript } from "./script.ts";
+
+const COMMAND_OPTIONS = ["bytes", "signal", "timeoutMs"];
+const SET_OPTIONS = ["ex", "px", "exat", "pxat", "keepttl", "only"];
+const EXPIRY_OPTIONS = ["ex", "px", "exat", "pxat"];
+const ZADD_OPTIONS = ["only", "compare", "changed"];
+const RANGE_OPTIONS = ["by", "reverse", "limit"];
+const COMBINE_OPTIONS = ["weights", "aggregate"];
+const XADD_OPTIONS = ["maxlen", "minid", "approximate", "limit", "id", "nomkstream"];
+const TRIM_OPTIONS = ["maxlen", "minid", "approximate", "limit"];
+const XREAD_OPTIONS = ["count", "block"];
+const SCAN_OPTIONS = ["match", "count"];
 
 /** How one command, or all of a view, is run. */
 export interface RedisCommandOptions {
@@ -400,6 +412,7 @@ function pushPending(
     idleMs?: number;
   },
 ): RedisArgument[] {
+  checkNames(options, ["start", "end", "count", "consumer", "idleMs"]);
   if (options.idleMs !== undefined) words.push("IDLE", options.idleMs);
   words.push(options.start ?? "-", options.end ?? "+", options.count);
   if (options.consumer !== undefined) words.push(options.consumer);
@@ -518,6 +531,7 @@ export class RedisCommands<S extends RedisString = string> {
    * @param options How they are run.
    */
   constructor(executor: RedisExecutor, options: RedisCommandOptions = NO_OPTIONS) {
+    checkNames(options, COMMAND_OPTIONS);
     this.#executor = executor;
     this.#options = options;
   }
@@ -588,6 +602,7 @@ export class RedisCommands<S extends RedisString = string> {
 
   /** Copies a value; gives whether it did. */
   copy(key: RedisString, to: RedisString, options: { replace?: boolean } = {}): Promise<boolean> {
+    checkNames(options, ["replace"]);
     return this.#run(["COPY", key, to, ...(options.replace ? ["REPLACE"] : [])], replies.boolean);
   }
 
@@ -685,6 +700,7 @@ export class RedisCommands<S extends RedisString = string> {
     payload: Uint8Array,
     options: { replace?: boolean } = {},
   ): Promise<void> {
+    checkNames(options, ["replace"]);
     return this.#run(
       ["RESTORE", key, ttlMs, payload, ...(options.replace ? ["REPLACE"] : [])],
       replies.nothing,
@@ -712,6 +728,7 @@ export class RedisCommands<S extends RedisString = string> {
       alpha?: boolean;
     } = {},
   ): Promise<(S | null)[]> {
+    checkNames(options, ["by", "limit", "get", "order", "alpha"]);
     return this.#run(pushSort(["SORT", key], options), replies.nullableStrings<S>);
   }
 
@@ -722,6 +739,7 @@ export class RedisCommands<S extends RedisString = string> {
 
   /** Writes a value; gives whether it did, which `only` may prevent. */
   set(key: RedisString, value: RedisArgument, options?: RedisSetOptions): Promise<boolean> {
+    checkNames(options, SET_OPTIONS);
     return this.#run(
       options === undefined ? ["SET", key, value] : pushSet(["SET", key, value], options),
       replies.isOk,
@@ -730,6 +748,7 @@ export class RedisCommands<S extends RedisString = string> {
 
   /** Writes a value and gives the one before. */
   setGet(key: RedisString, value: RedisArgument, options: RedisSetOptions = {}): Promise<S | null> {
+    checkNames(options, SET_OPTIONS);
     return this.#run([...pushSet(["SET", key, value], options), "GET"], replies.stringOrNull<S>);
   }
 
@@ -758,6 +777,7 @@ export class RedisCommands<S extends RedisString = string> {
     key: RedisString,
     options: RedisExpiryOptions & { persist?: boolean } = {},
   ): Promise<S | null> {
+    checkNames(options, [...EXPIRY_OPTIONS, "persist"]);
     return this.#run(
       pushExpiry(["GETEX", key, ...(options.persist ? ["PERSIST"] : [])], options),
       replies.stringOrNull<S>,
@@ -1232,6 +1252,7 @@ export class RedisCommands<S extends RedisString = string> {
     members: readonly RedisScored<RedisString>[],
     options: RedisZaddOptions = {},
   ): Promise<number> {
+    checkNames(options, ZADD_OPTIONS);
     return this.#run(pushZadd(["ZADD", key], members, options), replies.integer);
   }
 
@@ -1277,6 +1298,7 @@ export class RedisCommands<S extends RedisString = string> {
     stop: number | string,
     options: RedisRangeOptions = {},
   ): Promise<S[]> {
+    checkNames(options, RANGE_OPTIONS);
     return this.#run(
       pushRange(["ZRANGE", key, bound(start), bound(stop)], options),
       replies.strings<S>,
@@ -1290,6 +1312,7 @@ export class RedisCommands<S extends RedisString = string> {
     stop: number | string,
     options: RedisRangeOptions = {},
   ): Promise<RedisScored<S>[]> {
+    checkNames(options, RANGE_OPTIONS);
     return this.#run([
       ...pushRange(["ZRANGE", key, bound(start), bound(stop)], options),
       "WITHSCORES",
@@ -1304,6 +1327,7 @@ export class RedisCommands<S extends RedisString = string> {
     stop: number | string,
     options: RedisRangeOptions = {},
   ): Promise<number> {
+    checkNames(options, RANGE_OPTIONS);
     return this.#run(
       pushRange(["ZRANGESTORE", to, key, bound(start), bound(stop)], options),
       replies.integer,
@@ -1401,6 +1425,7 @@ export class RedisCommands<S extends RedisString = string> {
     keys: readonly RedisString[],
     options: RedisCombineOptions = {},
   ): Promise<RedisScored<S>[]> {
+    checkNames(options, COMBINE_OPTIONS);
     return this.#run(
       [...pushCombine(["ZINTER", keys.length, ...keys], options), "WITHSCORES"],
       replies.scored<S>,
@@ -1413,6 +1438,7 @@ export class RedisCommands<S extends RedisString = string> {
     keys: readonly RedisString[],
     options: RedisCombineOptions = {},
   ): Promise<number> {
+    checkNames(options, COMBINE_OPTIONS);
     return this.#run(
       pushCombine(["ZINTERSTORE", to, keys.length, ...keys], options),
       replies.integer,
@@ -1424,6 +1450,7 @@ export class RedisCommands<S extends RedisString = string> {
     keys: readonly RedisString[],
     options: RedisCombineOptions = {},
   ): Promise<RedisScored<S>[]> {
+    checkNames(options, COMBINE_OPTIONS);
     return this.#run(
       [...pushCombine(["ZUNION", keys.length, ...keys], options), "WITHSCORES"],
       replies.scored<S>,
@@ -1436,6 +1463,7 @@ export class RedisCommands<S extends RedisString = string> {
     keys: readonly RedisString[],
     options: RedisCombineOptions = {},
   ): Promise<number> {
+    checkNames(options, COMBINE_OPTIONS);
     return this.#run(
       pushCombine(["ZUNIONSTORE", to, keys.length, ...keys], options),
       replies.integer,
@@ -1511,6 +1539,7 @@ export class RedisCommands<S extends RedisString = string> {
     fields: RedisFields,
     options: RedisXaddOptions = {},
   ): Promise<string | null> {
+    checkNames(options, XADD_OPTIONS);
     return this.#run(pushXadd(["XADD", key], fields, options), replies.textOrNull);
   }
 
@@ -1526,6 +1555,7 @@ export class RedisCommands<S extends RedisString = string> {
 
   /** Removes the oldest entries; gives how many. */
   xtrim(key: RedisString, options: RedisTrimOptions): Promise<number> {
+    checkNames(options, TRIM_OPTIONS);
     return this.#run(pushTrim(["XTRIM", key], options), replies.integer);
   }
 
@@ -1565,6 +1595,7 @@ export class RedisCommands<S extends RedisString = string> {
     id: string,
     options: { mkstream?: boolean } = {},
   ): Promise<void> {
+    checkNames(options, ["mkstream"]);
     return this.#run([
       "XGROUP",
       "CREATE",
@@ -1767,12 +1798,14 @@ export class RedisCommands<S extends RedisString = string> {
     args: readonly RedisArgument[] = [],
     options: { readOnly?: boolean; decode?: (reply: RedisReply) => T } = {},
   ): Promise<T> {
+    checkNames(options, ["readOnly", "decode"]);
     const words = [options.readOnly ? "FCALL_RO" : "FCALL", name, keys.length, ...keys, ...args];
     return this.#execute(words, options.decode);
   }
 
   /** Loads a library of functions (Redis 7); gives its name. */
   functionLoad(source: string, options: { replace?: boolean } = {}): Promise<string> {
+    checkNames(options, ["replace"]);
     const replace = options.replace ? ["REPLACE"] : [];
     return this.#run(["FUNCTION", "LOAD", ...replace, source], replies.text);
   }
@@ -1785,6 +1818,7 @@ export class RedisCommands<S extends RedisString = string> {
     streams: Readonly<Record<string, string>> | Iterable<readonly [RedisString, string]>,
     options: RedisXreadOptions = {},
   ): Promise<RedisStreamRead<S>[]> {
+    checkNames(options, XREAD_OPTIONS);
     const words = pushStreams(["XREAD"], streams, options);
     return options.block === undefined
       ? this.#run(words, streamReads<S>)
@@ -1801,6 +1835,7 @@ export class RedisCommands<S extends RedisString = string> {
     streams: Readonly<Record<string, string>> | Iterable<readonly [RedisString, string]>,
     options: RedisXreadOptions & { noack?: boolean } = {},
   ): Promise<RedisStreamRead<S>[]> {
+    checkNames(options, [...XREAD_OPTIONS, "noack"]);
     const words = pushStreams(["XREADGROUP", "GROUP", group, consumer], streams, options);
     return options.block === undefined
       ? this.#run(words, streamReads<S>)
@@ -1812,6 +1847,7 @@ export class RedisCommands<S extends RedisString = string> {
    * that comes or goes meanwhile may be missed.
    */
   async *scan(options: RedisScanOptions & { type?: string } = {}): AsyncGenerator<S, void> {
+    checkNames(options, [...SCAN_OPTIONS, "type"]);
     const type = options.type === undefined ? [] : ["TYPE", options.type];
     let cursor = "0";
     do {
@@ -1826,6 +1862,7 @@ export class RedisCommands<S extends RedisString = string> {
 
   /** All fields and values of a hash, a part at a time, as {@linkcode RedisCommands.scan} gives keys. */
   async *hscan(key: RedisString, options: RedisScanOptions = {}): AsyncGenerator<[S, S], void> {
+    checkNames(options, SCAN_OPTIONS);
     for await (const items of this.#scanKey("HSCAN", key, options)) {
       yield* replies.stringPairs<S>(items);
     }
@@ -1833,6 +1870,7 @@ export class RedisCommands<S extends RedisString = string> {
 
   /** All members of a set, a part at a time, as {@linkcode RedisCommands.scan} gives keys. */
   async *sscan(key: RedisString, options: RedisScanOptions = {}): AsyncGenerator<S, void> {
+    checkNames(options, SCAN_OPTIONS);
     for await (const items of this.#scanKey("SSCAN", key, options)) {
       yield* replies.strings<S>(items);
     }
@@ -1843,6 +1881,7 @@ export class RedisCommands<S extends RedisString = string> {
     key: RedisString,
     options: RedisScanOptions = {},
   ): AsyncGenerator<RedisScored<S>, void> {
+    checkNames(options, SCAN_OPTIONS);
     for await (const items of this.#scanKey("ZSCAN", key, options)) yield* replies.scored<S>(items);
   }
 

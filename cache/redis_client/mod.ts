@@ -6,6 +6,20 @@
  * - {@linkcode RedisCluster} talks to a cluster: slots, redirections, replicas, commands split by slot.
  * - {@linkcode RedisCommands} is the table of typed commands; all clients share it.
  *
+ * Left out: Sentinel and key prefixes.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { RedisServer } from "@groundwork/std/cache/redis";
+ * import { RedisClient } from "@groundwork/std/cache/redis_client";
+ *
+ * await using server = await RedisServer.start({ port: 0 });
+ * await using redis = await RedisClient.connect({ port: server.port });
+ * await redis.set("visits", 1, { ex: 60 });
+ * assertEquals(await redis.incr("visits"), 2);
+ * ```
+ *
  * @module
  */
 export { RedisCachedReads, type RedisCacheOptions, type RedisCacheStats } from "./cached.ts";

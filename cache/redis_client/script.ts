@@ -1,4 +1,5 @@
 import { createHash } from "node:crypto";
+import { checkNames } from "../_option_names.ts";
 import type { RedisReply } from "./reply.ts";
 
 /** What {@linkcode defineScript} takes beside the text. */
@@ -50,6 +51,7 @@ export function defineScript<T = RedisReply>(
   source: string,
   options: RedisScriptOptions<T> = {},
 ): RedisScript<T> {
+  checkNames(options, ["readOnly", "decode"]);
   return {
     source,
     sha1: createHash("sha1").update(source).digest("hex"),

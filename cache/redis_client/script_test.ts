@@ -1,4 +1,5 @@
-import { assert, assertEquals, assertRejects } from "@std/assert";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { RedisServer } from "../redis/mod.ts";
 import { defineScript, RedisClient, RedisCluster, RedisUsageError } from "./mod.ts";
 import { ScriptedServer, startOwn } from "./servers_test.ts";
 
@@ -173,4 +174,23 @@ Deno.test("a command behind a large reply does not time out while that arrives",
     performance.now = now;
     await serving;
   }
+});
+
+Deno.test("options by the names of other libraries are refused, not ignored", async () => {
+  await assertRejects(
+    () => RedisServer.start({ port: 0, appendOnly: true } as never),
+    Error,
+    'Unknown option "appendOnly"',
+  );
+  await using server = await startOwn();
+  const { port } = server;
+  await assertRejects(
+    () => RedisClient.connect({ port, host: "127.0.0.1" } as never),
+    TypeError,
+    'Unknown option "host"',
+  );
+  await using redis = await RedisClient.connect({ port });
+  assertThrows(() => redis.set("lock", 1, { NX: true } as never), TypeError, 'Unknown option "NX"');
+  assertThrows(() => redis.set("lock", 1, "NX" as never), TypeError, "must be an object");
+  assertEquals(await redis.exists("lock"), 0);
 });
