@@ -10,11 +10,11 @@ const PACKAGES = ["fastify@5.12.8", "@hono/node-server@2.1.8", "hono@4.13.19"];
  *
  * @returns The folder; `undefined`, with a line on stderr, where there is no npm.
  */
-export async function installNodePeers(): Promise<string | undefined> {
+export async function installNodePeers(packages = PACKAGES): Promise<string | undefined> {
   const folder = await Deno.makeTempDir();
   try {
     const { success } = await new Deno.Command("npm", {
-      args: ["install", "--no-audit", "--no-fund", "--silent", "--prefix", folder, ...PACKAGES],
+      args: ["install", "--no-audit", "--no-fund", "--silent", "--prefix", folder, ...packages],
       stdin: "null",
       stdout: "null",
     }).output();
