@@ -5,6 +5,7 @@ import { kvService } from "./kv_service.ts";
 import { limiterService } from "./limiter_service.ts";
 import { ormService } from "./orm_service.ts";
 import { playgroundService } from "./playground_service.ts";
+import { proxyService } from "./proxy_service.ts";
 import { raftService } from "./raft_service.ts";
 import { redisService } from "./redis_service.ts";
 import { rpcService } from "./rpc_service.ts";
@@ -40,6 +41,7 @@ export function defaultServices(options: DefaultServicesOptions = {}): Service[]
     kvService(),
     ormService(),
     gitService(),
+    proxyService(),
     rpcService(grpcPort === undefined ? {} : { port: grpcPort }),
     raftService(etcdPort === undefined ? {} : { port: etcdPort }),
     limiterService(),
