@@ -6,7 +6,6 @@
 import {
   didYouMean,
   readArguments,
-  readPort,
   runCommand,
   UsageError,
   VERSION,
@@ -14,11 +13,12 @@ import {
 import { App } from "./app.ts";
 import { crawlCommand } from "./crawler/_command.ts";
 import type { Handler } from "./handler.ts";
-import { type HttpServer, ListenError, serve } from "./http1.ts";
+import { listen, readListening } from "./_command_listen.ts";
 import { limitCommand } from "./_limit_command.ts";
 import { writeLine } from "./_line_writer.ts";
 import { describeReach, networkAddresses } from "./_reach.ts";
 import { logger } from "./logger.ts";
+import { proxyCommand } from "./proxy/_command.ts";
 import { recovery } from "./recovery.ts";
 import { staticFiles } from "./static.ts";
 
@@ -46,8 +46,6 @@ Options:
 
 Permissions: --allow-net --allow-read
 `;
-
-const MAX_PORTS_TRIED = 100;
 
 /** The arguments of the command, read. */
 export interface ServeArguments {
@@ -86,17 +84,9 @@ export function parseServeArguments(args: readonly string[]): ServeArguments | "
   });
   if (typeof parsed === "string") return "help";
   const { text, flags } = parsed;
-  const port = readPort("port", text.port);
-  const { "tls-cert": cert, "tls-key": key } = text;
-  if ((cert === undefined) !== (key === undefined)) {
-    throw new UsageError("--tls-cert and --tls-key are only of use together");
-  }
   return {
-    port: port ?? 8080,
-    portIsAsked: port !== undefined,
+    ...readListening(text),
     root: text.root ?? ".",
-    host: text.host,
-    tls: cert !== undefined && key !== undefined ? { cert, key } : undefined,
     ...flags,
   };
 }
@@ -141,31 +131,6 @@ function isJson(text: string): boolean {
   }
 }
 
-function listen(options: ServeArguments, handler: Handler): HttpServer {
-  const tls = options.tls === undefined
-    ? undefined
-    : { certFile: options.tls.cert, keyFile: options.tls.key };
-  for (let port = options.port;; port++) {
-    try {
-      return serve({
-        port,
-        hostname: options.host ?? "0.0.0.0",
-        signals: true,
-        ...(tls === undefined ? {} : { tls }),
-      }, handler);
-    } catch (error) {
-      // Windows denies ports that it has reserved.
-      const isTaken = error instanceof ListenError &&
-        (error.code === "in_use" || (error.code === "denied" && Deno.build.os === "windows"));
-      if (!isTaken) throw error;
-      if (options.portIsAsked || port - options.port === MAX_PORTS_TRIED || port === 65_535) {
-        throw new Error(`port ${port} is taken; choose another with --port`);
-      }
-      console.error(`Port ${port} is taken, trying ${port + 1}`);
-    }
-  }
-}
-
 async function serveCommand(args: readonly string[]): Promise<number> {
   const options = parseServeArguments(args);
   if (options === "help") {
@@ -176,7 +141,11 @@ async function serveCommand(args: readonly string[]): Promise<number> {
     if (!Deno.statSync(options.root).isDirectory) {
       throw new Error(`"${options.root}" is not a folder`);
     }
-    const server = listen(options, createServeHandler(options));
+    const server = listen(
+      options,
+      { hostname: "0.0.0.0", signals: true },
+      createServeHandler(options),
+    );
     console.log(`Server listening on ${options.host ?? ""}:${server.addr.port}`);
     if (options.host === undefined) {
       console.log(describeReach(server.url, networkAddresses(), options));
@@ -191,6 +160,7 @@ async function serveCommand(args: readonly string[]): Promise<number> {
 
 const COMMANDS = [
   { name: "serve", summary: "Serve a folder over HTTP.", run: serveCommand },
+  { name: "proxy", summary: "Forward requests to other servers.", run: proxyCommand },
   { name: "crawl", summary: "Crawl a site, and save its pages as JSON.", run: crawlCommand },
   { name: "limit", summary: "Try a rate limiter.", run: limitCommand },
 ];

@@ -1,32 +1,11 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes, assertThrows } from "@std/assert";
 import { join } from "@std/path";
 import { describeReach } from "./_reach.ts";
+import { command } from "./_test_cli.ts";
 import { createServeHandler, parseServeArguments, UsageError } from "./cli.ts";
 import { App, serve } from "./mod.ts";
 
-const CLI = new URL("./cli.ts", import.meta.url).href;
 const LINE = /^\[\d{4}-\d\d-\d\d \d\d:\d\d:\d\d\] [\d.]+:\d+ - [A-Z]+ \S+ - \d{3} - \d+ms$/;
-
-/** The import map that this test run was given has to be given on. */
-function command(args: string[]): Deno.Command {
-  const map = new URL("../.ci/std_npm.json", import.meta.url).href;
-  const usesNpm = import.meta.resolve("@std/assert").endsWith("/assert.ts");
-  return new Deno.Command(Deno.execPath(), {
-    args: [
-      "run",
-      "--no-check",
-      "--allow-net",
-      "--allow-read",
-      ...(args[0] === "crawl" ? ["--allow-write"] : []),
-      ...(usesNpm ? [`--import-map=${map}`] : []),
-      CLI,
-      ...args,
-    ],
-    env: { NO_COLOR: "1" },
-    stdout: "piped",
-    stderr: "piped",
-  });
-}
 
 async function run(args: string[]): Promise<{ code: number; stdout: string; stderr: string }> {
   const { code, stdout, stderr } = await command(args).output();

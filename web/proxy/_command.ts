@@ -1,0 +1,164 @@
+/** The command `proxy`. */
+import process from "node:process";
+import {
+  readArguments,
+  readNumber,
+  readSize,
+  UsageError,
+  VERSION,
+} from "../../parser/command_line.ts";
+import { onStopSignal } from "../../parser/platform.ts";
+import type { Handler } from "../handler.ts";
+import type { HttpServer, ServeOptions } from "../http1.ts";
+import { DEFAULT_HTTP1_LIMITS } from "../http1_limits.ts";
+import { http2 } from "../http2/server.ts";
+import { DEFAULT_HTTP_CLIENT_LIMITS } from "../http_client.ts";
+import { consoleLog } from "../log.ts";
+import { formatAccessLog } from "../logger.ts";
+import { ReverseProxy, type ReverseProxyOptions } from "../proxy.ts";
+import { listen, readListening } from "../_command_listen.ts";
+import { readDuration } from "../_command_options.ts";
+import { messageOf } from "../_http_client_error.ts";
+import { writeLine } from "../_line_writer.ts";
+import { pathOf } from "../_path.ts";
+
+const USAGE = `Forward requests to other servers: a reverse proxy and load balancer.
+
+Usage:
+  deno task web proxy --upstream 127.0.0.1:9001 --upstream 127.0.0.1:9002 [options]
+  deno task web proxy --config proxy.json [options]
+
+Options:
+  --upstream <server>     host:port, http://, https://, h2c://, h2:// or unix:PATH, with an
+                          optional ",weight=3". May be repeated.
+  --balance <strategy>    round-robin, weighted, least-connections, power-of-two,
+                          consistent-hash or sticky.                 [default: round-robin]
+  --config <file>         The options of ReverseProxy as JSON; those given here override them.
+                          SIGHUP reads it again and drops no request.
+  --port <number>         Port to listen on; 0 for any.              [default: 8080, or the next]
+  --host <address>        Address to listen on; 0.0.0.0 for all.     [default: 127.0.0.1]
+  --tls-cert <file>       Certificate chain in PEM form; with --tls-key, serves HTTPS.
+  --tls-key <file>        Private key in PEM form.
+  --health-check <path>   Ask each upstream for this path every 5 s.
+  --retries <number>      Further upstreams to try where that is safe.   [default: 2]
+  --timeout <duration>    Longest wait for a response, or for more of a body. [default: 60s]
+  --max-body <size>       Largest body of a request.                 [default: 100M]
+  --cache <size>          Cache responses in so much memory, such as 64M.
+  --trusted-proxy <range> Believe X-Forwarded-* from this address. May be repeated.
+  --quiet                 Write no line per request.
+  --help                  Show this.
+
+Permissions: --allow-net --allow-read; --allow-write for Unix sockets
+`;
+
+function read(args: readonly string[]) {
+  return readArguments(args, {
+    text: [
+      "balance",
+      "config",
+      "port",
+      "host",
+      "tls-cert",
+      "tls-key",
+      "health-check",
+      "retries",
+      "timeout",
+      "max-body",
+      "cache",
+    ],
+    lists: ["upstream", "trusted-proxy"],
+    flags: ["quiet"],
+    words: [0, 0],
+  });
+}
+
+type Given = Exclude<ReturnType<typeof read>, string>;
+
+const log = consoleLog({ format: "text" });
+
+async function readConfig(path: string): Promise<ReverseProxyOptions> {
+  try {
+    return { ...JSON.parse(await Deno.readTextFile(path)) };
+  } catch (cause) {
+    throw new Error(`Cannot read "${path}": ${messageOf(cause)}`, { cause });
+  }
+}
+
+async function proxyOptions({ text, lists }: Given): Promise<ReverseProxyOptions> {
+  const options = text.config === undefined ? {} : await readConfig(text.config);
+  const upstreams = lists.upstream.map((each) => each.split(",weight="))
+    .map(([url, weight]) => ({ url: url!, weight: Number(weight ?? 1) }));
+  const timeoutMs = readDuration("timeout", text.timeout);
+  if (upstreams.length > 0) options.upstreams = upstreams;
+  if (lists["trusted-proxy"].length > 0) options.trustedProxies = lists["trusted-proxy"];
+  if (text.balance) options.balance = text.balance as never;
+  if (text.retries) options.retries = readNumber("retries", text.retries)!;
+  if (text["health-check"]) {
+    options.healthCheck = { ...options.healthCheck, path: text["health-check"] };
+  }
+  if (text.cache) {
+    options.cache = { ...options.cache as object, maxBytes: readSize("cache", text.cache)! };
+  }
+  if (timeoutMs !== undefined) {
+    options.limits = { ...options.limits, headTimeoutMs: timeoutMs, bodyTimeoutMs: timeoutMs };
+  }
+  return { ...options, log };
+}
+
+function serveOptions({ text }: Given): ServeOptions & { hostname: string } {
+  const limits = {
+    bodyBytes: readSize("max-body", text["max-body"]) ?? DEFAULT_HTTP1_LIMITS.bodyBytes,
+    bodyTimeoutMs: readDuration("timeout", text.timeout) ??
+      DEFAULT_HTTP_CLIENT_LIMITS.bodyTimeoutMs,
+  };
+  return { hostname: "127.0.0.1", log, limits, http2: http2({ limits }) };
+}
+
+/** Without an `App`, which would unpack compressed requests on their way. */
+function withAccessLog(handler: Handler): Handler {
+  return async (request, info) => {
+    const [time, startMs] = [new Date(), performance.now()];
+    const response = await handler(request, info);
+    writeLine(formatAccessLog({
+      time,
+      remoteAddr: info.remoteAddr,
+      method: request.method,
+      path: pathOf(request.url),
+      status: response.headers.has("upgrade") ? 101 : response.status,
+      durationMs: performance.now() - startMs,
+    }));
+    return response;
+  };
+}
+
+async function reload(proxy: ReverseProxy, server: HttpServer, given: Given): Promise<void> {
+  try {
+    await server.reloadCertificate();
+    await proxy.reload(await proxyOptions(given));
+    log({ time: new Date(), level: "info", message: "configuration reloaded" });
+  } catch (error) {
+    log({ time: new Date(), level: "error", message: `configuration kept: ${messageOf(error)}` });
+  }
+}
+
+export async function proxyCommand(args: readonly string[]): Promise<number> {
+  const given = read(args);
+  if (typeof given === "string") {
+    console.log(given === "help" ? USAGE : VERSION);
+    return 0;
+  }
+  if (given.text.config === undefined && given.lists.upstream.length === 0) {
+    throw new UsageError("Nothing to forward to: give --upstream or --config.");
+  }
+  await using proxy = await ReverseProxy.start(await proxyOptions(given)).catch((cause) => {
+    throw new UsageError(messageOf(cause), { cause });
+  });
+  const handler = given.flags.quiet ? proxy.fetch : withAccessLog(proxy.fetch);
+  const server = listen(readListening(given.text), serveOptions(given), handler);
+  using _signals = onStopSignal(() => void server.shutdown());
+  // As with nginx, it reloads in a terminal and under nohup too.
+  if (Deno.build.os !== "windows") process.on("SIGHUP", () => reload(proxy, server, given));
+  console.log(`Proxy listening on ${server.url} (pid ${Deno.pid})`);
+  await server.finished;
+  return 0;
+}

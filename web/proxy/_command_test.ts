@@ -1,0 +1,61 @@
+import { assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { UsageError } from "../../parser/command_line.ts";
+import { HttpClient } from "../http_client.ts";
+import { command } from "../_test_cli.ts";
+import { proxyCommand } from "./_command.ts";
+import { startServer, until } from "./_test_rig.ts";
+
+Deno.test("`proxy` names what is wrong with its arguments", async () => {
+  await assertRejects(() => proxyCommand([]), UsageError, "--upstream or --config");
+  await assertRejects(
+    () => proxyCommand(["--upstream=localhost:1", "--balance=x"]),
+    UsageError,
+    "sticky",
+  );
+  await assertRejects(
+    () => proxyCommand(["--upstream=localhost:1,weight=x"]),
+    UsageError,
+    "weight",
+  );
+});
+
+Deno.test("`proxy` reloads on SIGHUP and drops no request (not on Windows)", {
+  ignore: Deno.build.os === "windows",
+}, async () => {
+  await using cleanup = new AsyncDisposableStack();
+  const held = Promise.withResolvers<Response>();
+  const old = cleanup.use(
+    startServer(({ url }) => url.endsWith("held") ? held.promise : new Response("old")),
+  );
+  const next = cleanup.use(startServer(() => new Response("new")));
+  const file = cleanup.adopt(await Deno.makeTempFile(), (path) => Deno.remove(path));
+  await Deno.writeTextFile(file, JSON.stringify({ upstreams: [old.url] }));
+  const child = cleanup.use(command(["proxy", "--port=0", "--config", file]).spawn());
+  let output = "";
+  const reading = [child.stdout, child.stderr].map(async (stream) => {
+    for await (const text of stream.pipeThrough(new TextDecoderStream())) output += text;
+  });
+  await until(() => output.includes("listening"));
+  const client = cleanup.use(new HttpClient());
+  const [url] = /http:\S+/.exec(output)!;
+  const post = async (path = "/") =>
+    await (await client.request(url + path, { method: "POST" })).text();
+  const slow = post("/held");
+  await until(() => old.stats().active === 1);
+
+  const seen = new Set<string>();
+  for (const [config, line] of [["{", "kept"], [`{"upstreams":["${next.url}"]}`, "reloaded"]]) {
+    await Deno.writeTextFile(file, config!);
+    child.kill("SIGHUP");
+    for (let turn = 0; turn < 10_000 && !output.includes(`configuration ${line}`); turn++) {
+      for (const text of await Promise.all([post(), post(), post()])) seen.add(text);
+    }
+    seen.add(await post());
+  }
+  held.resolve(new Response("held"));
+  assertEquals([await slow, ...seen], ["held", "old", "new"]);
+  child.kill();
+  await Promise.all(reading);
+  assertEquals((await child.status).code, 0);
+  assertMatch(output, /\] 127\.0\.0\.1:\d+ - POST \/held - 200 - \d+ms/);
+});
