@@ -143,6 +143,10 @@ export class Exchange implements RequestSource {
   }
 
   makeHeaders(): Headers {
+    return new Headers(this.fields());
+  }
+
+  fields(): [string, string][] {
     const { head } = this;
     const list: [string, string][] = [];
     for (let field = 0; field < head.fieldCount; field++) {
@@ -152,7 +156,7 @@ export class Exchange implements RequestSource {
       if ((SINGLE_LENGTHS >> name.length & 1) === 1 && isRepeated(list, name, value)) continue;
       list.push([name, value]);
     }
-    return new Headers(list);
+    return list;
   }
 
   makeRequest(headers: Headers): Request {

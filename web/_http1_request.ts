@@ -18,6 +18,8 @@ export interface RequestSource {
   readonly signal: AbortSignal;
   url(): string;
   makeHeaders(): Headers;
+  /** The same fields as a new list, with their names as they came. */
+  fields?(): [string, string][];
   /** Makes a real request, with the body that was not read yet. */
   makeRequest(headers: Headers): Request;
   /** Reads the whole body; called once. */
@@ -39,6 +41,14 @@ export class LazyRequest {
 
   static isLazy(request: object): boolean {
     return #source in request;
+  }
+
+  /** A request's fields with names in lower case, without the cost of `Headers` where there are none yet. */
+  static fields(request: Request): [string, string][] {
+    const fields = #source in request && !request.#headers ? request.#source.fields?.() : undefined;
+    if (fields === undefined) return [...request.headers];
+    for (const field of fields) field[0] = field[0].toLowerCase();
+    return fields;
   }
 
   static real(request: LazyRequest): Request {

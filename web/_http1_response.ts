@@ -178,5 +178,22 @@ export function readResponse(response: Response): Outgoing {
   return readPublic(response);
 }
 
+function putFields(response: Response, fields: Outgoing["fields"], { inner }: Symbols): Response {
+  void response.headers; // ends the use of the fast slots
+  const { headerList } = (response as unknown as Slots)[inner] as InnerResponse;
+  for (const field of fields) headerList.push([field[0], field[1]]);
+  return response;
+}
+
+const writesSlots = usable !== undefined &&
+  putFields(new Response(new Uint8Array(1)), [["a", "b"]], usable).headers.get("a") === "b";
+
+/** Gives a new response fields that a parser has checked: `Headers` takes over 1 µs for each. */
+export function withCheckedFields(response: Response, fields: Outgoing["fields"]): Response {
+  if (writesSlots) return putFields(response, fields, usable!);
+  for (const [name, value] of fields) response.headers.append(name, value);
+  return response;
+}
+
 /** Whether responses are read by Deno's own slots here; for tests. */
 export const readsSlots: boolean = usable !== undefined;

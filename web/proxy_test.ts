@@ -350,3 +350,31 @@ Deno.test("`ReverseProxy.reload()` names a wrong option, and changes nothing the
   }
   assertEquals(await rig.text(), "1");
 });
+
+Deno.test("`ReverseProxy` runs on `Deno.serve`, and middleware changes fields both ways", async () => {
+  await using origin = startServer(({ headers }) =>
+    new Response(headers.get("user"), { headers: { a: "1", b: "2" } })
+  );
+  await using proxy = await ReverseProxy.start({ upstreams: [origin.url] });
+  await using plain = Deno.serve({ port: 0, hostname: "127.0.0.1", onListen() {} }, proxy.fetch);
+  await using changing = startServer(async (request, info) => {
+    request.headers.set("user", "checked");
+    const response = await proxy.fetch(request, info);
+    response.headers.set("B", "3");
+    return response;
+  });
+  for (
+    const [{ addr }, ...expected] of [[plain, "claimed", "1", "2"], [
+      changing,
+      "checked",
+      "1",
+      "3",
+    ]] as const
+  ) {
+    const response = await fetch(`http://127.0.0.1:${addr.port}`, { headers: { user: "claimed" } });
+    assertEquals(
+      [await response.text(), response.headers.get("a"), response.headers.get("b")],
+      expected,
+    );
+  }
+});

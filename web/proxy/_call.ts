@@ -3,6 +3,7 @@ import { setImmediate } from "node:timers/promises";
 import type { ConnectionInfo } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
 import { listOf } from "../_headers.ts";
+import { LazyRequest } from "../_http1_request.ts";
 import {
   type BodySource,
   type Field,
@@ -43,7 +44,7 @@ export class Call {
     const { remoteAddr, secure = parts[1] === "https" } = info;
     this.request = request;
     this.info = info;
-    this.fields = [...request.headers];
+    this.fields = LazyRequest.fields(request);
     const told = trusted?.read(remoteAddr, (name) => this.field(name) ?? null);
     this.#peer = "hostname" in remoteAddr ? remoteAddr.hostname : "unknown";
     this.scheme = told?.protocol ?? (secure ? "https" : "http");

@@ -2,6 +2,7 @@
 import { turnIfDue } from "../../parser/event_loop.ts";
 import type { ConnectionInfo, UpgradedConnection } from "../handler.ts";
 import { markStreaming } from "../_headers.ts";
+import { withCheckedFields } from "../_http1_response.ts";
 import {
   discard,
   type Field,
@@ -23,23 +24,28 @@ export function respond(
   info: ConnectionInfo,
 ): Response {
   const { status, statusText, body, upgraded } = response;
-  const init = { status, statusText, headers: fields as [string, string][] };
-  if (status === 204 || status === 205 || status === 304) {
-    discard(response);
-    return new Response(null, init);
-  }
   if (upgraded !== undefined || !(body instanceof Uint8Array)) {
     // Middleware may send another response, and never read this one.
     const drop = () => discard(response);
     info.completed?.then(drop, drop);
   }
-  if (upgraded !== undefined) return info.upgrade!(init.headers, (near) => tunnel(near, upgraded));
-  if (body instanceof Uint8Array) {
-    return new Response(body.length === 0 ? null : body as Uint8Array<ArrayBuffer>, init);
+  if (upgraded !== undefined) {
+    return info.upgrade!(headersOf(fields), (near) => tunnel(near, upgraded));
   }
+  const init = status === 200 ? undefined : { status, statusText };
+  return withCheckedFields(new Response(bodyOf(response, info), init), fields);
+}
+
+function bodyOf(response: IncomingResponse, info: ConnectionInfo): BodyInit | null {
+  const { status, fields, body } = response;
+  if (status === 204 || status === 205 || status === 304) {
+    discard(response);
+    return null;
+  }
+  if (body instanceof Uint8Array) return body.length === 0 ? null : body as Uint8Array<ArrayBuffer>;
   info.sendTrailers?.(() => headersOf(safeTrailers(body.trailers)));
   const stream = streamOf(body);
-  return new Response(fieldValue(fields, "content-length") ? stream : markStreaming(stream), init);
+  return fieldValue(fields, "content-length") ? stream : markStreaming(stream);
 }
 
 async function tunnel(near: UpgradedConnection, far: UpgradedConnection): Promise<void> {
