@@ -26,6 +26,8 @@ export interface ConnectionOwner {
 }
 
 const BODY_BUFFER_BYTES = 65_536;
+/** Made once: servers without keep-alive end every response so. */
+const ENDED = new HttpClientError("closed", "The response has ended");
 const outputs: ByteBuffer[] = [];
 
 export class ClientConnection implements BodyWire {
@@ -197,7 +199,7 @@ export class ClientConnection implements BodyWire {
   finish(): void {
     const { input } = this;
     const isClean = input.isEmpty && !input.ended && !this.#isSending && !this.#output.error;
-    if (!isClean || this.#keepAliveMs === 0) return void this.fail("closed", "the response ended");
+    if (!isClean || this.#keepAliveMs === 0) return this.close(ENDED);
     this.#endRequest();
     const { nowMs, limits } = this.#owner;
     this.#deadlineMs = nowMs + Math.min(this.#keepAliveMs, limits.idleTimeoutMs);

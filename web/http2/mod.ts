@@ -1,6 +1,17 @@
 /**
  * HTTP/2 (RFC 9113) and HPACK (RFC 7541) written from scratch: a server for `serve()`, a client, and
- * the streams below both for protocols such as gRPC.
+ * the streams below both for protocols such as gRPC. Server push, priorities and HTTP/3 are left out.
+ *
+ * @example
+ * ```ts
+ * import { serve } from "@groundwork/std/web";
+ * import { http2, Http2Client } from "@groundwork/std/web/http2";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using server = serve({ port: 0, http2: http2() }, () => new Response("hello"));
+ * await using client = await Http2Client.connect(server.url);
+ * assertEquals(await (await client.fetch("/")).text(), "hello");
+ * ```
  *
  * @module
  */
