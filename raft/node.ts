@@ -36,6 +36,9 @@ const TICKS_PER_HEARTBEAT = 5;
 /** Entries kept behind a snapshot for followers that are a little late, as in etcd. */
 const CATCH_UP_ENTRIES = 5000;
 
+/** The core says this of every write that the disk confirms twice, as it does under load. */
+const ROUTINE = /missing from unstable log/;
+
 /** What etcd stores for a member of a new cluster. */
 function etcdMember(id: MemberId, address: string): Uint8Array {
   const [url, name] = [JSON.stringify(`http://${address}`), `node-${id.toString(16)}`];
@@ -263,7 +266,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
           electionTicks: Math.round(electionMs / this.#tickMs),
           leaseReads,
           maxUncommittedBytes,
-          ...(log && { log: (level, message) => log({ level, message }) }),
+          ...(log && { log: (level, message) => log({ level: ROUTINE.test(message) ? "debug" : level, message }) }),
         },
         members: join
           ? []

@@ -1,18 +1,37 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
 import { EtcdClient } from "../client.ts";
-import { etcdPath, findProgram, freePort, RealEtcd } from "../testdata/real_etcd.ts";
+import { etcdPath, findProgram, RealEtcd } from "../testdata/real_etcd.ts";
 import { restoreBackup } from "./restore.ts";
-import { EtcdServer, type EtcdServerOptions } from "./server.ts";
+import { bytes, connect, enableAuth, TestCluster, withServer } from "../testdata/cluster.ts";
+import { eventually } from "../testdata/processes.ts";
+import { bootstrap } from "./bootstrap.ts";
 
-async function withServer(
-  options: EtcdServerOptions,
-  run: (client: EtcdClient, server: EtcdServer) => Promise<void>,
-): Promise<void> {
-  await using server = await EtcdServer.start({ port: 0, ...options });
-  await using client = await EtcdClient.connect(`127.0.0.1:${server.port}`);
-  await run(client, server);
-}
+Deno.test("EtcdServer decides nested conditions before any write", () =>
+  withServer({}, async (client) => {
+    const key = bytes("a");
+    const requestTxn = { compare: [{ key, target: "VERSION", result: "EQUAL", version: 0n }] };
+    const { responses } = await client.call("KV", "txn", {
+      success: [{ requestPut: { key } }, { requestTxn }],
+    });
+    assertEquals(responses[1].responseTxn.succeeded, true);
+  }));
+
+Deno.test("EtcdServer takes a caller that gave up out of a lock's queue", () =>
+  withServer({}, async (client) => {
+    await using _ = await client.lock("door", { ttlMs: 600_000 });
+    const queueHas = (count: number) =>
+      eventually(async () => (await client.list({ prefix: "door/" })).length === count);
+    const { ID: lease } = await client.call("Lease", "leaseGrant", { TTL: 600n });
+    const cancel = new AbortController();
+    const waiting = client.call("Lock", "lock", { name: bytes("door"), lease }, {
+      signal: cancel.signal,
+    });
+    await queueHas(2);
+    cancel.abort();
+    await assertRejects(() => waiting);
+    await queueHas(1);
+  }));
 
 Deno.test("EtcdServer keeps revisions, and refuses those that are compacted or to come", () =>
   withServer({}, async (client) => {
@@ -194,30 +213,18 @@ Deno.test("EtcdServer serves JSON, as etcd's gateway does", () =>
   }));
 
 Deno.test("three EtcdServers go on without one, and take it back", async () => {
-  const ports = [freePort(), freePort(), freePort()];
-  const members = new Map(ports.map((port, i) => [BigInt(i + 1), `127.0.0.1:${port}`]));
-  const folders = ports.map(() => Deno.makeTempDirSync());
-  const start = (i: number) =>
-    EtcdServer.start({ id: BigInt(i + 1), port: ports[i]!, members, dataDir: folders[i]! });
-  const servers = await Promise.all([0, 1, 2].map(start));
-  try {
-    await using client = await EtcdClient.connect([...members.values()]);
-    const lease = await client.lease({ ttlMs: 2000 });
-    await client.put("a", "1", { lease: lease.id });
-    let leader = -1;
-    while (leader < 0) leader = servers.findIndex((one) => one.status().role === "leader");
-    await servers[leader]!.close();
-    for (let i = 0; i < 50; i++) await client.put(`k${i}`, String(i));
-    assertEquals((await client.get("a"))!.text(), "1");
-    servers[leader] = await start(leader);
-    await servers[leader]!.member.node.readIndex();
-    assertEquals(servers[leader]!.stats().revision, servers[(leader + 1) % 3]!.stats().revision);
-    await lease.close();
-    assertEquals(await client.get("a"), undefined);
-  } finally {
-    for (const server of servers) await server.close();
-    for (const folder of folders) await Deno.remove(folder, { recursive: true });
-  }
+  await using cluster = await TestCluster.start(() => ({ snapshotEntries: 10 }));
+  await using client = await EtcdClient.connect(cluster.endpoints, { timeoutMs: 60_000 });
+  const lease = await client.lease({ ttlMs: 60_000 });
+  await client.put("a", "1", { lease: lease.id });
+  const [leader] = await cluster.byRole();
+  await leader.close();
+  assertEquals((await client.get("a"))!.text(), "1");
+  for (let i = 0; i < 50; i++) await client.put(`k${i}`, String(i));
+  await using back = await connect(await cluster.restart(cluster.servers.indexOf(leader)));
+  assertEquals(await back.list({ prefix: "" }), await client.list({ prefix: "" }));
+  await lease.close();
+  assertEquals(await back.get("a"), undefined);
 });
 
 const etcdctl = findProgram("etcdctl");
@@ -233,7 +240,7 @@ Deno.test({
       const folder = await Deno.makeTempDir();
       const run = async (endpoint: string, ...args: string[]) => {
         const { code, stdout, stderr } = await new Deno.Command(etcdctl!, {
-          args: ["--endpoints", endpoint, ...args],
+          args: ["--dial-timeout=60s", "--endpoints", endpoint, ...args],
           env: { ETCDCTL_API: "3" },
         }).output();
         assertEquals(code, 0, new TextDecoder().decode(stderr));
@@ -243,7 +250,14 @@ Deno.test({
       await client.delete("key7");
       await client.put("big", "x".repeat(20_000));
       const listing = await client.list({ prefix: "" });
-      await run(`127.0.0.1:${server.port}`, "snapshot", "save", `${folder}/ours.db`);
+      await enableAuth(server);
+      await run(
+        `127.0.0.1:${server.port}`,
+        "--user=root:r",
+        "snapshot",
+        "save",
+        `${folder}/ours.db`,
+      );
       assertEquals(await server.member.snapshot(), await Deno.readFile(`${folder}/ours.db`));
       const etcd = new RealEtcd();
       await Deno.remove(etcd.dataDir, { recursive: true });
@@ -254,15 +268,43 @@ Deno.test({
       ]);
       await etcd.restart();
       await using _etcd = etcd;
-      await using real = await EtcdClient.connect(etcd.endpoint);
+      await using real = await EtcdClient.connect(etcd.endpoint, {
+        user: { name: "root", password: "r" },
+        timeoutMs: 60_000,
+      });
       assertEquals(await real.list({ prefix: "" }), listing);
       await real.put("written by", "etcd");
-      await run(etcd.endpoint, "snapshot", "save", `${folder}/theirs.db`);
-      const dataDir = `${folder}/restored`;
-      await restoreBackup(await Deno.readFile(`${folder}/theirs.db`), { dataDir });
-      await withServer({ dataDir }, async (again) => {
-        assertEquals(await again.list({ prefix: "" }), await real.list({ prefix: "" }));
+      const user = { name: "ada", password: "hashed by etcd" };
+      await real.call("Auth", "userAdd", user);
+      await real.call("Auth", "userGrantRole", { user: "ada", role: "root" });
+      // After this, no key has the last revision.
+      await real.delete("key8");
+      await real.call("KV", "compact", { revision: 305n, physical: true });
+      await run(etcd.endpoint, "--user=root:r", "snapshot", "save", `${folder}/theirs.db`);
+      await restoreBackup(await Deno.readFile(`${folder}/theirs.db`), {
+        dataDir: `${folder}/by us`,
       });
+      const dataDir = `${folder}/by etcdctl`;
+      await run("", "snapshot", "restore", `${folder}/theirs.db`, "--data-dir", dataDir);
+      const peerUrls = ["http://localhost:2380"];
+      const identity = await bootstrap({
+        dataDir,
+        name: "default",
+        peerUrls,
+        initialCluster: new Map([["default", peerUrls]]),
+      });
+      assertEquals([identity.id, identity.clusterId, identity.join], [
+        0x8e9e05c52164694dn,
+        0xcdf818194e3a8c32n,
+        false,
+      ]);
+      for (const options of [{ dataDir: `${folder}/by us` }, { dataDir, ...identity }]) {
+        await withServer(options, async (_, restored) => {
+          await using again = await connect(restored, { user });
+          assertEquals(await again.list({ prefix: "" }), await real.list({ prefix: "" }));
+          assertEquals(await again.put("next", ""), 306n);
+        });
+      }
       await Deno.remove(folder, { recursive: true });
     }),
 });

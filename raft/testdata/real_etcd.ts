@@ -2,7 +2,12 @@
 
 /** Finds a program in the usual folders. */
 export function findProgram(program: string): string | undefined {
-  const folders = ["/usr/bin", "/usr/local/bin", ...(Deno.env.get("PATH") ?? "").split(":")];
+  const folders = [
+    "/usr/bin",
+    "/usr/local/bin",
+    "/usr/lib/postgresql/15/bin",
+    ...(Deno.env.get("PATH") ?? "").split(":"),
+  ];
   return folders.map((folder) => `${folder}/${program}`).find((path) => {
     try {
       return Deno.statSync(path).isFile;

@@ -1,0 +1,165 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { GrpcError } from "../../rpc/grpc/mod.ts";
+import { type DiskFile, RealDisk } from "../disk.ts";
+import { RaftError } from "../errors.ts";
+import { bytes, connect, temporaryFolder, TestCluster, withServer } from "../testdata/cluster.ts";
+import { eventually, pause } from "../testdata/processes.ts";
+import { freePort } from "../testdata/real_etcd.ts";
+import { Flags, serverOptionsOf } from "./_flags.ts";
+import { LocalCluster } from "./local_cluster.ts";
+import { EtcdServer } from "./server.ts";
+
+class FillingDisk extends RealDisk {
+  isFull = false;
+
+  override create(path: string): DiskFile {
+    const file = super.create(path);
+    const write = file.write.bind(file);
+    file.write = (data, position) => {
+      if (this.isFull) throw new Error("ENOSPC: no space left on device");
+      write(data, position);
+    };
+    return file;
+  }
+}
+
+Deno.test("a member is added as a learner over TLS, promoted, restarted and removed, by etcd's flags", async () => {
+  using folder = temporaryFolder();
+  const urls = { a: `https://127.0.0.1:${freePort()}`, b: `https://127.0.0.1:${freePort()}` };
+  const start = async (name: "a" | "b", ...more: string[]) =>
+    await EtcdServer.start(
+      await serverOptionsOf(Flags.parse([
+        ...["--name", name, "--data-dir", `${folder.path}/${name}`, "--snapshot-count", "5"],
+        ...[
+          "--listen-client-urls",
+          "http://127.0.0.1:0",
+          "--listen-peer-urls",
+          urls[name],
+          "--peer-auto-tls",
+          ...more,
+        ],
+      ]) as Flags),
+    );
+  const joining = [`--initial-cluster=a=${urls.a},b=${urls.b}`, "--initial-cluster-state=existing"];
+  await using a = await start("a");
+  await using client = await connect(a);
+  for (let i = 0; i < 20; i++) await client.put("key", String(i));
+  await assertRejects(() => start("b", ...joining), RaftError, "add it first");
+  const { member: { ID } } = await client.call("Cluster", "memberAdd", {
+    peerURLs: [urls.b],
+    isLearner: true,
+  });
+  await assertRejects(() => client.call("Cluster", "memberPromote", { ID }), GrpcError, "in sync");
+  {
+    await using b = await start("b", ...joining);
+    await b.member.published;
+    assertEquals(b.stats().revision, 21);
+    await eventually(() => client.call("Cluster", "memberPromote", { ID }));
+  }
+  await assertRejects(
+    () => start("b", ...joining, `--data-dir=${folder.path}/lost`),
+    RaftError,
+    "already been bootstrapped",
+  );
+  await using b = await start("b");
+  await b.member.published;
+  await eventually(async () => {
+    await client.call("Cluster", "memberRemove", { ID }).catch(() => {});
+    return a.member.wasRemoved(ID);
+  });
+  await b.finished;
+  assertEquals(await eventually(() => client.put("key", "alone")), 22n);
+});
+
+Deno.test("a change of membership that would cost the quorum is refused", async () => {
+  await using cluster = await TestCluster.start();
+  const [{ member }, up, down] = await cluster.byRole();
+  await down.close();
+  await eventually(() => !member.node.isActive(down.status().id));
+  await assertRejects(
+    () => member.call("Cluster", "memberRemove", { ID: up.status().id }),
+    GrpcError,
+    "unhealthy cluster",
+  );
+  await member.call("Cluster", "memberRemove", { ID: down.status().id });
+  assertEquals(member.node.status().members.voters.length, 2);
+});
+
+Deno.test("leadership moves to the preferred region, and returns to it", async () => {
+  await using cluster = await TestCluster.start((i) => ({
+    region: i === 2 ? "west" : "east",
+    preferredRegion: "west",
+  }));
+  const leader = () => cluster.servers[0]!.status().leader;
+  await eventually(() => leader() === 3n);
+  await cluster.servers[2]!.close();
+  await eventually(() => (leader() ?? 3n) !== 3n);
+  await cluster.restart(2);
+  await eventually(() => leader() === 3n);
+});
+
+Deno.test("a partitioned member serves stale reads within their bound only", async () => {
+  await using cluster = await LocalCluster.start();
+  const { node } = cluster.nodes[2]!.member!;
+  const index = await node.readIndex();
+  cluster.partition(3n);
+  assert(await node.readIndex({ maxStalenessMs: 3_600_000 }) >= index);
+  await pause(20);
+  await assertRejects(() => node.readIndex({ maxStalenessMs: 10, timeoutMs: 100 }), RaftError);
+});
+
+Deno.test("a replaced leader's own proposal is not forwarded to its successor", async () => {
+  await using cluster = await LocalCluster.start();
+  const old = cluster.serving!;
+  await old.published;
+  cluster.partition(old.node.id);
+  // An InternalRaftRequest that puts the key "a".
+  const put = Uint8Array.of(34, 3, 10, 1, 97);
+  const proposal = old.node.propose(put, { leaderTerm: old.node.term, timeoutMs: 120_000 }).catch((
+    error,
+  ) => error.code);
+  await eventually(() => cluster.serving!.node.readIndex());
+  cluster.partition(old.node.id, false);
+  assertEquals([await proposal, old.stats().revision], ["no_leader", 1]);
+});
+
+Deno.test("a checkpoint keeps a new leader from extending a lease in full", async () => {
+  await using cluster = await LocalCluster.start({ leaseCheckpointMs: 2000 });
+  await Promise.all(cluster.nodes.map(({ member }) => member!.published));
+  const leader = cluster.serving!;
+  const { ID } = await leader.call("Lease", "leaseGrant", { TTL: 1000n });
+  const { applied } = leader.node.status();
+  await eventually(() =>
+    cluster.nodes.every(({ member }) => member!.node.status().applied > applied)
+  );
+  await cluster.stop(leader.node.id);
+  const { TTL } = await eventually(() => cluster.serving!.call("Lease", "leaseTimeToLive", { ID }));
+  assert(TTL > 0n && TTL <= 998n, `${TTL}`);
+});
+
+Deno.test("a full disk raises the alarm and leaves the store readable, until there is room", async () => {
+  using folder = temporaryFolder();
+  const disk = new FillingDisk();
+  await withServer({ disk, dataDir: folder.path }, async (client, server) => {
+    await client.put("a", "1");
+    disk.isFull = true;
+    const caught = client.put("b", "").catch(() => {});
+    await eventually(() => server.status().diskError);
+    await assertRejects(() => client.put("a", "2"), GrpcError, "database space exceeded");
+    assertEquals((await client.get("a"))!.text(), "1");
+    assertEquals((await client.call("Maintenance", "alarm", {})).alarms[0].alarm, 1);
+    disk.isFull = false;
+    await caught;
+    assertEquals(await eventually(() => client.put("a", "3")), 4n);
+  });
+});
+
+Deno.test("a leader whose disk is full hands over", async () => {
+  const disks = [0, 1, 2].map(() => new FillingDisk());
+  await using cluster = await TestCluster.start((i) => ({ disk: disks[i]! }));
+  const [leader, { member }] = await cluster.byRole();
+  disks[cluster.servers.indexOf(leader)]!.isFull = true;
+  await eventually(() => member.call("KV", "put", { key: bytes("a") }));
+  await eventually(() => ![undefined, leader.status().id].includes(member.node.leader));
+  await eventually(() => member.call("KV", "put", { key: bytes("b") }));
+});
