@@ -14,21 +14,28 @@ export type LateCode = "timeout" | "outcome_unknown" | "no_leader";
 
 const DEFAULT_TIMEOUT_MS = 5000;
 
-/** Bounds everything that one operation waits for. */
+/** Bounds everything that one operation waits for. A timer each would cost more than the operation: the owner polls. */
 export class Deadline implements Disposable {
   readonly #signal: AbortSignal | undefined;
   readonly #end: number;
   readonly #timeoutMs: number;
-  #timer: ReturnType<typeof setTimeout> | undefined;
+  readonly #pending: Set<Deadline>;
   #abort: (() => void) | undefined;
   #expire: ((error: unknown) => void) | undefined;
   #code: LateCode = "timeout";
 
-  constructor({ signal, timeoutMs = DEFAULT_TIMEOUT_MS }: OperationOptions) {
+  constructor(
+    { signal, timeoutMs = DEFAULT_TIMEOUT_MS }: OperationOptions,
+    pending: Set<Deadline>,
+  ) {
     signal?.throwIfAborted();
     this.#signal = signal;
     this.#timeoutMs = timeoutMs;
     this.#end = performance.now() + timeoutMs;
+    this.#pending = pending.add(this);
+    if (signal === undefined) return;
+    this.#abort = () => this.#expire?.(signal.reason);
+    signal.addEventListener("abort", this.#abort, { once: true });
   }
 
   /** Starts something that calls back, and rejects with a `RaftError` of this code when it takes too long. */
@@ -37,30 +44,18 @@ export class Deadline implements Disposable {
       this.#code = code;
       this.#expire = reject;
       if (this.#signal?.aborted) return reject(this.#signal.reason);
-      if (performance.now() >= this.#end) return reject(this.#late());
-      this.#arm();
       start((error, value) => error === undefined ? resolve(value!) : reject(error));
     });
   }
 
-  #late(): RaftError {
-    return new RaftError(this.#code, `It took more than ${this.#timeoutMs} ms`);
-  }
-
-  /** One timer for the whole operation. */
-  #arm(): void {
-    if (this.#timer !== undefined) return;
-    this.#timer = setTimeout(
-      () => this.#expire?.(this.#late()),
-      Math.max(0, this.#end - performance.now()),
-    );
-    if (this.#signal === undefined) return;
-    this.#abort = () => this.#expire?.(this.#signal!.reason);
-    this.#signal.addEventListener("abort", this.#abort, { once: true });
+  /** Rejects the current wait if the time is over. */
+  poll(now: number): void {
+    if (now < this.#end) return;
+    this.#expire?.(new RaftError(this.#code, `It took more than ${this.#timeoutMs} ms`));
   }
 
   [Symbol.dispose](): void {
-    clearTimeout(this.#timer);
+    this.#pending.delete(this);
     if (this.#abort !== undefined) this.#signal?.removeEventListener("abort", this.#abort);
   }
 }

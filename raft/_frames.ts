@@ -21,13 +21,15 @@ export type Frame =
   | { kind: "response"; id: number; data: Uint8Array }
   | { kind: "error"; id: number; error: RaftError };
 
-const writer = new ProtoWriter(64 * 1024);
+const shared = new ProtoWriter(64 * 1024);
 
 export function encodeMessage(message: Message): Uint8Array {
+  // The shared buffer never shrinks, so it must not hold a snapshot.
+  const writer = message.snapshot ? new ProtoWriter(message.snapshot.data.length + 4096) : shared;
   writer.length = 0;
   writer.raw(Uint8Array.of(MESSAGE));
   writeMessage(writer, message);
-  return writer.finish();
+  return writer === shared ? writer.finish() : writer.view();
 }
 
 function encode(kind: number, id: number, detail: number, data: Uint8Array): Uint8Array {

@@ -105,6 +105,8 @@ export class Replica<Result> {
   #recent = new Map<number, { term: number; result: Result }>();
 
   #readContext: number;
+  /** The first question for the reads that wait: over a slow link it is answered after it was repeated. */
+  #firstReadContext = Infinity;
   #readTicks = 0;
   #nextReads: Settled<number>[] = [];
   #askedReads: Settled<number>[] = [];
@@ -300,6 +302,7 @@ export class Replica<Result> {
     if (this.#nextReads.length === 0 || this.#askedReads.length > 0) return;
     this.#askedReads = this.#nextReads;
     this.#nextReads = [];
+    this.#firstReadContext = this.#readContext + 1;
     this.#askReads();
   }
 
@@ -368,7 +371,7 @@ export class Replica<Result> {
   #confirmReads(index: number, context: Uint8Array): void {
     if (context.length !== 8) return;
     const number = new DataView(context.buffer, context.byteOffset, 8).getFloat64(0);
-    if (number !== this.#readContext) return; // the answer to a question that was asked again
+    if (number < this.#firstReadContext || number > this.#readContext) return;
     for (const settled of this.#askedReads) this.#confirmedReads.push({ index, settled });
     this.#askedReads = [];
     this.#settleReads();
@@ -484,6 +487,8 @@ export class Replica<Result> {
     this.#applied = { index, term };
     this.#confState = confState;
     this.#snapshotIndex = index;
+    this.#snapshotBytes = data.length;
+    this.#recent.clear();
     for (const [at, waiting] of this.#waiting) {
       if (at > index) continue;
       this.#waiting.delete(at);
@@ -533,9 +538,7 @@ export class Replica<Result> {
     const applied = { term, result };
     if (this.#forwarded > 0) {
       this.#recent.set(index, applied);
-      if (this.#recent.size > MAX_RECENT_RESULTS) {
-        this.#recent.delete(this.#recent.keys().next().value!);
-      }
+      this.#recent.delete(index - MAX_RECENT_RESULTS);
     }
     const waiting = this.#waiting.get(index);
     if (waiting === undefined) return;

@@ -2,13 +2,61 @@
  * Snapshots, in etcd's format: a file `TERM-INDEX.snap`, both as 16 hexadecimal digits, holds a
  * `snappb.Snapshot { crc = 1, data = 2 }`; the data is a `raftpb.Snapshot`, the CRC-32C is over it.
  */
+import { concat } from "@std/bytes";
 import { crc32c } from "./_crc32c.ts";
-import type { Disk, Synced } from "./disk.ts";
+import type { Disk, DiskFile, Synced } from "./disk.ts";
 import { ProtoReader, ProtoWriter } from "./_protobuf.ts";
 import { readSnapshot, writeSnapshot } from "./_raftpb.ts";
 import { RaftError } from "./errors.ts";
-import type { Snapshot } from "./types.ts";
+import { NO_BYTES, type Snapshot } from "./types.ts";
 import type { SnapshotMark } from "./_wal.ts";
+
+/** Bytes between syncs: a large snapshot must hold up neither the process nor the log's own syncs. */
+const STEP_BYTES = 2 * 2 ** 20;
+
+function fieldHead(field: number, length: number): Uint8Array {
+  const out = new ProtoWriter(32);
+  out.varint(field << 3 | 2);
+  out.varint(length);
+  return out.view();
+}
+
+/** The file's bytes, without a copy of the data. The checksum comes last, when it is known. */
+function* piecesOf(snapshot: Snapshot): Generator<Uint8Array> {
+  const head = fieldHead(1, snapshot.data.length);
+  const tail = new ProtoWriter();
+  writeSnapshot(tail, { ...snapshot, data: NO_BYTES });
+  yield concat([fieldHead(2, head.length + snapshot.data.length + tail.length), head]);
+  let crc = crc32c(head);
+  for (let at = 0; at < snapshot.data.length; at += STEP_BYTES) {
+    const piece = snapshot.data.subarray(at, at + STEP_BYTES);
+    crc = crc32c(piece, crc);
+    yield piece;
+  }
+  tail.uint(1, crc32c(tail.view(), crc));
+  yield tail.view();
+}
+
+function writeInSteps(
+  file: DiskFile,
+  pieces: Iterator<Uint8Array>,
+  start: number,
+  done: Synced,
+): void {
+  let position = start;
+  try {
+    for (let piece; position - start < STEP_BYTES && !(piece = pieces.next()).done;) {
+      file.write(piece.value, position);
+      position += piece.value.length;
+    }
+  } catch (error) {
+    return done(error as Error);
+  }
+  if (position - start < STEP_BYTES) return file.sync(done);
+  file.sync((error) =>
+    error === undefined ? writeInSteps(file, pieces, position, done) : done(error)
+  );
+}
 
 export class SnapshotFiles {
   readonly #disk: Disk;
@@ -27,33 +75,25 @@ export class SnapshotFiles {
 
   /** Writes a snapshot. It has its name only once it is durable. */
   save(snapshot: Snapshot, done: Synced): void {
-    const inner = new ProtoWriter(snapshot.data.length + 256);
-    writeSnapshot(inner, snapshot);
-    const outer = new ProtoWriter(32);
-    outer.uint(1, crc32c(inner.view()));
-    outer.varint(2 << 3 | 2);
-    outer.varint(inner.length);
     const path = this.#path(snapshot);
     const temporary = `${path}.tmp`;
+    let file: DiskFile;
     try {
-      const file = this.#disk.create(temporary);
-      try {
-        file.write(outer.view(), 0);
-        file.write(inner.view(), outer.length);
-      } catch (error) {
-        file.close();
-        this.#disk.remove(temporary);
-        throw error;
-      }
-      file.sync((error) => {
-        file.close();
-        if (error !== undefined) return done(error);
-        this.#disk.rename(temporary, path);
-        this.#disk.syncDirectory(this.#directory, done);
-      });
+      file = this.#disk.create(temporary);
     } catch (error) {
-      done(error as Error);
+      return done(error as Error);
     }
+    writeInSteps(file, piecesOf(snapshot), 0, (error) => {
+      try {
+        file.close();
+        if (error === undefined) this.#disk.rename(temporary, path);
+        else this.#disk.remove(temporary);
+      } catch (other) {
+        error ??= other as Error;
+      }
+      if (error !== undefined) done(error);
+      else this.#disk.syncDirectory(this.#directory, done);
+    });
   }
 
   /** Reads a snapshot. Throws a `RaftError` (`corrupted`) where the file is damaged or missing. */

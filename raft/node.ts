@@ -127,6 +127,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   #timer: ReturnType<typeof setInterval> | undefined;
   #closed = false;
   #flushing = false;
+  readonly #deadlines = new Set<Deadline>();
   #ticks = 0;
   /** The tick at which each member's last frame arrived. */
   readonly #heardAt = new Map<MemberId, number>();
@@ -218,6 +219,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   }
 
   #tick(): void {
+    const now = performance.now();
+    for (const deadline of this.#deadlines) deadline.poll(now);
     if (++this.#ticks % HANDOVER_TICKS === 0 && this.leader === this.id) this.#handOver();
     if (!this.#isListeningFirst()) this.#replica.tick();
   }
@@ -266,7 +269,11 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
           electionTicks: Math.round(electionMs / this.#tickMs),
           leaseReads,
           maxUncommittedBytes,
-          ...(log && { log: (level, message) => log({ level: ROUTINE.test(message) ? "debug" : level, message }) }),
+          ...(log &&
+            {
+              log: (level, message) =>
+                log({ level: ROUTINE.test(message) ? "debug" : level, message }),
+            }),
         },
         members: join
           ? []
@@ -400,19 +407,17 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     data: Uint8Array,
     options: ProposeOptions,
   ): Promise<Outcome<Result>> {
-    using deadline = new Deadline(options);
+    using deadline = new Deadline(options, this.#deadlines);
     for (;;) {
       const { leaderTerm } = options;
       if (leaderTerm !== undefined && (leaderTerm !== this.term || this.leader !== this.id)) {
         throw new RaftError("no_leader", `This member does not lead in term ${leaderTerm}`);
       }
-      const release = this.#replica.recall();
+      const leader = this.leader ?? await this.#findLeader(deadline);
       try {
-        const position = await this.#place(type, data, deadline);
-        return await deadline.wait<Outcome<Result>>(
-          (settled) => this.#replica.await(position, settled),
-          "outcome_unknown",
-        );
+        return await (leader === this.id
+          ? this.#append(type, data, deadline)
+          : this.#forward(leader, type, data, deadline));
       } catch (error) {
         // Only what is certainly not in the log is tried again.
         if (!(error instanceof RaftError) || error.code !== "proposal_dropped") throw error;
@@ -420,27 +425,42 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
           (settled) => void setTimeout(() => settled(undefined), this.#tickMs),
           "timeout",
         );
-      } finally {
-        release();
       }
     }
   }
 
-  /** Has the leader append an entry, and gives its position. */
-  async #place(type: EntryType, data: Uint8Array, deadline: Deadline): Promise<Position> {
-    const leader = this.leader ?? await this.#findLeader(deadline);
-    if (leader === this.id) {
-      return await deadline.wait<Position>((settled) => {
-        this.#replica.propose({ type, data }, settled);
-        this.#flush();
-      }, "outcome_unknown");
-    }
+  #append(type: EntryType, data: Uint8Array, deadline: Deadline): Promise<Outcome<Result>> {
+    return deadline.wait((settled) => {
+      this.#replica.propose({ type, data }, (error, position) => {
+        if (position === undefined) settled(error);
+        else this.#replica.await(position, settled);
+      });
+      this.#flush();
+    }, "outcome_unknown");
+  }
+
+  /** Has the leader append an entry, and waits here for the position that it names. */
+  async #forward(
+    leader: MemberId,
+    type: EntryType,
+    data: Uint8Array,
+    deadline: Deadline,
+  ): Promise<Outcome<Result>> {
     const request = new Uint8Array(data.length + 1);
     request[0] = ENTRY_TYPES.indexOf(type);
     request.set(data, 1);
-    const response = await this.#request(leader, "propose", request, deadline, "outcome_unknown");
-    const view = new DataView(response.buffer, response.byteOffset);
-    return { index: view.getFloat64(0), term: view.getFloat64(8) };
+    const release = this.#replica.recall();
+    try {
+      const response = await this.#request(leader, "propose", request, deadline, "outcome_unknown");
+      const view = new DataView(response.buffer, response.byteOffset);
+      const position = { index: view.getFloat64(0), term: view.getFloat64(8) };
+      return await deadline.wait(
+        (settled) => this.#replica.await(position, settled),
+        "outcome_unknown",
+      );
+    } finally {
+      release();
+    }
   }
 
   async #findLeader(deadline: Deadline): Promise<MemberId> {
@@ -466,7 +486,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     this.#assertOpen();
     const now = performance.now();
     if (now - this.#freshAt < (options.maxStalenessMs ?? 0)) return this.#replica.applied;
-    using deadline = new Deadline(options);
+    using deadline = new Deadline(options, this.#deadlines);
     const index = await deadline.wait<number>((settled) => {
       this.#replica.read(settled);
       this.#flush();
@@ -480,7 +500,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     data: Uint8Array,
     options: OperationOptions & { to?: MemberId } = {},
   ): Promise<Uint8Array> {
-    using deadline = new Deadline(options);
+    using deadline = new Deadline(options, this.#deadlines);
     const to = options.to ?? await this.#findLeader(deadline);
     if (to === this.id) return await this.#answer(data, this.id);
     return await this.#request(to, "ask", data, deadline, "timeout");
@@ -591,7 +611,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
    * `no_leader` where this member does not lead, `timeout` where the other did not take over.
    */
   async transferLeadership(to: MemberId, options: OperationOptions = {}): Promise<void> {
-    using deadline = new Deadline(options);
+    using deadline = new Deadline(options, this.#deadlines);
     const { core } = this.#replica;
     if (core.state !== "StateLeader") {
       throw new RaftError("no_leader", "Only the leader can hand leadership over");

@@ -141,7 +141,7 @@ export class Backend {
   ): Promise<AnyMessage> {
     const { node, state, limits } = this;
     const header = username === undefined ? undefined : { username };
-    const data = this.api.InternalRaftRequest.encode({ header, [kind]: body });
+    const data = this.api.InternalRaftRequest.encode({ header, [kind]: body }, { shared: true });
     if (data.length > limits.maxRequestBytes) throw etcdError("request is too large");
     if (node.diskError !== undefined) throw etcdError("mvcc: database space exceeded");
     if (state.store.sizeBytes + data.length > limits.quotaBytes && takesSpace(kind, body)) {

@@ -3,12 +3,11 @@
  * their revision as key: two big-endian numbers of 8 bytes with `_` between, and `t` behind a deletion.
  */
 import { Buffer } from "node:buffer";
-import { nextTurn } from "../_sleep.ts";
 import { decodeMember, encodeMember } from "./_cluster_member.ts";
 import type { EtcdApi } from "../_etcd_api.ts";
 import { type Buckets, decodeBolt, encodeBolt, type Pair } from "./_bolt.ts";
 import { AuthStore } from "./_auth_store.ts";
-import { MvccStore, type MvccStore as Store, toText } from "./_mvcc_store.ts";
+import { MvccStore, toText, type Version } from "./_mvcc_store.ts";
 import type { EtcdState } from "./_state.ts";
 
 const encoder = new TextEncoder();
@@ -25,10 +24,11 @@ function toNumber(bytes: Uint8Array, at = 0): bigint {
 }
 
 function revision(main: number, sub: number, isDeleted = false): Uint8Array {
-  const bytes = new Uint8Array(isDeleted ? 18 : 17);
-  bytes.set(number(main));
+  const bytes = Buffer.allocUnsafe(isDeleted ? 18 : 17).fill(0);
+  bytes.writeUInt32BE(Math.floor(main / 2 ** 32), 0);
+  bytes.writeUInt32BE(main >>> 0, 4);
   bytes[8] = 95;
-  bytes.set(number(sub), 9);
+  bytes.writeUInt32BE(sub, 13);
   if (isDeleted) bytes[17] = 116;
   return bytes;
 }
@@ -45,28 +45,23 @@ export async function hashBackup(database: Uint8Array): Promise<Uint8Array> {
   return new Uint8Array(await crypto.subtle.digest("SHA-256", database as Uint8Array<ArrayBuffer>));
 }
 
-type StoredVersion = ReturnType<Store["versions"]>[number];
-
-function toPair({ key, main, sub, kv }: StoredVersion, api: EtcdApi): Pair {
-  return [revision(main, sub, kv === undefined), api.KeyValue.encode(kv ?? { key })];
+function* pairsOf(versions: readonly Version[], api: EtcdApi): Generator<Pair> {
+  for (const { key, main, sub, kv } of versions) {
+    yield [
+      revision(main, sub, kv === undefined),
+      api.KeyValue.encode(kv ?? { key }, { shared: true }),
+    ];
+  }
 }
-
-/** Versions that are encoded in one turn of the event loop, in a millisecond or two. */
-const TURN_SIZE = 1000;
 
 /**
  * Encodes everything, as of the call, as a database file that etcd opens. It does not hold up the process:
  * heartbeats go on meanwhile.
  */
-export async function encodeState(state: EtcdState, api: EtcdApi): Promise<Uint8Array> {
-  const others = encodeOthers(state, api);
-  const versions = state.store.versions();
-  const pairs: Pair[] = [];
-  for (const version of versions) {
-    pairs.push(toPair(version, api));
-    if (pairs.length % TURN_SIZE === 0) await nextTurn();
-  }
-  return encodeBolt(new Map([["key", pairs], ...others]));
+export function encodeState(state: EtcdState, api: EtcdApi): Promise<Uint8Array> {
+  const { store } = state;
+  const buckets = new Map([...encodeOthers(state, api), ["key", pairsOf(store.versions(), api)]]);
+  return encodeBolt(buckets, store.sizeBytes);
 }
 
 function encodeOthers(state: EtcdState, api: EtcdApi): Buckets {

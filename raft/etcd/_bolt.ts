@@ -8,6 +8,7 @@
  *
  * A file is written as a whole: no page is free, and every tree is packed.
  */
+import { nextTurn } from "../_sleep.ts";
 import { RaftError } from "../errors.ts";
 
 const PAGE_BYTES = 4096;
@@ -20,12 +21,16 @@ const FREE_LIST = 16;
 const MAGIC = 0xed0cdaed;
 const VERSION = 2;
 const IS_BUCKET = 1;
+/** So many revisions fit a page as keys. */
+const BRANCH_CHILDREN = 120;
+/** Pages that are written in one turn of the event loop, in a few milliseconds. */
+const TURN_PAGES = 128;
 
 /** A key and its value. */
 export type Pair = readonly [key: Uint8Array, value: Uint8Array];
 
 /** The pairs of each bucket, in the order of their keys. */
-export type Buckets = ReadonlyMap<string, readonly Pair[]>;
+export type Buckets = ReadonlyMap<string, Iterable<Pair>>;
 
 interface Element {
   key: Uint8Array;
@@ -36,9 +41,14 @@ interface Element {
 
 /** Writes pages one after another. */
 class BoltWriter {
-  #bytes = new Uint8Array(16 * PAGE_BYTES);
-  #view = new DataView(this.#bytes.buffer);
+  #bytes: Uint8Array;
+  #view: DataView;
   #nextPage = 3;
+
+  constructor(capacityBytes: number) {
+    this.#bytes = new Uint8Array(capacityBytes);
+    this.#view = new DataView(this.#bytes.buffer);
+  }
 
   #reserve(bytes: number): void {
     if (bytes <= this.#bytes.length) return;
@@ -87,24 +97,47 @@ class BoltWriter {
   }
 
   /** Writes a tree from its leaves up, and gives its root. */
-  tree(elements: readonly Element[], flags = LEAF): number {
+  async tree(elements: Iterable<Element>): Promise<number> {
     const above: Element[] = [];
-    let from = 0;
+    let batch: Element[] = [];
     let bytes = HEADER_BYTES;
-    const flush = (to: number) => {
-      const page = this.#page(flags, elements.slice(from, to), bytes);
-      above.push({ key: elements[from]?.key ?? new Uint8Array(), value: page, flags: 0 });
-      from = to;
+    let turnStart = this.#nextPage;
+    const flush = () => {
+      above.push({
+        key: new Uint8Array(batch[0]?.key ?? []),
+        value: this.#page(LEAF, batch, bytes),
+        flags: 0,
+      });
+      batch = [];
       bytes = HEADER_BYTES;
     };
-    elements.forEach(({ key, value }, i) => {
+    for (const element of elements) {
+      const { key, value } = element;
       const size = ELEMENT_BYTES + key.length + (typeof value === "number" ? 0 : value.length);
-      // A branch with a single child would be no tree.
-      if (bytes + size > PAGE_BYTES && i - from >= 2) flush(i);
+      if (bytes + size > PAGE_BYTES && batch.length >= 2) flush();
+      batch.push(element);
       bytes += size;
+      if (this.#nextPage - turnStart < TURN_PAGES) continue;
+      turnStart = this.#nextPage;
+      await nextTurn();
+    }
+    flush();
+    return above.length === 1 ? above[0]!.value as number : this.#branches(above);
+  }
+
+  /** Spreads children evenly: bbolt panics when it rebalances below a branch that has only one. */
+  #branches(children: readonly Element[]): number {
+    const sizeOf = (some: readonly Element[]) =>
+      some.reduce((sum, { key }) => sum + ELEMENT_BYTES + key.length, HEADER_BYTES);
+    const count = Math.ceil(children.length / BRANCH_CHILDREN);
+    const above = Array.from({ length: count }, (_, i): Element => {
+      const own = children.slice(
+        Math.floor(i * children.length / count),
+        Math.floor((i + 1) * children.length / count),
+      );
+      return { key: own[0]!.key, value: this.#page(BRANCH, own, sizeOf(own)), flags: 0 };
     });
-    flush(elements.length);
-    return above.length === 1 ? above[0]!.value as number : this.tree(above, BRANCH);
+    return count === 1 ? above[0]!.value as number : this.#branches(above);
   }
 
   finish(root: number): Uint8Array {
@@ -122,7 +155,7 @@ class BoltWriter {
       view.setBigUint64(at + 48, BigInt(page), true);
       view.setBigUint64(at + 56, fnv1a(this.#bytes.subarray(at, at + 56)), true);
     }
-    return this.#bytes.slice(0, pages * PAGE_BYTES);
+    return this.#bytes.subarray(0, pages * PAGE_BYTES);
   }
 }
 
@@ -132,16 +165,21 @@ function fnv1a(bytes: Uint8Array): bigint {
   return hash;
 }
 
-/** Encodes buckets as a database file. */
-export function encodeBolt(buckets: Buckets): Uint8Array {
-  const writer = new BoltWriter();
-  const roots = [...buckets].sort(([a], [b]) => a < b ? -1 : 1).map(([name, pairs]): Element => {
-    const root = writer.tree(pairs.map(([key, value]) => ({ key, value, flags: 0 })));
+function* leavesOf(pairs: Iterable<Pair>): Generator<Element> {
+  for (const [key, value] of pairs) yield { key, value, flags: 0 };
+}
+
+/** Encodes buckets with about `dataBytes` in them as a database file, in turns of the event loop. */
+export async function encodeBolt(buckets: Buckets, dataBytes: number): Promise<Uint8Array> {
+  // Memory that is never written costs nothing, while growing copies everything.
+  const writer = new BoltWriter(16 * PAGE_BYTES + Math.ceil(dataBytes * 1.5));
+  const roots: Element[] = [];
+  for (const [name, pairs] of [...buckets].sort(([a], [b]) => a < b ? -1 : 1)) {
     const value = new Uint8Array(16);
-    new DataView(value.buffer).setBigUint64(0, BigInt(root), true);
-    return { key: new TextEncoder().encode(name), value, flags: IS_BUCKET };
-  });
-  return writer.finish(writer.tree(roots));
+    new DataView(value.buffer).setBigUint64(0, BigInt(await writer.tree(leavesOf(pairs))), true);
+    roots.push({ key: new TextEncoder().encode(name), value, flags: IS_BUCKET });
+  }
+  return writer.finish(await writer.tree(roots));
 }
 
 /** Reads the buckets of a database file. Throws a `RaftError` (`corrupted`) where it is damaged. */
@@ -165,15 +203,18 @@ export function decodeBolt(bytes: Uint8Array): Map<string, Pair[]> {
   }
   if (pageBytes === 0) fail("it has no valid meta page");
 
+  const seen = new Set<number>();
   const readTree = (
     page: number,
-    pairs: (Pair & { isBucket?: boolean })[],
+    pairs: Pair[],
     depth: number,
   ): void => {
     if (depth > 32) fail("its trees are too deep");
+    if (seen.has(page)) fail("a page is in a tree twice");
+    seen.add(page);
     readPage(page * pageBytes, pairs, depth);
   };
-  const readPage = (start: number, pairs: (Pair & { isBucket?: boolean })[], depth: number) => {
+  const readPage = (start: number, pairs: Pair[], depth: number) => {
     if (start + HEADER_BYTES > bytes.length) fail("a page lies behind its end");
     const flags = view.getUint16(start + 8, true);
     const count = view.getUint16(start + 10, true);
@@ -193,6 +234,7 @@ export function decodeBolt(bytes: Uint8Array): Map<string, Pair[]> {
   readTree(root, roots, 0);
   return new Map(roots.map(([name, value]) => {
     const pairs: Pair[] = [];
+    if (value.length < 16) fail("a bucket has no header");
     const page = Number(new DataView(value.buffer, value.byteOffset, 16).getBigUint64(0, true));
     // Small buckets have their page inside the value.
     if (page === 0) readPage(value.byteOffset - bytes.byteOffset + 16, pairs, 0);

@@ -15,11 +15,13 @@ import type {
 } from "./_messages.ts";
 import { SortedKeys } from "./_sorted_keys.ts";
 
-interface Version {
+export interface Version {
+  key: Uint8Array;
   main: number;
   sub: number;
   /** Missing where the key was deleted. */
   kv: KeyValue | undefined;
+  isDropped?: boolean;
 }
 
 interface History {
@@ -95,6 +97,8 @@ export class MvccStore {
   deletes = 0;
   readonly #histories = new Map<string, History>();
   readonly #keys = new SortedKeys();
+  /** All versions, in the order in which they were written. */
+  #versions: Version[] = [];
   /** What has changed since the compaction, in order. */
   #changes: Change[] = [];
   #writing: { main: number; events: Event[] } | undefined;
@@ -124,10 +128,12 @@ export class MvccStore {
 
   #add(text: string, key: Uint8Array, kv: KeyValue | undefined): void {
     const { main, events } = this.#writing!;
-    this.#load(text, key, { main, sub: events.length, kv });
+    this.#load(text, { key, main, sub: events.length, kv });
   }
 
-  #load(text: string, key: Uint8Array, version: Version): void {
+  #load(text: string, version: Version): void {
+    const { key } = version;
+    this.#versions.push(version);
     const history = this.#histories.get(text);
     if (history !== undefined) history.versions.push(version);
     else {
@@ -141,6 +147,7 @@ export class MvccStore {
   #undo(text: string): void {
     const { key, versions } = this.#histories.get(text)!;
     this.sizeBytes -= sizeOf(key, versions.pop()!.kv);
+    this.#versions.pop();
     if (versions.length > 0) return;
     this.#histories.delete(text);
     this.#keys.delete(text);
@@ -159,12 +166,13 @@ export class MvccStore {
     if (previous === undefined && (ignoreValue || ignoreLease)) throw etcdError("key not found");
     const { main, events } = this.#writing!;
     const revision = BigInt(main);
+    // Copied, since a view would keep a whole frame or log segment in memory.
     const kv: KeyValue = {
-      key: history?.key ?? key,
+      key: history?.key ?? Buffer.from(key),
       createRevision: previous?.createRevision ?? revision,
       modRevision: revision,
       version: (previous?.version ?? 0n) + 1n,
-      value: ignoreValue ? previous!.value : value,
+      value: ignoreValue ? previous!.value : Buffer.from(value),
       lease: ignoreLease ? previous!.lease : lease,
     };
     this.#add(text, kv.key, kv);
@@ -257,19 +265,25 @@ export class MvccStore {
     }
     if (revision > this.revision) throw etcdError("mvcc: required revision is a future revision");
     this.compactRevision = revision;
-    for (const [text, history] of this.#histories) {
-      const { versions } = history;
-      let kept = versions.findLastIndex(({ main }) => main <= revision);
-      if (kept < 0) continue;
-      if (versions[kept]!.kv === undefined) kept++;
-      for (const { kv } of versions.splice(0, kept)) {
-        this.sizeBytes -= sizeOf(history.key, kv);
-      }
-      if (versions.length > 0) continue;
-      this.#histories.delete(text);
-      this.#keys.delete(text);
+    // Only keys that have changed since the last compaction can have something to drop.
+    for (const { events } of this.#changes.slice(0, this.#changeAt(revision + 1))) {
+      for (const { kv } of events) this.#compactKey(toText(kv.key), revision);
     }
+    this.#versions = this.#versions.filter(({ isDropped }) => !isDropped);
     this.#changes = this.#changes.slice(this.#changeAt(revision));
+  }
+
+  /** A deletion at the revision itself stays: a watch may still begin there. */
+  #compactKey(text: string, revision: number): void {
+    const { versions = [] } = this.#histories.get(text) ?? {};
+    const isNeeded = ({ main, kv }: Version, i: number) =>
+      main >= revision || kv !== undefined && (versions[i + 1]?.main ?? Infinity) > revision;
+    const first = versions.findIndex(isNeeded);
+    for (const version of versions.splice(0, first < 0 ? versions.length : first)) {
+      version.isDropped = true;
+      this.sizeBytes -= sizeOf(version.key, version.kv);
+    }
+    if (versions.length === 0 && this.#histories.delete(text)) this.#keys.delete(text);
   }
 
   /** The position of the first change at or after a revision. */
@@ -290,17 +304,13 @@ export class MvccStore {
   }
 
   /** All versions, in the order in which they were written. */
-  versions(): { key: Uint8Array; main: number; sub: number; kv: KeyValue | undefined }[] {
-    const all = [];
-    for (const { key, versions } of this.#histories.values()) {
-      for (const { main, sub, kv } of versions) all.push({ key, main, sub, kv });
-    }
-    return all.sort((a, b) => a.main - b.main || a.sub - b.sub);
+  versions(): Version[] {
+    return this.#versions.slice();
   }
 
   /** Fills an empty store with versions in that order. */
   static load(
-    versions: Iterable<{ key: Uint8Array; main: number; sub: number; kv: KeyValue | undefined }>,
+    versions: Iterable<Version>,
     compactRevision: number,
     revision: number,
   ): MvccStore {
@@ -310,8 +320,10 @@ export class MvccStore {
       const text = toText(key);
       const history = store.#histories.get(text);
       const previous = history && latest(history);
-      store.#load(text, history?.key ?? key, { main, sub, kv });
+      store.#load(text, { key, main, sub, kv });
       store.revision = Math.max(store.revision, main);
+      // etcd may have been in the middle of a compaction.
+      if (main <= compactRevision) store.#compactKey(text, compactRevision);
       if (main < compactRevision) continue;
       if (store.#changes.at(-1)?.revision !== main) {
         store.#changes.push({ revision: main, events: [] });
@@ -324,6 +336,7 @@ export class MvccStore {
       });
     }
     store.revision = Math.max(store.revision, revision, compactRevision);
+    store.#versions = store.#versions.filter(({ isDropped }) => !isDropped);
     return store;
   }
 }

@@ -119,8 +119,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "a snapshot gets its name before it is durable",
     file: "_snapshot_files.ts",
-    from: "file.sync((error) => {",
-    to: "((done: (error?: Error) => void) => done())((error) => {",
+    from: "return file.sync(done);",
+    to: "return done();",
   },
   {
     name: "a leader's snapshot does not reach the state machine",
