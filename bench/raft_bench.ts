@@ -1,86 +1,55 @@
 /**
  * `raft` against etcd 3.4: three processes with their logs on disk, values of 256 bytes, the same client for
  * both. One iteration is 1,000 operations, by 1 client one after another or by 200 at once. Then the core
- * alone: messages, ticks and proposals of three members in memory.
+ * alone: messages and proposals of three members in memory. Last, a start from a log of 10^6 puts.
  *
  * Without `etcd` in the usual folders only ours takes part.
  */
 import { EtcdClient } from "../raft/client.ts";
 import { MemoryStorage, type Message, RaftCore } from "../raft/mod.ts";
+import { EtcdMember } from "../raft/etcd/mod.ts";
+import { RAFT_COMMAND, spawn } from "../raft/testdata/processes.ts";
 import { etcdPath, freePort } from "../raft/testdata/real_etcd.ts";
 
 const OPERATIONS = 1000;
 const VALUE = new Uint8Array(256).fill(120);
-const IMPORT_MAP = new URL("../.ci/std_npm.json", import.meta.url).pathname;
+const CORE_EVENTS = 100_000;
+const RECOVERED_ENTRIES = 1_000_000;
 
-interface Cluster {
-  name: string;
-  client: EtcdClient;
-  stop(): Promise<void>;
-}
+const folder = Deno.makeTempDirSync();
+const processes: Deno.ChildProcess[] = [];
+globalThis.addEventListener("unload", () => {
+  for (const process of processes) process.kill("SIGKILL");
+  Deno.removeSync(folder, { recursive: true });
+});
 
+/** Starts three members, and connects to the leader, as etcd's own benchmarks do. */
 async function start(
   name: string,
-  command: (i: number, ports: number[], folder: string) => string[],
-) {
-  const ports = Array.from({ length: 6 }, freePort);
-  const folder = await Deno.makeTempDir();
-  const processes = [0, 1, 2].map((i) => {
-    const [program, ...args] = command(i, ports, folder);
-    return new Deno.Command(program!, { args, stdout: "null", stderr: "null" }).spawn();
-  });
-  const endpoints = ports.slice(0, 3).map((port) => `127.0.0.1:${port}`);
-  const first = await EtcdClient.connect(endpoints, { timeoutMs: 30_000 });
-  await first.put("ready", "");
-  // All requests go to the leader, as in etcd's own benchmarks.
-  const { leader } = await first.call("Maintenance", "status", {}, {}, true);
-  await first.close();
-  for (const endpoint of endpoints) {
-    const client = await EtcdClient.connect(endpoint, { timeoutMs: 30_000 });
-    const { header } = await client.call("Maintenance", "status", {}, {}, true);
-    if (header.memberId !== leader) {
-      await client.close();
-      continue;
-    }
-    const stop = async () => {
-      await client.close();
-      for (const process of processes) process.kill("SIGKILL");
-      await Promise.all(processes.map(({ status }) => status));
-      await Deno.remove(folder, { recursive: true });
-    };
-    return { name, client, stop };
+  program: readonly string[],
+): Promise<{ name: string; client: EtcdClient }> {
+  const urls = () => [0, 1, 2].map(() => `http://127.0.0.1:${freePort()}`);
+  const [clients, peers] = [urls(), urls()];
+  processes.push(...clients.map((url, i) =>
+    spawn([
+      ...[...program, "--name", `m${i}`, "--data-dir", `${folder}/${name}-${i}`],
+      ...["--listen-client-urls", url, "--advertise-client-urls", url],
+      ...["--listen-peer-urls", peers[i]!, "--initial-advertise-peer-urls", peers[i]!],
+      ...["--initial-cluster", peers.map((peer, j) => `m${j}=${peer}`).join()],
+    ])
+  ));
+  for (const url of clients) {
+    const client = await EtcdClient.connect(url, { timeoutMs: 30_000 });
+    await client.get("ready");
+    const { header, leader } = await client.call("Maintenance", "status", {}, {}, true);
+    if (header.memberId === leader) return { name, client };
+    await client.close();
   }
   throw new Error(`${name} has no leader`);
 }
 
-function startOurs(): Promise<Cluster> {
-  const program = new URL("../raft/cli.ts", import.meta.url).pathname;
-  return start("groundwork", (i, ports, folder) => [
-    ...[Deno.execPath(), "run", "-A", "--no-check", `--import-map=${IMPORT_MAP}`, program, "node"],
-    ...["--id", `${i + 1}`, "--data-dir", `${folder}/${i}`],
-    ...["--cluster", ports.slice(0, 3).map((port) => `127.0.0.1:${port}`).join(",")],
-  ]);
-}
-
-function startEtcd(): Promise<Cluster> {
-  return start("etcd", (i, ports, folder) => {
-    const [client, peer] = [`http://127.0.0.1:${ports[i]}`, `http://127.0.0.1:${ports[i + 3]}`];
-    return [
-      ...[etcdPath!, "--name", `m${i}`, "--data-dir", `${folder}/${i}`],
-      ...["--listen-client-urls", client, "--advertise-client-urls", client],
-      ...["--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer],
-      ...[
-        "--initial-cluster",
-        [0, 1, 2].map((j) => `m${j}=http://127.0.0.1:${ports[j + 3]}`).join(),
-      ],
-    ];
-  });
-}
-
-const clusters = [await startOurs(), ...etcdPath === undefined ? [] : [await startEtcd()]];
-globalThis.addEventListener("unload", () => {
-  for (const { stop } of clusters) stop();
-});
+const clusters = [await start("groundwork", [...RAFT_COMMAND, "etcd"])];
+if (etcdPath !== undefined) clusters.push(await start("etcd", [etcdPath]));
 
 const WORKLOADS: Record<string, (client: EtcdClient, i: number) => Promise<unknown>> = {
   "put": (client, i) => client.put(`key${i}`, VALUE),
@@ -109,7 +78,8 @@ for (const [workload, run] of Object.entries(WORKLOADS)) {
 }
 
 /** Three members whose messages are delivered at once. */
-function coreGroup(): (proposals: number) => void {
+function coreGroup(): () => void {
+  let events = 0;
   const ids = [1n, 2n, 3n];
   const confState = {
     voters: ids,
@@ -141,6 +111,7 @@ function coreGroup(): (proposals: number) => void {
         }
       }
       messages = next;
+      events += messages.length;
       for (const message of messages) members.get(message.to)!.core.step(message);
       idle &&= messages.length === 0;
     }
@@ -148,8 +119,8 @@ function coreGroup(): (proposals: number) => void {
   const leader = members.get(1n)!.core;
   leader.campaign();
   work();
-  return (proposals) => {
-    for (let i = 0; i < proposals; i++) {
+  return () => {
+    for (events = 0; events < CORE_EVENTS; events++) {
       leader.propose(VALUE);
       work();
     }
@@ -157,10 +128,30 @@ function coreGroup(): (proposals: number) => void {
   };
 }
 
-const propose = coreGroup();
-// About 15 messages, proposals and rounds of work each.
+// An event is a proposal or a message, with the `ready()` and `advance()` that follow it.
+Deno.bench({ name: "groundwork core", group: `${CORE_EVENTS} events`, fn: coreGroup() });
+
+const LOG_ONLY = { dataDir: `${folder}/recovery`, snapshotEntries: 2 * RECOVERED_ENTRIES };
+let written: Promise<void> | undefined;
+
+async function writeLog(): Promise<void> {
+  await using member = await EtcdMember.start(LOG_ONLY);
+  const keys = Array.from({ length: 1000 }, (_, i) => new TextEncoder().encode(`key${i}`));
+  for (let count = 0; count < RECOVERED_ENTRIES; count += keys.length) {
+    await Promise.all(keys.map((key) => member.call("KV", "put", { key, value: VALUE })));
+  }
+}
+
 Deno.bench({
-  name: "groundwork",
-  group: "1000 proposals in the core alone",
-  fn: () => propose(1000),
+  name: "groundwork recovery",
+  group: `${RECOVERED_ENTRIES} entries without a snapshot`,
+  n: 1,
+  warmup: 0,
+  async fn(timer) {
+    await (written ??= writeLog());
+    timer.start();
+    await using member = await EtcdMember.start(LOG_ONLY);
+    timer.end();
+    if (member.stats().revision !== RECOVERED_ENTRIES + 1) throw new Error("Entries are missing");
+  },
 });

@@ -18,6 +18,7 @@ import { runEtcd } from "./_etcd_command.ts";
 import { nextTurn, sleep } from "./_sleep.ts";
 import { readVariable } from "./etcd/_flags.ts";
 import { EtcdServer, restoreBackup } from "./etcd/mod.ts";
+import { RaftError } from "./errors.ts";
 import { NodeLines } from "./_node_lines.ts";
 import { parseAddress } from "./tcp_transport.ts";
 import { drawHistory, FAULT_KINDS, simulate } from "./simulation/mod.ts";
@@ -73,6 +74,8 @@ type Options = Arguments<typeof OPTIONS[number], never, never>;
 
 /** Waits this long for the other nodes to have what was written. */
 const REPLICATION_WAIT_MS = 300;
+/** A node that takes the connection gets this long to respond. */
+const SLOW_NODE_MS = 2000;
 /** A node that has found a leader by then need not say that it waits for one. */
 const QUIET_START_MS = 700;
 
@@ -119,14 +122,17 @@ class Command {
 
   /** Asks each node by itself; undefined where it does not answer. */
   async #askEach<T>(ask: (client: EtcdClient) => Promise<T>): Promise<(T | undefined)[]> {
-    return await Promise.all(this.#endpoints.map(async (endpoint) => {
+    const attempt = async (endpoint: string, timeoutMs: number): Promise<T | undefined> => {
       try {
-        await using client = await this.#connect([endpoint], REPLICATION_WAIT_MS);
+        await using client = await this.#connect([endpoint], timeoutMs);
         return await ask(client);
-      } catch {
-        return undefined;
+      } catch (error) {
+        if (!(error instanceof RaftError)) throw error;
+        const isSlow = error.code === "timeout" && timeoutMs < SLOW_NODE_MS;
+        return isSlow ? await attempt(endpoint, SLOW_NODE_MS) : undefined;
       }
-    }));
+    };
+    return await Promise.all(this.#endpoints.map((one) => attempt(one, REPLICATION_WAIT_MS)));
   }
 
   #readNode(): { id: bigint; members: Map<bigint, string>; dataDir: string } {
@@ -195,8 +201,8 @@ class Command {
     let count = 0;
     const end = performance.now() + REPLICATION_WAIT_MS;
     do {
-      const found = await this.#askEach((one) => one.get(key, { serializable: true }));
-      count = found.filter((kv) => kv !== undefined && kv.modRevision >= revision).length;
+      const found = await this.#askEach((one) => one.call("Maintenance", "status", {}, {}, true));
+      count = found.filter((status) => status?.header.revision >= revision).length;
     } while (count < total && performance.now() < end);
     this.#streams.output(`OK (committed to ${count}/${total} nodes)`);
     return 0;

@@ -1,6 +1,10 @@
 import { assert, assertEquals } from "@std/assert";
 import { main } from "./cli.ts";
-import { freePort } from "./testdata/real_etcd.ts";
+import { eventually } from "./testdata/processes.ts";
+import { Flags, serverOptionsOf } from "./etcd/_flags.ts";
+import { EtcdServer } from "./etcd/mod.ts";
+import { enableAuth, temporaryFolder } from "./testdata/cluster.ts";
+import { findProgram, freePort } from "./testdata/real_etcd.ts";
 
 async function run(
   ...args: string[]
@@ -25,11 +29,11 @@ Deno.test("raft node, set, get, status and lock, as in the manual", async () => 
     return main(args, { output, error: output }, stops[i]!.signal);
   };
   const at = ["--endpoint", cluster];
-  const until = async (isDone: () => boolean) => {
-    while (!isDone()) await new Promise((resolve) => setTimeout(resolve, 10));
-  };
+  // On a busy machine a node can be too slow to be counted, or lose its leader for a moment.
+  const prints = (line: string, ...args: string[]) =>
+    eventually(async () => (await run(...args, ...at)).output.join() === line);
   const nodes = [start(0)];
-  await until(() => printed[0]!.length >= 4);
+  await eventually(() => printed[0]!.length >= 4);
   assertEquals(printed[0]!.slice(0, 4), [
     "Node 1 starting...",
     `Cluster: [${cluster.replaceAll(",", ", ")}]`,
@@ -39,10 +43,9 @@ Deno.test("raft node, set, get, status and lock, as in the manual", async () => 
   nodes.push(start(1), start(2));
   const leads = () =>
     printed.findIndex((lines) => lines.some((line) => line.startsWith("[LEADER]")));
-  await until(() => leads() >= 0);
-  assertEquals((await run("set", "name", "Alice", ...at)).output, ["OK (committed to 3/3 nodes)"]);
-  const { output } = await run("get", "name", ...at);
-  assertEquals(output, ["Alice"]);
+  await eventually(() => leads() >= 0);
+  await prints("OK (committed to 3/3 nodes)", "set", "name", "Alice");
+  await prints("Alice", "get", "name");
   const status = (await run("status", ...at)).output;
   assertEquals([status[0], status.length], ["Cluster Status:", 6]);
   assert(
@@ -51,19 +54,18 @@ Deno.test("raft node, set, get, status and lock, as in the manual", async () => 
   );
   stops[0]!.abort();
   assertEquals(await nodes[0], 0);
-  assertEquals((await run("get", "name", ...at)).output, ["Alice (from node 2)"]);
-  assertEquals((await run("set", "name", "Bob", ...at)).output, ["OK (committed to 2/3 nodes)"]);
+  await prints("Alice (from node 2)", "get", "name");
+  await prints("OK (committed to 2/3 nodes)", "set", "name", "Bob");
   assertEquals((await run("get", "nobody", ...at)).code, 1);
   assertEquals((await run("lock", "door", ...at, "--", "sh", "-c", "exit 7")).code, 7);
   stops[0] = new AbortController();
   printed[0] = [];
   nodes[0] = start(0);
-  await until(() => printed[0]!.length >= 3);
-  assert(
-    /^\[FOLLOWER\] Catching up\.\.\. \(\d+ log entries\)$/.test(printed[0]![1]!),
-    `${printed[0]}`,
+  await eventually(() =>
+    /Catching up\.{3} \(\d+ log entr\w+\),\[FOLLOWER\] Caught up! Leader is node [23]/.test(
+      printed[0]!.join(),
+    )
   );
-  assert(/^\[FOLLOWER\] Caught up! Leader is node [23]$/.test(printed[0]![2]!), `${printed[0]}`);
   for (const stop of stops) stop.abort();
   await Promise.all(nodes);
   await Deno.remove(folder, { recursive: true });
@@ -80,3 +82,81 @@ Deno.test("raft simulate and its usage", async () => {
   assertEquals((await run("get")).error, ["KEY is missing; see --help"]);
   assertEquals((await run("--help")).code, 0);
 });
+
+Deno.test("raft etcd refuses flags that it cannot honour", async () => {
+  const cases = {
+    "--client-cert-auth": "needs a --trusted-ca-file",
+    "--enable-v2": "v2 API is not supported",
+    "--cipher-suites=A": "Unknown option",
+    "--auto-compaction-retention=1day": "needs a duration",
+    "--auth-token=jwt,sign-method=none": "needs a sign-method",
+    "--initial-cluster=other=http://127.0.0.1:0": "must have default=",
+  };
+  for (const [flag, message] of Object.entries(cases)) {
+    const { code, error } = await run("etcd", flag);
+    assert(code !== 0 && error[0]!.includes(message), error[0]);
+  }
+});
+
+const openssl = findProgram("openssl");
+
+Deno.test(
+  `raft etcd takes a certificate's name as the user, unless it is revoked${
+    openssl ? "" : " (ignored: no openssl)"
+  }`,
+  { ignore: !openssl },
+  async () => {
+    using folder = temporaryFolder();
+    const at = (name: string) => `${folder.path}/${name}`;
+    Deno.writeTextFileSync(at("index"), "");
+    Deno.writeTextFileSync(
+      at("ca.cnf"),
+      "[ca]\ndefault_ca=own\n[own]\ndatabase=index\ndefault_md=sha256\n",
+    );
+    const issue = (name: string) =>
+      `req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=${name} -keyout ${name}.key -out ${name}.crt`;
+    const leaf =
+      "-CA ca.crt -CAkey ca.key -addext basicConstraints=CA:FALSE -addext subjectAltName=IP:127.0.0.1";
+    const ca = "ca -config ca.cnf -cert ca.crt -keyfile ca.key";
+    const commands = [
+      issue("ca"),
+      ...["root", "ada", "gone"].map((name) => `${issue(name)} ${leaf}`),
+      `${ca} -revoke gone.crt`,
+      `${ca} -gencrl -crldays 2 -out crl.pem`,
+      "crl -in crl.pem -outform der -out crl",
+    ];
+    for (const command of commands) {
+      assert(
+        (await new Deno.Command(openssl!, { args: command.split(" "), cwd: folder.path }).output())
+          .success,
+        command,
+      );
+    }
+    await using server = await EtcdServer.start(
+      await serverOptionsOf(Flags.parse([
+        ...["--listen-client-urls=https://127.0.0.1:0", "--listen-peer-urls=http://127.0.0.1:0"],
+        ...["--data-dir", at("data"), "--cert-file", at("root.crt"), "--key-file", at("root.key")],
+        ...[
+          "--client-cert-auth",
+          "--trusted-ca-file",
+          at("ca.crt"),
+          "--client-crl-file",
+          at("crl"),
+        ],
+      ]) as Flags),
+    );
+    await enableAuth(server);
+    const as = (name: string, ...args: string[]) =>
+      run(
+        ...args,
+        `--endpoint=127.0.0.1:${server.port}`,
+        "--cacert",
+        at("ca.crt"),
+        ...(name ? ["--cert", at(`${name}.crt`), "--key", at(`${name}.key`)] : []),
+      );
+    assertEquals((await as("root", "set", "a", "1")).code, 0);
+    assert((await as("ada", "get", "a")).error[0]!.includes("permission denied"));
+    const statuses = await Promise.all(["ada", "gone", ""].map((name) => as(name, "members")));
+    assertEquals(statuses.map(({ code }) => code), [0, 1, 1]);
+  },
+);

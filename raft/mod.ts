@@ -5,6 +5,27 @@
  *   all of them, through the loss of any minority.
  * - {@linkcode RaftCore} is the protocol alone, a deterministic state machine without clock or I/O.
  *
+ * Left out: many groups on shared connections, and snapshots that do not fit in memory.
+ *
+ * @example
+ * ```ts
+ * import { RaftNode } from "@groundwork/std/raft";
+ * import { assertEquals } from "@std/assert";
+ *
+ * let last: Uint8Array = new Uint8Array();
+ * await using node = await RaftNode.start({
+ *   id: 1n,
+ *   members: new Map([[1n, "127.0.0.1:0"]]),
+ *   stateMachine: {
+ *     apply: (entries) => entries.map(({ data }) => last = data),
+ *     snapshot: () => last,
+ *     restore: (data) => last = data,
+ *   },
+ * });
+ * await node.propose(Uint8Array.of(42));
+ * assertEquals(last[0], 42);
+ * ```
+ *
  * @module
  */
 export * from "./conf_change.ts";

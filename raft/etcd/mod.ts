@@ -1,6 +1,19 @@
 /**
  * A replicated key-value store with etcd's API: `etcdctl` and etcd's clients work with it.
  *
+ * {@linkcode EtcdServer} is a member with its ports, {@linkcode EtcdMember} one without, and
+ * {@linkcode LocalCluster} three in one process. Left out: the v2 API, the proxies, and clusters mixed with etcd.
+ *
+ * @example
+ * ```ts
+ * import { EtcdServer } from "@groundwork/std/raft/etcd";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using server = await EtcdServer.start({ port: 0 });
+ * const response = await fetch(`http://127.0.0.1:${server.port}/health`);
+ * assertEquals(await response.json(), { health: "true" });
+ * ```
+ *
  * @module
  */
 export * from "./bootstrap.ts";

@@ -27,7 +27,7 @@ function startPatroni(name: string, folder: string, hosts: string[]) {
       postgresql: {
         listen: sql,
         connect_address: sql,
-        bin_dir: dirname(initdb!),
+        bin_dir: dirname(Deno.realPathSync(initdb!)),
         data_dir: `${folder}/${name}`,
         pgpass: `${folder}/${name}.pgpass`,
         authentication: { superuser: user("postgres"), replication: user("replicator") },
@@ -40,11 +40,7 @@ function startPatroni(name: string, folder: string, hosts: string[]) {
     ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"]
     : [];
   const process = spawn([...unprivileged, patroni!, `${folder}/${name}.yml`]);
-  let stopped: Promise<unknown> | undefined;
-  const stop = async () => {
-    if (stopped === undefined) process.kill();
-    await (stopped = process.status);
-  };
+  const stop = () => process[Symbol.asyncDispose]();
   const is = async (role: string) => {
     const response = await fetch(`http://${api}/${role}`);
     await response.body?.cancel();

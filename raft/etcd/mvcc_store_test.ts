@@ -1,0 +1,51 @@
+import { assertEquals } from "@std/assert";
+import { Random } from "../simulation/_random.ts";
+import { bytes, temporaryFolder } from "../testdata/cluster.ts";
+import { EtcdMember, restoreBackup } from "./mod.ts";
+
+async function contents(member: EtcdMember, revision: number): Promise<Record<string, number>> {
+  const { kvs } = await member.call("KV", "range", {
+    key: bytes("a"),
+    rangeEnd: bytes("z"),
+    revision: BigInt(revision),
+  });
+  return Object.fromEntries(
+    kvs.map((
+      { key, value }: Record<string, Uint8Array>,
+    ) => [String.fromCharCode(key![0]!), value!.length]),
+  );
+}
+
+Deno.test("every revision since a compaction reads like a model's, also after a restore", async () => {
+  for (let seed = 0; seed < 5; seed++) {
+    const random = new Random(seed);
+    await using member = await EtcdMember.start();
+    const models: Record<string, number>[] = [{}, {}];
+    let compacted = 1;
+    for (let step = 0; step < 150; step++) {
+      const name = random.pick([..."abcdef"]);
+      const { [name]: before, ...others } = models.at(-1)!;
+      // With the first seed, the snapshot takes several steps to write.
+      const value = before !== undefined && random.chance(0.4)
+        ? undefined
+        : new Uint8Array(seed === 0 && step > 140 ? 900_000 : step);
+      await member.call("KV", value ? "put" : "deleteRange", {
+        key: bytes(name),
+        ...(value && { value }),
+      });
+      models.push(value ? { ...others, [name]: value.length } : others);
+      if (random.chance(0.9)) continue;
+      compacted += 1 + random.below(models.length - 1 - compacted);
+      await member.call("KV", "compact", { revision: BigInt(compacted) });
+    }
+    using folder = temporaryFolder();
+    await restoreBackup(await member.snapshot(), { dataDir: folder.path });
+    await using restored = await EtcdMember.start({ dataDir: folder.path });
+    assertEquals(restored.stats(), member.stats(), `seed ${seed}`);
+    for (let revision = compacted; revision < models.length; revision++) {
+      for (const one of [member, restored]) {
+        assertEquals(await contents(one, revision), models[revision], `seed ${seed}`);
+      }
+    }
+  }
+});
