@@ -24,10 +24,9 @@ export function stepLeader(raft: Raft, m: Message): boolean {
     case "MsgProp":
       return propose(raft, m);
     case "MsgReadIndex":
-      if (raft.membership.configuration.voters.size === 1 && isSingle(raft)) {
-        answerRead(raft, m, raft.log.committed);
-      } else if (raft.log.term(raft.log.committed) === raft.term) confirmRead(raft, m);
-      // Until it has committed an entry of its own, a leader does not know what is committed.
+      if (raft.log.term(raft.log.committed) === raft.term) confirmRead(raft, m);
+      // Until it has committed an entry of its own, a leader does not know what is committed. That holds
+      // for a single voter too: its commit index may not have reached the disk before a crash.
       else raft.earlyReads.push(m);
       return true;
     case "MsgForgetLeader":
@@ -66,8 +65,9 @@ export function stepLeader(raft: Raft, m: Message): boolean {
   return true;
 }
 
-function isSingle(raft: Raft): boolean {
-  return raft.membership.configuration.outgoing.size === 0;
+function isOnlyVoter(raft: Raft): boolean {
+  const { voters, outgoing } = raft.membership.configuration;
+  return voters.size === 1 && outgoing.size === 0 && voters.has(raft.id);
 }
 
 function checkQuorum(raft: Raft): void {
@@ -352,6 +352,7 @@ function releaseEarlyReads(raft: Raft): void {
 }
 
 function confirmRead(raft: Raft, request: Message): void {
+  if (isOnlyVoter(raft)) return answerRead(raft, request, raft.log.committed);
   if (raft.settings.leaseReads) return answerRead(raft, request, raft.log.committed);
   raft.reads.add(request, raft.log.committed);
   raft.reads.acknowledge(raft.id, raft.reads.context());

@@ -29,3 +29,10 @@ Deno.test("simulate() does each kind of fault alone, and knows no others", () =>
   }
   assertThrows(() => simulate({ seed: 1, kinds: ["fire"] }), RangeError, 'no fault "fire"');
 });
+
+Deno.test("a single member serves no stale read after a restart", () => {
+  for (let seed = 0; seed < SEEDS / 2; seed++) {
+    const kinds = ["kill", "power", "blackout", "slow_disk", "full_disk"];
+    assertEquals(simulate({ seed, members: 1, kinds }).violation, undefined, `seed ${seed}`);
+  }
+});

@@ -149,8 +149,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "a new leader reads before it knows what is committed",
     file: "_leader.ts",
-    from: "} else if (raft.log.term(raft.log.committed) === raft.term) confirmRead(raft, m);",
-    to: "} else if (m.type !== undefined) confirmRead(raft, m);",
+    from: "if (raft.log.term(raft.log.committed) === raft.term) confirmRead(raft, m);",
+    to: "if (m.type !== undefined) confirmRead(raft, m);",
   },
   {
     name: "a read does not wait until its index is applied",
