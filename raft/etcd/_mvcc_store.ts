@@ -43,8 +43,13 @@ export function toText(bytes: Uint8Array): string {
   return Buffer.prototype.latin1Slice.call(bytes, 0, bytes.length);
 }
 
+/** A pooled buffer as plain bytes: encoders rely on `slice()` to copy, which that of a `Buffer` does not. */
+function plain({ buffer, byteOffset, length }: Buffer): Uint8Array {
+  return new Uint8Array(buffer, byteOffset, length);
+}
+
 export function fromText(text: string): Uint8Array {
-  return Buffer.from(text, "latin1");
+  return plain(Buffer.from(text, "latin1"));
 }
 
 /** The end of a range: undefined for a single key, `null` where there is none. */
@@ -92,6 +97,8 @@ export class MvccStore {
   compactRevision = 0;
   /** Roughly the bytes that keys and values take. */
   sizeBytes = 0;
+  /** The number of keys that exist now. */
+  keyCount = 0;
   /** Operations since the store was loaded, for metrics. */
   puts = 0;
   deletes = 0;
@@ -102,11 +109,6 @@ export class MvccStore {
   /** What has changed since the compaction, in order. */
   #changes: Change[] = [];
   #writing: { main: number; events: Event[] } | undefined;
-
-  /** The number of keys, with deleted ones that are not compacted yet. */
-  get keyCount(): number {
-    return this.#keys.size;
-  }
 
   /** Runs what writes as one transaction, and gives what it changed. After an exception nothing has. */
   write<T>(run: () => T): { result: T; change: Change | undefined } {
@@ -135,6 +137,7 @@ export class MvccStore {
     const { key } = version;
     this.#versions.push(version);
     const history = this.#histories.get(text);
+    this.keyCount += (version.kv ? 1 : 0) - (history && latest(history) ? 1 : 0);
     if (history !== undefined) history.versions.push(version);
     else {
       this.#histories.set(text, { key, versions: [version] });
@@ -146,7 +149,9 @@ export class MvccStore {
   /** Takes back the last version of a key. */
   #undo(text: string): void {
     const { key, versions } = this.#histories.get(text)!;
-    this.sizeBytes -= sizeOf(key, versions.pop()!.kv);
+    const { kv } = versions.pop()!;
+    this.sizeBytes -= sizeOf(key, kv);
+    this.keyCount += (versions.at(-1)?.kv ? 1 : 0) - (kv ? 1 : 0);
     this.#versions.pop();
     if (versions.length > 0) return;
     this.#histories.delete(text);
@@ -168,11 +173,11 @@ export class MvccStore {
     const revision = BigInt(main);
     // Copied, since a view would keep a whole frame or log segment in memory.
     const kv: KeyValue = {
-      key: history?.key ?? Buffer.from(key),
+      key: history?.key ?? plain(Buffer.from(key)),
       createRevision: previous?.createRevision ?? revision,
       modRevision: revision,
       version: (previous?.version ?? 0n) + 1n,
-      value: ignoreValue ? previous!.value : Buffer.from(value),
+      value: ignoreValue ? previous!.value : plain(Buffer.from(value)),
       lease: ignoreLease ? previous!.lease : lease,
     };
     this.#add(text, kv.key, kv);

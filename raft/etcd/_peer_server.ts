@@ -35,6 +35,11 @@ export async function servePeer(
   host: PeerCredentials & { member: EtcdMember; transport: TcpTransport },
 ): Promise<Response> {
   const { member, transport, peerSecret, peerTls } = host;
+  if (!member.admitsPeers) {
+    return new Response("with authentication, members need a peer secret or ports of their own", {
+      status: 403,
+    });
+  }
   if (peerSecret !== undefined && !hasSecret(request, peerSecret)) {
     return new Response("the peer secret is missing or wrong", { status: 401 });
   }

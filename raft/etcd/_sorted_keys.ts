@@ -3,11 +3,6 @@ const BLOCK_SIZE = 512;
 
 export class SortedKeys {
   #blocks: string[][] = [];
-  #size = 0;
-
-  get size(): number {
-    return this.#size;
-  }
 
   /** The block in which a key is, or would be. */
   #blockOf(key: string): number {
@@ -33,7 +28,6 @@ export class SortedKeys {
   }
 
   add(key: string): void {
-    this.#size++;
     const index = this.#blockOf(key);
     const block = this.#blocks[index];
     if (block === undefined) {
@@ -57,7 +51,6 @@ export class SortedKeys {
     const block = this.#blocks[index];
     const at = block === undefined ? -1 : SortedKeys.#positionIn(block, key);
     if (block?.[at] !== key) return;
-    this.#size--;
     block.splice(at, 1);
     if (block.length === 0) this.#blocks.splice(index, 1);
   }

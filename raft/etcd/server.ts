@@ -139,7 +139,7 @@ function refuseBrowsers(
 export class EtcdServer implements AsyncDisposable {
   readonly #options: EtcdServerOptions;
   readonly #listeners: Listener[] = [];
-  readonly #refusedBy = new Set<string>();
+  readonly #refusals = new Set<string>();
   #ownUrls: string[] = [];
   #member: EtcdMember | undefined;
   #transport!: TcpTransport;
@@ -247,17 +247,22 @@ export class EtcdServer implements AsyncDisposable {
     return this.#options.listenPeerUrls === undefined && this.#options.peerSecret === undefined;
   }
 
-  #servePeer(request: Request, info: ConnectionInfo): Response | Promise<Response> {
-    if (!this.member.admitsPeers) {
-      return new Response("with authentication, members need a peer secret or ports of their own", {
-        status: 403,
-      });
-    }
-    return servePeer(request, info, {
+  async #servePeer(request: Request, info: ConnectionInfo): Promise<Response> {
+    const response = await servePeer(request, info, {
       ...this.#options,
       member: this.member,
       transport: this.#transport,
     });
+    if (response.status >= 400) {
+      this.#logRefusal(`refused a member: ${await response.clone().text()}`);
+    }
+    return response;
+  }
+
+  /** Unlike a member that is down, a refusal does not pass by itself; once in the log is enough. */
+  #logRefusal(message: string): void {
+    if (!this.#refusals.has(message)) this.#options.log?.({ level: "error", message });
+    this.#refusals.add(message);
   }
 
   async #connect(address: string, sender: string): Promise<ByteStream> {
@@ -265,14 +270,7 @@ export class EtcdServer implements AsyncDisposable {
       return await connectPeer(address, sender, this.#options);
     } catch (error) {
       if (!(error instanceof PeerRefusal) || error.status >= 500) throw error;
-      // Unlike a member that is down, this does not pass by itself.
-      if (!this.#refusedBy.has(address)) {
-        this.#options.log?.({
-          level: "error",
-          message: `${address} refuses this member: ${error.message}`,
-        });
-      }
-      this.#refusedBy.add(address);
+      this.#logRefusal(`${address} refuses this member: ${error.message}`);
       if (error.status === GONE) this.#member?.close();
       throw error;
     }

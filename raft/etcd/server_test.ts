@@ -197,6 +197,13 @@ Deno.test("EtcdServer serves JSON, as etcd's gateway does", () =>
     const { body } = await post("/v3/kv/range", { key: btoa("foo") });
     assertEquals(body.kvs[0].value, btoa("bar"));
     assertEquals([body.count, body.kvs[0].version], ["1", "1"]);
+    const { ID } = (await post("/v3/lease/grant", { TTL: 600 })).body;
+    const large = { key: btoa("large"), value: btoa("x".repeat(100_000)), lease: ID };
+    await post("/v3/kv/put", large);
+    for (const _ of ["once", "again"]) {
+      assertEquals((await post("/v3/kv/range", large)).body.kvs[0].value, large.value);
+      assertEquals((await post("/v3/lease/timetolive", { ID, keys: true })).body.keys, [large.key]);
+    }
     const empty = await post("/v3/kv/range", {});
     assertEquals([empty.status, empty.body.message], [400, "etcdserver: key is not provided"]);
     const url = `http://127.0.0.1:${server.port}/v3beta/watch`;
@@ -204,7 +211,7 @@ Deno.test("EtcdServer serves JSON, as etcd's gateway does", () =>
     const watch = await fetch(url, { method: "POST", body: JSON.stringify(create) });
     const reader = watch.body!.pipeThrough(new TextDecoderStream()).getReader();
     let text = "";
-    while (text.split("\n").length < 3) text += (await reader.read()).value;
+    while (text.split("\n").length < 3) text += (await reader.read()).value ?? "\n";
     await reader.cancel();
     const [created, event] = text.split("\n").map((line) => line && JSON.parse(line).result);
     assertEquals(created.created, true);
