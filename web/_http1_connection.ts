@@ -19,6 +19,7 @@ import { Output, utf8Length } from "./_http1_output.ts";
 import { type ByteBuffer, HeadParser, isValidHost, type RequestHead } from "./_http1_parser.ts";
 import { LazyRequest } from "./_http1_request.ts";
 import { type Outgoing, readResponse } from "./_http1_response.ts";
+import { batchIo } from "./_io_batch.ts";
 import { isReported } from "./_reported.ts";
 import { type Clock, TICK_MS } from "./_server_clock.ts";
 import { TakenStream } from "./_taken_stream.ts";
@@ -73,6 +74,8 @@ export class Http1Connection implements Wire {
   #phase: Phase = "head";
   #deadlineMs: number;
   #isFresh = true;
+  /** Cleared if more input is served before the batch runs. */
+  #isAwaitDue = false;
   #exchange: Exchange | undefined;
   #streaming: ReadableStreamDefaultReader<Uint8Array> | undefined;
   /** A streamed response waits for its next chunk: what it has sent ends with a whole one. */
@@ -183,6 +186,7 @@ export class Http1Connection implements Wire {
   #next(): void {
     const { input, host } = this;
     let inARow = 0;
+    this.#isAwaitDue = false;
     while (!this.#isClosed) {
       let headEnd: number;
       try {
@@ -195,7 +199,7 @@ export class Http1Connection implements Wire {
         }
         return this.#refuse(error);
       }
-      if (headEnd < 0) return this.#await();
+      if (headEnd < 0) return this.#awaitInBatch();
       this.#isFresh = false;
       input.start = headEnd;
       const { head } = this.#parser;
@@ -210,6 +214,18 @@ export class Http1Connection implements Wire {
       }
     }
   }
+
+  #awaitInBatch(): void {
+    if (this.#output.length === 0) return this.#await();
+    this.#isAwaitDue = true;
+    batchIo(this.#awaitIfDue);
+  }
+
+  readonly #awaitIfDue = (): void => {
+    if (!this.#isAwaitDue || this.#isClosed) return;
+    this.#isAwaitDue = false;
+    this.#await();
+  };
 
   /** Waits for a request, or for more of it. */
   #await(): void {

@@ -1,5 +1,7 @@
+import { turn } from "../parser/event_loop.ts";
+
 /** How long one connection may keep the program to itself, in milliseconds. */
-const TURN_MS = 10;
+const TURN_MS = 4;
 /** How many steps are taken without a look at the clock. */
 const STEPS = 16;
 
@@ -17,11 +19,6 @@ export class Turns {
     const nowMs = performance.now();
     if (this.#steps === STEPS) this.#sinceMs = nowMs;
     if (nowMs - this.#sinceMs < TURN_MS) return undefined;
-    return new Promise((resolve) =>
-      setTimeout(() => {
-        this.#sinceMs = performance.now();
-        resolve();
-      }, 0)
-    );
+    return turn().then(() => void (this.#sinceMs = performance.now()));
   }
 }

@@ -12,7 +12,7 @@ export interface Http1Limits {
   trailerBytes: number;
   /** The number of trailer fields; 431 beyond. @default {32} */
   trailerCount: number;
-  /** Bytes that are read ahead of what is being answered. @default {65536} */
+  /** Bytes that are read ahead of what is being answered. @default {32768} */
   readAheadBytes: number;
   /** Pipelined requests answered in a row before other connections get their turn. @default {64} */
   pipelinedRequests: number;
@@ -50,7 +50,8 @@ export const DEFAULT_HTTP1_LIMITS: Readonly<Http1Limits> = {
   bodyBytes: 104_857_600,
   trailerBytes: 8_192,
   trailerCount: 32,
-  readAheadBytes: 65_536,
+  // With 64 KiB, the chunks of a large upload pile up three times as high between collections.
+  readAheadBytes: 32_768,
   pipelinedRequests: 64,
   drainBytes: 262_144,
   connections: 16_384,

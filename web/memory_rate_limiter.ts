@@ -11,7 +11,10 @@ import type {
 
 /** Options of the limiters in memory. */
 export interface RateLimiterOptions {
-  /** A monotonic clock in milliseconds; `performance.now` by default. */
+  /**
+   * A monotonic clock in milliseconds. By default `performance.now`, read once a millisecond unless the
+   * window is shorter than 100 ms.
+   */
   now?: () => number;
   /** The most keys; beyond it the less recently used half is forgotten. 1,000,000 by default. */
   maxKeys?: number;
@@ -22,7 +25,23 @@ export interface RateLimiterOptions {
 /** Shorter generations would spend their time moving keys. */
 const MIN_GENERATION_US = 5_000_000;
 
-const monotonicMs = (): number => performance.now();
+/** From this window on, a millisecond is too little to matter. */
+const COARSE_WINDOW_US = 100_000;
+
+const lastRead = { wallMs: NaN, monotonicMs: NaN };
+
+/**
+ * The monotonic clock in steps of a millisecond. Reading it costs several times the rest of a check, and
+ * three times the wall clock, so it is read only when the wall clock has changed, in either direction.
+ */
+function coarseNow(): number {
+  const wallMs = Date.now();
+  if (wallMs !== lastRead.wallMs) {
+    lastRead.wallMs = wallMs;
+    lastRead.monotonicMs = performance.now();
+  }
+  return lastRead.monotonicMs;
+}
 
 /**
  * A {@linkcode RateLimiter} in this thread's memory: the base of {@linkcode TokenBucket} and its
@@ -47,9 +66,10 @@ export class MemoryRateLimiter implements RateLimiter {
    */
   constructor(algorithm: RateAlgorithm, options: RateLimiterOptions = {}) {
     checkOptions("a rate limiter", options, { now: true, maxKeys: true, maxWaiting: true });
-    const { now = monotonicMs, maxKeys = 1_000_000, maxWaiting } = options;
+    const { now, maxKeys = 1_000_000, maxWaiting } = options;
     this.algorithm = algorithm;
-    this.#now = now;
+    this.#now = now ??
+      (algorithm.windowUs >= COARSE_WINDOW_US ? coarseNow : () => performance.now());
     this.#generationKeys = Math.floor(checkInteger("a rate limiter", "maxKeys", maxKeys, 2) / 2);
     this.#waiters = new RateWaiters(this, maxWaiting);
   }
