@@ -110,7 +110,8 @@ const honoItems = new Hono().post("/items", validator("json", readItem), (c) => 
 
 const POST = {
   method: "POST",
-  body: JSON.stringify({ name: "Teapot", price: 10 }),
+  // Bytes, as a server has them: the platform hands a string back without decoding it.
+  body: new TextEncoder().encode(JSON.stringify({ name: "Teapot", price: 10 })),
   headers: { "content-type": "application/json", cookie: "theme=dark; seen=7" },
 };
 

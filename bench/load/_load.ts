@@ -52,6 +52,14 @@ export interface WrkOptions {
 
 /** Loads a URL and returns the requests a second; fails on answers other than 2xx and on errors. */
 export async function wrk(url: string, options: WrkOptions): Promise<number> {
+  return (await runWrk(url, options)).perSecond;
+}
+
+/** The same, with the number of requests. */
+export async function runWrk(
+  url: string,
+  options: WrkOptions,
+): Promise<{ requests: number; perSecond: number }> {
   const args = ["-t1", `-c${options.connections}`, `-d${options.seconds}s`];
   let script: string | undefined;
   if (options.pipeline !== undefined) {
@@ -68,7 +76,10 @@ export async function wrk(url: string, options: WrkOptions): Promise<number> {
   if (script !== undefined) await Deno.remove(script);
   const output = new TextDecoder().decode(stdout);
   if (/Non-2xx|Socket errors/.test(output)) throw new Error(`wrk met errors:\n${output}`);
-  return Number(/Requests\/sec:\s+([\d.]+)/.exec(output)?.[1]);
+  return {
+    requests: Number(/(\d+) requests in/.exec(output)?.[1]),
+    perSecond: Number(/Requests\/sec:\s+([\d.]+)/.exec(output)?.[1]),
+  };
 }
 
 /** Prints a row of the table that `deno task bench` makes; a ratio above 1 is in our favour. */

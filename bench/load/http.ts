@@ -1,13 +1,13 @@
 /**
  * The HTTP/1.1 server under wrk, with 32 connections, one request at a time and 16 pipelined,
  * against `Deno.serve` and against what Node.js programs use, each in a process of its own. The
- * subjects take turns; the best round counts.
+ * subjects take turns; the median round counts.
  */
 import { installNodePeers, NODE_PEERS, startNodePeer } from "./_http_node_peers.ts";
-import { printRow, startSubject, type Subject, wrk } from "./_load.ts";
+import { runWrk, startSubject, type Subject } from "./_load.ts";
+import { compare, h2load, OURS } from "./_rounds.ts";
 
-const ROUNDS = 3;
-const SECONDS = 2;
+const SECONDS = 1;
 const CONNECTIONS = 32;
 const LOADS = [
   { group: "HTTP/1.1 plaintext", path: "/" },
@@ -15,7 +15,6 @@ const LOADS = [
   { group: "HTTP/1.1 plaintext, 16 pipelined", path: "/", pipeline: 16 },
   { group: "HTTP/1.1 JSON, 16 pipelined", path: "/json", pipeline: 16 },
 ];
-const OURS = "groundwork";
 
 const servers = new Map<string, Subject>();
 const folder = await installNodePeers();
@@ -27,18 +26,17 @@ try {
     servers.set(name, await startNodePeer(name, folder!));
   }
   for (const { group, path, pipeline } of LOADS) {
-    const best = new Map<string, number>();
-    const options = { connections: CONNECTIONS, seconds: SECONDS };
-    for (let round = 0; round < ROUNDS; round++) {
-      for (const [name, { port }] of servers) {
-        const load = pipeline === undefined ? options : { ...options, pipeline };
-        const rate = await wrk(`http://127.0.0.1:${port}${path}`, load);
-        best.set(name, Math.max(best.get(name) ?? 0, rate));
-      }
+    const options = { connections: CONNECTIONS, seconds: SECONDS, ...pipeline && { pipeline } };
+    // By count: on a busy machine a second is too short for the compilers to finish.
+    for (const { port } of pipeline ? [] : servers.values()) {
+      await h2load(`http://127.0.0.1:${port}${path}`, 50_000, "--h1", `-c${CONNECTIONS}`);
     }
-    for (const [peer, rate] of best) {
-      if (peer !== OURS) printRow(group, best.get(OURS)!, peer, rate);
-    }
+    await compare(
+      group,
+      "requests",
+      servers,
+      async (port) => (await runWrk(`http://127.0.0.1:${port}${path}`, options)).requests,
+    );
   }
 } finally {
   for (const server of servers.values()) await server.stop();
