@@ -28,13 +28,17 @@ export type HookMoment = "before" | "after";
 export interface Executor {
   /** How the database spells things. */
   readonly dialect: Dialect;
-  /** Runs one statement. */
-  execute(query: CompiledQuery, wide: boolean): DriverResult | Promise<DriverResult>;
+  /** Runs one statement; with `replica`, a read replica may serve it. */
+  execute(
+    query: CompiledQuery,
+    wide: boolean,
+    replica?: boolean,
+  ): DriverResult | Promise<DriverResult>;
   /** Reads rows in batches. */
   stream(
     query: CompiledQuery,
     wide: boolean,
-    options: { batchRows: number; signal?: AbortSignal },
+    options: { batchRows: number; signal?: AbortSignal; replica?: boolean },
   ): AsyncIterableIterator<DriverValue[][]>;
   /** Runs a function whose statements happen all or not at all. */
   atomic<T>(run: (executor: Executor) => Promise<T>): Promise<T>;

@@ -1,3 +1,4 @@
+import { quote } from "./_sql_tokens.ts";
 import type { DriverConnection } from "./driver.ts";
 import type { ValueKind } from "./dialect.ts";
 import type {
@@ -5,8 +6,6 @@ import type {
   SchemaDescription,
   TableDescription,
 } from "./schema_description.ts";
-
-const quote = (name: string) => `"${name.replaceAll('"', '""')}"`;
 
 /** Forms of text that have kinds of their own: a moment, as we and as SQLite write it, and a day. */
 const ISO = "????-??-??T??:??:??.???Z";

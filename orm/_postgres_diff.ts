@@ -1,5 +1,5 @@
 import { refuseWithoutValue, renameStatements } from "./_schema_diff.ts";
-import { normalize, tokensOf, unquote } from "./_sql_tokens.ts";
+import { normalize, quote, tokensOf, unquote } from "./_sql_tokens.ts";
 import type { Dialect } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 import type {
@@ -10,8 +10,6 @@ import type {
   SchemaDiff,
   TableDescription,
 } from "./schema_description.ts";
-
-const quote = (name: string) => `"${name.replaceAll('"', '""')}"`;
 
 /** A column as CREATE TABLE and ADD COLUMN define it. */
 export function columnDefinition(column: ColumnDescription): string {

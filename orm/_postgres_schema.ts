@@ -1,6 +1,6 @@
 import { columnDefinition, diff } from "./_postgres_diff.ts";
 import { createTableSql, indexSql, referenceSql } from "./_schema_sql.ts";
-import { allTokensOf, tokensOf, unquote } from "./_sql_tokens.ts";
+import { allTokensOf, quote, tokensOf, unquote } from "./_sql_tokens.ts";
 import type { Dialect, DriverValue, SchemaDialect } from "./dialect.ts";
 import type { DriverConnection } from "./driver.ts";
 import type {
@@ -12,8 +12,6 @@ import type {
   TableDescription,
 } from "./schema_description.ts";
 import { TABLE, type TableBase } from "./table.ts";
-
-const quote = (name: string) => `"${name.replaceAll('"', '""')}"`;
 
 async function read(connection: DriverConnection, text: string): Promise<DriverValue[][]> {
   return (await connection.execute({ text, parameters: [] }, { wide: false })).rows;
@@ -311,6 +309,8 @@ function enumTypes(tables: readonly TableBase[]): string[] {
   );
 }
 
+const LOCK_KEY = "1735551332, hashtext(current_schema())";
+
 /** The part of PostgreSQL's dialect that reads and changes schemas. */
 export const postgresSchema = (dialect: Dialect): SchemaDialect => ({
   introspect,
@@ -330,13 +330,14 @@ export const postgresSchema = (dialect: Dialect): SchemaDialect => ({
 
   // Held by the session: it goes with a client that is killed.
   async lock(connection) {
-    const key = "1735551332, hashtext(current_schema())";
-    await read(connection, `SELECT pg_advisory_lock(${key})`);
+    if (connection.isShared) return () => Promise.resolve();
+    await read(connection, `SELECT pg_advisory_lock(${LOCK_KEY})`);
     return async () => {
-      await read(connection, `SELECT pg_advisory_unlock(${key})`);
+      await read(connection, `SELECT pg_advisory_unlock(${LOCK_KEY})`);
     };
   },
-  begin: "BEGIN",
+  // Behind a pooler only a transaction can hold the lock.
+  begin: `BEGIN; SELECT pg_advisory_xact_lock(${LOCK_KEY})`,
   apply: async (connection, text) => {
     await connection.script(text);
   },

@@ -4,6 +4,7 @@
  */
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { addFunctions } from "./_sqlite_functions.ts";
+import { DatabaseError } from "./errors.ts";
 import { translate } from "./_sqlite_errors.ts";
 import type { ProcessAnswer, ProcessRequest } from "./query_process.ts";
 
@@ -29,7 +30,7 @@ function run({ path, text, maxRows, maxCellLength, readOnly }: ProcessRequest): 
     const statement = database.prepare(text);
     const rest = text.slice(statement.sourceSQL.length);
     if (/[^\s;]/.test(rest.replaceAll(/--[^\n]*/g, ""))) {
-      throw new Error("one statement at a time");
+      throw new DatabaseError("bad_query", "one statement at a time");
     }
     // Missing from the types of node:sqlite.
     (statement as unknown as { setReturnArrays(on: boolean): void }).setReturnArrays(true);

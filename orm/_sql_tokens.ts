@@ -29,6 +29,16 @@ export function writeTokens(tokens: readonly string[]): string {
   return text;
 }
 
+/** A name in quotes. */
+export function quote(name: string): string {
+  return `"${name.replaceAll('"', '""')}"`;
+}
+
+/** A string literal. */
+export function quoteText(text: string): string {
+  return `'${text.replaceAll("'", "''")}'`;
+}
+
 /** A name without its quotes. */
 export function unquote(token: string): string {
   const first = token[0];
@@ -67,28 +77,4 @@ export function itemsOf(createTable: string): { items: string[]; written: string
     written,
     tail: normalize(tokens.slice(at + 1).join(" ")),
   };
-}
-
-/** Splits a text after each statement that is complete; `rest` is what has no end yet. */
-export function splitStatements(text: string): { statements: string[]; rest: string } {
-  const statements: string[] = [];
-  let start = 0;
-  let words: string[] = [];
-  for (const match of text.matchAll(TOKEN)) {
-    const token = match[0];
-    if (/^(?:\s|--|\/\*)/.test(token)) continue;
-    if (token !== ";") {
-      words.push(token.toUpperCase());
-      // The parts of a long statement are of no interest, only its first words and its last one.
-      if (words.length > 4) words = [...words.slice(0, 3), words.at(-1)!];
-      continue;
-    }
-    const trigger = /^CREATE (?:TEMP |TEMPORARY )?TRIGGER/.test(words.join(" "));
-    if (trigger && words.at(-1) !== "END") continue;
-    const end = match.index + 1;
-    if (words.length > 0) statements.push(text.slice(start, end).trim());
-    start = end;
-    words = [];
-  }
-  return { statements, rest: words.length === 0 ? "" : text.slice(start) };
 }

@@ -7,6 +7,20 @@ const CONSTRAINTS: Record<string, DatabaseErrorCode> = {
   "FOREIGN KEY": "foreign_key",
 };
 
+/** Result codes by their messages, for `exec()`, which reports none. */
+const RESULT_CODES: readonly (readonly [start: string, code: number])[] = [
+  ["database is locked", 5],
+  ["database table is locked", 6],
+  ["attempt to write a readonly database", 8],
+  ["disk I/O error", 10],
+  ["database disk image is malformed", 11],
+  ["database or disk is full", 13],
+  ["CHECK constraint", 275],
+  ["FOREIGN KEY constraint", 787],
+  ["NOT NULL constraint", 1299],
+  ["UNIQUE constraint", 2067],
+];
+
 /** What an error says. */
 export function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
@@ -16,7 +30,8 @@ export function messageOf(error: unknown): string {
 export function translate(error: unknown, query: string): DatabaseError {
   if (error instanceof DatabaseError) return error;
   const message = messageOf(error);
-  const result = (error as { errcode?: number }).errcode;
+  const result = (error as { errcode?: number }).errcode ??
+    RESULT_CODES.find(([start]) => message.startsWith(start))?.[1];
   const details = { cause: error, query, sqlState: result?.toString() };
   if ((error as { code?: string }).code === "ERR_OUT_OF_RANGE") {
     return new DatabaseError(

@@ -1,14 +1,8 @@
 import type { StatementSync } from "node:sqlite";
 import { nodeSqlite } from "./_node_sqlite.ts";
 import { createTableSql, indexSql } from "./_schema_sql.ts";
-import {
-  allTokensOf,
-  normalize,
-  splitStatements,
-  tokensOf,
-  unquote,
-  writeTokens,
-} from "./_sql_tokens.ts";
+import { allTokensOf, normalize, quote, tokensOf, unquote, writeTokens } from "./_sql_tokens.ts";
+import { statementsIn } from "./_statements.ts";
 import { portable } from "./_sqlite_portable.ts";
 import {
   type Clause,
@@ -35,8 +29,6 @@ import type {
   TableDescription,
 } from "./schema_description.ts";
 import { TABLE } from "./table.ts";
-
-const quote = (name: string) => `"${name.replaceAll('"', '""')}"`;
 
 async function read(
   connection: DriverConnection,
@@ -536,9 +528,9 @@ async function apply(
         line.slice(LOSS.length)
       ),
     );
-    const { statements, rest } = splitStatements(text.slice(middle));
+    const statements = statementsIn(text.slice(middle), "sqlite").map((one) => one.text);
     const all = await withOwnColumns(connection, statements, lost);
-    await connection.script([...all, rest].join("\n"));
+    await connection.script(all.join("\n"));
     for (const { name, indexes, sequence } of before) {
       await restoreIndexes(connection, indexes, [text, ...known]);
       await restoreSequence(connection, name, sequence);

@@ -23,6 +23,7 @@ export type WorkerRequest =
   }
   | { op: "next"; stream: number }
   | { op: "return"; stream: number }
+  | { op: "backup"; path: string }
   | { op: "release" }
   | { op: "close" };
 
@@ -73,9 +74,14 @@ async function answer(id: number, request: WorkerRequest): Promise<WorkerAnswer>
       await streams.get(request.stream)?.return?.();
       streams.delete(request.stream);
       return { id, result: null };
+    case "backup":
     case "release":
       connection!.release();
-      connection = await driver!.acquire();
+      try {
+        if (request.op === "backup") await driver!.backup(request.path);
+      } finally {
+        connection = await driver!.acquire();
+      }
       return { id, result: null };
     case "close":
       connection?.release();

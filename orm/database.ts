@@ -33,8 +33,9 @@ export class Database extends Session implements AsyncDisposable {
   protected override send(
     query: CompiledQuery,
     wide: boolean,
+    replica = false,
   ): DriverResult | Promise<DriverResult> {
-    return this.#driver.execute(query, { wide });
+    return this.#driver.execute(query, { wide, replica });
   }
 
   /** Reads rows in batches. */
@@ -67,6 +68,7 @@ export class Database extends Session implements AsyncDisposable {
     this.check();
     const connection = await this.#driver.acquire();
     this.#transactions++;
+    this.forgetValues();
     try {
       const context = { session: this, outer: enclosing.getStore() };
       return await enclosing.run(context, () => run(connection));
@@ -123,8 +125,26 @@ export class Database extends Session implements AsyncDisposable {
       return await inner.runWithin(this, run, "COMMIT", "ROLLBACK");
     } finally {
       this.#transactions--;
-      connection.release();
+      const { allowWrites } = this.dialect;
+      try {
+        if (options.readOnly && allowWrites !== undefined) await connection.script(allowWrites);
+      } finally {
+        connection.release();
+      }
     }
+  }
+
+  /**
+   * Writes a consistent copy of a SQLite database to a file, replacing a database that is there.
+   *
+   * @throws {DatabaseError} With code `bad_query` on PostgreSQL.
+   */
+  async backup(path: string): Promise<void> {
+    this.check();
+    if (this.#driver.backup === undefined) {
+      throw new DatabaseError("bad_query", "backup() is for SQLite: use pg_dump for PostgreSQL");
+    }
+    await this.#driver.backup(path);
   }
 
   /** Waits for the transactions under way, then closes the database. */

@@ -223,6 +223,8 @@ export interface Dialect {
   readonly columnNames: string;
   /** The statement that starts a transaction. */
   begin(options: { isolation?: string; readOnly?: boolean }): string;
+  /** The statement that allows writes again after a read-only transaction, where its end does not. */
+  readonly allowWrites?: string;
   /** The clause that stands for no limit where an offset needs one; empty where it does not. */
   readonly noLimit: string;
   /** What precedes a statement to see how it would run. */

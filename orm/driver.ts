@@ -15,6 +15,8 @@ export interface DriverResult {
 export interface DriverQueryOptions {
   /** Whether integers are read as `bigint`, which costs time, or else refused past 2^53. */
   wide: boolean;
+  /** Whether a read replica may serve it; `false` by default. */
+  replica?: boolean;
 }
 
 /** Options of a statement whose rows are read in batches. */
@@ -37,6 +39,10 @@ export interface DriverConnection {
   script(text: string): void | Promise<void>;
   /** Like {@linkcode Driver.stream}, in this session and so within its transaction. */
   stream(query: CompiledQuery, options: StreamQueryOptions): AsyncIterableIterator<DriverValue[][]>;
+  /** Starts `COPY … FROM STDIN`, where the database has it. */
+  copyIn?(text: string): { writable: WritableStream<string>; rowCount: Promise<number> };
+  /** Whether a pooler may hand the server's session to others between two transactions. */
+  readonly isShared?: boolean;
   /** Gives the session back. */
   release(): void;
 }
@@ -54,6 +60,8 @@ export interface Driver {
    * statements may run between two batches.
    */
   stream(query: CompiledQuery, options: StreamQueryOptions): AsyncIterableIterator<DriverValue[][]>;
+  /** Writes a consistent copy of the database to a file, where the driver can. */
+  backup?(path: string): Promise<void>;
   /** Waits for those who hold a session, then closes. A second call does nothing. */
   close(): Promise<void>;
 }

@@ -1,7 +1,7 @@
 import { createHash } from "node:crypto";
 import { checkOptions } from "./_options.ts";
 import { invert, LOSS, NO_TRANSACTION } from "./_schema_diff.ts";
-import { splitStatements } from "./_sql_tokens.ts";
+import { runStatement, type ScriptStatement, statementsIn } from "./_statements.ts";
 import type { Database } from "./database.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import type { DriverConnection } from "./driver.ts";
@@ -245,7 +245,8 @@ function withLock(
               `Migration ${migration.name} runs without a transaction: it cannot be tried`,
             );
           }
-          await runOpenly(connection, table, step, applied.get(migration.name)?.progress ?? null);
+          const progress = applied.get(migration.name)?.progress ?? null;
+          await runOpenly(connection, table, step, statementsIn(text, db.dialect.name), progress);
         } else {
           await schema.apply(connection, text, migrations.map((one) => one.up));
           await (up ? table.add(migration, null) : table.remove(migration.name));
@@ -289,11 +290,10 @@ function refuseBad(list: readonly MigrationStatus[], { resume = false }: Migrate
 async function runOpenly(
   connection: DriverConnection,
   table: StateTable,
-  { migration, text, up }: Step,
+  { migration, up }: Step,
+  statements: readonly ScriptStatement[],
   progress: string | null,
 ): Promise<void> {
-  const { statements, rest } = splitStatements(text.replace(NO_TRANSACTION, ""));
-  if (rest.trim() !== "") statements.push(rest);
   const direction = up ? "up" : "down";
   const [before, count] = progress?.split(" ") ?? [direction, "0"];
   if (before !== direction) {
@@ -309,7 +309,7 @@ async function runOpenly(
   }
   await connection.script("COMMIT");
   for (let at = Number(count); at < statements.length; at++) {
-    await connection.script(statements[at]!);
+    await runStatement(connection, statements[at]!);
     await table.progress(migration.name, `${direction} ${at + 1}`);
   }
   await (up ? table.progress(migration.name, null) : table.remove(migration.name));

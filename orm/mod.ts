@@ -30,6 +30,7 @@ export * from "./migrate.ts";
 export * from "./model.ts";
 export * from "./open.ts";
 export * from "./postgres_dialect.ts";
+export * from "./postgres_driver.ts";
 export * from "./query.ts";
 export * from "./query_process.ts";
 export * from "./schema.ts";

@@ -1,4 +1,6 @@
 import { checkOptions } from "./_options.ts";
+import { withReplicas } from "./_replicas.ts";
+import type { PoolOptions } from "./postgres/pool.ts";
 import { Database, sqlite, type SqliteDatabaseOptions } from "./database.ts";
 import { DatabaseError } from "./errors.ts";
 import { postgresDialect } from "./postgres_dialect.ts";
@@ -13,6 +15,15 @@ export interface OpenOptions extends SqliteDatabaseOptions {
   connections?: number;
   /** The same as `connections`, which is the older name. */
   maxConnections?: number;
+  /** Whether statements are kept prepared on the server; `false` behind PgBouncer in transaction mode. */
+  prepare?: boolean;
+  /** Further options of PostgreSQL's pools: TLS, timeouts, settings, `onConnect`. */
+  postgres?: PoolOptions;
+  /**
+   * The URLs of read replicas of a PostgreSQL server. They take turns at the builder's selects, except
+   * those in a transaction, with a lock or with `onPrimary()`. The primary stands in for one that is down.
+   */
+  replicas?: readonly string[];
 }
 
 const OPTIONS = [
@@ -22,6 +33,10 @@ const OPTIONS = [
   "create",
   "busyTimeoutMs",
   "foreignKeys",
+  "functions",
+  "prepare",
+  "postgres",
+  "replicas",
   "workers",
   "log",
   "slowMs",
@@ -73,19 +88,27 @@ function readSqliteUrl(rest: string): { path: string; options: SqliteDatabaseOpt
  */
 export function open(url: string, options: OpenOptions = {}): Database {
   checkOptions("open()", options, OPTIONS, ["readOnly"]);
-  const { connections, maxConnections = connections, ...own } = options;
+  const { connections, maxConnections = connections, prepare, postgres, replicas = [], ...own } =
+    options;
   const rest = /^sqlite:(.+)$/s.exec(url)?.[1];
   if (rest !== undefined) {
+    if (replicas.length > 0) {
+      throw new DatabaseError("bad_query", "SQLite has no replicas: see workers");
+    }
     const file = readSqliteUrl(rest);
     return sqlite(file.path, { ...own, ...file.options });
   }
   if (/^postgres(?:ql)?:\/\//.test(url)) {
     const pool = {
+      ...postgres,
+      ...(prepare !== undefined && { prepare }),
       ...(maxConnections !== undefined && { max: maxConnections }),
-      ...(own.readOnly && { settings: { default_transaction_read_only: "on" } }),
+      ...(own.readOnly &&
+        { settings: { ...postgres?.settings, default_transaction_read_only: "on" } }),
     };
     const { log, slowMs } = own;
-    return new Database(new PostgresDriver(url, postgresDialect, pool), {
+    const driverOf = (target: string) => new PostgresDriver(target, postgresDialect, pool);
+    return new Database(withReplicas(driverOf(url), replicas.map(driverOf)), {
       ...(log !== undefined && { log }),
       ...(slowMs !== undefined && { slowMs }),
     });

@@ -8,7 +8,7 @@ import type {
   StreamQueryOptions,
 } from "./driver.ts";
 import type { CompiledQuery } from "./sql.ts";
-import type { QueryOptions, QueryResult } from "./postgres/connection.ts";
+import type { CopyIn, QueryOptions, QueryResult } from "./postgres/connection.ts";
 import { type PoolLease, type PoolOptions, PostgresPool } from "./postgres/pool.ts";
 import { TypeRegistry } from "./postgres/types.ts";
 
@@ -51,7 +51,7 @@ export class PostgresDriver implements Driver {
   /** Waits for a session of its own. */
   async acquire(signal?: AbortSignal): Promise<DriverConnection> {
     const lease = await this.pool.acquire(signal);
-    return new LeasedConnection(lease);
+    return new LeasedConnection(lease, !this.pool.prepares);
   }
 
   /** Runs one statement on any free session. */
@@ -80,11 +80,17 @@ function cursorOptions(options: StreamQueryOptions): QueryOptions & { batchRows:
 }
 
 class LeasedConnection implements DriverConnection {
+  readonly isShared: boolean;
   readonly #lease: PoolLease;
   #released = false;
 
-  constructor(lease: PoolLease) {
+  constructor(lease: PoolLease, isShared: boolean) {
     this.#lease = lease;
+    this.isShared = isShared;
+  }
+
+  copyIn(text: string): CopyIn {
+    return this.#lease.copyIn(text);
   }
 
   async execute(query: CompiledQuery, options: DriverQueryOptions): Promise<DriverResult> {

@@ -1,4 +1,5 @@
 import { dirname } from "node:path";
+import { checkOptions } from "./_options.ts";
 import { DatabaseError, type DatabaseErrorCode } from "./errors.ts";
 
 /** What {@linkcode runInProcess} is asked. */
@@ -74,6 +75,13 @@ export async function runInProcess(
   text: string,
   options: RunInProcessOptions = {},
 ): Promise<ProcessAnswer> {
+  checkOptions("runInProcess()", options, [
+    "timeoutMs",
+    "maxRows",
+    "maxCellLength",
+    "readOnly",
+    "signal",
+  ], ["readOnly"]);
   const { timeoutMs = 5_000, maxRows = 1_000, maxCellLength = 1_000, readOnly = false } = options;
   const folder = dirname(path);
   const request: ProcessRequest = { path, text, maxRows, maxCellLength, readOnly };

@@ -92,6 +92,7 @@ export abstract class Session implements Executor {
   protected abstract send(
     query: CompiledQuery,
     wide: boolean,
+    replica?: boolean,
   ): DriverResult | Promise<DriverResult>;
 
   /** Refuses what would leave the transaction that the caller is in, or come too late. */
@@ -119,12 +120,18 @@ export abstract class Session implements Executor {
   ): Promise<T>;
 
   /** Runs one compiled statement; programs use the builders. */
-  execute(query: CompiledQuery, wide: boolean): DriverResult | Promise<DriverResult> {
+  execute(
+    query: CompiledQuery,
+    wide: boolean,
+    replica = false,
+  ): DriverResult | Promise<DriverResult> {
     this.check();
-    return this.#options.log === undefined ? this.send(query, wide) : this.#logged(query, wide);
+    return this.#options.log === undefined
+      ? this.send(query, wide, replica)
+      : this.#logged(query, wide, replica);
   }
 
-  async #logged(query: CompiledQuery, wide: boolean): Promise<DriverResult> {
+  async #logged(query: CompiledQuery, wide: boolean, replica: boolean): Promise<DriverResult> {
     const { log, slowMs = 100 } = this.#options;
     const start = performance.now();
     const entry = () => {
@@ -132,7 +139,7 @@ export abstract class Session implements Executor {
       return { ...query, durationMs, slow: durationMs >= slowMs };
     };
     try {
-      const result = await this.send(query, wide);
+      const result = await this.send(query, wide, replica);
       log?.(entry());
       return result;
     } catch (error) {

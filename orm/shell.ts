@@ -1,5 +1,5 @@
 import { drawBox, printable } from "./_box.ts";
-import { splitStatements } from "./_sql_tokens.ts";
+import { END_OF_DATA, splitStatements } from "./_statements.ts";
 import type { DriverConnection, DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
 import type { Database } from "./database.ts";
@@ -72,6 +72,8 @@ export class Shell implements AsyncDisposable {
   #inTransaction = false;
   #pending = "";
   #timing = false;
+  /** The COPY that takes the next lines. */
+  #copy: { writer: WritableStreamDefaultWriter<string>; rowCount: Promise<number> } | undefined;
 
   /** Works on a database, which stays the caller's to close. */
   constructor(database: Database) {
@@ -80,7 +82,7 @@ export class Shell implements AsyncDisposable {
 
   /** Whether a statement was begun and not ended. */
   get pending(): boolean {
-    return this.#pending.trim() !== "";
+    return this.#copy !== undefined || this.#pending.trim() !== "";
   }
 
   /**
@@ -101,6 +103,14 @@ export class Shell implements AsyncDisposable {
       }
     };
     for (const line of text.split(/(?<=\n)/)) {
+      if (this.#copy !== undefined) {
+        if (END_OF_DATA.test(line)) await attempt(() => this.#endCopy());
+        // A COPY that failed says so at its end: its remaining lines are not statements.
+        else await this.#copy.writer.write(line).catch(() => {});
+        continue;
+      }
+      // Comments, and the lines with which pg_dump guards psql's own commands.
+      if (!this.pending && /^(?:\s*--|\\(?:un)?restrict )/.test(line)) continue;
       if (!this.pending && line.startsWith("\\")) {
         const [command, ...words] = line.trim().split(/\s+/);
         if (command === "\\q") return { output, failed, left: true };
@@ -115,21 +125,44 @@ export class Shell implements AsyncDisposable {
       }
       // Only a semicolon can end a statement: long ones are not read again at each line.
       if (!line.includes(";")) continue;
-      const { statements, rest } = splitStatements(this.#pending);
+      const { statements, rest } = splitStatements(this.#pending, this.#database.dialect.name);
       this.#pending = rest;
-      for (const statement of statements) await attempt(() => this.#run(statement));
+      for (const { text, data } of statements) {
+        await attempt(() => data === undefined ? this.#run(text) : this.#startCopy(text));
+      }
     }
     return { output, failed, left: false };
   }
 
+  async #startCopy(text: string): Promise<string> {
+    this.#connection ??= await this.#database.reserve();
+    const { writable, rowCount } = this.#connection.copyIn!(text);
+    this.#copy = { writer: writable.getWriter(), rowCount };
+    return "Copying up to a line with \\.";
+  }
+
+  async #endCopy(): Promise<string> {
+    const { writer, rowCount } = this.#copy!;
+    this.#copy = undefined;
+    await writer.close().catch(() => {});
+    if (!this.#inTransaction && !this.#isSet) this.#release();
+    return `OK, ${await rowCount} copied`;
+  }
+
   /** Drops what was begun and not ended. */
   forget(): void {
+    this.#copy?.writer.abort();
+    this.#copy = undefined;
     this.#pending = "";
   }
 
   /** Runs what waits for its semicolon, at the end of the input. */
   async finish(): Promise<{ output: string; failed: number; left: boolean }> {
-    return this.pending ? await this.feed(";\n") : { output: "", failed: 0, left: false };
+    const result = await this.feed(this.#copy === undefined ? "\n;\n" : "");
+    if (!this.pending) return result;
+    this.forget();
+    const output = `${result.output}error (syntax): The input ends within a statement\n`;
+    return { ...result, output, failed: result.failed + 1 };
   }
 
   async #command(command: string, argument: string): Promise<string> {
@@ -198,6 +231,7 @@ export class Shell implements AsyncDisposable {
 
   /** Rolls back a transaction that is open, and gives back what is held. */
   async [Symbol.asyncDispose](): Promise<void> {
+    this.forget();
     try {
       if (this.#inTransaction) await this.#connection?.script("ROLLBACK");
     } catch (error) {

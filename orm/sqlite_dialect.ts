@@ -91,7 +91,8 @@ export const sqliteDialect: Dialect = {
   columnNames: "SELECT name FROM pragma_table_info(?)",
   conflictNeedsColumns: false,
   // A transaction that may write takes the lock now: taking it later may fail without remedy.
-  begin: ({ readOnly }) => readOnly ? "BEGIN" : "BEGIN IMMEDIATE",
+  begin: ({ readOnly }) => readOnly ? "PRAGMA query_only = ON; BEGIN" : "BEGIN IMMEDIATE",
+  allowWrites: "PRAGMA query_only = OFF",
   explain: "EXPLAIN QUERY PLAN",
   get schema(): SchemaDialect {
     return schema ??= sqliteSchema(sqliteDialect);

@@ -29,10 +29,20 @@ export interface SqliteOptions {
   busyTimeoutMs?: number;
   /** Whether foreign keys are enforced; `true` by default. */
   foreignKeys?: boolean;
+  /** SQL functions by their names. They cannot be passed to `workers`. */
+  functions?: Readonly<
+    Record<string, (...values: never[]) => string | number | bigint | Uint8Array | null>
+  >;
 }
 
 /** The names of all options of a SQLite database. */
-export const SQLITE_OPTIONS = ["readOnly", "create", "busyTimeoutMs", "foreignKeys"] as const;
+export const SQLITE_OPTIONS = [
+  "readOnly",
+  "create",
+  "busyTimeoutMs",
+  "foreignKeys",
+  "functions",
+] as const;
 
 interface Prepared {
   readonly statement: StatementSync;
@@ -79,6 +89,9 @@ export class SqliteDriver implements Driver {
         enableForeignKeyConstraints: foreignKeys,
       });
       addFunctions(this.#database);
+      for (const [name, call] of Object.entries(options.functions ?? {})) {
+        this.#database.function(name, { varargs: true }, call as () => null);
+      }
       if (!readOnly && path !== ":memory:") this.#useWal(busyTimeoutMs);
     } catch (error) {
       throw new DatabaseError("connection", `Cannot open ${path}: ${messageOf(error)}`, {
@@ -220,6 +233,18 @@ export class SqliteDriver implements Driver {
     }
   }
 
+  /** Copies the database to a file by SQLite's online backup, once no transaction is open. */
+  async backup(path: string): Promise<void> {
+    const connection = await this.acquire();
+    try {
+      await nodeSqlite().backup(this.#database, path);
+    } catch (error) {
+      throw translate(error, "");
+    } finally {
+      connection.release();
+    }
+  }
+
   /** Waits for the transaction under way, then closes the file. */
   async close(): Promise<void> {
     if (this.#closed) return;
@@ -332,7 +357,7 @@ const CHANGES_SCHEMA = /^\s*(?:CREATE|ALTER|DROP|PRAGMA|ATTACH|DETACH)\b/i;
 const ALL_COLUMNS = /(?:^|[^(\s])\s*\*/;
 
 /** Statements that end a transaction, or begin one after it has ended. */
-const ENDS = /^\s*(?:ROLLBACK|COMMIT|END|BEGIN)\b/i;
+const ENDS = /^\s*(?:PRAGMA query_only|ROLLBACK|COMMIT|END|BEGIN)\b/i;
 
 function refuseMissing(path: string): void {
   try {

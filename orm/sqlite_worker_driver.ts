@@ -19,6 +19,12 @@ const MAX_WORKERS = 64;
 /** What only reads, and can so be left to a connection that may do nothing else. */
 const READS = /^\s*(?:SELECT|VALUES|EXPLAIN)\b/i;
 
+/** Statements after which the writer sees tables that the readers do not. */
+const PRIVATE_TABLES =
+  /\b(?:ATTACH|CREATE\s+(?:TEMP|TEMPORARY|[A-Z\s]{1,40}"?temp"?\s*(?=\.)))(?!\w)/i;
+/** Functions that report on the connection that calls them. */
+const OF_WRITER = /\b(?:last_insert_rowid|(?:total_)?changes)\s*\(/i;
+
 type Result = NonNullable<WorkerAnswer["result"]> | null;
 
 /** One worker and what it still has to answer. */
@@ -30,6 +36,8 @@ class Client {
   >();
   #id = 0;
   #lost = false;
+  /** Whether it may have temporary tables or attached databases. */
+  hasPrivateTables = false;
 
   constructor() {
     this.#worker = new Worker(new URL("./_sqlite_worker.ts", import.meta.url), {
@@ -64,6 +72,7 @@ class Client {
     if (this.#lost) {
       return Promise.reject(new DatabaseError("connection", "The database's worker is gone"));
     }
+    if ("text" in request && PRIVATE_TABLES.test(request.text)) this.hasPrivateTables = true;
     const id = ++this.#id;
     return new Promise((resolve, reject) => {
       this.#waiting.set(id, { resolve, reject });
@@ -109,6 +118,7 @@ class Client {
  * ordered among writers only. A statement under way cannot be interrupted, not even by ending its
  * worker.
  *
+ * Once there are temporary tables or attached databases, the first worker reads as well.
  * Where workers cannot be started, one connection in this thread does all of it.
  */
 export class SqliteWorkerDriver implements Driver {
@@ -131,6 +141,12 @@ export class SqliteWorkerDriver implements Driver {
     const { workers, ...rest } = options;
     if (!Number.isSafeInteger(workers) || workers < 1 || workers > MAX_WORKERS) {
       throw new DatabaseError("bad_query", `A database may have 1 to ${MAX_WORKERS} workers`);
+    }
+    if (rest.functions !== undefined) {
+      throw new DatabaseError(
+        "bad_query",
+        "Cannot pass functions to workers: use one or the other",
+      );
     }
     // The workers open it later, when the current folder may be another.
     this.#path = path === ":memory:" || path.startsWith("file:") ? path : resolve(path);
@@ -198,7 +214,10 @@ export class SqliteWorkerDriver implements Driver {
 
   #reader(text: string): Client | undefined {
     if (this.#count === 1 || !READS.test(text)) return undefined;
+    if (this.#clients[0]!.hasPrivateTables || OF_WRITER.test(text)) return undefined;
     let best = this.#clients[1]!;
+    // Only the values of one connection can be compared with each other.
+    if (text.includes("pragma_data_version")) return best;
     for (const client of this.#clients.slice(2)) if (client.load < best.load) best = client;
     return best;
   }
@@ -235,6 +254,14 @@ export class SqliteWorkerDriver implements Driver {
     } finally {
       connection.release();
     }
+  }
+
+  /** Copies the database to a file, once no transaction is open. */
+  async backup(path: string): Promise<void> {
+    const fallback = await this.#start();
+    if (fallback !== undefined) return await fallback.backup(path);
+    const connection = await this.acquire();
+    await this.#clients[0]!.call({ op: "backup", path }).finally(() => connection.release());
   }
 
   /** Waits for the transaction under way, then closes the file and ends the workers. */

@@ -84,13 +84,19 @@ export class Transaction extends Session {
     }
   }
 
+  /** Waits for what the function left running inside a savepoint: it must not outlive the transaction. */
+  async #end(): Promise<void> {
+    await this.#lane.acquire();
+    this.#ended = true;
+    this.#lane.release();
+  }
+
   async #commit(statement: string): Promise<void> {
     try {
       await this.#connection.script(statement);
     } catch (error) {
-      if (!(error instanceof DatabaseError) || error.code !== "connection" || this.#depth > 0) {
-        throw error;
-      }
+      const isLost = error instanceof DatabaseError && error.code === "connection";
+      if (!isLost || this.#depth > 0 || ("sent" in error && !error.sent)) throw error;
       throw new DatabaseError(
         "unknown_outcome",
         "The connection was lost during the commit: it may have happened",
@@ -110,13 +116,10 @@ export class Transaction extends Session {
     let result: T;
     try {
       result = await enclosing.run(context, () => run(this));
-      // What the function left running inside a savepoint ends before the transaction does.
-      await this.#lane.acquire();
-      this.#ended = true;
-      this.#lane.release();
+      await this.#end();
       await this.#commit(commit);
     } catch (error) {
-      this.#ended = true;
+      await this.#end();
       try {
         await this.#connection.script(rollback);
       } catch {

@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { DatabaseError } from "../errors.ts";
 import { ProtocolError } from "./errors.ts";
 
 /** Received bytes: a node Buffer, whose slicing into text costs half of what TextDecoder does. */
@@ -35,8 +36,16 @@ export function readText(bytes: Bytes, start: number, end: number): string {
     }
     return text;
   }
-  if (length >= LONG_BYTES) return decoder.decode(bytes.subarray(start, end));
-  return bytes.utf8Slice(start, end);
+  return length >= LONG_BYTES ? readLongText(bytes, start, end) : bytes.utf8Slice(start, end);
+}
+
+function readLongText(bytes: Bytes, start: number, end: number): string {
+  try {
+    return decoder.decode(bytes.subarray(start, end));
+  } catch (cause) {
+    const message = `Cannot read a text of ${end - start} bytes: it exceeds the longest string`;
+    throw new DatabaseError("bad_value", message, { cause });
+  }
 }
 
 /** Refuses what the server sent. */
@@ -88,6 +97,11 @@ export class MessageReader {
   /** 32 bits without a sign: an object identifier. */
   uint32(): number {
     return this.#bytes.readUInt32BE(this.#take(4));
+  }
+
+  /** 64 bits. */
+  int64(): bigint {
+    return this.#bytes.readBigInt64BE(this.#take(8));
   }
 
   /** Text up to a NUL. */

@@ -11,17 +11,33 @@ const CANNOT_CONNECT_NOW = "57P03";
 const STATE = "SELECT pg_catalog.pg_is_in_recovery(), " +
   "pg_catalog.current_setting('transaction_read_only') = 'on'";
 
+function reportedState(
+  { parameters }: PostgresConnection,
+): { standby: boolean; readOnly: boolean } | undefined {
+  const standby = parameters.get("in_hot_standby");
+  const readOnly = parameters.get("default_transaction_read_only");
+  if (standby === undefined || readOnly === undefined) return undefined;
+  return { standby: standby === "on", readOnly: standby === "on" || readOnly === "on" };
+}
+
+/** Whether a server has reported, since the login, a role other than the one that it was chosen for. */
+export function hasChangedRole(
+  connection: PostgresConnection,
+  wanted: TargetSessionAttributes | undefined,
+): boolean {
+  if (wanted === undefined) return false;
+  const state = reportedState(connection);
+  return state !== undefined && !fits(state, wanted);
+}
+
 /** What a server lets its sessions do. */
 async function stateOf(
   connection: PostgresConnection,
   connectTimeoutMs: number,
   signal: AbortSignal | undefined,
 ): Promise<{ standby: boolean; readOnly: boolean }> {
-  const standby = connection.parameters.get("in_hot_standby");
-  const readOnly = connection.parameters.get("default_transaction_read_only");
-  if (standby !== undefined && readOnly !== undefined) {
-    return { standby: standby === "on", readOnly: standby === "on" || readOnly === "on" };
-  }
+  const reported = reportedState(connection);
+  if (reported !== undefined) return reported;
   const timer = connectTimeoutMs === 0
     ? undefined
     : setTimeout(() => connection.destroy(), connectTimeoutMs);

@@ -46,7 +46,7 @@ export const ANSWER = {
 } as const;
 
 /** Functions that leave something in the session: a setting, a lock. */
-const LEAVES = /\b(?:set_config|pg_(?:try_)?advisory_lock(?:_shared)?)\b/i;
+export const LEAVES = /\b(?:set_config|pg_(?:try_)?advisory_lock(?:_shared)?)\b/i;
 
 /** What a statement gave. */
 export interface QueryResult<Row = Record<string, unknown>> {
@@ -71,6 +71,8 @@ export class Statement {
   fields: readonly Field[] | undefined;
   /** Whether the server has said that it parsed it. */
   parsed = false;
+  /** Whether all of its types are known and cannot change. */
+  settled = false;
   /** When it was last used, in uses of statements. */
   used = 0;
   /** Whether it calls a function that may leave something in the session. */
@@ -171,6 +173,10 @@ export interface Channel {
   makeStatement(key: string): Statement;
   /** Forgets a statement that the server does not have any more. */
   dropStatement(statement: Statement): void;
+  /** Forgets all statements, after a change of the schema. */
+  dropStatements(): void;
+  /** The session's `TimeZone`. */
+  readonly timeZone: string;
   /** Keeps everything that follows from being sent. */
   block(operation: Operation): void;
   /** Lets it be sent again. */
@@ -365,8 +371,27 @@ export class RowCollector {
   failure: unknown;
   read: RowReader | undefined;
 
+  /** Copies of rows whose types have to be looked up before they can be read. */
+  deferred: Uint8Array<ArrayBuffer>[] | undefined;
+
+  /** Reads the deferred rows, which came as text. */
+  readDeferred(types: TypeCatalog, statement: Statement, settings: ReadSettings): void {
+    const { deferred = [] } = this;
+    this.deferred = undefined;
+    this.read = statement.rowReader(types, { ...settings, format: "text" });
+    for (const copy of deferred) {
+      const source = { bytes: bytesOf(copy), view: new DataView(copy.buffer) };
+      this.row(source, 0, copy.length, statement.fields!.length);
+    }
+    if (this.failure !== undefined) throw this.failure;
+  }
+
   /** Takes a DataRow. */
-  row(channel: Channel, start: number, end: number, columns: number): void {
+  row(channel: Pick<Channel, "bytes" | "view">, start: number, end: number, columns: number): void {
+    if (this.deferred !== undefined) {
+      this.deferred.push(new Uint8Array(channel.bytes.subarray(start, end)));
+      return;
+    }
     if (end - start < 2 || channel.view.getInt16(start) !== columns || this.read === undefined) {
       malformed("a row has other columns than its description");
     }
@@ -434,6 +459,47 @@ export function unknownTypes(types: TypeCatalog, statement: Statement): number[]
   ]);
 }
 
+const OID = { int2: 21, int4: 23, float4: 700, date: 1082, timestamp: 1114, timestamptz: 1184 };
+const MOMENTS = [OID.date, OID.timestamp, OID.timestamptz];
+
+/** Whether a value sent as this type is still right for a column whose type was widened since. */
+function survivesWidening(channel: Channel, type: number | undefined, value: unknown): boolean {
+  switch (type) {
+    case OID.int4:
+      return (Number(value) | 0) === Number(value);
+    case OID.int2:
+      return Math.abs(Number(value)) < 2 ** 15;
+    case OID.float4:
+      return Math.fround(Number(value)) === Number(value);
+    case OID.date:
+      return typeof value === "string" && value.length === 10;
+    case OID.timestamp:
+    case OID.timestamptz:
+      return /^(?:Etc\/)?(?:UTC|GMT)$/.test(channel.timeZone);
+    default:
+      return true;
+  }
+}
+
+/**
+ * Whether a described statement may be run with these values. The server keeps the types of its
+ * parameters through `ALTER COLUMN … TYPE`, and converts values from them without notice.
+ */
+export function isReusable(
+  channel: Channel,
+  statement: Statement,
+  values: readonly unknown[],
+): boolean {
+  statement.settled ||= unknownTypes(channel.types, statement).length === 0;
+  for (let at = 0; at < values.length; at++) {
+    const value = values[at];
+    if (value !== null && !survivesWidening(channel, statement.parameters?.[at], value)) {
+      return false;
+    }
+  }
+  return statement.settled;
+}
+
 /** How an operation tells its caller what it came to. */
 export class Settle<T> {
   resolve: (value: T) => void;
@@ -452,19 +518,13 @@ export class Settle<T> {
   }
 }
 
-/** Codes of errors after which a kept statement has to be parsed again. */
-const STALE_STATEMENT = new Set(["26000", "0A000"]);
-/** The server's functions that report it, which no language changes. */
-const STALE_ROUTINES = new Set(["RevalidateCachedQuery", "FetchPreparedStatement"]);
-const STALE_PLAN = /cached plan must not change result type|prepared statement .* does not exist/;
-
 /** A statement by the extended protocol, in one round trip where its values allow. */
 export class QueryOperation extends Operation {
   readonly text: string;
-  readonly #values: readonly unknown[];
+  #values: readonly unknown[];
   readonly #settings: ReadSettings;
   readonly #settle: Settle<QueryResult<unknown>>;
-  readonly #keep: boolean;
+  #keep: boolean;
   #statement: Statement | undefined;
   /** Whether this operation parses the statement. */
   #parses = false;
@@ -476,8 +536,8 @@ export class QueryOperation extends Operation {
   #lookup: number[] | undefined;
   #collector = new RowCollector();
   #columns = 0;
-  /** Rows whose types have to be looked up before they can be read. */
-  #raw: { bytes: Bytes; view: DataView }[] | undefined;
+  /** Whether the server accepted the Bind; nothing has run before that. */
+  #accepted = false;
   #error: unknown;
   #retried = false;
 
@@ -502,6 +562,9 @@ export class QueryOperation extends Operation {
     const key = statementKey(this.text, this.#settings.parameterTypes);
     let statement = this.#statement ?? (keep ? channel.findStatement(key) : undefined);
     if (statement !== undefined && statement.fields !== undefined) {
+      if (this.#statement === undefined && !isReusable(channel, statement, this.#values)) {
+        return this.#startUnprepared(channel, statement);
+      }
       this.#statement = statement;
       if (!keep) this.#parse(writer, statement);
       this.#bind(channel, statement);
@@ -543,6 +606,18 @@ export class QueryOperation extends Operation {
     return true;
   }
 
+  /** Has the server infer the types again; dates go as text, which saves waiting for the description. */
+  #startUnprepared(channel: Channel, { parameters = [] }: Statement): boolean {
+    const { types } = channel;
+    this.#keep = false;
+    this.#values = this.#values.map((value, at) =>
+      value instanceof Date && MOMENTS.includes(parameters[at]!) && !types.hasSerializers
+        ? types.serialize(OID.timestamptz, value)
+        : value
+    );
+    return this.start(channel);
+  }
+
   #parse(writer: MessageWriter, statement: Statement): void {
     this.#parses = true;
     writeParse(writer, statement.name, this.text, this.#settings.parameterTypes);
@@ -577,16 +652,14 @@ export class QueryOperation extends Operation {
     const statement = this.#statement!;
     switch (type) {
       case ANSWER.dataRow:
-        if (this.#raw !== undefined) {
-          const copy = new Uint8Array(channel.bytes.subarray(start, end));
-          this.#raw.push({ bytes: bytesOf(copy), view: new DataView(copy.buffer) });
-        } else this.#collector.row(channel, start, end, this.#columns);
+        this.#collector.row(channel, start, end, this.#columns);
         return;
       case ANSWER.parseComplete:
         statement.parsed = true;
         return;
       case ANSWER.bindComplete:
         if (statement.fields === undefined) malformed("rows come before their description");
+        this.#accepted = true;
         this.#startRows(channel, statement);
         return;
       case ANSWER.commandComplete:
@@ -615,7 +688,7 @@ export class QueryOperation extends Operation {
 
   #startRows(channel: Channel, statement: Statement): void {
     const looksUp = this.#blind && this.#settings.format !== "raw";
-    if (looksUp && unknownTypes(channel.types, statement).length > 0) this.#raw = [];
+    if (looksUp && unknownTypes(channel.types, statement).length > 0) this.#collector.deferred = [];
     else this.#prepareRows(channel, statement);
   }
 
@@ -654,10 +727,10 @@ export class QueryOperation extends Operation {
     const statement = this.#statement!;
     const error = this.#error ?? this.#collector.failure;
     if (error !== undefined) {
-      if (this.#keep && (this.#parses && !statement.parsed || isStale(error))) {
-        channel.dropStatement(statement);
-      }
-      if (isStale(error) && !this.#parses && !this.#retried && channel.status === "I") {
+      const stale = !this.#parses && !this.#accepted && mayBeStale(error);
+      if (stale && error.code === "serialization") channel.dropStatements();
+      else if (stale || (this.#parses && !statement.parsed)) channel.dropStatement(statement);
+      if (stale && !this.#retried && channel.status === "I") {
         this.#restart(channel);
         return;
       }
@@ -673,20 +746,15 @@ export class QueryOperation extends Operation {
       channel.learnTypes(lookup).then(() => {
         channel.unblock(this);
         channel.restart(this);
-      }, (error) => this.#settle.reject(error));
+      }, (error) => {
+        channel.unblock(this);
+        this.#settle.reject(error);
+      });
       return;
     }
-    if (this.#raw !== undefined) {
-      const raw = this.#raw;
+    if (this.#collector.deferred !== undefined) {
       channel.learnTypes(unknownTypes(channel.types, statement)).then(() => {
-        this.#prepareRows(channel, statement);
-        const read = this.#collector.read!;
-        this.#collector.rows = raw.map(({ bytes, view }) => {
-          if (bytes.length < 2 || view.getInt16(0) !== this.#columns) {
-            malformed("a row has other columns than its description");
-          }
-          return read(bytes, view, 2, bytes.length);
-        });
+        this.#collector.readDeferred(channel.types, statement, this.#settings);
         this.#settle.resolve(this.#collector.result(statement.fields!));
       }).catch((error) => this.#settle.reject(error));
       return;
@@ -702,7 +770,6 @@ export class QueryOperation extends Operation {
     this.#bound = false;
     this.#blind = false;
     this.#collector = new RowCollector();
-    this.#raw = undefined;
     this.sent = false;
     channel.restart(this);
   }
@@ -723,13 +790,9 @@ const TEXT_SETTINGS: Readonly<Record<IntegerMode, ReadSettings>> = {
   string: { asArray: true, integers: "string", format: "text" },
 };
 
-/** Whether a kept statement does not fit the schema any more. Nothing of it has been run then. */
-function isStale(error: unknown): boolean {
-  if (!(error instanceof PostgresError)) return false;
-  const { sqlState, routine = "", message } = error.fields;
-  // A parameter's type was taken from a column that has another one since.
-  if (sqlState === "42804") return routine === "transformAssignedExpr";
-  return STALE_STATEMENT.has(sqlState) && (STALE_ROUTINES.has(routine) || STALE_PLAN.test(message));
+/** Whether a refused Bind may be due to a schema or a session that changed since the Parse. */
+function mayBeStale(error: unknown): error is PostgresError {
+  return error instanceof PostgresError && /^(?:0A000|26000|22|42)/.test(error.fields.sqlState);
 }
 
 /** Writes a CopyFail. */

@@ -9,12 +9,29 @@ import { Interval, Range } from "./values.ts";
 export interface Reader {
   /** Reads the text form. */
   text(text: string): unknown;
+  /** Reads the text form from its bytes, for values that may exceed the longest string. */
+  textBytes?(bytes: Bytes, start: number, end: number): unknown;
   /** Reads the binary form, which lies from `start` to `end` and is checked against that. */
   binary?(bytes: Bytes, start: number, end: number): unknown;
   /** Whether the binary form is the faster one to read. */
   prefersBinary?: boolean;
   /** Its kind, where the generated row readers have code of their own for it. */
   inline?: "text" | "int2" | "int4" | "bool" | "float8";
+}
+
+/** Fails the query, not the connection: the session prints values in a style that is not read here. */
+function refuseStyle(text: string, setting: string): never {
+  throw new DatabaseError(
+    "bad_value",
+    `Cannot read ${JSON.stringify(text.slice(0, 60))}: set ${setting}`,
+  );
+}
+
+const DATE_STYLE = "DateStyle to ISO";
+const INTERVAL_STYLE = "IntervalStyle to postgres or iso_8601";
+
+function readDate(text: string): string {
+  return /^(?:\d{4}|-?infinity)/.test(text) ? text : refuseStyle(text, DATE_STYLE);
 }
 
 function size(start: number, end: number, expected: number): void {
@@ -71,7 +88,7 @@ function readTimestamp(text: string): Date | number {
   if (parts === null) {
     if (text === "infinity") return Infinity;
     if (text === "-infinity") return -Infinity;
-    malformed("a timestamp is not in the ISO style");
+    refuseStyle(text, DATE_STYLE);
   }
   const [, year, month, day, hours = 0, minutes = 0, seconds = 0, fraction = "", zone, before] =
     parts;
@@ -164,7 +181,7 @@ export function readInterval(text: string): Interval {
     }
     const unit = INTERVAL_UNITS[words[++i] ?? ""];
     if (unit === undefined || !/^[+-]?\d+$/.test(word)) {
-      malformed("an interval is not in the style postgres");
+      refuseStyle(text, INTERVAL_STYLE);
     }
     months += Number(word) * unit[0];
     days += Number(word) * unit[1];
@@ -178,7 +195,7 @@ function readIsoInterval(text: string): Interval {
     `^P${number}Y)?${number}M)?${number}D)?(?:T${number}H)?${number}M)?(?:([+-]?)(\\d+)(?:\\.(\\d{1,6}))?S)?)?$`,
   );
   const parts = pattern.exec(text);
-  if (parts === null) malformed("an interval is not in the style iso_8601");
+  if (parts === null) refuseStyle(text, INTERVAL_STYLE);
   const [, years = 0, months = 0, days = 0, hours = 0, minutes = 0, sign, seconds = 0, fraction] =
     parts;
   const tail = BigInt(seconds) * 1_000_000n + BigInt((fraction ?? "").padEnd(6, "0"));
@@ -187,13 +204,19 @@ function readIsoInterval(text: string): Interval {
   return new Interval(Number(years) * 12 + Number(months), Number(days), micros);
 }
 
-function readBinaryInterval(bytes: Bytes, start: number, end: number): Interval {
+/** Infinite intervals (PostgreSQL 17) read as numbers, like infinite timestamps. */
+function readAnyInterval(text: string): Interval | number {
+  return text === "infinity" ? Infinity : text === "-infinity" ? -Infinity : readInterval(text);
+}
+
+function readBinaryInterval(bytes: Bytes, start: number, end: number): Interval | number {
   size(start, end, 16);
-  return new Interval(
-    bytes.readInt32BE(start + 12),
-    bytes.readInt32BE(start + 8),
-    bytes.readBigInt64BE(start),
-  );
+  const micros = bytes.readBigInt64BE(start);
+  const days = bytes.readInt32BE(start + 8);
+  const months = bytes.readInt32BE(start + 12);
+  if (months === MAX_INT32 && days === MAX_INT32 && micros === MAX_INT64) return Infinity;
+  if (months === MIN_INT32 && days === MIN_INT32 && micros === MIN_INT64) return -Infinity;
+  return new Interval(months, days, micros);
 }
 
 /** Digits of base 10,000, from the weight down. */
@@ -247,6 +270,20 @@ function readBytea(text: string): Uint8Array<ArrayBuffer> {
     else bytes.push(parseInt(text.slice(i + 1, i + 4), 8) & 0xff), i += 3;
   }
   return Uint8Array.from(bytes);
+}
+
+const HEX_PART_BYTES = 1024 * 1024;
+
+function readByteaInParts(bytes: Bytes, start: number, end: number): Uint8Array<ArrayBuffer> {
+  if (end - start <= HEX_PART_BYTES || bytes.latin1Slice(start, start + 2) !== "\\x") {
+    return readBytea(readText(bytes, start, end));
+  }
+  const value = new Uint8Array((end - start - 2) >>> 1);
+  for (let at = start + 2; at < end; at += HEX_PART_BYTES) {
+    const digits = bytes.latin1Slice(at, Math.min(end, at + HEX_PART_BYTES));
+    value.set(readBytea(`\\x${digits}`), (at - start - 2) / 2);
+  }
+  return value;
 }
 
 function readBinaryBytea(bytes: Bytes, start: number, end: number): Uint8Array<ArrayBuffer> {
@@ -404,16 +441,21 @@ export const READERS: Readonly<Record<string, Reader>> = {
   unknown: TEXT,
   cstring: TEXT,
   xml: TEXT,
-  bytea: { text: readBytea, binary: readBinaryBytea, prefersBinary: true },
+  bytea: {
+    text: readBytea,
+    textBytes: readByteaInParts,
+    binary: readBinaryBytea,
+    prefersBinary: true,
+  },
   json: { text: parseJson, binary: (bytes, start, end) => parseJson(readText(bytes, start, end)) },
   jsonb: { text: parseJson, binary: readBinaryJsonb },
   uuid: { text: same, binary: readBinaryUuid },
-  date: { text: same, binary: readBinaryDate },
+  date: { text: readDate, binary: readBinaryDate },
   time: { text: same, binary: readBinaryTime },
   timetz: { text: same, binary: readBinaryTimeTz },
   timestamp: { text: readTimestamp, binary: readBinaryTimestamp, prefersBinary: true },
   timestamptz: { text: readTimestamp, binary: readBinaryTimestamp, prefersBinary: true },
-  interval: { text: readInterval, binary: readBinaryInterval },
+  interval: { text: readAnyInterval, binary: readBinaryInterval },
   inet: { text: same, binary: readBinaryInet },
   cidr: { text: same, binary: readBinaryInet },
   macaddr: { text: same, binary: readBinaryMac },

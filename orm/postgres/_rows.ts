@@ -57,6 +57,7 @@ const MAX_FACTORIES = 1_000;
 /** The code that reads a value of `l` bytes at `p`. */
 function valueCode({ reader, binary }: RowColumn, index: number): string {
   if (!binary) {
+    if (reader.textBytes !== undefined) return `readers[${index}].textBytes(b, p, p + l)`;
     return reader.inline === "text"
       ? "text(b, p, p + l)"
       : `readers[${index}].text(text(b, p, p + l))`;

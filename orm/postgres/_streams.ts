@@ -6,12 +6,10 @@ import {
   describes,
   MESSAGE,
   Operation,
-  type QueryResult,
   type ReadSettings,
   RowCollector,
   type Settle,
   Statement,
-  statementKey,
   unknownTypes,
   writeBind,
   writeClose,
@@ -22,12 +20,11 @@ import {
   writeParse,
   writeQuery,
 } from "./_operations.ts";
-import { PostgresError, type ServerFields } from "./errors.ts";
+import type { ServerFields } from "./errors.ts";
 
 /** Has a statement parsed and described, and its types looked up. */
 export class DescribeOperation extends Operation {
   readonly text: string;
-  readonly #keep: boolean;
   readonly #types: readonly number[] | undefined;
   readonly #settle: Settle<Statement>;
   #statement: Statement | undefined;
@@ -36,25 +33,18 @@ export class DescribeOperation extends Operation {
   constructor(
     text: string,
     types: readonly number[] | undefined,
-    keep: boolean,
     settle: Settle<Statement>,
   ) {
     super();
     this.text = text;
     this.#types = types;
-    this.#keep = keep;
     this.#settle = settle;
   }
 
   start(channel: Channel): boolean {
-    const keep = this.#keep && channel.keepsStatements;
-    const key = statementKey(this.text, this.#types);
-    const known = keep ? channel.findStatement(key) : undefined;
-    this.#statement = known ?? (keep ? channel.makeStatement(key) : new Statement("", key));
-    if (known === undefined) {
-      writeParse(channel.writer, this.#statement.name, this.text, this.#types);
-      writeDescribe(channel.writer, "S", this.#statement.name);
-    }
+    this.#statement = new Statement("", this.text);
+    writeParse(channel.writer, "", this.text, this.#types);
+    writeDescribe(channel.writer, "S", "");
     writeEmpty(channel.writer, MESSAGE.sync);
     return true;
   }
@@ -76,7 +66,6 @@ export class DescribeOperation extends Operation {
   ready(channel: Channel): void {
     const statement = this.#statement!;
     if (this.#error !== undefined) {
-      channel.dropStatement(statement);
       return this.#settle.reject(this.#error);
     }
     const unknown = unknownTypes(channel.types, statement);
@@ -171,7 +160,7 @@ export class CursorOperation extends Operation {
     if (statement.leaves) channel.touch();
     this.#state.shared = channel.status === "T";
     this.#state.portal = this.#state.shared ? this.#name : "";
-    if (statement.name === "") writeParse(writer, "", this.text, settings.parameterTypes);
+    writeParse(writer, "", this.text, settings.parameterTypes);
     const prefix = new TextEncoder().encode(`${this.#state.portal}\0${statement.name}\0`);
     const formats = statement.resultFormats(channel.types, settings);
     writeBind(channel, prefix, statement.parameters, values, formats, settings.format === "text");
@@ -378,156 +367,6 @@ export class FetchOperation extends Operation {
 
   fail(error: unknown): void {
     this.#state.done = true;
-    this.#settle.reject(error);
-  }
-
-  whenSettled(call: () => void): void {
-    this.#settle.before(call);
-  }
-}
-
-/** One statement of a batch. */
-export interface BatchQuery {
-  /** The statement. */
-  readonly text: string;
-  /** Its parameters; none by default. */
-  readonly parameters?: readonly unknown[];
-}
-
-interface BatchItem {
-  readonly statement: Statement;
-  /** Whether this item has it parsed. */
-  readonly parses: boolean;
-  readonly settings: ReadSettings;
-  readonly collector: RowCollector;
-}
-
-/**
- * Several statements with one Sync: one round trip, and, outside a transaction, all or none. What
- * has not been described before takes and gives text.
- */
-export class BatchOperation extends Operation {
-  readonly #queries: readonly BatchQuery[];
-  readonly #settings: ReadSettings;
-  readonly #settle: Settle<QueryResult<unknown>[]>;
-  readonly #make: (text: string) => Statement;
-  readonly #items: BatchItem[] = [];
-  #at = 0;
-  #error: DatabaseError | undefined;
-
-  constructor(
-    queries: readonly BatchQuery[],
-    settings: ReadSettings,
-    make: (text: string) => Statement,
-    settle: Settle<QueryResult<unknown>[]>,
-  ) {
-    super();
-    this.#queries = queries;
-    this.#settings = settings;
-    this.#make = make;
-    this.#settle = settle;
-  }
-
-  get text(): string {
-    return this.#queries.map(({ text }) => text).join(";\n");
-  }
-
-  start(channel: Channel): boolean {
-    const { writer, types } = channel;
-    this.#items.length = 0;
-    /** The statements that this batch parses: a later one of the same text uses them too. */
-    const parsed = new Map<string, Statement>();
-    for (const { text, parameters = [] } of this.#queries) {
-      let statement = parsed.get(text) ?? channel.findStatement(text);
-      const described = statement?.fields !== undefined &&
-        unknownTypes(types, statement).length === 0;
-      const parses = statement === undefined;
-      if (statement === undefined) {
-        // Not kept yet: a batch with many texts would drop what it is about to use.
-        statement = this.#make(text);
-        parsed.set(text, statement);
-        writeParse(writer, statement.name, text);
-        writeDescribe(writer, "S", statement.name);
-      }
-      const settings: ReadSettings = described
-        ? this.#settings
-        : { ...this.#settings, format: "text" };
-      writeBind(
-        channel,
-        statement.prefix,
-        described ? statement.parameters : undefined,
-        parameters,
-        described ? statement.resultFormats(types, settings) : undefined,
-        this.#settings.format === "text",
-      );
-      writeExecute(writer, "", 0);
-      if (statement.leaves) channel.touch();
-      this.#items.push({ statement, parses, settings, collector: new RowCollector() });
-    }
-    // Those that were parsed for this batch go with it.
-    for (const statement of parsed.values()) {
-      if (statement.name !== "") writeClose(writer, "S", statement.name);
-    }
-    writeEmpty(writer, MESSAGE.sync);
-    return true;
-  }
-
-  handle(channel: Channel, type: number, start: number, end: number): void {
-    const item = this.#items[this.#at];
-    if (item === undefined) {
-      if (type === ANSWER.closeComplete) return;
-      malformed("a batch has more answers than questions");
-    }
-    const { statement, collector } = item;
-    switch (type) {
-      case ANSWER.dataRow:
-        collector.row(channel, start, end, statement.fields!.length);
-        return;
-      case ANSWER.parseComplete:
-      case ANSWER.closeComplete:
-        return;
-      case ANSWER.bindComplete:
-        if (statement.fields === undefined) malformed("rows come before their description");
-        collector.read = statement.rowReader(channel.types, item.settings);
-        return;
-      case ANSWER.commandComplete:
-        collector.complete(channel, start, end);
-        this.#at++;
-        return;
-      case ANSWER.emptyQuery:
-        this.#at++;
-        return;
-      case ANSWER.copyIn:
-        this.#error ??= new DatabaseError("bad_query", "Cannot run COPY in a batch");
-        writeCopyFail(channel.writer);
-        writeEmpty(channel.writer, MESSAGE.sync);
-        channel.flush();
-        return;
-      case ANSWER.copyOut:
-      case ANSWER.copyData:
-      case ANSWER.copyDone:
-        this.#error ??= new DatabaseError("bad_query", "Cannot run COPY in a batch");
-        return;
-    }
-    describes(statement, channel, type, start, end);
-  }
-
-  refused(_channel: Channel, fields: ServerFields): void {
-    this.#error ??= fields.sqlState === "57014" && this.aborted !== undefined
-      ? this.aborted
-      : new PostgresError(fields, this.#queries[this.#at]?.text);
-  }
-
-  ready(): void {
-    const failed = this.#items.find(({ collector }) => collector.failure !== undefined);
-    const error = this.#error ?? failed?.collector.failure;
-    if (error !== undefined) return this.#settle.reject(error);
-    this.#settle.resolve(
-      this.#items.map(({ collector, statement }) => collector.result(statement.fields ?? [])),
-    );
-  }
-
-  fail(error: unknown): void {
     this.#settle.reject(error);
   }
 
@@ -762,5 +601,65 @@ export class CopyOutOperation extends CopyOperation {
       this.#hand();
       this.#controller!.close();
     }
+  }
+}
+
+/** How many bytes of messages wait for a slow reader before the socket is no longer read. */
+const MAX_UNREAD_BYTES = 1024 * 1024;
+
+/** A COPY in both directions: `START_REPLICATION`. */
+export class CopyBothOperation extends CopyOperation {
+  /** The server's messages, one a chunk. */
+  readonly readable: ReadableStream<Uint8Array<ArrayBuffer>>;
+  readonly #onStart: () => void;
+  #controller!: ReadableStreamDefaultController<Uint8Array<ArrayBuffer>>;
+  #resume: (() => void) | undefined;
+  #over = false;
+
+  constructor(text: string, onStart: () => void, settle: Settle<number>) {
+    super(text, settle);
+    this.#onStart = onStart;
+    this.readable = new ReadableStream({
+      start: (controller) => void (this.#controller = controller),
+      pull: () => this.#resume?.(),
+    }, { highWaterMark: MAX_UNREAD_BYTES, size: (chunk) => chunk.length });
+  }
+
+  /** Sends one message. */
+  send(message: Uint8Array): void {
+    if (this.#over) return;
+    const { writer } = this.channel!;
+    const start = writer.begin(MESSAGE.copyData);
+    writer.raw(message);
+    writer.end(start);
+    this.channel!.flush();
+  }
+
+  /** Ends the copy; what the server still sends is dropped. */
+  finish(): void {
+    if (this.#over) return;
+    this.ended(undefined);
+    writeEmpty(this.channel!.writer, MESSAGE.copyDone);
+    this.channel!.flush();
+  }
+
+  handle(channel: Channel, type: number, start: number, end: number): void {
+    if (type === ANSWER.copyBoth) this.#onStart();
+    else if (type === ANSWER.copyDone) this.finish();
+    else if (type !== ANSWER.copyData) {
+      if (!this.common(channel, type, start, end)) malformed("a message has no place in a COPY");
+    } else if (!this.#over) {
+      this.#controller.enqueue(new Uint8Array(channel.bytes.subarray(start, end)));
+      if (this.#controller.desiredSize! > 0) return;
+      channel.pauseUntil(new Promise((resolve) => this.#resume = resolve));
+    }
+  }
+
+  protected ended(error: unknown): void {
+    this.#resume?.();
+    if (this.#over) return;
+    this.#over = true;
+    if (error === undefined) this.#controller.close();
+    else this.#controller.error(error);
   }
 }

@@ -105,8 +105,10 @@ async function run(
   return read("stdout");
 }
 
-/** Where the server's programs are: the newest of Debian's folders, or wherever PATH leads. */
+/** Where the server's programs are: `GROUNDWORK_POSTGRES_BIN`, the newest of Debian's folders, or PATH. */
 function findPrograms(): string | undefined {
+  const chosen = Deno.env.get("GROUNDWORK_POSTGRES_BIN");
+  if (chosen) return chosen;
   const candidates: string[] = [];
   try {
     const versions = [...Deno.readDirSync("/usr/lib/postgresql")].map((entry) => entry.name);
@@ -141,14 +143,17 @@ async function makeCertificates(folder: string, identity: Deno.CommandOptions): 
 }
 
 /** Whose processes the server's are: it refuses to run as root. */
-async function identityOf(folder: string): Promise<{ cwd: string; uid?: number; gid?: number }> {
+export async function identityOf(
+  folder: string,
+): Promise<{ cwd: string; uid?: number; gid?: number }> {
   if (Deno.uid() !== 0) return { cwd: folder };
   const uid = Number(await run("id", ["-u", "postgres"]));
   const gid = Number(await run("id", ["-g", "postgres"]));
   return { uid, gid, cwd: folder };
 }
 
-function freePort(): number {
+/** A port of 127.0.0.1 that is free now. */
+export function freePort(): number {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = listener.addr as Deno.NetAddr;
   listener.close();
@@ -204,7 +209,6 @@ async function start(folder: string, programs: string): Promise<number> {
     ssl_key_file: `${folder}/server.key`,
     ssl_ca_file: `${folder}/ca.crt`,
     fsync: "off",
-    synchronous_commit: "off",
     full_page_writes: "off",
     max_connections: 100,
     wal_level: "logical",

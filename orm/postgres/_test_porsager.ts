@@ -20,6 +20,7 @@ import {
   type ServerSocket,
 } from "./options.ts";
 import { type PoolLease, PostgresPool } from "./pool.ts";
+import { subscribe } from "./subscribe.ts";
 import { TypeRegistry } from "./types.ts";
 import { json } from "./values.ts";
 
@@ -1112,6 +1113,35 @@ function listening(settings: Settings, shared: Shared): Row {
   };
 }
 
+/** `sql.subscribe()`, for the pattern `*`. */
+function subscribing(settings: Settings, shared: Shared) {
+  const { from = (name: string) => name } = settings.transform.column;
+  const renamed = (row: Row | undefined) =>
+    row ? Object.fromEntries(Object.entries(row).map(([name, cell]) => [from(name), cell])) : null;
+  return async (
+    _pattern: "*",
+    read: (row: Row | null, info: Row) => void,
+    onsubscribe = () => {},
+  ) => {
+    const changes = await subscribe(settings.connection(), {
+      publications: [String(settings.given.publications)],
+      onRestored: onsubscribe,
+    });
+    shared.closes.push(() => changes.close());
+    (async () => {
+      for await (const { command, row, old } of changes) {
+        read(renamed(row ?? old), { command, old: row && renamed(old) });
+      }
+    })();
+    onsubscribe();
+    const close = () =>
+      shared.use((connection) =>
+        connection.query("select pg_terminate_backend($1)", [changes.processId])
+      );
+    return { unsubscribe: () => changes.close(), sql: { close } };
+  };
+}
+
 /** The package's default export. */
 export default function postgres(target?: unknown, extra: Row = {}): Row {
   const settings = readSettings(target, extra);
@@ -1147,6 +1177,7 @@ export default function postgres(target?: unknown, extra: Row = {}): Row {
       shared.use((connection) => connection.query("select pg_notify($1, $2)", [channel, payload])),
     largeObject: (oid?: number) => largeObject(settings, shared, oid),
     ...listening(settings, shared),
+    subscribe: subscribing(settings, shared),
   });
   return sql;
 }

@@ -38,6 +38,8 @@ const RANGES = `int4 3904 3905 4451 6150 23,num 3906 3907 4532 6151 1700,\
 ts 3908 3909 4533 6152 1114,tstz 3910 3911 4534 6153 1184,date 3912 3913 4535 6155 1082,\
 int8 3926 3927 4536 6157 20`;
 
+/** `int2vector` and `oidvector`: the catalog lists them as arrays, but they are printed without braces. */
+const VECTORS = [22, 30];
 const RECORD = 2249;
 const RECORD_ARRAY = 2287;
 
@@ -168,7 +170,6 @@ export class TypeCatalog {
   readonly #plain: boolean;
   readonly #types = new Map<number, TypeInfo>();
   readonly #codecs = new Map<number, TypeCodec>();
-  readonly #readers = new Map<number, Reader>();
   readonly #modes = new Map<IntegerMode, Map<number, Reader>>();
   #version = 0;
   #serializers = false;
@@ -201,7 +202,6 @@ export class TypeCatalog {
   }
 
   #forget(): void {
-    this.#readers.clear();
     this.#modes.clear();
     this.#version++;
   }
@@ -211,9 +211,19 @@ export class TypeCatalog {
     if (this.#plain) return [];
     const missing = new Set<number>();
     for (const oid of oids) {
-      if (oid !== 0 && this.info(oid) === undefined && !this.#codecs.has(oid)) missing.add(oid);
+      if (!this.#isSettled(oid)) missing.add(oid);
     }
     return [...missing];
+  }
+
+  /** A composite's fields change without notice, so types that contain one are looked up each time. */
+  #isSettled(oid: number, depth = 0): boolean {
+    if (oid === 0 || BUILT_IN.has(oid) || this.#codecs.has(oid) || depth > MAX_TYPE_DEPTH) {
+      return true;
+    }
+    const type = this.#types.get(oid);
+    return type !== undefined && type.kind !== "composite" &&
+      this.#isSettled(type.element, depth + 1);
   }
 
   /**
@@ -222,6 +232,8 @@ export class TypeCatalog {
    */
   learn(asked: readonly number[], rows: readonly (readonly (string | null)[])[]): number[] {
     if (this.#types.size + asked.length > MAX_TYPES) this.#types.clear();
+    const snapshot = () => JSON.stringify(asked.map((oid) => this.#types.get(oid)));
+    const before = snapshot();
     const parts: number[] = [];
     for (const row of rows) {
       const [oid, name = "", letter = "", element, base, bound, category, delimiter, attributes] =
@@ -230,7 +242,7 @@ export class TypeCatalog {
       let inner = 0;
       if (kind === "domain") inner = Number(base);
       else if (kind === "range" || kind === "multirange") inner = Number(bound);
-      else if (category === "A" && element !== "0") {
+      else if (category === "A" && element !== "0" && !VECTORS.includes(Number(oid))) {
         kind = "array";
         inner = Number(element);
       }
@@ -248,7 +260,7 @@ export class TypeCatalog {
     }
     // What the server does not know either is text.
     for (const oid of asked) if (!this.#types.has(oid)) this.#types.set(oid, info(oid, "unknown"));
-    this.#forget();
+    if (snapshot() !== before) this.#forget();
     return this.unknown(parts);
   }
 
@@ -437,6 +449,10 @@ export class TypeCatalog {
       }
       if (type?.kind === "array") return this.#arrayText(type, value, 0, depth);
       if (type?.kind === "composite") return this.#recordText(type, value, depth);
+      // A batch cannot stop to look a type up; the server checks the literal.
+      if (type === undefined && oid !== 0) {
+        return this.#arrayText(info(oid, "unknown"), value, 0, depth);
+      }
       return refuseValue("an array", type);
     }
     if (type?.kind === "composite" && type.fields.length > 0) {

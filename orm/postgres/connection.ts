@@ -18,9 +18,9 @@ import {
 import { Queue } from "./_queue.ts";
 import type { Field } from "./_rows.ts";
 import { type Session, setParameter, startSession } from "./_startup.ts";
+import { BatchOperation, type BatchQuery } from "./_batch.ts";
 import {
-  BatchOperation,
-  type BatchQuery,
+  CopyBothOperation,
   CopyInOperation,
   CopyOutOperation,
   type CursorBatch,
@@ -59,7 +59,8 @@ export interface QueryOptions {
   prepare?: boolean;
   /**
    * Ends the query: one that waits is dropped, one that runs is cancelled on the server. Nothing is
-   * sent behind a query with a signal until it has ended, so that no other is hit.
+   * sent behind a query with a signal until it has ended, so that no other is hit. If the server does
+   * not respond within `connectTimeoutMs` after that, the connection counts as lost.
    */
   signal?: AbortSignal;
 }
@@ -70,6 +71,16 @@ export interface CopyIn {
   readonly writable: WritableStream<Uint8Array | string>;
   /** How many rows were copied, once `writable` is closed; rejects if none were. */
   readonly rowCount: Promise<number>;
+}
+
+/** A COPY in both directions that has been started. */
+export interface CopyBoth {
+  /** The server's messages, one a chunk. */
+  readonly readable: ReadableStream<Uint8Array<ArrayBuffer>>;
+  /** Sends one message. */
+  send(message: Uint8Array): void;
+  /** Ends the copy. */
+  finish(): void;
 }
 
 /** A message that another session sent with NOTIFY. */
@@ -121,6 +132,14 @@ function guarded(call: () => void): void {
 function isUnsupportedStyle(error: unknown): boolean {
   return error instanceof PostgresError &&
     /^unsupported startup parameter: IntervalStyle/.test(error.message);
+}
+
+function checkQuery(text: unknown, parameters: unknown = []): void {
+  if (typeof text === "string" && Array.isArray(parameters)) return;
+  throw new DatabaseError(
+    "bad_query",
+    "A query is a string and an array of values: query(text, values)",
+  );
 }
 
 /** What operations see of the connection; the connection itself sets the buffer. */
@@ -205,7 +224,7 @@ export class PostgresConnection implements AsyncDisposable {
     const underWay = () => this.#underWay.size;
     const waiting = () => this.#queue.size;
     const keepsStatements = this.#options.prepare !== false && this.#options.maxStatements !== 0;
-    const { bytes } = this.#session;
+    const { bytes, parameters } = this.#session;
     return {
       writer: new MessageWriter(),
       types: catalogOf(types),
@@ -220,6 +239,12 @@ export class PostgresConnection implements AsyncDisposable {
       },
       get waiting() {
         return waiting();
+      },
+      get timeZone() {
+        return parameters.get("TimeZone") ?? "";
+      },
+      dropStatements: () => {
+        for (const statement of this.#statements.values()) this.#channel.dropStatement(statement);
       },
       touch: () => this.#touched = true,
       findStatement: (key) => {
@@ -290,6 +315,7 @@ export class PostgresConnection implements AsyncDisposable {
           false,
           new Settle(resolve, reject),
         );
+        if (this.#lost !== undefined) return reject(this.#lossOf(operation, "I"));
         this.#priority.push(operation);
         this.#schedule();
       });
@@ -420,7 +446,7 @@ export class PostgresConnection implements AsyncDisposable {
 
   /** How many queries wait or run. */
   get pending(): number {
-    return this.#queue.size + this.#underWay.size;
+    return this.#queue.size + this.#priority.size + this.#underWay.size;
   }
 
   /**
@@ -439,6 +465,7 @@ export class PostgresConnection implements AsyncDisposable {
     const keep = options?.prepare ?? true;
     const settings = options === undefined ? this.#settings : this.#settingsOf(options);
     return new Promise<QueryResult<unknown>>((resolve, reject) => {
+      checkQuery(text, parameters);
       const operation = new QueryOperation(
         text,
         parameters,
@@ -458,6 +485,7 @@ export class PostgresConnection implements AsyncDisposable {
    */
   script(text: string, options: QueryOptions = {}): Promise<QueryResult[]> {
     return new Promise<QueryResult<unknown>[]>((resolve, reject) => {
+      checkQuery(text);
       const settings = this.#settingsOf(options);
       const operation = new ScriptOperation(text, settings, new Settle(resolve, reject));
       this.#add(operation, options.signal, reject);
@@ -477,8 +505,8 @@ export class PostgresConnection implements AsyncDisposable {
     if (queries.length === 0) return Promise.resolve([]);
     return new Promise<QueryResult<unknown>[]>((resolve, reject) => {
       const settle = new Settle(resolve, reject);
-      const make = (text: string) => new Statement(this.#nextName(), text);
-      const operation = new BatchOperation(queries, this.#settingsOf(options), make, settle);
+      for (const { text, parameters } of queries) checkQuery(text, parameters);
+      const operation = new BatchOperation(queries, this.#settingsOf(options), settle);
       this.#add(operation, options.signal, reject);
     }) as Promise<QueryResult[]>;
   }
@@ -489,9 +517,7 @@ export class PostgresConnection implements AsyncDisposable {
    * @throws {PostgresError} If the server refuses it.
    */
   async describe(text: string): Promise<{ parameters: number[]; fields: Field[] }> {
-    const { parameters = [], fields = [] } = await this.#describe(text, {
-      prepare: false,
-    });
+    const { parameters = [], fields = [] } = await this.#describe(text, {});
     return { parameters: [...parameters], fields: [...fields] };
   }
 
@@ -499,10 +525,11 @@ export class PostgresConnection implements AsyncDisposable {
     text: string,
     options: QueryOptions,
   ): Promise<Statement> {
-    const { parameterTypes, prepare = true, signal } = options;
+    const { parameterTypes, signal } = options;
+    checkQuery(text);
     return new Promise<Statement>((resolve, reject) => {
       const settle = new Settle(resolve, reject);
-      const operation = new DescribeOperation(text, parameterTypes, prepare, settle);
+      const operation = new DescribeOperation(text, parameterTypes, settle);
       this.#add(operation, signal, reject);
     });
   }
@@ -591,6 +618,32 @@ export class PostgresConnection implements AsyncDisposable {
     return operation.readable;
   }
 
+  /** Runs `START_REPLICATION` on a replication connection; {@linkcode subscribe} is built on it. */
+  copyBoth(text: string): Promise<CopyBoth> {
+    return new Promise((resolve, reject) => {
+      const refuse = () =>
+        reject(new DatabaseError("bad_query", "The statement does not start replication"));
+      const operation: CopyBothOperation = new CopyBothOperation(
+        text,
+        () => resolve(operation),
+        new Settle<number>(refuse, reject),
+      );
+      this.#add(operation, undefined, reject);
+    });
+  }
+
+  /** Checks that the server responds within `connectTimeoutMs`, and destroys the connection if not. */
+  async ping(): Promise<boolean> {
+    const timer = setTimeout(() => this.destroy(), this.#patienceMs);
+    await this.script("SELECT 1").catch(() => this.destroy());
+    clearTimeout(timer);
+    return !this.closed;
+  }
+
+  get #patienceMs(): number {
+    return this.#options.connectTimeoutMs || 10_000;
+  }
+
   /** What a writer of much waits for; `undefined` while little is waiting to be sent. */
   readonly #drained = (): Promise<void> | undefined => {
     this.#flush();
@@ -649,16 +702,23 @@ export class PostgresConnection implements AsyncDisposable {
       return false;
     }
     operation.cancellable = true;
+    let timer: ReturnType<typeof setTimeout> | undefined;
     const abort = () => {
       operation.aborted = aborted();
-      if (operation.sent) this.#cancelHead(operation);
-      else if (this.#queue.remove(operation)) {
+      if (operation.sent) {
+        this.#cancelHead(operation);
+        // On a connection that the network has dropped, the cancellation gets no response either.
+        timer = setTimeout(() => this.#lose(operation.aborted), this.#patienceMs);
+      } else if (this.#queue.remove(operation)) {
         reject(operation.aborted);
         this.#schedule();
       }
     };
     signal.addEventListener("abort", abort);
-    operation.whenSettled(() => signal.removeEventListener("abort", abort));
+    operation.whenSettled(() => {
+      clearTimeout(timer);
+      signal.removeEventListener("abort", abort);
+    });
     return true;
   }
 
@@ -938,10 +998,9 @@ export class PostgresConnection implements AsyncDisposable {
    * @throws {ConnectError} If the server cannot be reached.
    */
   async cancel(): Promise<void> {
-    const { connectTimeoutMs = 10_000 } = this.#options;
     let transport: Transport | undefined;
     let end = noop;
-    const timer = setTimeout(() => end(), connectTimeoutMs || 10_000);
+    const timer = setTimeout(() => end(), this.#patienceMs);
     try {
       transport = await openTransport(this.#options, (close) => end = close);
       end = () => transport?.close();

@@ -45,7 +45,7 @@ export class PostgresError extends DatabaseError {
 
   /** Makes an error from the server's fields; `query` is the statement. */
   constructor(fields: ServerFields, query?: string, code?: DatabaseErrorCode) {
-    super(code ?? codeOfState(fields.sqlState), fields.message, {
+    super(code ?? codeOf(fields), messageOf(fields), {
       table: fields.table ?? tableOf(fields),
       column: fields.column ?? columnOf(fields),
       constraint: fields.constraint,
@@ -157,6 +157,20 @@ const CLASSES: Readonly<Record<string, DatabaseErrorCode>> = {
   "28": "connection",
   "42": "syntax",
 };
+
+function codeOf({ sqlState, routine }: ServerFields): DatabaseErrorCode {
+  // A wrong number of parameters is a protocol violation to the server.
+  if (sqlState === "08P01" && routine === "exec_bind_message") return "bad_query";
+  // The schema changed under a prepared statement: the transaction succeeds when it is repeated.
+  if (sqlState === "0A000" && routine === "RevalidateCachedQuery") return "serialization";
+  return codeOfState(sqlState);
+}
+
+function messageOf({ sqlState, routine, message }: ServerFields): string {
+  if (sqlState === "42601" && routine === "exec_parse_message") return `${message}: use script()`;
+  if (sqlState === "42P05") return `${message}: behind a pooler, add pgbouncer=true to the URL`;
+  return message;
+}
 
 /** The table that the message names where there is no field for it; in English only. */
 function tableOf({ sqlState, message }: ServerFields): string | undefined {

@@ -1,10 +1,7 @@
 import { DatabaseError } from "../errors.ts";
+import { backOff } from "./_backoff.ts";
 import { type Notification, PostgresConnection } from "./connection.ts";
 import { type ConnectionOptions, optionsOf } from "./options.ts";
-
-/** How long the pauses between attempts to connect again are, in milliseconds: first and longest. */
-const FIRST_PAUSE_MS = 100;
-const LONGEST_PAUSE_MS = 10_000;
 
 /** How many messages wait for a slow reader by default. */
 const MAX_QUEUED = 10_000;
@@ -17,6 +14,8 @@ export interface ListenerOptions {
   onLost?: (error: unknown) => void;
   /** Called when all channels are listened on again: the time to look at what may have been missed. */
   onRestored?: () => void;
+  /** How often the server is asked for a sign of life, in milliseconds; 30,000 by default. */
+  heartbeatMs?: number;
 }
 
 /** One who listens. */
@@ -151,16 +150,10 @@ export class PostgresListener implements AsyncDisposable {
 
   async #add(channel: string, subscriber: Subscriber): Promise<void> {
     let subscribers = this.#channels.get(channel);
-    const first = subscribers === undefined;
     if (subscribers === undefined) this.#channels.set(channel, subscribers = new Set());
     subscribers.add(subscriber);
     const connection = await this.#connect();
-    if (first || connection !== this.#connection) {
-      await connection.script(`LISTEN ${quoteName(channel)}`);
-    } else {
-      // The LISTEN of another is under way: an answer to anything sent now comes after its own.
-      await connection.script("");
-    }
+    await connection.script(`LISTEN ${quoteName(channel)}`);
   }
 
   async #remove(channel: string, subscriber: Subscriber): Promise<void> {
@@ -192,43 +185,31 @@ export class PostgresListener implements AsyncDisposable {
       for (const one of this.#channels.get(notification.channel) ?? []) one.push(notification);
     };
     this.#connection = connection;
+    const heartbeat = setInterval(
+      () => connection.closed || connection.ping(),
+      this.#hooks.heartbeatMs ?? 30_000,
+    );
     connection.ended.then(() => {
+      clearInterval(heartbeat);
       if (this.#connection !== connection) return;
       this.#connection = undefined;
       if (!this.#closed && this.#channels.size > 0) this.#restore(connection.lost);
     });
+    // Whoever opened it, it hears all channels from the start. One that is refused tells its own caller.
+    const names = [...this.#channels.keys()].map(quoteName);
+    await Promise.allSettled(names.map((name) => connection.script(`LISTEN ${name}`)));
     return connection;
   }
 
   /** Connects and listens again, until it works or nobody listens any more. */
   async #restore(error: unknown): Promise<void> {
     this.#hooks.onLost?.(error);
-    for (let pauseMs = FIRST_PAUSE_MS; !this.#closed && this.#channels.size > 0;) {
-      try {
-        const connection = await this.#connect();
-        const names = [...this.#channels.keys()].map(quoteName);
-        await Promise.all(names.map((name) => connection.script(`LISTEN ${name}`)));
-        this.#hooks.onRestored?.();
-        return;
-      } catch {
-        if (this.#connection !== undefined) return; // Its own end starts this again.
-        await this.#pause(pauseMs);
-        pauseMs = Math.min(pauseMs * 2, LONGEST_PAUSE_MS);
-      }
+    for (let attempt = 0; !this.#closed && this.#channels.size > 0; attempt++) {
+      const connection = await this.#connect().catch(noop);
+      // The end of one that was lost again starts this anew.
+      if (connection) return connection.closed ? undefined : this.#hooks.onRestored?.();
+      await backOff(attempt, this.#abort.signal);
     }
-  }
-
-  #pause(pauseMs: number): Promise<void> {
-    const { signal } = this.#abort;
-    return new Promise((resolve) => {
-      const done = () => {
-        clearTimeout(timer);
-        signal.removeEventListener("abort", done);
-        resolve();
-      };
-      const timer = setTimeout(done, pauseMs);
-      signal.addEventListener("abort", done);
-    });
   }
 
   /** Ends all iterations and closes the connection. */

@@ -38,5 +38,7 @@ export {
   type Queryable,
   type TransactionOptions,
 } from "./pool.ts";
+export * from "./subscribe.ts";
+export type { TableChange } from "./_pgoutput.ts";
 export * from "./types.ts";
 export * from "./values.ts";

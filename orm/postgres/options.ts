@@ -227,7 +227,11 @@ const WITHOUT_EFFECT: Readonly<Record<string, RegExp>> = {
   sslcompression: /^0$/,
   sslnegotiation: /^postgres$/,
   gssencmode: /^(?:disable|prefer)$/,
-  fallback_application_name: /^/,
+  sslsni: /^1$/,
+  sslcertmode: /^allow$/,
+  krbsrvname: /^/,
+  gssdelegation: /^0$/,
+  load_balance_hosts: /^disable$/,
 };
 
 const METHODS: readonly AuthenticationMethod[] = ["scram-sha-256", "md5", "password", "none"];
@@ -267,6 +271,9 @@ const PARAMETERS: Readonly<
     oneOf(name, value, ["true"]);
     options.sslMode = "require";
   },
+  requiressl(options, value, name) {
+    if (truth(name, value)) options.sslMode ??= "require";
+  },
   sslrootcert(options, value) {
     options.caCertificates = value === "system" ? SYSTEM : [Deno.readTextFileSync(value)];
   },
@@ -286,7 +293,15 @@ const PARAMETERS: Readonly<
     options.maxTlsVersion = oneOf(name, value, TLS_VERSIONS);
   },
   require_auth(options, value, name) {
-    options.requireAuthentication = value.split(",").map((one) => oneOf(name, one, METHODS));
+    const words = value.split(",");
+    const excludes = words.every((word) => word.startsWith("!"));
+    const named = words.map((word) => oneOf(name, excludes ? word.slice(1) : word, METHODS));
+    options.requireAuthentication = excludes
+      ? METHODS.filter((one) => !named.includes(one))
+      : named;
+  },
+  fallback_application_name(options, value) {
+    options.settings = { application_name: value, ...options.settings };
   },
   channel_binding(options, value, name) {
     options.channelBinding = oneOf(name, value, CHANNEL_BINDINGS);
@@ -425,6 +440,12 @@ const VARIABLES: Readonly<Record<string, string>> = {
   PGSSLMINPROTOCOLVERSION: "ssl_min_protocol_version",
   PGSSLMAXPROTOCOLVERSION: "ssl_max_protocol_version",
   PGCLIENTENCODING: "client_encoding",
+  // Protections that are not implemented are refused, not passed over.
+  PGGSSENCMODE: "gssencmode",
+  PGSSLCRL: "sslcrl",
+  PGSSLCRLDIR: "sslcrldir",
+  PGREQUIREPEER: "requirepeer",
+  PGREQUIRESSL: "requiressl",
 };
 
 /**

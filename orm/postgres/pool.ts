@@ -1,5 +1,8 @@
 import { enclosing, refuseWithin } from "../_enclosing.ts";
 import { DatabaseError } from "../errors.ts";
+import { checkOptions } from "../_options.ts";
+import { hasChangedRole } from "./_hosts.ts";
+import { LEAVES } from "./_operations.ts";
 import { Queue } from "./_queue.ts";
 import {
   type BatchQuery,
@@ -16,6 +19,7 @@ import {
   mergeOptions,
   optionsOf,
 } from "./options.ts";
+import { type ChangeStream, subscribe, type SubscribeOptions } from "./subscribe.ts";
 import { TypeRegistry } from "./types.ts";
 
 /** Options of a pool, beyond those of its connections. */
@@ -49,6 +53,10 @@ export interface PoolOptions extends ConnectionOptions {
    * `always` or `never`. A transaction that was left open is always rolled back.
    */
   reset?: "auto" | "always" | "never";
+  /** Sets a session up before its first use, and again after each reset. If it throws, the connection is closed. */
+  onConnect?: (connection: PostgresConnection) => unknown;
+  /** Called when a connection has left the pool; its `lost` says why. */
+  onClose?: (connection: PostgresConnection) => void;
 }
 
 const POOL_OPTIONS = [
@@ -60,6 +68,8 @@ const POOL_OPTIONS = [
   "healthCheckAfterMs",
   "pipelining",
   "reset",
+  "onConnect",
+  "onClose",
 ] as const satisfies readonly (keyof PoolOptions)[];
 
 /** How a pool is used at the moment. */
@@ -97,6 +107,9 @@ export interface Queryable {
 /** Puts a session back into its first state, but for its prepared statements. */
 const RESET = "CLOSE ALL; SET SESSION AUTHORIZATION DEFAULT; RESET ALL; UNLISTEN *; " +
   "SELECT pg_advisory_unlock_all(); DISCARD TEMP; DISCARD SEQUENCES";
+
+/** Statements that change the session for whatever is sent behind them. */
+const SETS = /^\s*(?:SET|BEGIN|START)\b/i;
 
 const noop = (): void => {};
 
@@ -194,6 +207,7 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     options?: QueryOptions,
   ): Promise<QueryResult<Row>> {
     return this.#share(
+      text,
       (connection) => connection.query<Row>(text, parameters, options),
       options?.signal,
     );
@@ -208,7 +222,7 @@ export class PostgresPool implements Queryable, AsyncDisposable {
 
   /** Runs several statements in one round trip; see {@linkcode PostgresConnection.batch}. */
   batch(queries: readonly BatchQuery[], options: QueryOptions = {}): Promise<QueryResult[]> {
-    return this.#share((connection) => connection.batch(queries, options), options.signal);
+    return this.#share(queries, (connection) => connection.batch(queries, options), options.signal);
   }
 
   /** Reads rows a batch at a time, on a connection of its own until the iteration ends. */
@@ -277,6 +291,8 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     run: (transaction: PostgresTransaction) => Promise<T> | T,
     options: TransactionOptions = {},
   ): Promise<T> {
+    const guards = ["isolation", "readOnly"];
+    checkOptions("begin()", options, [...guards, "deferrable", "signal"], guards);
     await using lease = await this.acquire(options.signal);
     return await runTransaction(lease.connection, run, options);
   }
@@ -289,6 +305,17 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     this.#refuseClosed();
     this.#listener ??= new PostgresListener(this.#connectionOptions);
     return this.#listener.listen(channel, options);
+  }
+
+  /** Streams committed changes over a connection of its own, which the caller closes; see {@linkcode subscribe}. */
+  async subscribe(options: SubscribeOptions): Promise<ChangeStream> {
+    this.#refuseClosed();
+    return await subscribe(this.#connectionOptions, options);
+  }
+
+  /** Whether statements are kept prepared; they are not behind a pooler in transaction mode. */
+  get prepares(): boolean {
+    return this.#options.prepare !== false;
   }
 
   /** Sends a message to those who listen on a channel. */
@@ -340,10 +367,18 @@ export class PostgresPool implements Queryable, AsyncDisposable {
   }
 
   /** Runs something on a connection that others may use at the same time. */
-  #share<T>(run: (connection: PostgresConnection) => Promise<T>, signal?: AbortSignal): Promise<T> {
+  #share<T>(
+    queries: string | readonly BatchQuery[],
+    run: (connection: PostgresConnection) => Promise<T>,
+    signal?: AbortSignal,
+  ): Promise<T> {
     const slot = this.#waiting.size === 0 ? this.#takeIdle() : undefined;
     if (slot !== undefined) return this.#runOn(slot, run);
-    return this.#wait(true, signal).then((other) => this.#runOn(other, run));
+    const isPrivate = (text: string) => SETS.test(text) || LEAVES.test(text);
+    const alone = Array.isArray(queries)
+      ? queries.some(({ text }) => isPrivate(text))
+      : isPrivate(queries as string);
+    return this.#wait(!alone, signal).then((other) => this.#runOn(other, run));
   }
 
   #runOn<T>(slot: Slot, run: (connection: PostgresConnection) => Promise<T>): Promise<T> {
@@ -437,15 +472,7 @@ export class PostgresPool implements Queryable, AsyncDisposable {
   /** Asks a connection for a sign of life. */
   async #check(slot: Slot): Promise<void> {
     slot.users = 1;
-    const { connectTimeoutMs = 10_000 } = this.#options;
-    const timer = setTimeout(() => slot.connection.destroy(), connectTimeoutMs || 10_000);
-    try {
-      await slot.connection.query("SELECT 1");
-    } catch {
-      slot.connection.destroy();
-    } finally {
-      clearTimeout(timer);
-    }
+    await slot.connection.ping();
     this.#leave(slot);
   }
 
@@ -474,10 +501,12 @@ export class PostgresPool implements Queryable, AsyncDisposable {
 
   async #open(): Promise<void> {
     this.#opening++;
-    let connection: PostgresConnection;
+    let connection: PostgresConnection | undefined;
     try {
       connection = await PostgresConnection.connect(this.#connectionOptions);
+      await this.#setUp(connection);
     } catch (error) {
+      connection?.destroy();
       this.#opening--;
       this.#waiting.shift()?.fail(error);
       this.#disarm();
@@ -503,6 +532,11 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     this.#leave(slot);
   }
 
+  async #setUp(connection: PostgresConnection): Promise<void> {
+    await this.#options.onConnect?.(connection);
+    connection.takeTouched();
+  }
+
   /** A connection has ended. */
   #forget(slot: Slot): void {
     if (!this.#slots.delete(slot)) return;
@@ -514,6 +548,7 @@ export class PostgresPool implements Queryable, AsyncDisposable {
     }
     this.#onChange();
     if (this.#waiting.size > 0) this.#serve();
+    this.#options.onClose?.(slot.connection);
   }
 
   /** Closes what was unused for too long. */
@@ -543,7 +578,10 @@ export class PostgresPool implements Queryable, AsyncDisposable {
       return;
     }
     slot.usedAt = Date.now();
-    if (slot.usedAt >= slot.expiresAt) {
+    if (
+      slot.usedAt >= slot.expiresAt ||
+      hasChangedRole(connection, this.#options.targetSessionAttributes)
+    ) {
       connection.close();
       this.#onChange();
       return;
@@ -572,7 +610,7 @@ export class PostgresPool implements Queryable, AsyncDisposable {
       if (!connection.closed && (reset === "always" || (reset === "auto" && touched))) {
         // Not as one script: DISCARD must not run in the transaction that a script is.
         await Promise.all(RESET.split("; ").map((text) => connection.script(text)));
-        connection.takeTouched();
+        await this.#setUp(connection);
       }
     } catch {
       connection.destroy();

@@ -2,19 +2,12 @@
  * The test file of the npm package `postgres`, through `_test_porsager.ts`. It is not kept here: a
  * checkout of github.com/porsager/postgres is expected in `$GROUNDWORK_SUITES/porsager_postgres/`.
  */
-import { assert, assertEquals } from "@std/assert";
+import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import process from "node:process";
 import { cluster, postgresTest, unavailable } from "./_test_cluster.ts";
 
 const SUITE = `${Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites"}/porsager_postgres`;
-
-/** Tests that the compatibility entry does not serve: replication. */
-const MISSING = [
-  "subscribe",
-  "subscribe reconnects and calls onsubscribe",
-  "subscribe with transform",
-];
 
 interface Case {
   name: string;
@@ -113,9 +106,9 @@ async function runSuite(): Promise<void> {
     await other.stop();
   }
   const passed = cases.length - failed.length;
-  console.log(`${passed} of ${cases.length} pass; not: ${failed.join(", ")}`);
-  assert(cases.length >= 258 && passed >= 240, failed.join(", "));
-  assertEquals(failed.sort(), MISSING);
+  console.log(`${passed} of ${cases.length} pass`);
+  assertEquals(failed, []);
+  assertEquals(passed, 258);
 }
 
 function isMissing(): boolean {

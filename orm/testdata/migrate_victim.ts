@@ -6,7 +6,7 @@
 import type { Driver, DriverConnection } from "../driver.ts";
 import { migrateUp } from "../migrate.ts";
 import { Database } from "../database.ts";
-import { splitStatements } from "../_sql_tokens.ts";
+import { statementsIn } from "../_statements.ts";
 import { SqliteDriver } from "../sqlite_driver.ts";
 
 async function main(path: string, file: string, stop: string): Promise<void> {
@@ -24,10 +24,9 @@ async function main(path: string, file: string, stop: string): Promise<void> {
       return connection.execute(query, options);
     },
     script(text) {
-      const { statements, rest } = splitStatements(text);
-      for (const statement of rest.trim() === "" ? statements : [...statements, rest]) {
+      for (const statement of statementsIn(text, "sqlite")) {
         countdown();
-        connection.script(statement);
+        connection.script(statement.text);
       }
     },
   });
