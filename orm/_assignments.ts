@@ -1,7 +1,8 @@
 import { fitDecimal } from "./_encode.ts";
+import { inFormOf } from "./_foreign_values.ts";
 import type { Column, ColumnDefinition } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
-import { dialectText, identifier, join, Sql, SqlSource, value } from "./sql.ts";
+import { dialectText, identifier, join, Sql, SqlSource, valueFor } from "./sql.ts";
 import type { TableInfo } from "./table.ts";
 
 /** The column behind a property. */
@@ -23,8 +24,11 @@ export function cell(column: Column, content: unknown): Sql {
     throw new DatabaseError("bad_query", `Cannot set ${column.key}: the database computes it`);
   }
   const { kind, precision, scale = 0 } = definition;
-  const result = value(fit(content, definition), kind);
-  if (precision === undefined || !(content instanceof Sql || content instanceof SqlSource)) {
+  const result = inFormOf(column, valueFor(column, content, (given) => fit(given, definition)));
+  if (
+    precision === undefined || kind !== "numeric" ||
+    !(content instanceof Sql || content instanceof SqlSource)
+  ) {
     return result;
   }
   const part = (index: 0 | 1) =>
@@ -32,11 +36,25 @@ export function cell(column: Column, content: unknown): Sql {
   return new Sql([...part(0), ...result.chunks, ...part(1)], kind);
 }
 
-/** Rounds a decimal to its column's precision, and refuses a text that is too long for it. */
-export function fit(
-  content: unknown,
-  { precision, scale = 0, length }: ColumnDefinition,
-): unknown {
+/** A value that the program computes anew at each run of a prepared statement. */
+export function computed(definition: ColumnDefinition, make: () => unknown): Sql {
+  const { kind } = definition;
+  return new Sql([{ type: "placeholder", name: "", kind, make }], kind);
+}
+
+/** A value other than null as its column stores it: converted, rounded, and within its length. */
+export function fit(given: unknown, definition: ColumnDefinition): unknown {
+  const { codec, kind, values } = definition;
+  const content = codec === undefined ? given : codec.write(given);
+  if (!Array.isArray(content) || !kind.endsWith("[]")) return fitOne(content, definition);
+  // A check of SQLite's cannot look into a list.
+  if (values !== undefined && content.flat().some((one) => one !== null && !values.includes(one))) {
+    throw new DatabaseError("bad_value", `The elements must be among ${values.join(", ")}`);
+  }
+  return content.map((one) => fitOne(one, definition));
+}
+
+function fitOne(content: unknown, { precision, scale = 0, length }: ColumnDefinition): unknown {
   if (length !== undefined && typeof content === "string" && content.length > length) {
     // Characters beyond the first plane count once.
     if ([...content].length > length) {

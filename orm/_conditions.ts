@@ -13,6 +13,11 @@ export function nothing(holds: boolean): Sql<boolean> {
   return new Sql<boolean>([chunk], "boolean");
 }
 
+/** The parts of a condition under a NOT, where one that held for no row holds for all. */
+export function negated(chunks: readonly SqlChunk[]): SqlChunk[] {
+  return chunks.map((chunk) => isNothing(chunk) ? { ...chunk, holds: !chunk.holds } : chunk);
+}
+
 /** Whether a part of a condition says nothing, and holds or not. */
 export function isNothing(chunk: SqlChunk | undefined, holds?: boolean): chunk is Nothing {
   return typeof chunk === "object" && "holds" in chunk &&

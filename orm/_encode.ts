@@ -5,6 +5,8 @@ import { DatabaseError } from "./errors.ts";
 import { Interval } from "./postgres/values.ts";
 import { describe } from "./sql.ts";
 
+/** PostgreSQL's limit for arrays. */
+const MAX_DIMENSIONS = 6;
 const MIN_INT64 = -(2n ** 63n);
 const MAX_INT64 = 2n ** 63n - 1n;
 
@@ -18,7 +20,7 @@ function refuse(kind: ValueKind, content: unknown, why?: string): never {
 }
 
 /** What a value must be, whatever the database. Returns it, with dates and bytes made sure of. */
-export function check(kind: ValueKind, content: unknown): unknown {
+export function check(kind: ValueKind, content: unknown, dimension = 1): unknown {
   switch (kind) {
     case "integer":
       if (typeof content === "bigint") return checkBigInt(kind, content);
@@ -94,7 +96,11 @@ export function check(kind: ValueKind, content: unknown): unknown {
         throw new DatabaseError("bad_query", "There is no such kind of value");
       }
       if (!Array.isArray(content)) refuse(kind, content);
-      return content.map((one) => one === null ? null : check(element, one));
+      const nests = element !== "json" && dimension < MAX_DIMENSIONS &&
+        content.every(Array.isArray);
+      return content.map((one) =>
+        one === null ? null : check(nests ? kind : element, one, dimension + 1)
+      );
     }
   }
 }
@@ -119,7 +125,7 @@ function written(
   const text = String(content);
   const result = write(text);
   if (result !== undefined) return result;
-  return kind !== "time" && isFar(text) ? text : refuse(kind, content, why);
+  return (kind === "date" || kind === "instant") && isFar(text) ? text : refuse(kind, content, why);
 }
 
 function writeUuid(text: string): string | undefined {
@@ -172,6 +178,7 @@ export function checkStep(step: string | number): void {
 export function fitDecimal(content: unknown, precision: number, scale: number): unknown {
   if (content === null || typeof content === "object") return content;
   const written = check("numeric", content) as string;
+  if (written === "NaN") return written;
   const rounded = roundDecimal(written, scale);
   const whole = rounded.replace("-", "").split(".")[0]!.replace(/^0+/, "");
   if (whole.length > precision - scale) {

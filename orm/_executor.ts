@@ -1,7 +1,7 @@
-import type { Comparison } from "./_foreign_values.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
-import type { CompiledQuery } from "./sql.ts";
+import { DatabaseError } from "./errors.ts";
+import type { CompiledQuery, StoredColumn } from "./sql.ts";
 import type { TableInfo } from "./table.ts";
 
 /** What a hook is told. */
@@ -46,9 +46,7 @@ export interface Executor {
    * Finds those of the compared columns that hold values in another form than their own, and have to
    * be compared by what they mean; a promise only where it has to look.
    */
-  findForeign?(
-    comparisons: readonly Comparison[],
-  ): readonly Comparison[] | undefined | Promise<readonly Comparison[] | undefined>;
+  findForeign?(columns: readonly StoredColumn[]): StoredColumn[] | Promise<StoredColumn[]>;
   /** The hooks on a table, `undefined` where there are none. */
   hooks(
     moment: HookMoment,
@@ -61,3 +59,10 @@ export interface Executor {
 export function event(operation: HookEvent["operation"], info: TableInfo): HookEvent {
   return { operation, table: info.name, values: [], rows: [], changes: 0 };
 }
+
+/** The executor of a query that is only ever a part of something else. */
+export const DETACHED: Executor = new Proxy({} as Executor, {
+  get() {
+    throw new DatabaseError("bad_query", "This query belongs to no database: use db.select()");
+  },
+});

@@ -1,171 +1,220 @@
-import type { Column } from "./column.ts";
-import type { Dialect, DriverValue } from "./dialect.ts";
-import type { DriverResult } from "./driver.ts";
-import { DatabaseError } from "./errors.ts";
-import { type CompiledQuery, Sql, type SqlChunk } from "./sql.ts";
-import { nameOf, type TableInfo } from "./table.ts";
-
-/** A column that a statement compares or sorts by. */
-export interface Comparison {
-  /** Its table. */
-  readonly info: TableInfo;
-  /** The column. */
-  readonly column: Column;
-}
-
-/** Columns that may hold what does not compare as their kind does, by their names in the database. */
-const CHECKED = new WeakMap<TableInfo, Checked | undefined>();
-
-interface Checked {
-  /** The table's name and what its columns are read as: two models may see it in two ways. */
-  readonly key: string;
-  /** The columns by their names in the database. */
-  readonly columns: ReadonlyMap<string, Column>;
-}
-
-function checkedColumns(info: TableInfo, dialect: Dialect): Checked | undefined {
-  if (CHECKED.has(info)) return CHECKED.get(info);
-  const columns = info.source !== undefined ? [] : [...info.columns.values()].filter((column) => {
-    const { kind, primaryKey, generated } = column.definition;
-    return !primaryKey && !generated && dialect.foreign?.(kind, "v") !== undefined;
-  });
-  const result = columns.length === 0 ? undefined : {
-    key: [info.options.schema, info.name, ...columns.map(({ name, kind }) => `${name} ${kind}`)]
-      .join("\0"),
-    columns: new Map(columns.map((column) => [column.name, column])),
-  };
-  CHECKED.set(info, result);
-  return result;
-}
-
-/** Finds the columns of these tables that some clauses of a statement compare or sort by. */
-export function comparisonsOf(
-  dialect: Dialect,
-  sources: readonly TableInfo[],
-  clauses: readonly (Sql | undefined)[],
-): readonly Comparison[] | undefined {
-  if (dialect.foreign === undefined) return undefined;
-  let found: Comparison[] | undefined;
-  for (const info of sources) {
-    const columns = checkedColumns(info, dialect)?.columns;
-    if (columns === undefined) continue;
-    for (const clause of clauses) {
-      if (clause === undefined) continue;
-      for (const chunk of clause.chunks) {
-        if (typeof chunk === "string" || chunk.type !== "identifier") continue;
-        if (chunk.names.length !== 2 || chunk.names[0] !== info.alias) continue;
-        const column = columns.get(chunk.names[1]!);
-        if (column !== undefined) (found ??= []).push({ info, column });
-      }
-    }
-  }
-  return found;
-}
-
-/** How many rows are looked at from either end of a table. */
-const SAMPLE_ROWS = 50;
-/** How long a table counts as looked at: others may write at any time. */
-const VALID_MS = 1_000;
-
-type Execute = (query: CompiledQuery) => DriverResult | Promise<DriverResult>;
-
 /**
- * Looks whether the columns that are compared hold values in the form that ours have. SQLite compares
- * a number as less than any text, so that a condition on what another program wrote would be true or
- * false for all rows.
+ * SQLite lets any value into any column, and orders every number before every text. A condition on
+ * values that another program wrote in another form would hold for all rows or for none. So columns are
+ * checked before they are compared: clean ones keep their indexes, the others are normalized row by row.
+ *
+ * @module
  */
+import type { Executor } from "./_executor.ts";
+import type { Dialect, DriverValue } from "./dialect.ts";
+import { DatabaseError } from "./errors.ts";
+import { type CompiledTemplate, Sql, type SqlChunk, type StoredColumn } from "./sql.ts";
+
+/** A table of up to so many rows is checked in full after every write. */
+const SMALL_TABLE_ROWS = 100;
+/** A larger one has its new rows checked, and all rows again after this multiple of a check's duration. */
+const RECHECK_FACTOR = 1_000;
+/** How long it is assumed that no other connection has committed. */
+const VERSION_VALID_MS = 1;
+
+/** Runs a query and gives its first row. */
+type Read = (text: string) => Promise<DriverValue[] | undefined>;
+
+interface Finding {
+  readonly isForeign: boolean;
+  /** The counts of writes at the last check, and of foreign writes at the last full one. */
+  readonly writes: number;
+  readonly fullWrites: number;
+  readonly nextFullAt: number;
+  readonly lastRowid: DriverValue;
+}
+
+/** The findings of one database, shared with its transactions. */
 export class ForeignValues {
-  /** By what a database and its transactions share. */
   static readonly #all = new WeakMap<object, ForeignValues>();
 
-  /** What a database and its transactions know together. */
+  /** The findings that belong to an object which a database and its transactions share. */
   static of(shared: object): ForeignValues {
     let values = ForeignValues.#all.get(shared);
     if (values === undefined) ForeignValues.#all.set(shared, values = new ForeignValues());
     return values;
   }
 
-  readonly #tables = new Map<string, { until: number; found: ReadonlySet<string> }>();
+  readonly #findings = new WeakMap<StoredColumn, Finding>();
+  /** Counts hand-written statements and commits of other connections, which may store anything. */
+  foreignWrites = 0;
+  /** Counts the builders' changes, whose defaults and triggers may store a time in SQLite's own form. */
+  ownWrites = 0;
+  #version: DriverValue | undefined;
+  #versionUntil = 0;
 
-  /** Forgets what it has seen: a statement written by hand may have written anything. */
-  forget(): void {
-    this.#tables.clear();
+  #writes({ kind }: StoredColumn): number {
+    const isNumber = kind === "integer" || kind === "bigint" || kind === "real";
+    return this.foreignWrites + (isNumber ? 0 : this.ownWrites);
   }
 
-  /**
-   * Finds the columns that have to be compared by what their values mean. A promise only where a table
-   * has to be looked at.
-   */
+  #current(column: StoredColumn, now: number): Finding | undefined {
+    const found = this.#findings.get(column);
+    if (found?.writes !== this.#writes(column)) return undefined;
+    return this.#isDue(found, now) ? undefined : found;
+  }
+
+  #isDue({ fullWrites, nextFullAt }: Finding, now: number): boolean {
+    return fullWrites !== this.foreignWrites && now >= nextFullAt;
+  }
+
+  /** The columns that need normalizing; a promise only where the database has to be asked. */
   find(
     dialect: Dialect,
-    comparisons: readonly Comparison[],
-    execute: Execute,
-  ): readonly Comparison[] | undefined | Promise<readonly Comparison[] | undefined> {
+    columns: readonly StoredColumn[],
+    read: Read,
+  ): StoredColumn[] | Promise<StoredColumn[]> {
     const now = performance.now();
-    let foreign: Comparison[] | undefined;
-    for (let at = 0; at < comparisons.length; at++) {
-      const { info, column } = comparisons[at]!;
-      const known = this.#tables.get(checkedColumns(info, dialect)!.key);
-      if (known === undefined || known.until < now) {
-        return this.#lookAt(dialect, info, execute).then(() =>
-          this.find(dialect, comparisons, execute)
-        );
-      }
-      if (known.found.has(column.name)) (foreign ??= []).push(comparisons[at]!);
+    const foreign: StoredColumn[] = [];
+    for (const column of columns) {
+      const found = now < this.#versionUntil ? this.#current(column, now) : undefined;
+      if (found === undefined) return this.#refresh(dialect, columns, read);
+      if (found.isForeign) foreign.push(column);
     }
     return foreign;
   }
 
-  async #lookAt(dialect: Dialect, info: TableInfo, execute: Execute): Promise<void> {
-    const checked = checkedColumns(info, dialect)!;
-    const columns = [...checked.columns.values()];
-    const row = await sample(dialect, info, columns, execute);
-    const found = columns.filter((_, at) => Number(row?.[at]) === 1).map(({ name }) => name);
-    this.#tables.set(checked.key, { until: performance.now() + VALID_MS, found: new Set(found) });
+  async #refresh(
+    dialect: Dialect,
+    columns: readonly StoredColumn[],
+    read: Read,
+  ): Promise<StoredColumn[]> {
+    if (performance.now() >= this.#versionUntil) {
+      const [version] = (await read("PRAGMA data_version"))!;
+      if (version !== this.#version) this.foreignWrites++;
+      this.#version = version;
+      this.#versionUntil = performance.now() + VERSION_VALID_MS;
+    }
+    const foreign: StoredColumn[] = [];
+    for (const column of columns) {
+      const found = this.#current(column, performance.now()) ??
+        await this.#check(dialect, column, read);
+      this.#findings.set(column, found);
+      if (found.isForeign) foreign.push(column);
+    }
+    return foreign;
+  }
+
+  async #check(dialect: Dialect, column: StoredColumn, read: Read): Promise<Finding> {
+    const [writes, fullWrites, start] = [
+      this.#writes(column),
+      this.foreignWrites,
+      performance.now(),
+    ];
+    const before = this.#findings.get(column);
+    const table = tableText(dialect, column);
+    const lastRowid = await readLastRowid(table, read);
+    const isSmall = lastRowid === null
+      ? await read(`SELECT 1 FROM ${table} LIMIT 1 OFFSET ${SMALL_TABLE_ROWS}`) === undefined
+      : Number(lastRowid) <= SMALL_TABLE_ROWS;
+    if (before === undefined || isSmall || this.#isDue(before, start)) {
+      const isForeign = await holdsForeign(dialect, column, "1", read);
+      const nextFullAt = start + (performance.now() - start) * RECHECK_FACTOR;
+      return { isForeign, writes, fullWrites, nextFullAt, lastRowid };
+    }
+    const hasMore = lastRowid !== before.lastRowid &&
+      await holdsForeign(dialect, column, `rowid > ${before.lastRowid ?? 0}`, read);
+    return { ...before, isForeign: before.isForeign || hasMore, writes, lastRowid };
   }
 }
 
-/** Whether each column has values that are not in its own form; `undefined` where nothing is known. */
-async function sample(
+function tableText(dialect: Dialect, { table: { schema, name } }: StoredColumn): string {
+  return (schema === undefined ? "" : `${dialect.identifier(schema)}.`) + dialect.identifier(name);
+}
+
+/** Null for a view, a table WITHOUT ROWID and an empty one. */
+async function readLastRowid(table: string, read: Read): Promise<DriverValue> {
+  try {
+    const [last] = (await read(`SELECT max(rowid) FROM ${table}`))!;
+    return typeof last === "bigint" ? last : null;
+  } catch (error) {
+    if (error instanceof DatabaseError && error.code === "missing_column") return null;
+    throw error;
+  }
+}
+
+/** Whether some of these rows hold a value in another form; refuses one that has no meaning. */
+async function holdsForeign(
   dialect: Dialect,
-  info: TableInfo,
-  columns: readonly Column[],
-  execute: Execute,
-): Promise<DriverValue[] | undefined> {
-  const name = nameOf(info).prepare(dialect).text;
-  const list = columns.map((column) => dialect.identifier(column.name)).join(", ");
-  const first = `SELECT * FROM (SELECT ${list} FROM ${name} LIMIT ${SAMPLE_ROWS})`;
-  const last =
-    `SELECT * FROM (SELECT ${list} FROM ${name} ORDER BY rowid DESC LIMIT ${SAMPLE_ROWS})`;
-  const picks = columns.map((column) =>
-    `max(${dialect.foreign!(column.definition.kind, dialect.identifier(column.name))})`
+  column: StoredColumn,
+  rows: string,
+  read: Read,
+): Promise<boolean> {
+  const { kind, name, table } = column;
+  const cell = `t.${dialect.identifier(name)}`;
+  const query = `SELECT quote(${cell}) FROM ${tableText(dialect, column)} AS t WHERE ${rows} AND ` +
+    dialect.foreign!(kind, cell);
+  if (await read(`${query} LIMIT 1`) === undefined) return false;
+  const normalized = dialect.foreignKey!(kind)!.join(cell);
+  const [bad] = await read(`${query} AND ${dialect.foreign!(kind, normalized)} LIMIT 1`) ?? [];
+  if (bad === undefined) return true;
+  throw new DatabaseError(
+    "bad_value",
+    `Cannot compare ${String(bad).slice(0, 60)} as ${kind}, in ${table.name}.${name}`,
+    { table: table.name, column: name },
   );
-  // A table WITHOUT ROWID has no last rows; one that is missing is for the statement itself to report.
-  for (const rows of [`${first} UNION ALL ${last}`, first]) {
-    const text = `SELECT ${picks.join(", ")} FROM (${rows})`;
-    try {
-      return (await execute({ text, parameters: [] })).rows[0];
-    } catch (error) {
-      if (!(error instanceof DatabaseError)) throw error;
+}
+
+const storedOf = (chunk: SqlChunk) =>
+  typeof chunk === "object" && chunk.type === "identifier" ? chunk.stored : undefined;
+
+/** A compiled statement that adapts to the values in the columns that it reads. */
+export class CheckedTemplate {
+  /** The statement for columns whose values are all in their own form. */
+  readonly plain: CompiledTemplate;
+  readonly #executor: Executor;
+  readonly #chunks: readonly SqlChunk[];
+  readonly #columns: StoredColumn[] | undefined;
+
+  constructor(executor: Executor, statement: Sql) {
+    const { dialect } = executor;
+    const { chunks } = statement;
+    this.plain = statement.prepare(dialect);
+    this.#executor = executor;
+    this.#chunks = chunks;
+    if (dialect.foreignKey === undefined) return;
+    for (let at = 0; at < chunks.length; at++) {
+      const stored = storedOf(chunks[at]!);
+      if (stored === undefined || dialect.foreignKey(stored.kind) === undefined) continue;
+      const next = chunks[at + 1];
+      if (next !== " IS NULL" && next !== " IS NOT NULL") (this.#columns ??= []).push(stored);
     }
   }
-  return undefined;
+
+  /** The statement to run now; a promise only where the database has to be asked. */
+  current(): CompiledTemplate | Promise<CompiledTemplate> {
+    const found = this.#columns && this.#executor.findForeign?.(this.#columns);
+    if (found === undefined) return this.plain;
+    return found instanceof Promise
+      ? found.then((late) => this.#normalizing(late))
+      : this.#normalizing(found);
+  }
+
+  #normalizing(foreign: readonly StoredColumn[]): CompiledTemplate {
+    if (foreign.length === 0) return this.plain;
+    const { dialect } = this.#executor;
+    return new Sql(this.#chunks.flatMap((chunk) => {
+      const stored = storedOf(chunk);
+      if (stored === undefined || !foreign.includes(stored)) return [chunk];
+      const [before, after] = dialect.foreignKey!(stored.kind)!;
+      return [before, chunk, after];
+    })).prepare(dialect);
+  }
 }
 
-/** The clause with these columns brought into the form that compares. */
-export function withKeys<T extends Sql | undefined>(
-  dialect: Dialect,
-  clause: T,
-  foreign: readonly Comparison[],
-): T {
-  if (clause === undefined) return clause;
-  const chunks = clause.chunks.flatMap((chunk): SqlChunk[] => {
-    if (typeof chunk === "string" || chunk.type !== "identifier") return [chunk];
-    const found = foreign.find(({ info, column }) =>
-      chunk.names.length === 2 && chunk.names[0] === info.alias && chunk.names[1] === column.name
-    );
-    const key = found && dialect.foreignKey?.(found.column.definition.kind);
-    return key === undefined ? [chunk] : [key[0], chunk, key[1]];
+const MOMENT = /^(?:timestamp|datetime|milliseconds|seconds|instant)$/;
+
+/** An expression in the form in which a column of times keeps them, where it may have another. */
+export function inFormOf({ kind }: Sql, expression: Sql): Sql {
+  if (kind === undefined || expression.kind === kind || !MOMENT.test(kind)) return expression;
+  const part = (index: 0 | 1): SqlChunk => ({
+    type: "dialect",
+    render: (dialect) => dialect.foreignKey?.(kind)?.[index] ?? "",
   });
-  return new Sql(chunks, clause.kind) as unknown as T;
+  return new Sql([part(0), ...expression.chunks, part(1)], kind);
 }

@@ -2,7 +2,7 @@ import { safeInteger } from "./_encode.ts";
 import { Column } from "./column.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
-import { dialectText, join, Sql } from "./sql.ts";
+import { dialectText, join, Sql, type SqlChunk } from "./sql.ts";
 import { primaryKeyOf, TABLE, type TableBase, type TableInfo } from "./table.ts";
 
 type MapperFactory = (
@@ -14,8 +14,10 @@ type MapperFactory = (
 const MAPPERS = new Map<string, MapperFactory>();
 const MAX_MAPPERS = 1_000;
 
-/** What a query selects: expressions and tables by the names they get in the rows. */
-export type SelectionFields = Readonly<Record<string, Sql | TableBase>>;
+/** The fields of a query: expressions, tables and objects of such, by the names they get in the rows. */
+export type SelectionFields = { readonly [name: string]: Sql | TableBase | SelectionFields };
+
+const MAX_NESTING = 16;
 
 /** One value of a row. */
 interface Leaf {
@@ -29,7 +31,7 @@ interface Leaf {
 /** An object within a row. */
 interface Group {
   readonly key: string;
-  readonly leaves: readonly Leaf[];
+  readonly leaves: readonly (Leaf | Group)[];
   /** The values that are all NULL exactly where the row of an outer join is missing. */
   readonly witnesses: readonly number[];
 }
@@ -57,7 +59,6 @@ export function fieldsOf(info: TableInfo): Record<string, Column> {
 export function layOut(fields: SelectionFields): Selection {
   const expressions: Sql[] = [];
   const names: string[] = [];
-  const parts: (Leaf | Group)[] = [];
   const leaf = (key: string, expression: Sql, name: string): Leaf => {
     expressions.push(expression);
     names.push(name);
@@ -65,23 +66,26 @@ export function layOut(fields: SelectionFields): Selection {
     const declared = "definition" in expression;
     return { key, index: expressions.length - 1, kind, declared };
   };
-  for (const [key, field] of Object.entries(fields)) {
-    if (field instanceof Sql) {
-      parts.push(leaf(key, field, key));
-      continue;
-    }
-    const info = field?.[TABLE];
-    if (info === undefined) {
-      throw new DatabaseError(
-        "bad_query",
-        `Cannot select ${key}: it is no expression and no table`,
-      );
-    }
-    const leaves = [...info.columns].map(([name, column]) => leaf(name, column, `${key}.${name}`));
-    const keys = new Set(primaryKeyOf(info).map((column) => column.key));
-    const witnesses = leaves.filter((one) => keys.size === 0 || keys.has(one.key));
-    parts.push({ key, leaves, witnesses: witnesses.map((one) => one.index) });
-  }
+  const members = (object: SelectionFields, prefix: string, depth: number): (Leaf | Group)[] =>
+    Object.entries(object).map(([key, field]) => {
+      if (field instanceof Sql) return leaf(key, field, prefix + key);
+      const inner = `${prefix}${key}.`;
+      const info = (field as TableBase | undefined)?.[TABLE];
+      if (info === undefined) {
+        if (field?.constructor !== Object || depth === MAX_NESTING) {
+          throw new DatabaseError(
+            "bad_query",
+            `Cannot select ${prefix}${key}: it is not an expression, a table or an object of such`,
+          );
+        }
+        return { key, leaves: members(field as SelectionFields, inner, depth + 1), witnesses: [] };
+      }
+      const leaves = [...info.columns].map(([name, column]) => leaf(name, column, inner + name));
+      const keys = new Set(primaryKeyOf(info).map((column) => column.key));
+      const witnesses = leaves.filter((one) => keys.size === 0 || keys.has(one.key));
+      return { key, leaves, witnesses: witnesses.map((one) => one.index) };
+    });
+  const parts = members(fields, "", 0);
   if (expressions.length === 0) throw new DatabaseError("bad_query", "Nothing is selected");
   const wide = expressions.some(({ kind }) => kind === "bigint" || kind === undefined);
   let made: { dialect: Dialect; map: (rows: DriverValue[][]) => unknown[] } | undefined;
@@ -92,6 +96,18 @@ export function layOut(fields: SelectionFields): Selection {
     return made.map;
   };
   return { expressions, names, wide, mapper };
+}
+
+/** The list of a SELECT or a RETURNING. Columns that are only handed over need no check of their values. */
+export function listOf({ list, expressions }: Selection): Sql {
+  if (list !== undefined) return list;
+  const chunks: SqlChunk[] = [];
+  for (const one of expressions) {
+    if (chunks.length > 0) chunks.push(", ");
+    if (one instanceof Column) chunks.push({ type: "identifier", names: [one.table, one.name] });
+    else chunks.push(...one.chunks);
+  }
+  return new Sql(chunks);
 }
 
 /** The layouts of whole tables: the most frequent ones, and always the same. */
@@ -152,7 +168,9 @@ function generate(
     const cell = `r[${index}]`;
     if (kind === undefined) return `narrow(${cell})`;
     const decoded = `decode(${JSON.stringify(kind)}, ${cell}, ${index})`;
-    if (!dialect.isPlain(kind, wide, declared)) return `(${cell} === null ? null : ${decoded})`;
+    if (expressions[index]!.codec || !dialect.isPlain(kind, wide, declared)) {
+      return `(${cell} === null ? null : ${decoded})`;
+    }
     const type = dialect.plainType?.(kind);
     if (type === undefined) return cell;
     return `(typeof ${cell} === "${type}" || ${cell} === null ? ${cell} : ${decoded})`;
@@ -163,6 +181,7 @@ function generate(
       const name = `[${JSON.stringify(one.key)}]`;
       const key = one.key === "__proto__" ? name : JSON.stringify(one.key);
       if (!("leaves" in one)) return `${key}: ${read(one)}`;
+      if (one.witnesses.length === 0) return `${key}: ${literal(one.leaves)}`;
       const missing = one.witnesses.map((index) => `r[${index}] === null`).join(" && ");
       return `${key}: ${missing} ? null : ${literal(one.leaves)}`;
     });
@@ -180,7 +199,9 @@ function generate(
   }
   return make((kind, cell, index) => {
     try {
-      return dialect.decode(kind, cell);
+      const stored = dialect.decode(kind, cell);
+      const { codec } = expressions[index]!;
+      return codec === undefined ? stored : codec.read(stored);
     } catch (error) {
       throw withColumn(error, expressions[index]);
     }

@@ -1,8 +1,9 @@
-import { fitDecimal } from "./_encode.ts";
+import { fit } from "./_assignments.ts";
+import { namesIn, qualified } from "./_sql_tokens.ts";
 import type { Column, ColumnDefinition, ReferenceOptions } from "./column.ts";
 import type { Dialect, ValueKind } from "./dialect.ts";
 import { Sql } from "./sql.ts";
-import { nameOf, primaryKeyOf, TABLE, type TableBase, type TableInfo } from "./table.ts";
+import { infoOf, nameOf, primaryKeyOf, TABLE, type TableBase, type TableInfo } from "./table.ts";
 
 const nameText = (dialect: Dialect, info: TableInfo) => nameOf(info).prepare(dialect).text;
 
@@ -12,12 +13,13 @@ function names(dialect: Dialect, columns: readonly Column[]): string {
 
 /** A constant or an expression as text: a definition cannot have parameters. */
 export function inline(dialect: Dialect, content: Sql): string {
-  const text = content.unqualified().chunks.map((chunk) => {
-    if (typeof chunk === "object" && chunk.type === "parameter") {
-      return literal(dialect, new Sql([chunk]));
-    }
-    return new Sql([chunk]).compile(dialect).text;
-  }).join("");
+  return withLiterals(dialect, content.unqualified());
+}
+
+function withLiterals(dialect: Dialect, content: Sql): string {
+  const { parameters } = content.compile(dialect);
+  const placeholder = (number: number) => dialect.literal(parameters[number - 1]!);
+  const { text } = content.prepare({ ...dialect, placeholder });
   return dialect.schemaText?.(text) ?? text;
 }
 
@@ -31,7 +33,11 @@ function referenceClause(
   targets: readonly Column[],
   { onDelete, onUpdate }: ReferenceOptions,
 ): string {
-  const target = dialect.identifier(targets[0]!.table);
+  const target = qualified({
+    name: targets[0]!.origin?.name ?? targets[0]!.table,
+    // SQLite's foreign keys stay within their file.
+    schema: dialect.name === "sqlite" ? undefined : targets[0]!.origin?.schema,
+  });
   const clause = (when: string, action: string | undefined) =>
     action === undefined || action === "no action" ? "" : ` ON ${when} ${action.toUpperCase()}`;
   const tail = clause("DELETE", onDelete) + clause("UPDATE", onUpdate);
@@ -42,16 +48,20 @@ function referenceClause(
 const PRESENT = /^\s*(?:CURRENT_TIMESTAMP|datetime\s*\(\s*'now'\s*\))\s*$/i;
 
 function defaultText(dialect: Dialect, kind: ValueKind, text: string): string {
+  if (text === dialect.now) return dialect.nowAs?.(kind) ?? text;
   return kind === "timestamp" && PRESENT.test(text) ? dialect.now : text;
 }
 
 /** A column's type. */
 function typeOf(
   dialect: Dialect,
-  { kind, precision, scale, length, databaseType }: ColumnDefinition,
+  { kind, precision, scale, length, databaseType, values }: ColumnDefinition,
 ): string {
-  if (databaseType !== undefined) return databaseType;
-  if (length !== undefined) return dialect.varchar?.(length) ?? dialect.typeName(kind);
+  // The name of an enum would give SQLite's column a numeric affinity.
+  if (databaseType !== undefined && (values === undefined || dialect.hasEnums)) return databaseType;
+  if (length !== undefined && kind === "text") {
+    return dialect.varchar?.(length) ?? dialect.typeName(kind);
+  }
   return dialect.typeName(kind, precision, scale);
 }
 
@@ -68,11 +78,8 @@ export function columnSql(dialect: Dialect, column: Column, references: boolean)
   if (definition.notNull && !(definition.primaryKey && numbered)) parts.push("NOT NULL");
   if (definition.unique) parts.push("UNIQUE");
   if (definition.default !== undefined) {
-    const { kind, precision, scale = 0 } = definition;
-    const given = definition.default;
-    const content = precision === undefined || given instanceof Sql
-      ? given
-      : fitDecimal(given, precision, scale);
+    const { kind, default: given } = definition;
+    const content = given instanceof Sql || given === null ? given : fit(given, definition);
     parts.push(
       content instanceof Sql
         ? `DEFAULT (${defaultText(dialect, kind, inline(dialect, content))})`
@@ -80,7 +87,10 @@ export function columnSql(dialect: Dialect, column: Column, references: boolean)
     );
   }
   // An enum of the database's own sees to it by itself.
-  if (definition.values !== undefined && !(dialect.hasEnums && definition.databaseType)) {
+  if (
+    definition.values !== undefined && definition.kind === "text" &&
+    !(dialect.hasEnums && definition.databaseType)
+  ) {
     const allowed = definition.values.map((text) =>
       literal(dialect, new Sql([{ type: "parameter", value: text, kind: "text" }]))
     );
@@ -146,11 +156,37 @@ export function indexSql(dialect: Dialect, info: TableInfo): Map<string, string>
       [info.name, ...index.columns.map((column) => column.name), "index"].join("_");
     const unique = index.unique ? "UNIQUE " : "";
     const where = index.where ? ` WHERE ${inline(dialect, index.where)}` : "";
-    result.set(
-      name,
-      `CREATE ${unique}INDEX ${dialect.identifier(name)} ON ${nameText(dialect, info)} ` +
-        `(${names(dialect, index.columns)})${where}`,
-    );
+    // SQLite names the schema with the index, PostgreSQL with the table.
+    const place = dialect.name === "sqlite"
+      ? `${qualified({ name, schema: info.options.schema })} ON ${dialect.identifier(info.name)}`
+      : `${dialect.identifier(name)} ON ${nameText(dialect, info)}`;
+    result.set(name, `CREATE ${unique}INDEX ${place} (${names(dialect, index.columns)})${where}`);
   }
   return result;
+}
+
+/** The models that are tables. */
+export function tablesAmong(models: readonly TableBase[]): TableBase[] {
+  return models.filter((model) => infoOf(model).view === undefined);
+}
+
+/** The statements that create the views among the models, each after those that it reads. */
+export function viewSql(dialect: Dialect, models: readonly TableBase[]): string[] {
+  const left = new Map(
+    models.map(infoOf).filter(({ view }) => view?.query).map((info) => [info.name, info]),
+  );
+  const create = (name: string): string[] => {
+    const info = left.get(name);
+    if (info === undefined) return [];
+    left.delete(name);
+    const query = withLiterals(dialect, info.view!.query!);
+    const columns = [...info.columns].map(([key, column]) =>
+      dialect.identifier(column.name ?? key)
+    );
+    return [
+      ...namesIn(query).flatMap(create),
+      `CREATE VIEW ${nameText(dialect, info)} (${columns.join(", ")}) AS ${query}`,
+    ];
+  };
+  return [...left.keys()].flatMap(create);
 }

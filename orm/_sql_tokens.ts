@@ -34,6 +34,11 @@ export function quote(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }
 
+/** A name in quotes, with its schema where it has one. */
+export function qualified({ name, schema }: { name: string; schema?: string | undefined }): string {
+  return schema === undefined ? quote(name) : `${quote(schema)}.${quote(name)}`;
+}
+
 /** A string literal. */
 export function quoteText(text: string): string {
   return `'${text.replaceAll("'", "''")}'`;
@@ -46,6 +51,13 @@ export function unquote(token: string): string {
     return token.slice(1, -1).replaceAll(first + first, first);
   }
   return first === "[" ? token.slice(1, -1) : token;
+}
+
+/** The words of a statement without their quotes, each part of a qualified name by itself. */
+export function namesIn(text: string): string[] {
+  return tokensOf(text).flatMap((token) =>
+    /^["`[']/.test(token) ? unquote(token) : token.split(".")
+  );
 }
 
 /** A statement in a form that is the same whatever its spacing, quotes and case. */

@@ -1,6 +1,13 @@
 import type { DatabaseSync } from "node:sqlite";
 import { calculateDecimals, decimalKey, decimalOrder, DecimalSum, fitWritten } from "./_decimal.ts";
-import { intervalLength, readBoolean, readMoment, writeMoment } from "./_times.ts";
+import {
+  intervalLength,
+  readBoolean,
+  readDay,
+  readInstant,
+  readMoment,
+  writeMoment,
+} from "./_times.ts";
 
 /** What a function of SQLite is given: integers come as `bigint`. */
 type Argument = null | number | bigint | string | Uint8Array;
@@ -67,9 +74,11 @@ export function addFunctions(database: DatabaseSync): void {
     OPTIONS,
     (x) => x === null ? null : intervalLength(String(x)) ?? null,
   );
-  // What is in none of the forms stays as it is, and compares as SQLite has it.
+  // What is in none of the forms stays as it is, which is how it is found and refused.
   functions.function("moment_key", OPTIONS, (x, format) => {
-    const date = readMoment(x);
+    if (format === "instant") return readInstant(x) ?? x;
+    if (format === "date") return readDay(x) ?? x;
+    const date = readMoment(x, String(format));
     return date === undefined ? x : writeMoment(date, String(format));
   });
   functions.function("boolean_key", OPTIONS, (x) => {
@@ -78,7 +87,8 @@ export function addFunctions(database: DatabaseSync): void {
   });
   functions.function("number_key", OPTIONS, (x) => {
     if (typeof x !== "string" || x.trim() === "" || Number.isNaN(Number(x))) return x;
-    return /^\s*[+-]?\d{1,18}\s*$/.test(x) ? BigInt(x.trim().replace("+", "")) : Number(x);
+    const isInt64 = /^\s*[+-]?\d+\s*$/.test(x) && BigInt.asIntN(64, BigInt(x)) === BigInt(x);
+    return isInt64 ? BigInt(x) : Number(x);
   });
   functions.function(
     "text_like",

@@ -81,13 +81,36 @@ export function intervalLength(content: string): bigint | undefined {
 
 /** Numbers from here on, or below its negative, are milliseconds since 1970 rather than seconds. */
 const FIRST_MILLISECONDS = 1e10;
+/** The Julian days of the years 1, 1970 and 10000. */
+const JULIAN = { first: 1_721_425.5, epoch: 2_440_587.5, end: 5_373_484.5 };
+
+function millisecondsOf(number: number, format: string | undefined): number {
+  if (format === "milliseconds") return number;
+  if (format === "seconds") return number * 1_000;
+  if (number >= JULIAN.first && number < JULIAN.end) return (number - JULIAN.epoch) * 86_400_000;
+  return Math.abs(number) < FIRST_MILLISECONDS ? number * 1_000 : number;
+}
+
+/** {@linkcode readMoment} to the microsecond, as {@linkcode writeInstant} writes it. */
+export function readInstant(content: unknown): string | undefined {
+  return writeInstant(String(content)) ?? writeInstant(`${content}Z`) ??
+    writeInstant(readMoment(content)?.toISOString() ?? "");
+}
+
+/** The day of a moment at midnight in UTC, which is how other programs store days. */
+export function readDay(content: unknown): string | undefined {
+  return /^(.*)T00:00:00\.000Z$/.exec(readMoment(content)?.toISOString() ?? "")?.[1];
+}
 
 /**
  * Reads a moment in any of the forms that programs write into SQLite: text of SQLite's own functions
- * (in UTC, without saying so) or ISO 8601, seconds, milliseconds. `undefined` for anything else.
+ * (in UTC, without saying so) or ISO 8601, Julian days, seconds, milliseconds. A number's size tells its
+ * unit, unless the column's format does. `undefined` for anything else.
  */
-export function readMoment(content: unknown): Date | undefined {
+export function readMoment(content: unknown, format?: string): Date | undefined {
   let date: Date;
+  // A column of texts keeps numbers as their digits.
+  if (typeof content === "string" && /^\d{9,}(?:\.\d+)?$/.test(content)) content = Number(content);
   if (typeof content === "string") {
     const parts =
       /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d+)?)?)\s*(Z|[+-]\d\d:?\d\d)?)?$/i
@@ -97,8 +120,8 @@ export function readMoment(content: unknown): Date | undefined {
     if (writeDay(day) === undefined) return undefined;
     date = new Date(`${day}T${clock}${zone.replace(/^([+-]\d\d)(\d\d)$/, "$1:$2")}`);
   } else if (typeof content === "number" || typeof content === "bigint") {
-    const number = Number(content);
-    date = new Date(Math.abs(number) < FIRST_MILLISECONDS ? number * 1_000 : number);
+    date = new Date(Math.round(millisecondsOf(Number(content), format)));
+    if (date.getUTCFullYear() > 9999) return undefined;
   } else return undefined;
   return Number.isNaN(date.valueOf()) ? undefined : date;
 }

@@ -1,8 +1,8 @@
-import { assignments } from "./_assignments.ts";
+import { assignments, computed } from "./_assignments.ts";
 import { conditionOf, holdsByNothing } from "./_conditions.ts";
 import { event, type Executor } from "./_executor.ts";
-import { comparisonsOf, withKeys } from "./_foreign_values.ts";
-import { layOut, type Selection, type SelectionFields } from "./_mapper.ts";
+import { CheckedTemplate } from "./_foreign_values.ts";
+import { layOut, listOf, type Selection, type SelectionFields } from "./_mapper.ts";
 import { type Outcome, withRun } from "./_outcome.ts";
 import type { DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
@@ -16,20 +16,22 @@ import {
   type Sql,
   sql,
 } from "./sql.ts";
-import { sourceSql, TABLE, type TableBase, type TableInfo } from "./table.ts";
+import { infoOf, sourceSql, type TableBase, type TableInfo } from "./table.ts";
 
 export type { Outcome };
+
+type Template = CompiledTemplate | CheckedTemplate;
 
 /** An insert, an update or a delete that was compiled once and runs often. No hooks run. */
 export class PreparedChange<Row> {
   readonly #executor: Executor;
-  readonly #templates: readonly CompiledTemplate[];
+  readonly #templates: readonly Template[];
   readonly #selection: Selection | undefined;
 
   /** Programs call `prepare()` on an insert, an update or a delete. */
   constructor(
     executor: Executor,
-    templates: readonly CompiledTemplate[],
+    templates: readonly Template[],
     selection: Selection | undefined,
   ) {
     this.#executor = executor;
@@ -38,7 +40,11 @@ export class PreparedChange<Row> {
   }
 
   async #run(values: Readonly<Record<string, unknown>>) {
-    const statements = this.#templates.map((template) => template.bind(values));
+    const statements: CompiledQuery[] = [];
+    for (const one of this.#templates) {
+      const template = one instanceof CheckedTemplate ? one.current() : one;
+      statements.push((template instanceof Promise ? await template : template).bind(values));
+    }
     return await runAll(this.#executor, statements, this.#selection?.wide ?? false);
   }
 
@@ -207,7 +213,7 @@ export abstract class RowChange<Row> extends Change<Row> {
 
   /** The same with another table to read. */
   protected withSource(source: TableBase): this {
-    const info = source[TABLE];
+    const info = infoOf(source);
     if ([this.#info, ...this.#state.sources].some((other) => other.alias === info.alias)) {
       throw new DatabaseError("bad_query", `${info.alias} is there twice: use alias()`);
     }
@@ -245,7 +251,7 @@ export abstract class RowChange<Row> extends Change<Row> {
     this.#refuseAll();
     const { fields } = this.#state;
     const selection = fields && layOut(fields);
-    const template = this.#toSql(this.#state, selection).prepare(this.#executor.dialect);
+    const template = new CheckedTemplate(this.#executor, this.#toSql(this.#state, selection));
     return new PreparedChange<Row>(this.#executor, [template], selection);
   }
 
@@ -278,17 +284,12 @@ export abstract class RowChange<Row> extends Change<Row> {
     for (const hook of executor.hooks("before", operation, info) ?? []) {
       await hook({ ...event(operation, info), values: [values] });
     }
-    const { fields, version, where, sources } = this.#state;
+    const { fields, version } = this.#state;
     const selection = fields && layOut(fields);
-    const comparisons = comparisonsOf(dialect, [info, ...sources], [where]);
-    const foreign = comparisons && await executor.findForeign?.(comparisons);
-    const state = {
-      ...this.#state,
-      set: values,
-      where: foreign === undefined ? where : withKeys(dialect, where, foreign),
-    };
-    const statement = this.#toSql(state, selection);
-    const result = await executor.execute(statement.compile(dialect), selection?.wide ?? false);
+    const statement = this.#toSql({ ...this.#state, set: values }, selection);
+    const template = new CheckedTemplate(executor, statement).current();
+    const query = (template instanceof Promise ? await template : template).bind({});
+    const result = await executor.execute(query, selection?.wide ?? false);
     if (version !== undefined && result.changes === 0) {
       throw new DatabaseError(
         "stale",
@@ -325,10 +326,14 @@ export abstract class RowChange<Row> extends Change<Row> {
     });
     const set: Record<string, unknown> = { ...state.set };
     const removes = this.#operation === "delete" && !soft;
-    if (this.#operation === "delete" && soft) set[softDelete.key] = new Date();
+    if (this.#operation === "delete" && soft) {
+      set[softDelete.key] = computed(softDelete.definition, () => new Date());
+    }
     if (!removes) {
       for (const [key, { definition }] of info.columns) {
-        if (definition.makeOnUpdate && set[key] === undefined) set[key] = definition.makeOnUpdate();
+        if (definition.makeOnUpdate && set[key] === undefined) {
+          set[key] = computed(definition, definition.makeOnUpdate);
+        }
       }
       if (version !== undefined) {
         set[version.key] = sql`${identifier(info.alias, version.name)} + 1`;
@@ -345,7 +350,7 @@ export abstract class RowChange<Row> extends Change<Row> {
         ? sql` WHERE EXISTS (SELECT 1 FROM ${join(sources)}${where})`
         : sql` FROM ${join(sources)}${where}`;
     }
-    const returning = selection ? sql` RETURNING ${join(selection.expressions)}` : sql``;
+    const returning = selection ? sql` RETURNING ${listOf(selection)}` : sql``;
     return sql`${head}${where}${returning}`;
   }
 }

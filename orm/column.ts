@@ -1,6 +1,7 @@
+import { checkOptions } from "./_options.ts";
 import type { ScalarKind, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
-import { Sql } from "./sql.ts";
+import { type Codec, Sql, type StoredColumn, type TableName } from "./sql.ts";
 
 /**
  * What an insert may say about a column: nothing or NULL (`optional`), always a value (`required`),
@@ -57,6 +58,8 @@ export interface ColumnDefinition {
   readonly length?: number;
   /** The type in the database, where it is not the kind's own. */
   readonly databaseType?: string;
+  /** The conversion to a type of the program's. */
+  readonly codec?: Codec;
 }
 
 /**
@@ -86,12 +89,33 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
   }
 
   /** A list of such values. SQLite keeps it as JSON. */
-  array(): ColumnBuilder<NonNullable<T>[] | null, "optional"> {
-    const { kind } = this.definition;
+  array(): ColumnBuilder<NonNullable<T>[] | Extract<T, null>, M> {
+    const { kind, databaseType, codec } = this.definition;
     if (kind.endsWith("[]")) {
       throw new DatabaseError("bad_query", "An array's elements cannot be declared as arrays");
     }
-    return this.#with({ kind: `${kind as ScalarKind}[]` });
+    const each = (convert: Codec["read"]) => (list: unknown[]) =>
+      list.map((one) => one === null ? null : convert(one));
+    return this.#with({
+      kind: `${kind as ScalarKind}[]`,
+      ...(databaseType !== undefined && { databaseType: `${databaseType}[]` }),
+      ...(codec && { codec: { read: each(codec.read), write: each(codec.write) } }),
+    });
+  }
+
+  /**
+   * Gives the column a type of the program's, in rows, conditions and defaults:
+   * `text().mapped({ read: (text) => new URL(text), write: (url) => url.href })`.
+   */
+  mapped<U>(codec: Codec<U, NonNullable<T>>): ColumnBuilder<U | Extract<T, null>, M> {
+    const { codec: earlier, default: preset, makeDefault } = this.definition;
+    if (typeof codec?.read !== "function" || typeof codec.write !== "function") {
+      throw new DatabaseError("bad_query", "mapped() takes the functions read and write");
+    }
+    if ((earlier ?? preset ?? makeDefault) !== undefined) {
+      throw new DatabaseError("bad_query", "mapped() is called once, before any default");
+    }
+    return this.#with({ codec: { read: codec.read.bind(codec), write: codec.write.bind(codec) } });
   }
 
   /**
@@ -101,7 +125,7 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
    * is; an empty one is no type, which SQLite has.
    */
   databaseType(type: string): ColumnBuilder<T, M> {
-    if (typeof type !== "string" || !/^[\w\s.,()"'[\]]*$/.test(type)) {
+    if (typeof type !== "string" || !/^(?:[\p{L}\w\s.,()'[\]]|-(?!-)|"[^"\0]*")*$/u.test(type)) {
       throw new DatabaseError(
         "bad_query",
         "A type of the database is its name, with what belongs to it",
@@ -146,8 +170,12 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
     });
   }
 
-  /** Makes it a foreign key. */
+  /** Makes it a foreign key. One to its own table needs a return type: `(): Column => users.id`. */
   references(target: () => Column, options: ReferenceOptions = {}): ColumnBuilder<T, M> {
+    checkOptions("references()", options, ["onDelete", "onUpdate"]);
+    if (typeof target !== "function") {
+      throw new DatabaseError("bad_query", "references() takes a function: () => users.id");
+    }
     return this.#with({ references: target, referenceOptions: options });
   }
 
@@ -162,6 +190,21 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
   }
 }
 
+/** Aliases of a table share these, so that what is known about a column is found out once. */
+const STORED = new WeakMap<TableName, Map<string, StoredColumn>>();
+
+function storedColumn(
+  table: TableName,
+  name: string,
+  { kind, primaryKey }: ColumnDefinition,
+): StoredColumn | undefined {
+  // SQLite lets nothing but integers into such a key.
+  if (primaryKey && (kind === "integer" || kind === "bigint")) return undefined;
+  const columns = STORED.get(table) ?? new Map<string, StoredColumn>();
+  if (!columns.has(name)) STORED.set(table, columns.set(name, { table, name, kind }));
+  return columns.get(name);
+}
+
 /** A column of a table, an expression wherever one is expected. `N` is the table's name. */
 export class Column<out T = unknown, out N extends string = string> extends Sql<T> {
   /** The table's name, or its alias. */
@@ -173,10 +216,15 @@ export class Column<out T = unknown, out N extends string = string> extends Sql<
   /** What was declared. */
   readonly definition: ColumnDefinition;
 
+  /** The table that stores it; none for a column of a query. */
+  readonly origin: TableName | undefined;
+
   /** Makes a reference; {@linkcode table} does it for every column. */
-  constructor(table: N, key: string, definition: ColumnDefinition) {
-    const name = definition.name ?? key;
-    super([{ type: "identifier", names: [table, name] }], definition.kind);
+  constructor(table: N, key: string, definition: ColumnDefinition, origin?: TableName) {
+    const { name = key, kind, codec } = definition;
+    const stored = origin && storedColumn(origin, name, definition);
+    super([{ type: "identifier", names: [table, name], ...(stored && { stored }) }], kind, codec);
+    this.origin = origin;
     this.table = table;
     this.key = key;
     this.name = name;

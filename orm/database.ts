@@ -177,17 +177,24 @@ export interface SqliteDatabaseOptions extends SqliteOptions, DatabaseOptions {
  */
 export function sqlite(path: string, options: SqliteDatabaseOptions = {}): Database {
   checkOptions("sqlite()", options, DATABASE_OPTIONS, ["readOnly"]);
-  const { workers = 0, log, slowMs, ...own } = options;
+  const { workers = 0, log, slowMs, checkStoredValues = true, ...own } = options;
   const driver = workers === 0
     ? new SqliteDriver(path, own)
     : new SqliteWorkerDriver(path, { ...own, workers });
   return new Database(driver, {
+    checkStoredValues,
     ...(log !== undefined && { log }),
     ...(slowMs !== undefined && { slowMs }),
   });
 }
 
-const DATABASE_OPTIONS = [...SQLITE_OPTIONS, "workers", "log", "slowMs"] as const;
+const DATABASE_OPTIONS = [
+  ...SQLITE_OPTIONS,
+  "workers",
+  "log",
+  "slowMs",
+  "checkStoredValues",
+] as const;
 
 /** Opens a SQLite database in memory. */
 export function memory(options: SqliteDatabaseOptions = {}): Database {

@@ -159,7 +159,7 @@ export interface Dialect {
    * The statement that makes the numbers of such a key go on after the greatest there is, where
    * rows that bring their own key do not see to it; `undefined` where they do.
    */
-  advanceIdentity(table: string, column: string): string | undefined;
+  advanceIdentity(table: string, column: string, schema?: string): string | undefined;
   /** The word after the expression of a generated column. */
   generated(stored: boolean): string;
   /** Brings a value into the form that the driver takes; `null` never comes here. */
@@ -219,6 +219,10 @@ export interface Dialect {
   readonly now: string;
   /** The query that gives a row if there is a table of the name that is its parameter. */
   readonly hasTable: string;
+  /** The same with a schema as the second parameter. */
+  readonly hasTableInSchema?: string;
+  /** The present moment for a column of this kind, where that is not `now`. */
+  nowAs?(kind: ValueKind): string | undefined;
   /** The query that gives the names of the columns of the table whose name is its parameter. */
   readonly columnNames: string;
   /** The statement that starts a transaction. */

@@ -1,8 +1,20 @@
-import { conditionOf, isNothing, nothing } from "./_conditions.ts";
+import { conditionOf, isNothing, negated, nothing } from "./_conditions.ts";
+import { inFormOf } from "./_foreign_values.ts";
 import { Column } from "./column.ts";
 import type { Dialect, JsonDialect, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
-import { type DialectText, join, raw, Sql, sql, SqlSource, value } from "./sql.ts";
+import {
+  converted,
+  type DialectText,
+  expressionOf,
+  join,
+  raw,
+  Sql,
+  sql,
+  SqlSource,
+  value,
+  valueFor,
+} from "./sql.ts";
 
 /** A value, an expression, or a query of one column. */
 export type Operand<T> = T | Sql<T> | Sql<NonNullable<T>> | Sql<T | null> | SqlSource;
@@ -18,7 +30,7 @@ export class Order {
 
   /** Makes an order; programs call {@linkcode asc} and {@linkcode desc}. */
   constructor(expression: Sql, direction: "ASC" | "DESC", nulls?: "FIRST" | "LAST") {
-    this.expression = expression;
+    this.expression = expressionOf(expression);
     this.direction = direction;
     this.nulls = nulls;
   }
@@ -53,7 +65,10 @@ function text(render: (dialect: Dialect) => string): DialectText {
 }
 
 /** An expression in the form in which the database compares it as the kind demands. */
-export function comparable(expression: Sql, kind: ValueKind | undefined = expression.kind): Sql {
+export function comparable(
+  expression: Sql,
+  kind: ValueKind | undefined = expressionOf(expression).kind,
+): Sql {
   if (!isKeyed(kind)) return expression;
   return new Sql([
     text((dialect) => dialect.comparable(kind)?.[0] ?? ""),
@@ -93,8 +108,8 @@ function operand(left: Sql, right: unknown): Sql {
     throw new DatabaseError("bad_query", "Nothing compares to NULL: use isNull() or isNotNull()");
   }
   const { kind } = left;
-  if (kind === undefined || !isKeyed(kind)) return value(right, kind);
-  if (!(right instanceof SqlSource)) return comparable(value(right, kind), kind);
+  if (kind === undefined || !isKeyed(kind)) return inFormOf(left, valueFor(left, right));
+  if (!(right instanceof SqlSource)) return comparable(valueFor(left, right), kind);
   // Each row of the query has to be brought into the form that compares; its column gets a name here.
   const wrapping = (dialect: Dialect) => dialect.comparable(kind);
   return new Sql([
@@ -170,7 +185,7 @@ export function not(condition: Sql): Sql<boolean> {
   const { chunks } = conditionOf(condition, "not()");
   const [only] = chunks;
   if (chunks.length === 1 && isNothing(only)) return nothing(!only.holds);
-  return sql<boolean>`NOT (${condition})`.reads("boolean");
+  return new Sql(["NOT (", ...negated(chunks), ")"], "boolean");
 }
 /** `left IN (…)`; false for an empty list. */
 export function inArray<T>(
@@ -194,7 +209,7 @@ function membership(left: Sql, operator: string, empty: string, right: unknown):
   if (right.length > MAX_SEPARATE && !right.some((item) => item === null || item instanceof Sql)) {
     const list = {
       type: "list",
-      values: right,
+      values: left.codec ? right.map((item) => converted(item, left.codec?.write)) : right,
       kind: left.kind,
       negated: operator !== "IN",
     } as const;
@@ -239,11 +254,11 @@ export function between<T>(
 }
 /** Whether it is NULL. */
 export function isNull(expression: Sql): Sql<boolean> {
-  return sql<boolean>`${expression} IS NULL`.reads("boolean");
+  return sql<boolean>`${expressionOf(expression)} IS NULL`.reads("boolean");
 }
 /** Whether it is not NULL. */
 export function isNotNull(expression: Sql): Sql<boolean> {
-  return sql<boolean>`${expression} IS NOT NULL`.reads("boolean");
+  return sql<boolean>`${expressionOf(expression)} IS NOT NULL`.reads("boolean");
 }
 /** Whether a query gives a row. */
 export function exists(query: SqlSource): Sql<boolean> {
@@ -268,7 +283,11 @@ function aggregate<T>(
   kind: ValueKind | undefined,
 ): Sql<T> {
   const part = (index: 0 | 1) => text((dialect) => dialect.aggregate(name, expression.kind)[index]);
-  return new Sql<T>([part(0), ...expression.chunks, part(1)], kind);
+  return new Sql<T>(
+    [part(0), ...expressionOf(expression).chunks, part(1)],
+    kind,
+    name === "avg" ? undefined : expression.codec,
+  );
 }
 /** The sum; null for no rows. */
 export function sum<T>(expression: Sql<T>): Sql<T | null> {
@@ -293,12 +312,16 @@ function calculate<T>(left: Sql<T>, operator: ArithmeticOperator, right: unknown
   if (right === null || right === undefined) {
     throw new DatabaseError("bad_query", `Cannot calculate with ${right}`);
   }
-  const { kind } = left;
+  const { kind } = expressionOf(left);
+  if (kind !== undefined && !["integer", "bigint", "real", "numeric"].includes(kind)) {
+    throw new DatabaseError("bad_query", `Cannot calculate with values of kind ${kind}`);
+  }
   const part = (index: 0 | 1 | 2) =>
     text((dialect) => (dialect.arithmetic?.(operator, kind) ?? ["(", ` ${operator} `, ")"])[index]);
   return new Sql<T>(
-    [part(0), ...left.chunks, part(1), ...value(right, kind).chunks, part(2)],
+    [part(0), ...left.chunks, part(1), ...valueFor(left, right).chunks, part(2)],
     kind,
+    left.codec,
   );
 }
 /** `left + right`; exact for decimals, on every database. */
@@ -325,6 +348,7 @@ export function filter<T>(expression: Sql<T>, condition: Sql): Sql<T> {
   return new Sql<T>(
     [...expression.chunks, " FILTER (WHERE ", ...condition.chunks, ")"],
     expression.kind,
+    expression.codec,
   );
 }
 
@@ -333,9 +357,9 @@ export function coalesce<T>(
   expression: Sql<T | null> | Sql<T>,
   ...others: NoInfer<Operand<T>>[]
 ): Sql<NonNullable<T>> {
-  const rest = others.map((other) => value(other, expression.kind));
-  return sql<NonNullable<T>>`coalesce(${join([expression as Sql, ...rest])})`
-    .reads(expression.kind ?? "text");
+  const rest = others.map((other) => inFormOf(expression, valueFor(expression, other)));
+  const { chunks } = sql`coalesce(${join([expression as Sql, ...rest])})`;
+  return new Sql(chunks, expression.kind ?? "text", expression.codec);
 }
 /** `CASE WHEN … THEN … ELSE … END`; NULL where no condition is met and nothing else is given. */
 export function caseWhen<T>(
@@ -348,6 +372,7 @@ export function caseWhen<T>(
   return new Sql<T>(
     sql`CASE ${join(whens, " ")}${rest} END`.chunks,
     branches[0]![1].kind,
+    branches[0]![1].codec,
   );
 }
 /** A value brought into a kind by the database: `CAST(… AS …)`. */
@@ -363,8 +388,8 @@ export function cast<T = unknown>(
   return sql<T>`CAST(${expression} AS ${type})`.reads(kind);
 }
 /** The present moment by the database's clock: for a default, or to compare with. */
-export function now(): Sql<Date> {
-  return new Sql<Date>([text((dialect) => dialect.now)], "timestamp");
+export function now<T extends Date | string | null = Date>(): Sql<T> {
+  return new Sql<T>([text((dialect) => dialect.now)], "timestamp");
 }
 /** Text in small letters; on SQLite A to Z only. */
 export function lower(expression: Sql<string> | Sql<string | null>): Sql<string> {
@@ -441,6 +466,7 @@ export function over<T>(expression: Sql<T>, window: WindowOptions = {}): Sql<T> 
   return new Sql(
     [...expression.chunks, " OVER (", ...join(parts, " ").chunks, ")"],
     expression.kind,
+    expression.codec,
   );
 }
 /** The row's number within its window, from 1. */
@@ -485,16 +511,20 @@ export function lead<T>(
 }
 /** The value of the frame's first row. */
 export function firstValue<T>(expression: Sql<T>): Sql<T> {
-  return new Sql<T>(["first_value(", ...expression.chunks, ")"], expression.kind);
+  return new Sql<T>(["first_value(", ...expression.chunks, ")"], expression.kind, expression.codec);
 }
 /** The value of the frame's last row. */
 export function lastValue<T>(expression: Sql<T>): Sql<T> {
-  return new Sql<T>(["last_value(", ...expression.chunks, ")"], expression.kind);
+  return new Sql<T>(["last_value(", ...expression.chunks, ")"], expression.kind, expression.codec);
 }
 /** The value of the frame's row with this number, from 1; null where there is none. */
 export function nthValue<T>(expression: Sql<T>, number: number): Sql<T | null> {
   const tail = `, ${whole(number, 1)})`;
-  return new Sql<T | null>(["nth_value(", ...expression.chunks, tail], expression.kind);
+  return new Sql<T | null>(
+    ["nth_value(", ...expression.chunks, tail],
+    expression.kind,
+    expression.codec,
+  );
 }
 
 function shifted<T>(
@@ -504,10 +534,8 @@ function shifted<T>(
   otherwise: unknown,
 ): Sql<T | null> {
   const head = [`${name}(`, ...expression.chunks, `, ${whole(offset, 0)}`];
-  const rest = otherwise === undefined
-    ? []
-    : [", ", ...(value(otherwise, expression.kind) as Sql).chunks];
-  return new Sql<T | null>([...head, ...rest, ")"], expression.kind);
+  const rest = otherwise === undefined ? [] : [", ", ...valueFor(expression, otherwise).chunks];
+  return new Sql<T | null>([...head, ...rest, ")"], expression.kind, expression.codec);
 }
 
 function whole(number: number, least: number): number {
@@ -594,4 +622,41 @@ export function jsonContains(column: Sql, part: unknown): Sql<boolean> {
   const piece = (index: 0 | 1 | 2) => text((dialect) => dialect.json.contains[index]);
   const right = value(part, "json").chunks;
   return new Sql([piece(0), ...column.chunks, piece(1), ...right, piece(2)], "boolean");
+}
+
+/** Compares two lists: by PostgreSQL's operator, or on SQLite by the elements of their JSON. */
+function compareLists(left: Sql, operator: "@>" | "&&", right: Sql): Sql<boolean> {
+  const [head, set] = operator === "&&" ? ["EXISTS", "INTERSECT"] : ["NOT EXISTS", "EXCEPT"];
+  const elements = (name: string) => `SELECT value FROM json_each(${name})`;
+  const test = `${head} (${elements("b")} ${set} ${elements("a")} WHERE value IS NOT NULL)`;
+  const part = (sqlite: string, postgres: string) =>
+    text(({ name }) => name === "sqlite" ? sqlite : postgres);
+  return new Sql([
+    part(`(SELECT ${test} FROM (SELECT `, "("),
+    ...left.chunks,
+    part(" AS a, ", ` ${operator} `),
+    ...right.chunks,
+    part(" AS b) WHERE a IS NOT NULL AND b IS NOT NULL)", ")"),
+  ], "boolean");
+}
+/** Whether an array has all of these elements (`@>`). */
+export function arrayContains<T extends unknown[] | null>(
+  array: Sql<T>,
+  elements: NoInfer<Operand<T>>,
+): Sql<boolean> {
+  return compareLists(expressionOf(array), "@>", operand(array, elements));
+}
+/** Whether an array has no elements other than these (`<@`). */
+export function arrayContained<T extends unknown[] | null>(
+  array: Sql<T>,
+  elements: NoInfer<Operand<T>>,
+): Sql<boolean> {
+  return compareLists(operand(expressionOf(array), elements), "@>", array);
+}
+/** Whether an array has one of these elements (`&&`). */
+export function arrayOverlaps<T extends unknown[] | null>(
+  array: Sql<T>,
+  elements: NoInfer<Operand<T>>,
+): Sql<boolean> {
+  return compareLists(expressionOf(array), "&&", operand(array, elements));
 }

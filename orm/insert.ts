@@ -1,7 +1,8 @@
-import { assignments, cell, columnOf, fit } from "./_assignments.ts";
+import { assignments, cell, columnOf, computed, fit } from "./_assignments.ts";
 import { conditionOf, holdsByNothing } from "./_conditions.ts";
 import { event, type Executor } from "./_executor.ts";
-import { fieldsOf, layOut, type SelectionFields } from "./_mapper.ts";
+import { CheckedTemplate } from "./_foreign_values.ts";
+import { fieldsOf, layOut, listOf, type SelectionFields } from "./_mapper.ts";
 import { checkOptions } from "./_options.ts";
 import { inline } from "./_schema_sql.ts";
 import { Change, type ChangeResult, PreparedChange, runAll } from "./change.ts";
@@ -55,7 +56,11 @@ interface InsertState {
 
 /** The value that an insert would have put into a column, within `onConflict({ set })`. */
 export function excluded<T>(column: Column<T>): Sql<T> {
-  return new Sql<T>([{ type: "identifier", names: ["excluded", column.name] }], column.kind);
+  return new Sql<T>(
+    [{ type: "identifier", names: ["excluded", column.name] }],
+    column.kind,
+    column.codec,
+  );
 }
 
 /** An insert of one row, of many, or of a query's rows. Immutable; it runs when it is awaited. */
@@ -138,19 +143,20 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
   /** Compiles it for repeated use, with named placeholders open. */
   prepare(): PreparedChange<Row> {
     const { fields } = this.#state;
-    const { dialect } = this.#executor;
-    const templates = this.#statements(this.#rows()).map((statement) => statement.prepare(dialect));
+    const templates = this.#templates(this.#rows());
     return new PreparedChange<Row>(this.#executor, templates, fields && layOut(fields));
   }
 
   /** The statements and their parameters, as they are sent. */
   compile(): CompiledQuery[] {
-    return this.#compile(this.#rows());
+    const rows = this.#rows();
+    return this.#compilePlain(rows) ?? this.#templates(rows).map(({ plain }) => plain.bind({}));
   }
 
-  #compile(rows: readonly Readonly<Record<string, unknown>>[]): CompiledQuery[] {
-    return this.#compilePlain(rows) ??
-      this.#statements(rows).map((one) => one.compile(this.#executor.dialect));
+  #templates(rows: readonly Readonly<Record<string, unknown>>[]): CheckedTemplate[] {
+    return this.#statements(rows).map((statement) =>
+      new CheckedTemplate(this.#executor, statement)
+    );
   }
 
   /**
@@ -164,7 +170,11 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     const { dialect } = this.#executor;
     if (this.#state.query !== undefined || rows.length === 0) return undefined;
     const tail = this.#tail();
-    if (tail.chunks.some((one) => typeof one === "object" && NOT_PLAIN.has(one.type))) {
+    if (
+      tail.chunks.some((one) =>
+        typeof one === "object" && (NOT_PLAIN.has(one.type) || "stored" in one)
+      )
+    ) {
       return undefined;
     }
     const keys = keysOf(info, rows);
@@ -292,7 +302,7 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
         );
       }
     }
-    if (fields !== undefined) parts.push(sql` RETURNING ${join(layOut(fields).expressions)}`);
+    if (fields !== undefined) parts.push(sql` RETURNING ${listOf(layOut(fields))}`);
     return join(parts, "");
   }
 
@@ -309,7 +319,12 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     }
     if (rows.length === 0 && query === undefined) return { changes: 0, rows: [] };
     const { dialect } = this.#executor;
-    const statements = this.#compile(rows);
+    const plain = this.#compilePlain(rows);
+    const statements = plain ?? [];
+    for (const one of plain ? [] : this.#templates(rows)) {
+      const template = one.current();
+      statements.push((template instanceof Promise ? await template : template).bind({}));
+    }
     const selection = fields && layOut(fields);
     const result = await runAll(this.#executor, statements, selection?.wide ?? false);
     const outcome = {
@@ -406,7 +421,7 @@ function withDefaults(
   }
   for (const [key, { definition }] of info.columns) {
     if (definition.makeDefault && !Object.hasOwn(result, key)) {
-      result[key] = definition.makeDefault();
+      result[key] = computed(definition, definition.makeDefault);
     }
   }
   return result;

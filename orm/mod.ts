@@ -2,8 +2,8 @@
  * Typed models, queries and migrations on SQLite and PostgreSQL, with no generated code.
  *
  * Tables are declared in TypeScript ({@linkcode table}), and the types of rows, inserts and
- * updates follow from the declaration. Queries are immutable and run only at a terminal: `find()`,
- * `first()`, `count()`, `run()`, `stream()`, `explain()`. Values are always parameters. One program
+ * updates follow from the declaration. Queries are immutable. A change runs when it is awaited, a select
+ * at `find()`, `first()`, `count()` or `stream()`. Values are always parameters. One program
  * gives the same results on both databases: {@linkcode open} takes the URL.
  *
  * @module
@@ -34,10 +34,10 @@ export * from "./postgres_driver.ts";
 export * from "./query.ts";
 export * from "./query_process.ts";
 export * from "./schema.ts";
-export type { Comparison } from "./_foreign_values.ts";
 export type { Executor, Hook, HookEvent, HookMoment } from "./_executor.ts";
 export type { Selection, SelectionFields } from "./_mapper.ts";
 export {
+  type Codec,
   type CompiledQuery,
   type CompiledTemplate,
   type DialectText,
@@ -53,6 +53,8 @@ export {
   sql,
   type SqlChunk,
   SqlSource,
+  type StoredColumn,
+  type TableName,
   value,
 } from "./sql.ts";
 export * from "./schema_description.ts";
@@ -78,9 +80,13 @@ export {
   type Table,
   table,
   type TableBase,
+  type TableConventions,
   type TableInfo,
   type TableOptions,
+  tableWith,
   type UpdateOf,
 } from "./table.ts";
 export { Transaction } from "./transaction.ts";
 export { Update } from "./update.ts";
+export * from "./validators.ts";
+export * from "./view.ts";

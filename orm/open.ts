@@ -40,6 +40,7 @@ const OPTIONS = [
   "workers",
   "log",
   "slowMs",
+  "checkStoredValues",
 ] as const satisfies readonly (keyof OpenOptions)[];
 
 /** How a SQLite URL's `mode` opens the file, as in SQLite's own URIs. */

@@ -1,4 +1,5 @@
 import { check, checkStep, elementOf, safeInteger } from "./_encode.ts";
+import { qualified, quote } from "./_sql_tokens.ts";
 import { writeInstant, writeInterval } from "./_times.ts";
 import { readArrayText } from "./postgres/_readers.ts";
 import { postgresSchema } from "./_postgres_schema.ts";
@@ -60,6 +61,7 @@ export const postgresDialect: Dialect = {
   conflictNeedsColumns: true,
   hasTable: "SELECT 1 FROM pg_catalog.pg_class WHERE relkind IN ('r', 'p') " +
     "AND pg_catalog.pg_table_is_visible(oid) AND relname = $1",
+  hasTableInSchema: "SELECT 1 FROM pg_catalog.pg_tables WHERE tablename = $1 AND schemaname = $2",
   columnNames: "SELECT a.attname::text FROM pg_catalog.pg_attribute a " +
     "JOIN pg_catalog.pg_class c ON c.oid = a.attrelid WHERE c.relkind IN ('r', 'p') " +
     "AND pg_catalog.pg_table_is_visible(c.oid) AND c.relname = $1 " +
@@ -68,10 +70,11 @@ export const postgresDialect: Dialect = {
   get schema(): SchemaDialect {
     return schema ??= postgresSchema(postgresDialect);
   },
-  identifier: (name) => `"${name.replaceAll('"', '""')}"`,
+  identifier: quote,
   typeName(kind, precision, scale) {
     if (kind === "text") return 'text COLLATE "C"';
-    return precision === undefined ? castName(kind) : `numeric(${precision},${scale})`;
+    if (precision === undefined) return castName(kind);
+    return `numeric(${precision},${scale})${kind === "numeric[]" ? "[]" : ""}`;
   },
   varchar: (length) => `character varying(${length}) COLLATE "C"`,
   castName,
@@ -92,9 +95,9 @@ export const postgresDialect: Dialect = {
   comparable: () => undefined,
   like: (insensitive) => ["", insensitive ? " ILIKE " : " LIKE ", ""],
 
-  advanceIdentity(table, column) {
-    const [from, key] = [table, column].map((name) => postgresDialect.identifier(name));
-    const sequence = `pg_get_serial_sequence(${postgresDialect.literal(from!)}, ${
+  advanceIdentity(table, column, schema) {
+    const [from, key] = [qualified({ name: table, schema }), quote(column)];
+    const sequence = `pg_get_serial_sequence(${postgresDialect.literal(from)}, ${
       postgresDialect.literal(column)
     })`;
     return `SELECT setval(${sequence}, coalesce(max(${key}), 0) + 1, false) FROM ${from}`;
@@ -142,8 +145,11 @@ export const postgresDialect: Dialect = {
     return listText(values.map((item) => postgresDialect.encode(kind, item)));
   },
 
-  membership: (kind, negated, placeholder) =>
-    `${negated ? " <> ALL" : " = ANY"}(${placeholder}::${castName(kind)}[])`,
+  membership: (kind, negated, placeholder) => {
+    // Texts may stand for an enum or any other type: the server infers it from the other side.
+    const type = kind === "text" ? "" : `::${castName(kind)}[]`;
+    return `${negated ? " <> ALL" : " = ANY"}(${placeholder}${type})`;
+  },
 
   decode(kind, value): unknown {
     switch (kind) {
@@ -224,9 +230,11 @@ function encodeChecked(kind: ValueKind, checked: unknown): DriverValue {
   if (checked instanceof Date) return checked.toISOString();
   const element = elementOf(kind);
   if (element === undefined) return checked as DriverValue;
-  return listText(
-    (checked as unknown[]).map((one) => one === null ? null : encodeChecked(element, one)),
-  );
+  const items = checked as unknown[];
+  if (items.length > 0 && items.every(Array.isArray)) {
+    return `{${items.map((row) => encodeChecked(kind, row)).join(",")}}`;
+  }
+  return listText(items.map((one) => one === null ? null : encodeChecked(element, one)));
 }
 
 /** An array as the server reads it. */

@@ -1,23 +1,24 @@
 import { conditionOf } from "./_conditions.ts";
 import { event, type Executor } from "./_executor.ts";
-import { type Comparison, comparisonsOf, withKeys } from "./_foreign_values.ts";
+import { CheckedTemplate } from "./_foreign_values.ts";
 import {
   layOut,
   layOutJoin,
   layOutTable,
+  listOf,
   narrow,
   readCount,
   type Selection,
   type SelectionFields,
 } from "./_mapper.ts";
+import { checkOptions } from "./_options.ts";
 import { Column } from "./column.ts";
 import type { Dialect, DriverValue, ValueKind } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
-import { and, comparable, count, Order, orderList } from "./expressions.ts";
+import { and, asc, comparable, count, Order, orderList, over, rowNumber } from "./expressions.ts";
 import {
   type CompiledQuery,
-  type CompiledTemplate,
   dialectText,
   identifier,
   join,
@@ -29,7 +30,9 @@ import {
 } from "./sql.ts";
 import {
   type ColumnsOf,
+  computedColumn,
   type InferSelect,
+  infoOf,
   makeTable,
   type NameOf,
   sourceSql,
@@ -46,7 +49,7 @@ export type FieldValue<F, S extends Scope> = F extends Column<infer T, infer N>
   ? N extends keyof S ? null extends S[N] ? T | null : T : T
   : F extends Sql<infer T> ? T
   : F extends TableBase ? NameOf<F> extends keyof S ? S[NameOf<F>] : InferSelect<F>
-  : never;
+  : { [K in keyof F]: FieldValue<F[K], S> };
 
 /**
  * The rows of a select: what its fields say; without fields the row of its only table, or where
@@ -80,6 +83,7 @@ interface Joined {
   readonly kind: "INNER JOIN" | "LEFT JOIN" | "RIGHT JOIN" | "FULL JOIN" | "CROSS JOIN";
   readonly source: TableInfo;
   readonly on: Sql | undefined;
+  readonly lateral: boolean;
 }
 
 interface SelectState {
@@ -93,6 +97,8 @@ interface SelectState {
   readonly limit: number | Sql | undefined;
   readonly offset: number | Sql | undefined;
   readonly distinct: boolean;
+  readonly distinctOn: readonly Sql[];
+  readonly primary: boolean;
   readonly lock: Sql | undefined;
   readonly deleted: boolean;
   readonly with: readonly TableInfo[];
@@ -110,6 +116,8 @@ const EMPTY: SelectState = {
   limit: undefined,
   offset: undefined,
   distinct: false,
+  distinctOn: [],
+  primary: false,
   lock: undefined,
   deleted: false,
   with: [],
@@ -120,10 +128,10 @@ const EMPTY: SelectState = {
 const STREAM_BATCH_ROWS = 256;
 
 interface Compiled {
-  readonly template: CompiledTemplate;
+  readonly template: CheckedTemplate;
   readonly selection: Selection;
-  /** The same for columns that hold values in another form than their own; `undefined` if none may. */
-  readonly ready: (() => Compiled | Promise<Compiled>) | undefined;
+  /** Whether a read replica may serve it. */
+  readonly replica: boolean;
   readonly map: (rows: DriverValue[][]) => unknown[];
 }
 
@@ -158,21 +166,15 @@ export class PreparedQuery<Row> {
 
   /** All rows, with the values of the named placeholders. */
   async find(values: Readonly<Record<string, unknown>> = {}): Promise<Row[]> {
-    const { template, selection, map } = this.#compiled.ready
-      ? await this.#compiled.ready()
-      : this.#compiled;
-    const result = this.#executor.execute(template.bind(values), selection.wide);
-    return map((result instanceof Promise ? await result : result).rows) as Row[];
+    const result = execute(this.#executor, this.#compiled, values);
+    return this.#compiled.map((result instanceof Promise ? await result : result).rows) as Row[];
   }
 
   /** The first row, `undefined` where there is none. The query itself should say `limit(1)`. */
   async first(values: Readonly<Record<string, unknown>> = {}): Promise<Row | undefined> {
-    const { template, selection, map } = this.#compiled.ready
-      ? await this.#compiled.ready()
-      : this.#compiled;
-    const result = this.#executor.execute(template.bind(values), selection.wide);
+    const result = execute(this.#executor, this.#compiled, values);
     const { rows } = result instanceof Promise ? await result : result;
-    return map(rows.length > 1 ? rows.slice(0, 1) : rows)[0] as Row | undefined;
+    return this.#compiled.map(rows.length > 1 ? rows.slice(0, 1) : rows)[0] as Row | undefined;
   }
 
   /** The rows, read in batches. */
@@ -180,17 +182,33 @@ export class PreparedQuery<Row> {
     values: Readonly<Record<string, unknown>> = {},
     options: StreamOptions = {},
   ): AsyncIterableIterator<Row> {
-    const { template, selection, map } = this.#compiled.ready
-      ? await this.#compiled.ready()
-      : this.#compiled;
-    const batches = this.#executor.stream(
-      template.bind(values),
-      selection.wide,
-      withBatchRows(options),
-    );
+    const { template, selection, map, replica } = this.#compiled;
+    const batches = this.#executor.stream((await template.current()).bind(values), selection.wide, {
+      ...withBatchRows(options),
+      replica,
+    });
     for await (const batch of batches) yield* map(batch) as Row[];
   }
 }
+
+function execute(
+  executor: Executor,
+  { template, selection, replica }: Compiled,
+  values: Readonly<Record<string, unknown>>,
+): DriverResult | Promise<DriverResult> {
+  const current = template.current();
+  return current instanceof Promise
+    ? current.then((late) => executor.execute(late.bind(values), selection.wide, replica))
+    : executor.execute(current.bind(values), selection.wide, replica);
+}
+
+const LATERAL = dialectText(({ name }) => {
+  if (name !== "sqlite") return "LATERAL ";
+  throw new DatabaseError(
+    "bad_query",
+    "SQLite has no LATERAL: use a relation with a limit, or distinctOn()",
+  );
+});
 
 function withBatchRows(options: StreamOptions): { batchRows: number; signal?: AbortSignal } {
   const { batchRows = STREAM_BATCH_ROWS } = options;
@@ -221,11 +239,16 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
 
   /** The table, or the query, to read. */
   from<T extends TableBase>(source: T): Select<F, { [K in NameOf<T>]: RowOfSource<T> }, false> {
-    return this.#next({ source: source[TABLE] });
+    return this.#next({ source: infoOf(source) });
   }
 
-  #join(kind: Joined["kind"], source: TableBase, on: Sql | undefined): readonly Joined[] {
-    const info = source[TABLE];
+  #join(
+    kind: Joined["kind"],
+    source: TableBase,
+    on: Sql | undefined,
+    lateral = false,
+  ): readonly Joined[] {
+    const info = infoOf(source);
     if (
       [this.#state.source, ...this.#state.joins.map((one) => one.source)]
         .some((other) => other?.alias === info.alias)
@@ -233,7 +256,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
       throw new DatabaseError("bad_query", `${info.alias} is joined twice: use alias()`);
     }
     const condition = kind === "CROSS JOIN" ? undefined : conditionOf(on, "A join");
-    return [...this.#state.joins, { kind, source: info, on: condition }];
+    return [...this.#state.joins, { kind, source: info, on: condition, lateral }];
   }
 
   /** Joins rows that fit. */
@@ -275,6 +298,22 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return this.#next({ joins: this.#join("CROSS JOIN", source, undefined) });
   }
 
+  /** Joins a query that reads the tables before it, once for each of their rows. PostgreSQL only. */
+  innerJoinLateral<T extends TableBase>(
+    query: T,
+    on: Sql = sql`TRUE`,
+  ): Select<F, S & { [K in NameOf<T>]: RowOfSource<T> }, true> {
+    return this.#next({ joins: this.#join("INNER JOIN", query, on, true) });
+  }
+
+  /** {@linkcode innerJoinLateral}, with null where the query gives no row. */
+  leftJoinLateral<T extends TableBase>(
+    query: T,
+    on: Sql = sql`TRUE`,
+  ): Select<F, S & { [K in NameOf<T>]: RowOfSource<T> | null }, true> {
+    return this.#next({ joins: this.#join("LEFT JOIN", query, on, true) });
+  }
+
   /** Keeps the rows that meet a condition, and those that were given before. */
   where(condition: Sql | undefined): Select<F, S, J> {
     if (condition === undefined) return this;
@@ -313,6 +352,22 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return this.#next({ distinct: true });
   }
 
+  /**
+   * Keeps the first row, by `orderBy()`, of those that agree in these expressions. Unlike PostgreSQL's
+   * `DISTINCT ON`, the order need not begin with them.
+   */
+  distinctOn(...expressions: Sql[]): Select<F, S, J> {
+    if (expressions.length === 0) {
+      throw new DatabaseError("bad_query", "distinctOn() needs an expression");
+    }
+    return this.#next({ distinctOn: expressions });
+  }
+
+  /** Reads from the primary rather than a replica, which may lag behind one's own writes. */
+  onPrimary(): Select<F, S, J> {
+    return this.#next({ primary: true });
+  }
+
   /** Reads rows that were soft-deleted, too. */
   withDeleted(): Select<F, S, J> {
     return this.#next({ deleted: true });
@@ -339,12 +394,17 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return this.#lock("KEY SHARE", options);
   }
 
-  #lock(strength: string, { of = [], skipLocked, noWait }: LockOptions): Select<F, S, J> {
+  #lock(strength: string, options: LockOptions): Select<F, S, J> {
+    checkOptions("A lock", options, ["of", "skipLocked", "noWait"]);
+    const { of = [], skipLocked, noWait } = options;
     const names = of.length === 0
       ? sql``
       : sql` OF ${join(of.map((one) => identifier(one[TABLE].alias)))}`;
     const tail = new Sql([skipLocked ? " SKIP LOCKED" : noWait ? " NOWAIT" : ""]);
-    return this.#next({ lock: sql`${new Sql([` FOR ${strength}`])}${names}${tail}` });
+    return this.#next({
+      primary: true,
+      lock: sql`${new Sql([` FOR ${strength}`])}${names}${tail}`,
+    });
   }
 
   /** The rows of both, each once. */
@@ -380,10 +440,9 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     const { names, expressions } = this.#select();
     const columns = new Map(names.map((key, index) => {
       const inner = expressions[index]!;
-      const column = new Column(name, key, { kind: inner.kind ?? "text" });
-      // What the driver gives for an expression is less sure than what it gives for a column.
-      const known = inner instanceof Column;
-      return [key, known ? column : new Sql(column.chunks, inner.kind) as Column];
+      if (!(inner instanceof Column)) return [key, computedColumn(name, key, inner)];
+      const { kind, codec } = inner.definition;
+      return [key, new Column(name, key, { kind, ...(codec && { codec }) })];
     }));
     const info: TableInfo = {
       name,
@@ -423,8 +482,39 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     return column && sql`${column} IS NULL`;
   }
 
+  /** DISTINCT ON by a window function, which both databases have. */
+  #firstOfEach({ names, expressions }: Selection): Sql {
+    const { distinctOn, orderBy, limit, offset, compounds } = this.#state;
+    if (compounds.length > 0) {
+      throw new DatabaseError(
+        "bad_query",
+        "Name a query with distinctOn() by as() before combining it",
+      );
+    }
+    const orders = orderBy.map((one) => one instanceof Order ? one : asc(one));
+    const place = over(rowNumber(), { partitionBy: distinctOn, orderBy });
+    const all = [...expressions, ...orders.map(({ expression }) => expression), place];
+    const fields = Object.fromEntries(all.map((expression, at) => [`c${at}`, expression]));
+    const source =
+      this.#next({ fields, distinctOn: [], orderBy: [], limit: undefined, offset: undefined }).as(
+        "ranked",
+      )[TABLE];
+    const columns = [...source.columns.values()];
+    const outer = new Select(this.#executor, {
+      source,
+      where: sql`${columns.at(-1)} = 1`,
+      orderBy: orders.map(({ direction, nulls }, at) =>
+        new Order(columns[names.length + at]!, direction, nulls)
+      ),
+      limit,
+      offset,
+    });
+    return outer.#toSql(true, { ...this.#select(), expressions: columns.slice(0, names.length) });
+  }
+
   #toSql(named: boolean, selection: Selection = this.#select()): Sql {
     const state = this.#state;
+    if (state.distinctOn.length > 0) return this.#firstOfEach(selection);
     const compound = state.compounds.length > 0;
     // PostgreSQL sees two expressions where one and the same value has two numbers.
     const grouped = state.groupBy.length > 0 || (state.distinct && state.orderBy.length > 0);
@@ -435,7 +525,9 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
           sql`${expression} AS ${identifier(selection.names[index]!)}`
         ),
       )
-      : selection.list ?? join(selection.expressions);
+      : state.distinct
+      ? join(selection.expressions)
+      : listOf(selection);
     const parts: Sql[] = [];
     if (state.with.length > 0) {
       const common = state.with.map((info) => {
@@ -452,10 +544,13 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     const early = state.joins.some(({ kind }) => kind === "RIGHT JOIN" || kind === "FULL JOIN");
     const read = (info: TableInfo) => this.#sourceSql(info, early ? this.#alive(info) : undefined);
     if (state.source !== undefined) body.push(sql`FROM ${read(state.source)}`);
-    for (const { kind, source, on } of state.joins) {
+    for (const { kind, source, on, lateral } of state.joins) {
       const alive = early ? undefined : this.#alive(source);
       const condition = on === undefined ? alive : alive === undefined ? on : and(on, alive);
-      const head = new Sql([`${condition && !on ? "INNER JOIN" : kind} `]);
+      const head = new Sql([
+        `${condition && !on ? "INNER JOIN" : kind} `,
+        ...lateral ? LATERAL.chunks : [],
+      ]);
       const tail = condition === undefined ? sql`` : sql` ON ${condition}`;
       body.push(sql`${head}${read(source)}${tail}`);
     }
@@ -510,56 +605,17 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     if (this.#compiled !== undefined) return this.#compiled;
     const { dialect } = this.#executor;
     const selection = this.#select();
-    const template = this.#toSql(false, selection).prepare(dialect);
-    const comparisons = this.#comparisons();
-    const compiled: Compiled = {
-      template,
+    return this.#compiled = {
+      template: new CheckedTemplate(this.#executor, this.#toSql(false, selection)),
       selection,
-      ready: comparisons && (() => this.#ready(comparisons, compiled)),
+      replica: !this.#state.primary,
       map: selection.mapper(dialect),
     };
-    return this.#compiled = compiled;
-  }
-
-  /** The statement as the values demand that are there. */
-  #ready(comparisons: readonly Comparison[], compiled: Compiled): Compiled | Promise<Compiled> {
-    const foreign = this.#executor.findForeign?.(comparisons);
-    if (foreign === undefined) return compiled;
-    const compile = (found: readonly Comparison[] | undefined) =>
-      found === undefined ? compiled : this.#withKeys(found).#compile();
-    return foreign instanceof Promise ? foreign.then(compile) : compile(foreign);
-  }
-
-  /** The same, which compares these columns by what their values mean. */
-  #withKeys(foreign: readonly Comparison[]): Select<F, S, J> {
-    const { dialect } = this.#executor;
-    const { where, having, groupBy, orderBy, joins } = this.#state;
-    const keyed = <T extends Sql | undefined>(clause: T) => withKeys(dialect, clause, foreign);
-    return this.#next({
-      where: keyed(where),
-      having: keyed(having),
-      groupBy: groupBy.map(keyed),
-      joins: joins.map((one) => ({ ...one, on: keyed(one.on) })),
-      orderBy: orderBy.map((one) =>
-        one instanceof Order
-          ? new Order(keyed(one.expression), one.direction, one.nulls)
-          : keyed(one)
-      ),
-    });
-  }
-
-  #comparisons(): readonly Comparison[] | undefined {
-    const { source, joins, where, having, groupBy, orderBy } = this.#state;
-    if (source === undefined || this.#executor.dialect.foreign === undefined) return undefined;
-    const clauses = [where, having, ...groupBy, ...joins.map(({ on }) => on)];
-    for (const one of orderBy) clauses.push(one instanceof Order ? one.expression : one);
-    const sources = joins.length === 0 ? [source] : [source, ...joins.map((one) => one.source)];
-    return comparisonsOf(this.#executor.dialect, sources, clauses);
   }
 
   /** The statement and its parameters, as they are sent. */
   compile(): CompiledQuery {
-    return this.#compile().template.bind({});
+    return this.#compile().template.plain.bind({});
   }
 
   /** All rows. */
@@ -571,9 +627,8 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
       for (const hook of before) await hook(event("select", source));
     }
     const compiled = this.#compile();
-    const { template, selection, map } = compiled.ready ? await compiled.ready() : compiled;
-    const result = this.#executor.execute(template.bind({}), selection.wide);
-    const rows = map((result instanceof Promise ? await result : result).rows);
+    const result = execute(this.#executor, compiled, {});
+    const rows = compiled.map((result instanceof Promise ? await result : result).rows);
     if (after && source) {
       for (const hook of after) {
         await hook({ ...event("select", source), rows, changes: rows.length });
@@ -589,25 +644,21 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
 
   /** How many rows there are. */
   async count(): Promise<number> {
-    const comparisons = this.#comparisons();
-    const foreign = comparisons && await this.#executor.findForeign?.(comparisons);
-    const { where, ...rest } = foreign === undefined ? this.#state : this.#withKeys(foreign).#state;
-    const inner = new Select(this.#executor, { ...rest, where, orderBy: [] });
+    // Where the fields cannot change the number of rows, their values need no check.
+    const { fields, distinct, compounds, primary } = this.#state;
+    const isPlain = fields === undefined && !distinct && compounds.length === 0 &&
+      this.#state.source !== undefined;
+    const inner = this.#next({ orderBy: [], ...(isPlain && { fields: { one: sql`1` } }) });
     const query = sql`SELECT ${count()} FROM (${inner.toSql()}) AS ${identifier("counted")}`;
-    const result = this.#executor.execute(query.compile(this.#executor.dialect), false);
+    const template = new CheckedTemplate(this.#executor, query).current();
+    const bound = (template instanceof Promise ? await template : template).bind({});
+    const result = this.#executor.execute(bound, false, !primary);
     return readCount((result instanceof Promise ? await result : result).rows[0]?.[0]);
   }
 
   /** The rows, read in batches. Ending the loop early frees what the query holds. */
-  async *stream(options: StreamOptions = {}): AsyncIterableIterator<ResultOf<F, S, J>> {
-    const compiled = this.#compile();
-    const { template, selection, map } = compiled.ready ? await compiled.ready() : compiled;
-    const batches = this.#executor.stream(
-      template.bind({}),
-      selection.wide,
-      withBatchRows(options),
-    );
-    for await (const batch of batches) yield* map(batch) as ResultOf<F, S, J>[];
+  stream(options: StreamOptions = {}): AsyncIterableIterator<ResultOf<F, S, J>> {
+    return this.prepare().stream({}, options);
   }
 
   /** How the database would run it, one line a step, indented by depth. */

@@ -1,19 +1,21 @@
-import type { Executor } from "./_executor.ts";
+import { conditionOf } from "./_conditions.ts";
+import { DETACHED, type Executor } from "./_executor.ts";
 import { fieldsOf } from "./_mapper.ts";
+import { checkOptions } from "./_options.ts";
+import { type Page, RelationLink } from "./_relation_link.ts";
 import type { Column } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
-import { and, asc, eq, gt, inArray, lte, type Order, over, rowNumber } from "./expressions.ts";
+import { and, coalesce, eq, not, type Order } from "./expressions.ts";
 import { Select } from "./query.ts";
 import type { Sql } from "./sql.ts";
 import { type InferSelect, TABLE, type TableBase, type TableInfo } from "./table.ts";
 
 /** How deep relations may nest in one call. */
 const MAX_DEPTH = 16;
-/** The most parents' keys in one statement. */
-const MAX_KEYS = 5_000;
-/** Names of helper columns: no property of a table is called so. */
-const PARENT_KEY = "\u0001parent";
-const ROW_NUMBER = "\u0001row";
+const FIND_OPTIONS = ["where", "orderBy", "limit", "offset", "with", "columns", "count"];
+
+/** The property that links two tables, or the properties of a composite key in order. */
+export type RelationKey = string | readonly string[];
 
 /** Tables by the names under which a program knows them. */
 export type TableMap = { readonly [name: string]: TableBase };
@@ -28,17 +30,17 @@ export interface Relation<
   /** Whether there is at most one row, or a list. */
   readonly kind: Kind;
   /** The property here. */
-  readonly from: string;
+  readonly from: RelationKey;
   /** The property there that equals it. */
-  readonly target: string;
+  readonly target: RelationKey;
   /** The table between the two, of a many-to-many relation. */
   readonly through?: {
     /** Its name in the schema. */
     readonly table: string;
     /** The property that equals `from`. */
-    readonly from: string;
+    readonly from: RelationKey;
     /** The property that equals `target`. */
-    readonly to: string;
+    readonly to: RelationKey;
   };
 }
 
@@ -50,7 +52,7 @@ export type RelationMap<T extends TableMap> = {
 /** A relation to at most one row: `from` is the property here, `to` the one there. */
 export function one<const To extends string>(
   to: To,
-  keys: { from: string; to: string },
+  keys: { from: RelationKey; to: RelationKey },
 ): Relation<To, "one"> {
   return { to, kind: "one", from: keys.from, target: keys.to };
 }
@@ -58,7 +60,7 @@ export function one<const To extends string>(
 /** A relation to many rows. */
 export function many<const To extends string>(
   to: To,
-  keys: { from: string; to: string },
+  keys: { from: RelationKey; to: RelationKey },
 ): Relation<To, "many"> {
   return { to, kind: "many", from: keys.from, target: keys.to };
 }
@@ -66,7 +68,13 @@ export function many<const To extends string>(
 /** A relation to many rows by way of a table between the two. */
 export function manyThrough<const To extends string>(
   to: To,
-  keys: { from: string; through: string; throughFrom: string; throughTo: string; to: string },
+  keys: {
+    from: RelationKey;
+    through: string;
+    throughFrom: RelationKey;
+    throughTo: RelationKey;
+    to: RelationKey;
+  },
 ): Relation<To, "many"> {
   const through = { table: keys.through, from: keys.throughFrom, to: keys.throughTo };
   return { to, kind: "many", from: keys.from, target: keys.to, through };
@@ -105,6 +113,10 @@ export interface FindOptions<T extends TableMap, R, K> {
   offset?: number;
   /** The relations to read. */
   with?: Include<T, R, K>;
+  /** The properties to read; all by default. */
+  columns?: readonly (keyof T[K & string] & string)[];
+  /** The relations whose rows are counted into `_count`: all of them, or those that meet a condition. */
+  count?: { readonly [P in RelationNames<R, K>]?: true | Sql };
 }
 
 /** The relations to read: `true`, or more closely. */
@@ -114,9 +126,14 @@ export type Include<T extends TableMap, R, K> = {
 
 /** A row with the relations that were asked for. */
 export type Loaded<T extends TableMap, R, K, O> = K extends string
-  ? O extends { with: infer W } ? InferSelect<T[K]> & LoadedRelations<T, R, K, W>
-  : InferSelect<T[K]>
+  ? O extends { with: infer W } ? ChosenRow<InferSelect<T[K]>, O> & LoadedRelations<T, R, K, W>
+  : ChosenRow<InferSelect<T[K]>, O>
   : never;
+
+/** A row with the columns and the counts that were asked for. */
+export type ChosenRow<Row, O> =
+  & (O extends { columns: readonly (infer C)[] } ? Pick<Row, C & keyof Row> : Row)
+  & (O extends { count: infer C } ? { _count: { -readonly [P in keyof C]: number } } : unknown);
 
 /** The relations that were asked for: a row or null, or a list. */
 export type LoadedRelations<T extends TableMap, R, K, W> = {
@@ -126,13 +143,17 @@ export type LoadedRelations<T extends TableMap, R, K, W> = {
 };
 
 type AnyRow = Record<string, unknown>;
-type AnyOptions = {
-  where?: Sql;
-  orderBy?: readonly (Sql | Order)[];
-  limit?: number;
-  offset?: number;
+interface AnyOptions extends Page {
   with?: Readonly<Record<string, unknown>>;
-};
+  columns?: readonly string[];
+  count?: Readonly<Record<string, unknown>>;
+}
+
+type Resolved = Relation & { readonly link: RelationLink };
+
+/** The relations that an option asks for. */
+const asked = (option: Readonly<Record<string, unknown>> = {}) =>
+  Object.entries(option).filter(([, wanted]) => wanted !== undefined && wanted !== false);
 
 /** Rows whose relation is read together. */
 interface Batch {
@@ -180,7 +201,7 @@ interface Batch {
  */
 export class Schema<T extends TableMap, const R extends RelationMap<T>> {
   readonly #tables: ReadonlyMap<string, TableBase>;
-  readonly #relations: ReadonlyMap<string, ReadonlyMap<string, Relation>>;
+  readonly #relations: ReadonlyMap<string, ReadonlyMap<string, Resolved>>;
   /** What {@linkcode related} has been asked for and has not begun to read. */
   readonly #waiting = new WeakMap<Executor, Batch[]>();
 
@@ -192,23 +213,67 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
    */
   constructor(tables: T, relations: R) {
     this.#tables = new Map(Object.entries(tables));
-    const all = new Map<string, ReadonlyMap<string, Relation>>();
+    const all = new Map<string, ReadonlyMap<string, Resolved>>();
     for (const [name, own] of Object.entries(relations)) {
-      const map = new Map(Object.entries((own ?? {}) as Record<string, Relation>));
-      for (const [key, relation] of map) {
+      const map = new Map<string, Resolved>();
+      for (const [key, relation] of Object.entries((own ?? {}) as Record<string, Relation>)) {
         if (this.#info(name).columns.has(key)) {
           throw new DatabaseError("bad_query", `Relation ${name}.${key} is called like a column`);
         }
-        this.#column(name, relation.from);
-        this.#column(relation.to, relation.target);
-        if (relation.through) {
-          this.#column(relation.through.table, relation.through.from);
-          this.#column(relation.through.table, relation.through.to);
-        }
+        map.set(key, { ...relation, link: this.#resolve(name, relation) });
       }
       all.set(name, map);
     }
     this.#relations = all;
+  }
+
+  #resolve(name: string, { from, to, target, through }: Relation): RelationLink {
+    const columns = (table: string, key: RelationKey, other: RelationKey) => {
+      const keys = [key].flat();
+      if (keys.length === 0 || keys.length !== [other].flat().length) {
+        throw new DatabaseError("bad_query", `The keys between ${name} and ${to} differ in length`);
+      }
+      return keys.map((one) => this.#column(table, one));
+    };
+    const here = columns(name, from, through?.from ?? target);
+    const there = columns(to, target, through?.to ?? from);
+    if (through === undefined) return new RelationLink(here, this.#table(to), there);
+    const on = and(
+      ...columns(through.table, through.to, target).map((one, at) => eq(one, there[at])),
+    );
+    const keys = columns(through.table, through.from, from);
+    return new RelationLink(here, this.#table(to), keys, { table: this.#table(through.table), on });
+  }
+
+  /** The condition that a row has a related row, or one that meets a condition. */
+  some<K extends keyof T & string>(
+    name: K,
+    relation: RelationNames<R, K>,
+    where?: Sql,
+  ): Sql<boolean> {
+    return this.#relation(name, relation).link.exists(DETACHED, where);
+  }
+
+  /** The condition that a row has no related row, or none that meets a condition. */
+  none<K extends keyof T & string>(
+    name: K,
+    relation: RelationNames<R, K>,
+    where?: Sql,
+  ): Sql<boolean> {
+    return not(this.some(name, relation, where));
+  }
+
+  /** The condition that all related rows meet a condition; it holds where there are none. */
+  every<K extends keyof T & string>(
+    name: K,
+    relation: RelationNames<R, K>,
+    where: Sql,
+  ): Sql<boolean> {
+    return this.none(
+      name,
+      relation,
+      not(coalesce(conditionOf(where, "every()").reads("boolean"), false)),
+    );
   }
 
   /** Reads rows of a table with its relations. */
@@ -218,12 +283,13 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     options: O = {} as O,
   ): Promise<Loaded<T, R, K, O>[]> {
     const wanted = options as AnyOptions;
-    let query = new Select(session).from(this.#table(name)).where(wanted.where);
+    const fields = this.#fields(name, wanted);
+    let query = new Select(session, { fields }).from(this.#table(name)).where(wanted.where);
     if (wanted.orderBy) query = query.orderBy(...wanted.orderBy);
     if (wanted.limit !== undefined) query = query.limit(wanted.limit);
     if (wanted.offset !== undefined) query = query.offset(wanted.offset);
     const rows = await query.find() as AnyRow[];
-    await this.#include(session, name, rows, wanted.with, 1);
+    await this.#include(session, name, rows, wanted, 1);
     return rows as Loaded<T, R, K, O>[];
   }
 
@@ -244,7 +310,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     include: W,
   ): Promise<Loaded<T, R, K, { with: W }>[]> {
     const list = rows as unknown as AnyRow[];
-    await this.#include(session, name, list, include as Record<string, unknown>, 1);
+    await this.#include(session, name, list, { with: include }, 1);
     return list as unknown as Loaded<T, R, K, { with: W }>[];
   }
 
@@ -263,12 +329,9 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     relation: P,
     options: O = true as O,
   ): Promise<LoadedRelations<T, R, K, { readonly [Q in P]: O }>[P]> {
-    const from = this.#relations.get(name)?.get(relation)?.from;
-    if (from === undefined) {
-      throw new DatabaseError("bad_query", `Table ${name} has no relation ${relation}`);
-    }
+    const { from } = this.#relation(name, relation).link;
     // Only what the relation needs: the caller's row must not get a property more.
-    const parent: AnyRow = { [from]: (row as AnyRow)[from] };
+    const parent: AnyRow = Object.fromEntries(from.map(({ key }) => [key, (row as AnyRow)[key]]));
     await this.#join(session, name, relation, parent, options);
     return parent[relation] as LoadedRelations<T, R, K, { readonly [Q in P]: O }>[P];
   }
@@ -294,7 +357,7 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     const run = async () => {
       await Promise.resolve();
       waiting.splice(waiting.indexOf(batch), 1);
-      await this.#include(session, name, parents, { [relation]: options }, 1);
+      await this.#include(session, name, parents, { with: { [relation]: options } }, 1);
     };
     const batch: Batch = { name, relation, options, parents, done: Promise.resolve() };
     waiting.push(batch);
@@ -319,110 +382,54 @@ export class Schema<T extends TableMap, const R extends RelationMap<T>> {
     return column;
   }
 
+  #relation(name: string, key: string): Resolved {
+    const relation = this.#relations.get(name)?.get(key);
+    if (relation !== undefined) return relation;
+    throw new DatabaseError("bad_query", `Table ${name} has no relation ${key}`);
+  }
+
+  /** The chosen columns, followed by the keys that relations need; `undefined` for all. */
+  #fields(name: string, options: AnyOptions): Record<string, Sql> | undefined {
+    checkOptions(`A query of ${name}`, options, FIND_OPTIONS);
+    if (options.columns === undefined) return undefined;
+    if (!Array.isArray(options.columns)) {
+      throw new DatabaseError("bad_query", "columns takes a list of properties");
+    }
+    const chosen = options.columns.map((key) => this.#column(name, key));
+    const keys = [...asked(options.with), ...asked(options.count)].flatMap(([key]) =>
+      this.#relation(name, key).link.from
+    );
+    return Object.fromEntries([...chosen, ...keys].map((column) => [column.key, column]));
+  }
+
+  /** Adds relations and counts to rows, and removes the keys that were read only for them. */
   async #include(
     session: Executor,
     name: string,
-    parents: readonly AnyRow[],
-    include: Readonly<Record<string, unknown>> | undefined,
+    rows: readonly AnyRow[],
+    options: AnyOptions,
     depth: number,
   ): Promise<void> {
-    if (include === undefined) return;
-    if (depth > MAX_DEPTH) {
-      throw new DatabaseError("bad_query", `Relations may nest ${MAX_DEPTH} levels`);
+    for (const [key, wanted] of asked(options.with)) {
+      if (depth > MAX_DEPTH) {
+        throw new DatabaseError("bad_query", `Relations may nest ${MAX_DEPTH} levels`);
+      }
+      const { to, kind, link } = this.#relation(name, key);
+      const inner = wanted === true ? {} : wanted as AnyOptions;
+      const fields = this.#fields(to, inner) ?? fieldsOf(this.#info(to));
+      const groups = await link.read(session, rows, fields, inner);
+      if (inner.with || inner.count) {
+        await this.#include(session, to, [...new Set(groups)].flat(), inner, depth + 1);
+      }
+      rows.forEach((row, at) => row[key] = kind === "many" ? groups[at] : groups[at]![0] ?? null);
     }
-    for (const [key, wanted] of Object.entries(include)) {
-      const relation = this.#relations.get(name)?.get(key);
-      if (relation === undefined) {
-        throw new DatabaseError("bad_query", `Table ${name} has no relation ${key}`);
-      }
-      if (wanted === undefined) continue;
-      const options = wanted === true ? {} : wanted as AnyOptions;
-      const groups = new Map<unknown, AnyRow[]>();
-      const children = await this.#children(session, relation, parents, options, groups);
-      await this.#include(session, relation.to, children, options.with, depth + 1);
-      for (const parent of parents) {
-        const own = groups.get(identity(parent[relation.from])) ?? [];
-        parent[key] = relation.kind === "many" ? own : own[0] ?? null;
-      }
+    for (const [key, wanted] of asked(options.count)) {
+      const where = wanted === true ? undefined : conditionOf(wanted, "A count");
+      const counts = await this.#relation(name, key).link.count(session, rows, where);
+      rows.forEach((row, at) => row._count = { ...row._count as object, [key]: counts[at] });
+    }
+    for (const key of Object.keys(this.#fields(name, options) ?? {})) {
+      if (!options.columns!.includes(key)) { for (const row of rows) delete row[key]; }
     }
   }
-
-  /** Reads the children of all parents and sorts them into groups by the parents' keys. */
-  async #children(
-    session: Executor,
-    relation: Relation,
-    parents: readonly AnyRow[],
-    options: AnyOptions,
-    groups: Map<unknown, AnyRow[]>,
-  ): Promise<AnyRow[]> {
-    const keys = new Map<unknown, unknown>();
-    for (const parent of parents) {
-      const key = parent[relation.from];
-      if (key === undefined) {
-        throw new DatabaseError(
-          "bad_query",
-          `A row lacks ${relation.from}, which a relation needs`,
-        );
-      }
-      if (key !== null) keys.set(identity(key), key);
-    }
-    const children: AnyRow[] = [];
-    const list = [...keys.values()];
-    for (let at = 0; at < list.length; at += MAX_KEYS) {
-      const query = this.#batch(session, relation, list.slice(at, at + MAX_KEYS), options);
-      for (const row of await query.find() as AnyRow[]) {
-        const key = identity(row[PARENT_KEY]);
-        delete row[PARENT_KEY];
-        children.push(row);
-        const group = groups.get(key);
-        if (group) group.push(row);
-        else groups.set(key, [row]);
-      }
-    }
-    return children;
-  }
-
-  #batch(
-    session: Executor,
-    relation: Relation,
-    keys: readonly unknown[],
-    options: AnyOptions,
-  ): { find(): Promise<unknown[]> } {
-    const { to, target, through, kind } = relation;
-    const parentKey = through
-      ? this.#column(through.table, through.from)
-      : this.#column(to, target);
-    const fields: Record<string, Sql> = { ...fieldsOf(this.#info(to)), [PARENT_KEY]: parentKey };
-    const condition = and(inArray(parentKey, keys as never), options.where);
-    const orderBy = options.orderBy ?? [];
-    const read = (selected: Record<string, Sql>) => {
-      const query = new Select<Record<string, Sql>, Record<string, unknown>, boolean>(session, {
-        fields: selected,
-      }).from(this.#table(to));
-      if (!through) return query.where(condition);
-      const on = eq(this.#column(through.table, through.to), this.#column(to, target));
-      return query.innerJoin(this.#table(through.table), on).where(condition);
-    };
-    const limit = options.limit ?? (kind === "one" ? 1 : undefined);
-    const { offset = 0 } = options;
-    if (kind === "one" || (limit === undefined && offset === 0)) {
-      return read(fields).orderBy(...orderBy);
-    }
-    const position = over(rowNumber(), { partitionBy: [parentKey], orderBy });
-    const ranked = read({ ...fields, [ROW_NUMBER]: position }).as("ranked");
-    const columns = ranked as unknown as Record<string, Sql<number>>;
-    const place = columns[ROW_NUMBER]!;
-    const outer = Object.fromEntries(Object.keys(fields).map((key) => [key, columns[key]!]));
-    return new Select(session, { fields: outer }).from(ranked as unknown as TableBase)
-      .where(and(gt(place, offset), limit === undefined ? undefined : lte(place, offset + limit)))
-      .orderBy(asc(place));
-  }
-}
-
-/** A value that is equal for equal keys. */
-function identity(key: unknown): unknown {
-  if (key instanceof Date) return key.valueOf();
-  if (key instanceof Uint8Array) return key.toHex();
-  // A key may be an integer here and a bigint there.
-  return typeof key === "bigint" && Number.isSafeInteger(Number(key)) ? Number(key) : key;
 }

@@ -1,13 +1,14 @@
 import type { Executor, Hook, HookEvent, HookMoment } from "./_executor.ts";
-import { type Comparison, ForeignValues } from "./_foreign_values.ts";
+import { ForeignValues } from "./_foreign_values.ts";
 import type { SelectionFields } from "./_mapper.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import type { DriverResult } from "./driver.ts";
 import { Delete } from "./delete.ts";
+import { DatabaseError } from "./errors.ts";
 import { Insert } from "./insert.ts";
 import { rowsByName, type Scope, Select } from "./query.ts";
-import { type CompiledQuery, identifier, type Sql, sql } from "./sql.ts";
-import { primaryKeyOf, TABLE, type TableBase, type TableInfo } from "./table.ts";
+import { type CompiledQuery, Sql, sql, type StoredColumn } from "./sql.ts";
+import { infoOf, nameOf, primaryKeyOf, TABLE, type TableBase, type TableInfo } from "./table.ts";
 import type { Transaction } from "./transaction.ts";
 import { Update } from "./update.ts";
 
@@ -31,6 +32,11 @@ export interface DatabaseOptions {
   log?: (entry: LogEntry) => void;
   /** From how many milliseconds on a statement counts as slow; 100 by default. */
   slowMs?: number;
+  /**
+   * Whether SQLite's columns are checked for values in other programs' formats before they are compared;
+   * `true` by default. The check reads a column of times once in full.
+   */
+  checkStoredValues?: boolean;
 }
 
 /** Options of a transaction. */
@@ -78,14 +84,15 @@ export abstract class Session implements Executor {
 
   /** Forgets what was seen of the values in the tables: a statement written by hand changes anything. */
   protected forgetValues(): void {
-    this.#foreign.forget();
+    this.#foreign.foreignWrites++;
   }
 
   /** Finds columns that hold what other programs wrote; a promise only where it has to look. */
-  findForeign(
-    comparisons: readonly Comparison[],
-  ): readonly Comparison[] | undefined | Promise<readonly Comparison[] | undefined> {
-    return this.#foreign.find(this.dialect, comparisons, (query) => this.send(query, true));
+  findForeign(columns: readonly StoredColumn[]): StoredColumn[] | Promise<StoredColumn[]> {
+    if (this.#options.checkStoredValues === false) return [];
+    this.check();
+    const read = async (text: string) => (await this.send({ text, parameters: [] }, true)).rows[0];
+    return this.#foreign.find(this.dialect, columns, read);
   }
 
   /** Sends one statement. */
@@ -126,6 +133,7 @@ export abstract class Session implements Executor {
     replica = false,
   ): DriverResult | Promise<DriverResult> {
     this.check();
+    if (!replica) this.#foreign.ownWrites++;
     return this.#options.log === undefined
       ? this.send(query, wide, replica)
       : this.#logged(query, wide, replica);
@@ -160,7 +168,7 @@ export abstract class Session implements Executor {
     table: TableInfo,
   ): readonly Hook[] | undefined {
     if (this.#hooks.size === 0) return undefined;
-    return this.#hooks.get(`${moment} ${operation} ${table.name}`);
+    return this.#hooks.get(hookKey(moment, operation, table));
   }
 
   /** Adds a hook on a table; returns what removes it. Hooks run in the order of their adding. */
@@ -170,7 +178,13 @@ export abstract class Session implements Executor {
     table: TableBase,
     run: Hook,
   ): () => void {
-    const key = `${moment} ${operation} ${table[TABLE].name}`;
+    if (!/^(?:before|after) (?:select|insert|update|delete)$/.test(`${moment} ${operation}`)) {
+      throw new DatabaseError(
+        "bad_query",
+        "A hook runs before or after select, insert, update or delete",
+      );
+    }
+    const key = hookKey(moment, operation, infoOf(table));
     this.#hooks.set(key, [...this.#hooks.get(key) ?? [], run]);
     return () => {
       const rest = (this.#hooks.get(key) ?? []).filter((other) => other !== run);
@@ -196,30 +210,35 @@ export abstract class Session implements Executor {
 
   /** Starts an insert. */
   insert<T extends TableBase>(table: T): Insert<T, never> {
-    return new Insert(this, table[TABLE]);
+    return new Insert(this, infoOf(table));
   }
 
   /** Starts an update. */
   update<T extends TableBase>(table: T): Update<T, never> {
-    return new Update(this, table[TABLE]);
+    return new Update(this, infoOf(table));
   }
 
   /** Starts a delete. */
   delete<T extends TableBase>(table: T): Delete<T, never> {
-    return new Delete(this, table[TABLE]);
+    return new Delete(this, infoOf(table));
   }
 
   /** Runs a statement written by hand; returns its rows by the columns' names. */
   async query<Row = Record<string, unknown>>(statement: Sql): Promise<Row[]> {
-    this.#foreign.forget();
-    const result = await this.execute(statement.compile(this.dialect), true);
-    return rowsByName(result, this.dialect) as Row[];
+    return rowsByName(await this.run(statement), this.dialect) as Row[];
   }
 
   /** Runs a statement written by hand; returns the columns' names, the rows and the changes. */
   async run(statement: Sql): Promise<DriverResult> {
-    this.#foreign.forget();
-    return await this.execute(statement.compile(this.dialect), true);
+    if (!(statement instanceof Sql)) {
+      throw new DatabaseError(
+        "bad_query",
+        "A statement is made by sql`…`, or by raw() from trusted text",
+      );
+    }
+    const query = statement.compile(this.dialect);
+    if (!/^\s*SELECT\b/i.test(query.text)) this.forgetValues();
+    return await this.execute(query, true);
   }
 
   /** Creates a table and its indexes from its model. */
@@ -235,13 +254,11 @@ export abstract class Session implements Executor {
     });
   }
 
-  /** Removes a table. */
+  /** Removes a table or a view. */
   async dropTable(table: TableBase, options: { ifExists?: boolean } = {}): Promise<void> {
-    const name = identifier(table[TABLE].name);
-    const statement = options.ifExists
-      ? sql`DROP TABLE IF EXISTS ${name}`
-      : sql`DROP TABLE ${name}`;
-    await this.run(statement);
+    const info = infoOf(table);
+    const drop = `DROP ${info.view ? "VIEW" : "TABLE"} ${options.ifExists ? "IF EXISTS " : ""}`;
+    await this.run(new Sql([drop, ...nameOf(info).chunks]));
   }
 
   /**
@@ -252,7 +269,7 @@ export abstract class Session implements Executor {
     const info = table[TABLE];
     for (const { name, definition } of primaryKeyOf(info)) {
       const text = definition.kind === "integer" || definition.kind === "bigint"
-        ? this.dialect.advanceIdentity(info.name, name)
+        ? this.dialect.advanceIdentity(info.name, name, info.options.schema)
         : undefined;
       if (text !== undefined) await this.execute({ text, parameters: [] }, true);
     }
@@ -260,8 +277,11 @@ export abstract class Session implements Executor {
 
   /** Whether there is a table of the model's name. */
   async hasTable(table: TableBase): Promise<boolean> {
-    const text = this.dialect.hasTable;
-    const query = { text, parameters: [table[TABLE].name] };
+    const { name, options: { schema } } = infoOf(table);
+    const { hasTable, hasTableInSchema = hasTable } = this.dialect;
+    const query = schema === undefined
+      ? { text: hasTable, parameters: [name] }
+      : { text: hasTableInSchema, parameters: [name, schema] };
     return (await this.execute(query, false)).rows.length > 0;
   }
 
@@ -269,4 +289,8 @@ export abstract class Session implements Executor {
   async ping(): Promise<void> {
     await this.run(sql`SELECT 1`);
   }
+}
+
+function hookKey(moment: HookMoment, operation: string, { name, options }: TableInfo): string {
+  return `${moment} ${operation} ${options.schema ?? ""}.${name}`;
 }

@@ -22,6 +22,10 @@ export interface NamedPlaceholder {
   readonly name: string;
   /** How its value is stored. */
   readonly kind: ValueKind | undefined;
+  /** Computes its value, in place of the caller. */
+  readonly make?: () => unknown;
+  /** Converts its value, other than null, to the one that is stored. */
+  readonly write?: (content: unknown) => unknown;
 }
 
 /** Many values that are sent as one. */
@@ -42,6 +46,34 @@ export interface Identifier {
   readonly type: "identifier";
   /** The names, unquoted. */
   readonly names: readonly string[];
+  /** The column behind it, where other programs may have stored values in another form. */
+  readonly stored?: StoredColumn;
+}
+
+/** The place of a table in the database. */
+export interface TableName {
+  /** Its name. */
+  readonly name: string;
+  /** Its schema; the connection's own by default. */
+  readonly schema?: string | undefined;
+}
+
+/** A column as it is stored, whatever alias its table has in a statement. */
+export interface StoredColumn {
+  /** Its table. */
+  readonly table: TableName;
+  /** Its name. */
+  readonly name: string;
+  /** The kind of its values. */
+  readonly kind: ValueKind;
+}
+
+/** The conversion between stored values and a type of the program's. It never sees null. */
+export interface Codec<T = unknown, Stored = unknown> {
+  /** Converts a value that was read. */
+  read(stored: Stored): T;
+  /** Converts a value that is written or compared with. */
+  write(value: T): Stored;
 }
 
 /** Text that depends on the dialect. */
@@ -98,10 +130,14 @@ export class Sql<T = unknown> {
   /** How the value is read from a row; as the driver gives it where it is not set. */
   readonly kind: ValueKind | undefined;
 
+  /** The conversion to a type of the program's, where there is one. */
+  readonly codec: Codec | undefined;
+
   /** Makes a piece of SQL; programs write {@linkcode sql} instead. */
-  constructor(chunks: readonly SqlChunk[], kind?: ValueKind) {
+  constructor(chunks: readonly SqlChunk[], kind?: ValueKind, codec?: Codec) {
     this.chunks = chunks;
     this.kind = kind;
+    this.codec = codec;
   }
 
   /**
@@ -184,13 +220,14 @@ export class Sql<T = unknown> {
           const kind = parameter.kind ?? inferKind(parameter.values[0]);
           bound[at] = dialect.encodeList(kind, parameter.values);
         } else {
-          if (!Object.hasOwn(values, parameter.name)) {
+          if (parameter.make === undefined && !Object.hasOwn(values, parameter.name)) {
             throw new DatabaseError(
               "bad_query",
               `No value for the placeholder ${parameter.name}`,
             );
           }
-          bound[at] = encode(dialect, values[parameter.name], parameter.kind);
+          const content = parameter.make === undefined ? values[parameter.name] : parameter.make();
+          bound[at] = encode(dialect, converted(content, parameter.write), parameter.kind);
         }
       }
       return { text, parameters: bound };
@@ -245,6 +282,35 @@ export function value<T>(content: T | Sql<T> | SqlSource, kind?: ValueKind): Sql
   return new Sql([{ type: "parameter", value: content, kind }], kind);
 }
 
+/** A value as it is stored. */
+export function converted(content: unknown, write: Codec["write"] | undefined): unknown {
+  return write === undefined || content === null || content === undefined
+    ? content
+    : write(content);
+}
+
+/** A value, or a placeholder's, in the form of the expression that it is compared with or assigned to. */
+export function valueFor(
+  { kind, codec }: Sql,
+  content: unknown,
+  write: Codec["write"] | undefined = codec?.write,
+): Sql {
+  if (write === undefined || content instanceof SqlSource) return value(content, kind);
+  if (!(content instanceof Sql)) return value(converted(content, write), kind);
+  const [open, more] = value(content, kind).chunks;
+  const isOpen = typeof open === "object" && open.type === "placeholder" && more === undefined;
+  return isOpen ? new Sql([{ ...open, write }], kind) : content;
+}
+
+/** Refuses a name or a value where a column belongs. */
+export function expressionOf<T>(content: Sql<T>): Sql<T> {
+  if (content instanceof Sql) return content;
+  throw new DatabaseError(
+    "bad_query",
+    `Expected a column or an expression, not ${describe(content)}`,
+  );
+}
+
 /** Text that is pasted into the statement as it is. Never give it what a user wrote. */
 export function raw(text: string): Sql {
   return new Sql([text]);
@@ -290,6 +356,12 @@ export function sql<T = unknown>(
   strings: TemplateStringsArray,
   ...values: readonly unknown[]
 ): Sql<T> {
+  if (typeof strings === "string") {
+    throw new DatabaseError(
+      "bad_query",
+      "sql is a template tag: write sql`…`, or raw() for trusted text",
+    );
+  }
   const chunks: SqlChunk[] = [];
   const decimals = values.some(isDecimal) ? readDecimals(strings, values, isDecimal) : undefined;
   for (let at = 0; at < strings.length; at++) {

@@ -1,7 +1,7 @@
 import { withoutKey } from "./_decimal.ts";
 import { writeDecimal } from "./_decimal.ts";
 import { check, checkStep, elementOf, safeInteger } from "./_encode.ts";
-import { isFar, readBoolean, readMoment, writeMoment } from "./_times.ts";
+import { isFar, readBoolean, readDay, readInstant, readMoment, writeMoment } from "./_times.ts";
 import { sqliteSchema } from "./_sqlite_schema.ts";
 import { DECIMAL_OPERATORS } from "./_sqlite_functions.ts";
 import { portable } from "./_sqlite_portable.ts";
@@ -40,18 +40,30 @@ const TYPE_NAMES: Readonly<Record<ScalarKind, string>> = {
 const typeName = (kind: ValueKind) =>
   elementOf(kind) === undefined ? TYPE_NAMES[kind as ScalarKind] : "TEXT";
 
+/** Texts and blobs sort after all numbers, so an index finds them at once. */
+const notNumber = (value: string) => `${value} >= ''`;
+
 /** Conditions that values are not in the form that compares, by their kinds. */
 const FOREIGN: Partial<Record<ValueKind, (value: string) => string>> = {
-  timestamp: (value) =>
-    `${value} IS NOT NULL AND (typeof(${value}) <> 'text' OR ${value} NOT GLOB '????-??-??T*Z')`,
+  timestamp: (value) => `${value} NOT GLOB '????-??-??T??:??:??.???Z'`,
+  instant: (value) => `${value} NOT GLOB '????-??-??T??:??:??.??????Z'`,
+  date: (value) => `${value} NOT GLOB '????-??-??'`,
   datetime: (value) =>
-    `${value} IS NOT NULL AND (typeof(${value}) <> 'text' OR ${value} NOT GLOB '????-??-?? *')`,
-  milliseconds: (value) => `typeof(${value}) IN ('text', 'blob')`,
-  seconds: (value) => `typeof(${value}) IN ('text', 'blob')`,
-  boolean: (value) => `typeof(${value}) IN ('text', 'blob')`,
-  integer: (value) => `typeof(${value}) IN ('text', 'blob')`,
-  bigint: (value) => `typeof(${value}) IN ('text', 'blob')`,
-  real: (value) => `typeof(${value}) IN ('text', 'blob')`,
+    `${value} NOT GLOB '????-??-?? ??:??:??' AND ` +
+    `(${value} NOT GLOB '????-??-?? ??:??:??.???' OR ${value} GLOB '*.000')`,
+  boolean: (value) => `(${value} < 0 OR ${value} > 1)`,
+  milliseconds: notNumber,
+  seconds: notNumber,
+  integer: notNumber,
+  bigint: notNumber,
+  real: notNumber,
+};
+
+const NOW: Partial<Record<ValueKind, string>> = {
+  datetime: "datetime('now')",
+  instant: "strftime('%Y-%m-%dT%H:%M:%f000Z', 'now')",
+  milliseconds: "CAST(round((julianday('now') - 2440587.5) * 86400000) AS INTEGER)",
+  seconds: "CAST(strftime('%s', 'now') AS INTEGER)",
 };
 
 // The functions are those of _sqlite_functions.ts.
@@ -60,6 +72,8 @@ const FOREIGN_KEYS: Partial<Record<ValueKind, Wrapping>> = {
   datetime: ["moment_key(", ", 'datetime')"],
   milliseconds: ["moment_key(", ", 'milliseconds')"],
   seconds: ["moment_key(", ", 'seconds')"],
+  instant: ["moment_key(", ", 'instant')"],
+  date: ["moment_key(", ", 'date')"],
   boolean: ["boolean_key(", ")"],
   integer: ["number_key(", ")"],
   bigint: ["number_key(", ")"],
@@ -88,6 +102,9 @@ export const sqliteDialect: Dialect = {
   advanceIdentity: () => undefined,
   noLimit: "LIMIT -1",
   hasTable: "SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = ?",
+  hasTableInSchema:
+    "SELECT 1 FROM pragma_table_list WHERE type = 'table' AND name = ? AND schema = ?",
+  nowAs: (kind) => NOW[kind],
   columnNames: "SELECT name FROM pragma_table_info(?)",
   conflictNeedsColumns: false,
   // A transaction that may write takes the lock now: taking it later may fail without remedy.
@@ -103,8 +120,7 @@ export const sqliteDialect: Dialect = {
   castName: typeName,
   generated: (stored) => stored ? "STORED" : "VIRTUAL",
   isPlain: (kind, wide, declared) =>
-    kind === "text" || kind === "uuid" || kind === "date" || kind === "time" ||
-    kind === "instant" ||
+    kind === "text" || kind === "uuid" || kind === "time" ||
     (declared && !wide && (kind === "real" || kind === "integer")),
   // A column takes any value, whatever its type.
   plainType: (kind) => kind === "real" || kind === "integer" ? "number" : "string",
@@ -172,7 +188,11 @@ export const sqliteDialect: Dialect = {
       case "milliseconds":
       case "seconds":
       case "datetime":
-        return readMoment(value) ?? unreadable(kind, value);
+        return readMoment(value, kind) ?? unreadable(kind, value);
+      case "instant":
+        return readInstant(value) ?? unreadable(kind, value);
+      case "date":
+        return readDay(value) ?? unreadable(kind, value);
       case "numeric": {
         const text = withoutKey(String(value));
         if (PLAIN_DECIMAL.test(text)) return text;
@@ -286,9 +306,12 @@ function encodeChecked(kind: ValueKind, checked: unknown): DriverValue {
     default: {
       const element = elementOf(kind);
       if (element === undefined) return checked as DriverValue;
-      return listText(
-        (checked as unknown[]).map((one) => one === null ? null : encodeChecked(element, one)),
-      );
+      const items = checked as unknown[];
+      if (element === "json") return `[${items.map(String).join(",")}]`;
+      if (items.some(Array.isArray)) {
+        throw new DatabaseError("bad_value", "Cannot store nested arrays in SQLite: use json()");
+      }
+      return listText(items.map((one) => one === null ? null : encodeChecked(element, one)));
     }
   }
 }

@@ -351,7 +351,7 @@ export class SqliteDriver implements Driver {
 }
 
 /** Statements after which `SELECT *` may have other columns. */
-const CHANGES_SCHEMA = /^\s*(?:CREATE|ALTER|DROP|PRAGMA|ATTACH|DETACH)\b/i;
+const CHANGES_SCHEMA = /^\s*(?:CREATE|ALTER|DROP|PRAGMA(?! data_version)|ATTACH|DETACH)\b/i;
 
 /** Statements whose columns are those that the tables have at the time. */
 const ALL_COLUMNS = /(?:^|[^(\s])\s*\*/;

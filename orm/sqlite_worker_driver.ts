@@ -213,11 +213,11 @@ export class SqliteWorkerDriver implements Driver {
   }
 
   #reader(text: string): Client | undefined {
+    // It must not wait for the writer, and only the values of one connection are comparable.
+    if (text === "PRAGMA data_version") return this.#clients[1];
     if (this.#count === 1 || !READS.test(text)) return undefined;
     if (this.#clients[0]!.hasPrivateTables || OF_WRITER.test(text)) return undefined;
     let best = this.#clients[1]!;
-    // Only the values of one connection can be compared with each other.
-    if (text.includes("pragma_data_version")) return best;
     for (const client of this.#clients.slice(2)) if (client.load < best.load) best = client;
     return best;
   }

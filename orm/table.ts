@@ -1,6 +1,7 @@
-import { Column, type ColumnBuilder, type InsertMode, type ReferenceOptions } from "./column.ts";
+import { checkOptions } from "./_options.ts";
+import { Column, ColumnBuilder, type InsertMode, type ReferenceOptions } from "./column.ts";
 import { DatabaseError } from "./errors.ts";
-import { identifier, type Sql, sql } from "./sql.ts";
+import { describe, identifier, Sql, sql } from "./sql.ts";
 
 /** The property under which a table keeps its description, out of the way of the columns' names. */
 export const TABLE: unique symbol = Symbol("table");
@@ -70,6 +71,8 @@ export interface TableInfo {
   readonly source?: Sql;
   /** Whether that query reads itself. */
   readonly recursive?: boolean;
+  /** Set for a view: its query, unless it is managed elsewhere. */
+  readonly view?: { readonly query: Sql | undefined };
 }
 
 /** What every table has, whatever its columns. */
@@ -119,6 +122,17 @@ export type UpdateOf<C extends ColumnMap> = {
 /** What an update of a table may set. */
 export type InferUpdate<T extends TableBase> = UpdateOf<ColumnsOf<T>>;
 
+const TABLE_OPTIONS = [
+  "schema",
+  "primaryKey",
+  "uniques",
+  "indexes",
+  "checks",
+  "foreignKeys",
+  "softDelete",
+  "version",
+] as const satisfies readonly (keyof TableOptions)[];
+
 function checkName(what: string, name: string): void {
   if (name === "" || name.includes("\0")) {
     throw new DatabaseError("bad_query", `A ${what}'s name must not be empty or hold NUL`);
@@ -157,8 +171,15 @@ export function table<const N extends string, C extends ColumnMap>(
   checkName("table", name);
   const map = new Map<string, Column>();
   const names = new Set<string>();
+  const origin = { name, schema: undefined as string | undefined };
   for (const [key, builder] of Object.entries(columns)) {
-    const column = new Column(name, key, builder.definition);
+    if (!(builder instanceof ColumnBuilder)) {
+      throw new DatabaseError(
+        "bad_query",
+        `${name}.${key} is not a column: call text(), integer() or the like`,
+      );
+    }
+    const column = new Column(name, key, builder.definition, origin);
     checkName("column", column.name);
     if (names.has(column.name.toLowerCase())) {
       throw new DatabaseError("bad_query", `Table ${name} has two columns ${column.name}`);
@@ -170,11 +191,77 @@ export function table<const N extends string, C extends ColumnMap>(
     readonly [K in keyof C]: Column<C[K]["valueType"], N>;
   };
   const resolved = options?.(references) ?? {};
+  checkOptions(`Table ${name}`, resolved, TABLE_OPTIONS, ["softDelete", "version"]);
+  for (const index of resolved.indexes ?? []) {
+    checkOptions("An index", index, ["name", "columns", "unique", "where"]);
+  }
+  for (const key of resolved.foreignKeys ?? []) {
+    checkOptions("A foreign key", key, ["columns", "references", "options"]);
+  }
+  origin.schema = resolved.schema;
   const own = [...map.values()].filter((column) => column.definition.primaryKey);
   if (own.length + (resolved.primaryKey === undefined ? 0 : 1) > 1) {
     throw new DatabaseError("bad_query", `Table ${name} has more than one primary key`);
   }
   return makeTable<N, C>({ name, alias: name, columns: map, options: resolved });
+}
+
+/** Conventions that several tables share. */
+export interface TableConventions {
+  /** The spelling of columns' names in the database, unless `named()` gives one; the property's by default. */
+  casing?: "snake_case" | "camelCase";
+  /** The schema of the tables; see {@linkcode TableOptions.schema}. */
+  schema?: string;
+}
+
+const CASINGS = {
+  snake_case: (key: string) =>
+    key.replaceAll(/(?<=[\p{Ll}\d])(?=\p{Lu})|(?<=\p{Lu})(?=\p{Lu}\p{Ll})/gu, "_").toLowerCase(),
+  camelCase: (key: string) =>
+    key.replaceAll(/(?<=[^_])_+(.)/gu, (_, next: string) => next.toUpperCase()),
+};
+
+/**
+ * Makes a {@linkcode table} function that follows conventions.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { tableWith, text } from "@groundwork/std/orm";
+ *
+ * const table = tableWith({ casing: "snake_case" });
+ * assertEquals(table("users", { avatarURL: text() }).avatarURL.name, "avatar_url");
+ * ```
+ */
+export function tableWith(conventions: TableConventions): typeof table {
+  checkOptions("tableWith()", conventions, ["casing", "schema"], ["schema"]);
+  const { casing, ...shared } = conventions;
+  if (casing !== undefined && !Object.hasOwn(CASINGS, casing)) {
+    throw new DatabaseError("bad_query", "A casing is snake_case or camelCase");
+  }
+  return (name, columns, options) => {
+    const named = Object.entries(columns).map(([key, builder]) => [
+      key,
+      casing && builder instanceof ColumnBuilder
+        ? builder.named(builder.definition.name ?? CASINGS[casing](key))
+        : builder,
+    ]);
+    return table(
+      name,
+      Object.fromEntries(named) as typeof columns,
+      (own) => ({ ...shared, ...options?.(own) }),
+    );
+  };
+}
+
+/** The description of a table; refuses anything else. */
+export function infoOf(source: TableBase): TableInfo {
+  const info = source?.[TABLE];
+  if (info !== undefined) return info;
+  throw new DatabaseError(
+    "bad_query",
+    `Expected a table, a view or a query named by as(), not ${describe(source)}`,
+  );
 }
 
 /** Puts a description and its columns into one object. */
@@ -191,9 +278,12 @@ export function alias<const A extends string, T extends TableBase>(
   name: A,
 ): Table<A, ColumnsOf<T>> {
   checkName("table", name);
-  const info = original[TABLE];
-  const move = (column: Column) => new Column(name, column.key, column.definition);
-  const columns = new Map([...info.columns].map(([key, column]) => [key, move(column)]));
+  const info = infoOf(original);
+  const move = (column: Column) => new Column(name, column.key, column.definition, column.origin);
+  const columns = new Map([...info.columns].map(([key, column]: [string, Sql]) => [
+    key,
+    column instanceof Column ? move(column) : computedColumn(name, key, column),
+  ]));
   const { softDelete, version } = info.options;
   return makeTable({
     ...info,
@@ -205,6 +295,11 @@ export function alias<const A extends string, T extends TableBase>(
       ...(version && { version: move(version) }),
     },
   });
+}
+
+/** A field of a named query that is not a table's column: less is known about what the driver gives for it. */
+export function computedColumn(table: string, key: string, { kind, codec }: Sql): Column {
+  return new Sql(identifier(table, key).chunks, kind, codec) as Column;
 }
 
 /** A table's name in the database, with its schema where it has one. */

@@ -1,0 +1,167 @@
+import type { Executor } from "./_executor.ts";
+import type { Column } from "./column.ts";
+import { DatabaseError } from "./errors.ts";
+import {
+  and,
+  comparable,
+  count,
+  eq,
+  exists,
+  gt,
+  inArray,
+  lte,
+  type Order,
+  over,
+  rowNumber,
+} from "./expressions.ts";
+import { type Scope, Select } from "./query.ts";
+import { join, type Sql, sql, valueFor } from "./sql.ts";
+import { TABLE, type TableBase } from "./table.ts";
+
+/** The most parents' keys in one statement; composite ones take a parameter for each part. */
+const MAX_KEYS = 5_000;
+const MAX_COMPOSITE_KEYS = 500;
+/** Names of helper columns: no property of a table is called so. */
+const PARENT_KEY = "\u0001parent";
+const ROW_NUMBER = "\u0001row";
+
+type Row = Record<string, unknown>;
+type Fields = Record<string, Sql>;
+type Query = Select<Fields, Scope, boolean>;
+
+/** The related rows to read, for each parent. */
+export interface Page {
+  where?: Sql;
+  orderBy?: readonly (Sql | Order)[];
+  limit?: number;
+  offset?: number;
+}
+
+/** A value that is equal for equal keys. */
+function identity(key: unknown): unknown {
+  if (key instanceof Uint8Array) return key.toHex();
+  if (typeof key === "object") return JSON.stringify(key);
+  // A key may be an integer here and a bigint there.
+  return typeof key === "bigint" && Number.isSafeInteger(Number(key)) ? Number(key) : key;
+}
+
+function identityOf(row: Row, names: readonly string[]): unknown {
+  if (names.length === 1) return identity(row[names[0]!]);
+  return names.map((name) => row[name] === null ? "" : JSON.stringify(String(identity(row[name]))))
+    .join();
+}
+
+/** A relation with its names resolved: the queries that follow it. */
+export class RelationLink {
+  /** The parent's columns. */
+  readonly from: readonly Column[];
+  readonly #table: TableBase;
+  /** The columns that equal the parent's, of the related table or of the one between. */
+  readonly #keys: readonly Column[];
+  readonly #through: { table: TableBase; on: Sql } | undefined;
+  readonly #keyFields: Fields;
+
+  constructor(
+    from: readonly Column[],
+    table: TableBase,
+    keys: readonly Column[],
+    through?: { table: TableBase; on: Sql },
+  ) {
+    this.from = from;
+    this.#table = table;
+    this.#keys = keys;
+    this.#through = through;
+    this.#keyFields = Object.fromEntries(keys.map((key, at) => [PARENT_KEY + at, key]));
+  }
+
+  #select(session: Executor, fields: Fields, where: Sql | undefined): Query {
+    const query = new Select(session, { fields: { ...fields, ...this.#keyFields } }).from(
+      this.#table,
+    ).where(where);
+    return (this.#through
+      ? query.innerJoin(this.#through.table, this.#through.on)
+      : query) as Query;
+  }
+
+  /** The condition that a parent has a related row which meets another. */
+  exists(session: Executor, where: Sql | undefined): Sql<boolean> {
+    // Within a query of its own, a table that is related to itself needs no alias.
+    const related = this.#select(session, {}, where).as("\u0001related");
+    const matches = this.from.map((column, at) => eq(related[PARENT_KEY + at]!, column));
+    return exists(new Select(session).from(related).where(and(...matches)));
+  }
+
+  /** How many related rows each parent has. */
+  async count(
+    session: Executor,
+    parents: readonly Row[],
+    where: Sql | undefined,
+  ): Promise<number[]> {
+    const counting = this.#select(session, { rows: count() }, where).groupBy(...this.#keys);
+    const groups = await this.#group(parents, (ofParents) => counting.where(ofParents));
+    return groups.map(([row]) => (row?.rows ?? 0) as number);
+  }
+
+  /** The related rows of each parent; parents with equal keys share one list. */
+  read(session: Executor, parents: readonly Row[], fields: Fields, page: Page): Promise<Row[][]> {
+    const { where, orderBy = [], limit, offset = 0 } = page;
+    return this.#group(parents, (ofParents) => {
+      const condition = and(ofParents, where);
+      if (limit === undefined && offset === 0) {
+        return this.#select(session, fields, condition).orderBy(...orderBy);
+      }
+      const position = over(rowNumber(), { partitionBy: this.#keys, orderBy });
+      const ranked = this.#select(session, { ...fields, [ROW_NUMBER]: position }, condition).as(
+        "ranked",
+      );
+      const { [ROW_NUMBER]: place, ...outer } = Object.fromEntries(ranked[TABLE].columns);
+      return new Select(session, { fields: outer }).from(ranked)
+        .where(
+          and(gt(place!, offset), limit === undefined ? undefined : lte(place!, offset + limit)),
+        )
+        .orderBy(place!);
+    });
+  }
+
+  async #group(
+    parents: readonly Row[],
+    query: (ofParents: Sql) => { find(): Promise<unknown[]> },
+  ): Promise<Row[][]> {
+    const here = this.from.map(({ key }) => key);
+    const there = Object.keys(this.#keyFields);
+    const distinct = new Map<unknown, Row>();
+    for (const parent of parents) {
+      const missing = here.find((key) => parent[key] === undefined);
+      if (missing !== undefined) {
+        throw new DatabaseError("bad_query", `A row lacks ${missing}, which a relation needs`);
+      }
+      if (here.every((key) => parent[key] !== null)) distinct.set(identityOf(parent, here), parent);
+    }
+    const groups = new Map<unknown, Row[]>();
+    const list = [...distinct.values()];
+    const step = here.length === 1 ? MAX_KEYS : MAX_COMPOSITE_KEYS;
+    for (let at = 0; at < list.length; at += step) {
+      for (const row of await query(this.#belongsTo(list.slice(at, at + step))).find() as Row[]) {
+        const key = identityOf(row, there);
+        // Last first: that keeps the object's fast layout.
+        for (let part = there.length - 1; part >= 0; part--) delete row[there[part]!];
+        const group = groups.get(key);
+        if (group) group.push(row);
+        else groups.set(key, [row]);
+      }
+    }
+    return parents.map((parent) => groups.get(identityOf(parent, here)) ?? []);
+  }
+
+  #belongsTo(parents: readonly Row[]): Sql {
+    const keys = this.#keys;
+    const first = inArray(keys[0]!, parents.map((parent) => parent[this.from[0]!.key]!));
+    if (keys.length === 1) return first;
+    const tuple = (parts: readonly Sql[]) => sql`(${join(parts.map((part) => comparable(part)))})`;
+    const tuples = parents.map((parent) =>
+      tuple(this.from.map(({ key }, at) => valueFor(keys[at]!, parent[key])))
+    );
+    // SQLite uses an index for the first condition only.
+    return and(first, sql`${tuple(keys)} IN (${join(tuples)})`);
+  }
+}

@@ -1,0 +1,149 @@
+import type { SchemaIssue, SchemaResult, StandardSchema } from "../web/mod.ts";
+import { columnOf, fit } from "./_assignments.ts";
+import { check, elementOf } from "./_encode.ts";
+import { checkOptions } from "./_options.ts";
+import { writeInstant } from "./_times.ts";
+import type { ColumnDefinition } from "./column.ts";
+import type { ValueKind } from "./dialect.ts";
+import { DatabaseError } from "./errors.ts";
+import type { Sql } from "./sql.ts";
+import { type InferInsert, type InferUpdate, infoOf, type TableBase } from "./table.ts";
+
+/** Options of {@linkcode insertSchema} and {@linkcode updateSchema}. */
+export interface RowSchemaOptions<K extends string> {
+  /** Properties that the input must not have, since the program sets them: a key, an owner, a role. */
+  omit?: readonly K[];
+}
+
+/** A validated row: values only, without the omitted properties. */
+export type ValidRow<Row, K extends string> = {
+  [P in keyof Row as Exclude<P, K>]: Exclude<Row[P], Sql>;
+};
+
+/** Converts the forms that values take in JSON; anything else is left for the check to refuse. */
+function revive(kind: ValueKind, content: unknown): unknown {
+  const element = elementOf(kind);
+  if (element !== undefined && Array.isArray(content)) {
+    if (element !== "json" && content.some((one) => one === null || Array.isArray(one))) {
+      throw new DatabaseError("bad_value", "Must be a flat list without null");
+    }
+    return content.map((one) => revive(element, one));
+  }
+  if (typeof content === "number" && (kind === "bigint" || kind === "numeric")) {
+    return check(kind, content);
+  }
+  if (typeof content !== "string") return content;
+  switch (kind) {
+    case "bigint":
+      return /^-?\d{1,19}$/.test(content) ? BigInt(content) : content;
+    case "blob":
+      return Uint8Array.fromBase64(content);
+    case "timestamp":
+    case "datetime":
+    case "milliseconds":
+    case "seconds":
+      return new Date(writeInstant(content) ?? NaN);
+    default:
+      return content;
+  }
+}
+
+function validValue(definition: ColumnDefinition, content: unknown): unknown {
+  const { kind, notNull, values, codec } = definition;
+  if (content === null) {
+    if (notNull) throw new DatabaseError("bad_value", "Must not be null");
+    return null;
+  }
+  const revived = codec === undefined ? revive(kind, content) : content;
+  const stored = fit(revived, definition);
+  check(kind, stored);
+  if (values !== undefined && ![stored].flat().every((one) => values.includes(one as string))) {
+    throw new DatabaseError("bad_value", `Must be one of ${values.join(", ")}`);
+  }
+  return codec === undefined ? stored : codec.read(stored);
+}
+
+function isRequired(definition: ColumnDefinition): boolean {
+  const { kind, notNull = false, primaryKey, makeDefault } = definition;
+  const numbersItself = primaryKey && (kind === "integer" || kind === "bigint");
+  return notNull && !numbersItself && definition.default === undefined && makeDefault === undefined;
+}
+
+const MAX_UNKNOWN_REPORTED = 20;
+
+function validateRow(
+  columns: ReadonlyMap<string, ColumnDefinition>,
+  isInsert: boolean,
+  input: unknown,
+): SchemaResult<never> {
+  if (typeof input !== "object" || input === null || Array.isArray(input)) {
+    return { issues: [{ message: "Must be an object" }] };
+  }
+  const given = new Map(Object.entries(input).filter(([, content]) => content !== undefined));
+  const issues: SchemaIssue[] = [...given.keys()].filter((key) => !columns.has(key))
+    .slice(0, MAX_UNKNOWN_REPORTED).map((key) => ({ message: "Cannot be set", path: [key] }));
+  if (!isInsert && given.size === 0) issues.push({ message: "Must set at least one property" });
+  for (const [key, definition] of columns) {
+    try {
+      if (given.has(key)) given.set(key, validValue(definition, given.get(key)));
+      else if (isInsert && isRequired(definition)) {
+        issues.push({ message: "Is required", path: [key] });
+      }
+    } catch (error) {
+      issues.push({
+        message: error instanceof DatabaseError ? error.message : "Is not valid",
+        path: [key],
+      });
+    }
+  }
+  return issues.length > 0 ? { issues } : { value: Object.fromEntries(given) as never };
+}
+
+function rowSchema(
+  table: TableBase,
+  options: RowSchemaOptions<string>,
+  isInsert: boolean,
+): StandardSchema<unknown, never> {
+  checkOptions("A row's schema", options, ["omit"], ["omit"]);
+  const info = infoOf(table);
+  const omitted = (options.omit ?? []).map((key) => columnOf(info, key));
+  const columns = new Map(
+    [...info.columns.values()].filter((column) =>
+      !omitted.includes(column) && !column.definition.generated
+    )
+      .map(({ key, definition }) => [key, definition]),
+  );
+  const validate = (input: unknown) => validateRow(columns, isInsert, input);
+  return { "~standard": { version: 1, vendor: "groundwork", validate } };
+}
+
+/**
+ * A [Standard Schema](https://standardschema.dev) of the rows that an insert takes. It refuses unknown
+ * properties, and converts from JSON: ISO 8601 to `Date`, digits to `bigint`, Base64 to bytes.
+ *
+ * @throws {DatabaseError} With code `missing_column` if `omit` names something that is not a column.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { insertSchema, integer, table, text } from "@groundwork/std/orm";
+ *
+ * const users = table("users", { id: integer().primaryKey(), name: text().notNull() });
+ * const { validate } = insertSchema(users, { omit: ["id"] })["~standard"];
+ * assertEquals(await validate({}), { issues: [{ message: "Is required", path: ["name"] }] });
+ * ```
+ */
+export function insertSchema<T extends TableBase, K extends keyof InferInsert<T> & string = never>(
+  table: T,
+  options: RowSchemaOptions<K> = {},
+): StandardSchema<unknown, ValidRow<InferInsert<T>, NoInfer<K>>> {
+  return rowSchema(table, options, true);
+}
+
+/** Like {@linkcode insertSchema}, for the values of an update: any of the properties, at least one. */
+export function updateSchema<T extends TableBase, K extends keyof InferUpdate<T> & string = never>(
+  table: T,
+  options: RowSchemaOptions<K> = {},
+): StandardSchema<unknown, ValidRow<InferUpdate<T>, NoInfer<K>>> {
+  return rowSchema(table, options, false);
+}

@@ -1,0 +1,70 @@
+import { DETACHED } from "./_executor.ts";
+import type { SelectionFields } from "./_mapper.ts";
+import { Column } from "./column.ts";
+import { DatabaseError } from "./errors.ts";
+import { type ResultOf, type Scope, Select, type Subquery } from "./query.ts";
+import type { Session } from "./session.ts";
+import { Sql } from "./sql.ts";
+import {
+  type ColumnMap,
+  makeTable,
+  TABLE,
+  type Table,
+  table,
+  type TableBase,
+  type TableInfo,
+} from "./table.ts";
+
+/** The builder of a view's query, which belongs to no database. */
+export type ViewBuilder = Pick<Session, "select">;
+
+const BUILDER = {
+  select: (fields?: SelectionFields) => new Select(DETACHED, { fields }),
+} as ViewBuilder;
+
+/**
+ * Declares a view by its query. It is read like a table; `createTable()` and migrations create it, and
+ * migrations replace it when the query changes.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { gte, integer, memory, table, view } from "@groundwork/std/orm";
+ *
+ * const users = table("users", { id: integer().primaryKey(), age: integer() });
+ * const adults = view("adults", (q) => q.select({ id: users.id }).from(users).where(gte(users.age, 18)));
+ *
+ * await using db = memory();
+ * await db.createTables(users, adults);
+ * await db.insert(users).values([{ age: 7 }, { age: 36 }]);
+ * assertEquals(await db.select().from(adults).find(), [{ id: 2 }]);
+ * ```
+ */
+export function view<const N extends string, F, S extends Scope, J extends boolean>(
+  name: N,
+  query: (builder: ViewBuilder) => Select<F, S, J>,
+): Subquery<N, ResultOf<F, S, J>>;
+/** Declares a view by its columns and its SQL. Without SQL it exists already, and migrations leave it alone. */
+export function view<const N extends string, C extends ColumnMap>(
+  name: N,
+  columns: C,
+  query?: Sql,
+): Table<N, C>;
+export function view(
+  name: string,
+  content: ColumnMap | ((builder: ViewBuilder) => Select<unknown, Scope, boolean>),
+  query?: Sql,
+): TableBase {
+  if (typeof content !== "function") {
+    if (query !== undefined && !(query instanceof Sql)) {
+      throw new DatabaseError("bad_query", "A view's query is made by sql`…`");
+    }
+    return makeTable({ ...table(name, content)[TABLE], view: { query } });
+  }
+  const { source, ...info }: TableInfo = content(BUILDER).as(name)[TABLE];
+  const columns = new Map([...info.columns].map(([key, column]) => [
+    key,
+    column instanceof Column ? new Column(name, key, column.definition, { name }) : column,
+  ]));
+  return makeTable({ ...info, columns, view: { query: source } });
+}
