@@ -1,3 +1,4 @@
+import { labelsOf } from "./_postgres_diff.ts";
 import { affinityOf } from "./_sqlite_table.ts";
 import { normalize } from "./_sql_tokens.ts";
 import type { ColumnDescription, SchemaDescription } from "./schema_description.ts";
@@ -19,48 +20,46 @@ const POSTGRES: readonly (readonly [pattern: RegExp, builder: string, own?: stri
   [/^bytea$/, "blob()", "bytea"],
   [/^jsonb?$/, "json()", "jsonb"],
   [/^timestamp\([0-3]\) with/, "timestamp()", "timestamp(3) with time zone"],
-  [/^timestamp/, "instant()", "timestamp with time zone"],
+  [/^timestamp\b/, "instant()", "timestamp with time zone"],
   [/^date$/, "date()", "date"],
   [/^time(?:\(\d\))? without time zone$/, "time()", "time without time zone"],
-  [/^interval/, "interval()", "interval"],
+  [/^interval\b/, "interval()", "interval"],
   [/^uuid$/, "uuid()", "uuid"],
-  [/^numeric$/, "numeric()", "numeric"],
+  [/^numeric\b/, "numeric()", "numeric"],
 ];
-
-/** Labels of an enum of the database's. */
-function labelsOf(type: string, schema: SchemaDescription): string[] | undefined {
-  const sql = schema.types?.get(type.replace(/^"(.*)"$/, "$1"));
-  const at = sql?.indexOf(" AS ENUM ") ?? -1;
-  if (at < 0) return undefined;
-  return [...sql!.slice(at).matchAll(/'((?:[^']|'')*)'/g)].map(([, label]) =>
-    label!.replaceAll("''", "'")
-  );
-}
 
 /** The builder of a column of PostgreSQL's. */
 export function postgresType(type: string, schema: SchemaDescription): TypeSource {
   const element = /^(.*)\[\]$/.exec(type)?.[1];
   if (element !== undefined) {
     const { builder, databaseType } = postgresType(element, schema);
-    const isText = builder.startsWith("enumeration") || builder.startsWith("varchar");
-    const list = `${isText ? "text()" : builder.replace(/\(.*\)$/, "()")}.array()`;
-    return { builder: list, databaseType: isText || databaseType !== undefined ? type : undefined };
+    // The elements of box[] are separated by semicolons, and those of a domain may be lists.
+    if (element === "box" || builder.endsWith(".array()")) {
+      return { builder: "text()", databaseType: type };
+    }
+    const isOwn = databaseType === undefined && !builder.startsWith("varchar");
+    return { builder: `${builder}.array()`, databaseType: isOwn ? undefined : type };
   }
   const length = /^character varying\((\d+)\)$/.exec(type)?.[1];
   if (length !== undefined) return { builder: `varchar(${length})`, databaseType: undefined };
   const digits = /^numeric\((\d+),(\d+)\)$/.exec(type);
-  if (digits !== null) {
+  if (digits !== null && Number(digits[2]) <= Number(digits[1])) {
     return { builder: `numeric(${digits[1]}, ${digits[2]})`, databaseType: undefined };
   }
-  const labels = labelsOf(type, schema);
+  const labels = labelsOf(schema.types?.get(type));
   if (labels !== undefined) {
     const list = labels.map((label) => JSON.stringify(label)).join(", ");
     return { builder: `enumeration(${list})`, databaseType: type };
   }
-  const domain = schema.types?.get(type.replace(/^"(.*)"$/, "$1"));
+  const domain = schema.types?.get(type);
   const base = domain &&
-    /^CREATE DOMAIN \S+ AS (.*?)(?: (?:CHECK|NOT NULL|DEFAULT|COLLATE)\b.*)?$/s.exec(domain)?.[1];
-  if (base) return { builder: postgresType(base, schema).builder, databaseType: type };
+    /^CREATE DOMAIN .+? AS (.*?)(?: (?:CONSTRAINT|NOT NULL|DEFAULT|COLLATE)\b.*)?$/s.exec(domain)
+      ?.[1];
+  if (base) {
+    // An enumeration would be created as a type of the domain's name.
+    const builder = postgresType(base, schema).builder.replace(/^enumeration\(.*"\)/s, "text()");
+    return { builder, databaseType: type };
+  }
   const found = POSTGRES.find(([pattern]) => pattern.test(type));
   if (found === undefined) return { builder: "text()", databaseType: type };
   return { builder: found[1], databaseType: found[2] === type ? undefined : type };

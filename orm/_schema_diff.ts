@@ -1,4 +1,7 @@
-import type { Dialect } from "./dialect.ts";
+import { qualified } from "./_sql_tokens.ts";
+import type { Dialect, DriverValue } from "./dialect.ts";
+import type { DriverConnection } from "./driver.ts";
+import type { TableName } from "./sql.ts";
 import { DatabaseError } from "./errors.ts";
 import type {
   ColumnDescription,
@@ -14,6 +17,40 @@ export const LOSS = "-- loses: ";
 /** Marks a table that is built anew: its name before and after, as JSON. */
 export const REBUILD = "-- rebuilds: ";
 
+/** The losses that a migration's text names. */
+export function lossesOf(text: string): string[] {
+  return text.split(/\r?\n/).filter((line) => line.startsWith(LOSS)).map((line) =>
+    line.slice(LOSS.length)
+  );
+}
+
+/** A table's key in a description: `users`, or `auth.users` outside the connection's own schema. */
+export function keyOf({ name, schema }: TableName): string {
+  return schema === undefined ? name : `${schema}.${name}`;
+}
+
+/** The schemas of a description's tables, besides the connection's own. */
+export function schemasOf({ tables }: SchemaDescription): string[] {
+  return [...tables.values()].flatMap(({ schema }) => schema ?? []);
+}
+
+/** A description without the tables of other schemas that `managed` lacks: they may be somebody else's. */
+export function within(managed: SchemaDescription, all: SchemaDescription): SchemaDescription {
+  const tables = [...all.tables].filter(([key, { schema }]) =>
+    schema === undefined || managed.tables.has(key)
+  );
+  return { ...all, tables: new Map(tables) };
+}
+
+/** The rows of a statement. */
+export async function read(
+  connection: DriverConnection,
+  text: string,
+  ...parameters: DriverValue[]
+): Promise<DriverValue[][]> {
+  return (await connection.execute({ text, parameters }, { wide: false })).rows;
+}
+
 /**
  * The statements that rename tables and columns.
  *
@@ -28,10 +65,11 @@ export function renameStatements(
   const statements: string[] = [];
   const quote = (name: string) => dialect.identifier(name);
   for (const [old, name] of Object.entries(tables)) {
-    if (!from.tables.has(old) || !to.tables.has(name) || from.tables.has(name)) {
+    const [source, target] = [from.tables.get(old), to.tables.get(name)];
+    if (!source || !target || source.schema !== target.schema || from.tables.has(name)) {
       throw new DatabaseError("bad_query", `Cannot rename table ${old} to ${name}`);
     }
-    statements.push(`ALTER TABLE ${quote(old)} RENAME TO ${quote(name)}`);
+    statements.push(`ALTER TABLE ${qualified(source)} RENAME TO ${quote(target.name)}`);
   }
   for (const [key, name] of Object.entries(columns)) {
     const at = key.lastIndexOf(".");
@@ -42,7 +80,8 @@ export function renameStatements(
     if (!has(source, old) || has(source, name) || !has(to.tables.get(table), name)) {
       throw new DatabaseError("bad_query", `Cannot rename column ${key} to ${name}`);
     }
-    statements.push(`ALTER TABLE ${quote(table)} RENAME COLUMN ${quote(old)} TO ${quote(name)}`);
+    const place = qualified(to.tables.get(table)!);
+    statements.push(`ALTER TABLE ${place} RENAME COLUMN ${quote(old)} TO ${quote(name)}`);
   }
   return statements;
 }

@@ -1,6 +1,6 @@
 /** Parts of a statement: names in quotes, texts, words, and every other character by itself. */
 const TOKEN =
-  /\$(?<tag>\w*)\$[\s\S]*?\$\k<tag>\$|[xX]'[^']*'|"(?:[^"]|"")*"|`(?:[^`]|``)*`|\[[^\]]*\]|'(?:[^']|'')*'|--[^\n]*|\/\*[\s\S]*?(?:\*\/|$)|[\p{L}\p{N}_$.]+|\s+|->>?|<[<>=]|>[>=]|[!=]=|\|\||[^\s]/gu;
+  /\$(?<tag>\w*)\$[\s\S]*?\$\k<tag>\$|[xX]'[^']*'|"(?:[^"]|"")*"|`(?:[^`]|``)*`|\[[^\]]*\]|'(?:[^']|'')*'|--[^\n]*|\/\*[\s\S]*?(?:\*\/|$)|[\d.]+[eE][+-]\d+|[\p{L}\p{N}_$.]+|\s+|->>?|<[<>=]|>[>=]|[!=]=|\|\||[^\s]/gu;
 
 /** Splits a statement without leaving anything out. */
 export function allTokensOf(text: string): string[] {

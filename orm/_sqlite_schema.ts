@@ -1,11 +1,12 @@
 import type { StatementSync } from "node:sqlite";
 import { nodeSqlite } from "./_node_sqlite.ts";
-import { createTableSql, indexSql } from "./_schema_sql.ts";
-import { allTokensOf, normalize, quote, tokensOf, unquote, writeTokens } from "./_sql_tokens.ts";
-import { statementsIn } from "./_statements.ts";
+import { apply, nameViewColumns } from "./_sqlite_apply.ts";
+import { createTableSql, indexSql, tablesAmong, viewSql } from "./_schema_sql.ts";
+import { normalize, quote, tokensOf, unquote, writeTokens } from "./_sql_tokens.ts";
 import { portable } from "./_sqlite_portable.ts";
 import {
   type Clause,
+  columnNamed,
   isAmong,
   isSameColumn,
   isWider,
@@ -20,7 +21,7 @@ import { addFunctions } from "./_sqlite_functions.ts";
 import type { Dialect, DriverValue, SchemaDialect } from "./dialect.ts";
 import type { DriverConnection } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
-import { invert, LOSS, REBUILD, refuseWithoutValue, renameStatements } from "./_schema_diff.ts";
+import { invert, read, REBUILD, refuseWithoutValue, renameStatements } from "./_schema_diff.ts";
 import type {
   OtherDescription,
   Renames,
@@ -29,14 +30,6 @@ import type {
   TableDescription,
 } from "./schema_description.ts";
 import { TABLE } from "./table.ts";
-
-async function read(
-  connection: DriverConnection,
-  text: string,
-  ...parameters: DriverValue[]
-): Promise<DriverValue[][]> {
-  return (await connection.execute({ text, parameters }, { wide: false })).rows;
-}
 
 /** Describes a SQLite database. Tables whose names start with `sqlite_` or an underscore are left out. */
 async function introspect(connection: DriverConnection): Promise<SchemaDescription> {
@@ -189,8 +182,7 @@ async function scratch<T>(run: (scratch: DriverConnection) => Promise<T>): Promi
   }
 }
 
-const has = (table: ParsedTable, name: string) =>
-  table.columns.some((column) => column.name.toLowerCase() === name.toLowerCase());
+const has = (table: ParsedTable, name: string) => columnNamed(table, name) !== undefined;
 
 const primaryKeyOf = (table: ParsedTable) =>
   sharedClauses(table).find(({ kind }) => kind === "primary key")?.meaning ?? "";
@@ -319,13 +311,13 @@ function indexMeaning(sql: string): { meaning: string; columns: string; isPlain:
   const tokens = tokensOf(sql);
   const start = tokens.indexOf("(");
   const unique = tokens[1]?.toUpperCase() === "UNIQUE";
-  const rest = normalize(tokens.slice(start).join(" ")).replaceAll(" asc", "");
+  const rest = normalize(portable(writeTokens(tokens.slice(start)))).replaceAll(" asc", "");
   const columns = /^\( ([^()]*) \)$/.exec(rest)?.[1]?.replaceAll(" , ", ",") ?? "";
   // Models know indexes on columns alone, with a condition.
   const isPlain = /^\( [^()]* \)(?: where .*)?$/.test(rest) &&
     !/ (?:desc|collate) /.test(rest.split(")")[0]!);
   return {
-    meaning: `${unique ? "unique " : ""}${normalize(portable(rest))}`,
+    meaning: `${unique ? "unique " : ""}${rest}`,
     columns: unique ? columns : "",
     isPlain,
   };
@@ -377,219 +369,29 @@ function diffIndexes(
   };
 }
 
-const TRIGGERS = "SELECT name, tbl_name, sql FROM sqlite_master WHERE type = 'trigger'";
-
-/** Brings back the triggers that went with tables which were built anew. */
-async function restoreTriggers(
-  connection: DriverConnection,
-  triggers: readonly DriverValue[][],
-): Promise<void> {
-  const exists = "SELECT 1 FROM sqlite_master WHERE name = ?";
-  for (const [name, table, statement] of triggers as string[][]) {
-    const there = (await read(connection, exists, name!)).length > 0;
-    const needed = (await read(connection, exists, table!)).length > 0;
-    if (!there && needed) await connection.script(statement!);
-  }
-}
-
-const RENAMES_COLUMN = /\bRENAME\s+COLUMN\s+("(?:[^"]|"")*"|\w+)\s+TO\b/gi;
-
-/**
- * Gives views the names of their columns in writing before a column is renamed that they read: SQLite
- * would rename theirs, too, and refuse where another view asks for the old name.
- */
-async function nameViewColumns(connection: DriverConnection, text: string): Promise<void> {
-  const renamed = [...text.matchAll(RENAMES_COLUMN)].map(([, name]) =>
-    unquote(name!).toLowerCase()
-  );
-  if (renamed.length === 0) return;
-  const views = await read(connection, "SELECT name, sql FROM sqlite_master WHERE type = 'view'");
-  for (const [name, sql] of views as string[][]) {
-    const tokens = allTokensOf(sql!);
-    const as = tokens.findIndex((token) => /^AS$/i.test(token));
-    const isNamed = tokens.slice(0, as).includes("(");
-    if (
-      isNamed ||
-      !tokens.some((token) => renamed.includes(unquote(token.split(".").at(-1)!).toLowerCase()))
-    ) {
-      continue;
-    }
-    const columns = await read(connection, "SELECT name FROM pragma_table_info(?)", name!)
-      .catch(() => []);
-    if (columns.length === 0) continue;
-    const triggers = await read(
-      connection,
-      "SELECT sql FROM sqlite_master WHERE type = 'trigger' AND tbl_name = ?",
-      name!,
-    );
-    const list = columns.map(([column]) => quote(column as string)).join(", ");
-    const rest = tokens.slice(as).join("");
-    await connection.script(`DROP VIEW ${quote(name!)}`);
-    await connection.script(`CREATE VIEW ${quote(name!)} (${list}) ${rest}`);
-    for (const [trigger] of triggers) await connection.script(trigger as string);
-  }
-}
-
-const count = async (connection: DriverConnection, name: string): Promise<DriverValue> =>
-  (await read(connection, `SELECT count(*) FROM ${quote(name)}`))[0]![0]!;
-
-/** A table as it is before it is built anew. */
-interface Before {
-  readonly oldName: string;
-  readonly name: string;
-  readonly rows: DriverValue;
-  readonly sequence: DriverValue | undefined;
-  readonly indexes: readonly (readonly [name: string, sql: string])[];
-}
-
-const SEQUENCE = "SELECT seq FROM sqlite_sequence WHERE name = ?";
-
-async function hasTable(connection: DriverConnection, name: string): Promise<boolean> {
-  return (await read(connection, "SELECT 1 FROM sqlite_master WHERE name = ?", name)).length > 0;
-}
-
-/**
- * Takes along what somebody has added to a table by hand, of which the migration knows nothing: its
- * columns go into the new table with their values.
- */
-async function withOwnColumns(
-  connection: DriverConnection,
-  statements: readonly string[],
-  lost: ReadonlySet<string>,
-): Promise<string[]> {
-  const result = [...statements];
-  for (let at = 0; at + 1 < result.length; at++) {
-    const create = /^((?:--[^\n]*\n)*)CREATE TABLE ("_new_(?:[^"]|"")*") ?(\([\s\S]*);$/.exec(
-      result[at]!,
-    );
-    const copy = create &&
-      /^INSERT INTO ("(?:[^"]|"")*") \(([\s\S]*?)\) SELECT ([\s\S]*) FROM ("(?:[^"]|"")*");$/
-        .exec(result[at + 1]!);
-    if (!create || !copy || copy[1] !== create[2]) continue;
-    const table = unquote(copy[4]!);
-    const [[sql] = []] = await read(
-      connection,
-      "SELECT sql FROM sqlite_master WHERE name = ?",
-      table,
-    );
-    if (typeof sql !== "string") continue;
-    const present = parseTable(sql);
-    const wanted = parseTable(`CREATE TABLE x ${create[3]}`);
-    const own = present.columns.filter(({ name, clauses }) =>
-      !has(wanted, name) && !lost.has(`column ${table}.${name}`) &&
-      !clauses.some(({ kind }) => kind === "generated")
-    );
-    if (own.length === 0) continue;
-    const merged = mergeTables(wanted, { ...wanted, columns: [...wanted.columns, ...own] }, []);
-    const names = own.map(({ name }) => quote(name)).join(", ");
-    result[at] = `${create[1]}CREATE TABLE ${create[2]} ${merged};`;
-    result[at + 1] = `INSERT INTO ${copy[1]} (${copy[2]}, ${names}) SELECT ${
-      copy[3]
-    }, ${names} FROM ${copy[4]};`;
-  }
-  return result;
-}
-
-async function apply(
-  connection: DriverConnection,
-  text: string,
-  known: readonly string[] = [],
-): Promise<void> {
-  const rebuilt = text.split("\n").filter((line) => line.startsWith(REBUILD))
-    .map((line) => JSON.parse(line.slice(REBUILD.length)) as [string, string]);
-  // What is renamed comes before what is built anew: the rest is remembered in between.
-  const middle = rebuilt.length === 0 ? text.length : text.indexOf(REBUILD);
-  const before: Before[] = [];
-  for (const [oldName, name] of rebuilt) {
-    before.push({
-      oldName,
-      name,
-      rows: await count(connection, oldName),
-      sequence: undefined,
-      indexes: [],
+/** The schema that migrations make; `undefined` if they rely on something that they do not make. */
+async function replay(texts: readonly string[]): Promise<SchemaDescription | undefined> {
+  try {
+    return await scratch(async (connection) => {
+      for (const text of texts) await apply(connection, text);
+      return await introspect(connection);
     });
+  } catch (error) {
+    if (error instanceof DatabaseError) return undefined;
+    throw error;
   }
-  await nameViewColumns(connection, text);
-  await connection.script(text.slice(0, middle));
-  if (rebuilt.length > 0) {
-    const hasSequence = await hasTable(connection, "sqlite_sequence");
-    for (const [index, { name }] of before.entries()) {
-      const indexes = await read(
-        connection,
-        "SELECT name, sql FROM sqlite_master WHERE type = 'index' AND sql IS NOT NULL AND tbl_name = ?",
-        name,
-      ) as [string, string][];
-      const sequence = hasSequence ? (await read(connection, SEQUENCE, name))[0]?.[0] : undefined;
-      before[index] = { ...before[index]!, indexes, sequence };
-    }
-    const triggers = await read(connection, TRIGGERS);
-    const lost = new Set(
-      text.split("\n").filter((line) => line.startsWith(LOSS)).map((line) =>
-        line.slice(LOSS.length)
-      ),
-    );
-    const statements = statementsIn(text.slice(middle), "sqlite").map((one) => one.text);
-    const all = await withOwnColumns(connection, statements, lost);
-    await connection.script(all.join("\n"));
-    for (const { name, indexes, sequence } of before) {
-      await restoreIndexes(connection, indexes, [text, ...known]);
-      await restoreSequence(connection, name, sequence);
-    }
-    await restoreTriggers(connection, triggers);
-  }
-  for (const { name, rows } of before) {
-    if (await count(connection, name) !== rows) {
-      throw new DatabaseError("other", `Rebuilding ${name} changed its number of rows`);
-    }
-  }
-  const [broken] = await read(connection, "PRAGMA foreign_key_check");
-  if (broken !== undefined) {
-    throw new DatabaseError(
-      "foreign_key",
-      `The migration leaves a row of ${broken[0]} without its target`,
-      { table: String(broken[0]) },
-    );
-  }
-}
-
-/** Brings back the indexes that no migration has made: somebody made them by hand. */
-async function restoreIndexes(
-  connection: DriverConnection,
-  indexes: Before["indexes"],
-  texts: readonly string[],
-): Promise<void> {
-  for (const [name, sql] of indexes) {
-    const isKnown = texts.some((text) => text.includes(quote(name)) || text.includes(name));
-    if (!isKnown && !await hasTable(connection, name)) await connection.script(sql);
-  }
-}
-
-/** Makes numbers that were used once stay used. */
-async function restoreSequence(
-  connection: DriverConnection,
-  name: string,
-  sequence: DriverValue | undefined,
-): Promise<void> {
-  if (sequence === undefined || sequence === null) return;
-  const [[sql] = []] = await read(connection, "SELECT sql FROM sqlite_master WHERE name = ?", name);
-  if (!/\bAUTOINCREMENT\b/i.test(String(sql))) return;
-  const parameters = [sequence, name];
-  const update = "UPDATE sqlite_sequence SET seq = max(seq, ?) WHERE name = ?";
-  await connection.execute({ text: update, parameters }, { wide: false });
-  if ((await read(connection, SEQUENCE, name)).length > 0) return;
-  const insert = "INSERT INTO sqlite_sequence (seq, name) VALUES (?, ?)";
-  await connection.execute({ text: insert, parameters }, { wide: false });
 }
 
 /** The part of SQLite's dialect that reads and changes schemas. */
 export const sqliteSchema = (dialect: Dialect): SchemaDialect => ({
   introspect,
   statements: statementsOf,
-  create: (tables) =>
-    tables.flatMap((table) => [
-      createTableSql(dialect, table),
-      ...indexSql(dialect, table[TABLE]).values(),
-    ]),
+  create: (models) => [
+    ...tablesAmong(models).flatMap((
+      table,
+    ) => [createTableSql(dialect, table), ...indexSql(dialect, table[TABLE]).values()]),
+    ...viewSql(dialect, models),
+  ],
   scratch: (_connection, run) => scratch(run),
   diff: (_connection, from, to, renames) => diff(dialect, from, to, renames),
 
@@ -604,5 +406,6 @@ export const sqliteSchema = (dialect: Dialect): SchemaDialect => ({
     };
   },
   begin: "BEGIN IMMEDIATE",
-  apply,
+  apply: (connection, text, history) =>
+    apply(connection, text, history && ((start) => replay([...history, start]))),
 });

@@ -71,7 +71,7 @@ class Reader {
       else if (this.tokens[this.at] === ")") depth--;
       this.at++;
     } while (depth > 0 && this.at < this.tokens.length);
-    return this.tokens.slice(start + 1, this.at - 1).join(" ");
+    return writeTokens(this.tokens.slice(start + 1, this.at - 1));
   }
 
   conflict(): void {
@@ -103,7 +103,8 @@ const PRESENT =
   /^(?:current_timestamp|datetime \( 'now' \)|strftime \( '%Y-%m-%dT%H:%M:%fZ' , 'now' \))$/;
 
 function defaultMeaning(text: string): string {
-  const meaning = meaningOf(text).replace(/^([+-]) (?=[\d.])/, "$1");
+  // SQLite takes a default in double quotes as a text.
+  const meaning = meaningOf(text.replace(/^"([^']*)"$/, "'$1'")).replace(/^([+-]) (?=[\d.])/, "$1");
   if (PRESENT.test(meaning)) return "now";
   return { false: "0", true: "1" }[meaning] ?? meaning.replace(/^'(-?\d+(?:\.\d+)?)'$/, "$1");
 }
@@ -166,7 +167,8 @@ function readClause(reader: Reader, column: string): Clause {
   if (reader.skip("CHECK")) {
     const condition = reader.parentheses();
     reader.conflict();
-    return done("check", meaningOf(condition));
+    // The first release wrote checks with functions that other programs lack; a rebuild replaces them.
+    return { kind: "check", meaning: meaningOf(condition), written: portable(reader.from(start)) };
   }
   if (reader.skip("DEFAULT")) {
     const from = reader.at;
@@ -186,7 +188,8 @@ function readClause(reader: Reader, column: string): Clause {
   reader.skip("GENERATED", "ALWAYS");
   if (reader.skip("AS")) {
     const expression = reader.parentheses();
-    const stored = reader.skip("STORED") || !reader.skip("VIRTUAL") && false;
+    reader.skip("VIRTUAL");
+    const stored = reader.skip("STORED");
     return done("generated", `${meaningOf(expression)}${stored ? " stored" : ""}`);
   }
   // Something of a later SQLite: it is kept as it is.
@@ -208,7 +211,7 @@ export function parseTable(sql: string): ParsedTable {
       while (reader.at < reader.tokens.length) constraints.push(readClause(reader, ""));
       continue;
     }
-    const name = reader.tokens[reader.at++] ?? "";
+    const name = (reader.tokens[reader.at++] ?? "").replace(/^'(\w+)'$/, '"$1"');
     const start = reader.at;
     while (reader.at < reader.tokens.length && !STARTS.test(reader.next)) {
       if (reader.next === "(") reader.parentheses();
@@ -242,8 +245,23 @@ const keyOf = ({ kind, meaning }: Clause) => `${kind} ${meaning}`;
 
 /** Whether a clause says what others say. */
 export function isAmong(clause: Clause, others: readonly Clause[]): boolean {
-  return others.some((other) => keyOf(other) === keyOf(clause));
+  // A foreign key that names no columns of its target means the primary key.
+  const implied = (one: Clause) =>
+    one.kind === "references" && keyOf(one).replace(/\([^()]*\)(?=[A-Z ]*$)/, "()");
+  const key = keyOf(clause);
+  return others.some((other) =>
+    keyOf(other) === key || implied(other) === key || keyOf(other) === implied(clause)
+  );
 }
+
+/** A table's column, whatever the case of its name. */
+export function columnNamed(table: ParsedTable, name: string): ParsedColumn | undefined {
+  return table.columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
+}
+
+/** Whether the database computes a column. */
+export const isGenerated = (column: ParsedColumn): boolean =>
+  find(column, "generated") !== undefined;
 
 function find(column: ParsedColumn, kind: Clause["kind"]): Clause | undefined {
   return column.clauses.find((clause) => clause.kind === kind);
@@ -287,10 +305,50 @@ function mergeColumn(
   }
   const isSameType = source !== undefined && normalize(source.type) === normalize(target.type);
   const type = isSameType ? source.type : target.type;
-  return [target.written, type, ...clauses.map(({ written }) => written)].filter((part) =>
-    part !== ""
-  )
-    .join(" ");
+  return writeColumn({ ...target, type, clauses });
+}
+
+function writeColumn({ written, type, clauses }: ParsedColumn): string {
+  return [written, type, ...clauses.map((one) => one.written)].filter((part) => part !== "").join(
+    " ",
+  );
+}
+
+function writeTable(lines: readonly string[], tail: string): string {
+  return `(\n  ${lines.join(",\n  ")}\n) ${tail.toUpperCase()}`.trimEnd();
+}
+
+/**
+ * The definitions of `wanted`, with everything that `present` has beyond `known`: a three-way merge of a
+ * migration and of changes made by hand. Where both changed the same thing, the migration wins.
+ */
+export function withDrift(wanted: ParsedTable, known: ParsedTable, present: ParsedTable): string {
+  const shared = [...sharedClauses(known), ...sharedClauses(wanted)];
+  const columns = present.columns.flatMap((column) => {
+    const [target, base] = [columnNamed(wanted, column.name), columnNamed(known, column.name)];
+    if (base === undefined) return target ?? column;
+    if (target === undefined) return [];
+    const own = column.clauses.filter((clause) =>
+      !isAmong(clause, [...base.clauses, ...shared]) &&
+      (SHARED.has(clause.kind) ||
+        find(base, clause.kind)?.meaning === find(target, clause.kind)?.meaning)
+    );
+    const kept = target.clauses.filter(({ kind }) =>
+      SHARED.has(kind) || own.every((one) => one.kind !== kind)
+    );
+    const type = normalize(target.type) === normalize(base.type) ? column.type : target.type;
+    return { ...target, type, clauses: [...kept, ...own] };
+  });
+  const added = wanted.columns.filter(({ name }) => !columnNamed(present, name));
+  const constraints = [
+    ...wanted.constraints,
+    ...present.constraints.filter((one) => !isAmong(one, shared)),
+  ];
+  const lines = [
+    ...[...columns, ...added].map(writeColumn),
+    ...constraints.map((one) => one.written),
+  ];
+  return writeTable(lines, present.tail === known.tail ? wanted.tail : present.tail);
 }
 
 /**
@@ -310,10 +368,8 @@ export function mergeTables(
     kept.push(clause);
     return true;
   };
-  const byName = (table: ParsedTable, name: string) =>
-    table.columns.find((one) => one.name.toLowerCase() === name.toLowerCase());
-  const present = source.columns.filter(({ name }) => byName(target, name) !== undefined);
-  const added = target.columns.filter(({ name }) => byName(source, name) === undefined);
+  const present = source.columns.filter(({ name }) => columnNamed(target, name) !== undefined);
+  const added = target.columns.filter(({ name }) => columnNamed(source, name) === undefined);
   // What the table as a whole says is asked first for what its columns do not.
   const own = present.flatMap(({ clauses }) => clauses);
   const available = [...own, ...source.constraints, ...indexed];
@@ -324,13 +380,12 @@ export function mergeTables(
     return true;
   };
   const lines = [
-    ...present.map((column) => mergeColumn(column, byName(target, column.name)!, keeps, adds)),
+    ...present.map((column) => mergeColumn(column, columnNamed(target, column.name)!, keeps, adds)),
     ...added.map((column) => mergeColumn(undefined, column, keeps, adds)),
     ...whole.map(({ written }) => written),
     ...target.constraints.filter(adds).map(({ written }) => written),
   ];
-  const tail = source.tail === "" ? "" : ` ${source.tail.toUpperCase()}`;
-  return `(\n  ${lines.join(",\n  ")}\n)${tail}`;
+  return writeTable(lines, source.tail);
 }
 
 /** How SQLite treats what is stored in a column of this type (section 3.1 of "Datatypes In SQLite"). */

@@ -60,6 +60,8 @@ Options:
                      and push
   --dir FOLDER       where migrations are kept (default: migrations)
   --rename OLD=NEW   with generate: a table, or TABLE.OLD=NEW for a column;
+                     SCHEMA.OLD=SCHEMA.NEW in another schema; may be repeated
+  --schema NAME      with introspect and adopt: a further schema of PostgreSQL;
                      may be repeated
   --steps N          how many (default: all up, one down)
   --allow-loss       allow whatever loses data
@@ -117,7 +119,7 @@ function readRenames(words: readonly string[]) {
     if (!old || !name || rest.length > 0) {
       throw new UsageError(`--rename takes OLD=NEW, not ${word}`);
     }
-    (old.includes(".") ? columns : tables)[old] = name;
+    (old.includes(".") && !name.includes(".") ? columns : tables)[old] = name;
   }
   return { tables, columns };
 }
@@ -125,7 +127,7 @@ function readRenames(words: readonly string[]) {
 const NAMES = {
   text: ["database", "models", "dir", "steps"],
   flags: ["allow-loss", "dry-run", "resume"],
-  lists: ["rename", "allow-loss-of"],
+  lists: ["rename", "schema", "allow-loss-of"],
 } as const;
 
 type Given = Exclude<
@@ -147,7 +149,7 @@ const VERBS: Readonly<Record<string, readonly string[]>> = {
   down: ["steps", "dry-run", "resume", ...LOSSES],
   status: [],
   check: [],
-  adopt: [],
+  adopt: ["schema"],
   push: ["dry-run", ...LOSSES],
 };
 
@@ -207,7 +209,7 @@ async function migrate(words: readonly string[], given: Given): Promise<number> 
     ? openDatabase(text.database, true)
     : lookAt(text.database, verb === "adopt");
   if (verb === "adopt") {
-    const adopted = await adoptDatabase(db, migrations, title);
+    const adopted = await adoptDatabase(db, migrations, title, { schemas: lists.schema });
     if (migrations.length === 0) await writeMigration(folder, adopted[0]!);
     for (const { name } of adopted) console.log(`adopted ${name}`);
     return 0;
@@ -352,10 +354,11 @@ async function run(args: readonly string[]): Promise<number> {
     );
   }
   if (words.length > 1) throw new UsageError("Too many words");
-  refuseOthers(given, command, []);
+  refuseOthers(given, command, command === "shell" ? [] : ["schema"]);
   if (command === "shell") return await shell(words[0]);
   await using db = openDatabase(words[0]);
-  console.log(modelSource(await introspect(db, { values: true })).trimEnd());
+  const schema = await introspect(db, { values: true, schemas: given.lists.schema });
+  console.log(modelSource(schema).trimEnd());
   return 0;
 }
 

@@ -1,7 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { fromFileUrl } from "@std/path";
 import { main } from "./cli.ts";
-import { cluster, postgresTest } from "./postgres/_test_cluster.ts";
+import { cluster, freePort, postgresTest } from "./postgres/_test_cluster.ts";
 
 /** Runs the command line with what it prints caught. */
 const running = async (...args: string[]) => {
@@ -84,9 +84,15 @@ Deno.test("`main()` adopts a database, pushes models to it, and makes no file th
   assertEquals((await migrate("generate", "x")).lines, [
     "Nothing to do: the migrations make what the models say.",
   ]);
-  assertEquals((await migrate("down", "--allow-loss-of", "table other")).code, 1);
-  assertEquals((await migrate("down", "--allow-loss-of", "table tasks")).lines, [
-    "took back 0001_baseline",
+  assertStringIncludes((await migrate("down", "--allow-loss")).lines[0]!, "no way back");
+  await Deno.writeTextFile(
+    `${folder}/m/0002_drop.up.sql`,
+    "-- loses: table tasks\nDROP TABLE tasks;",
+  );
+  await Deno.writeTextFile(`${folder}/m/0002_drop.down.sql`, "");
+  assertEquals((await migrate("up", "--allow-loss-of", "table other")).code, 1);
+  assertEquals((await migrate("up", "--allow-loss-of", "table tasks")).lines, [
+    "applied 0002_drop",
   ]);
   await Deno.remove(folder, { recursive: true });
 });
@@ -125,7 +131,7 @@ postgresTest(
       assertEquals(code, 0);
       assertStringIncludes(lines[0]!, 'table("tasks"');
       assertEquals((await migrate("down", "--allow-loss")).lines, ["took back 0001_start"]);
-      const nobody = "postgres://nobody:x@127.0.0.1:1/none";
+      const nobody = `postgres://nobody:x@127.0.0.1:${freePort()}/none`;
       assertEquals((await running("introspect", nobody)).code, 1);
     } finally {
       await Deno.remove(folder, { recursive: true });

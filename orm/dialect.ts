@@ -95,7 +95,7 @@ export interface JsonDialect {
 /** How a schema is read, compared and changed. */
 export interface SchemaDialect {
   /** Describes what is there. Tables whose names start with an underscore are left out. */
-  introspect(connection: DriverConnection): Promise<SchemaDescription>;
+  introspect(connection: DriverConnection, schemas?: readonly string[]): Promise<SchemaDescription>;
   /** The statements that make all of a description, in an order that works. */
   statements(schema: SchemaDescription): string[];
   /** The statements that create tables with their indexes, in an order that works. */
@@ -120,10 +120,10 @@ export interface SchemaDialect {
   /** The statement that starts a step. */
   readonly begin: string;
   /**
-   * Runs a step's text within its transaction, and checks what it must not break. `known` are the texts
-   * of the other steps: what none of them made is somebody's own.
+   * Runs a step's text within its transaction, and checks what it must not break. `history` are the texts
+   * of the steps applied so far: what none of them made was made by hand. A trial has none.
    */
-  apply(connection: DriverConnection, text: string, known?: readonly string[]): Promise<void>;
+  apply(connection: DriverConnection, text: string, history?: readonly string[]): Promise<void>;
 }
 
 /** How one kind of database spells things. Small, so that a further one needs no change elsewhere. */

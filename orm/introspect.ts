@@ -1,6 +1,8 @@
 import { withHeldKinds } from "./_held_kinds.ts";
-import { NO_TRANSACTION } from "./_schema_diff.ts";
-import { normalize } from "./_sql_tokens.ts";
+import { checkOptions } from "./_options.ts";
+import { NO_TRANSACTION, schemasOf, within } from "./_schema_diff.ts";
+import { normalize, qualified } from "./_sql_tokens.ts";
+import { diffWithViews } from "./_views.ts";
 import { parseTable } from "./_sqlite_table.ts";
 import { type Database, memory } from "./database.ts";
 import type { Dialect } from "./dialect.ts";
@@ -36,15 +38,19 @@ export interface IntrospectOptions {
    * binds nobody there. `false` by default.
    */
   values?: boolean;
+  /** Schemas of PostgreSQL to describe besides the connection's own. */
+  schemas?: readonly string[];
 }
 
 /** Describes a database. Tables whose names start with an underscore are left out. */
 export function introspect(
   db: Database,
-  { values = false }: IntrospectOptions = {},
+  options: IntrospectOptions = {},
 ): Promise<SchemaDescription> {
+  checkOptions("introspect()", options, ["values", "schemas"]);
+  const { values = false, schemas } = options;
   return db.exclusive(async (connection) => {
-    const schema = await db.dialect.schema.introspect(connection);
+    const schema = await db.dialect.schema.introspect(connection, schemas);
     return values && db.dialect.name === "sqlite"
       ? await withHeldKinds(connection, schema)
       : schema;
@@ -74,13 +80,11 @@ export function describeMigrations(
     for (const { up } of migrations) {
       // A schema without rows needs no index to be built beside its use.
       const text = NO_TRANSACTION.test(up) ? up.replaceAll(/\bCONCURRENTLY\b/gi, "") : up;
-      await schema.apply(connection, text, migrations.map((one) => one.up));
+      await schema.apply(connection, text);
     }
     return await schema.introspect(connection);
   });
 }
-
-const quoted = (name: string) => `"${name.replaceAll('"', '""')}"`;
 
 /** The tables of a description in a form to compare: the same text for the same schema. */
 export function fingerprint(schema: SchemaDescription): string {
@@ -92,7 +96,7 @@ export function fingerprint(schema: SchemaDescription): string {
       [written, type, ...clauses.map((one) => one.written).sort()].join(" ")
     );
     const all = [...items, ...constraints.map((one) => one.written)].map(normalize).sort();
-    lines.push(`${normalize(quoted(table.name))} (${all.join(", ")}) ${tail}`);
+    lines.push(`${normalize(qualified(table))} (${all.join(", ")}) ${tail}`);
     for (const index of table.indexes.values()) lines.push(normalize(index));
     for (const { sql } of table.constraints.values()) {
       lines.push(normalize(`${table.name}: ${sql}`));
@@ -122,7 +126,11 @@ export function diffSchemas(
 /** Finds what of the models a database lacks; no statements where it has everything. */
 export async function checkSchema(db: Database, tables: Iterable<TableBase>): Promise<SchemaDiff> {
   const target = await describeModels(tables, db);
-  const present = await introspect(db);
-  if (fingerprint(present) === fingerprint(target)) return { statements: [], losses: [] };
-  return await diffSchemas(present, { ...target, others: present.others }, {}, db);
+  const present = within(target, await introspect(db, { schemas: schemasOf(target) }));
+  return await diffWithViews(
+    present,
+    target,
+    [...target.others.keys()],
+    (from) => diffSchemas(from, target, {}, db),
+  );
 }

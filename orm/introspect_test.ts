@@ -1,12 +1,10 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import {
   adoptDatabase,
-  and,
   checkSchema,
   type Database,
   DatabaseError,
   describeMigrations,
-  eq,
   fingerprint,
   generateMigration,
   integer,
@@ -14,57 +12,17 @@ import {
   memory,
   migrateUp,
   migrationStatus,
-  modelSource,
   open,
   pushSchema,
-  raw,
-  type Sql,
   sql,
   TABLE,
   table,
-  type TableBase,
   text,
 } from "./mod.ts";
-import { primaryKeyOf } from "./table.ts";
 import { cluster, postgresTest } from "./postgres/_test_cluster.ts";
+import { modelsIn, roundTrip, sourceOf } from "./testdata/round_trip.ts";
 
-/** The tables of the models that are written for a database. */
-async function modelsOf(db: Database): Promise<TableBase[]> {
-  const source = modelSource(await introspect(db, { values: true }))
-    .replace("@groundwork/std/orm", new URL("./mod.ts", import.meta.url).href);
-  const module = await import(`data:application/typescript,${encodeURIComponent(source)}`);
-  return Object.values(module);
-}
-
-/** Every row as the database itself shows it. */
-async function dump(db: Database, table: TableBase): Promise<unknown[][]> {
-  const { name, columns } = table[TABLE];
-  const cells = [...columns.values()].map((column) => {
-    const quoted = db.dialect.identifier(column.name);
-    return db.dialect.name === "sqlite" ? `quote(${quoted})` : `${quoted}::text`;
-  });
-  const from = db.dialect.identifier(name);
-  return (await db.run(raw(`SELECT ${cells.join(", ")} FROM ${from} ORDER BY 1`))).rows;
-}
-
-/** Models of a database find no difference, read every row, and write it back as it was. */
-async function roundTrip(db: Database): Promise<void> {
-  const tables = await modelsOf(db);
-  assertEquals(await checkSchema(db, tables), { statements: [], losses: [] });
-  for (const one of tables) {
-    const before = await dump(db, one);
-    const info = one[TABLE];
-    const keys = primaryKeyOf(info);
-    for (const row of await db.select().from(one).find() as Record<string, unknown>[]) {
-      const set = Object.fromEntries(
-        Object.entries(row).filter(([key]) => !info.columns.get(key)!.definition.generated),
-      );
-      const where = and(...keys.map((key) => eq(key as Sql, row[key.key])));
-      assertEquals(await db.update(one).set(set as never).where(where), 1);
-    }
-    assertEquals(await dump(db, one), before, info.name);
-  }
-}
+const modelsOf = async (db: Database) => await modelsIn(await sourceOf(db));
 
 /** A value of each built-in type that a column may have. */
 const VALUES: Readonly<Record<string, string>> = {
@@ -117,6 +75,36 @@ const VALUES: Readonly<Record<string, string>> = {
   "oid": "4000000000",
   "pg_lsn": "0/10",
   "regclass": "pg_class",
+  "regproc": "now",
+  "regprocedure": "now()",
+  "regoper": "||/",
+  "regoperator": "+(integer,integer)",
+  "regtype": "integer",
+  "regconfig": "english",
+  "regdictionary": "simple",
+  "regnamespace": "public",
+  "regrole": "pg_monitor",
+  "regcollation": '"C"',
+  "tid": "(1,2)",
+  "xid": "7",
+  "xid8": "7",
+  "cid": "7",
+  "aclitem": "=r/pg_monitor",
+  "refcursor": "c",
+  "txid_snapshot": "1:2:",
+  "pg_snapshot": "1:2:",
+  "int8range": "[1,5)",
+  "tsrange": "(,)",
+  "int4multirange": "{}",
+  "nummultirange": "{[1.5,2)}",
+  "tsmultirange": "{(,)}",
+  "tstzmultirange": "{(,)}",
+  "datemultirange": "{[2025-01-01,)}",
+  "numeric(3,-2)": "1200",
+  "numeric(4,1)": "NaN",
+  "float8": "-Infinity",
+  "interval year": "2 years",
+  "smallint[][]": "{{1,2},{3,4}}",
   "int4range": "[1,5)",
   "numrange": "[1.5,2)",
   "tstzrange": '["2025-01-01 00:00:00+00",)',
@@ -141,13 +129,15 @@ postgresTest(
   async () => {
     await using db = open(await cluster.createDatabase());
     const types = Object.keys(VALUES);
-    const columns = types.map((type, at) => `c${at} ${type}`);
-    const values = types.map((type, at) => `$v$${VALUES[type]}$v$::${type} AS c${at}`);
+    const columns = types.map((type, at) => `c${at} ${type}, a${at} ${type}[]`);
+    const values = types.map((type) => `$v$${VALUES[type]}$v$::${type}`).map((one) =>
+      `${one}, ARRAY[${one}]`
+    );
     await db.script(
       `CREATE TYPE mood AS ENUM ('sad', 'ok'); CREATE DOMAIN year AS integer CHECK (VALUE > 1900);
     CREATE TYPE spot AS (x integer, y text);
     CREATE TABLE every (id integer PRIMARY KEY, ${columns.join(", ")});
-    INSERT INTO every SELECT 1, ${values.map((one) => one.split(" AS ")[0]).join(", ")};
+    INSERT INTO every SELECT 1, ${values.join(", ")};
     INSERT INTO every (id, c10) VALUES (2, NULL);
     CREATE TABLE counted (id serial PRIMARY KEY, n bigserial, far timestamptz DEFAULT 'infinity');
     INSERT INTO counted DEFAULT VALUES;
@@ -155,6 +145,25 @@ postgresTest(
     CREATE TABLE refers (id integer GENERATED ALWAYS AS IDENTITY PRIMARY KEY, a integer, b integer,
       CONSTRAINT to_pair FOREIGN KEY (a, b) REFERENCES pairs ON DELETE CASCADE DEFERRABLE)`,
     );
+    // The server's own list; types without an array are internal, and gtsvector takes no input.
+    assertEquals(
+      await db.query(sql`SELECT typname FROM pg_type
+      WHERE typtype IN ('b', 'r', 'm') AND typarray <> 0 AND typname <> 'gtsvector'
+      AND oid NOT IN (SELECT atttypid FROM pg_attribute WHERE attrelid = 'every'::regclass)`),
+      [],
+    );
+    const [server] = await db.query(
+      sql`SELECT current_setting('server_version_num')::int AS version`,
+    );
+    if (Number(server!.version) >= 180_000) {
+      await db.script(
+        `CREATE TABLE recent (id int4range, during daterange, span interval DEFAULT 'infinity',
+        n int CONSTRAINT given NOT NULL, twice int GENERATED ALWAYS AS (n * 2), token uuid DEFAULT uuidv7(),
+        PRIMARY KEY (id, during WITHOUT OVERLAPS), CHECK (n > 5) NOT ENFORCED);
+        INSERT INTO recent (id, during, n) VALUES ('[1,2)', '(,)', 1)`,
+      );
+    }
+    await adoptDatabase(db, []);
     await roundTrip(db);
   },
 );

@@ -1,7 +1,8 @@
 import { createHash } from "node:crypto";
 import { checkOptions } from "./_options.ts";
-import { invert, LOSS, NO_TRANSACTION } from "./_schema_diff.ts";
+import { invert, LOSS, lossesOf, NO_TRANSACTION, schemasOf, within } from "./_schema_diff.ts";
 import { runStatement, type ScriptStatement, statementsIn } from "./_statements.ts";
+import { declaredIn, diffWithViews } from "./_views.ts";
 import type { Database } from "./database.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import type { DriverConnection } from "./driver.ts";
@@ -13,6 +14,7 @@ import {
   diffSchemas,
   fingerprint,
   introspect,
+  type IntrospectOptions,
 } from "./introspect.ts";
 import type { Renames, SchemaDiff } from "./schema_description.ts";
 import type { TableBase } from "./table.ts";
@@ -206,11 +208,6 @@ function refuseLosses(losses: readonly string[], { allowLoss = false }: MigrateO
   );
 }
 
-const lossesOf = (text: string) =>
-  text.split(/\r?\n/).filter((line) => line.startsWith(LOSS)).map((line) =>
-    line.slice(LOSS.length)
-  );
-
 /**
  * Runs steps one transaction each, so that a process that is killed leaves each of them done or not
  * begun, and the next run goes on from there.
@@ -248,7 +245,8 @@ function withLock(
           const progress = applied.get(migration.name)?.progress ?? null;
           await runOpenly(connection, table, step, statementsIn(text, db.dialect.name), progress);
         } else {
-          await schema.apply(connection, text, migrations.map((one) => one.up));
+          const history = migrations.filter(({ name }) => applied.has(name)).map((one) => one.up);
+          await schema.apply(connection, text, history);
           await (up ? table.add(migration, null) : table.remove(migration.name));
           if (!options.dryRun) await connection.script("COMMIT");
         }
@@ -395,8 +393,13 @@ export async function generateMigration(
   checkTitle(title);
   const present = await describeMigrations(migrations, db);
   const target = await describeModels(tables, db);
-  const wanted = { ...target, others: present.others };
-  const up = await diffSchemas(present, wanted, renames, db);
+  const views = [...target.others.keys(), ...declaredIn(migrations.map((one) => one.up))];
+  const up = await diffWithViews(
+    present,
+    target,
+    views,
+    (from) => diffSchemas(from, target, renames, db),
+  );
   if (up.statements.length === 0) return undefined;
   const back = {
     tables: invert(renames.tables ?? {}),
@@ -413,7 +416,17 @@ export async function generateMigration(
   const made = { name, up: migrationText(up), down: "" };
   // The way back starts from what the step makes, which keeps what models cannot say.
   const after = await describeMigrations([...migrations, made], db);
-  return { ...made, down: migrationText(await downDiff(after, present, back, db)) };
+  const down = await diffWithViews(
+    after,
+    present,
+    views,
+    (from) => diffSchemas(from, present, back, db),
+  )
+    .catch((error) => {
+      if (error instanceof DatabaseError) return noWayBack(error.message);
+      throw error;
+    });
+  return { ...made, down: migrationText(down) };
 }
 
 function checkTitle(title: string): string {
@@ -421,22 +434,33 @@ function checkTitle(title: string): string {
   throw new DatabaseError("bad_query", "A migration's title is made of letters, digits and _");
 }
 
-/** The way back. Where rows would have no value for a column, there is none. */
-async function downDiff(
-  from: Awaited<ReturnType<typeof introspect>>,
-  to: Awaited<ReturnType<typeof introspect>>,
-  renames: Renames,
-  db: Database | undefined,
-): Promise<SchemaDiff> {
-  try {
-    return await diffSchemas(from, to, renames, db);
-  } catch (error) {
-    if (!(error instanceof DatabaseError)) throw error;
-    return {
-      statements: [`SELECT "${error.message.replaceAll('"', '""')}" FROM "there is no way back"`],
-      losses: [],
-    };
-  }
+/** A down migration that fails, and says why in its text. */
+function noWayBack(reason: string): SchemaDiff {
+  return {
+    statements: [`SELECT "${reason.replaceAll('"', '""')}" FROM "there is no way back"`],
+    losses: [],
+  };
+}
+
+/** Runs a function in one transaction that holds the lock of migrations. */
+function inOneStep(
+  db: Database,
+  run: (connection: DriverConnection) => Promise<void>,
+): Promise<void> {
+  const { schema } = db.dialect;
+  return db.exclusive(async (connection) => {
+    const unlock = await schema.lock(connection);
+    try {
+      await connection.script(schema.begin);
+      await run(connection);
+      await connection.script("COMMIT");
+    } catch (error) {
+      await rollBack(connection);
+      throw error;
+    } finally {
+      await settle(unlock);
+    }
+  });
 }
 
 /**
@@ -464,20 +488,23 @@ export async function adoptDatabase(
   db: Database,
   migrations: readonly Migration[],
   title = "baseline",
+  options: Pick<IntrospectOptions, "schemas"> = {},
 ): Promise<Migration[]> {
   const status = await migrationStatus(db, migrations);
   if (status.some(({ state }) => state !== "pending")) {
     throw new DatabaseError("bad_query", "The database is under migrations already");
   }
-  const present = await introspect(db);
-  let adopted = [...migrations];
+  const adopted = [...migrations];
   if (adopted.length === 0) {
-    const up = migrationText({ statements: db.dialect.schema.statements(present), losses: [] });
-    const down = [...present.tables.keys()].reverse()
-      .map((name) => `${LOSS}table ${name}\nDROP TABLE ${db.dialect.identifier(name)};\n`);
-    adopted = [{ name: `0001_${checkTitle(title)}`, up, down: down.join("\n") }];
+    const statements = db.dialect.schema.statements(await introspect(db, options));
+    adopted.push({
+      name: `0001_${checkTitle(title)}`,
+      up: migrationText({ statements, losses: [] }),
+      down: migrationText(noWayBack("The database existed before its baseline")),
+    });
   }
   const made = await describeMigrations(adopted, db);
+  const present = within(made, await introspect(db, { schemas: schemasOf(made) }));
   if (fingerprint(made) !== fingerprint(present)) {
     const { statements } = await diffSchemas(made, { ...present, others: made.others }, {}, db);
     throw new DatabaseError(
@@ -487,20 +514,10 @@ export async function adoptDatabase(
       }`,
     );
   }
-  await db.exclusive(async (connection) => {
-    const unlock = await db.dialect.schema.lock(connection);
+  await inOneStep(db, async (connection) => {
     const table = new StateTable(connection, db.dialect);
-    try {
-      await connection.script(db.dialect.schema.begin);
-      await table.prepare();
-      for (const migration of adopted) await table.add(migration, null);
-      await connection.script("COMMIT");
-    } catch (error) {
-      await rollBack(connection);
-      throw error;
-    } finally {
-      await settle(unlock);
-    }
+    await table.prepare();
+    for (const migration of adopted) await table.add(migration, null);
   });
   return adopted;
 }
@@ -533,20 +550,10 @@ export async function pushSchema(
   const { statements, losses } = await checkSchema(db, tables);
   refuseLosses(losses, options);
   if (options.dryRun || statements.length === 0) return statements;
-  const { schema } = db.dialect;
-  await db.exclusive(async (connection) => {
-    const unlock = await schema.lock(connection);
-    try {
-      await connection.script(schema.begin);
-      await schema.apply(connection, migrationText({ statements, losses }));
-      await connection.script("COMMIT");
-    } catch (error) {
-      await rollBack(connection);
-      throw error;
-    } finally {
-      await settle(unlock);
-    }
-  });
+  await inOneStep(
+    db,
+    (connection) => db.dialect.schema.apply(connection, migrationText({ statements, losses }), []),
+  );
   return statements;
 }
 

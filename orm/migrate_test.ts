@@ -27,6 +27,7 @@ import {
   text,
   writeMigration,
 } from "./mod.ts";
+import { migrateAndDie } from "./testdata/migrate_victim.ts";
 
 const soak = Deno.env.get("GROUNDWORK_SOAK") === "1";
 
@@ -274,16 +275,7 @@ Deno.test("Random pairs of schemas: apply the difference, and the schema is the 
 Deno.test("A process that is killed at any statement of a migration leaves it done or not begun", async () => {
   const pairs = soak ? 50 : 1;
   const folder = await Deno.makeTempDir();
-  const [file, start, path] = ["up.sql", "start.db", "a.db"].map((name) => `${folder}/${name}`);
-  const program = new URL("./testdata/migrate_victim.ts", import.meta.url).href;
-  const migrateAndDie = async (stop: number) => {
-    const { signal, success, stderr } = await new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", "--quiet", "--no-config", "--no-lock", program, path!, file!, `${stop}`],
-      stdout: "null",
-    }).output();
-    assert(success || signal === "SIGKILL", new TextDecoder().decode(stderr));
-    return success;
-  };
+  const [start, path] = ["start.db", "a.db"].map((name) => `${folder}/${name}`);
   try {
     for (let seed = 1; seed <= pairs; seed++) {
       const pick = numbers(seed * 104_729);
@@ -292,7 +284,6 @@ Deno.test("A process that is killed at any statement of a migration leaves it do
       await fillModels(seeded, before);
       const [source, target] = [await introspect(seeded), await describeModels(after)];
       const up = migrationText(await diffSchemas(source, target));
-      await Deno.writeTextFile(file!, up);
       await seeded.script("PRAGMA wal_checkpoint(TRUNCATE)");
       for (let stop = 0, isThrough = false; !isThrough; stop += soak ? 1 : 7) {
         const where = `seed ${seed}, statement ${stop}`;
@@ -300,7 +291,7 @@ Deno.test("A process that is killed at any statement of a migration leaves it do
           await Deno.remove(`${path}${tail}`).catch(() => {});
         }
         await Deno.copyFile(start!, path!);
-        isThrough = await migrateAndDie(stop);
+        isThrough = await migrateAndDie(path!, [{ name: "0001", up, down: "" }], stop);
         await using db = sqlite(path!);
         const there = fingerprint(await introspect(db));
         assert([source, target].some((one) => fingerprint(one) === there), where);

@@ -1,5 +1,7 @@
 import { postgresType, sqliteType, type TypeSource } from "./_column_sources.ts";
-import { tokensOf, unquote } from "./_sql_tokens.ts";
+import { actionOf } from "./_postgres_catalog.ts";
+import { isDeclarable } from "./_postgres_diff.ts";
+import { allTokensOf, tokensOf, unquote } from "./_sql_tokens.ts";
 import { parseTable } from "./_sqlite_table.ts";
 import type {
   ColumnDescription,
@@ -11,13 +13,15 @@ function key(name: string): string {
   return /^[A-Za-z_$][\w$]*$/.test(name) ? name : JSON.stringify(name);
 }
 
+const BUILDERS =
+  "integer bigint real numeric text varchar enumeration boolean timestamp instant date time interval uuid blob json";
+
 /** Words that cannot name a variable, or that the module imports. */
 const TAKEN = new Set(
   ("arguments await break case catch class const continue debugger default delete do else enum eval " +
     "export extends false finally for function if implements import in instanceof interface let new " +
     "null package private protected public return static super switch this throw true try typeof var " +
-    "void while with yield table sql Column integer bigint real numeric text varchar enumeration boolean " +
-    "timestamp instant date time interval uuid blob json").split(" "),
+    `void while with yield t table sql Column ${BUILDERS}`).split(" "),
 );
 
 /** The names of the tables' variables, each once. */
@@ -51,7 +55,7 @@ interface Reference {
 /** What a table has beside its columns' own types and defaults. */
 interface Facts {
   readonly checks: ReadonlyMap<string, string>;
-  readonly columnChecks: ReadonlyMap<string, readonly string[]>;
+  readonly columnChecks: ReadonlyMap<string, string>;
   readonly uniques: readonly (readonly string[])[];
   readonly references: readonly Reference[];
   readonly generated: ReadonlyMap<string, { expression: string; stored: boolean }>;
@@ -98,21 +102,51 @@ function readReference(
   return [{ columns, table: there.name, targets, actions }];
 }
 
-/** Reads what a table's statement says, or on PostgreSQL its constraints. */
-function readFacts(table: TableDescription, schema: SchemaDescription): Facts {
+/** Reads the constraints of a table of PostgreSQL's. */
+function serverFacts(
+  { constraints, columns: all }: TableDescription,
+  schema: SchemaDescription,
+): Facts {
   const checks = new Map<string, string>();
-  const columnChecks = new Map<string, string[]>();
+  const columnChecks = new Map<string, string>();
+  const uniques: (readonly string[])[] = [];
+  const references: Reference[] = [];
+  for (const [name, constraint] of constraints) {
+    const { type, sql, columns, target, targetColumns = [] } = constraint;
+    if (!isDeclarable(constraint)) continue;
+    if (type === "unique") uniques.push(columns);
+    else if (type === "check") {
+      // The server gives such a name to the first check of a column.
+      const isOwn = name.endsWith(`_${columns.join()}_check`) && !columnChecks.has(columns[0]!);
+      (isOwn ? columnChecks : checks).set(isOwn ? columns[0]! : name, contentAfter(sql, "CHECK"));
+    } else if (target !== null && schema.tables.has(target)) {
+      const actions = Object.entries({
+        onDelete: actionOf(sql, "DELETE"),
+        onUpdate: actionOf(sql, "UPDATE"),
+      })
+        .flatMap(([event, action]) =>
+          action === null ? [] : [[event, action.toLowerCase()] as const]
+        );
+      references.push({ columns, table: target, targets: targetColumns, actions });
+    }
+  }
+  const generated = new Map(
+    all.filter((one) => one.generated).map((
+      one,
+    ) => [one.name, { expression: one.default!, stored: !one.virtual }]),
+  );
+  return { checks, columnChecks, uniques, references, generated, collations: new Map() };
+}
+
+/** Reads the statement of a table of SQLite's. */
+function sqliteFacts(table: TableDescription, schema: SchemaDescription): Facts {
+  const checks = new Map<string, string>();
+  const columnChecks = new Map<string, string>();
   const uniques: string[][] = [];
   const references: Reference[] = [];
   const generated = new Map<string, { expression: string; stored: boolean }>();
   const collations = new Map<string, string>();
-  const isServer = schema.types !== undefined;
-  const extra = [...table.constraints].map(([name, { sql }]) =>
-    `CONSTRAINT "${name.replaceAll('"', '""')}" ${sql}`
-  );
-  const parsed = parseTable(
-    isServer ? `CREATE TABLE x (x int${extra.map((one) => `, ${one}`).join("")})` : table.sql,
-  );
+  const parsed = parseTable(table.sql);
   const real = (list: string) =>
     list.split(",").map((name) =>
       table.columns.find((one) => one.name.toLowerCase() === name)?.name ?? name
@@ -122,10 +156,7 @@ function readFacts(table: TableDescription, schema: SchemaDescription): Facts {
     return tokens[0]?.toUpperCase() === "CONSTRAINT" ? unquote(tokens[1]!) : undefined;
   };
   const lists = [
-    ...parsed.columns.map(({ name, clauses }) => ({
-      column: isServer ? undefined : name,
-      clauses,
-    })),
+    ...parsed.columns.map(({ name, clauses }) => ({ column: name, clauses })),
     { column: undefined, clauses: parsed.constraints },
   ];
   for (const { column, clauses } of lists) {
@@ -134,14 +165,8 @@ function readFacts(table: TableDescription, schema: SchemaDescription): Facts {
       else if (kind === "references") references.push(...readReference(meaning, table, schema));
       else if (kind === "check") {
         const content = contentAfter(written, "CHECK");
-        const name = nameOfClause(written);
-        // A check of one column gets such a name from the server.
-        const own = isServer && name !== undefined && /_check\d*$/.test(name)
-          ? table.constraints.get(name)?.columns
-          : undefined;
-        const at = column ?? (own?.length === 1 ? own[0] : undefined);
-        if (at === undefined) checks.set(name ?? `check_${checks.size + 1}`, content);
-        else columnChecks.set(at, [...columnChecks.get(at) ?? [], content]);
+        if (column !== undefined && !columnChecks.has(column)) columnChecks.set(column, content);
+        else checks.set(nameOfClause(written) ?? `check_${checks.size + 1}`, content);
       } else if (kind === "generated" && column !== undefined) {
         generated.set(column, {
           expression: contentAfter(written, "AS"),
@@ -150,18 +175,18 @@ function readFacts(table: TableDescription, schema: SchemaDescription): Facts {
       } else if (kind === "collate" && column !== undefined) collations.set(column, written);
     }
   }
-  for (
-    const { name, generated: isGenerated, default: expression } of isServer ? table.columns : []
-  ) {
-    if (isGenerated && expression !== null) generated.set(name, { expression, stored: true });
-  }
   return { checks, columnChecks, uniques, references, generated, collations };
 }
 
-function defaultSource(content: string, builder: string): string {
+function defaultSource(written: string, builder: string): string {
+  // SQLite takes a default in double quotes as a text.
+  const content = written.replace(/^"([^'"]*)"$/, "'$1'");
+  if (builder.endsWith(".array()")) return template(content);
   const plain = content.replace(/^\((.*)\)$/s, "$1");
-  const isNumber = /^-?\d{1,15}(?:\.\d+)?$/.test(plain);
-  if (isNumber && /^(?:integer|real)\(/.test(builder)) return plain;
+  const isNumber = /^-?\d{1,15}(?:\.\d+)?$/.test(plain) && String(Number(plain)) === plain;
+  if (isNumber && (builder === "real()" || (builder === "integer()" && !plain.includes(".")))) {
+    return plain;
+  }
   const text = /^'((?:[^']|'')*)'(?:::[\w ."()]+)?$/.exec(plain)?.[1];
   if (text !== undefined && /^(?:text|varchar|enumeration)\(/.test(builder)) {
     return JSON.stringify(text.replaceAll("''", "'"));
@@ -174,22 +199,28 @@ function defaultSource(content: string, builder: string): string {
 
 /** The options of a table's indexes; those that models cannot say are left out, and stay as they are. */
 function indexSources(table: TableDescription): string[] {
-  const known = new Set(table.columns.map(({ name }) => name));
+  const real = (name: string) =>
+    (table.columns.find((one) => one.name === name) ??
+      table.columns.find((one) => one.name.toLowerCase() === name.toLowerCase()))?.name;
   const result: string[] = [];
   for (const [name, sql] of table.indexes) {
     const tokens = tokensOf(sql);
     const start = tokens.indexOf("(");
     const end = tokens.indexOf(")", start);
-    const columns = tokens.slice(start + 1, end).filter((token) => token !== ",").map(unquote);
+    const columns = tokens.slice(start + 1, end).filter((token) => !/^(?:,|ASC)$/i.test(token)).map(
+      (token) => real(unquote(token)),
+    );
     const rest = tokens.slice(end + 1);
-    const isPlain = columns.every((column) => known.has(column)) &&
+    const isPlain = columns.every((column) => column !== undefined) &&
       tokens.slice(start + 1, end).filter((token) => token === ",").length === columns.length - 1 &&
-      !tokens.slice(0, start).some((token) => /^(?:gin|gist|hash|brin|spgist)$/i.test(token)) &&
+      (tokens[start - 2] !== "USING" || tokens[start - 1] === "btree") &&
       (rest.length === 0 || rest[0]!.toUpperCase() === "WHERE");
     if (!isPlain) continue;
     const list = columns.map((column) => `t[${JSON.stringify(column)}]`).join(", ");
     const unique = tokens[1]?.toUpperCase() === "UNIQUE" ? ", unique: true" : "";
-    const where = rest.length === 0 ? "" : `, where: ${template(rest.slice(1).join(" "))}`;
+    const all = allTokensOf(sql);
+    const condition = all.slice(all.indexOf(rest[0]!) + 1).join("").trim();
+    const where = rest.length === 0 ? "" : `, where: ${template(condition)}`;
     result.push(`{ name: ${JSON.stringify(name)}, columns: [${list}]${unique}${where} }`);
   }
   return result;
@@ -214,7 +245,9 @@ function ownKey(
     const serial = { smallint: "smallserial", integer: "serial", bigint: "bigserial" }[type];
     return serial && `.databaseType("${serial}").primaryKey()`;
   }
-  return identity || !/int/.test(type) ? ".primaryKey()" : undefined;
+  return identity || !/^(?:integer|bigint)\(/.test(postgresType(type, schema).builder)
+    ? ".primaryKey()"
+    : undefined;
 }
 
 /**
@@ -228,21 +261,23 @@ export function modelSource(schema: SchemaDescription): string {
   const used = new Set<string>(["table"]);
   const variables = variablesOf(schema);
   const tables: string[] = [];
-  for (const table of schema.tables.values()) {
-    const facts = readFacts(table, schema);
-    const primary = table.columns.filter((column) => column.primaryKey > 0)
+  for (const [tableKey, table] of schema.tables) {
+    const facts = (schema.types === undefined ? sqliteFacts : serverFacts)(table, schema);
+    const isTemporal = [...table.constraints.values()].some((one) =>
+      one.type === "primary key" && !isDeclarable(one)
+    );
+    const primary = table.columns.filter((column) => column.primaryKey > 0 && !isTemporal)
       .sort((a, b) => a.primaryKey - b.primaryKey);
     const reference = (name: string) => `t[${JSON.stringify(name)}]`;
     const list = (columns: readonly string[]) => `[${columns.map(reference).join(", ")}]`;
     const columns = table.columns.map((column) => {
       const source = columnSource(column, table, facts, schema, variables);
-      for (const [, word] of source.matchAll(/(?:^|[^\w."'`])(sql(?=`)|[a-z]+(?=\())/g)) {
-        used.add(word!);
-      }
+      used.add(source.slice(0, source.indexOf("(")));
+      if (source.includes("(sql`")) used.add("sql");
       if (source.includes("): Column =>")) used.add("type Column");
       return `  ${key(column.name)}: ${source},\n`;
     });
-    const options: string[] = [];
+    const options = table.schema === undefined ? [] : [`schema: ${JSON.stringify(table.schema)}`];
     if (primary.length > 0 && primary.every((one) => ownKey(table, one, schema) === undefined)) {
       options.push(`primaryKey: ${list(primary.map(({ name }) => name))}`);
     }
@@ -254,12 +289,14 @@ export function modelSource(schema: SchemaDescription): string {
       const checks = [...facts.checks].map(([name, sql]) => `${key(name)}: ${template(sql)}`);
       options.push(`checks: { ${checks.join(", ")} }`);
     }
-    const keys = facts.references.filter((one) => one.columns.length > 1).map((one) => {
-      const there = variables.get(one.table)!;
-      const targets = one.targets.map((name) => `${there}[${JSON.stringify(name)}]`).join(", ");
-      const how = one.actions.length === 0 ? "" : `, options: { ${optionsSource(one.actions)} }`;
-      return `{ columns: ${list(one.columns)}, references: (): Column[] => [${targets}]${how} }`;
-    });
+    const keys = facts.references.filter((one) => one !== referenceOf(facts, one.columns[0]!)).map(
+      (one) => {
+        const there = variables.get(one.table)!;
+        const targets = one.targets.map((name) => `${there}[${JSON.stringify(name)}]`).join(", ");
+        const how = one.actions.length === 0 ? "" : `, options: { ${optionsSource(one.actions)} }`;
+        return `{ columns: ${list(one.columns)}, references: (): Column[] => [${targets}]${how} }`;
+      },
+    );
     if (keys.length > 0) {
       options.push(`foreignKeys: [${keys.join(", ")}]`);
       used.add("type Column");
@@ -268,13 +305,18 @@ export function modelSource(schema: SchemaDescription): string {
     const parameter = options.some((option) => option.includes("t[")) ? "t" : "";
     const tail = options.length === 0 ? "" : `, (${parameter}) => ({ ${options.join(", ")} })`;
     tables.push(
-      `export const ${variables.get(table.name)} = table(${JSON.stringify(table.name)}, {\n` +
+      `export const ${variables.get(tableKey)} = table(${JSON.stringify(table.name)}, {\n` +
         `${columns.join("")}}${tail});\n`,
     );
   }
   const bare = (name: string) => name.replace("type ", "").toLowerCase();
   const names = [...used].sort((a, b) => bare(a) < bare(b) ? -1 : 1).join(", ");
   return `import { ${names} } from "@groundwork/std/orm";\n\n${tables.join("\n")}`;
+}
+
+/** The foreign key that is declared with a column; any further one is declared with the table. */
+function referenceOf({ references }: Facts, column: string): Reference | undefined {
+  return references.find(({ columns }) => columns.length === 1 && columns[0] === column);
 }
 
 function columnSource(
@@ -306,14 +348,9 @@ function columnSource(
   } else if (column.default !== null && !isSerial) {
     source += `.default(${defaultSource(column.default, builder)})`;
   }
-  const checks = facts.columnChecks.get(column.name) ?? [];
-  if (checks.length > 0) {
-    const all = checks.length === 1 ? checks[0]! : checks.map((one) => `(${one})`).join(" AND ");
-    source += `.check(${template(all)})`;
-  }
-  const to = facts.references.find((one) =>
-    one.columns.length === 1 && one.columns[0] === column.name
-  );
+  const check = facts.columnChecks.get(column.name);
+  if (check !== undefined) source += `.check(${template(check)})`;
+  const to = referenceOf(facts, column.name);
   if (to === undefined) return source;
   const how = to.actions.length === 0 ? "" : `, { ${optionsSource(to.actions)} }`;
   return `${source}.references((): Column => ${variables.get(to.table)}[${

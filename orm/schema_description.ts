@@ -16,6 +16,14 @@ export interface ColumnDescription {
   readonly generated: boolean;
   /** Whether it numbers itself by an identity; not told by SQLite. */
   readonly identity?: boolean;
+  /** Whether its identity refuses explicit values. */
+  readonly always?: boolean;
+  /** Whether PostgreSQL computes it at each read rather than storing it. */
+  readonly virtual?: boolean;
+  /** Its collation on PostgreSQL, as SQL, where it is not the type's own. */
+  readonly collation?: string;
+  /** The sequence that a serial column owns, as SQL. */
+  readonly sequence?: string;
   /**
    * What a column of SQLite's really holds, whatever its type says, where {@linkcode introspect} was
    * asked to look: a kind of values, or `mixed`; undefined for nothing.
@@ -39,7 +47,7 @@ export interface ReferenceDescription {
 
 /** A constraint that has a name of its own. */
 export interface ConstraintDescription {
-  /** `primary key`, `unique`, `check` or `foreign key`. */
+  /** `primary key`, `unique`, `check`, `foreign key` or `exclusion`. */
   readonly type: string;
   /** Its definition, as the database writes it. */
   readonly sql: string;
@@ -47,12 +55,16 @@ export interface ConstraintDescription {
   readonly columns: readonly string[];
   /** The table that a foreign key leads to. */
   readonly target: string | null;
+  /** The columns that a foreign key leads to. */
+  readonly targetColumns?: readonly string[];
 }
 
 /** A table as the database describes it. */
 export interface TableDescription {
   /** Its name. */
   readonly name: string;
+  /** Its schema, where that is not the connection's own. */
+  readonly schema?: string;
   /** The statement that makes it; on PostgreSQL without its constraints. */
   readonly sql: string;
   /** Its columns, in order. */
@@ -67,17 +79,19 @@ export interface TableDescription {
 
 /** A view or a trigger. */
 export interface OtherDescription {
-  /** `view` or `trigger`. */
+  /** `view`, `trigger`, `virtual table`, `partition`, `policy`, `rule`, or a partition's `index` or `constraint`. */
   readonly type: string;
   /** The trigger's table; the view's own name. */
   readonly table: string;
+  /** That table's schema, where it is not the connection's own. */
+  readonly schema?: string;
   /** The statement that made it. */
   readonly sql: string;
 }
 
 /** What a database holds, without the rows. */
 export interface SchemaDescription {
-  /** The tables by their names. */
+  /** The tables by their names; `auth.users` outside the connection's own schema. */
   readonly tables: ReadonlyMap<string, TableDescription>;
   /** The views and the triggers by their names. */
   readonly others: ReadonlyMap<string, OtherDescription>;

@@ -110,3 +110,32 @@ Deno.test("`SqliteWorkerDriver` works in this thread where there are no workers"
     globalThis.Worker = original;
   }
 });
+
+Deno.test("With or without workers, a session sees its own state and can be backed up", async () => {
+  const folder = await Deno.makeTempDir();
+  for (const workers of [0, 2]) {
+    await using db = sqlite(`${folder}/${workers}.db`, { workers });
+    await db.script("CREATE TABLE t (a, b); INSERT INTO t VALUES (1, 2)");
+    assertEquals(await db.query(sql`SELECT last_insert_rowid() AS id`), [{ id: 1 }]);
+    assertEquals(await db.query(sql`SELECT * FROM t`), [{ a: 1, b: 2 }]);
+    await db.script("ALTER TABLE t DROP a");
+    assertEquals(await db.query(sql`SELECT * FROM t`), [{ b: 2 }]);
+    await db.backup(`${folder}/copy.db`);
+    await db.script("CREATE TEMP TABLE t AS SELECT 3 AS c");
+    assertEquals(await db.query(sql`SELECT * FROM t`), [{ c: 3 }]);
+    await db.run(sql`ATTACH ${`${folder}/copy.db`} AS copy`);
+    assertEquals(await db.query(sql`SELECT * FROM copy.t`), [{ b: 2 }]);
+  }
+  await Deno.remove(folder, { recursive: true });
+});
+
+Deno.test("A program's functions run in SQL, except in workers", async () => {
+  const functions = { twice: (text: string) => text + text };
+  await using db = sqlite(":memory:", { functions });
+  assertEquals(await db.query(sql`SELECT twice('a') AS v`), [{ v: "aa" }]);
+  await assertRejects(
+    async () => await sqlite(":memory:", { functions, workers: 1 }).ping(),
+    DatabaseError,
+    "workers",
+  );
+});

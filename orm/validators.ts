@@ -1,4 +1,3 @@
-import type { SchemaIssue, SchemaResult, StandardSchema } from "../web/mod.ts";
 import { columnOf, fit } from "./_assignments.ts";
 import { check, elementOf } from "./_encode.ts";
 import { checkOptions } from "./_options.ts";
@@ -8,6 +7,30 @@ import type { ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 import type { Sql } from "./sql.ts";
 import { type InferInsert, type InferUpdate, infoOf, type TableBase } from "./table.ts";
+
+/** One thing that is wrong with a row. */
+export interface RowIssue {
+  /** The reason. */
+  readonly message: string;
+  /** The property, unless it concerns the row as a whole. */
+  readonly path?: readonly string[];
+}
+
+/** A valid row, or what is wrong with the input. */
+export type RowResult<Row> = { readonly value: Row; readonly issues?: undefined } | {
+  readonly issues: readonly RowIssue[];
+};
+
+/** A synchronous validator of rows, in the shape of Standard Schema 1. */
+export interface RowSchema<Row> {
+  /** The properties that the standard prescribes. */
+  readonly "~standard": {
+    readonly version: 1;
+    readonly vendor: "groundwork";
+    readonly validate: (input: unknown) => RowResult<Row>;
+    readonly types?: { readonly input: unknown; readonly output: Row };
+  };
+}
 
 /** Options of {@linkcode insertSchema} and {@linkcode updateSchema}. */
 export interface RowSchemaOptions<K extends string> {
@@ -75,12 +98,12 @@ function validateRow(
   columns: ReadonlyMap<string, ColumnDefinition>,
   isInsert: boolean,
   input: unknown,
-): SchemaResult<never> {
+): RowResult<never> {
   if (typeof input !== "object" || input === null || Array.isArray(input)) {
     return { issues: [{ message: "Must be an object" }] };
   }
   const given = new Map(Object.entries(input).filter(([, content]) => content !== undefined));
-  const issues: SchemaIssue[] = [...given.keys()].filter((key) => !columns.has(key))
+  const issues: RowIssue[] = [...given.keys()].filter((key) => !columns.has(key))
     .slice(0, MAX_UNKNOWN_REPORTED).map((key) => ({ message: "Cannot be set", path: [key] }));
   if (!isInsert && given.size === 0) issues.push({ message: "Must set at least one property" });
   for (const [key, definition] of columns) {
@@ -103,7 +126,7 @@ function rowSchema(
   table: TableBase,
   options: RowSchemaOptions<string>,
   isInsert: boolean,
-): StandardSchema<unknown, never> {
+): RowSchema<never> {
   checkOptions("A row's schema", options, ["omit"], ["omit"]);
   const info = infoOf(table);
   const omitted = (options.omit ?? []).map((key) => columnOf(info, key));
@@ -130,13 +153,13 @@ function rowSchema(
  *
  * const users = table("users", { id: integer().primaryKey(), name: text().notNull() });
  * const { validate } = insertSchema(users, { omit: ["id"] })["~standard"];
- * assertEquals(await validate({}), { issues: [{ message: "Is required", path: ["name"] }] });
+ * assertEquals(validate({}), { issues: [{ message: "Is required", path: ["name"] }] });
  * ```
  */
 export function insertSchema<T extends TableBase, K extends keyof InferInsert<T> & string = never>(
   table: T,
   options: RowSchemaOptions<K> = {},
-): StandardSchema<unknown, ValidRow<InferInsert<T>, NoInfer<K>>> {
+): RowSchema<ValidRow<InferInsert<T>, NoInfer<K>>> {
   return rowSchema(table, options, true);
 }
 
@@ -144,6 +167,6 @@ export function insertSchema<T extends TableBase, K extends keyof InferInsert<T>
 export function updateSchema<T extends TableBase, K extends keyof InferUpdate<T> & string = never>(
   table: T,
   options: RowSchemaOptions<K> = {},
-): StandardSchema<unknown, ValidRow<InferUpdate<T>, NoInfer<K>>> {
+): RowSchema<ValidRow<InferUpdate<T>, NoInfer<K>>> {
   return rowSchema(table, options, false);
 }

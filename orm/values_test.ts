@@ -10,13 +10,16 @@ import {
   desc,
   eq,
   gt,
+  inArray,
   integer,
   lt,
+  max,
   memory,
   ne,
   numeric,
   real,
   sql,
+  sqlite,
   table,
   text,
   timestamp,
@@ -169,4 +172,53 @@ databaseTest("A moment is the same in every time zone", async (db: Database) => 
     assertEquals(row, { id: 1, at: NEW_YEAR });
     assertEquals(await db.update(moments).set(row!).where(eq(moments.at, NEW_YEAR)), 1);
   }
+});
+
+Deno.test("One foreign value among many is found, in every part of a statement", async () => {
+  const events = table("events", { id: integer().primaryKey(), at: timestamp() });
+  const spellings = [
+    "'2025-01-01T12:00:00Z'",
+    "'2025-01-01T07:00-05:00'",
+    "julianday('2025-01-01 12:00')",
+    "'1735732800000'",
+  ];
+  for (const stored of [...spellings, "'soon'"]) {
+    await using db = memory();
+    await db.script("CREATE TABLE events (id INTEGER PRIMARY KEY, at)");
+    await db.insert(events).values(Array(1_000).fill({ at: new Date(0) }));
+    await db.script(`UPDATE events SET at = ${stored} WHERE id = 500`);
+    const ids = db.select({ id: events.id }).from(events).where(eq(events.at, NEW_YEAR));
+    const removal = db.delete(events).where(inArray(events.id, ids)).prepare();
+    if (stored === "'soon'") await assertRejects(() => removal.run(), DatabaseError, "events.at");
+    else {
+      assertEquals(await db.select({ last: max(events.at) }).from(events).first(), {
+        last: NEW_YEAR,
+      }, stored);
+      assertEquals(await removal.run(), 1, stored);
+    }
+  }
+});
+
+Deno.test("Foreign values are noticed when a default or another connection adds them", async () => {
+  const events = table("events", { at: timestamp(), done: boolean() });
+  const folder = await Deno.makeTempDir();
+  {
+    await using db = sqlite(`${folder}/a.db`);
+    await using other = sqlite(`${folder}/a.db`);
+    await db.script("CREATE TABLE events (at DEFAULT '2025-01-01 12:00:00', done)");
+    await db.insert(events).values(Array(1_000).fill({ at: new Date(0), done: false }));
+    const counts = () =>
+      Promise.all(
+        [eq(events.at, NEW_YEAR), eq(events.done, true)].map((where) =>
+          db.select().from(events).where(where).count()
+        ),
+      );
+    assertEquals(await counts(), [0, 0]);
+    await db.insert(events).values({});
+    assertEquals(await counts(), [1, 0]);
+    await other.script("INSERT INTO events VALUES (NULL, 't')");
+    await new Promise((resolve) => setTimeout(resolve, 5));
+    assertEquals(await counts(), [1, 1]);
+  }
+  await Deno.remove(folder, { recursive: true });
 });

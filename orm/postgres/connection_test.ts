@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
 import { DatabaseError } from "../errors.ts";
-import { cluster, postgresTest } from "./_test_cluster.ts";
+import { cluster, freePort, postgresTest } from "./_test_cluster.ts";
 import { PostgresConnection } from "./connection.ts";
 import { ConnectError, ConnectionLostError, PostgresError, type ServerFields } from "./errors.ts";
 import type { ConnectionOptions } from "./options.ts";
@@ -42,8 +42,9 @@ postgresTest("each sslmode does what it says", async () => {
   assertEquals(await attempt({ sslMode: "verify-full", caCertificates: ca }), "TLS bound");
   const local = { host: "localhost", caCertificates: ca };
   assertEquals(await attempt({ ...local, sslMode: "verify-full" }), "TLS bound");
-  // An address that the certificate does not name.
-  const other = { host: "127.0.0.2", caCertificates: ca };
+  // The same server, under a name that the certificate does not have.
+  const other = { host: "other.invalid", hostAddress: "127.0.0.1", caCertificates: ca };
+  assertEquals(await attempt({ ...other, sslMode: "verify-ca" }), "TLS bound");
   assertEquals(await attempt({ ...other, sslMode: "verify-full" }), "refused");
   // Channel binding.
   assertEquals(await attempt({ sslMode: "require", channelBinding: "disable" }), "TLS");
@@ -610,8 +611,8 @@ postgresTest("`describe()` tells a statement's parameters and columns", async ()
 
 postgresTest("a server that is not there is a `ConnectError`", async () => {
   await assertRejects(() => connect({ host: "/nonexistent" }), ConnectError, "/nonexistent");
-  await assertRejects(() => connect({ port: 1 }), ConnectError, "127.0.0.1:1");
-  await assertRejects(() => connect({ port: 1, sslMode: "require" }), ConnectError);
+  await assertRejects(() => connect({ port: freePort() }), ConnectError, "127.0.0.1:");
+  await assertRejects(() => connect({ port: freePort(), sslMode: "require" }), ConnectError);
 });
 
 postgresTest("many rows and large values arrive whole, over TLS too", async () => {

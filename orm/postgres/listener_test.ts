@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
 import { DatabaseError } from "../errors.ts";
-import { cluster, postgresTest } from "./_test_cluster.ts";
+import { cluster, freePort, postgresTest } from "./_test_cluster.ts";
 import { PostgresListener } from "./listener.ts";
 import { PostgresPool } from "./pool.ts";
 
@@ -84,7 +84,7 @@ postgresTest(
 );
 
 postgresTest("a listener that cannot connect says so", async () => {
-  await using listener = new PostgresListener({ port: 1, sslMode: "disable" });
+  await using listener = new PostgresListener({ port: freePort(), sslMode: "disable" });
   const messages = listener.listen("x");
   const error = await assertRejects(() => messages.ready, DatabaseError);
   assertEquals(error.code, "connection");

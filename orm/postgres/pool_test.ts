@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
 import { DatabaseError } from "../errors.ts";
-import { cluster, postgresTest } from "./_test_cluster.ts";
+import { cluster, freePort, postgresTest } from "./_test_cluster.ts";
 import { ConnectionLostError, PostgresError } from "./errors.ts";
 import { type PoolOptions, PostgresPool } from "./pool.ts";
 
@@ -250,7 +250,7 @@ postgresTest("connections end by idleness and by age, and dead ones are noticed"
 });
 
 postgresTest("a pool that cannot connect says so to each caller, and recovers", async () => {
-  await using pool = new PostgresPool({ port: 1, sslMode: "disable", max: 2 });
+  await using pool = new PostgresPool({ port: freePort(), sslMode: "disable", max: 2 });
   const errors = await Promise.all(
     [1, 2, 3].map(() => pool.query("SELECT 1").catch((error) => error)),
   );

@@ -5,7 +5,7 @@
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import process from "node:process";
-import { cluster, postgresTest, unavailable } from "./_test_cluster.ts";
+import { cluster, freePort, postgresTest, unavailable } from "./_test_cluster.ts";
 
 const SUITE = `${Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites"}/porsager_postgres`;
 
@@ -44,6 +44,7 @@ async function prepare(other: number): Promise<string> {
       text = text
         .replace("'../src/index.js'", `'${import.meta.resolve("./_test_porsager.ts")}'`)
         .replaceAll(/from '(net|fs|crypto|child_process)'/g, "from 'node:$1'")
+        .replaceAll(/(?<=localhost:)33333|(?<=port: )1\b/g, String(freePort()))
         .replaceAll("port: 5433", `port: ${other}`)
         .replaceAll("localhost:5433", `localhost:${other}`)
         .replaceAll("localhost:5432", `localhost:${cluster.port}`)

@@ -1,16 +1,15 @@
 /**
- * A program that tests kill: it migrates the SQLite file that its first argument names by the text in
- * the file that the second names, and ends itself with SIGKILL before the statement whose number is
+ * A program that tests kill: it migrates the SQLite file that its first argument names by the migrations in
+ * the JSON file that the second names, and ends itself with SIGKILL before the statement whose number is
  * the third. It imports nothing that needs an import map.
  */
 import type { Driver, DriverConnection } from "../driver.ts";
-import { migrateUp } from "../migrate.ts";
+import { migrateUp, type Migration } from "../migrate.ts";
 import { Database } from "../database.ts";
 import { statementsIn } from "../_statements.ts";
 import { SqliteDriver } from "../sqlite_driver.ts";
 
 async function main(path: string, file: string, stop: string): Promise<void> {
-  const up = Deno.readTextFileSync(file);
   const inner = new SqliteDriver(path);
   let left = Number(stop);
   const countdown = () => {
@@ -38,7 +37,31 @@ async function main(path: string, file: string, stop: string): Promise<void> {
     close: () => inner.close(),
   };
   await using db = new Database(driver);
-  await migrateUp(db, [{ name: "0001", up, down: "" }], { allowLoss: true });
+  await migrateUp(db, JSON.parse(Deno.readTextFileSync(file)), { allowLoss: true });
+}
+
+/** Runs this program; returns whether it got through before the statement with that number. */
+export async function migrateAndDie(
+  path: string,
+  migrations: readonly Migration[],
+  stop: number,
+): Promise<boolean> {
+  await Deno.writeTextFile(`${path}.json`, JSON.stringify(migrations));
+  const { signal, success, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: [
+      "run",
+      "-A",
+      "--quiet",
+      "--no-config",
+      "--no-lock",
+      import.meta.url,
+      path,
+      `${path}.json`,
+      `${stop}`,
+    ],
+  }).output();
+  if (!success && signal !== "SIGKILL") throw new Error(new TextDecoder().decode(stderr));
+  return success;
 }
 
 if (import.meta.main) await main(...Deno.args as [string, string, string]);
