@@ -2,8 +2,9 @@
  * The program that {@linkcode runInProcess} starts: it reads a request from stdin, runs one
  * statement, and writes the answer to stdout. It imports nothing that needs an import map.
  */
-import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { DatabaseSync } from "node:sqlite";
 import { addFunctions } from "./_sqlite_functions.ts";
+import { readRows } from "./_sqlite_rows.ts";
 import { DatabaseError } from "./errors.ts";
 import { translate } from "./_sqlite_errors.ts";
 import type { ProcessAnswer, ProcessRequest } from "./query_process.ts";
@@ -32,18 +33,15 @@ function run({ path, text, maxRows, maxCellLength, readOnly }: ProcessRequest): 
     if (/[^\s;]/.test(rest.replaceAll(/--[^\n]*/g, ""))) {
       throw new DatabaseError("bad_query", "one statement at a time");
     }
-    // Missing from the types of node:sqlite.
-    (statement as unknown as { setReturnArrays(on: boolean): void }).setReturnArrays(true);
-    statement.setReadBigInts(true);
     const columns = statement.columns().map(({ name }) => name);
     if (columns.length === 0) {
       const { changes } = statement.run();
       return { columns, rows: [], changes: Number(changes), isCut: false };
     }
     const rows: (string | null)[][] = [];
-    for (const row of statement.iterate() as ReturnType<StatementSync["iterate"]>) {
+    for (const row of readRows(database, { text, parameters: [] }, true)) {
       if (rows.length === maxRows) return { columns, rows, changes: rows.length, isCut: true };
-      rows.push((row as unknown as unknown[]).map((cell) => show(cell, maxCellLength)));
+      rows.push(row.map((cell) => show(cell, maxCellLength)));
     }
     return { columns, rows, changes: rows.length, isCut: false };
   } finally {
@@ -53,6 +51,8 @@ function run({ path, text, maxRows, maxCellLength, readOnly }: ProcessRequest): 
 
 async function main(): Promise<void> {
   const request = await new Response(Deno.stdin.readable).json() as ProcessRequest;
+  // A line break tells the parent that the statement's time begins.
+  console.log();
   let answer: unknown;
   try {
     answer = run(request);

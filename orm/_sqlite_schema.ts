@@ -18,6 +18,7 @@ import {
 } from "./_sqlite_table.ts";
 import { translate } from "./_sqlite_errors.ts";
 import { addFunctions } from "./_sqlite_functions.ts";
+import { prepareArrays } from "./_sqlite_rows.ts";
 import type { Dialect, DriverValue, SchemaDialect } from "./dialect.ts";
 import type { DriverConnection } from "./driver.ts";
 import { DatabaseError } from "./errors.ts";
@@ -164,9 +165,7 @@ async function scratch<T>(run: (scratch: DriverConnection) => Promise<T>): Promi
     return await run({
       execute: ({ text, parameters }) =>
         attempt(text, () => {
-          const statement = database.prepare(text);
-          // Missing from the types of node:sqlite.
-          (statement as unknown as { setReturnArrays(on: boolean): void }).setReturnArrays(true);
+          const statement = prepareArrays(database, text, false);
           const bound = parameters as Parameters<StatementSync["all"]>;
           const rows = statement.all(...bound) as unknown as DriverValue[][];
           return { columns: statement.columns().map(({ name }) => name), rows, changes: 0 };

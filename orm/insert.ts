@@ -113,6 +113,21 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     return this.#next({ conflict: options as ConflictOptions<TableBase> });
   }
 
+  /** Runs the insert; returns how many rows were inserted. */
+  override run(): Promise<number> {
+    return super.run();
+  }
+
+  /** Runs the insert; returns the inserted rows that `returning()` asked for. */
+  override find(): Promise<Row[]> {
+    return super.find();
+  }
+
+  /** Runs the insert; returns the first of the rows that `returning()` asked for. */
+  override first(): Promise<Row | undefined> {
+    return super.first();
+  }
+
   /** Gives back the inserted rows, or fields of them. */
   returning(): Insert<T, InferSelect<T>>;
   /** Gives back fields of the inserted rows. */

@@ -6,6 +6,20 @@
  * at `find()`, `first()`, `count()` or `stream()`. Values are always parameters. One program
  * gives the same results on both databases: {@linkcode open} takes the URL.
  *
+ * Left out: MySQL and SQL Server, nested writes, and a graphical studio.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { integer, open, table, text } from "@groundwork/std/orm";
+ *
+ * const users = table("users", { id: integer().primaryKey(), name: text().notNull() });
+ * await using db = open("sqlite::memory:");
+ * await db.createTable(users);
+ * await db.insert(users).values({ name: "Ada" });
+ * assertEquals(await db.select().from(users).find(), [{ id: 1, name: "Ada" }]);
+ * ```
+ *
  * @module
  */
 export {

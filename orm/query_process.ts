@@ -2,6 +2,8 @@ import { dirname } from "node:path";
 import { checkOptions } from "./_options.ts";
 import { DatabaseError, type DatabaseErrorCode } from "./errors.ts";
 
+const START_TIMEOUT_MS = 60_000;
+
 /** What {@linkcode runInProcess} is asked. */
 export interface ProcessRequest {
   /** The database's file. */
@@ -30,7 +32,7 @@ export interface ProcessAnswer {
 
 /** Options of {@linkcode runInProcess}. */
 export interface RunInProcessOptions {
-  /** When the statement is given up, in milliseconds; 5,000 by default. */
+  /** How long the statement may run once its process has started, in milliseconds; 5,000 by default. */
   timeoutMs?: number;
   /** The most rows; 1,000 by default. */
   maxRows?: number;
@@ -85,7 +87,8 @@ export async function runInProcess(
   const { timeoutMs = 5_000, maxRows = 1_000, maxCellLength = 1_000, readOnly = false } = options;
   const folder = dirname(path);
   const request: ProcessRequest = { path, text, maxRows, maxCellLength, readOnly };
-  const timer = AbortSignal.timeout(timeoutMs);
+  const expiry = new AbortController();
+  const timer = expiry.signal;
   const signal = options.signal ? AbortSignal.any([options.signal, timer]) : timer;
   const child = new Deno.Command(Deno.execPath(), {
     args: [
@@ -111,8 +114,20 @@ export async function runInProcess(
   };
   signal.addEventListener("abort", kill, { once: true });
   if (signal.aborted) kill();
+  let timeout = setTimeout(() => expiry.abort(), START_TIMEOUT_MS);
+  const readOutput = async () => {
+    let output = "";
+    for await (const part of child.stdout.pipeThrough(new TextDecoderStream())) {
+      if (output === "") {
+        clearTimeout(timeout);
+        timeout = setTimeout(() => expiry.abort(), timeoutMs);
+      }
+      output += part;
+    }
+    return output;
+  };
   try {
-    const output = child.output();
+    const output = Promise.all([readOutput(), new Response(child.stderr).text(), child.status]);
     try {
       const writer = child.stdin.getWriter();
       await writer.write(new TextEncoder().encode(JSON.stringify(request)));
@@ -120,14 +135,15 @@ export async function runInProcess(
     } catch {
       // It ended before it had read everything: its output says why.
     }
-    const { stdout, stderr, success } = await output;
-    if (!success) throw failure(signal, timer, timeoutMs, new TextDecoder().decode(stderr));
-    const answer = JSON.parse(new TextDecoder().decode(stdout)) as
+    const [stdout, stderr, { success }] = await output;
+    if (!success) throw failure(signal, timer, timeoutMs, stderr);
+    const answer = JSON.parse(stdout) as
       | ProcessAnswer
       | { code: DatabaseErrorCode; message: string };
     if ("message" in answer) throw new DatabaseError(answer.code, answer.message, { query: text });
     return answer;
   } finally {
+    clearTimeout(timeout);
     signal.removeEventListener("abort", kill);
   }
 }

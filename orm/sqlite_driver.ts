@@ -4,6 +4,7 @@ import type { DriverValue } from "./dialect.ts";
 import { nodeSqlite } from "./_node_sqlite.ts";
 import { checkOptions } from "./_options.ts";
 import { addFunctions } from "./_sqlite_functions.ts";
+import { prepareArrays, readRows } from "./_sqlite_rows.ts";
 import type {
   Driver,
   DriverConnection,
@@ -204,10 +205,7 @@ export class SqliteDriver implements Driver {
     shared: boolean,
   ): AsyncIterableIterator<DriverValue[][]> {
     this.#checkOpen();
-    // A statement of its own: the cached one would be reset by the next caller.
-    const { statement } = this.#prepare(query.text, options.wide);
-    const bound = query.parameters as Parameters<StatementSync["iterate"]>;
-    let iterator: Iterator<unknown> | undefined;
+    const iterator = readRows(this.#database, query, options.wide);
     try {
       for (let done = false; !done;) {
         if (shared) await this.#lane.acquire(options.signal);
@@ -215,11 +213,10 @@ export class SqliteDriver implements Driver {
         const batch: Rows = [];
         try {
           this.#checkOpen();
-          iterator ??= statement.iterate(...bound) as Iterator<unknown>;
           while (batch.length < options.batchRows && !done) {
             const next = iterator.next();
             if (next.done) done = true;
-            else batch.push(next.value as DriverValue[]);
+            else batch.push(next.value);
           }
         } catch (error) {
           throw translate(error, query.text);
@@ -229,7 +226,7 @@ export class SqliteDriver implements Driver {
         if (batch.length > 0) yield batch;
       }
     } finally {
-      if (!this.#closed) iterator?.return?.();
+      if (!this.#closed) iterator.return();
     }
   }
 
@@ -295,7 +292,7 @@ export class SqliteDriver implements Driver {
     try {
       const isOpen = ALL_COLUMNS.test(text);
       if (isOpen || CHANGES_SCHEMA.test(text)) this.#refresh();
-      const statement = this.#database.prepare(text);
+      const statement = prepareArrays(this.#database, text, wide);
       const compiled = statement.sourceSQL;
       if (compiled.length < text.length && /[^\s;]/.test(text.slice(compiled.length))) {
         throw new DatabaseError(
@@ -304,9 +301,6 @@ export class SqliteDriver implements Driver {
           { query: text },
         );
       }
-      // Missing from the types of node:sqlite.
-      (statement as unknown as { setReturnArrays(on: boolean): void }).setReturnArrays(true);
-      if (wide) statement.setReadBigInts(true);
       const columns = statement.columns().map((column) => column.name);
       const schemaVersion = columns.length > 0 && isOpen ? this.#schemaVersion() : undefined;
       return { statement, columns, schemaVersion };

@@ -1,5 +1,15 @@
 /**
- * PostgreSQL by its own wire protocol: connections, pools, transactions, cursors, COPY, LISTEN.
+ * PostgreSQL by its own wire protocol: connections, pools, transactions, cursors, COPY, LISTEN and
+ * logical replication. Left out: GSSAPI, OAuth, revocation lists and service files.
+ *
+ * @example A pool connects when it is first used
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { PostgresPool } from "@groundwork/std/orm/postgres";
+ *
+ * await using pool = new PostgresPool("postgres://ada@127.0.0.1/app", { max: 4 });
+ * assertEquals(pool.statistics.open, 0);
+ * ```
  *
  * @example Needs a server
  * ```ts ignore
