@@ -99,7 +99,8 @@ export class Statement {
     const wanted = `${settings.asArray}${settings.integers}${settings.format}${types.version}`;
     if (this.#readerFor === wanted && this.#reader !== undefined) return this.#reader;
     const fields = this.fields ?? [];
-    const columns = fields.map(({ name, type }) => {
+    const columns = fields.map(({ name: column, type }) => {
+      const name = settings.columnName?.(column) ?? column;
       if (settings.format === "raw") return { name, reader: RAW, binary: true };
       const reader = types.reader(type, settings.integers);
       const binary = isBinary(reader, settings.format);
@@ -148,6 +149,7 @@ const RAW: Reader = {
 /** How values are written and rows read. */
 export interface ReadSettings {
   readonly asArray: boolean;
+  readonly columnName?: ((name: string) => string) | undefined;
   readonly integers: IntegerMode;
   readonly format: "auto" | "text" | "binary" | "raw";
   /** The parameters' types, of which 0 leaves one to the server; all of them by default. */
@@ -640,9 +642,8 @@ export class QueryOperation extends Operation {
   }
 
   #prepareRows(channel: Channel, statement: Statement): void {
-    const { asArray, integers } = this.#settings;
     const settings: ReadSettings = this.#blind && this.#settings.format !== "raw"
-      ? { asArray, integers, format: "text" }
+      ? { ...this.#settings, format: "text" }
       : this.#settings;
     this.#columns = statement.fields!.length;
     this.#collector.read = statement.rowReader(channel.types, settings);

@@ -207,7 +207,8 @@ export class PostgresConnection implements AsyncDisposable {
     this.#options = options;
     this.#transport = transport;
     this.#session = session;
-    this.#settings = { asArray: false, integers: options.integers ?? "bigint", format: "auto" };
+    const { integers = "bigint", columnName } = options;
+    this.#settings = { asArray: false, integers, format: "auto", columnName };
     this.#maxQueued = options.maxQueued ?? 100_000;
     this.#maxMessageBytes = options.maxMessageBytes ?? 0x3fffffff;
     this.ended = new Promise((resolve) => this.#ended = resolve);
@@ -662,6 +663,7 @@ export class PostgresConnection implements AsyncDisposable {
       asArray,
       integers,
       format,
+      columnName: this.#settings.columnName,
       ...(parameterTypes === undefined ? {} : { parameterTypes }),
     };
   }

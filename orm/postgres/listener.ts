@@ -1,3 +1,4 @@
+import { quote } from "../_sql_tokens.ts";
 import { DatabaseError } from "../errors.ts";
 import { backOff } from "./_backoff.ts";
 import { type Notification, PostgresConnection } from "./connection.ts";
@@ -58,11 +59,6 @@ export interface Subscription extends AsyncIterableIterator<Notification>, Async
   readonly ready: Promise<void>;
   /** Stops listening. */
   return(): Promise<IteratorResult<Notification>>;
-}
-
-/** A channel's name in quotes. */
-function quoteName(name: string): string {
-  return `"${name.replaceAll('"', '""')}"`;
 }
 
 /**
@@ -153,7 +149,7 @@ export class PostgresListener implements AsyncDisposable {
     if (subscribers === undefined) this.#channels.set(channel, subscribers = new Set());
     subscribers.add(subscriber);
     const connection = await this.#connect();
-    await connection.script(`LISTEN ${quoteName(channel)}`);
+    await connection.script(`LISTEN ${quote(channel)}`);
   }
 
   async #remove(channel: string, subscriber: Subscriber): Promise<void> {
@@ -165,7 +161,7 @@ export class PostgresListener implements AsyncDisposable {
     if (this.#channels.size === 0) {
       this.#connection = undefined;
       await connection?.close();
-    } else await connection?.script(`UNLISTEN ${quoteName(channel)}`).catch(noop);
+    } else await connection?.script(`UNLISTEN ${quote(channel)}`).catch(noop);
   }
 
   #connect(): Promise<PostgresConnection> {
@@ -196,7 +192,7 @@ export class PostgresListener implements AsyncDisposable {
       if (!this.#closed && this.#channels.size > 0) this.#restore(connection.lost);
     });
     // Whoever opened it, it hears all channels from the start. One that is refused tells its own caller.
-    const names = [...this.#channels.keys()].map(quoteName);
+    const names = [...this.#channels.keys()].map(quote);
     await Promise.allSettled(names.map((name) => connection.script(`LISTEN ${name}`)));
     return connection;
   }

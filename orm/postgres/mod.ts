@@ -25,6 +25,7 @@
 export { DatabaseError, type DatabaseErrorCode, type DatabaseErrorDetails } from "../errors.ts";
 export * from "./connection.ts";
 export * from "./errors.ts";
+export * from "./insert_query.ts";
 export * from "./listener.ts";
 export {
   type AuthenticationMethod,

@@ -128,6 +128,8 @@ export interface ConnectionOptions {
   prepare?: boolean;
   /** How 64-bit integers are read; `"bigint"` by default. */
   integers?: IntegerMode;
+  /** Maps a column's name to its property in the rows of queries; the same name by default. */
+  columnName?: (name: string) => string;
   /** The types; made anew for each pool or connection by default. */
   types?: TypeRegistry;
   /** Called with each notice; none by default. */
@@ -497,6 +499,7 @@ const CONNECTION_OPTIONS = [
   "maxQueued",
   "prepare",
   "integers",
+  "columnName",
   "types",
   "onNotice",
   "onParameter",

@@ -3,6 +3,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { cluster, postgresTest } from "./_test_cluster.ts";
 import {
   DatabaseError,
+  insertQuery,
   parseConnectionUrl,
   PostgresConnection,
   PostgresListener,
@@ -145,8 +146,9 @@ postgresTest(
       "unknown_outcome",
     );
     await lost.promise;
+    // Its first attempt to reconnect fails; a new channel then opens the connection during its pause.
+    await new Promise((resolve) => setTimeout(resolve));
     network.isDown = false;
-    await cluster.psql("SELECT");
     await listener.listen("new").ready;
     await cluster.psql("NOTIFY old, 'heard'");
     assertEquals((await old.next()).value.payload, "heard");
@@ -181,4 +183,18 @@ postgresTest("Pipelined callers see the settings of `onConnect`, not each other'
     pool.query("SELECT current_setting('app.tenant') AS tenant"),
   ]);
   assertEquals(rows, [{ tenant: "none" }]);
+});
+
+postgresTest("Objects go in by `insertQuery()`, and come out under `columnName`", async () => {
+  await using pool = new PostgresPool(await cluster.createDatabase(), {
+    columnName: (name) => name.toUpperCase(),
+  });
+  await pool.query("CREATE TABLE t (a int DEFAULT 7, b int)");
+  const { text, parameters } = insertQuery(["public", "t"], ["a"], [{ a: 1, b: 2 }, {}]);
+  for (let run = 0; run < 2; run++) {
+    assertEquals((await pool.query(`${text} RETURNING *`, parameters)).rows, [{ A: 1, B: null }, {
+      A: 7,
+      B: null,
+    }]);
+  }
 });

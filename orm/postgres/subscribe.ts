@@ -77,7 +77,8 @@ class Subscriber implements ChangeStream {
   #closing: Promise<void> | undefined;
 
   constructor(target: ConnectionOptions, options: SubscribeOptions) {
-    this.#target = { ...target, types: target.types ?? new TypeRegistry() };
+    const { columnName: _, ...own } = target;
+    this.#target = { ...own, types: target.types ?? new TypeRegistry() };
     this.#options = options;
     options.signal?.addEventListener("abort", () => this.close(), { signal: this.#abort.signal });
     if (options.signal?.aborted) this.#abort.abort();
