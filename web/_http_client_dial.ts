@@ -5,7 +5,7 @@ import { isIP } from "node:net";
 import { abortable, delay } from "@std/async";
 import { type ByteStream, fromNodeSocket } from "./byte_stream.ts";
 import { HttpClientError, type HttpClientErrorCode, messageOf } from "./_http_client_error.ts";
-import { startTimer } from "./_limits.ts";
+import { startTimer, type Timer } from "./_limits.ts";
 
 /** Looks up the IP addresses of a host name, the preferred one first. */
 export type Resolver = (hostname: string) => readonly string[] | Promise<readonly string[]>;
@@ -65,6 +65,7 @@ export const DIAL_OPTIONS = {
 
 /** The head start of an address over the next one: RFC 8305, section 5. */
 const ATTEMPT_DELAY_MS = 250;
+const ABORT_GRACE_MS = 2_000;
 const MAX_ADDRESSES = 16;
 
 export async function resolveBySystem(hostname: string): Promise<string[]> {
@@ -194,8 +195,7 @@ async function dialSocket(target: DialTarget): Promise<ByteStream> {
     return await dialNodeTls(target);
   }
   if (port === undefined) return await Deno.connect({ transport: "unix", path: address });
-  const plain = await Deno.connect({ hostname: address, port, signal });
-  plain.setNoDelay(true);
+  const plain = await dialTcp(address, port, signal);
   if (tls === undefined) return plain;
   let conn: Deno.Conn = plain;
   try {
@@ -205,6 +205,25 @@ async function dialSocket(target: DialTarget): Promise<ByteStream> {
   } catch (error) {
     closeStream(conn);
     throw error;
+  }
+}
+
+/**
+ * `Deno.connect` loses the socket if its signal aborts just as it succeeds. So only an attempt that still
+ * hangs a moment later is aborted; the caller closes one that succeeds meanwhile.
+ */
+async function dialTcp(hostname: string, port: number, cancel: AbortSignal): Promise<Deno.TcpConn> {
+  const late = new AbortController();
+  let timer: Timer;
+  const onAbort = () => timer = setTimeout(() => late.abort(), ABORT_GRACE_MS);
+  cancel.addEventListener("abort", onAbort);
+  try {
+    const conn = await Deno.connect({ hostname, port, signal: late.signal });
+    conn.setNoDelay(true);
+    return conn;
+  } finally {
+    cancel.removeEventListener("abort", onAbort);
+    clearTimeout(timer);
   }
 }
 

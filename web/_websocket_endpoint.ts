@@ -150,7 +150,11 @@ export class Endpoint implements WebSocketConnection {
 
   #handle({ opcode, payload, isCompressed, isBorrowed }: Received): Promise<void> | undefined {
     if (!this.isOpen) return undefined;
-    if (opcode === Opcode.Ping) return void this.#write(Opcode.Pong, payload);
+    if (opcode === Opcode.Ping) {
+      this.#write(Opcode.Pong, payload);
+      // A peer that pings and reads nothing is not read either.
+      return this.#isBehind ? this.#writer.flushed() : undefined;
+    }
     if (opcode === Opcode.Pong) return void this.#pong?.resolve();
     if (isCompressed) {
       return this.#deflate!.inflate(payload, this.#terms.limits.maxPayloadBytes)
@@ -163,14 +167,17 @@ export class Endpoint implements WebSocketConnection {
   // Sending.
 
   send(message: WebSocketMessage): boolean {
+    if (this.isOpen && this.#isBehind) {
+      this.#end(`The peer is over ${this.#terms.limits.maxBufferedBytes} bytes behind`);
+    }
     return this.#write(typeof message === "string" ? Opcode.Text : Opcode.Binary, message);
   }
 
+  get #isBehind(): boolean {
+    return this.bufferedAmount > this.#terms.limits.maxBufferedBytes;
+  }
+
   #write(opcode: Opcode, payload: WebSocketMessage): boolean {
-    const { maxBufferedBytes } = this.#terms.limits;
-    if (this.isOpen && this.bufferedAmount > maxBufferedBytes) {
-      this.#end(`The peer is over ${maxBufferedBytes} bytes behind`);
-    }
     if (this.isOpen) this.#writer.write(opcode, payload);
     return this.isOpen;
   }

@@ -124,3 +124,10 @@ Deno.test("a WebSocket holds its peer back until messages are taken", async () =
   }
   await writing;
 });
+
+Deno.test("a ping does not cut off a WebSocket that is sending one large message", async () => {
+  await using end = await open([], { maxBufferedBytes: 1_000 });
+  end.socket.send(crypto.getRandomValues(new Uint8Array(65_536)));
+  await end.peer.write(Uint8Array.from([...frame(0x89), ...frame(0x88)]));
+  assertEquals((await end.replies()).slice(-4), [0x8a, 0, 0x88, 0]);
+});
