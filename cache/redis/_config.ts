@@ -206,7 +206,6 @@ const FIXED: Record<string, string> = {
   "watchdog-period": "there is no watchdog",
   "syslog-ident": "there is no syslog: use logfile",
   "syslog-facility": "there is no syslog: use logfile",
-  "aof-use-rdb-preamble": "the base of the append-only file is always in RDB format",
   "aof-timestamp-enabled": "the append-only file has no timestamps",
   "no-appendfsync-on-rewrite": "the append-only file is synced during rewrites too",
   "maxmemory-eviction-tenacity": "at most 10,000 keys are evicted before a command",
@@ -246,6 +245,7 @@ const HARMLESS: Record<string, string> = {
 };
 /** Parameters that change no reply, and that tools set in passing: any value is accepted, with a warning. */
 const IGNORED: Record<string, string> = {
+  "aof-use-rdb-preamble": "the base of the append-only file is always in RDB format",
   "list-compress-depth": "lists are not compressed",
   "rdb-key-save-delay": "saving is not slowed down",
 };

@@ -357,14 +357,14 @@ class Parser {
         case ".": {
           lexer.advance();
           const key: Expression = { kind: "string", line, value: this.#name() };
-          expression = { kind: "index", line, object: expression, key };
+          expression = { kind: "index", line: lexer.previousLine, object: expression, key };
           break;
         }
         case "[": {
           lexer.advance();
           const key = this.#expression();
           this.#expect("]");
-          expression = { kind: "index", line, object: expression, key };
+          expression = { kind: "index", line: lexer.previousLine, object: expression, key };
           break;
         }
         case ":": {
