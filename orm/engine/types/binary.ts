@@ -1,6 +1,7 @@
 /** The building blocks of binary forms: big-endian fields and UTF-8. */
 import { Buffer } from "node:buffer";
 import { SqlError } from "../sql_error.ts";
+import { checkLength } from "./errors.ts";
 import * as exact from "./exact.ts";
 import type { CallContext, Type, Value } from "./type.ts";
 
@@ -22,6 +23,7 @@ export function bytesOf(text: string, encoding: "hex" | "base64" | "latin1"): Ui
 }
 
 export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
+  checkLength(parts.reduce((length, part) => length + part.length, 0));
   return new Uint8Array(Buffer.concat(parts));
 }
 

@@ -5,6 +5,8 @@ import { type Identity, identity } from "./identity.ts";
 import { compareText, declaredLength } from "./text.ts";
 import type { Modifier, Type } from "./type.ts";
 
+export const MAX_BITS = 83886080;
+
 function parse(input: string): string {
   const hex = /^x/i.test(input);
   const digits = input.replace(/^[bx]/i, "");
@@ -25,7 +27,7 @@ function bitType(id: Identity, apply: Modifier<string>["apply"]): Type<string> {
     ...id,
     preferred: id.name === "varbit",
     modifier: {
-      encode: (numbers) => declaredLength(numbers, id.name, 83886080),
+      encode: (numbers) => declaredLength(numbers, id.name, MAX_BITS),
       format: (typmod) => `${id.sqlName}(${typmod})`,
       apply,
     },

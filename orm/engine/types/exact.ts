@@ -98,3 +98,7 @@ export function roundEven(value: number): number {
 export function nearest(value: number): Exact {
   return Math.abs(value) <= SAFE ? roundEven(value) + 0 : BigInt(value);
 }
+
+export function lcm(a: Exact, b: Exact): Exact {
+  return a === 0 ? 0 : abs(multiply(divide(a, gcd(a, b)), b));
+}

@@ -118,7 +118,7 @@ export const bpchar: Type<string> = {
 };
 
 /** Cuts to the 63 bytes of a name. */
-function truncateName(input: string): string {
+export function truncateName(input: string): string {
   if (input.length <= 21) return input;
   return input.slice(0, new TextEncoder().encodeInto(input, new Uint8Array(63)).read);
 }

@@ -45,6 +45,8 @@ export interface CallContext {
   checkInterrupt(): void;
   /** The built-in or user-defined type with this OID. */
   typeByOid(oid: number): Type | undefined;
+  /** Throws if a value, which may be NULL, violates a constraint of the domain `type`. */
+  checkDomain?(type: Type, value: Value): void;
 }
 
 /** The handling of a type modifier, as in `varchar(10)`, in PostgreSQL's encoding. */

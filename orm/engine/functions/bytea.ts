@@ -1,0 +1,152 @@
+/** Binary string functions (PostgreSQL 15, section 9.5). */
+import { createHash } from "node:crypto";
+import { SqlError, unsupported } from "../sql_error.ts";
+import { bufferOf, bytesOf, concatBytes, decodeUtf8, encodeUtf8 } from "../types/binary.ts";
+import { decodeEscapes, decodeHex, encodeEscapes, encodeHex } from "../types/bytes.ts";
+import { invalidParameter, raise } from "../types/errors.ts";
+import type { Exact } from "../types/exact.ts";
+import { characterCount } from "../types/text.ts";
+import { type Library, STABLE } from "./library.ts";
+import { defineSequence, trimmedRange, TRIMS } from "./sequence.ts";
+
+interface Codec {
+  toText(bytes: Uint8Array): string;
+  toBytes(text: string): Uint8Array;
+}
+
+function decodeBase64(text: string): Uint8Array {
+  const symbols = text.replace(/[ \t\r\n]/g, "");
+  const bad = /[^A-Za-z\d+/=]/u.exec(symbols);
+  if (bad) {
+    throw invalidParameter(`invalid symbol "${bad[0]}" found while decoding base64 sequence`);
+  }
+  if ((symbols.indexOf("=") & 3) < 2) {
+    throw invalidParameter('unexpected "=" while decoding base64 sequence');
+  }
+  if (symbols.length % 4 === 0) return bytesOf(symbols, "base64");
+  throw invalidParameter("invalid base64 end sequence", {
+    hint: "Input data is missing padding, is truncated, or is otherwise corrupted.",
+  });
+}
+
+const FORMATS = new Map<string, Codec>([
+  ["hex", { toText: encodeHex, toBytes: decodeHex }],
+  ["escape", { toText: (bytes) => encodeEscapes(bytes, /[\0\x80-\xff]/g), toBytes: decodeEscapes }],
+  ["base64", {
+    toText: (bytes) => bufferOf(bytes).toString("base64").replace(/[^=]{76}/g, "$&\n"),
+    toBytes: decodeBase64,
+  }],
+]);
+
+function formatNamed(name: string): Codec {
+  return FORMATS.get(name.toLowerCase()) ??
+    raise(invalidParameter(`unrecognized encoding: "${name}"`));
+}
+
+const LATIN1: Codec = {
+  toText: (bytes) => decodeUtf8(encodeUtf8(bufferOf(bytes).toString("latin1"))),
+  toBytes(text) {
+    const bad = /[^\0-\xff]/u.exec(text);
+    if (bad === null) return bytesOf(text, "latin1");
+    const shown = encodeHex(encodeUtf8(bad[0])).replace(/../g, " 0x$&");
+    throw new SqlError(
+      "22P05",
+      `character with byte sequence${shown} in encoding "UTF8" has no equivalent in encoding "LATIN1"`,
+    );
+  },
+};
+
+function encodingNamed(name: string): Codec {
+  const key = name.toLowerCase().replace(/[^a-z\d]/g, "");
+  if (["utf8", "unicode", "sqlascii"].includes(key)) {
+    return { toText: decodeUtf8, toBytes: encodeUtf8 };
+  }
+  return key === "latin1" || key === "iso88591" ? LATIN1 : raise(unsupported(`encoding "${name}"`));
+}
+
+function checkIndex(index: Exact, count: number): number {
+  if (index >= 0 && index < count) return Number(index);
+  throw new SqlError("2202E", `index ${index} out of valid range, 0..${count - 1}`);
+}
+
+export function checkBit(bit: number): number {
+  return bit === 0 || bit === 1 ? bit : raise(invalidParameter("new bit must be 0 or 1"));
+}
+
+export function digest(algorithm: string, data: string | Uint8Array): Uint8Array {
+  return new Uint8Array(createHash(algorithm).update(data).digest());
+}
+
+export function defineByteaFunctions(library: Library): void {
+  defineSequence<Uint8Array>(library, "bytea", {
+    length: (bytes) => bytes.length,
+    slice: (bytes, start, end) => bytes.slice(start, end),
+    concat: concatBytes,
+    position: (bytes, part) => bufferOf(bytes).indexOf(part) + 1,
+  });
+  library.scalar("bytea || bytea -> bytea", (a, b) => concatBytes([a, b]));
+  library.scalar("octet_length(bytea) -> int4", (bytes) => bytes.length);
+  library.scalar("bit_length(bytea) -> int4", (bytes) => bytes.length * 8);
+  library.scalar(
+    "bit_count(bytea) -> int8",
+    (bytes: Uint8Array) =>
+      bytes.reduce((count, byte) => count + byte.toString(2).replaceAll("0", "").length, 0),
+  );
+  for (const [name, leading, trailing] of TRIMS) {
+    library.scalar(
+      `${name}(bytea, bytea) -> bytea`,
+      (bytes: Uint8Array, unwanted) =>
+        bytes.slice(...trimmedRange(bytes, unwanted, leading, trailing)),
+    );
+  }
+  library.scalar(
+    "get_byte(bytea, int4) -> int4",
+    (bytes, index) => bytes[checkIndex(index, bytes.length)],
+  );
+  library.scalar(
+    "set_byte(bytea, int4, int4) -> bytea",
+    (bytes: Uint8Array, index, byte) => bytes.with(checkIndex(index, bytes.length), byte),
+  );
+  library.scalar(
+    "get_bit(bytea, int8) -> int4",
+    (bytes, index) => bytes[checkIndex(index, bytes.length * 8) >> 3] >> index % 8 & 1,
+  );
+  library.scalar("set_bit(bytea, int8, int4) -> bytea", (bytes: Uint8Array, index, bit) => {
+    const at = checkIndex(index, bytes.length * 8) >> 3;
+    return bytes.with(at, bytes[at]! & ~(1 << index % 8) | checkBit(bit) << index % 8);
+  });
+  library.scalar(
+    "encode(bytea, text) -> text",
+    (bytes, format) => formatNamed(format).toText(bytes),
+  );
+  library.scalar(
+    "decode(text, text) -> bytea",
+    (text, format) => formatNamed(format).toBytes(text),
+  );
+  library.scalar(
+    "convert_from(bytea, name) -> text",
+    (bytes, name) => encodingNamed(name).toText(bytes),
+    STABLE,
+  );
+  library.scalar(
+    "convert_to(text, name) -> bytea",
+    (text, name) => encodingNamed(name).toBytes(text),
+    STABLE,
+  );
+  library.scalar(
+    "convert(bytea, name, name) -> bytea",
+    (bytes, from, to) => encodingNamed(to).toBytes(encodingNamed(from).toText(bytes)),
+    STABLE,
+  );
+  library.scalar(
+    "length(bytea, name) -> int4",
+    (bytes, name) => characterCount(encodingNamed(name).toText(bytes)),
+    STABLE,
+  );
+  for (const type of ["text", "bytea"]) {
+    library.scalar(`md5(${type}) -> text`, (data) => encodeHex(digest("md5", data)));
+  }
+  for (const name of ["sha224", "sha256", "sha384", "sha512"]) {
+    library.scalar(`${name}(bytea) -> bytea`, (data) => digest(name, data));
+  }
+}

@@ -1,0 +1,167 @@
+/** Making `json` and `jsonb` from SQL values (PostgreSQL 15, table 9.47). */
+import { SqlError } from "../sql_error.ts";
+import { nest } from "../types/array_literal.ts";
+import type { Timestamp } from "../types/calendar.ts";
+import { formatDate, formatTimestamp } from "../types/datetime_output.ts";
+import { invalidParameter } from "../types/errors.ts";
+import { baseOf } from "../types/identity.ts";
+import * as t from "../types/mod.ts";
+import { sessionZone } from "../types/time_zone.ts";
+import { collecting } from "./accumulators.ts";
+import { subscriptError } from "./array_subscripts.ts";
+import { BINARY, FLAVORS, type JsonFlavor } from "./json_flavor.ts";
+import { type Library, STABLE, STABLE_NULLABLE } from "./library.ts";
+import type { CallSite } from "./registry.ts";
+import { joinText } from "./sequence.ts";
+
+const NUMBERS = new Set(
+  [t.int2, t.int4, t.int8, t.float4, t.float8, t.numeric].map((type) => type.oid),
+);
+
+const isJson = (type: t.Type) => type.oid === t.json.oid || type.oid === t.jsonb.oid;
+const isStructured = (value: t.Value) => value instanceof t.SqlArray || value instanceof t.SqlRow;
+
+function scalarText(type: t.Type, value: t.Value, context: t.CallContext): string {
+  if (type.oid === t.bool.oid) return String(value);
+  if (type.oid === t.date.oid) return formatDate(value as number, "XSD");
+  if (type.oid === t.timestamp.oid) return formatTimestamp(value as Timestamp, "XSD");
+  if (type.oid === t.timestamptz.oid) {
+    return formatTimestamp(value as Timestamp, "XSD", sessionZone(context));
+  }
+  return type.format(value, context);
+}
+
+/** The JSON text of a value, with `separator` between its outermost members. */
+function toJson(declared: t.Type, value: t.Value, context: t.CallContext, separator = ","): string {
+  if (value === null) return "null";
+  const type = baseOf(declared);
+  if (value instanceof t.SqlArray) {
+    const items = value.values.map((item) => toJson(type.element!, item, context));
+    return nest(
+      items,
+      value.lengths,
+      (group, depth) => `[${joinText(group, depth === 0 ? separator : ",")}]`,
+    );
+  }
+  if (value instanceof t.SqlRow) {
+    const members = value.fields.map((field, at) =>
+      `${JSON.stringify(field.name)}:${toJson(field.type, value.values[at]!, context)}`
+    );
+    return `{${joinText(members, separator)}}`;
+  }
+  const text = scalarText(type, value, context);
+  return type.oid === t.bool.oid || isJson(type) || NUMBERS.has(type.oid) && /\d$/.test(text)
+    ? text
+    : JSON.stringify(text);
+}
+
+/** An argument's type. Those of a spread array share the last. */
+const typeAt = ({ args }: CallSite, at: number) => args[at] ?? args.at(-1)!;
+
+function member(site: CallSite, at: number, key: t.Value, value: t.Value): string {
+  if (isStructured(key) || isJson(typeAt(site, at))) {
+    throw invalidParameter("key value must be scalar, not array, composite, or json");
+  }
+  return `${JSON.stringify(scalarText(typeAt(site, at), key, site.context))} : ${
+    toJson(typeAt(site, at + 1), value, site.context)
+  }`;
+}
+
+function buildObject(flavor: JsonFlavor, site: CallSite, values: t.Value[]): string {
+  if (values.length % 2 !== 0) {
+    throw invalidParameter("argument list must have even number of elements", {
+      hint:
+        `The arguments of ${flavor.type.name}_build_object() must consist of alternating keys and values.`,
+    });
+  }
+  const members: string[] = [];
+  for (let at = 0; at < values.length; at += 2) {
+    if (values[at] !== null) members.push(member(site, at, values[at]!, values[at + 1]!));
+    else if (flavor === BINARY) throw invalidParameter(`argument ${at + 1}: key must not be null`);
+    else {throw invalidParameter(`argument ${at + 1} cannot be null`, {
+        hint: "Object keys should be text.",
+      });}
+  }
+  return `{${joinText(members, ", ")}}`;
+}
+
+function pairsOf({ values, lengths }: t.SqlArray, second?: t.SqlArray): t.Value[][] {
+  if (
+    second ? lengths.length > 1 || lengths.length !== second.lengths.length : lengths.length > 2
+  ) {
+    throw subscriptError("wrong number of array subscripts");
+  }
+  if (second && second.values.length !== values.length) {
+    throw subscriptError("mismatched array dimensions");
+  }
+  if (second) return values.map((key, at) => [key, second.values[at]!]);
+  if (lengths.length === 2 && lengths[1] !== 2) throw subscriptError("array must have two columns");
+  if (values.length % 2 !== 0) throw subscriptError("array must have even number of elements");
+  return Array.from({ length: values.length / 2 }, (_, at) => values.slice(at * 2, at * 2 + 2));
+}
+
+function objectOfTexts(first: t.SqlArray, second?: t.SqlArray): string {
+  const pairs = pairsOf(first, second);
+  if (pairs.some(([key]) => key === null)) {
+    throw new SqlError("22004", "null value not allowed for object key");
+  }
+  return `{${
+    joinText(pairs.map((pair) => pair.map((text) => JSON.stringify(text)).join(" : ")), ", ")
+  }}`;
+}
+
+function defineBuilders(library: Library, flavor: JsonFlavor): void {
+  const { fromSource, type: { name } } = flavor;
+  library.generic(
+    `to_${name}(anyelement) -> ${name}`,
+    ({ args, context }) => (value) => fromSource(toJson(args[0]!, value, context)),
+    STABLE,
+  );
+  for (const list of ["", "...any"]) {
+    library.generic(
+      `${name}_build_array(${list}) -> ${name}`,
+      (site) => (...values) =>
+        fromSource(
+          `[${
+            joinText(values.map((value, at) => toJson(typeAt(site, at), value, site.context)), ", ")
+          }]`,
+        ),
+      STABLE_NULLABLE,
+    );
+    library.generic(
+      `${name}_build_object(${list}) -> ${name}`,
+      (site) => (...values) => fromSource(buildObject(flavor, site, values)),
+      STABLE_NULLABLE,
+    );
+  }
+  library.scalar(
+    `${name}_object(text[] [, text[]]) -> ${name}`,
+    (first, second) => fromSource(objectOfTexts(first, second)),
+  );
+  library.aggregate(`${name}_agg(anyelement) -> ${name}`, ({ args, context }) =>
+    collecting(
+      (value) => (isStructured(value) ? "\n " : "") + toJson(args[0]!, value, context),
+      (items) => fromSource(`[${joinText(items, ", ").replace(/^\n /, "")}]`),
+    ), STABLE_NULLABLE);
+  library.aggregate(
+    `${name}_object_agg(any, any) -> ${name}`,
+    (site) =>
+      collecting((key, value) => {
+        if (key === null) throw invalidParameter("field name must not be null");
+        return member(site, 0, key, value);
+      }, (members) => fromSource(`{ ${joinText(members, ", ")} }`)),
+    STABLE_NULLABLE,
+  );
+}
+
+export function defineJsonBuilders(library: Library): void {
+  for (const flavor of FLAVORS) defineBuilders(library, flavor);
+  for (const call of ["array_to_json(anyarray [, bool])", "row_to_json(record [, bool])"]) {
+    library.generic(
+      `${call} -> json`,
+      ({ args, context }) => (value, pretty) =>
+        toJson(args[0]!, value, context, pretty ? ",\n " : ","),
+      STABLE,
+    );
+  }
+}

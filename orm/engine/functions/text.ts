@@ -1,0 +1,269 @@
+/** String functions (PostgreSQL 15, section 9.4). */
+import { Buffer } from "node:buffer";
+import { SqlError } from "../sql_error.ts";
+import { shaped } from "../types/array_literal.ts";
+import { checkLength, invalidParameter, outOfRange, raise } from "../types/errors.ts";
+import * as t from "../types/mod.ts";
+import { Scanner } from "../types/scanner.ts";
+import {
+  byteOfChar,
+  characterCount,
+  charOfByte,
+  lowerCase,
+  sliceCharacters,
+  trimBlanks,
+  truncateName,
+  upperCase,
+} from "../types/text.ts";
+import { type Library, NULLABLE, STABLE, STABLE_NULLABLE } from "./library.ts";
+import { formatTemplate, quoteIdentifier, quoteLiteral } from "./quote.ts";
+import type { CallSite } from "./registry.ts";
+import { CHARACTERS, defineSequence, joinText, trimmedRange, TRIMS } from "./sequence.ts";
+
+function concat(a: string, b: string): string {
+  checkLength(a.length + b.length);
+  return a + b;
+}
+
+function repeat(text: string, count: number): string {
+  checkLength(text.length * count);
+  return text.repeat(Math.max(count, 0));
+}
+
+/** The text cut to `length`, and the filling that it lacks. */
+function padded(text: string, length: number, fill = " "): [string, string] {
+  const missing = length - characterCount(text);
+  if (missing <= 0 || fill === "") return [sliceCharacters(text, 0, Math.max(length, 0)), ""];
+  return [
+    text,
+    sliceCharacters(repeat(fill, Math.ceil(missing / characterCount(fill))), 0, missing),
+  ];
+}
+
+function split(text: string, delimiter: string): string[] {
+  return delimiter === "" ? [text] : text.split(delimiter);
+}
+
+function partAt(parts: string[], position: number): string {
+  if (position === 0) throw invalidParameter("field position must not be zero");
+  return parts.at(position > 0 ? position - 1 : position) ?? "";
+}
+
+function splitFields(
+  text: string | null,
+  delimiter: string | null,
+  nullText?: string | null,
+): (string | null)[] {
+  if (!text) return [];
+  return (delimiter === null ? [...text] : split(text, delimiter)).map((part) =>
+    part === nullText ? null : part
+  );
+}
+
+export function translate(text: string, from: string, to: string): string {
+  const targets = [...to];
+  const map = new Map(
+    [...from].map((character, at) => [character, targets[at] ?? ""] as const).reverse(),
+  );
+  return Array.from(text, (character) => map.get(character) ?? character).join("");
+}
+
+function chr(code: number): string {
+  if (code < 0) throw invalidParameter("character number must be positive");
+  if (code === 0) throw new SqlError("54000", "null character not permitted");
+  const problem = code > 0x10ffff ? "too large" : code >> 11 === 0x1b ? "not valid" : undefined;
+  if (problem) throw new SqlError("54000", `requested character ${problem} for encoding: ${code}`);
+  return String.fromCodePoint(code);
+}
+
+function unistr(text: string): string {
+  const result = text.replace(
+    /\\(\\|u?\p{AHex}{4}|\+\p{AHex}{6}|U\p{AHex}{8})?/gu,
+    (_, escape?: string) => {
+      if (escape === "\\") return escape;
+      if (escape === undefined) {
+        throw new SqlError("42601", "invalid Unicode escape", {
+          hint: "Unicode escapes must be \\XXXX, \\+XXXXXX, \\uXXXX, or \\UXXXXXXXX.",
+        });
+      }
+      const code = parseInt(escape.replace(/^[uU+]/, ""), 16);
+      if (code > 0 && code <= 0x10ffff) return String.fromCodePoint(code);
+      throw invalidParameter(
+        `invalid Unicode code point: ${code.toString(16).toUpperCase().padStart(4, "0")}`,
+      );
+    },
+  );
+  return result.isWellFormed()
+    ? result
+    : raise(new SqlError("42601", "invalid Unicode surrogate pair"));
+}
+
+function normalize(text: string, form: string): string {
+  if (!/^NFK?[CD]$/i.test(form)) throw invalidParameter(`invalid normalization form: ${form}`);
+  return text.normalize(form.toUpperCase());
+}
+
+function parseIdentifier(text: string, strict: boolean): t.SqlArray {
+  const scanner = new Scanner(text);
+  const invalid = () => raise(invalidParameter(`string is not a valid identifier: "${text}"`));
+  const names: string[] = [];
+  do {
+    const [word] =
+      scanner.skipSpace().match(/(?!""(?!"))(?:"[^"]*")+|[a-zA-Z_\x80-\uffff][\w$\x80-\uffff]*/y) ??
+        invalid();
+    names.push(
+      word[0] === '"'
+        ? word.slice(1, -1).replaceAll('""', '"')
+        : word.replace(/[A-Z]+/g, lowerCase),
+    );
+  } while (scanner.skipSpace().accept("."));
+  return strict && !scanner.done ? invalid() : new t.SqlArray(names);
+}
+
+/** Functions that take values of any type and use their text. */
+function defineFormatting(library: Library): void {
+  const withTexts = (
+    signature: string,
+    code: (texts: (string | null)[], context: t.CallContext) => t.Value,
+  ) =>
+    library.generic(
+      signature,
+      ({ args, context }) => (...values) =>
+        code(
+          values.map((value, at) =>
+            value === null ? null : (args[at] ?? args.at(-1)!).format(value, context)
+          ),
+          context,
+        ),
+      STABLE_NULLABLE,
+    );
+  const present = (texts: (string | null)[]) => texts.filter((text) => text !== null);
+  withTexts("concat(...any) -> text", (texts) => joinText(present(texts)));
+  withTexts(
+    "concat_ws(text, ...any) -> text",
+    ([separator, ...texts]) => separator === null ? null : joinText(present(texts), separator),
+  );
+  withTexts(
+    "format(text [, ...any]) -> text",
+    ([template, ...texts], context) =>
+      template === null ? null : formatTemplate(template!, texts, context),
+  );
+  const asText = ({ args, context }: CallSite, at: number, value: t.Value) =>
+    (library.registry.findCast(args[at]!, t.text)?.convert ?? args[at]!.format)(
+      value,
+      context,
+    ) as string;
+  library.generic(
+    "text || anynonarray -> text",
+    (site) => (a, b) => concat(a, asText(site, 1, b)),
+    STABLE,
+  );
+  library.generic(
+    "anynonarray || text -> text",
+    (site) => (a, b) => concat(asText(site, 0, a), b),
+    STABLE,
+  );
+  library.scalar("quote_ident(text) -> text", quoteIdentifier);
+  for (const [name, traits] of Object.entries({ quote_literal: {}, quote_nullable: NULLABLE })) {
+    library.scalar(`${name}(text) -> text`, quoteLiteral, traits);
+    library.generic(
+      `${name}(anyelement) -> text`,
+      (site) => (value) => quoteLiteral(value === null ? null : asText(site, 0, value)),
+      { ...traits, ...STABLE },
+    );
+  }
+}
+
+function defineCasts(library: Library): void {
+  library.cast("text -> varchar bpchar", "implicit");
+  library.cast("varchar -> text bpchar", "implicit");
+  library.cast("bpchar -> text varchar", "implicit", trimBlanks);
+  library.cast("name char -> text", "implicit");
+  library.cast("name char -> varchar bpchar", "assignment");
+  library.cast("text varchar -> name", "implicit", truncateName);
+  library.cast("bpchar -> name", "implicit", (value) => trimBlanks(truncateName(value)));
+  library.cast(
+    "text varchar bpchar -> char",
+    "assignment",
+    (value) => charOfByte(byteOfChar(value)),
+  );
+  library.cast("char -> int4", "explicit", (value) => byteOfChar(value) << 24 >> 24);
+  library.cast(
+    "int4 -> char",
+    "explicit",
+    (code) => code << 24 >> 24 === code ? charOfByte(code & 255) : raise(outOfRange('"char"')),
+  );
+  library.cast("bool -> text varchar bpchar", "assignment", String);
+}
+
+export function defineTextFunctions(library: Library): void {
+  defineSequence(library, "text", CHARACTERS);
+  library.scalar("text || text as textcat -> text", concat);
+  library.scalar("char_length|character_length(text) -> int4", characterCount);
+  library.scalar(
+    "length|char_length|character_length(bpchar) -> int4",
+    (text) => characterCount(trimBlanks(text)),
+  );
+  for (const type of ["text", "bpchar"]) {
+    library.scalar(`octet_length(${type}) -> int4`, (text) => Buffer.byteLength(text));
+  }
+  library.scalar("bit_length(text) -> int4", (text) => Buffer.byteLength(text) * 8);
+  library.scalar("lower(text) -> text", lowerCase);
+  library.scalar("upper(text) -> text", upperCase);
+  library.scalar(
+    "initcap(text) -> text",
+    (text) => lowerCase(text).replace(/(?<![\p{Alpha}\p{Nd}])./gu, upperCase),
+  );
+  for (const [name, leading, trailing] of TRIMS) {
+    library.scalar(
+      `${name}(text [, text]) -> text`,
+      (text: string, unwanted = " ") =>
+        sliceCharacters(text, ...trimmedRange([...text], unwanted, leading, trailing)),
+    );
+  }
+  library.scalar(
+    "lpad(text, int4 [, text]) -> text",
+    (text, length, fill) => padded(text, length, fill).reverse().join(""),
+  );
+  library.scalar(
+    "rpad(text, int4 [, text]) -> text",
+    (text, length, fill) => padded(text, length, fill).join(""),
+  );
+  library.scalar("left(text, int4) -> text", (text, count) => sliceCharacters(text, 0, count));
+  library.scalar(
+    "right(text, int4) -> text",
+    (text, count) => count === 0 ? "" : sliceCharacters(text, -count),
+  );
+  library.scalar("strpos(text, text) -> int4", CHARACTERS.position);
+  library.scalar(
+    "text ^@ text as starts_with -> bool",
+    (text: string, prefix) => text.startsWith(prefix),
+  );
+  library.scalar("repeat(text, int4) -> text", repeat);
+  library.scalar(
+    "replace(text, text, text) -> text",
+    (text, from, to) => joinText(split(text, from), to),
+  );
+  library.scalar("reverse(text) -> text", (text) => [...text].reverse().join(""));
+  library.scalar("translate(text, text, text) -> text", translate);
+  library.scalar(
+    "split_part(text, text, int4) -> text",
+    (text, delimiter, position) => partAt(split(text, delimiter), position),
+  );
+  library.scalar("string_to_array(text, text [, text]) -> text[]", (text, delimiter, nullText) => {
+    const fields = splitFields(text, delimiter, nullText);
+    return text === null ? null : shaped(fields, [fields.length]);
+  }, NULLABLE);
+  library.set("string_to_table(text, text [, text]) -> text", () => splitFields, NULLABLE);
+  library.scalar("ascii(text) -> int4", (text: string) => text.codePointAt(0) ?? 0);
+  library.scalar("chr(int4) -> text", chr);
+  library.scalar("unistr(text) -> text", unistr);
+  library.scalar("normalize(text, text = NFC) -> text", normalize);
+  library.scalar(
+    "is_normalized(text, text = NFC) -> bool",
+    (text, form) => normalize(text, form) === text,
+  );
+  library.scalar("parse_ident(str text, strict bool = true) -> text[]", parseIdentifier);
+  defineFormatting(library);
+  defineCasts(library);
+}
