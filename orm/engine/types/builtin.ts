@@ -8,6 +8,8 @@ export { box, path, point } from "./geometry.ts";
 export * from "./integer.ts";
 export { interval } from "./interval.ts";
 export { json, jsonb } from "./json.ts";
+export { jsonpath } from "./jsonpath.ts";
+export { cidr, inet } from "./network.ts";
 export { numeric } from "./numeric.ts";
 export * from "./pseudo.ts";
 export { record } from "./row.ts";

@@ -1,0 +1,109 @@
+/** PostgreSQL's regression scripts through `psql`, and its isolation specs through `isolationtester`. */
+import {
+  describeDifference,
+  type FileResult,
+  isSelected,
+  listFiles,
+  readApplicable,
+  runOnFile,
+  type RunOptions,
+} from "./suite.ts";
+
+export const ISOLATION_TESTER =
+  "/usr/lib/postgresql/15/lib/pgxs/src/test/isolation/isolationtester";
+
+const SETTINGS = {
+  PGTZ: "PST8PDT",
+  PGDATESTYLE: "Postgres, MDY",
+  PGOPTIONS: "-c intervalstyle=postgres_verbose -c statement_timeout=30s",
+  LC_MESSAGES: "C",
+  PGCLIENTENCODING: "UTF8",
+};
+
+/** The lines of a script, with the data of COPY blanked: `psql` echoes neither that nor empty lines. */
+function echoedLines(script: string): string[] {
+  return script.replace(
+    /(?<=from stdin.*\n)(?:(?!.*;$).*\n)*?\\\.$/gim,
+    (data) => data.replace(/.+/g, ""),
+  ).split("\n");
+}
+
+/** What `psql` printed after each line of the script that it reached, by line number. */
+function splitOutput(script: readonly string[], output: string): Map<number, string[]> {
+  const units = new Map<number, string[]>();
+  let unit: string[] = [];
+  let next = 0;
+  for (const line of output.split("\n")) {
+    while (script[next] === "") next++;
+    if (line === script[next]) units.set(++next, unit = []);
+    else unit.push(line);
+  }
+  return units;
+}
+
+function statementEndingAt(script: readonly string[], line: number): string {
+  const start = script.slice(0, line - 1).findLastIndex((text) => /;\s*(--.*)?$|^$|^--/.test(text));
+  return script.slice(start + 1, line).join(" ").replace(/\s+/g, " ").slice(0, 300);
+}
+
+/** The scripts share one database, so one that is run alone may miss the tables of another. */
+export async function* runRegression(
+  { folder, names, open }: RunOptions,
+): AsyncIterable<FileResult> {
+  const root = `${folder}/postgres`;
+  await using target = await open();
+  const psql = [
+    "psql",
+    "-Xaq",
+    "-v",
+    "HIDE_TABLEAM=on",
+    "-v",
+    "HIDE_TOAST_COMPRESSION=on",
+    target.url,
+  ];
+  const run = (name: string) =>
+    runOnFile(psql, `${root}/sql/${name}.sql`, {
+      ...SETTINGS,
+      PG_ABS_SRCDIR: root,
+      PG_LIBDIR: root,
+      PG_DLSUFFIX: ".so",
+    });
+  await run("test_setup");
+  for (const [name, lines] of readApplicable(root)) {
+    if (!isSelected(name, names)) continue;
+    const script = echoedLines(Deno.readTextFileSync(`${root}/sql/${name}.sql`));
+    const expected = splitOutput(script, Deno.readTextFileSync(`${root}/expected/${name}.out`));
+    const actual = splitOutput(script, await run(name));
+    const failures = lines.flatMap((line) => {
+      const wanted = expected.get(line) ?? ["(not in the expected output)"];
+      const got = actual.get(line) ?? ["(not reached)"];
+      if (JSON.stringify(wanted) === JSON.stringify(got)) return [];
+      return `${name}:${line} ${statementEndingAt(script, line)}\n${
+        describeDifference(wanted, got)
+      }`;
+    });
+    yield { name, total: lines.length, failures };
+  }
+}
+
+export async function* runIsolation(
+  { folder, names, open }: RunOptions,
+): AsyncIterable<FileResult> {
+  const root = `${folder}/postgres_isolation`;
+  for (const file of listFiles(`${root}/specs`).filter((file) => isSelected(file, names))) {
+    const name = file.replace(".spec", "");
+    await using target = await open();
+    const actual = await runOnFile([ISOLATION_TESTER, target.url], `${root}/specs/${file}`, {
+      ...SETTINGS,
+      PGISOLATIONTIMEOUT: "20",
+    });
+    const variants = listFiles(`${root}/expected`).filter((other) =>
+      other.replace(/(_\d)?\.out$/, "") === name
+    )
+      .map((other) => Deno.readTextFileSync(`${root}/expected/${other}`));
+    const failures = variants.includes(actual)
+      ? []
+      : [`${name}\n${describeDifference(variants[0]!.split("\n"), actual.split("\n"))}`];
+    yield { name, total: 1, failures };
+  }
+}

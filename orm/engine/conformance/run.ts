@@ -1,0 +1,45 @@
+/** Runs a published SQL suite and prints how many of its cases pass. */
+import { runDuckdb, runSqlite, runTpch } from "./logic.ts";
+import { runIsolation, runRegression } from "./regression.ts";
+import type { Runner } from "./suite.ts";
+import { openDatabase, openEngine } from "./targets.ts";
+
+const RUNNERS = new Map<string, Runner>(
+  Object.entries({
+    postgres: runRegression,
+    isolation: runIsolation,
+    sqlite: runSqlite,
+    duckdb: runDuckdb,
+    tpch: runTpch,
+  }),
+);
+
+const USAGE = `Usage: run.ts ${[...RUNNERS.keys()].join("|")} [NAME…] [--diff] [--url=URL]
+  NAME       a file without its extension, or a folder; all by default
+  --diff     show each difference: - is expected, + is actual
+  --url=URL  run on temporary databases of this server instead of the engine`;
+
+const [suite = "", ...names] = Deno.args.filter((argument) => !/^--(diff$|url=)/.test(argument));
+const runner = RUNNERS.get(suite);
+if (runner === undefined || names.some((name) => name.startsWith("-"))) {
+  console.error(USAGE);
+  Deno.exit(2);
+}
+const url = Deno.args.find((argument) => argument.startsWith("--url="))?.slice("--url=".length);
+const folder = Deno.realPathSync(`${Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites"}/sql`);
+const open = () => url === undefined ? openEngine(folder) : openDatabase(url);
+const start = performance.now();
+let passed = 0;
+let all = 0;
+for await (const { name, total, failures } of runner({ folder, names, open })) {
+  if (Deno.args.includes("--diff")) { for (const failure of failures) console.log(failure); }
+  if (suite !== "duckdb" || failures.length > 0) {
+    console.log(`${name}: ${total - failures.length} of ${total}`);
+  }
+  passed += total - failures.length;
+  all += total;
+}
+console.log(
+  `${suite}: ${passed} of ${all} in ${((performance.now() - start) / 1000).toFixed(1)} s`,
+);
+Deno.exitCode = all > 0 && passed === all ? 0 : 1;

@@ -1,0 +1,204 @@
+/** `to_char` of timestamps and intervals (PostgreSQL 15, table 9.27). */
+import { SqlError } from "../sql_error.ts";
+import {
+  type CivilDate,
+  civilOf,
+  clockOf,
+  type ClockTime,
+  DAY_NAMES,
+  dayOf,
+  daysOf,
+  isInfinite,
+  isoWeekOf,
+  JULIAN_EPOCH,
+  modulo,
+  mondayOf,
+  MONTH_NAMES,
+  pad,
+  timeOf,
+  type Timestamp,
+  weekdayOf,
+  yearOfEra,
+} from "../types/calendar.ts";
+import type { Interval } from "../types/duration.ts";
+import { memoize } from "../types/memoize.ts";
+import {
+  formatOffset,
+  instantOf,
+  sessionZone,
+  type TimeZone,
+  toLocal,
+} from "../types/time_zone.ts";
+import { DATE_FIELDS } from "./datetime_fields.ts";
+import { type Library, STABLE } from "./library.ts";
+import {
+  inCaseOf,
+  ordinalSuffix,
+  romanNumeral,
+  splitTemplate,
+  type TemplateItem,
+} from "./template.ts";
+
+/** The fields of a timestamp or an interval, with years as they are printed. */
+interface Fields extends CivilDate, ClockTime {
+  days: number;
+  dayOfYear: number;
+  isoYear: number;
+  century: number;
+  offset: number;
+  /** Absent for an interval. */
+  abbreviation?: () => string;
+}
+
+/** Patterns by their names, which are separated by spaces. */
+function byName<T>(table: Record<string, T>): Map<string, T> {
+  return new Map(
+    Object.entries(table).flatMap(([names, entry]) =>
+      names.split(" ").map((name) => [name, entry] as const)
+    ),
+  );
+}
+
+/** The numeric patterns: the width, which by default is that of the name, and the value. */
+const NUMBERS = byName<{ width?: number; of(fields: Fields, key: string): number }>({
+  "HH HH12": { width: 2, of: ({ hour }) => hour % 12 || 12 },
+  HH24: { width: 2, of: ({ hour }) => hour },
+  MI: { of: ({ minute }) => minute },
+  SS: { of: ({ second }) => second },
+  "SSSS SSSSS": { width: 0, of: ({ hour, minute, second }) => hour * 3600 + minute * 60 + second },
+  YYYY: { of: ({ year }) => year },
+  "YYY YY Y": { of: ({ year }, key) => year % 10 ** key.length },
+  IYYY: { of: ({ isoYear }) => isoYear },
+  "IYY IY I": { of: ({ isoYear }, key) => isoYear % 10 ** key.length },
+  MM: { of: ({ month }) => month },
+  DDD: { of: ({ dayOfYear }) => dayOfYear },
+  IDDD: { width: 3, of: ({ days }) => isoWeekOf(days).week * 7 - 6 + days - mondayOf(days) },
+  DD: { of: ({ day }) => day },
+  D: { of: ({ days }) => weekdayOf(days) + 1 },
+  ID: { width: 1, of: ({ days }) => weekdayOf(days) || 7 },
+  W: { of: ({ day }) => Math.trunc((day - 1) / 7) + 1 },
+  WW: { of: ({ dayOfYear }) => Math.trunc((dayOfYear - 1) / 7) + 1 },
+  IW: { of: ({ days }) => isoWeekOf(days).week },
+  CC: { of: ({ century }) => century },
+  J: { of: ({ days }) => days + JULIAN_EPOCH },
+});
+
+/** The number of digits of each pattern for fractions of a second. */
+export const FRACTION_DIGITS: ReadonlyMap<string, number> = byName({
+  FF1: 1,
+  FF2: 2,
+  "FF3 MS": 3,
+  FF4: 4,
+  FF5: 5,
+  "FF6 US": 6,
+});
+
+const dotted = (word: string, key: string) => key.includes(".") ? word.replace(/./g, "$&.") : word;
+
+/** The other patterns. `fill` is the padding, or nothing. */
+const WORDS = byName<(fields: Fields, key: string, fill: string) => string>({
+  "AM PM A.M. P.M.": ({ hour }, key) => dotted(hour % 24 >= 12 ? "PM" : "AM", key),
+  "AD BC A.D. B.C.": ({ century }, key) => dotted(century < 0 ? "BC" : "AD", key),
+  MONTH: ({ month }, _, fill) => MONTH_NAMES[month - 1]!.padEnd(9, fill),
+  MON: ({ month }) => MONTH_NAMES[month - 1]!.slice(0, 3),
+  DAY: ({ days }, _, fill) => DAY_NAMES[weekdayOf(days)]!.padEnd(9, fill),
+  DY: ({ days }) => DAY_NAMES[weekdayOf(days)]!.slice(0, 3),
+  RM: ({ month, year }, _, fill) =>
+    month || year
+      ? romanNumeral(modulo(month + year < 0 ? month : month - 1, 12) + 1).padEnd(4, fill)
+      : "",
+  Q: ({ month }) => month ? String(Math.trunc((month - 1) / 3) + 1) : "",
+  "Y,YYY": ({ year }) => `${Math.trunc(year / 1000)},${signedPad(year % 1000, 3)}`,
+  TZ: ({ abbreviation }) => abbreviation!(),
+  TZH: ({ offset }) => formatOffset(offset).slice(0, 3),
+  TZM: ({ offset }) => formatOffset(offset, true).slice(4, 6),
+  OF: ({ offset }, _, fill) => formatOffset(offset).slice(0, 6).replace(/(?<=^.)0/, fill && "0"),
+  FX: () => "",
+});
+
+const CALENDAR_ONLY = /^(A\.?D\.?|B\.?C\.?|MON(TH)?|DA?Y|I?D|TZ[HM]?|OF)$/;
+const PATTERNS = [
+  ...NUMBERS.keys(),
+  ...FRACTION_DIGITS.keys(),
+  ...WORDS.keys(),
+  "Month",
+  "Mon",
+  "Day",
+  "Dy",
+];
+
+export const parseDateTemplate: (text: string) => TemplateItem[] = memoize((text: string) =>
+  splitTemplate(text, PATTERNS, "FM|fm|TM|tm", "TH|th|SP")
+);
+
+/** Pads to a width that includes the sign. */
+function signedPad(value: number, width: number): string {
+  return pad(value, value < 0 ? width - 1 : width);
+}
+
+function formatItem({ key, text, prefix }: TemplateItem, fields: Fields): string {
+  if (key === "") return text;
+  if (!fields.abbreviation && CALENDAR_ONLY.test(key)) {
+    throw new SqlError("22007", "invalid format specification for an interval value", {
+      hint: "Intervals are not tied to specific calendar dates.",
+    });
+  }
+  const number = NUMBERS.get(key);
+  if (number) {
+    return (/^(DDD?|WW)$/.test(key) ? signedPad : pad)(
+      number.of(fields, key),
+      prefix === "FM" ? 0 : number.width ?? key.length,
+    );
+  }
+  const digits = FRACTION_DIGITS.get(key);
+  if (digits) return signedPad(Math.trunc(fields.micros / 10 ** (6 - digits)), digits);
+  return inCaseOf(text, WORDS.get(key)!(fields, key, prefix ? "" : " "));
+}
+
+function format(template: string, fields: Fields): string | null {
+  if (template === "") return null;
+  return parseDateTemplate(template).map((item) => {
+    const text = formatItem(item, fields);
+    return item.suffix && item.suffix !== "SP" && /\d$/.test(text)
+      ? text + inCaseOf(item.suffix, ordinalSuffix(text))
+      : text;
+  }).join("");
+}
+
+function formatTimestamp(value: Timestamp, template: string, zone?: TimeZone): string | null {
+  if (isInfinite(value)) return null;
+  const local = zone ? toLocal(value, zone) : value;
+  const days = dayOf(local);
+  const date = civilOf(days);
+  return format(template, {
+    ...date,
+    ...clockOf(timeOf(local)),
+    days,
+    year: yearOfEra(date.year),
+    isoYear: yearOfEra(isoWeekOf(days).year),
+    dayOfYear: DATE_FIELDS.doy!(days),
+    century: DATE_FIELDS.century!(days),
+    offset: zone?.offsetAt(instantOf(value)) ?? 0,
+    abbreviation: () => zone?.abbreviationAt(instantOf(value)) ?? "",
+  });
+}
+
+function formatInterval({ months, days: day, micros }: Interval, template: string): string | null {
+  const [year, month] = [months / 12 | 0, months % 12];
+  const days = daysOf(year, month, day);
+  const derived = {
+    isoYear: isoWeekOf(days).year,
+    dayOfYear: months * 30 + day,
+    century: year / 100 | 0,
+  };
+  return format(template, { ...clockOf(micros), ...derived, year, month, day, days, offset: 0 });
+}
+
+export function defineDateTimeFormatting(library: Library): void {
+  library.scalar("to_char(timestamp, text) -> text", formatTimestamp, STABLE);
+  library.scalar("to_char(interval, text) -> text", formatInterval, STABLE);
+  library.contextual(
+    "to_char(timestamptz, text) -> text",
+    (context, value, template) => formatTimestamp(value, template, sessionZone(context)),
+  );
+}

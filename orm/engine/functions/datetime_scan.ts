@@ -1,0 +1,297 @@
+/** `to_timestamp` and `to_date`: reading by a template (PostgreSQL 15, section 9.8). */
+import { SqlError } from "../sql_error.ts";
+import {
+  DAY_NAMES,
+  daysInMonth,
+  daysOf,
+  HOUR,
+  isValidDate,
+  JULIAN_EPOCH,
+  MINUTE,
+  mondayOf,
+  MONTH_NAMES,
+  SECOND,
+  timestampOf,
+} from "../types/calendar.ts";
+import { fieldOutOfRange } from "../types/datetime_input.ts";
+import { raise } from "../types/errors.ts";
+import { Scanner } from "../types/scanner.ts";
+import { fixedZone, sessionZone } from "../types/time_zone.ts";
+import { instantIn } from "./datetime_casts.ts";
+import { FRACTION_DIGITS, parseDateTemplate } from "./datetime_format.ts";
+import type { Library } from "./library.ts";
+import { romanNumeral, type TemplateItem } from "./template.ts";
+
+/** For the numeric patterns: the field, and the width if it is not that of the name. */
+const NUMBERS: [RegExp, string, number?][] = [
+  [/^HH/, "hour", 2],
+  [/^MI$/, "minute"],
+  [/^SS$/, "second"],
+  [/^SSSS/, "secondOfDay", 4],
+  [/^[IY]Y*$/, "year"],
+  [/^MM$/, "month"],
+  [/^I?DDD$/, "dayOfYear", 3],
+  [/^DD$/, "day"],
+  [/^I?D$/, "weekday", 1],
+  [/^W$/, "weekOfMonth"],
+  [/^[WI]W$/, "week"],
+  [/^CC$/, "century"],
+  [/^J$/, "julian"],
+  [/^Q$/, "quarter"],
+  [/^TZM$/, "zoneMinute", 2],
+];
+
+const abbreviated = (names: readonly string[]) => names.map((name) => name.slice(0, 3));
+
+/** For the patterns of words: the field, and the words for its values from 1 on. */
+const WORDS: [RegExp, string, readonly string[]][] = [
+  [/^[AP]M$/, "half", ["am", "pm"]],
+  [/^[AP]\.M/, "half", ["a.m.", "p.m."]],
+  [/^(AD|BC)$/, "era", ["ad", "bc"]],
+  [/^(A\.D|B\.C)/, "era", ["a.d.", "b.c."]],
+  [/^MONTH$/, "month", MONTH_NAMES],
+  [/^MON$/, "month", abbreviated(MONTH_NAMES)],
+  [/^DAY$/, "weekday", DAY_NAMES],
+  [/^DY$/, "weekday", abbreviated(DAY_NAMES)],
+  [/^RM$/, "month", MONTH_NAMES.map((_, at) => romanNumeral(at + 1))],
+];
+
+const SEPARATOR = /[\s!-/:-@[-`{-~]/y;
+const NOT_FIXED_WIDTH = 'If your source string is not fixed-width, try using the "FM" modifier.';
+
+function fail(message: string, detail?: string, hint?: string): never {
+  throw new SqlError("22007", message, { detail, hint });
+}
+
+function beginsWithDigit({ key, text }: TemplateItem): boolean {
+  return key === ""
+    ? /\d/.test(text)
+    : FRACTION_DIGITS.has(key) || NUMBERS.some(([pattern]) => pattern.test(key));
+}
+
+export class TemplateReader extends Scanner {
+  readonly #fields: Record<string, number> = {};
+  readonly #keys: string[] = [];
+  /** How many more characters were skipped since the last field than the template has. */
+  #surplus = 0;
+
+  /** With `strict`, as in SQL/JSON, the input must match the template exactly. */
+  constructor(input: string, readonly strict = false) {
+    super(input);
+  }
+
+  read(template: string): { days: number; time: number; offset: number | undefined } {
+    const items = parseDateTemplate(template);
+    items.forEach((item, at) => {
+      if (this.done) return this.strict && fail("input string is too short for datetime format");
+      if (item.key !== "FX" && (item.key !== "" || at === 0)) this.#skipBlanks();
+      if (item.key === "") return this.#literal(item);
+      const next = items[at + 1];
+      this.#field(
+        item,
+        next !== undefined && beginsWithDigit(next) && !item.prefix && !item.suffix,
+      );
+      if (item.suffix) this.at += 2;
+      this.#surplus = 0;
+      this.#skipBlanks();
+    });
+    if (this.strict && !this.skipSpace().done) {
+      fail("trailing characters remain in input string after datetime format");
+    }
+    return { time: this.#time(), days: this.#days(), offset: this.#offset() };
+  }
+
+  #saw(pattern: RegExp): boolean {
+    return this.#keys.some((key) => pattern.test(key));
+  }
+
+  #skipBlanks(): void {
+    if (!this.strict && !this.#saw(/FX/)) this.#surplus += this.match(/\s*/y)?.[0].length ?? 0;
+  }
+
+  #literal({ text, quoted }: TemplateItem): void {
+    const isSeparator = !quoted && new Scanner(text).match(SEPARATOR);
+    if (this.strict) {
+      if (!this.accept(text)) {
+        fail(`unmatched format ${isSeparator ? "separator" : "character"} "${text}"`);
+      }
+    } else if (isSeparator && !this.#saw(/FX/)) {
+      if (!this.match(SEPARATOR)) this.#surplus--;
+    } else if (this.#surplus > 0) this.#surplus--;
+    else this.next();
+  }
+
+  #field({ key, text }: TemplateItem, fixedWidth: boolean): void {
+    if (!this.#keys.includes(key)) this.#keys.push(key);
+    if (this.#saw(/^I/) && this.#saw(/^(Y|MM|MON|RM|D+$|W)/)) {
+      fail(
+        "invalid combination of date conventions",
+        undefined,
+        "Do not mix Gregorian and ISO week date conventions in a formatting template.",
+      );
+    }
+    const integer = (width = key.length) => this.#integer(text, fixedWidth ? width : undefined);
+    const number = NUMBERS.find(([pattern]) => pattern.test(key));
+    const word = WORDS.find(([pattern]) => pattern.test(key));
+    const start = this.at;
+    if (word) this.#set(word[1], this.#word(text, word[2]), text);
+    else if (number) {
+      const value = integer(number[2]);
+      const isPartialYear = number[1] === "year" && key.length < 4 && this.at - start < 4;
+      this.#set(
+        number[1],
+        isPartialYear ? yearNear2020(value) : key === "ID" ? value % 7 + 1 : value,
+        text,
+      );
+    } else if (FRACTION_DIGITS.has(key)) {
+      const digits = FRACTION_DIGITS.get(key)!;
+      const micros = integer(digits) * 10 ** (6 - Math.min(this.at - start, key === "MS" ? 3 : 6));
+      if (micros >= SECOND || micros < 0) throw fieldOutOfRange(this.text);
+      this.#set(
+        key === "MS" ? "coarseMicros" : "micros",
+        Math.round(micros / 10 ** (6 - digits)) * 10 ** (6 - digits),
+        text,
+      );
+    } else if (key === "TZH") {
+      // A minus sign may have been taken for a separator.
+      const sign = this.match(/[+ -]/y)?.[0] ?? (this.#surplus > 0 && this.text[this.at - 1]);
+      Object.assign(this.#fields, { zoneSign: sign === "-" ? -1 : 1, zoneHour: integer(2) });
+    } else if (key === "Y,YYY") {
+      const [, thousands, rest] = this.match(/(\d{1,6}),(\d{1,3})/y) ??
+        fail('invalid input string for "Y,YYY"');
+      this.#set("year", Number(thousands) * 1000 + Number(rest), text);
+    } else if (key !== "FX") {
+      throw new SqlError("0A000", `formatting field "${text}" is only supported in to_char`);
+    }
+  }
+
+  #integer(name: string, width: number | undefined): number {
+    const rest = this.text.slice(this.skipSpace().at).slice(0, width);
+    const [digits = ""] = /^[+-]?\d+/.exec(rest) ?? [];
+    const lacks = (count: number, verb: string) =>
+      `Field requires ${width} characters, but only ${count} ${verb}.`;
+    if (width && rest.length < width) {
+      fail(
+        `source string too short for "${name}" formatting field`,
+        lacks(rest.length, "remain"),
+        NOT_FIXED_WIDTH,
+      );
+    }
+    const invalid = `invalid value "${
+      rest.slice(0, width ?? name.replace(/\d+/, "").length)
+    }" for "${name}"`;
+    if (digits === "") fail(invalid, "Value must be an integer.");
+    if (width && digits.length < width) {
+      fail(invalid, lacks(digits.length, "could be parsed"), NOT_FIXED_WIDTH);
+    }
+    this.at += digits.length;
+    if ((Number(digits) | 0) === Number(digits)) return Number(digits) | 0;
+    throw new SqlError("22008", `value for "${name}" in source string is out of range`, {
+      detail: "Value must be in the range -2147483648 to 2147483647.",
+    });
+  }
+
+  #word(name: string, words: readonly string[]): number {
+    const index = words.findLastIndex((word) =>
+      this.text.slice(this.at, this.at + word.length).toLowerCase() === word.toLowerCase()
+    );
+    if (index < 0) {
+      fail(
+        `invalid value "${this.match(/\S*/y)}" for "${name}"`,
+        "The given value did not match any of the allowed values for this field.",
+      );
+    }
+    this.at += words[index]!.length;
+    return index + 1;
+  }
+
+  #set(field: string, value: number, name: string): void {
+    if ((this.#fields[field] ||= value) === value) return;
+    fail(
+      `conflicting values for "${name}" field in formatting string`,
+      "This value contradicts a previous setting for the same field type.",
+    );
+  }
+
+  #within(value: number, min: number, max: number): number {
+    return value >= min && value <= max ? value : raise(fieldOutOfRange(this.text));
+  }
+
+  #time(): number {
+    const { secondOfDay = 0, minute, second, micros = 0, coarseMicros = 0, half } = this.#fields;
+    let hour = this.#fields.hour || secondOfDay / 3600 | 0;
+    if (half || this.#saw(/^HH(12)?$/)) {
+      if (hour < 1 || hour > 12) {
+        fail(
+          `hour "${hour}" is invalid for the 12-hour clock`,
+          undefined,
+          "Use the 24-hour clock, or give an hour between 1 and 12.",
+        );
+      }
+      hour = hour % 12 + (half === 2 ? 12 : 0);
+    }
+    return this.#within(hour, 0, 23) * HOUR +
+      this.#within(minute || secondOfDay / 60 % 60 | 0, 0, 59) * MINUTE +
+      this.#within(second || secondOfDay % 60, 0, 59) * SECOND + micros + coarseMicros;
+  }
+
+  #year(): number {
+    const { year = 0, century = 0, era } = this.#fields;
+    const inCentury = year === 0 ? (era === 2 || century < 0 ? 100 : 1) : year % 100 || 100;
+    const written = century && !this.#saw(/[IY]YY/)
+      ? Math.sign(century) * (Math.abs(century) * 100 - 100 + inCentury)
+      : year;
+    const signed = era === 2 ? -written : written;
+    return signed < 0 ? signed + 1 : signed;
+  }
+
+  #days(): number {
+    const { julian, week, weekOfMonth, weekday = 2, month, day } = this.#fields;
+    if (julian) return julian - JULIAN_EPOCH;
+    const year = this.#year();
+    const isIso = this.#saw(/^I/);
+    const dayOfYear = week
+      ? week * 7 - 6 + (isIso ? (weekday + 5) % 7 : 0)
+      : this.#fields.dayOfYear;
+    if (dayOfYear && !(month && day)) {
+      if (!year && !this.#fields.year) {
+        fail("cannot calculate day of year without year information");
+      }
+      if (isIso) return mondayOf(daysOf(year, 1, 4)) + dayOfYear - 1;
+      return this.#within(daysOf(year, 1, dayOfYear), daysOf(year, 1, 1), daysOf(year, 12, 31));
+    }
+    const dayOfMonth = weekOfMonth ? weekOfMonth * 7 - 6 : day || 1;
+    return daysOf(
+      year,
+      this.#within(month || 1, 1, 12),
+      this.#within(dayOfMonth, 1, daysInMonth(year, month || 1)),
+    );
+  }
+
+  #offset(): number | undefined {
+    const { zoneSign = 1, zoneHour = 0, zoneMinute = 0 } = this.#fields;
+    if (zoneHour >>> 0 > 15 || zoneMinute >>> 0 > 59) {
+      throw new SqlError("22009", `time zone displacement out of range: "${this.text}"`);
+    }
+    return this.#saw(/^TZ/) ? zoneSign * (zoneHour * 3600 + zoneMinute * 60) + 0 : undefined;
+  }
+}
+
+function yearNear2020(digits: number): number {
+  if (digits < 100) return digits + (digits < 70 ? 2000 : 1900);
+  return digits + (digits < 520 ? 2000 : 1000);
+}
+
+export function defineDateTimeScanning(library: Library): void {
+  library.contextual("to_timestamp(text, text) -> timestamptz", (context, input, template) => {
+    const { days, time, offset } = new TemplateReader(input).read(template);
+    return instantIn(
+      timestampOf(days, time),
+      offset === undefined ? sessionZone(context) : fixedZone(offset),
+    );
+  });
+  library.contextual("to_date(text, text) -> date", (_, input, template) => {
+    const { days } = new TemplateReader(input).read(template);
+    return isValidDate(days) ? days : raise(new SqlError("22008", `date out of range: "${input}"`));
+  });
+}

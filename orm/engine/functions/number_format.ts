@@ -1,0 +1,188 @@
+/** `to_char` of numbers, and `to_number`. */
+import { SqlError } from "../sql_error.ts";
+import { pad } from "../types/calendar.ts";
+import { Decimal } from "../types/decimal.ts";
+import * as exact from "../types/exact.ts";
+import { type Numeric, numeric } from "../types/numeric.ts";
+import { Scanner } from "../types/scanner.ts";
+import type { CallContext } from "../types/type.ts";
+import { type Library, STABLE } from "./library.ts";
+import { type NumberTemplate, parseNumberTemplate } from "./number_template.ts";
+import { inCaseOf, ordinalSuffix, romanNumeral } from "./template.ts";
+
+const isPlace = (key: string) => key === "9" || key === "0" || key === ".";
+
+/** Floats are rounded as in C. */
+function divideToEven(a: exact.Exact, b: exact.Exact): exact.Exact {
+  const truncated = exact.divide(a, b);
+  const tie = exact.multiply(exact.abs(exact.remainder(a, b)), 2) === b;
+  return tie && exact.remainder(truncated, 2) === 0 ? truncated : exact.divideRounded(a, b);
+}
+
+function scientific(value: Numeric, { whole, fraction }: NumberTemplate, isFloat: boolean): string {
+  if (typeof value === "number") {
+    return ` ${"#".repeat(whole.length)}.${"#".repeat(fraction.length + 4)}`;
+  }
+  const rounded = isFloat ? value.round(fraction.length - value.exponent, divideToEven) : value;
+  const { exponent, units, scale } = rounded;
+  const mantissa = Decimal.scaled(units, scale + exponent).round(fraction.length);
+  return `${units < 0 ? "" : " "}${mantissa}e${exponent < 0 ? "" : "+"}${pad(exponent)}`;
+}
+
+/** The text for each digit and the point of a template, without the sign. */
+function placesOf(digits: string, { whole, fraction, keys }: NumberTemplate): string[] {
+  let [integer = "", decimals = ""] = digits.split(".");
+  const overflows = integer.length > whole.length;
+  if (overflows) [integer, decimals] = ["#".repeat(whole.length), "#".repeat(fraction.length)];
+  const blankZero = integer === "0" && decimals !== "";
+  if (keys.has("FM")) {
+    decimals = decimals.slice(
+      0,
+      Math.max(fraction.lastIndexOf("0"), [...decimals].findLastIndex((digit) => digit !== "0")) +
+        1,
+    );
+  }
+  if (whole.includes("0")) integer = integer.padStart(whole.length - whole.indexOf("0"), "0");
+  else if (blankZero && decimals !== "") integer = "";
+  const point = digits.includes(".") || overflows && fraction !== "" ? "." : "";
+  return [...integer.padStart(whole.length), ...point, ...decimals];
+}
+
+/** The signs that cling to the first digit and to the last. */
+function anchoredSigns(
+  negative: boolean,
+  { keys, signLast }: NumberTemplate,
+  blank: string,
+): [string, string] {
+  if (keys.has("S")) return signLast ? ["", negative ? "-" : "+"] : [negative ? "-" : "+", ""];
+  if (keys.has("PR")) return negative ? ["<", ">"] : [blank, blank];
+  return [keys.has("MI") || keys.has("SG") ? "" : negative ? "-" : blank, ""];
+}
+
+function layOut(digits: string, negative: boolean, template: NumberTemplate): string {
+  const { items, keys } = template;
+  const blank = keys.has("FM") ? "" : " ";
+  const places = keys.has("RN") ? [] : placesOf(digits, template);
+  const first = places.findIndex((place) => place !== " ");
+  const [before, after] = anchoredSigns(negative, template, blank);
+  const symbols: Record<string, string> = {
+    L: " ",
+    MI: negative ? "-" : blank,
+    PL: negative ? blank : "+",
+    SG: negative ? "-" : "+",
+  };
+  let at = -1;
+  return items.map(({ key, text }) => {
+    if (key === "") return text;
+    if (isPlace(key)) {
+      return (++at === first ? before : "") + (at < first ? blank : places[at] ?? "") +
+        (at === places.length - 1 ? after : "");
+    }
+    if (key === ",") return /[^ .]/.test(places[at] ?? "") ? "," : blank;
+    if (key === "TH" && !negative && !keys.has(".") && /\d/.test(places.at(-1) ?? "")) {
+      return inCaseOf(text, ordinalSuffix(digits));
+    }
+    if (key !== "RN") return symbols[key] ?? "";
+    const value = Math.round(Number(digits));
+    return !negative && value >= 1 && value < 4000
+      ? inCaseOf(text, romanNumeral(value)).padStart(15, blank)
+      : "#".repeat(15);
+  }).join("");
+}
+
+/** `floatDigits` is the number of significant digits if the value comes from a float. */
+function formatNumber(value: Numeric, text: string, floatDigits?: number): string {
+  const template = parseNumberTemplate(text);
+  if (template.keys.has("EEEE")) return scientific(value, template, floatDigits !== undefined);
+  if (typeof value === "number") return layOut(String(Math.abs(value)), value < 0, template);
+  const shifted = Decimal.scaled(value.units, value.scale - template.shift);
+  const fraction = template.fraction.slice(
+    0,
+    floatDigits && Math.max(floatDigits - shifted.round(0).digits.length, 0),
+  );
+  const rounded = shifted.round(fraction.length, floatDigits ? divideToEven : undefined);
+  return layOut(String(rounded.abs()), (floatDigits ? value : rounded).sign < 0, {
+    ...template,
+    fraction,
+  });
+}
+
+/** Each pattern takes one character of the input, whether it fits or not. */
+class NumberReader extends Scanner {
+  #sign = "";
+  #digits = "";
+
+  constructor(text: string, readonly template: NumberTemplate) {
+    super(text);
+  }
+
+  read(): string {
+    for (const { key } of this.template.items) {
+      if (key === "RN" || key === "EEEE") {
+        throw new SqlError("0A000", `"${key}" not supported for input`);
+      }
+      if (key === "") this.next();
+      else if (isPlace(key)) this.#place();
+      else if (key === "," && !this.template.keys.has("FM")) this.accept(",");
+      else if (key === "TH" && !this.template.keys.has(".")) this.match(/[^\d.,+-]{1,2}/uy);
+      else if (["L", "MI", "PL", "SG"].includes(key)) {
+        const signs = { MI: /-/y, PL: /\+/y, SG: /[+-]/y }[key];
+        const sign = signs && this.match(signs);
+        if (sign) this.#sign = sign[0];
+        else this.match(/[^\d.,+-]/uy);
+      }
+    }
+    return (this.#sign || " ") + this.#digits.replace(/\.$/, "");
+  }
+
+  #place(): void {
+    const { keys, fraction } = this.template;
+    this.accept(" ");
+    if (this.#sign + this.#digits === "") {
+      this.#sign = this.match(keys.has("PR") ? /[<+-]/y : /[+-]/y)?.[0].replace("<", "-") ?? "";
+    }
+    const character = this.next();
+    const decimals = this.#digits.split(".")[1]?.length;
+    const taken = /\d/.test(character)
+      ? decimals !== fraction.length
+      : character === "." && keys.has(".") && decimals === undefined;
+    if (taken) this.#digits += character;
+    if (this.#sign !== "" || this.#digits === "") return;
+    if (taken && keys.has("S")) this.#sign = this.match(/[+-]/y)?.[0] ?? "";
+    else if (/[+-]/.test(character) && ["MI", "PL", "SG"].some((key) => keys.has(key))) {
+      this.#sign = character;
+    }
+  }
+}
+
+function toNumber(context: CallContext, input: string, text: string): Numeric | null {
+  if (text === "") return null;
+  const template = parseNumberTemplate(text);
+  const read = numeric.parse(new NumberReader(input, template).read(), context) as Decimal;
+  const value = numeric.modifier!.apply(
+    read,
+    (template.whole.length + read.scale << 16 | read.scale) + 4,
+    true,
+  ) as Decimal;
+  return template.keys.has("V") ? value.multiply(new Decimal(1, template.shift).round(16)) : value;
+}
+
+export function defineNumberFormatting(library: Library): void {
+  library.scalar("to_char(numeric, text) -> text", formatNumber, STABLE);
+  for (const type of ["int4", "int8"]) {
+    library.scalar(
+      `to_char(${type}, text) -> text`,
+      (value, text) => formatNumber(new Decimal(value), text),
+      STABLE,
+    );
+  }
+  for (const [type, digits] of Object.entries({ float4: 6, float8: 15 })) {
+    library.scalar(
+      `to_char(${type}, text) -> text`,
+      (value: number, text) =>
+        formatNumber(Decimal.parse(value.toExponential(100)) ?? value, text, digits),
+      STABLE,
+    );
+  }
+  library.contextual("to_number(text, text) -> numeric", toNumber);
+}

@@ -1,0 +1,70 @@
+/** Sizes, log positions, points, and the binary forms as functions. */
+import { Decimal } from "../types/decimal.ts";
+import { invalidParameter, outOfRange, raise } from "../types/errors.ts";
+import * as exact from "../types/exact.ts";
+import type { Point } from "../types/geometry.ts";
+import type { Numeric } from "../types/numeric.ts";
+import { checkInt8 } from "./integer.ts";
+import type { Library } from "./library.ts";
+import { numericToInteger } from "./numeric.ts";
+
+const UNITS = ["bytes", "kB", "MB", "GB", "TB", "PB"];
+
+/** Uses the smallest unit that brings the number below 10,240. */
+function prettySize(size: Numeric): string {
+  if (typeof size === "number") return `${size} PB`;
+  const amounts = UNITS.map((_, power) =>
+    power === 0 ? size : size.divide(new Decimal(1024 ** power), 0)
+  );
+  const power = amounts.findIndex((amount) => amount.abs().toNumber() < 10240);
+  return `${amounts.at(power)} ${UNITS.at(power)}`;
+}
+
+function parseSize(text: string): exact.Exact {
+  const [, digits = "", unit] = /^([+-]?[\d.]+(?:e[+-]?\d+)?)\s*(.*)$/is.exec(text.trim()) ?? [];
+  const amount = Decimal.parse(digits) ?? raise(invalidParameter(`invalid size: "${text}"`));
+  const power = unit ? UNITS.findIndex((name) => name.toLowerCase() === unit.toLowerCase()) : 0;
+  if (power >= 0) return checkInt8(amount.multiply(new Decimal(1024 ** power)).round(0).units);
+  throw invalidParameter(`invalid size: "${text}"`, {
+    detail: `Invalid size unit: "${unit}".`,
+    hint: 'Valid units are "bytes", "kB", "MB", "GB", "TB", and "PB".',
+  });
+}
+
+export function defineUtilities(library: Library): void {
+  library.scalar("pg_size_pretty(int8) -> text", (size) => prettySize(new Decimal(size)));
+  library.scalar("pg_size_pretty(numeric) -> text", prettySize);
+  library.scalar("pg_size_bytes(text) -> int8", parseSize);
+  library.scalar("pg_lsn(numeric) -> pg_lsn", (value) => {
+    const position = BigInt(numericToInteger(value, "pg_lsn"));
+    return position >> 64n === 0n ? position : raise(outOfRange("pg_lsn", "22023"));
+  });
+  library.scalar(
+    "pg_lsn - pg_lsn as pg_wal_lsn_diff -> numeric",
+    (a: bigint, b: bigint) => new Decimal(exact.of(a - b)),
+  );
+  library.scalar("point(float8, float8) -> point", (x, y) => [x, y]);
+  library.scalar(
+    "point <-> point -> float8",
+    (a: Point, b: Point) => Math.hypot(a[0] - b[0], a[1] - b[1]),
+  );
+  for (
+    const prefix of [
+      "bool",
+      "int2",
+      "int4",
+      "int8",
+      "float4",
+      "float8",
+      "text",
+      "numeric_",
+      "uuid_",
+      "timestamptz_",
+    ]
+  ) {
+    library.generic(
+      `${prefix}send(${prefix.replace("_", "")}) -> bytea`,
+      ({ args, context }) => (value) => args[0]!.send!(value, context),
+    );
+  }
+}
