@@ -3,17 +3,17 @@ import { playgroundPage } from "./console/playground.ts";
 import { ManagedService } from "./_managed_service.ts";
 import type { ConsolePage, Endpoint, Service } from "./service.ts";
 
-/** How long a thread may work on one question before it is ended. */
-const DEADLINE_MS = 4_000;
+/** How long a thread may work on one question before it is ended; engines stop themselves far earlier. */
+const DEADLINE_MS = 30_000;
 /** How long it may take to start: from source it is compiled first. */
-const START_MS = 30_000;
+const START_MS = 120_000;
 /** Questions that may wait. */
 const MAX_WAITING = 16;
 
 /**
  * A service that reads JSON and runs Monkey programs for the console's playground. Programs run in a
  * thread of their own, at most 250 ms on an engine, and reach neither files nor network; a thread
- * that has not answered after 4 seconds is ended. Where threads cannot be started, programs run in
+ * that has not answered after 30 seconds is ended. Where threads cannot be started, programs run in
  * the stack's own thread with the same limits.
  */
 export function playgroundService(): Service {

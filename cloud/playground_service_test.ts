@@ -79,9 +79,7 @@ Deno.test("The playground answers over HTTP from a thread, and refuses what is t
   assertEquals((await (await ask("json", "[1, 2")).json()).offset, 5);
   // On a busy machine an engine may run out of time, which it says.
   for (let isBusy = true; isBusy;) {
-    const text = await (await ask("monkey", "1 + 2")).text();
-    if (text.includes("stopped after 4000 ms")) continue;
-    const report: MonkeyReport = JSON.parse(text);
+    const report: MonkeyReport = await (await ask("monkey", "1 + 2")).json();
     const results = report.engines.map(({ result }) => result);
     isBusy = results.includes("error: stopped after 250 ms");
     if (!isBusy) assertEquals(results, ["3", "3", "3", "3", "3"]);

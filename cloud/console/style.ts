@@ -118,7 +118,7 @@ main > * { min-width: 0; }
 .service h3 a:hover { text-decoration: underline; }
 .service > p, .service > .copy { grid-column: 1 / -1; }
 .copy { display: flex; align-items: center; gap: 4px; min-width: 0; max-width: 100%; }
-.copy code { min-width: 0; overflow: hidden; text-overflow: ellipsis; white-space: nowrap; font-family: var(--mono); font-size: 12.5px; }
+.copy code { min-width: 0; overflow-wrap: anywhere; font-family: var(--mono); font-size: 12.5px; }
 .copy .button { flex: none; min-height: 26px; padding: 2px 6px; }
 .badge { display: inline-flex; align-items: center; gap: 6px; padding: 1px 8px; border-radius: 6px; font-size: 12.5px; font-weight: 560; background: var(--off-soft); color: var(--off); white-space: nowrap; }
 .badge[data-tone="ok"] { background: var(--ok-soft); color: var(--ok); }
