@@ -1,6 +1,7 @@
 /** `start`: a stack in the foreground, from its first line to "Stopped.". */
 import { join, resolve } from "@std/path";
 import { UsageError } from "../parser/command_line.ts";
+import { decodeText } from "../parser/mod.ts";
 import { onStopSignal } from "../parser/platform.ts";
 import { defaultServices } from "./default_services.ts";
 import { formatLogEntry, Log } from "./log.ts";
@@ -29,11 +30,11 @@ async function readPassword(options: StartArguments): Promise<string | undefined
   }
   let text: string;
   try {
-    text = await Deno.readTextFile(passwordFile);
+    text = decodeText(await Deno.readFile(passwordFile), passwordFile).text;
   } catch (error) {
     throw new UsageError(`Cannot read the password file: ${(error as Error).message}`);
   }
-  const line = text.replace(/^\uFEFF/, "").replace(/\r?\n$/, "");
+  const line = text.replace(/\r?\n$/, "");
   if (line === "") throw new UsageError(`The password file ${passwordFile} is empty`);
   return line;
 }

@@ -207,3 +207,19 @@ Deno.test("`start` prints what runs where, and stops cleanly on a signal", {
   }
   await Deno.remove(data, { recursive: true });
 });
+
+Deno.test("`start` names the encoding of a password file that it cannot read exactly", async () => {
+  const folder = await Deno.makeTempDir();
+  await Deno.writeFile(`${folder}/password`, Uint8Array.of(0x63, 0x61, 0x66, 0xe9));
+  const { code, stderr } = await run([
+    "start",
+    "--port=0",
+    "--data",
+    folder,
+    "--password-file",
+    `${folder}/password`,
+  ]);
+  assertEquals(code, 2);
+  assertStringIncludes(stderr, "Windows-1252");
+  await Deno.remove(folder, { recursive: true });
+});

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { resolve } from "@std/path";
 import { Access } from "./access.ts";
 import { createBackup } from "./backup.ts";
 import { formatLogEntry, type Log, type LogEntry } from "./log.ts";
@@ -55,6 +56,17 @@ export interface StackOptions {
   /** Takes every request, error and change of state. Without it, only `log` is told of the last two. */
   journal?: Log;
 }
+
+const OPTION_NAMES: readonly string[] = [
+  "hostname",
+  "password",
+  "publicUrl",
+  "dataDir",
+  "memoryBytes",
+  "stopTimeoutMs",
+  "log",
+  "journal",
+] satisfies (keyof StackOptions)[];
 
 /** A stack could not start; the message names the service and why. */
 export class StackError extends Error {
@@ -119,8 +131,8 @@ export class Stack implements AsyncDisposable {
   /**
    * Composes `services`; nothing runs yet.
    *
-   * @throws {TypeError} when two services have one name, the password is empty, or the public URL is
-   * not one.
+   * @throws {TypeError} when two services have one name, an option is unknown, the password is empty,
+   * or the public URL is not one.
    */
   constructor(services: readonly Service[], options: StackOptions = {}) {
     const names = new Set<string>();
@@ -130,7 +142,15 @@ export class Stack implements AsyncDisposable {
       }
       names.add(name);
     }
-    const { hostname = "127.0.0.1", dataDir = "data", publicUrl, journal } = options;
+    const { hostname = "127.0.0.1", dataDir: folder = "data", publicUrl, journal } = options;
+    const unknown = Object.keys(options).find((name) => !OPTION_NAMES.includes(name));
+    if (unknown !== undefined) {
+      throw new TypeError(
+        `Cannot compose a stack: it has no option "${unknown}", only ${OPTION_NAMES.join(", ")}`,
+      );
+    }
+    // A service that is started again after `Deno.chdir()` must find its data.
+    const dataDir = resolve(folder);
     this.#tellOperator = options.log ?? console.error;
     const log = (line: string): void => {
       journal?.write({ level: "warn", service: "stack", message: line });

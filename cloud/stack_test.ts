@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { resolve } from "@std/path";
 import type { Service, ServiceContext, ServiceState } from "./service.ts";
 import { Stack, StackError, type StackOptions } from "./stack.ts";
 
@@ -118,4 +119,22 @@ Deno.test("`Stack` warns first when everybody may do everything", async () => {
   assertEquals(await linesOf({ hostname: "0.0.0.0", password: "x" }), []);
   assertEquals(await linesOf({}), []);
   assertThrows(() => new Stack([], { password: "" }), TypeError, "Cannot use the password");
+});
+
+Deno.test("`Stack` refuses a misspelt password option", () => {
+  assertThrows(() => new Stack([], { pasword: "secret" } as StackOptions), TypeError, '"pasword"');
+});
+
+Deno.test("`Stack` gives its services an absolute data folder", async () => {
+  const folders: unknown[] = [];
+  await using stack = new Stack([{
+    name: "a",
+    description: "",
+    state: "running",
+    endpoints: [],
+    start: ({ dataDir }) => Promise.resolve(void folders.push(dataDir)),
+    stop: () => Promise.resolve(),
+  }], { dataDir: "elsewhere" });
+  await stack.start();
+  assertEquals(folders, [resolve("elsewhere")]);
 });
