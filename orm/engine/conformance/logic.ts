@@ -33,7 +33,7 @@ async function check(
     if (record.words[0] === "statement") return mustFail ? "  - an error" : undefined;
     const cellOf = (bytes: Uint8Array | null, at: number): Cell =>
       bytes &&
-      (result!.fields[at]!.typeOid === BOOLEAN_OID
+      (result!.fields[at]!.type === BOOLEAN_OID
         ? decoder.decode(bytes) === "t"
         : decoder.decode(bytes));
     const rows = (result?.rows ?? []) as unknown as (Uint8Array | null)[][];
@@ -98,7 +98,7 @@ export async function* runTpch({ folder, names, open }: RunOptions): AsyncIterab
   await connection.script(Deno.readTextFileSync(`${folder}/tpch/create.sql`));
   for (const file of listFiles(`${folder}/tpch/data`)) {
     const data = Deno.readTextFileSync(`${folder}/tpch/data/${file}`).replace(/\|$/gm, "");
-    const copy = await connection.copyFrom(
+    const copy = connection.copyIn(
       `COPY ${file.replace(".tbl", "")} FROM STDIN (DELIMITER '|')`,
     );
     await Promise.all([ReadableStream.from([data]).pipeTo(copy.writable), copy.rowCount]);

@@ -6,7 +6,7 @@ import type { Target } from "./suite.ts";
 export async function openEngine(folder: string): Promise<Target> {
   const { Engine, EngineServer } = await import(import.meta.resolve("../mod.ts"));
   await using stack = new AsyncDisposableStack();
-  const engine = stack.use(await Engine.open(undefined, { allowedFolders: [folder] }));
+  const engine = stack.use(await Engine.open(undefined, { readableFolders: [folder] }));
   const { url } = stack.use(await EngineServer.start({ engine, port: 0 }));
   return Object.assign(stack.move(), { url });
 }

@@ -140,6 +140,7 @@ function defineSearches(library: Library): void {
     `array_position(${ARRAY}, ${ELEMENT} [, int4]) -> int4`,
     (type, array, sought, start = -Infinity) => {
       const found = positions(type, array, sought);
+      if (array.values.length === 0 || sought === null && found.length === 0) return null;
       if (start === null) throw nullNotAllowed("initial position must not be null");
       return found.find((position) => position >= start) ?? null;
     },

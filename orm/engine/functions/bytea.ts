@@ -44,7 +44,10 @@ function formatNamed(name: string): Codec {
 }
 
 const LATIN1: Codec = {
-  toText: (bytes) => decodeUtf8(encodeUtf8(bufferOf(bytes).toString("latin1"))),
+  toText(bytes) {
+    if (!bytes.includes(0)) return bufferOf(bytes).toString("latin1");
+    throw new SqlError("22021", 'invalid byte sequence for encoding "LATIN1": 0x00');
+  },
   toBytes(text) {
     const bad = /[^\0-\xff]/u.exec(text);
     if (bad === null) return bytesOf(text, "latin1");

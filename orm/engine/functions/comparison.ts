@@ -59,7 +59,7 @@ export function defineComparisons(
         ? primitive
         : ordered(left.compare ?? orderOf(site.args[0]!));
     };
-    library.registry.addOperator({ name: symbol, bind, ...shared });
+    library.registry.operators.add(symbol, () => [{ name: symbol, bind, ...shared }]);
     if (left === right && /^(bool|(int|float)\d|oid|name|bpchar|text)$/.test(left.name)) {
       const separator = left === t.text && suffix !== "eq" && suffix !== "ne" ? "_" : "";
       library.registry.addFunction({ name: left.name + separator + suffix, bind, ...shared });

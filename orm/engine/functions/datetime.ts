@@ -216,13 +216,14 @@ function defineConstructors(library: Library): void {
   library.contextual(
     `make_timestamptz(${fields} [, timezone text]) -> timestamptz`,
     (context, ...args) => {
+      const local = makeTimestamp(...args);
       const name: string | undefined = args[6];
       const zone = name === undefined
         ? sessionZone(context)
         : /^[+-]\d/.test(name)
         ? new DateTimeParser(`00:00${name}`, "time", context).parse().zone!
         : requireZone(name);
-      return instantIn(makeTimestamp(...args), zone);
+      return instantIn(local, zone);
     },
   );
   library.scalar("to_timestamp(float8) -> timestamptz", fromEpoch);

@@ -189,7 +189,11 @@ export function defineDateTimeFields(library: Library): void {
   library.contextual(
     "date_trunc(text, timestamptz [, text]) -> timestamptz",
     (context, word, value, zone) =>
-      truncate(word, value, zone === undefined ? sessionZone(context) : requireZone(zone)),
+      truncate(
+        word,
+        value,
+        zone === undefined || isInfinite(value) ? sessionZone(context) : requireZone(zone),
+      ),
   );
   library.scalar(
     "date_trunc(text, interval) -> interval",

@@ -36,6 +36,9 @@ export const STABLE: Traits = { volatility: "stable" };
 export const STABLE_NULLABLE: Traits = { ...STABLE, ...NULLABLE };
 export const VOLATILE: Traits = { volatility: "volatile" };
 
+/** Names and arguments, or the left type, symbol, right type and names of an operator; then the result. */
+const SIGNATURE = /^(?:([\w|]+)\((.*)\)|(?:(\w\S*) )?(\S+) (\S+)(?: as (\S+))?) -> (.*)$/;
+
 const typeNamed: (name: string) => Type = memoize((name: string) => {
   if (name.endsWith("[]")) return arrayOf(typeNamed(name.slice(0, -2)));
   const type = BUILTIN_TYPES.find((type) => type.name === name);
@@ -120,28 +123,25 @@ export class Library {
     bind: SqlFunction["bind"],
     traits?: Traits,
   ): void {
-    const arrow = signature.lastIndexOf(" -> ");
-    const call = signature.slice(0, arrow);
-    const result = parseResult(signature.slice(arrow + 4));
-    const define = (name: string, list: string) =>
-      Object.assign(
-        { kind, name, bind, extension: this.extension },
-        parseArguments(list),
-        result,
-        traits,
-      ) as SqlFunction;
-    if (call.endsWith(")")) {
-      const open = call.indexOf("(");
-      for (const list of withoutOptional(call.slice(open + 1, -1))) {
-        for (const name of call.slice(0, open).split("|")) {
-          this.registry.addFunction(define(name, list));
-        }
-      }
-      return;
-    }
-    const [, left, symbol, right, names] = /^(?:(\w\S*) )?(\S+) (\S+)(?: as (\S+))?$/.exec(call)!;
-    const list = left ? `${left}, ${right}` : right!;
-    this.registry.addOperator(define(symbol!, list) as ScalarFunction);
-    for (const name of names?.split("|") ?? []) this.registry.addFunction(define(name, list));
+    const match = SIGNATURE.exec(signature)!;
+    const define = (name: string) => {
+      const list = match[2] ?? (match[3] ? `${match[3]}, ${match[5]}` : match[5]!);
+      const shared = {
+        kind,
+        name,
+        bind,
+        extension: this.extension,
+        ...parseResult(match[7]!),
+        ...traits,
+      };
+      return withoutOptional(list).map((args) =>
+        ({ ...shared, ...parseArguments(args) }) as SqlFunction
+      );
+    };
+    const symbol = match[4];
+    if (symbol) this.registry.operators.add(symbol, () => define(symbol) as ScalarFunction[]);
+    (match[1] ?? match[6])?.split("|").forEach((name) =>
+      this.registry.functions.add(name, () => define(name))
+    );
   }
 }

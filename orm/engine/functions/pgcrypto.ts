@@ -108,10 +108,12 @@ function runCipher(
     mode === "cbc" ? resized(vector, BLOCK_BYTES) : null,
   );
   cipher.setAutoPadding(padding !== "none");
+  const failure = new SqlError("39000", `${name} error: ${encrypts ? "En" : "De"}cryption failed`);
+  if (!encrypts && data.length === 0 && padding !== "none") throw failure;
   try {
     return concatBytes([cipher.update(data), cipher.final()]);
   } catch {
-    throw new SqlError("39000", `${name} error: ${encrypts ? "En" : "De"}cryption failed`);
+    throw failure;
   }
 }
 

@@ -215,6 +215,8 @@ export function defineRegexFunctions(library: Library): void {
   define(
     "regexp_instr(text, text [, int4 [, int4 [, int4 [, text [, int4]) -> int4",
     (context, text, pattern, start, n, end = 0, flags, group) => {
+      checkParameter("start", start, 1);
+      checkParameter("n", n, 1);
       checkParameter("endoption", end, 0, 1);
       const span = locate("instr", context, text, pattern, start, n, flags, group);
       return span ? characterCount(text.slice(0, span[end])) + 1 : 0;

@@ -74,18 +74,39 @@ export interface Cast {
   readonly convert?: (value: any, context: CallContext) => Value;
 }
 
+/** Definitions by name. They are made when the name is first looked up, as most never are. */
+export class Overloads<T> {
+  readonly #entries = new Map<string, { makers: (() => T[])[]; made: T[] }>();
+
+  add(name: string, make: () => T[]): void {
+    const entry = this.#entries.get(name);
+    if (entry === undefined) this.#entries.set(name, { makers: [make], made: [] });
+    else entry.makers.push(make);
+  }
+
+  get(name: string): T[] | undefined {
+    const entry = this.#entries.get(name);
+    if (entry?.makers.length) entry.made.push(...entry.makers.splice(0).flatMap((make) => make()));
+    return entry?.made;
+  }
+
+  values(): T[][] {
+    return Array.from(this.#entries.keys(), (name) => this.get(name)!);
+  }
+}
+
 /** Functions and operators by name, and casts. */
 export class Registry {
-  readonly functions = new Map<string, SqlFunction[]>();
-  readonly operators = new Map<string, ScalarFunction[]>();
+  readonly functions = new Overloads<SqlFunction>();
+  readonly operators = new Overloads<ScalarFunction>();
   readonly #casts = new Map<string, Cast>();
 
   addFunction(definition: SqlFunction): void {
-    addOverload(this.functions, definition);
+    this.functions.add(definition.name, () => [definition]);
   }
 
   addOperator(definition: ScalarFunction): void {
-    addOverload(this.operators, definition);
+    this.operators.add(definition.name, () => [definition]);
   }
 
   addCast(cast: Cast): void {
@@ -95,10 +116,4 @@ export class Registry {
   findCast(source: Type, target: Type): Cast | undefined {
     return this.#casts.get(`${source.oid}:${target.oid}`);
   }
-}
-
-function addOverload<T extends Signature>(byName: Map<string, T[]>, definition: T): void {
-  const overloads = byName.get(definition.name);
-  if (overloads === undefined) byName.set(definition.name, [definition]);
-  else overloads.push(definition);
 }

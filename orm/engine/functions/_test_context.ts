@@ -1,0 +1,22 @@
+import type { CallContext } from "../types/type.ts";
+
+export const DEFAULT_SETTINGS: Readonly<Record<string, string>> = {
+  timezone: "America/New_York",
+  datestyle: "ISO, MDY",
+  intervalstyle: "postgres",
+  extra_float_digits: "1",
+  bytea_output: "hex",
+};
+
+/** A session for tests that call types and functions without an engine. */
+export function testContext(settings = DEFAULT_SETTINGS): CallContext {
+  const now = Date.now() * 1000;
+  return {
+    setting: (name) => settings[name]!,
+    transactionMicros: now,
+    statementMicros: now,
+    notice() {},
+    checkInterrupt() {},
+    typeByOid: () => undefined,
+  };
+}

@@ -1,0 +1,315 @@
+/** Calls the built-in types, casts, operators and functions beside PostgreSQL's, on seeded inputs. */
+import { assert } from "@std/assert";
+import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
+import { PostgresConnection } from "../../postgres/mod.ts";
+import { numbers } from "../../testdata/sample_data.ts";
+import { SqlError } from "../sql_error.ts";
+import { keyOf } from "../types/identity.ts";
+import { memoize } from "../types/memoize.ts";
+import * as t from "../types/mod.ts";
+import { DEFAULT_SETTINGS, testContext } from "./_test_context.ts";
+import { ARGUMENTS, list, SAMPLES } from "./_test_samples.ts";
+import { builtins, quoteLiteral, type SqlFunction } from "./mod.ts";
+
+const SEED = Number(Deno.env.get("GROUNDWORK_SEED") ?? 1);
+const ROUNDS = Deno.env.get("GROUNDWORK_SOAK") ? 60 : 4;
+const TYPES = [...t.BUILTIN_TYPES, t.arrayOf(t.int4), t.arrayOf(t.text)].filter(({ name }) =>
+  name in SAMPLES
+);
+const context = testContext();
+
+/** Functions of floats whose last digit depends on the mathematical library. */
+const APPROXIMATE =
+  /^(a?(sin|cos|tan|cot)2?[dh]?|exp|ln|log(10)?|pow(er)?|\^|cbrt|\|\|\/|date_part)$/;
+
+/** The differences that docs/orm_engine_types.md lists. */
+const KNOWN_DIFFERENCES = [
+  /[^ -~].*::"char"::"bpchar"/,
+  /(@\?|_exists).*'-\$/,
+  /avg\(.*1e308/,
+  /"age".*infinity/,
+  /d"\(.*5e-324/,
+  /'1\.0{21}1'.*'(3\.50|2\.5|-?0?\.5)'/,
+  /"right".*-2147483648/,
+];
+
+interface Case {
+  /** The cases of a group differ only in their inputs. */
+  group: string;
+  /** A query with one column. */
+  sql: string;
+  type: t.Type;
+  ours(): Iterable<t.Value>;
+}
+
+const SETUP = `CREATE EXTENSION citext; CREATE EXTENSION pgcrypto; CREATE EXTENSION "uuid-ossp";
+CREATE FUNCTION outcome(query text) RETURNS text LANGUAGE plpgsql AS $$
+DECLARE result text;
+BEGIN
+  EXECUTE 'SELECT string_agg(CASE num_nulls(v) WHEN 1 THEN ''NULL'' ELSE concat(v) END, '';'')
+    FROM (' || query || ' OFFSET 0) q(v)' INTO result;
+  RETURN coalesce(result, '');
+EXCEPTION WHEN OTHERS THEN RETURN SQLSTATE || ' ' || SQLERRM;
+END $$`;
+
+function outcome({ ours, type }: Case, session: t.CallContext): string {
+  try {
+    return Array.from(ours(), (value) => value === null ? "NULL" : type.format(value, session))
+      .join(";");
+  } catch (error) {
+    return error instanceof SqlError ? `${error.code} ${error.message}` : String(error);
+  }
+}
+
+let database: string | undefined;
+
+async function assertAgreement(cases: Case[], settings = DEFAULT_SETTINGS): Promise<void> {
+  const isNew = database === undefined;
+  await using connection = await PostgresConnection.connect(
+    database ??= await cluster.createDatabase(),
+  );
+  if (isNew) await connection.script(SETUP);
+  await connection.script(
+    `ALTER FUNCTION outcome ${
+      Object.entries(settings).map(([name, value]) => `SET ${name} = '${value}'`).join(" ")
+    }`,
+  );
+  const { rows } = await connection.query<{ outcome: string }>(
+    "SELECT outcome(unnest($1::text[]))",
+    [cases.map(({ sql }) => sql)],
+  );
+  const session = testContext(settings);
+  const differences = new Map<string, string>();
+  cases.forEach((one, at) => {
+    const [expected, actual] = [rows[at]!.outcome, outcome(one, session)];
+    const close = one.type === t.float8 && APPROXIMATE.test(one.group) &&
+      Math.abs(+expected / +actual - 1) < 1e-12;
+    if (
+      expected !== actual && !close && !KNOWN_DIFFERENCES.some((pattern) => pattern.test(one.sql))
+    ) {
+      differences.set(
+        one.group,
+        `${one.sql}\n  - ${expected.slice(0, 150)}\n  + ${actual.slice(0, 150)}`,
+      );
+    }
+  });
+  assert(
+    cases.length > 0 && differences.size === 0,
+    `seed ${SEED}, ${cases.length} cases:\n${[...differences.values()].join("\n")}`,
+  );
+}
+
+interface Input {
+  sql: string;
+  value: t.Value;
+}
+
+const literal = (text: string | null, type: t.Type) => `${quoteLiteral(text)}::"${type.name}"`;
+
+function parseValid(type: t.Type, texts: string[]): Input[] {
+  return texts.flatMap((text) => {
+    try {
+      return { sql: literal(text, type), value: type.parse(text, context) };
+    } catch {
+      return [];
+    }
+  });
+}
+
+const validInputs = memoize((type: t.Type) => parseValid(type, SAMPLES[type.name] ?? []));
+
+function picker(): <T>(choices: readonly T[]) => T {
+  const below = numbers(SEED);
+  return (choices) => choices[below(choices.length)]!;
+}
+
+postgresTest("types read and print text as PostgreSQL does, in every style", async () => {
+  const styles = [
+    {},
+    {
+      datestyle: "SQL, DMY",
+      intervalstyle: "sql_standard",
+      timezone: "Europe/Berlin",
+      extra_float_digits: "0",
+    },
+    { datestyle: "Postgres, YMD", intervalstyle: "postgres_verbose", bytea_output: "escape" },
+    {
+      datestyle: "German, DMY",
+      intervalstyle: "iso_8601",
+      timezone: "Asia/Tokyo",
+      extra_float_digits: "-3",
+    },
+  ];
+  for (const style of styles) {
+    const settings = Object.assign({}, DEFAULT_SETTINGS, style) as typeof DEFAULT_SETTINGS;
+    await assertAgreement(
+      TYPES.flatMap((type) =>
+        SAMPLES[type.name]!.map((text) => (
+          {
+            group: text,
+            sql: `SELECT ${literal(text, type)}`,
+            type,
+            ours: () => [type.parse(text, testContext(settings))],
+          }
+        ))
+      ),
+      settings,
+    );
+  }
+});
+
+postgresTest("types write PostgreSQL's binary forms and read them back", async () => {
+  await assertAgreement(
+    TYPES.filter(({ extension }) => !extension).flatMap((type) =>
+      validInputs(type).map(({ sql, value }) => ({
+        group: type.name,
+        sql: `SELECT substr(record_send(ROW(${sql})), 13)`,
+        type: t.bytea,
+        ours: () => [type.send!(type.receive!(type.send!(value, context), context), context)],
+      }))
+    ),
+  );
+});
+
+Deno.test("hash keys are the same exactly for equal values", () => {
+  for (const type of TYPES.filter(({ compare }) => compare)) {
+    for (const a of validInputs(type)) {
+      for (const b of validInputs(type)) {
+        const same = new Set([keyOf(type, a.value), keyOf(type, b.value)]).size === 1;
+        assert(same === (type.compare!(a.value, b.value) === 0), `${a.sql} and ${b.sql}`);
+      }
+    }
+  }
+});
+
+postgresTest("casts convert as PostgreSQL's do", async () => {
+  const casts = TYPES.flatMap((source) =>
+    TYPES.flatMap((target) => builtins().findCast(source, target) ?? [])
+  );
+  await assertAgreement(
+    casts.flatMap(({ source, target, convert }) =>
+      validInputs(source).map(({ sql, value }) => ({
+        group: `${source.name} ${target.name}`,
+        sql: `SELECT ${sql}::"${target.name}"`,
+        type: target,
+        ours: () => [convert ? convert(value, context) : value],
+      }))
+    ),
+  );
+});
+
+function callSql(definition: SqlFunction, rows: Input[][]): string {
+  const { name } = definition;
+  const args = rows[0]!.map(({ sql }) => sql);
+  if (definition.kind !== "aggregate") {
+    return /\w/.test(name)
+      ? `SELECT "${name}"(${args})`
+      : `SELECT ${args.toSpliced(-1, 0, name).join(" ")}`;
+  }
+  const columns = args.map((_, at) => `column${at + 1}`);
+  const call = definition.directArgs === undefined
+    ? `(${columns})`
+    : `(${args.slice(0, -1)}) WITHIN GROUP (ORDER BY ${columns.at(-1)})`;
+  return `SELECT ${name}${call} FROM (VALUES ${
+    rows.map((row) => `(${row.map(({ sql }) => sql)})`)
+  }) t`;
+}
+
+function callCase(
+  definition: SqlFunction,
+  args: t.Type[],
+  result: t.Type,
+  inputs: Input[][],
+): Case {
+  const site = { args, result, context };
+  const rows = inputs.map((row) => row.map(({ value }) => value));
+  const ours = () => {
+    if (definition.kind === "scalar") return [definition.bind(site)(...rows[0]!)];
+    if (definition.kind === "set") return definition.bind(site)(...rows[0]!);
+    const { directArgs } = definition;
+    const accumulator = definition.bind(site)();
+    const added = rows.map((row) => row.slice(directArgs));
+    if (directArgs !== undefined) added.sort(([a], [b]) => args.at(-1)!.compare!(a!, b!));
+    for (const row of added) accumulator.add(...row);
+    return [accumulator.result(...rows[0]!.slice(0, directArgs ?? 0))];
+  };
+  return { group: definition.name, sql: callSql(definition, inputs), type: result, ours };
+}
+
+function* callCases(definition: SqlFunction, pick: ReturnType<typeof picker>): Iterable<Case> {
+  const { name, variadic, strict = true } = definition;
+  const declared = variadic ? [...definition.args, definition.args.at(-1)!] : definition.args;
+  const concrete = (type: t.Type) => {
+    if (type === t.any || type === t.anyelement && name.includes("json")) return pick(TYPES);
+    return /^any(compatible)?array/.test(type.name)
+      ? t.arrayOf(t.int4)
+      : /^any(?!enum)/.test(type.name)
+      ? t.int4
+      : type;
+  };
+  const special = declared.map((type, at) => {
+    const texts = ARGUMENTS.find(([pattern]) =>
+      pattern.test(`${name}/${at}/${declared.map((type) => type.name)}:${type.name}`)
+    )?.[1];
+    return texts && parseValid(type, texts);
+  });
+  for (
+    let round = 0;
+    round < ROUNDS * (special.some(Boolean) && name !== "crypt" ? 3 : 1);
+    round++
+  ) {
+    const args = declared.map(concrete);
+    const pools = args.map((type, at) => special[at] ?? validInputs(type));
+    if (pools.some((pool) => pool.length === 0)) return;
+    const row = () =>
+      pools.map((pool, at) =>
+        strict || pick([1, 1, 1, 1, 0])
+          ? pick(pool)
+          : { sql: literal(null, args[at]!), value: null }
+      );
+    yield callCase(
+      definition,
+      args,
+      concrete(definition.result),
+      Array.from({ length: pick([1, 2, 4]) }, row),
+    );
+  }
+}
+
+for (const kind of ["operators", "functions"] as const) {
+  postgresTest(`${kind} give PostgreSQL's results and errors`, async () => {
+    const pick = picker();
+    // Left out: those that depend on chance, on the clock or on a row type.
+    const definitions = [...builtins()[kind].values()].flat().filter(({ name, args, volatility }) =>
+      volatility !== "volatile" && args.length > (name === "age" ? 1 : 0) &&
+      !name.includes("_record")
+    );
+    await assertAgreement(definitions.flatMap((definition) => [...callCases(definition, pick)]));
+  });
+}
+
+postgresTest("random regular expressions capture what PostgreSQL's do", async () => {
+  const pick = picker();
+  const some = (counts: number[], make: () => string) => Array.from({ length: pick(counts) }, make);
+  const atom = (depth: number): string =>
+    depth > 0 && pick([true, false]) ? `(${expression(depth - 1)})` : pick(list`a ¦ b ¦ . ¦ [bc]`);
+  const quantifiers = list` ¦  ¦  ¦ * ¦ + ¦ ? ¦ *? ¦ +? ¦ {2} ¦ {0,2}`;
+  const expression = (depth: number) =>
+    some([1, 1, 2], () => some([1, 2, 3], () => atom(depth) + pick(quantifiers)).join("")).join(
+      "|",
+    );
+  const matches = builtins().functions.get("regexp_matches")!.find(({ args }) =>
+    args.length === 3 && args[0] === t.text
+  )!;
+  await assertAgreement(Array.from({ length: ROUNDS * 50 }, (_, at) => {
+    const inputs = parseValid(t.text, [
+      some([3, 8], () => pick([..."aabc"])).join(""),
+      expression(pick([1, 2])),
+      "g",
+    ]);
+    return {
+      ...callCase(matches, [...matches.args], matches.result, [inputs]),
+      group: String(at % 8),
+    };
+  }));
+});
