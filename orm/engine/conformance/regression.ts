@@ -23,7 +23,7 @@ const SETTINGS = {
 /** The lines of a script, with the data of COPY blanked: `psql` echoes neither that nor empty lines. */
 function echoedLines(script: string): string[] {
   return script.replace(
-    /(?<=from stdin.*\n)(?:(?!.*;$).*\n)*?\\\.$/gim,
+    /(?<=from std(?:in|out).*\n)(?:(?!.*;$).*\n)*?\\\.$/gim,
     (data) => data.replace(/.+/g, ""),
   ).split("\n");
 }
