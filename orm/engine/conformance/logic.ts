@@ -1,5 +1,6 @@
 /** The suites in the sqllogictest format: SQLite's, DuckDB's and TPC-H. */
-import { PostgresConnection, PostgresError } from "../../postgres/mod.ts";
+import { splitStatements } from "../../_statements.ts";
+import { PostgresConnection, PostgresError, type QueryResult } from "../../postgres/mod.ts";
 import {
   type Cell,
   compareRows,
@@ -29,8 +30,14 @@ async function check(
 ): Promise<string | undefined> {
   const mustFail = record.words[1] === "error";
   try {
-    const result = (await connection.script(record.sql, { format: "raw", asArray: true })).at(-1);
-    if (record.words[0] === "statement") return mustFail ? "  - an error" : undefined;
+    if (record.words[0] === "statement") {
+      await connection.script(record.sql);
+      return mustFail ? "  - an error" : undefined;
+    }
+    let result: QueryResult | undefined;
+    for (const { text } of splitStatements(`${record.sql}\n;`, "postgres").statements) {
+      result = await connection.query(text, [], { format: "raw", asArray: true, prepare: false });
+    }
     const cellOf = (bytes: Uint8Array | null, at: number): Cell =>
       bytes &&
       (result!.fields[at]!.type === BOOLEAN_OID
