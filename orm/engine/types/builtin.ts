@@ -14,3 +14,4 @@ export { numeric } from "./numeric.ts";
 export * from "./pseudo.ts";
 export { record } from "./row.ts";
 export { bpchar, char, citext, name, text, varchar } from "./text.ts";
+export * from "./object_ids.ts";

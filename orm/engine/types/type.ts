@@ -45,6 +45,11 @@ export interface CallContext {
   checkInterrupt(): void;
   /** The built-in or user-defined type with this OID. */
   typeByOid(oid: number): Type | undefined;
+  /** Translates between names and OIDs for `regclass` and its kin, which `type` names. */
+  readonly objectNames?: {
+    parse(type: string, text: string): number;
+    format(type: string, oid: number): string | undefined;
+  };
   /** Throws if a value, which may be NULL, violates a constraint of the domain `type`. */
   checkDomain?(type: Type, value: Value): void;
 }

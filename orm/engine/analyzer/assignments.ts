@@ -1,0 +1,170 @@
+// The new values of columns in INSERT and UPDATE.
+import { columnIndex } from "../catalog/names.ts";
+import { liveColumns, type Table } from "../catalog/objects.ts";
+import { baseType, constant, type Expr } from "../planner/expr.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Assignment, ColumnTarget, Expression, Insertion } from "../syntax/ast.ts";
+import { syntaxError } from "../syntax/parser.ts";
+import { assignPart, expandFields, rowOf } from "./constructors.ts";
+import { analyzeExpr, analyzeList, subquery } from "./expressions.ts";
+import type { Scope } from "./scope.ts";
+import { columnDefault } from "./stored.ts";
+
+/** A value, or `undefined` for DEFAULT. */
+type Given = Expr | undefined;
+
+export function valuesOrDefaults(scope: Scope, nodes: Expression[]): Given[] {
+  return nodes.flatMap((node): Given[] =>
+    node.kind === "default" ? [undefined] : analyzeList(scope, [node])
+  );
+}
+
+function refusePartialDefault({ path, pos }: ColumnTarget): void {
+  if (path.length > 0) {
+    throw new SqlError(
+      "0A000",
+      `cannot set ${typeof path[0] === "string" ? "a subfield" : "an array element"} to DEFAULT`,
+      { position: pos },
+    );
+  }
+}
+
+function generatedError(
+  message: string,
+  name: string,
+  generated: boolean | undefined,
+  hint?: string,
+): SqlError {
+  return new SqlError(
+    "428C9",
+    message,
+    generated
+      ? { detail: `Column "${name}" is a generated column.` }
+      : { detail: `Column "${name}" is an identity column defined as GENERATED ALWAYS.`, hint },
+  );
+}
+
+/** Returns a function from the values of one inserted row to those of all columns. */
+export function rowBuilder(
+  scope: Scope,
+  table: Table,
+  { columns, overriding }: Insertion,
+): (row: Given[]) => Map<number, Expr> {
+  const { catalog } = scope.backend;
+  const live = liveColumns(table);
+  const targets = columns ?? live.map((i) => ({ name: table.columns[i]!.name, pos: 0, path: [] }));
+  const indexes = targets.map(({ name, pos }) => columnIndex(table, name, pos));
+  const repeated = targets.find(({ path }, i) =>
+    path.length === 0 && indexes.indexOf(indexes[i]!) < i
+  );
+  if (repeated) {
+    throw new SqlError("42701", `column "${repeated.name}" specified more than once`, {
+      position: repeated.pos,
+    });
+  }
+  const defaults: Expr[] = [];
+  return (row) => {
+    if (row.length > targets.length) {
+      throw syntaxError(
+        "INSERT has more expressions than target columns",
+        row[targets.length]?.pos,
+      );
+    }
+    if (columns && row.length < targets.length) {
+      throw syntaxError(
+        "INSERT has more target columns than expressions",
+        targets[row.length]!.pos,
+      );
+    }
+    const values: Expr[] = [];
+    row.forEach((value, i) => {
+      const index = indexes[i]!;
+      const column = table.columns[index]!;
+      if (!value) return refusePartialDefault(targets[i]!);
+      if (column.generated || (column.identity === "always" && !overriding)) {
+        throw generatedError(
+          `cannot insert a non-DEFAULT value into column "${column.name}"`,
+          column.name,
+          column.generated,
+          "Use OVERRIDING SYSTEM VALUE to override.",
+        );
+      }
+      const field = catalog.field(column);
+      const assigned = assignPart(
+        scope,
+        field,
+        values[index] ?? constant(baseType(field.type), null),
+        targets[i]!.path,
+        value,
+      );
+      if (!column.identity || overriding !== "user") values[index] = assigned;
+    });
+    return new Map(
+      live.map((
+        index,
+      ) => [index, values[index] ?? (defaults[index] ??= columnDefault(scope, table, index))]),
+    );
+  };
+}
+
+function assignedValues(scope: Scope, { multiple, value }: Assignment): Given[] {
+  if (!multiple) return [value.kind === "default" ? undefined : analyzeExpr(scope, value)];
+  if (value.kind === "row") return valuesOrDefaults(scope, value.args);
+  if (value.kind === "subquery" && value.mode === "scalar") {
+    return expandFields(subquery(scope, value, "scalar", (columns) => rowOf(columns))).map((
+      { expr },
+    ) => expr);
+  }
+  throw new SqlError(
+    "0A000",
+    "source for a multiple-column UPDATE item must be a sub-SELECT or ROW() expression",
+    { position: value.pos },
+  );
+}
+
+/** A SET clause. `old` has the current value of each column. */
+export function analyzeSet(
+  outer: Scope,
+  table: Table,
+  old: readonly Expr[],
+  assignments: Assignment[],
+): Map<number, Expr> {
+  const scope = outer.in("UPDATE");
+  const values = new Map<number, Expr>();
+  for (const assignment of assignments) {
+    const given = assignedValues(scope, assignment);
+    if (given.length !== assignment.targets.length) {
+      throw syntaxError("number of columns does not match number of values", assignment.value.pos);
+    }
+    assignment.targets.forEach((target, i) => {
+      const { name, path, pos } = target;
+      const index = columnIndex(table, name, pos);
+      const column = table.columns[index]!;
+      const value = given[i];
+      if (path.length === 0 && values.has(index)) {
+        throw syntaxError(`multiple assignments to same column "${name}"`);
+      }
+      if (!value) refusePartialDefault(target);
+      else if (column.generated || column.identity === "always") {
+        throw generatedError(
+          `column "${name}" can only be updated to DEFAULT`,
+          name,
+          column.generated,
+        );
+      }
+      values.set(
+        index,
+        value
+          ? assignPart(
+            scope,
+            scope.backend.catalog.field(column),
+            values.get(index) ?? old[index]!,
+            path,
+            value,
+          )
+          : columnDefault(scope, table, index),
+      );
+    });
+  }
+  return values;
+}

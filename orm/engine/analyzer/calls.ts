@@ -1,0 +1,264 @@
+// Calls of scalar, set-returning and aggregate functions.
+import {
+  type AggregateFunction,
+  type CallSite,
+  type Implementation,
+  quoteIdentifier,
+} from "../functions/mod.ts";
+import { call, type Expr, sameExpr, sameExprs } from "../planner/expr.ts";
+import {
+  type AggregateCall,
+  freeReferences,
+  keyExprs,
+  type SetCall,
+  type SortKey,
+} from "../planner/plan.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import { type Call, nameText, type SortItem } from "../syntax/ast.ts";
+import type * as t from "../types/mod.ts";
+import { coerce, comparable } from "./coercion.ts";
+import { analyzeExpr, condition } from "./expressions.ts";
+import { castByName, describeCall, type ResolvedCall, resolveFunction } from "./functions.ts";
+import type { Construct, Scope } from "./scope.ts";
+import { windowCall } from "./windows.ts";
+
+const MISPLACED = { aggregate: "42803", window: "42P20", "set-returning": "0A000" };
+
+export function checkAllowed(scope: Scope, construct: Construct, position: number): void {
+  if (!scope.allowed.includes(construct)) {
+    throw new SqlError(
+      MISPLACED[construct],
+      `${construct} functions are not allowed in ${scope.clause}`,
+      { position },
+    );
+  }
+}
+
+export function sortKeys(scope: Scope, items: SortItem[] = []): SortKey[] {
+  return items.map((item) => ({
+    ...item,
+    expr: comparable(scope, analyzeExpr(scope, item.expr), "ordering"),
+  }));
+}
+
+export function sameKeys(a: SortKey[], b: SortKey[]): boolean {
+  return sameExprs(keyExprs(a), keyExprs(b)) &&
+    a.every((key, i) => key.descending === b[i]!.descending && key.nullsFirst === b[i]!.nullsFirst);
+}
+
+/** Binds a function. With `VARIADIC array`, the number of arguments is known only at run time. */
+function bind<R>(
+  fn: { variadic?: boolean; name: string; bind(site: CallSite): Implementation<R> },
+  site: CallSite,
+  node: Call,
+  none: R,
+): Implementation<R> {
+  if (!node.variadic || !fn.variadic) return fn.bind(site);
+  const { element } = site.args.at(-1)!;
+  if (!element) {
+    throw new SqlError("42804", "VARIADIC argument must be an array", {
+      position: node.args.at(-1)!.pos,
+    });
+  }
+  return (...values) => {
+    const array: t.SqlArray | null = values.pop();
+    if (!array && fn.name !== "format") return none;
+    const rest = array?.values ?? [];
+    return fn.bind({ ...site, args: [...site.args.slice(0, -1), ...rest.map(() => element)] })(
+      ...values,
+      ...rest,
+    );
+  };
+}
+
+function checkDecorations(node: Call, { fn, args }: ResolvedCall): void {
+  const name = nameText(node.name);
+  const wrong = (message: string, hint?: string) =>
+    new SqlError("42809", message, { position: node.pos, hint });
+  if (fn.routine?.kind === "procedure") {
+    throw wrong(`${describeCall(node, args)} is a procedure`, "To call a procedure, use CALL.");
+  }
+  if (fn.kind === "window" && !node.over) {
+    throw wrong(`window function ${name} requires an OVER clause`);
+  }
+  if (fn.kind === "aggregate") {
+    if (args.length === 0 && !node.star) {
+      throw wrong(`${name}(*) must be used to call a parameterless aggregate function`);
+    }
+    if (fn.directArgs !== undefined && !node.withinGroup) {
+      throw wrong(`WITHIN GROUP is required for ordered-set aggregate ${name}`);
+    }
+    if (fn.directArgs === undefined && node.withinGroup) {
+      throw wrong(`${name} is not an ordered-set aggregate, so it cannot have WITHIN GROUP`);
+    }
+    return;
+  }
+  const clause = node.star
+    ? `${name}(*)`
+    : node.distinct
+    ? "DISTINCT"
+    : node.withinGroup
+    ? "WITHIN GROUP"
+    : node.order
+    ? "ORDER BY"
+    : node.filter && "FILTER";
+  if (clause) throw wrong(`${clause} specified, but ${name} is not an aggregate function`);
+  if (node.over && fn.kind !== "window") {
+    throw wrong(`OVER specified, but ${name} is not a window function nor an aggregate function`);
+  }
+}
+
+export function resolveCall(scope: Scope, node: Call): ResolvedCall {
+  if (node.withinGroup && /^(?:(?:dense_|percent_)?rank|cume_dist)$/.test(node.name.name)) {
+    throw unsupported("a hypothetical-set aggregate", node.pos);
+  }
+  const nodes = node.withinGroup
+    ? [...node.args, ...node.order!.map(({ expr }) => expr)]
+    : node.args;
+  const resolved = resolveFunction(scope, node, nodes.map((arg) => analyzeExpr(scope, arg)));
+  checkDecorations(node, resolved);
+  return resolved;
+}
+
+/** An aggregate belongs to the innermost query whose columns it uses. */
+function owningScope(scope: Scope, inputs: Expr[], position: number): Scope {
+  const references = inputs.flatMap(freeReferences);
+  const owner = scope.chain().find(({ level }) => references.some((one) => one.level === level)) ??
+    scope;
+  const refuse = (slots: number[], code: string, problem: string) => {
+    const inner = references.find(({ slot }) => slots.includes(slot));
+    if (inner) {
+      throw new SqlError(code, `aggregate function calls cannot ${problem}`, {
+        position: inner.pos,
+      });
+    }
+  };
+  refuse(
+    [...owner.level.aggregates, ...scope.level.aggregates].map(({ slot }) => slot.slot),
+    "42803",
+    "be nested",
+  );
+  refuse(
+    scope.level.windows.flatMap(({ calls }) => calls.map(({ slot }) => slot.slot)),
+    "42803",
+    "contain window function calls",
+  );
+  refuse(
+    scope.level.setCalls.flatMap(({ slots }) => slots),
+    "0A000",
+    "contain set-returning function calls",
+  );
+  checkAllowed(owner, "aggregate", position);
+  return owner;
+}
+
+function sameAggregate(a: AggregateCall, b: AggregateCall): boolean {
+  return a.name === b.name && a.distinct === b.distinct &&
+    sameExprs([...a.directArgs, ...a.args], [...b.directArgs, ...b.args]) &&
+    sameExpr(a.filter, b.filter) && sameKeys(a.order, b.order);
+}
+
+function aggregateCall(
+  scope: Scope,
+  node: Call,
+  fn: AggregateFunction,
+  { args: all, site }: ResolvedCall,
+): Expr {
+  const directArgs = all.slice(0, fn.directArgs ?? 0);
+  const args = all.slice(directArgs.length).map((arg) =>
+    node.distinct ? comparable(scope, arg, "equality") : arg
+  );
+  const order = sortKeys(scope, node.order);
+  const stray = node.distinct &&
+    order.find(({ expr }) =>
+      !args.some((arg) =>
+        sameExpr(arg, expr) ||
+        (arg.kind === "call" && arg.cast === "implicit" && sameExpr(arg.args[0], expr))
+      )
+    );
+  if (stray) {
+    throw new SqlError(
+      "42P10",
+      "in an aggregate with DISTINCT, ORDER BY expressions must appear in argument list",
+      { position: stray.expr.pos },
+    );
+  }
+  const filter = node.filter && condition(scope.in("FILTER"), node.filter);
+  const { aggregates } =
+    owningScope(scope, [...args, ...keyExprs(order), ...filter ? [filter] : []], node.pos).level;
+  const aggregate = {
+    name: fn.name,
+    slot: { ...scope.newSlot(site.result, fn.name), pos: node.pos },
+    create: fn.bind(site),
+    strict: fn.strict ?? true,
+    distinct: node.distinct ?? false,
+    args,
+    directArgs,
+    order,
+    filter,
+  };
+  const known = aggregates.find((other) => sameAggregate(other, aggregate));
+  if (!known) aggregates.push(aggregate);
+  return (known ?? aggregate).slot;
+}
+
+/** The call of a set-returning function, still without slots. */
+export function setCall(node: Call, { fn, args, site }: ResolvedCall): SetCall | undefined {
+  if (fn.kind !== "set") return undefined;
+  return {
+    name: fn.name,
+    run: bind(fn, site, node, []),
+    strict: fn.strict ?? true,
+    volatile: fn.volatility === "volatile",
+    args,
+    slots: [],
+  };
+}
+
+function setCallInTargets(scope: Scope, node: Call, resolved: ResolvedCall): Expr {
+  checkAllowed(scope, "set-returning", node.pos);
+  const slot = scope.newSlot(resolved.site.result, resolved.fn.name);
+  const known = scope.level.setCalls.find(({ name, args }) =>
+    name === resolved.fn.name && sameExprs(args, resolved.args)
+  );
+  if (known) return { ...slot, slot: known.slots[0]! };
+  scope.level.setCalls.push({ ...setCall(node, resolved)!, slots: [slot.slot] });
+  return slot;
+}
+
+export function buildCall(scope: Scope, node: Call, resolved: ResolvedCall): Expr {
+  const { fn, args, site } = resolved;
+  if (node.over || fn.kind === "window") return windowCall(scope, node, resolved);
+  if (fn.kind === "aggregate") return aggregateCall(scope, node, fn, resolved);
+  if (fn.kind === "set") return setCallInTargets(scope, node, resolved);
+  const print = (texts: string[]) => {
+    const { names, catalog } = scope.backend;
+    const owner = fn.routine ??
+      catalog.ofKind("extension").find(({ name }) => name === fn.extension);
+    if (node.variadic) texts.push(`VARIADIC ${texts.pop()}`);
+    return `${owner ? names.print({ ...owner, name: fn.name }) : quoteIdentifier(fn.name)}(${
+      texts.join(", ")
+    })`;
+  };
+  // pg_typeof is the one function that sees a domain as such.
+  const run = bind(
+    fn,
+    fn.name === "pg_typeof" ? { ...site, args: [args[0]!.type] } : site,
+    node,
+    null,
+  );
+  return call(site.result, args, {
+    id: `function ${fn.routine?.oid ?? fn.name}`,
+    run,
+    strict: fn.strict ?? true,
+    volatility: fn.volatility,
+    print,
+  });
+}
+
+export function analyzeCall(scope: Scope, node: Call): Expr {
+  const type = castByName(scope, node);
+  return type
+    ? coerce(scope, analyzeExpr(scope, node.args[0]!), type, "explicit")
+    : buildCall(scope, node, resolveCall(scope, node));
+}

@@ -1,0 +1,359 @@
+// Casts and the choice of a common type (PostgreSQL 15, chapter 10).
+import type { Domain } from "../catalog/objects.ts";
+import { domainCheck } from "../executor/domains.ts";
+import { builtins, type Cast } from "../functions/mod.ts";
+import { baseType, call, constant, type Expr, unchanged } from "../planner/expr.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+import { systemFunctions } from "../system/builtin_objects.ts";
+import * as t from "../types/mod.ts";
+import { rowOf } from "./constructors.ts";
+import { located, type Scope } from "./scope.ts";
+
+type Context = Cast["context"];
+type Convert = (value: t.Value) => t.Value;
+interface Conversion {
+  run: Convert;
+  volatility?: "stable" | undefined;
+}
+
+const RANKS = { implicit: 0, assignment: 1, explicit: 2 };
+const RELABEL: Conversion = { run: unchanged };
+
+export function isRow(type: t.Type): boolean {
+  return type.oid === t.record.oid || type.fields !== undefined;
+}
+
+function rowConversion(backend: Backend, target: t.Type): Convert {
+  const fields = target.fields!;
+  return (value) => {
+    const row = value as t.SqlRow;
+    if (row.values.length !== fields.length) throw rowMismatch(target, row.values.length);
+    return new t.SqlRow(
+      fields,
+      fields.map((field, i) => assignValue(backend, row.values[i]!, row.fields[i]!.type, field)),
+    );
+  };
+}
+
+function rowMismatch(target: t.Type, count: number, position?: number): SqlError {
+  return new SqlError("42846", `cannot cast type record to ${target.sqlName}`, {
+    position,
+    detail: `Input has too ${count < target.fields!.length ? "few" : "many"} columns.`,
+  });
+}
+
+function arrayConversion(
+  backend: Backend,
+  source: t.Type,
+  target: t.Type,
+  context: Context,
+): Conversion | undefined {
+  const each = findConversion(backend, source, target, context);
+  if (!each || (each === RELABEL && !target.base)) return each;
+  const run = (value: t.Value) => {
+    const { values, lengths, lowerBounds } = value as t.SqlArray;
+    return new t.SqlArray(
+      values.map((one) => constrain(backend, target, one === null ? null : each.run(one))),
+      lengths,
+      lowerBounds,
+    );
+  };
+  return { run, volatility: each.volatility };
+}
+
+function throughText(backend: Backend, source: t.Type, target: t.Type): Conversion {
+  const isStable = [source, target].some(({ category }) => "DTACE".includes(category));
+  return {
+    run: (value) => parseValue(backend, target, source.format(value, backend)),
+    volatility: isStable ? "stable" : undefined,
+  };
+}
+
+/** The conversion between the base types of two types, if the context allows one. */
+export function findConversion(
+  backend: Backend,
+  from: t.Type,
+  to: t.Type,
+  context: Context,
+): Conversion | undefined {
+  const source = baseType(from);
+  const target = baseType(to);
+  if (source.oid === target.oid || (target === t.record && source.fields)) return RELABEL;
+  const cast = builtins().findCast(source, target) ?? systemFunctions().findCast(source, target);
+  if (cast) {
+    if (RANKS[cast.context] > RANKS[context]) return undefined;
+    const { convert, volatility } = cast;
+    return convert ? { run: (value) => convert(value, backend), volatility } : RELABEL;
+  }
+  if (source.oid === t.record.oid && target.fields) return { run: rowConversion(backend, target) };
+  if (source.element && target.element?.arrayOid === target.oid) {
+    return arrayConversion(backend, source.element, target.element, context);
+  }
+  const isTextual = source === t.unknown || (target.category === "S" && context !== "implicit") ||
+    (source.category === "S" && context === "explicit");
+  return isTextual ? throughText(backend, source, target) : undefined;
+}
+
+/** Applies the constraints of the domains in a type, at any depth. */
+export function constrain(backend: Backend, type: t.Type, value: t.Value): t.Value {
+  if (type.base) return domainCheck(backend, type)(constrain(backend, type.base, value));
+  if (value instanceof t.SqlRow) {
+    value.fields.forEach((field, i) => constrain(backend, field.type, value.values[i]!));
+  } else if (value instanceof t.SqlArray && type.element) {
+    for (const one of value.values) constrain(backend, type.element, one);
+  }
+  return value;
+}
+
+function applyModifier(type: t.Type, value: t.Value, typmod: number): t.Value {
+  return value !== null && typmod >= 0 && type.modifier
+    ? type.modifier.apply(value, typmod, false)
+    : value;
+}
+
+/** Reads the text form of a value, with its modifier and domain constraints. */
+export function parseValue(
+  backend: Backend,
+  type: t.Type,
+  text: string | null,
+  typmod = -1,
+): t.Value {
+  return constrain(
+    backend,
+    type,
+    text === null ? null : applyModifier(type, type.parse(text, backend, typmod), typmod),
+  );
+}
+
+/** Converts a value at run time as PL/pgSQL does: by an assignment cast, or else through text. */
+export function assignValue(
+  backend: Backend,
+  value: t.Value,
+  source: t.Type,
+  { type, typmod }: Omit<t.Field, "name">,
+): t.Value {
+  if (source.oid === type.oid) return applyModifier(type, value, typmod);
+  const { run } = findConversion(backend, source, type, "assignment") ??
+    throughText(backend, source, type);
+  return constrain(backend, type, value === null ? null : applyModifier(type, run(value), typmod));
+}
+
+function castNode(
+  scope: Scope,
+  arg: Expr,
+  type: t.Type,
+  typmod: number,
+  context: Context,
+  conversion: Conversion,
+): Expr {
+  const cast = context === "explicit" ? context : "implicit";
+  const print = ([text]: string[]) => `${text}::${scope.backend.names.printType(type, typmod)}`;
+  return {
+    ...call(type, [arg], { id: `cast ${typmod}`, cast, strict: !type.base, print, ...conversion }),
+    typmod,
+  };
+}
+
+function typeLiteral(scope: Scope, text: string, type: t.Type, typmod: number): t.Value {
+  const { backend } = scope;
+  const parse = () => constrain(backend, type, type.parse(text, backend, typmod));
+  if ("DE".includes((type.element ?? type).category) && !type.element?.base) {
+    const key = `${type.oid} ${text}`;
+    const value = type.parse(scope.stored?.literals[key] ?? text, backend, typmod);
+    if (scope.recording) {
+      scope.recording.literals[key] = backend.settings.withDefaults(() =>
+        type.format(value, backend)
+      );
+    }
+    return value;
+  }
+  if (type !== t.regclass) return parse();
+  const oid = scope.bind(`regclass ${text}`, () => parse() as number);
+  scope.use(backend.catalog.find(oid));
+  return oid;
+}
+
+function typeParameter(scope: Scope, expr: Expr & { index: number }, type: t.Type): Expr {
+  const known = scope.analysis.parameters.types[expr.index] ??= type;
+  if (known.oid === type.oid) return { ...expr, type };
+  throw new SqlError("42P08", `inconsistent types deduced for parameter $${expr.index + 1}`, {
+    detail: `${known.sqlName} versus ${type.sqlName}`,
+    position: expr.pos,
+  });
+}
+
+function convertType(
+  scope: Scope,
+  expr: Expr,
+  type: t.Type,
+  context: Context,
+  typmod: number,
+): Expr | undefined {
+  if (expr.type.oid === type.oid) return expr;
+  if (type.base) {
+    const inner = tryCoerce(
+      scope,
+      expr,
+      type.base,
+      context,
+      scope.backend.catalog.get<Domain>(type.oid).value.typmod,
+    );
+    return inner &&
+      castNode(scope, inner, type, -1, context, { run: domainCheck(scope.backend, type) });
+  }
+  if (expr.type === t.unknown && expr.kind === "param") return typeParameter(scope, expr, type);
+  if (expr.type === t.unknown && expr.kind === "const") {
+    return {
+      ...expr,
+      type,
+      value: expr.value === null
+        ? null
+        : located(expr.pos, () => typeLiteral(scope, expr.value as string, type, typmod)),
+    };
+  }
+  if (expr.kind === "call" && expr.id === "row" && type.fields) {
+    if (expr.args.length !== type.fields.length) {
+      throw rowMismatch(type, expr.args.length, expr.pos);
+    }
+    const columns = type.fields.map((field, i) => ({
+      name: field.name,
+      expr: coerce(scope, expr.args[i]!, field.type, context, field.typmod),
+    }));
+    return castNode(scope, rowOf(columns, type), type, -1, context, RELABEL);
+  }
+  const conversion = findConversion(scope.backend, expr.type, type, context);
+  return conversion && castNode(scope, expr, type, -1, context, conversion);
+}
+
+export function tryCoerce(
+  scope: Scope,
+  expr: Expr,
+  type: t.Type,
+  context: Context,
+  typmod = -1,
+): Expr | undefined {
+  const converted = convertType(scope, expr, type, context, typmod);
+  const { modifier } = type;
+  if (!converted || typmod < 0 || !modifier || converted.typmod === typmod) return converted;
+  return castNode(scope, converted, type, typmod, context, {
+    run: (value) => modifier.apply(value, typmod, context === "explicit"),
+  });
+}
+
+export function coerce(
+  scope: Scope,
+  expr: Expr,
+  type: t.Type,
+  context: Context = "implicit",
+  typmod = -1,
+  position = expr.pos,
+): Expr {
+  const result = tryCoerce(scope, expr, type, context, typmod);
+  if (result) return result;
+  throw new SqlError("42846", `cannot cast type ${expr.type.sqlName} to ${type.sqlName}`, {
+    position,
+  });
+}
+
+/** Coerces the argument of a construct such as WHERE or LIMIT. */
+export function coerceArgument(scope: Scope, expr: Expr, type: t.Type, construct: string): Expr {
+  const result = tryCoerce(scope, expr, type, "assignment");
+  if (result) return result;
+  throw new SqlError(
+    "42804",
+    `argument of ${construct} must be type ${type.sqlName}, not type ${expr.type.sqlName}`,
+    { position: expr.pos },
+  );
+}
+
+/** Coerces a value that is stored in a column. */
+export function coerceToColumn(
+  scope: Scope,
+  expr: Expr,
+  { name, type, typmod }: t.Field,
+  noun = "expression",
+): Expr {
+  const result = tryCoerce(scope, expr, type, "assignment", typmod);
+  if (result) return result;
+  throw new SqlError(
+    "42804",
+    `column "${name}" is of type ${type.sqlName} but ${noun} is of type ${expr.type.sqlName}`,
+    { position: expr.pos, hint: "You will need to rewrite or cast the expression." },
+  );
+}
+
+/** Gives an untyped literal or parameter the type text. */
+export function resolveUnknown(scope: Scope, expr: Expr): Expr {
+  return expr.type === t.unknown ? coerce(scope, expr, t.text) : expr;
+}
+
+export const NULL = constant(t.unknown, null);
+
+export function isImplicit(backend: Backend, source: t.Type, target: t.Type): boolean {
+  return findConversion(backend, source, target, "implicit") !== undefined;
+}
+
+/** The best type for all of `types`, and the index of the first of another category, or -1. */
+function selectType(backend: Backend, types: readonly t.Type[]): [t.Type, number] {
+  if (types[0] && types[0] !== t.unknown && types.every(({ oid }) => oid === types[0]!.oid)) {
+    return [types[0], -1];
+  }
+  let best: t.Type | undefined;
+  for (const [index, type] of types.map(baseType).entries()) {
+    if (type === t.unknown || type.oid === best?.oid) continue;
+    if (best && best.category !== type.category) return [best, index];
+    if (
+      !best ||
+      (!best.preferred && isImplicit(backend, best, type) && !isImplicit(backend, type, best))
+    ) best = type;
+  }
+  return [best ?? t.text, -1];
+}
+
+export function commonType(backend: Backend, types: readonly t.Type[]): t.Type | undefined {
+  const [best, mismatch] = selectType(backend, types);
+  return mismatch < 0 && types.every((type) => isImplicit(backend, type, best)) ? best : undefined;
+}
+
+/** Coerces the branches of a construct such as CASE or UNION to one type. */
+export function unify(
+  scope: Scope,
+  exprs: readonly Expr[],
+  construct: string,
+): { type: t.Type; typmod: number; args: Expr[] } {
+  const [type, mismatch] = selectType(scope.backend, exprs.map((expr) => expr.type));
+  const odd = exprs[mismatch];
+  if (odd) {
+    throw new SqlError(
+      "42804",
+      `${construct} types ${type.sqlName} and ${odd.type.sqlName} cannot be matched`,
+      { position: odd.pos },
+    );
+  }
+  const args = exprs.map((expr) => {
+    const result = tryCoerce(scope, expr, type, "implicit");
+    if (result) return result;
+    throw new SqlError(
+      "42846",
+      `${construct} could not convert type ${expr.type.sqlName} to ${type.sqlName}`,
+      { position: expr.pos },
+    );
+  });
+  const typmod = args.every((arg) => arg.typmod === args[0]!.typmod) ? args[0]?.typmod ?? -1 : -1;
+  return { type, typmod, args };
+}
+
+/** Checks that values of an expression can be sorted or grouped. */
+export function comparable(scope: Scope, expr: Expr, purpose: "ordering" | "equality"): Expr {
+  const typed = resolveUnknown(scope, expr);
+  if (typed.type.compare) return typed;
+  const hint = purpose === "ordering"
+    ? "Use an explicit ordering operator or modify the query."
+    : undefined;
+  throw new SqlError(
+    "42883",
+    `could not identify an ${purpose} operator for type ${typed.type.sqlName}`,
+    { position: expr.pos, hint },
+  );
+}

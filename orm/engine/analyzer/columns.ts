@@ -1,0 +1,229 @@
+// Column references.
+import { FIRST_USER_OID, type Table } from "../catalog/objects.ts";
+import { call, constant, type Expr, type Slot } from "../planner/expr.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import { syntaxError, words } from "../syntax/parser.ts";
+import * as t from "../types/mod.ts";
+import { expandFields, rowOf, selectField } from "./constructors.ts";
+import { isTest } from "./operators.ts";
+import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
+
+export const SYSTEM_COLUMNS = words("tableoid ctid xmin xmax cmin cmax");
+
+/** The names that a table's columns have in this scope; "" for those that it cannot see. */
+export function visibleNames(scope: Scope, table: Table): string[] {
+  const stored = scope.stored?.columns[table.oid];
+  const names = table.columns.map(({ name, dropped }, i) =>
+    dropped ? "" : stored ? stored[i] ?? "" : name
+  );
+  if (scope.recording) scope.recording.columns[table.oid] = names;
+  return names;
+}
+
+/** Allocates a slot for each column of a table, dropped ones included. */
+export function tableEntry(
+  scope: Scope,
+  table: Table,
+  name = table.name,
+): { entry: RangeEntry; slots: Slot[] } {
+  const { catalog } = scope.backend;
+  const slots = table.columns.map((column, i) => {
+    const slot = scope.newSlot(catalog.type(column.type), column.name, column.typmod);
+    slot.origin = [table.oid, i];
+    slot.relation = name;
+    slot.level = scope.level;
+    return slot;
+  });
+  const columns = visibleNames(scope, table).map((name, i) => ({ name, expr: slots[i]! })).filter((
+    { name },
+  ) => name !== "");
+  return { entry: { name, table, columns }, slots };
+}
+
+/** A use of a column at a position. */
+export function reference(scope: Scope, expr: Expr, pos?: number): Expr {
+  if (expr.kind === "slot" && expr.origin) scope.recording?.uses.push(expr.origin);
+  return { ...expr, pos };
+}
+
+function systemColumn(
+  { table, presence }: RangeEntry,
+  name: string,
+  position: number,
+): Expr | undefined {
+  if (table?.kind !== "table" || !SYSTEM_COLUMNS.has(name)) return undefined;
+  if (name !== "tableoid") throw unsupported(`system column "${name}"`, position);
+  return call(t.oid, presence ? [presence] : [], {
+    id: name,
+    strict: true,
+    run: () => table.oid,
+    print: () => name,
+  });
+}
+
+function findColumn(
+  scope: Scope,
+  entries: readonly RangeEntry[],
+  name: string,
+  position: number,
+): Expr | undefined {
+  let found: Expr | undefined;
+  for (const { columns } of entries) {
+    for (const column of columns) {
+      if (column.name !== name) continue;
+      if (found) {
+        throw new SqlError("42702", `column reference "${name}" is ambiguous`, { position });
+      }
+      found = column.expr;
+    }
+  }
+  return found
+    ? reference(scope, found, position)
+    : entries[0] && systemColumn(entries[0], name, position);
+}
+
+/** A column of the scope's own FROM clause. */
+export function localColumn(scope: Scope, name: string, position: number): Expr | undefined {
+  return findColumn(scope, scope.entries.filter((entry) => !entry.qualifiedOnly), name, position);
+}
+
+function findEntry(scope: Scope, path: string[], position: number): RangeEntry | undefined {
+  const name = path.at(-1);
+  const found = scope.entries.filter((entry) =>
+    entry.name === name &&
+    (path.length === 1 || scope.stored ||
+      entry.table?.schema === scope.backend.names.findSchema(path.at(-2)!))
+  );
+  if (found.length > 1) {
+    throw new SqlError("42P09", `table reference "${name}" is ambiguous`, { position });
+  }
+  return found[0] ?? (scope.parent && findEntry(scope.parent, path, position));
+}
+
+function allEntries(scope: Scope): RangeEntry[] {
+  return scope.chain().flatMap(({ level }) => level.entries);
+}
+
+const OUT_OF_REACH = "but it cannot be referenced from this part of the query.";
+
+function missingEntry(scope: Scope, name: string, position: number): SqlError {
+  const entry = allEntries(scope).find((one) => one.name === name || one.table?.name === name);
+  if (!entry) {
+    return new SqlError("42P01", `missing FROM-clause entry for table "${name}"`, { position });
+  }
+  const hint = entry.name === name
+    ? `There is an entry for table "${name}", ${OUT_OF_REACH}`
+    : `Perhaps you meant to reference the table alias "${entry.name}".`;
+  return new SqlError("42P01", `invalid reference to FROM-clause entry for table "${name}"`, {
+    position,
+    hint,
+  });
+}
+
+function missingColumn(scope: Scope, names: string[], position: number): SqlError {
+  const name = names.at(-1)!;
+  const squeeze = (text: string) => text.toLowerCase().replaceAll("_", "");
+  const [near] = allEntries(scope).flatMap((entry) =>
+    entry.columns.filter((column) => entry.name && squeeze(column.name) === squeeze(name)).map((
+      column,
+    ) => [entry.name, column.name])
+  );
+  const hint = near &&
+    (near[1] === name && names.length === 1
+      ? `There is a column named "${name}" in table "${near[0]}", ${OUT_OF_REACH}`
+      : `Perhaps you meant to reference the column "${near.join(".")}".`);
+  return new SqlError(
+    "42703",
+    `column ${names.length > 1 ? names.slice(-2).join(".") : `"${name}"`} does not exist`,
+    { position, hint },
+  );
+}
+
+function wholeRow(scope: Scope, { columns, table, presence, scalar, nullable }: RangeEntry): Expr {
+  if (scalar) return columns[0]!.expr;
+  const type = table && table.oid >= FIRST_USER_OID
+    ? scope.backend.catalog.rowType(table)
+    : undefined;
+  const row = rowOf(
+    columns,
+    type?.fields?.length === columns.length ? type : undefined,
+    "whole row",
+  );
+  if (!nullable || !presence) return row;
+  return {
+    kind: "case",
+    type: row.type,
+    args: [isTest(scope, presence, "null", true), row, constant(row.type, null)],
+  };
+}
+
+function variable(scope: Scope, names: string[]): Expr | undefined {
+  const { parameters } = scope.analysis;
+  if (scope.stored || !parameters.variable) return undefined;
+  const labelled = names.length > 1 ? parameters.variable(names[1]!, names[0]) : undefined;
+  const found = labelled ?? parameters.variable(names[0]!);
+  const field = names[labelled ? 2 : 1];
+  if (!found || field === undefined) return found;
+  return found.type.fields?.some(({ name }) => name === field)
+    ? selectField(found, field)
+    : undefined;
+}
+
+function tableColumn(scope: Scope, names: string[], position: number): Expr | undefined {
+  if (names.length > 1) {
+    const entry = findEntry(scope, names.slice(0, -1), position);
+    return entry && findColumn(scope, [entry], names.at(-1)!, position);
+  }
+  for (const outer of scope.chain()) {
+    const found = localColumn(outer, names[0]!, position);
+    if (found) return found;
+  }
+  const entry = findEntry(scope, names, position);
+  return entry && wholeRow(scope, entry);
+}
+
+export function resolveColumn(scope: Scope, names: string[], position: number): Expr {
+  const column = tableColumn(scope, names, position);
+  const parameter = variable(scope, names);
+  if (column && parameter && scope.analysis.parameters.strictNames) {
+    throw new SqlError("42702", `column reference "${names.join(".")}" is ambiguous`, {
+      position,
+      detail: "It could refer to either a PL/pgSQL variable or a table column.",
+    });
+  }
+  const found = column ?? parameter;
+  if (found) return found;
+  const path = names.slice(0, -1);
+  if (path.length === 0 || findEntry(scope, path, position)) {
+    throw missingColumn(scope, names, position);
+  }
+  if (variable(scope, path)) {
+    throw new SqlError("42703", `record "${path.at(-1)}" has no field "${names.at(-1)}"`);
+  }
+  throw missingEntry(scope, path.at(-1)!, position);
+}
+
+/** `name.*` as one value. */
+export function resolveRow(scope: Scope, names: string[], position: number): Expr {
+  const entry = findEntry(scope, names, position);
+  const row = entry ? wholeRow(scope, entry) : variable(scope, names);
+  if (!row) throw missingEntry(scope, names.at(-1)!, position);
+  return row;
+}
+
+/** `*` or `name.*` as a list. */
+export function expandStar(scope: Scope, names: string[], position: number): NamedExpr[] {
+  const entries = names.length === 0
+    ? scope.entries.filter((entry) => !entry.qualifiedOnly)
+    : [findEntry(scope, names, position) ?? []].flat();
+  if (entries.length > 0) {
+    return entries.flatMap(({ columns }) => columns).map(({ name, expr }) => ({
+      name,
+      expr: reference(scope, expr, position),
+    }));
+  }
+  if (names.length === 0) {
+    throw syntaxError("SELECT * with no tables specified is not valid", position);
+  }
+  return expandFields(resolveRow(scope, names, position));
+}

@@ -1,0 +1,283 @@
+// Building rows and arrays, and reading and replacing their parts.
+import {
+  arrayElement,
+  arraySlice,
+  arrayWithElement,
+  arrayWithSlice,
+  type Implementation,
+  jsonbAssign,
+  jsonbSubscript,
+  quoteIdentifier,
+  stackArrays,
+} from "../functions/mod.ts";
+import { baseType, call, type Expr } from "../planner/expr.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Expression, Indirection, Subscript } from "../syntax/ast.ts";
+import * as t from "../types/mod.ts";
+import { coerce, coerceToColumn, isRow, resolveUnknown, tryCoerce, unify } from "./coercion.ts";
+import { analyzeExpr } from "./expressions.ts";
+import type { NamedExpr, Scope } from "./scope.ts";
+
+/** Values are passed as arguments of a JavaScript call, so long lists are built in chunks. */
+const CHUNK_LENGTH = 4096;
+
+export function fieldsOf(columns: readonly NamedExpr[]): t.Field[] {
+  return columns.map(({ name, expr }) => ({ name, type: expr.type, typmod: expr.typmod ?? -1 }));
+}
+
+/** The type `record` where its fields are known. */
+export function recordOf(fields: readonly t.Field[]): t.Type {
+  return { ...t.record, fields };
+}
+
+export function rowOf(
+  columns: readonly NamedExpr[],
+  type = recordOf(fieldsOf(columns)),
+  id = "row",
+): Expr {
+  return call(type, columns.map(({ expr }) => expr), {
+    id,
+    strict: false,
+    run: (...values) => new t.SqlRow(type.fields!, values),
+    print: (texts) => `ROW(${texts.join(", ")})`,
+  });
+}
+
+export function arrayTypeOf(element: t.Type): t.Type {
+  if (element.arrayOid) return t.arrayOf(element);
+  throw new SqlError("42704", `could not find array type for data type ${element.sqlName}`);
+}
+
+export function arrayFrom(items: readonly Expr[], itemType: t.Type): Expr {
+  const isNested = itemType.element?.arrayOid === itemType.oid;
+  const type = isNested ? itemType : arrayTypeOf(itemType);
+  if (items.length > CHUNK_LENGTH && !isNested) {
+    const halves = [items.slice(0, items.length >> 1), items.slice(items.length >> 1)].map((half) =>
+      arrayFrom(half, itemType)
+    );
+    return call(type, halves, {
+      id: "||",
+      strict: true,
+      run: (a, b) => new t.SqlArray(a.values.concat(b.values)),
+      print: ([a, b]) => `(${a} || ${b})`,
+    });
+  }
+  const run: Implementation = isNested
+    ? (...arrays) => stackArrays(arrays)
+    : (...values) => new t.SqlArray(values);
+  return call(type, items, {
+    id: "array",
+    strict: false,
+    run,
+    print: (texts) => texts.length > 0 ? `ARRAY[${texts.join(", ")}]` : `ARRAY[]::${type.sqlName}`,
+  });
+}
+
+/** `ARRAY[…]`, with the type that it is cast to, if any. */
+export function analyzeArray(
+  scope: Scope,
+  nodes: Expression[],
+  position: number,
+  target?: t.Type,
+): Expr {
+  const items = nodes.map((node) =>
+    node.kind === "array"
+      ? analyzeArray(scope, node.args, node.pos, target)
+      : analyzeExpr(scope, node)
+  );
+  if (target?.element) {
+    const type = items.some((item) => item.type.element && !item.type.base)
+      ? target
+      : target.element;
+    return arrayFrom(items.map((item) => coerce(scope, item, type, "explicit")), type);
+  }
+  if (items.length === 0) {
+    throw new SqlError("42P18", "cannot determine type of empty array", {
+      position,
+      hint: "Explicitly cast to the desired type, for example ARRAY[]::integer[].",
+    });
+  }
+  const { args, type } = unify(scope, items, "ARRAY");
+  return arrayFrom(args, type);
+}
+
+function fieldIndex({ type, pos: position }: Expr, name: string): number {
+  const index = type.fields?.findIndex((field) => field.name === name) ?? -1;
+  if (index >= 0) return index;
+  if (!isRow(type)) {
+    throw new SqlError(
+      "42809",
+      `column notation .${name} applied to type ${type.sqlName}, which is not a composite type`,
+      { position },
+    );
+  }
+  throw new SqlError(
+    "42703",
+    type.oid === t.record.oid
+      ? `could not identify column "${name}" in record data type`
+      : `column "${name}" not found in data type ${type.sqlName}`,
+    { position },
+  );
+}
+
+export function selectField(row: Expr, name: string, index = fieldIndex(row, name)): Expr {
+  const { type, typmod } = row.type.fields![index]!;
+  const run = (value: t.SqlRow) => {
+    if (value.fields[index]?.type.oid === type.oid) return value.values[index]!;
+    throw new SqlError(
+      "42804",
+      `attribute ${index + 1} of type ${row.type.sqlName} has wrong type`,
+    );
+  };
+  return {
+    ...call(type, [row], {
+      id: `field ${index}`,
+      strict: true,
+      run,
+      print: ([text]) => `(${text}).${quoteIdentifier(name)}`,
+    }),
+    typmod,
+  };
+}
+
+export function expandFields(row: Expr): NamedExpr[] {
+  if (!row.type.fields) {
+    throw new SqlError(
+      "42809",
+      isRow(row.type)
+        ? "record type has not been registered"
+        : `type ${row.type.sqlName} is not composite`,
+    );
+  }
+  return row.type.fields.map(({ name }, i) => ({ name, expr: selectField(row, name, i) }));
+}
+
+/** Subscripts of one container. `read` takes it and the keys; `write` takes it, the keys and a value. */
+interface Access {
+  type: t.Type;
+  keys: Expr[];
+  read: Implementation;
+  write: Implementation;
+}
+
+function jsonbAccess(scope: Scope, subscripts: Subscript[]): Access {
+  const keys = subscripts.map(({ slice, lower, upper }) => {
+    if (slice) {
+      throw new SqlError("42804", "jsonb subscript does not support slices", {
+        position: (upper ?? lower)?.pos,
+      });
+    }
+    const key = resolveUnknown(scope, analyzeExpr(scope, upper!));
+    const typed = tryCoerce(scope, key, t.int4, "implicit") ??
+      tryCoerce(scope, key, t.text, "implicit");
+    if (typed) return typed;
+    throw new SqlError("42804", `subscript type ${key.type.sqlName} is not supported`, {
+      position: key.pos,
+      hint: "jsonb subscript must be coercible to either integer or text.",
+    });
+  });
+  return { type: t.jsonb, keys, read: jsonbSubscript, write: jsonbAssign };
+}
+
+function access(scope: Scope, container: Expr, subscripts: Subscript[]): Access {
+  const type = baseType(container.type);
+  if (type === t.jsonb) return jsonbAccess(scope, subscripts);
+  if (!type.element) {
+    throw new SqlError(
+      "42804",
+      `cannot subscript type ${type.sqlName} because it does not support subscripting`,
+      { position: container.pos },
+    );
+  }
+  const nodes = subscripts.flatMap(({ lower, upper }) => [lower, upper]).filter((node) =>
+    node !== undefined
+  );
+  const keys = nodes.map((node) => {
+    const key = tryCoerce(scope, analyzeExpr(scope, node), t.int4, "assignment");
+    if (key) return key;
+    throw new SqlError("42804", "array subscript must have type integer", { position: node.pos });
+  });
+  if (!subscripts.some(({ slice }) => slice)) {
+    return { type: type.element, keys, read: arrayElement, write: arrayWithElement };
+  }
+  const bounds = (values: number[]) =>
+    [
+      subscripts.map(({ slice, lower }) => slice ? lower && values[nodes.indexOf(lower)] : 1),
+      subscripts.map(({ upper }) => upper && values[nodes.indexOf(upper)]),
+    ] as const;
+  return {
+    type: t.arrayOf(type.element),
+    keys,
+    read: (array, values) => arraySlice(array, ...bounds(values)),
+    write: (array, values, source) =>
+      source === null ? array : arrayWithSlice(array, ...bounds(values), source),
+  };
+}
+
+export function selectPart(scope: Scope, container: Expr, step: Indirection): Expr {
+  if (typeof step === "string") return selectField(container, step);
+  const { type, keys, read } = access(scope, container, step);
+  const id = step.map(({ slice, lower, upper }) =>
+    `[${lower ? "?" : ""}${slice ? ":" : ""}${upper ? "?" : ""}]`
+  ).join("");
+  const print = ([text, ...rest]: string[]) =>
+    (container.kind === "slot" ? text : `(${text})`) + id.replaceAll("?", () => rest.shift()!);
+  return {
+    ...call(type, [container, ...keys], {
+      id,
+      print,
+      strict: true,
+      run: (value, ...values) => read(value, values),
+    }),
+    typmod: container.typmod,
+  };
+}
+
+/** The value of `target` after `value` has been assigned to the part of `old` that `path` leads to. */
+export function assignPart(
+  scope: Scope,
+  target: t.Field,
+  old: Expr,
+  [step, ...rest]: Indirection[],
+  value: Expr,
+): Expr {
+  if (step === undefined) return coerceToColumn(scope, value, target);
+  const part = selectPart(scope, old, step);
+  const replacement = assignPart(
+    scope,
+    { name: target.name, type: part.type, typmod: part.typmod ?? -1 },
+    part,
+    rest,
+    value,
+  );
+  const build = (keys: Expr[], run: Implementation) =>
+    coerceToColumn(
+      scope,
+      call(baseType(old.type), [old, replacement, ...keys], {
+        id: "assign",
+        strict: false,
+        run,
+        print: (texts) => texts[1]!,
+      }),
+      target,
+    );
+  if (typeof step === "string") {
+    const fields = old.type.fields!;
+    const index = fieldIndex(old, step);
+    return build(
+      [],
+      (row, field) =>
+        new t.SqlRow(fields, fields.map((_, i) => i === index ? field : row?.values[i] ?? null)),
+    );
+  }
+  const { keys, write } = access(scope, old, step);
+  return build(keys, (container, element, ...values) => {
+    if (values.includes(null)) {
+      throw new SqlError(
+        "22004",
+        `${old.type.element ? "array" : "jsonb"} subscript in assignment must not be null`,
+      );
+    }
+    return write(container, values, element);
+  });
+}

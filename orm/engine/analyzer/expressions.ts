@@ -1,0 +1,356 @@
+import { baseType, call, constant, type Expr, junction, TRUE, unchanged } from "../planner/expr.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import { type Expression, type Of, type Query, startOf, type Target } from "../syntax/ast.ts";
+import { syntaxError } from "../syntax/parser.ts";
+import { builtinType } from "../syntax/type_names.ts";
+import * as t from "../types/mod.ts";
+import { analyzeCall } from "./calls.ts";
+import { coerce, coerceArgument, comparable, NULL, resolveUnknown, unify } from "./coercion.ts";
+import { expandStar, resolveColumn, resolveRow } from "./columns.ts";
+import { analyzeArray, arrayTypeOf, expandFields, rowOf, selectPart } from "./constructors.ts";
+import { groupingCall } from "./grouping.ts";
+import {
+  applyOperator,
+  binary,
+  inList,
+  isDistinct,
+  isRowConstructor,
+  isTest,
+  not,
+  quantify,
+  sharing,
+} from "./operators.ts";
+import { analyzeQuery, type Relation } from "./queries.ts";
+import { located, type NamedExpr, type Scope } from "./scope.ts";
+
+const MAX_PARAMETERS = 65_535;
+const CODE_POINT_COLLATIONS = ["C", "POSIX", "default", "ucs_basic", "C.utf8"];
+
+function numberType(text: string): t.Type {
+  if (!/^-?\d{1,30}$/.test(text)) return t.numeric;
+  if ((Number(text) | 0) === Number(text)) return t.int4;
+  return BigInt.asIntN(64, BigInt(text)) === BigInt(text) ? t.int8 : t.numeric;
+}
+
+function literal(scope: Scope, { type: kind, text, pos }: Of<Expression, "literal">): Expr {
+  if (kind === "string" || kind === "null") {
+    return constant(t.unknown, kind === "null" ? null : text);
+  }
+  const type = kind === "number"
+    ? numberType(text)
+    : kind === "boolean"
+    ? t.bool
+    : scope.type(builtinType("bit")).type;
+  return constant(type, located(pos, () => type.parse(text, scope.backend)));
+}
+
+function parameter(scope: Scope, number: number, position: number): Expr {
+  const { types, open } = scope.analysis.parameters;
+  if (number < 1 || number > (open ? MAX_PARAMETERS : types.length)) {
+    throw new SqlError("42P02", `there is no parameter $${number}`, { position });
+  }
+  while (types.length < number) types.push(undefined);
+  return { kind: "param", index: number - 1, type: types[number - 1] ?? t.unknown, args: [] };
+}
+
+export function checkCollation(
+  collation: string | undefined,
+  type: t.Type,
+  position?: number,
+): void {
+  if (collation === undefined) return;
+  if (!"SX".includes((type.element ?? type).category)) {
+    throw new SqlError("42804", `collations are not supported by type ${type.sqlName}`, {
+      position,
+    });
+  }
+  if (!CODE_POINT_COLLATIONS.includes(collation)) {
+    throw unsupported(`collation "${collation}"`, position);
+  }
+}
+
+function caseExpression(scope: Scope, node: Of<Expression, "case">): Expr {
+  const inner = scope.allowed.includes("set-returning")
+    ? scope.in("CASE", ...scope.allowed.filter((one) => one !== "set-returning"))
+    : scope;
+  const build = (subject?: Expr): Expr => {
+    const conditions = node.branches.map(([when]) =>
+      subject
+        ? binary(inner, "=", subject, analyzeExpr(inner, when), when.pos)
+        : condition(inner, when, "CASE/WHEN")
+    );
+    const results = node.branches.map(([, then]) => analyzeExpr(inner, then));
+    const { type, typmod, args } = unify(scope, [
+      node.otherwise ? analyzeExpr(inner, node.otherwise) : NULL,
+      ...results,
+    ], "CASE");
+    return {
+      kind: "case",
+      type,
+      typmod,
+      args: [...conditions.flatMap((when, i) => [when, args[i + 1]!]), args[0]!],
+    };
+  };
+  return node.subject
+    ? sharing(scope, resolveUnknown(scope, analyzeExpr(inner, node.subject)), build)
+    : build();
+}
+
+function extreme(scope: Scope, kind: "greatest" | "least", given: Expr[]): Expr {
+  const id = kind.toUpperCase();
+  const { type, args } = unify(scope, given, id);
+  const compare = comparable(scope, args[0]!, "ordering").type.compare!;
+  const sign = kind === "greatest" ? 1 : -1;
+  const run = (...values: t.Value[]) =>
+    values.reduce((best, value) =>
+      best === null || (value !== null && sign * compare(value, best) > 0) ? value : best
+    );
+  return call(type, args, {
+    id,
+    run,
+    strict: false,
+    print: (texts) => `${id}(${texts.join(", ")})`,
+  });
+}
+
+function nullIf(scope: Scope, given: Expr[], position: number): Expr {
+  if (given.length !== 2) throw syntaxError("NULLIF takes two arguments", position);
+  const { args, run } = applyOperator(scope, "=", given, position);
+  return call(args[0]!.type, args, {
+    id: "nullif",
+    strict: false,
+    run: (a, b) => a !== null && b !== null && run(a, b) ? null : a,
+    print: ([a, b]) => `NULLIF(${a}, ${b})`,
+  });
+}
+
+/** A subquery in an expression; `each` gives the value for one of its rows. */
+export function subquery(
+  scope: Scope,
+  node: { query: Query; pos: number },
+  mode: Of<Expr, "subquery">["mode"],
+  each: (columns: Relation["columns"]) => Expr,
+): Expr {
+  if (scope.standalone) {
+    throw new SqlError("0A000", `cannot use subquery in ${scope.standalone}`, {
+      position: node.pos,
+    });
+  }
+  const { plan, columns } = analyzeQuery(scope.with({ barrier: "a subquery" }), node.query);
+  const value = each(columns);
+  const type = mode === "array" && !value.type.element ? arrayTypeOf(value.type) : value.type;
+  return {
+    kind: "subquery",
+    mode,
+    plan,
+    type,
+    typmod: value.typmod,
+    args: [value],
+    source: node.query,
+  };
+}
+
+function compareWithQuery(
+  scope: Scope,
+  left: Expr,
+  operator: string,
+  node: { query: Query; pos: number },
+  mode: "any" | "all" | "scalar",
+): Expr {
+  return sharing(scope, left, (value) =>
+    subquery(scope, node, mode, (columns) => {
+      const width = isRowConstructor(value) ? value.args.length : 1;
+      if (columns.length !== width) {
+        throw syntaxError(
+          `subquery has too ${columns.length > width ? "many" : "few"} columns`,
+          node.pos,
+        );
+      }
+      return coerceArgument(
+        scope,
+        binary(
+          scope,
+          operator,
+          value,
+          isRowConstructor(value) ? rowOf(columns) : columns[0]!.expr,
+          node.pos,
+        ),
+        t.bool,
+        "ANY",
+      );
+    }));
+}
+
+function operatorExpression(
+  scope: Scope,
+  { operator, args: [first, second], pos }: Of<Expression, "operator">,
+): Expr {
+  const left = analyzeExpr(scope, first!);
+  if (!second) return applyOperator(scope, operator, [left], pos);
+  if (first!.kind === "row" && second.kind === "subquery" && second.mode === "scalar") {
+    return compareWithQuery(scope, left, operator, { ...second, pos }, "scalar");
+  }
+  return binary(scope, operator, left, analyzeExpr(scope, second), pos);
+}
+
+function cast(scope: Scope, { arg, type: name, pos }: Of<Expression, "cast">): Expr {
+  const { type, typmod } = scope.type(name);
+  const value = arg.kind === "array"
+    ? analyzeArray(scope, arg.args, arg.pos, baseType(type))
+    : analyzeExpr(scope, arg);
+  return { ...coerce(scope, value, type, "explicit", typmod, pos), typmod };
+}
+
+function onlyColumn(columns: NamedExpr[], position: number): Expr {
+  if (columns.length !== 1) throw syntaxError("subquery must return only one column", position);
+  return columns[0]!.expr;
+}
+
+function analyzeNode(scope: Scope, node: Expression): Expr {
+  const { pos } = node;
+  const analyze = (child: Expression) => analyzeExpr(scope, child);
+  switch (node.kind) {
+    case "literal":
+      return literal(scope, node);
+    case "column":
+      return (node.star ? resolveRow : resolveColumn)(scope, node.names, pos);
+    case "param":
+      return parameter(scope, node.number, pos);
+    case "operator":
+      return operatorExpression(scope, node);
+    case "and":
+    case "or":
+      return junction(
+        node.kind,
+        node.args.map((arg) => condition(scope, arg, node.kind.toUpperCase())),
+      );
+    case "not":
+      return not(condition(scope, node.args[0]!, "NOT"));
+    case "is":
+      return isTest(scope, analyze(node.arg), node.test, node.negated);
+    case "distinct":
+      return isDistinct(scope, analyze(node.args[0]!), analyze(node.args[1]!), pos);
+    case "in":
+      return inList(scope, analyze(node.arg), node.list.map(analyze), node.negated, pos);
+    case "anyArray":
+      return quantify(scope, node.operator, node.all, analyze(node.arg), analyze(node.array), pos);
+    case "anyQuery":
+      return compareWithQuery(
+        scope,
+        analyze(node.arg),
+        node.operator,
+        node,
+        node.all ? "all" : "any",
+      );
+    case "subquery":
+      return subquery(
+        scope,
+        node,
+        node.mode,
+        (columns) => node.mode === "exists" ? TRUE : onlyColumn(columns, pos),
+      );
+    case "call":
+      return analyzeCall(scope, node);
+    case "cast":
+      return cast(scope, node);
+    case "case":
+      return caseExpression(scope, node);
+    case "coalesce":
+      return { kind: "coalesce", ...unify(scope, node.args.map(analyze), "COALESCE") };
+    case "nullif":
+      return nullIf(scope, node.args.map(analyze), pos);
+    case "greatest":
+    case "least":
+      return extreme(scope, node.kind, node.args.map(analyze));
+    case "grouping":
+      return groupingCall(scope, node.args.map(analyze), pos);
+    case "array":
+      return analyzeArray(scope, node.args, pos);
+    case "row":
+      return rowOf(analyzeList(scope, node.args).map((expr, i) => ({ name: `f${i + 1}`, expr })));
+    case "indirection":
+      return selectPart(scope, analyze(node.arg), node.step);
+    case "expand":
+      return analyze(node.arg);
+    case "keyword": {
+      const value = analyze(node.value);
+      return call(value.type, [value], {
+        id: node.text,
+        strict: true,
+        run: unchanged,
+        print: () => node.text,
+      });
+    }
+    case "collate": {
+      const value = analyze(node.arg);
+      checkCollation(node.collation, value.type, pos);
+      return value;
+    }
+    case "default":
+      throw syntaxError("DEFAULT is not allowed in this context", pos);
+  }
+}
+
+export function analyzeExpr(scope: Scope, node: Expression): Expr {
+  scope.backend.tick();
+  const expr = analyzeNode(scope, node);
+  const pos = startOf(node);
+  return expr.pos === pos ? expr : { ...expr, pos };
+}
+
+export function condition(scope: Scope, node: Expression, construct = scope.clause): Expr {
+  return coerceArgument(scope, analyzeExpr(scope, node), t.bool, construct);
+}
+
+function queryName(query: Query): string | undefined {
+  if (query.kind !== "select") return query.kind === "values" ? "column1" : queryName(query.left);
+  const [first] = query.targets;
+  return first && (first.alias ?? columnName(first.expr) ?? "?column?");
+}
+
+/** The name that an expression gives its column. The names of types and "case" are a last resort. */
+export function columnName(node: Expression, lastResort = true): string | undefined {
+  switch (node.kind) {
+    case "column":
+      return node.names.at(-1);
+    case "call":
+      return node.name.name;
+    case "keyword":
+      return node.name;
+    case "indirection":
+      return typeof node.step === "string" ? node.step : columnName(node.arg, lastResort);
+    case "collate":
+      return columnName(node.arg, lastResort);
+    case "cast":
+      return columnName(node.arg, false) ?? (lastResort ? node.type.name : undefined);
+    case "case":
+      return (node.otherwise && columnName(node.otherwise, false)) ??
+        (lastResort ? "case" : undefined);
+    case "subquery":
+      return node.mode === "scalar" ? queryName(node.query) : node.mode;
+    case "array":
+    case "row":
+    case "coalesce":
+    case "nullif":
+    case "greatest":
+    case "least":
+    case "grouping":
+      return node.kind;
+  }
+}
+
+export function analyzeTarget(scope: Scope, { expr: node, alias }: Target): NamedExpr[] {
+  if (node.kind === "column" && node.star) return expandStar(scope, node.names, node.pos);
+  const expr = analyzeExpr(scope, node);
+  if (node.kind === "expand") return expandFields(expr);
+  const inner = node.kind === "subquery" && node.mode === "scalar" ? expr.args[0] : undefined;
+  return [{
+    name: alias ?? (inner?.kind === "slot" ? inner.name : columnName(node)) ?? "?column?",
+    expr,
+  }];
+}
+
+/** A list of expressions in which `name.*` is expanded. */
+export function analyzeList(scope: Scope, nodes: Expression[]): Expr[] {
+  return nodes.flatMap((expr) => analyzeTarget(scope, { expr })).map(({ expr }) => expr);
+}

@@ -1,0 +1,333 @@
+import { isTable, type Table } from "../catalog/objects.ts";
+import { conjuncts, type Expr, type Slot, TRUE } from "../planner/expr.ts";
+import {
+  freeReferences,
+  join,
+  outputsOf,
+  type Plan,
+  type SetCall,
+  SINGLE_ROW,
+} from "../planner/plan.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Alias, Expression, FromItem, Of } from "../syntax/ast.ts";
+import { syntaxError } from "../syntax/parser.ts";
+import * as t from "../types/mod.ts";
+import { buildCall, resolveCall, setCall } from "./calls.ts";
+import { resolveUnknown, unify } from "./coercion.ts";
+import { reference, tableEntry, visibleNames } from "./columns.ts";
+import { recordOf } from "./constructors.ts";
+import { analyzeExpr, columnName, condition } from "./expressions.ts";
+import { castByName } from "./functions.ts";
+import { applyOperator } from "./operators.ts";
+import { analyzeQuery, project, type Relation, slotNumbers } from "./queries.ts";
+import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
+import { storedQuery } from "./stored.ts";
+
+/** A plan with the names that it brings into scope. */
+export interface Source {
+  plan: Plan;
+  entries: RangeEntry[];
+}
+
+/** Applies an alias, and marks the columns as belonging to this query level. */
+function named(scope: Scope, plan: Plan, unaliased: RangeEntry, alias?: Alias): Source {
+  const name = alias?.name ?? unaliased.name;
+  if (alias && alias.columns.length > unaliased.columns.length) {
+    throw new SqlError(
+      "42P10",
+      `table "${name}" has ${unaliased.columns.length} columns available but ${alias.columns.length} columns specified`,
+    );
+  }
+  const own = (expr: Expr, column: string): Expr =>
+    expr.kind === "slot" && !expr.level
+      ? { ...expr, name: column, relation: name, level: scope.level }
+      : expr;
+  const columns = unaliased.columns.map((column, i) => {
+    const { name } = alias?.columns[i] ?? column;
+    return { name, expr: own(column.expr, name) };
+  });
+  const entry = {
+    ...unaliased,
+    name,
+    columns,
+    presence: unaliased.presence && own(unaliased.presence, "*"),
+  };
+  scope.level.entries.push(entry);
+  return { plan, entries: [entry] };
+}
+
+export function scanTable(
+  scope: Scope,
+  table: Table,
+  name: string,
+  alias?: Alias,
+): Source & { slots: Slot[] } {
+  const { entry, slots } = tableEntry(scope, table, alias?.name ?? name);
+  const presence = scope.newSlot(t.any);
+  const plan: Plan = { kind: "scan", table, inputs: [], slots: slotNumbers([...slots, presence]) };
+  return { ...named(scope, plan, { ...entry, presence }, alias), slots };
+}
+
+/** Makes the result of a query an item of a FROM clause. */
+export function derivedTable(
+  scope: Scope,
+  { plan, columns }: Relation,
+  entry: Omit<RangeEntry, "columns">,
+  alias?: Alias,
+): Source {
+  const marked = project(scope, plan, [...columns, { name: "", expr: TRUE }]);
+  const presence = marked.columns.pop()!.expr;
+  return named(scope, marked.plan, { ...entry, columns: marked.columns, presence }, alias);
+}
+
+function tableItem(scope: Scope, { name, alias }: Of<FromItem, "table">): Source {
+  const common = name.schema === undefined &&
+    scope.chain().find(({ commonTables }) => commonTables?.has(name.name));
+  if (common) {
+    const { source, columns: defined } = common.commonTables!.get(name.name)!(scope, name.pos);
+    const { plan: { slots }, columns } = project(scope, SINGLE_ROW, defined);
+    return derivedTable(scope, { plan: { kind: "cteScan", inputs: [], slots, source }, columns }, {
+      name: name.name,
+      computed: true,
+    }, alias);
+  }
+  const found = scope.relation(name);
+  const table = found.kind === "sequence" ? scope.backend.sequences.asTable(found) : found;
+  if (!isTable(table) || table.kind === "composite") {
+    throw new SqlError(
+      "42809",
+      `"${table.name}" is ${table.kind === "index" ? "an index" : "a composite type"}`,
+      { position: name.pos },
+    );
+  }
+  scope.analysis.locks.push([table, "access share"]);
+  if (table.kind !== "view" || !table.query) return scanTable(scope, table, name.name, alias);
+  const view = storedQuery(scope, table.query);
+  const columns = visibleNames(scope, table).map((name, i) => ({
+    name,
+    expr: { ...view.columns[i]!.expr, origin: [table.oid, i] as const },
+  })).filter(({ name }) => name !== "");
+  return derivedTable(scope, { plan: view.plan, columns }, { name: name.name, table }, alias);
+}
+
+function tableFunction(
+  scope: Scope,
+  node: Expression,
+  defined: t.Field[],
+): { call: SetCall; type: t.Type; output: string | undefined } {
+  const single = (expr: Expr): SetCall => ({
+    name: columnName(node) ?? "",
+    run: (value) => [value],
+    strict: false,
+    volatile: false,
+    args: [expr],
+    slots: [],
+  });
+  if (node.kind !== "call" || castByName(scope, node)) {
+    const expr = resolveUnknown(scope, analyzeExpr(scope, node));
+    return { call: single(expr), type: expr.type, output: undefined };
+  }
+  const resolved = resolveCall(scope, node);
+  const { result } = resolved.site;
+  if (defined.length > 0 && result.oid !== t.record.oid) {
+    throw syntaxError(
+      'a column definition list is only allowed for functions returning "record"',
+      node.pos,
+    );
+  }
+  if (defined.length === 0 && result === t.record) {
+    throw syntaxError(
+      'a column definition list is required for functions returning "record"',
+      node.pos,
+    );
+  }
+  if (defined.length > 0) resolved.site = { ...resolved.site, result: recordOf(defined) };
+  const call = setCall(node, resolved) ?? single(buildCall(scope, node, resolved));
+  return { call, type: resolved.site.result, output: resolved.fn.columns?.[0]?.name };
+}
+
+export function functionsPlan(input: Plan, calls: SetCall[], ordinality: Slot): Plan {
+  return {
+    kind: "functions",
+    inputs: [input],
+    calls,
+    slots: [ordinality.slot, ...calls.flatMap(({ slots }) => slots)],
+  };
+}
+
+function functionsItem(scope: Scope, item: Of<FromItem, "functions">): Source {
+  const nodes = item.calls.flatMap((node): Expression[] =>
+    node.kind === "call" && node.name.name === "unnest" && node.args.length > 1
+      ? node.args.map((arg) => ({ ...node, args: [arg] }))
+      : [node]
+  );
+  const defined =
+    item.alias?.columns.flatMap(({ name, type }) => type ? { name, ...scope.type(type) } : []) ??
+      [];
+  const outputs: Slot[] = [];
+  const calls = nodes.map((node) => {
+    const { call, type, output } = tableFunction(scope.in("functions in FROM"), node, defined);
+    const fields = type.fields ??
+      [{ name: output || (nodes.length === 1 && item.alias?.name) || call.name, type, typmod: -1 }];
+    const slots = fields.map((field) => scope.newSlot(field.type, field.name, field.typmod));
+    outputs.push(...slots);
+    return { ...call, slots: slotNumbers(slots), expand: type.fields };
+  });
+  const presence = scope.newSlot(t.int8, "ordinality");
+  if (item.ordinality) outputs.push(presence);
+  const entry = {
+    name: calls[0]!.name,
+    columns: outputs.map((expr) => ({ name: expr.name, expr })),
+    presence,
+    computed: true,
+    scalar: outputs.length === 1 && !calls[0]!.expand,
+  };
+  return named(scope, functionsPlan(SINGLE_ROW, calls, presence), entry, item.alias);
+}
+
+export function combineEntries(
+  left: readonly RangeEntry[],
+  right: readonly RangeEntry[],
+): RangeEntry[] {
+  for (const { name, table } of right) {
+    const rival = name !== undefined && left.find((entry) => entry.name === name);
+    const areNamesakes = rival && table?.name === name && rival.table?.name === name &&
+      rival.table !== table;
+    if (rival && !areNamesakes) {
+      throw new SqlError("42712", `table name "${name}" specified more than once`);
+    }
+  }
+  return [...left, ...right];
+}
+
+function usingColumn(scope: Scope, columns: NamedExpr[], name: string, side: string): Expr {
+  const [found, second] = columns.filter((column) => column.name === name);
+  if (!found) {
+    throw new SqlError(
+      "42703",
+      `column "${name}" specified in USING clause does not exist in ${side} table`,
+    );
+  }
+  if (second) {
+    throw new SqlError(
+      "42702",
+      `common column name "${name}" appears more than once in ${side} table`,
+    );
+  }
+  return reference(scope, found.expr);
+}
+
+function joinColumns(scope: Scope, item: Of<FromItem, "join">, sides: Source[]) {
+  const [left, right] = sides.map(({ entries }) =>
+    entries.flatMap((entry) => entry.qualifiedOnly ? [] : entry.columns)
+  ) as [NamedExpr[], NamedExpr[]];
+  const names = item.natural
+    ? left.map(({ name }) => name).filter((name) => right.some((column) => column.name === name))
+    : item.using ?? [];
+  const conditions: Expr[] = [];
+  const merged = names.map((name, i): NamedExpr => {
+    const pair = [usingColumn(scope, left, name, "left"), usingColumn(scope, right, name, "right")];
+    if (names.indexOf(name) < i) {
+      throw new SqlError("42701", `column name "${name}" appears more than once in USING clause`);
+    }
+    const unified = unify(scope, pair, "JOIN/USING");
+    conditions.push(applyOperator(scope, "=", pair));
+    return {
+      name,
+      expr: item.type === "full"
+        ? { kind: "coalesce", ...unified }
+        : unified.args[item.type === "right" ? 1 : 0]!,
+    };
+  });
+  return {
+    conditions,
+    merged,
+    columns: [...merged, ...[...left, ...right].filter(({ name }) => !names.includes(name))],
+  };
+}
+
+function joinPlan(
+  { type }: Of<FromItem, "join">,
+  left: Plan,
+  right: Plan,
+  conditions: Expr[],
+): Plan {
+  if (type === "inner" || type === "left") return join(type, left, right, conditions);
+  const outputs = outputsOf(left);
+  const lateral = freeReferences(right).find(({ slot }) => outputs.includes(slot));
+  if (lateral) {
+    throw new SqlError(
+      "42P10",
+      `invalid reference to FROM-clause entry for table "${lateral.relation}"`,
+      {
+        position: lateral.pos,
+        detail: "The combining JOIN type must be INNER or LEFT for a LATERAL reference.",
+      },
+    );
+  }
+  return type === "right"
+    ? join("left", right, left, conditions)
+    : { kind: "fullJoin", inputs: [left, right], slots: [], conditions, keys: [], probes: [] };
+}
+
+function joinItem(scope: Scope, item: Of<FromItem, "join">): Source {
+  const side = (inner: Scope, node: FromItem, nullable: boolean): Source => {
+    if (!nullable) return analyzeFromItem(inner, node);
+    const { plan, entries } = analyzeFromItem(inner.with({ barrier: "an outer join" }), node);
+    return { plan, entries: entries.map((entry) => ({ ...entry, nullable })) };
+  };
+  const left = side(scope, item.left, item.type === "right" || item.type === "full");
+  const right = side(
+    scope.with({ entries: [...scope.entries, ...left.entries] }),
+    item.right,
+    item.type === "left" || item.type === "full",
+  );
+  const both = combineEntries(left.entries, right.entries);
+  const { conditions, merged, columns } = joinColumns(scope, item, [left, right]);
+  const on = item.on &&
+    condition(scope.with({ entries: both }).in("JOIN conditions"), item.on, "JOIN/ON");
+  const plan = joinPlan(item, left.plan, right.plan, on ? conjuncts(on) : conditions);
+  if (item.alias) return named(scope, plan, { name: undefined, columns }, item.alias);
+  const qualified = combineEntries(
+    both,
+    item.usingAlias ? [{ name: item.usingAlias, columns: merged }] : [],
+  );
+  return {
+    plan,
+    entries: [...qualified.map((entry) => ({ ...entry, qualifiedOnly: true })), {
+      name: undefined,
+      columns,
+    }],
+  };
+}
+
+/** The entries of `scope` are those that a lateral item can see. */
+export function analyzeFromItem(scope: Scope, item: FromItem): Source {
+  switch (item.kind) {
+    case "table":
+      return tableItem(scope, item);
+    case "functions":
+      return functionsItem(scope, item);
+    case "join":
+      return joinItem(scope, item);
+    case "subquery": {
+      const outer = scope.in("FROM clause of their own query level");
+      return derivedTable(
+        scope,
+        analyzeQuery(item.lateral ? outer : outer.with({ entries: [] }), item.query),
+        { name: undefined },
+        item.alias,
+      );
+    }
+  }
+}
+
+export function analyzeFrom(scope: Scope, items: FromItem[]): Source {
+  return items.reduce<Source>(({ plan, entries }, item) => {
+    const next = analyzeFromItem(scope.with({ entries }), item);
+    return {
+      plan: plan === SINGLE_ROW ? next.plan : join("inner", plan, next.plan),
+      entries: combineEntries(entries, next.entries),
+    };
+  }, { plan: SINGLE_ROW, entries: [] });
+}

@@ -1,0 +1,151 @@
+// Finds the function that a call means and arranges its arguments.
+import { inputsOf, isRoutine, type Routine } from "../catalog/objects.ts";
+import { routineFunction } from "../executor/routines.ts";
+import { WINDOW_SIGNATURES, type WindowSignature } from "../executor/window_functions.ts";
+import { builtins, type CallSite, type SqlFunction } from "../functions/mod.ts";
+import { baseType, constant, type Expr } from "../planner/expr.ts";
+import { SqlError } from "../sql_error.ts";
+import { type Call, nameText } from "../syntax/ast.ts";
+import { systemFunctions } from "../system/builtin_objects.ts";
+import * as t from "../types/mod.ts";
+import { recordOf } from "./constructors.ts";
+import { bestMatches, type Candidate, exactMatch, instantiate } from "./overloads.ts";
+import type { Scope } from "./scope.ts";
+import { storedExpr } from "./stored.ts";
+
+const MAX_ARGUMENTS = 100;
+
+export type Callable = (SqlFunction | WindowSignature) & { routine?: Routine };
+export interface ResolvedCall {
+  fn: Callable;
+  args: Expr[];
+  site: CallSite;
+}
+
+interface Overload extends Candidate {
+  fn: Callable;
+  /** The parameter that each argument is for. */
+  places: number[];
+}
+
+function overloadsNamed(scope: Scope, { name, pos }: Call): Callable[] {
+  const { names, catalog } = scope.backend;
+  const bound = scope.stored?.names[`function ${nameText(name)}`];
+  const routines = bound
+    ? catalog.named(catalog.get(bound).name).filter(isRoutine).filter(({ schema }) =>
+      schema === catalog.get(bound).schema
+    )
+    : names.lookUp(name, isRoutine);
+  if (name.schema !== undefined && !bound) names.schema(name.schema, pos);
+  const schema = name.schema === "information_schema" ? undefined : name.schema;
+  const provided = [builtins().functions, systemFunctions().functions, WINDOW_SIGNATURES].flatMap((
+    byName,
+  ): Callable[] => byName.get(name.name) ?? []);
+  return [
+    ...provided.filter((fn) => names.reaches(schema, fn)),
+    ...routines.map((routine) => routineFunction(catalog, routine)),
+  ];
+}
+
+function declaredType(fn: Callable, place: number, spread = false): t.Type {
+  const type = fn.args[place] ?? fn.args.at(-1)!;
+  if (!spread || !fn.variadic || place < fn.args.length - 1 || type === t.any) return type;
+  return type === t.anyelement
+    ? t.anyarray
+    : type === t.anycompatible
+    ? t.anycompatiblearray
+    : t.arrayOf(type);
+}
+
+function arrange(fn: Callable, node: Call, count: number): Overload | undefined {
+  if (count > fn.args.length && (!fn.variadic || node.variadic)) return undefined;
+  const places = Array.from(
+    { length: count },
+    (_, i) => node.argNames?.[i] ? fn.argNames?.indexOf(node.argNames[i]) ?? -1 : i,
+  );
+  const required = fn.args.length - (fn.defaults?.length ?? 0);
+  if (
+    places.includes(-1) || new Set(places).size < count ||
+    places.filter((place) => place < required).length < required
+  ) return undefined;
+  return { fn, places, args: places.map((place) => declaredType(fn, place, node.variadic)) };
+}
+
+function defaultArgument(scope: Scope, fn: Callable, place: number): Expr {
+  if (fn.routine) return storedExpr(scope, inputsOf(fn.routine)[place]!.default!);
+  return constant(t.unknown, fn.defaults!.at(place - fn.args.length)!);
+}
+
+export function describeCall(node: Call, args: readonly Expr[]): string {
+  const types = args.map(({ type }, i) =>
+    (node.argNames?.[i] ? `${node.argNames[i]} => ` : "") + type.sqlName
+  );
+  return `${nameText(node.name)}(${types.join(", ")})`;
+}
+
+function choose(scope: Scope, node: Call, given: Expr[]): Overload {
+  const position = node.pos;
+  if (given.length > MAX_ARGUMENTS) {
+    throw new SqlError("54023", `cannot pass more than ${MAX_ARGUMENTS} arguments to a function`, {
+      position,
+    });
+  }
+  const types = given.map(({ type }) => type);
+  const all = overloadsNamed(scope, node).flatMap((fn) => arrange(fn, node, given.length) ?? []);
+  const exact = exactMatch(all, types);
+  const matches = exact
+    ? [exact]
+    : bestMatches(scope.backend, all.filter((one) => exactMatch(all, one.args) === one), types);
+  if (matches.length === 1) return matches[0]!;
+  const advice = "You might need to add explicit type casts.";
+  if (matches.length > 1) {
+    throw new SqlError("42725", `function ${describeCall(node, given)} is not unique`, {
+      position,
+      hint: `Could not choose a best candidate function. ${advice}`,
+    });
+  }
+  throw new SqlError("42883", `function ${describeCall(node, given)} does not exist`, {
+    position,
+    hint: `No function matches the given name and argument types. ${advice}`,
+  });
+}
+
+export function resolveFunction(scope: Scope, node: Call, given: Expr[]): ResolvedCall {
+  const { fn, places } = choose(scope, node, given);
+  if (fn.routine) scope.bind(`function ${nameText(node.name)}`, () => fn.routine!.oid);
+  scope.use(
+    fn.extension
+      ? scope.backend.catalog.named(fn.extension).find(({ kind }) => kind === "extension")
+      : fn.routine,
+    node.pos,
+  );
+  const ordered = Array.from(
+    { length: Math.max(fn.args.length, given.length) },
+    (_, place) => given[places.indexOf(place)] ?? defaultArgument(scope, fn, place),
+  );
+  const { args, resolve } = instantiate(
+    scope,
+    ordered.map((_, place) => declaredType(fn, place, node.variadic)),
+    ordered,
+  );
+  const result = fn.columns && fn.result === t.record
+    ? recordOf(fn.columns.map((column) => ({ ...column, type: resolve(column.type) })))
+    : resolve(fn.result);
+  return {
+    fn,
+    args,
+    site: {
+      args: args.map(({ type }) => fn.routine ? type : baseType(type)),
+      result,
+      context: scope.backend,
+    },
+  };
+}
+
+/** Whether a name with one argument is a cast, as in `int4(x)`, and to which type. */
+export function castByName(scope: Scope, node: Call): t.Type | undefined {
+  const type = node.args.length === 1 ? scope.backend.names.findType(node.name) : undefined;
+  return type && !type.fields && !overloadsNamed(scope, node).some((fn) => arrange(fn, node, 1))
+    ? type
+    : undefined;
+}

@@ -1,0 +1,256 @@
+import { builtins, type ScalarFunction } from "../functions/mod.ts";
+import { baseType, call, constant, type Expr, junction } from "../planner/expr.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import { syntaxError } from "../syntax/parser.ts";
+import * as t from "../types/mod.ts";
+import { coerce, coerceArgument, commonType, isRow } from "./coercion.ts";
+import { arrayFrom, arrayTypeOf } from "./constructors.ts";
+import { bestMatches, exactMatch, instantiate } from "./overloads.ts";
+import type { Scope } from "./scope.ts";
+
+function findOperator(
+  { backend }: Scope,
+  operator: string,
+  types: t.Type[],
+  position?: number,
+): ScalarFunction {
+  const overloads = builtins().operators.get(operator) ?? [];
+  const known = types.find((type) => type !== t.unknown) ?? t.unknown;
+  const exact = exactMatch(
+    overloads,
+    types.map((type) => baseType(type === t.unknown ? known : type)),
+  );
+  if (exact) return exact;
+  const matches = bestMatches(
+    backend,
+    overloads.filter((one) => one.args.length === types.length && backend.catalog.provides(one)),
+    types,
+  );
+  if (matches.length === 1) return matches[0]!;
+  const text = types.map(({ sqlName }) => sqlName).toSpliced(-1, 0, operator).join(" ");
+  if (matches.length > 1) {
+    throw new SqlError("42725", `operator is not unique: ${text}`, {
+      position,
+      hint:
+        "Could not choose a best candidate operator. You might need to add explicit type casts.",
+    });
+  }
+  const advice = types.length > 1
+    ? "types. You might need to add explicit type casts."
+    : "type. You might need to add an explicit type cast.";
+  throw new SqlError("42883", `operator does not exist: ${text}`, {
+    position,
+    hint: `No operator matches the given name and argument ${advice}`,
+  });
+}
+
+export function applyOperator(
+  scope: Scope,
+  operator: string,
+  operands: readonly Expr[],
+  position?: number,
+): Of<Expr, "call"> {
+  const found = findOperator(scope, operator, operands.map(({ type }) => type), position);
+  const { args, resolve } = instantiate(scope, found.args, operands);
+  const result = resolve(found.result);
+  const run = found.bind({
+    args: args.map(({ type }) => baseType(type)),
+    result,
+    context: scope.backend,
+  });
+  return call(result, args, {
+    id: operator,
+    operator,
+    run,
+    strict: found.strict ?? true,
+    volatility: found.volatility,
+    print: (texts) => `(${texts.toSpliced(-1, 0, operator).join(" ")})`,
+  });
+}
+
+export function isRowConstructor(expr: Expr): boolean {
+  return expr.kind === "call" && expr.id === "row";
+}
+
+/** Builds an expression that uses `value` several times but evaluates it once. */
+export function sharing(scope: Scope, value: Expr, body: (value: Expr) => Expr): Expr {
+  if (value.args.length === 0 ? value.kind !== "call" : isRowConstructor(value)) return body(value);
+  const slot = { ...scope.newSlot(value.type), boundTo: value, pos: value.pos };
+  const result = body(slot);
+  return {
+    kind: "let",
+    type: result.type,
+    typmod: result.typmod,
+    pos: value.pos,
+    slot: slot.slot,
+    args: [value, result],
+  };
+}
+
+function pairFields(left: Expr, right: Expr, position?: number): [Expr, Expr][] {
+  if (left.args.length !== right.args.length) {
+    throw syntaxError("unequal number of entries in row expressions", position);
+  }
+  return left.args.map((arg, i) => [arg, right.args[i]!]);
+}
+
+/** A binary operator, which compares two row constructors field by field. */
+export function binary(
+  scope: Scope,
+  operator: string,
+  left: Expr,
+  right: Expr,
+  position?: number,
+): Expr {
+  if (!isRowConstructor(left) || !isRowConstructor(right)) {
+    return applyOperator(scope, operator, [left, right], position);
+  }
+  const pairs = pairFields(left, right, position);
+  if (pairs.length === 0) {
+    throw new SqlError("0A000", "cannot compare rows of zero length", { position });
+  }
+  const compare = (symbol: string, pair: Expr[]): Expr =>
+    applyOperator(scope, symbol, pair, position);
+  if (operator === "=" || operator === "<>") {
+    return junction(
+      operator === "=" ? "and" : "or",
+      pairs.map((pair) => compare(operator, pair)),
+    );
+  }
+  if (!/^[<>]=?$/.test(operator)) {
+    throw new SqlError(
+      "0A000",
+      `could not determine interpretation of row comparison operator ${operator}`,
+      { position },
+    );
+  }
+  const last = compare(operator, pairs.pop()!);
+  return pairs.reduceRight(
+    (rest, pair) =>
+      junction("or", [compare(operator[0]!, pair), junction("and", [compare("=", pair), rest])]),
+    last,
+  );
+}
+
+export function not(arg: Expr): Expr {
+  return call(t.bool, [arg], {
+    id: "not",
+    strict: true,
+    run: (value) => !value,
+    print: ([text]) => `(NOT ${text})`,
+  });
+}
+
+export function isDistinct(scope: Scope, left: Expr, right: Expr, position?: number): Expr {
+  if (isRowConstructor(left) && isRowConstructor(right)) {
+    return junction(
+      "or",
+      pairFields(left, right, position).map(([a, b]) => isDistinct(scope, a, b, position)),
+    );
+  }
+  const hasNull = [left, right].some((side) => side.kind === "const" && side.value === null);
+  const { args, run } = hasNull
+    ? { args: [left, right], run: Object.is }
+    : applyOperator(scope, "=", [left, right], position);
+  return call(t.bool, args, {
+    id: "IS DISTINCT",
+    strict: false,
+    run: (a, b) => a === null || b === null ? a !== b : !run(a, b),
+    print: ([a, b]) => `(${a} IS DISTINCT FROM ${b})`,
+  });
+}
+
+export function isTest(
+  scope: Scope,
+  arg: Expr,
+  test: "null" | "true" | "false" | "unknown",
+  negated: boolean,
+): Expr {
+  const id = `IS ${negated ? "NOT " : ""}${test.toUpperCase()}`;
+  const expected = test === "true" ? true : test === "false" ? false : null;
+  const check = (value: t.Value) => (value === expected) !== negated;
+  const run = isRow(arg.type)
+    ? (row: t.SqlRow | null) => row ? row.values.every(check) : !negated
+    : check;
+  return call(t.bool, [test === "null" ? arg : coerceArgument(scope, arg, t.bool, id)], {
+    id,
+    run,
+    strict: false,
+    print: ([text]) => `(${text} ${id})`,
+  });
+}
+
+/** `left operator ANY (array)`, or ALL. */
+export function quantify(
+  scope: Scope,
+  operator: string,
+  all: boolean,
+  left: Expr,
+  array: Expr,
+  position: number,
+): Expr {
+  const element = array.type === t.unknown ? t.unknown : array.type.element;
+  if (!element) {
+    throw new SqlError("42809", "op ANY/ALL (array) requires array on right side", { position });
+  }
+  const { run: test, args, type, volatility } = applyOperator(scope, operator, [
+    left,
+    constant(element, null),
+  ], position);
+  if (type !== t.bool) {
+    throw new SqlError("42809", "op ANY/ALL (array) requires operator to yield boolean", {
+      position,
+    });
+  }
+  const run = (value: t.Value, list: t.SqlArray | null) => {
+    if (list === null) return null;
+    let result: boolean | null = all;
+    for (const other of list.values) {
+      const outcome = value === null || other === null ? null : test(value, other);
+      if (outcome === null) result = null;
+      else if (outcome !== all) return outcome;
+    }
+    return result;
+  };
+  const id = `${operator} ${all ? "ALL" : "ANY"}`;
+  return call(t.bool, [args[0]!, coerce(scope, array, arrayTypeOf(args[1]!.type))], {
+    id,
+    operator: id,
+    run,
+    volatility,
+    strict: false,
+    print: ([a, b]) => `(${a} ${id} (${b}))`,
+  });
+}
+
+export function inList(
+  scope: Scope,
+  left: Expr,
+  list: Expr[],
+  negated: boolean,
+  position: number,
+): Expr {
+  const operator = negated ? "<>" : "=";
+  if (list.length === 1) return binary(scope, operator, left, list[0]!, position);
+  const type = commonType(scope.backend, [left, ...list].map((expr) => expr.type));
+  if (type && !isRow(type) && !type.element) {
+    return quantify(
+      scope,
+      operator,
+      negated,
+      left,
+      arrayFrom(list.map((item) => coerce(scope, item, type)), type),
+      position,
+    );
+  }
+  return sharing(
+    scope,
+    left,
+    (value) =>
+      junction(
+        negated ? "and" : "or",
+        list.map((item) => binary(scope, operator, value, item, position)),
+      ),
+  );
+}

@@ -1,0 +1,129 @@
+// The choice among overloads (PostgreSQL 15, sections 10.2 and 10.3) and polymorphism (38.2.5).
+import { baseType, type Expr } from "../planner/expr.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+import * as t from "../types/mod.ts";
+import { coerce, commonType, isImplicit } from "./coercion.ts";
+import { arrayTypeOf } from "./constructors.ts";
+import type { Scope } from "./scope.ts";
+
+/** An overload, with the declared type of each argument of the call. */
+export interface Candidate {
+  readonly args: readonly t.Type[];
+}
+
+export function isPolymorphic(type: t.Type): boolean {
+  return type.category === "P" && type !== t.any && type.name.startsWith("any");
+}
+
+function isArrayPlaceholder(type: t.Type): boolean {
+  return type === t.anyarray || type === t.anycompatiblearray;
+}
+
+/** Returns a function from declared to actual types, unless the arguments contradict each other. */
+function bindPolymorphic(
+  backend: Backend,
+  declared: readonly t.Type[],
+  actual: readonly t.Type[],
+): ((type: t.Type) => t.Type) | undefined {
+  let element: t.Type | undefined;
+  const compatibles = [];
+  for (const [i, type] of declared.entries()) {
+    if (!isPolymorphic(type) || actual[i] === t.unknown) continue;
+    const given = isArrayPlaceholder(type) ? actual[i]!.element : actual[i];
+    if (!given || (type.name.endsWith("nonarray") && given.element)) return undefined;
+    if (type.name.startsWith("anycompatible")) compatibles.push(given);
+    else if ((element ??= given).oid !== given.oid) return undefined;
+  }
+  const compatible = commonType(backend, compatibles);
+  if (!compatible || (declared.includes(t.anyenum) && !element?.labels)) return undefined;
+  return (type) => {
+    if (!isPolymorphic(type)) return type;
+    const bound = type.name.startsWith("anycompatible") ? compatible : element;
+    if (!bound) {
+      throw new SqlError(
+        "42804",
+        "could not determine polymorphic type because input has type unknown",
+      );
+    }
+    return isArrayPlaceholder(type) ? arrayTypeOf(bound) : bound;
+  };
+}
+
+function accepts(backend: Backend, { args }: Candidate, actual: readonly t.Type[]): boolean {
+  return args.every((type, i) =>
+    type === t.any || isPolymorphic(type) || isImplicit(backend, actual[i]!, type)
+  ) && bindPolymorphic(backend, args, actual) !== undefined;
+}
+
+function keepBest<T extends Candidate>(
+  candidates: T[],
+  matches: (declared: t.Type, index: number) => boolean | undefined,
+): T[] {
+  const scores = candidates.map(({ args }) => args.filter(matches).length);
+  const best = Math.max(...scores);
+  return candidates.filter((_, i) => scores[i] === best);
+}
+
+function byUnknownCategories<T extends Candidate>(candidates: T[], actual: readonly t.Type[]): T[] {
+  let kept = candidates;
+  for (const [i, type] of actual.entries()) {
+    if (type !== t.unknown) continue;
+    const declared = candidates.map(({ args }) => args[i]!);
+    const categories = new Set(declared.map(({ category }) => category));
+    if (categories.size > 1 && !categories.has("S")) return candidates;
+    const category = categories.has("S") ? "S" : declared[0]!.category;
+    const hasPreferred = declared.some((one) => one.category === category && one.preferred);
+    kept = kept.filter(({ args }) =>
+      args[i]!.category === category && (!hasPreferred || args[i]!.preferred)
+    );
+  }
+  return kept.length > 0 ? kept : candidates;
+}
+
+export function exactMatch<T extends Candidate>(
+  candidates: readonly T[],
+  types: readonly t.Type[],
+): T | undefined {
+  return candidates.find(({ args }) =>
+    args.length === types.length && args.every(({ oid }, i) => oid === types[i]!.oid)
+  );
+}
+
+/** The best candidates: none if no overload fits, several if the call is ambiguous. */
+export function bestMatches<T extends Candidate>(
+  backend: Backend,
+  candidates: readonly T[],
+  types: readonly t.Type[],
+): T[] {
+  let kept = candidates.filter((candidate) => accepts(backend, candidate, types));
+  if (kept.length <= 1) return kept;
+  const actual = types.map(baseType);
+  kept = keepBest(kept, (type, i) => type.oid === actual[i]!.oid);
+  kept = keepBest(
+    kept,
+    (type, i) =>
+      type.oid === actual[i]!.oid || (type.preferred && type.category === actual[i]!.category),
+  );
+  kept = byUnknownCategories(kept, actual);
+  const [known, ...others] = new Set(actual.filter((type) => type !== t.unknown));
+  if (kept.length === 1 || !known || others.length > 0) return kept;
+  const assumed = kept.filter((candidate) => accepts(backend, candidate, actual.map(() => known)));
+  return assumed.length === 1 ? assumed : kept;
+}
+
+/** Coerces the arguments to the chosen overload. `resolve` replaces polymorphic types. */
+export function instantiate(
+  scope: Scope,
+  declared: readonly t.Type[],
+  given: readonly Expr[],
+): { args: Expr[]; resolve(type: t.Type): t.Type } {
+  const resolve = bindPolymorphic(scope.backend, declared, given.map(({ type }) => type));
+  if (!resolve) throw new SqlError("42804", "arguments declared polymorphic are not all alike");
+  return {
+    resolve,
+    args: given.map((arg, i) =>
+      declared[i] === t.any ? arg : coerce(scope, arg, resolve(declared[i]!))
+    ),
+  };
+}

@@ -1,0 +1,179 @@
+import type { CatalogObject, StoredSql, Table } from "../catalog/objects.ts";
+import type { Expr, Slot } from "../planner/expr.ts";
+import type { AggregateCall, SetCall, WindowGroup } from "../planner/plan.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+import type { TableLockMode } from "../storage/locks.ts";
+import { type Name, nameText, type Optional, type TypeName, type Window } from "../syntax/ast.ts";
+import type * as t from "../types/mod.ts";
+
+/** The parameters of a statement, or the variables of a function. */
+export interface Parameters {
+  readonly types: (t.Type | undefined)[];
+  /** Whether the statement may have more parameters, whose types are inferred. */
+  readonly open?: boolean;
+  /** Whether a name that is both a column and a variable is an error; otherwise the column wins. */
+  readonly strictNames?: boolean;
+  /** The variable of this name, with or without the label of its block. */
+  variable?(name: string, label?: string): Expr | undefined;
+}
+
+/** The state of the analysis of one statement. */
+export class Analysis {
+  /** Slot 0 holds the execution. */
+  slotCount = 1;
+  /** The relations that the statement must lock. */
+  readonly locks: [Table, TableLockMode][] = [];
+  /** The command that a read-only transaction refuses, if any. */
+  writes: string | undefined;
+
+  constructor(readonly backend: Backend, readonly parameters: Parameters = { types: [] }) {}
+}
+
+export interface NamedExpr {
+  name: string;
+  expr: Expr;
+}
+
+/** An item of a FROM clause as names see it. */
+export type RangeEntry =
+  & { name: string | undefined; columns: NamedExpr[] }
+  & Optional<{
+    /** Its columns need its name, as a join has taken them over. */
+    qualifiedOnly: boolean;
+    table: Table;
+    /** NULL exactly where an outer join found no row. For a table it is the tuple. */
+    presence: Expr;
+    /** It is a function that returns a scalar, which its name stands for. */
+    scalar: boolean;
+    /** It is a function or a common table, which a locking clause does not apply to. */
+    computed: boolean;
+    /** It is on the nullable side of an outer join. */
+    nullable: boolean;
+  }>;
+
+/** The calls in one SELECT that plan nodes evaluate. */
+export class QueryLevel {
+  readonly aggregates: AggregateCall[] = [];
+  readonly windows: WindowGroup[] = [];
+  readonly setCalls: SetCall[] = [];
+  readonly namedWindows = new Map<string, Window>();
+  /** All FROM items so far, visible or not. */
+  readonly entries: RangeEntry[] = [];
+  hasGrouping = false;
+}
+
+/** Resolves a reference to a common table into the slot with its rows, and its columns. */
+export type CommonTableSource = (
+  scope: Scope,
+  position: number | undefined,
+) => { source: Slot; columns: NamedExpr[] };
+
+export type Construct = "aggregate" | "window" | "set-returning";
+
+/** Gives an error the position of the syntax that caused it. */
+export function located<T>(position: number | undefined, run: () => T): T {
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof SqlError) error.fields.position ??= position;
+    throw error;
+  }
+}
+
+/** What names mean, and what is allowed, at one place in a statement. */
+export class Scope {
+  parent: Scope | undefined;
+  level = new QueryLevel();
+  entries: readonly RangeEntry[] = [];
+  commonTables: ReadonlyMap<string, CommonTableSource> | undefined;
+  /** The name of the clause, for messages. */
+  clause = "this context";
+  allowed: readonly Construct[] = [];
+  /** The kind of expression, if it is one that cannot have subqueries. */
+  standalone: string | undefined;
+  /** A construct around this place in which a recursive reference cannot be. */
+  barrier: string | undefined;
+  /** Collects the meaning of names, for SQL that the catalog will keep. */
+  recording: StoredSql | undefined;
+  /** Where that SQL starts in the statement. */
+  recordingOffset = 0;
+  /** Supplies the meaning of names, for SQL that the catalog has kept. */
+  stored: StoredSql | undefined;
+
+  constructor(readonly analysis: Analysis) {}
+
+  get backend(): Backend {
+    return this.analysis.backend;
+  }
+
+  with(changes: Partial<Scope>): Scope {
+    return Object.assign(new Scope(this.analysis), this, changes);
+  }
+
+  in(clause: string, ...allowed: Construct[]): Scope {
+    return this.with({ clause, allowed });
+  }
+
+  /** The scope of a query within this one. */
+  nested(): Scope {
+    return this.with({
+      parent: this,
+      level: new QueryLevel(),
+      entries: [],
+      commonTables: undefined,
+      allowed: [],
+    });
+  }
+
+  /** This scope and those around it, innermost first. */
+  chain(): Scope[] {
+    return this.parent ? [this, ...this.parent.chain()] : [this];
+  }
+
+  newSlot(type: t.Type, name = "?column?", typmod = -1): Slot {
+    return { kind: "slot", type, typmod, name, slot: this.analysis.slotCount++, args: [] };
+  }
+
+  /** The OID that a name had when the SQL was stored, or has now. */
+  bind(key: string, resolve: () => number): number {
+    const oid = this.stored?.names[key] ?? resolve();
+    if (this.recording) this.recording.names[key] = oid;
+    return oid;
+  }
+
+  use(object: CatalogObject | undefined, pos?: number): void {
+    if (!object || !this.recording) return;
+    this.recording.uses.push([object.oid]);
+    if (pos && object.kind !== "extension") {
+      this.recording.mentions[pos - this.recordingOffset] = object.oid;
+    }
+  }
+
+  relation(name: Name): CatalogObject {
+    const { names } = this.backend;
+    const relation = names.catalog.get(
+      this.bind(`relation ${nameText(name)}`, () => names.relation(name).oid),
+    );
+    this.use(relation, name.pos);
+    return relation;
+  }
+
+  type(name: TypeName): { type: t.Type; typmod: number } {
+    const { names, catalog } = this.backend;
+    const type = catalog.type(
+      this.bind(`${name.array ? "array" : "type"} ${nameText(name)}`, () => names.type(name).oid),
+    );
+    if (this.recording) this.use(catalog.typeOwner(type.oid), name.pos);
+    if (name.modifiers.length === 0) return { type, typmod: -1 };
+    if (!type.modifier) {
+      throw new SqlError("42601", `type modifier is not allowed for type "${name.name}"`, {
+        position: name.pos,
+      });
+    }
+    return {
+      type,
+      typmod: located(name.pos, () => type.modifier!.encode(name.modifiers, this.backend)),
+    };
+  }
+}

@@ -1,0 +1,306 @@
+// The clauses of one SELECT, in the order in which they are evaluated.
+import { conjuncts, constant, type Expr, sameExpr } from "../planner/expr.ts";
+import {
+  filter,
+  freeReferences,
+  freeSlots,
+  type Plan,
+  type SetCall,
+  sort,
+  type SortKey,
+} from "../planner/plan.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Expression, Locking, Of, Query } from "../syntax/ast.ts";
+import { syntaxError } from "../syntax/parser.ts";
+import * as t from "../types/mod.ts";
+import { checkAllowed } from "./calls.ts";
+import { coerceArgument, comparable, resolveUnknown } from "./coercion.ts";
+import { localColumn } from "./columns.ts";
+import { analyzeExpr, analyzeTarget, condition } from "./expressions.ts";
+import { functionsPlan, type Source } from "./from.ts";
+import { Grouping } from "./grouping.ts";
+import { project, type Relation } from "./queries.ts";
+import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
+import { defineWindow, rowIndependent } from "./windows.ts";
+
+type Select = Of<Query, "select">;
+
+const MAX_TARGETS = 1664;
+
+/** The columns of a result, followed by the hidden ones that sorting and locking need. */
+class TargetList {
+  readonly items: NamedExpr[];
+  readonly visible: number;
+
+  constructor(readonly scope: Scope, node: Select) {
+    this.items = node.targets.flatMap((target) => analyzeTarget(scope, target));
+    this.visible = this.items.length;
+    if (this.visible > MAX_TARGETS) {
+      throw new SqlError("54011", `target lists can have at most ${MAX_TARGETS} entries`);
+    }
+  }
+
+  /** The column that a number or a bare name stands for. */
+  find(node: Expression, clause: string): NamedExpr | undefined {
+    const position = node.pos;
+    const visible = this.items.slice(0, this.visible);
+    if (node.kind === "literal") {
+      if (node.type !== "number" || !/^-?\d+$/.test(node.text)) {
+        throw syntaxError(`non-integer constant in ${clause}`, position);
+      }
+      const item = visible[Number(node.text) - 1];
+      if (item) return item;
+      throw new SqlError("42P10", `${clause} position ${node.text} is not in select list`, {
+        position,
+      });
+    }
+    if (node.kind !== "column" || node.star || node.names.length > 1) return undefined;
+    if (clause === "GROUP BY" && localColumn(this.scope, node.names[0]!, position)) {
+      return undefined;
+    }
+    const [first, ...others] = visible.filter(({ name }) => name === node.names[0]);
+    if (others.some(({ expr }) => !sameExpr(expr, first!.expr))) {
+      throw new SqlError("42702", `${clause} "${first!.name}" is ambiguous`, { position });
+    }
+    return first;
+  }
+
+  add(expr: Expr): number {
+    const index = this.items.findIndex((item) => sameExpr(item.expr, expr));
+    return index >= 0
+      ? index
+      : this.items.push({ name: expr.kind === "slot" ? expr.name : "?column?", expr }) - 1;
+  }
+
+  /** The index of an item of ORDER BY or DISTINCT ON. */
+  key(node: Expression, clause: string): number {
+    const found = this.find(node, clause);
+    const index = found ? this.items.indexOf(found) : this.add(analyzeExpr(this.scope, node));
+    this.items[index]!.expr = comparable(this.scope, this.items[index]!.expr, "ordering");
+    return index;
+  }
+}
+
+function groupKey(targets: TargetList, node: Expression): Expr {
+  const scope = targets.scope.in("GROUP BY", "set-returning");
+  const target = targets.find(node, "GROUP BY");
+  if (!target) return comparable(scope, analyzeExpr(scope, node), "equality");
+  for (const { slot, pos } of freeReferences(target.expr)) {
+    if (scope.level.aggregates.some((one) => one.slot.slot === slot)) {
+      checkAllowed(scope, "aggregate", pos!);
+    }
+    if (scope.level.windows.some(({ calls }) => calls.some((one) => one.slot.slot === slot))) {
+      checkAllowed(scope, "window", pos!);
+    }
+  }
+  return target.expr = comparable(scope, target.expr, "equality");
+}
+
+/** Evaluates set-returning calls side by side, after those that their arguments contain. */
+export function expandSets(scope: Scope, input: Plan, calls: SetCall[]): Plan {
+  if (calls.length === 0) return input;
+  const pending = calls.flatMap(({ slots }) => slots);
+  const later = calls.filter(({ args }) =>
+    args.flatMap(freeSlots).some((slot) => pending.includes(slot))
+  );
+  return expandSets(
+    scope,
+    functionsPlan(input, calls.filter((one) => !later.includes(one)), scope.newSlot(t.int8)),
+    later,
+  );
+}
+
+/** Removes the calls that `exprs` need from the list. */
+function takeSetCalls(calls: SetCall[], exprs: Expr[]): SetCall[] {
+  return exprs.flatMap(freeSlots).flatMap((slot) => {
+    const index = calls.findIndex(({ slots }) => slots.includes(slot));
+    return index < 0
+      ? []
+      : calls.splice(index, 1).flatMap((one) => [one, ...takeSetCalls(calls, one.args)]);
+  });
+}
+
+function group(targets: TargetList, node: Select, input: Plan): Plan {
+  const { scope, scope: { level } } = targets;
+  const having = node.having && condition(scope.in("HAVING", "aggregate"), node.having);
+  if (!node.groupingSets && !having && !level.hasGrouping && level.aggregates.length === 0) {
+    return input;
+  }
+  const sets = (node.groupingSets ?? [[]]).map((set) => set.map((key) => groupKey(targets, key)));
+  const expanded = expandSets(scope, input, takeSetCalls(level.setCalls, sets.flat()));
+  const grouping = new Grouping(scope, sets);
+  const windowCalls = level.windows.flatMap(({ calls }) => calls);
+  for (
+    const item of [
+      ...targets.items,
+      ...level.windows.flatMap(({ partition, order }) => [...partition, ...order]),
+    ]
+  ) item.expr = grouping.apply(item.expr);
+  for (const one of [...windowCalls, ...level.setCalls]) {
+    one.args = one.args.map((arg) => grouping.apply(arg));
+  }
+  for (const one of windowCalls) one.filter &&= grouping.apply(one.filter);
+  const conditions = conjuncts(having && grouping.apply(having));
+  return filter(grouping.plan(expanded), conditions);
+}
+
+function applyWindows({ level }: Scope, input: Plan): Plan {
+  return level.windows.reduceRight((plan, window): Plan => (
+    {
+      kind: "window",
+      ...window,
+      inputs: [sort(plan, [...window.partition, ...window.order])],
+      slots: window.calls.map(({ slot }) => slot.slot),
+    }
+  ), input);
+}
+
+function distinctKeys(
+  targets: TargetList,
+  { distinct }: Select,
+  order: number[],
+): number[] | undefined {
+  if (!distinct) return undefined;
+  if (distinct === true) {
+    const hidden = targets.items[targets.visible];
+    if (hidden) {
+      throw new SqlError(
+        "42P10",
+        "for SELECT DISTINCT, ORDER BY expressions must appear in select list",
+        { position: hidden.expr.pos },
+      );
+    }
+    for (const item of targets.items) item.expr = comparable(targets.scope, item.expr, "equality");
+    return [...targets.items.keys()];
+  }
+  const keys = distinct.map((key) => targets.key(key, "DISTINCT ON"));
+  const other = order.findIndex((index) => !keys.includes(index));
+  const late = other < 0
+    ? undefined
+    : distinct.find((_, i) => !order.slice(0, other).includes(keys[i]!));
+  if (late) {
+    throw new SqlError(
+      "42P10",
+      "SELECT DISTINCT ON expressions must match initial ORDER BY expressions",
+      { position: late.pos },
+    );
+  }
+  return keys;
+}
+
+function lockedEntries(
+  { level, entries, analysis }: Scope,
+  node: Select,
+  { mode, tables }: Locking,
+): RangeEntry[] {
+  const clause = `FOR ${mode.toUpperCase()}`;
+  const obstacle = node.distinct
+    ? "DISTINCT clause"
+    : node.groupingSets
+    ? "GROUP BY clause"
+    : node.having
+    ? "HAVING clause"
+    : level.aggregates.length > 0
+    ? "aggregate functions"
+    : level.windows.length > 0 && "window functions";
+  if (obstacle) throw new SqlError("0A000", `${clause} is not allowed with ${obstacle}`);
+  const missing = tables?.find(({ name }) => !entries.some((entry) => entry.name === name));
+  if (missing) {
+    throw new SqlError(
+      "42P01",
+      `relation "${missing.name}" in ${clause} clause not found in FROM clause`,
+      { position: missing.pos },
+    );
+  }
+  const locked = entries.filter((entry) =>
+    entry.name !== undefined && !entry.computed &&
+    (tables?.some(({ name }) => name === entry.name) ?? true)
+  );
+  for (const { table, nullable } of locked) {
+    if (nullable) {
+      throw new SqlError(
+        "0A000",
+        `${clause} cannot be applied to the nullable side of an outer join`,
+      );
+    }
+    if (table?.kind !== "table") throw unsupported(`${clause} of a view or a subquery`);
+    analysis.locks.push([table, "row share"]);
+    analysis.writes ??= `SELECT ${clause}`;
+  }
+  return locked;
+}
+
+function limit(scope: Scope, node: Select, input: Plan, order: SortKey[]): Plan {
+  if (!node.limit && !node.offset) return input;
+  const amount = (given: Expression | undefined, clause: string) =>
+    given
+      ? coerceArgument(scope, rowIndependent(scope, given, clause), t.int8, clause)
+      : constant(t.int8, null);
+  return {
+    kind: "limit",
+    inputs: [input],
+    slots: [],
+    offset: amount(node.offset, "OFFSET"),
+    count: amount(node.limit, "LIMIT"),
+    ties: node.withTies ? order : undefined,
+  };
+}
+
+export function where(scope: Scope, input: Plan, node: Expression | undefined): Plan {
+  return filter(input, conjuncts(node && condition(scope.in("WHERE"), node)));
+}
+
+export function analyzeSelect(
+  outer: Scope,
+  node: Select,
+  from: Source,
+  keepUnknown: boolean,
+): Relation {
+  if (node.into) throw syntaxError("SELECT ... INTO is not allowed here", node.into.name.pos);
+  const scope = outer.with({
+    entries: from.entries,
+    allowed: ["aggregate", "window", "set-returning"],
+  });
+  for (const [name, window] of node.windows ?? []) defineWindow(scope, name, window);
+  const targets = new TargetList(scope, node);
+  let plan = where(scope, from.plan, node.where);
+  const order = node.order?.map(({ expr }) => targets.key(expr, "ORDER BY")) ?? [];
+  const distinct = distinctKeys(targets, node, order);
+  plan = expandSets(scope, applyWindows(scope, group(targets, node, plan)), scope.level.setCalls);
+  const locks = node.locking?.flatMap((locking) =>
+    lockedEntries(scope, node, locking).map(({ table, presence }) => ({
+      locking,
+      table: table!,
+      index: targets.add(presence!),
+    }))
+  );
+  if (!keepUnknown) {
+    for (const item of targets.items) {
+      item.expr = resolveUnknown(scope, item.expr);
+    }
+  }
+
+  const { columns, plan: projected } = project(scope, plan, targets.items);
+  const sorted = Array.isArray(node.distinct)
+    ? [...order, ...distinct!.filter((index) => !order.includes(index))]
+    : order;
+  const keys = sorted.map((index, i) => ({
+    descending: false,
+    nullsFirst: false,
+    ...node.order?.[i],
+    expr: columns[index]!.expr,
+  }));
+  plan = sort(projected, keys);
+  if (distinct) {
+    plan = {
+      kind: "distinct",
+      inputs: [plan],
+      slots: [],
+      keys: distinct.map((index) => columns[index]!.expr),
+    };
+  }
+  for (const { index, ...lock } of locks ?? []) {
+    plan = { kind: "lock", inputs: [plan], slots: [], tuple: columns[index]!.expr, ...lock };
+  }
+  return { plan: limit(scope, node, plan, keys), columns: columns.slice(0, targets.visible) };
+}

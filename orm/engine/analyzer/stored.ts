@@ -1,0 +1,131 @@
+// SQL that the catalog keeps: views, defaults, checks and index expressions.
+import type { Domain, Index, StoredSql, Table } from "../catalog/objects.ts";
+import { call, type Expr, type Slot } from "../planner/expr.ts";
+import type { Backend } from "../session/backend.ts";
+import { expression } from "../syntax/expressions.ts";
+import { type Parser, parseWhole } from "../syntax/parser.ts";
+import { query } from "../syntax/queries.ts";
+import * as t from "../types/mod.ts";
+import { coerce, coerceToColumn, NULL } from "./coercion.ts";
+import { visibleNames } from "./columns.ts";
+import { analyzeExpr } from "./expressions.ts";
+import { analyzeQuery, type Relation } from "./queries.ts";
+import { Analysis, type RangeEntry, Scope } from "./scope.ts";
+
+const trees = new WeakMap<StoredSql, unknown>();
+
+function parsed<T>(stored: StoredSql, rule: (p: Parser) => T): T {
+  if (!trees.has(stored)) trees.set(stored, parseWhole(stored.sql, rule));
+  return trees.get(stored) as T;
+}
+
+export function rootScope(backend: Backend): Scope {
+  return new Scope(new Analysis(backend));
+}
+
+/** A scope whose `recording` can be stored once `sql` has been analyzed in it. */
+export function recordingScope(
+  backend: Backend,
+  sql: string,
+  pos = 1,
+): Scope & { recording: StoredSql } {
+  return Object.assign(rootScope(backend), {
+    recordingOffset: pos - 1,
+    recording: { sql, names: {}, columns: {}, uses: [], mentions: {}, literals: {} },
+  });
+}
+
+export function storedQuery({ analysis }: Scope, stored: StoredSql): Relation {
+  return analyzeQuery(new Scope(analysis).with({ stored }), parsed(stored, query));
+}
+
+export function storedExpr(
+  { analysis }: Scope,
+  stored: StoredSql,
+  entries: (scope: Scope) => RangeEntry[] = () => [],
+): Expr {
+  const scope = new Scope(analysis).with({ stored });
+  return analyzeExpr(scope.with({ entries: entries(scope) }), parsed(stored, expression));
+}
+
+/** A row of a table in the given slots, under the column names of `scope`. */
+export function rowEntry(
+  scope: Scope,
+  table: Table,
+  slots: readonly Expr[],
+  name: string,
+): RangeEntry {
+  return {
+    name,
+    table,
+    columns: visibleNames(scope, table).flatMap((name, i) => name ? { name, expr: slots[i]! } : []),
+  };
+}
+
+/** An expression over one row of a table. */
+export function rowExpr(
+  scope: Scope,
+  stored: StoredSql,
+  table: Table,
+  slots: readonly Expr[],
+): Expr {
+  return storedExpr(
+    scope,
+    stored,
+    (inner) => [rowEntry(inner, table, slots, stored.table ?? table.name)],
+  );
+}
+
+export function rowCondition(
+  scope: Scope,
+  stored: StoredSql,
+  table: Table,
+  slots: readonly Expr[],
+): Expr {
+  return coerce(scope, rowExpr(scope, stored, table, slots), t.bool);
+}
+
+export function indexExprs(
+  scope: Scope,
+  index: Index,
+  table: Table,
+  slots: readonly Expr[],
+): { keys: Expr[]; where: Expr | undefined } {
+  return {
+    keys: index.keys.map(({ source }) =>
+      typeof source === "number" ? slots[source]! : rowExpr(scope, source, table, slots)
+    ),
+    where: index.where && rowCondition(scope, index.where, table, slots),
+  };
+}
+
+/** VALUE in the constraints of a domain. */
+export function domainEntry(scope: Scope, { value }: Domain): { entry: RangeEntry; slots: Slot[] } {
+  const expr = { ...scope.newSlot(scope.backend.catalog.type(value.type), "value"), relation: "" };
+  return { entry: { name: undefined, columns: [{ name: "value", expr }] }, slots: [expr] };
+}
+
+/** The value that a column gets when none is given. A generated column is computed later. */
+export function columnDefault(scope: Scope, table: Table, index: number): Expr {
+  const { backend, backend: { catalog } } = scope;
+  const column = table.columns[index]!;
+  if (column.generated) return NULL;
+  const field = catalog.field(column);
+  if (column.identity) {
+    const { oid } = catalog.children(table.oid, "sequence").find((sequence) =>
+      sequence.column === index
+    )!;
+    return call(field.type, [], {
+      id: "identity",
+      strict: false,
+      volatility: "volatile",
+      run: () => backend.sequences.next(oid),
+      print: () => "DEFAULT",
+    });
+  }
+  let stored = column.default;
+  for (let { type } = field; !stored && type.base; type = type.base) {
+    stored = catalog.get<Domain>(type.oid).value.default;
+  }
+  return coerceToColumn(scope, stored ? storedExpr(scope, stored) : NULL, field);
+}

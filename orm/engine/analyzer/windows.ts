@@ -1,0 +1,197 @@
+import { baseType, constant, type Expr, familyOf, sameExpr, sameExprs } from "../planner/expr.ts";
+import {
+  freeReferences,
+  type SortKey,
+  type WindowBound,
+  type WindowCall,
+  type WindowFrame,
+} from "../planner/plan.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Call, Expression, Frame, FrameBound, Window } from "../syntax/ast.ts";
+import * as t from "../types/mod.ts";
+import { checkAllowed, sameKeys, sortKeys } from "./calls.ts";
+import { coerceArgument, findConversion, tryCoerce } from "./coercion.ts";
+import { analyzeExpr, condition } from "./expressions.ts";
+import type { ResolvedCall } from "./functions.ts";
+import { applyOperator } from "./operators.ts";
+import type { Scope } from "./scope.ts";
+
+const DEFAULT_FRAME: Frame = {
+  unit: "range",
+  start: { side: -1 },
+  end: { side: 0 },
+  exclude: "no others",
+};
+
+function windowError(message: string, position: number | undefined): SqlError {
+  return new SqlError("42P20", message, { position });
+}
+
+function resolveWindow(scope: Scope, window: Window | string, position: number): Window {
+  if (typeof window === "string") {
+    const named = scope.level.namedWindows.get(window);
+    if (!named) throw new SqlError("42704", `window "${window}" does not exist`, { position });
+    return named;
+  }
+  if (window.base === undefined) return window;
+  const base = resolveWindow(scope, window.base, window.pos);
+  const overridden = window.partition.length > 0
+    ? "PARTITION BY"
+    : window.order.length > 0 && base.order.length > 0 && "ORDER BY";
+  if (overridden) {
+    throw windowError(
+      `cannot override ${overridden} clause of window "${window.base}"`,
+      window.pos,
+    );
+  }
+  if (base.frame) {
+    throw windowError(
+      `cannot copy window "${window.base}" because it has a frame clause`,
+      window.pos,
+    );
+  }
+  return { ...window, partition: base.partition, order: [...base.order, ...window.order] };
+}
+
+export function defineWindow(scope: Scope, name: string, window: Window): void {
+  if (scope.level.namedWindows.has(name)) {
+    throw windowError(`window "${name}" is already defined`, window.pos);
+  }
+  scope.level.namedWindows.set(name, resolveWindow(scope, window, window.pos));
+}
+
+/** An expression that cannot depend on the rows of its query, such as LIMIT. */
+export function rowIndependent(scope: Scope, node: Expression, construct: string): Expr {
+  const expr = analyzeExpr(scope.in(construct), node);
+  const column = freeReferences(expr).find(({ level }) => level === scope.level);
+  if (column) {
+    throw new SqlError("42P10", `argument of ${construct} must not contain variables`, {
+      position: column.pos,
+    });
+  }
+  return expr;
+}
+
+/** The types in which a key is moved by an offset without overflowing or wrapping around. */
+function rangeTypes(key: t.Type): [key: t.Type, offset: t.Type] | undefined {
+  if (familyOf(key) === t.int8) return [t.numeric, t.int8];
+  if (key.category === "N") return key === t.numeric ? [key, key] : [t.float8, t.float8];
+  if ("DT".includes(key.category)) {
+    return [key === t.date ? t.timestamp : key === t.time ? t.interval : key, t.interval];
+  }
+}
+
+function rangeBound(scope: Scope, side: number, given: Expr, key: SortKey): WindowBound {
+  const { backend } = scope;
+  const refusal =
+    `RANGE with offset PRECEDING/FOLLOWING is not supported for column type ${key.expr.type.sqlName}`;
+  const [wide, offsetType] = rangeTypes(baseType(key.expr.type)) ?? [];
+  if (!wide || !offsetType) throw new SqlError("0A000", refusal, { position: given.pos });
+  const typed = tryCoerce(scope, given, offsetType, "implicit");
+  if (!typed) {
+    throw new SqlError("0A000", `${refusal} and offset type ${given.type.sqlName}`, {
+      position: given.pos,
+      hint: "Cast the offset value to an appropriate type.",
+    });
+  }
+  const direction = key.descending ? -1 : 1;
+  const { run: move, args: [, offset] } = applyOperator(scope, side * direction > 0 ? "+" : "-", [
+    constant(wide, null),
+    typed,
+  ]);
+  const widen = findConversion(backend, key.expr.type, wide, "explicit")!.run;
+  const nan = wide.category === "N" ? wide.parse("NaN", backend) : null;
+  const isNan = (value: t.Value) => nan !== null && wide.compare!(value, nan) === 0;
+  const zero = offset!.type.parse("0", backend);
+  const locate = (value: t.Value, current: t.Value, distance: t.Value) => {
+    if (isNan(distance) || offset!.type.compare!(distance, zero) < 0) {
+      throw new SqlError("22013", "invalid preceding or following size in window function");
+    }
+    const edge = move(widen(current), distance);
+    // An infinite offset from the opposite infinity reaches every number.
+    if (isNan(edge) && !isNan(widen(current))) return isNan(widen(value)) ? direction : 0;
+    return direction * wide.compare!(widen(value), edge);
+  };
+  return { side, offset, locate };
+}
+
+function analyzeFrame(
+  scope: Scope,
+  { frame = DEFAULT_FRAME, pos }: Window,
+  order: SortKey[],
+): WindowFrame {
+  if (frame.unit === "groups" && order.length === 0) {
+    throw windowError("GROUPS mode requires an ORDER BY clause", pos);
+  }
+  const bound = ({ side, offset }: FrameBound): WindowBound => {
+    if (!offset) return { side };
+    const unit = frame.unit.toUpperCase();
+    const expr = rowIndependent(scope, offset, unit);
+    if (frame.unit !== "range") return { side, offset: coerceArgument(scope, expr, t.int8, unit) };
+    if (order.length !== 1) {
+      throw windowError(
+        "RANGE with offset PRECEDING/FOLLOWING requires exactly one ORDER BY column",
+        pos,
+      );
+    }
+    return rangeBound(scope, side, expr, order[0]!);
+  };
+  return { ...frame, start: bound(frame.start), end: bound(frame.end) };
+}
+
+function sameCall(a: WindowCall, b: WindowCall): boolean {
+  const sameBound = (x: WindowBound, y: WindowBound) =>
+    x.side === y.side && sameExpr(x.offset, y.offset);
+  return a.name === b.name && sameExprs(a.args, b.args) && sameExpr(a.filter, b.filter) &&
+    a.frame.unit === b.frame.unit && a.frame.exclude === b.frame.exclude &&
+    sameBound(a.frame.start, b.frame.start) && sameBound(a.frame.end, b.frame.end);
+}
+
+export function windowCall(scope: Scope, node: Call, { fn, args, site }: ResolvedCall): Expr {
+  checkAllowed(scope, "window", node.pos);
+  if (node.distinct || node.order) {
+    throw new SqlError(
+      "0A000",
+      `${
+        node.distinct ? "DISTINCT" : "aggregate ORDER BY"
+      } is not implemented for window functions`,
+      { position: node.pos },
+    );
+  }
+  const { windows, setCalls } = scope.level;
+  for (const { slot, pos } of args.flatMap(freeReferences)) {
+    if (windows.some(({ calls }) => calls.some((one) => one.slot.slot === slot))) {
+      throw windowError("window function calls cannot be nested", pos);
+    }
+    if (setCalls.some(({ slots }) => slots.includes(slot))) {
+      throw new SqlError(
+        "0A000",
+        "window function calls cannot contain set-returning function calls",
+        { position: pos },
+      );
+    }
+  }
+  const window = resolveWindow(scope, node.over!, node.pos);
+  const inner = scope.in("window definitions", "aggregate");
+  const partition = sortKeys(
+    inner,
+    window.partition.map((expr) => ({ expr, descending: false, nullsFirst: false })),
+  );
+  const order = sortKeys(inner, window.order);
+  let group = windows.find((one) =>
+    sameKeys(one.partition, partition) && sameKeys(one.order, order)
+  );
+  if (!group) windows.push(group = { partition, order, calls: [] });
+  const added: WindowCall = {
+    name: fn.name,
+    args,
+    slot: scope.newSlot(site.result, fn.name),
+    strict: fn.strict ?? true,
+    create: fn.kind === "aggregate" ? fn.bind(site) : undefined,
+    filter: node.filter && condition(scope.in("FILTER", "aggregate"), node.filter),
+    frame: analyzeFrame(scope, window, order),
+  };
+  const known = group.calls.find((other) => sameCall(other, added));
+  if (!known) group.calls.push(added);
+  return (known ?? added).slot;
+}

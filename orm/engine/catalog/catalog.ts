@@ -1,0 +1,166 @@
+import { quoteIdentifier } from "../functions/mod.ts";
+import { collect, find, type Tree } from "../storage/btree.ts";
+import type { Snapshot, TreeHandle } from "../storage/versions.ts";
+import type { Of } from "../syntax/ast.ts";
+import { systemObjects, systemTypes } from "../system/builtin_objects.ts";
+import * as t from "../types/mod.ts";
+import {
+  type CatalogObject,
+  type Column,
+  FIRST_USER_OID,
+  type ForeignKey,
+  isTable,
+  isTemporarySchema,
+  isType,
+  PG_CATALOG,
+  PUBLIC,
+  type Table,
+  typeOidOf,
+} from "./objects.ts";
+
+function compareNames(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}
+
+export const BY_OID: TreeHandle<CatalogObject> = { id: 1, compare: (a, b) => a.oid - b.oid };
+const BY_NAME: TreeHandle<CatalogObject> = {
+  id: 2,
+  compare: (a, b) => compareNames(a.name, b.name) || a.oid - b.oid,
+};
+const BY_PARENT: TreeHandle<CatalogObject> = {
+  id: 3,
+  compare: (a, b) => a.parent - b.parent || a.oid - b.oid,
+};
+
+/** Every object is in each of these trees, which are versioned like those of tables. */
+export const CATALOG_TREES = [BY_OID, BY_NAME, BY_PARENT];
+
+/** Orders objects by name, the order in which triggers fire and checks run. */
+export const byName = BY_NAME.compare;
+
+/** One immutable version of the catalog. */
+export class Catalog {
+  static readonly #versions = new WeakMap<object, Catalog>();
+  readonly #byOid: Tree<CatalogObject>;
+  readonly #byName: Tree<CatalogObject>;
+  readonly #byParent: Tree<CatalogObject>;
+  readonly #types = new Map<number, t.Type>();
+  #all: CatalogObject[] | undefined;
+
+  private constructor(snapshot: Snapshot) {
+    [this.#byOid, this.#byName, this.#byParent] = CATALOG_TREES.map((handle) =>
+      snapshot.tree(handle)
+    );
+  }
+
+  /** The same object for as long as no definition changes. */
+  static of(snapshot: Snapshot): Catalog {
+    const root = snapshot.tree(BY_OID) ?? BY_OID;
+    let catalog = Catalog.#versions.get(root);
+    if (!catalog) Catalog.#versions.set(root, catalog = new Catalog(snapshot));
+    return catalog;
+  }
+
+  /** The objects that are not built in, oldest first. */
+  get objects(): readonly CatalogObject[] {
+    return this.#all ??= collect(this.#byOid);
+  }
+
+  find(oid: number): CatalogObject | undefined {
+    return find(this.#byOid, (object) => object.oid - oid) ?? systemObjects().byOid.get(oid);
+  }
+
+  /** An object that another one refers to, and that therefore exists. */
+  get<T extends CatalogObject = Table>(oid: number): T {
+    return this.find(oid) as T;
+  }
+
+  named(name: string): CatalogObject[] {
+    return collect(this.#byName, (object) => compareNames(object.name, name)).concat(
+      systemObjects().byName.get(name) ?? [],
+    );
+  }
+
+  schema(name: string): CatalogObject | undefined {
+    return this.named(name).find(({ kind }) => kind === "schema");
+  }
+
+  /** Whether a built-in type or function is available, which may take an extension. */
+  provides({ extension }: { extension?: string }): boolean {
+    return extension === undefined ||
+      this.named(extension).some(({ kind }) => kind === "extension");
+  }
+
+  ofKind<K extends CatalogObject["kind"]>(kind: K): Of<CatalogObject, K>[] {
+    return this.objects.filter((object): object is Of<CatalogObject, K> => object.kind === kind);
+  }
+
+  children<K extends CatalogObject["kind"]>(parent: number, kind: K): Of<CatalogObject, K>[] {
+    return collect(this.#byParent, (object) => object.parent - parent).filter((
+      object,
+    ): object is Of<CatalogObject, K> => object.kind === kind);
+  }
+
+  /** The foreign keys that point to a table. */
+  referencesTo(table: number): ForeignKey[] {
+    return this.ofKind("constraint").filter((one) => one.type === "foreign").filter((key) =>
+      key.target === table
+    );
+  }
+
+  isTemporary(object: CatalogObject): boolean {
+    return isTemporarySchema(this.find(object.schema));
+  }
+
+  /** The object that defines a type, or the type of an array's elements. */
+  typeOwner(oid: number): CatalogObject | undefined {
+    const object = this.find(oid) ?? this.find(oid - 1) ?? this.find(oid - 2);
+    return object && oid >= FIRST_USER_OID && isType(object) ? object : undefined;
+  }
+
+  findType(oid: number): t.Type | undefined {
+    let type = (oid < FIRST_USER_OID ? systemTypes().byOid.get(oid) : undefined) ??
+      this.#types.get(oid);
+    if (!type && (type = this.#buildType(oid))) this.#types.set(oid, type);
+    return type;
+  }
+
+  type(oid: number): t.Type {
+    return this.findType(oid)!;
+  }
+
+  rowType(table: Table): t.Type {
+    return this.type(typeOidOf(table));
+  }
+
+  field({ name, type, typmod }: Column): t.Field {
+    return { name, type: this.type(type), typmod };
+  }
+
+  #buildType(oid: number): t.Type | undefined {
+    const object = this.typeOwner(oid);
+    if (!object || !isType(object)) return undefined;
+    if (oid !== typeOidOf(object)) {
+      return oid === typeOidOf(object) + 1 ? t.arrayOf(this.type(oid - 1)) : undefined;
+    }
+    const isVisible = object.schema === PUBLIC || object.schema === PG_CATALOG ||
+      this.isTemporary(object);
+    const path = isVisible ? [object.name] : [this.get(object.schema).name, object.name];
+    const identity = {
+      oid,
+      arrayOid: oid + 1,
+      name: object.name,
+      sqlName: path.map((part) => quoteIdentifier(part)).join("."),
+    };
+    if (isTable(object)) {
+      return t.compositeType(
+        identity,
+        object.columns.filter((column) => !column.dropped).map((column) => this.field(column)),
+      );
+    }
+    if (object.kind === "enum") return t.enumType(identity, object.labels);
+    const base = this.type(object.value.type);
+    const { modifier: _, ...methods } = base;
+    return { ...methods, ...identity, preferred: false, base };
+  }
+}

@@ -1,0 +1,149 @@
+import type { Catalog } from "./catalog.ts";
+import type { Names } from "./names.ts";
+import {
+  type Address,
+  type CatalogObject,
+  inputsOf,
+  isRoutine,
+  isTable,
+  type StoredSql,
+} from "./objects.ts";
+
+/** An object, a column, or a column's default. */
+export type Part = readonly [
+  oid: number,
+  column?: number | undefined,
+  isDefault?: boolean | undefined,
+];
+
+/** `part` needs `on`. An automatic dependent is dropped with it even without CASCADE. */
+export interface Dependency {
+  part: Part;
+  on: Address;
+  automatic: boolean;
+}
+
+/** All SQL that an object keeps. */
+export function storedSqlOf(object: CatalogObject): StoredSql[] {
+  const found = isTable(object)
+    ? [object.query, ...object.columns.map((column) => column.default)]
+    : isRoutine(object)
+    ? object.parameters.map((parameter) => parameter.default)
+    : object.kind === "index"
+    ? [object.where, ...object.keys.map(({ source }) => source)]
+    : [
+      "expr" in object && object.expr,
+      "when" in object && object.when,
+      "value" in object && object.value.default,
+    ];
+  return found.filter((sql) => typeof sql === "object");
+}
+
+function typeAddress(catalog: Catalog, oid: number): Address[] {
+  const type = catalog.findType(oid);
+  const extension = (type?.element ?? type)?.extension;
+  const owner = extension
+    ? catalog.named(extension).find(({ kind }) => kind === "extension")
+    : catalog.typeOwner(oid);
+  return owner ? [[owner.oid]] : [];
+}
+
+function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
+  const columns = (indexes: readonly unknown[], table = object.parent) =>
+    indexes.filter((i) => typeof i === "number").map((i): Address => [table, i]);
+  switch (object.kind) {
+    case "index":
+      return columns([...object.keys.map(({ source }) => source), ...object.include]);
+    case "sequence":
+      return columns([object.column]);
+    case "trigger":
+      return [[object.routine], ...columns(object.columns)];
+    case "domain":
+      return typeAddress(catalog, object.value.type);
+    case "function":
+    case "procedure":
+      return [object.returns, ...object.parameters.map(({ type }) => type)].flatMap((oid) =>
+        typeAddress(catalog, oid)
+      );
+    case "constraint":
+      return [
+        ...columns(object.columns),
+        ...object.type === "foreign" ? columns(object.targetColumns, object.target) : [],
+        ..."index" in object ? [[object.index] as const] : [],
+      ];
+    default:
+      return [];
+  }
+}
+
+export function dependenciesOf(catalog: Catalog, object: CatalogObject): Dependency[] {
+  const { oid, parent } = object;
+  const found: Dependency[] = [];
+  const isKey = object.kind === "constraint" &&
+    (object.type === "primary" || object.type === "unique");
+  const add = (part: Part, addresses: readonly Address[] = []) => {
+    for (const on of addresses) {
+      if (on[0] !== 0) {
+        found.push({
+          part,
+          on,
+          automatic: isKey ||
+            (on[0] === parent && (object.kind !== "trigger" || on[1] === undefined)),
+        });
+      }
+    }
+  };
+  add([oid], [[parent || object.schema], ...directNeeds(catalog, object)]);
+  if (isKey) add([object.index], [[oid]]);
+  add(
+    [oid],
+    isTable(object) ? object.query?.uses : storedSqlOf(object).flatMap(({ uses }) => uses),
+  );
+  if (isTable(object)) {
+    object.columns.forEach((column, i) => {
+      add(object.query ? [oid] : [oid, i], typeAddress(catalog, column.type));
+      add([oid, i, !column.generated], column.default?.uses);
+    });
+  }
+  return found;
+}
+
+const graphs = new WeakMap<Catalog, Map<number, Dependency[]>>();
+
+/** The dependencies on an object and its columns, or on one column. */
+export function dependentsOf(catalog: Catalog, [oid, column, isDefault]: Part): Dependency[] {
+  if (!graphs.has(catalog)) {
+    graphs.set(
+      catalog,
+      Map.groupBy(
+        catalog.objects.flatMap((object) => dependenciesOf(catalog, object)),
+        ({ on }) => on[0],
+      ),
+    );
+  }
+  return graphs.get(catalog)!.get(oid)?.filter(({ on }) =>
+    !isDefault && (column === undefined || on[1] === column)
+  ) ?? [];
+}
+
+/** A part as messages name it. */
+export function describePart(names: Names, [oid, column, isDefault]: Part): string {
+  const { catalog } = names;
+  const object = catalog.find(oid)!;
+  if (column !== undefined) {
+    return `${isDefault ? "default value for " : ""}column ${
+      catalog.get(oid).columns[column]!.name
+    } of ${describePart(names, [oid])}`;
+  }
+  if (isRoutine(object)) {
+    return `function ${names.print(object)}(${
+      inputsOf(object).map(({ type }) => names.printType(catalog.type(type)))
+    })`;
+  }
+  if (object.kind === "constraint" || object.kind === "trigger") {
+    return `${object.kind} ${object.name} on ${describePart(names, [object.parent])}`;
+  }
+  return `${["enum", "domain", "composite"].includes(object.kind) ? "type" : object.kind} ${
+    names.print(object)
+  }`;
+}

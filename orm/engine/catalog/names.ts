@@ -1,0 +1,148 @@
+import { quoteIdentifier } from "../functions/mod.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import { type Name, nameText, type TypeName } from "../syntax/ast.ts";
+import { systemTypes } from "../system/builtin_objects.ts";
+import * as t from "../types/mod.ts";
+import type { Catalog } from "./catalog.ts";
+import {
+  type CatalogObject,
+  isRelation,
+  isType,
+  PG_CATALOG,
+  type Relation,
+  type Table,
+  typeOidOf,
+} from "./objects.ts";
+
+/** Types of PostgreSQL that may be absent here. */
+const MISSING_TYPES =
+  /^(?:ts(?:vector|query)|(?:int[48]|num|ts|tstz|date)(?:multi)?range|xml|money|inet|cidr|macaddr8?|line|lseg|polygon|circle|tid|refcursor)$/;
+
+/** The index of a table's column. */
+export function columnIndex(table: Table, name: string, position?: number): number {
+  const index = table.columns.findIndex((column) => column.name === name && !column.dropped);
+  if (index >= 0) return index;
+  throw new SqlError("42703", `column "${name}" of relation "${table.name}" does not exist`, {
+    position,
+  });
+}
+
+/** Name resolution in one version of the catalog along one search path. */
+export class Names {
+  /** The existing schemas that the search path lists. */
+  readonly explicitPath: number[];
+  /** The schemas in the order in which they are searched. */
+  readonly path: number[];
+  readonly #cache = new Map<unknown, unknown>();
+
+  constructor(
+    readonly catalog: Catalog,
+    readonly searchPath: string,
+    readonly temporarySchema: string,
+    user: string,
+  ) {
+    const listed = (searchPath.match(/"(?:[^"]|"")*"|[^\s,]+/g) ?? []).map((name) =>
+      name[0] === '"' ? name.slice(1, -1).replaceAll('""', '"') : name.toLowerCase()
+    );
+    this.explicitPath = listed.flatMap((name) =>
+      this.findSchema(name === "$user" ? user : name) ?? []
+    );
+    const implicit = [this.findSchema("pg_temp") ?? [], PG_CATALOG].flat();
+    this.path = [
+      ...implicit.filter((oid) => !this.explicitPath.includes(oid)),
+      ...this.explicitPath,
+    ];
+  }
+
+  /** Keeps something that was compiled from definitions until a definition or the path changes. */
+  cached<T>(key: unknown, compile: () => T): T {
+    if (!this.#cache.has(key)) this.#cache.set(key, compile());
+    return this.#cache.get(key) as T;
+  }
+
+  findSchema(name: string): number | undefined {
+    return this.catalog.schema(name === "pg_temp" ? this.temporarySchema : name)?.oid;
+  }
+
+  schema(name: string, position?: number): number {
+    const oid = this.findSchema(name);
+    if (oid === undefined) {
+      throw new SqlError("3F000", `schema "${name}" does not exist`, { position });
+    }
+    return oid;
+  }
+
+  /** The objects that a name can mean, in search order. */
+  lookUp<T extends CatalogObject>(
+    { schema, name }: Name,
+    test: (object: CatalogObject) => object is T,
+  ): T[] {
+    const found = this.catalog.named(name).filter(test);
+    const path = schema === undefined ? this.path : [this.findSchema(schema)];
+    return path.flatMap((oid) => found.filter((object) => object.schema === oid));
+  }
+
+  relation(name: Name): Relation {
+    const [found] = this.lookUp(name, isRelation);
+    if (found) return found;
+    throw new SqlError("42P01", `relation "${nameText(name)}" does not exist`, {
+      position: name.pos,
+    });
+  }
+
+  /** Whether a built-in type or function can be meant by a name with this schema. */
+  reaches(schema: string | undefined, builtin: { extension?: string }): boolean {
+    return builtin.extension
+      ? this.catalog.provides(builtin)
+      : schema === undefined || schema === "pg_catalog";
+  }
+
+  findType(name: Name): t.Type | undefined {
+    const builtin = systemTypes().byName.get(name.name);
+    if (builtin && this.reaches(name.schema, builtin)) return builtin;
+    const [object] = this.lookUp(name, isType);
+    if (object) return this.catalog.type(typeOidOf(object));
+    const element = name.name[0] === "_"
+      ? this.findType({ ...name, name: name.name.slice(1) })
+      : undefined;
+    return element && t.arrayOf(element);
+  }
+
+  type(name: TypeName): t.Type {
+    const type = this.findType(name);
+    if (type && (!name.array || type.arrayOid)) return name.array ? t.arrayOf(type) : type;
+    if (MISSING_TYPES.test(name.name)) throw unsupported(`type "${name.name}"`, name.pos);
+    throw new SqlError(
+      "42704",
+      `type "${nameText(name)}${name.array ? "[]" : ""}" does not exist`,
+      { position: name.pos },
+    );
+  }
+
+  isVisible(object: CatalogObject): boolean {
+    const rivals = isRelation(object) ? isRelation : isType(object) ? isType : undefined;
+    if (!rivals) return object.schema === 0 || this.path.includes(object.schema);
+    return this.lookUp<CatalogObject>({ name: object.name }, rivals)[0]?.oid === object.oid;
+  }
+
+  /** An object's quoted name, with its schema if it needs one. */
+  print(object: CatalogObject, qualified = !this.isVisible(object)): string {
+    const name = quoteIdentifier(object.name);
+    if (!qualified) return name;
+    return `${
+      this.catalog.isTemporary(object)
+        ? "pg_temp"
+        : quoteIdentifier(this.catalog.get(object.schema).name)
+    }.${name}`;
+  }
+
+  /** A type's name as `format_type` prints it. */
+  printType(type: t.Type, typmod = -1): string {
+    if (type.element?.arrayOid === type.oid) return `${this.printType(type.element, typmod)}[]`;
+    if (typmod >= 0 && type.modifier) return type.modifier.format(typmod);
+    const owner = type.extension
+      ? this.catalog.ofKind("extension").find(({ name }) => name === type.extension)
+      : this.catalog.typeOwner(type.oid);
+    return owner ? this.print(owner) : type.sqlName;
+  }
+}

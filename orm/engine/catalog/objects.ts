@@ -1,0 +1,171 @@
+// The objects of the catalog. They are immutable plain data, stored on disk as JSON.
+import type { Direction, Optional } from "../syntax/ast.ts";
+import type {
+  Deferral,
+  ForeignKeyRules,
+  Identity,
+  OnCommit,
+  ParameterDefinition,
+  RoutineTraits,
+  TriggerTraits,
+} from "../syntax/statement_ast.ts";
+
+export const PG_CATALOG = 11;
+export const PUBLIC = 2200;
+export const INFORMATION_SCHEMA = 13000;
+export const FIRST_USER_OID = 16384;
+
+/** An object, or one of its columns by index. */
+export type Address = readonly [oid: number, column?: number];
+
+/** SQL text with what its names meant when it was written, so that it survives renames. */
+export interface StoredSql {
+  readonly sql: string;
+  /** OIDs by kind and name as written. */
+  readonly names: Record<string, number>;
+  /** The column names of each relation at the time; "" for a dropped column. */
+  readonly columns: Record<number, string[]>;
+  readonly uses: Address[];
+  /** The OIDs of the objects that are named, by position in `sql`. */
+  readonly mentions: Record<number, number>;
+  /** Date, time and enum literals by type OID and text, in their current, unambiguous form. */
+  readonly literals: Record<string, string>;
+  /** For an expression over a row, the name of its table at the time. */
+  readonly table?: string;
+}
+
+type Base<Kind extends string> = {
+  kind: Kind;
+  oid: number;
+  name: string;
+  /** The OID of the schema; 0 for schemas, constraints and triggers. */
+  schema: number;
+  /** The table or domain that the object belongs to, or 0. */
+  parent: number;
+  comment?: string | undefined;
+};
+
+export type Column =
+  & { name: string; type: number; typmod: number }
+  & Optional<{
+    notNull: boolean;
+    dropped: boolean;
+    collation: string;
+    comment: string;
+    identity: Identity;
+    /** The default, or the expression of a generated column. */
+    default: StoredSql;
+    generated: boolean;
+  }>;
+
+/** Anything with columns. Its row type has the next OID, and the array of that type the one after. */
+export type Table =
+  & Base<"table" | "view" | "materialized view" | "composite">
+  & { columns: readonly Column[] }
+  & Optional<{
+    query: StoredSql;
+    unpopulated: boolean;
+    onCommit: OnCommit;
+    /** Changes whenever the rows are rewritten or an index is built. */
+    layout: number;
+  }>;
+
+export type IndexKey = Direction & {
+  source: number | StoredSql;
+  operatorClass?: string | undefined;
+};
+export type Index = Base<"index"> & {
+  method: string;
+  keys: IndexKey[];
+  include: number[];
+  unique: boolean;
+  nullsNotDistinct: boolean;
+  where?: StoredSql | undefined;
+};
+
+/** Its numbers are decimal strings. `counter` identifies its state, which is not transactional. */
+export type Sequence =
+  & Base<"sequence">
+  & Record<"start" | "increment" | "min" | "max" | "cache", string>
+  & { type: number; cycle: boolean; counter: number; column?: number | undefined };
+
+export type Constraint =
+  & Base<"constraint">
+  & Deferral
+  & { columns: number[]; valid: boolean }
+  & (
+    | { type: "check"; expr: StoredSql }
+    | { type: "primary" | "unique"; index: number }
+    | { type: "foreign"; index: number; target: number; targetColumns: number[] } & ForeignKeyRules
+  );
+export type ForeignKey = Constraint & { type: "foreign" };
+
+export interface Parameter {
+  name: string;
+  mode: ParameterDefinition["mode"];
+  type: number;
+  default?: StoredSql | undefined;
+}
+export type Routine = Base<"function" | "procedure"> & RoutineTraits & {
+  parameters: Parameter[];
+  returns: number;
+  returnsSet: boolean;
+};
+export type Trigger = Base<"trigger"> & TriggerTraits & {
+  routine: number;
+  columns: number[];
+  when: StoredSql | undefined;
+  enabled: boolean;
+};
+
+/** The array of an enum or a domain has the next OID. */
+export type Enum = Base<"enum"> & { labels: string[] };
+export type Domain = Base<"domain"> & { value: Column };
+
+export type Relation = Table | Index | Sequence;
+export type CatalogObject =
+  | Relation
+  | Constraint
+  | Routine
+  | Trigger
+  | Enum
+  | Domain
+  | Base<"schema">
+  | Base<"extension">;
+
+export function isTable(object: CatalogObject): object is Table {
+  return "columns" in object && object.parent === 0;
+}
+
+export function isRelation(object: CatalogObject): object is Relation {
+  return isTable(object) || object.kind === "index" || object.kind === "sequence";
+}
+
+export function isType(object: CatalogObject): object is Table | Enum | Domain {
+  return isTable(object) || object.kind === "enum" || object.kind === "domain";
+}
+
+export function isRoutine(object: CatalogObject): object is Routine {
+  return object.kind === "function" || object.kind === "procedure";
+}
+
+export function isTemporarySchema(object: CatalogObject | undefined): boolean {
+  return object?.kind === "schema" && object.name.startsWith("pg_temp_");
+}
+
+export function typeOidOf(object: Table | Enum | Domain): number {
+  return isTable(object) ? object.oid + 1 : object.oid;
+}
+
+/** The indexes of the columns that have not been dropped. */
+export function liveColumns(table: Table): number[] {
+  return table.columns.flatMap((column, index) => column.dropped ? [] : index);
+}
+
+export function inputsOf(routine: Pick<Routine, "parameters">): Parameter[] {
+  return routine.parameters.filter(({ mode }) => mode !== "out" && mode !== "table");
+}
+
+export function outputsOf(routine: Pick<Routine, "parameters">): Parameter[] {
+  return routine.parameters.filter(({ mode }) => mode !== "in" && mode !== "variadic");
+}

@@ -1,0 +1,180 @@
+import { columnIndex } from "../catalog/names.ts";
+import { type CatalogObject, type Constraint, isTable, type Table } from "../catalog/objects.ts";
+import { indexAccess } from "../executor/indexes.ts";
+import { tableWriter } from "../executor/table_writer.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import type { Alteration, Definition } from "../syntax/statement_ast.ts";
+import { addColumn, alterColumn, duplicateColumn } from "./alter_columns.ts";
+import {
+  claimTable,
+  findObject,
+  placeFor,
+  saveObject,
+  unlessMissing,
+  wrongKind,
+} from "./catalog_changes.ts";
+import { addConstraints, validateForeignKey } from "./constraints.ts";
+import { dropObjects } from "./drop.ts";
+import { alterSequence } from "./sequences.ts";
+import { changeColumn, checkColumns, rowsOf } from "./tables.ts";
+import { addLabel, renameLabel } from "./types.ts";
+
+/** The database has one role, which owns everything. */
+export function checkRole(backend: Backend, name: string): void {
+  if (
+    ![backend.database.config.user, "current_user", "session_user", "current_role"].includes(name)
+  ) throw new SqlError("42704", `role "${name}" does not exist`);
+}
+
+export function checkSchemaName(name: string): void {
+  if (name.startsWith("pg_")) {
+    throw new SqlError("42939", `unacceptable schema name "${name}"`, {
+      detail: 'The prefix "pg_" is reserved for system schemas.',
+    });
+  }
+}
+
+function findConstraint({ catalog }: Backend, table: Table, name: string): Constraint {
+  const found = catalog.children(table.oid, "constraint").find((one) => one.name === name);
+  if (!found) {
+    throw new SqlError("42704", `constraint "${name}" of relation "${table.name}" does not exist`);
+  }
+  return found;
+}
+
+/** A key constraint and its index share their name. */
+function rename(backend: Backend, object: CatalogObject, name: string): void {
+  if (object.kind === "schema") checkSchemaName(name);
+  const twin = object.kind === "index"
+    ? indexAccess(backend, object).constraint
+    : "index" in object && object.type !== "foreign" && backend.catalog.find(object.index);
+  for (const each of twin ? [object, twin] : [object]) saveObject(backend, { ...each, name });
+}
+
+function moveToSchema(backend: Backend, object: CatalogObject, name: string): void {
+  const { catalog } = backend;
+  if (object.parent || !object.schema || catalog.isTemporary(object) || name === "pg_temp") {
+    throw new SqlError("0A000", `cannot change schema of ${object.kind} "${object.name}"`);
+  }
+  const { schema } = placeFor(backend, { schema: name, name: object.name });
+  for (
+    const each of [
+      object,
+      ...catalog.children(object.oid, "index"),
+      ...catalog.children(object.oid, "sequence"),
+    ]
+  ) saveObject(backend, { ...each, schema });
+}
+
+function alterTable(backend: Backend, table: Table, change: Alteration): void {
+  switch (change.kind) {
+    case "addColumn":
+      return addColumn(backend, table, change);
+    case "addConstraint":
+      return addConstraints(backend, table.oid, [change.constraint]);
+    case "alterColumn":
+      return alterColumn(backend, table, columnIndex(table, change.name), change.change);
+    case "renameConstraint":
+      return rename(backend, findConstraint(backend, table, change.name), change.to);
+    case "dropColumn":
+      return unlessMissing(
+        backend,
+        change.ifExists,
+        () => dropObjects(backend, [[table.oid, columnIndex(table, change.name)]], change.cascade),
+      );
+    case "dropConstraint":
+      return unlessMissing(
+        backend,
+        change.ifExists,
+        () =>
+          dropObjects(backend, [[findConstraint(backend, table, change.name).oid]], change.cascade),
+      );
+    case "validate": {
+      const constraint = saveObject(backend, {
+        ...findConstraint(backend, table, change.name),
+        valid: true,
+      });
+      return constraint.type === "foreign" ? validateForeignKey(backend, constraint) : undefined;
+    }
+    case "alterConstraint": {
+      const constraint = findConstraint(backend, table, change.name);
+      if (constraint.type !== "foreign") throw wrongKind(constraint, "foreign key constraint");
+      return void saveObject(backend, { ...constraint, ...change.deferral });
+    }
+    case "enableTrigger": {
+      const triggers = backend.catalog.children(table.oid, "trigger").filter(({ name }) =>
+        name === (change.name ?? name)
+      );
+      if (change.name && triggers.length === 0) {
+        throw new SqlError(
+          "42704",
+          `trigger "${change.name}" for table "${table.name}" does not exist`,
+        );
+      }
+      for (const trigger of triggers) saveObject(backend, { ...trigger, enabled: change.enabled });
+    }
+  }
+}
+
+function alterObject(backend: Backend, object: CatalogObject, change: Alteration): void {
+  switch (change.kind) {
+    case "rename":
+      return rename(backend, object, change.name);
+    case "setSchema":
+      return moveToSchema(backend, object, change.name);
+    case "owner":
+      return checkRole(backend, change.name);
+    case "sequence":
+      if (object.kind !== "sequence") throw wrongKind(object, "sequence");
+      if (
+        change.options.ownedBy && object.parent &&
+        backend.catalog.get(object.parent).columns[object.column!]!.identity
+      ) throw new SqlError("0A000", "cannot change ownership of identity sequence");
+      return void alterSequence(backend, object, change.options);
+    case "addValue":
+    case "renameValue":
+      if (object.kind !== "enum") throw wrongKind(object, "enum");
+      return change.kind === "addValue"
+        ? addLabel(backend, object, change)
+        : renameLabel(backend, object, change.name, change.to);
+    case "renameColumn": {
+      const error = isTable(object)
+        ? duplicateColumn(object, change.to)
+        : wrongKind(object, "table");
+      if (error) throw error;
+      return void checkColumns(
+        backend,
+        changeColumn(backend, object.oid, columnIndex(object as Table, change.name), {
+          name: change.to,
+        }),
+      );
+    }
+    default:
+      if (object.kind !== "table") throw wrongKind(object, "table");
+      alterTable(backend, object, change);
+  }
+}
+
+/** As in PostgreSQL, the parts of one statement run in passes: drops, types, new columns, the rest. */
+function pass(change: Alteration): number {
+  const inner = change.kind === "alterColumn" ? change.change : change;
+  if (inner.kind.startsWith("drop") || (inner.kind === "default" && !inner.expr)) return 0;
+  return inner.kind === "type" ? 1 : inner.kind === "addColumn" ? 2 : 3;
+}
+
+export function alter(
+  backend: Backend,
+  { object: reference, ifExists, alterations }: Of<Definition, "alter">,
+): void {
+  const object = unlessMissing(backend, ifExists, () => findObject(backend, reference));
+  if (!object) return;
+  claimTable(backend, object, "ALTER TABLE");
+  for (const change of alterations.toSorted((a, b) => pass(a) - pass(b))) {
+    alterObject(backend, backend.catalog.get(object.oid), change);
+  }
+  if (object.kind !== "table") return;
+  const writer = tableWriter(backend, backend.catalog.get(object.oid));
+  for (const values of rowsOf(backend, object.oid)) writer.revalidate(values);
+}

@@ -1,0 +1,201 @@
+import { tryCoerce } from "../analyzer/coercion.ts";
+import { tableEntry } from "../analyzer/columns.ts";
+import { analyzeExpr, checkCollation } from "../analyzer/expressions.ts";
+import { columnDefault, rootScope, storedExpr } from "../analyzer/stored.ts";
+import { dependentsOf, describePart } from "../catalog/dependencies.ts";
+import type { Column, Sequence, Table } from "../catalog/objects.ts";
+import { rowFunction } from "../executor/compiler.ts";
+import { tableWriter } from "../executor/table_writer.ts";
+import { quoteIdentifier } from "../functions/mod.ts";
+import { constant } from "../planner/expr.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import type { Alteration, ColumnChange } from "../syntax/statement_ast.ts";
+import * as t from "../types/mod.ts";
+import { skipping } from "./catalog_changes.ts";
+import { addConstraints, primaryKeyOf, validateForeignKey } from "./constraints.ts";
+import { dropObjects } from "./drop.ts";
+import { alterSequence } from "./sequences.ts";
+import {
+  addOwnedSequence,
+  appendColumns,
+  changeColumn,
+  checkColumns,
+  rewriteRows,
+  storeDefault,
+} from "./tables.ts";
+
+export function duplicateColumn(table: Table, name: string): SqlError | undefined {
+  if (table.columns.some((column) => column.name === name)) {
+    return new SqlError("42701", `column "${name}" of relation "${table.name}" already exists`);
+  }
+}
+
+export function addColumn(
+  backend: Backend,
+  old: Table,
+  { column, ifNotExists }: Of<Alteration, "addColumn">,
+): void {
+  const error = duplicateColumn(old, column.name);
+  if (error && ifNotExists) return skipping(backend, error.code, error.message);
+  if (error) throw error;
+  appendColumns(backend, old, [column]);
+  const [table, scope] = [backend.catalog.get(old.oid), rootScope(backend)];
+  const initial = rowFunction(scope, [], [columnDefault(scope, table, old.columns.length)]);
+  const { generate } = tableWriter(backend, table);
+  rewriteRows(backend, table.oid, (values) => generate([...values, ...initial([])]));
+  addConstraints(backend, table.oid, column.constraints);
+}
+
+function identitySequence({ catalog }: Backend, table: Table, index: number): Sequence {
+  return catalog.children(table.oid, "sequence").find(({ column }) => column === index)!;
+}
+
+function checkRetypable({ catalog, names }: Backend, table: Table, index: number): void {
+  for (const { part } of dependentsOf(catalog, [table.oid, index])) {
+    const { kind } = catalog.find(part[0])!;
+    const use = kind.endsWith("view")
+      ? "by a view or rule"
+      : kind === "trigger"
+      ? "in a trigger definition"
+      : kind === "table" && "by a generated column";
+    if (use) {
+      throw new SqlError("0A000", `cannot alter type of a column used ${use}`, {
+        detail: `${kind.endsWith("view") ? "rule _RETURN on " : ""}${
+          describePart(names, part)
+        } depends on column "${table.columns[index]!.name}"`,
+      });
+    }
+  }
+}
+
+function changeType(
+  backend: Backend,
+  table: Table,
+  index: number,
+  change: Of<ColumnChange, "type">,
+): void {
+  const column = table.columns[index]!;
+  const root = rootScope(backend);
+  const { entry, slots } = tableEntry(root, table);
+  const scope = root.with({
+    entries: [entry],
+    standalone: "transform expression",
+    clause: "transform expressions",
+  });
+  const { type, typmod } = scope.type(change.type);
+  checkCollation(change.collation, type);
+  const problem = `column "${column.name}" cannot be cast automatically to type ${type.sqlName}`;
+  const value = tryCoerce(
+    scope,
+    change.using ? analyzeExpr(scope, change.using) : slots[index]!,
+    type,
+    "assignment",
+    typmod,
+  );
+  if (!value && change.using) {
+    throw new SqlError("42804", `result of USING clause for ${problem}`, {
+      hint: "You might need to add an explicit cast.",
+    });
+  }
+  if (!value) {
+    throw new SqlError("42804", problem, {
+      hint: `You might need to specify "USING ${quoteIdentifier(column.name)}::${
+        backend.names.printType(type, typmod)
+      }".`,
+    });
+  }
+  const given = column.default && !column.generated && storedExpr(scope, column.default).type;
+  if (
+    given &&
+    !tryCoerce(
+      scope,
+      constant(given === t.unknown ? slots[index]!.type : given, null),
+      type,
+      "assignment",
+    )
+  ) throw new SqlError("42804", `default for ${problem}`);
+  checkRetypable(backend, table, index);
+  const convert = rowFunction(scope, slots, slots.map((slot, i) => i === index ? value : slot));
+  checkColumns(
+    backend,
+    changeColumn(backend, table.oid, index, {
+      type: type.oid,
+      typmod,
+      collation: change.collation,
+    }),
+  );
+  if (column.identity) {
+    alterSequence(backend, identitySequence(backend, table, index), { type: change.type });
+  }
+  rewriteRows(backend, table.oid, convert);
+  for (const { part } of dependentsOf(backend.catalog, [table.oid, index])) {
+    const object = backend.catalog.find(part[0])!;
+    if (object.kind === "constraint" && object.type === "foreign") {
+      validateForeignKey(backend, object);
+    }
+  }
+}
+
+/** Checks a change and returns the attributes that it sets. */
+function changedAttributes(
+  backend: Backend,
+  table: Table,
+  index: number,
+  change: Exclude<ColumnChange, { kind: "type" }>,
+): Partial<Column> | undefined {
+  const column = table.columns[index]!;
+  const refuse = (problem: string, code = "55000") => {
+    const message = `column "${column.name}" of relation "${table.name}" ${problem}`;
+    if ("ifExists" in change && change.ifExists) return skipping(backend, "00000", message);
+    throw new SqlError(code, message);
+  };
+  switch (change.kind) {
+    case "default":
+      if (column.identity || column.generated) {
+        refuse(`is ${column.identity ? "an identity" : "a generated"} column`, "42601");
+      }
+      return { default: change.expr && storeDefault(backend, column, change.expr) };
+    case "notNull":
+      if (!change.notNull && column.identity) refuse("is an identity column", "42601");
+      if (!change.notNull && primaryKeyOf(backend, table)?.columns.includes(index)) {
+        throw new SqlError("42P16", `column "${column.name}" is in a primary key`);
+      }
+      return { notNull: change.notNull };
+    case "addIdentity":
+      if (!column.notNull) refuse("must be declared NOT NULL before identity can be added");
+      if (column.identity || column.default) {
+        refuse(column.identity ? "is already an identity column" : "already has a default value");
+      }
+      addOwnedSequence(backend, table, index, change.options);
+      return { identity: change.identity };
+    case "setIdentity":
+      if (!column.identity) refuse("is not an identity column");
+      alterSequence(backend, identitySequence(backend, table, index), change.options);
+      return { identity: change.identity ?? column.identity };
+    case "dropIdentity":
+      if (!column.identity) return refuse("is not an identity column");
+      dropObjects(backend, [[identitySequence(backend, table, index).oid]], false);
+      return { identity: undefined };
+    case "dropExpression":
+      return column.generated
+        ? { generated: false, default: undefined }
+        : refuse("is not a stored generated column");
+  }
+}
+
+export function alterColumn(
+  backend: Backend,
+  table: Table,
+  index: number,
+  change: ColumnChange,
+): void {
+  if (change.kind === "type") changeType(backend, table, index, change);
+  else {changeColumn(
+      backend,
+      table.oid,
+      index,
+      changedAttributes(backend, table, index, change) ?? {},
+    );}
+}

@@ -1,0 +1,266 @@
+// Adding, replacing and finding the objects that definitions are about.
+import { Buffer } from "node:buffer";
+import { CATALOG_TREES } from "../catalog/catalog.ts";
+import { dependenciesOf } from "../catalog/dependencies.ts";
+import {
+  type CatalogObject,
+  FIRST_USER_OID,
+  inputsOf,
+  isRelation,
+  isRoutine,
+  isType,
+  PUBLIC,
+  type Routine,
+  type Table,
+} from "../catalog/objects.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+import { TABLE_LOCKS, type TableLockMode } from "../storage/locks.ts";
+import { type Name, nameText } from "../syntax/ast.ts";
+import { MAX_NAME_BYTES } from "../syntax/lexer.ts";
+import type { NewRelation, ObjectReference } from "../syntax/statement_ast.ts";
+
+export type Place = Pick<CatalogObject, "oid" | "name" | "schema" | "parent">;
+
+/** The codes for an object or its container not existing. */
+const MISSING = ["42P01", "42704", "42883", "3F000", "42703"];
+
+export function sameInputs(a: Routine, b: Routine): boolean {
+  return inputsOf(a).map(({ type }) => type).join() === inputsOf(b).map(({ type }) => type).join();
+}
+
+function clash(
+  { catalog }: Backend,
+  object: CatalogObject,
+  other: CatalogObject,
+): SqlError | undefined {
+  const { name, kind } = object;
+  if (other.oid === object.oid || (other.schema !== object.schema && kind !== "extension")) {
+    return undefined;
+  }
+  if (isRelation(object) && isRelation(other)) {
+    return new SqlError("42P07", `relation "${name}" already exists`);
+  }
+  if (isType(object) && isType(other)) {
+    return new SqlError("42710", `type "${name}" already exists`);
+  }
+  if (isRoutine(object) && isRoutine(other)) {
+    return sameInputs(object, other)
+      ? new SqlError("42723", `function "${name}" already exists with same argument types`)
+      : undefined;
+  }
+  if (kind !== other.kind || object.parent !== other.parent) return undefined;
+  return new SqlError(
+    kind === "schema" ? "42P06" : "42710",
+    `${kind} "${name}"${
+      object.parent ? ` for relation "${catalog.get(object.parent).name}"` : ""
+    } already exists`,
+  );
+}
+
+function checkChangeable({ oid, name }: CatalogObject): void {
+  if (oid < FIRST_USER_OID && oid !== PUBLIC) {
+    throw new SqlError("42501", `permission denied: "${name}" is a system catalog`);
+  }
+}
+
+export function removeObject(
+  { transaction }: Backend,
+  object: CatalogObject,
+  mode: TableLockMode = "access exclusive",
+): void {
+  checkChangeable(object);
+  transaction.lockTable(object, mode);
+  for (const tree of CATALOG_TREES) transaction.writes.remove(tree, object);
+}
+
+/** Adds or replaces an object. It locks its name, and what it depends on against being dropped. */
+export function saveObject<T extends CatalogObject>(
+  backend: Backend,
+  object: T,
+  mode?: TableLockMode,
+): T {
+  const { catalog, transaction } = backend;
+  const old = catalog.find(object.oid);
+  if (old?.name !== object.name || old.schema !== object.schema) {
+    transaction.lock(
+      `name ${object.schema || object.parent} ${object.name}`,
+      TABLE_LOCKS.exclusive,
+    );
+  }
+  for (const other of catalog.named(object.name)) {
+    const error = clash(backend, object, other);
+    if (error) throw error;
+  }
+  if (object.parent) checkChangeable(catalog.get(object.parent));
+  for (const { on } of dependenciesOf(catalog, object)) {
+    transaction.lock(-on[0], TABLE_LOCKS["access share"]);
+  }
+  if (old) removeObject(backend, old, mode);
+  for (const tree of CATALOG_TREES) transaction.writes.put(tree, object);
+  return object;
+}
+
+export function newPlace(backend: Backend, name: string, schema = 0, parent = 0): Place {
+  return { oid: backend.database.newOid(), name, schema, parent };
+}
+
+/** The identity of a new object in a schema. */
+export function placeFor(backend: Backend, { schema, name, pos }: Name, temporary = false): Place {
+  const { names } = backend;
+  if (temporary || schema === "pg_temp") {
+    if (schema !== undefined && schema !== "pg_temp") {
+      throw new SqlError("42P16", "cannot create temporary relation in non-temporary schema", {
+        position: pos,
+      });
+    }
+    backend.hasTemporarySchema = true;
+    return newPlace(
+      backend,
+      name,
+      names.findSchema("pg_temp") ??
+        saveObject(backend, { kind: "schema", ...newPlace(backend, names.temporarySchema) }).oid,
+    );
+  }
+  const oid = schema === undefined ? names.explicitPath[0] : names.schema(schema, pos);
+  if (oid === undefined) {
+    throw new SqlError("3F000", "no schema has been selected to create in", { position: pos });
+  }
+  checkChangeable(names.catalog.get(oid));
+  return newPlace(backend, name, oid);
+}
+
+export function relationAt(
+  { catalog }: Backend,
+  { name, schema }: Pick<Place, "name" | "schema">,
+): CatalogObject | undefined {
+  return catalog.named(name).find((other) => other.schema === schema && isRelation(other));
+}
+
+export function skipping(backend: Backend, code: string, reason: string): undefined {
+  backend.notice("NOTICE", code, `${reason}, skipping`);
+}
+
+/** The identity of a new relation, unless IF NOT EXISTS finds one. */
+export function placeRelation(
+  backend: Backend,
+  { name, temporary, ifNotExists }: NewRelation,
+): Place | undefined {
+  const place = placeFor(backend, name, temporary);
+  return ifNotExists && relationAt(backend, place)
+    ? skipping(backend, "42P07", `relation "${place.name}" already exists`)
+    : place;
+}
+
+/** A free name such as `users_email_key`, shortened as PostgreSQL does it. */
+export function generateName(
+  { catalog }: Backend,
+  owner: CatalogObject,
+  columns: string[],
+  label: string,
+): string {
+  for (let attempt = 0;; attempt++) {
+    const parts: [string[], string[]] = [[...owner.name], [...columns.join("_")]];
+    const join = () =>
+      [...parts.map((part) => part.join("")), label + (attempt || "")].filter(Boolean).join("_");
+    while (Buffer.byteLength(join()) > MAX_NAME_BYTES) {
+      parts[parts[0].length > parts[1].length ? 0 : 1].pop();
+    }
+    if (
+      !catalog.named(join()).some((other) =>
+        (catalog.find(other.parent) ?? other).schema === owner.schema
+      )
+    ) return join();
+  }
+}
+
+/** Locks a table for a change that no running statement or pending trigger may overlap. */
+export function claimTable(
+  { transaction }: Backend,
+  table: CatalogObject,
+  command: string,
+  mode: TableLockMode = "access exclusive",
+): void {
+  checkChangeable(table);
+  transaction.lockTable(table, mode);
+  const obstacle = transaction.running.flat().some(([{ oid }]) => oid === table.oid)
+    ? "is being used by active queries in this session"
+    : transaction.deferred.some((one) => one.table === table.oid) && "has pending trigger events";
+  if (obstacle) {
+    throw new SqlError("55006", `cannot ${command} "${table.name}" because it ${obstacle}`);
+  }
+}
+
+export function wrongKind(object: CatalogObject, kind: string, hint?: string): SqlError {
+  return new SqlError(
+    "42809",
+    `"${object.name}" is not ${/^[aeiou]/.test(kind) ? "an" : "a"} ${kind}`,
+    { hint },
+  );
+}
+
+export function findTable(backend: Backend, name: Name, ...kinds: Table["kind"][]): Table {
+  const found = backend.names.relation({ ...name, pos: undefined }) as Table;
+  if (!kinds.includes(found.kind)) throw wrongKind(found, kinds[0]!);
+  return found;
+}
+
+function findRoutine({ names }: Backend, { kind, name, args }: ObjectReference): Routine {
+  const types = args?.map((arg) => names.type(arg));
+  const found = names.lookUp(name, isRoutine).filter((routine) =>
+    !types ||
+    inputsOf(routine).map(({ type }) => type).join() === types.map(({ oid }) => oid).join()
+  );
+  if (!found[0]) {
+    throw new SqlError(
+      "42883",
+      `${kind} ${nameText(name)}(${
+        types?.map(({ sqlName }) => sqlName).join(", ") ?? ""
+      }) does not exist`,
+    );
+  }
+  if (!types && found.length > 1) {
+    throw new SqlError("42725", `${kind} name "${nameText(name)}" is not unique`);
+  }
+  return found[0];
+}
+
+/** For any kind of relation it finds any relation; `noun` is what the error calls a missing one. */
+export function findObject(
+  backend: Backend,
+  reference: ObjectReference,
+  noun = "relation",
+): CatalogObject {
+  const { names, catalog } = backend;
+  const { kind, name } = reference;
+  if (kind === "function" || kind === "procedure") return findRoutine(backend, reference);
+  if (kind === "schema") return catalog.get(names.schema(name.name));
+  const table = reference.table && names.relation({ ...reference.table, pos: undefined });
+  const [found, word] = table || kind === "extension"
+    ? [
+      catalog.named(name.name).find((one) => one.kind === kind && one.parent === (table?.oid ?? 0)),
+      kind,
+    ]
+    : kind === "type" || kind === "domain"
+    ? [names.lookUp(name, isType)[0], "type"]
+    : [names.lookUp(name, isRelation)[0], noun];
+  if (found) return found;
+  throw new SqlError(
+    word === noun && noun !== "index" ? "42P01" : "42704",
+    `${word} "${name.name}"${table ? ` for table "${table.name}"` : ""} does not exist`,
+  );
+}
+
+/** With IF EXISTS, turns the error for a missing object into a notice. */
+export function unlessMissing<T>(
+  backend: Backend,
+  ifExists: boolean,
+  find: () => T,
+): T | undefined {
+  try {
+    return find();
+  } catch (error) {
+    if (!ifExists || !(error instanceof SqlError) || !MISSING.includes(error.code)) throw error;
+    return skipping(backend, "00000", error.message);
+  }
+}

@@ -1,0 +1,348 @@
+// Indexes and constraints.
+import { tableEntry } from "../analyzer/columns.ts";
+import { analyzeExpr, columnName, condition } from "../analyzer/expressions.ts";
+import type { Scope } from "../analyzer/scope.ts";
+import { recordingScope } from "../analyzer/stored.ts";
+import type {
+  Constraint,
+  ForeignKey,
+  Index,
+  IndexKey,
+  StoredSql,
+  Table,
+} from "../catalog/objects.ts";
+import { ForeignKeyGuard, keyConversion } from "../executor/foreign_keys.ts";
+import { indexAccess } from "../executor/indexes.ts";
+import { contains, type Expr } from "../planner/expr.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import type {
+  ConstraintDefinition,
+  Definition,
+  IndexKeyDefinition,
+} from "../syntax/statement_ast.ts";
+import {
+  claimTable,
+  findTable,
+  generateName,
+  newPlace,
+  relationAt,
+  saveObject,
+  skipping,
+} from "./catalog_changes.ts";
+import { changeColumn, rowsOf } from "./tables.ts";
+import { refuseInBlock } from "./transactions.ts";
+
+/** All are kept as B-trees, which serve equality and order. */
+export const INDEX_METHODS = new Map([["btree", 403], ["hash", 405], ["gin", 2742], [
+  "brin",
+  3580,
+]]);
+const MAX_INDEX_KEYS = 32;
+
+/** The scope of a stored expression over one row of a table. `kind` names it in messages. */
+export function rowScope(
+  backend: Backend,
+  table: Table,
+  sql: string,
+  kind: string,
+): [Scope, StoredSql] {
+  const root = recordingScope(backend, sql);
+  return [
+    root.with({ entries: [tableEntry(root, table).entry], standalone: kind, clause: `${kind}s` }),
+    { ...root.recording, table: table.name },
+  ];
+}
+
+export function requireImmutable(expr: Expr, message: string): void {
+  if (contains(expr, (part) => part.kind === "call" && part.volatility !== undefined)) {
+    throw new SqlError("42P17", message);
+  }
+}
+
+function keyColumns(table: Table, names: string[], role: string): number[] {
+  return names.map((name, i) => {
+    const index = table.columns.findIndex((column) => column.name === name);
+    if (index < 0) throw new SqlError("42703", `column "${name}" ${role} does not exist`);
+    if (names.indexOf(name) < i) {
+      throw new SqlError("42701", `column "${name}" appears twice in a key`);
+    }
+    return index;
+  });
+}
+
+export function addIndex(backend: Backend, index: Index): Index {
+  if (index.keys.length > MAX_INDEX_KEYS) {
+    throw new SqlError("54011", `cannot use more than ${MAX_INDEX_KEYS} columns in an index`);
+  }
+  saveObject(backend, { ...backend.catalog.get(index.parent), layout: index.oid }, "share");
+  indexAccess(backend, saveObject(backend, index)).build();
+  return index;
+}
+
+function indexKey(
+  backend: Backend,
+  table: Table,
+  { expr: { sql, node }, ...rest }: IndexKeyDefinition,
+): IndexKey {
+  const [scope, stored] = rowScope(backend, table, sql, "index expression");
+  const expr = analyzeExpr(scope, node);
+  requireImmutable(expr, "functions in index expression must be marked IMMUTABLE");
+  const family = rest.operatorClass?.replace(/(?:_pattern|_path)?_ops$/, "");
+  if (
+    family && family !== "array" && family !== "enum" && !backend.names.findType({ name: family })
+  ) throw unsupported(`operator class "${rest.operatorClass}"`);
+  return { ...rest, source: expr.kind === "slot" ? expr.origin![1] : stored };
+}
+
+export function createIndex(backend: Backend, node: Of<Definition, "createIndex">): void {
+  const { method, unique, nullsNotDistinct } = node;
+  if (node.concurrently) refuseInBlock(backend, "CREATE INDEX CONCURRENTLY");
+  if (!INDEX_METHODS.has(method)) throw unsupported(`access method "${method}"`);
+  if (unique && method !== "btree") {
+    throw new SqlError("0A000", `access method "${method}" does not support unique indexes`);
+  }
+  const table = findTable(backend, node.table, "table", "materialized view");
+  claimTable(backend, table, "CREATE INDEX", "share");
+  const name = node.name ??
+    generateName(backend, table, [
+      ...node.keys.map(({ expr }) => columnName(expr.node) ?? "expr"),
+      ...node.include,
+    ], "idx");
+  const place = newPlace(backend, name, table.schema, table.oid);
+  if (node.ifNotExists && relationAt(backend, place)) {
+    return skipping(backend, "42P07", `relation "${name}" already exists`);
+  }
+  const [scope, where] = node.where
+    ? rowScope(backend, table, node.where.sql, "index predicate")
+    : [];
+  if (scope) {
+    requireImmutable(
+      condition(scope, node.where!.node, "WHERE"),
+      "functions in index predicate must be marked IMMUTABLE",
+    );
+  }
+  addIndex(backend, {
+    kind: "index",
+    ...place,
+    method,
+    unique,
+    nullsNotDistinct,
+    where,
+    keys: node.keys.map((key) => indexKey(backend, table, key)),
+    include: keyColumns(table, node.include, "named in key"),
+  });
+}
+
+function common(
+  backend: Backend,
+  table: Table,
+  node: ConstraintDefinition,
+  columns: string[],
+  label: string,
+) {
+  const place = newPlace(
+    backend,
+    node.name ?? generateName(backend, table, columns, label),
+    0,
+    table.oid,
+  );
+  return {
+    kind: "constraint",
+    ...place,
+    deferrable: node.deferrable,
+    deferred: node.deferred,
+    valid: !node.notValid,
+  } as const;
+}
+
+function check(
+  backend: Backend,
+  table: Table,
+  node: Of<ConstraintDefinition, "check">,
+): Constraint {
+  if (node.deferrable) throw new SqlError("0A000", "CHECK constraints cannot be marked DEFERRABLE");
+  const [scope, expr] = rowScope(backend, table, node.expr.sql, "check constraint");
+  condition(scope, node.expr.node, "CHECK");
+  const columns = [...new Set(expr.uses.flatMap(([, column]) => column ?? []))];
+  return {
+    ...common(
+      backend,
+      table,
+      node,
+      columns.length === 1 ? [table.columns[columns[0]!]!.name] : [],
+      "check",
+    ),
+    type: "check",
+    columns,
+    expr,
+  };
+}
+
+/** The columns of a unique index that a constraint can rest on; none for any other index. */
+function uniqueColumns({ unique, where, keys }: Index): number[] {
+  const sources = keys.map(({ source }) => source);
+  return unique && !where && sources.every((source) => typeof source === "number") ? sources : [];
+}
+
+function keyIndex(
+  backend: Backend,
+  table: Table,
+  node: Of<ConstraintDefinition, "key">,
+  name: string,
+): Index {
+  if (node.index !== undefined) {
+    const index = backend.catalog.children(table.oid, "index").find((one) =>
+      one.name === node.index
+    );
+    if (!index) throw new SqlError("42704", `index "${node.index}" does not exist`);
+    if (uniqueColumns(index).length === 0) {
+      throw new SqlError("42809", `"${index.name}" is not a unique index`);
+    }
+    return saveObject(backend, { ...index, name });
+  }
+  const keys = keyColumns(table, node.columns, "named in key").map((source) => ({
+    source,
+    descending: false,
+    nullsFirst: false,
+  }));
+  return addIndex(backend, {
+    kind: "index",
+    ...newPlace(backend, name, table.schema, table.oid),
+    method: "btree",
+    unique: true,
+    nullsNotDistinct: node.nullsNotDistinct,
+    keys,
+    include: keyColumns(table, node.include, "named in key"),
+  });
+}
+
+export function primaryKeyOf({ catalog }: Backend, table: Table): Constraint | undefined {
+  return catalog.children(table.oid, "constraint").find(({ type }) => type === "primary");
+}
+
+function key(backend: Backend, table: Table, node: Of<ConstraintDefinition, "key">): Constraint {
+  if (node.primary && primaryKeyOf(backend, table)) {
+    throw new SqlError("42P16", `multiple primary keys for table "${table.name}" are not allowed`);
+  }
+  const head = common(
+    backend,
+    table,
+    { ...node, name: node.name ?? node.index },
+    node.primary ? [] : [...node.columns, ...node.include],
+    node.primary ? "pkey" : "key",
+  );
+  const index = keyIndex(backend, table, node, head.name);
+  const columns = uniqueColumns(index);
+  if (node.primary) {
+    for (const column of columns) changeColumn(backend, table.oid, column, { notNull: true });
+  }
+  return { ...head, type: node.primary ? "primary" : "unique", columns, index: index.oid };
+}
+
+/** Checks the types of a foreign key and, unless it is NOT VALID, the existing rows. */
+export function validateForeignKey(backend: Backend, key: ForeignKey): void {
+  const { catalog } = backend;
+  key.columns.forEach((column, i) => {
+    const from = catalog.field(catalog.get(key.parent).columns[column]!);
+    const to = catalog.field(catalog.get(key.target).columns[key.targetColumns[i]!]!);
+    if (keyConversion(backend, from.type, to.type)) return;
+    throw new SqlError("42804", `foreign key constraint "${key.name}" cannot be implemented`, {
+      detail:
+        `Key columns "${from.name}" and "${to.name}" are of incompatible types: ${from.type.sqlName} and ${to.type.sqlName}.`,
+    });
+  });
+  const guard = new ForeignKeyGuard(backend, key);
+  if (key.valid) { for (const values of rowsOf(backend, key.parent)) guard.checkParent(values); }
+}
+
+function foreignKey(
+  backend: Backend,
+  table: Table,
+  node: Of<ConstraintDefinition, "foreign">,
+): Constraint {
+  const { catalog } = backend;
+  const target = findTable(backend, node.target, "table");
+  backend.transaction.lockTable(target, "share row exclusive");
+  const persistence = catalog.isTemporary(table) ? "temporary" : "permanent";
+  if (catalog.isTemporary(table) !== catalog.isTemporary(target)) {
+    throw new SqlError(
+      "42P16",
+      `constraints on ${persistence} tables may reference only ${persistence} tables`,
+    );
+  }
+  const role = "referenced in foreign key constraint";
+  const columns = keyColumns(table, node.columns, role);
+  const targetColumns = node.targetColumns
+    ? keyColumns(target, node.targetColumns, role)
+    : primaryKeyOf(backend, target)?.columns;
+  if (!targetColumns) {
+    throw new SqlError("42704", `there is no primary key for referenced table "${target.name}"`);
+  }
+  if (columns.length !== targetColumns.length) {
+    throw new SqlError(
+      "42830",
+      "number of referencing and referenced columns for foreign key disagree",
+    );
+  }
+  const index = catalog.children(target.oid, "index").find((one) =>
+    uniqueColumns(one).sort().join() === targetColumns.toSorted().join() &&
+    !indexAccess(backend, one).constraint?.deferrable
+  );
+  if (!index) {
+    throw new SqlError(
+      "42830",
+      `there is no unique constraint matching given keys for referenced table "${target.name}"`,
+    );
+  }
+  const { onUpdate, onDelete } = node.rules;
+  const writer = onUpdate.startsWith("set") || onUpdate === "cascade"
+    ? "UPDATE"
+    : onDelete.startsWith("set") && "DELETE";
+  if (writer && columns.some((i) => table.columns[i]!.generated)) {
+    throw new SqlError(
+      "42601",
+      `invalid ON ${writer} action for foreign key constraint containing generated column`,
+    );
+  }
+  const key: ForeignKey = {
+    ...common(backend, table, node, node.columns, "fkey"),
+    type: "foreign",
+    columns,
+    target: target.oid,
+    targetColumns,
+    index: index.oid,
+    ...node.rules,
+  };
+  validateForeignKey(backend, key);
+  return key;
+}
+
+/** Adds constraints, the primary key first and foreign keys last. The caller checks existing rows for CHECK and NOT NULL. */
+export function addConstraints(backend: Backend, oid: number, nodes: ConstraintDefinition[]): void {
+  const rank = (node: ConstraintDefinition) =>
+    node.kind === "check" ? 0 : node.kind === "foreign" ? 3 : node.primary ? 1 : 2;
+  const keys = new Set<string>();
+  for (const node of nodes.toSorted((a, b) => rank(a) - rank(b))) {
+    const table = backend.catalog.get(oid);
+    if (node.kind === "key") {
+      const signature = JSON.stringify([
+        node.columns,
+        node.include,
+        node.nullsNotDistinct,
+        node.deferrable,
+      ]);
+      if (keys.has(signature) && !node.primary && node.name === undefined) continue;
+      keys.add(signature);
+    }
+    saveObject(
+      backend,
+      node.kind === "check"
+        ? check(backend, table, node)
+        : node.kind === "key"
+        ? key(backend, table, node)
+        : foreignKey(backend, table, node),
+    );
+  }
+}

@@ -1,0 +1,147 @@
+import { readFileSync, realpathSync, statSync } from "node:fs";
+import { resolve, sep } from "node:path";
+import { NULL, parseValue } from "../analyzer/coercion.ts";
+import { targetTable } from "../analyzer/modifications.ts";
+import type { Scope } from "../analyzer/scope.ts";
+import { columnDefault } from "../analyzer/stored.ts";
+import { columnIndex } from "../catalog/names.ts";
+import { liveColumns, type Table } from "../catalog/objects.ts";
+import { rowFunction } from "../executor/compiler.ts";
+import { Effects } from "../executor/effects.ts";
+import { tableWriter } from "../executor/table_writer.ts";
+import type { Backend } from "../session/backend.ts";
+import { compileQuery, type Result } from "../session/prepared.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import { decodeText } from "../syntax/lexer.ts";
+import { tableQuery } from "../syntax/queries.ts";
+import type { Statement } from "../syntax/statement_ast.ts";
+import { CopyFormat } from "./copy_format.ts";
+
+type CopyFrom = Of<Statement, "copyFrom">;
+
+function storedColumns(table: Table): number[] {
+  return liveColumns(table).filter((i) => !table.columns[i]!.generated);
+}
+
+/** Checks a COPY FROM before any data is read. */
+export function copyTarget(
+  scope: Scope,
+  statement: CopyFrom,
+): { table: Table; columns: number[]; format: CopyFormat } {
+  const table = targetTable(scope, statement.table);
+  if (!scope.backend.catalog.isTemporary(table)) scope.backend.checkWritable("COPY FROM");
+  scope.backend.transaction.lockTable(table, "row exclusive");
+  const columns = statement.columns?.map((name, i, all) => {
+    const index = columnIndex(table, name);
+    if (all.indexOf(name) < i) {
+      throw new SqlError("42701", `column "${name}" specified more than once`);
+    }
+    if (table.columns[index]!.generated) {
+      throw new SqlError("42P10", `column "${name}" is a generated column`, {
+        detail: "Generated columns cannot be used in COPY.",
+      });
+    }
+    return index;
+  });
+  return {
+    table,
+    columns: columns ?? storedColumns(table),
+    format: new CopyFormat(statement.options),
+  };
+}
+
+function readAllowedFile(backend: Backend, file: string): string {
+  const isWithin = (path: string, folder: string) =>
+    path.startsWith(folder.endsWith(sep) ? folder : folder + sep);
+  const folder = backend.database.config.readableFolders.find((one) =>
+    isWithin(resolve(file), one)
+  );
+  try {
+    const path = folder && realpathSync(resolve(file));
+    if (!path || !isWithin(path, realpathSync(folder)) || !statSync(path).isFile()) {
+      throw new SqlError("42501", `permission denied to read file "${file}"`, {
+        hint: "Use COPY FROM STDIN, or list the folder in the engine's readableFolders option.",
+      });
+    }
+    backend.checkMemory(statSync(path).size);
+    return decodeText(readFileSync(path));
+  } catch (error) {
+    throw error instanceof SqlError
+      ? error
+      : new SqlError("58P01", `could not open file "${file}" for reading`);
+  }
+}
+
+/** `input` is all that the client sent for COPY FROM STDIN. */
+export function copyFrom(scope: Scope, statement: CopyFrom, input: string | undefined): Result {
+  const { backend } = scope;
+  const { table, columns, format } = copyTarget(scope, statement);
+  const data = statement.file === undefined ? input : readAllowedFile(backend, statement.file);
+  if (data === undefined) throw unsupported("COPY FROM STDIN outside the wire protocol");
+  const fields = columns.map((i) => backend.catalog.field(table.columns[i]!));
+  const defaults = rowFunction(
+    scope,
+    [],
+    table.columns.map((_, i) => columns.includes(i) ? NULL : columnDefault(scope, table, i)),
+  );
+  const [writer, effects] = [tableWriter(backend, table), new Effects(backend)];
+  let [line, count] = [0, 0];
+  backend.transaction.snapshot();
+  writer.triggers.beforeStatement("insert");
+  try {
+    for (const texts of format.read(data)) {
+      if (++line === 1 && format.header) continue;
+      backend.tick();
+      if (texts.length > Math.max(1, fields.length)) {
+        throw new SqlError("22P04", "extra data after last expected column");
+      }
+      if (texts.length < fields.length) {
+        throw new SqlError("22P04", `missing data for column "${fields[texts.length]!.name}"`);
+      }
+      const values = defaults([]);
+      fields.forEach(({ type, typmod }, i) =>
+        values[columns[i]!] = parseValue(backend, type, texts[i]!, typmod)
+      );
+      const row = writer.prepareInsert(values);
+      if (row && writer.insert(effects, row)) count++;
+    }
+  } catch (error) {
+    if (error instanceof SqlError) error.fields.where ??= `COPY ${table.name}, line ${line}`;
+    throw error;
+  }
+  writer.triggers.afterStatement(effects, "insert");
+  effects.finish();
+  return { command: "COPY", count, rows: [] };
+}
+
+export function copyTo(
+  scope: Scope,
+  { query, table: name, options }: Of<Statement, "copyTo">,
+): Result {
+  const format = new CopyFormat(options);
+  const table = name && scope.relation(name);
+  if (table?.kind === "table") {
+    query = tableQuery(
+      name!,
+      storedColumns(table).map((i) => table.columns[i]!.name),
+    );
+  }
+  if ("table" in query && !query.returning) {
+    throw new SqlError("0A000", "COPY query must have a RETURNING clause");
+  }
+  const compiled = compileQuery(scope, query);
+  const { fields } = compiled;
+  const lines = compiled.run().map((row) =>
+    format.write(
+      row.map((value, i) => value === null ? null : fields[i]!.type.format(value, scope.backend)),
+    )
+  );
+  const header = format.header ? [format.write(fields.map((field) => field.name))] : [];
+  return {
+    command: "COPY",
+    count: lines.length,
+    rows: [],
+    copy: { width: fields.length, lines: header.concat(lines) },
+  };
+}

@@ -1,0 +1,119 @@
+// The text and CSV formats of COPY.
+import { isOn } from "../session/settings.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import { decodeByteEscapes } from "../syntax/lexer.ts";
+
+type Fields = (string | null)[];
+
+const OPTIONS = ["format", "delimiter", "null", "header", "quote", "escape", "freeze"];
+const LETTERS = "bfnrtv";
+const CONTROLS = "\b\f\n\r\t\v";
+const ESCAPE = /((?:\\[0-7]{1,3}|\\x[\da-fA-F]{1,2})+)|\\([^])/g;
+const END_MARKER = /\\\.\r?(?:\n|$)/y;
+
+export class CopyFormat {
+  readonly header: boolean;
+  readonly #csv: boolean;
+  readonly #delimiter: string;
+  readonly #null: string;
+  readonly #quote: string;
+  readonly #escape: string;
+
+  constructor(options: ReadonlyMap<string, string>) {
+    for (const name of options.keys()) {
+      if (!OPTIONS.includes(name)) throw unsupported(`COPY option "${name}"`);
+    }
+    const format = options.get("format") ?? "text";
+    if (format !== "text" && format !== "csv") throw unsupported(`COPY format "${format}"`);
+    const character = (name: string, otherwise: string) => {
+      const value = options.get(name) ?? otherwise;
+      if (!/^[^\r\n\x80-\uffff]$/.test(value)) {
+        throw new SqlError("0A000", `COPY ${name} must be a single one-byte character`);
+      }
+      if (format === "text" && name !== "delimiter" && options.has(name)) {
+        throw new SqlError("0A000", `COPY ${name} available only in CSV mode`);
+      }
+      return value;
+    };
+    this.#csv = format === "csv";
+    this.header = isOn(options.get("header") ?? "off", "header");
+    this.#null = options.get("null") ?? (this.#csv ? "" : "\\N");
+    this.#delimiter = character("delimiter", this.#csv ? "," : "\t");
+    this.#quote = character("quote", '"');
+    this.#escape = character("escape", this.#quote);
+  }
+
+  /** One line, with its line feed. */
+  write(fields: Fields): string {
+    return fields.map((text) =>
+      text === null ? this.#null : this.#csv ? this.#quoted(text) : this.#escaped(text)
+    ).join(this.#delimiter) + "\n";
+  }
+
+  *read(data: string): Generator<Fields> {
+    for (let at = 0; at < data.length;) {
+      END_MARKER.lastIndex = at;
+      if (END_MARKER.test(data)) return;
+      const fields = [];
+      do {
+        const [text, end] = this.#csv ? this.#readCsv(data, at) : this.#readText(data, at);
+        fields.push(data.slice(at, end) === this.#null ? null : text);
+        at = end;
+      } while (data[at++] === this.#delimiter);
+      if (data.startsWith("\r\n", at - 1)) at++;
+      yield fields;
+    }
+  }
+
+  #endsField(character: string | undefined): boolean {
+    return character === undefined || character === this.#delimiter || character === "\n" ||
+      character === "\r";
+  }
+
+  #readText(data: string, start: number): [string, number] {
+    let end = start;
+    while (!this.#endsField(data[end])) end += data[end] === "\\" ? 2 : 1;
+    return [
+      data.slice(start, end).replace(
+        ESCAPE,
+        (_, bytes, other) =>
+          bytes ? decodeByteEscapes(bytes) : CONTROLS[LETTERS.indexOf(other)] ?? other,
+      ),
+      end,
+    ];
+  }
+
+  #readCsv(data: string, at: number): [string, number] {
+    let text = "";
+    for (let isQuoted = false; isQuoted || !this.#endsField(data[at]); at++) {
+      if (at >= data.length) throw new SqlError("22P04", "unterminated CSV quoted field");
+      if (
+        isQuoted && data[at] === this.#escape &&
+        (data[at + 1] === this.#quote || data[at + 1] === this.#escape)
+      ) text += data[++at];
+      else if (data[at] === this.#quote) isQuoted = !isQuoted;
+      else text += data[at];
+    }
+    return [text, at];
+  }
+
+  #escaped(text: string): string {
+    const escaped = text.replace(
+      /[\\\b\f\n\r\t\v]/g,
+      (found) => `\\${LETTERS[CONTROLS.indexOf(found)] ?? found}`,
+    );
+    return escaped.replaceAll(this.#delimiter, "\\$&");
+  }
+
+  #quoted(text: string): string {
+    const characters = [...text];
+    if (
+      text !== this.#null && text !== "\\." &&
+      !characters.some((one) => one === this.#quote || this.#endsField(one))
+    ) return text;
+    return this.#quote +
+      characters.map((one) =>
+        one === this.#quote || one === this.#escape ? this.#escape + one : one
+      ).join("") + this.#quote;
+  }
+}

@@ -1,0 +1,219 @@
+// DROP and TRUNCATE.
+import { dependentsOf, describePart, type Part } from "../catalog/dependencies.ts";
+import { type CatalogObject, isTemporarySchema, type Table } from "../catalog/objects.ts";
+import { Effects } from "../executor/effects.ts";
+import { TableTriggers } from "../executor/triggers.ts";
+import { Backend } from "../session/backend.ts";
+import type { Database } from "../session/database.ts";
+import { Wait } from "../session/wait.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import type { Definition, ObjectKind } from "../syntax/statement_ast.ts";
+import * as t from "../types/mod.ts";
+import {
+  claimTable,
+  findObject,
+  findTable,
+  removeObject,
+  saveObject,
+  unlessMissing,
+  wrongKind,
+} from "./catalog_changes.ts";
+import { alterSequence } from "./sequences.ts";
+import { changeColumn, rewriteRows } from "./tables.ts";
+
+/** A part to drop. `cause` is what it depends on, if it goes only by CASCADE. */
+interface Doomed {
+  part: Part;
+  cause: Part | undefined;
+}
+
+function closure({ catalog }: Backend, roots: Part[]): Doomed[] {
+  const doomed = new Map<string, Doomed>();
+  const visit = (part: Part, cause?: Part) => {
+    const key = `${part[0]} ${part[1] ?? ""} ${part[2] || ""}`.trim();
+    const known = doomed.get(key);
+    if (known) return void (known.cause = cause && known.cause);
+    doomed.set(key, { part, cause });
+    for (
+      const next of dependentsOf(catalog, part).sort((a, b) =>
+        Number(a.automatic) - Number(b.automatic)
+      )
+    ) visit(next.part, next.automatic ? undefined : part);
+  };
+  for (const root of roots) visit(root);
+  return [...doomed.values()].filter(({ part: [oid, column] }) =>
+    column === undefined || !doomed.has(String(oid))
+  );
+}
+
+function report(backend: Backend, roots: Part[], cascaded: Doomed[], cascade: boolean): void {
+  const describe = (part: Part) => describePart(backend.names, part);
+  if (!cascade) {
+    const message = roots.length === 1
+      ? `cannot drop ${describe(roots[0]!)} because other objects depend on it`
+      : "cannot drop desired object(s) because other objects depend on them";
+    throw new SqlError("2BP01", message, {
+      detail: cascaded.map(({ part, cause }) => `${describe(part)} depends on ${describe(cause!)}`)
+        .join("\n"),
+      hint: "Use DROP ... CASCADE to drop the dependent objects too.",
+    });
+  }
+  const lines = cascaded.map(({ part }) => `drop cascades to ${describe(part)}`);
+  if (lines.length === 1) backend.notice("NOTICE", "00000", lines[0]!);
+  else {backend.notice("NOTICE", "00000", `drop cascades to ${lines.length} other objects`, {
+      detail: lines.join("\n"),
+    });}
+}
+
+export function dropObjects(backend: Backend, roots: Part[], cascade: boolean | "silent"): void {
+  const { catalog, transaction } = backend;
+  const doomed = closure(backend, roots);
+  const cascaded = doomed.filter(({ cause }) => cause);
+  if (cascaded.length > 0 && cascade !== "silent") report(backend, roots, cascaded, cascade);
+  for (const { part: [oid, column, isDefault] } of doomed) {
+    const object = catalog.find(oid)!;
+    claimTable(backend, catalog.find(object.parent) ?? object, "DROP TABLE");
+    if (isDefault) changeColumn(backend, oid, column!, { default: undefined });
+    else if (column !== undefined) {
+      const table = backend.catalog.get(oid);
+      saveObject(backend, {
+        ...table,
+        columns: table.columns.with(column, {
+          name: `........pg.dropped.${column + 1}........`,
+          type: t.int4.oid,
+          typmod: -1,
+          dropped: true,
+        }),
+      });
+    } else {
+      removeObject(backend, object);
+      if (["table", "materialized view", "index"].includes(object.kind)) {
+        transaction.writes.clear(oid);
+      }
+    }
+  }
+  for (const { part: [oid, column, isDefault] } of doomed) {
+    if (column !== undefined && !isDefault) {
+      rewriteRows(backend, oid, (values) => values.with(column, null));
+    }
+  }
+}
+
+function checkDroppable(
+  { catalog, names }: Backend,
+  object: CatalogObject,
+  kind: ObjectKind,
+): void {
+  const actual = object.kind === "enum" || object.kind === "composite" ? "type" : object.kind;
+  if (actual !== kind && !(actual === "domain" && kind === "type")) {
+    throw wrongKind(object, kind, `Use DROP ${actual.toUpperCase()} to remove a ${actual}.`);
+  }
+  const key = catalog.children(object.parent, "constraint").find((one) =>
+    one.type !== "foreign" && "index" in one && one.index === object.oid
+  );
+  const isIdentity = object.kind === "sequence" && object.parent &&
+    catalog.get(object.parent).columns[object.column!]!.identity;
+  const owner = key
+    ? describePart(names, [key.oid])
+    : isIdentity && describePart(names, [object.parent, object.column]);
+  if (owner) {
+    throw new SqlError(
+      "2BP01",
+      `cannot drop ${describePart(names, [object.oid])} because ${owner} requires it`,
+      { hint: `You can drop ${owner} instead.` },
+    );
+  }
+}
+
+export function drop(
+  backend: Backend,
+  { objects, ifExists, cascade }: Of<Definition, "drop">,
+): void {
+  const roots: Part[] = [];
+  for (const reference of objects) {
+    const object = unlessMissing(
+      backend,
+      ifExists,
+      () => findObject(backend, reference, reference.kind),
+    );
+    if (!object) continue;
+    checkDroppable(backend, object, reference.kind);
+    roots.push([object.oid]);
+  }
+  dropObjects(backend, roots, cascade);
+}
+
+/** Drops the temporary schemas of sessions that have ended. One that is locked is left for the next time. */
+export function dropTemporary(database: Database): void {
+  if (database.isClosed) return;
+  const backend = new Backend(database);
+  try {
+    const orphans = backend.catalog.objects.filter((object) =>
+      isTemporarySchema(object) && !database.backends.has(Number(object.name.split("_")[2]))
+    );
+    dropObjects(backend, orphans.map(({ oid }) => [oid]), "silent");
+    backend.commit();
+  } catch (error) {
+    if (!(error instanceof Wait || error instanceof SqlError)) throw error;
+  } finally {
+    backend.close();
+  }
+}
+
+function empty({ catalog, transaction }: Backend, table: Table): void {
+  for (const { oid } of [table, ...catalog.children(table.oid, "index")]) {
+    transaction.writes.clear(oid);
+  }
+}
+
+/** Carries out the ON COMMIT clauses of the session's temporary tables. */
+export function applyOnCommit(backend: Backend): void {
+  const schema = backend.names.findSchema("pg_temp");
+  const tables = backend.catalog.ofKind("table").filter((table) => table.schema === schema);
+  for (const table of tables) if (table.onCommit === "delete rows") empty(backend, table);
+  dropObjects(
+    backend,
+    tables.filter(({ onCommit }) => onCommit === "drop").map(({ oid }) => [oid]),
+    "silent",
+  );
+}
+
+export function truncate(
+  backend: Backend,
+  { tables: names, cascade, restart }: Of<Definition, "truncate">,
+): void {
+  const { catalog } = backend;
+  const tables = new Set(names.map((name) => findTable(backend, name, "table")));
+  for (const table of tables) {
+    claimTable(backend, table, "TRUNCATE");
+    for (const child of catalog.referencesTo(table.oid).map(({ parent }) => catalog.get(parent))) {
+      if (tables.has(child)) continue;
+      if (!cascade) {
+        throw new SqlError(
+          "0A000",
+          "cannot truncate a table referenced in a foreign key constraint",
+          {
+            detail: `Table "${child.name}" references "${table.name}".`,
+            hint: `Truncate table "${child.name}" at the same time, or use TRUNCATE ... CASCADE.`,
+          },
+        );
+      }
+      backend.notice("NOTICE", "00000", `truncate cascades to table "${child.name}"`);
+      tables.add(child);
+    }
+  }
+  const effects = new Effects(backend);
+  const triggers = [...tables].map((table) => new TableTriggers(backend, table));
+  for (const each of triggers) each.beforeStatement("truncate");
+  for (const table of tables) {
+    empty(backend, table);
+    if (restart) {
+      for (const sequence of catalog.children(table.oid, "sequence")) {
+        alterSequence(backend, sequence, { restart: null });
+      }
+    }
+  }
+  for (const each of triggers) each.afterStatement(effects, "truncate");
+  effects.finish();
+}

@@ -1,0 +1,87 @@
+// CREATE TABLE (LIKE …), by printing the source's definitions and parsing them again.
+import { liveColumns, type Table } from "../catalog/objects.ts";
+import { indexAccess } from "../executor/indexes.ts";
+import type { Backend } from "../session/backend.ts";
+import type { Of } from "../syntax/ast.ts";
+import { create } from "../syntax/create.ts";
+import { parseWhole } from "../syntax/parser.ts";
+import type {
+  ColumnDefinition,
+  ConstraintDefinition,
+  Definition,
+  TableElement,
+} from "../syntax/statement_ast.ts";
+import { sourcedExpression, tableConstraint } from "../syntax/table_elements.ts";
+import { typeName } from "../syntax/type_names.ts";
+import { constraintDefinition, defaultDefinition, indexDefinition } from "../system/definitions.ts";
+import { findTable } from "./catalog_changes.ts";
+import { createIndex } from "./constraints.ts";
+
+type Like = Of<TableElement, "like">;
+
+function sourceOf(backend: Backend, { source }: Like): Table {
+  return findTable(backend, source, "table", "view", "materialized view", "composite");
+}
+
+function copyColumn(
+  backend: Backend,
+  table: Table,
+  index: number,
+  including: Set<string>,
+): ColumnDefinition {
+  const { names, catalog } = backend;
+  const { name, type, typmod, notNull, collation, generated, identity, comment } = table
+    .columns[index]!;
+  const column: ColumnDefinition = {
+    kind: "column",
+    name,
+    notNull,
+    collation,
+    type: parseWhole(names.printType(catalog.type(type), typmod), typeName),
+    constraints: [],
+  };
+  const sql = including.has(generated ? "generated" : "defaults") &&
+    defaultDefinition(backend, table, index);
+  if (sql) column[generated ? "generated" : "default"] = parseWhole(sql, sourcedExpression);
+  if (including.has("comments")) column.comment = comment;
+  if (!identity || !including.has("identity")) return column;
+  const { start, increment, min, max, cache, cycle } = catalog.children(table.oid, "sequence").find(
+    (one) => one.column === index,
+  )!;
+  return { ...column, identity, sequence: { start, increment, min, max, cache, cycle } };
+}
+
+export function expandLike(
+  backend: Backend,
+  like: Like,
+): (ColumnDefinition | ConstraintDefinition)[] {
+  const table = sourceOf(backend, like);
+  const constraints = backend.catalog.children(table.oid, "constraint").filter(({ type }) =>
+    type !== "foreign" && like.including.has(type === "check" ? "constraints" : "indexes")
+  );
+  return [
+    ...liveColumns(table).map((index) => copyColumn(backend, table, index, like.including)),
+    ...constraints.map((one) => ({
+      ...parseWhole(constraintDefinition(backend, one), tableConstraint)!,
+      name: one.type === "check" ? one.name : undefined,
+    })),
+  ];
+}
+
+export function copyIndexes(backend: Backend, like: Like, oid: number): void {
+  const { catalog } = backend;
+  if (!like.including.has("indexes")) return;
+  const { name, schema } = catalog.get(oid);
+  for (const index of catalog.children(sourceOf(backend, like).oid, "index")) {
+    if (indexAccess(backend, index).constraint) continue;
+    const { definition } = parseWhole(
+      indexDefinition(backend, index),
+      (p) => p.required("create", create),
+    );
+    createIndex(backend, {
+      ...definition as Of<Definition, "createIndex">,
+      name: undefined,
+      table: { name, schema: catalog.get(schema).name },
+    });
+  }
+}

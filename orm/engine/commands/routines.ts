@@ -1,0 +1,166 @@
+// CREATE FUNCTION, PROCEDURE and TRIGGER.
+import { tableEntry } from "../analyzer/columns.ts";
+import { condition } from "../analyzer/expressions.ts";
+import { recordingScope } from "../analyzer/stored.ts";
+import { columnIndex } from "../catalog/names.ts";
+import {
+  inputsOf,
+  isRoutine,
+  outputsOf,
+  type Parameter,
+  type Routine,
+  type StoredSql,
+  type Table,
+} from "../catalog/objects.ts";
+import { validateSql } from "../executor/routines.ts";
+import { parseProgram } from "../plpgsql/parser.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import type { Definition, ParameterDefinition } from "../syntax/statement_ast.ts";
+import * as t from "../types/mod.ts";
+import {
+  findObject,
+  findTable,
+  newPlace,
+  placeFor,
+  sameInputs,
+  saveObject,
+} from "./catalog_changes.ts";
+import { storeDefault } from "./tables.ts";
+
+function invalid(message: string): SqlError {
+  return new SqlError("42P13", message);
+}
+
+function parameterOf(backend: Backend, node: ParameterDefinition): Parameter {
+  const { name, mode } = node;
+  const type = backend.names.type(node.type);
+  if (mode === "variadic" && !type.element && !type.name.endsWith("array")) {
+    throw invalid("VARIADIC parameter must be an array");
+  }
+  return {
+    name,
+    mode,
+    type: type.oid,
+    default: node.default &&
+      storeDefault(backend, { name, type: type.oid, typmod: -1 }, node.default),
+  };
+}
+
+function resultType(
+  backend: Backend,
+  { procedure, returns }: Of<Definition, "createRoutine">,
+  outputs: Parameter[],
+): number {
+  if (procedure && outputs.some(({ mode }) => mode === "out")) {
+    throw unsupported("an OUT parameter of a procedure");
+  }
+  if (procedure) return (outputs.length > 0 ? t.record : t.voidType).oid;
+  const implied = outputs.length > 1 ? t.record.oid : outputs[0]?.type;
+  const declared = returns ? backend.names.type(returns).oid : implied;
+  if (declared === undefined) throw invalid("function result type must be specified");
+  if (implied && implied !== declared) {
+    throw invalid(
+      `function result type must be ${
+        backend.catalog.type(implied).sqlName
+      } because of OUT parameters`,
+    );
+  }
+  return declared;
+}
+
+function validateBody(backend: Backend, routine: Routine): void {
+  try {
+    if (routine.language === "sql") validateSql(backend, routine);
+    else parseProgram(routine.body);
+  } catch (error) {
+    const offset = backend.query.indexOf(routine.body);
+    if (error instanceof SqlError) {
+      error.fields.position &&= offset < 0 ? undefined : offset + error.fields.position;
+    }
+    throw error;
+  }
+}
+
+export function createRoutine(backend: Backend, node: Of<Definition, "createRoutine">): void {
+  const { traits, returnsSet } = node;
+  if (traits.language !== "sql" && traits.language !== "plpgsql") {
+    throw unsupported(`language "${traits.language}"`);
+  }
+  const parameters = node.parameters.map((parameter) => parameterOf(backend, parameter));
+  if (inputsOf({ parameters }).some((input, i, all) => !input.default && all[i - 1]?.default)) {
+    throw invalid("input parameters after one with a default value must also have defaults");
+  }
+  const routine: Routine = {
+    kind: node.procedure ? "procedure" : "function",
+    ...placeFor(backend, node.name),
+    ...traits,
+    parameters,
+    returnsSet,
+    returns: resultType(backend, node, outputsOf({ parameters })),
+  };
+  const old = node.replace &&
+    backend.catalog.named(routine.name).filter(isRoutine).find((other) =>
+      other.schema === routine.schema && sameInputs(other, routine)
+    );
+  const shape = (one: Routine) =>
+    [one.kind, one.returns, one.returnsSet, outputsOf(one).map(({ type }) => type)].join();
+  if (old && shape(old) !== shape(routine)) {
+    throw invalid("cannot change return type of existing function");
+  }
+  const saved = saveObject(backend, old ? { ...old, ...routine, oid: old.oid } : routine);
+  if (backend.setting("check_function_bodies") === "on") validateBody(backend, saved);
+}
+
+function storeWhen(
+  backend: Backend,
+  table: Table,
+  { when, traits: { events, forEachRow } }: Of<Definition, "createTrigger">,
+): StoredSql | undefined {
+  if (!when) return undefined;
+  const root = recordingScope(backend, when.sql);
+  const rows = ["old", "new"].filter((name) =>
+    forEachRow && !events.includes(name === "old" ? "insert" : "delete")
+  );
+  condition(
+    root.with({
+      entries: rows.map((name) => tableEntry(root, table, name).entry),
+      standalone: "trigger WHEN condition",
+    }),
+    when.node,
+    "WHEN",
+  );
+  return root.recording;
+}
+
+export function createTrigger(backend: Backend, node: Of<Definition, "createTrigger">): void {
+  const { name, traits } = node;
+  const table = findTable(backend, node.table, "table", "view");
+  if (table.kind === "view" || traits.timing === "instead of") {
+    throw unsupported("a trigger on a view");
+  }
+  if (traits.forEachRow && traits.events.includes("truncate")) {
+    throw unsupported("TRUNCATE FOR EACH ROW");
+  }
+  backend.transaction.lockTable(table, "share row exclusive");
+  const routine = findObject(backend, {
+    kind: "function",
+    name: node.routine,
+    args: [],
+  }) as Routine;
+  if (routine.returns !== t.trigger.oid) {
+    throw new SqlError("42P17", `function ${routine.name} must return type trigger`);
+  }
+  const old = node.replace &&
+    backend.catalog.children(table.oid, "trigger").find((other) => other.name === name);
+  saveObject(backend, {
+    ...old || newPlace(backend, name, 0, table.oid),
+    kind: "trigger",
+    ...traits,
+    routine: routine.oid,
+    enabled: true,
+    columns: node.columns.map((column) => columnIndex(table, column)),
+    when: storeWhen(backend, table, node),
+  });
+}

@@ -1,0 +1,246 @@
+// Creating tables, and the changes of columns and rows that other commands build on.
+import { coerceToColumn } from "../analyzer/coercion.ts";
+import { SYSTEM_COLUMNS } from "../analyzer/columns.ts";
+import { analyzeExpr, checkCollation } from "../analyzer/expressions.ts";
+import { recordingScope, rootScope } from "../analyzer/stored.ts";
+import { dependentsOf } from "../catalog/dependencies.ts";
+import type { Column, Sequence, StoredSql, Table } from "../catalog/objects.ts";
+import { indexAccess } from "../executor/indexes.ts";
+import type { Row } from "../executor/runtime.ts";
+import { quoteLiteral } from "../functions/mod.ts";
+import { freeReferences } from "../planner/plan.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import { collect } from "../storage/btree.ts";
+import { heapOf } from "../storage/versions.ts";
+import type { Expression, Of, Sourced } from "../syntax/ast.ts";
+import { parseWhole } from "../syntax/parser.ts";
+import type { ColumnDefinition, Definition, SequenceOptions } from "../syntax/statement_ast.ts";
+import { sourcedExpression } from "../syntax/table_elements.ts";
+import { builtinType } from "../syntax/type_names.ts";
+import { generateName, newPlace, placeRelation, saveObject } from "./catalog_changes.ts";
+import { addConstraints, requireImmutable, rowScope } from "./constraints.ts";
+import { copyIndexes, expandLike } from "./like.ts";
+import { alterSequence, INTEGER_TYPES } from "./sequences.ts";
+
+const MAX_COLUMNS = 1600;
+const SERIALS = new Map(
+  Object.entries({
+    smallserial: "int2",
+    serial2: "int2",
+    serial: "int4",
+    serial4: "int4",
+    bigserial: "int8",
+    serial8: "int8",
+  }),
+);
+
+export function rowsOf({ transaction }: Backend, oid: number): Row[] {
+  return collect(transaction.latest(heapOf(oid))).map(({ values }) => values);
+}
+
+/** Replaces all rows of a table and rebuilds its indexes. No trigger fires. */
+export function replaceRows(backend: Backend, oid: number, rows: readonly Row[]): void {
+  const { transaction } = backend;
+  saveObject(backend, { ...backend.catalog.get(oid), layout: backend.database.newOid() });
+  transaction.writes.clear(oid);
+  const heap = heapOf(oid);
+  for (const values of rows) transaction.addTuple(heap, values);
+  for (const index of backend.catalog.children(oid, "index")) indexAccess(backend, index).build();
+}
+
+/** Brings the rows of a table into the shape of its changed columns. */
+export function rewriteRows(backend: Backend, oid: number, convert: (values: Row) => Row): void {
+  const isStored = dependentsOf(backend.catalog, [oid]).some((
+    { part: [user, column, isDefault] },
+  ) => user !== oid && column !== undefined && !isDefault);
+  if (isStored) throw unsupported("changing the columns of a row type that a column uses");
+  replaceRows(backend, oid, rowsOf(backend, oid).map(convert));
+}
+
+export function changeColumn(
+  backend: Backend,
+  oid: number,
+  index: number,
+  changes: Partial<Column>,
+): Table {
+  const table = backend.catalog.get(oid);
+  return saveObject(backend, {
+    ...table,
+    columns: table.columns.with(index, { ...table.columns[index]!, ...changes }),
+  });
+}
+
+export function checkColumns(backend: Backend, table: Table): Table {
+  const { columns } = table;
+  if (columns.length > MAX_COLUMNS) {
+    throw new SqlError("54011", `tables can have at most ${MAX_COLUMNS} columns`);
+  }
+  columns.forEach(({ name, type: oid }, i) => {
+    const type = backend.catalog.type(oid);
+    if (columns.findIndex((other) => other.name === name) < i) {
+      throw new SqlError("42701", `column "${name}" specified more than once`);
+    }
+    if (table.kind === "table" && SYSTEM_COLUMNS.has(name)) {
+      throw new SqlError("42701", `column name "${name}" conflicts with a system column name`);
+    }
+    if ("PX".includes((type.element ?? type).category)) {
+      throw new SqlError("42P16", `column "${name}" has pseudo-type ${type.sqlName}`);
+    }
+    if (backend.catalog.typeOwner(oid)?.oid === table.oid) {
+      throw new SqlError("42P16", `composite type ${table.name} cannot be made a member of itself`);
+    }
+  });
+  return table;
+}
+
+/** A column without its default, which may need the table to exist. */
+export function bareColumn(
+  backend: Backend,
+  { name, type: written, notNull, collation, identity }: ColumnDefinition,
+): Column {
+  const serial = written.array ? undefined : SERIALS.get(written.name);
+  const { type, typmod } = rootScope(backend).type(serial ? builtinType(serial) : written);
+  checkCollation(collation, type);
+  return {
+    name,
+    type: type.oid,
+    typmod,
+    collation,
+    notNull: notNull || serial !== undefined || identity !== undefined,
+  };
+}
+
+export function storeDefault(
+  backend: Backend,
+  column: Column,
+  { sql, node }: Sourced<Expression>,
+): StoredSql {
+  const root = recordingScope(backend, sql);
+  const scope = root.with({ standalone: "DEFAULT expression", clause: "DEFAULT expressions" });
+  coerceToColumn(
+    scope,
+    analyzeExpr(scope, node),
+    backend.catalog.field(column),
+    "default expression",
+  );
+  return root.recording;
+}
+
+function storeGeneration(
+  backend: Backend,
+  table: Table,
+  index: number,
+  { sql, node }: Sourced<Expression>,
+): StoredSql {
+  const [scope, stored] = rowScope(backend, table, sql, "column generation expression");
+  const expr = analyzeExpr(scope, node);
+  const nested = freeReferences(expr).find(({ origin }) => table.columns[origin![1]]!.generated);
+  if (nested) {
+    throw new SqlError(
+      "42P17",
+      `cannot use generated column "${nested.name}" in column generation expression`,
+      {
+        position: nested.pos,
+        detail: "A generated column cannot reference another generated column.",
+      },
+    );
+  }
+  requireImmutable(expr, "generation expression is not immutable");
+  coerceToColumn(scope, expr, backend.catalog.field(table.columns[index]!), "default expression");
+  return stored;
+}
+
+export function addOwnedSequence(
+  backend: Backend,
+  table: Table,
+  column: number,
+  options: SequenceOptions = {},
+): Sequence {
+  const { name, type } = table.columns[column]!;
+  if (!INTEGER_TYPES.some(({ oid }) => oid === type)) {
+    throw new SqlError("22023", "identity column type must be smallint, integer, or bigint");
+  }
+  return alterSequence(backend, {
+    ...newPlace(
+      backend,
+      options.name?.name ?? generateName(backend, table, [name], "seq"),
+      table.schema,
+      table.oid,
+    ),
+    type,
+    column,
+  }, options);
+}
+
+function valueSource(
+  backend: Backend,
+  table: Table,
+  index: number,
+  node: ColumnDefinition,
+): Partial<Column> | undefined {
+  if (node.generated) return { default: storeGeneration(backend, table, index, node.generated) };
+  let given = node.default;
+  if (node.identity || SERIALS.has(node.type.name)) {
+    if (given) {
+      throw new SqlError(
+        "42601",
+        `multiple default values specified for column "${node.name}" of table "${table.name}"`,
+      );
+    }
+    const sequence = addOwnedSequence(backend, table, index, node.sequence);
+    if (node.identity) return { identity: node.identity };
+    given = parseWhole(
+      `nextval(${quoteLiteral(backend.names.print(sequence, true))})`,
+      sourcedExpression,
+    );
+  }
+  return given && { default: storeDefault(backend, table.columns[index]!, given) };
+}
+
+/** Saves a table with more columns, without their constraints. */
+export function appendColumns(backend: Backend, old: Table, nodes: ColumnDefinition[]): void {
+  const added = nodes.map((node) => ({
+    ...bareColumn(backend, node),
+    generated: node.generated !== undefined,
+    comment: node.comment,
+  }));
+  const table = saveObject(
+    backend,
+    checkColumns(backend, { ...old, columns: [...old.columns, ...added] }),
+  );
+  saveObject(backend, {
+    ...table,
+    columns: [
+      ...old.columns,
+      ...added.map((column, i) => ({
+        ...column,
+        ...valueSource(backend, table, old.columns.length + i, nodes[i]!),
+      })),
+    ],
+  });
+}
+
+export function createTable(backend: Backend, node: Of<Definition, "createTable">): void {
+  if (node.onCommit && !node.temporary) {
+    throw new SqlError("42P16", "ON COMMIT can only be used on temporary tables");
+  }
+  const place = placeRelation(backend, node);
+  if (!place) return;
+  const elements = node.elements.flatMap((element) =>
+    element.kind === "like" ? expandLike(backend, element) : element
+  );
+  appendColumns(
+    backend,
+    { kind: "table", ...place, columns: [], onCommit: node.onCommit },
+    elements.filter((element) => element.kind === "column"),
+  );
+  addConstraints(
+    backend,
+    place.oid,
+    elements.flatMap((element) => element.kind === "column" ? element.constraints : element),
+  );
+  for (const element of node.elements) {
+    if (element.kind === "like") copyIndexes(backend, element, place.oid);
+  }
+}

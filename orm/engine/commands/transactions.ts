@@ -1,0 +1,144 @@
+// Transaction control, SET and LOCK.
+import type { Backend } from "../session/backend.ts";
+import { ALL_CONSTRAINTS } from "../session/transaction.ts";
+import { SqlError } from "../sql_error.ts";
+import { TABLE_LOCKS } from "../storage/locks.ts";
+import type { Of } from "../syntax/ast.ts";
+import type { SettingChanges, Statement, TransactionControl } from "../syntax/statement_ast.ts";
+
+const SAVEPOINT_COMMANDS = {
+  savepoint: "SAVEPOINT",
+  release: "RELEASE SAVEPOINT",
+  rollbackTo: "ROLLBACK TO SAVEPOINT",
+};
+
+export function needsBlock(command: string): SqlError {
+  return new SqlError("25P01", `${command} can only be used in transaction blocks`);
+}
+
+export function warnOutsideBlock(backend: Backend, command: string): void {
+  if (!backend.inBlock) backend.notice("WARNING", "25P01", needsBlock(command).message);
+}
+
+export function refuseInBlock(backend: Backend, command: string): void {
+  if (backend.inBlock) {
+    throw new SqlError("25001", `${command} cannot run inside a transaction block`);
+  }
+}
+
+export function changeSettings(
+  { settings, transaction }: Backend,
+  changes: SettingChanges,
+  local: boolean,
+): void {
+  for (const [name, value] of changes) {
+    // A new default applies from the next transaction on.
+    const inherited = /^default_(transaction_\w+)/.exec(name)?.[1];
+    if (inherited) settings.set(inherited, settings.get(inherited), true);
+    const before = settings.find(name);
+    settings.set(name, value, local);
+    const isNested = transaction.savepoints.length > 1;
+    if (settings.get(name) === before || !(transaction.hasQueried || isNested)) continue;
+    if (name === "transaction_isolation") {
+      throw new SqlError(
+        "25001",
+        `SET TRANSACTION ISOLATION LEVEL must ${
+          transaction.hasQueried
+            ? "be called before any query"
+            : "not be called in a subtransaction"
+        }`,
+      );
+    }
+    if (name === "transaction_read_only" && before === "on") {
+      throw new SqlError(
+        "25001",
+        isNested
+          ? "cannot set transaction read-write mode inside a read-only transaction"
+          : "transaction read-write mode must be set before any query",
+      );
+    }
+  }
+}
+
+function begin(backend: Backend, modes: SettingChanges): void {
+  if (backend.state === "block") {
+    backend.notice("WARNING", "25001", "there is already a transaction in progress");
+  }
+  changeSettings(backend, modes, true);
+  backend.state = "block";
+  backend.transaction.modes = modes;
+}
+
+function end(
+  backend: Backend,
+  { kind, chain }: Of<TransactionControl, "commit" | "rollback">,
+): string {
+  if (backend.state === "idle") {
+    if (chain) throw needsBlock(`${kind.toUpperCase()} AND CHAIN`);
+    backend.notice("WARNING", "25P01", "there is no transaction in progress");
+  }
+  const hasFailed = backend.state === "failed";
+  const modes: SettingChanges = hasFailed
+    ? backend.transaction.modes
+    : ["transaction_isolation", "transaction_read_only"].map((
+      name,
+    ) => [name, backend.setting(name)]);
+  const action = hasFailed ? "rollback" : kind;
+  backend[action]();
+  if (chain) begin(backend, modes);
+  return action.toUpperCase();
+}
+
+/** Returns the command tag. */
+export function controlTransaction(backend: Backend, control: TransactionControl): string {
+  if ("chain" in control) return end(backend, control);
+  if (control.kind === "begin") {
+    begin(backend, control.modes);
+    return control.tag;
+  }
+  const { kind, name } = control;
+  if (backend.state === "idle") throw needsBlock(SAVEPOINT_COMMANDS[kind]);
+  const { savepoints } = backend.transaction;
+  if (kind === "savepoint") savepoints.push({ name, rollback: backend.transaction.mark() });
+  const index = savepoints.findLastIndex((savepoint) => savepoint.name === name);
+  if (index < 0) throw new SqlError("3B001", `savepoint "${name}" does not exist`);
+  if (kind === "rollbackTo") savepoints[index]!.rollback();
+  savepoints.length = kind === "release" ? index : index + 1;
+  backend.state = "block";
+  return SAVEPOINT_COMMANDS[kind].split(" ")[0]!;
+}
+
+export function setConstraints(
+  backend: Backend,
+  { names, deferred }: Of<Statement, "setConstraints">,
+): void {
+  const { transaction, catalog } = backend;
+  warnOutsideBlock(backend, "SET CONSTRAINTS");
+  const deferrals = new Map(names ? transaction.deferrals : [[ALL_CONSTRAINTS, deferred]]);
+  for (const { schema, name } of names ?? []) {
+    const path = schema === undefined ? backend.names.path : [backend.names.schema(schema)];
+    const found = catalog.named(name).filter((object) => "deferrable" in object).filter((
+      { parent },
+    ) => path.includes(catalog.get(parent).schema));
+    if (found.length === 0) throw new SqlError("42704", `constraint "${name}" does not exist`);
+    if (deferred && found.some(({ deferrable }) => !deferrable)) {
+      throw new SqlError("42809", `constraint "${name}" is not deferrable`);
+    }
+    for (const { oid } of found) deferrals.set(oid, deferred);
+  }
+  transaction.deferrals = deferrals;
+  transaction.runDeferred(false);
+}
+
+export function lockTables(
+  backend: Backend,
+  { tables, mode, nowait }: Of<Statement, "lock">,
+): void {
+  if (!backend.inBlock) throw needsBlock("LOCK TABLE");
+  for (const table of tables.map((name) => backend.names.relation(name))) {
+    if (nowait && !backend.transaction.tryLock(-table.oid, TABLE_LOCKS[mode])) {
+      throw new SqlError("55P03", `could not obtain lock on relation "${table.name}"`);
+    }
+    backend.transaction.lockTable(table, mode);
+  }
+}

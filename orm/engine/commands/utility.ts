@@ -1,0 +1,222 @@
+// Statements that are not planned.
+import { Buffer } from "node:buffer";
+import { buildCall } from "../analyzer/calls.ts";
+import { tryCoerce } from "../analyzer/coercion.ts";
+import { analyzeExpr } from "../analyzer/expressions.ts";
+import { describeCall, resolveFunction } from "../analyzer/functions.ts";
+import { analyzePlannable } from "../analyzer/modifications.ts";
+import type { Scope } from "../analyzer/scope.ts";
+import { CompiledQuery, type ResultField } from "../executor/query.ts";
+import type { Row } from "../executor/runtime.ts";
+import type { Expr } from "../planner/expr.ts";
+import { SINGLE_ROW } from "../planner/plan.ts";
+import { runBlock } from "../plpgsql/program.ts";
+import type { Backend } from "../session/backend.ts";
+import { findPrepared, prepare, type Result, storePrepared } from "../session/prepared.ts";
+import { displayName } from "../session/settings.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Call, Of } from "../syntax/ast.ts";
+import type { Statement } from "../syntax/statement_ast.ts";
+import * as t from "../types/mod.ts";
+import { copyFrom, copyTo } from "./copy.ts";
+import { declareCursor, fetch, findCursor } from "./cursors.ts";
+import { runDefinition } from "./definitions.ts";
+import { dropObjects } from "./drop.ts";
+import { explain, explainFields } from "./explain.ts";
+import {
+  changeSettings,
+  controlTransaction,
+  lockTables,
+  refuseInBlock,
+  setConstraints,
+  warnOutsideBlock,
+} from "./transactions.ts";
+
+type Utility = Exclude<Statement, { kind: "plannable" }>;
+
+const MAX_PAYLOAD_BYTES = 7999;
+
+export function notify(backend: Backend, channel: string | null, payload: string): void {
+  if (!channel) throw new SqlError("22023", "channel name cannot be empty");
+  if (Buffer.byteLength(payload) > MAX_PAYLOAD_BYTES) {
+    throw new SqlError("22023", "payload string too long");
+  }
+  backend.countWritten([channel, payload]);
+  backend.transaction.notifications.push([channel, payload]);
+}
+
+function evaluate(scope: Scope, exprs: Expr[], params: Row): Row {
+  return new CompiledQuery(scope, {
+    plan: SINGLE_ROW,
+    columns: exprs.map((expr) => ({ name: "", expr })),
+  }).run(params)[0]!;
+}
+
+function execute(scope: Scope, { name, args }: Of<Statement, "execute">, params: Row): Result {
+  const prepared = findPrepared(scope.backend, name);
+  const types = prepared.parameterTypes;
+  if (args.length !== types.length) {
+    throw new SqlError("42601", `wrong number of parameters for prepared statement "${name}"`, {
+      detail: `Expected ${types.length} parameters but got ${args.length}.`,
+    });
+  }
+  const exprs = args.map((arg, i) => {
+    const given = analyzeExpr(scope, arg);
+    const typed = tryCoerce(scope, given, types[i]!, "assignment");
+    if (typed) return typed;
+    throw new SqlError(
+      "42804",
+      `parameter $${i + 1} of type ${given.type.sqlName} cannot be coerced to the expected type ${
+        types[i]!.sqlName
+      }`,
+      { position: given.pos, hint: "You will need to rewrite or cast the expression." },
+    );
+  });
+  return prepared.run(evaluate(scope, exprs, params));
+}
+
+function procedureCall(scope: Scope, node: Call): Expr {
+  const resolved = resolveFunction(scope, node, node.args.map((arg) => analyzeExpr(scope, arg)));
+  if (resolved.fn.routine?.kind === "procedure") return buildCall(scope, node, resolved);
+  throw new SqlError("42809", `${describeCall(node, resolved.args)} is not a procedure`, {
+    position: node.pos,
+    hint: "To call a function, use SELECT.",
+  });
+}
+
+function discard(backend: Backend, what: string): void {
+  if (what === "all") {
+    refuseInBlock(backend, "DISCARD ALL");
+    backend.settings.resetAll();
+    backend.prepared.clear();
+    backend.cursors.clear();
+    backend.transaction.channels = new Set();
+    backend.database.locks.release(backend.advisoryLocks.splice(0));
+  }
+  if (what === "all" || what === "sequences") backend.sequences.discard();
+  const schema = backend.names.findSchema("pg_temp");
+  if (schema && (what === "all" || what.startsWith("temp"))) {
+    dropObjects(backend, [[schema]], "silent");
+  }
+}
+
+/** The columns of the statement's result, if it has one. It also infers the types of parameters. */
+export function describeUtility(
+  scope: Scope,
+  statement: Utility,
+): readonly ResultField[] | undefined {
+  const { backend } = scope;
+  if (statement.kind === "explain" || statement.kind === "declare") {
+    analyzePlannable(scope, statement.query);
+  }
+  if (statement.kind === "definition" && statement.definition.kind === "createTableAs") {
+    analyzePlannable(scope, statement.definition.query.node);
+  }
+  switch (statement.kind) {
+    case "show":
+      return [{ name: displayName(statement.name), type: t.text, typmod: -1 }];
+    case "explain":
+      return explainFields(statement);
+    case "execute":
+      return findPrepared(backend, statement.name).describe();
+    case "fetch":
+      return statement.move ? undefined : backend.cursors.get(statement.name)?.fields;
+    case "call":
+      return procedureCall(scope, statement.call).type.fields;
+  }
+}
+
+/** Returns the result, or just the command tag. */
+function dispatch(scope: Scope, statement: Utility, params: Row): Result | string {
+  const { backend, backend: { transaction } } = scope;
+  switch (statement.kind) {
+    case "definition":
+      return runDefinition(scope, statement, params) ?? statement.tag;
+    case "transaction":
+      return controlTransaction(backend, statement.control);
+    case "show":
+      return {
+        command: "SHOW",
+        fields: describeUtility(scope, statement),
+        rows: [[backend.setting(statement.name)]],
+      };
+    case "execute":
+      return execute(scope, statement, params);
+    case "fetch":
+      return fetch(backend, statement);
+    case "explain":
+      return explain(scope, statement, params);
+    case "copyFrom":
+      return copyFrom(scope, statement, params[0] as string | undefined);
+    case "copyTo":
+      return copyTo(scope, statement);
+    case "call": {
+      const [row] = evaluate(scope, [procedureCall(scope, statement.call)], params);
+      return row instanceof t.SqlRow
+        ? { command: "CALL", fields: row.fields, rows: [row.values] }
+        : "CALL";
+    }
+    case "set":
+      if (statement.local) {
+        warnOutsideBlock(backend, statement.tag === "SET" ? "SET LOCAL" : statement.tag);
+      }
+      changeSettings(backend, statement.changes, statement.local);
+      return "SET";
+    case "reset":
+      if (statement.name === undefined) backend.settings.resetAll();
+      else changeSettings(backend, [[statement.name, undefined]], false);
+      return "RESET";
+    case "setConstraints":
+      setConstraints(backend, statement);
+      return "SET CONSTRAINTS";
+    case "lock":
+      lockTables(backend, statement);
+      return "LOCK TABLE";
+    case "discard":
+      discard(backend, statement.name);
+      return `DISCARD ${statement.name.toUpperCase()}`;
+    case "listen":
+      transaction.channels = new Set(transaction.channels).add(statement.name);
+      return "LISTEN";
+    case "unlisten":
+      transaction.channels = new Set(
+        [...transaction.channels].filter((name) => name !== (statement.name ?? name)),
+      );
+      return "UNLISTEN";
+    case "notify":
+      notify(backend, statement.name, statement.payload);
+      return "NOTIFY";
+    case "prepare": {
+      const types = statement.types.map((name) => scope.type(name).type);
+      storePrepared(
+        statement.name,
+        prepare(backend, [{ kind: "plannable", query: statement.query }], statement.sql, types),
+      );
+      return "PREPARE";
+    }
+    case "deallocate":
+      if (statement.name === undefined) backend.prepared.clear();
+      else if (findPrepared(backend, statement.name)) backend.prepared.delete(statement.name);
+      return statement.name === undefined ? "DEALLOCATE ALL" : "DEALLOCATE";
+    case "declare":
+      declareCursor(scope, statement, params);
+      return "DECLARE CURSOR";
+    case "close":
+      if (statement.name === undefined) backend.cursors.clear();
+      else if (findCursor(backend, statement.name)) backend.cursors.delete(statement.name);
+      return "CLOSE CURSOR";
+    case "do":
+      runBlock(backend, statement.body);
+      return "DO";
+    case "maintain":
+      // Old versions are freed and statistics are sampled continuously, so only the checks remain.
+      if (statement.tag === "VACUUM") refuseInBlock(backend, "VACUUM");
+      for (const name of statement.tables) backend.names.relation(name);
+      return statement.tag;
+  }
+}
+
+export function runUtility(scope: Scope, statement: Utility, params: Row): Result {
+  const result = dispatch(scope, statement, params);
+  return typeof result === "string" ? { command: result, rows: [] } : result;
+}

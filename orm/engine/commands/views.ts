@@ -1,0 +1,107 @@
+// Relations that a query defines.
+import { fieldsOf } from "../analyzer/constructors.ts";
+import { analyzeQuery, type Relation } from "../analyzer/queries.ts";
+import type { Scope } from "../analyzer/scope.ts";
+import { recordingScope, rootScope, storedQuery } from "../analyzer/stored.ts";
+import type { Column, Table } from "../catalog/objects.ts";
+import { CompiledQuery } from "../executor/query.ts";
+import type { Row } from "../executor/runtime.ts";
+import type { Backend } from "../session/backend.ts";
+import type { Result } from "../session/prepared.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import { syntaxError } from "../syntax/parser.ts";
+import type { Definition } from "../syntax/statement_ast.ts";
+import { findTable, placeRelation, relationAt, saveObject, wrongKind } from "./catalog_changes.ts";
+import { checkColumns, replaceRows } from "./tables.ts";
+
+function columnsOf({ columns }: Relation, names: string[] = []): Column[] {
+  if (names.length > columns.length) throw syntaxError("too many column names were specified");
+  return fieldsOf(columns).map(({ name, type, typmod }, i) => ({
+    name: names[i] ?? name,
+    type: type.oid,
+    typmod,
+  }));
+}
+
+function checkReplacement({ names, catalog }: Backend, old: Table, columns: Column[]): void {
+  if (columns.length < old.columns.length) {
+    throw new SqlError("42P16", "cannot drop columns from view");
+  }
+  old.columns.forEach((before, i) => {
+    const after = columns[i]!;
+    if (before.name !== after.name) {
+      throw new SqlError(
+        "42P16",
+        `cannot change name of view column "${before.name}" to "${after.name}"`,
+        { hint: "Use ALTER VIEW ... RENAME COLUMN ... to change name of view column instead." },
+      );
+    }
+    const [from, to] = [before, after].map(({ type, typmod }) =>
+      names.printType(catalog.type(type), typmod)
+    );
+    if (from !== to) {
+      throw new SqlError(
+        "42P16",
+        `cannot change data type of view column "${before.name}" from ${from} to ${to}`,
+      );
+    }
+  });
+}
+
+export function createView(backend: Backend, node: Of<Definition, "createView">): void {
+  const scope = recordingScope(backend, node.query.sql, node.query.pos);
+  const columns = columnsOf(analyzeQuery(scope, node.query.node), node.columns);
+  if (node.query.node.with?.tables.some(({ query }) => "table" in query)) {
+    throw new SqlError("0A000", "views must not contain data-modifying statements in WITH");
+  }
+  const temporary = node.temporary ||
+    scope.analysis.locks.some(([table]) => backend.catalog.isTemporary(table));
+  if (temporary && !node.temporary) {
+    backend.notice("NOTICE", "00000", `view "${node.name.name}" will be a temporary view`);
+  }
+  const place = placeRelation(backend, { ...node, temporary });
+  if (!place) return;
+  const old = node.replace ? relationAt(backend, place) : undefined;
+  if (old && old.kind !== "view") throw wrongKind(old, "view");
+  if (old) checkReplacement(backend, old, columns);
+  saveObject(
+    backend,
+    checkColumns(backend, { ...old ?? place, kind: "view", columns, query: scope.recording }),
+  );
+}
+
+export function createTableAs(
+  outer: Scope,
+  node: Of<Definition, "createTableAs">,
+  params: Row,
+): Result | undefined {
+  const { backend } = outer;
+  const scope = node.materialized ? recordingScope(backend, node.query.sql, node.query.pos) : outer;
+  const relation = analyzeQuery(scope, node.query.node);
+  const place = placeRelation(backend, node);
+  if (!place) return undefined;
+  const rows = node.withData ? new CompiledQuery(scope, relation).run(params) : [];
+  const traits = node.materialized
+    ? { kind: "materialized view", query: scope.recording, unpopulated: !node.withData } as const
+    : { kind: "table", onCommit: node.onCommit } as const;
+  saveObject(
+    backend,
+    checkColumns(backend, { ...place, ...traits, columns: columnsOf(relation, node.columns) }),
+  );
+  replaceRows(backend, place.oid, rows);
+  return node.withData ? { command: "SELECT", count: rows.length, rows: [] } : undefined;
+}
+
+export function refresh(backend: Backend, { name, withData }: Of<Definition, "refresh">): void {
+  const view = saveObject(backend, {
+    ...findTable(backend, name, "materialized view"),
+    unpopulated: !withData,
+  });
+  const scope = rootScope(backend);
+  replaceRows(
+    backend,
+    view.oid,
+    withData ? new CompiledQuery(scope, storedQuery(scope, view.query!)).run() : [],
+  );
+}

@@ -1,0 +1,125 @@
+import { resolve } from "node:path";
+import type { Duplex } from "node:stream";
+import { checkOptions } from "../_options.ts";
+import { dropTemporary } from "./commands/drop.ts";
+import type { EngineSession, QueryOptions, QueryResult, SessionOptions } from "./engine_session.ts";
+import { LocalSession } from "./local_session.ts";
+import { Database } from "./session/database.ts";
+import { Disk } from "./storage/disk.ts";
+import { LocalSocket } from "./wire/local_socket.ts";
+import { serveClient } from "./wire/startup.ts";
+
+/** Options of {@linkcode Engine.open}. */
+export interface EngineOptions {
+  /** The name of the database; `postgres` by default. */
+  database?: string;
+  /** The name of its one role; `postgres` by default. */
+  user?: string;
+  /**
+   * The estimated size at which a result, a sort, a hash table or the rows that one statement writes
+   * fail with 53200; 256 MiB by default.
+   */
+  maxQueryBytes?: number;
+  /** The folders whose files `COPY … FROM 'file'` may read; none by default. */
+  readableFolders?: readonly string[];
+}
+
+/** The shared state behind each engine, for the server. */
+export const databases: WeakMap<Engine, Database> = new WeakMap();
+
+/** A PostgreSQL-compatible database in this process. */
+export class Engine implements AsyncDisposable {
+  #session: EngineSession | undefined;
+  #closing: Promise<void> | undefined;
+
+  private constructor() {}
+
+  static #of(database: Database): Engine {
+    const engine = new Engine();
+    databases.set(engine, database);
+    dropTemporary(database);
+    return engine;
+  }
+
+  get #database(): Database {
+    return databases.get(this)!;
+  }
+
+  /**
+   * Opens the database in the folder `path`, which is created if necessary, or without a path a new one
+   * in memory. Either way all rows are held in memory.
+   *
+   * @throws {SqlError} With code 55000 if the folder holds other data or a newer format. The errors of
+   * `kv` pass through, such as that for a folder in use.
+   */
+  static async open(path?: string | URL, options: EngineOptions = {}): Promise<Engine> {
+    checkOptions("Engine.open()", options, [
+      "database",
+      "user",
+      "maxQueryBytes",
+      "readableFolders",
+    ]);
+    const {
+      database: name = "postgres",
+      user = "postgres",
+      maxQueryBytes = 256 * 1024 * 1024,
+      readableFolders = [],
+    } = options;
+    if (!(maxQueryBytes > 0)) throw new RangeError("maxQueryBytes must be a positive number");
+    const database = new Database({
+      database: name,
+      user,
+      maxQueryBytes,
+      readableFolders: readableFolders.map((folder) => resolve(folder)),
+    });
+    if (path !== undefined) database.disk = await Disk.open(path, database);
+    return Engine.#of(database);
+  }
+
+  /** Runs a query in the engine's own session; see {@linkcode EngineSession.query}. */
+  query<Row = Record<string, unknown>>(
+    sql: string,
+    params?: readonly unknown[],
+    options?: QueryOptions,
+  ): Promise<QueryResult<Row>> {
+    try {
+      return (this.#session ??= this.session()).query<Row>(sql, params, options);
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  /** Starts a session, which runs concurrently with all others. */
+  session(options: SessionOptions = {}): EngineSession {
+    checkOptions("session()", options, ["onNotice", "onNotification"]);
+    return new LocalSession(this.#database, options);
+  }
+
+  /**
+   * Opens a connection that speaks the wire protocol, for the `stream` option of `pg` and the `socket`
+   * option of postgres.js. It needs no network permission and no password.
+   */
+  socket(): Duplex {
+    const socket = new LocalSocket();
+    serveClient(socket.peer, this.#database);
+    return socket;
+  }
+
+  /** Returns an independent database in memory with all that is committed. No row is copied. */
+  fork(): Engine {
+    return Engine.#of(this.#database.fork());
+  }
+
+  /** Ends all sessions, rolls back their open transactions, and closes the files. */
+  async close(): Promise<void> {
+    const database = this.#database;
+    database.isClosed = true;
+    for (const backend of database.backends.values()) backend.close();
+    await (this.#closing ??= database.disk?.close());
+  }
+
+  /** Closes the engine. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

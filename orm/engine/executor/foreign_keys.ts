@@ -1,0 +1,199 @@
+import { assignValue, findConversion } from "../analyzer/coercion.ts";
+import { columnDefault, rootScope } from "../analyzer/stored.ts";
+import type { ForeignKey, Index, Table } from "../catalog/objects.ts";
+import { familyOf, unchanged } from "../planner/expr.ts";
+import type { Backend } from "../session/backend.ts";
+import { collect, find, type Tree } from "../storage/btree.ts";
+import { heapOf, type Tuple } from "../storage/versions.ts";
+import type { Field, Type, Value } from "../types/mod.ts";
+import { rowFunction } from "./compiler.ts";
+import type { Effects } from "./effects.ts";
+import { describeValues, type IndexAccess, indexAccess, violation } from "./indexes.ts";
+import { type Row, rowHasher } from "./runtime.ts";
+import { tableWriter } from "./table_writer.ts";
+
+/** The conversion of a referencing value for comparison with the referenced ones, if there is one. */
+export function keyConversion(
+  backend: Backend,
+  from: Type,
+  to: Type,
+): ((value: Value) => Value) | undefined {
+  return familyOf(from).oid === familyOf(to).oid
+    ? unchanged
+    : findConversion(backend, from, to, "implicit")?.run;
+}
+
+/** Enforces one foreign key. Keys are in the order and the types of the referenced index. */
+export class ForeignKeyGuard {
+  readonly #child: Table;
+  readonly #parent: Table;
+  readonly #index: IndexAccess;
+  readonly #childIndex: IndexAccess | undefined;
+  readonly #childKey: (values: Row) => Row;
+  /** Without an index: the rows of a version of the child table by key. */
+  readonly #hashed = new WeakMap<NonNullable<Tree<Tuple>>, Map<unknown, Tuple[]>>();
+
+  constructor(readonly backend: Backend, readonly key: ForeignKey) {
+    const { catalog } = backend;
+    this.#child = catalog.get(key.parent);
+    this.#parent = catalog.get(key.target);
+    this.#index = indexAccess(backend, catalog.get<Index>(key.index));
+    const columns = this.#index.index.keys.map(({ source }) =>
+      key.columns[key.targetColumns.indexOf(source as number)]!
+    );
+    const conversions = this.#fields(this.#child, columns).map(({ type }, i) =>
+      keyConversion(backend, type, this.#index.keys[i]!.type)!
+    );
+    this.#childKey = (values) =>
+      columns.map((column, i) => values[column] === null ? null : conversions[i]!(values[column]!));
+    const isComparable = this.#fields(this.#child, columns).every(({ type }, i) =>
+      familyOf(type).oid === familyOf(this.#index.keys[i]!.type).oid
+    );
+    const covering = catalog.children(key.parent, "index").find(({ keys, where }) =>
+      isComparable && !where && columns.every((column, i) => keys[i]?.source === column)
+    );
+    this.#childIndex = covering && indexAccess(backend, covering);
+  }
+
+  /** Checks that a row of the child table has its parent, and locks the parent's key. */
+  checkParent(values: Row): void {
+    const { transaction } = this.backend;
+    const key = this.#childKey(values);
+    const message =
+      `insert or update on table "${this.#child.name}" violates foreign key constraint "${this.key.name}"`;
+    if (key.includes(null)) {
+      if (this.key.matchFull && key.some((value) => value !== null)) {
+        this.#fail(message, "MATCH FULL does not allow mixing of null and nonnull key values.");
+      }
+      return;
+    }
+    transaction.lockTable(this.#parent, "row share");
+    const found = find(transaction.visible(this.#index), this.#index.probe(key));
+    if (!found) {
+      this.#fail(
+        message,
+        `${
+          this.#describe(this.#child, this.key.columns, values)
+        } is not present in table "${this.#parent.name}".`,
+      );
+    }
+    // A concurrent change of the parent matters only if it changed the key.
+    transaction.lockRow(
+      this.#parent,
+      found.tuple,
+      "key share",
+      undefined,
+      () => this.#index.lookUp(key)[0]?.rowId === found.tuple.rowId,
+    );
+  }
+
+  childChanged(effects: Effects, old: Tuple | undefined, tuple: Tuple): void {
+    const { transaction } = this.backend;
+    if (
+      old && transaction.isCommitted(this.#child, old) &&
+      this.#index.sameKey(this.#childKey(old.values), this.#childKey(tuple.values))
+    ) return;
+    effects.after(
+      () => transaction.isLatest(this.#child, tuple) && this.checkParent(tuple.values),
+      this.key,
+    );
+  }
+
+  /** A row of the parent table was updated, or without `values` deleted. */
+  parentChanged(effects: Effects, old: Row, values: Row | undefined): void {
+    const key = this.#index.keyOf(old)!;
+    if (key.includes(null) || (values && this.#index.sameKey(key, this.#index.keyOf(values)))) {
+      return;
+    }
+    const action = values ? this.key.onUpdate : this.key.onDelete;
+    effects.after(
+      () => {
+        if (action !== "no action" && action !== "restrict") {
+          this.#propagate(
+            effects,
+            key,
+            action,
+            values,
+          );
+        }
+        if (action === "cascade" || action === "set null") return;
+        if (
+          (action !== "restrict" && this.#index.lookUp(key).length > 0) ||
+          this.#children(key).length === 0
+        ) return;
+        this.backend.transaction.lockRow(this.#child, this.#children(key)[0]!, "key share");
+        this.#fail(
+          `update or delete on table "${this.#parent.name}" violates foreign key constraint "${this.key.name}" on table "${this.#child.name}"`,
+          `${
+            this.#describe(this.#parent, this.key.targetColumns, old)
+          } is still referenced from table "${this.#child.name}".`,
+        );
+      },
+      action === "no action" ? this.key : undefined,
+      this.key.target,
+    );
+  }
+
+  #children(key: Row): Tuple[] {
+    this.backend.transaction.lockTable(this.#child, "row share");
+    if (this.#childIndex) return this.#childIndex.lookUp(key);
+    const heap = this.backend.transaction.latest(heapOf(this.#child.oid));
+    if (!heap) return [];
+    const hash = rowHasher(this.#index.keys);
+    if (!this.#hashed.has(heap)) {
+      this.#hashed.set(
+        heap,
+        Map.groupBy(collect(heap), ({ values }) => hash(this.#childKey(values))),
+      );
+    }
+    return this.#hashed.get(heap)!.get(hash(key)) ?? [];
+  }
+
+  #replacement(action: string, parent: Row | undefined): Row {
+    const { backend, key: { columns, targetColumns } } = this;
+    if (action === "set null") return columns.map(() => null);
+    const scope = rootScope(backend);
+    if (action === "set default") {
+      return rowFunction(
+        scope,
+        [],
+        columns.map((column) => columnDefault(scope, this.#child, column)),
+      )([]);
+    }
+    const sources = this.#fields(this.#parent, targetColumns);
+    return this.#fields(this.#child, columns).map((field, i) =>
+      assignValue(backend, parent![targetColumns[i]!]!, sources[i]!.type, field)
+    );
+  }
+
+  #propagate(effects: Effects, key: Row, action: string, parent: Row | undefined): void {
+    const { columns } = this.key;
+    this.backend.transaction.lockTable(this.#child, "row exclusive");
+    const writer = tableWriter(this.backend, this.#child);
+    const event = action === "cascade" && !parent ? "delete" : "update";
+    writer.triggers.beforeStatement(event, columns);
+    for (const tuple of this.#children(key)) {
+      if (event === "delete") writer.delete(effects, tuple);
+      else writer.update(effects, tuple, columns, this.#replacement(action, parent));
+    }
+    writer.triggers.afterStatement(effects, event, columns);
+  }
+
+  #fields(table: Table, columns: number[]): Field[] {
+    return columns.map((column) => this.backend.catalog.field(table.columns[column]!));
+  }
+
+  #describe(table: Table, columns: number[], values: Row): string {
+    const fields = this.#fields(table, columns);
+    return `Key (${fields.map(({ name }) => name).join(", ")})=(${
+      describeValues(this.backend, fields, columns.map((column) => values[column]!)).join(", ")
+    })`;
+  }
+
+  #fail(message: string, detail: string): never {
+    throw violation(this.backend, this.#child, "23503", message, {
+      detail,
+      constraint: this.key.name,
+    });
+  }
+}

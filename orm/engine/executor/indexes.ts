@@ -1,0 +1,147 @@
+import { tableEntry } from "../analyzer/columns.ts";
+import { indexExprs, rootScope } from "../analyzer/stored.ts";
+import type { Constraint, Index, Table } from "../catalog/objects.ts";
+import { type Expr, familyOf } from "../planner/expr.ts";
+import { printExpr } from "../planner/print.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError, type SqlErrorFields } from "../sql_error.ts";
+import { collect, type Probe } from "../storage/btree.ts";
+import { ROW_LOCKS } from "../storage/locks.ts";
+import { heapOf, type IndexEntry, type TreeHandle, type Tuple } from "../storage/versions.ts";
+import type { Type } from "../types/mod.ts";
+import { rowFunction } from "./compiler.ts";
+import { type Row, rowComparator, rowHasher } from "./runtime.ts";
+
+/** Values as the detail of an error lists them. */
+export function describeValues(
+  backend: Backend,
+  columns: readonly { type: Type }[],
+  values: Row,
+): string[] {
+  return values.map((value, i) =>
+    value === null ? "null" : columns[i]!.type.format(value, backend)
+  );
+}
+
+/** The violation of a constraint of `table`. */
+export function violation(
+  backend: Backend,
+  table: Table,
+  code: string,
+  message: string,
+  fields: SqlErrorFields,
+): SqlError {
+  return new SqlError(code, message, {
+    schema: backend.catalog.get(table.schema).name,
+    table: table.name,
+    ...fields,
+  });
+}
+
+/** An index with its expressions compiled. Entries ascend by key, NULL last, and then by position. */
+export class IndexAccess implements TreeHandle<IndexEntry> {
+  readonly id: number;
+  readonly keys: Expr[];
+  readonly where: Expr | undefined;
+  readonly constraint: Constraint | undefined;
+  readonly compare: (a: IndexEntry, b: IndexEntry) => number;
+  /** The key of a row, unless a partial index leaves the row out. */
+  readonly keyOf: (values: Row) => Row | undefined;
+  readonly #table: Table;
+  /** The order by the first n keys. */
+  readonly #orders: ((a: Row, b: Row) => number)[];
+  readonly #hash: (key: Row) => unknown;
+
+  constructor(readonly backend: Backend, readonly index: Index) {
+    const scope = rootScope(backend);
+    this.id = index.oid;
+    this.#table = backend.catalog.get(index.parent);
+    const { slots } = tableEntry(scope, this.#table);
+    ({ keys: this.keys, where: this.where } = indexExprs(scope, index, this.#table, slots));
+    const [read, test] = [
+      rowFunction(scope, slots, this.keys),
+      this.where && rowFunction(scope, slots, [this.where]),
+    ];
+    this.keyOf = test ? (values) => test(values)[0] ? read(values) : undefined : read;
+    const order = this.keys.map(({ type }) => ({
+      expr: { type: familyOf(type) },
+      descending: false,
+      nullsFirst: false,
+    }));
+    const whole = rowComparator(order);
+    this.#orders = [...order.map((_, length) => rowComparator(order.slice(0, length))), whole];
+    this.compare = (a, b) => whole(a.key, b.key) || a.tuple.position - b.tuple.position;
+    this.#hash = rowHasher(this.keys);
+    this.constraint = backend.catalog.children(index.parent, "constraint").find((one) =>
+      (one.type === "primary" || one.type === "unique") && one.index === index.oid
+    );
+  }
+
+  probe(prefix: Row): Probe<IndexEntry> {
+    const compare = this.#orders[prefix.length]!;
+    return (entry) => compare(entry.key, prefix);
+  }
+
+  sameKey(a: Row | undefined, b: Row | undefined): boolean {
+    return a && b ? this.#orders.at(-1)!(a, b) === 0 : a === b;
+  }
+
+  mustBeUnique(key: Row): boolean {
+    return this.index.unique && (this.index.nullsNotDistinct || !key.includes(null));
+  }
+
+  /** Waits for any other transaction that has added or removed this key. */
+  lockKey(key: Row): void {
+    this.backend.transaction.lock(`${this.id} ${this.#hash(key)}`, ROW_LOCKS.update);
+  }
+
+  /** The rows with a key, as of the latest commit and this transaction's changes. */
+  lookUp(key: Row): Tuple[] {
+    return collect(this.backend.transaction.latest(this), this.probe(key)).map(({ tuple }) =>
+      tuple
+    );
+  }
+
+  checkUnique(key: Row): void {
+    this.lockKey(key);
+    if (this.lookUp(key).length <= 1) return;
+    this.backend.transaction.checkSerializable();
+    throw this.#duplicate("duplicate key value violates unique constraint", key, "already exists");
+  }
+
+  /** Fills the index from its table. */
+  build(): void {
+    const { transaction } = this.backend;
+    const unordered = this.keys.find(({ type }) => !type.compare);
+    if (unordered) {
+      throw new SqlError(
+        "42704",
+        `data type ${unordered.type.sqlName} has no default operator class for access method "${this.index.method}"`,
+      );
+    }
+    transaction.writes.clear(this.id);
+    for (const tuple of collect(transaction.latest(heapOf(this.index.parent)))) {
+      const key = this.keyOf(tuple.values);
+      if (key) transaction.writes.put(this, { key, tuple });
+    }
+    const twin = collect(transaction.latest(this)).find(({ key }, i, all) =>
+      this.mustBeUnique(key) && this.sameKey(key, all[i + 1]?.key)
+    );
+    if (twin) throw this.#duplicate("could not create unique index", twin.key, "is duplicated");
+  }
+
+  #duplicate(message: string, key: Row, state: string): SqlError {
+    const { backend, index: { name } } = this;
+    const detail = `Key (${this.keys.map((expr) => printExpr(expr, backend, true)).join(", ")})=(${
+      describeValues(backend, this.keys, key).join(", ")
+    }) ${state}.`;
+    return violation(backend, this.#table, "23505", `${message} "${name}"`, {
+      detail,
+      constraint: name,
+    });
+  }
+}
+
+export function indexAccess(backend: Backend, index: Index): IndexAccess {
+  return backend.names.cached(index, () => new IndexAccess(backend, index));
+}

@@ -1,0 +1,118 @@
+import { NULL } from "../analyzer/coercion.ts";
+import type { Action, Conflict, Plan } from "../planner/plan.ts";
+import { SqlError } from "../sql_error.ts";
+import { find } from "../storage/btree.ts";
+import { heapOf, type Tuple } from "../storage/versions.ts";
+import type { Of } from "../syntax/ast.ts";
+import type { Compiler } from "./compiler.ts";
+import {
+  executionOf,
+  generated,
+  load,
+  type Operator,
+  type Registers,
+  type Row,
+  save,
+} from "./runtime.ts";
+import { type TableWriter, tableWriter } from "./table_writer.ts";
+
+type Modify = Of<Plan, "modify">;
+/** Applies an action to the current row and returns the row that counts as affected. */
+type Perform = (r: Registers, old: Tuple) => Tuple | undefined;
+
+function upsert(
+  c: Compiler,
+  plan: Modify,
+  writer: TableWriter,
+  { arbiters, excluded, update }: Conflict,
+): (r: Registers, row: Row) => Tuple | undefined {
+  const indexes = writer.indexes.filter(({ id }) => arbiters.includes(id));
+  const [test, perform] = [c.test(update?.when), update && compileAction(c, plan, writer, update)];
+  return (r, row) => {
+    const { transaction } = c.backend;
+    const { effects, snapshot } = executionOf(r);
+    const [existing] = indexes.flatMap((index) => {
+      const key = index.keyOf(row);
+      if (!key || !index.mustBeUnique(key)) return [];
+      return transaction.probing(() => {
+        index.lockKey(key);
+        return index.lookUp(key);
+      });
+    });
+    if (!existing) return writer.insert(effects, row);
+    transaction.checkVisible(plan.table, existing);
+    if (!perform) return undefined;
+    if (
+      !find(snapshot.tree(heapOf(plan.table.oid)), ({ position }) => position - existing.position)
+    ) {
+      throw new SqlError("21000", "ON CONFLICT DO UPDATE command cannot affect row a second time", {
+        hint:
+          "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.",
+      });
+    }
+    transaction.lockRow(plan.table, existing, "no key update");
+    load(r, plan.slots, existing.values);
+    load(r, excluded, row);
+    return test(r) ? perform(r, existing) : undefined;
+  };
+}
+
+function compileAction(
+  c: Compiler,
+  plan: Modify,
+  writer: TableWriter,
+  { kind, values }: Action,
+): Perform {
+  if (kind === "nothing") return () => undefined;
+  if (kind === "insert") {
+    const read = c.row(plan.table.columns.map((_, i) => values.get(i) ?? NULL));
+    const resolve = plan.conflict && upsert(c, plan, writer, plan.conflict);
+    return (r) => {
+      const row = writer.prepareInsert(read(r));
+      return row && (resolve ? resolve(r, row) : writer.insert(executionOf(r).effects, row));
+    };
+  }
+  const [columns, read] = [[...values.keys()], c.row([...values.values()])];
+  return (r, old) => {
+    if (plan.merge && !c.backend.transaction.lockRow(plan.table, old, "no key update")) {
+      throw new SqlError("21000", "MERGE command cannot affect row a second time", {
+        hint: "Ensure that not more than one source row matches any one target row.",
+      });
+    }
+    const { effects } = executionOf(r);
+    return kind === "delete"
+      ? writer.delete(effects, old)
+      : writer.update(effects, old, columns, read(r));
+  };
+}
+
+/** INSERT, UPDATE, DELETE and MERGE. It produces the affected rows. */
+export function modify(c: Compiler, plan: Modify): Operator {
+  const writer = tableWriter(c.backend, plan.table);
+  const [open, tupleOf] = [c.plan(plan.inputs[0]!), c.expr(plan.tuple ?? NULL)];
+  const steps = plan.actions.map((action) => ({
+    test: c.test(action.when),
+    perform: compileAction(c, plan, writer, action),
+  }));
+  const actions = plan.actions.concat(plan.conflict?.update ?? []);
+  const events = (["insert", "update", "delete"] as const).filter((event) =>
+    actions.some(({ kind }) => kind === event)
+  );
+  const columns = actions.flatMap(({ kind, values }) =>
+    kind === "update" ? [...values.keys()] : []
+  );
+  return generated(function* (r) {
+    for (const event of events) writer.triggers.beforeStatement(event, columns);
+    for (const next = open(r); next();) {
+      const affected = steps.find(({ test }) => test(r))?.perform(r, tupleOf(r) as Tuple);
+      if (!affected) continue;
+      // A join below may still be on the old row.
+      const old = save(r, plan.slots);
+      yield load(r, plan.slots, affected.values);
+      load(r, plan.slots, old);
+    }
+    for (const event of events.toReversed()) {
+      writer.triggers.afterStatement(executionOf(r).effects, event, columns);
+    }
+  });
+}

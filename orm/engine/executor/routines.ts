@@ -1,0 +1,174 @@
+// Calls of user-defined functions and procedures.
+import { assignValue, findConversion, isRow } from "../analyzer/coercion.ts";
+import { isPolymorphic } from "../analyzer/overloads.ts";
+import type { Parameters } from "../analyzer/scope.ts";
+import type { Catalog } from "../catalog/catalog.ts";
+import { inputsOf, outputsOf, type Routine } from "../catalog/objects.ts";
+import type { CallSite, SqlFunction } from "../functions/mod.ts";
+import { compileProgram } from "../plpgsql/program.ts";
+import type { Backend } from "../session/backend.ts";
+import { Prepared } from "../session/prepared.ts";
+import { SqlError } from "../sql_error.ts";
+import { parseStatements } from "../syntax/statements.ts";
+import * as t from "../types/mod.ts";
+import type { Row } from "./runtime.ts";
+
+/** Runs a routine. It returns one value unless it returns a set. */
+export type RoutineBody = (args: Row) => t.Value[];
+
+function isWholeResult(fields: readonly t.Field[], result: t.Type): boolean {
+  return !isRow(result) || (fields.length === 1 && isRow(fields[0]!.type));
+}
+
+/** Checks that the rows of a query can be returned as values of `result`. */
+function checkResult(
+  backend: Backend,
+  fields: readonly t.Field[] | undefined,
+  result: t.Type,
+): void {
+  const wanted = fields &&
+    (isWholeResult(fields, result) ? [{ type: result }] : result.fields ?? fields);
+  if (
+    wanted?.length === fields?.length &&
+    wanted?.every(({ type }, i) => findConversion(backend, fields![i]!.type, type, "assignment"))
+  ) return;
+  throw new SqlError(
+    "42P13",
+    `return type mismatch in function declared to return ${result.sqlName}`,
+  );
+}
+
+/** Turns a row of a query into a value of a routine's result type. */
+export function resultValue(
+  backend: Backend,
+  fields: readonly t.Field[],
+  row: Row,
+  type: t.Type,
+): t.Value {
+  const isWhole = isWholeResult(fields, type);
+  const value = isWhole ? row[0]! : new t.SqlRow(fields, row);
+  if (!(value instanceof t.SqlRow) || !isRow(type)) {
+    return assignValue(backend, value, fields[0]!.type, { type, typmod: -1 });
+  }
+  if (!type.fields || type.fields === value.fields) return value;
+  if (type.fields.length !== value.fields.length) {
+    throw new SqlError("42804", "structure of query does not match function result type");
+  }
+  return new t.SqlRow(
+    type.fields,
+    type.fields.map((field, i) =>
+      assignValue(backend, value.values[i]!, value.fields[i]!.type, field)
+    ),
+  );
+}
+
+function compileSql(
+  backend: Backend,
+  routine: Routine,
+  inputs: readonly t.Field[],
+  result: t.Type,
+): RoutineBody {
+  const parameters: Parameters = {
+    types: inputs.map(({ type }) => type),
+    variable(name, label = routine.name) {
+      const index = label === routine.name ? inputs.findIndex((input) => input.name === name) : -1;
+      return index < 0 ? undefined : { kind: "param", index, type: inputs[index]!.type, args: [] };
+    },
+  };
+  const statements = parseStatements(routine.body).map((statement) =>
+    new Prepared(backend, statement, parameters)
+  );
+  if (result !== t.voidType) checkResult(backend, statements.at(-1)?.describe(), result);
+  return (args) => {
+    const last = statements.map((statement) => statement.runNested(args)).at(-1)!;
+    return result === t.voidType
+      ? [""]
+      : last.rows.map((row) => resultValue(backend, last.fields!, row, result));
+  };
+}
+
+export function compileRoutine(
+  backend: Backend,
+  routine: Routine,
+  inputs: readonly t.Field[],
+  result: t.Type,
+): RoutineBody {
+  let body: RoutineBody | undefined;
+  const compile = routine.language === "sql" ? compileSql : compileProgram;
+  return (args) =>
+    backend.inRoutine(routine, () => (body ??= compile(backend, routine, inputs, result))(args));
+}
+
+function inputFields(routine: Routine, types: readonly t.Type[]): t.Field[] {
+  return inputsOf(routine).map(({ name }, i) => ({ name, type: types[i]!, typmod: -1 }));
+}
+
+/** Analyzes the body of a new SQL function, as far as its types are known. */
+export function validateSql(backend: Backend, routine: Routine): void {
+  const types = inputsOf(routine).map(({ type }) => backend.catalog.type(type));
+  const result = types.some(isPolymorphic) ? t.voidType : backend.catalog.type(routine.returns);
+  backend.inRoutine(
+    routine,
+    () => compileSql(backend, routine, inputFields(routine, types), result),
+  );
+}
+
+function bindRoutine(routine: Routine, { args, result, context }: CallSite): RoutineBody {
+  const backend = context as Backend;
+  if (result === t.trigger) {
+    throw new SqlError("0A000", "trigger functions can only be called as triggers");
+  }
+  const inputs = inputsOf(routine);
+  const rest = inputs.findIndex(({ mode }) => mode === "variadic");
+  const types = rest < 0 ? args : [
+    ...args.slice(0, rest),
+    args[rest] ? t.arrayOf(args[rest]) : backend.catalog.type(inputs[rest]!.type),
+  ];
+  const key = `${routine.oid} ${
+    [...types, result, ...result.fields?.map(({ type }) => type) ?? []].map(({ oid }) => oid)
+  }`;
+  const body = backend.names.cached(
+    key,
+    () => compileRoutine(backend, routine, inputFields(routine, types), result),
+  );
+  return rest < 0
+    ? body
+    : (values) => body([...values.slice(0, rest), new t.SqlArray(values.slice(rest))]);
+}
+
+/** A routine as overload resolution sees it. */
+export function routineFunction(
+  catalog: Catalog,
+  routine: Routine,
+): SqlFunction & { routine: Routine } {
+  const inputs = inputsOf(routine);
+  const outputs = outputsOf(routine);
+  const elementOf = (type: t.Type) =>
+    type === t.anyarray ? t.anyelement : type.element ?? t.anycompatible;
+  const signature = {
+    routine,
+    name: routine.name,
+    strict: routine.strict,
+    result: catalog.type(routine.returns),
+    args: inputs.map(({ type, mode }) =>
+      mode === "variadic" ? elementOf(catalog.type(type)) : catalog.type(type)
+    ),
+    argNames: inputs.map(({ name }) => name),
+    variadic: inputs.at(-1)?.mode === "variadic",
+    defaults: inputs.flatMap((input) => input.default?.sql ?? []),
+    ...(outputs.length > 0 &&
+      {
+        columns: outputs.map(({ name, type }, i) =>
+          catalog.field({ name: name || `column${i + 1}`, type, typmod: -1 })
+        ),
+      }),
+    ...(routine.volatility !== "immutable" && { volatility: routine.volatility }),
+  };
+  const binder = <T>(pick: (values: t.Value[]) => T) => (site: CallSite) => {
+    const body = bindRoutine(routine, site);
+    return (...args: t.Value[]) => pick(body(args));
+  };
+  return routine.returnsSet
+    ? { ...signature, kind: "set", bind: binder((values) => values) }
+    : { ...signature, kind: "scalar", bind: binder((values) => values[0] ?? null) };
+}

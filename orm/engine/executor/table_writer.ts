@@ -1,0 +1,223 @@
+import { coerceToColumn } from "../analyzer/coercion.ts";
+import { tableEntry } from "../analyzer/columns.ts";
+import { rootScope, rowCondition, rowExpr } from "../analyzer/stored.ts";
+import { byName } from "../catalog/catalog.ts";
+import { type Constraint, liveColumns, type Table } from "../catalog/objects.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError, type SqlErrorFields } from "../sql_error.ts";
+import { heapOf, type TreeHandle, type Tuple } from "../storage/versions.ts";
+import { rowFunction } from "./compiler.ts";
+import type { Effects } from "./effects.ts";
+import { ForeignKeyGuard } from "./foreign_keys.ts";
+import { describeValues, type IndexAccess, indexAccess, violation } from "./indexes.ts";
+import type { Row } from "./runtime.ts";
+import { TableTriggers } from "./triggers.ts";
+
+const MAX_DESCRIBED_LENGTH = 64;
+
+/** Changes rows of a table, with its indexes, constraints and triggers. */
+export class TableWriter {
+  readonly triggers: TableTriggers;
+  readonly indexes: IndexAccess[];
+  /** Fills in the generated columns. */
+  readonly generate: (values: Row) => Row;
+  readonly #heap: TreeHandle<Tuple>;
+  readonly #checks: Constraint[];
+  readonly #evaluateChecks: (values: Row) => Row;
+  readonly #outgoing: ForeignKeyGuard[];
+  readonly #incoming: ForeignKeyGuard[];
+
+  constructor(readonly backend: Backend, readonly table: Table) {
+    const { catalog } = backend;
+    const scope = rootScope(backend);
+    const { slots } = tableEntry(scope, table);
+    const constraints = catalog.children(table.oid, "constraint");
+    const checks = this.#checks = constraints.filter((one) => one.type === "check").sort(byName);
+    this.#evaluateChecks = rowFunction(
+      scope,
+      slots,
+      checks.map(({ expr }) => rowCondition(scope, expr, table, slots)),
+    );
+    this.generate = rowFunction(
+      scope,
+      slots,
+      table.columns.map((column, i) =>
+        column.generated
+          ? coerceToColumn(
+            scope,
+            rowExpr(scope, column.default!, table, slots),
+            catalog.field(column),
+          )
+          : slots[i]!
+      ),
+    );
+    this.#heap = heapOf(table.oid);
+    this.triggers = new TableTriggers(backend, table);
+    this.indexes = catalog.children(table.oid, "index").map((index) => indexAccess(backend, index));
+    this.#outgoing = constraints.filter((one) => one.type === "foreign").map((key) =>
+      new ForeignKeyGuard(backend, key)
+    );
+    this.#incoming = catalog.referencesTo(table.oid).map((key) =>
+      new ForeignKeyGuard(backend, key)
+    );
+  }
+
+  /** Runs BEFORE triggers and checks. Returns the row to insert, unless a trigger skips it. */
+  prepareInsert(values: Row): Row | undefined {
+    const row = this.triggers.beforeRow("insert", undefined, values);
+    return row && this.#complete(row);
+  }
+
+  insert(effects: Effects, prepared: Row): Tuple {
+    const tuple = this.#replace(effects, undefined, prepared)!;
+    this.triggers.afterRow(effects, "insert", undefined, prepared);
+    return tuple;
+  }
+
+  /** Returns the new version, unless the statement has changed the row already or a trigger skips it. */
+  update(
+    effects: Effects,
+    old: Tuple,
+    columns: readonly number[],
+    assigned: Row,
+  ): Tuple | undefined {
+    const { transaction } = this.backend;
+    if (!transaction.lockRow(this.table, old, "no key update")) return undefined;
+    const proposed = [...old.values];
+    columns.forEach((column, i) => proposed[column] = assigned[i]!);
+    const row = this.triggers.beforeRow("update", old.values, proposed, columns);
+    if (!row) return undefined;
+    const values = this.#complete(row);
+    if (
+      this.indexes.some((one) =>
+        one.index.unique && !one.sameKey(one.keyOf(old.values), one.keyOf(values))
+      )
+    ) transaction.lockRow(this.table, old, "update");
+    const tuple = this.#replace(effects, old, values);
+    this.triggers.afterRow(effects, "update", old.values, values, columns);
+    return tuple;
+  }
+
+  delete(effects: Effects, old: Tuple): Tuple | undefined {
+    if (
+      !this.backend.transaction.lockRow(this.table, old, "update") ||
+      !this.triggers.beforeRow("delete", old.values, undefined)
+    ) return undefined;
+    this.#replace(effects, old, undefined);
+    this.triggers.afterRow(effects, "delete", old.values, undefined);
+    return old;
+  }
+
+  /** Checks a stored row against the table's changed definition. */
+  revalidate(values: Row): void {
+    const { backend, table } = this;
+    const column = this.#nullColumn(values);
+    if (column) {
+      throw violation(
+        backend,
+        table,
+        "23502",
+        `column "${column}" of relation "${table.name}" contains null values`,
+        { column },
+      );
+    }
+    const results = this.#evaluateChecks(values);
+    const constraint = this.#checks.find(({ valid }, i) => valid && results[i] === false)?.name;
+    if (constraint) {
+      throw violation(
+        backend,
+        table,
+        "23514",
+        `check constraint "${constraint}" of relation "${table.name}" is violated by some row`,
+        { constraint },
+      );
+    }
+  }
+
+  #nullColumn(values: Row): string | undefined {
+    return this.table.columns.find(({ notNull }, i) => notNull && values[i] === null)?.name;
+  }
+
+  #complete(given: Row): Row {
+    const values = this.generate(given);
+    const { name } = this.table;
+    const column = this.#nullColumn(values);
+    if (column) {
+      this.#reject(
+        values,
+        "23502",
+        `null value in column "${column}" of relation "${name}" violates not-null constraint`,
+        { column },
+      );
+    }
+    const failed = this.#evaluateChecks(values).indexOf(false);
+    if (failed < 0) return values;
+    const constraint = this.#checks[failed]!.name;
+    this.#reject(
+      values,
+      "23514",
+      `new row for relation "${name}" violates check constraint "${constraint}"`,
+      { constraint },
+    );
+  }
+
+  #reject(values: Row, code: string, message: string, fields: SqlErrorFields): never {
+    const { backend, table } = this;
+    const texts = describeValues(
+      backend,
+      backend.catalog.rowType(table).fields!,
+      liveColumns(table).map((i) => values[i]!),
+    )
+      .map((text) =>
+        text.length > MAX_DESCRIBED_LENGTH ? `${text.slice(0, MAX_DESCRIBED_LENGTH)}...` : text
+      );
+    throw violation(backend, table, code, message, {
+      ...fields,
+      detail: `Failing row contains (${texts.join(", ")}).`,
+    });
+  }
+
+  #replace(effects: Effects, old: Tuple | undefined, values: Row | undefined): Tuple | undefined {
+    const { transaction, isReplica } = this.backend;
+    if (old && !this.triggers.isEmpty && !transaction.isLatest(this.table, old)) {
+      throw new SqlError(
+        "27000",
+        `tuple to be ${
+          values ? "updated" : "deleted"
+        } was already modified by an operation triggered by the current command`,
+      );
+    }
+    if (old) transaction.writes.remove(this.#heap, old);
+    const tuple = values && transaction.addTuple(this.#heap, values, old?.rowId);
+    for (const index of this.indexes) this.#reindex(effects, index, old, tuple);
+    if (old && !isReplica) {
+      for (const guard of this.#incoming) guard.parentChanged(effects, old.values, values);
+    }
+    if (tuple && !isReplica) {
+      for (const guard of this.#outgoing) guard.childChanged(effects, old, tuple);
+    }
+    return tuple;
+  }
+
+  #reindex(
+    effects: Effects,
+    index: IndexAccess,
+    old: Tuple | undefined,
+    tuple: Tuple | undefined,
+  ): void {
+    const { writes } = this.backend.transaction;
+    const oldKey = old && index.keyOf(old.values);
+    const key = tuple && index.keyOf(tuple.values);
+    if (oldKey) writes.remove(index, { key: oldKey, tuple: old });
+    if (key) writes.put(index, { key, tuple });
+    if (index.sameKey(oldKey, key)) return;
+    if (oldKey && index.mustBeUnique(oldKey)) index.lockKey(oldKey);
+    if (!key || !index.mustBeUnique(key)) return;
+    if (index.constraint?.deferrable) effects.after(() => index.checkUnique(key), index.constraint);
+    else index.checkUnique(key);
+  }
+}
+
+export function tableWriter(backend: Backend, table: Table): TableWriter {
+  return backend.names.cached(table, () => new TableWriter(backend, table));
+}

@@ -1,0 +1,152 @@
+import { coerce } from "../analyzer/coercion.ts";
+import { tableEntry } from "../analyzer/columns.ts";
+import { rootScope, rowEntry, storedExpr } from "../analyzer/stored.ts";
+import { byName } from "../catalog/catalog.ts";
+import {
+  liveColumns,
+  type Routine,
+  type StoredSql,
+  type Table,
+  type Trigger,
+} from "../catalog/objects.ts";
+import type { Backend } from "../session/backend.ts";
+import type { TriggerEvent } from "../syntax/statement_ast.ts";
+import * as t from "../types/mod.ts";
+import { rowFunction } from "./compiler.ts";
+import type { Effects } from "./effects.ts";
+import { compileRoutine } from "./routines.ts";
+import type { Row } from "./runtime.ts";
+
+/** The variables of a trigger function after NEW and OLD. */
+const VARIABLES: [string, t.Type][] = [
+  ["tg_op", t.text],
+  ["tg_name", t.name],
+  ["tg_when", t.text],
+  ["tg_level", t.text],
+  ["tg_relid", t.oid],
+  ["tg_relname", t.name],
+  ["tg_table_name", t.name],
+  ["tg_table_schema", t.name],
+  ["tg_nargs", t.int4],
+  ["tg_argv", t.arrayOf(t.text)],
+];
+
+function compileWhen(backend: Backend, table: Table, when: StoredSql): (row: Row) => t.Value[] {
+  const scope = rootScope(backend);
+  const rows = [tableEntry(scope, table).slots, tableEntry(scope, table).slots];
+  const expr = storedExpr(
+    scope,
+    when,
+    (inner) => ["old", "new"].map((name, i) => rowEntry(inner, table, rows[i]!, name)),
+  );
+  return rowFunction(scope, rows.flat(), [coerce(scope, expr, t.bool)]);
+}
+
+/** The enabled triggers of a table. `columns` are those that an UPDATE assigns. */
+export class TableTriggers {
+  readonly #all: Trigger[];
+
+  constructor(readonly backend: Backend, readonly table: Table) {
+    this.#all = backend.catalog.children(table.oid, "trigger").filter(({ enabled }) => enabled)
+      .sort(byName);
+  }
+
+  get isEmpty(): boolean {
+    return this.#all.length === 0;
+  }
+
+  beforeStatement(event: TriggerEvent, columns?: readonly number[]): void {
+    for (const trigger of this.#select("before", false, event, columns)) {
+      if (this.#applies(trigger)) this.#fire(trigger, event);
+    }
+  }
+
+  afterStatement(effects: Effects, event: TriggerEvent, columns?: readonly number[]): void {
+    this.afterRow(effects, event, undefined, undefined, columns);
+  }
+
+  /** The row to go on with, unless a trigger skips it. */
+  beforeRow(
+    event: TriggerEvent,
+    old: Row | undefined,
+    row: Row | undefined,
+    columns?: readonly number[],
+  ): Row | undefined {
+    for (const trigger of this.#select("before", true, event, columns)) {
+      if (!this.#applies(trigger, old, row)) continue;
+      const result = this.#fire(trigger, event, old, row);
+      if (!result) return undefined;
+      row &&= result;
+    }
+    return row ?? old;
+  }
+
+  afterRow(
+    effects: Effects,
+    event: TriggerEvent,
+    old: Row | undefined,
+    row: Row | undefined,
+    columns?: readonly number[],
+  ): void {
+    for (const trigger of this.#select("after", (old ?? row) !== undefined, event, columns)) {
+      if (this.#applies(trigger, old, row)) {
+        effects.after(() => this.#fire(trigger, event, old, row), trigger);
+      }
+    }
+  }
+
+  #select(
+    timing: string,
+    forEachRow: boolean,
+    event: TriggerEvent,
+    columns: readonly number[] = [],
+  ): Trigger[] {
+    if (this.isEmpty || this.backend.isReplica) return [];
+    return this.#all.filter((one) =>
+      one.timing === timing && one.forEachRow === forEachRow && one.events.includes(event) &&
+      (event !== "update" || one.columns.length === 0 ||
+        one.columns.some((column) => columns.includes(column)))
+    );
+  }
+
+  #applies({ when }: Trigger, old?: Row, row: Row = []): boolean {
+    const { backend, table } = this;
+    return !when ||
+      backend.names.cached(when, () => compileWhen(backend, table, when))([
+          ...old ?? row,
+          ...row,
+        ])[0] === true;
+  }
+
+  #fire(trigger: Trigger, event: TriggerEvent, old?: Row, row?: Row): Row | undefined {
+    const { backend, backend: { catalog }, table } = this;
+    const type = catalog.rowType(table);
+    const run = backend.names.cached(trigger, () => {
+      const inputs = [["new", type] as const, ["old", type] as const, ...VARIABLES].map((
+        [name, type],
+      ) => ({ name, type, typmod: -1 }));
+      return compileRoutine(backend, catalog.get<Routine>(trigger.routine), inputs, type);
+    });
+    const live = liveColumns(table);
+    const records = [row, old].map((values) =>
+      values ? new t.SqlRow(type.fields!, live.map((i) => values[i]!)) : null
+    );
+    const { name, timing, forEachRow, args } = trigger;
+    const [result] = run([
+      ...records,
+      event.toUpperCase(),
+      name,
+      timing.toUpperCase(),
+      forEachRow ? "ROW" : "STATEMENT",
+      table.oid,
+      table.name,
+      table.name,
+      catalog.get(table.schema).name,
+      args.length,
+      args.length > 0 ? new t.SqlArray(args, [args.length], [0]) : null,
+    ]);
+    return result
+      ? table.columns.map((_, i) => (result as t.SqlRow).values[live.indexOf(i)] ?? null)
+      : undefined;
+  }
+}

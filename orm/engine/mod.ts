@@ -1,0 +1,27 @@
+/**
+ * A PostgreSQL-compatible database that runs in your process, with concurrent sessions and a private
+ * copy for each test. `psql`, `pg` and postgres.js connect to it as they do to PostgreSQL 15.
+ *
+ * All rows are held in memory, and a running statement does not yield to the event loop. There are no
+ * roles, partitions, range types, text search or TLS; `docs/orm_engine.md` has the whole list.
+ *
+ * @example
+ * ```ts
+ * import { Engine } from "@groundwork/std/orm/engine";
+ * import { assertEquals } from "@std/assert";
+ *
+ * await using seeded = await Engine.open();
+ * await seeded.query("CREATE TABLE users (id serial PRIMARY KEY, name text NOT NULL)");
+ *
+ * await using db = seeded.fork();
+ * const { rows } = await db.query("INSERT INTO users (name) VALUES ($1) RETURNING *", ["Ada"]);
+ * assertEquals(rows, [{ id: 1, name: "Ada" }]);
+ * assertEquals((await seeded.query("TABLE users")).rows, []);
+ * ```
+ *
+ * @module
+ */
+export { Engine, type EngineOptions } from "./engine.ts";
+export * from "./engine_server.ts";
+export * from "./engine_session.ts";
+export { SqlError, type SqlErrorFields } from "./sql_error.ts";

@@ -1,0 +1,54 @@
+// Rules that concern the conditions of filters and joins.
+import { comparisons, conjuncts, type Expr, junction, sameExpr } from "./expr.ts";
+import { freeSlots, isVolatile } from "./plan.ts";
+
+export function partition<T>(items: readonly T[], test: (item: T) => boolean): [T[], T[]] {
+  const parts: [T[], T[]] = [[], []];
+  for (const item of items) parts[test(item) ? 0 : 1].push(item);
+  return parts;
+}
+
+export function readsAny(expr: Expr, slots: readonly number[]): boolean {
+  return freeSlots(expr).some((slot) => slots.includes(slot));
+}
+
+export function readsOnly(expr: Expr, slots: readonly number[]): boolean {
+  return freeSlots(expr).every((slot) => slots.includes(slot));
+}
+
+/** `(a AND b) OR (a AND c)` becomes `a` and `b OR c`. */
+export function factor(condition: Expr): Expr[] {
+  if (condition.kind !== "or" || isVolatile(condition)) return [condition];
+  const arms = condition.args.map(conjuncts);
+  const has = (list: Expr[], expr: Expr) => list.some((other) => sameExpr(other, expr));
+  const common = arms[0]!.filter((expr) => arms.every((arm) => has(arm, expr)));
+  if (common.length === 0) return [condition];
+  return [
+    ...common,
+    junction("or", arms.map((arm) => junction("and", arm.filter((expr) => !has(common, expr))))),
+  ];
+}
+
+/** Whether an expression is NULL whenever all of `slots` are. */
+export function rejectsNulls(expr: Expr, slots: readonly number[]): boolean {
+  if (expr.kind === "slot") return slots.includes(expr.slot);
+  return expr.kind === "call" && expr.strict && expr.args.some((arg) => rejectsNulls(arg, slots));
+}
+
+/** Splits off the equalities between an expression over `slots` and one that does not use them. */
+export function hashKeys(
+  conditions: readonly Expr[],
+  slots: readonly number[],
+): { keys: Expr[]; probes: Expr[]; rest: Expr[] } {
+  const result: ReturnType<typeof hashKeys> = { keys: [], probes: [], rest: [] };
+  for (const condition of conditions) {
+    const found = comparisons(condition).find(({ left, operator, right }) =>
+      operator === "=" && readsAny(left, slots) && readsOnly(left, slots) && !readsAny(right, slots)
+    );
+    if (found && !isVolatile(condition)) {
+      result.keys.push(found.left);
+      result.probes.push(found.right);
+    } else result.rest.push(condition);
+  }
+  return result;
+}

@@ -1,0 +1,244 @@
+import type { Index, Table } from "../catalog/objects.ts";
+import type { Accumulator, Implementation } from "../functions/mod.ts";
+import type { Direction, Frame, Locking, Optional } from "../syntax/ast.ts";
+import type { Field, Value } from "../types/mod.ts";
+import { contains, type Expr, type Slot } from "./expr.ts";
+
+export interface SortKey extends Direction {
+  expr: Expr;
+}
+
+export interface AggregateCall {
+  name: string;
+  slot: Slot;
+  create(): Accumulator;
+  strict: boolean;
+  args: Expr[];
+  directArgs: Expr[];
+  distinct: boolean;
+  order: SortKey[];
+  filter: Expr | undefined;
+}
+
+/** In a RANGE frame, `locate` compares a key with the current row's key moved by the offset. */
+export type WindowBound =
+  & { side: number }
+  & Optional<{ offset: Expr; locate(key: Value, current: Value, offset: Value): number }>;
+export interface WindowFrame extends Pick<Frame, "unit" | "exclude"> {
+  start: WindowBound;
+  end: WindowBound;
+}
+/** A window function, or with `create` an aggregate over a frame. */
+export type WindowCall = Pick<AggregateCall, "name" | "slot" | "strict" | "args" | "filter"> & {
+  create: (() => Accumulator) | undefined;
+  frame: WindowFrame;
+};
+export interface WindowGroup {
+  partition: SortKey[];
+  order: SortKey[];
+  calls: WindowCall[];
+}
+
+/** A call of a set-returning function. With `expand`, the fields of each value go to the slots. */
+export interface SetCall {
+  name: string;
+  run: Implementation<Iterable<Value>>;
+  strict: boolean;
+  volatile: boolean;
+  args: Expr[];
+  slots: number[];
+  expand?: readonly Field[] | undefined;
+}
+
+/** Values for the leading keys of an index, and inclusive bounds or a list for the next key. */
+export type IndexRange =
+  & { index: Index; conditions: Expr[]; equal: Expr[] }
+  & Optional<{ lower: Expr; upper: Expr; anyOf: Expr; backward: boolean }>;
+
+/** What to do for an input row. `values` has the new value of each assigned column. */
+export interface Action {
+  kind: "insert" | "update" | "delete" | "nothing";
+  when?: Expr | undefined;
+  values: Map<number, Expr>;
+}
+export interface Conflict {
+  arbiters: number[];
+  excluded: number[];
+  update: Action | undefined;
+}
+
+/** A node fills its `slots` for each row that it produces. */
+export type Plan =
+  & { inputs: Plan[]; slots: number[] }
+  & (
+    // One slot for each column, then one for the tuple.
+    | { kind: "scan"; table: Table; range?: IndexRange }
+    | { kind: "values"; rows: Expr[][] }
+    // The first slot is the ordinality.
+    | { kind: "functions"; calls: SetCall[] }
+    | { kind: "filter"; conditions: Expr[] }
+    | { kind: "project"; exprs: Expr[] }
+    // Opens its second input for each row of the first.
+    | { kind: "join"; type: "inner" | "left"; conditions: Expr[] }
+    | { kind: "fullJoin"; conditions: Expr[]; keys: Expr[]; probes: Expr[] }
+    // Stores its input once and produces the rows whose keys equal the probes.
+    | { kind: "hash"; keys: Expr[]; probes: Expr[] }
+    // Slots for the keys, for the calls, then one for the index of the grouping set.
+    | { kind: "aggregate"; keys: Expr[]; sets: number[][]; calls: AggregateCall[] }
+    | { kind: "window" } & WindowGroup
+    | { kind: "sort"; keys: SortKey[] }
+    | { kind: "distinct"; keys: Expr[] }
+    | { kind: "limit"; count: Expr; offset: Expr; ties: SortKey[] | undefined }
+    | { kind: "lock"; table: Table; tuple: Expr; locking: Locking }
+    | { kind: "union" | "intersect" | "except"; all: boolean; columns: Expr[][] }
+    // The last slot holds the working table.
+    | { kind: "recursive"; all: boolean; columns: Expr[][] }
+    // The inputs are the body and the common table, whose rows the slot holds.
+    | { kind: "with"; columns: Expr[]; writes: boolean }
+    | { kind: "cteScan"; source: Slot }
+    // Its slots have the old row while the actions are evaluated, and then the row for RETURNING.
+    | { kind: "modify"; table: Table; actions: Action[]; merge: boolean }
+      & Optional<{ tuple: Expr; conflict: Conflict }>
+  );
+
+export const SINGLE_ROW: Plan = { kind: "values", inputs: [], slots: [], rows: [[]] };
+
+export function filter(input: Plan, conditions: Expr[]): Plan {
+  return conditions.length === 0
+    ? input
+    : { kind: "filter", inputs: [input], slots: [], conditions };
+}
+
+export function join(
+  type: "inner" | "left",
+  left: Plan,
+  right: Plan,
+  conditions: Expr[] = [],
+): Plan {
+  return { kind: "join", type, inputs: [left, right], slots: [], conditions };
+}
+
+export function sort(input: Plan, keys: SortKey[]): Plan {
+  return keys.length === 0 ? input : { kind: "sort", inputs: [input], slots: [], keys };
+}
+
+export function keyExprs(keys: readonly SortKey[]): Expr[] {
+  return keys.map(({ expr }) => expr);
+}
+
+function listExpressions(plan: Plan): (Expr | undefined)[] {
+  switch (plan.kind) {
+    case "scan":
+      return plan.range
+        ? [...plan.range.equal, plan.range.lower, plan.range.upper, plan.range.anyOf]
+        : [];
+    case "values":
+      return plan.rows.flat();
+    case "functions":
+      return plan.calls.flatMap(({ args }) => args);
+    case "filter":
+    case "join":
+      return plan.conditions;
+    case "project":
+      return plan.exprs;
+    case "fullJoin":
+      return [...plan.conditions, ...plan.keys, ...plan.probes];
+    case "hash":
+      return [...plan.keys, ...plan.probes];
+    case "aggregate":
+      return [
+        ...plan.keys,
+        ...plan.calls.flatMap((
+          one,
+        ) => [...one.args, ...one.directArgs, ...keyExprs(one.order), one.filter]),
+      ];
+    case "window":
+      return [
+        ...keyExprs([...plan.partition, ...plan.order]),
+        ...plan.calls.flatMap((
+          { args, filter, frame },
+        ) => [...args, filter, frame.start.offset, frame.end.offset]),
+      ];
+    case "sort":
+      return keyExprs(plan.keys);
+    case "distinct":
+      return plan.keys;
+    case "limit":
+      return [plan.count, plan.offset];
+    case "lock":
+      return [plan.tuple];
+    case "cteScan":
+      return [plan.source];
+    case "modify":
+      return [
+        plan.tuple,
+        ...[...plan.actions, plan.conflict?.update].flatMap((action) =>
+          action ? [action.when, ...action.values.values()] : []
+        ),
+      ];
+    default:
+      return plan.columns.flat();
+  }
+}
+
+/** The expressions that a node itself evaluates. */
+export function expressionsOf(plan: Plan): Expr[] {
+  return listExpressions(plan).filter((expr) => expr !== undefined);
+}
+
+const REPLACES_ROW = new Set(["project", "aggregate", "union", "intersect", "except", "recursive"]);
+
+/** The slots that make up a row of the plan. */
+export function outputsOf(plan: Plan): number[] {
+  if (plan.kind === "with") return outputsOf(plan.inputs[0]!);
+  return REPLACES_ROW.has(plan.kind)
+    ? plan.slots
+    : plan.inputs.flatMap(outputsOf).concat(plan.slots);
+}
+
+/** The slots that plans and expressions read and those that they fill, subqueries included. */
+export class SlotUsage {
+  readonly read: Slot[] = [];
+  readonly #filled = new Set<number>();
+
+  add(node: Plan | Expr): this {
+    if ("inputs" in node) {
+      for (const slot of node.slots) this.#filled.add(slot);
+      for (const input of node.inputs) this.add(input);
+      for (const expr of expressionsOf(node)) this.add(expr);
+      return this;
+    }
+    if (node.kind === "slot") this.read.push(node);
+    else if (node.kind === "let") this.#filled.add(node.slot);
+    else if (node.kind === "subquery") this.add(node.plan);
+    for (const arg of node.args) this.add(arg);
+    return this;
+  }
+
+  get free(): Slot[] {
+    return this.read.filter(({ slot }) => !this.#filled.has(slot));
+  }
+}
+
+/** The references to slots that something outside of `node` fills. */
+export function freeReferences(node: Plan | Expr): Slot[] {
+  return new SlotUsage().add(node).free;
+}
+
+export function freeSlots(node: Plan | Expr): number[] {
+  return [...new Set(freeReferences(node).map(({ slot }) => slot))];
+}
+
+export function isVolatile(node: Plan | Expr): boolean {
+  if (!("inputs" in node)) {
+    return contains(
+      node,
+      (expr) =>
+        expr.kind === "call"
+          ? expr.volatility === "volatile"
+          : expr.kind === "subquery" && isVolatile(expr.plan),
+    );
+  }
+  if (node.kind === "functions" && node.calls.some((one) => one.volatile)) return true;
+  return node.inputs.some(isVolatile) || expressionsOf(node).some(isVolatile);
+}

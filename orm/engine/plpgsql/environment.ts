@@ -1,0 +1,189 @@
+import { assignValue, isRow } from "../analyzer/coercion.ts";
+import { assignPart, recordOf, selectPart } from "../analyzer/constructors.ts";
+import { Analysis, type Parameters, Scope } from "../analyzer/scope.ts";
+import { CompiledQuery } from "../executor/query.ts";
+import type { Row } from "../executor/runtime.ts";
+import { constant, type Expr } from "../planner/expr.ts";
+import { SINGLE_ROW } from "../planner/plan.ts";
+import type { Backend } from "../session/backend.ts";
+import { Prepared, type Result } from "../session/prepared.ts";
+import { SqlError } from "../sql_error.ts";
+import type { ColumnTarget, Indirection } from "../syntax/ast.ts";
+import { syntaxError } from "../syntax/parser.ts";
+import type { Statement } from "../syntax/statement_ast.ts";
+import { parseStatements } from "../syntax/statements.ts";
+import * as t from "../types/mod.ts";
+import type { Source } from "./ast.ts";
+
+/** A variable. One of type `record` takes on the fields of what is assigned to it. */
+export interface Variable extends t.Field {
+  label?: string | undefined;
+  constant?: boolean;
+  notNull?: boolean;
+}
+
+export type Typed = [value: t.Value, type: t.Type];
+
+/** The plans of a routine's statements, each with the variables' types that it was made for. */
+export type PlanCache = Map<Statement, { prepared: Prepared; variables: Variable[] }>;
+
+function sameType(a: t.Type, b: t.Type): boolean {
+  return a === b ||
+    (a.oid === b.oid && a.fields?.length === b.fields?.length &&
+      (a.fields ?? []).every(({ name, type }, i) =>
+        name === b.fields![i]!.name && sameType(type, b.fields![i]!.type)
+      ));
+}
+
+function lookUp(variables: readonly Variable[], name: string, label?: string): number {
+  return variables.findLastIndex((one) =>
+    one.name === name && (label === undefined || one.label === label)
+  );
+}
+
+/** The variables of one call, innermost last. SQL sees them as its parameters. */
+export class Environment {
+  readonly variables: Variable[] = [];
+  readonly values: t.Value[] = [];
+
+  constructor(
+    readonly backend: Backend,
+    readonly plans: PlanCache,
+    readonly preferColumns: boolean,
+  ) {}
+
+  declare(variable: Variable, value: t.Value = null): number {
+    this.variables.push(variable);
+    this.store(this.variables.length - 1, [value, variable.type], true);
+    return this.variables.length - 1;
+  }
+
+  /** Runs `work`, whose declarations end with it. */
+  scoped<T>(work: () => T): T {
+    const { length } = this.variables;
+    try {
+      return work();
+    } finally {
+      this.variables.length = this.values.length = length;
+    }
+  }
+
+  indexOf(name: string): number {
+    const index = lookUp(this.variables, name);
+    if (index < 0) throw syntaxError(`"${name}" is not a known variable`);
+    return index;
+  }
+
+  store(index: number, [given, source]: Typed, initial = false): void {
+    const variable = this.variables[index]!;
+    if (variable.constant && !initial) {
+      throw new SqlError("22005", `variable "${variable.name}" is declared CONSTANT`);
+    }
+    if (variable.notNull && given === null) {
+      throw new SqlError(
+        "22004",
+        `null value cannot be assigned to variable "${variable.name}" declared NOT NULL`,
+      );
+    }
+    const value = this.values[index] =
+      given instanceof t.SqlRow && variable.type.oid === t.record.oid
+        ? given
+        : assignValue(this.backend, given, source, variable);
+    if (value instanceof t.SqlRow && variable.type.oid === t.record.oid) {
+      this.variables[index] = { ...variable, type: recordOf(value.fields) };
+    }
+  }
+
+  assign({ name, path }: ColumnTarget, typed: Typed): void {
+    const index = this.indexOf(name);
+    this.store(
+      index,
+      path.length === 0 ? typed : [this.#withPart(index, path, typed), this.variables[index]!.type],
+    );
+  }
+
+  /** Assigns a row to one row variable, or its values to a list of variables. */
+  assignRow(targets: ColumnTarget[], fields: readonly t.Field[], row: Row = []): void {
+    const at = (i: number): Typed => [row[i] ?? null, fields[i]?.type ?? t.text];
+    const { type } = this.variables[this.indexOf(targets[0]!.name)]!;
+    if (targets.length > 1 || targets[0]!.path.length > 0 || !isRow(type)) {
+      return targets.forEach((target, i) => this.assign(target, at(i)));
+    }
+    const wanted = type.oid === t.record.oid ? fields : type.fields!;
+    this.assign(targets[0]!, [
+      new t.SqlRow(wanted, wanted.map((field, i) => assignValue(this.backend, ...at(i), field))),
+      type,
+    ]);
+  }
+
+  query(statement: Statement): Result {
+    let plan = this.plans.get(statement);
+    if (!plan?.variables.every(({ type }, i) => sameType(type, this.variables[i]!.type))) {
+      const variables = [...this.variables];
+      this.plans.set(
+        statement,
+        plan = {
+          variables,
+          prepared: new Prepared(this.backend, statement, this.#parameters(variables)),
+        },
+      );
+    }
+    return plan!.prepared.runNested(this.values);
+  }
+
+  run(source: Source): Result {
+    if ("statement" in source) return this.query(source.statement);
+    const text = this.evaluateAs(source.text, t.text);
+    if (text === null) throw new SqlError("22004", "query string argument of EXECUTE is null");
+    const { fields = [], rows: [params = []] = [] } = source.using ? this.query(source.using) : {};
+    const types = fields.map(({ type }) => type);
+    return parseStatements(text).map((statement) =>
+      new Prepared(this.backend, statement, { types }).runNested(params)
+    ).at(-1) ?? { command: "", rows: [] };
+  }
+
+  evaluate(expression: Statement): Typed {
+    const { fields = [], rows } = this.query(expression);
+    if (fields.length !== 1) throw syntaxError(`query returned ${fields.length} columns`);
+    if (rows.length > 1) throw new SqlError("21000", "query returned more than one row");
+    return [rows[0]?.[0] ?? null, fields[0]!.type];
+  }
+
+  evaluateAs<T extends t.Value>(expression: Statement, type: t.Type<T>, typmod = -1): T | null {
+    return assignValue(this.backend, ...this.evaluate(expression), { type, typmod }) as T | null;
+  }
+
+  #parameters(variables: Variable[]): Parameters {
+    return {
+      types: variables.map(({ type }) => type),
+      strictNames: !this.preferColumns,
+      variable(name, label) {
+        const index = lookUp(variables, name, label);
+        return index < 0
+          ? undefined
+          : { kind: "param", index, type: variables[index]!.type, args: [] };
+      },
+    };
+  }
+
+  /** The value of a variable with a field or an element replaced. */
+  #withPart(index: number, path: Indirection[], typed: Typed): t.Value {
+    const variable = this.variables[index]!;
+    const scope = new Scope(new Analysis(this.backend, this.#parameters(this.variables)));
+    const old = constant(variable.type, this.values[index]!);
+    const { type } = path.reduce<Expr>(
+      (container, step) => selectPart(scope, container, step),
+      old,
+    );
+    const expr = assignPart(
+      scope,
+      variable,
+      old,
+      path,
+      constant(type, assignValue(this.backend, ...typed, { type, typmod: -1 })),
+    );
+    return new CompiledQuery(scope, { plan: SINGLE_ROW, columns: [{ name: "", expr }] }).run(
+      this.values,
+    )[0]![0]!;
+  }
+}

@@ -1,0 +1,271 @@
+import { rootScope } from "../analyzer/stored.ts";
+import { columnIndex } from "../catalog/names.ts";
+import { findTable } from "../commands/catalog_changes.ts";
+import { resultValue } from "../executor/routines.ts";
+import type { Row } from "../executor/runtime.ts";
+import type { Result } from "../session/prepared.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import { syntaxError, toName } from "../syntax/parser.ts";
+import type { Statement } from "../syntax/statement_ast.ts";
+import * as t from "../types/mod.ts";
+import { CASE_SUBJECT, type Declaration, type Iteration, type Step } from "./ast.ts";
+import { catches, conditionCode } from "./conditions.ts";
+import type { Environment, Typed } from "./environment.ts";
+
+/** A transfer of control that is on its way out to its target. */
+type Jump = { kind: "exit" | "continue" | "return"; label?: string | undefined } | void;
+
+/** One call of a PL/pgSQL routine. */
+export class Interpreter {
+  readonly results: t.Value[] = [];
+  readonly #found: number;
+  #rowCount = 0;
+  /** The error that is being handled. */
+  #error: SqlError | undefined;
+
+  /** `outputs` are the variables of the OUT parameters. */
+  constructor(readonly env: Environment, readonly resultType: t.Type, readonly outputs: number[]) {
+    this.#found = env.declare({ name: "found", type: t.bool, typmod: -1 }, false);
+  }
+
+  run(steps: Step[]): Jump {
+    this.env.backend.tick();
+    for (const step of steps) {
+      const jump = this.#step(step);
+      if (jump) return jump;
+    }
+  }
+
+  /** Returns the current values of the OUT parameters. */
+  emitOutputs(): void {
+    const { variables, values } = this.env;
+    if (this.outputs.length === 0) {
+      throw new SqlError("2F005", "control reached end of function without RETURN");
+    }
+    this.#emit(this.outputs.map((i) => variables[i]!), this.outputs.map((i) => values[i]!));
+  }
+
+  #emit(fields: readonly t.Field[], row: Row): void {
+    this.env.backend.countWritten(row);
+    this.results.push(resultValue(this.env.backend, fields, row, this.resultType));
+  }
+
+  #holds(condition: Statement | undefined): boolean {
+    return !condition || this.env.evaluateAs(condition, t.bool) === true;
+  }
+
+  #note(result: Result, setsFound = true): Result {
+    this.#rowCount = result.count ?? 0;
+    if (setsFound && result.count !== undefined) this.env.values[this.#found] = result.count > 0;
+    return result;
+  }
+
+  #step(step: Step): Jump {
+    const { env } = this;
+    switch (step.kind) {
+      case "block":
+        return env.scoped(() => this.#block(step));
+      case "branch":
+        return env.scoped(() => this.#branch(step));
+      case "loop":
+        return env.scoped(() => this.#loop(step));
+      case "assign":
+        return env.assign(step.target, env.evaluate(step.value));
+      case "exit":
+      case "continue":
+        return this.#holds(step.condition) ? step : undefined;
+      case "return":
+      case "returnNext":
+        return this.#return(step);
+      case "raise":
+        return this.#raise(step);
+      case "sql":
+        return this.#sql(step);
+      case "diagnostics":
+        return step.items.forEach(([target, item]) => env.assign(target, this.#diagnostic(item)));
+      case "returnQuery": {
+        const { fields, rows } = this.#note(env.run(step.source));
+        for (const row of rows) this.#emit(fields!, row);
+      }
+    }
+  }
+
+  #return({ kind, value: expression }: Of<Step, "return" | "returnNext">): Jump {
+    if (expression) {
+      const [value, type] = this.env.evaluate(expression);
+      this.#emit([{ name: "", type: value === null ? this.resultType : type, typmod: -1 }], [
+        value,
+      ]);
+    } else if (kind === "returnNext") this.emitOutputs();
+    if (kind === "return") return { kind };
+  }
+
+  #declaredType({ type }: Declaration): Omit<t.Field, "name"> {
+    const { env, env: { backend } } = this;
+    if (!Array.isArray(type)) return rootScope(backend).type(type);
+    if (type.length === 1) return env.variables[env.indexOf(type[0]!)]!;
+    const table = findTable(backend, toName(type.slice(0, -1)), "table", "view", "composite");
+    return backend.catalog.field(table.columns[columnIndex(table, type.at(-1)!)]!);
+  }
+
+  #block(block: Of<Step, "block">): Jump {
+    for (const declaration of block.declarations) {
+      const { type, typmod } = this.#declaredType(declaration);
+      this.env.declare(
+        { ...declaration, type, typmod, label: block.label },
+        declaration.initial && this.env.evaluateAs(declaration.initial, type, typmod),
+      );
+    }
+    const jump = block.handlers.length > 0 ? this.#guarded(block) : this.run(block.body);
+    if (!(jump?.kind === "exit" && block.label && jump.label === block.label)) return jump;
+  }
+
+  #guarded({ body, handlers }: Of<Step, "block">): Jump {
+    const rollback = this.env.backend.transaction.mark();
+    const outer = this.#error;
+    try {
+      return this.run(body);
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error;
+      const handler = handlers.find(({ conditions }) =>
+        conditions.some((one) => catches(one, error))
+      );
+      if (!handler) throw error;
+      rollback();
+      this.#error = error;
+      this.env.declare({ name: "sqlstate", type: t.text, typmod: -1 }, error.code);
+      this.env.declare({ name: "sqlerrm", type: t.text, typmod: -1 }, error.message);
+      return this.run(handler.body);
+    } finally {
+      this.#error = outer;
+    }
+  }
+
+  #branch({ subject, conditions, bodies, otherwise }: Of<Step, "branch">): Jump {
+    if (subject) {
+      const [value, type] = this.env.evaluate(subject);
+      this.env.declare({ name: CASE_SUBJECT, type, typmod: -1 }, value);
+    }
+    const body = bodies.find((_, i) => this.#holds(conditions[i])) ?? otherwise;
+    if (!body) {
+      throw new SqlError("20000", "case not found", {
+        hint: "CASE statement is missing ELSE part.",
+      });
+    }
+    return this.run(body);
+  }
+
+  /** Yields before each pass, with the loop's variables set. */
+  *#passes(iteration: Iteration): Generator<unknown> {
+    const { env } = this;
+    if (iteration.kind === "while") { while (this.#holds(iteration.condition)) yield; }
+    else if (iteration.kind === "query") {
+      const { fields, rows } = env.run(iteration.source);
+      for (const row of rows) yield env.assignRow(iteration.targets, fields!, row);
+    } else if (iteration.kind === "array") {
+      const [array, { element }] = env.evaluate(iteration.array);
+      if (!(array instanceof t.SqlArray)) {
+        throw new SqlError(
+          array === null ? "22004" : "42804",
+          "FOREACH expression must yield an array",
+        );
+      }
+      for (const value of array.values) {
+        yield value instanceof t.SqlRow
+          ? env.assignRow(iteration.targets, value.fields, value.values)
+          : env.assign(iteration.targets[0]!, [value, element!]);
+      }
+    } else {
+      const bounds = iteration.bounds.map((bound) => env.evaluateAs(bound, t.int4));
+      if (bounds.includes(null)) throw new SqlError("22004", "bound of FOR loop cannot be null");
+      const [from, to, by] = bounds as [number, number, number];
+      if (by <= 0) throw new SqlError("22023", "BY value of FOR loop must be greater than zero");
+      const index = env.declare({ name: iteration.name, type: t.int4, typmod: -1 });
+      const sign = iteration.reverse ? -1 : 1;
+      for (let i = from; sign * i <= sign * to; i += sign * by) yield env.values[index] = i;
+    }
+  }
+
+  #loop({ label, iteration, body }: Of<Step, "loop">): Jump {
+    let hasRun = false;
+    for (const _ of this.#passes(iteration)) {
+      hasRun = true;
+      const jump = this.run(body);
+      if (!jump) continue;
+      if (jump.kind === "return" || (jump.label && jump.label !== label)) return jump;
+      if (jump.kind === "exit") break;
+    }
+    if (iteration.kind !== "while") this.env.values[this.#found] = hasRun;
+  }
+
+  #sql({ source, into, strict, discard }: Of<Step, "sql">): void {
+    const { fields, rows, command } = this.#note(this.env.run(source), "statement" in source);
+    if (fields && !into && !discard) throw syntaxError("query has no destination for result data");
+    if (!into) return;
+    if (!fields) throw syntaxError("INTO used with a command that cannot return data");
+    if (strict && rows.length === 0) throw new SqlError("P0002", "query returned no rows");
+    if (rows.length > 1 && (strict || (!discard && command !== "SELECT"))) {
+      throw new SqlError("P0003", "query returned more than one row");
+    }
+    this.env.assignRow(into, fields, rows[0]);
+  }
+
+  #raise({ level, condition, format, args, options }: Of<Step, "raise">): void {
+    const { env, env: { backend } } = this;
+    if (!condition && format === undefined && options.length === 0) {
+      throw this.#error ??
+        new SqlError(
+          "0Z002",
+          "RAISE without parameters cannot be used outside an exception handler",
+        );
+    }
+    const given = args && env.query(args);
+    const texts = given?.rows[0]?.map((value, i) =>
+      value === null ? "<NULL>" : given.fields![i]!.type.format(value, backend)
+    );
+    const {
+      message = format?.replace(/%%?/g, (mark) => mark === "%" ? texts?.shift() ?? "" : "%"),
+      errcode = condition,
+      datatype: dataType,
+      ...rest
+    } = Object.fromEntries(
+      options.map(([name, value]) => [name, env.evaluateAs(value, t.text) ?? undefined]),
+    );
+    const code = errcode
+      ? conditionCode(errcode)
+      : level === "exception"
+      ? "P0001"
+      : level === "warning"
+      ? "01000"
+      : "00000";
+    const report = [code, message ?? errcode ?? code, { ...rest, dataType }] as const;
+    if (level === "exception") throw new SqlError(...report);
+    backend.notice(level.toUpperCase(), ...report);
+  }
+
+  #diagnostic(item: string): Typed {
+    if (item === "row_count") return [this.#rowCount, t.int8];
+    const { code, message, fields } = this.#error ?? {};
+    const items = new Map(Object.entries({
+      returned_sqlstate: code,
+      message_text: message,
+      pg_exception_detail: fields?.detail,
+      pg_exception_hint: fields?.hint,
+      pg_exception_context: fields?.where,
+      column_name: fields?.column,
+      constraint_name: fields?.constraint,
+      pg_datatype_name: fields?.dataType,
+      table_name: fields?.table,
+      schema_name: fields?.schema,
+    }));
+    if (!items.has(item)) throw unsupported(`diagnostics item ${item.toUpperCase()}`);
+    if (!code) {
+      throw new SqlError(
+        "0Z002",
+        "GET STACKED DIAGNOSTICS cannot be used outside an exception handler",
+      );
+    }
+    return [items.get(item) ?? "", t.text];
+  }
+}

@@ -1,0 +1,306 @@
+// PostgreSQL 15, chapter 43.
+import { unsupported } from "../sql_error.ts";
+import { columnTarget } from "../syntax/modifications.ts";
+import {
+  dottedNames,
+  identifier,
+  label,
+  type Parser,
+  parseWhole,
+  stringLiteral,
+  syntaxError,
+} from "../syntax/parser.ts";
+import type { Statement } from "../syntax/statement_ast.ts";
+import { statement } from "../syntax/statements.ts";
+import { typeName } from "../syntax/type_names.ts";
+import { CASE_SUBJECT, type Declaration, type Iteration, type Source, type Step } from "./ast.ts";
+import { conditionCode } from "./conditions.ts";
+
+const LIST_ENDS = ["end", "else", "elsif", "elseif", "when", "exception"];
+
+/** The SQL up to a semicolon or one of `ends` outside of brackets. */
+function textUntil(p: Parser, ...ends: string[]): string {
+  const { pos } = p;
+  for (
+    let depth = 0;
+    !p.at(";") &&
+    (depth > 0 || !ends.includes(p.keyword()) || p.at("insert into", -1) || p.at("merge into", -1));
+    p.next()
+  ) {
+    if (p.at("(") || p.at("[")) depth++;
+    else if (p.at(")") || p.at("]")) depth--;
+  }
+  return p.textFrom(pos);
+}
+
+function select(text: string): Statement {
+  return parseWhole(`SELECT ${text}`, statement);
+}
+
+function value(p: Parser, ...ends: string[]): Statement {
+  return select(textUntil(p, ...ends) || p.fail());
+}
+
+function source(p: Parser): Source {
+  if (!p.accept("execute")) return { statement: parseWhole(textUntil(p, "loop"), statement) };
+  return { text: value(p, "using", "loop"), using: p.optional("using", () => value(p, "loop")) };
+}
+
+function into(p: Parser) {
+  return p.optional("into", () => ({ strict: p.accept("strict"), into: p.list(columnTarget) }));
+}
+
+function declaration(p: Parser): Declaration {
+  const head = { name: identifier(p), constant: p.accept("constant") };
+  p.refuse("alias for", "cursor", "refcursor", "scroll", "no scroll");
+  const type = p.attempt(() => {
+    const names = dottedNames(p);
+    return p.accept("% type") ? names : undefined;
+  }) ?? typeName(p);
+  p.accept("% rowtype");
+  return {
+    ...head,
+    type,
+    notNull: p.accept("not null"),
+    initial: p.choose(":=", "=", "default") && value(p),
+  };
+}
+
+function steps(p: Parser): Step[] {
+  const list = [];
+  while (!LIST_ENDS.includes(p.keyword())) {
+    if (!p.accept("null")) list.push(step(p));
+    p.expect(";");
+  }
+  return list;
+}
+
+function conditionName(p: Parser): string {
+  return p.optional("sqlstate", stringLiteral) ?? label(p);
+}
+
+function block(p: Parser, name: string | undefined): Step {
+  const [declarations, handlers] = [
+    [] as Declaration[],
+    [] as (Step & { kind: "block" })["handlers"],
+  ];
+  if (!p.at("begin")) p.expect("declare");
+  while (!p.accept("begin")) {
+    if (p.accept("declare")) continue;
+    declarations.push(declaration(p));
+    p.expect(";");
+  }
+  const body = steps(p);
+  for (const hasHandlers = p.accept("exception"); hasHandlers && p.accept("when");) {
+    const conditions = [];
+    do conditions.push(p.choose("others") ?? conditionCode(conditionName(p))); while (
+      p.accept("or")
+    );
+    handlers.push({ conditions, body: p.required("then", steps) });
+  }
+  p.expect("end");
+  if (name) p.accept(name);
+  return { kind: "block", label: name, declarations, body, handlers };
+}
+
+function branch(p: Parser, word: "if" | "case"): Step {
+  const subject = word === "case" && !p.at("when") ? value(p, "when") : undefined;
+  const conditions = [], bodies = [];
+  if (word === "case") p.expect("when");
+  do {
+    conditions.push(
+      subject ? select(`"${CASE_SUBJECT}" IN (${textUntil(p, "then")})`) : value(p, "then"),
+    );
+    bodies.push(p.required("then", steps));
+  } while (word === "if" ? p.choose("elsif", "elseif") : p.accept("when"));
+  const otherwise = p.optional("else", steps) ?? (word === "if" ? [] : undefined);
+  p.expect(`end ${word}`);
+  return { kind: "branch", subject, conditions, bodies, otherwise };
+}
+
+function iteration(p: Parser): Iteration {
+  const word = p.choose("for", "foreach");
+  if (!word) return { kind: "while", condition: p.optional("while", () => value(p, "loop")) };
+  const targets = p.list(columnTarget);
+  p.refuse("slice");
+  p.expect("in");
+  if (word === "foreach") {
+    return {
+      kind: "array",
+      targets,
+      array: p.required("array", () => value(p, "loop")),
+    };
+  }
+  const reverse = p.accept("reverse");
+  const first = p.attempt(() => {
+    const text = textUntil(p, "..", "loop");
+    return p.accept("..") ? text : undefined;
+  });
+  if (first === undefined) return { kind: "query", targets, source: source(p) };
+  return {
+    kind: "range",
+    name: targets[0]!.name,
+    reverse,
+    bounds: [
+      select(first),
+      value(p, "by", "loop"),
+      p.accept("by") ? value(p, "loop") : select("1"),
+    ],
+  };
+}
+
+function raise(p: Parser): Step {
+  const level = p.choose("debug", "log", "info", "notice", "warning", "exception") ?? "exception";
+  const format = p.peek().kind === "string" ? p.next().text : undefined;
+  const condition = format !== undefined || p.at(";") || p.at("using")
+    ? undefined
+    : conditionName(p);
+  const args = p.accept(",") ? p.list(() => textUntil(p, ",", "using")) : [];
+  const wanted = format?.match(/%%?/g)?.filter((mark) => mark === "%").length ?? 0;
+  if (args.length !== wanted) {
+    throw syntaxError(
+      `too ${args.length < wanted ? "few" : "many"} parameters specified for RAISE`,
+    );
+  }
+  const option = (): [
+    string,
+    Statement,
+  ] => [
+    p.choose(
+      "message",
+      "detail",
+      "hint",
+      "errcode",
+      "column",
+      "constraint",
+      "datatype",
+      "table",
+      "schema",
+    ) ?? p.fail(),
+    p.choose("=", ":=") ? value(p, ",") : p.fail(),
+  ];
+  return {
+    kind: "raise",
+    level,
+    format,
+    condition,
+    args: select(args.join()),
+    options: p.accept("using") ? p.list(option) : [],
+  };
+}
+
+function assertion(p: Parser): Step {
+  const conditions = [value(p, ",")];
+  const failure: Step = {
+    kind: "raise",
+    level: "exception",
+    condition: "assert_failure",
+    options: [["message", p.optional(",", value) ?? select("'assertion failed'")]],
+  };
+  return { kind: "branch", conditions, bodies: [[]], otherwise: [failure] };
+}
+
+function sqlStep(p: Parser): Step {
+  if (p.accept("perform")) return { kind: "sql", source: { statement: value(p) }, discard: true };
+  const isDynamic = p.accept("execute");
+  const before = isDynamic ? textUntil(p, "into", "using") : textUntil(p, "into");
+  const target = into(p);
+  if (!isDynamic) {
+    return {
+      kind: "sql",
+      source: { statement: parseWhole(`${before} ${textUntil(p)}`, statement) },
+      ...target,
+    };
+  }
+  return {
+    kind: "sql",
+    source: { text: select(before), using: p.optional("using", () => value(p, "into")) },
+    discard: true,
+    ...target ?? into(p),
+  };
+}
+
+function blockLabel(p: Parser): string | undefined {
+  const name = p.optional("<<", identifier);
+  if (name) p.expect(">>");
+  return name;
+}
+
+function step(p: Parser): Step {
+  const name = blockLabel(p);
+  if (p.at("declare") || p.at("begin")) return block(p, name);
+  if (["loop", "while", "for", "foreach"].includes(p.keyword())) {
+    const loop: Step = {
+      kind: "loop",
+      label: name,
+      iteration: iteration(p),
+      body: p.required("loop", steps),
+    };
+    p.expect("end loop");
+    if (name) p.accept(name);
+    return loop;
+  }
+  if ([":=", "=", ".", "["].includes(p.keyword(1))) {
+    return {
+      kind: "assign",
+      target: columnTarget(p),
+      value: p.choose(":=", "=") ? value(p) : p.fail(),
+    };
+  }
+  if (p.choose("open", "fetch", "move", "close")) throw unsupported("a cursor in PL/pgSQL");
+  const word = p.choose(
+    "if",
+    "case",
+    "exit",
+    "continue",
+    "return query",
+    "return next",
+    "return",
+    "raise",
+    "assert",
+    "get",
+  );
+  switch (word) {
+    case "if":
+    case "case":
+      return branch(p, word);
+    case "exit":
+    case "continue":
+      return {
+        kind: word,
+        label: p.atIdentifier() ? identifier(p) : undefined,
+        condition: p.optional("when", value),
+      };
+    case "return query":
+      return { kind: "returnQuery", source: source(p) };
+    case "return":
+    case "return next":
+      return {
+        kind: word === "return" ? word : "returnNext",
+        value: p.at(";") ? undefined : value(p),
+      };
+    case "raise":
+      return raise(p);
+    case "assert":
+      return assertion(p);
+    case "get":
+      p.choose("current", "stacked");
+      p.expect("diagnostics");
+      return {
+        kind: "diagnostics",
+        items: p.list(() => [columnTarget(p), p.choose("=", ":=") ? label(p) : p.fail()]),
+      };
+    default:
+      return sqlStep(p);
+  }
+}
+
+export function parseProgram(body: string): { root: Step; preferColumns: boolean } {
+  return parseWhole(body, (p) => {
+    const preferColumns = p.accept("# variable_conflict use_column");
+    if (p.at("#")) throw unsupported("this PL/pgSQL compiler option");
+    const root = block(p, blockLabel(p));
+    p.accept(";");
+    return { root, preferColumns };
+  });
+}

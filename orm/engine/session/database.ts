@@ -1,0 +1,72 @@
+import { CATALOG_TREES } from "../catalog/catalog.ts";
+import { FIRST_USER_OID, PUBLIC } from "../catalog/objects.ts";
+import type { Disk } from "../storage/disk.ts";
+import { LockManager } from "../storage/locks.ts";
+import { SerializableTransactions } from "../storage/serializable.ts";
+import { type Forest, Snapshot, Writes } from "../storage/versions.ts";
+import type { Backend } from "./backend.ts";
+
+/** The state of a sequence. */
+export interface Counter {
+  readonly last: bigint;
+  readonly called: boolean;
+}
+
+export interface DatabaseConfig {
+  readonly database: string;
+  readonly user: string;
+  readonly maxQueryBytes: number;
+  readonly readableFolders: readonly string[];
+}
+
+function initialForest(): Forest {
+  const writes = new Writes();
+  for (const tree of CATALOG_TREES) {
+    writes.put(tree, {
+      kind: "schema",
+      oid: PUBLIC,
+      name: "public",
+      schema: 0,
+      parent: 0,
+      comment: "standard public schema",
+    });
+  }
+  return new Snapshot(undefined, writes.current).merged();
+}
+
+/** Everything that the sessions of one database share. */
+export class Database {
+  /** The committed tables, indexes and catalog. */
+  forest = initialForest();
+  counters = new Map<number, Counter>();
+  /** The next unused numbers. */
+  next = { oid: FIRST_USER_OID, position: 1, pid: 1, transaction: 1 };
+  disk: Disk | undefined;
+  isClosed = false;
+  /** The start of the latest statement in microseconds. No two statements share one. */
+  clock = 0;
+  readonly locks = new LockManager();
+  readonly serializable = new SerializableTransactions();
+  readonly backends = new Map<number, Backend>();
+
+  constructor(readonly config: DatabaseConfig) {}
+
+  /** Leaves room for a row type and its array. */
+  newOid(): number {
+    return (this.next.oid += 3) - 3;
+  }
+
+  setCounter(id: number, counter: Counter): void {
+    this.counters.set(id, counter);
+    this.disk?.changedCounters.add(id);
+  }
+
+  /** A database in memory that starts with this one's committed state. */
+  fork(): Database {
+    return Object.assign(new Database(this.config), {
+      forest: this.forest,
+      counters: new Map(this.counters),
+      next: { ...this.next },
+    });
+  }
+}

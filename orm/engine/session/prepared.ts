@@ -1,0 +1,172 @@
+import { analyzePlannable } from "../analyzer/modifications.ts";
+import { Analysis, type Parameters, Scope } from "../analyzer/scope.ts";
+import { describeUtility, runUtility } from "../commands/utility.ts";
+import { CompiledQuery, type ResultField } from "../executor/query.ts";
+import type { Row } from "../executor/runtime.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Plannable } from "../syntax/ast.ts";
+import type { Statement } from "../syntax/statement_ast.ts";
+import { type Type, unknown } from "../types/mod.ts";
+import type { Backend } from "./backend.ts";
+
+/** The outcome of a statement. It has `fields` if it returns rows. */
+export interface Result {
+  command: string;
+  count?: number;
+  fields?: readonly ResultField[] | undefined;
+  rows: readonly Row[];
+  copy?: { width: number; lines: string[] };
+}
+
+export function compileQuery(scope: Scope, query: Plannable, counted = false): CompiledQuery {
+  return new CompiledQuery(scope, analyzePlannable(scope, query), counted);
+}
+
+function sameTypes(a: readonly ResultField[], b: readonly ResultField[]): boolean {
+  return a.length === b.length &&
+    a.every(({ name, type }, i) => name === b[i]!.name && type.oid === b[i]!.type.oid);
+}
+
+/** A parsed statement with its cached plan. */
+export class Prepared {
+  /** The text, for `pg_prepared_statements`. */
+  sql = "";
+  #compiled: CompiledQuery | undefined;
+  /** The columns that the client has been told. */
+  #promised: readonly ResultField[] | undefined;
+
+  /** `statement` is absent for an empty query. */
+  constructor(
+    readonly backend: Backend,
+    readonly statement: Statement | undefined,
+    readonly parameters: Parameters = { types: [] },
+  ) {}
+
+  /** Whether it has a plan that is still valid. */
+  get isCurrent(): boolean {
+    return this.#compiled?.isCurrent ?? false;
+  }
+
+  /** The types of the parameters, once it has been described. */
+  get parameterTypes(): Type[] {
+    return this.parameters.types.map((type, i) => {
+      if (!type) {
+        throw new SqlError("42P18", `could not determine data type of parameter $${i + 1}`);
+      }
+      return this.backend.typeByOid(type.oid) ?? type;
+    });
+  }
+
+  /** Analyzes the statement. From now on its columns must stay the same. */
+  fixResultType(): void {
+    this.#promised = this.describe();
+  }
+
+  /** The columns of the result, if the statement returns rows. */
+  describe(): readonly ResultField[] | undefined {
+    const { statement } = this;
+    this.#checkState();
+    if (statement?.kind !== "plannable") {
+      return statement && describeUtility(this.#scope(), statement);
+    }
+    if (!this.isCurrent) {
+      const compiled = compileQuery(this.#scope(), statement.query);
+      if (this.#promised && !sameTypes(this.#promised, compiled.fields)) {
+        throw new SqlError("0A000", "cached plan must not change result type", {
+          routine: "RevalidateCachedQuery",
+        });
+      }
+      this.#compiled = compiled;
+    }
+    return "table" in statement.query && !statement.query.returning
+      ? undefined
+      : this.#compiled!.fields;
+  }
+
+  run(params: Row = []): Result {
+    const { statement } = this;
+    if (!statement) return { command: "", rows: [] };
+    if (statement.kind !== "plannable") {
+      this.#checkState();
+      return runUtility(this.#scope(), statement, params);
+    }
+    const fields = this.describe();
+    const rows = this.#compiled!.run(params);
+    return {
+      command: "table" in statement.query ? statement.query.kind.toUpperCase() : "SELECT",
+      count: rows.length,
+      fields,
+      rows: fields ? rows : [],
+    };
+  }
+
+  /** Runs it within a function, where positions would refer to the wrong text. */
+  runNested(params: Row): Result {
+    const kind = this.statement?.kind;
+    if (kind === "transaction") throw unsupported("transaction control in a routine");
+    if (kind === "copyFrom" || kind === "copyTo") throw unsupported("COPY in a routine");
+    try {
+      return this.run(params);
+    } catch (error) {
+      if (error instanceof SqlError) error.fields.position = undefined;
+      throw error;
+    }
+  }
+
+  #scope(): Scope {
+    const { types, open } = this.parameters;
+    // An enum may have gained labels since the last analysis.
+    if (open) types.forEach((type, i) => types[i] = type && this.backend.typeByOid(type.oid));
+    return new Scope(new Analysis(this.backend, this.parameters));
+  }
+
+  #checkState(): void {
+    const { statement } = this;
+    if (this.backend.state !== "failed" || !statement) return;
+    if (
+      statement.kind === "transaction" &&
+      ["commit", "rollback", "rollbackTo"].includes(statement.control.kind)
+    ) return;
+    throw new SqlError(
+      "25P02",
+      "current transaction is aborted, commands ignored until end of transaction block",
+    );
+  }
+}
+
+export function findPrepared(backend: Backend, name: string): Prepared {
+  const prepared = backend.prepared.get(name);
+  if (prepared) return prepared;
+  throw new SqlError(
+    "26000",
+    `${name ? `prepared statement "${name}"` : "unnamed prepared statement"} does not exist`,
+    { routine: "FetchPreparedStatement" },
+  );
+}
+
+/** Analyzes a statement whose parameters are inferred where `types` has none. */
+export function prepare(
+  backend: Backend,
+  statements: Statement[],
+  sql: string,
+  types: (Type | undefined)[] = [],
+): Prepared {
+  if (statements.length > 1) {
+    throw new SqlError("42601", "cannot insert multiple commands into a prepared statement");
+  }
+  const prepared = new Prepared(backend, statements[0], {
+    types: types.map((type) => type === unknown ? undefined : type),
+    open: true,
+  });
+  prepared.sql = sql;
+  prepared.fixResultType();
+  return prepared;
+}
+
+export function storePrepared(name: string, prepared: Prepared): void {
+  const { backend } = prepared;
+  if (name !== "" && backend.prepared.has(name)) {
+    throw new SqlError("42P05", `prepared statement "${name}" already exists`);
+  }
+  backend.prepared.set(name, prepared);
+}

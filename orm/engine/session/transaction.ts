@@ -1,0 +1,256 @@
+import { BY_OID } from "../catalog/catalog.ts";
+import type { CatalogObject, Constraint, Table, Trigger } from "../catalog/objects.ts";
+import { SqlError } from "../sql_error.ts";
+import { find, type Tree } from "../storage/btree.ts";
+import {
+  type Lock,
+  type LockMode,
+  type Resource,
+  ROW_LOCKS,
+  TABLE_LOCKS,
+  type TableLockMode,
+} from "../storage/locks.ts";
+import type { Footprint } from "../storage/serializable.ts";
+import {
+  type Forest,
+  heapOf,
+  Snapshot,
+  type TreeHandle,
+  treeOf,
+  type Tuple,
+  Writes,
+} from "../storage/versions.ts";
+import type { Locking, RowLockMode } from "../syntax/ast.ts";
+import type { SettingChanges } from "../syntax/statement_ast.ts";
+import type { Backend } from "./backend.ts";
+import { Wait } from "./wait.ts";
+
+/** A check or a trigger that is put off until the commit. */
+interface Deferred {
+  source: Constraint | Trigger;
+  table: number;
+  run(): void;
+}
+
+/** Returns a transaction to an earlier point. With `keepLocks`, its later locks last until the statement ends. */
+export type Rollback = (keepLocks?: boolean) => void;
+
+/** The key of `deferrals` for SET CONSTRAINTS ALL. */
+export const ALL_CONSTRAINTS = 0;
+const NO_DEFERRALS: ReadonlyMap<number, boolean> = new Map();
+
+function has(heap: Tree<Tuple>, tuple: Tuple): boolean {
+  return find(heap, ({ position }) => position - tuple.position) !== undefined;
+}
+
+function concurrentUpdate(): SqlError {
+  return new SqlError("40001", "could not serialize access due to concurrent update");
+}
+
+/** The snapshot, changes and locks of one transaction. */
+export class Transaction {
+  readonly id: number;
+  readonly startMicros: number;
+  readonly writes = new Writes();
+  /** The first has no name and stands for the start. */
+  readonly savepoints: { name?: string; rollback: Rollback }[];
+  /** The relations of the statements that are running, outermost first. */
+  readonly running: (readonly [Table, unknown][])[] = [];
+  readonly notifications: [channel: string, payload: string][] = [];
+  deferred: Deferred[] = [];
+  deferrals = NO_DEFERRALS;
+  /** The channels that the session listens on once this commits. */
+  channels: ReadonlySet<string>;
+  footprint: Footprint | undefined;
+  hasQueried = false;
+  /** The modes that BEGIN gave it. */
+  modes: SettingChanges = [];
+  /** The snapshot of repeatable read and serializable. */
+  #pinned: Forest;
+  readonly #locks: Lock[] = [];
+  /** Locks that end with the statement unless it requests them again. */
+  #provisional: Set<Lock> | undefined;
+
+  constructor(readonly backend: Backend) {
+    this.id = backend.database.next.transaction++;
+    this.startMicros = backend.statementMicros;
+    this.channels = backend.channels;
+    this.savepoints = [{ rollback: this.mark() }];
+  }
+
+  /** What a statement that starts now reads. */
+  snapshot(): Snapshot {
+    const { database } = this.backend;
+    if (!this.hasQueried) {
+      this.hasQueried = true;
+      const isolation = this.backend.setting("transaction_isolation");
+      if (!isolation.startsWith("read")) this.#pinned = database.forest;
+      if (isolation === "serializable") this.footprint = database.serializable.begin();
+    }
+    return new Snapshot(this.#pinned ?? database.forest, this.writes.freeze());
+  }
+
+  /** A tree as of the transaction's snapshot, with its changes up to now. */
+  visible<T>(handle: TreeHandle<T>): Tree<T> {
+    return new Snapshot(this.#pinned ?? this.backend.database.forest, this.writes.current).tree(
+      handle,
+    );
+  }
+
+  /** A tree as of the latest commit, with the transaction's changes up to now. */
+  latest<T>(handle: TreeHandle<T>): Tree<T> {
+    return new Snapshot(this.backend.database.forest, this.writes.current).tree(handle);
+  }
+
+  isLatest(table: Table, tuple: Tuple): boolean {
+    return has(this.latest(heapOf(table.oid)), tuple);
+  }
+
+  isCommitted(table: Table, tuple: Tuple): boolean {
+    return has(treeOf(this.backend.database.forest, heapOf(table.oid)), tuple);
+  }
+
+  /** Fails for a row that was committed after the transaction's snapshot. */
+  checkVisible(table: Table, tuple: Tuple): void {
+    if (this.#pinned && !has(this.visible(heapOf(table.oid)), tuple)) throw concurrentUpdate();
+  }
+
+  checkSerializable(): void {
+    if (this.footprint) {
+      this.backend.database.serializable.validate(this.footprint, this.writes.current);
+    }
+  }
+
+  addTuple(heap: TreeHandle<Tuple>, values: Tuple["values"], rowId?: number): Tuple {
+    const position = this.backend.database.next.position++;
+    const tuple = { position, rowId: rowId ?? position, values };
+    this.backend.countWritten(values);
+    this.writes.put(heap, tuple);
+    return tuple;
+  }
+
+  tryLock(resource: Resource, mode: LockMode): boolean {
+    const { locks } = this.backend.database;
+    const request = { pid: this.backend.pid, resource, mode };
+    const held = locks.findHeld(request);
+    if (!held && !locks.tryAcquire(request)) return false;
+    if (!held || this.#provisional?.delete(held)) this.#locks.push(held ?? request);
+    return true;
+  }
+
+  lock(resource: Resource, mode: LockMode): void {
+    if (!this.tryLock(resource, mode)) throw new Wait({ pid: this.backend.pid, resource, mode });
+  }
+
+  lockTable({ oid, name }: CatalogObject, mode: TableLockMode): void {
+    this.lock(-oid, TABLE_LOCKS[mode]);
+    if (!this.#pinned) return;
+    const [then, now] = [this.#pinned, this.backend.database.forest].map((forest) =>
+      find(treeOf(forest, BY_OID), (object) => object.oid - oid) as Table | undefined
+    );
+    if (then && then.layout !== now?.layout) {
+      throw new SqlError(
+        "40001",
+        `could not serialize access due to concurrent change of table "${name}"`,
+      );
+    }
+  }
+
+  /** Returns `false` for a row that is skipped or that this transaction has replaced. */
+  lockRow(
+    table: Table,
+    tuple: Tuple,
+    mode: RowLockMode,
+    wait?: Locking["wait"],
+    toleratesUpdate?: () => boolean,
+  ): boolean {
+    if (!wait) this.lock(tuple.rowId, ROW_LOCKS[mode]);
+    else if (!this.tryLock(tuple.rowId, ROW_LOCKS[mode])) {
+      if (wait === "skip locked") return false;
+      throw new SqlError("55P03", `could not obtain lock on row in relation "${table.name}"`);
+    }
+    const isLatest = this.isLatest(table, tuple);
+    if (
+      this.#pinned && isLatest !== has(this.visible(heapOf(table.oid)), tuple) &&
+      !toleratesUpdate?.()
+    ) throw concurrentUpdate();
+    return isLatest;
+  }
+
+  /** Runs `work`, whose locks serve only to wait for others and end with the statement. */
+  probing<T>(work: () => T): T {
+    const count = this.#locks.length;
+    const result = work();
+    this.holdForStatement(this.#locks.splice(count));
+    return result;
+  }
+
+  holdForStatement(locks: Lock[]): void {
+    for (const lock of locks) (this.#provisional ??= new Set()).add(lock);
+  }
+
+  endStatement(): void {
+    if (this.#provisional) this.backend.database.locks.release([...this.#provisional]);
+    this.#provisional = undefined;
+  }
+
+  isDeferred({ oid, deferrable, deferred }: Constraint | Trigger): boolean {
+    return deferrable &&
+      (this.deferrals.get(oid) ?? this.deferrals.get(ALL_CONSTRAINTS) ?? deferred);
+  }
+
+  /** Runs the deferred work that is now immediate, or with `all` all of it. */
+  runDeferred(all: boolean): void {
+    const isDue = ({ source }: Deferred) => all || !this.isDeferred(source);
+    for (let due; (due = this.deferred.filter(isDue)).length > 0;) {
+      this.deferred = this.deferred.filter((one) => !isDue(one));
+      for (const { source, run } of due) if (this.backend.catalog.find(source.oid)) run();
+    }
+  }
+
+  mark(): Rollback {
+    const { deferred, deferrals, channels, backend: { settings, settings: { state }, database } } =
+      this;
+    const writes = this.writes.freeze();
+    const lockCount = this.#locks.length,
+      deferredCount = deferred.length,
+      notificationCount = this.notifications.length;
+    return (keepLocks) => {
+      this.writes.restore(writes);
+      Object.assign(this, { deferrals, channels, deferred: deferred.slice(0, deferredCount) });
+      this.notifications.length = notificationCount;
+      settings.state = state;
+      const locks = this.#locks.splice(lockCount);
+      if (keepLocks) this.holdForStatement(locks);
+      else database.locks.release(locks);
+    };
+  }
+
+  /** Makes the changes visible to everybody. */
+  publish(): void {
+    const { backend, backend: { database } } = this;
+    const writes = this.writes.freeze();
+    if (this.footprint) database.serializable.commit(this.footprint, writes);
+    database.disk?.write(backend, writes);
+    if (writes.size > 0) database.forest = new Snapshot(database.forest, writes).merged();
+    backend.channels = this.channels;
+    if (this.notifications.length === 0) return;
+    for (
+      const [channel, payload] of new Map(this.notifications.map((one) => [one.join("\0"), one]))
+        .values()
+    ) {
+      for (const listener of database.backends.values()) {
+        if (listener.channels.has(channel)) {
+          listener.client.notification?.(backend.pid, channel, payload);
+        }
+      }
+    }
+  }
+
+  end(): void {
+    const { locks, serializable } = this.backend.database;
+    this.endStatement();
+    locks.release(this.#locks.splice(0));
+    if (this.footprint) serializable.end(this.footprint);
+  }
+}

@@ -1,0 +1,143 @@
+// A persistent B+tree: a change returns a new root that shares all other nodes with the old one.
+
+const MAX_ITEMS = 32;
+
+interface Node<T> {
+  /** A leaf's items, or the greatest item under each child. */
+  readonly items: T[];
+  readonly children: Node<T>[] | undefined;
+  /** The batch that created the node, which alone may change it in place. */
+  readonly batch: number;
+  size: number;
+}
+
+/** A tree; `undefined` is the empty one. */
+export type Tree<T> = Node<T> | undefined;
+
+/** Places an item relative to a sought range: negative before it, zero within it, positive after it. */
+export type Probe<T> = (item: T) => number;
+
+let batches = 0;
+
+/** Starts a series of changes whose intermediate trees nobody keeps. */
+export function newBatch(): number {
+  return ++batches;
+}
+
+/** The index of the first item for which the probe is at least `threshold`. */
+export function search<T>(items: readonly T[], probe: Probe<T>, threshold = 0): number {
+  let low = 0;
+  for (let high = items.length; low < high;) {
+    const middle = (low + high) >>> 1;
+    if (probe(items[middle]!) < threshold) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
+function createNode<T>(items: T[], children: Node<T>[] | undefined, batch: number): Node<T> {
+  return {
+    items,
+    children,
+    batch,
+    size: children?.reduce((sum, child) => sum + child.size, 0) ?? items.length,
+  };
+}
+
+function split<T>(parent: Node<T>, index: number): void {
+  const right = parent.children![index]!;
+  const left = createNode(
+    right.items.splice(0, MAX_ITEMS / 2),
+    right.children?.splice(0, MAX_ITEMS / 2),
+    right.batch,
+  );
+  right.size -= left.size;
+  parent.children!.splice(index, 0, left);
+  parent.items.splice(index, 0, left.items.at(-1)!);
+}
+
+function updateNode<T>(old: Node<T>, probe: Probe<T>, item: T | undefined, batch: number): Node<T> {
+  const node = old.batch === batch
+    ? old
+    : { items: old.items.slice(), children: old.children?.slice(), batch, size: old.size };
+  const { items, children } = node;
+  let index = search(items, probe);
+  if (!children) {
+    const found = index < items.length && probe(items[index]!) === 0 ? 1 : 0;
+    if (item === undefined) items.splice(index, found);
+    else if (found || index === items.length) items[index] = item;
+    else items.splice(index, 0, item);
+    node.size = items.length;
+    return node;
+  }
+  if (index === items.length) index--;
+  node.size -= children[index]!.size;
+  const child = children[index] = updateNode(children[index]!, probe, item, batch);
+  node.size += child.size;
+  items[index] = child.items.at(-1)!;
+  if (child.items.length > MAX_ITEMS) split(node, index);
+  // As in PostgreSQL, a node is removed when it is empty and never merged.
+  if (child.size === 0) {
+    items.splice(index, 1);
+    children.splice(index, 1);
+  }
+  return node;
+}
+
+/** Inserts or replaces the item at the probe's place, or removes it if `item` is `undefined`. */
+export function update<T>(
+  tree: Tree<T>,
+  probe: Probe<T>,
+  item: T | undefined,
+  batch: number,
+): Tree<T> {
+  const root = updateNode(tree ?? createNode([], undefined, batch), probe, item, batch);
+  if (root.size === 0) return undefined;
+  if (root.items.length <= MAX_ITEMS) return root.children?.length === 1 ? root.children[0] : root;
+  const parent = createNode([root.items.at(-1)!], [root], batch);
+  split(parent, 0);
+  return parent;
+}
+
+/** The first item in the probe's range. */
+export function find<T>(tree: Tree<T>, probe: Probe<T>): T | undefined {
+  while (tree?.children) tree = tree.children[search(tree.items, probe)];
+  const item = tree?.items[search(tree.items, probe)];
+  return item !== undefined && probe(item) === 0 ? item : undefined;
+}
+
+/** Returns a function that gives the next item of the probe's range, or of the whole tree. */
+export function scan<T>(tree: Tree<T>, probe?: Probe<T>, backward = false): () => T | undefined {
+  const step = backward ? -1 : 1;
+  const first = ({ items, children }: Node<T>) => {
+    if (!probe) return backward ? items.length - 1 : 0;
+    if (!backward) return search(items, probe);
+    const after = search(items, probe, Number.MIN_VALUE);
+    return children && after < items.length ? after : after - 1;
+  };
+  const path: [Tree<T>, number][] = [[undefined, 0]];
+  let node = tree;
+  let index = node ? first(node) : 0;
+  return () => {
+    while (node) {
+      if (index < 0 || index >= node.items.length) [node, index] = path.pop()!;
+      else if (node.children) {
+        path.push([node, index + step]);
+        node = node.children[index]!;
+        index = first(node);
+      } else {
+        const item = node.items[index]!;
+        index += step;
+        if (!probe || probe(item) === 0) return item;
+        node = undefined;
+      }
+    }
+  };
+}
+
+/** The items of the probe's range, or of the whole tree. */
+export function collect<T>(tree: Tree<T>, probe?: Probe<T>): T[] {
+  const items = [];
+  for (let next = scan(tree, probe), item; (item = next()) !== undefined;) items.push(item);
+  return items;
+}

@@ -1,0 +1,141 @@
+/** A lock mode: its own bit, and the bits of the modes it conflicts with. */
+export interface LockMode {
+  readonly bit: number;
+  readonly conflicts: number;
+}
+
+function modes<K extends string>(conflicts: Record<K, number>): Record<K, LockMode> {
+  const entries = Object.entries(conflicts).map((
+    [name, mask],
+    index,
+  ) => [name, { bit: 1 << index, conflicts: mask }]);
+  return Object.fromEntries(entries);
+}
+
+// PostgreSQL 15, tables 13.2 and 13.3.
+export const TABLE_LOCKS = modes({
+  "access share": 0b10000000,
+  "row share": 0b11000000,
+  "row exclusive": 0b11110000,
+  "share update exclusive": 0b11111000,
+  "share": 0b11101100,
+  "share row exclusive": 0b11111100,
+  "exclusive": 0b11111110,
+  "access exclusive": 0b11111111,
+});
+export const ROW_LOCKS = modes({
+  "key share": 0b1000,
+  "share": 0b1100,
+  "no key update": 0b1110,
+  "update": 0b1111,
+});
+export type TableLockMode = keyof typeof TABLE_LOCKS;
+
+/** A row id, the negated OID of an object, or a string for a name, a unique key or an advisory lock. */
+export type Resource = number | string;
+
+/** A lock that the session `pid` holds or requests. */
+export interface Lock {
+  readonly pid: number;
+  readonly resource: Resource;
+  readonly mode: LockMode;
+  readonly outlivesTransaction?: boolean;
+}
+
+/** All locks of a database. Waiters are served in order of arrival. */
+export class LockManager {
+  readonly #held = new Map<Resource, Lock[]>();
+  readonly #waiting = new Map<number, { lock: Lock; granted(): void }>();
+
+  /** The lock that already satisfies a request. */
+  findHeld({ pid, resource, mode }: Lock): Lock | undefined {
+    return this.#held.get(resource)?.find((lock) =>
+      lock.pid === pid && lock.mode === mode && !lock.outlivesTransaction
+    );
+  }
+
+  tryAcquire(lock: Lock): boolean {
+    const held = this.#held.get(lock.resource);
+    if (!held) this.#held.set(lock.resource, [lock]);
+    else if (this.#blockers(lock).length > 0) return false;
+    else held.push(lock);
+    return true;
+  }
+
+  /** Queues a request; returns `false` instead if waiting would be a deadlock. */
+  enqueue(lock: Lock, granted: () => void): boolean {
+    if (this.#reaches(this.#holders(lock), lock.pid)) return false;
+    this.#waiting.set(lock.pid, { lock, granted });
+    this.#grant();
+    return true;
+  }
+
+  dequeue(pid: number): void {
+    if (this.#waiting.delete(pid)) this.#grant();
+  }
+
+  release(locks: readonly Lock[]): void {
+    for (const lock of locks) {
+      const held = this.#held.get(lock.resource)!;
+      if (held.length === 1) this.#held.delete(lock.resource);
+      else held.splice(held.indexOf(lock), 1);
+    }
+    if (this.#waiting.size > 0) this.#grant();
+  }
+
+  /** The sessions that `pid` waits for. */
+  blockersOf(pid: number): number[] {
+    const waiter = this.#waiting.get(pid);
+    return waiter ? [...new Set(this.#blockers(waiter.lock))] : [];
+  }
+
+  *entries(): Iterable<[lock: Lock, granted: boolean]> {
+    for (const locks of this.#held.values()) for (const lock of locks) yield [lock, true];
+    for (const { lock } of this.#waiting.values()) yield [lock, false];
+  }
+
+  #holders({ pid, resource, mode }: Lock): number[] {
+    return (this.#held.get(resource) ?? []).filter((lock) =>
+      lock.pid !== pid && lock.mode.bit & mode.conflicts
+    ).map((lock) => lock.pid);
+  }
+
+  /** The earlier waiters that conflict with a request for an object. */
+  #queueAhead(request: Lock): number[] {
+    const ahead: number[] = [];
+    if (typeof request.resource !== "number" || request.resource > 0) return ahead;
+    for (const { lock } of this.#waiting.values()) {
+      if (lock.pid === request.pid) break;
+      if (lock.resource === request.resource && lock.mode.bit & request.mode.conflicts) {
+        ahead.push(lock.pid);
+      }
+    }
+    return ahead;
+  }
+
+  /** A request overtakes the waiters that in turn wait for its session. */
+  #blockers(request: Lock): number[] {
+    return this.#holders(request).concat(
+      this.#queueAhead(request).filter((pid) => !this.#reaches([pid], request.pid, true)),
+    );
+  }
+
+  #reaches(from: number[], target: number, throughQueues = false): boolean {
+    const seen = new Set(from);
+    for (const pid of seen) {
+      const lock = this.#waiting.get(pid)?.lock;
+      if (!lock) continue;
+      for (const next of this.#holders(lock)) seen.add(next);
+      if (throughQueues) { for (const next of this.#queueAhead(lock)) seen.add(next); }
+    }
+    return seen.has(target);
+  }
+
+  #grant(): void {
+    for (const [pid, { lock, granted }] of this.#waiting) {
+      if (!this.tryAcquire(lock)) continue;
+      this.#waiting.delete(pid);
+      granted();
+    }
+  }
+}

@@ -1,0 +1,219 @@
+// The syntax tree of expressions and queries. `pos` is a position in the text, counted from 1.
+
+/** Makes every property optional and allows it to be `undefined`. */
+export type Optional<T> = { [K in keyof T]?: T[K] | undefined };
+
+/** The members of a union that have one of the given kinds. */
+export type Of<T extends { kind: string }, K extends T["kind"]> = T & { kind: K };
+
+export type Name = { name: string } & Optional<{ schema: string; pos: number }>;
+export type TypeName = Name & { modifiers: number[]; array: boolean };
+
+/** A node with its text, for definitions that the catalog keeps. */
+export interface Sourced<T> {
+  node: T;
+  pos: number;
+  sql: string;
+}
+
+export type Subscript = { slice: boolean } & Optional<{ lower: Expression; upper: Expression }>;
+/** A field name, or consecutive subscripts. */
+export type Indirection = string | Subscript[];
+
+export type Call =
+  & { kind: "call"; pos: number; name: Name; args: Expression[] }
+  & Optional<{
+    argNames: (string | undefined)[];
+    star: boolean;
+    distinct: boolean;
+    variadic: boolean;
+    order: SortItem[];
+    withinGroup: boolean;
+    filter: Expression;
+    over: Window | string;
+  }>;
+
+export type Expression =
+  | Call
+  | { pos: number }
+    & (
+      | { kind: "literal"; type: "number" | "string" | "bits" | "boolean" | "null"; text: string }
+      | { kind: "column"; names: string[]; star: boolean }
+      | { kind: "param"; number: number }
+      | { kind: "operator"; operator: string; args: Expression[] }
+      | { kind: "and" | "or" | "not" | "distinct" | "row" | "array"; args: Expression[] }
+      | { kind: "coalesce" | "nullif" | "greatest" | "least" | "grouping"; args: Expression[] }
+      | {
+        kind: "is";
+        test: "null" | "true" | "false" | "unknown";
+        negated: boolean;
+        arg: Expression;
+      }
+      | { kind: "in"; arg: Expression; list: Expression[]; negated: boolean }
+      | { kind: "anyArray"; operator: string; all: boolean; arg: Expression; array: Expression }
+      | { kind: "anyQuery"; operator: string; all: boolean; arg: Expression; query: Query }
+      | { kind: "subquery"; mode: "exists" | "scalar" | "array"; query: Query }
+      | { kind: "keyword"; name: string; text: string; value: Expression }
+      | { kind: "cast"; arg: Expression; type: TypeName }
+      | {
+        kind: "case";
+        subject: Expression | undefined;
+        branches: [Expression, Expression][];
+        otherwise: Expression | undefined;
+      }
+      | { kind: "indirection"; arg: Expression; step: Indirection }
+      | { kind: "expand"; arg: Expression }
+      | { kind: "collate"; arg: Expression; collation: string }
+      | { kind: "default" }
+    );
+
+export interface Direction {
+  descending: boolean;
+  nullsFirst: boolean;
+}
+export interface SortItem extends Direction {
+  expr: Expression;
+}
+
+/** `side` is -1 for PRECEDING, 0 for CURRENT ROW and 1 for FOLLOWING; no offset means UNBOUNDED. */
+export interface FrameBound {
+  side: number;
+  offset?: Expression;
+}
+export interface Frame {
+  unit: "rows" | "range" | "groups";
+  start: FrameBound;
+  end: FrameBound;
+  exclude: "current row" | "group" | "ties" | "no others";
+}
+export type Window =
+  & { pos: number; partition: Expression[]; order: SortItem[] }
+  & Optional<{ base: string; frame: Frame }>;
+
+export interface Target {
+  expr: Expression;
+  alias?: string | undefined;
+}
+export interface Alias {
+  name: string | undefined;
+  columns: { name: string; type: TypeName | undefined }[];
+}
+export type JoinType = "inner" | "left" | "right" | "full";
+
+export type FromItem =
+  & { alias?: Alias | undefined }
+  & (
+    | { kind: "table"; name: Name }
+    | { kind: "subquery"; query: Query; lateral: boolean }
+    | { kind: "functions"; calls: Expression[]; ordinality: boolean }
+    | { kind: "join"; type: JoinType; left: FromItem; right: FromItem; natural: boolean }
+      & Optional<{ on: Expression; using: string[]; usingAlias: string }>
+  );
+
+export interface CommonTable {
+  name: string;
+  pos: number;
+  columns: string[] | undefined;
+  query: Plannable;
+}
+export interface With {
+  recursive: boolean;
+  tables: CommonTable[];
+}
+export type RowLockMode = "key share" | "share" | "no key update" | "update";
+export interface Locking {
+  mode: RowLockMode;
+  tables: Name[] | undefined;
+  wait: "nowait" | "skip locked" | undefined;
+}
+
+export type Query =
+  & Optional<
+    {
+      with: With;
+      order: SortItem[];
+      limit: Expression;
+      offset: Expression;
+      withTies: boolean;
+      locking: Locking[];
+    }
+  >
+  & (
+    | { kind: "select"; targets: Target[]; from: FromItem[] }
+      & Optional<{
+        distinct: true | Expression[];
+        into: { name: Name; temporary: boolean };
+        where: Expression;
+        groupingSets: Expression[][];
+        having: Expression;
+        windows: [string, Window][];
+      }>
+    | { kind: "values"; rows: Expression[][] }
+    | {
+      kind: "setOperation";
+      operator: "union" | "intersect" | "except";
+      all: boolean;
+      left: Query;
+      right: Query;
+    }
+  );
+
+export interface ColumnTarget {
+  name: string;
+  pos: number;
+  path: Indirection[];
+}
+export interface Assignment {
+  targets: ColumnTarget[];
+  multiple: boolean;
+  value: Expression;
+}
+export type Insertion = Optional<
+  { columns: ColumnTarget[]; overriding: "system" | "user"; source: Query }
+>;
+export type OnConflict =
+  & { pos: number }
+  & Optional<
+    {
+      keys: Expression[];
+      predicate: Expression;
+      constraint: string;
+      set: Assignment[];
+      where: Expression;
+    }
+  >;
+export type MergeClause =
+  & { matched: boolean; condition: Expression | undefined }
+  & (
+    { kind: "insert" } & Insertion | { kind: "update"; set: Assignment[] } | {
+      kind: "delete" | "nothing";
+    }
+  );
+
+export type Modification =
+  & { table: Name }
+  & Optional<{ with: With; alias: string; returning: Target[] }>
+  & (
+    | { kind: "insert"; onConflict: OnConflict | undefined } & Insertion
+    | {
+      kind: "update" | "delete";
+      set: Assignment[];
+      from: FromItem[];
+      where: Expression | undefined;
+    }
+    | { kind: "merge"; source: FromItem; on: Expression; clauses: MergeClause[] }
+  );
+
+/** A statement that the planner handles. */
+export type Plannable = Query | Modification;
+
+/** A name as messages print it. */
+export function nameText({ schema, name }: Name): string {
+  return schema === undefined ? name : `${schema}.${name}`;
+}
+
+/** The position of an expression's first token; `pos` is that of its operator. */
+export function startOf(expr: Expression): number {
+  const first = "arg" in expr ? expr.arg : "args" in expr ? expr.args[0] : undefined;
+  return first ? Math.min(expr.pos, startOf(first)) : expr.pos;
+}

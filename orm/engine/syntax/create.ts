@@ -1,0 +1,303 @@
+import { SqlError, unsupported } from "../sql_error.ts";
+import { direction } from "./calls.ts";
+import { expression } from "./expressions.ts";
+import {
+  dottedNames,
+  identifier,
+  label,
+  optionalColumns,
+  optionValue,
+  type Parser,
+  qualifiedName,
+  signedNumber,
+  stringLiteral,
+} from "./parser.ts";
+import { query, tableName } from "./queries.ts";
+import type {
+  Definition,
+  NewRelation,
+  ObjectKind,
+  OnCommit,
+  ParameterDefinition,
+  RoutineTraits,
+} from "./statement_ast.ts";
+import { settingValue } from "./statements.ts";
+import {
+  columnDefinition,
+  deferral,
+  nullsNotDistinct,
+  sequenceOptions,
+  sourced,
+  sourcedExpression,
+  tableElement,
+} from "./table_elements.ts";
+import { typeName } from "./type_names.ts";
+
+const UNSUPPORTED_OBJECTS =
+  ("access method,aggregate,cast,collation,conversion,database,default privileges," +
+    "event trigger,foreign,group,language,large object,operator,owned,policy,publication,recursive view," +
+    "role,routine,rule,server,statistics,subscription,system,tablespace,text search,transform,user")
+    .split(",");
+
+/** The kind of object after a verb such as CREATE. */
+export function objectKind(p: Parser, verb: string): ObjectKind {
+  const refused = p.choose(...UNSUPPORTED_OBJECTS);
+  if (refused) throw unsupported(`${verb} ${refused.toUpperCase()}`);
+  return p.choose(
+    "table",
+    "view",
+    "materialized view",
+    "index",
+    "sequence",
+    "schema",
+    "type",
+    "domain",
+    "function",
+    "procedure",
+    "extension",
+    "trigger",
+    "constraint",
+  ) ?? p.fail();
+}
+
+/** Accepts the storage parameters that tune pages and vacuuming, neither of which a query can observe. */
+function storageParameters(p: Parser): void {
+  if (p.accept("with")) {
+    p.tuple(() => {
+      const name = label(p);
+      if (!/^(?:fillfactor|autovacuum_\w+)$/.test(name)) throw unsupported(`parameter "${name}"`);
+      p.optional("=", optionValue);
+    });
+  }
+  p.refuse("tablespace");
+}
+
+function tableOptions(p: Parser): OnCommit | undefined {
+  p.refuse("inherits", "partition by", "using");
+  p.accept("without oids");
+  storageParameters(p);
+  return p.optional(
+    "on commit",
+    () => p.choose("drop", "delete rows", "preserve rows") ?? p.fail(),
+  );
+}
+
+export function withData(p: Parser): boolean {
+  return p.choose("with data", "with no data") !== "with no data";
+}
+
+function table(p: Parser, head: NewRelation, materialized: boolean): Definition {
+  p.refuse("partition of", "of");
+  if (!materialized && p.at("(") && !p.at(",", 2) && !p.at(")", 2)) {
+    return {
+      kind: "createTable",
+      ...head,
+      elements: p.tupleOrEmpty(tableElement),
+      onCommit: tableOptions(p),
+    };
+  }
+  const columns = optionalColumns(p);
+  const onCommit = tableOptions(p);
+  p.refuse("as execute");
+  p.expect("as");
+  return {
+    kind: "createTableAs",
+    ...head,
+    materialized,
+    columns,
+    onCommit,
+    query: sourced(p, query),
+    withData: withData(p),
+  };
+}
+
+function view(p: Parser, head: NewRelation, replace: boolean): Definition {
+  const columns = optionalColumns(p);
+  if (p.at("with")) throw unsupported("a view option", p.pos);
+  p.expect("as");
+  const body = sourced(p, query);
+  p.refuse("with check option", "with local check option", "with cascaded check option");
+  return { kind: "createView", ...head, replace, columns, query: body };
+}
+
+function index(p: Parser, unique: boolean): Definition {
+  const head = {
+    concurrently: p.accept("concurrently"),
+    ifNotExists: p.accept("if not exists"),
+    name: p.at("on") ? undefined : identifier(p),
+    table: p.required("on", tableName),
+    method: p.optional("using", identifier) ?? "btree",
+    keys: p.tuple(() => ({
+      expr: sourcedExpression(p),
+      operatorClass: p.atIdentifier() && !p.at("nulls") ? qualifiedName(p).name : undefined,
+      ...direction(p),
+    })),
+    include: p.accept("include") ? p.tuple(identifier) : [],
+    nullsNotDistinct: nullsNotDistinct(p),
+  };
+  storageParameters(p);
+  return { kind: "createIndex", unique, ...head, where: p.optional("where", sourcedExpression) };
+}
+
+function type(p: Parser): Definition {
+  const name = qualifiedName(p);
+  if (p.accept("as enum")) {
+    return { kind: "createEnum", name, labels: p.tupleOrEmpty(stringLiteral) };
+  }
+  if (!p.accept("as") || p.at("range")) throw unsupported("CREATE TYPE for a base or range type");
+  return {
+    kind: "createComposite",
+    name,
+    columns: p.tupleOrEmpty(() => ({
+      kind: "column",
+      name: identifier(p),
+      type: typeName(p),
+      constraints: [],
+    })),
+  };
+}
+
+export function parameter(p: Parser): ParameterDefinition {
+  const chooseMode = () => p.choose("inout", "in", "out", "variadic");
+  const leadingMode = chooseMode();
+  const unnamed = p.attempt(() => {
+    const type = typeName(p);
+    return [",", ")", "default", "="].includes(p.keyword()) ? type : undefined;
+  });
+  return {
+    name: unnamed ? "" : label(p),
+    mode: leadingMode ?? chooseMode() ?? "in",
+    type: unnamed ?? typeName(p),
+    default: p.choose("default", "=") && sourcedExpression(p),
+  };
+}
+
+function routineTraits(p: Parser): RoutineTraits {
+  const traits: RoutineTraits = {
+    language: "",
+    body: "",
+    strict: false,
+    volatility: "volatile",
+    securityDefiner: false,
+    settings: [],
+  };
+  while (!p.atStatementEnd()) {
+    p.refuse("begin atomic", "window", "support", "transform");
+    if (p.accept("language")) traits.language = optionValue(p).toLowerCase();
+    else if (p.accept("as")) traits.body = p.list(stringLiteral)[0]!;
+    else if (p.accept("return")) {
+      traits.body = `SELECT ${sourced(p, expression).sql}`;
+      traits.language ||= "sql";
+    } else if (p.choose("strict", "returns null on null input")) traits.strict = true;
+    else if (p.accept("security definer")) traits.securityDefiner = true;
+    else if (p.accept("set")) {
+      const name = dottedNames(p).join(".");
+      traits.settings.push([name, settingValue(p, name) ?? p.fail()]);
+    } else if (p.choose("cost", "rows")) signedNumber(p);
+    else if (p.accept("parallel")) label(p);
+    else if (!p.choose("called on null input", "security invoker", "leakproof", "not leakproof")) {
+      traits.volatility = p.choose("immutable", "stable", "volatile") ?? p.fail();
+    }
+  }
+  if (traits.language === "") throw new SqlError("42P13", "no language specified");
+  return traits;
+}
+
+function routine(p: Parser, replace: boolean, procedure: boolean): Definition {
+  const name = qualifiedName(p);
+  const parameters = p.tupleOrEmpty(parameter);
+  const form = p.at("returns null")
+    ? undefined
+    : p.choose("returns table", "returns setof", "returns");
+  if (form === "returns table") {
+    p.tuple(() => parameters.push({ name: label(p), mode: "table", type: typeName(p) }));
+  }
+  const returns = form && form !== "returns table" ? typeName(p) : undefined;
+  return {
+    kind: "createRoutine",
+    name,
+    replace,
+    procedure,
+    parameters,
+    returns,
+    returnsSet: form !== undefined && form !== "returns",
+    traits: routineTraits(p),
+  };
+}
+
+function trigger(p: Parser, replace: boolean): Definition {
+  const name = identifier(p);
+  const timing = p.choose("before", "after", "instead of") ?? p.fail();
+  const events: ("insert" | "update" | "delete" | "truncate")[] = [];
+  const columns = [];
+  do {
+    events.push(p.choose("insert", "update", "delete", "truncate") ?? p.fail());
+    if (p.accept("of")) columns.push(...p.list(identifier));
+  } while (p.accept("or"));
+  const table = p.required("on", qualifiedName);
+  const timingOfCheck = deferral(p);
+  p.refuse("referencing", "from");
+  const forEachRow = p.choose("for each", "for") !== undefined &&
+    (p.choose("row", "statement") ?? p.fail()) === "row";
+  const when = p.optional("when", () => p.parenthesized(sourcedExpression));
+  const routine = p.choose("execute function", "execute procedure") ? qualifiedName(p) : p.fail();
+  const traits = {
+    timing,
+    events,
+    forEachRow,
+    ...timingOfCheck,
+    args: p.tupleOrEmpty(optionValue),
+  };
+  return { kind: "createTrigger", name, replace, table, columns, when, routine, traits };
+}
+
+function extension(p: Parser): Definition {
+  const head = { ifNotExists: p.accept("if not exists"), name: identifier(p) };
+  p.accept("with");
+  const schema = p.optional("schema", identifier);
+  p.refuse("version");
+  p.accept("cascade");
+  return { kind: "createExtension", ...head, schema };
+}
+
+function domain(p: Parser): Definition {
+  const name = qualifiedName(p);
+  p.accept("as");
+  return { kind: "createDomain", name, definition: columnDefinition(p, "value") };
+}
+
+/** The rest of a CREATE statement, with its command tag. */
+export function create(p: Parser): { tag: string; definition: Definition } {
+  const replace = p.accept("or replace");
+  p.choose("global", "local", "unlogged", "constraint");
+  const temporary = p.choose("temp", "temporary") !== undefined;
+  const unique = p.at("unique index") && p.accept("unique");
+  if (replace && p.at("table")) p.fail();
+  const kind = objectKind(p, "CREATE");
+  const head = () => ({
+    temporary,
+    ifNotExists: p.accept("if not exists"),
+    name: qualifiedName(p),
+  });
+  const rules: Record<ObjectKind, (p: Parser) => Definition> = {
+    table: () => table(p, head(), false),
+    "materialized view": () => table(p, head(), true),
+    view: () => view(p, head(), replace),
+    sequence: () => ({ kind: "createSequence", ...head(), options: sequenceOptions(p) }),
+    schema: () => ({
+      kind: "createSchema",
+      ifNotExists: p.accept("if not exists"),
+      name: identifier(p),
+      owner: p.optional("authorization", label),
+    }),
+    index: () => index(p, unique),
+    function: () => routine(p, replace, false),
+    procedure: () => routine(p, replace, true),
+    trigger: () => trigger(p, replace),
+    constraint: () => p.fail(),
+    type,
+    domain,
+    extension,
+  };
+  return { tag: `CREATE ${kind.toUpperCase()}`, definition: rules[kind](p) };
+}

@@ -1,0 +1,200 @@
+// PostgreSQL 15, section 4.1.
+import { Buffer } from "node:buffer";
+import { SqlError } from "../sql_error.ts";
+
+export interface Token {
+  readonly kind:
+    | "word"
+    | "quoted"
+    | "string"
+    | "bits"
+    | "number"
+    | "param"
+    | "operator"
+    | "punctuation"
+    | "end";
+  /** A word in lower case, or the content of a quoted token. */
+  readonly text: string;
+  readonly start: number;
+  readonly end: number;
+}
+
+export const MAX_NAME_BYTES = 63;
+const BLANK = /[ \t\n\r\f]+|--[^\n\r]*/y;
+const WORD = /[A-Za-z_\x80-\uffff][\w$\x80-\uffff]*/y;
+const NUMBER = /(?:\d+(?:\.(?!\.)\d*)?|\.\d+)(?:[eE][+-]?\d+)?/y;
+const PARAM = /\$\d+/y;
+const DOLLAR_TAG = /\$(?:[A-Za-z_\x80-\uffff][\w\x80-\uffff]*)?\$/y;
+const OPERATOR = /(?:(?!--|\/\*)[-+*/<>=~!@#%^&|`?]){1,63}/y;
+const PUNCTUATION = /::|:=|\.\.|[^]/y;
+const OPENING_QUOTE = /[eEbBxXnN]?'|[uU]&['"]|"/y;
+const CONTINUATION = /[ \t\f]*(?:--[^\n\r]*)?[\n\r](?:\s|--[^\n\r]*[\n\r])*'/y;
+const UESCAPE = /\s*uescape\s*'[^\s\da-f+'"]'/iy;
+const ESCAPE =
+  /((?:\\[0-7]{1,3}|\\x[\da-fA-F]{1,2})+)|\\u([\da-fA-F]{4})|\\U([\da-fA-F]{8})|\\([^])/g;
+const CONTROLS: Record<string, string> = { b: "\b", f: "\f", n: "\n", r: "\r", t: "\t" };
+const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
+
+/** Decodes text from a client, refusing malformed UTF-8 and NUL. */
+export function decodeText(bytes: Uint8Array): string {
+  const message = 'invalid byte sequence for encoding "UTF8"';
+  if (bytes.includes(0)) throw new SqlError("22021", `${message}: 0x00`);
+  try {
+    return utf8.decode(bytes);
+  } catch {
+    throw new SqlError("22021", message);
+  }
+}
+
+/** Cuts a name to the length that PostgreSQL keeps. */
+export function truncateName(name: string): string {
+  if (name.length * 3 <= MAX_NAME_BYTES) return name;
+  return name.slice(0, new TextEncoder().encodeInto(name, new Uint8Array(MAX_NAME_BYTES)).read);
+}
+
+function match(pattern: RegExp, source: string, at: number): string | undefined {
+  pattern.lastIndex = at;
+  return pattern.test(source) ? source.slice(at, pattern.lastIndex) : undefined;
+}
+
+function lexicalError(message: string, near: string, start: number): SqlError {
+  return new SqlError("42601", `${message} at or near "${near}"`, { position: start + 1 });
+}
+
+function skipComment(source: string, start: number): number {
+  for (let at = start, depth = 0; at < source.length;) {
+    const step = source.startsWith("/*", at) ? 1 : source.startsWith("*/", at) ? -1 : 0;
+    at += step === 0 ? 1 : 2;
+    if ((depth += step) === 0) return at;
+  }
+  throw lexicalError("unterminated /* comment", source.slice(start), start);
+}
+
+function codePoint(hex: string | undefined, position: number): string {
+  if (hex === undefined) throw new SqlError("42601", "invalid Unicode escape", { position });
+  const code = parseInt(hex, 16);
+  if (code > 0 && code <= 0x10ffff) return String.fromCodePoint(code);
+  throw new SqlError("42601", "invalid Unicode escape value", { position });
+}
+
+/** Decodes a run of octal and hexadecimal escapes such as `\303\xa9`. */
+export function decodeByteEscapes(run: string): string {
+  return decodeText(
+    Buffer.from(
+      run.split("\\").slice(1).map((one) =>
+        one[0] === "x" ? parseInt(one.slice(1), 16) : parseInt(one, 8)
+      ),
+    ),
+  );
+}
+
+function unescapeBackslashes(text: string, position: number): string {
+  return text.replace(ESCAPE, (_, bytes, short, long, other) => {
+    if (bytes) return decodeByteEscapes(bytes);
+    return other && !/u/i.test(other)
+      ? CONTROLS[other] ?? other
+      : codePoint(short ?? long, position);
+  });
+}
+
+function unescapeUnicode(text: string, escape: string, position: number): string {
+  const mark = `\\u${escape.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  const pattern = new RegExp(`${mark}(${mark}|[\\da-fA-F]{4}|\\+[\\da-fA-F]{6})?`, "g");
+  return text.replace(pattern, (_, code) => code === escape ? escape : codePoint(code, position));
+}
+
+function scanQuoted(source: string, start: number, opening: string): [string, number] {
+  const quote = opening.at(-1)!;
+  let text = "";
+  for (let from = start + opening.length, at = from; at < source.length; at++) {
+    if (source[at] === "\\" && opening === "e'") at++;
+    else if (source[at] === quote) {
+      const doubled = source[at + 1] === quote;
+      text += source.slice(from, doubled ? at + 1 : at);
+      const gap = doubled ? quote : quote === "'" && match(CONTINUATION, source, at + 1);
+      if (!gap) return [text, at + 1];
+      at += gap.length;
+      from = at + 1;
+    }
+  }
+  throw lexicalError(
+    `unterminated quoted ${quote === "'" ? "string" : "identifier"}`,
+    source.slice(start),
+    start,
+  );
+}
+
+function readQuoted(source: string, start: number, opening: string): Token {
+  let [text, end] = scanQuoted(source, start, opening);
+  if (opening === "b'" || opening === "x'") {
+    return { kind: "bits", text: opening[0] + text, start, end };
+  }
+  if (opening === "e'") text = unescapeBackslashes(text, start + 1);
+  if (opening[0] === "u") {
+    const clause = match(UESCAPE, source, end) ?? "";
+    end += clause.length;
+    text = unescapeUnicode(text, clause.at(-2) ?? "\\", start + 1);
+  }
+  if (!text.isWellFormed()) {
+    throw new SqlError("42601", "invalid Unicode surrogate pair", { position: start + 1 });
+  }
+  if (opening.endsWith("'")) return { kind: "string", text, start, end };
+  if (text === "") throw lexicalError("zero-length delimited identifier", '""', start);
+  return { kind: "quoted", text: truncateName(text), start, end };
+}
+
+function readToken(source: string, start: number): Token {
+  const token = (kind: Token["kind"], raw: string, text = raw) => ({
+    kind,
+    text,
+    start,
+    end: start + raw.length,
+  });
+  let raw;
+  if ((raw = match(OPENING_QUOTE, source, start))) {
+    return readQuoted(source, start, raw.toLowerCase());
+  }
+  if ((raw = match(WORD, source, start))) {
+    return token("word", raw, truncateName(raw.replace(/[A-Z]+/g, (upper) => upper.toLowerCase())));
+  }
+  if ((raw = match(NUMBER, source, start))) {
+    const junk = match(WORD, source, start + raw.length);
+    if (junk) throw lexicalError("trailing junk after numeric literal", raw + junk, start);
+    return token("number", raw);
+  }
+  if ((raw = match(PARAM, source, start))) return token("param", raw, raw.slice(1));
+  if ((raw = match(DOLLAR_TAG, source, start))) {
+    const close = source.indexOf(raw, start + raw.length);
+    if (close < 0) {
+      throw lexicalError("unterminated dollar-quoted string", source.slice(start), start);
+    }
+    return {
+      kind: "string",
+      text: source.slice(start + raw.length, close),
+      start,
+      end: close + raw.length,
+    };
+  }
+  if ((raw = match(OPERATOR, source, start))) {
+    if (!/[~!@#%^&|`?]/.test(raw)) raw = raw.replace(/(?<=.)[+-]+$/, "");
+    return token(raw === "=>" ? "punctuation" : "operator", raw, raw === "!=" ? "<>" : raw);
+  }
+  return token("punctuation", match(PUNCTUATION, source, start)!);
+}
+
+/** The tokens of `source`; the last has the kind `end`. */
+export function tokenize(source: string): Token[] {
+  const tokens: Token[] = [];
+  for (let at = 0; at < source.length;) {
+    const blank = match(BLANK, source, at);
+    if (blank) at += blank.length;
+    else if (source.startsWith("/*", at)) at = skipComment(source, at);
+    else {
+      const token = readToken(source, at);
+      tokens.push(token);
+      at = token.end;
+    }
+  }
+  tokens.push({ kind: "end", text: "", start: source.length, end: source.length });
+  return tokens;
+}

@@ -1,0 +1,106 @@
+// INSERT, UPDATE, DELETE and MERGE.
+import type {
+  Assignment,
+  ColumnTarget,
+  Insertion,
+  MergeClause,
+  Modification,
+  OnConflict,
+  Plannable,
+} from "./ast.ts";
+import { expression, indirections } from "./expressions.ts";
+import { identifier, type Parser, qualifiedName } from "./parser.ts";
+import { fromItem, query, tableName, target, withClause } from "./queries.ts";
+
+export function columnTarget(p: Parser): ColumnTarget {
+  return { pos: p.pos, name: identifier(p), path: indirections(p) };
+}
+
+function assignments(p: Parser): Assignment[] {
+  p.expect("set");
+  return p.list(() => {
+    const multiple = p.at("(");
+    return {
+      multiple,
+      targets: multiple ? p.tuple(columnTarget) : [columnTarget(p)],
+      value: p.required("=", expression),
+    };
+  });
+}
+
+function insertion(p: Parser): Insertion {
+  const hasColumns = p.at("(") &&
+    !["select", "with", "values (", "table", "("].some((word) => p.at(word, 1));
+  const columns = hasColumns ? p.tuple(columnTarget) : undefined;
+  const overriding = p.optional("overriding", () => p.choose("system", "user") ?? p.fail());
+  if (overriding) p.expect("value");
+  return {
+    columns,
+    overriding,
+    source: !columns && p.accept("default values") ? undefined : query(p),
+  };
+}
+
+function onConflict(p: Parser): OnConflict | undefined {
+  const { pos } = p;
+  if (!p.accept("on conflict")) return undefined;
+  const arbiter = p.at("(")
+    ? { keys: p.tuple(expression), predicate: p.optional("where", expression) }
+    : { constraint: p.optional("on constraint", identifier) };
+  if (p.accept("do nothing")) return { pos, ...arbiter };
+  return {
+    pos,
+    ...arbiter,
+    set: p.required("do update", assignments),
+    where: p.optional("where", expression),
+  };
+}
+
+function mergeClause(p: Parser): MergeClause {
+  const matched = !p.accept("not");
+  p.expect("matched");
+  const head = { matched, condition: p.optional("and", expression) };
+  p.expect("then");
+  if (p.accept("do nothing")) return { ...head, kind: "nothing" };
+  if (!matched) return { ...head, kind: "insert", ...p.required("insert", insertion) };
+  return p.accept("delete")
+    ? { ...head, kind: "delete" }
+    : { ...head, kind: "update", set: p.required("update", assignments) };
+}
+
+function modification(p: Parser, kind: Modification["kind"]): Modification {
+  if (kind !== "update") p.expect(kind === "delete" ? "from" : "into");
+  if (kind === "insert") {
+    return {
+      kind,
+      table: qualifiedName(p),
+      alias: p.optional("as", identifier),
+      ...insertion(p),
+      onConflict: onConflict(p),
+    };
+  }
+  const table = tableName(p);
+  const alias = p.accept("as") || (p.atIdentifier() && !p.at("set")) ? identifier(p) : undefined;
+  if (kind === "merge") {
+    const source = p.required("using", fromItem);
+    const on = p.required("on", expression);
+    const clauses = [];
+    do clauses.push(p.required("when", mergeClause)); while (p.at("when"));
+    return { kind, table, alias, source, on, clauses };
+  }
+  const set = kind === "update" ? assignments(p) : [];
+  const from = p.accept(kind === "update" ? "from" : "using") ? p.list(fromItem) : [];
+  p.refuse("where current of");
+  return { kind, table, alias, set, from, where: p.optional("where", expression) };
+}
+
+export function plannable(p: Parser): Plannable {
+  const ctes = withClause(p);
+  const kind = p.choose("insert", "update", "delete", "merge");
+  if (!kind) return query(p, ctes);
+  return {
+    ...modification(p, kind),
+    with: ctes,
+    returning: kind !== "merge" && p.accept("returning") ? p.list(target) : undefined,
+  };
+}

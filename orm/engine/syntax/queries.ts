@@ -1,0 +1,268 @@
+import { SqlError } from "../sql_error.ts";
+import type {
+  Alias,
+  CommonTable,
+  Expression,
+  FromItem,
+  Locking,
+  Name,
+  Of,
+  Query,
+  Target,
+  With,
+} from "./ast.ts";
+import { orderBy, specialFunction, windowDefinition } from "./calls.ts";
+import { expression, primary } from "./expressions.ts";
+import { plannable } from "./modifications.ts";
+import {
+  identifier,
+  label,
+  optionalColumns,
+  type Parser,
+  qualifiedName,
+  syntaxError,
+  words,
+} from "./parser.ts";
+import { typeName } from "./type_names.ts";
+
+const MAX_GROUPING_SETS = 4096;
+const QUERY_TAILS = words("union intersect except order limit offset fetch for )");
+const AFTER_TARGETS = words("from where group having window into on returning");
+const NEEDS_AS = words(
+  `array as char character create day except fetch filter for from grant group having
+  hour intersect into isnull limit minute month notnull offset on order over overlaps precision
+  returning second to union varying where window with within without year`,
+);
+
+export function atQuery(p: Parser): boolean {
+  return p.at("select") || p.at("with") || p.at("values (") || p.at("table");
+}
+
+export function atQueryTail(p: Parser): boolean {
+  return QUERY_TAILS.has(p.keyword());
+}
+
+function commonTable(p: Parser): CommonTable {
+  const head = { pos: p.pos, name: identifier(p), columns: optionalColumns(p) };
+  p.expect("as");
+  p.choose("materialized", "not materialized");
+  const query = p.parenthesized(plannable);
+  p.refuse("search", "cycle");
+  return { ...head, query };
+}
+
+export function withClause(p: Parser): With | undefined {
+  return p.optional(
+    "with",
+    () => ({ recursive: p.accept("recursive"), tables: p.list(commonTable) }),
+  );
+}
+
+export function query(p: Parser, ctes = withClause(p)): Query {
+  const result = queryTail(p, simpleQuery(p));
+  if (ctes && result.with) throw syntaxError("multiple WITH clauses not allowed");
+  result.with ??= ctes;
+  return result;
+}
+
+function setOperations(p: Parser, left: Query, intersectOnly = false): Query {
+  for (
+    let operator;
+    (operator = intersectOnly ? p.choose("intersect") : p.choose("union", "except", "intersect"));
+  ) {
+    const all = p.choose("all", "distinct") === "all";
+    const right = operator === "intersect"
+      ? simpleQuery(p)
+      : setOperations(p, simpleQuery(p), true);
+    left = { kind: "setOperation", operator, all, left, right };
+  }
+  return left;
+}
+
+function locking(p: Parser): Locking {
+  return {
+    mode: p.choose("update", "no key update", "share", "key share") ?? p.fail(),
+    tables: p.optional("of", () => p.list(qualifiedName)),
+    wait: p.choose("nowait", "skip locked"),
+  };
+}
+
+function fetchFirst(p: Parser, result: Query): void {
+  result.limit = p.at("row") || p.at("rows")
+    ? { kind: "literal", pos: p.pos, type: "number", text: "1" }
+    : expression(p);
+  if (!p.choose("row", "rows")) p.fail();
+  result.withTies = (p.choose("only", "with ties") ?? p.fail()) === "with ties";
+  if (result.withTies && !result.order) {
+    throw syntaxError("WITH TIES cannot be specified without ORDER BY clause");
+  }
+}
+
+/** The set operations, order, limits and locking clauses that follow a query's first operand. */
+export function queryTail(p: Parser, first: Query): Query {
+  const result = setOperations(p, first);
+  result.order ??= orderBy(p);
+  while (true) {
+    if (!result.limit && p.accept("limit")) {
+      result.limit = p.accept("all") ? undefined : expression(p);
+    } else if (!result.limit && p.choose("fetch first", "fetch next")) fetchFirst(p, result);
+    else if (!result.offset && p.accept("offset")) {
+      result.offset = expression(p);
+      p.choose("row", "rows");
+    } else if (!p.accept("for read only") && p.accept("for")) {
+      (result.locking ??= []).push(locking(p));
+    } else return result;
+  }
+}
+
+/** `SELECT columns FROM name`, or all columns. */
+export function tableQuery(name: Name, columns?: string[]): Query {
+  const column = (names: string[]): Target => ({
+    expr: { kind: "column", pos: 0, names, star: !columns },
+  });
+  return {
+    kind: "select",
+    targets: columns?.map((one) => column([one])) ?? [column([])],
+    from: [{ kind: "table", name }],
+  };
+}
+
+function simpleQuery(p: Parser): Query {
+  if (p.at("(")) return p.parenthesized(query);
+  if (p.accept("values")) return { kind: "values", rows: p.list(() => p.tuple(expression)) };
+  return p.accept("table") ? tableQuery(tableName(p)) : p.required("select", select);
+}
+
+export function target(p: Parser): Target {
+  const { pos } = p;
+  if (p.accept("*")) return { expr: { kind: "column", pos, names: [], star: true } };
+  const expr = expression(p);
+  const { kind, text } = p.peek();
+  const hasAlias = p.accept("as") || kind === "quoted" || (kind === "word" && !NEEDS_AS.has(text));
+  return { expr, alias: hasAlias ? label(p) : undefined };
+}
+
+function into(p: Parser): { name: Name; temporary: boolean } {
+  const temporary = p.choose("temp", "temporary") !== undefined;
+  p.accept("table");
+  return { temporary, name: qualifiedName(p) };
+}
+
+function select(p: Parser): Query {
+  const distinct = p.choose("distinct", "all") === "distinct"
+    ? !p.accept("on") || p.tuple(expression)
+    : undefined;
+  const isEmpty = !distinct &&
+    (p.atStatementEnd() || atQueryTail(p) || AFTER_TARGETS.has(p.keyword()));
+  return {
+    kind: "select",
+    distinct,
+    targets: isEmpty ? [] : p.list(target),
+    into: p.optional("into", into),
+    from: p.accept("from") ? p.list(fromItem) : [],
+    where: p.optional("where", expression),
+    groupingSets: p.optional("group by", groupBy),
+    having: p.optional("having", expression),
+    windows: p.optional(
+      "window",
+      () => p.list(() => [identifier(p), p.required("as", windowDefinition)]),
+    ),
+  };
+}
+
+function crossProduct(left: Expression[][], right: Expression[][]): Expression[][] {
+  if (left.length * right.length > MAX_GROUPING_SETS) {
+    throw new SqlError("54001", `too many grouping sets present (maximum ${MAX_GROUPING_SETS})`);
+  }
+  return left.flatMap((a) => right.map((b) => [...a, ...b]));
+}
+
+function groupBy(p: Parser): Expression[][] {
+  p.refuse("distinct");
+  p.accept("all");
+  return p.list(groupingElement).reduce(crossProduct);
+}
+
+function groupingColumns(p: Parser): Expression[] {
+  const isList = p.at("(");
+  const expr = expression(p);
+  return isList && expr.kind === "row" ? expr.args : [expr];
+}
+
+function groupingElement(p: Parser): Expression[][] {
+  if (p.accept("( )")) return [[]];
+  if (p.accept("grouping sets")) return p.tuple(groupingElement).flat();
+  const kind = p.at("(", 1) && p.choose("rollup", "cube");
+  if (!kind) return [groupingColumns(p)];
+  const items = p.tuple(groupingColumns);
+  if (kind === "cube") return items.map((item) => [item, []]).reduce(crossProduct);
+  return [...items.map((_, i) => items.slice(0, items.length - i).flat()), []];
+}
+
+/** A table's name. ONLY and `*` change nothing where no table inherits. */
+export function tableName(p: Parser): Name {
+  const name = p.accept("only") && p.at("(") ? p.parenthesized(qualifiedName) : qualifiedName(p);
+  p.accept("*");
+  return name;
+}
+
+function alias(p: Parser): Alias | undefined {
+  if (!p.accept("as") && !p.atIdentifier()) return undefined;
+  const name = p.at("(") ? undefined : identifier(p);
+  const column = () => ({
+    name: identifier(p),
+    type: p.at(",") || p.at(")") ? undefined : typeName(p),
+  });
+  return { name, columns: p.at("(") ? p.tuple(column) : [] };
+}
+
+function parenthesizedItem(p: Parser, lateral: boolean): FromItem {
+  if (atQuery(p)) return { kind: "subquery", query: query(p), lateral };
+  const item = fromItem(p, true);
+  if (item.kind === "subquery" && !item.alias) {
+    return { ...item, query: queryTail(p, item.query), lateral };
+  }
+  return item.kind === "join" ? item : p.fail();
+}
+
+function tablePrimary(p: Parser, nested = false): FromItem {
+  const lateral = p.accept("lateral");
+  const position = p.pos;
+  if (p.at("(")) {
+    const item = { ...p.parenthesized(() => parenthesizedItem(p, lateral)), alias: alias(p) };
+    if (item.kind !== "subquery" || item.alias || (nested && atQueryTail(p))) return item;
+    throw new SqlError("42601", "subquery in FROM must have an alias", {
+      position,
+      hint: "For example, FROM (SELECT ...) [AS] foo.",
+    });
+  }
+  const isCall = !p.at("only") && p.at("(", p.at(".", 1) ? 3 : 1);
+  const call = isCall ? primary(p) : specialFunction(p);
+  const calls = call ? [call] : p.optional("rows from", () => p.tuple(primary));
+  if (calls) {
+    return { kind: "functions", calls, ordinality: p.accept("with ordinality"), alias: alias(p) };
+  }
+  const item: FromItem = { kind: "table", name: tableName(p), alias: alias(p) };
+  p.refuse("tablesample");
+  return item;
+}
+
+function join(p: Parser, left: FromItem): Of<FromItem, "join"> | undefined {
+  const natural = p.accept("natural");
+  const word = p.choose("cross", "inner", "left", "right", "full");
+  if (!natural && !word && !p.at("join")) return undefined;
+  const type = word === "cross" ? "inner" : word ?? "inner";
+  if (type !== "inner") p.accept("outer");
+  p.expect("join");
+  const common = { kind: "join", type, left, natural } as const;
+  if (natural || word === "cross") return { ...common, right: tablePrimary(p) };
+  const right = fromItem(p);
+  if (!p.accept("using")) return { ...common, right, on: p.required("on", expression) };
+  return { ...common, right, using: p.tuple(identifier), usingAlias: p.optional("as", identifier) };
+}
+
+export function fromItem(p: Parser, nested = false): FromItem {
+  let item = tablePrimary(p, nested);
+  for (let joined; (joined = join(p, item));) item = joined;
+  return item;
+}

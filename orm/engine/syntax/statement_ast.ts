@@ -1,0 +1,252 @@
+// The syntax tree of definitions and utility statements.
+import type { TableLockMode } from "../storage/locks.ts";
+import type {
+  Call,
+  Direction,
+  Expression,
+  Name,
+  Optional,
+  Plannable,
+  Query,
+  Sourced,
+  TypeName,
+} from "./ast.ts";
+
+export type ReferentialAction = "no action" | "restrict" | "cascade" | "set null" | "set default";
+export interface Deferral {
+  deferrable: boolean;
+  deferred: boolean;
+}
+export interface ForeignKeyRules {
+  matchFull: boolean;
+  onDelete: ReferentialAction;
+  onUpdate: ReferentialAction;
+}
+
+export type ConstraintBody =
+  | { kind: "check"; expr: Sourced<Expression> }
+  | {
+    kind: "key";
+    primary: boolean;
+    columns: string[];
+    include: string[];
+    nullsNotDistinct: boolean;
+    index?: string;
+  }
+  | {
+    kind: "foreign";
+    columns: string[];
+    target: Name;
+    targetColumns: string[] | undefined;
+    rules: ForeignKeyRules;
+  };
+export type ConstraintDefinition = ConstraintBody & Deferral & {
+  name: string | undefined;
+  notValid: boolean;
+};
+
+/** `null` stands for NO MINVALUE, NO MAXVALUE and RESTART without a value. */
+export type SequenceOptions = Optional<{
+  type: TypeName;
+  increment: string;
+  min: string | null;
+  max: string | null;
+  start: string;
+  restart: string | null;
+  cache: string;
+  cycle: boolean;
+  ownedBy: string[];
+  name: Name;
+}>;
+export type Identity = "always" | "by default";
+
+export type ColumnDefinition =
+  & { kind: "column"; name: string; type: TypeName; constraints: ConstraintDefinition[] }
+  & Optional<{
+    notNull: boolean;
+    comment: string;
+    collation: string;
+    default: Sourced<Expression>;
+    generated: Sourced<Expression>;
+    identity: Identity;
+    sequence: SequenceOptions;
+  }>;
+export type TableElement = ColumnDefinition | ConstraintDefinition | {
+  kind: "like";
+  source: Name;
+  including: Set<string>;
+};
+
+export type ObjectKind =
+  | "table"
+  | "view"
+  | "materialized view"
+  | "index"
+  | "sequence"
+  | "schema"
+  | "type"
+  | "domain"
+  | "function"
+  | "procedure"
+  | "extension"
+  | "trigger"
+  | "constraint";
+export type ObjectReference =
+  & { kind: ObjectKind; name: Name }
+  & Optional<{ table: Name; args: TypeName[] }>;
+
+export type ColumnChange =
+  | { kind: "default"; expr: Sourced<Expression> | undefined }
+  | { kind: "notNull"; notNull: boolean }
+  | { kind: "type"; type: TypeName; collation: string | undefined; using: Expression | undefined }
+  | { kind: "addIdentity"; identity: Identity; options: SequenceOptions }
+  | { kind: "setIdentity"; identity: Identity | undefined; options: SequenceOptions }
+  | { kind: "dropIdentity" | "dropExpression"; ifExists: boolean };
+
+export type Alteration =
+  | { kind: "rename" | "setSchema" | "owner" | "validate"; name: string }
+  | { kind: "renameColumn" | "renameConstraint" | "renameValue"; name: string; to: string }
+  | { kind: "addColumn"; column: ColumnDefinition; ifNotExists: boolean }
+  | { kind: "addConstraint"; constraint: ConstraintDefinition }
+  | { kind: "alterConstraint"; name: string; deferral: Deferral }
+  | { kind: "dropColumn" | "dropConstraint"; name: string; ifExists: boolean; cascade: boolean }
+  | { kind: "alterColumn"; name: string; change: ColumnChange }
+  | { kind: "enableTrigger"; name: string | undefined; enabled: boolean }
+  | {
+    kind: "addValue";
+    name: string;
+    ifNotExists: boolean;
+    before: boolean;
+    neighbor: string | undefined;
+  }
+  | { kind: "sequence"; options: SequenceOptions };
+
+export interface ParameterDefinition {
+  name: string;
+  mode: "in" | "out" | "inout" | "variadic" | "table";
+  type: TypeName;
+  default?: Sourced<Expression> | undefined;
+}
+export interface RoutineTraits {
+  language: string;
+  body: string;
+  strict: boolean;
+  volatility: "immutable" | "stable" | "volatile";
+  securityDefiner: boolean;
+  settings: [string, string][];
+}
+export type TriggerEvent = "insert" | "update" | "delete" | "truncate";
+export interface TriggerTraits extends Deferral {
+  timing: "before" | "after" | "instead of";
+  events: TriggerEvent[];
+  forEachRow: boolean;
+  args: string[];
+}
+export interface IndexKeyDefinition extends Direction {
+  expr: Sourced<Expression>;
+  operatorClass?: string | undefined;
+}
+export interface NewRelation {
+  name: Name;
+  temporary: boolean;
+  ifNotExists: boolean;
+}
+export type OnCommit = "drop" | "delete rows" | "preserve rows";
+
+export type Definition =
+  | { kind: "createTable"; elements: TableElement[]; onCommit: OnCommit | undefined } & NewRelation
+  | { kind: "createTableAs"; query: Sourced<Query>; withData: boolean }
+    & NewRelation
+    & Optional<{ columns: string[]; materialized: boolean; onCommit: OnCommit }>
+  | { kind: "createView"; replace: boolean; columns: string[] | undefined; query: Sourced<Query> }
+    & NewRelation
+  | { kind: "createSequence"; options: SequenceOptions } & NewRelation
+  | {
+    kind: "createIndex";
+    name: string | undefined;
+    table: Name;
+    unique: boolean;
+    concurrently: boolean;
+    ifNotExists: boolean;
+    method: string;
+    keys: IndexKeyDefinition[];
+    include: string[];
+    nullsNotDistinct: boolean;
+    where: Sourced<Expression> | undefined;
+  }
+  | { kind: "createSchema"; name: string; ifNotExists: boolean; owner: string | undefined }
+  | { kind: "createExtension"; name: string; ifNotExists: boolean; schema: string | undefined }
+  | { kind: "createEnum"; name: Name; labels: string[] }
+  | { kind: "createComposite"; name: Name; columns: ColumnDefinition[] }
+  | { kind: "createDomain"; name: Name; definition: ColumnDefinition }
+  | {
+    kind: "createRoutine";
+    name: Name;
+    replace: boolean;
+    procedure: boolean;
+    parameters: ParameterDefinition[];
+    returns: TypeName | undefined;
+    returnsSet: boolean;
+    traits: RoutineTraits;
+  }
+  | {
+    kind: "createTrigger";
+    name: string;
+    replace: boolean;
+    table: Name;
+    columns: string[];
+    when: Sourced<Expression> | undefined;
+    routine: Name;
+    traits: TriggerTraits;
+  }
+  | { kind: "alter"; object: ObjectReference; ifExists: boolean; alterations: Alteration[] }
+  | { kind: "drop"; objects: ObjectReference[]; ifExists: boolean; cascade: boolean }
+  | {
+    kind: "comment";
+    object: ObjectReference;
+    column: string | undefined;
+    text: string | undefined;
+  }
+  | { kind: "truncate"; tables: Name[]; restart: boolean; cascade: boolean }
+  | { kind: "refresh"; name: Name; withData: boolean };
+
+/** Names and values of settings; `undefined` resets one. */
+export type SettingChanges = [string, string | undefined][];
+
+export type TransactionControl =
+  | { kind: "begin"; tag: string; modes: SettingChanges }
+  | { kind: "commit" | "rollback"; chain: boolean }
+  | { kind: "savepoint" | "release" | "rollbackTo"; name: string };
+
+export type Statement =
+  | { kind: "plannable"; query: Plannable }
+  | { kind: "definition"; tag: string; definition: Definition }
+  | { kind: "transaction"; control: TransactionControl }
+  | { kind: "set"; tag: string; local: boolean; changes: SettingChanges }
+  | { kind: "setConstraints"; names: Name[] | undefined; deferred: boolean }
+  | { kind: "show" | "listen" | "discard"; name: string }
+  | { kind: "reset" | "unlisten" | "deallocate" | "close"; name: string | undefined }
+  | { kind: "notify"; name: string; payload: string }
+  | { kind: "prepare"; name: string; types: TypeName[]; query: Plannable; sql: string }
+  | { kind: "execute"; name: string; args: Expression[] }
+  | { kind: "declare"; name: string; hold: boolean; scroll: boolean; query: Query }
+  | {
+    kind: "fetch";
+    name: string;
+    move: boolean;
+    mode: "absolute" | "relative" | "scan";
+    count: number;
+  }
+  | { kind: "explain"; options: Map<string, string>; query: Plannable }
+  | {
+    kind: "copyFrom";
+    table: Name;
+    columns: string[] | undefined;
+    file: string | undefined;
+    options: Map<string, string>;
+  }
+  | { kind: "copyTo"; query: Plannable; table?: Name; options: Map<string, string> }
+  | { kind: "lock"; tables: Name[]; mode: TableLockMode; nowait: boolean }
+  | { kind: "maintain"; tag: string; tables: Name[] }
+  | { kind: "do"; body: string }
+  | { kind: "call"; call: Call };

@@ -1,0 +1,385 @@
+import { quoteIdentifier } from "../functions/mod.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import { alter, cascade, comment, drop } from "./alter.ts";
+import { functionCall } from "./calls.ts";
+import { create, withData } from "./create.ts";
+import { expression } from "./expressions.ts";
+import { plannable } from "./modifications.ts";
+import {
+  dottedNames,
+  identifier,
+  label,
+  optionalColumns,
+  optionValue,
+  Parser,
+  qualifiedName,
+  signedNumber,
+  stringLiteral,
+} from "./parser.ts";
+import { query, tableName, tableQuery } from "./queries.ts";
+import type { SettingChanges, Statement, TransactionControl } from "./statement_ast.ts";
+import { typeName } from "./type_names.ts";
+
+/** The most characters in the text of a query. */
+export const MAX_QUERY_LENGTH = 16 * 1024 * 1024;
+
+function transactionModes(p: Parser, prefix = ""): SettingChanges {
+  const modes: SettingChanges = [];
+  const add = (name: string, value: string) => modes.push([`${prefix}transaction_${name}`, value]);
+  while (!p.atStatementEnd()) {
+    if (p.accept("isolation level")) {
+      add(
+        "isolation",
+        p.choose("serializable", "repeatable read", "read committed", "read uncommitted") ??
+          p.fail(),
+      );
+    } else if (p.accept("read")) {
+      add("read_only", String((p.choose("only", "write") ?? p.fail()) === "only"));
+    } else {add(
+        "deferrable",
+        String((p.choose("deferrable", "not deferrable") ?? p.fail()) === "deferrable"),
+      );}
+    p.accept(",");
+  }
+  return modes;
+}
+
+function transactionControl(p: Parser): TransactionControl | undefined {
+  if (p.accept("savepoint")) return { kind: "savepoint", name: identifier(p) };
+  if (p.choose("release savepoint", "release")) return { kind: "release", name: identifier(p) };
+  const verb = p.choose("begin", "start transaction", "commit", "end", "rollback", "abort");
+  if (!verb) return undefined;
+  p.choose("work", "transaction");
+  if (verb === "begin" || verb === "start transaction") {
+    return { kind: "begin", tag: verb.toUpperCase(), modes: transactionModes(p) };
+  }
+  if (verb === "rollback" && p.choose("to savepoint", "to")) {
+    return { kind: "rollbackTo", name: identifier(p) };
+  }
+  return {
+    kind: verb === "commit" || verb === "end" ? "commit" : "rollback",
+    chain: p.choose("and chain", "and no chain") === "and chain",
+  };
+}
+
+function settingName(p: Parser): string {
+  if (p.accept("time zone")) return "timezone";
+  if (p.accept("transaction isolation level")) return "transaction_isolation";
+  return p.accept("session authorization")
+    ? "session_authorization"
+    : dottedNames(p).join(".").toLowerCase();
+}
+
+/** `TO value, …`; `undefined` for DEFAULT. */
+export function settingValue(p: Parser, name: string): string | undefined {
+  if (!p.choose("to", "=")) p.fail();
+  if (p.accept("default")) return undefined;
+  return p.list(optionValue).map((value) => name === "search_path" ? quoteIdentifier(value) : value)
+    .join(", ");
+}
+
+function timeZone(p: Parser): string | undefined {
+  if (p.choose("local", "default")) return undefined;
+  if (!p.accept("interval")) return optionValue(p);
+  const [, sign, hours, minutes] = /^([+-]?)(\d+):(\d+)$/.exec(stringLiteral(p)) ?? p.fail();
+  p.accept("hour to minute");
+  return `${sign}${Number(hours) + Number(minutes) / 60}`;
+}
+
+function set(p: Parser): Statement {
+  if (p.accept("constraints")) {
+    return {
+      kind: "setConstraints",
+      names: p.accept("all") ? undefined : p.list(qualifiedName),
+      deferred: (p.choose("deferred", "immediate") ?? p.fail()) === "deferred",
+    };
+  }
+  const head = {
+    kind: "set",
+    tag: "SET",
+    local: p.choose("local", "session") === "local",
+  } as const;
+  p.refuse("role", "authorization", "transaction snapshot");
+  if (p.accept("transaction")) {
+    return { ...head, tag: "SET TRANSACTION", local: true, changes: transactionModes(p) };
+  }
+  if (p.accept("characteristics as transaction")) {
+    return { ...head, changes: transactionModes(p, "default_") };
+  }
+  if (p.accept("time zone")) return { ...head, changes: [["timezone", timeZone(p)]] };
+  if (p.accept("names")) return { ...head, changes: [["client_encoding", optionValue(p)]] };
+  if (p.accept("schema")) {
+    return { ...head, changes: [["search_path", quoteIdentifier(stringLiteral(p))]] };
+  }
+  const name = settingName(p);
+  return { ...head, changes: [[name, settingValue(p, name)]] };
+}
+
+function optionList(p: Parser): Map<string, string> {
+  if (!p.at("(") || p.at("( select")) return new Map();
+  return new Map(p.tuple(() => {
+    p.refuse("force_quote", "force_null", "force_not_null");
+    return [label(p), p.at(",") || p.at(")") ? "true" : optionValue(p)];
+  }));
+}
+
+function copyOptions(p: Parser): Map<string, string> {
+  p.accept("with");
+  const options = optionList(p);
+  while (!p.atStatementEnd()) {
+    p.refuse("force", "where");
+    const name = label(p);
+    p.accept("as");
+    if (name === "csv" || name === "binary") options.set("format", name);
+    else options.set(name, name === "header" || name === "freeze" ? "true" : stringLiteral(p));
+  }
+  return options;
+}
+
+function copy(p: Parser): Statement {
+  const table = p.at("(") ? undefined : { ...qualifiedName(p), pos: undefined };
+  const columns = table && optionalColumns(p);
+  if (table && p.accept("from")) {
+    p.refuse("program");
+    return {
+      kind: "copyFrom",
+      table,
+      columns,
+      file: p.choose("stdin", "stdout") ? undefined : stringLiteral(p),
+      options: copyOptions(p),
+    };
+  }
+  const source = table ? tableQuery(table, columns) : p.parenthesized(plannable);
+  p.expect("to");
+  if (!p.accept("stdout")) throw unsupported("COPY to a file or a program");
+  return {
+    kind: "copyTo",
+    query: source,
+    options: copyOptions(p),
+    ...(table && !columns && { table }),
+  };
+}
+
+function fetch(p: Parser, move: boolean): Statement {
+  const word = p.choose(
+    "next",
+    "prior",
+    "first",
+    "last",
+    "absolute",
+    "relative",
+    "forward",
+    "backward",
+  );
+  const amount = p.accept("all")
+    ? Infinity
+    : p.at("-") || p.peek().kind === "number"
+    ? Math.trunc(Number(signedNumber(p)))
+    : 1;
+  const isAbsolute = word === "first" || word === "last" || word === "absolute";
+  const mode = isAbsolute ? "absolute" : word === "relative" || amount === 0 ? "relative" : "scan";
+  p.choose("from", "in");
+  return {
+    kind: "fetch",
+    move,
+    mode,
+    count: word === "prior" || word === "last" || word === "backward" ? -amount : amount,
+    name: identifier(p),
+  };
+}
+
+function declare(p: Parser): Statement {
+  const name = identifier(p);
+  p.refuse("binary");
+  p.choose("insensitive", "asensitive");
+  const scroll = p.choose("scroll", "no scroll") !== "no scroll";
+  p.expect("cursor");
+  return {
+    kind: "declare",
+    name,
+    scroll,
+    hold: p.choose("with hold", "without hold") === "with hold",
+    query: p.required("for", query),
+  };
+}
+
+function explain(p: Parser): Statement {
+  const options = optionList(p);
+  for (const name of ["analyze", "verbose"]) if (p.accept(name)) options.set(name, "true");
+  p.refuse("execute", "create", "declare");
+  return { kind: "explain", options, query: plannable(p) };
+}
+
+function lock(p: Parser): Statement {
+  p.accept("table");
+  const tables = p.list(tableName);
+  const mode = p.optional(
+    "in",
+    () =>
+      p.choose(
+        "access share",
+        "row share",
+        "row exclusive",
+        "share update exclusive",
+        "share row exclusive",
+        "share",
+        "exclusive",
+        "access exclusive",
+      ) ?? p.fail(),
+  );
+  if (mode) p.expect("mode");
+  return { kind: "lock", tables, mode: mode ?? "access exclusive", nowait: p.accept("nowait") };
+}
+
+function maintain(p: Parser, tag: string): Statement {
+  optionList(p);
+  for (const word of ["full", "freeze", "verbose", "analyze"]) p.accept(word);
+  const table = () => {
+    const name = qualifiedName(p);
+    optionalColumns(p);
+    return name;
+  };
+  return { kind: "maintain", tag, tables: p.atStatementEnd() ? [] : p.list(table) };
+}
+
+function doBlock(p: Parser): Statement {
+  const leading = p.optional("language", optionValue);
+  const body = stringLiteral(p);
+  const language = leading ?? p.optional("language", optionValue) ?? "plpgsql";
+  if (language !== "plpgsql") throw unsupported(`DO in language "${language}"`);
+  return { kind: "do", body };
+}
+
+function truncate(p: Parser): Statement {
+  p.accept("table");
+  const tables = p.list(tableName);
+  const restart = p.choose("restart identity", "continue identity") === "restart identity";
+  return {
+    kind: "definition",
+    tag: "TRUNCATE TABLE",
+    definition: { kind: "truncate", tables, restart, cascade: cascade(p) },
+  };
+}
+
+function refresh(p: Parser): Statement {
+  p.expect("materialized view");
+  p.accept("concurrently");
+  return {
+    kind: "definition",
+    tag: "REFRESH MATERIALIZED VIEW",
+    definition: { kind: "refresh", name: qualifiedName(p), withData: withData(p) },
+  };
+}
+
+function nameOrAll(p: Parser): string | undefined {
+  return p.choose("all", "*") ? undefined : identifier(p);
+}
+
+const RULES = new Map(Object.entries<(p: Parser) => Statement>({
+  set,
+  copy,
+  declare,
+  explain,
+  lock,
+  truncate,
+  refresh,
+  do: doBlock,
+  create: (p) => ({ kind: "definition", ...create(p) }),
+  alter: (p) => ({ kind: "definition", ...alter(p) }),
+  drop: (p) => ({ kind: "definition", ...drop(p) }),
+  comment: (p) => ({ kind: "definition", tag: "COMMENT", definition: comment(p) }),
+  show: (p) => ({ kind: "show", name: settingName(p) }),
+  reset: (p) => ({ kind: "reset", name: p.accept("all") ? undefined : settingName(p) }),
+  discard: (p) => ({
+    kind: "discard",
+    name: p.choose("all", "plans", "sequences", "temp", "temporary") ?? p.fail(),
+  }),
+  listen: (p) => ({ kind: "listen", name: identifier(p) }),
+  unlisten: (p) => ({ kind: "unlisten", name: nameOrAll(p) }),
+  notify: (p) => ({
+    kind: "notify",
+    name: identifier(p),
+    payload: p.optional(",", stringLiteral) ?? "",
+  }),
+  prepare: (p) => ({
+    kind: "prepare",
+    name: identifier(p),
+    types: p.at("(") ? p.tuple(typeName) : [],
+    query: p.required("as", plannable),
+    sql: p.source,
+  }),
+  execute: (p) => ({
+    kind: "execute",
+    name: identifier(p),
+    args: p.at("(") ? p.tuple(expression) : [],
+  }),
+  deallocate(p) {
+    p.accept("prepare");
+    return { kind: "deallocate", name: nameOrAll(p) };
+  },
+  close: (p) => ({ kind: "close", name: nameOrAll(p) }),
+  fetch: (p) => fetch(p, false),
+  move: (p) => fetch(p, true),
+  vacuum: (p) => maintain(p, "VACUUM"),
+  analyze: (p) => maintain(p, "ANALYZE"),
+  call(p) {
+    const { pos } = p;
+    return { kind: "call", call: functionCall(p, qualifiedName(p), pos) };
+  },
+}));
+
+function queryStatement(p: Parser): Statement {
+  const { pos } = p;
+  const query = plannable(p);
+  if (query.kind !== "select" || !query.into) return { kind: "plannable", query };
+  const source = { node: { ...query, into: undefined }, pos, sql: p.textFrom(pos) };
+  return {
+    kind: "definition",
+    tag: "SELECT INTO",
+    definition: {
+      kind: "createTableAs",
+      ...query.into,
+      ifNotExists: false,
+      withData: true,
+      query: source,
+    },
+  };
+}
+
+export function statement(p: Parser): Statement {
+  p.refuse(
+    "grant",
+    "revoke",
+    "cluster",
+    "reindex",
+    "checkpoint",
+    "load",
+    "import",
+    "reassign",
+    "security label",
+    "show all",
+    "prepare transaction",
+    "commit prepared",
+    "rollback prepared",
+  );
+  const verb = p.keyword();
+  const rule = RULES.get(verb);
+  if (rule) return p.required(verb, rule);
+  const control = transactionControl(p);
+  return control ? { kind: "transaction", control } : queryStatement(p);
+}
+
+/** Parses statements separated by semicolons. */
+export function parseStatements(sql: string): Statement[] {
+  if (sql.length > MAX_QUERY_LENGTH) {
+    throw new SqlError("54000", `a query can have at most ${MAX_QUERY_LENGTH} characters`);
+  }
+  const p = new Parser(sql);
+  const statements = [];
+  while (p.peek().kind !== "end") {
+    if (p.accept(";")) continue;
+    statements.push(statement(p));
+    if (!p.atStatementEnd()) p.fail();
+  }
+  return statements;
+}

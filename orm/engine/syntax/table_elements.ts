@@ -1,0 +1,206 @@
+// Columns, constraints and sequence options, as CREATE and ALTER share them.
+import { unsupported } from "../sql_error.ts";
+import type { Expression, Sourced } from "./ast.ts";
+import { expression } from "./expressions.ts";
+import {
+  dottedNames,
+  identifier,
+  optionalColumns,
+  type Parser,
+  qualifiedName,
+  signedNumber,
+  syntaxError,
+} from "./parser.ts";
+import type {
+  ColumnDefinition,
+  ConstraintBody,
+  ConstraintDefinition,
+  Deferral,
+  ForeignKeyRules,
+  Identity,
+  SequenceOptions,
+  TableElement,
+} from "./statement_ast.ts";
+import { typeName } from "./type_names.ts";
+
+const LIKE_OPTIONS = [
+  "comments",
+  "compression",
+  "constraints",
+  "defaults",
+  "generated",
+  "identity",
+  "indexes",
+  "statistics",
+  "storage",
+];
+
+export function sourced<T>(p: Parser, parse: (p: Parser) => T): Sourced<T> {
+  const { pos } = p;
+  return { node: parse(p), pos, sql: p.textFrom(pos) };
+}
+
+export function sourcedExpression(p: Parser): Sourced<Expression> {
+  return sourced(p, expression);
+}
+
+export function sequenceOption(p: Parser): SequenceOptions | undefined {
+  if (p.accept("as")) return { type: typeName(p) };
+  if (p.choose("increment by", "increment")) return { increment: signedNumber(p) };
+  if (p.choose("start with", "start")) return { start: signedNumber(p) };
+  if (p.accept("restart")) {
+    return {
+      restart: p.accept("with") || p.at("-") || p.peek().kind === "number" ? signedNumber(p) : null,
+    };
+  }
+  if (p.accept("minvalue")) return { min: signedNumber(p) };
+  if (p.accept("maxvalue")) return { max: signedNumber(p) };
+  if (p.accept("no minvalue")) return { min: null };
+  if (p.accept("no maxvalue")) return { max: null };
+  if (p.accept("cache")) return { cache: signedNumber(p) };
+  if (p.accept("cycle")) return { cycle: true };
+  if (p.accept("no cycle")) return { cycle: false };
+  if (p.accept("owned by")) return { ownedBy: p.accept("none") ? [] : dottedNames(p) };
+  return p.optional("sequence name", () => ({ name: qualifiedName(p) }));
+}
+
+export function sequenceOptions(p: Parser): SequenceOptions {
+  const options = {};
+  for (let pos = p.pos, option; (option = sequenceOption(p)); pos = p.pos) {
+    if (Object.keys(option)[0]! in options) {
+      throw syntaxError("conflicting or redundant options", pos);
+    }
+    Object.assign(options, option);
+  }
+  return options;
+}
+
+export function deferral(p: Parser): Deferral {
+  const clauses = new Set<string>();
+  for (
+    let clause;
+    (clause = p.choose(
+      "deferrable",
+      "not deferrable",
+      "initially deferred",
+      "initially immediate",
+    ));
+  ) clauses.add(clause);
+  const deferred = clauses.has("initially deferred");
+  if (deferred && clauses.has("not deferrable")) {
+    throw syntaxError("constraint declared INITIALLY DEFERRED must be DEFERRABLE");
+  }
+  return { deferred, deferrable: deferred || clauses.has("deferrable") };
+}
+
+function references(p: Parser, columns: string[]): ConstraintBody {
+  const target = p.required("references", qualifiedName);
+  const targetColumns = optionalColumns(p);
+  p.refuse("match partial");
+  const rules: ForeignKeyRules = {
+    matchFull: p.choose("match full", "match simple") === "match full",
+    onDelete: "no action",
+    onUpdate: "no action",
+  };
+  for (let event; (event = p.choose("on delete", "on update"));) {
+    rules[event === "on delete" ? "onDelete" : "onUpdate"] =
+      p.choose("no action", "restrict", "cascade", "set null", "set default") ?? p.fail();
+    if (p.at("(")) throw unsupported("a column list in a referential action", p.pos);
+  }
+  return { kind: "foreign", columns, target, targetColumns, rules };
+}
+
+export function nullsNotDistinct(p: Parser): boolean {
+  return p.choose("nulls distinct", "nulls not distinct") === "nulls not distinct";
+}
+
+function constraintBody(p: Parser, column?: string): ConstraintBody | undefined {
+  p.refuse("exclude");
+  if (p.accept("check")) return { kind: "check", expr: p.parenthesized(sourcedExpression) };
+  const columns = () => column === undefined ? p.tuple(identifier) : [column];
+  if (column === undefined ? p.accept("foreign key") : p.at("references")) {
+    return references(p, columns());
+  }
+  const word = p.choose("primary key", "unique");
+  if (!word) return undefined;
+  const key = {
+    kind: "key",
+    primary: word !== "unique",
+    nullsNotDistinct: nullsNotDistinct(p),
+  } as const;
+  if (p.accept("using index")) return { ...key, columns: [], include: [], index: identifier(p) };
+  return { ...key, columns: columns(), include: p.accept("include") ? p.tuple(identifier) : [] };
+}
+
+function constraint(
+  p: Parser,
+  name: string | undefined,
+  column?: string,
+): ConstraintDefinition | undefined {
+  const body = constraintBody(p, column);
+  p.refuse("no inherit", "with", "using index tablespace");
+  return body && { ...body, name, ...deferral(p), notValid: p.accept("not valid") };
+}
+
+export function tableConstraint(p: Parser): ConstraintDefinition | undefined {
+  if (p.at("exclude") && !p.at("(", 1) && !p.at("using", 1)) return undefined;
+  const name = p.optional("constraint", identifier);
+  return constraint(p, name) ?? (name === undefined ? undefined : p.fail());
+}
+
+export function identityKind(p: Parser): Identity {
+  return p.choose("always", "by default") ?? p.fail();
+}
+
+export function identityOptions(p: Parser): SequenceOptions {
+  p.expect("as identity");
+  return p.at("(") ? p.parenthesized(sequenceOptions) : {};
+}
+
+function columnAttribute(p: Parser): Partial<ColumnDefinition> | undefined {
+  if (p.accept("not null")) return { notNull: true };
+  if (p.accept("null")) return { notNull: false };
+  if (p.accept("collate")) return { collation: qualifiedName(p).name };
+  if (p.accept("default")) return { default: sourcedExpression(p) };
+  if (p.accept("generated always as (")) {
+    const generated = sourcedExpression(p);
+    p.expect(") stored");
+    return { generated };
+  }
+  return p.optional(
+    "generated",
+    () => ({ identity: identityKind(p), sequence: identityOptions(p) }),
+  );
+}
+
+export function columnDefinition(p: Parser, name = identifier(p)): ColumnDefinition {
+  const column: ColumnDefinition = { kind: "column", name, type: typeName(p), constraints: [] };
+  while (true) {
+    const { pos } = p;
+    const found = constraint(p, p.optional("constraint", identifier), name);
+    if (found) {
+      column.constraints.push(found);
+      continue;
+    }
+    const attribute = columnAttribute(p);
+    if (!attribute) return column;
+    if ([column, attribute].every((one) => one.default ?? one.generated ?? one.identity)) {
+      throw syntaxError(`multiple default values specified for column "${name}"`, pos);
+    }
+    if (attribute.notNull !== undefined && column.notNull === !attribute.notNull) {
+      throw syntaxError(`conflicting NULL/NOT NULL declarations for column "${name}"`, pos);
+    }
+    Object.assign(column, attribute);
+  }
+}
+
+export function tableElement(p: Parser): TableElement {
+  if (!p.accept("like")) return tableConstraint(p) ?? columnDefinition(p);
+  const source = qualifiedName(p);
+  const including = new Set<string>();
+  for (let verb; (verb = p.choose("including", "excluding"));) {
+    const options = p.accept("all") ? LIKE_OPTIONS : [p.choose(...LIKE_OPTIONS) ?? p.fail()];
+    for (const option of options) including[verb === "including" ? "add" : "delete"](option);
+  }
+  return { kind: "like", source, including };
+}

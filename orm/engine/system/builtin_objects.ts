@@ -1,0 +1,122 @@
+// The built-in schemas with their relations, types and functions, each built on first use.
+import {
+  type CatalogObject,
+  INFORMATION_SCHEMA,
+  PG_CATALOG,
+  type Table,
+} from "../catalog/objects.ts";
+import type { Row } from "../executor/runtime.ts";
+import { Library } from "../functions/library.ts";
+import { Registry } from "../functions/mod.ts";
+import type { Backend } from "../session/backend.ts";
+import { int8Value } from "../session/sequences.ts";
+import * as t from "../types/mod.ts";
+import { addCatalogFunctions } from "./catalog_functions.ts";
+import { EMPTY_CATALOGS } from "./empty_catalogs.ts";
+import { INFORMATION_VIEWS } from "./information_schema.ts";
+import { CATALOGS } from "./pg_catalog.ts";
+import { SYSTEM_VIEWS } from "./pg_views.ts";
+import { addSessionFunctions } from "./session_functions.ts";
+import type { SystemTable } from "./system_table.ts";
+
+const PLPGSQL_EXTENSION = 13003;
+const FIRST_VIEW_OID = 13100;
+
+function lazy<T>(build: () => T): () => T {
+  let value: T | undefined;
+  return () => value ??= build();
+}
+
+export const systemTypes = lazy(() => {
+  const all = t.BUILTIN_TYPES.flatMap((type) => type.arrayOid ? [type, t.arrayOf(type)] : type);
+  return {
+    byOid: new Map(all.map((type) => [type.oid, type])),
+    byName: new Map(t.BUILTIN_TYPES.map((type) => [type.name, type])),
+  };
+});
+
+export const systemFunctions = lazy(() => {
+  const library = new Library(new Registry());
+  addCatalogFunctions(library);
+  addSessionFunctions(library);
+  return library.registry;
+});
+
+function columnsOf({ columns, prefix = "" }: SystemTable): Table["columns"] {
+  return columns.trim().split(/(?<!,\s*)\s+/).flatMap((group) => {
+    const [names, written = "text"] = group.split(":");
+    const { oid, arrayOid } = systemTypes().byName.get(written.replace("[]", ""))!;
+    return names!.split(/,\s*/).map((name) => ({
+      name: name === "oid" ? name : prefix + name,
+      type: written.endsWith("]") ? arrayOid : oid,
+      typmod: -1,
+    }));
+  });
+}
+
+export const systemObjects = lazy(() => {
+  const all: CatalogObject[] = [
+    { kind: "schema", oid: PG_CATALOG, name: "pg_catalog", schema: 0, parent: 0 },
+    { kind: "schema", oid: INFORMATION_SCHEMA, name: "information_schema", schema: 0, parent: 0 },
+    { kind: "extension", oid: PLPGSQL_EXTENSION, name: "plpgsql", schema: PG_CATALOG, parent: 0 },
+  ];
+  const definitions = new Map<number, SystemTable>();
+  for (const tables of [CATALOGS, EMPTY_CATALOGS, SYSTEM_VIEWS, INFORMATION_VIEWS]) {
+    for (const [name, table] of Object.entries(tables)) {
+      const oid = table.oid ?? FIRST_VIEW_OID + 3 * all.length;
+      const columns = lazy(() => columnsOf(table));
+      definitions.set(oid, table);
+      all.push({
+        kind: table.oid ? "table" : "view",
+        oid,
+        name,
+        schema: tables === INFORMATION_VIEWS ? INFORMATION_SCHEMA : PG_CATALOG,
+        parent: 0,
+        get columns() {
+          return columns();
+        },
+      });
+    }
+  }
+  return {
+    all,
+    definitions,
+    byOid: new Map(all.map((object) => [object.oid, object])),
+    byName: Map.groupBy(all, ({ name }) => name),
+  };
+});
+
+function toValue(value: t.Value | undefined, type: t.Type, isCatalog: boolean): t.Value {
+  if (Array.isArray(value)) {
+    return type.name.endsWith("vector")
+      ? new t.SqlArray(value, [value.length], [0])
+      : new t.SqlArray(value);
+  }
+  if (value !== undefined || !isCatalog) return value ?? null;
+  return type === t.bool
+    ? false
+    : type === t.char
+    ? ""
+    : type.category === "N" || type === t.xid
+    ? 0
+    : null;
+}
+
+/** Returns a function that computes the rows of a relation that is not stored. */
+export function systemRows(backend: Backend, table: Table): (() => Row[]) | undefined {
+  const object = backend.catalog.find(table.oid);
+  if (object?.kind === "sequence") {
+    return () =>
+      [backend.sequences.counter(object)].map(({ last, called }) => [int8Value(last), 0, called]);
+  }
+  const definition = systemObjects().definitions.get(table.oid);
+  if (!definition) return undefined;
+  const columns = table.columns.map(({ name, type }) => ({
+    key: name === "oid" ? name : name.slice(definition.prefix?.length),
+    type: backend.catalog.type(type),
+  }));
+  return () =>
+    definition.rows?.(backend).map((row) =>
+      columns.map(({ key, type }) => toValue(row[key], type, table.kind === "table"))
+    ) ?? [];
+}

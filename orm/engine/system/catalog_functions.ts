@@ -1,0 +1,191 @@
+// PostgreSQL 15, section 9.26.
+import { columnIndex } from "../catalog/names.ts";
+import { type CatalogObject, isRoutine, isTable, isTemporarySchema } from "../catalog/objects.ts";
+import { type Library, STABLE, STABLE_NULLABLE } from "../functions/library.ts";
+import { builtins, type Implementation } from "../functions/mod.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+import * as t from "../types/mod.ts";
+import {
+  constraintDefinition,
+  indexColumns,
+  indexDefinition,
+  parameterList,
+  routineResult,
+  triggerDefinition,
+  viewDefinition,
+} from "./definitions.ts";
+import { UTF8_ENCODING } from "./pg_catalog.ts";
+
+type Arguments = Parameters<Implementation>;
+
+/** Returns a function that registers functions which take the session first. `undefined` is NULL. */
+export function definer(library: Library, usual = STABLE) {
+  return (
+    signature: string,
+    run: (backend: Backend, ...args: Arguments) => t.Value | undefined,
+    traits = usual,
+  ) =>
+    library.contextual(
+      signature,
+      (context, ...args) => run(context as Backend, ...args) ?? null,
+      traits,
+    );
+}
+
+function addObjectIds(library: Library): void {
+  for (
+    const type of [t.regclass, t.regtype, t.regproc, t.regprocedure, t.regnamespace, t.regrole]
+  ) {
+    library.cast(`oid int2 int4 -> ${type.name}`, "implicit");
+    library.cast(`int8 -> ${type.name}`, "implicit", builtins().findCast(t.int8, t.oid)?.convert);
+    library.cast(`${type.name} -> oid`, "implicit");
+    library.cast(`${type.name} -> int4 int8`, "assignment");
+    library.contextual(`to_${type.name}(text) -> ${type.name}`, (context, text) => {
+      try {
+        return type.parse(text, context);
+      } catch (error) {
+        if (error instanceof SqlError && error.code !== "42601") return null;
+        throw error;
+      }
+    });
+  }
+  library.cast("text varchar -> regclass", "implicit", t.regclass.parse);
+}
+
+function addDefinitions(library: Library): void {
+  const about = (
+    signature: string,
+    print: (
+      backend: Backend,
+      object: CatalogObject,
+      ...args: Arguments
+    ) => string | false | undefined,
+  ) =>
+    definer(library)(`${signature} -> text`, (backend, id, ...args) => {
+      const oid = typeof id === "string" ? t.regclass.parse(id, backend) : id;
+      const object = backend.catalog.find(oid) ?? backend.catalog.typeOwner(oid);
+      const text = object && print(backend, object, ...args);
+      return text === false ? null : text;
+    });
+  const argumentList = (withDefaults: boolean) => (backend: Backend, one: CatalogObject) =>
+    isRoutine(one) &&
+    parameterList(backend, one.parameters.filter(({ mode }) => mode !== "table"), withDefaults);
+  about(
+    "pg_get_constraintdef(oid [, bool])",
+    (backend, one, pretty) =>
+      one.kind === "constraint" && constraintDefinition(backend, one, pretty),
+  );
+  about(
+    "pg_get_triggerdef(oid [, bool])",
+    (backend, one, pretty) => one.kind === "trigger" && triggerDefinition(backend, one, pretty),
+  );
+  about(
+    "pg_get_indexdef(oid [, int4, bool])",
+    (backend, one, column, pretty) =>
+      one.kind === "index" &&
+      (column
+        ? indexColumns(backend, one, pretty)[column - 1]
+        : indexDefinition(backend, one, pretty)),
+  );
+  for (const type of ["oid", "text"]) {
+    about(
+      `pg_get_viewdef(${type} [, bool])`,
+      (backend, one) => isTable(one) && viewDefinition(backend, one),
+    );
+  }
+  about("pg_get_function_arguments(oid)", argumentList(true));
+  about("pg_get_function_identity_arguments(oid)", argumentList(false));
+  about(
+    "pg_get_function_result(oid)",
+    (backend, one) => isRoutine(one) && routineResult(backend, one),
+  );
+  about("obj_description|shobj_description(oid [, name])", (_, one) => one.comment);
+  about(
+    "col_description(oid, int4)",
+    (_, one, number) => isTable(one) && one.columns[number - 1]?.comment,
+  );
+  about("pg_get_serial_sequence(text, text)", ({ catalog, names }, one, name) => {
+    const index = isTable(one) && columnIndex(one, name);
+    const sequence = catalog.children(one.oid, "sequence").find(({ column }) => column === index);
+    return sequence && names.print(sequence, true);
+  });
+  // No OID is that of such an object.
+  for (
+    const name of [
+      "get_partkeydef",
+      "get_statisticsobjdef_columns",
+      "get_function_sqlbody",
+      "get_ruledef",
+      "tablespace_location",
+    ]
+  ) about(`pg_${name}(oid [, bool])`, () => undefined);
+  library.set("pg_partition_ancestors(regclass) -> (relid regclass)", () => () => []);
+  library.scalar("pg_get_expr(text, oid [, bool]) -> text", (tree, _, pretty) => {
+    try {
+      return String(JSON.parse(tree)[pretty ? 1 : 0]);
+    } catch {
+      throw new SqlError("22023", "argument is not an expression from a system catalog");
+    }
+  });
+}
+
+/** The one role is a superuser. */
+function addPrivileges(library: Library): void {
+  const names = ["table", "schema", "database", "sequence", "function", "type", "any_column"].map((
+    kind,
+  ) => `has_${kind}_privilege`).join("|");
+  for (const target of ["text", "oid", "name, text", "name, oid"]) {
+    library.scalar(`${names}|pg_has_role(${target}, text) -> bool`, () => true);
+    for (const column of ["text", "int2"]) {
+      library.scalar(`has_column_privilege(${target}, ${column}, text) -> bool`, () => true);
+    }
+  }
+  library.scalar("acldefault(char, oid) -> text[]", () => new t.SqlArray([]));
+}
+
+export function addCatalogFunctions(library: Library): void {
+  const define = definer(library);
+  addObjectIds(library);
+  addDefinitions(library);
+  addPrivileges(library);
+  library.generic("pg_typeof(any) -> regtype", ({ args }) => () => args[0]!.oid, STABLE_NULLABLE);
+  define("format_type(oid, int4) -> text", ({ names, catalog }, oid, typmod) => {
+    if (oid === null || !catalog.findType(oid)) return oid === 0 ? "-" : oid && "???";
+    return oid === t.bpchar.oid && typmod === -1
+      ? "bpchar"
+      : names.printType(catalog.type(oid), typmod ?? -1);
+  }, STABLE_NULLABLE);
+  define(
+    "pg_table_is_visible|pg_function_is_visible(oid) -> bool",
+    ({ names, catalog }, oid) => catalog.find(oid) && names.isVisible(catalog.get(oid)),
+  );
+  define(
+    "pg_type_is_visible(oid) -> bool",
+    ({ names, catalog }, oid) =>
+      catalog.findType(oid) && names.findType(catalog.type(oid))?.oid === oid,
+  );
+  define(
+    "pg_get_userbyid(oid) -> name",
+    ({ objectNames }, oid) => objectNames.format("regrole", oid) ?? `unknown (OID=${oid})`,
+  );
+  define("pg_my_temp_schema() -> oid", ({ names }) => names.findSchema("pg_temp") ?? 0);
+  define(
+    "pg_is_other_temp_schema(oid) -> bool",
+    ({ names, catalog }, oid) =>
+      isTemporarySchema(catalog.find(oid)) && oid !== names.findSchema("pg_temp"),
+  );
+  define("pg_relation_is_publishable(regclass) -> bool", () => false);
+  define(
+    "pg_encoding_to_char(int4) -> name",
+    (_, encoding) => encoding === UTF8_ENCODING ? "UTF8" : "",
+  );
+  library.set(
+    "pg_options_to_table(text[]) -> (option_name text, option_value text)",
+    ({ result }) => (options: t.SqlArray) =>
+      options.values.map((option) => {
+        const [name, value = null] = String(option).split(/=(.*)/s);
+        return new t.SqlRow(result.fields!, [name!, value]);
+      }),
+  );
+}

@@ -1,0 +1,369 @@
+// The rows of the larger catalogs (PostgreSQL 15, chapter 53).
+import { dependenciesOf } from "../catalog/dependencies.ts";
+import {
+  type CatalogObject,
+  type Column,
+  type Constraint,
+  type Index,
+  inputsOf,
+  isRelation,
+  isRoutine,
+  isTable,
+  isType,
+  PG_CATALOG,
+  type Relation,
+  type Routine,
+  type Trigger,
+  typeOidOf,
+} from "../catalog/objects.ts";
+import { INDEX_METHODS } from "../commands/constraints.ts";
+import { indexAccess } from "../executor/indexes.ts";
+import { baseType } from "../planner/expr.ts";
+import { printExpr } from "../planner/print.ts";
+import type { Backend } from "../session/backend.ts";
+import { heapOf } from "../storage/versions.ts";
+import * as t from "../types/mod.ts";
+import { systemObjects, systemTypes } from "./builtin_objects.ts";
+import { checkExpression, defaultDefinition } from "./definitions.ts";
+import { ARRAY_IN } from "./object_names.ts";
+import { OWNER, type SystemRow } from "./system_table.ts";
+
+export const LANGUAGES: Record<string, number> = { sql: 14, plpgsql: 13006 };
+export const COLLATIONS: Record<string, number> = { default: 100, C: 950, POSIX: 951 };
+export const HEAP_METHOD = 2;
+const RELATION_KINDS = {
+  table: "r",
+  view: "v",
+  "materialized view": "m",
+  composite: "c",
+  index: "i",
+  sequence: "S",
+};
+const ACTIONS = {
+  "no action": "a",
+  restrict: "r",
+  cascade: "c",
+  "set null": "n",
+  "set default": "d",
+};
+const EVENT_BITS = { insert: 4, delete: 8, update: 16, truncate: 32 };
+
+export function allObjects({ catalog }: Backend): CatalogObject[] {
+  return [...systemObjects().all, ...catalog.objects];
+}
+
+/** Stands in for `pg_node_tree`: the plain and the pretty text, of which `pg_get_expr` picks one. */
+export function nodeTree(print: (pretty: boolean) => string | undefined): string | undefined {
+  const plain = print(false);
+  return plain ? JSON.stringify([plain, print(true)]) : undefined;
+}
+
+/** An OID for a default or an enum label, which are not objects of their own here. */
+export function memberOid(owner: number, index: number): number {
+  return 2 ** 31 + (owner * 601 + index) % 2 ** 31;
+}
+
+export function named({ oid, name, schema }: CatalogObject): SystemRow {
+  return { oid, name, namespace: schema, owner: OWNER };
+}
+
+/** The catalog that lists an object, and its OID there. */
+export function addressOf(object: CatalogObject): [catalog: number, oid: number] {
+  const asType = isType(object) && (object.kind === "composite" || !isTable(object));
+  const name = asType
+    ? "type"
+    : isRelation(object)
+    ? "class"
+    : isRoutine(object)
+    ? "proc"
+    : object.kind === "schema"
+    ? "namespace"
+    : object.kind;
+  return [
+    systemObjects().byName.get(`pg_${name}`)![0]!.oid,
+    asType ? typeOidOf(object) : object.oid,
+  ];
+}
+
+function columnsOf(backend: Backend, relation: Relation): readonly Column[] {
+  if (relation.kind !== "index") {
+    return (relation.kind === "sequence" ? backend.sequences.asTable(relation) : relation).columns;
+  }
+  const keys = indexAccess(backend, relation).keys.map((key) => ({
+    name: key.kind === "slot" ? key.name : "expr",
+    type: key.type.oid,
+    typmod: key.typmod ?? -1,
+  }));
+  return keys.concat(relation.include.map((i) => backend.catalog.get(relation.parent).columns[i]!));
+}
+
+export function classRow(backend: Backend, relation: Relation): SystemRow {
+  const { catalog } = backend;
+  const { oid, kind } = relation;
+  const constraints = catalog.children(oid, "constraint");
+  return {
+    ...named(relation),
+    kind: RELATION_KINDS[kind],
+    type: catalog.typeOwner(oid) && oid + 1,
+    filenode: oid,
+    persistence: catalog.isTemporary(relation) ? "t" : "p",
+    am: kind === "index"
+      ? INDEX_METHODS.get(relation.method)
+      : "rm".includes(RELATION_KINDS[kind])
+      ? HEAP_METHOD
+      : 0,
+    tuples: backend.transaction.latest(heapOf(oid))?.size,
+    natts: columnsOf(backend, relation).length,
+    hasindex: catalog.children(oid, "index").length > 0,
+    checks: constraints.filter(({ type }) => type === "check").length,
+    ispopulated: !(isTable(relation) && relation.unpopulated),
+    replident: "d",
+    hastriggers: constraints.some(({ type }) => type === "foreign") ||
+      catalog.children(oid, "trigger").length + catalog.referencesTo(oid).length > 0,
+  };
+}
+
+function physical(type: t.Type): SystemRow {
+  return {
+    len: type.length,
+    byval: type.length > 0 && type.length <= 8,
+    align: type.length === 8 ? "d" : "i",
+    storage: type === t.numeric ? "m" : type.length < 0 ? "x" : "p",
+    collation: (type.element ?? type).category === "S" ? COLLATIONS.default : 0,
+  };
+}
+
+export function attributeRows(backend: Backend, relation: Relation): SystemRow[] {
+  return columnsOf(backend, relation).map((column, i) => {
+    const type = backend.catalog.type(column.type);
+    return {
+      ...physical(type),
+      relid: relation.oid,
+      name: column.name,
+      typid: column.dropped ? 0 : column.type,
+      num: i + 1,
+      typmod: column.typmod,
+      stattarget: -1,
+      cacheoff: -1,
+      ndims: type.element && 1,
+      notnull: column.notNull,
+      hasdef: column.default !== undefined,
+      identity: column.identity && (column.identity === "always" ? "a" : "d"),
+      generated: column.generated ? "s" : "",
+      isdropped: column.dropped,
+      islocal: true,
+      ...(column.collation && { collation: COLLATIONS[column.collation] ?? COLLATIONS.C }),
+    };
+  });
+}
+
+export function typeRows(backend: Backend): SystemRow[] {
+  const { catalog } = backend;
+  const defined = catalog.objects.filter(isType).flatMap((object) =>
+    [0, 1].map((offset) => catalog.type(typeOidOf(object) + offset))
+  );
+  return [...systemTypes().byOid.values(), ...defined].filter((type) =>
+    catalog.provides(type.element ?? type)
+  ).map((type) => {
+    const owner = catalog.typeOwner(type.oid);
+    const domain = type.base && owner?.kind === "domain" ? owner : undefined;
+    const element = domain ? undefined : type.element;
+    return {
+      ...physical(type),
+      oid: type.oid,
+      name: type.name,
+      namespace: owner?.schema ?? PG_CATALOG,
+      owner: OWNER,
+      category: type.category,
+      ispreferred: type.preferred,
+      isdefined: true,
+      delim: type === t.box ? ";" : ",",
+      type: domain
+        ? "d"
+        : type.fields
+        ? "c"
+        : type.labels
+        ? "e"
+        : "PX".includes(type.category)
+        ? "p"
+        : "b",
+      relid: domain ? 0 : type.fields && owner?.oid,
+      elem: element?.oid,
+      input: element && ARRAY_IN,
+      array: type.arrayOid,
+      basetype: type.base?.oid,
+      notnull: domain?.value.notNull,
+      typmod: domain?.value.typmod ?? -1,
+      default: domain && defaultDefinition(backend, domain),
+      defaultbin: domain && nodeTree((pretty) => defaultDefinition(backend, domain, 0, pretty)),
+    };
+  });
+}
+
+function numbered(columns: number[]): number[] {
+  return columns.map((column) => column + 1);
+}
+
+export function constraintRow(backend: Backend, one: Constraint): SystemRow {
+  const owner = backend.catalog.find(one.parent)!;
+  return {
+    ...named(one),
+    namespace: owner.schema,
+    type: one.type[0],
+    deferrable: one.deferrable,
+    deferred: one.deferred,
+    validated: one.valid,
+    islocal: true,
+    noinherit: one.type !== "check",
+    [owner.kind === "domain" ? "typid" : "relid"]: owner.oid,
+    key: one.columns.length > 0 ? numbered(one.columns) : null,
+    fupdtype: " ",
+    fdeltype: " ",
+    fmatchtype: " ",
+    ...(one.type === "check"
+      ? { bin: nodeTree((pretty) => checkExpression(backend, one, pretty)) }
+      : { indid: one.index }),
+    ...(one.type === "foreign" &&
+      {
+        frelid: one.target,
+        fkey: numbered(one.targetColumns),
+        fupdtype: ACTIONS[one.onUpdate],
+        fdeltype: ACTIONS[one.onDelete],
+        fmatchtype: one.matchFull ? "f" : "s",
+      }),
+  };
+}
+
+function operatorClassesOf(backend: Backend, index: Index): string[] {
+  return indexAccess(backend, index).keys.map(({ type }) => baseType(type)).map((type, i) =>
+    index.keys[i]!.operatorClass ??
+      `${
+        type.element ? "array" : type.labels ? "enum" : type === t.varchar ? "text" : type.name
+      }_ops`
+  );
+}
+
+/** The operator classes that indexes use. The OID of each is its position, counted from 1. */
+export function operatorClasses(backend: Backend): string[] {
+  return backend.names.cached(
+    operatorClasses,
+    () => [
+      ...new Set(
+        backend.catalog.ofKind("index").flatMap((index) => operatorClassesOf(backend, index)),
+      ),
+    ],
+  );
+}
+
+export function indexRow(backend: Backend, index: Index): SystemRow {
+  const { constraint, keys, where } = indexAccess(backend, index);
+  return {
+    exrelid: index.oid,
+    relid: index.parent,
+    natts: keys.length + index.include.length,
+    nkeyatts: keys.length,
+    isunique: index.unique,
+    nullsnotdistinct: index.nullsNotDistinct,
+    isprimary: constraint?.type === "primary",
+    immediate: !constraint?.deferrable,
+    isvalid: true,
+    isready: true,
+    islive: true,
+    key: numbered([
+      ...index.keys.map(({ source }) => typeof source === "number" ? source : -1),
+      ...index.include,
+    ]),
+    collation: keys.map(({ type }) => physical(type).collation),
+    class: numbered(
+      operatorClassesOf(backend, index).map((name) => operatorClasses(backend).indexOf(name)),
+    ),
+    option: index.keys.map((key) => Number(key.descending) + 2 * Number(key.nullsFirst)),
+    exprs: nodeTree((pretty) =>
+      keys.filter(({ kind }) => kind !== "slot").map((key) => printExpr(key, backend, pretty)).join(
+        ", ",
+      )
+    ),
+    pred: nodeTree((pretty) => where && printExpr(where, backend, pretty)),
+  };
+}
+
+export function routineRow(routine: Routine): SystemRow {
+  const { parameters, settings } = routine;
+  const inputs = inputsOf(routine);
+  return {
+    ...named(routine),
+    lang: LANGUAGES[routine.language],
+    cost: 100,
+    rows: routine.returnsSet ? 1000 : 0,
+    kind: routine.kind[0],
+    secdef: routine.securityDefiner,
+    isstrict: routine.strict,
+    retset: routine.returnsSet,
+    volatile: routine.volatility[0],
+    parallel: "u",
+    nargs: inputs.length,
+    nargdefaults: inputs.filter((input) => input.default).length,
+    rettype: routine.returns,
+    argtypes: inputs.map(({ type }) => type),
+    src: routine.body,
+    ...(parameters.some(({ mode }) => mode !== "in") &&
+      {
+        allargtypes: parameters.map(({ type }) => type),
+        argmodes: parameters.map(({ mode }) => mode === "inout" ? "b" : mode[0]),
+      }),
+    ...(parameters.some(({ name }) => name) && { argnames: parameters.map(({ name }) => name) }),
+    ...(settings.length > 0 && { config: settings.map((pair) => pair.join("=")) }),
+  };
+}
+
+export function triggerRow(one: Trigger): SystemRow {
+  const type = one.events.reduce(
+    (bits, event) => bits | EVENT_BITS[event],
+    Number(one.forEachRow) + (one.timing === "before" ? 2 : 0),
+  );
+  return {
+    ...named(one),
+    type,
+    relid: one.parent,
+    foid: one.routine,
+    enabled: one.enabled ? "O" : "D",
+    deferrable: one.deferrable,
+    initdeferred: one.deferred,
+    nargs: one.args.length,
+    attr: numbered(one.columns),
+  };
+}
+
+export function dependencyRows({ catalog }: Backend, object: CatalogObject): SystemRow[] {
+  const [classid, objid] = addressOf(object);
+  return dependenciesOf(catalog, object).flatMap(({ part, on, automatic }) => {
+    const target = catalog.find(on[0]);
+    const isOwned = object.kind === "sequence" && automatic;
+    if (
+      !target || target === object || target.parent === object.oid ||
+      (isOwned && on[1] === undefined) || (target.kind === "index" && automatic)
+    ) return [];
+    const [refclassid, refobjid] = addressOf(target);
+    const deptype = isOwned && catalog.get(on[0]).columns[on[1]!]!.identity
+      ? "i"
+      : automatic
+      ? "a"
+      : "n";
+    return {
+      classid,
+      objid,
+      objsubid: (part[1] ?? -1) + 1,
+      refclassid,
+      refobjid,
+      refobjsubid: (on[1] ?? -1) + 1,
+      deptype,
+    };
+  });
+}
+
+export function descriptionRows(object: CatalogObject): SystemRow[] {
+  const [classoid, objoid] = addressOf(object);
+  return [object, ...isTable(object) ? object.columns : []].flatMap(({ comment }, objsubid) =>
+    comment ? { classoid, objoid, objsubid, description: comment } : []
+  );
+}

@@ -1,0 +1,207 @@
+// Objects as SQL, in the form of the `pg_get_…def` functions.
+import { coerceToColumn } from "../analyzer/coercion.ts";
+import { tableEntry } from "../analyzer/columns.ts";
+import { domainEntry, rootScope, rowExpr, storedExpr, storedQuery } from "../analyzer/stored.ts";
+import type {
+  Constraint,
+  Domain,
+  ForeignKey,
+  Index,
+  Parameter,
+  Routine,
+  Table,
+  Trigger,
+} from "../catalog/objects.ts";
+import { indexAccess } from "../executor/indexes.ts";
+import { quoteIdentifier, quoteLiteral } from "../functions/mod.ts";
+import { printExpr } from "../planner/print.ts";
+import type { Backend } from "../session/backend.ts";
+import { Parser, qualifiedName } from "../syntax/parser.ts";
+
+/** Joins the clauses that are present. */
+function clauses(...parts: unknown[]): string {
+  return parts.filter(Boolean).join(" ");
+}
+
+function columnList({ catalog }: Backend, table: number, columns: number[]): string {
+  return columns.map((i) => quoteIdentifier(catalog.get(table).columns[i]!.name)).join(", ");
+}
+
+function tableName({ names, catalog }: Backend, oid: number, pretty: boolean): string {
+  return names.print(catalog.get(oid), pretty ? undefined : true);
+}
+
+export function defaultDefinition(
+  backend: Backend,
+  owner: Table | Domain,
+  index = 0,
+  pretty = false,
+): string | undefined {
+  const column = owner.kind === "domain" ? owner.value : owner.columns[index]!;
+  if (!column.default) return undefined;
+  const scope = rootScope(backend);
+  const expr = owner.kind === "domain"
+    ? storedExpr(scope, column.default)
+    : rowExpr(scope, column.default, owner, tableEntry(scope, owner).slots);
+  return printExpr(coerceToColumn(scope, expr, backend.catalog.field(column)), backend, pretty);
+}
+
+export function checkExpression(
+  backend: Backend,
+  { parent, expr }: Constraint & { type: "check" },
+  pretty = false,
+): string {
+  const [owner, scope] = [backend.catalog.get<Table | Domain>(parent), rootScope(backend)];
+  return printExpr(
+    owner.kind === "domain"
+      ? storedExpr(scope, expr, () => [domainEntry(scope, owner).entry])
+      : rowExpr(scope, expr, owner, tableEntry(scope, owner).slots),
+    backend,
+    pretty,
+  );
+}
+
+function foreignKeyDefinition(
+  backend: Backend,
+  { parent, columns, target, targetColumns, matchFull, onUpdate, onDelete }: ForeignKey,
+): string {
+  return clauses(
+    `FOREIGN KEY (${columnList(backend, parent, columns)}) REFERENCES`,
+    `${tableName(backend, target, true)}(${columnList(backend, target, targetColumns)})`,
+    matchFull && "MATCH FULL",
+    onUpdate !== "no action" && `ON UPDATE ${onUpdate.toUpperCase()}`,
+    onDelete !== "no action" && `ON DELETE ${onDelete.toUpperCase()}`,
+  );
+}
+
+function includeClause(backend: Backend, { parent, include }: Index): string | false {
+  return include.length > 0 && `INCLUDE (${columnList(backend, parent, include)})`;
+}
+
+export function constraintDefinition(backend: Backend, one: Constraint, pretty = false): string {
+  const tail = clauses(
+    one.deferrable && "DEFERRABLE",
+    one.deferred && "INITIALLY DEFERRED",
+    !one.valid && "NOT VALID",
+  );
+  if (one.type === "check") {
+    return clauses(`CHECK (${checkExpression(backend, one, pretty)})`, tail);
+  }
+  if (one.type === "foreign") return clauses(foreignKeyDefinition(backend, one), tail);
+  const index = backend.catalog.get<Index>(one.index);
+  return clauses(
+    one.type === "primary" ? "PRIMARY KEY" : "UNIQUE",
+    index.nullsNotDistinct && "NULLS NOT DISTINCT",
+    `(${columnList(backend, one.parent, one.columns)})`,
+    includeClause(backend, index),
+    tail,
+  );
+}
+
+/** The keys of an index, followed by its included columns. */
+export function indexColumns(backend: Backend, index: Index, pretty: boolean): string[] {
+  return indexAccess(backend, index).keys.map((key) => {
+    const text = printExpr(key, backend, pretty);
+    return key.kind === "slot" || key.kind === "coalesce" ||
+        (key.kind === "call" && key.id.startsWith("function"))
+      ? text
+      : `(${text})`;
+  }).concat(index.include.map((column) => columnList(backend, index.parent, [column])));
+}
+
+export function indexDefinition(backend: Backend, index: Index, pretty = false): string {
+  const { where } = indexAccess(backend, index);
+  const texts = indexColumns(backend, index, pretty);
+  const keys = index.keys.map(({ operatorClass, descending, nullsFirst }, i) =>
+    clauses(
+      texts[i],
+      operatorClass,
+      descending && "DESC",
+      nullsFirst !== descending && `NULLS ${nullsFirst ? "FIRST" : "LAST"}`,
+    )
+  );
+  return clauses(
+    "CREATE",
+    index.unique && "UNIQUE",
+    `INDEX ${quoteIdentifier(index.name)} ON ${tableName(backend, index.parent, pretty)}`,
+    `USING ${index.method} (${keys.join(", ")})`,
+    includeClause(backend, index),
+    index.nullsNotDistinct && "NULLS NOT DISTINCT",
+    where && `WHERE ${printExpr(where, backend, pretty)}`,
+  );
+}
+
+export function triggerDefinition(backend: Backend, trigger: Trigger, pretty = false): string {
+  const { parent, columns, deferrable } = trigger;
+  const events = (["insert", "delete", "update", "truncate"] as const).filter((event) =>
+    trigger.events.includes(event)
+  )
+    .map((event) =>
+      clauses(
+        event.toUpperCase(),
+        event === "update" && columns.length > 0 && `OF ${columnList(backend, parent, columns)}`,
+      )
+    );
+  return clauses(
+    "CREATE",
+    deferrable && "CONSTRAINT",
+    "TRIGGER",
+    quoteIdentifier(trigger.name),
+    trigger.timing.toUpperCase(),
+    events.join(" OR "),
+    `ON ${tableName(backend, parent, pretty)}`,
+    deferrable && `DEFERRABLE INITIALLY ${trigger.deferred ? "DEFERRED" : "IMMEDIATE"}`,
+    `FOR EACH ${trigger.forEachRow ? "ROW" : "STATEMENT"}`,
+    trigger.when && `WHEN (${trigger.when.sql})`,
+    "EXECUTE FUNCTION",
+    `${backend.names.print(backend.catalog.get(trigger.routine))}(${
+      trigger.args.map((arg) => quoteLiteral(arg)).join(", ")
+    })`,
+  );
+}
+
+/** The query as it was written, with the current names of the relations, types and functions in it. */
+export function viewDefinition(backend: Backend, { query, columns }: Table): string | undefined {
+  if (!query) return undefined;
+  const p = new Parser(query.sql);
+  let [text, copied] = ["", 0];
+  while (p.peek().kind !== "end") {
+    const object = backend.catalog.find(query.mentions[p.pos] ?? 0);
+    if (!object) p.next();
+    else {
+      text += query.sql.slice(copied, qualifiedName(p).pos! - 1) + backend.names.print(object);
+      copied = p.peek(-1).end;
+    }
+  }
+  text += query.sql.slice(copied);
+  const [own, wanted] = [storedQuery(rootScope(backend), query).columns, columns].map((list) =>
+    list.map(({ name }) => quoteIdentifier(name)).join(", ")
+  );
+  return own === wanted ? ` ${text};` : ` SELECT ${wanted} FROM (${text}) v(${wanted});`;
+}
+
+export function parameterList(
+  { names, catalog }: Backend,
+  parameters: Parameter[],
+  withDefaults = false,
+): string {
+  return parameters.map(({ mode, name, type, default: given }) =>
+    clauses(
+      mode !== "in" && mode !== "table" && mode.toUpperCase(),
+      name && quoteIdentifier(name),
+      names.printType(catalog.type(type)),
+      withDefaults && given && `DEFAULT ${given.sql}`,
+    )
+  ).join(", ");
+}
+
+export function routineResult(
+  backend: Backend,
+  { kind, parameters, returns, returnsSet }: Routine,
+): string | undefined {
+  if (kind === "procedure") return undefined;
+  const columns = parameters.filter(({ mode }) => mode === "table");
+  return columns.length > 0
+    ? `TABLE(${parameterList(backend, columns)})`
+    : clauses(returnsSet && "SETOF", backend.names.printType(backend.catalog.type(returns)));
+}

@@ -1,0 +1,95 @@
+import type { SystemTable } from "./system_table.ts";
+
+function catalog(oid: number, prefix: string, columns: string): SystemTable {
+  return { oid, prefix, columns };
+}
+
+/** Catalogs of objects that cannot be created here. Tools join them all the same. */
+export const EMPTY_CATALOGS: Record<string, SystemTable> = {
+  pg_amop: catalog(2602, "amop", "oid,family,lefttype,righttype:oid strategy:int2 opr:oid"),
+  pg_amproc: catalog(2603, "amproc", "oid,family,lefttype,righttype:oid num:int2"),
+  pg_auth_members: catalog(1261, "", "roleid,member,grantor:oid admin_option:bool"),
+  pg_cast: catalog(2605, "cast", "oid,source,target,func:oid context,method:char"),
+  pg_conversion: catalog(2607, "con", "oid:oid name:name namespace,owner:oid"),
+  pg_default_acl: catalog(826, "defacl", "oid,role,namespace:oid objtype:char acl:text[]"),
+  pg_event_trigger: catalog(
+    3466,
+    "evt",
+    "oid:oid name,event:name owner,foid:oid enabled:char tags:text[]",
+  ),
+  pg_foreign_data_wrapper: catalog(
+    2328,
+    "fdw",
+    "oid:oid name:name owner,handler,validator:oid acl,options:text[]",
+  ),
+  pg_foreign_server: catalog(
+    1417,
+    "srv",
+    "oid:oid name:name owner,fdw:oid type,version acl,options:text[]",
+  ),
+  pg_foreign_table: catalog(3118, "ft", "relid,server:oid options:text[]"),
+  pg_inherits: catalog(2611, "inh", "relid,parent:oid seqno:int4 detachpending:bool"),
+  pg_init_privs: catalog(
+    3394,
+    "",
+    "objoid,classoid:oid objsubid:int4 privtype:char initprivs:text[]",
+  ),
+  pg_largeobject: catalog(2613, "", "loid:oid pageno:int4 data:bytea"),
+  pg_largeobject_metadata: catalog(2995, "lom", "oid,owner:oid acl:text[]"),
+  pg_operator: catalog(
+    2617,
+    "opr",
+    "oid:oid name:name namespace,owner:oid kind:char left,right,result:oid code:regproc",
+  ),
+  pg_opfamily: catalog(2753, "opf", "oid,method:oid name:name namespace,owner:oid"),
+  pg_partitioned_table: catalog(
+    3350,
+    "part",
+    "relid:oid strat:char natts:int2 attrs:int2vector class:oidvector",
+  ),
+  pg_policy: catalog(
+    3256,
+    "pol",
+    "oid:oid name:name relid:oid cmd:char permissive:bool roles:oid[] qual,withcheck",
+  ),
+  pg_publication: catalog(
+    6104,
+    "pub",
+    "oid:oid name:name owner:oid alltables,insert,update,delete,truncate,viaroot:bool",
+  ),
+  pg_publication_namespace: catalog(6237, "pn", "oid,pubid,nspid:oid"),
+  pg_publication_rel: catalog(6106, "pr", "oid,pubid,relid:oid qual attrs:int2vector"),
+  pg_range: catalog(3541, "rng", "typid,subtype,multitypid,collation,subopc:oid"),
+  pg_rewrite: catalog(
+    2618,
+    "",
+    "oid:oid rulename:name ev_class:oid ev_type,ev_enabled:char is_instead:bool",
+  ),
+  pg_seclabel: catalog(3596, "", "objoid,classoid:oid objsubid:int4 provider,label"),
+  pg_shdescription: catalog(2396, "", "objoid,classoid:oid description"),
+  pg_statistic_ext: catalog(
+    3381,
+    "stx",
+    "oid,relid:oid name:name namespace,owner:oid stattarget:int4 kind:char[]",
+  ),
+  pg_subscription: catalog(
+    6100,
+    "sub",
+    `oid,dbid:oid name:name owner:oid enabled,binary,stream:bool twophasestate:char
+    disableonerr:bool conninfo slotname:name synccommit publications:text[]`,
+  ),
+  pg_tablespace: catalog(1213, "spc", "oid:oid name:name owner:oid acl,options:text[]"),
+  pg_transform: catalog(3576, "trf", "oid,type,lang:oid fromsql,tosql:regproc"),
+  pg_ts_config: catalog(3602, "cfg", "oid:oid name:name namespace,owner,parser:oid"),
+  pg_ts_dict: catalog(3600, "dict", "oid:oid name:name namespace,owner,template:oid initoption"),
+  pg_ts_parser: catalog(
+    3601,
+    "prs",
+    "oid:oid name:name namespace:oid start,token,end,headline,lextype:regproc",
+  ),
+  pg_ts_template: catalog(3764, "tmpl", "oid:oid name:name namespace:oid init,lexize:regproc"),
+  pg_policies: {
+    columns: "schemaname,tablename,policyname:name permissive roles:name[] cmd,qual,with_check",
+  },
+  pg_seclabels: { columns: "objoid,classoid:oid objsubid:int4 provider,label" },
+};

@@ -1,0 +1,285 @@
+// PostgreSQL 15, chapter 37. Only objects that users have created are listed.
+import {
+  type CatalogObject,
+  type Constraint,
+  type Index,
+  isRoutine,
+  isTable,
+  liveColumns,
+  type Table,
+} from "../catalog/objects.ts";
+import { indexAccess } from "../executor/indexes.ts";
+import { baseType } from "../planner/expr.ts";
+import type { Backend } from "../session/backend.ts";
+import * as t from "../types/mod.ts";
+import { allObjects } from "./catalog_rows.ts";
+import { checkExpression, defaultDefinition, viewDefinition } from "./definitions.ts";
+import type { SystemRow, SystemTable } from "./system_table.ts";
+
+const CONSTRAINT_TYPES = {
+  check: "CHECK",
+  primary: "PRIMARY KEY",
+  unique: "UNIQUE",
+  foreign: "FOREIGN KEY",
+};
+const BINARY_PRECISIONS: Record<string, number> = {
+  int2: 16,
+  int4: 32,
+  int8: 64,
+  float4: 24,
+  float8: 53,
+};
+
+function yesOrNo(value: unknown): string {
+  return value ? "YES" : "NO";
+}
+
+/** The three columns that identify an object. */
+function path(noun: string): string {
+  return `${noun}_catalog,${noun}_schema,${noun}_name:name`;
+}
+
+function identify(
+  { catalog, database }: Backend,
+  noun: string,
+  object: CatalogObject | undefined,
+  name = object?.name,
+): SystemRow {
+  const schema = object
+    ? catalog.get((catalog.find(object.parent) ?? object).schema).name
+    : "pg_catalog";
+  return {
+    [`${noun}_catalog`]: database.config.database,
+    [`${noun}_schema`]: schema,
+    [`${noun}_name`]: name,
+  };
+}
+
+function tablesAndViews({ catalog }: Backend): Table[] {
+  return catalog.objects.filter(isTable).filter(({ kind }) => kind === "table" || kind === "view");
+}
+
+function typeFacts(backend: Backend, oid: number, typmod = -1): SystemRow {
+  const type = baseType(backend.catalog.type(oid));
+  const owner = backend.catalog.typeOwner(type.oid);
+  const [first, second] =
+    backend.names.printType(type, typmod).match(/(?<=[(,])-?\d+/g)?.map(Number) ?? [];
+  const bits = owner ? undefined : BINARY_PRECISIONS[type.name];
+  return {
+    ...identify(backend, "udt", owner, type.name),
+    data_type: type.element ? "ARRAY" : owner || type.extension ? "USER-DEFINED" : type.sqlName,
+    ...(type.oid !== oid && identify(backend, "domain", backend.catalog.find(oid))),
+    ...("SV".includes(type.category) && { character_maximum_length: first }),
+    ...("DT".includes(type.category) && { datetime_precision: type === t.date ? 0 : first ?? 6 }),
+    ...(type === t.numeric &&
+      { numeric_precision: first, numeric_precision_radix: 10, numeric_scale: second }),
+    ...(bits &&
+      {
+        numeric_precision: bits,
+        numeric_precision_radix: 2,
+        numeric_scale: type.name.startsWith("int") ? 0 : null,
+      }),
+  };
+}
+
+function columnRow(backend: Backend, table: Table, index: number): SystemRow {
+  const { name, type, typmod, notNull, generated, identity, collation } = table.columns[index]!;
+  const sequence = identity &&
+    backend.catalog.children(table.oid, "sequence").find(({ column }) => column === index);
+  return {
+    ...identify(backend, "table", table),
+    ...typeFacts(backend, type, typmod),
+    column_name: name,
+    ordinal_position: index + 1,
+    is_nullable: yesOrNo(!notNull),
+    collation_name: collation,
+    [generated ? "generation_expression" : "column_default"]: defaultDefinition(
+      backend,
+      table,
+      index,
+    ),
+    is_generated: generated ? "ALWAYS" : "NEVER",
+    is_updatable: yesOrNo(table.kind === "table"),
+    is_identity: yesOrNo(identity),
+    identity_generation: identity?.toUpperCase(),
+    identity_start: sequence?.start,
+    identity_increment: sequence?.increment,
+    identity_maximum: sequence?.max,
+    identity_minimum: sequence?.min,
+    identity_cycle: yesOrNo(sequence?.cycle),
+    dtd_identifier: String(index + 1),
+  };
+}
+
+/** A view with any number of rows for each constraint of a table. */
+function constraintView(
+  columns: string,
+  rows: (one: Constraint, table: Table, backend: Backend) => SystemRow[],
+): SystemTable {
+  return {
+    columns: `${path("constraint")} ${columns}`,
+    rows: (backend) =>
+      backend.catalog.ofKind("table").flatMap((table) =>
+        backend.catalog.children(table.oid, "constraint").flatMap((one) =>
+          rows(one, table, backend).map((row) => ({
+            ...identify(backend, "constraint", one),
+            ...identify(backend, "table", table),
+            ...row,
+          }))
+        )
+      ),
+  };
+}
+
+export const INFORMATION_VIEWS: Record<string, SystemTable> = {
+  schemata: {
+    columns: "catalog_name,schema_name,schema_owner:name",
+    rows: (backend) =>
+      allObjects(backend).filter(({ kind }) => kind === "schema").map(({ name }) => ({
+        catalog_name: backend.database.config.database,
+        schema_name: name,
+        schema_owner: backend.database.config.user,
+      })),
+  },
+  tables: {
+    columns: `${path("table")} table_type,is_insertable_into:varchar`,
+    rows: (backend) =>
+      tablesAndViews(backend).map((table) => ({
+        ...identify(backend, "table", table),
+        table_type: table.query
+          ? "VIEW"
+          : backend.catalog.isTemporary(table)
+          ? "LOCAL TEMPORARY"
+          : "BASE TABLE",
+        is_insertable_into: yesOrNo(!table.query),
+      })),
+  },
+  views: {
+    columns: `${path("table")} view_definition,check_option,is_updatable:varchar`,
+    rows: (backend) =>
+      backend.catalog.ofKind("view").map((view) => ({
+        ...identify(backend, "table", view),
+        view_definition: viewDefinition(backend, view),
+        check_option: "NONE",
+        is_updatable: "NO",
+      })),
+  },
+  columns: {
+    columns: [
+      path("table"),
+      `column_name:name ordinal_position:int4 column_default,is_nullable,data_type:varchar
+      character_maximum_length,numeric_precision,numeric_precision_radix,numeric_scale,
+      datetime_precision:int4 character_set_name,collation_name:name`,
+      path("domain"),
+      path("udt"),
+      `dtd_identifier:name is_identity,identity_generation,identity_start,identity_increment,
+      identity_maximum,identity_minimum,identity_cycle,is_generated,generation_expression,
+      is_updatable:varchar`,
+    ].join(" "),
+    rows: (backend) =>
+      tablesAndViews(backend).flatMap((table) =>
+        liveColumns(table).map((index) => columnRow(backend, table, index))
+      ),
+  },
+  table_constraints: constraintView(
+    `${path("table")} constraint_type,is_deferrable,initially_deferred:varchar`,
+    (
+      one,
+    ) => [{
+      constraint_type: CONSTRAINT_TYPES[one.type],
+      is_deferrable: yesOrNo(one.deferrable),
+      initially_deferred: yesOrNo(one.deferred),
+    }],
+  ),
+  check_constraints: constraintView(
+    "check_clause:varchar",
+    (one, _, backend) =>
+      one.type === "check" ? [{ check_clause: `(${checkExpression(backend, one)})` }] : [],
+  ),
+  key_column_usage: constraintView(
+    `${path("table")} column_name:name ordinal_position,position_in_unique_constraint:int4`,
+    (one, table, { catalog }) =>
+      one.type === "check" ? [] : one.columns.map((column, i) => ({
+        column_name: table.columns[column]!.name,
+        ordinal_position: i + 1,
+        position_in_unique_constraint: one.type === "foreign"
+          ? catalog.get<Index>(one.index).keys.findIndex(({ source }) =>
+            source === one.targetColumns[i]
+          ) + 1
+          : null,
+      })),
+  ),
+  constraint_column_usage: constraintView(
+    `${path("table")} column_name:name`,
+    (one, own, backend) => {
+      const [table, columns] = one.type === "foreign"
+        ? [backend.catalog.get(one.target), one.targetColumns]
+        : [own, one.columns];
+      return columns.map((column) => ({
+        ...identify(backend, "table", table),
+        column_name: table.columns[column]!.name,
+      }));
+    },
+  ),
+  referential_constraints: constraintView(
+    `${path("unique_constraint")} match_option,update_rule,delete_rule:varchar`,
+    (one, _, backend) => {
+      if (one.type !== "foreign") return [];
+      const { constraint } = indexAccess(backend, backend.catalog.get<Index>(one.index));
+      return [{
+        ...(constraint && identify(backend, "unique_constraint", constraint)),
+        match_option: one.matchFull ? "FULL" : "NONE",
+        update_rule: one.onUpdate.toUpperCase(),
+        delete_rule: one.onDelete.toUpperCase(),
+      }];
+    },
+  ),
+  sequences: {
+    columns: `${path("sequence")} data_type:varchar numeric_precision,numeric_precision_radix,
+      numeric_scale:int4 start_value,minimum_value,maximum_value,increment,cycle_option:varchar`,
+    rows: (backend) =>
+      backend.catalog.ofKind("sequence").filter(({ parent, column }) =>
+        !parent || !backend.catalog.get(parent).columns[column!]!.identity
+      ).map((one) => (
+        {
+          ...identify(backend, "sequence", one),
+          ...typeFacts(backend, one.type),
+          start_value: one.start,
+          minimum_value: one.min,
+          maximum_value: one.max,
+          increment: one.increment,
+          cycle_option: yesOrNo(one.cycle),
+        }
+      )),
+  },
+  routines: {
+    columns: `${
+      path("routine")
+    } routine_type,data_type,routine_definition,external_language:varchar`,
+    rows: (backend) =>
+      backend.catalog.objects.filter(isRoutine).map((one) => ({
+        ...identify(backend, "routine", one),
+        ...typeFacts(backend, one.returns),
+        routine_type: one.kind.toUpperCase(),
+        routine_definition: one.body,
+        external_language: one.language.toUpperCase(),
+      })),
+  },
+  triggers: {
+    columns: `${
+      path("trigger")
+    } event_manipulation:varchar event_object_schema,event_object_table:name
+      action_orientation,action_timing:varchar`,
+    rows: (backend) =>
+      backend.catalog.ofKind("trigger").flatMap((one) =>
+        one.events.map((event) => ({
+          ...identify(backend, "trigger", one),
+          ...identify(backend, "event_object", one),
+          event_manipulation: event.toUpperCase(),
+          event_object_table: backend.catalog.get(one.parent).name,
+          action_orientation: one.forEachRow ? "ROW" : "STATEMENT",
+          action_timing: one.timing.toUpperCase(),
+        }))
+      ),
+  },
+};

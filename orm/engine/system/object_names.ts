@@ -1,0 +1,63 @@
+import { describePart } from "../catalog/dependencies.ts";
+import { checkRole } from "../commands/alter.ts";
+import { findObject } from "../commands/catalog_changes.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+import { objectReference } from "../syntax/alter.ts";
+import { label, type Parser, parseWhole, toName } from "../syntax/parser.ts";
+import { typeName } from "../syntax/type_names.ts";
+import { OWNER } from "./system_table.ts";
+
+/** The input function by which tools recognize array types. */
+export const ARRAY_IN = 750;
+
+function anyName(p: Parser) {
+  const names = [label(p)];
+  while (p.accept(".")) names.push(label(p));
+  return toName(names);
+}
+
+/** The text forms of `regclass` and its kin. */
+export class ObjectNames {
+  constructor(readonly backend: Backend) {}
+
+  parse(type: string, text: string): number {
+    try {
+      return this.#find(type, text);
+    } catch (error) {
+      if (error instanceof SqlError) error.fields.position = undefined;
+      throw error;
+    }
+  }
+
+  format(type: string, oid: number): string | undefined {
+    const { names, catalog, database } = this.backend;
+    if (type === "regrole") return oid === OWNER ? database.config.user : undefined;
+    if (type === "regtype") return catalog.findType(oid) && names.printType(catalog.type(oid));
+    if (type === "regproc" && oid === ARRAY_IN) return "array_in";
+    const object = catalog.find(oid);
+    return object &&
+      (type === "regprocedure"
+        ? describePart(names, [oid]).replace("function ", "")
+        : names.print(object));
+  }
+
+  #find(type: string, text: string): number {
+    const { backend, backend: { names } } = this;
+    switch (type) {
+      case "regclass":
+        return names.relation(parseWhole(text, anyName)).oid;
+      case "regtype":
+        return names.type(parseWhole(text, typeName)).oid;
+      case "regnamespace":
+        return names.schema(parseWhole(text, label));
+      case "regrole":
+        checkRole(backend, parseWhole(text, label));
+        return OWNER;
+      default:
+        return /^(?:pg_catalog\.)?array_in$/.test(text)
+          ? ARRAY_IN
+          : findObject(backend, parseWhole(text, (p) => objectReference(p, "function"))).oid;
+    }
+  }
+}

@@ -1,0 +1,214 @@
+import { isRelation, isRoutine, PG_CATALOG, type Sequence } from "../catalog/objects.ts";
+import { INDEX_METHODS } from "../commands/constraints.ts";
+import { int8Value } from "../session/sequences.ts";
+import * as rows from "./catalog_rows.ts";
+import { defaultDefinition } from "./definitions.ts";
+import { DATABASE, OWNER, type SystemRow, type SystemTable } from "./system_table.ts";
+
+export const UTF8_ENCODING = 6;
+
+export function sequenceRow(one: Sequence): SystemRow {
+  const numbers = (["start", "increment", "min", "max", "cache"] as const).map((
+    key,
+  ) => [key, int8Value(one[key])]);
+  return { relid: one.oid, typid: one.type, cycle: one.cycle, ...Object.fromEntries(numbers) };
+}
+
+export const CATALOGS: Record<string, SystemTable> = {
+  pg_namespace: {
+    oid: 2615,
+    prefix: "nsp",
+    columns: "oid:oid name:name owner:oid acl:text[]",
+    rows: (backend) =>
+      rows.allObjects(backend).filter(({ kind }) => kind === "schema").map(rows.named),
+  },
+  pg_class: {
+    oid: 1259,
+    prefix: "rel",
+    columns: `oid:oid name:name namespace,type,oftype,owner,am,filenode,tablespace:oid pages:int4
+      tuples:float4 allvisible:int4 toastrelid:oid hasindex,isshared:bool persistence,kind:char
+      natts,checks:int2 hasrules,hastriggers,hassubclass,rowsecurity,forcerowsecurity,ispopulated:bool
+      replident:char ispartition:bool rewrite:oid frozenxid,minmxid:xid acl,options:text[] partbound`,
+    rows: (backend) =>
+      rows.allObjects(backend).filter(isRelation).map((one) => rows.classRow(backend, one)),
+  },
+  pg_attribute: {
+    oid: 1249,
+    prefix: "att",
+    columns: `relid:oid name:name typid:oid stattarget:int4 len,num:int2 ndims,cacheoff,typmod:int4
+      byval:bool align,storage,compression:char notnull,hasdef,hasmissing:bool identity,generated:char
+      isdropped,islocal:bool inhcount:int4 collation:oid acl,options,fdwoptions,missingval:text[]`,
+    rows: (backend) =>
+      rows.allObjects(backend).filter(isRelation).flatMap((one) =>
+        rows.attributeRows(backend, one)
+      ),
+  },
+  pg_attrdef: {
+    oid: 2604,
+    prefix: "ad",
+    columns: "oid,relid:oid num:int2 bin",
+    rows: (backend) =>
+      backend.catalog.ofKind("table").flatMap((table) =>
+        table.columns.map((_, i) => ({
+          oid: rows.memberOid(table.oid, i),
+          relid: table.oid,
+          num: i + 1,
+          bin: rows.nodeTree((pretty) => defaultDefinition(backend, table, i, pretty)),
+        }))
+      ).filter(({ bin }) => bin),
+  },
+  pg_type: {
+    oid: 1247,
+    prefix: "typ",
+    columns: `oid:oid name:name namespace,owner:oid len:int2 byval:bool type,category:char
+      ispreferred,isdefined:bool delim:char relid:oid subscript:regproc elem,array:oid
+      input,output,receive,send,modin,modout,analyze:regproc align,storage:char notnull:bool
+      basetype:oid typmod,ndims:int4 collation:oid defaultbin,default acl:text[]`,
+    rows: rows.typeRows,
+  },
+  pg_enum: {
+    oid: 3501,
+    prefix: "enum",
+    columns: "oid,typid:oid sortorder:float4 label:name",
+    rows: ({ catalog }) =>
+      catalog.ofKind("enum").flatMap(({ oid, labels }) =>
+        labels.map((label, i) => ({
+          oid: rows.memberOid(oid, i),
+          typid: oid,
+          sortorder: i + 1,
+          label,
+        }))
+      ),
+  },
+  pg_constraint: {
+    oid: 2606,
+    prefix: "con",
+    columns: `oid:oid name:name namespace:oid type:char deferrable,deferred,validated:bool
+      relid,typid,indid,parentid,frelid:oid fupdtype,fdeltype,fmatchtype:char islocal:bool inhcount:int4
+      noinherit:bool key,fkey:int2[] pfeqop,ppeqop,ffeqop:oid[] fdelsetcols:int2[] exclop:oid[] bin`,
+    rows: (backend) =>
+      backend.catalog.ofKind("constraint").map((one) => rows.constraintRow(backend, one)),
+  },
+  pg_index: {
+    oid: 2610,
+    prefix: "ind",
+    columns: `exrelid,relid:oid natts,nkeyatts:int2 isunique,nullsnotdistinct,isprimary,isexclusion,
+      immediate,isclustered,isvalid,checkxmin,isready,islive,isreplident:bool key:int2vector
+      collation,class:oidvector option:int2vector exprs,pred`,
+    rows: (backend) => backend.catalog.ofKind("index").map((one) => rows.indexRow(backend, one)),
+  },
+  pg_opclass: {
+    oid: 2616,
+    prefix: "opc",
+    columns: "oid,method:oid name:name namespace,owner,family,intype:oid default:bool keytype:oid",
+    rows: (backend) =>
+      rows.operatorClasses(backend).map((name, i) => ({
+        oid: i + 1,
+        name,
+        method: INDEX_METHODS.get("btree"),
+        namespace: PG_CATALOG,
+        owner: OWNER,
+        default: !/_pat/.test(name),
+      })),
+  },
+  pg_sequence: {
+    oid: 2224,
+    prefix: "seq",
+    columns: "relid,typid:oid start,increment,max,min,cache:int8 cycle:bool",
+    rows: ({ catalog }) => catalog.ofKind("sequence").map(sequenceRow),
+  },
+  pg_proc: {
+    oid: 1255,
+    prefix: "pro",
+    columns:
+      `oid:oid name:name namespace,owner,lang:oid cost,rows:float4 variadic:oid support:regproc
+      kind:char secdef,leakproof,isstrict,retset:bool volatile,parallel:char nargs,nargdefaults:int2
+      rettype:oid argtypes:oidvector allargtypes:oid[] argmodes:char[] argnames:text[] argdefaults
+      trftypes:oid[] src,bin,sqlbody config,acl:text[]`,
+    rows: ({ catalog }) => catalog.objects.filter(isRoutine).map(rows.routineRow),
+  },
+  pg_trigger: {
+    oid: 2620,
+    prefix: "tg",
+    columns: `oid,relid,parentid:oid name:name foid:oid type:int2 enabled:char isinternal:bool
+      constrrelid,constrindid,constraint:oid deferrable,initdeferred:bool nargs:int2 attr:int2vector`,
+    rows: ({ catalog }) => catalog.ofKind("trigger").map(rows.triggerRow),
+  },
+  pg_depend: {
+    oid: 2608,
+    columns:
+      "classid,objid:oid objsubid:int4 refclassid,refobjid:oid refobjsubid:int4 deptype:char",
+    rows: (backend) => backend.catalog.objects.flatMap((one) => rows.dependencyRows(backend, one)),
+  },
+  pg_description: {
+    oid: 2609,
+    columns: "objoid,classoid:oid objsubid:int4 description",
+    rows: ({ catalog }) => catalog.objects.flatMap(rows.descriptionRows),
+  },
+  pg_extension: {
+    oid: 3079,
+    prefix: "ext",
+    columns:
+      "oid:oid name:name owner,namespace:oid relocatable:bool version config:oid[] condition:text[]",
+    rows: (backend) =>
+      rows.allObjects(backend).filter(({ kind }) => kind === "extension").map((one) => ({
+        ...rows.named(one),
+        version: "1.0",
+      })),
+  },
+  pg_am: {
+    oid: 2601,
+    prefix: "am",
+    columns: "oid:oid name:name handler:regproc type:char",
+    rows: () => [
+      { oid: rows.HEAP_METHOD, name: "heap", type: "t" },
+      ...[...INDEX_METHODS].map(([name, oid]) => ({ oid, name, type: "i" })),
+    ],
+  },
+  pg_language: {
+    oid: 2612,
+    prefix: "lan",
+    columns:
+      "oid:oid name:name owner:oid ispl,pltrusted:bool plcallfoid,inline,validator:oid acl:text[]",
+    rows: () =>
+      Object.entries(rows.LANGUAGES).map(([name, oid]) => ({
+        oid,
+        name,
+        owner: OWNER,
+        ispl: name !== "sql",
+        pltrusted: true,
+      })),
+  },
+  pg_collation: {
+    oid: 3456,
+    prefix: "coll",
+    columns:
+      "oid:oid name:name namespace,owner:oid provider:char isdeterministic:bool encoding:int4",
+    rows: () =>
+      Object.entries(rows.COLLATIONS).map(([name, oid]) => ({
+        oid,
+        name,
+        namespace: PG_CATALOG,
+        owner: OWNER,
+        provider: "c",
+        isdeterministic: true,
+        encoding: -1,
+      })),
+  },
+  pg_database: {
+    oid: 1262,
+    columns: `oid:oid datname:name datdba:oid encoding:int4 datlocprovider:char datistemplate,
+      datallowconn:bool datconnlimit:int4 dattablespace:oid datcollate,datctype,daticulocale datacl:text[]`,
+    rows: ({ database, settings }) => [{
+      oid: DATABASE,
+      datname: database.config.database,
+      datdba: OWNER,
+      encoding: UTF8_ENCODING,
+      datlocprovider: "c",
+      datallowconn: true,
+      datconnlimit: -1,
+      datcollate: settings.get("lc_collate"),
+      datctype: settings.get("lc_ctype"),
+    }],
+  },
+};

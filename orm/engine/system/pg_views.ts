@@ -1,0 +1,194 @@
+// PostgreSQL 15, chapter 54.
+import type { CatalogObject } from "../catalog/objects.ts";
+import type { Backend } from "../session/backend.ts";
+import { int8Value } from "../session/sequences.ts";
+import { displayName, SETTING_NAMES } from "../session/settings.ts";
+import { type Lock, ROW_LOCKS, TABLE_LOCKS } from "../storage/locks.ts";
+import { classRow } from "./catalog_rows.ts";
+import { indexDefinition, viewDefinition } from "./definitions.ts";
+import { sequenceRow } from "./pg_catalog.ts";
+import { DATABASE, OWNER, type SystemRow, type SystemTable } from "./system_table.ts";
+
+const STATES = {
+  idle: "idle",
+  block: "idle in transaction",
+  failed: "idle in transaction (aborted)",
+};
+
+function located({ catalog, database }: Backend, object: CatalogObject, noun: string): SystemRow {
+  return {
+    schemaname: catalog.get(object.schema).name,
+    [`${noun}name`]: object.name,
+    [`${noun}owner`]: database.config.user,
+  };
+}
+
+/** As in PostgreSQL, a lock on a row shows only while it is awaited. */
+function lockRows([{ pid, resource, mode }, granted]: [Lock, boolean]): SystemRow[] {
+  const name =
+    Object.entries({ ...ROW_LOCKS, ...TABLE_LOCKS }).find(([, one]) => one === mode)?.[0] ??
+      "share";
+  const row = {
+    pid,
+    granted,
+    database: DATABASE,
+    mode: `${name} lock`.replace(/(?:^| )(\w)/g, (_, first) => first.toUpperCase()),
+  };
+  if (typeof resource === "number" && resource < 0) {
+    return [{ ...row, locktype: "relation", relation: -resource }];
+  }
+  const [locktype, ...keys] = String(resource).split(" ");
+  const [classid, objid, objsubid] = keys.map(Number);
+  return locktype === "advisory"
+    ? [{ ...row, locktype, classid, objid, objsubid }]
+    : granted
+    ? []
+    : [{ ...row, locktype: "tuple" }];
+}
+
+function activityRow(one: Backend): SystemRow {
+  const { pid, query, database: { config, locks } } = one;
+  return {
+    pid,
+    query,
+    datid: DATABASE,
+    datname: config.database,
+    usesysid: OWNER,
+    usename: config.user,
+    application_name: one.setting("application_name"),
+    wait_event_type: locks.blockersOf(pid).length > 0 ? "Lock" : null,
+    state: one.isActive ? "active" : STATES[one.state],
+    backend_type: "client backend",
+  };
+}
+
+export const SYSTEM_VIEWS: Record<string, SystemTable> = {
+  pg_tables: {
+    columns:
+      "schemaname,tablename,tableowner,tablespace:name hasindexes,hasrules,hastriggers,rowsecurity:bool",
+    rows: (backend) =>
+      backend.catalog.ofKind("table").map((table) => {
+        const { hasindex, hastriggers } = classRow(backend, table);
+        return {
+          ...located(backend, table, "table"),
+          hasindexes: hasindex,
+          hastriggers,
+          hasrules: false,
+          rowsecurity: false,
+        };
+      }),
+  },
+  pg_views: {
+    columns: "schemaname,viewname,viewowner:name definition",
+    rows: (backend) =>
+      backend.catalog.ofKind("view").map((view) => ({
+        ...located(backend, view, "view"),
+        definition: viewDefinition(backend, view),
+      })),
+  },
+  pg_matviews: {
+    columns: "schemaname,matviewname,matviewowner,tablespace:name ispopulated:bool definition",
+    rows: (backend) =>
+      backend.catalog.ofKind("materialized view").map((view) => ({
+        ...located(backend, view, "matview"),
+        ispopulated: !view.unpopulated,
+        definition: viewDefinition(backend, view),
+      })),
+  },
+  pg_indexes: {
+    columns: "schemaname,tablename,indexname,tablespace:name indexdef",
+    rows: (backend) =>
+      backend.catalog.ofKind("index").map((index) => ({
+        ...located(backend, index, "index"),
+        tablename: backend.catalog.get(index.parent).name,
+        indexdef: indexDefinition(backend, index),
+      })),
+  },
+  pg_stat_user_indexes: {
+    columns: "relid,indexrelid:oid schemaname,relname,indexrelname:name",
+    rows: (backend) =>
+      backend.catalog.ofKind("index").map((index) => ({
+        ...located(backend, index, "indexrel"),
+        relid: index.parent,
+        indexrelid: index.oid,
+        relname: backend.catalog.get(index.parent).name,
+      })),
+  },
+  pg_sequences: {
+    columns: `schemaname,sequencename,sequenceowner:name data_type:regtype
+      start_value,min_value,max_value,increment_by:int8 cycle:bool cache_size,last_value:int8`,
+    rows: (backend) =>
+      backend.catalog.ofKind("sequence").map((one) => {
+        const { start, min, max, increment, cycle, cache } = sequenceRow(one);
+        const { last, called } = backend.sequences.counter(one);
+        return {
+          ...located(backend, one, "sequence"),
+          data_type: one.type,
+          start_value: start,
+          min_value: min,
+          max_value: max,
+          increment_by: increment,
+          cycle,
+          cache_size: cache,
+          last_value: called ? int8Value(last) : null,
+        };
+      }),
+  },
+  pg_roles: {
+    prefix: "rol",
+    columns: `name:name super,inherit,createrole,createdb,canlogin,replication:bool connlimit:int4
+      password validuntil:timestamptz bypassrls:bool config:text[] oid:oid`,
+    rows: (
+      { database },
+    ) => [{
+      oid: OWNER,
+      name: database.config.user,
+      super: true,
+      inherit: true,
+      createrole: false,
+      createdb: false,
+      canlogin: true,
+      replication: false,
+      connlimit: -1,
+      bypassrls: true,
+    }],
+  },
+  pg_user: {
+    prefix: "use",
+    columns: "name:name sysid:oid super:bool",
+    rows: ({ database }) => [{ name: database.config.user, sysid: OWNER, super: true }],
+  },
+  pg_settings: {
+    columns: "name,setting",
+    rows: (backend) =>
+      SETTING_NAMES.map((name) => ({ name: displayName(name), setting: backend.setting(name) })),
+  },
+  pg_prepared_statements: {
+    columns: "name,statement parameter_types:regtype[]",
+    rows: ({ prepared }) =>
+      [...prepared].filter(([name]) => name).map(([name, one]) => ({
+        name,
+        statement: one.sql,
+        parameter_types: one.parameterTypes.map(({ oid }) => oid),
+      })),
+  },
+  pg_cursors: {
+    columns: "name is_holdable,is_scrollable:bool",
+    rows: ({ cursors }) =>
+      [...cursors].map(([name, { hold, scroll }]) => ({
+        name,
+        is_holdable: hold,
+        is_scrollable: scroll,
+      })),
+  },
+  pg_locks: {
+    columns:
+      "locktype database,relation,classid,objid:oid objsubid:int2 pid:int4 mode granted:bool",
+    rows: ({ database }) => [...database.locks.entries()].flatMap(lockRows),
+  },
+  pg_stat_activity: {
+    columns: `datid:oid datname:name pid:int4 usesysid:oid usename:name
+      application_name,wait_event_type,state,query,backend_type`,
+    rows: ({ database }) => [...database.backends.values()].map(activityRow),
+  },
+};

@@ -1,0 +1,166 @@
+// Functions about sessions, settings, sequences and locks.
+import { changeSettings } from "../commands/transactions.ts";
+import { notify } from "../commands/utility.ts";
+import { type Library, NULLABLE, STABLE, VOLATILE } from "../functions/library.ts";
+import type { Backend } from "../session/backend.ts";
+import { Wait } from "../session/wait.ts";
+import { type LockMode, TABLE_LOCKS } from "../storage/locks.ts";
+import { SqlArray } from "../types/mod.ts";
+import { definer } from "./catalog_functions.ts";
+
+const VOID = "";
+
+function advisoryResource([first, second]: (number | bigint)[]): string {
+  const halves = second === undefined ? [BigInt(first!) >> 32n, first!] : [first!, second];
+  return `advisory ${halves.map((half) => BigInt.asUintN(32, BigInt(half))).join(" ")} ${
+    second === undefined ? 1 : 2
+  }`;
+}
+
+function lockForSession(
+  backend: Backend,
+  resource: string,
+  mode: LockMode,
+  wait: boolean,
+): boolean {
+  return backend.replayLog.once(`lock ${mode.bit} ${resource}`, () => {
+    const request = { pid: backend.pid, resource, mode };
+    const lock = { ...request, outlivesTransaction: true };
+    const isAcquired = backend.database.locks.tryAcquire(lock);
+    if (isAcquired) backend.advisoryLocks.push(lock);
+    else if (wait) throw new Wait(request);
+    return isAcquired;
+  });
+}
+
+function unlock(backend: Backend, resource: string, mode: LockMode): boolean {
+  return backend.replayLog.once(`unlock ${mode.bit} ${resource}`, () => {
+    const index = backend.advisoryLocks.findIndex((lock) =>
+      lock.resource === resource && lock.mode === mode
+    );
+    if (index >= 0) backend.database.locks.release(backend.advisoryLocks.splice(index, 1));
+    else {backend.notice(
+        "WARNING",
+        "01000",
+        `you don't own a lock of type ${mode === TABLE_LOCKS.share ? "Share" : "Exclusive"}Lock`,
+      );}
+    return index >= 0;
+  });
+}
+
+function addAdvisoryLocks(library: Library): void {
+  const add = (
+    name: string,
+    result: string,
+    run: (backend: Backend, resource: string, mode: LockMode) => boolean | void,
+  ) => {
+    for (
+      const [suffix, mode] of Object.entries({
+        "": TABLE_LOCKS.exclusive,
+        _shared: TABLE_LOCKS.share,
+      })
+    ) {
+      for (const keys of ["int8", "int4, int4"]) {
+        definer(library, VOLATILE)(
+          `${name}${suffix}(${keys}) -> ${result}`,
+          (backend, ...args) => run(backend, advisoryResource(args), mode) ?? VOID,
+        );
+      }
+    }
+  };
+  add("pg_advisory_lock", "void", (...args) => void lockForSession(...args, true));
+  add("pg_try_advisory_lock", "bool", (...args) => lockForSession(...args, false));
+  add("pg_advisory_unlock", "bool", unlock);
+  add("pg_advisory_xact_lock", "void", ({ transaction }, ...lock) => transaction.lock(...lock));
+  add(
+    "pg_try_advisory_xact_lock",
+    "bool",
+    ({ transaction }, ...lock) => transaction.tryLock(...lock),
+  );
+  definer(library, VOLATILE)(
+    "pg_advisory_unlock_all() -> void",
+    ({ database, advisoryLocks, replayLog }) => {
+      replayLog.once("unlock all", () => database.locks.release(advisoryLocks.splice(0)));
+      return VOID;
+    },
+  );
+}
+
+function sleep({ replayLog }: Backend, seconds: number): string {
+  const remainingMs = replayLog.once(sleep, () => performance.now() + seconds * 1000) -
+    performance.now();
+  if (remainingMs > 0) throw new Wait(Math.ceil(remainingMs));
+  return VOID;
+}
+
+/** The signal arrives after the calling statement, which may be its target. */
+function signaller(action: "cancel" | "close") {
+  return ({ database }: Backend, pid: number) => {
+    queueMicrotask(() => database.backends.get(pid)?.[action]());
+    return database.backends.has(pid);
+  };
+}
+
+export function addSessionFunctions(library: Library): void {
+  const [stable, volatile] = [definer(library), definer(library, VOLATILE)];
+  addAdvisoryLocks(library);
+  volatile("nextval(regclass) -> int8", ({ sequences }, oid) => sequences.next(oid));
+  volatile("currval(regclass) -> int8", ({ sequences }, oid) => sequences.current(oid));
+  volatile("lastval() -> int8", ({ sequences }) => sequences.last());
+  volatile(
+    "setval(regclass, int8 [, bool]) -> int8",
+    ({ sequences }, oid, value, called = true) => sequences.set(oid, BigInt(value), called),
+  );
+  stable(
+    "version() -> text",
+    (backend) => `PostgreSQL ${backend.setting("server_version")} (groundwork SQL engine)`,
+  );
+  stable("current_database() -> name", ({ database }) => database.config.database);
+  stable("current_user|session_user() -> name", ({ database }) => database.config.user);
+  stable(
+    "current_schema() -> name",
+    ({ names, catalog }) => catalog.find(names.explicitPath[0] ?? 0)?.name,
+  );
+  stable(
+    "current_schemas(bool) -> name[]",
+    ({ names, catalog }, implicit) =>
+      new SqlArray(
+        (implicit ? names.path : names.explicitPath).map((oid) => catalog.get(oid).name),
+      ),
+  );
+  stable("current_query() -> text", ({ query }) => query);
+  stable(
+    "current_setting(text [, bool]) -> text",
+    ({ settings }, name, missingOk) => settings[missingOk ? "find" : "get"](name.toLowerCase()),
+  );
+  stable("pg_backend_pid() -> int4", ({ pid }) => pid);
+  stable("pg_is_in_recovery() -> bool", () => false);
+  stable("txid_current() -> int8", ({ transaction }) => transaction.id);
+  stable("pg_current_xact_id() -> xid8", ({ transaction }) => transaction.id);
+  library.set(
+    "pg_listening_channels() -> text",
+    ({ context }) => () => (context as Backend).channels,
+    STABLE,
+  );
+  volatile("pg_sleep(float8) -> void", sleep);
+  volatile("pg_cancel_backend(int4) -> bool", signaller("cancel"));
+  volatile("pg_terminate_backend(int4) -> bool", signaller("close"));
+  volatile(
+    "pg_blocking_pids(int4) -> int4[]",
+    ({ database }, pid) => new SqlArray(database.locks.blockersOf(pid)),
+  );
+  volatile(
+    "pg_isolation_test_session_is_blocked(int4, int4[]) -> bool",
+    ({ database }, pid, others) =>
+      database.locks.blockersOf(pid).some((one) => others.values.includes(one)),
+  );
+  volatile("set_config(text, text, bool) -> text", (backend, name, value, local) => {
+    const key = String(name).toLowerCase();
+    changeSettings(backend, [[key, value ?? undefined]], local ?? false);
+    return backend.setting(key);
+  }, { ...VOLATILE, ...NULLABLE });
+  volatile("pg_notify(text, text) -> void", (backend, channel, payload) => {
+    notify(backend, channel, payload ?? "");
+    return VOID;
+  }, { ...VOLATILE, ...NULLABLE });
+}

@@ -1,0 +1,27 @@
+// OIDs whose text form is the name of an object (PostgreSQL 15, section 8.19).
+import { identity } from "./identity.ts";
+import { oid } from "./integer.ts";
+import type { Type } from "./type.ts";
+
+function alias(name: string, oids: [number, number]): Type<number> {
+  return {
+    ...oid,
+    ...identity(name, oids, "N", 4),
+    preferred: false,
+    parse: (text, context) =>
+      text === "-"
+        ? 0
+        : /^\d+$/.test(text) || !context.objectNames
+        ? oid.parse(text, context)
+        : context.objectNames.parse(name, text),
+    format: (value, context) =>
+      value === 0 ? "-" : context.objectNames?.format(name, value) ?? String(value),
+  };
+}
+
+export const regclass = alias("regclass", [2205, 2210]);
+export const regtype = alias("regtype", [2206, 2211]);
+export const regproc = alias("regproc", [24, 1008]);
+export const regprocedure = alias("regprocedure", [2202, 2207]);
+export const regnamespace = alias("regnamespace", [4089, 4090]);
+export const regrole = alias("regrole", [4096, 4097]);

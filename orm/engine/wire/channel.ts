@@ -1,0 +1,169 @@
+import { Buffer } from "node:buffer";
+import type { Duplex } from "node:stream";
+import { MessageWriter } from "../../postgres/_writer.ts";
+import type { Notice } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+import { decodeText } from "../syntax/lexer.ts";
+
+const FIELD_CODES = {
+  detail: "D",
+  hint: "H",
+  position: "P",
+  where: "W",
+  schema: "s",
+  table: "t",
+  column: "c",
+  dataType: "d",
+  constraint: "n",
+  routine: "R",
+};
+/** How much is read ahead of the current message, and written before waiting for the client. */
+export const BUFFER_BYTES = 64 * 1024;
+
+export function protocolViolation(message: string): SqlError {
+  return new SqlError("08P01", message);
+}
+
+/** A message from the client. */
+export class Message {
+  #at = 0;
+
+  constructor(readonly type: string, readonly body: Buffer) {}
+
+  #take(count: number): number {
+    if (count < 0 || this.#at + count > this.body.length) {
+      throw protocolViolation("insufficient data left in message");
+    }
+    return (this.#at += count) - count;
+  }
+
+  character(): string {
+    return String.fromCharCode(this.body[this.#take(1)]!);
+  }
+
+  uint16(): number {
+    return this.body.readUInt16BE(this.#take(2));
+  }
+
+  int32(): number {
+    return this.body.readInt32BE(this.#take(4));
+  }
+
+  /** Bytes after their length, where -1 stands for NULL. */
+  sized(): Buffer | null {
+    const length = this.int32();
+    return length === -1 ? null : this.body.subarray(this.#take(length), this.#at);
+  }
+
+  string(): string {
+    const end = this.body.indexOf(0, this.#at);
+    if (end < 0) throw protocolViolation("invalid string in message");
+    const start = this.#take(end + 1 - this.#at);
+    return start === end ? "" : decodeText(this.body.subarray(start, end));
+  }
+
+  /** Items after their number. */
+  list<T>(read: () => T): T[] {
+    const items = [];
+    for (let count = this.uint16(); count > 0; count--) items.push(read());
+    return items;
+  }
+}
+
+/** Frames the messages of one connection, with back pressure in both directions. */
+export class Channel {
+  readonly out = new MessageWriter();
+  #chunks: Buffer[] = [];
+  #buffered = 0;
+  #wake: (() => void) | undefined;
+
+  constructor(readonly stream: Duplex) {
+    stream.on("data", (chunk: Buffer) => {
+      this.#chunks.push(chunk);
+      if ((this.#buffered += chunk.length) > BUFFER_BYTES) stream.pause();
+      this.#wake?.();
+    });
+    stream.on("drain", () => this.#wake?.()).on("close", () => this.#wake?.());
+    stream.on("error", () => stream.destroy());
+  }
+
+  /** The next message. Those of the startup have no type. */
+  async read(maxBytes: number, typed = true): Promise<Message> {
+    const start = typed ? 1 : 0;
+    if ((this.#chunks[0]?.length ?? 0) < start + 4) await this.#fill(start + 4);
+    const length = this.#chunks[0]!.readInt32BE(start);
+    if (length < 4 || length > maxBytes) {
+      throw protocolViolation(
+        typed ? "invalid message length" : "invalid length of startup packet",
+      );
+    }
+    const end = start + length;
+    if (this.#chunks[0]!.length < end) await this.#fill(end);
+    const bytes = this.#chunks.shift()!;
+    if (bytes.length > end) this.#chunks.unshift(bytes.subarray(end));
+    this.#buffered -= end;
+    return new Message(typed ? String.fromCharCode(bytes[0]!) : "", bytes.subarray(start + 4, end));
+  }
+
+  send(type: string, write?: (out: MessageWriter) => void): void {
+    const start = this.out.begin(type.charCodeAt(0));
+    try {
+      write?.(this.out);
+    } catch (error) {
+      this.out.length = start;
+      throw error;
+    }
+    this.out.end(start);
+  }
+
+  /** Sends an error or a notice. */
+  report(
+    type: "E" | "N",
+    severity: string,
+    { code, message, fields }: Omit<Notice, "severity">,
+  ): void {
+    const optional = Object.entries(fields).flatMap(([name, value]) =>
+      value ? FIELD_CODES[name as keyof typeof fields] + value : []
+    );
+    this.send(type, (out) => {
+      for (
+        const field of [`S${severity}`, `V${severity}`, `C${code}`, `M${message}`, ...optional, ""]
+      ) out.cstring(field.replaceAll("\0", "").toWellFormed());
+    });
+  }
+
+  flush(): void {
+    if (this.out.length === 0) return;
+    const bytes = Buffer.from(this.out.take());
+    this.out.giveBack();
+    if (this.stream.writable) this.stream.write(bytes);
+  }
+
+  /** Sends what is left, unless the client has stopped reading, and ends the connection. */
+  close(): void {
+    this.flush();
+    if (this.stream.writableNeedDrain) this.stream.destroy();
+    else if (this.stream.writable) this.stream.end(() => this.stream.destroy());
+  }
+
+  /** Flushes, and waits until the client has caught up. */
+  async drain(): Promise<void> {
+    this.flush();
+    while (this.stream.writableNeedDrain) await this.#event();
+  }
+
+  #event(): Promise<void> {
+    if (this.stream.destroyed) throw new SqlError("08006", "connection to client lost");
+    return new Promise((resolve) => this.#wake = resolve);
+  }
+
+  /** Waits until the first chunk has `count` bytes. */
+  async #fill(count: number): Promise<void> {
+    await this.drain();
+    while (this.#buffered < count) {
+      if (this.stream.isPaused()) this.stream.resume();
+      await this.#event();
+    }
+    if (this.#chunks[0]!.length < count) this.#chunks = [Buffer.concat(this.#chunks)];
+  }
+}

@@ -1,0 +1,328 @@
+// The simple and extended query protocols and COPY (PostgreSQL 15, section 55.2).
+import { Buffer } from "node:buffer";
+import { turnIfDue } from "../../../parser/event_loop.ts";
+import { rootScope } from "../analyzer/stored.ts";
+import { copyTarget } from "../commands/copy.ts";
+import type { Row } from "../executor/runtime.ts";
+import { Backend, toSqlError } from "../session/backend.ts";
+import type { Database } from "../session/database.ts";
+import {
+  findPrepared,
+  prepare,
+  Prepared,
+  type Result,
+  storePrepared,
+} from "../session/prepared.ts";
+import { displayName, type SettingsState } from "../session/settings.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import { decodeText } from "../syntax/lexer.ts";
+import { parseStatements } from "../syntax/statements.ts";
+import { BUFFER_BYTES, type Channel, type Message, protocolViolation } from "./channel.ts";
+import { binaryFlags, decodeParameter, sendDescription, sendRow } from "./rows.ts";
+
+const MAX_MESSAGE_BYTES = 64 * 1024 * 1024;
+/** A listener that falls this far behind is disconnected. */
+const MAX_BACKLOG_BYTES = 16 * 1024 * 1024;
+const CHUNK_OVERHEAD_BYTES = 100;
+const STATUS = { idle: "I", block: "T", failed: "E" };
+const REPORTED = [
+  "application_name",
+  "client_encoding",
+  "datestyle",
+  "default_transaction_read_only",
+  "in_hot_standby",
+  "integer_datetimes",
+  "intervalstyle",
+  "is_superuser",
+  "server_encoding",
+  "server_version",
+  "standard_conforming_strings",
+  "timezone",
+];
+
+interface Portal {
+  prepared: Prepared;
+  params: Row;
+  binary: boolean[];
+  sent: number;
+  result?: Result;
+}
+
+/** A client that has logged in. */
+export class Connection {
+  readonly backend: Backend;
+  readonly #portals = new Map<string, Portal>();
+  readonly #reported = new Map<string, string>();
+  #reportedState: SettingsState | undefined;
+  readonly #notifications: [number, string, string][] = [];
+  #backlogBytes = 0;
+  #isIdle = false;
+
+  constructor(readonly channel: Channel, database: Database, settings: [string, string][]) {
+    this.backend = new Backend(database, {
+      notice: (notice) => channel.report("N", notice.severity, notice),
+      notification: (...notification) => this.#notify(notification),
+      waiting: () => channel.flush(),
+      terminated(reason) {
+        channel.report("E", "FATAL", reason);
+        channel.close();
+      },
+    }, settings);
+    channel.stream.once("close", () => this.backend.close());
+  }
+
+  async serve(): Promise<void> {
+    const { channel } = this;
+    this.#ready();
+    for (let skipping = false;;) {
+      const message = await channel.read(MAX_MESSAGE_BYTES);
+      const { type } = message;
+      if (type === "X") return;
+      if (!"QPBDECSHFdcf".includes(type)) {
+        throw protocolViolation(`invalid frontend message type ${type.charCodeAt(0)}`);
+      }
+      if ((skipping && type !== "S") || "dcf".includes(type)) continue;
+      const endsCycle = "QSF".includes(type);
+      skipping = this.#isIdle = false;
+      try {
+        await this.#handle(message);
+      } catch (error) {
+        this.#fail(toSqlError(error));
+        skipping = !endsCycle;
+      }
+      if (endsCycle) this.#ready();
+      const pause = channel.out.length > BUFFER_BYTES ? channel.drain() : endsCycle && turnIfDue();
+      if (pause) await pause;
+    }
+  }
+
+  #handle(message: Message): Promise<void> | void {
+    const { backend, channel } = this;
+    switch (message.type) {
+      case "Q":
+        return this.#query(message.string());
+      case "P":
+        return this.#parse(message.string(), message.string(), message.list(() => message.int32()));
+      case "B":
+        return this.#bind(message);
+      case "D":
+        return this.#describe(message.character(), message.string());
+      case "E":
+        return this.#execute(this.#portal(message.string()), message.int32());
+      case "S":
+        return backend.run(() => backend.autocommit());
+      case "H":
+        return channel.drain();
+      case "C":
+        (message.character() === "S" ? backend.prepared : this.#portals).delete(message.string());
+        return channel.send("3");
+      default:
+        throw unsupported("the function call protocol");
+    }
+  }
+
+  #fail(error: SqlError): void {
+    this.backend.fail();
+    // Positions count characters, not UTF-16 units.
+    error.fields.position &&= [...this.backend.query.slice(0, error.fields.position - 1)].length +
+      1;
+    this.channel.report("E", "ERROR", error);
+  }
+
+  #ready(): void {
+    const { backend, channel } = this;
+    for (const name of backend.settings.state === this.#reportedState ? [] : REPORTED) {
+      const value = backend.setting(name);
+      if (this.#reported.get(name) !== value) {
+        channel.send("S", (out) => [displayName(name), value].forEach((text) => out.cstring(text)));
+      }
+      this.#reported.set(name, value);
+    }
+    this.#reportedState = backend.settings.state;
+    backend.inImplicitBlock = false;
+    this.#isIdle = backend.state === "idle";
+    if (backend.state !== "block") this.#portals.clear();
+    this.#deliver();
+    channel.send("Z", (out) => out.text(STATUS[backend.state]));
+  }
+
+  #notify(notification: [number, string, string]): void {
+    const { stream } = this.channel;
+    this.#backlogBytes += notification.join().length;
+    if (this.#backlogBytes + stream.writableLength > MAX_BACKLOG_BYTES) {
+      return void stream.destroy();
+    }
+    this.#notifications.push(notification);
+    this.#deliver();
+    if (this.#isIdle) this.channel.flush();
+  }
+
+  /** Notifications go out between transactions only. */
+  #deliver(): void {
+    if (!this.#isIdle) return;
+    this.#backlogBytes = 0;
+    for (const [pid, ...texts] of this.#notifications.splice(0)) {
+      this.channel.send("A", (out) => {
+        out.int32(pid);
+        for (const text of texts) out.cstring(text);
+      });
+    }
+  }
+
+  async #query(sql: string): Promise<void> {
+    const { backend, channel } = this;
+    const statements = parseStatements(backend.query = sql);
+    backend.inImplicitBlock = statements.length > 1;
+    if (statements.length === 0) channel.send("I");
+    for (const statement of statements) {
+      const portal: Portal = {
+        prepared: new Prepared(backend, statement),
+        params: [],
+        binary: [],
+        sent: 0,
+      };
+      portal.result = await this.#run(portal, statement === statements.at(-1));
+      if (portal.result.fields) sendDescription(channel, portal.result.fields);
+      await this.#execute(portal, 0);
+    }
+  }
+
+  async #parse(name: string, sql: string, oids: number[]): Promise<void> {
+    const { backend } = this;
+    if (name === "") backend.prepared.delete(name);
+    const types = oids.map((oid) => {
+      if (oid !== 0 && !backend.typeByOid(oid)) {
+        throw new SqlError("42704", `type with OID ${oid} does not exist`);
+      }
+      return backend.typeByOid(oid);
+    });
+    storePrepared(
+      name,
+      await backend.run(() => prepare(backend, parseStatements(backend.query = sql), sql, types)),
+    );
+    this.channel.send("1");
+  }
+
+  async #bind(message: Message): Promise<void> {
+    const { backend } = this;
+    const [portal, name] = [message.string(), message.string()];
+    const codes = () => message.list(() => message.uint16());
+    const [inputCodes, values, outputCodes] = [
+      codes(),
+      message.list(() => message.sized()),
+      codes(),
+    ];
+    const prepared = findPrepared(backend, name);
+    if (portal !== "" && this.#portals.has(portal)) {
+      throw new SqlError("42P03", `cursor "${portal}" already exists`);
+    }
+    backend.query = prepared.sql;
+    await backend.run(() => {
+      const binary = binaryFlags(outputCodes, prepared.describe()?.length ?? outputCodes.length);
+      const types = prepared.parameterTypes;
+      if (values.length !== types.length) {
+        throw protocolViolation(
+          `bind message supplies ${values.length} parameters, but prepared statement "${name}" requires ${types.length}`,
+        );
+      }
+      const flags = binaryFlags(inputCodes, types.length);
+      this.#portals.set(portal, {
+        prepared,
+        binary,
+        sent: 0,
+        params: values.map((bytes, i) => decodeParameter(backend, types[i]!, bytes, flags[i])),
+      });
+    });
+    this.channel.send("2");
+  }
+
+  #portal(name: string): Portal {
+    const portal = this.#portals.get(name);
+    if (!portal) throw new SqlError("34000", `portal "${name}" does not exist`);
+    return portal;
+  }
+
+  #describe(kind: string, name: string): void {
+    const portal = kind === "S" ? undefined : this.#portal(name);
+    const prepared = portal?.prepared ?? findPrepared(this.backend, name);
+    const fields = prepared.describe();
+    if (!portal) {
+      this.channel.send("t", (out) => {
+        out.int16(prepared.parameterTypes.length);
+        for (const { oid } of prepared.parameterTypes) out.int32(oid);
+      });
+    }
+    sendDescription(this.channel, fields, portal?.binary);
+  }
+
+  async #run({ prepared, params }: Portal, commit: boolean): Promise<Result> {
+    const { backend } = this;
+    const { statement } = prepared;
+    if (statement?.kind === "copyFrom" && statement.file === undefined) {
+      prepared.describe();
+      this.#startCopy(
+        "G",
+        await backend.run(() => copyTarget(rootScope(backend), statement).columns.length),
+      );
+      params = [await this.#receiveCopy()];
+    }
+
+    return await backend.run(() => {
+      const result = prepared.run(params);
+      if (commit) backend.autocommit();
+      return result;
+    });
+  }
+
+  async #execute(portal: Portal, maxRows: number): Promise<void> {
+    const { backend, channel } = this;
+    if (!portal.prepared.statement) return channel.send("I");
+    const { command, count, fields, rows, copy } = portal.result ??= await this.#run(portal, false);
+    const start = portal.sent;
+    const end = maxRows > 0 ? start + maxRows : Infinity;
+    while (portal.sent < Math.min(end, rows.length)) {
+      sendRow(channel, backend, fields!, portal.binary, rows[portal.sent++]!);
+      if (channel.out.length > BUFFER_BYTES) await channel.drain();
+    }
+    if (portal.sent === end) return channel.send("s");
+    if (copy) await this.#sendCopy(copy.width, copy.lines);
+    const tag = count === undefined
+      ? command
+      : `${command}${command === "INSERT" ? " 0" : ""} ${count - start}`;
+    channel.send("C", (out) => out.cstring(tag));
+  }
+
+  #startCopy(type: "G" | "H", width: number): void {
+    this.channel.send(type, (out) => {
+      out.uint8(0);
+      out.int16(width);
+      out.raw(new Uint8Array(2 * width));
+    });
+  }
+
+  async #sendCopy(width: number, lines: string[]): Promise<void> {
+    const { channel } = this;
+    this.#startCopy("H", width);
+    for (const line of lines) {
+      channel.send("d", (out) => out.text(line));
+      if (channel.out.length > BUFFER_BYTES) await channel.drain();
+    }
+    channel.send("c");
+  }
+
+  async #receiveCopy(): Promise<string> {
+    const chunks = [];
+    for (let bytes = 0;;) {
+      const message = await this.channel.read(MAX_MESSAGE_BYTES);
+      if (message.type === "c") return decodeText(Buffer.concat(chunks));
+      if (message.type === "f") {
+        throw new SqlError("57014", `COPY from stdin failed: ${message.string()}`);
+      }
+      if (!"dHS".includes(message.type)) {
+        throw protocolViolation("unexpected message type during COPY from stdin");
+      }
+      this.backend.checkMemory(bytes += message.body.length + CHUNK_OVERHEAD_BYTES);
+      if (message.type === "d") chunks.push(message.body);
+    }
+  }
+}

@@ -1,0 +1,70 @@
+// Values and row descriptions in the text and binary formats.
+import { constrain, parseValue } from "../analyzer/coercion.ts";
+import type { ResultField } from "../executor/query.ts";
+import type { Row } from "../executor/runtime.ts";
+import { baseType } from "../planner/expr.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import { decodeText } from "../syntax/lexer.ts";
+import type { Type, Value } from "../types/mod.ts";
+import { type Channel, protocolViolation } from "./channel.ts";
+
+/** For each of `count` values, whether it is binary. No code means text, and one applies to all. */
+export function binaryFlags(codes: number[], count: number): boolean[] {
+  if (codes.length > 1 && codes.length !== count) {
+    throw protocolViolation(`bind message has ${codes.length} formats but ${count} values`);
+  }
+  const odd = codes.find((code) => code > 1);
+  if (odd) throw new SqlError("22023", `unsupported format code: ${odd}`);
+  return codes.length === 1 ? new Array(count).fill(codes[0] === 1) : codes.map(Boolean);
+}
+
+export function decodeParameter(
+  backend: Backend,
+  type: Type,
+  bytes: Uint8Array | null,
+  binary?: boolean,
+): Value {
+  if (!binary || !bytes) return parseValue(backend, type, bytes && decodeText(bytes));
+  if (!type.receive) throw unsupported(`binary input of type ${type.sqlName}`);
+  return constrain(backend, type, type.receive(new Uint8Array(bytes), backend));
+}
+
+export function sendDescription(
+  channel: Channel,
+  fields: readonly ResultField[] | undefined,
+  binary: boolean[] = [],
+): void {
+  if (!fields) return channel.send("n");
+  channel.send("T", (out) => {
+    out.int16(fields.length);
+    fields.forEach(({ name, type, typmod, origin = [0, -1] }, i) => {
+      out.cstring(name);
+      out.int32(origin[0]);
+      out.int16(origin[1] + 1);
+      out.int32(baseType(type).oid);
+      out.int16(type.length);
+      out.int32(typmod);
+      out.int16(binary[i] ? 1 : 0);
+    });
+  });
+}
+
+export function sendRow(
+  channel: Channel,
+  backend: Backend,
+  fields: readonly ResultField[],
+  binary: boolean[],
+  row: Row,
+): void {
+  channel.send("D", (out) => {
+    out.int16(row.length);
+    row.forEach((value, i) => {
+      const { type } = fields[i]!;
+      if (value === null) out.int32(-1);
+      else if (!binary[i]) out.sizedText(type.format(value, backend));
+      else if (type.send) out.sizedBytes(type.send(value, backend));
+      else throw unsupported(`binary output of type ${type.sqlName}`);
+    });
+  });
+}
