@@ -10,11 +10,12 @@ import {
   didYouMean,
   readArguments,
   readNumber,
+  readPort,
   runCommand,
   UsageError,
   VERSION,
 } from "../parser/command_line.ts";
-import { homeFolder, isWindows } from "../parser/platform.ts";
+import { homeFolder, isWindows, onStopSignal } from "../parser/platform.ts";
 import {
   adoptDatabase,
   checkSchema,
@@ -39,6 +40,9 @@ const USAGE = `Migrate a database, talk to it, write models from it.
 
 Usage:
   shell URL                    statements on stdin, or at a prompt
+  sql [PATH]                   the shell of the built-in PostgreSQL engine, on a
+                               database in the folder PATH or in memory
+  sql serve [PATH]             serve that database to PostgreSQL clients
   introspect URL               models of the tables that are there, on stdout
   migrate generate TITLE       write the next migration: what the models have
                                and the migrations so far do not make
@@ -70,6 +74,10 @@ Options:
   --dry-run          go through everything, then roll back
   --resume           go on with a migration that is dirty: it runs without a
                      transaction, and stopped on its way
+  --json, --csv      with sql: print only rows, in this format
+  --port N           with sql serve: the port on 127.0.0.1 (default: 5432, or a
+                     free one if that is taken)
+  --password TEXT    with sql serve: the password (default: a random one)
   --help, --version
 
 A migration whose first line is "-- no transaction" runs a statement at a time,
@@ -125,8 +133,8 @@ function readRenames(words: readonly string[]) {
 }
 
 const NAMES = {
-  text: ["database", "models", "dir", "steps"],
-  flags: ["allow-loss", "dry-run", "resume"],
+  text: ["database", "models", "dir", "steps", "port", "password"],
+  flags: ["json", "csv", "allow-loss", "dry-run", "resume"],
   lists: ["rename", "schema", "allow-loss-of"],
 } as const;
 
@@ -265,9 +273,10 @@ function readHistory(file: string | undefined): string[] {
   }
 }
 
+type Conversation = Pick<Shell, "feed" | "finish" | "forget" | "pending">;
+
 /** The shell at a terminal, with history and editing. */
-async function talk(session: Shell): Promise<number> {
-  console.log("\\? for help, \\q to leave");
+async function talk(session: Conversation, prompt: string, continuation: string): Promise<number> {
   const file = historyFile();
   const lines = createInterface({
     input: process.stdin,
@@ -279,8 +288,11 @@ async function talk(session: Shell): Promise<number> {
   });
   let history: string[] = [];
   lines.on("history", (now: string[]) => history = [...now]);
+  // Lines that are pasted together are run together.
+  const queued: string[] = [];
+  lines.on("line", (line: string) => queued.push(`${line}\n`));
   const ask = () => {
-    lines.setPrompt(session.pending ? "...> " : "sql> ");
+    lines.setPrompt(session.pending ? continuation : prompt);
     lines.prompt();
   };
   lines.on("SIGINT", () => {
@@ -293,8 +305,9 @@ async function talk(session: Shell): Promise<number> {
   });
   try {
     ask();
-    for await (const line of lines) {
-      const { output, left } = await session.feed(`${line}\n`);
+    for await (const _ of lines) {
+      if (queued.length === 0) continue;
+      const { output, left } = await session.feed(queued.splice(0).join(""));
       if (output !== "") console.log(output.trimEnd());
       if (left) break;
       ask();
@@ -314,7 +327,12 @@ async function talk(session: Shell): Promise<number> {
 async function shell(url: string | undefined): Promise<number> {
   await using db = openDatabase(url, true);
   await using session = new Shell(db);
-  if (Deno.stdin.isTerminal()) return await talk(session);
+  if (!Deno.stdin.isTerminal()) return await runInput(session);
+  console.log("\\? for help, \\q to leave");
+  return await talk(session, "sql> ", "...> ");
+}
+
+async function runInput(session: Conversation): Promise<number> {
   let failed = 0;
   const print = (result: { output: string; failed: number }) => {
     if (result.output !== "") console.log(result.output.trimEnd());
@@ -337,6 +355,51 @@ async function shell(url: string | undefined): Promise<number> {
   return failed === 0 ? 0 : 1;
 }
 
+async function serveEngine(path: string | undefined, { text }: Given): Promise<number> {
+  const port = readPort("port", text.port);
+  const { Engine, EngineServer } = await import("./engine/mod.ts");
+  await using engine = await Engine.open(path);
+  const start = (port: number) =>
+    EngineServer.start({
+      engine,
+      port,
+      ...text.password !== undefined && { password: text.password },
+    });
+  await using server = await start(port ?? 5432).catch((error) => {
+    if (port !== undefined) throw error;
+    console.error("orm: port 5432 is taken; using a free one");
+    return start(0);
+  });
+  const stopped = Promise.withResolvers();
+  using _signals = onStopSignal(stopped.resolve);
+  console.log(
+    `Listening on ${text.password === undefined ? server.url : server.url.replace(/:[^:]*@/, "@")}`,
+  );
+  await stopped.promise;
+  return 0;
+}
+
+/** The engine is imported only here: the other commands start faster without it. */
+async function sql(words: readonly string[], given: Given): Promise<number> {
+  const serves = words[0] === "serve";
+  const [path, ...rest] = words.slice(Number(serves));
+  if (rest.length > 0) throw new UsageError("Too many words");
+  refuseOthers(
+    given,
+    serves ? "sql serve" : "sql",
+    serves ? ["port", "password"] : ["json", "csv"],
+  );
+  if (serves) return await serveEngine(path, given);
+  const { json, csv } = given.flags;
+  if (json && csv) throw new UsageError("Give either --json or --csv");
+  const { Engine } = await import("./engine/mod.ts");
+  const { EngineShell } = await import("./engine/shell/engine_shell.ts");
+  await using engine = await Engine.open(path);
+  await using session = new EngineShell(engine, json ? "json" : csv ? "csv" : "table", console);
+  if (!json && !csv) console.log('MiniSQL v1.0\nType "help" for commands, "exit" to quit.\n');
+  return await (Deno.stdin.isTerminal() ? talk(session, "> ", "  ") : runInput(session));
+}
+
 async function run(args: readonly string[]): Promise<number> {
   const given = readArguments(args, NAMES);
   if (given === "help" || given === "version") {
@@ -344,9 +407,10 @@ async function run(args: readonly string[]): Promise<number> {
     return 0;
   }
   const [command, ...words] = given.words;
+  if (command === "sql") return await sql(words, given);
   if (command === "migrate") return await migrate(words, given);
   if (command !== "shell" && command !== "introspect") {
-    const known = ["shell", "introspect", "migrate"];
+    const known = ["shell", "introspect", "migrate", "sql"];
     throw new UsageError(
       command === undefined
         ? "Give a command"

@@ -4,6 +4,8 @@ import type { SqlErrorFields } from "./sql_error.ts";
 export interface QueryOptions {
   /** Returns each row as an array of PostgreSQL's text forms instead of an object. */
   raw?: boolean;
+  /** The input of `COPY … FROM STDIN`. */
+  copyData?: string;
   /** Cancels the query before it starts, or while it waits for a lock or sleeps. */
   signal?: AbortSignal;
 }

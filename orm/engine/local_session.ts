@@ -57,7 +57,7 @@ export class LocalSession implements EngineSession {
     if (typeof sql !== "string" || !Array.isArray(params)) {
       throw new TypeError("query() takes SQL text and an array of parameters");
     }
-    if (options) checkOptions("query()", options, ["raw", "signal"], ["raw"]);
+    if (options) checkOptions("query()", options, ["raw", "signal", "copyData"], ["raw"]);
     const pause = turnIfDue();
     if (pause) await pause;
     const cancel = () => backend.cancel();
@@ -68,7 +68,7 @@ export class LocalSession implements EngineSession {
       for (let index = 0;; index++) {
         const last = await backend.run(() => {
           statements ??= this.#prepare(sql, params.length > 0);
-          const result = this.#run(statements[index]!, params);
+          const result = this.#run(statements[index]!, params, options?.copyData);
           if (index < statements.length - 1) return undefined;
           const converted = this.#convert(result, options?.raw);
           backend.autocommit();
@@ -101,7 +101,10 @@ export class LocalSession implements EngineSession {
     return [prepared];
   }
 
-  #run(prepared: Prepared, params: readonly unknown[]): Result {
+  #run(prepared: Prepared, params: readonly unknown[], copyData?: string): Result {
+    if (prepared.statement?.kind === "copyFrom" && copyData !== undefined) {
+      return prepared.run([copyData]);
+    }
     const types = prepared.parameterTypes;
     if (types.length !== params.length) {
       throw new SqlError(

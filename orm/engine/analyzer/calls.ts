@@ -13,12 +13,13 @@ import {
   type SetCall,
   type SortKey,
 } from "../planner/plan.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
+import { SqlError } from "../sql_error.ts";
 import { type Call, nameText, type SortItem } from "../syntax/ast.ts";
 import type * as t from "../types/mod.ts";
 import { coerce, comparable } from "./coercion.ts";
 import { analyzeExpr, condition } from "./expressions.ts";
 import { castByName, describeCall, type ResolvedCall, resolveFunction } from "./functions.ts";
+import { resolveHypothetical } from "./hypothetical.ts";
 import type { Construct, Scope } from "./scope.ts";
 import { windowCall } from "./windows.ts";
 
@@ -109,13 +110,11 @@ function checkDecorations(node: Call, { fn, args }: ResolvedCall): void {
 }
 
 export function resolveCall(scope: Scope, node: Call): ResolvedCall {
-  if (node.withinGroup && /^(?:(?:dense_|percent_)?rank|cume_dist)$/.test(node.name.name)) {
-    throw unsupported("a hypothetical-set aggregate", node.pos);
-  }
   const nodes = node.withinGroup
     ? [...node.args, ...node.order!.map(({ expr }) => expr)]
     : node.args;
-  const resolved = resolveFunction(scope, node, nodes.map((arg) => analyzeExpr(scope, arg)));
+  const given = nodes.map((arg) => analyzeExpr(scope, arg));
+  const resolved = resolveHypothetical(scope, node, given) ?? resolveFunction(scope, node, given);
   checkDecorations(node, resolved);
   return resolved;
 }

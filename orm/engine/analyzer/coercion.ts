@@ -341,7 +341,7 @@ export function unify(
     );
   });
   const typmod = args.every((arg) => arg.typmod === args[0]!.typmod) ? args[0]?.typmod ?? -1 : -1;
-  return { type, typmod, args };
+  return { type: t.deriveCollation(type, args), typmod, args };
 }
 
 /** Checks that values of an expression can be sorted or grouped. */

@@ -1,5 +1,6 @@
 // Column references.
 import { FIRST_USER_OID, type Table } from "../catalog/objects.ts";
+import { homeOf } from "../executor/hierarchy_writer.ts";
 import { call, constant, type Expr, type Slot } from "../planner/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { syntaxError, words } from "../syntax/parser.ts";
@@ -7,6 +8,9 @@ import * as t from "../types/mod.ts";
 import { expandFields, rowOf, selectField } from "./constructors.ts";
 import { isTest } from "./operators.ts";
 import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
+
+/** The prefix of a column that `*` leaves out. No name in SQL can have it. */
+export const HIDDEN = "\0";
 
 export const SYSTEM_COLUMNS = words("tableoid ctid xmin xmax cmin cmax");
 
@@ -28,7 +32,11 @@ export function tableEntry(
 ): { entry: RangeEntry; slots: Slot[] } {
   const { catalog } = scope.backend;
   const slots = table.columns.map((column, i) => {
-    const slot = scope.newSlot(catalog.type(column.type), column.name, column.typmod);
+    const slot = scope.newSlot(
+      t.collated(catalog.type(column.type), column.collation),
+      column.name,
+      column.typmod,
+    );
     slot.origin = [table.oid, i];
     slot.relation = name;
     slot.level = scope.level;
@@ -56,7 +64,7 @@ function systemColumn(
   return call(t.oid, presence ? [presence] : [], {
     id: name,
     strict: true,
-    run: () => table.oid,
+    run: (tuple) => (tuple ? homeOf(table, tuple).table : table).oid,
     print: () => name,
   });
 }
@@ -70,7 +78,9 @@ function findColumn(
   let found: Expr | undefined;
   for (const { columns } of entries) {
     for (const column of columns) {
-      if (column.name !== name) continue;
+      if (column.name !== name && (column.name[0] !== HIDDEN || column.name.slice(1) !== name)) {
+        continue;
+      }
       if (found) {
         throw new SqlError("42702", `column reference "${name}" is ambiguous`, { position });
       }
@@ -217,7 +227,9 @@ export function expandStar(scope: Scope, names: string[], position: number): Nam
     ? scope.entries.filter((entry) => !entry.qualifiedOnly)
     : [findEntry(scope, names, position) ?? []].flat();
   if (entries.length > 0) {
-    return entries.flatMap(({ columns }) => columns).map(({ name, expr }) => ({
+    return entries.flatMap(({ columns }) => columns).filter(({ name }) => name[0] !== HIDDEN).map((
+      { name, expr },
+    ) => ({
       name,
       expr: reference(scope, expr, position),
     }));

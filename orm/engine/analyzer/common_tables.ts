@@ -4,9 +4,11 @@ import type { Plan } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import type { CommonTable, Of, Query, With } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
+import { HIDDEN } from "./columns.ts";
 import { analyzePlannable } from "./modifications.ts";
 import { analyzeQuery, combine, type Relation } from "./queries.ts";
 import type { CommonTableSource, NamedExpr, QueryLevel, Scope } from "./scope.ts";
+import { expandSearchAndCycle } from "./search_cycle.ts";
 
 type Defined = Relation & { source: Slot; writes: boolean };
 
@@ -111,6 +113,25 @@ function recursiveUnion(
   return result;
 }
 
+function trackedUnion(
+  scope: Scope,
+  table: CommonTable,
+  union: Of<Query, "setOperation">,
+): Relation {
+  const first = withCommonTables(
+    scope.nested(),
+    union.with,
+    (inner) => analyzeQuery(inner, union.left),
+  );
+  const names = renamed(table, first.columns).map(({ name }) => name);
+  const { node, added } = expandSearchAndCycle(table, union, names);
+  const { plan, columns } = recursiveUnion(scope, {
+    ...table,
+    columns: [...names, ...added.map((name) => HIDDEN + name)],
+  }, node);
+  return { plan, columns: renamed({ ...table, columns: [...names, ...added] }, columns) };
+}
+
 function analyzeBody(scope: Scope, table: CommonTable, recursive: boolean): Relation {
   const { query, name, pos } = table;
   if ("table" in query && scope.parent?.parent) {
@@ -119,6 +140,12 @@ function analyzeBody(scope: Scope, table: CommonTable, recursive: boolean): Rela
       "WITH clause containing a data-modifying statement must be at the top level",
       { position: pos },
     );
+  }
+  if (table.search || table.cycle) {
+    if (recursive && query.kind === "setOperation" && query.operator === "union") {
+      return trackedUnion(scope, table, query);
+    }
+    throw new SqlError("42601", "WITH query is not recursive", { position: pos });
   }
   if (!recursive) return analyzePlannable(scope, query);
   if (query.kind === "setOperation" && query.operator === "union") {

@@ -1,5 +1,6 @@
+import { quoteIdentifier } from "../functions/mod.ts";
 import { baseType, call, constant, type Expr, junction, TRUE, unchanged } from "../planner/expr.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
+import { SqlError } from "../sql_error.ts";
 import { type Expression, type Of, type Query, startOf, type Target } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import { builtinType } from "../syntax/type_names.ts";
@@ -24,7 +25,6 @@ import { analyzeQuery, type Relation } from "./queries.ts";
 import { located, type NamedExpr, type Scope } from "./scope.ts";
 
 const MAX_PARAMETERS = 65_535;
-const CODE_POINT_COLLATIONS = ["C", "POSIX", "default", "ucs_basic", "C.utf8"];
 
 function numberType(text: string): t.Type {
   if (!/^-?\d{1,30}$/.test(text)) return t.numeric;
@@ -64,9 +64,7 @@ export function checkCollation(
       position,
     });
   }
-  if (!CODE_POINT_COLLATIONS.includes(collation)) {
-    throw unsupported(`collation "${collation}"`, position);
-  }
+  located(position, () => t.collated(type, collation));
 }
 
 function caseExpression(scope: Scope, node: Of<Expression, "case">): Expr {
@@ -198,6 +196,13 @@ function cast(scope: Scope, { arg, type: name, pos }: Of<Expression, "cast">): E
   const value = arg.kind === "array"
     ? analyzeArray(scope, arg.args, arg.pos, baseType(type))
     : analyzeExpr(scope, arg);
+  if (type === t.bit && (value.type === t.int4 || value.type === t.int8)) {
+    const length: Expression = { kind: "literal", type: "number", text: String(typmod), pos };
+    return {
+      ...analyzeCall(scope, { kind: "call", name: { name: "bit" }, args: [arg, length], pos }),
+      typmod,
+    };
+  }
   return { ...coerce(scope, value, type, "explicit", typmod, pos), typmod };
 }
 
@@ -282,9 +287,20 @@ function analyzeNode(scope: Scope, node: Expression): Expr {
       });
     }
     case "collate": {
-      const value = analyze(node.arg);
+      const value = resolveUnknown(scope, analyze(node.arg));
       checkCollation(node.collation, value.type, pos);
-      return value;
+      const id = `COLLATE ${quoteIdentifier(node.collation)}`;
+      const marked = call(value.type, [value], {
+        id,
+        strict: true,
+        run: (text) => text,
+        print: ([text]) => `(${text} ${id})`,
+      });
+      return {
+        ...marked,
+        type: t.collated(value.type, node.collation, true),
+        typmod: value.typmod,
+      };
     }
     case "default":
       throw syntaxError("DEFAULT is not allowed in this context", pos);

@@ -1,5 +1,7 @@
+import { columnMap, withDescendants } from "../catalog/inheritance.ts";
 import { isTable, type Table } from "../catalog/objects.ts";
-import { conjuncts, type Expr, type Slot, TRUE } from "../planner/expr.ts";
+import { leavesOf } from "../executor/partitions.ts";
+import { call, conjuncts, type Expr, type Slot, TRUE } from "../planner/expr.ts";
 import {
   freeReferences,
   join,
@@ -9,11 +11,11 @@ import {
   SINGLE_ROW,
 } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
-import type { Alias, Expression, FromItem, Of } from "../syntax/ast.ts";
+import type { Alias, Expression, FromItem, Name, Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
 import { buildCall, resolveCall, setCall } from "./calls.ts";
-import { resolveUnknown, unify } from "./coercion.ts";
+import { NULL, resolveUnknown, unify } from "./coercion.ts";
 import { reference, tableEntry, visibleNames } from "./columns.ts";
 import { recordOf } from "./constructors.ts";
 import { analyzeExpr, columnName, condition } from "./expressions.ts";
@@ -56,15 +58,43 @@ function named(scope: Scope, plan: Plan, unaliased: RangeEntry, alias?: Alias): 
   return { plan, entries: [entry] };
 }
 
+/** Fills the slots of a scan of `table` from it and from the tables below it. */
+function hierarchyScan(scope: Scope, table: Table, slots: number[]): Plan {
+  const { backend } = scope;
+  const members = table.partitionKey
+    ? leavesOf(backend, table)
+    : withDescendants(backend.catalog, table);
+  if (!members.some((member) => member !== table)) {
+    return { kind: "scan", table, inputs: [], slots };
+  }
+  const inputs: Plan[] = [];
+  const columns = members.map((member) => {
+    const [own, tuple] = [tableEntry(scope, member).slots, scope.newSlot(t.any)];
+    scope.analysis.locks.push([member, "access share"]);
+    inputs.push({ kind: "scan", table: member, inputs: [], slots: slotNumbers([...own, tuple]) });
+    const located = call(t.any, [tuple], {
+      id: "home",
+      strict: true,
+      run: (tuple) => ({ home: { table: member, tuple } }),
+      print: () => member.name,
+    });
+    return [...columnMap(member, table).map((i) => own[i] ?? NULL), located];
+  });
+  return { kind: "union", all: true, inputs, slots, columns };
+}
+
 export function scanTable(
   scope: Scope,
   table: Table,
-  name: string,
+  { name, only }: Name,
   alias?: Alias,
 ): Source & { slots: Slot[] } {
   const { entry, slots } = tableEntry(scope, table, alias?.name ?? name);
   const presence = scope.newSlot(t.any);
-  const plan: Plan = { kind: "scan", table, inputs: [], slots: slotNumbers([...slots, presence]) };
+  const numbers = slotNumbers([...slots, presence]);
+  const plan: Plan = only
+    ? { kind: "scan", table, inputs: [], slots: numbers }
+    : hierarchyScan(scope, table, numbers);
   return { ...named(scope, plan, { ...entry, presence }, alias), slots };
 }
 
@@ -101,7 +131,7 @@ function tableItem(scope: Scope, { name, alias }: Of<FromItem, "table">): Source
     );
   }
   scope.analysis.locks.push([table, "access share"]);
-  if (table.kind !== "view" || !table.query) return scanTable(scope, table, name.name, alias);
+  if (table.kind !== "view" || !table.query) return scanTable(scope, table, name, alias);
   const view = storedQuery(scope, table.query);
   const columns = visibleNames(scope, table).map((name, i) => ({
     name,

@@ -130,7 +130,7 @@ export function resolveFunction(scope: Scope, node: Call, given: Expr[]): Resolv
   );
   const result = fn.columns && fn.result === t.record
     ? recordOf(fn.columns.map((column) => ({ ...column, type: resolve(column.type) })))
-    : resolve(fn.result);
+    : t.deriveCollation(resolve(fn.result), args);
   return {
     fn,
     args,

@@ -1,9 +1,17 @@
 import { FIRST_USER_OID, type Index, type Table } from "../catalog/objects.ts";
 import { conjuncts, type Expr, junction, sameExpr, type Slot } from "../planner/expr.ts";
-import { type Action, type Conflict, join, type Plan, SINGLE_ROW } from "../planner/plan.ts";
+import {
+  type Action,
+  type Conflict,
+  filter,
+  join,
+  type Plan,
+  SINGLE_ROW,
+} from "../planner/plan.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { MergeClause, Modification, Name, Of, OnConflict, Plannable } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
+import { any as anyType } from "../types/mod.ts";
 import { analyzeSet, rowBuilder, valuesOrDefaults } from "./assignments.ts";
 import { resolveUnknown } from "./coercion.ts";
 import { tableEntry } from "./columns.ts";
@@ -15,6 +23,7 @@ import { analyzeQuery, project, type Relation, slotNumbers } from "./queries.ts"
 import type { RangeEntry, Scope } from "./scope.ts";
 import { expandSets, where } from "./select.ts";
 import { indexExprs } from "./stored.ts";
+import { retarget, type TargetView, viewEntry, viewTarget } from "./view_targets.ts";
 
 /** The parts of a `modify` node that differ among the statements, and the names for RETURNING. */
 interface Parts {
@@ -30,12 +39,48 @@ interface Parts {
 export function targetTable(scope: Scope, name: Name): Table {
   const table = scope.relation(name);
   if (table.oid < FIRST_USER_OID) throw unsupported("changing a system catalog");
-  if (table.kind === "view") throw unsupported("changing rows through a view", name.pos);
+  if (table.kind === "view") throw new SqlError("42809", `cannot copy to view "${table.name}"`);
   if (table.kind !== "table") {
     throw new SqlError("42809", `cannot change ${table.kind} "${table.name}"`);
   }
   scope.analysis.locks.push([table, "row exclusive"]);
   return table;
+}
+
+function targetView(scope: Scope, name: Name, kind: string): TargetView {
+  const view = scope.relation(name);
+  if (view.kind !== "view" || view.oid < FIRST_USER_OID) {
+    return {
+      table: targetTable(scope, name),
+      only: name.only,
+      over: (columns) => ({ columns, conditions: [] }),
+    };
+  }
+  scope.analysis.locks.push([view, "row exclusive"]);
+  return viewTarget(scope, view, kind, (inner, base) => targetView(inner, base, kind));
+}
+
+/** The table to change, the name that the statement has for it, and how the statement sees its rows. */
+interface Target {
+  table: Table;
+  name: Name;
+  expose(entry: RangeEntry, slots: Slot[]): { entry: RangeEntry; conditions: Expr[] };
+}
+
+function resolveTarget(scope: Scope, node: Modification): [Target, Modification] {
+  const found = targetView(scope, node.table, node.kind);
+  const view = scope.relation(node.table) as Table;
+  const expose: Target["expose"] = (entry, slots) => {
+    const { columns, conditions } = found.over(slots);
+    return {
+      entry: view === found.table ? entry : viewEntry(scope, view, columns, entry),
+      conditions,
+    };
+  };
+  return [
+    { table: found.table, name: { name: node.alias ?? view.name, only: found.only }, expose },
+    view === found.table ? node : retarget(scope, node, view, found),
+  ];
 }
 
 function insertSource(
@@ -104,7 +149,12 @@ function arbiters(scope: Scope, table: Table, slots: Slot[], node: OnConflict): 
   );
 }
 
-function onConflict(scope: Scope, table: Table, slots: Slot[], node: OnConflict): Conflict {
+function onConflict(
+  scope: Scope,
+  { table, expose }: Target,
+  slots: Slot[],
+  node: OnConflict,
+): Conflict {
   const oids = arbiters(scope, table, slots, node).map(({ oid }) => oid);
   if (
     scope.backend.catalog.children(table.oid, "constraint").some((one) =>
@@ -118,6 +168,7 @@ function onConflict(scope: Scope, table: Table, slots: Slot[], node: OnConflict)
     );
   }
   const excluded = tableEntry(scope, table, "excluded");
+  excluded.entry = expose(excluded.entry, excluded.slots).entry;
   if (node.set) scope.level.entries.push(excluded.entry);
   const inner = scope.with({ entries: [...scope.entries, excluded.entry] });
   const update: Action | undefined = node.set &&
@@ -126,29 +177,40 @@ function onConflict(scope: Scope, table: Table, slots: Slot[], node: OnConflict)
       values: analyzeSet(inner, table, slots, node.set),
       when: node.where && condition(inner.in("WHERE"), node.where),
     };
-  return { arbiters: oids, excluded: slotNumbers(excluded.slots), update };
+  return {
+    arbiters: node.keys || node.constraint ? oids : undefined,
+    excluded: slotNumbers(excluded.slots),
+    update,
+  };
 }
 
-function insert(scope: Scope, table: Table, node: Of<Modification, "insert">): Parts {
-  const { entry, slots } = tableEntry(scope, table, node.alias);
+function insert(scope: Scope, target: Target, node: Of<Modification, "insert">): Parts {
+  const { table } = target;
+  const { entry: own, slots } = tableEntry(scope, table, target.name.name);
+  const tuple = scope.newSlot(anyType);
+  const { entry } = target.expose(own, slots);
   scope.level.entries.push(entry);
   const [input, values] = insertSource(scope, table, node);
   const entries = [entry];
   return {
     input,
     slots,
-    entries,
+    tuple,
+    entries: [{ ...entry, presence: tuple }],
     actions: [{ kind: "insert", values }],
-    conflict: node.onConflict && onConflict(scope.with({ entries }), table, slots, node.onConflict),
+    conflict: node.onConflict &&
+      onConflict(scope.with({ entries }), target, slots, node.onConflict),
   };
 }
 
 function updateOrDelete(
   outer: Scope,
-  table: Table,
+  { table, name, expose }: Target,
   node: Of<Modification, "update" | "delete">,
 ): Parts {
-  const { plan, slots, entries } = scanTable(outer, table, node.alias ?? table.name);
+  const { slots, ...scan } = scanTable(outer, table, name);
+  const { entry, conditions } = expose(scan.entries[0]!, slots);
+  const [plan, entries] = [filter(scan.plan, conditions), [entry]];
   const from = analyzeFrom(outer, node.from);
   const scope = outer.with({ entries: combineEntries(entries, from.entries) });
   const input = where(
@@ -181,8 +243,8 @@ function mergeValues(
   return rowBuilder(scope, table, clause)(valuesOrDefaults(scope, source?.rows[0] ?? []));
 }
 
-function merge(outer: Scope, table: Table, node: Of<Modification, "merge">): Parts {
-  const { plan, slots, entries } = scanTable(outer, table, node.alias ?? table.name);
+function merge(outer: Scope, { table, name }: Target, node: Of<Modification, "merge">): Parts {
+  const { plan, slots, entries } = scanTable(outer, table, name);
   const source = analyzeFromItem(outer, node.source);
   const both = outer.with({ entries: combineEntries(entries, source.entries) });
   const input = join(
@@ -213,13 +275,14 @@ function merge(outer: Scope, table: Table, node: Of<Modification, "merge">): Par
 export function analyzePlannable(outer: Scope, node: Plannable): Relation {
   if (!("table" in node)) return analyzeQuery(outer, node);
   return withCommonTables(outer.nested(), node.with, (scope) => {
-    const table = targetTable(scope, node.table);
+    const [target, change] = resolveTarget(scope, node);
+    const { table } = target;
     if (!scope.backend.catalog.isTemporary(table)) scope.analysis.writes = node.kind.toUpperCase();
-    const { input, slots, entries, ...parts } = node.kind === "insert"
-      ? insert(scope, table, node)
-      : node.kind === "merge"
-      ? merge(scope, table, node)
-      : updateOrDelete(scope, table, node);
+    const { input, slots, entries, ...parts } = change.kind === "insert"
+      ? insert(scope, target, change)
+      : change.kind === "merge"
+      ? merge(scope, target, change)
+      : updateOrDelete(scope, target, change);
     const plan: Plan = {
       kind: "modify",
       table,

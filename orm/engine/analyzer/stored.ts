@@ -2,6 +2,7 @@
 import type { Domain, Index, StoredSql, Table } from "../catalog/objects.ts";
 import { call, type Expr, type Slot } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
+import type { Query } from "../syntax/ast.ts";
 import { expression } from "../syntax/expressions.ts";
 import { type Parser, parseWhole } from "../syntax/parser.ts";
 import { query } from "../syntax/queries.ts";
@@ -35,8 +36,12 @@ export function recordingScope(
   });
 }
 
+export function storedTree(stored: StoredSql): Query {
+  return parsed(stored, query);
+}
+
 export function storedQuery({ analysis }: Scope, stored: StoredSql): Relation {
-  return analyzeQuery(new Scope(analysis).with({ stored }), parsed(stored, query));
+  return analyzeQuery(new Scope(analysis).with({ stored }), storedTree(stored));
 }
 
 export function storedExpr(

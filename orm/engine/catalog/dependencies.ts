@@ -99,7 +99,12 @@ export function dependenciesOf(catalog: Catalog, object: CatalogObject): Depende
     [oid],
     isTable(object) ? object.query?.uses : storedSqlOf(object).flatMap(({ uses }) => uses),
   );
+  if (object.copyOf) found.push({ part: [oid], on: [object.copyOf], automatic: true });
   if (isTable(object)) {
+    for (const base of object.inherits ?? []) {
+      found.push({ part: [oid], on: [base], automatic: object.bound !== undefined });
+    }
+    add([oid], object.partitionKey?.keys.flatMap(({ uses }) => uses));
     object.columns.forEach((column, i) => {
       add(object.query ? [oid] : [oid, i], typeAddress(catalog, column.type));
       add([oid, i, !column.generated], column.default?.uses);

@@ -9,6 +9,7 @@ import type {
   RoutineTraits,
   TriggerTraits,
 } from "../syntax/statement_ast.ts";
+import type { PartitionBound, PartitionKey } from "./inheritance.ts";
 
 export const PG_CATALOG = 11;
 export const PUBLIC = 2200;
@@ -43,6 +44,8 @@ type Base<Kind extends string> = {
   /** The table or domain that the object belongs to, or 0. */
   parent: number;
   comment?: string | undefined;
+  /** For a constraint, an index or a trigger, that of the parent table which it was copied from. */
+  copyOf?: number | undefined;
 };
 
 export type Column =
@@ -50,6 +53,8 @@ export type Column =
   & Optional<{
     notNull: boolean;
     dropped: boolean;
+    /** The table has the column only because a parent has it. */
+    inherited: boolean;
     collation: string;
     comment: string;
     identity: Identity;
@@ -65,6 +70,9 @@ export type Table =
   & Optional<{
     query: StoredSql;
     unpopulated: boolean;
+    inherits: number[];
+    partitionKey: PartitionKey;
+    bound: PartitionBound;
     onCommit: OnCommit;
     /** Changes whenever the rows are rewritten or an index is built. */
     layout: number;

@@ -1,3 +1,4 @@
+import { childrenOf, withDescendants } from "../catalog/inheritance.ts";
 import { columnIndex } from "../catalog/names.ts";
 import { type CatalogObject, type Constraint, isTable, type Table } from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
@@ -17,6 +18,7 @@ import {
 } from "./catalog_changes.ts";
 import { addConstraints, validateForeignKey } from "./constraints.ts";
 import { dropObjects } from "./drop.ts";
+import { changeForChild, changeLineage, checkColumnChange, handDown } from "./inheritance.ts";
 import { alterSequence } from "./sequences.ts";
 import { changeColumn, checkColumns, rowsOf } from "./tables.ts";
 import { addLabel, renameLabel } from "./types.ts";
@@ -72,6 +74,11 @@ function alterTable(backend: Backend, table: Table, change: Alteration): void {
   switch (change.kind) {
     case "addColumn":
       return addColumn(backend, table, change);
+    case "attach":
+    case "detach":
+    case "inherit":
+    case "disinherit":
+      return changeLineage(backend, table, change);
     case "addConstraint":
       return addConstraints(backend, table.oid, [change.constraint]);
     case "alterColumn":
@@ -157,6 +164,31 @@ function alterObject(backend: Backend, object: CatalogObject, change: Alteration
   }
 }
 
+function alterHierarchy(
+  backend: Backend,
+  oid: number,
+  change: Alteration,
+  only = false,
+  isTarget = true,
+): void {
+  const object = backend.catalog.get(oid);
+  const children = childrenOf(backend.catalog, object);
+  checkColumnChange(backend, object, change, isTarget);
+  alterObject(backend, object, change);
+  for (const child of children) {
+    const next = changeForChild(
+      backend,
+      backend.catalog.get(oid),
+      backend.catalog.get(child.oid),
+      change,
+    );
+    if (next && !only) alterHierarchy(backend, child.oid, next, false, false);
+    else if (next && (next.kind !== "alterColumn" || next.change.kind === "type")) {
+      throw new SqlError("42P16", "column must be changed in child tables too");
+    }
+  }
+}
+
 /** As in PostgreSQL, the parts of one statement run in passes: drops, types, new columns, the rest. */
 function pass(change: Alteration): number {
   const inner = change.kind === "alterColumn" ? change.change : change;
@@ -172,9 +204,13 @@ export function alter(
   if (!object) return;
   claimTable(backend, object, "ALTER TABLE");
   for (const change of alterations.toSorted((a, b) => pass(a) - pass(b))) {
-    alterObject(backend, backend.catalog.get(object.oid), change);
+    alterHierarchy(backend, object.oid, change, reference.name.only);
   }
   if (object.kind !== "table") return;
-  const writer = tableWriter(backend, backend.catalog.get(object.oid));
-  for (const values of rowsOf(backend, object.oid)) writer.revalidate(values);
+  handDown(backend, object.oid);
+  for (const table of withDescendants(backend.catalog, backend.catalog.get(object.oid))) {
+    claimTable(backend, table, "ALTER TABLE");
+    const writer = tableWriter(backend, table);
+    for (const values of rowsOf(backend, table.oid)) writer.revalidate(values);
+  }
 }

@@ -264,6 +264,7 @@ function foreignKey(
 ): Constraint {
   const { catalog } = backend;
   const target = findTable(backend, node.target, "table");
+  if (target.partitionKey) throw unsupported("a foreign key that references a partitioned table");
   backend.transaction.lockTable(target, "share row exclusive");
   const persistence = catalog.isTemporary(table) ? "temporary" : "permanent";
   if (catalog.isTemporary(table) !== catalog.isTemporary(target)) {

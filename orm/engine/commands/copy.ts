@@ -8,7 +8,7 @@ import { columnIndex } from "../catalog/names.ts";
 import { liveColumns, type Table } from "../catalog/objects.ts";
 import { rowFunction } from "../executor/compiler.ts";
 import { Effects } from "../executor/effects.ts";
-import { tableWriter } from "../executor/table_writer.ts";
+import { rowWriter } from "../executor/hierarchy_writer.ts";
 import type { Backend } from "../session/backend.ts";
 import { compileQuery, type Result } from "../session/prepared.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
@@ -85,7 +85,7 @@ export function copyFrom(scope: Scope, statement: CopyFrom, input: string | unde
     [],
     table.columns.map((_, i) => columns.includes(i) ? NULL : columnDefault(scope, table, i)),
   );
-  const [writer, effects] = [tableWriter(backend, table), new Effects(backend)];
+  const [writer, effects] = [rowWriter(backend, table), new Effects(backend)];
   let [line, count] = [0, 0];
   backend.transaction.snapshot();
   writer.triggers.beforeStatement("insert");
@@ -123,7 +123,7 @@ export function copyTo(
   const table = name && scope.relation(name);
   if (table?.kind === "table") {
     query = tableQuery(
-      name!,
+      { ...name!, only: !table.partitionKey },
       storedColumns(table).map((i) => table.columns[i]!.name),
     );
   }

@@ -21,6 +21,7 @@ import {
 } from "./catalog_changes.ts";
 import { createIndex } from "./constraints.ts";
 import { drop, truncate } from "./drop.ts";
+import { handDown } from "./inheritance.ts";
 import { createRoutine, createTrigger } from "./routines.ts";
 import { alterSequence } from "./sequences.ts";
 import { appendColumns, changeColumn, createTable } from "./tables.ts";
@@ -124,4 +125,7 @@ export function runDefinition(
   scope.backend.checkWritable(tag);
   if (definition.kind === "createTableAs") return createTableAs(scope, definition, params);
   define(scope.backend, definition);
+  if (definition.kind === "createIndex" || definition.kind === "createTrigger") {
+    handDown(scope.backend, scope.relation(definition.table).oid);
+  }
 }

@@ -1,5 +1,6 @@
 // DROP and TRUNCATE.
 import { dependentsOf, describePart, type Part } from "../catalog/dependencies.ts";
+import { withDescendants } from "../catalog/inheritance.ts";
 import { type CatalogObject, isTemporarySchema, type Table } from "../catalog/objects.ts";
 import { Effects } from "../executor/effects.ts";
 import { TableTriggers } from "../executor/triggers.ts";
@@ -68,6 +69,17 @@ function report(backend: Backend, roots: Part[], cascaded: Doomed[], cascade: bo
 
 export function dropObjects(backend: Backend, roots: Part[], cascade: boolean | "silent"): void {
   const { catalog, transaction } = backend;
+  for (const root of roots) {
+    const { copyOf } = catalog.get(root[0]);
+    if (copyOf) {
+      throw new SqlError(
+        "2BP01",
+        `cannot drop ${describePart(backend.names, root)} because ${
+          describePart(backend.names, [copyOf])
+        } requires it`,
+      );
+    }
+  }
   const doomed = closure(backend, roots);
   const cascaded = doomed.filter(({ cause }) => cause);
   if (cascaded.length > 0 && cascade !== "silent") report(backend, roots, cascaded, cascade);
@@ -184,7 +196,15 @@ export function truncate(
   { tables: names, cascade, restart }: Of<Definition, "truncate">,
 ): void {
   const { catalog } = backend;
-  const tables = new Set(names.map((name) => findTable(backend, name, "table")));
+  const tables = new Set(names.flatMap((name) => {
+    const table = findTable(backend, name, "table");
+    if (!name.only || !table.partitionKey) {
+      return name.only ? table : withDescendants(catalog, table);
+    }
+    throw new SqlError("42809", "cannot truncate only a partitioned table", {
+      hint: "Do not specify the ONLY keyword, or use TRUNCATE ONLY on the partitions directly.",
+    });
+  }));
   for (const table of tables) {
     claimTable(backend, table, "TRUNCATE");
     for (const child of catalog.referencesTo(table.oid).map(({ parent }) => catalog.get(parent))) {

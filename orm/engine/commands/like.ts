@@ -1,5 +1,5 @@
 // CREATE TABLE (LIKE …), by printing the source's definitions and parsing them again.
-import { liveColumns, type Table } from "../catalog/objects.ts";
+import { type Index, liveColumns, type Table } from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -23,7 +23,7 @@ function sourceOf(backend: Backend, { source }: Like): Table {
   return findTable(backend, source, "table", "view", "materialized view", "composite");
 }
 
-function copyColumn(
+export function copyColumn(
   backend: Backend,
   table: Table,
   index: number,
@@ -68,20 +68,22 @@ export function expandLike(
   ];
 }
 
+export function copyIndex(backend: Backend, index: Index, oid: number): void {
+  const { name, schema } = backend.catalog.get(oid);
+  const { definition } = parseWhole(
+    indexDefinition(backend, index),
+    (p) => p.required("create", create),
+  );
+  createIndex(backend, {
+    ...definition as Of<Definition, "createIndex">,
+    name: undefined,
+    table: { name, schema: backend.catalog.get(schema).name },
+  });
+}
+
 export function copyIndexes(backend: Backend, like: Like, oid: number): void {
-  const { catalog } = backend;
   if (!like.including.has("indexes")) return;
-  const { name, schema } = catalog.get(oid);
-  for (const index of catalog.children(sourceOf(backend, like).oid, "index")) {
-    if (indexAccess(backend, index).constraint) continue;
-    const { definition } = parseWhole(
-      indexDefinition(backend, index),
-      (p) => p.required("create", create),
-    );
-    createIndex(backend, {
-      ...definition as Of<Definition, "createIndex">,
-      name: undefined,
-      table: { name, schema: catalog.get(schema).name },
-    });
+  for (const index of backend.catalog.children(sourceOf(backend, like).oid, "index")) {
+    if (!indexAccess(backend, index).constraint) copyIndex(backend, index, oid);
   }
 }

@@ -13,6 +13,7 @@ import {
   type Table,
 } from "../catalog/objects.ts";
 import { validateSql } from "../executor/routines.ts";
+import { aggregateResult } from "../executor/user_aggregates.ts";
 import { parseProgram } from "../plpgsql/parser.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
@@ -85,7 +86,7 @@ function validateBody(backend: Backend, routine: Routine): void {
 
 export function createRoutine(backend: Backend, node: Of<Definition, "createRoutine">): void {
   const { traits, returnsSet } = node;
-  if (traits.language !== "sql" && traits.language !== "plpgsql") {
+  if (!traits.aggregate && traits.language !== "sql" && traits.language !== "plpgsql") {
     throw unsupported(`language "${traits.language}"`);
   }
   const parameters = node.parameters.map((parameter) => parameterOf(backend, parameter));
@@ -98,7 +99,13 @@ export function createRoutine(backend: Backend, node: Of<Definition, "createRout
     ...traits,
     parameters,
     returnsSet,
-    returns: resultType(backend, node, outputsOf({ parameters })),
+    returns: traits.aggregate
+      ? aggregateResult(
+        backend,
+        traits.aggregate,
+        parameters.map(({ type }) => backend.catalog.type(type)),
+      ).oid
+      : resultType(backend, node, outputsOf({ parameters })),
   };
   const old = node.replace &&
     backend.catalog.named(routine.name).filter(isRoutine).find((other) =>
@@ -110,7 +117,9 @@ export function createRoutine(backend: Backend, node: Of<Definition, "createRout
     throw invalid("cannot change return type of existing function");
   }
   const saved = saveObject(backend, old ? { ...old, ...routine, oid: old.oid } : routine);
-  if (backend.setting("check_function_bodies") === "on") validateBody(backend, saved);
+  if (!traits.aggregate && backend.setting("check_function_bodies") === "on") {
+    validateBody(backend, saved);
+  }
 }
 
 function storeWhen(

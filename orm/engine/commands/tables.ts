@@ -20,6 +20,7 @@ import { sourcedExpression } from "../syntax/table_elements.ts";
 import { builtinType } from "../syntax/type_names.ts";
 import { generateName, newPlace, placeRelation, saveObject } from "./catalog_changes.ts";
 import { addConstraints, requireImmutable, rowScope } from "./constraints.ts";
+import { applyLineage, handDown, mergeColumns } from "./inheritance.ts";
 import { copyIndexes, expandLike } from "./like.ts";
 import { alterSequence, INTEGER_TYPES } from "./sequences.ts";
 
@@ -204,6 +205,7 @@ export function appendColumns(backend: Backend, old: Table, nodes: ColumnDefinit
     ...bareColumn(backend, node),
     generated: node.generated !== undefined,
     comment: node.comment,
+    inherited: node.inherited,
   }));
   const table = saveObject(
     backend,
@@ -233,8 +235,13 @@ export function createTable(backend: Backend, node: Of<Definition, "createTable"
   appendColumns(
     backend,
     { kind: "table", ...place, columns: [], onCommit: node.onCommit },
-    elements.filter((element) => element.kind === "column"),
+    mergeColumns(
+      backend,
+      node.lineage ?? {},
+      elements.filter((element) => element.kind === "column"),
+    ),
   );
+  applyLineage(backend, place.oid, node.lineage ?? {});
   addConstraints(
     backend,
     place.oid,
@@ -243,4 +250,5 @@ export function createTable(backend: Backend, node: Of<Definition, "createTable"
   for (const element of node.elements) {
     if (element.kind === "like") copyIndexes(backend, element, place.oid);
   }
+  if (node.lineage?.partitionKey) handDown(backend, place.oid);
 }

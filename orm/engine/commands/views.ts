@@ -21,6 +21,7 @@ function columnsOf({ columns }: Relation, names: string[] = []): Column[] {
     name: names[i] ?? name,
     type: type.oid,
     typmod,
+    collation: type.collation?.name,
   }));
 }
 

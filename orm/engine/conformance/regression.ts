@@ -15,7 +15,7 @@ export const ISOLATION_TESTER =
 const SETTINGS = {
   PGTZ: "PST8PDT",
   PGDATESTYLE: "Postgres, MDY",
-  PGOPTIONS: "-c intervalstyle=postgres_verbose -c statement_timeout=30s",
+  PGOPTIONS: "-c intervalstyle=postgres_verbose -c statement_timeout=20s",
   LC_MESSAGES: "C",
   PGCLIENTENCODING: "UTF8",
 };

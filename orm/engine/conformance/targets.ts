@@ -1,12 +1,14 @@
 /** The databases that suites are run on. */
 import { PostgresConnection } from "../../postgres/mod.ts";
+import { Engine, EngineServer } from "../mod.ts";
 import type { Target } from "./suite.ts";
 
 /** A new engine behind a server. It may read the files under `folder`. */
 export async function openEngine(folder: string): Promise<Target> {
-  const { Engine, EngineServer } = await import(import.meta.resolve("../mod.ts"));
   await using stack = new AsyncDisposableStack();
-  const engine = stack.use(await Engine.open(undefined, { readableFolders: [folder] }));
+  const engine = stack.use(
+    await Engine.open(undefined, { readableFolders: [folder], database: "regression" }),
+  );
   const { url } = stack.use(await EngineServer.start({ engine, port: 0 }));
   return Object.assign(stack.move(), { url });
 }

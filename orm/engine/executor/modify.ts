@@ -1,4 +1,5 @@
 import { NULL } from "../analyzer/coercion.ts";
+import { descendsFrom } from "../catalog/inheritance.ts";
 import type { Action, Conflict, Plan } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import { find } from "../storage/btree.ts";
@@ -14,7 +15,7 @@ import {
   type Row,
   save,
 } from "./runtime.ts";
-import { type TableWriter, tableWriter } from "./table_writer.ts";
+import { homeOf, type RowWriter, rowWriter, seenThrough } from "./hierarchy_writer.ts";
 
 type Modify = Of<Plan, "modify">;
 /** Applies an action to the current row and returns the row that counts as affected. */
@@ -23,16 +24,18 @@ type Perform = (r: Registers, old: Tuple) => Tuple | undefined;
 function upsert(
   c: Compiler,
   plan: Modify,
-  writer: TableWriter,
+  writer: RowWriter,
   { arbiters, excluded, update }: Conflict,
 ): (r: Registers, row: Row) => Tuple | undefined {
-  const indexes = writer.indexes.filter(({ id }) => arbiters.includes(id));
   const [test, perform] = [c.test(update?.when), update && compileAction(c, plan, writer, update)];
   return (r, row) => {
     const { transaction } = c.backend;
     const { effects, snapshot } = executionOf(r);
-    const [existing] = indexes.flatMap((index) => {
-      const key = index.keyOf(row);
+    const [{ table, indexes }, stored] = writer.destination(row);
+    const [existing] = indexes.filter(({ id, index }) =>
+      arbiters ? descendsFrom(c.backend.catalog, id, arbiters) : index.unique
+    ).flatMap((index) => {
+      const key = index.keyOf(stored);
       if (!key || !index.mustBeUnique(key)) return [];
       return transaction.probing(() => {
         index.lockKey(key);
@@ -40,27 +43,28 @@ function upsert(
       });
     });
     if (!existing) return writer.insert(effects, row);
-    transaction.checkVisible(plan.table, existing);
+    transaction.checkVisible(table, existing);
     if (!perform) return undefined;
     if (
-      !find(snapshot.tree(heapOf(plan.table.oid)), ({ position }) => position - existing.position)
+      !find(snapshot.tree(heapOf(table.oid)), ({ position }) => position - existing.position)
     ) {
       throw new SqlError("21000", "ON CONFLICT DO UPDATE command cannot affect row a second time", {
         hint:
           "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.",
       });
     }
-    transaction.lockRow(plan.table, existing, "no key update");
-    load(r, plan.slots, existing.values);
+    transaction.lockRow(table, existing, "no key update");
+    const old = seenThrough(c.backend, plan.table, { table, tuple: existing });
+    load(r, plan.slots, old.values);
     load(r, excluded, row);
-    return test(r) ? perform(r, existing) : undefined;
+    return test(r) ? perform(r, old) : undefined;
   };
 }
 
 function compileAction(
   c: Compiler,
   plan: Modify,
-  writer: TableWriter,
+  writer: RowWriter,
   { kind, values }: Action,
 ): Perform {
   if (kind === "nothing") return () => undefined;
@@ -74,7 +78,8 @@ function compileAction(
   }
   const [columns, read] = [[...values.keys()], c.row([...values.values()])];
   return (r, old) => {
-    if (plan.merge && !c.backend.transaction.lockRow(plan.table, old, "no key update")) {
+    const home = plan.merge && homeOf(plan.table, old);
+    if (home && !c.backend.transaction.lockRow(home.table, home.tuple, "no key update")) {
       throw new SqlError("21000", "MERGE command cannot affect row a second time", {
         hint: "Ensure that not more than one source row matches any one target row.",
       });
@@ -88,7 +93,7 @@ function compileAction(
 
 /** INSERT, UPDATE, DELETE and MERGE. It produces the affected rows. */
 export function modify(c: Compiler, plan: Modify): Operator {
-  const writer = tableWriter(c.backend, plan.table);
+  const writer = rowWriter(c.backend, plan.table);
   const [open, tupleOf] = [c.plan(plan.inputs[0]!), c.expr(plan.tuple ?? NULL)];
   const steps = plan.actions.map((action) => ({
     test: c.test(action.when),
@@ -101,15 +106,16 @@ export function modify(c: Compiler, plan: Modify): Operator {
   const columns = actions.flatMap(({ kind, values }) =>
     kind === "update" ? [...values.keys()] : []
   );
+  const slots = plan.slots.concat(plan.tuple?.kind === "slot" ? plan.tuple.slot : []);
   return generated(function* (r) {
     for (const event of events) writer.triggers.beforeStatement(event, columns);
     for (const next = open(r); next();) {
       const affected = steps.find(({ test }) => test(r))?.perform(r, tupleOf(r) as Tuple);
       if (!affected) continue;
       // A join below may still be on the old row.
-      const old = save(r, plan.slots);
-      yield load(r, plan.slots, affected.values);
-      load(r, plan.slots, old);
+      const old = save(r, slots);
+      yield load(r, slots, [...affected.values, affected]);
+      load(r, slots, old);
     }
     for (const event of events.toReversed()) {
       writer.triggers.afterStatement(executionOf(r).effects, event, columns);

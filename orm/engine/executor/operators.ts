@@ -4,6 +4,7 @@ import type { Tuple } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import { aggregate } from "./aggregate.ts";
 import type { Compiler } from "./compiler.ts";
+import { homeOf } from "./hierarchy_writer.ts";
 import { fullJoin, hashLookup, nestedLoop } from "./joins.ts";
 import { modify } from "./modify.ts";
 import {
@@ -112,7 +113,10 @@ function lockRows(c: Compiler, { inputs, table, tuple, locking }: Of<Plan, "lock
   return (r: Registers) =>
     filtered(
       open(r),
-      () => c.backend.transaction.lockRow(table, tupleOf(r) as Tuple, locking.mode, locking.wait),
+      () => {
+        const home = homeOf(table, tupleOf(r) as Tuple);
+        return c.backend.transaction.lockRow(home.table, home.tuple, locking.mode, locking.wait);
+      },
     );
 }
 

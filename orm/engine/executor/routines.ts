@@ -12,6 +12,7 @@ import { SqlError } from "../sql_error.ts";
 import { parseStatements } from "../syntax/statements.ts";
 import * as t from "../types/mod.ts";
 import type { Row } from "./runtime.ts";
+import { bindAggregate } from "./user_aggregates.ts";
 
 /** Runs a routine. It returns one value unless it returns a set. */
 export type RoutineBody = (args: Row) => t.Value[];
@@ -164,6 +165,14 @@ export function routineFunction(
       }),
     ...(routine.volatility !== "immutable" && { volatility: routine.volatility }),
   };
+  const { aggregate } = routine;
+  if (aggregate) {
+    return {
+      ...signature,
+      kind: "aggregate",
+      bind: (site) => bindAggregate(aggregate, signature.args, site),
+    };
+  }
   const binder = <T>(pick: (values: t.Value[]) => T) => (site: CallSite) => {
     const body = bindRoutine(routine, site);
     return (...args: t.Value[]) => pick(body(args));

@@ -10,6 +10,7 @@ import { rowFunction } from "./compiler.ts";
 import type { Effects } from "./effects.ts";
 import { ForeignKeyGuard } from "./foreign_keys.ts";
 import { describeValues, type IndexAccess, indexAccess, violation } from "./indexes.ts";
+import { convertRow, isWithinBounds } from "./partitions.ts";
 import type { Row } from "./runtime.ts";
 import { TableTriggers } from "./triggers.ts";
 
@@ -27,7 +28,8 @@ export class TableWriter {
   readonly #outgoing: ForeignKeyGuard[];
   readonly #incoming: ForeignKeyGuard[];
 
-  constructor(readonly backend: Backend, readonly table: Table) {
+  /** Errors show rows in the shape of `target`, the table that the statement names. */
+  constructor(readonly backend: Backend, readonly table: Table, readonly target: Table = table) {
     const { catalog } = backend;
     const scope = rootScope(backend);
     const { slots } = tableEntry(scope, table);
@@ -68,6 +70,21 @@ export class TableWriter {
     return row && this.#complete(row);
   }
 
+  /** The writer that will store a prepared row, and the row in the shape of its table. */
+  destination(prepared: Row): [TableWriter, Row] {
+    return [this, prepared];
+  }
+
+  checkBounds(values: Row): void {
+    if (isWithinBounds(this.backend, this.table, values)) return;
+    this.#reject(
+      values,
+      "23514",
+      `new row for relation "${this.table.name}" violates partition constraint`,
+      {},
+    );
+  }
+
   insert(effects: Effects, prepared: Row): Tuple {
     const tuple = this.#replace(effects, undefined, prepared)!;
     this.triggers.afterRow(effects, "insert", undefined, prepared);
@@ -80,6 +97,7 @@ export class TableWriter {
     old: Tuple,
     columns: readonly number[],
     assigned: Row,
+    move?: (row: Row) => Tuple | undefined,
   ): Tuple | undefined {
     const { transaction } = this.backend;
     if (!transaction.lockRow(this.table, old, "no key update")) return undefined;
@@ -87,6 +105,7 @@ export class TableWriter {
     columns.forEach((column, i) => proposed[column] = assigned[i]!);
     const row = this.triggers.beforeRow("update", old.values, proposed, columns);
     if (!row) return undefined;
+    if (move && !isWithinBounds(this.backend, this.table, row)) return move(row);
     const values = this.#complete(row);
     if (
       this.indexes.some((one) =>
@@ -151,7 +170,10 @@ export class TableWriter {
       );
     }
     const failed = this.#evaluateChecks(values).indexOf(false);
-    if (failed < 0) return values;
+    if (failed < 0) {
+      this.checkBounds(values);
+      return values;
+    }
     const constraint = this.#checks[failed]!.name;
     this.#reject(
       values,
@@ -163,10 +185,11 @@ export class TableWriter {
 
   #reject(values: Row, code: string, message: string, fields: SqlErrorFields): never {
     const { backend, table } = this;
+    const shown = convertRow(backend, values, table, this.target);
     const texts = describeValues(
       backend,
-      backend.catalog.rowType(table).fields!,
-      liveColumns(table).map((i) => values[i]!),
+      backend.catalog.rowType(this.target).fields!,
+      liveColumns(this.target).map((i) => shown[i]!),
     )
       .map((text) =>
         text.length > MAX_DESCRIBED_LENGTH ? `${text.slice(0, MAX_DESCRIBED_LENGTH)}...` : text

@@ -55,9 +55,10 @@ export function defineComparisons(
       if (order) return ordered(order(site));
       const identical = (left === t.text || left === t.name || left === t.anyenum) &&
         (suffix === "eq" || suffix === "ne");
-      return PRIMITIVE.has(left) || identical
-        ? primitive
-        : ordered(left.compare ?? orderOf(site.args[0]!));
+      return PRIMITIVE.has(left) || identical ? primitive : ordered(
+        t.deriveCollation(left, site.args.map((type) => ({ type }))).compare ??
+          orderOf(site.args[0]!),
+      );
     };
     library.registry.operators.add(symbol, () => [{ name: symbol, bind, ...shared }]);
     if (left === right && /^(bool|(int|float)\d|oid|name|bpchar|text)$/.test(left.name)) {

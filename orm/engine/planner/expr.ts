@@ -58,7 +58,13 @@ export function constant(type: t.Type, value: t.Value): Expr {
 export const TRUE = constant(t.bool, true);
 
 export function call(type: t.Type, args: readonly Expr[], operation: Operation): Of<Expr, "call"> {
-  return { kind: "call", type, args, pos: args[0]?.pos, ...operation };
+  return {
+    kind: "call",
+    type: t.deriveCollation(type, args),
+    args,
+    pos: args[0]?.pos,
+    ...operation,
+  };
 }
 
 /** The implementation of a cast that changes only the type. */
@@ -161,5 +167,7 @@ export function comparisons(expr: Expr): { left: Expr; operator: string; right: 
     !left.type.compare || left.type === t.record ||
     familyOf(left.type).oid !== familyOf(right.type).oid
   ) return [];
+  // An index has the order of its own column.
+  if (operator !== "=" && [left, right].some(({ type }) => type.collation)) return [];
   return [{ left, operator, right }, { left: right, operator: COMMUTATORS[operator], right: left }];
 }

@@ -50,6 +50,7 @@ export class Optimizer {
 
   /** A plan for the rows of `plan` that meet the conditions, which are pushed down as far as possible. */
   optimize(plan: Plan, conditions: Expr[] = []): Plan {
+    if (plan.kind === "union" && plan.all) return this.#project(plan, plan.columns, conditions);
     switch (plan.kind) {
       case "filter":
         return this.#access(
@@ -62,7 +63,7 @@ export class Optimizer {
           ? this.#innerJoin(plan, [...conditions])
           : this.#leftJoin(plan, conditions);
       case "project":
-        return this.#project(plan, conditions);
+        return this.#project(plan, [plan.exprs], conditions);
       case "sort":
         return { ...plan, inputs: [this.optimize(plan.inputs[0]!, conditions)] };
       default:
@@ -92,18 +93,25 @@ export class Optimizer {
     return (plan.kind === "sort" && inIndexOrder(this.backend, plan.inputs[0]!, plan.keys)) || plan;
   }
 
-  #project(plan: Of<Plan, "project">, conditions: Expr[]): Plan {
+  /** For a node that computes its slots by `exprs`, a list for each input. */
+  #project(plan: Plan, exprs: Expr[][], conditions: Expr[]): Plan {
     const opaque = conditions.length === 0
       ? []
-      : plan.slots.filter((_, i) => hasSubquery(plan.exprs[i]!) || isVolatile(plan.exprs[i]!));
+      : plan.slots.filter((_, i) =>
+        exprs.some((list) => hasSubquery(list[i]!) || isVolatile(list[i]!))
+      );
     const [kept, moved] = partition(conditions, (one) => hasSubquery(one) || readsAny(one, opaque));
-    const inlined = moved.map((one) =>
-      rewrite(
-        one,
-        (part) => part.kind === "slot" ? plan.exprs[plan.slots.indexOf(part.slot)] : undefined,
-      )
-    );
-    return filter({ ...plan, inputs: [this.optimize(plan.inputs[0]!, inlined)] }, kept);
+    const inlined = (list: Expr[]) =>
+      moved.map((one) =>
+        rewrite(
+          one,
+          (part) => part.kind === "slot" ? list[plan.slots.indexOf(part.slot)] : undefined,
+        )
+      );
+    return filter({
+      ...plan,
+      inputs: plan.inputs.map((input, i) => this.optimize(input, inlined(exprs[i]!))),
+    }, kept);
   }
 
   /** Whether the plan can itself look up rows by the correlated conditions. */

@@ -62,7 +62,8 @@ export interface Action {
   values: Map<number, Expr>;
 }
 export interface Conflict {
-  arbiters: number[];
+  /** The OIDs of indexes; without a conflict target, every unique index counts. */
+  arbiters: number[] | undefined;
   excluded: number[];
   update: Action | undefined;
 }

@@ -12,6 +12,7 @@ import {
   syntaxError,
   toName,
 } from "./parser.ts";
+import { partitionBound } from "./partitions.ts";
 import { tableName } from "./queries.ts";
 import type {
   Alteration,
@@ -121,9 +122,13 @@ function tableAlteration(p: Parser): Alteration {
   p.refuse(
     "disable trigger all",
     "enable row level security",
-    "attach partition",
-    "detach partition",
   );
+  if (p.accept("attach partition")) {
+    return { kind: "attach", other: qualifiedName(p), bound: partitionBound(p) };
+  }
+  if (p.accept("detach partition")) return { kind: "detach", other: qualifiedName(p) };
+  if (p.accept("inherit")) return { kind: "inherit", other: qualifiedName(p) };
+  if (p.accept("no inherit")) return { kind: "disinherit", other: qualifiedName(p) };
   const toggle = p.choose("enable trigger", "disable trigger");
   if (toggle) {
     return {

@@ -6,7 +6,7 @@ export type Optional<T> = { [K in keyof T]?: T[K] | undefined };
 /** The members of a union that have one of the given kinds. */
 export type Of<T extends { kind: string }, K extends T["kind"]> = T & { kind: K };
 
-export type Name = { name: string } & Optional<{ schema: string; pos: number }>;
+export type Name = { name: string } & Optional<{ schema: string; pos: number; only: boolean }>;
 export type TypeName = Name & { modifiers: number[]; array: boolean };
 
 /** A node with its text, for definitions that the catalog keeps. */
@@ -110,11 +110,20 @@ export type FromItem =
       & Optional<{ on: Expression; using: string[]; usingAlias: string }>
   );
 
+/** A SEARCH or a CYCLE clause: the columns that identify a row, and the column that it sets. */
+export interface Tracking {
+  pos: number;
+  columns: string[];
+  set: string;
+}
 export interface CommonTable {
   name: string;
   pos: number;
   columns: string[] | undefined;
   query: Plannable;
+  search: Tracking & { depthFirst: boolean } | undefined;
+  /** `marks` is the SQL of the values for a cycle and for none. */
+  cycle: Tracking & { marks: string[]; path: string } | undefined;
 }
 export interface With {
   recursive: boolean;

@@ -1,4 +1,7 @@
+import { quoteIdentifier } from "../functions/mod.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
+import { raise } from "../types/errors.ts";
+import { createAggregate } from "./aggregates.ts";
 import { direction } from "./calls.ts";
 import { expression } from "./expressions.ts";
 import {
@@ -8,10 +11,12 @@ import {
   optionalColumns,
   optionValue,
   type Parser,
+  parseWhole,
   qualifiedName,
   signedNumber,
   stringLiteral,
 } from "./parser.ts";
+import { lineage } from "./partitions.ts";
 import { query, tableName } from "./queries.ts";
 import type {
   Definition,
@@ -29,18 +34,20 @@ import {
   sequenceOptions,
   sourced,
   sourcedExpression,
+  tableConstraint,
   tableElement,
 } from "./table_elements.ts";
 import { typeName } from "./type_names.ts";
 
 const UNSUPPORTED_OBJECTS =
-  ("access method,aggregate,cast,collation,conversion,database,default privileges," +
-    "event trigger,foreign,group,language,large object,operator,owned,policy,publication,recursive view," +
+  ("access method,cast,collation,conversion,database,default privileges," +
+    "event trigger,foreign,group,language,large object,operator,owned,policy,publication," +
     "role,routine,rule,server,statistics,subscription,system,tablespace,text search,transform,user")
     .split(",");
 
 /** The kind of object after a verb such as CREATE. */
 export function objectKind(p: Parser, verb: string): ObjectKind {
+  if (p.accept("aggregate")) return "function";
   const refused = p.choose(...UNSUPPORTED_OBJECTS);
   if (refused) throw unsupported(`${verb} ${refused.toUpperCase()}`);
   return p.choose(
@@ -73,7 +80,7 @@ function storageParameters(p: Parser): void {
 }
 
 function tableOptions(p: Parser): OnCommit | undefined {
-  p.refuse("inherits", "partition by", "using");
+  p.refuse("using");
   p.accept("without oids");
   storageParameters(p);
   return p.optional(
@@ -87,12 +94,28 @@ export function withData(p: Parser): boolean {
 }
 
 function table(p: Parser, head: NewRelation, materialized: boolean): Definition {
-  p.refuse("partition of", "of");
+  p.refuse("of");
+  const parent = p.optional("partition of", qualifiedName);
+  if (parent) {
+    const elements = p.at("(")
+      ? p.tuple(() =>
+        tableConstraint(p) ?? raise(unsupported("a column option of a partition", p.pos))
+      )
+      : [];
+    return {
+      kind: "createTable",
+      ...head,
+      elements,
+      lineage: lineage(p, parent),
+      onCommit: tableOptions(p),
+    };
+  }
   if (!materialized && p.at("(") && !p.at(",", 2) && !p.at(")", 2)) {
     return {
       kind: "createTable",
       ...head,
       elements: p.tupleOrEmpty(tableElement),
+      lineage: lineage(p),
       onCommit: tableOptions(p),
     };
   }
@@ -111,11 +134,18 @@ function table(p: Parser, head: NewRelation, materialized: boolean): Definition 
   };
 }
 
-function view(p: Parser, head: NewRelation, replace: boolean): Definition {
+function view(p: Parser, head: NewRelation, replace: boolean, recursive: boolean): Definition {
   const columns = optionalColumns(p);
   if (p.at("with")) throw unsupported("a view option", p.pos);
   p.expect("as");
-  const body = sourced(p, query);
+  let body = sourced(p, query);
+  if (recursive) {
+    const name = quoteIdentifier(head.name.name);
+    const sql = `WITH RECURSIVE ${name} (${
+      (columns ?? p.fail()).map(quoteIdentifier)
+    }) AS (${body.sql}) TABLE ${name}`;
+    body = { ...body, sql, node: parseWhole(sql, query) };
+  }
   p.refuse("with check option", "with local check option", "with cascaded check option");
   return { kind: "createView", ...head, replace, columns, query: body };
 }
@@ -273,6 +303,10 @@ export function create(p: Parser): { tag: string; definition: Definition } {
   const temporary = p.choose("temp", "temporary") !== undefined;
   const unique = p.at("unique index") && p.accept("unique");
   if (replace && p.at("table")) p.fail();
+  if (p.accept("aggregate")) {
+    return { tag: "CREATE AGGREGATE", definition: createAggregate(p, replace) };
+  }
+  const recursive = p.at("recursive view") && p.accept("recursive");
   const kind = objectKind(p, "CREATE");
   const head = () => ({
     temporary,
@@ -282,7 +316,7 @@ export function create(p: Parser): { tag: string; definition: Definition } {
   const rules: Record<ObjectKind, (p: Parser) => Definition> = {
     table: () => table(p, head(), false),
     "materialized view": () => table(p, head(), true),
-    view: () => view(p, head(), replace),
+    view: () => view(p, head(), replace, recursive),
     sequence: () => ({ kind: "createSequence", ...head(), options: sequenceOptions(p) }),
     schema: () => ({
       kind: "createSchema",

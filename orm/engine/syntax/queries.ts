@@ -23,6 +23,7 @@ import {
   syntaxError,
   words,
 } from "./parser.ts";
+import { sourced } from "./table_elements.ts";
 import { typeName } from "./type_names.ts";
 
 const MAX_GROUPING_SETS = 4096;
@@ -47,8 +48,25 @@ function commonTable(p: Parser): CommonTable {
   p.expect("as");
   p.choose("materialized", "not materialized");
   const query = p.parenthesized(plannable);
-  p.refuse("search", "cycle");
-  return { ...head, query };
+  const tracking = (pos: number) => ({
+    pos,
+    columns: p.list(identifier),
+    set: p.required("set", identifier),
+  });
+  const mark = () => sourced(p, primary).sql;
+  const searchAt = p.pos;
+  const order = p.choose("search depth first by", "search breadth first by");
+  const search = order && { depthFirst: order.includes("depth"), ...tracking(searchAt) };
+  const cycleAt = p.pos;
+  const cycle = p.optional(
+    "cycle",
+    () => ({
+      ...tracking(cycleAt),
+      marks: p.accept("to") ? [mark(), p.required("default", mark)] : ["true", "false"],
+      path: p.required("using", identifier),
+    }),
+  );
+  return { ...head, query, search, cycle };
 }
 
 export function withClause(p: Parser): With | undefined {
@@ -178,9 +196,13 @@ function crossProduct(left: Expression[][], right: Expression[][]): Expression[]
 }
 
 function groupBy(p: Parser): Expression[][] {
-  p.refuse("distinct");
-  p.accept("all");
-  return p.list(groupingElement).reduce(crossProduct);
+  const distinct = p.choose("distinct", "all") === "distinct";
+  const sets = p.list(groupingElement).reduce(crossProduct);
+  const textOf = (expr: Expression) =>
+    JSON.stringify(expr, (key, value) => key === "pos" ? undefined : value);
+  return distinct
+    ? [...new Map(sets.map((set) => [[...new Set(set.map(textOf))].sort().join(), set])).values()]
+    : sets;
 }
 
 function groupingColumns(p: Parser): Expression[] {
@@ -199,11 +221,12 @@ function groupingElement(p: Parser): Expression[][] {
   return [...items.map((_, i) => items.slice(0, items.length - i).flat()), []];
 }
 
-/** A table's name. ONLY and `*` change nothing where no table inherits. */
+/** A table's name. With ONLY it excludes the tables that inherit. */
 export function tableName(p: Parser): Name {
-  const name = p.accept("only") && p.at("(") ? p.parenthesized(qualifiedName) : qualifiedName(p);
+  const only = p.accept("only");
+  const name = only && p.at("(") ? p.parenthesized(qualifiedName) : qualifiedName(p);
   p.accept("*");
-  return name;
+  return { ...name, only };
 }
 
 function alias(p: Parser): Alias | undefined {

@@ -1,5 +1,6 @@
 // The syntax tree of definitions and utility statements.
 import type { TableLockMode } from "../storage/locks.ts";
+import type { AggregateParts } from "./aggregates.ts";
 import type {
   Call,
   Direction,
@@ -11,6 +12,7 @@ import type {
   Sourced,
   TypeName,
 } from "./ast.ts";
+import type { Lineage } from "./partitions.ts";
 
 export type ReferentialAction = "no action" | "restrict" | "cascade" | "set null" | "set default";
 export interface Deferral {
@@ -63,6 +65,7 @@ export type Identity = "always" | "by default";
 export type ColumnDefinition =
   & { kind: "column"; name: string; type: TypeName; constraints: ConstraintDefinition[] }
   & Optional<{
+    inherited: boolean;
     notNull: boolean;
     comment: string;
     collation: string;
@@ -107,6 +110,7 @@ export type Alteration =
   | { kind: "rename" | "setSchema" | "owner" | "validate"; name: string }
   | { kind: "renameColumn" | "renameConstraint" | "renameValue"; name: string; to: string }
   | { kind: "addColumn"; column: ColumnDefinition; ifNotExists: boolean }
+  | { kind: "attach" | "detach" | "inherit" | "disinherit"; other: Name; bound?: Lineage["bound"] }
   | { kind: "addConstraint"; constraint: ConstraintDefinition }
   | { kind: "alterConstraint"; name: string; deferral: Deferral }
   | { kind: "dropColumn" | "dropConstraint"; name: string; ifExists: boolean; cascade: boolean }
@@ -133,6 +137,7 @@ export interface RoutineTraits {
   strict: boolean;
   volatility: "immutable" | "stable" | "volatile";
   securityDefiner: boolean;
+  aggregate?: AggregateParts;
   settings: [string, string][];
 }
 export type TriggerEvent = "insert" | "update" | "delete" | "truncate";
@@ -154,7 +159,12 @@ export interface NewRelation {
 export type OnCommit = "drop" | "delete rows" | "preserve rows";
 
 export type Definition =
-  | { kind: "createTable"; elements: TableElement[]; onCommit: OnCommit | undefined } & NewRelation
+  | {
+    kind: "createTable";
+    elements: TableElement[];
+    lineage?: Lineage;
+    onCommit: OnCommit | undefined;
+  } & NewRelation
   | { kind: "createTableAs"; query: Sourced<Query>; withData: boolean }
     & NewRelation
     & Optional<{ columns: string[]; materialized: boolean; onCommit: OnCommit }>

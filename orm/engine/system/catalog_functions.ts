@@ -15,6 +15,7 @@ import {
   triggerDefinition,
   viewDefinition,
 } from "./definitions.ts";
+import { partitionAncestors, partitionKeyDefinition } from "./hierarchy.ts";
 import { UTF8_ENCODING } from "./pg_catalog.ts";
 
 type Arguments = Parameters<Implementation>;
@@ -110,17 +111,23 @@ function addDefinitions(library: Library): void {
     const sequence = catalog.children(one.oid, "sequence").find(({ column }) => column === index);
     return sequence && names.print(sequence, true);
   });
+  about(
+    "pg_get_partkeydef(oid)",
+    (backend, one) => isTable(one) && partitionKeyDefinition(backend, one),
+  );
   // No OID is that of such an object.
   for (
     const name of [
-      "get_partkeydef",
       "get_statisticsobjdef_columns",
       "get_function_sqlbody",
       "get_ruledef",
       "tablespace_location",
     ]
   ) about(`pg_${name}(oid [, bool])`, () => undefined);
-  library.set("pg_partition_ancestors(regclass) -> (relid regclass)", () => () => []);
+  library.set(
+    "pg_partition_ancestors(regclass) -> (relid regclass)",
+    ({ context }) => (oid) => partitionAncestors(context as Backend, oid),
+  );
   library.scalar("pg_get_expr(text, oid [, bool]) -> text", (tree, _, pretty) => {
     try {
       return String(JSON.parse(tree)[pretty ? 1 : 0]);

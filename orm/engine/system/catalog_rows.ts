@@ -25,6 +25,7 @@ import { heapOf } from "../storage/versions.ts";
 import * as t from "../types/mod.ts";
 import { systemObjects, systemTypes } from "./builtin_objects.ts";
 import { checkExpression, defaultDefinition } from "./definitions.ts";
+import { hierarchyFacts } from "./hierarchy.ts";
 import { ARRAY_IN } from "./object_names.ts";
 import { OWNER, type SystemRow } from "./system_table.ts";
 
@@ -120,7 +121,20 @@ export function classRow(backend: Backend, relation: Relation): SystemRow {
     replident: "d",
     hastriggers: constraints.some(({ type }) => type === "foreign") ||
       catalog.children(oid, "trigger").length + catalog.referencesTo(oid).length > 0,
+    ...hierarchyFacts(backend, relation),
   };
+}
+
+/** The OIDs of the built-in collations and of the others that columns use. */
+export function collations({ catalog, names }: Backend): Record<string, number> {
+  return names.cached(collations, () => {
+    const used = new Set(
+      catalog.objects.filter(isTable).flatMap(({ columns }) =>
+        columns.flatMap(({ collation }) => collation ?? [])
+      ),
+    );
+    return { ...Object.fromEntries([...used].map((name, i) => [name, 15_000 + i])), ...COLLATIONS };
+  });
 }
 
 function physical(type: t.Type): SystemRow {
@@ -151,8 +165,8 @@ export function attributeRows(backend: Backend, relation: Relation): SystemRow[]
       identity: column.identity && (column.identity === "always" ? "a" : "d"),
       generated: column.generated ? "s" : "",
       isdropped: column.dropped,
-      islocal: true,
-      ...(column.collation && { collation: COLLATIONS[column.collation] ?? COLLATIONS.C }),
+      islocal: !column.inherited,
+      ...(column.collation && { collation: collations(backend)[column.collation] }),
     };
   });
 }
@@ -213,7 +227,8 @@ export function constraintRow(backend: Backend, one: Constraint): SystemRow {
     deferrable: one.deferrable,
     deferred: one.deferred,
     validated: one.valid,
-    islocal: true,
+    islocal: !one.copyOf,
+    parentid: one.type === "check" ? 0 : one.copyOf,
     noinherit: one.type !== "check",
     [owner.kind === "domain" ? "typid" : "relid"]: owner.oid,
     key: one.columns.length > 0 ? numbered(one.columns) : null,
@@ -295,7 +310,7 @@ export function routineRow(routine: Routine): SystemRow {
     lang: LANGUAGES[routine.language],
     cost: 100,
     rows: routine.returnsSet ? 1000 : 0,
-    kind: routine.kind[0],
+    kind: routine.aggregate ? "a" : routine.kind[0],
     secdef: routine.securityDefiner,
     isstrict: routine.strict,
     retset: routine.returnsSet,
@@ -322,6 +337,7 @@ export function triggerRow(one: Trigger): SystemRow {
     Number(one.forEachRow) + (one.timing === "before" ? 2 : 0),
   );
   return {
+    parentid: one.copyOf,
     ...named(one),
     type,
     relid: one.parent,

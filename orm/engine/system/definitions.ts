@@ -123,7 +123,9 @@ export function indexDefinition(backend: Backend, index: Index, pretty = false):
   return clauses(
     "CREATE",
     index.unique && "UNIQUE",
-    `INDEX ${quoteIdentifier(index.name)} ON ${tableName(backend, index.parent, pretty)}`,
+    `INDEX ${quoteIdentifier(index.name)} ON ${
+      backend.catalog.get(index.parent).partitionKey ? "ONLY " : ""
+    }${tableName(backend, index.parent, pretty)}`,
     `USING ${index.method} (${keys.join(", ")})`,
     includeClause(backend, index),
     index.nullsNotDistinct && "NULLS NOT DISTINCT",

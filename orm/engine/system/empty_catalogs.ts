@@ -28,7 +28,7 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
     "oid:oid name:name owner,fdw:oid type,version acl,options:text[]",
   ),
   pg_foreign_table: catalog(3118, "ft", "relid,server:oid options:text[]"),
-  pg_inherits: catalog(2611, "inh", "relid,parent:oid seqno:int4 detachpending:bool"),
+
   pg_init_privs: catalog(
     3394,
     "",

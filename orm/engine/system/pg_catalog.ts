@@ -3,6 +3,7 @@ import { INDEX_METHODS } from "../commands/constraints.ts";
 import { int8Value } from "../session/sequences.ts";
 import * as rows from "./catalog_rows.ts";
 import { defaultDefinition } from "./definitions.ts";
+import { inheritsRows } from "./hierarchy.ts";
 import { DATABASE, OWNER, type SystemRow, type SystemTable } from "./system_table.ts";
 
 export const UTF8_ENCODING = 6;
@@ -97,6 +98,12 @@ export const CATALOGS: Record<string, SystemTable> = {
       collation,class:oidvector option:int2vector exprs,pred`,
     rows: (backend) => backend.catalog.ofKind("index").map((one) => rows.indexRow(backend, one)),
   },
+  pg_inherits: {
+    oid: 2611,
+    prefix: "inh",
+    columns: "relid,parent:oid seqno:int4 detachpending:bool",
+    rows: inheritsRows,
+  },
   pg_opclass: {
     oid: 2616,
     prefix: "opc",
@@ -184,13 +191,13 @@ export const CATALOGS: Record<string, SystemTable> = {
     prefix: "coll",
     columns:
       "oid:oid name:name namespace,owner:oid provider:char isdeterministic:bool encoding:int4",
-    rows: () =>
-      Object.entries(rows.COLLATIONS).map(([name, oid]) => ({
+    rows: (backend) =>
+      Object.entries(rows.collations(backend)).map(([name, oid]) => ({
         oid,
         name,
         namespace: PG_CATALOG,
         owner: OWNER,
-        provider: "c",
+        provider: name.endsWith("icu") ? "i" : "c",
         isdeterministic: true,
         encoding: -1,
       })),

@@ -88,6 +88,8 @@ export interface Type<T extends Value = Value> {
   readonly labels?: readonly string[];
   /** The base type of a domain, whose methods and representation it shares. */
   readonly base?: Type;
+  /** The collation that `compare` follows, unless it is the default. */
+  readonly collation?: { readonly name: string; readonly explicit: boolean };
   readonly modifier?: Modifier<T>;
   /** Reads the text form. The caller applies the modifier; `typmod` is for types whose syntax depends on it. */
   parse(text: string, context: CallContext, typmod?: number): T;

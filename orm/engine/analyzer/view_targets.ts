@@ -1,0 +1,150 @@
+// Changing rows through a simple view (PostgreSQL 15, CREATE VIEW, "Updatable Views").
+import { isTable, type Table } from "../catalog/objects.ts";
+import { conjuncts, type Expr } from "../planner/expr.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Assignment, ColumnTarget, Modification, Name, Of, Query } from "../syntax/ast.ts";
+import { resolveUnknown } from "./coercion.ts";
+import { tableEntry } from "./columns.ts";
+import { analyzeTarget, condition } from "./expressions.ts";
+import { analyzeQuery } from "./queries.ts";
+import { type RangeEntry, Scope } from "./scope.ts";
+import { rowEntry, storedTree } from "./stored.ts";
+
+/** The table behind the target of a statement. */
+export interface TargetView {
+  table: Table;
+  only: boolean | undefined;
+  /** The target's columns and row conditions, given the columns of the table. */
+  over(slots: readonly Expr[]): { columns: readonly Expr[]; conditions: Expr[] };
+}
+
+function obstacleOf(node: Query): string | undefined | false {
+  if (node.kind !== "select") return "containing UNION, INTERSECT, or EXCEPT";
+  const clause = node.distinct
+    ? "DISTINCT"
+    : node.groupingSets
+    ? "GROUP BY"
+    : node.having
+    ? "HAVING"
+    : node.with
+    ? "WITH"
+    : (node.limit ?? node.offset) && "LIMIT or OFFSET";
+  return clause && `containing ${clause}`;
+}
+
+export function viewTarget(
+  { analysis }: Scope,
+  view: Table,
+  kind: string,
+  tableOf: (scope: Scope, name: Name) => TargetView,
+): TargetView {
+  const refusal = (which: string) =>
+    new SqlError(
+      "55000",
+      `cannot ${
+        { insert: "insert into", delete: "delete from" }[kind] ?? kind
+      } view "${view.name}"`,
+      { detail: `Views ${which} are not automatically updatable.` },
+    );
+  const node = storedTree(view.query!) as Of<Query, "select">;
+  const obstacle = obstacleOf(node);
+  if (obstacle) throw refusal(obstacle);
+  const root = new Scope(analysis).with({ stored: view.query });
+  const [item, second] = node.from;
+  const source = item?.kind === "table" && !second && root.relation(item.name);
+  if (!source || !isTable(source)) throw refusal("that do not select from a single table or view");
+  const base = tableOf(root, item.name);
+  const over: TargetView["over"] = (slots) => {
+    const below = base.over(slots);
+    const entry = rowEntry(root, source, below.columns, item.alias?.name ?? item.name.name);
+    item.alias?.columns.forEach(({ name }, i) => entry.columns[i]!.name = name);
+    const scope = root.with({
+      entries: [entry],
+      allowed: ["aggregate", "window", "set-returning"],
+    });
+    const columns = node.targets.flatMap((target) => analyzeTarget(scope, target)).map(({ expr }) =>
+      resolveUnknown(scope, expr)
+    );
+    const { aggregates, windows, setCalls } = scope.level;
+    const calls = aggregates[0]
+      ? "aggregate"
+      : windows[0]
+      ? "window"
+      : setCalls[0] && "set-returning";
+    if (calls) throw refusal(`that return ${calls} functions`);
+    return {
+      columns,
+      conditions: [...below.conditions, ...conjuncts(node.where && condition(scope, node.where))],
+    };
+  };
+  return { ...base, over };
+}
+
+/** The names that a statement on `view` sees in place of those of the table's entry. */
+export function viewEntry(
+  scope: Scope,
+  view: Table,
+  columns: readonly Expr[],
+  { name, presence }: RangeEntry,
+): RangeEntry {
+  return { ...rowEntry(scope, view, columns, name!), presence };
+}
+
+/** The statement with the table's names for the columns that it assigns. */
+export function retarget(
+  scope: Scope,
+  node: Modification,
+  view: Table,
+  { table, over }: TargetView,
+): Modification {
+  const { columns } = over(tableEntry(scope, table).slots);
+  const sources = new Map(
+    columns.map((
+      expr,
+      i,
+    ) => [
+      view.columns[i]!.name,
+      expr.kind === "slot" && expr.origin && table.columns[expr.origin[1]]!.name,
+    ]),
+  );
+  const rename = (target: ColumnTarget): ColumnTarget => {
+    const name = sources.get(target.name);
+    if (name) return { ...target, name };
+    if (!sources.has(target.name)) {
+      throw new SqlError(
+        "42703",
+        `column "${target.name}" of relation "${view.name}" does not exist`,
+        { position: target.pos },
+      );
+    }
+    throw new SqlError(
+      "0A000",
+      `cannot ${
+        node.kind === "insert" ? "insert into" : "update"
+      } column "${target.name}" of view "${view.name}"`,
+      { detail: "View columns that are not columns of their base relation are not updatable." },
+    );
+  };
+  const renameAll = (set: Assignment[]) =>
+    set.map((one) => ({ ...one, targets: one.targets.map(rename) }));
+  if (node.kind === "merge") {
+    throw new SqlError("0A000", `cannot execute MERGE on relation "${view.name}"`, {
+      detail: "This operation is not supported for views.",
+    });
+  }
+  if (node.kind !== "insert") return { ...node, set: renameAll(node.set) };
+  const { source, onConflict } = node;
+  const width = () =>
+    !source
+      ? 0
+      : source.kind === "values"
+      ? source.rows[0]!.length
+      : analyzeQuery(scope, source, true).columns.length;
+  const targets = node.columns ??
+    view.columns.slice(0, width()).map(({ name }) => ({ name, pos: 0, path: [] }));
+  return {
+    ...node,
+    columns: targets.map(rename),
+    onConflict: onConflict?.set ? { ...onConflict, set: renameAll(onConflict.set) } : onConflict,
+  };
+}

@@ -1,0 +1,54 @@
+// The hierarchy of tables that inheritance and partitioning make. Columns correspond by name.
+import type { Catalog } from "./catalog.ts";
+import type { StoredSql, Table } from "./objects.ts";
+
+export interface PartitionKey {
+  strategy: "list" | "range";
+  keys: StoredSql[];
+}
+
+/** A value in text form, NULL, or -1 for MINVALUE and 1 for MAXVALUE. */
+export type BoundValue = string | null | number;
+
+export type PartitionBound<Value = BoundValue> = { kind: "default" } | {
+  kind: "list";
+  values: Value[];
+} | { kind: "range"; from: Value[]; to: Value[] };
+
+const heirs = new WeakMap<Catalog, Table[]>();
+
+export function childrenOf(catalog: Catalog, { oid }: Table): Table[] {
+  if (!heirs.has(catalog)) {
+    heirs.set(
+      catalog,
+      catalog.ofKind("table").filter(({ inherits }) => inherits?.length),
+    );
+  }
+  return heirs.get(catalog)!.filter(({ inherits }) => inherits!.includes(oid));
+}
+
+export function parentsOf(catalog: Catalog, { inherits = [] }: Table): Table[] {
+  return inherits.map((oid) => catalog.get(oid));
+}
+
+/** The table and all below it, breadth first. */
+export function withDescendants(catalog: Catalog, table: Table): Table[] {
+  const tables = new Set([table]);
+  for (const each of tables) for (const child of childrenOf(catalog, each)) tables.add(child);
+  return [...tables];
+}
+
+/** For each column of `to`, its index in `from`, or -1. */
+export function columnMap(from: Table, to: Table): number[] {
+  return to.columns.map(({ name }) => from.columns.findIndex((column) => column.name === name));
+}
+
+/** Whether an index is one of `oids`, or a partition's copy of one. */
+export function descendsFrom(
+  catalog: Catalog,
+  oid: number | undefined,
+  oids: readonly number[],
+): boolean {
+  return oid !== undefined &&
+    (oids.includes(oid) || descendsFrom(catalog, catalog.get(oid).copyOf, oids));
+}

@@ -1,0 +1,311 @@
+// Linking tables into a hierarchy, and keeping children in step with their parents.
+import { childrenOf, columnMap, parentsOf, withDescendants } from "../catalog/inheritance.ts";
+import {
+  type CatalogObject,
+  type Constraint,
+  type Index,
+  liveColumns,
+  type Table,
+} from "../catalog/objects.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import { parseWhole } from "../syntax/parser.ts";
+import type { Lineage } from "../syntax/partitions.ts";
+import type { Alteration, ColumnDefinition } from "../syntax/statement_ast.ts";
+import { tableConstraint } from "../syntax/table_elements.ts";
+import { constraintDefinition, indexDefinition } from "../system/definitions.ts";
+import { claimTable, findTable, removeObject, saveObject } from "./catalog_changes.ts";
+import { addConstraints } from "./constraints.ts";
+import { copyColumn, copyIndex } from "./like.ts";
+import { checkUniqueKeys, storeBound, storeKey, validateBounds } from "./partitions.ts";
+
+export function inheritedColumn(backend: Backend, parent: Table, index: number): ColumnDefinition {
+  return {
+    ...copyColumn(backend, parent, index, new Set(["defaults", "generated"])),
+    inherited: true,
+  };
+}
+
+/** The columns of a new table: those of its parents, merged with its own. */
+export function mergeColumns(
+  backend: Backend,
+  { parents = [] }: Lineage,
+  own: ColumnDefinition[],
+): ColumnDefinition[] {
+  const inherited = parents.map((name) => findTable(backend, name, "table")).flatMap((parent) =>
+    liveColumns(parent).map((i) => inheritedColumn(backend, parent, i))
+  );
+  const merged: ColumnDefinition[] = [];
+  for (const column of [...inherited, ...own]) {
+    const at = merged.findIndex((other) => other.inherited && other.name === column.name);
+    const old = merged[at];
+    if (!old) {
+      merged.push(column);
+      continue;
+    }
+    const moving = own.indexOf(column) === at ? "" : "moving and ";
+    const message = column.inherited
+      ? `merging multiple inherited definitions of column "${column.name}"`
+      : `${moving}merging column "${column.name}" with inherited definition`;
+    backend.notice(
+      "NOTICE",
+      "00000",
+      message,
+      moving && !column.inherited
+        ? { detail: "User-specified column moved to the position of the inherited column." }
+        : {},
+    );
+    if (old.generated && (column.default || column.identity)) {
+      throw new SqlError(
+        "42611",
+        `column "${column.name}" inherits from generated column but specifies ${
+          column.default ? "default" : "identity"
+        }`,
+      );
+    }
+    merged[at] = {
+      ...old,
+      ...column,
+      inherited: column.inherited,
+      notNull: old.notNull || column.notNull,
+    };
+  }
+  return merged;
+}
+
+function checkColumnsMatch(parent: Table, child: Table, isPartition: boolean): void {
+  const map = columnMap(child, parent);
+  for (const i of liveColumns(parent)) {
+    const [{ name, type, typmod, notNull, generated, collation }, own] = [
+      parent.columns[i]!,
+      child.columns[map[i]!],
+    ];
+    const problem = !own
+      ? `child table is missing column "${name}"`
+      : own.type !== type || own.typmod !== typmod
+      ? `child table "${child.name}" has different type for column "${name}"`
+      : own.collation !== collation
+      ? `child table "${child.name}" has different collation for column "${name}"`
+      : notNull && !own.notNull
+      ? `column "${name}" in child table must be marked NOT NULL`
+      : generated && !own.generated && `column "${name}" in child table must be a generated column`;
+    if (problem) throw new SqlError("42804", problem);
+  }
+  const extra = isPartition && child.columns.find(({ dropped }, i) => !dropped && !map.includes(i));
+  if (extra) {
+    throw new SqlError(
+      "42804",
+      `table "${child.name}" contains column "${extra.name}" not found in parent "${parent.name}"`,
+    );
+  }
+}
+
+function link(backend: Backend, parent: Table, child: Table, node: Lineage["bound"]): void {
+  const { catalog } = backend;
+  for (const table of [parent, child]) claimTable(backend, table, "ALTER TABLE");
+  if (withDescendants(catalog, child).includes(parent)) {
+    throw new SqlError("42P07", "circular inheritance not allowed");
+  }
+  if (child.bound) throw new SqlError("42809", `"${child.name}" is already a partition`);
+  if (child.inherits?.includes(parent.oid)) {
+    throw new SqlError("42P07", `relation "${parent.name}" would be inherited from more than once`);
+  }
+  if (
+    node
+      ? child.inherits?.length || !child.partitionKey && childrenOf(catalog, child)[0]
+      : parent.partitionKey || parent.bound || child.partitionKey
+  ) {
+    throw new SqlError("42809", "cannot mix partitioning and inheritance");
+  }
+  if (catalog.isTemporary(parent) !== catalog.isTemporary(child)) {
+    throw unsupported("a hierarchy of temporary and permanent tables");
+  }
+  checkColumnsMatch(parent, child, node !== undefined);
+  saveObject(backend, {
+    ...child,
+    inherits: [...child.inherits ?? [], parent.oid],
+    bound: node && storeBound(backend, parent, child.name, node),
+  });
+  // Statements that were planned for the parent must notice its new child.
+  saveObject(backend, { ...parent, layout: backend.database.newOid() });
+  if (node) validateBounds(backend, parent, child.oid);
+  handDown(backend, parent.oid);
+}
+
+function belongings({ catalog }: Backend, oid: number) {
+  return [
+    ...catalog.children(oid, "constraint"),
+    ...catalog.children(oid, "index"),
+    ...catalog.children(oid, "trigger"),
+  ];
+}
+
+function unlink(backend: Backend, parent: Table, child: Table): void {
+  if (!child.inherits?.includes(parent.oid)) {
+    throw new SqlError(
+      "42P01",
+      `relation "${parent.name}" is not a parent of relation "${child.name}"`,
+    );
+  }
+  saveObject(backend, { ...parent, layout: backend.database.newOid() });
+  const columns = child.columns.map((column) => ({ ...column, inherited: false }));
+  saveObject(backend, {
+    ...child,
+    columns,
+    bound: undefined,
+    inherits: child.inherits.filter((oid) => oid !== parent.oid),
+  });
+  for (
+    const object of belongings(backend, child.oid).filter(({ copyOf }) =>
+      copyOf && backend.catalog.get(copyOf).parent === parent.oid
+    )
+  ) {
+    if (object.kind === "trigger") removeObject(backend, object);
+    else saveObject(backend, { ...object, copyOf: undefined });
+  }
+}
+
+export function applyLineage(
+  backend: Backend,
+  oid: number,
+  { parents = [], bound, partitionKey }: Lineage,
+): void {
+  const table = backend.catalog.get(oid);
+  if (partitionKey) {
+    saveObject(backend, { ...table, partitionKey: storeKey(backend, table, partitionKey) });
+  }
+  for (const name of parents) {
+    link(backend, findTable(backend, name, "table"), backend.catalog.get(oid), bound);
+  }
+}
+
+export function changeLineage(
+  backend: Backend,
+  table: Table,
+  { kind, other: name, bound }: Of<Alteration, "attach" | "detach" | "inherit" | "disinherit">,
+): void {
+  const other = findTable(backend, name, "table");
+  const [parent, child] = kind === "attach" || kind === "detach" ? [table, other] : [other, table];
+  if (kind === "attach" || kind === "inherit") link(backend, parent, child, bound);
+  else unlink(backend, parent, child);
+}
+
+/** The child's own constraint or index with the same definition, or else a new one. */
+function counterpart(backend: Backend, original: Constraint | Index, child: Table): CatalogObject {
+  const define = (one: Constraint | Index) =>
+    one.kind === "index"
+      ? indexDefinition(backend, one).replace(/INDEX .*? USING/s, "")
+      : constraintDefinition(backend, one);
+  const candidates = () => backend.catalog.children(child.oid, original.kind);
+  const name =
+    original.kind === "constraint" && (original.type === "check" || original.type === "foreign")
+      ? original.name
+      : undefined;
+  const known = candidates().find((one) =>
+    (name ? one.name === name : !one.copyOf) && define(one) === define(original)
+  );
+  if (known) return known;
+  if (original.kind === "index") copyIndex(backend, original, child.oid);
+  else {addConstraints(backend, child.oid, [{
+      ...parseWhole(define(original), tableConstraint)!,
+      name,
+    }]);}
+  return candidates().at(-1)!;
+}
+
+/** Gives the tables below a table its checks, and partitions also its keys, indexes and row triggers. */
+export function handDown(backend: Backend, oid: number): void {
+  const parent = backend.catalog.get(oid);
+  if (parent.partitionKey) checkUniqueKeys(backend, parent);
+  for (const child of childrenOf(backend.catalog, parent)) {
+    for (const original of belongings(backend, oid)) {
+      if (!child.bound && (original.kind !== "constraint" || original.type !== "check")) continue;
+      const copy = belongings(backend, child.oid).find(({ copyOf }) => copyOf === original.oid);
+      if (original.kind !== "trigger") {
+        if (!copy) {
+          saveObject(backend, { ...counterpart(backend, original, child), copyOf: original.oid });
+        }
+      } else if (original.forEachRow) {
+        const columns = original.columns.map((i) => columnMap(child, parent)[i]!);
+        saveObject(backend, {
+          ...original,
+          oid: copy?.oid ?? backend.database.newOid(),
+          parent: child.oid,
+          columns,
+          copyOf: original.oid,
+        });
+      }
+    }
+    handDown(backend, child.oid);
+  }
+}
+
+/** Refuses a change of a column that would break the hierarchy. */
+export function checkColumnChange(
+  { catalog }: Backend,
+  table: Table,
+  change: Alteration,
+  isTarget: boolean,
+): void {
+  if (change.kind === "addColumn" && table.bound && isTarget) {
+    throw new SqlError("42809", "cannot add column to a partition");
+  }
+  const verb = change.kind === "dropColumn"
+    ? "drop"
+    : change.kind === "renameColumn"
+    ? "rename"
+    : change.kind === "alterColumn" && change.change.kind === "type" && "alter";
+  if (!verb || !("name" in change)) return;
+  if (
+    parentsOf(catalog, table).filter(({ columns }) =>
+      columns.some(({ name }) => name === change.name)
+    ).length > (isTarget ? 0 : 1)
+  ) {
+    throw new SqlError("42P16", `cannot ${verb} inherited column "${change.name}"`);
+  }
+  const isKey = table.partitionKey?.keys.some(({ uses }) =>
+    uses.some(([, column = -1]) => table.columns[column]?.name === change.name)
+  );
+  if (isKey && verb !== "rename") {
+    throw new SqlError(
+      "42P16",
+      `cannot ${verb} column "${change.name}" because it is part of the partition key of relation "${table.name}"`,
+    );
+  }
+}
+
+/** What a change that was just made to a parent means for one of its children. */
+export function changeForChild(
+  backend: Backend,
+  parent: Table,
+  child: Table,
+  change: Alteration,
+): Alteration | undefined {
+  switch (change.kind) {
+    case "addColumn":
+      return {
+        ...change,
+        column: inheritedColumn(
+          backend,
+          parent,
+          parent.columns.findIndex(({ name }) => name === change.column.name),
+        ),
+      };
+    case "dropColumn": {
+      const isKept = parentsOf(backend.catalog, child).some(({ columns }) =>
+        columns.some(({ name }) => name === change.name)
+      );
+      return !isKept &&
+          child.columns.some(({ name, inherited }) =>
+            name === change.name && (inherited || child.bound)
+          )
+        ? change
+        : undefined;
+    }
+    case "alterColumn":
+      return change.change.kind.endsWith("Identity") ? undefined : change;
+    case "renameColumn":
+      return change;
+  }
+}

@@ -1,0 +1,151 @@
+// The keys and the bounds of partitions.
+import { coerceToColumn, comparable } from "../analyzer/coercion.ts";
+import { analyzeExpr } from "../analyzer/expressions.ts";
+import { rootScope } from "../analyzer/stored.ts";
+import {
+  type BoundValue,
+  childrenOf,
+  type PartitionBound,
+  type PartitionKey,
+} from "../catalog/inheritance.ts";
+import type { Table } from "../catalog/objects.ts";
+import { rowFunction } from "../executor/compiler.ts";
+import { isWithinBounds, leavesOf, partitionMap } from "../executor/partitions.ts";
+import type { Expr } from "../planner/expr.ts";
+import { freeReferences } from "../planner/plan.ts";
+import { printExpr } from "../planner/print.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Expression } from "../syntax/ast.ts";
+import type { Lineage } from "../syntax/partitions.ts";
+import { requireImmutable, rowScope } from "./constraints.ts";
+import { rowsOf } from "./tables.ts";
+
+export function storeKey(
+  backend: Backend,
+  table: Table,
+  { strategy, keys }: NonNullable<Lineage["partitionKey"]>,
+): PartitionKey {
+  if (strategy === "list" && keys.length > 1) {
+    throw new SqlError("42P17", 'cannot use "list" partition strategy with more than one column');
+  }
+  return {
+    strategy,
+    keys: keys.map(({ sql, node }) => {
+      const [scope, stored] = rowScope(backend, table, sql, "partition key expression");
+      const expr = comparable(scope, analyzeExpr(scope, node), "ordering");
+      // Bounds are kept as text, which renaming a label would invalidate.
+      if (expr.type.labels) throw unsupported("an enum as a partition key");
+      requireImmutable(expr, "functions in partition key expression must be marked IMMUTABLE");
+      const generated = freeReferences(expr).find(({ origin }) =>
+        table.columns[origin![1]]!.generated
+      );
+      if (!generated) return stored;
+      throw new SqlError("42P17", "cannot use generated column in partition key", {
+        position: expr.pos,
+        detail: `Column "${generated.name}" is a generated column.`,
+      });
+    }),
+  };
+}
+
+function boundValue(backend: Backend, key: Expr, node: Expression): string | null {
+  const scope = rootScope(backend).with({
+    standalone: "partition bound",
+    clause: "partition bound",
+  });
+  const expr = coerceToColumn(scope, analyzeExpr(scope, node), {
+    name: printExpr(key, backend),
+    type: key.type,
+    typmod: key.typmod ?? -1,
+  });
+  const [value = null] = rowFunction(scope, [], [expr])([]);
+  return value === null
+    ? null
+    : backend.settings.withDefaults(() => key.type.format(value, backend));
+}
+
+function rangeEnd(
+  backend: Backend,
+  keys: Expr[],
+  nodes: Expression[],
+  clause: string,
+): BoundValue[] {
+  if (nodes.length !== keys.length) {
+    throw new SqlError("42P16", `${clause} must specify exactly one value per partitioning column`);
+  }
+  const words = nodes.map((node) =>
+    node.kind === "column"
+      ? /^M(?:IN|AX)VALUE$/.exec(node.names.join().toUpperCase())?.[0]
+      : undefined
+  );
+  return nodes.map((node, i) => {
+    const before = words[i - 1];
+    if (before && words[i] !== before) {
+      throw new SqlError("42804", `every bound following ${before} must also be ${before}`, {
+        position: node.pos,
+      });
+    }
+    const value = words[i] ? words[i] === "MINVALUE" ? -1 : 1 : boundValue(backend, keys[i]!, node);
+    if (value === null) throw new SqlError("42P17", "cannot specify NULL in range bound");
+    return value;
+  });
+}
+
+export function storeBound(
+  backend: Backend,
+  parent: Table,
+  name: string,
+  node: PartitionBound<Expression>,
+): PartitionBound {
+  const strategy = parent.partitionKey?.strategy;
+  if (!strategy) throw new SqlError("42P17", `"${parent.name}" is not partitioned`);
+  if (node.kind !== "default" && node.kind !== strategy) {
+    throw new SqlError("42P16", `invalid bound specification for a ${strategy} partition`);
+  }
+  const map = partitionMap(backend, parent);
+  const bound = node.kind === "default"
+    ? node
+    : node.kind === "list"
+    ? { ...node, values: node.values.map((value) => boundValue(backend, map.keys[0]!, value)) }
+    : {
+      ...node,
+      from: rangeEnd(backend, map.keys, node.from, "FROM"),
+      to: rangeEnd(backend, map.keys, node.to, "TO"),
+    };
+  map.checkBound(name, bound);
+  return bound;
+}
+
+/** Checks the rows of a partition that was just attached, and those of the default partition. */
+export function validateBounds(backend: Backend, parent: Table, attached: number): void {
+  for (
+    const child of childrenOf(backend.catalog, parent).filter(({ oid, bound }) =>
+      oid === attached || bound!.kind === "default"
+    )
+  ) {
+    for (const leaf of leavesOf(backend, child)) {
+      backend.transaction.lockTable(leaf, "access exclusive");
+      if (rowsOf(backend, leaf.oid).every((row) => isWithinBounds(backend, leaf, row))) continue;
+      const subject = child.oid === attached
+        ? `partition constraint of relation "${leaf.name}" is`
+        : `updated partition constraint for default partition "${leaf.name}" would be`;
+      throw new SqlError("23514", `${subject} violated by some row`);
+    }
+  }
+}
+
+/** Each partition enforces uniqueness on its own, so equal keys must go to the same one. */
+export function checkUniqueKeys(backend: Backend, table: Table): void {
+  for (const index of backend.catalog.children(table.oid, "index").filter(({ unique }) => unique)) {
+    if (
+      partitionMap(backend, table).keys.every((key) =>
+        key.kind === "slot" && index.keys.some(({ source }) => source === key.origin![1])
+      )
+    ) continue;
+    throw new SqlError(
+      "0A000",
+      "unique constraint on partitioned table must include all partitioning columns",
+    );
+  }
+}

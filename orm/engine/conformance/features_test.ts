@@ -1,0 +1,93 @@
+/** Scripts, one statement a line, whose rows and SQLSTATEs must be PostgreSQL's. */
+import { assertEquals } from "@std/assert";
+import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
+import { PostgresConnection } from "../../postgres/mod.ts";
+import { openEngine } from "./targets.ts";
+
+const SCRIPTS = {
+  collations: `CREATE TABLE w (s varchar(9) COLLATE "de-x-icu" PRIMARY KEY, p text)
+    INSERT INTO w SELECT s, s FROM unnest('{z,ä,B,a,Ö,b}'::text[]) s
+    SELECT s FROM w ORDER BY s LIMIT 4
+    SELECT s FROM w ORDER BY s COLLATE "C"
+    SELECT p FROM w ORDER BY p COLLATE "sv-x-icu"
+    SELECT min(s), max(s || ''), max(p), count(*) FILTER (WHERE 'c' > s) FROM w
+    SELECT s FROM w WHERE s > 'b' ORDER BY coalesce(s, p)
+    SELECT (SELECT count(*) FROM w v WHERE v.s = w.p) FROM w
+    SELECT 'a' COLLATE "C" < 'b' COLLATE "de-x-icu"
+    SELECT 'a' COLLATE "nowhere"`,
+  partitions:
+    `CREATE TABLE m (day date, k text, n int CHECK (n > 0), PRIMARY KEY (day, k)) PARTITION BY RANGE (day)
+    CREATE TABLE m1 PARTITION OF m FOR VALUES FROM (MINVALUE) TO ('2024-01-01')
+    CREATE TABLE m2 PARTITION OF m FOR VALUES FROM ('2024-01-01') TO ('2025-01-01') PARTITION BY LIST (k)
+    CREATE TABLE m3 PARTITION OF m FOR VALUES FROM ('2024-06-01') TO (MAXVALUE)
+    CREATE TABLE ma (n int CONSTRAINT m_n_check CHECK (n > 0), k text NOT NULL, day date NOT NULL)
+    ALTER TABLE m2 ATTACH PARTITION ma FOR VALUES IN ('a')
+    CREATE TABLE md PARTITION OF m2 DEFAULT
+    INSERT INTO m VALUES ('2020-01-01', 'a', 1), ('2024-02-02', 'a', 2), ('2024-02-02', 'b', 3) RETURNING tableoid::regclass, *
+    INSERT INTO m VALUES ('2030-01-01', 'a', 1)
+    INSERT INTO md VALUES ('2024-03-03', 'a', 1)
+    INSERT INTO m VALUES ('2024-02-02', 'a', 1)
+    INSERT INTO m VALUES ('2020-02-02', 'a', 0)
+    INSERT INTO m VALUES ('2024-02-02', 'a', 5) ON CONFLICT (day, k) DO UPDATE SET n = m.n + excluded.n RETURNING *
+    UPDATE m SET day = '2024-05-05' WHERE n = 1 RETURNING tableoid::regclass, *
+    UPDATE ma SET k = 'z'
+    CREATE TABLE mb PARTITION OF m2 FOR VALUES IN ('b')
+    CREATE UNIQUE INDEX ON m (n)
+    ALTER TABLE m ADD x int DEFAULT 4
+    ALTER TABLE m RENAME n TO o
+    ALTER TABLE m DROP day
+    SELECT * FROM m ORDER BY o FOR UPDATE
+    SELECT pg_get_partkeydef(oid), pg_get_expr(relpartbound, oid), relkind FROM pg_class WHERE relname = 'm2'
+    ALTER TABLE m2 DETACH PARTITION md
+    DELETE FROM m WHERE o > 2 RETURNING *
+    DROP TABLE m
+    TABLE md
+    TABLE ma`,
+  inheritance: `CREATE TABLE p (id serial, a int, b int)
+    CREATE TABLE c (b int, z text) INHERITS (p)
+    INSERT INTO p (a, b) VALUES (1, 1); INSERT INTO c (a, b, z) VALUES (2, 2, 'z')
+    UPDATE p SET a = a + 1 RETURNING *
+    ALTER TABLE p ADD CHECK (a < 3)
+    ALTER TABLE c DROP a
+    ALTER TABLE p DROP a, DROP b
+    DELETE FROM ONLY p RETURNING *
+    TABLE c
+    DROP TABLE p
+    TRUNCATE p; TABLE c`,
+  "updatable views": `CREATE TABLE t (id serial PRIMARY KEY, a int, hidden int DEFAULT 7)
+    CREATE VIEW v AS SELECT a AS b, id, a * 2 AS twice FROM t x WHERE x.a > 0
+    CREATE VIEW u AS SELECT * FROM v WHERE twice < 10
+    INSERT INTO u VALUES (1), (-1), (8) RETURNING *
+    UPDATE u SET b = twice + 1 RETURNING *
+    INSERT INTO v VALUES (2, 1) ON CONFLICT (id) DO UPDATE SET b = excluded.twice RETURNING *
+    UPDATE v SET twice = 1
+    UPDATE v SET hidden = 1
+    CREATE VIEW n AS SELECT count(*) FROM t; DELETE FROM n
+    DELETE FROM v; TABLE t`,
+  "aggregates and recursion":
+    `CREATE AGGREGATE product(numeric) (sfunc = numeric_mul, stype = numeric)
+    CREATE AGGREGATE gather(anycompatible) (sfunc = array_append, stype = anycompatiblearray, initcond = '{}')
+    SELECT product(n), gather(n ORDER BY n DESC), dense_rank(4) WITHIN GROUP (ORDER BY n) FROM unnest('{2,3,NULL,3}'::int[]) n
+    SELECT count(*) FROM (VALUES (1)) v(a) GROUP BY DISTINCT ROLLUP (a), ROLLUP (a)
+    WITH RECURSIVE r(n) AS (SELECT 0 UNION ALL SELECT (n + 1) % 3 FROM r) SEARCH BREADTH FIRST BY n SET s CYCLE n SET c USING p TABLE r
+    CREATE RECURSIVE VIEW r(n) AS SELECT 1 UNION SELECT 3 - n FROM r; SELECT n::bit(3) FROM r`,
+};
+
+for (const [subject, script] of Object.entries(SCRIPTS)) {
+  postgresTest(`the engine agrees with PostgreSQL on ${subject}`, async () => {
+    await using engine = await openEngine(import.meta.dirname!);
+    await using ours = await PostgresConnection.connect(engine.url);
+    await using reference = await PostgresConnection.connect(await cluster.createDatabase());
+    for (const sql of script.split("\n")) {
+      const [actual, expected] = await Promise.all(
+        [ours, reference].map((connection) =>
+          connection.script(sql, { asArray: true }).then(
+            (results) => results.at(-1)!.rows,
+            (error) => error.sqlState ?? error,
+          )
+        ),
+      );
+      assertEquals(actual, expected, sql);
+    }
+  });
+}

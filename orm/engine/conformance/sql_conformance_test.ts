@@ -1,0 +1,36 @@
+/** A part of each SQL suite; `run.ts` runs them in full. */
+import { assert, assertEquals } from "@std/assert";
+import { existsSync } from "node:fs";
+import { delimiter, resolve } from "node:path";
+import { runDuckdb, runSqlite, runTpch } from "./logic.ts";
+import { runRegression } from "./regression.ts";
+import type { Runner } from "./suite.ts";
+import { openEngine } from "./targets.ts";
+
+const folder = resolve(Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites", "sql");
+const hasPsql = Deno.env.get("PATH")?.split(delimiter).some((path) => existsSync(`${path}/psql`));
+
+const PARTS: [string, Runner, string[]][] = [
+  ["TPC-H", runTpch, []],
+  ["SQLite", runSqlite, ["select1"]],
+  ["DuckDB", runDuckdb, ["setops", "returning"]],
+  ["PostgreSQL", runRegression, ["boolean", "int4", "int8", "date", "select_having"]],
+];
+
+for (const [suite, runner, names] of PARTS) {
+  const reason = !existsSync(folder)
+    ? "no sql in GROUNDWORK_SUITES"
+    : runner === runRegression && !hasPsql && "no psql";
+  const name = `the engine passes ${names.join(", ") || "all"} of the ${suite} suite`;
+  Deno.test(
+    reason ? `${name} (ignored: ${reason})` : name,
+    { ignore: Boolean(reason) },
+    async () => {
+      const results = await Array.fromAsync(
+        runner({ folder, names, open: () => openEngine(folder) }),
+      );
+      assert(results.length > 0);
+      assertEquals(results.flatMap(({ failures }) => failures), []);
+    },
+  );
+}

@@ -1,0 +1,114 @@
+import { childrenOf, columnMap } from "../catalog/inheritance.ts";
+import type { Table } from "../catalog/objects.ts";
+import type { Backend } from "../session/backend.ts";
+import type { Tuple } from "../storage/versions.ts";
+import type { Effects } from "./effects.ts";
+import { convertRow, partitionMap } from "./partitions.ts";
+import type { Row } from "./runtime.ts";
+import { TableWriter, tableWriter } from "./table_writer.ts";
+
+/** A stored tuple and its table. */
+export interface Home {
+  table: Table;
+  tuple: Tuple;
+}
+
+/** Where a tuple that was read through `table` is stored. */
+export function homeOf(table: Table, tuple: Tuple & { home?: Home }): Home {
+  return tuple.home ?? { table, tuple };
+}
+
+/** A stored tuple as it appears through a table above its own. */
+export function seenThrough(backend: Backend, table: Table, home: Home): Tuple & { home?: Home } {
+  return home.table === table
+    ? home.tuple
+    : { ...home.tuple, values: convertRow(backend, home.tuple.values, home.table, table), home };
+}
+
+export type RowWriter = Pick<
+  TableWriter,
+  "triggers" | "prepareInsert" | "destination" | "insert" | "update" | "delete"
+>;
+
+/** Changes rows through a table that has partitions or children. */
+class HierarchyWriter implements RowWriter {
+  readonly triggers: TableWriter["triggers"];
+  readonly #destinations = new WeakMap<Row, [TableWriter, Row]>();
+
+  constructor(readonly backend: Backend, readonly table: Table) {
+    this.triggers = tableWriter(backend, table).triggers;
+  }
+
+  prepareInsert(values: Row): Row | undefined {
+    const { backend, table } = this;
+    tableWriter(backend, table).checkBounds(values);
+    let leaf = table;
+    while (leaf.partitionKey) {
+      leaf = partitionMap(backend, leaf).route(convertRow(backend, values, table, leaf));
+    }
+    const writer = this.#writer(leaf);
+    const stored = writer.prepareInsert(convertRow(backend, values, table, leaf));
+    const row = stored && convertRow(backend, stored, leaf, table);
+    if (row) this.#destinations.set(row, [writer, stored]);
+    return row;
+  }
+
+  destination(prepared: Row): [TableWriter, Row] {
+    return this.#destinations.get(prepared)!;
+  }
+
+  insert(effects: Effects, prepared: Row): Tuple {
+    const [writer, row] = this.destination(prepared);
+    return this.#expose(writer.table, writer.insert(effects, row))!;
+  }
+
+  /** A row that leaves its partition is deleted there and inserted anew. */
+  update(
+    effects: Effects,
+    old: Tuple,
+    columns: readonly number[],
+    assigned: Row,
+  ): Tuple | undefined {
+    const { table, tuple } = homeOf(this.table, old);
+    const map = columnMap(table, this.table);
+    return this.#expose(
+      table,
+      this.#writer(table).update(
+        effects,
+        tuple,
+        columns.map((i) => map[i]!),
+        assigned,
+        (values) => {
+          const row = this.delete(effects, old) &&
+            this.prepareInsert(convertRow(this.backend, values, table, this.table));
+          return row && this.insert(effects, row);
+        },
+      ),
+    );
+  }
+
+  delete(effects: Effects, old: Tuple): Tuple | undefined {
+    const { table, tuple } = homeOf(this.table, old);
+    return this.#expose(table, this.#writer(table).delete(effects, tuple));
+  }
+
+  #writer(member: Table): TableWriter {
+    const { backend, table } = this;
+    backend.transaction.lockTable(member, "row exclusive");
+    return backend.names.cached(
+      `writer ${table.oid} ${member.oid}`,
+      () => new TableWriter(backend, member, table),
+    );
+  }
+
+  #expose(table: Table, tuple: Tuple | undefined): Tuple | undefined {
+    return tuple && seenThrough(this.backend, this.table, homeOf(table, tuple));
+  }
+}
+
+/** The writer for the target of a statement. */
+export function rowWriter(backend: Backend, table: Table): RowWriter {
+  return table.partitionKey || childrenOf(backend.catalog, table).length > 0
+    ? new HierarchyWriter(backend, table)
+    : tableWriter(backend, table);
+}

@@ -1,0 +1,142 @@
+// Finding the partition that a row belongs to.
+import { tableEntry } from "../analyzer/columns.ts";
+import { rootScope, rowExpr } from "../analyzer/stored.ts";
+import {
+  type BoundValue,
+  childrenOf,
+  columnMap,
+  parentsOf,
+  type PartitionBound,
+} from "../catalog/inheritance.ts";
+import type { Table } from "../catalog/objects.ts";
+import type { Expr } from "../planner/expr.ts";
+import { printExpr } from "../planner/print.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+import { compareMembers } from "../types/array.ts";
+import type { Value } from "../types/mod.ts";
+import { rowFunction } from "./compiler.ts";
+import type { Row } from "./runtime.ts";
+
+/** A key or a bound. Where `side` is not 0, it lies beyond all values. */
+type Point = { side: number; value: Value }[];
+
+/** A row of one table in the shape of another. */
+export function convertRow({ names }: Backend, row: Row, from: Table, to: Table): Row {
+  return from === to
+    ? row
+    : names.cached(`columns ${from.oid} ${to.oid}`, () => columnMap(from, to)).map((i) =>
+      row[i] ?? null
+    );
+}
+
+/** The partitions of one table, in the order of their bounds. */
+export class PartitionMap {
+  readonly keys: Expr[];
+  readonly partitions: { table: Table; points: Point[] }[];
+  readonly #keyOf: (row: Row) => Row;
+
+  constructor(readonly backend: Backend, readonly table: Table) {
+    const scope = rootScope(backend);
+    const { slots } = tableEntry(scope, table);
+    this.keys = table.partitionKey!.keys.map((key) => rowExpr(scope, key, table, slots));
+    this.#keyOf = rowFunction(scope, slots, this.keys);
+    this.partitions = childrenOf(backend.catalog, table).map((child) => ({
+      table: child,
+      points: this.#pointsOf(child.bound!),
+    }))
+      .sort(({ points: [a] }, { points: [b] }) => a && b ? this.#compare(a, b) : a ? -1 : 1);
+  }
+
+  find(row: Row): Table | undefined {
+    const key = this.#keyOf(row).map((value) => ({ side: 0, value }));
+    return this.partitions.find(({ points }) => points.length === 0 || this.#holds(points, key))
+      ?.table;
+  }
+
+  route(row: Row): Table {
+    const found = this.find(row);
+    if (found) return found;
+    const { backend, keys, table } = this;
+    const names = keys.map((key) => printExpr(key, backend)).join(", ");
+    const values = this.#keyOf(row).map((value, i) =>
+      value === null ? "null" : keys[i]!.type.format(value, backend)
+    ).join(", ");
+    throw new SqlError("23514", `no partition of relation "${table.name}" found for row`, {
+      detail: `Partition key of the failing row contains (${names}) = (${values}).`,
+      table: table.name,
+    });
+  }
+
+  /** Refuses the bound of a new partition if it is empty or overlaps another. */
+  checkBound(name: string, bound: PartitionBound): void {
+    const own = this.#pointsOf(bound);
+    if (bound.kind === "range" && this.#compare(own[0]!, own[1]!) >= 0) {
+      throw new SqlError("42P17", `empty range bound specified for partition "${name}"`);
+    }
+    const rival = this.partitions.find(({ points }) => {
+      if (own.length === 0 || points.length === 0) return own.length === points.length;
+      return bound.kind === "list"
+        ? own.some((point) => this.#holds(points, point))
+        : this.#holds(points, own[0]!) || this.#holds(own, points[0]!);
+    });
+    const verb = bound.kind === "default" ? "conflicts with existing default" : "would overlap";
+    if (rival) {
+      throw new SqlError("42P17", `partition "${name}" ${verb} partition "${rival.table.name}"`);
+    }
+  }
+
+  #pointsOf(bound: PartitionBound): Point[] {
+    const point = (values: BoundValue[]) =>
+      values.map((value, i) =>
+        typeof value === "string"
+          ? {
+            side: 0,
+            value: this.backend.settings.withDefaults(() =>
+              this.keys[i]!.type.parse(value, this.backend)
+            ),
+          }
+          : { side: value ?? 0, value: null }
+      );
+    if (bound.kind === "range") return [point(bound.from), point(bound.to)];
+    return bound.kind === "list"
+      ? bound.values.map((value) => point([value])).sort((a, b) => this.#compare(a, b))
+      : [];
+  }
+
+  #compare(a: Point, b: Point): number {
+    return a.reduce(
+      (order, { side, value }, i) =>
+        order || side - b[i]!.side || compareMembers(this.keys[i]!.type, value, b[i]!.value),
+      0,
+    );
+  }
+
+  #holds(points: Point[], key: Point): boolean {
+    if (this.table.partitionKey!.strategy === "list") {
+      return points.some((point) => this.#compare(point, key) === 0);
+    }
+    return key.every(({ side, value }) => side !== 0 || value !== null) &&
+      this.#compare(points[0]!, key) <= 0 && this.#compare(key, points[1]!) < 0;
+  }
+}
+
+export function partitionMap(backend: Backend, table: Table): PartitionMap {
+  return backend.names.cached(table.partitionKey!, () => new PartitionMap(backend, table));
+}
+
+/** Whether a row is within the bounds of its table and of those above it. */
+export function isWithinBounds(backend: Backend, table: Table, row: Row): boolean {
+  if (!table.bound) return true;
+  const parent = parentsOf(backend.catalog, table)[0]!;
+  const converted = convertRow(backend, row, table, parent);
+  return partitionMap(backend, parent).find(converted)?.oid === table.oid &&
+    isWithinBounds(backend, parent, converted);
+}
+
+/** The tables that hold the rows of a partitioned table. */
+export function leavesOf(backend: Backend, table: Table): Table[] {
+  return table.partitionKey
+    ? partitionMap(backend, table).partitions.flatMap((one) => leavesOf(backend, one.table))
+    : [table];
+}

@@ -1,0 +1,64 @@
+import { assertEquals } from "@std/assert";
+import { Engine } from "../mod.ts";
+import { EngineShell } from "./engine_shell.ts";
+
+async function run(format: EngineShell["format"], input: string) {
+  const [out, errors]: [string[], string[]] = [[], []];
+  await using engine = await Engine.open();
+  await using shell = new EngineShell(engine, format, {
+    log: (text) => out.push(text),
+    error: (text) => errors.push(text),
+  });
+  const failed = (await shell.feed(input)).failed + (await shell.finish()).failed;
+  return { text: out.join("\n"), errors, failed };
+}
+
+Deno.test("`EngineShell` prints tables, plans, and one line for consecutive INSERTs", async () => {
+  const { text } = await run(
+    "table",
+    `CREATE TABLE users (id INT, name TEXT, age INT);
+INSERT INTO users VALUES (1, 'Alice', 30);
+INSERT INTO users VALUES (2, 'Bob', 25);
+INSERT INTO users VALUES (3, 'Charlie', 35);
+SELECT name, age
+  FROM users WHERE age > 27;
+EXPLAIN SELECT * FROM users WHERE age > 25;
+exit
+SELECT 1;`,
+  );
+  assertEquals(
+    text,
+    `Table 'users' created.
+
+Inserted 3 rows.
+
+┌─────────┬─────┐
+│ name    │ age │
+├─────────┼─────┤
+│ Alice   │ 30  │
+│ Charlie │ 35  │
+└─────────┴─────┘
+2 rows returned
+
+Query Plan:
+└─ Filter: age > 25
+   └─ TableScan: users
+   Estimated cost: 3 rows scanned
+`,
+  );
+});
+
+Deno.test("`EngineShell` prints only rows as JSON and CSV, and errors apart", async () => {
+  const script =
+    'CREATE TABLE t (n int8, s text);\nCOPY t FROM stdin;\n9007199254740993\ta,";\n\\N\t\n\\.\nSELECT 1/0;\nTABLE t';
+  assertEquals(await run("json", script), {
+    text: '[{"n":9007199254740993,"s":"a,\\";"},{"n":null,"s":""}]',
+    errors: ["Error (22012): division by zero"],
+    failed: 1,
+  });
+  assertEquals((await run("csv", script)).text, 'n,s\n9007199254740993,"a,"";"\n,""');
+  assertEquals(
+    (await run("csv", "CREATE TABLE t (n int);\n\\d\n\\d t")).text,
+    "schema,name,type\npublic,t,base table\ncolumn,type,nullable\nn,integer,t",
+  );
+});

@@ -1,0 +1,73 @@
+// Inheritance and partitions as the system catalogs show them.
+import { type BoundValue, childrenOf, parentsOf } from "../catalog/inheritance.ts";
+import type { CatalogObject, Relation, Table } from "../catalog/objects.ts";
+import { partitionMap } from "../executor/partitions.ts";
+import { printExpr } from "../planner/print.ts";
+import type { Backend } from "../session/backend.ts";
+import { int4 } from "../types/mod.ts";
+import { nodeTree } from "./catalog_rows.ts";
+import type { SystemRow } from "./system_table.ts";
+
+export function partitionKeyDefinition(backend: Backend, table: Table): string | undefined {
+  if (!table.partitionKey) return undefined;
+  const keys = partitionMap(backend, table).keys.map((key) => printExpr(key, backend)).map((text) =>
+    /^[\w"]/.test(text) ? text : `(${text})`
+  );
+  return `${table.partitionKey.strategy.toUpperCase()} (${keys.join(", ")})`;
+}
+
+function boundDefinition(backend: Backend, table: Table): string | undefined {
+  const { bound } = table;
+  if (!bound || bound.kind === "default") return bound && "DEFAULT";
+  const { keys } = partitionMap(backend, parentsOf(backend.catalog, table)[0]!);
+  const list = (values: BoundValue[]) =>
+    values.map((value, i) => {
+      if (typeof value !== "string") {
+        return value === null ? "NULL" : value < 0 ? "MINVALUE" : "MAXVALUE";
+      }
+      return (keys[i] ?? keys[0]!).type === int4 && value[0] !== "-"
+        ? value
+        : `'${value.replaceAll("'", "''")}'`;
+    }).join(", ");
+  return bound.kind === "list"
+    ? `FOR VALUES IN (${list(bound.values)})`
+    : `FOR VALUES FROM (${list(bound.from)}) TO (${list(bound.to)})`;
+}
+
+/** The columns of `pg_class` that a hierarchy affects. */
+export function hierarchyFacts(backend: Backend, relation: Relation): SystemRow {
+  const { catalog } = backend;
+  if (relation.kind === "index") {
+    return {
+      ispartition: relation.copyOf !== undefined,
+      ...catalog.get(relation.parent).partitionKey && { kind: "I" },
+    };
+  }
+  if (relation.kind !== "table") return {};
+  return {
+    hassubclass: childrenOf(catalog, relation).length > 0,
+    ispartition: relation.bound !== undefined,
+    partbound: nodeTree(() => boundDefinition(backend, relation)),
+    ...relation.partitionKey && { kind: "p", am: 0 },
+  };
+}
+
+export function inheritsRows({ catalog }: Backend): SystemRow[] {
+  const parents = (one: CatalogObject) =>
+    one.kind === "table"
+      ? one.inherits ?? []
+      : one.kind === "index" && one.copyOf
+      ? [one.copyOf]
+      : [];
+  return catalog.objects.flatMap((one) =>
+    parents(one).map((parent, i) => ({ relid: one.oid, parent, seqno: i + 1 }))
+  );
+}
+
+export function* partitionAncestors({ catalog }: Backend, oid: number): Iterable<number> {
+  for (
+    let table = catalog.find(oid);
+    table?.kind === "table" && (table.bound || table.partitionKey);
+    table = parentsOf(catalog, table)[0]
+  ) yield table.oid;
+}
