@@ -1,5 +1,5 @@
 import { join, resolve } from "@std/path";
-import { createGitHost } from "../git/host.ts";
+import { createGitHost } from "../git/transport/host.ts";
 import { Repository } from "../git/mod.ts";
 import { copyRepositories } from "./_copy_repositories.ts";
 import { gitPage, listRepositories } from "./console/git.ts";

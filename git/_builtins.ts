@@ -6,7 +6,7 @@
  */
 import type * as Crypto from "node:crypto";
 import type * as Zlib from "node:zlib";
-import type * as Fs from "node:fs";
+import type * as AsyncHooks from "node:async_hooks";
 
 interface BuiltinLoader {
   getBuiltinModule(name: string): unknown;
@@ -19,7 +19,6 @@ function load<T>(name: string): T {
 
 let zlibModule: typeof Zlib | undefined;
 let cryptoModule: typeof Crypto | undefined;
-let fsModule: typeof Fs | undefined;
 
 /** `node:zlib`. */
 export function zlib(): typeof Zlib {
@@ -31,9 +30,14 @@ export function nodeCrypto(): typeof Crypto {
   return cryptoModule ??= load<typeof Crypto>("node:crypto");
 }
 
-/** `node:fs`. */
-export function nodeFs(): typeof Fs {
-  return fsModule ??= load<typeof Fs>("node:fs");
+/** `node:async_hooks`. */
+export function asyncHooks(): typeof AsyncHooks {
+  return load("node:async_hooks");
+}
+
+/** Whether `node:zlib` is in memory already. */
+export function zlibLoaded(): boolean {
+  return zlibModule !== undefined;
 }
 
 /** Whether `node:crypto` is in memory already. */

@@ -208,3 +208,13 @@ export class ByteWriter {
     return this.#data.subarray(0, this.length);
   }
 }
+
+/** The lines of a text, each with its line feed. */
+export function splitLines(text: ByteString): ByteString[] {
+  return text.match(/[^\n]*\n|[^\n]+/g) ?? [];
+}
+
+/** A text of lines, each ended by a line feed. */
+export function joinLines(lines: Iterable<ByteString>): ByteString {
+  return Array.from(lines, (line) => `${line}\n`).join("");
+}

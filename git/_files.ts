@@ -4,6 +4,7 @@
  * @module
  */
 import { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
+import { currentProcess, withSlashes } from "./_process.ts";
 import { GitError } from "./errors.ts";
 
 /**
@@ -12,7 +13,14 @@ import { GitError } from "./errors.ts";
  */
 export function nativePath(path: ByteString): string {
   if (path.includes("\0")) throw new GitError("invalid", "a path may not contain a NUL byte");
-  return decodeText(path);
+  if (isAbsolute(path) || path === "") return decodeText(path);
+  const process = currentProcess();
+  return process.real ? decodeText(path) : `${process.cwd()}/${decodeText(path)}`;
+}
+
+/** Whether a path starts at the root, or on Windows at a drive. */
+export function isAbsolute(path: ByteString): boolean {
+  return path.startsWith("/") || (Deno.build.os === "windows" && /^[A-Za-z]:[\\/]/.test(path));
 }
 
 /** Reads a whole file; `undefined` when there is none (or a directory is in the way). */
@@ -216,4 +224,64 @@ export function relativePath(from: ByteString, to: ByteString): ByteString {
   let i = 0;
   while (i < a.length && i < b.length && a[i] === b[i]) i++;
   return [...new Array(a.length - i).fill(".."), ...b.slice(i)].join("/") || ".";
+}
+
+/** The path without symbolic links, or as it is when nothing is there. */
+export function realPath(path: ByteString): ByteString {
+  try {
+    return encodeText(withSlashes(Deno.realPathSync(nativePath(path))));
+  } catch {
+    return path;
+  }
+}
+
+/** Creates or replaces a file. */
+export function writeFile(
+  path: ByteString,
+  data: ByteString | Uint8Array,
+  options?: Deno.WriteFileOptions,
+): void {
+  Deno.writeFileSync(
+    nativePath(path),
+    typeof data === "string" ? fromByteString(data) : data,
+    options,
+  );
+}
+
+/** Whether anything is at a path, be it a dangling link. */
+export function exists(path: ByteString): boolean {
+  return lstat(path) !== undefined;
+}
+
+/** Removes a file, or a directory with its contents, if it is there. */
+export function removeTree(path: ByteString): void {
+  if (exists(path)) Deno.removeSync(nativePath(path), { recursive: true });
+}
+
+/** Moves a file or directory, and makes the directories above its new place. */
+export function movePath(from: ByteString, to: ByteString): void {
+  makeDirectories(directoryName(to));
+  Deno.renameSync(nativePath(from), nativePath(to));
+}
+
+/** The last part of a path. */
+export function baseName(path: ByteString): ByteString {
+  return path.slice(path.lastIndexOf("/") + 1);
+}
+
+/** A private directory that is removed when it is disposed of. */
+export function temporaryDirectory(): Disposable & { path: ByteString } {
+  const path = encodeText(withSlashes(Deno.makeTempDirSync()));
+  return { path, [Symbol.dispose]: () => removeTree(path) };
+}
+
+/** A private file that is removed when it is disposed of. */
+export function temporaryFile(
+  data: ByteString | Uint8Array,
+  name: ByteString = "file",
+): Disposable & { path: ByteString } {
+  const directory = temporaryDirectory();
+  const path = `${directory.path}/${name}`;
+  writeFile(path, data);
+  return { ...directory, path };
 }

@@ -10,7 +10,7 @@
  */
 import { readU32, toHex } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
-import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
+import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
 import type { IndexEntry } from "./index_file.ts";
 
 /** What an index that is split says about the shared one. */

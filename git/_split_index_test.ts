@@ -2,7 +2,7 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { parseSplitLink } from "./_split_index.ts";
 import { HAVE_GIT, ourGitHere, realGit } from "./_test_support.ts";
 import { GitError } from "./errors.ts";
-import { SHA1 } from "./hash_algorithm.ts";
+import { SHA1 } from "./objects/hash_algorithm.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
 

@@ -11,28 +11,28 @@
  */
 import { concatBytes, fromByteString, toByteString } from "./_bytes.ts";
 import { writeFileAtomically } from "./_files.ts";
-import { inflateInto } from "./_inflate.ts";
-import { applyBinary, applyHunks, parsePatches, reversePatch } from "./apply_patch.ts";
+import { inflateInto } from "./objects/_inflate.ts";
+import { applyBinary, applyHunks, parsePatches, reversePatch } from "./diff/apply_patch.ts";
 import { Attributes, parseAttributes } from "./attributes.ts";
-import { parseBundleHeader } from "./bundle.ts";
-import { CommitGraph } from "./commit_graph.ts";
+import { parseBundleHeader } from "./transport/bundle.ts";
+import { CommitGraph } from "./objects/commit_graph.ts";
 import { editConfig, readConfigText } from "./config.ts";
 import { approximateDate, parseDate, parseDateMode } from "./date.ts";
-import { applyDelta, DeltaIndex } from "./delta.ts";
+import { applyDelta, DeltaIndex } from "./objects/delta.ts";
 import { GitError } from "./errors.ts";
-import { readAdvertisement } from "./fetch_pack.ts";
-import { FileObjectStore } from "./file_object_store.ts";
-import { checkObject } from "./fsck.ts";
-import { type HashAlgorithm, hashObject, SHA1, SHA256 } from "./hash_algorithm.ts";
+import { readAdvertisement } from "./transport/fetch_pack.ts";
+import { FileObjectStore } from "./objects/file_object_store.ts";
+import { checkObject } from "./objects/fsck.ts";
+import { type HashAlgorithm, hashObject, SHA1, SHA256 } from "./objects/hash_algorithm.ts";
 import { IgnoreRules } from "./ignore.ts";
-import { indexPack } from "./index_pack.ts";
+import { indexPack } from "./objects/index_pack.ts";
 import { formatIndex, parseIndex } from "./index_file.ts";
-import { diffLines } from "./line_diff.ts";
+import { diffLines } from "./diff/line_diff.ts";
 import { Mailmap } from "./mailmap.ts";
-import { mergeFile } from "./merge_file.ts";
-import { MultiPackIndex } from "./multi_pack_index.ts";
+import { mergeFile } from "./diff/merge_file.ts";
+import { MultiPackIndex } from "./objects/multi_pack_index.ts";
 import { listNotes } from "./notes.ts";
-import { MemoryObjectStore } from "./object_store.ts";
+import { MemoryObjectStore } from "./objects/object_store.ts";
 import {
   formatCommit,
   formatTag,
@@ -41,13 +41,13 @@ import {
   parseSignature,
   parseTag,
   parseTree,
-} from "./objects.ts";
-import { MemorySource, PackFile } from "./pack_file.ts";
-import { PackIndex } from "./pack_index.ts";
-import { PackReceiver } from "./pack_receiver.ts";
-import { PacketStream } from "./packet_stream.ts";
+} from "./objects/objects.ts";
+import { MemorySource, PackFile } from "./objects/pack_file.ts";
+import { PackIndex } from "./objects/pack_index.ts";
+import { PackReceiver } from "./transport/pack_receiver.ts";
+import { PacketStream } from "./transport/packet_stream.ts";
 import { Pathspec } from "./pathspec.ts";
-import { PacketReader } from "./pkt_line.ts";
+import { PacketReader } from "./transport/pkt_line.ts";
 import { PosixRegex } from "./posix_regex.ts";
 import { parseTrailers } from "./pretty.ts";
 import { isRefName } from "./ref_name.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { encodeText, fromByteString } from "./_bytes.ts";
-import { formatTree } from "./objects.ts";
+import { formatTree } from "./objects/objects.ts";
 import { Repository } from "./repository.ts";
 
 /** What {@linkcode makeHistory} makes. */

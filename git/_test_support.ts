@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { encodeText } from "./_bytes.ts";
-import { runCommand } from "./commands/main.ts";
+import { decodeText, encodeText } from "./_bytes.ts";
+import { runCommand } from "./commands/_nested.ts";
 
 /** Whether a real Git is installed. */
 export const HAVE_GIT: boolean = (() => {
@@ -60,6 +60,7 @@ export function ourGit(cwd: string, ...args: string[]): Promise<Ran> {
     "run",
     "-A",
     "--no-check",
+    "--no-config",
     "--quiet",
     new URL("./cli.ts", import.meta.url).href,
     ...args,
@@ -71,7 +72,7 @@ export async function ourGitHere(cwd: string, ...args: string[]): Promise<Ran> {
   const { code, out, err } = await runCommand(args.map(encodeText), {
     cwd,
     env: { ...Deno.env.toObject(), ...ENV },
+    input: new Uint8Array(),
   });
-  const text = new TextDecoder();
-  return { code, out: text.decode(out), err: text.decode(err) };
+  return { code, out: decodeText(out), err: decodeText(err) };
 }

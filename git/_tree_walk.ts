@@ -9,11 +9,11 @@
  * @module
  */
 import { type ByteString, fromHex, hexInto, toByteString, toHex } from "./_bytes.ts";
-import { IdMap } from "./_id_map.ts";
+import { IdMap } from "./objects/_id_map.ts";
 import { corrupt, GitError } from "./errors.ts";
-import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
-import type { GitObject } from "./objects.ts";
-import type { ObjectStore } from "./object_store.ts";
+import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
+import type { GitObject } from "./objects/objects.ts";
+import type { ObjectStore } from "./objects/object_store.ts";
 import type { Pathspec } from "./pathspec.ts";
 
 /** A store that finds objects by ids that stand in other objects. */

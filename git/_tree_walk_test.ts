@@ -1,9 +1,9 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { fromByteString } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
-import type { ObjectId } from "./hash_algorithm.ts";
-import { formatTree, isGitlinkMode, isTreeMode, type TreeEntry } from "./objects.ts";
-import { MemoryObjectStore, readTree } from "./object_store.ts";
+import type { ObjectId } from "./objects/hash_algorithm.ts";
+import { formatTree, isGitlinkMode, isTreeMode, type TreeEntry } from "./objects/objects.ts";
+import { MemoryObjectStore, readTree } from "./objects/object_store.ts";
 import { walkObjects } from "./rev_list.ts";
 import { TreeWalk } from "./_tree_walk.ts";
 

@@ -5,7 +5,7 @@
  */
 import { type ByteString, concatBytes, decodeText, fromByteString } from "./_bytes.ts";
 import { zlib } from "./_builtins.ts";
-import type { ObjectId } from "./hash_algorithm.ts";
+import type { ObjectId } from "./objects/hash_algorithm.ts";
 
 /** One file, directory or link of an archive. */
 export interface ArchiveEntry {

@@ -9,13 +9,13 @@
  */
 import type { ByteString } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
-import type { ObjectId } from "./hash_algorithm.ts";
-import { diffLines, Lines } from "./line_diff.ts";
+import type { ObjectId } from "./objects/hash_algorithm.ts";
+import { diffLines, Lines } from "./diff/line_diff.ts";
 import { commitLinks, TimeQueue } from "./merge_base.ts";
-import { type ObjectStore, readBlob } from "./object_store.ts";
-import { detectRenames } from "./rename.ts";
+import { type ObjectStore, readBlob } from "./objects/object_store.ts";
+import { detectRenames } from "./diff/rename.ts";
 import { findInTree } from "./revision.ts";
-import { diffTrees } from "./tree_diff.ts";
+import { diffTrees } from "./diff/tree_diff.ts";
 
 /** A run of lines from one commit. */
 export interface BlameEntry {

@@ -3,13 +3,13 @@ import { colorSequence } from "./color.ts";
 import { formatColumns, parseColumnLayout } from "./columns.ts";
 import { GitError } from "./errors.ts";
 import { findNote, listNotes, writeNotes } from "./notes.ts";
-import { MemoryObjectStore, readTree } from "./object_store.ts";
+import { MemoryObjectStore, readTree } from "./objects/object_store.ts";
 import {
   blankAtEnd,
   paintWhitespace,
   parseWhitespaceRule,
   whitespaceErrors,
-} from "./whitespace.ts";
+} from "./diff/whitespace.ts";
 
 Deno.test("`colorSequence()` knows names, numbers, RGB, attributes and `reset`", () => {
   for (

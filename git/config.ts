@@ -6,7 +6,16 @@
  * @module
  */
 import { type ByteString, encodeText, trimSpace, trimSpaceEnd, trimSpaceStart } from "./_bytes.ts";
-import { directoryName, joinPath, lstat, nativePath, readTextIfAny, stat } from "./_files.ts";
+import {
+  directoryName,
+  joinPath,
+  lstat,
+  nativePath,
+  readTextIfAny,
+  realPath,
+  stat,
+} from "./_files.ts";
+import { currentProcess } from "./_process.ts";
 import { GitError } from "./errors.ts";
 import { LockFile } from "./lock_file.ts";
 import { wildmatch } from "./wildmatch.ts";
@@ -261,12 +270,12 @@ function conditionHolds(
     if (context.gitDir === undefined) return false;
     pattern = expandHome(pattern, context.home);
     if (pattern.startsWith("./")) {
-      pattern = `${directoryName(realOrSame(file))}/${pattern.slice(2)}`;
+      pattern = `${directoryName(realPath(file))}/${pattern.slice(2)}`;
     } else if (!pattern.startsWith("/")) pattern = `**/${pattern}`;
     if (pattern.endsWith("/")) pattern += "**";
     const flags = { pathname: true, fold };
     return wildmatch(pattern, context.gitDir, flags) ||
-      wildmatch(pattern, realOrSame(context.gitDir), flags);
+      wildmatch(pattern, realPath(context.gitDir), flags);
   }
   if (condition.startsWith("onbranch:")) {
     let pattern = condition.slice(9);
@@ -282,14 +291,6 @@ function conditionHolds(
       false;
   }
   return false;
-}
-
-function realOrSame(path: ByteString): ByteString {
-  try {
-    return Deno.realPathSync(path);
-  } catch {
-    return path;
-  }
 }
 
 /** Where text of a configuration comes from. */
@@ -355,7 +356,7 @@ export function readConfigText(
       shown = source.origin.includes("/")
         ? `${source.origin.slice(0, source.origin.lastIndexOf("/") + 1)}${path}`
         : path;
-      path = joinPath(directoryName(realOrSame(opened)), path);
+      path = joinPath(directoryName(realPath(opened)), path);
     }
     if (depth >= MAX_INCLUDE_DEPTH) {
       throw new GitError(
@@ -765,8 +766,8 @@ export function updateConfigFile(
   path: ByteString,
   change: (text: ByteString) => ByteString | undefined,
 ): void {
-  const real = stat(path) === undefined ? danglingTarget(path) : realOrSame(path);
-  const here = `${encodeText(Deno.cwd())}/`;
+  const real = stat(path) === undefined ? danglingTarget(path) : realPath(path);
+  const here = `${encodeText(currentProcess().cwd())}/`;
   const shown = path.startsWith(here) ? path.slice(here.length) : path;
   let lock: LockFile;
   try {
@@ -788,6 +789,24 @@ export function updateConfigFile(
   const text = change(readTextIfAny(real) ?? "");
   if (text === undefined) return;
   held.write(text);
-  if (mode !== undefined && mode !== null) Deno.chmodSync(`${real}.lock`, mode & 0o7777);
+  if (mode !== undefined && mode !== null) {
+    Deno.chmodSync(nativePath(`${real}.lock`), mode & 0o7777);
+  }
   held.commit();
+}
+
+/** Gives keys of a configuration file one value each; `undefined` removes a key. */
+export function writeSettings(
+  path: ByteString,
+  settings: Readonly<Record<ByteString, ByteString | undefined>>,
+): void {
+  updateConfigFile(
+    path,
+    (text) =>
+      Object.entries(settings).reduce(
+        (edited, [key, value]) =>
+          editConfig(edited, `file ${path}`, key, value, { all: true }).text,
+        text,
+      ),
+  );
 }

@@ -5,6 +5,7 @@
  */
 import type { ByteString } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
+import type { Environment } from "./ident.ts";
 
 const MONTHS = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
 const FULL_MONTHS = [
@@ -100,7 +101,8 @@ export function localZone(time: number): string {
 }
 
 /** Now, in seconds; `GIT_TEST_DATE_NOW` replaces it. */
-export function currentTime(override?: ByteString): number {
+export function currentTime(environment?: Environment): number {
+  const override = environment?.get("GIT_TEST_DATE_NOW");
   return override !== undefined && override !== ""
     ? Number(override)
     : Math.floor(Date.now() / 1000);

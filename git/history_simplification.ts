@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { ObjectId } from "./hash_algorithm.ts";
+import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { commitLinks, removeRedundant } from "./merge_base.ts";
-import type { ObjectStore } from "./object_store.ts";
+import type { ObjectStore } from "./objects/object_store.ts";
 import type { WalkedCommit } from "./rev_list.ts";
 
 /**

@@ -8,16 +8,16 @@ import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/a
 import { concatBytes, encodeText, fromByteString, fromHex, toByteString } from "./_bytes.ts";
 import { BINARY_PARSERS, removeScratch, runParsers, withChecksum } from "./_test_fuzz.ts";
 import { ENV } from "./_test_support.ts";
-import { formatBundleHeader } from "./bundle.ts";
-import { formatCommitGraph } from "./commit_graph.ts";
-import { applyDelta } from "./delta.ts";
+import { formatBundleHeader } from "./transport/bundle.ts";
+import { formatCommitGraph } from "./objects/commit_graph.ts";
+import { applyDelta } from "./objects/delta.ts";
 import { GitError } from "./errors.ts";
-import { FileObjectStore } from "./file_object_store.ts";
-import { type HashAlgorithm, SHA1, SHA256 } from "./hash_algorithm.ts";
-import { indexPack, packEntryHeader } from "./index_pack.ts";
+import { FileObjectStore } from "./objects/file_object_store.ts";
+import { type HashAlgorithm, SHA1, SHA256 } from "./objects/hash_algorithm.ts";
+import { indexPack, packEntryHeader } from "./objects/index_pack.ts";
 import { formatIndex, GitIndex, makeEntry, parseIndex } from "./index_file.ts";
-import { mergeCommits } from "./merge_trees.ts";
-import { formatMultiPackIndex } from "./multi_pack_index.ts";
+import { mergeCommits } from "./diff/merge_trees.ts";
+import { formatMultiPackIndex } from "./objects/multi_pack_index.ts";
 import {
   formatCommit,
   formatTag,
@@ -26,19 +26,19 @@ import {
   MODE_SYMLINK,
   MODE_TREE,
   parseCommit,
-} from "./objects.ts";
-import { flattenTree, MemoryObjectStore, peelTo } from "./object_store.ts";
-import { MemorySource, PackFile } from "./pack_file.ts";
-import { formatPackIndex, formatPackIndexV1 } from "./pack_index.ts";
-import { writePack } from "./pack_writer.ts";
-import { FLUSH, packet } from "./pkt_line.ts";
+} from "./objects/objects.ts";
+import { flattenTree, MemoryObjectStore, peelTo } from "./objects/object_store.ts";
+import { MemorySource, PackFile } from "./objects/pack_file.ts";
+import { formatPackIndex, formatPackIndexV1 } from "./objects/pack_index.ts";
+import { writePack } from "./objects/pack_writer.ts";
+import { FLUSH, packet } from "./transport/pkt_line.ts";
 import { subjectOf } from "./pretty.ts";
-import { parseRemoteAddress } from "./remote.ts";
+import { parseRemoteAddress } from "./transport/remote.ts";
 import { FileRefStore } from "./ref_store.ts";
 import { discoverRepository, loadConfig, Repository } from "./repository.ts";
 import { walkObjects } from "./rev_list.ts";
 import { isSafePath } from "./safe_path.ts";
-import { diffTrees } from "./tree_diff.ts";
+import { diffTrees } from "./diff/tree_diff.ts";
 
 const WHO = "A <a@example.com> 1112911993 +0000";
 const isSoak = Deno.env.get("GROUNDWORK_SOAK") === "1";

@@ -117,7 +117,7 @@ export function identity(
     throw new GitError("invalid", `name consists only of disallowed characters: ${name}`);
   }
   const dateText = options.date ?? environment.get(`${prefix}_DATE`);
-  const now = options.now ?? currentTime(environment.get("GIT_TEST_DATE_NOW"));
+  const now = options.now ?? currentTime(environment);
   let date = `${now} ${localZone(now)}`;
   if (dateText !== undefined && dateText !== "") {
     const parsed = parseDate(dateText, now);

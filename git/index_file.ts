@@ -11,7 +11,7 @@ import { mergeSplitEntries, parseSplitLink, type SplitLink } from "./_split_inde
 import { type ByteString, ByteWriter, readU32, toByteString, toHex } from "./_bytes.ts";
 import { readFileIfAny, stat } from "./_files.ts";
 import { corrupt } from "./errors.ts";
-import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
+import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
 import type { LockFile } from "./lock_file.ts";
 import { ensureSafePath } from "./safe_path.ts";
 

@@ -2,9 +2,9 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { concatBytes, fromByteString } from "./_bytes.ts";
 import { withChecksum } from "./_test_fuzz.ts";
 import { GitError } from "./errors.ts";
-import { SHA1 } from "./hash_algorithm.ts";
+import { SHA1 } from "./objects/hash_algorithm.ts";
 import { formatIndex, GitIndex, makeEntry, parseIndex } from "./index_file.ts";
-import { MODE_FILE, MODE_SYMLINK } from "./objects.ts";
+import { MODE_FILE, MODE_SYMLINK } from "./objects/objects.ts";
 
 const ID = "1".repeat(40);
 

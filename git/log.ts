@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { ObjectId } from "./hash_algorithm.ts";
-import type { Commit } from "./objects.ts";
-import { type ObjectStore, readCommit } from "./object_store.ts";
+import type { ObjectId } from "./objects/hash_algorithm.ts";
+import type { Commit } from "./objects/objects.ts";
+import { type ObjectStore, readCommit } from "./objects/object_store.ts";
 import { type RevListOptions, walkCommits, type WalkedCommit } from "./rev_list.ts";
 
 /** So many commits are walked before other work gets a turn. */

@@ -6,11 +6,17 @@
  */
 import { type ByteString, encodeText } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
-import { type HashAlgorithm, type ObjectId, SHA1 } from "./hash_algorithm.ts";
+import { type HashAlgorithm, type ObjectId, SHA1 } from "./objects/hash_algorithm.ts";
 import { log, type LogEntry } from "./log.ts";
 import { commitLinks } from "./merge_base.ts";
-import { formatCommit, formatTree, MODE_FILE, MODE_TREE, type TreeEntry } from "./objects.ts";
-import { flattenTree, MemoryObjectStore, peelTo } from "./object_store.ts";
+import {
+  formatCommit,
+  formatTree,
+  MODE_FILE,
+  MODE_TREE,
+  type TreeEntry,
+} from "./objects/objects.ts";
+import { flattenTree, MemoryObjectStore, peelTo } from "./objects/object_store.ts";
 import { isRefName } from "./ref_name.ts";
 import type { RevListOptions } from "./rev_list.ts";
 import { ensureSafePath } from "./safe_path.ts";

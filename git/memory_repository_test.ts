@@ -1,9 +1,9 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { GitError } from "./errors.ts";
-import { SHA256 } from "./hash_algorithm.ts";
+import { SHA256 } from "./objects/hash_algorithm.ts";
 import { MemoryRefStore, MemoryRepository } from "./memory_repository.ts";
-import { mergeCommits } from "./merge_trees.ts";
-import { readBlob } from "./object_store.ts";
+import { mergeCommits } from "./diff/merge_trees.ts";
+import { readBlob } from "./objects/object_store.ts";
 
 const WHO = "Ada <ada@example.com> 1700000000 +0000";
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);

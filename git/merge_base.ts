@@ -5,9 +5,9 @@
  */
 import { readU32, toByteString } from "./_bytes.ts";
 import { corrupt } from "./errors.ts";
-import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
-import { isHex } from "./objects.ts";
-import { type ObjectStore, readTyped } from "./object_store.ts";
+import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
+import { isHex } from "./objects/objects.ts";
+import { type ObjectStore, readTyped } from "./objects/object_store.ts";
 
 /** What walks need of a commit. */
 export interface CommitLinks {

@@ -32,7 +32,7 @@ export {
   type ObjectType,
   SHA1,
   SHA256,
-} from "./hash_algorithm.ts";
+} from "./objects/hash_algorithm.ts";
 export {
   type Commit,
   formatCommit,
@@ -56,7 +56,7 @@ export {
   type Signature,
   type Tag,
   type TreeEntry,
-} from "./objects.ts";
+} from "./objects/objects.ts";
 export {
   flattenTree,
   MAX_TREE_DEPTH,
@@ -68,25 +68,25 @@ export {
   readCommit,
   readTag,
   readTree,
-} from "./object_store.ts";
-export { FileObjectStore, type FileObjectStoreOptions, Pack } from "./file_object_store.ts";
-export { applyDelta, DeltaIndex } from "./delta.ts";
+} from "./objects/object_store.ts";
+export { FileObjectStore, type FileObjectStoreOptions, Pack } from "./objects/file_object_store.ts";
+export { applyDelta, DeltaIndex } from "./objects/delta.ts";
 export {
   type AppendedObject,
   type IndexedPack,
   indexPack,
   type IndexPackOptions,
   indexPackSteps,
-} from "./index_pack.ts";
+} from "./objects/index_pack.ts";
 export {
   type BaseResolver,
   type ByteSource,
   MemorySource,
   PackFile,
   WindowedFile,
-} from "./pack_file.ts";
-export type { PackEntryHeader } from "./pack_file.ts";
-export { formatPackIndex, PackIndex, type PackIndexEntry } from "./pack_index.ts";
+} from "./objects/pack_file.ts";
+export type { PackEntryHeader } from "./objects/pack_file.ts";
+export { formatPackIndex, PackIndex, type PackIndexEntry } from "./objects/pack_index.ts";
 export {
   type PackCandidate,
   packChunks,
@@ -94,7 +94,7 @@ export {
   type PackSummary,
   type PackWriterOptions,
   writePack,
-} from "./pack_writer.ts";
+} from "./objects/pack_writer.ts";
 export { isRefName, type RefNameOptions } from "./ref_name.ts";
 export {
   FileRefStore,
@@ -142,7 +142,7 @@ export {
 } from "./porcelain.ts";
 export { type SwitchConflicts, SwitchError } from "./worktree.ts";
 export { resolveRevision, type RevisionOptions } from "./revision.ts";
-export { type ObjectStream, openObjectStream } from "./object_stream.ts";
+export { type ObjectStream, openObjectStream } from "./objects/object_stream.ts";
 export { type CommitLinks, isAncestor, mergeBases } from "./merge_base.ts";
 export {
   type ObjectFilter,
@@ -159,9 +159,9 @@ export {
   type LineChange,
   type LineDiffOptions,
   Lines,
-} from "./line_diff.ts";
-export { parseWhitespaceRule, type WhitespaceRule } from "./whitespace.ts";
-export { mergeFile, type MergeFileOptions, type MergeFileResult } from "./merge_file.ts";
+} from "./diff/line_diff.ts";
+export { parseWhitespaceRule, type WhitespaceRule } from "./diff/whitespace.ts";
+export { mergeFile, type MergeFileOptions, type MergeFileResult } from "./diff/merge_file.ts";
 export {
   mergeCommits,
   type MergeConflict,
@@ -172,10 +172,14 @@ export {
   type MergeTreesOptions,
   type MergeTreesResult,
   type SubmoduleRepository,
-} from "./merge_trees.ts";
-export { type MergeAttributes, type MergeDriver, type MergeDriverInput } from "./merge_content.ts";
-export { type DiffFile, type DiffPair, diffTrees, type TreeDiffOptions } from "./tree_diff.ts";
-export { detectRenames, type RenameOptions } from "./rename.ts";
+} from "./diff/merge_trees.ts";
+export {
+  type MergeAttributes,
+  type MergeDriver,
+  type MergeDriverInput,
+} from "./diff/merge_content.ts";
+export { type DiffFile, type DiffPair, diffTrees, type TreeDiffOptions } from "./diff/tree_diff.ts";
+export { detectRenames, type RenameOptions } from "./diff/rename.ts";
 export { Pathspec, type PathspecSettings } from "./pathspec.ts";
 export { blame, type BlameEntry, type BlameOptions, type BlameResult } from "./blame.ts";
 export { type GraphCommit, HistoryGraph } from "./graph.ts";
@@ -186,46 +190,55 @@ export {
   diffStats,
   type FileStat,
   formatPatch,
-} from "./diff_format.ts";
+} from "./diff/diff_format.ts";
 export type {
   DiffColors,
   MovedOptions,
   WhitespaceHighlight,
   WordDiffStyle,
-} from "./patch_painter.ts";
+} from "./diff/patch_painter.ts";
 export { findNote, listNotes, writeNotes } from "./notes.ts";
 export {
   CommitGraph,
   formatCommitGraph,
   type GraphEntry,
   parseCommitGraph,
-} from "./commit_graph.ts";
-export { formatMultiPackIndex, type MultiPackEntry, MultiPackIndex } from "./multi_pack_index.ts";
+} from "./objects/commit_graph.ts";
+export {
+  formatMultiPackIndex,
+  type MultiPackEntry,
+  MultiPackIndex,
+} from "./objects/multi_pack_index.ts";
 export {
   type CloneOptions,
   cloneRepository,
   openTransport,
   type TransportOptions,
-} from "./clone.ts";
+} from "./transport/clone.ts";
 export {
   type FetchRequest,
   type FetchResult,
   FetchSession,
   type RemoteRef,
   type SessionOptions,
-} from "./fetch_pack.ts";
-export { type PushOptions, type PushReport, PushSession, type PushUpdate } from "./send_pack.ts";
-export type { NegotiationAlgorithm } from "./negotiator.ts";
-export type { PacketStream } from "./packet_stream.ts";
-export type { Packet } from "./pkt_line.ts";
-export type { ReceivedPack } from "./pack_receiver.ts";
-export type { GitService, RequestBody, Transport } from "./transport.ts";
+} from "./transport/fetch_pack.ts";
+export {
+  type PushOptions,
+  type PushReport,
+  PushSession,
+  type PushUpdate,
+} from "./transport/send_pack.ts";
+export type { NegotiationAlgorithm } from "./transport/negotiator.ts";
+export type { PacketStream } from "./transport/packet_stream.ts";
+export type { Packet } from "./transport/pkt_line.ts";
+export type { ReceivedPack } from "./transport/pack_receiver.ts";
+export type { GitService, RequestBody, Transport } from "./transport/transport.ts";
 export {
   type Credential,
   type CredentialSource,
   HttpTransport,
   type HttpTransportOptions,
-} from "./http_transport.ts";
+} from "./transport/http_transport.ts";
 export { PosixRegex, type PosixRegexOptions, type RegexMatch } from "./posix_regex.ts";
 export {
   applyHunks,
@@ -236,7 +249,7 @@ export {
   parsePatches,
   PatchConflict,
   type PatchHunk,
-} from "./apply_patch.ts";
+} from "./diff/apply_patch.ts";
 export { type ArchiveEntry, type ArchiveOptions, writeTar, writeZip } from "./archive.ts";
 export { Mailmap } from "./mailmap.ts";
 export { log, type LogEntry, revList } from "./log.ts";

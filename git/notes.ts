@@ -7,9 +7,9 @@
  * @module
  */
 import type { ByteString } from "./_bytes.ts";
-import type { ObjectId } from "./hash_algorithm.ts";
-import { formatTree, isTreeMode, MODE_FILE, MODE_TREE, type TreeEntry } from "./objects.ts";
-import { type ObjectStore, readTree } from "./object_store.ts";
+import type { ObjectId } from "./objects/hash_algorithm.ts";
+import { formatTree, isTreeMode, MODE_FILE, MODE_TREE, type TreeEntry } from "./objects/objects.ts";
+import { type ObjectStore, readTree } from "./objects/object_store.ts";
 
 /** Notes in one directory before it is cut up. */
 const FLAT_LIMIT = 256;

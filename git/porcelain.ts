@@ -8,26 +8,26 @@
  *
  * @module
  */
-import { type ByteString, encodeText, fromByteString } from "./_bytes.ts";
-import { nativePath, readTextIfAny, removeFile } from "./_files.ts";
-import { openTransport, type TransportOptions } from "./clone.ts";
+import { type ByteString, encodeText } from "./_bytes.ts";
+import { readTextIfAny, removeFile, writeFile } from "./_files.ts";
+import { mergeCommits, type MergeConflict } from "./diff/merge_trees.ts";
+import type { DiffPair } from "./diff/tree_diff.ts";
 import { GitError } from "./errors.ts";
-import { FetchSession } from "./fetch_pack.ts";
-import type { ObjectId } from "./hash_algorithm.ts";
 import { identity } from "./ident.ts";
 import { type GitIndex, makeEntry } from "./index_file.ts";
 import { commitLinks, isAncestor, mergeBases } from "./merge_base.ts";
-import { mergeCommits, type MergeConflict } from "./merge_trees.ts";
-import { formatCommit, isHex } from "./objects.ts";
-import { peelTo } from "./object_store.ts";
+import type { ObjectId } from "./objects/hash_algorithm.ts";
+import { peelTo } from "./objects/object_store.ts";
+import { formatCommit, isHex } from "./objects/objects.ts";
 import { Pathspec } from "./pathspec.ts";
 import { isRefName } from "./ref_name.ts";
 import { mapRef, parseRefspec, type Refspec } from "./refspec.ts";
 import type { Repository } from "./repository.ts";
 import { resolveRevision } from "./revision.ts";
-import { type PushReport, PushSession, type PushUpdate } from "./send_pack.ts";
 import { diffIndexWorktree, diffTreeIndex, listUntracked, writeIndexTree } from "./status.ts";
-import type { DiffPair } from "./tree_diff.ts";
+import { openTransport, type TransportOptions } from "./transport/clone.ts";
+import { FetchSession } from "./transport/fetch_pack.ts";
+import { type PushReport, PushSession, type PushUpdate } from "./transport/send_pack.ts";
 import { stageFile, switchTree } from "./worktree.ts";
 
 /** How a file differs. */
@@ -379,8 +379,8 @@ export function merge(
     }
   });
   const message = options.message ?? `Merge '${revision}'`;
-  Deno.writeFileSync(nativePath(`${gitDir}/MERGE_HEAD`), fromByteString(`${theirs}\n`));
-  Deno.writeFileSync(nativePath(`${gitDir}/MERGE_MSG`), fromByteString(encodeText(`${message}\n`)));
+  writeFile(`${gitDir}/MERGE_HEAD`, `${theirs}\n`);
+  writeFile(`${gitDir}/MERGE_MSG`, encodeText(`${message}\n`));
   if (!result.clean) return { kind: "conflicts", head, conflicts: result.conflicts };
   const id = commit(repository, {
     message,

@@ -6,9 +6,9 @@
 import { type ByteString, decodeText, encodeText, trimSpaceEnd } from "./_bytes.ts";
 import { COLOR_RESET, colorSequence } from "./color.ts";
 import { currentTime, type DateMode, formatDate } from "./date.ts";
-import type { ObjectId } from "./hash_algorithm.ts";
+import type { ObjectId } from "./objects/hash_algorithm.ts";
 import type { Mailmap } from "./mailmap.ts";
-import { type Commit, parseSignature, type Signature } from "./objects.ts";
+import { type Commit, parseSignature, type Signature } from "./objects/objects.ts";
 
 /** What a format needs to know besides the commit. */
 export interface PrettyContext {

@@ -4,8 +4,7 @@
  *
  * @module
  */
-import type { ByteString } from "./_bytes.ts";
-import { fromByteString, trimSpace } from "./_bytes.ts";
+import { type ByteString, fromByteString, trimSpace } from "./_bytes.ts";
 import {
   directoryName,
   listDirectory,
@@ -18,11 +17,12 @@ import {
   stat,
   syncDirectory,
   writeAll,
+  writeFile,
 } from "./_files.ts";
 import { GitError } from "./errors.ts";
-import type { HashAlgorithm, ObjectId } from "./hash_algorithm.ts";
 import { LockFile, reason } from "./lock_file.ts";
-import { isHex } from "./objects.ts";
+import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
+import { isHex } from "./objects/objects.ts";
 import { isPerWorktreeRef, isRefName, isSafeRefName } from "./ref_name.ts";
 
 /** What a ref holds before anything is followed. */
@@ -546,7 +546,7 @@ export class FileRefStore {
     this.update({ name: to, newId: id, noDeref: true, skipReflog: true });
     if (history === undefined) return;
     this.createLog(to);
-    Deno.writeFileSync(nativePath(this.logPath(to)), fromByteString(formatReflog(history)));
+    writeFile(this.logPath(to), formatReflog(history));
     this.appendLog(to, id, id, message, true);
   }
 

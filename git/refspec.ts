@@ -6,7 +6,7 @@
  */
 import type { ByteString } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
-import { isHex } from "./objects.ts";
+import { isHex } from "./objects/objects.ts";
 import { isRefName } from "./ref_name.ts";
 
 /** A parsed refspec. */

@@ -3,14 +3,7 @@
  *
  * @module
  */
-import {
-  type ByteString,
-  decodeText,
-  encodeText,
-  fromByteString,
-  trimSpace,
-  trimSpaceEnd,
-} from "./_bytes.ts";
+import { type ByteString, decodeText, encodeText, trimSpace, trimSpaceEnd } from "./_bytes.ts";
 import {
   directoryName,
   isDirectory,
@@ -22,7 +15,10 @@ import {
   normalisePath,
   readTextIfAny,
   stat,
+  writeFile,
 } from "./_files.ts";
+import { currentProcess } from "./_process.ts";
+import type { Variables } from "./_program.ts";
 import {
   Config,
   type ConfigEntry,
@@ -35,14 +31,19 @@ import {
   updateConfigFile,
 } from "./config.ts";
 import { GitError } from "./errors.ts";
-import { FileObjectStore, type FileObjectStoreOptions } from "./file_object_store.ts";
-import { type HashAlgorithm, hashAlgorithm, type ObjectId, SHA1 } from "./hash_algorithm.ts";
 import { type Environment, identity } from "./ident.ts";
 import { commitIndex, type GitIndex, readIndex } from "./index_file.ts";
 import { LockFile } from "./lock_file.ts";
 import { setShallow } from "./merge_base.ts";
-import { isHex } from "./objects.ts";
-import { peelTo } from "./object_store.ts";
+import { FileObjectStore, type FileObjectStoreOptions } from "./objects/file_object_store.ts";
+import {
+  type HashAlgorithm,
+  hashAlgorithm,
+  type ObjectId,
+  SHA1,
+} from "./objects/hash_algorithm.ts";
+import { peelTo } from "./objects/object_store.ts";
+import { isHex } from "./objects/objects.ts";
 import { isRefName } from "./ref_name.ts";
 import { FileRefStore } from "./ref_store.ts";
 import { readShallow } from "./shallow.ts";
@@ -233,7 +234,12 @@ function ensureBareAllowed(path: ByteString, environment: Environment): void {
   }
 }
 
-function ensureSafe(workTree: ByteString, gitDir: ByteString, environment: Environment): void {
+/** Throws `GitError` ("unsafe") for another user's repository that `safe.directory` does not name. */
+export function ensureSafe(
+  workTree: ByteString,
+  gitDir: ByteString,
+  environment: Environment,
+): void {
   let uid: number | null;
   try {
     uid = Deno.uid();
@@ -449,7 +455,7 @@ function overrideKey(key: ByteString): ByteString {
 export function absolutePath(path: ByteString): ByteString {
   return path.startsWith("/")
     ? normalisePath(path)
-    : normalisePath(`${encodeText(Deno.cwd())}/${path}`);
+    : normalisePath(`${encodeText(currentProcess().cwd())}/${path}`);
 }
 
 /** An open repository. */
@@ -568,7 +574,8 @@ export class Repository {
 
   /** Opens another repository, such as a submodule's, in the same environment. @throws {GitError} Where there is none. */
   openAt(directory: string): Repository {
-    return Repository.open(directory, { environment: this.environment });
+    const get = (name: string) => name in OTHER_REPOSITORY ? undefined : this.environment.get(name);
+    return Repository.open(directory, { environment: { get }, fsync: this.fsync });
   }
 
   /**
@@ -746,10 +753,7 @@ function readdressWorktrees(commonDir: ByteString): void {
   for (const { name } of listDirectory(`${commonDir}/worktrees`)) {
     const file = readTextIfAny(`${commonDir}/worktrees/${name}/gitdir`)?.trimEnd();
     if (file === undefined || !stat(file)?.isFile) continue;
-    Deno.writeFileSync(
-      nativePath(file),
-      fromByteString(`gitdir: ${commonDir}/worktrees/${name}\n`),
-    );
+    writeFile(file, `gitdir: ${commonDir}/worktrees/${name}\n`);
   }
 }
 
@@ -835,3 +839,29 @@ function copyTemplate(from: ByteString, to: ByteString): void {
     }
   }
 }
+
+/** Variables that belong to one repository and must not reach another. */
+export const LOCAL_VARIABLES: readonly string[] = [
+  "GIT_ALTERNATE_OBJECT_DIRECTORIES",
+  "GIT_CONFIG",
+  "GIT_CONFIG_PARAMETERS",
+  "GIT_CONFIG_COUNT",
+  "GIT_OBJECT_DIRECTORY",
+  "GIT_DIR",
+  "GIT_WORK_TREE",
+  "GIT_IMPLICIT_WORK_TREE",
+  "GIT_GRAFT_FILE",
+  "GIT_INDEX_FILE",
+  "GIT_NO_REPLACE_OBJECTS",
+  "GIT_REPLACE_REF_BASE",
+  "GIT_PREFIX",
+  "GIT_SHALLOW_FILE",
+  "GIT_COMMON_DIR",
+];
+
+/** The changes that take {@linkcode LOCAL_VARIABLES} out of an environment; `git -c` stays. */
+export const OTHER_REPOSITORY: Variables = Object.fromEntries(
+  LOCAL_VARIABLES.filter((name) => !name.startsWith("GIT_CONFIG_")).map((
+    name,
+  ) => [name, undefined]),
+);

@@ -4,12 +4,12 @@
  * @module
  */
 import type { ByteString } from "./_bytes.ts";
-import type { ObjectId, ObjectType } from "./hash_algorithm.ts";
-import { type ObjectStore, peelTo, readTag } from "./object_store.ts";
+import type { ObjectId, ObjectType } from "./objects/hash_algorithm.ts";
+import { type ObjectStore, peelTo, readTag } from "./objects/object_store.ts";
 import { commitLinks, TimeQueue } from "./merge_base.ts";
 import type { Pathspec } from "./pathspec.ts";
 import { TreeWalk } from "./_tree_walk.ts";
-import { diffTrees } from "./tree_diff.ts";
+import { diffTrees } from "./diff/tree_diff.ts";
 
 /** What to walk and how. */
 export interface RevListOptions {

@@ -3,15 +3,22 @@
  *
  * @module
  */
-import { PosixRegex } from "./posix_regex.ts";
 import type { ByteString } from "./_bytes.ts";
+import { findEntry } from "./_tree_walk.ts";
 import { approximateDate, currentTime, formatDate } from "./date.ts";
 import { GitError } from "./errors.ts";
-import type { ObjectId, ObjectType } from "./hash_algorithm.ts";
-import { parseSignature } from "./objects.ts";
-import { findEntry } from "./_tree_walk.ts";
-import { type ObjectStore, peelTo, readCommit, readTag, readTyped } from "./object_store.ts";
+import type { ObjectId, ObjectType } from "./objects/hash_algorithm.ts";
+import {
+  type ObjectStore,
+  peelTo,
+  readCommit,
+  readTag,
+  readTyped,
+} from "./objects/object_store.ts";
+import { parseSignature } from "./objects/objects.ts";
+import { PosixRegex } from "./posix_regex.ts";
 import { expandRule, isRefName, REF_RULES } from "./ref_name.ts";
+import { mapRef, parseRefspec } from "./refspec.ts";
 import type { Repository } from "./repository.ts";
 
 /** A name that could be a prefix of several objects. */
@@ -91,17 +98,7 @@ export function previousBranch(repository: Repository, n: number): ByteString | 
 
 /** Applies a refspec to a ref; `undefined` when it does not match. */
 export function mapRefspec(spec: ByteString, name: ByteString): ByteString | undefined {
-  const bare = spec.startsWith("+") ? spec.slice(1) : spec;
-  const colon = bare.indexOf(":");
-  if (colon < 0) return undefined;
-  const from = bare.slice(0, colon), to = bare.slice(colon + 1);
-  const star = from.indexOf("*");
-  if (star < 0) return from === name ? to : undefined;
-  const head = from.slice(0, star), tail = from.slice(star + 1);
-  if (!name.startsWith(head) || !name.endsWith(tail) || name.length < head.length + tail.length) {
-    return undefined;
-  }
-  return to.replace("*", () => name.slice(head.length, name.length - tail.length));
+  return mapRef(parseRefspec(spec, "push"), name);
 }
 
 /** The ref that tracks what a branch merges from. */
@@ -225,7 +222,7 @@ function reflogAt(
       }' only has ${log.length} entries`,
     );
   }
-  const time = approximateDate(spec, currentTime(repository.environment.get("GIT_TEST_DATE_NOW")));
+  const time = approximateDate(spec, currentTime(repository.environment));
   const dateOf = (who: ByteString): ByteString => {
     const { time, zone } = parseSignature(who);
     return formatDate(time, zone, { type: "rfc" });

@@ -9,7 +9,7 @@
  */
 import type { ByteString } from "./_bytes.ts";
 import { GitError } from "./errors.ts";
-import { isLinkMode } from "./objects.ts";
+import { isLinkMode } from "./objects/objects.ts";
 
 const HFS_IGNORED = /\xe2\x80[\x8c-\x8f\xaa-\xae]|\xe2\x81[\xaa-\xaf]|\xef\xbb\xbf/g;
 

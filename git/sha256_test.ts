@@ -3,7 +3,7 @@
  */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
 import { ENV, HAVE_GIT } from "./_test_support.ts";
-import { createGitHost } from "./host.ts";
+import { createGitHost } from "./transport/host.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
 

@@ -5,9 +5,9 @@
  */
 import type { ByteString } from "./_bytes.ts";
 import { readTextIfAny, removeFile } from "./_files.ts";
-import type { ObjectId } from "./hash_algorithm.ts";
+import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { LockFile } from "./lock_file.ts";
-import { isHex } from "./objects.ts";
+import { isHex } from "./objects/objects.ts";
 
 /** The commits at which history ends; none in a complete repository. */
 export function readShallow(commonDir: ByteString): ObjectId[] {

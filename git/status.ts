@@ -7,7 +7,7 @@
 import { type ByteString, encodeText, fromByteString, toByteString } from "./_bytes.ts";
 import { listDirectory, lstat, nativePath, readFileIfAny, readTextIfAny, stat } from "./_files.ts";
 import { expandHome } from "./config.ts";
-import { hashObject } from "./hash_algorithm.ts";
+import { hashObject } from "./objects/hash_algorithm.ts";
 import {
   type CacheTree,
   type GitIndex,
@@ -22,9 +22,9 @@ import {
   MODE_FILE,
   MODE_GITLINK,
   MODE_SYMLINK,
-} from "./objects.ts";
-import { flattenTree as flattenObjects, peelTo } from "./object_store.ts";
-import { type DiffFile, type DiffPair, makePair } from "./tree_diff.ts";
+} from "./objects/objects.ts";
+import { flattenTree as flattenObjects, peelTo } from "./objects/object_store.ts";
+import { type DiffFile, type DiffPair, makePair } from "./diff/tree_diff.ts";
 import type { Repository } from "./repository.ts";
 import { GitError } from "./errors.ts";
 import { IgnoreRules } from "./ignore.ts";

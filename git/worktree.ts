@@ -18,8 +18,8 @@ import {
 } from "./_files.ts";
 import { GitError } from "./errors.ts";
 import { type GitIndex, type IndexEntry, makeEntry, statDataOf } from "./index_file.ts";
-import { isGitlinkMode, isLinkMode, MODE_GITLINK, MODE_SYMLINK } from "./objects.ts";
-import { readBlob } from "./object_store.ts";
+import { isGitlinkMode, isLinkMode, MODE_GITLINK, MODE_SYMLINK } from "./objects/objects.ts";
+import { readBlob } from "./objects/object_store.ts";
 import type { Repository } from "./repository.ts";
 import { ensureSafePath, isSafePath } from "./safe_path.ts";
 import {

@@ -3,11 +3,12 @@
  *
  * @module
  */
-import { type ByteString, decodeText, fromByteString, toByteString } from "./_bytes.ts";
+import { type ByteString, fromByteString, toByteString } from "./_bytes.ts";
+import { runProgram, shellCommand, shellQuote } from "./_program.ts";
 import { Attributes, type AttributeValue } from "./attributes.ts";
 import { expandHome } from "./config.ts";
 import { GitError } from "./errors.ts";
-import { hashObject } from "./hash_algorithm.ts";
+import { hashObject } from "./objects/hash_algorithm.ts";
 import type { Repository } from "./repository.ts";
 import { decodeFile, encodeFile } from "./working_tree_encoding.ts";
 
@@ -115,26 +116,14 @@ function runFilter(
   path: ByteString,
   data: Uint8Array,
 ): Uint8Array | undefined {
-  const quoted = `'${path.replaceAll("'", "'\\''")}'`;
+  const quoted = shellQuote(path);
   const text = command.replace(/%([f%])/g, (_, c: string) => (c === "f" ? quoted : "%"));
-  const input = Deno.makeTempFileSync();
-  try {
-    Deno.writeFileSync(input, data);
-    const child = new Deno.Command("/bin/sh", {
-      args: ["-c", `{ ${decodeText(text)}\n} <"$GIT_FILTER_INPUT"`],
-      stdin: "null",
-      stdout: "piped",
-      stderr: "inherit",
-      env: { GIT_FILTER_INPUT: input },
-      ...(repository.paths.workTree === undefined
-        ? {}
-        : { cwd: decodeText(repository.paths.workTree) }),
-    });
-    const { success, stdout } = child.outputSync();
-    return success ? stdout : undefined;
-  } finally {
-    Deno.removeSync(input);
-  }
+  const { code, stdout } = runProgram(shellCommand(text), {
+    cwd: repository.paths.workTree,
+    input: data,
+    stdout: "capture",
+  });
+  return code === 0 ? stdout : undefined;
 }
 
 function applyFilter(

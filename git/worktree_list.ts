@@ -11,7 +11,7 @@ import {
   normalisePath,
   readTextIfAny,
 } from "./_files.ts";
-import type { ObjectId } from "./hash_algorithm.ts";
+import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { FileRefStore } from "./ref_store.ts";
 import type { Repository } from "./repository.ts";
 

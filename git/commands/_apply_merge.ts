@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { type ByteString, fromByteString } from "../_bytes.ts";
-import { nativePath } from "../_files.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import type { ByteString } from "../_bytes.ts";
+import { writeFile } from "../_files.ts";
+import type { MergeSubmodule, MergeTreesResult } from "../diff/merge_trees.ts";
 import { type GitIndex, makeEntry } from "../index_file.ts";
-import type { MergeSubmodule, MergeTreesResult } from "../merge_trees.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { switchTree } from "../worktree.ts";
 import type { Cli } from "./_context.ts";
 
@@ -54,10 +54,7 @@ export function applyMerge(
   result: MergeTreesResult,
 ): void {
   switchTree(cli.repo, index, oursTree, result.tree, {});
-  Deno.writeFileSync(
-    nativePath(`${cli.repo.paths.gitDir}/AUTO_MERGE`),
-    fromByteString(`${result.tree}\n`),
-  );
+  writeFile(`${cli.repo.paths.gitDir}/AUTO_MERGE`, `${result.tree}\n`);
   const conflicted = new Set(result.conflicts.map(({ path }) => path));
   if (conflicted.size === 0) return;
   index.filter((entry) => entry.stage !== 0 || !conflicted.has(entry.path));

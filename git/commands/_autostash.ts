@@ -5,11 +5,17 @@
  */
 import { trimSpaceEnd } from "../_bytes.ts";
 import type { ByteString } from "../_bytes.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { commitLinks } from "../merge_base.ts";
-import { mergeTrees } from "../merge_trees.ts";
-import { formatCommit, formatTree, MODE_EXECUTABLE, MODE_FILE, MODE_SYMLINK } from "../objects.ts";
-import { readCommit } from "../object_store.ts";
+import { mergeTrees } from "../diff/merge_trees.ts";
+import {
+  formatCommit,
+  formatTree,
+  MODE_EXECUTABLE,
+  MODE_FILE,
+  MODE_SYMLINK,
+} from "../objects/objects.ts";
+import { readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { subjectOf } from "../pretty.ts";
 import type { Repository } from "../repository.ts";

@@ -7,12 +7,12 @@ import { PosixRegex } from "../posix_regex.ts";
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { blame, type BlameEntry, type BlameResult } from "../blame.ts";
 import { currentTime, formatDate, parseDateMode } from "../date.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import type { Lines } from "../line_diff.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import type { Lines } from "../diff/line_diff.ts";
 import { readMailmap } from "../mailmap.ts";
 import { commitLinks } from "../merge_base.ts";
-import { type Commit, parseSignature } from "../objects.ts";
-import { readCommit } from "../object_store.ts";
+import { type Commit, parseSignature } from "../objects/objects.ts";
+import { readCommit } from "../objects/object_store.ts";
 import { displayWidth, subjectOf } from "../pretty.ts";
 import { findInTree } from "../revision.ts";
 import { type Cli, die, Exit } from "./_context.ts";
@@ -144,7 +144,7 @@ export function formatBlame(
   const commitOf = (id: ObjectId): Commit => {
     let commit = commits.get(id);
     if (commit === undefined) {
-      const now = currentTime(cli.env.get("GIT_TEST_DATE_NOW"));
+      const now = currentTime(cli.env);
       commit = id === zero
         ? {
           tree: "",
@@ -217,7 +217,7 @@ export function formatBlame(
   }
   const dateOption = options.find((one) => one.startsWith("--date="));
   const mode = parseDateMode(dateOption?.slice(7) ?? cli.config.get("blame.date") ?? "iso");
-  const now = currentTime(cli.env.get("GIT_TEST_DATE_NOW"));
+  const now = currentTime(cli.env);
   const longId = has("-l");
   const abbrevOption = options.find((one) => one.startsWith("--abbrev="));
   let width = cli.repo.algorithm.hexSize;

@@ -4,11 +4,12 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { currentProcess } from "../_process.ts";
 import { type ColumnLayout, formatColumns, parseColumnLayout } from "../columns.ts";
 import { GitError } from "../errors.ts";
 import { type Cli, Exit } from "./_context.ts";
+import { terminalColumns } from "./_diff_arguments.ts";
 import type { Options } from "./_options.ts";
-import { terminalColumns } from "./_revs.ts";
 
 /** The layout for a command; `undefined` when columns are off. `asked` tells of `--column`. */
 export function columnLayout(
@@ -38,7 +39,8 @@ export function columnLayout(
       }
     }
   }
-  const active = layout.when === "always" || (layout.when === "auto" && Deno.stdout.isTerminal());
+  const active = layout.when === "always" ||
+    (layout.when === "auto" && currentProcess().isTerminal("stdout"));
   return { layout, active, asked: asked && layout.when === "always" };
 }
 

@@ -5,14 +5,14 @@
  */
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
 import { formatIndex, GitIndex, makeEntry, readIndex } from "../index_file.ts";
 import { LockFile } from "../lock_file.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { diffIndexWorktree, flattenTree, smudgeRacyEntries, writeIndexTree } from "../status.ts";
 import { addPath } from "./_add_path.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { headTree } from "./_head_tree.ts";
-import { makePathspec } from "./_revs.ts";
+import { makePathspec } from "./_revision_arguments.ts";
 
 /** Which paths of the worktree go into a commit besides what is staged. */
 export interface CommitPaths {

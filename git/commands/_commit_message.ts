@@ -7,8 +7,8 @@ import { type ByteString, toByteString, trimSpace } from "../_bytes.ts";
 import { readFileIfAny, readTextIfAny } from "../_files.ts";
 import { formatDate } from "../date.ts";
 import type { GitIndex } from "../index_file.ts";
-import { peelTo, readCommit } from "../object_store.ts";
-import { parseSignature } from "../objects.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
+import { parseSignature } from "../objects/objects.ts";
 import { bodyOf, subjectOf } from "../pretty.ts";
 import { type Cli, die } from "./_context.ts";
 import { cleanupMessage } from "./_message.ts";
@@ -16,7 +16,7 @@ import { longStatus, type StatusInfo } from "./_status_text.ts";
 import { showVerbose } from "./_verbose_status.ts";
 import type { CommitOrigin } from "./_commit_index.ts";
 import type { Options } from "./_options.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { StatusSettings } from "./status.ts";
 
 /** How a message is cleaned, once the default is settled. */

@@ -5,14 +5,14 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { formatDate } from "../date.ts";
-import { diffStats, formatShortStat, formatSummary } from "../diff_format.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import { readCommit } from "../object_store.ts";
-import { parseSignature } from "../objects.ts";
+import { diffStats, formatShortStat, formatSummary } from "../diff/diff_format.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { readCommit } from "../objects/object_store.ts";
+import { parseSignature } from "../objects/objects.ts";
 import { subjectOf } from "../pretty.ts";
-import { diffTrees } from "../tree_diff.ts";
+import { diffTrees } from "../diff/tree_diff.ts";
 import type { Cli } from "./_context.ts";
-import { DiffArguments } from "./_revs.ts";
+import { DiffArguments } from "./_diff_arguments.ts";
 
 /** The lines that `commit` prints when it is done. */
 export function printCommitSummary(

@@ -4,31 +4,21 @@
  *
  * @module
  */
-import {
-  type ByteString,
-  decodeText,
-  encodeText,
-  fromByteString,
-  toByteString,
-} from "../_bytes.ts";
+import { type ByteString, decodeText, encodeText, toByteString } from "../_bytes.ts";
 import { stat } from "../_files.ts";
-import { diffTreeIndex } from "../status.ts";
+import { currentProcess } from "../_process.ts";
+import { isExecutable, runChild, runProgram, shellPath, shellQuote } from "../_program.ts";
+import type { Config } from "../config.ts";
+import { GitError } from "../errors.ts";
 import type { GitIndex } from "../index_file.ts";
 import { commitLinks } from "../merge_base.ts";
-import { SwitchError, switchTree } from "../worktree.ts";
-import type { Config } from "../config.ts";
-import { isBundle } from "../bundle.ts";
-import { GitError } from "../errors.ts";
-import {
-  type Credential,
-  type CredentialSource,
-  httpSettings,
-  HttpTransport,
-} from "../http_transport.ts";
-import type { PushCommand, PushContext, ReceivePackOptions } from "../receive_pack.ts";
-import { parseRemoteAddress } from "../remote.ts";
-import { Repository } from "../repository.ts";
-import { receiveSettings, uploadSettings } from "../service_settings.ts";
+import { ensureSafe, LOCAL_VARIABLES, Repository } from "../repository.ts";
+import { diffTreeIndex } from "../status.ts";
+import { isBundle } from "../transport/bundle.ts";
+import { HttpTransport } from "../transport/http_transport.ts";
+import type { PushCommand, PushContext, ReceivePackOptions } from "../transport/receive_pack.ts";
+import { parseRemoteAddress } from "../transport/remote.ts";
+import { receiveSettings, uploadSettings } from "../transport/service_settings.ts";
 import {
   BundleTransport,
   DaemonTransport,
@@ -36,29 +26,11 @@ import {
   LocalTransport,
   ProcessTransport,
   type Transport,
-} from "../transport.ts";
-import type { Cli } from "./_context.ts";
+} from "../transport/transport.ts";
+import { SwitchError, switchTree } from "../worktree.ts";
+import { type Cli, die } from "./_context.ts";
+import { CommandCredentials } from "./_credentials.ts";
 import { traced } from "./_packet_trace.ts";
-import { die } from "./_context.ts";
-
-/** Variables that belong to one repository and must not reach another. */
-export const LOCAL_VARIABLES: readonly string[] = [
-  "GIT_ALTERNATE_OBJECT_DIRECTORIES",
-  "GIT_CONFIG",
-  "GIT_CONFIG_PARAMETERS",
-  "GIT_CONFIG_COUNT",
-  "GIT_OBJECT_DIRECTORY",
-  "GIT_DIR",
-  "GIT_WORK_TREE",
-  "GIT_IMPLICIT_WORK_TREE",
-  "GIT_GRAFT_FILE",
-  "GIT_INDEX_FILE",
-  "GIT_NO_REPLACE_OBJECTS",
-  "GIT_REPLACE_REF_BASE",
-  "GIT_PREFIX",
-  "GIT_SHALLOW_FILE",
-  "GIT_COMMON_DIR",
-];
 
 /** The environment of another repository. */
 function foreignEnvironment(cli: Cli): { get(name: string): ByteString | undefined } {
@@ -67,6 +39,7 @@ function foreignEnvironment(cli: Cli): { get(name: string): ByteString | undefin
 
 /** Opens a repository on this machine that a transport serves. */
 export function openServed(cli: Cli, gitDir: ByteString): Repository {
+  ensureSafe(gitDir, gitDir, foreignEnvironment(cli));
   return Repository.open(decodeText(gitDir), {
     environment: foreignEnvironment(cli),
     fsync: cli.env.get("GIT_TEST_FSYNC") !== "0",
@@ -87,32 +60,24 @@ function runServedHook(
   const path = directory.startsWith("/")
     ? `${directory}/${name}`
     : `${gitDir}/${directory}/${name}`;
-  const info = stat(path);
-  if (info === undefined || info.isDirectory || ((info.mode ?? 0) & 0o111) === 0) return 0;
-  const env: Record<string, string> = { ...Deno.env.toObject(), ...environment, GIT_DIR: "." };
-  for (const key of LOCAL_VARIABLES) {
-    if (!(key in environment) && key !== "GIT_DIR") delete env[key];
-  }
+  if (!isExecutable(path)) return 0;
+  const env: Record<string, string | undefined> = {
+    ...Object.fromEntries(LOCAL_VARIABLES.map((name) => [name, undefined])),
+    ...environment,
+    GIT_DIR: ".",
+  };
   env.GIT_PUSH_OPTION_COUNT = String(context.options.length);
   context.options.forEach((option, i) => env[`GIT_PUSH_OPTION_${i}`] = decodeText(option));
   if (context.options.length === 0) delete env.GIT_PUSH_OPTION_COUNT;
-  const file = Deno.makeTempFileSync();
-  try {
-    Deno.writeFileSync(file, fromByteString(input ?? ""));
-    const { code, stdout, signal } = new Deno.Command("/bin/sh", {
-      args: ["-c", 'exec "$@" <"$0" 2>&1', file, decodeText(path), ...args.map(decodeText)],
-      cwd: decodeText(gitDir),
-      env,
-      clearEnv: true,
-      stdin: "null",
-      stdout: "piped",
-      stderr: "inherit",
-    }).outputSync();
-    if (stdout.length > 0) context.say(toByteString(stdout));
-    return signal === null ? code : 143;
-  } finally {
-    Deno.removeSync(file);
-  }
+  const { code, stdout } = runProgram([path, ...args], {
+    cwd: gitDir,
+    env,
+    input,
+    stdout: "capture",
+    stderr: "stdout",
+  });
+  if (stdout.length > 0) context.say(toByteString(stdout));
+  return code;
 }
 
 /** The settings and hooks of the serving side of push for a repository. */
@@ -210,7 +175,7 @@ function sshCommand(
 ): ByteString[] {
   const line = cli.env.get("GIT_SSH_COMMAND") ?? config.get("core.sshcommand");
   const single = cli.env.get("GIT_SSH");
-  const words = line !== undefined ? ["/bin/sh", "-c", `${line} "$@"`, line] : [single ?? "ssh"];
+  const words = line !== undefined ? [shellPath(), "-c", `${line} "$@"`, line] : [single ?? "ssh"];
   let variant = cli.env.get("GIT_SSH_VARIANT") ?? config.get("ssh.variant") ?? "auto";
   if (variant === "auto") {
     const base =
@@ -222,15 +187,7 @@ function sshCommand(
     else {
       // An unknown program that takes -G prints its settings as OpenSSH does.
       const probe = [...words, "-G", ...(version > 0 ? ["-o", "SendEnv=GIT_PROTOCOL"] : []), host];
-      let code = 1;
-      try {
-        code = new Deno.Command(decodeText(probe[0]!), {
-          args: probe.slice(1).map(decodeText),
-          stdin: "null",
-          stdout: "null",
-          stderr: "null",
-        }).outputSync().code;
-      } catch { /* It will fail again below, with its message. */ }
+      const code = runChild(probe, { stdout: "capture", stderr: "capture" });
       variant = code === 0 ? "ssh" : "simple";
     }
   }
@@ -241,7 +198,7 @@ function sshCommand(
     if (variant === "simple") die("ssh variant 'simple' does not support setting port");
     args.push(variant === "ssh" ? "-p" : "-P", port);
   }
-  return [...words, ...args, host, `${program} '${path.replaceAll("'", "'\\''")}'`];
+  return [...words, ...args, host, `${program} ${shellQuote(path)}`];
 }
 
 /** What {@linkcode connect} takes beside the address. */
@@ -282,7 +239,7 @@ function connectTo(cli: Cli, url: ByteString, options: ConnectOptions): Transpor
   const config = options.config ?? cli.config;
   const address = parseRemoteAddress(url);
   const custom = (program: ByteString, path: ByteString): Transport =>
-    new ProcessTransport(() => ["/bin/sh", "-c", `${program} '${path.replaceAll("'", "'\\''")}'`]);
+    new ProcessTransport(() => [shellPath(), "-c", `${program} ${shellQuote(path)}`]);
   switch (address.kind) {
     case "http":
       allowed(cli, config, /^https:/i.test(url) ? "https" : "http");
@@ -311,7 +268,7 @@ function connectTo(cli: Cli, url: ByteString, options: ConnectOptions): Transpor
       allowed(cli, config, "file");
       const path = address.path.startsWith("/")
         ? address.path
-        : `${encodeText(Deno.cwd())}/${address.path}`;
+        : `${encodeText(currentProcess().cwd())}/${address.path}`;
       if (options.program !== undefined && !isOwnProgram(options.program)) {
         return custom(options.program, address.path);
       }
@@ -336,127 +293,6 @@ function isOwnProgram(program: ByteString): boolean {
   return /^(?:git[ -])(?:upload-pack|receive-pack)$/.test(program.trim());
 }
 
-/** Credentials from helpers (`credential.helper`), `GIT_ASKPASS`, or the terminal. */
-export class CommandCredentials implements CredentialSource {
-  readonly #cli: Cli;
-  readonly #config: Config;
-
-  /** Reads helpers from the configuration. */
-  constructor(cli: Cli, config: Config) {
-    this.#cli = cli;
-    this.#config = config;
-  }
-
-  #settings(url: URL, key: string): ByteString[] {
-    // Matching is that of http.<url>.*; only the section differs.
-    const renamed = this.#config.entries.filter((entry) => entry.key.startsWith("credential."))
-      .map((entry) => ({ ...entry, key: `http.${entry.key.slice(11)}` }));
-    return httpSettings({ entries: renamed } as unknown as Config, url, key);
-  }
-
-  #helpers(url: URL): ByteString[] {
-    const all = this.#settings(url, "helper");
-    return all.slice(all.lastIndexOf("") + 1);
-  }
-
-  /** Whether the path belongs to what a credential is for (`credential.useHttpPath`). */
-  usesPath(url: URL): boolean {
-    return this.#settings(url, "usehttppath").at(-1) === "true";
-  }
-
-  #describe(
-    url: URL,
-    credential: { username?: string | undefined; password?: string },
-  ): ByteString {
-    const usePath = this.usesPath(url) || !/^https?:$/.test(url.protocol);
-    const lines = [
-      `protocol=${url.protocol.slice(0, -1)}`,
-      `host=${url.host}`,
-      ...(usePath ? [`path=${url.pathname.replace(/^\/+/, "")}`] : []),
-      ...(credential.username === undefined ? [] : [`username=${credential.username}`]),
-      ...(credential.password === undefined ? [] : [`password=${credential.password}`]),
-    ];
-    if (lines.some((line) => /[\n\0]/.test(line))) {
-      throw new GitError("unsafe", "credential value contains a newline");
-    }
-    return encodeText(lines.map((line) => `${line}\n`).join(""));
-  }
-
-  #run(helper: ByteString, action: string, input: ByteString): string {
-    const line = helper.startsWith("!")
-      ? helper.slice(1)
-      : helper.startsWith("/")
-      ? helper
-      : `git credential-${helper}`;
-    const file = Deno.makeTempFileSync();
-    try {
-      Deno.writeFileSync(file, fromByteString(input));
-      const { stdout } = new Deno.Command("/bin/sh", {
-        args: ["-c", `${decodeText(line)} "$@" <"$0"`, file, action],
-        stdin: "null",
-        stdout: "piped",
-        stderr: "inherit",
-      }).outputSync();
-      return new TextDecoder().decode(stdout);
-    } finally {
-      Deno.removeSync(file);
-    }
-  }
-
-  #ask(question: string): string | undefined {
-    const program = this.#cli.env.get("GIT_ASKPASS") ?? this.#config.get("core.askpass") ??
-      this.#cli.env.get("SSH_ASKPASS");
-    if (program !== undefined && program !== "") {
-      const { code, stdout } = new Deno.Command(decodeText(program), {
-        args: [question],
-        stdin: "null",
-        stdout: "piped",
-        stderr: "inherit",
-      }).outputSync();
-      return code === 0 ? new TextDecoder().decode(stdout).replace(/\r?\n$/, "") : undefined;
-    }
-    if (this.#cli.env.get("GIT_TERMINAL_PROMPT") === "0" || !Deno.stdin.isTerminal()) {
-      return undefined;
-    }
-    return prompt(question) ?? undefined;
-  }
-
-  // deno-lint-ignore require-await
-  async fill(url: URL, username: string | undefined): Promise<Credential | undefined> {
-    let user = username ?? this.#settings(url, "username").map(decodeText).at(-1);
-    let password: string | undefined;
-    for (const helper of this.#helpers(url)) {
-      const answer = this.#run(helper, "get", this.#describe(url, { username: user }));
-      for (const line of answer.split("\n")) {
-        if (line.startsWith("username=")) user = line.slice(9);
-        else if (line.startsWith("password=")) password = line.slice(9);
-        else if (line === "quit=1" || line === "quit=true") return undefined;
-      }
-      if (user !== undefined && password !== undefined) return { username: user, password };
-    }
-    user ??= this.#ask(`Username for '${url.origin}': `);
-    if (user === undefined) return undefined;
-    const named = new URL(url.origin);
-    named.username = user;
-    password ??= this.#ask(`Password for '${named.href.replace(/\/$/, "")}': `);
-    return password === undefined ? undefined : { username: user, password };
-  }
-
-  // deno-lint-ignore require-await
-  async approve(url: URL, credential: Credential): Promise<void> {
-    for (const helper of this.#helpers(url)) {
-      this.#run(helper, "store", this.#describe(url, credential));
-    }
-  }
-
-  // deno-lint-ignore require-await
-  async reject(url: URL, credential: Credential): Promise<void> {
-    for (const helper of this.#helpers(url)) {
-      this.#run(helper, "erase", this.#describe(url, credential));
-    }
-  }
-}
-
 /** The protocol version that the settings ask for. */
 export function protocolVersion(cli: Cli, config: Config = cli.config): number {
   const text = config.get("protocol.version") ??
@@ -476,7 +312,7 @@ export function remoteMessages(cli: Cli): { write(text: ByteString): void; end()
       line += text;
       for (let end = /[\r\n]/.exec(line); end !== null; end = /[\r\n]/.exec(line)) {
         const at = end.index;
-        const clear = at === 0 ? "" : Deno.stderr.isTerminal() ? "\x1b[K" : "        ";
+        const clear = at === 0 ? "" : currentProcess().isTerminal("stderr") ? "\x1b[K" : "        ";
         cli.err(`remote: ${line.slice(0, at)}${clear}${line[at]}`);
         line = line.slice(at + 1);
       }

@@ -9,13 +9,26 @@ import {
   encodeText,
   fromByteString,
   toByteString,
+  trimSpace,
 } from "../_bytes.ts";
-import { isDirectory, joinPath, nativePath, normalisePath, stat } from "../_files.ts";
-import { type Config, expandHome } from "../config.ts";
+import {
+  exists,
+  isDirectory,
+  joinPath,
+  nativePath,
+  normalisePath,
+  realPath,
+  stat,
+} from "../_files.ts";
+import { currentProcess } from "../_process.ts";
+import { isExecutable, runChild, shellPath, type Variables } from "../_program.ts";
+import { type Config, expandHome, writeSettings } from "../config.ts";
 import { GitError } from "../errors.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import { LockFile } from "../lock_file.ts";
 import { type Environment, identity, type IdentityOptions } from "../ident.ts";
+import { LockFile } from "../lock_file.ts";
+import { commitLinks } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
 import {
   absolutePath,
   commonDirectory,
@@ -33,7 +46,6 @@ import {
   type RevisionOptions,
 } from "../revision.ts";
 import { commandPromisor } from "./_promisor.ts";
-import { streams } from "./_streams.ts";
 
 /** Ends a command with a message and an exit code. */
 export class Exit extends Error {
@@ -59,7 +71,9 @@ export function isBrokenPipe(error: unknown): boolean {
 
 const environment: Environment = {
   get(name: string): ByteString | undefined {
-    const value = Deno.env.get(name);
+    const { env } = currentProcess();
+    // Windows' own shells do not set `HOME`.
+    const value = env.get(name) ?? (name === "HOME" ? env.get("USERPROFILE") : undefined);
     return value === undefined ? undefined : encodeText(value);
   },
 };
@@ -89,6 +103,8 @@ export class Cli {
   #out: Uint8Array | undefined;
   #outSize = 0;
   #repository: Repository | undefined;
+  /** Earlier openings of the repository, which a caller may still be reading. */
+  readonly #replaced: Repository[] = [];
   #looked = false;
   #config: Config | undefined;
   #abbrev: number | undefined;
@@ -97,14 +113,14 @@ export class Cli {
   /** Receives output instead of standard output, when set. */
   capture: ((data: Uint8Array) => void) | undefined;
 
-  constructor(global: GlobalOptions) {
+  constructor(global: GlobalOptions = { overrides: [], noPager: true, paginate: false }) {
     this.global = global;
     this.startDirectory = currentDirectory();
   }
 
   /** Gives back the files of the repository, for commands that run inside another program. */
   close(): void {
-    this.#repository?.close();
+    for (const repository of [...this.#replaced, this.#repository]) repository?.close();
   }
 
   /** Writes to standard output (buffered). Data is copied. */
@@ -116,7 +132,7 @@ export class Cli {
     const size = data.length;
     if (size > OUT_SIZE) {
       this.flush();
-      streams.out(typeof data === "string" ? fromByteString(data) : data);
+      currentProcess().out(typeof data === "string" ? fromByteString(data) : data);
       return;
     }
     if (this.#outSize + size > OUT_SIZE) this.flush();
@@ -142,7 +158,7 @@ export class Cli {
   flush(): void {
     const size = this.#outSize;
     this.#outSize = 0;
-    if (size > 0) streams.out(this.#out!.subarray(0, size));
+    if (size > 0) currentProcess().out(this.#out!.subarray(0, size));
   }
 
   /** Writes to standard error. */
@@ -150,7 +166,7 @@ export class Cli {
     this.flush();
     const bytes = fromByteString(text);
     try {
-      streams.err(bytes);
+      currentProcess().err(bytes);
     } catch { /* Nobody listens. */ }
   }
 
@@ -171,7 +187,7 @@ export class Cli {
     let size = 0;
     for (;;) {
       const chunk = new Uint8Array(65536);
-      const n = Deno.stdin.readSync(chunk);
+      const n = currentProcess().read(chunk);
       if (n === null) break;
       chunks.push(chunk.subarray(0, n));
       size += n;
@@ -190,7 +206,7 @@ export class Cli {
     let rest = "";
     const chunk = new Uint8Array(65536);
     for (;;) {
-      const n = Deno.stdin.readSync(chunk);
+      const n = currentProcess().read(chunk);
       if (n === null) break;
       rest += toByteString(chunk, 0, n);
       let at = 0;
@@ -303,7 +319,7 @@ export class Cli {
           this.prefix = at === workTree
             ? ""
             : `${at.slice(workTree === "/" ? 1 : workTree.length + 1)}/`;
-          if (isDirectory(workTree)) Deno.chdir(nativePath(workTree));
+          if (isDirectory(workTree)) currentProcess().chdir(nativePath(workTree));
         }
       }
     }
@@ -324,12 +340,14 @@ export class Cli {
   reopen(): Repository {
     const { paths } = this.repo;
     this.#repository!.close();
+    this.#replaced.push(this.#repository!);
     this.#repository = Repository.at(paths, {
       environment: this.env,
       overrides: this.global.overrides,
       fsync: this.#repository!.fsync,
     });
     this.#config = this.#repository.config;
+    commandPromisor(this);
     this.#watchRefs();
     return this.#repository;
   }
@@ -361,7 +379,7 @@ export class Cli {
         ) {
           die("this operation must be run in a work tree");
         }
-        Deno.chdir(nativePath(workTree));
+        currentProcess().chdir(nativePath(workTree));
       }
     }
     return workTree;
@@ -481,7 +499,7 @@ export class Cli {
     );
     const info = stat(path);
     if (info === undefined || info.isDirectory) return undefined;
-    if (((info.mode ?? 0) & 0o111) !== 0) return path;
+    if (isExecutable(path)) return path;
     if (this.config.bool("advice.ignoredhook", true)) {
       const { workTree } = this.repo.paths;
       this.err(
@@ -503,15 +521,7 @@ export class Cli {
     const path = this.hookPath(name);
     if (path === undefined) return 0;
     this.flush();
-    const env: Record<string, string> = {
-      GIT_DIR: decodeText(
-        this.repo.paths.workTree !== undefined &&
-          this.repo.paths.gitDir === `${this.repo.paths.workTree}/.git`
-          ? ".git"
-          : this.repo.paths.gitDir,
-      ),
-      ...options.env,
-    };
+    const env = { ...this.childVariables(), ...options.env };
     const cwd = options.cwd ?? this.repo.paths.workTree ?? this.repo.paths.gitDir;
     // Files of the Git directory are named as from the top of the worktree, where hooks start.
     const { workTree } = this.repo.paths;
@@ -520,12 +530,55 @@ export class Cli {
       : args.map((one) =>
         one.startsWith(`${workTree}/.git/`) ? one.slice(workTree.length + 1) : one
       );
-    const code = runChild([path, ...shown], {
-      cwd,
-      env,
-      ...(options.input === undefined ? {} : { input: options.input }),
-    });
-    return code;
+    return runChild([path, ...shown], { cwd, env, input: options.input, stdout: "stderr" });
+  }
+
+  /** The variables by which a program at the top of the worktree finds this repository. */
+  childVariables(): Variables {
+    const { gitDir, workTree } = this.repo.paths;
+    const named = gitDir !== `${workTree}/.git` || this.env.get("GIT_DIR") !== undefined;
+    return {
+      GIT_PREFIX: decodeText(this.prefix),
+      ...(named && { GIT_DIR: decodeText(gitDir) }),
+      ...(this.env.get("GIT_WORK_TREE") !== undefined && { GIT_WORK_TREE: "." }),
+    };
+  }
+
+  /** The path of a file in the Git directory. */
+  gitPath(name: ByteString): ByteString {
+    return `${this.repo.paths.gitDir}/${name}`;
+  }
+
+  /** Changes settings of the repository, at once; `undefined` removes one. */
+  configure(settings: Readonly<Record<ByteString, ByteString | undefined>>): void {
+    writeSettings(`${this.repo.paths.commonDir}/config`, settings);
+    this.reopen();
+  }
+
+  /** The commit that a name means, or `undefined`. */
+  tryCommit(name: ByteString): ObjectId | undefined {
+    const id = this.tryRevision(name, { prefer: "committish" });
+    return id === undefined ? undefined : peelTo(this.repo.objects, id, "commit");
+  }
+
+  /** The tree of a commit; the empty tree for none. */
+  treeOf(commit: ObjectId | undefined): ObjectId {
+    const { objects, algorithm } = this.repo;
+    return commit === undefined ? algorithm.emptyTree : commitLinks(objects, commit).tree;
+  }
+
+  /** Asks a question and reads one line; `undefined` at the end of the input. */
+  ask(question: ByteString): ByteString | undefined {
+    this.out(question);
+    this.flush();
+    // Byte by byte: what follows may be meant for a child.
+    const byte = new Uint8Array(1);
+    let line = "";
+    while (currentProcess().read(byte) !== null) {
+      if (byte[0] === 10) return trimSpace(line);
+      line += toByteString(byte);
+    }
+    return line === "" ? undefined : line;
   }
 
   /** Opens the user's editor on a file; fails when the editor does. */
@@ -541,7 +594,7 @@ export class Cli {
     try {
       const script =
         `trap : INT; ${editor} "$1"; code=$?; shift; kill -0 $PPID 2>/dev/null || rm -f -- "$@"; exit $code`;
-      code = runChild(["/bin/sh", "-c", script, editor, path, ...LockFile.heldFiles()], {
+      code = runChild([shellPath(), "-c", script, editor, path, ...LockFile.heldFiles()], {
         inherit: true,
         env,
       });
@@ -563,7 +616,7 @@ export class Cli {
     if (editor === undefined && dumb) {
       throw new Exit(1, "error: terminal is dumb, but EDITOR unset\n");
     }
-    return editor ?? "editor";
+    return editor ?? (exists("/usr/bin/editor") ? "editor" : "vi");
   }
 
   /** Whether a stream takes colour for a `color.*` setting. */
@@ -571,145 +624,15 @@ export class Cli {
     const value = this.config.entry(key)?.value ?? this.config.entry("color.ui")?.value ?? "auto";
     if (value === "always") return true;
     if (value === "never" || value === "false" || value === "no" || value === "off") return false;
-    return Deno.stdout.isTerminal() && this.env.get("TERM") !== "dumb";
-  }
-}
-
-/** Runs a program and waits. `input` goes to its standard input; otherwise input is inherited. */
-export function runChild(
-  command: ByteString[],
-  options: {
-    cwd?: ByteString;
-    env?: Record<string, string>;
-    input?: ByteString;
-    inherit?: boolean;
-  } = {},
-): number {
-  let inputFile: string | undefined;
-  let argv = command.map(decodeText);
-  if (options.input !== undefined) {
-    // A synchronous child cannot be fed through a pipe, so its input is a file.
-    inputFile = Deno.makeTempFileSync();
-    Deno.writeFileSync(inputFile, fromByteString(options.input));
-    argv = ["/bin/sh", "-c", `exec "$@" <"$GIT_INPUT_FILE"`, "sh", ...argv];
-  }
-  try {
-    const child = new Deno.Command(argv[0]!, {
-      args: argv.slice(1),
-      stdin: options.inherit ? "inherit" : "null",
-      stdout: "inherit",
-      stderr: "inherit",
-      ...(options.cwd === undefined ? {} : { cwd: decodeText(options.cwd) }),
-      env: { ...options.env, ...(inputFile === undefined ? {} : { GIT_INPUT_FILE: inputFile }) },
-    });
-    const result = child.outputSync();
-    return result.signal !== null ? 128 + 15 : result.code;
-  } catch (error) {
-    if (error instanceof Deno.errors.NotFound || (error as { code?: string }).code === "ENOEXEC") {
-      return 127;
-    }
-    throw error;
-  } finally {
-    if (inputFile !== undefined) Deno.removeSync(inputFile);
+    return currentProcess().isTerminal("stdout") && this.env.get("TERM") !== "dumb";
   }
 }
 
 /** The current directory; `PWD` decides between several names for it. */
 export function currentDirectory(): ByteString {
   try {
-    return encodeText(Deno.cwd());
+    return encodeText(currentProcess().cwd());
   } catch {
     die("Unable to read current working directory: No such file or directory");
   }
-}
-
-/** The path without symbolic links, or as it is when nothing is there. */
-export function realPath(path: ByteString): ByteString {
-  try {
-    return encodeText(Deno.realPathSync(nativePath(path)));
-  } catch {
-    return path;
-  }
-}
-
-/** Quotes a path as Git does in output: C-style when it has unusual bytes. */
-export function quotePath(path: ByteString, quoteHigh = true): ByteString {
-  let plain = true;
-  for (let i = 0; i < path.length; i++) {
-    const c = path.charCodeAt(i);
-    if (c < 32 || c === 34 || c === 92 || c === 127 || (quoteHigh && c > 127)) {
-      plain = false;
-      break;
-    }
-  }
-  return plain ? path : `"${quoteBody(path, quoteHigh)}"`;
-}
-
-/** The inside of a C-style quoted path. */
-export function quoteBody(path: ByteString, quoteHigh = true): ByteString {
-  let out = "";
-  for (let i = 0; i < path.length; i++) {
-    const c = path.charCodeAt(i);
-    if (c === 7) out += "\\a";
-    else if (c === 8) out += "\\b";
-    else if (c === 9) out += "\\t";
-    else if (c === 10) out += "\\n";
-    else if (c === 11) out += "\\v";
-    else if (c === 12) out += "\\f";
-    else if (c === 13) out += "\\r";
-    else if (c === 34 || c === 92) out += `\\${path[i]}`;
-    else if (c < 32 || c === 127 || (quoteHigh && c > 127)) {
-      out += `\\${c.toString(8).padStart(3, "0")}`;
-    } else out += path[i];
-  }
-  return out;
-}
-
-/** Reads a C-style quoted path; `undefined` when it is not one. */
-export function unquotePath(text: ByteString): { path: ByteString; end: number } | undefined {
-  if (!text.startsWith('"')) return undefined;
-  let out = "";
-  for (let i = 1; i < text.length; i++) {
-    const c = text[i]!;
-    if (c === '"') return { path: out, end: i + 1 };
-    if (c !== "\\") {
-      out += c;
-      continue;
-    }
-    const e = text[++i];
-    const simple: Record<string, string> = {
-      a: "\x07",
-      b: "\b",
-      t: "\t",
-      n: "\n",
-      v: "\x0b",
-      f: "\f",
-      r: "\r",
-      '"': '"',
-      "\\": "\\",
-    };
-    if (e === undefined) return undefined;
-    if (e in simple) out += simple[e];
-    else if (e >= "0" && e <= "3") {
-      const digits = text.slice(i, i + 3);
-      if (!/^[0-3][0-7]{2}$/.test(digits)) return undefined;
-      out += String.fromCharCode(parseInt(digits, 8));
-      i += 2;
-    } else return undefined;
-  }
-  return undefined;
-}
-
-/** A path from the top of the worktree as seen from a prefix such as `a/b/`. */
-export function relativeToPrefix(path: ByteString, prefix: ByteString): ByteString {
-  if (prefix === "" || path.startsWith(prefix)) {
-    const rest = path.slice(prefix.length);
-    return rest === "" ? "./" : rest;
-  }
-  const from = prefix.split("/").filter((part) => part !== "");
-  const to = path.split("/");
-  let i = 0;
-  while (i < from.length && i < to.length - 1 && from[i] === to[i]) i++;
-  if (i === to.length - 1 && path.endsWith("/") && from[i] === to[i]) i++;
-  return "../".repeat(from.length - i) + to.slice(i).join("/");
 }

@@ -4,13 +4,14 @@
  *
  * @module
  */
-import { type ByteString, toByteString } from "../_bytes.ts";
-import { nativePath, removeFile } from "../_files.ts";
-import type { DiffDriver } from "../diff_format.ts";
+import type { ByteString } from "../_bytes.ts";
+import { baseName, temporaryFile } from "../_files.ts";
+import { runProgram, shellCommand } from "../_program.ts";
+import type { DiffDriver } from "../diff/diff_format.ts";
+import { type DiffFile, type DiffPair, fileContent } from "../diff/tree_diff.ts";
+import { headingFinder, languageHeadings, languageWords } from "../diff/userdiff.ts";
 import { GitError } from "../errors.ts";
-import { isLinkMode } from "../objects.ts";
-import { type DiffFile, type DiffPair, fileContent } from "../tree_diff.ts";
-import { headingFinder, languageHeadings, languageWords } from "../userdiff.ts";
+import { isLinkMode } from "../objects/objects.ts";
 import { attributesOf } from "../worktree_content.ts";
 import { type Cli, die } from "./_context.ts";
 
@@ -95,40 +96,21 @@ function run(
   environment: Record<string, string> = {},
 ): { success: boolean; stdout: Uint8Array } {
   cli.flush();
-  const shell = new Deno.Command("sh", {
-    args: ["-c", `${nativePath(command)} "$@"`, nativePath(command), ...args.map(nativePath)],
-    cwd: nativePath(cli.findRepository()?.paths.workTree ?? cli.startDirectory),
+  const cwd = cli.findRepository()?.paths.workTree ?? cli.startDirectory;
+  const { code, stdout } = runProgram(shellCommand(command, ...args), {
+    cwd,
     env: environment,
-    stdin: "inherit",
-    stderr: "inherit",
-    stdout: "piped",
+    inherit: true,
+    stdout: "capture",
   });
-  const { success, stdout } = shell.outputSync();
-  return { success, stdout };
-}
-
-/** A file with some content, for programs; its name ends like the path. */
-function temporary(path: ByteString, data: Uint8Array): ByteString {
-  const directory = toByteString(new TextEncoder().encode(Deno.makeTempDirSync()));
-  const name = `${directory}/${path.slice(path.lastIndexOf("/") + 1)}`;
-  Deno.writeFileSync(nativePath(name), data);
-  return name;
-}
-
-function discard(name: ByteString): void {
-  removeFile(name);
-  Deno.removeSync(nativePath(name.slice(0, name.lastIndexOf("/"))));
+  return { success: code === 0, stdout };
 }
 
 function convert(cli: Cli, command: ByteString, file: DiffFile, data: Uint8Array): Uint8Array {
-  const name = temporary(file.path, data);
-  try {
-    const { success, stdout } = run(cli, command, [name]);
-    if (!success) die(`unable to read files to diff`);
-    return stdout;
-  } finally {
-    discard(name);
-  }
+  using copy = temporaryFile(data, baseName(file.path));
+  const { success, stdout } = run(cli, command, [copy.path]);
+  if (!success) die("unable to read files to diff");
+  return stdout;
 }
 
 function runExternal(
@@ -138,29 +120,24 @@ function runExternal(
   header: ByteString,
 ): Uint8Array {
   const repository = cli.repo;
-  const made: ByteString[] = [];
+  using made = new DisposableStack();
   const file = (one: DiffFile): ByteString[] => {
     if (one.mode === 0) return ["/dev/null", ".", "."];
     const mode = one.mode.toString(8).padStart(6, "0");
     if (!one.idKnown && !isLinkMode(one.mode)) {
       return [one.path, repository.algorithm.zero, mode];
     }
-    const name = temporary(one.path, fileContent(repository.objects, one));
-    made.push(name);
-    return [name, one.id, mode];
+    const copy = made.use(temporaryFile(fileContent(repository.objects, one), baseName(one.path)));
+    return [copy.path, one.id, mode];
   };
-  try {
-    const args = [pair.old.path, ...file(pair.old), ...file(pair.new)];
-    if (pair.new.path !== pair.old.path) args.push(pair.new.path, header);
-    const { success, stdout } = run(cli, command, args, {
-      GIT_DIFF_PATH_COUNTER: String(++counter),
-      GIT_DIFF_PATH_TOTAL: String(Math.max(counter, total)),
-    });
-    if (!success) die(`external diff died, stopping at ${pair.old.path}`);
-    return stdout;
-  } finally {
-    for (const name of made) discard(name);
-  }
+  const args = [pair.old.path, ...file(pair.old), ...file(pair.new)];
+  if (pair.new.path !== pair.old.path) args.push(pair.new.path, header);
+  const { success, stdout } = run(cli, command, args, {
+    GIT_DIFF_PATH_COUNTER: String(++counter),
+    GIT_DIFF_PATH_TOTAL: String(Math.max(counter, total)),
+  });
+  if (!success) die(`external diff died, stopping at ${pair.old.path}`);
+  return stdout;
 }
 
 let counter = 0, total = 0;

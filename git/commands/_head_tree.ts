@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ObjectId } from "../hash_algorithm.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { Cli } from "./_context.ts";
 

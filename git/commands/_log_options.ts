@@ -3,16 +3,16 @@
  *
  * @module
  */
-import { PosixRegex } from "../posix_regex.ts";
 import type { ByteString } from "../_bytes.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import type { Commit } from "../objects.ts";
-import { readTag } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { readTag } from "../objects/object_store.ts";
+import type { Commit } from "../objects/objects.ts";
+import { PosixRegex } from "../posix_regex.ts";
 import type { RevListOptions } from "../rev_list.ts";
 import { hasWildcard, wildmatch } from "../wildmatch.ts";
-import { type Cli, die } from "./_context.ts";
 import type { LogColors } from "./_colors.ts";
-import { timeArgument } from "./_revs.ts";
+import { type Cli, die } from "./_context.ts";
+import { timeArgument } from "./_revision_arguments.ts";
 
 /** Options of `log` and its kin. */
 export interface LogSettings {

@@ -5,26 +5,28 @@
  * @module
  */
 import { type ByteString, ByteWriter, toByteString, trimSpaceEnd } from "../_bytes.ts";
+import { currentProcess } from "../_process.ts";
 import { currentTime } from "../date.ts";
-import { formatCombined } from "../combined_diff.ts";
+import { formatCombined } from "../diff/combined_diff.ts";
+import { detectRenames } from "../diff/rename.ts";
+import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import { reencode, sameEncoding } from "../encoding.ts";
 import { HistoryGraph } from "../graph.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
 import { type Mailmap, readMailmap } from "../mailmap.ts";
 import { commitLinks } from "../merge_base.ts";
 import { findNote } from "../notes.ts";
-import type { Commit, Signature } from "../objects.ts";
-import { peelTo, readBlob, readCommit } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readBlob, readCommit } from "../objects/object_store.ts";
+import type { Commit, Signature } from "../objects/objects.ts";
 import { Pathspec } from "../pathspec.ts";
 import { formatMessage, isMailStyle, type PrettyContext } from "../pretty.ts";
-import { detectRenames } from "../rename.ts";
 import type { WalkedCommit } from "../rev_list.ts";
-import { type DiffPair, diffTrees } from "../tree_diff.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { LogColors } from "./_colors.ts";
 import type { Cli } from "./_context.ts";
+import { type DiffArguments, terminalColumns } from "./_diff_arguments.ts";
 import { Decorations, type LogSettings } from "./_log_options.ts";
-import { dateMode, type DiffArguments, terminalColumns } from "./_revs.ts";
+import { dateMode } from "./_revision_arguments.ts";
 import { describeText } from "./describe.ts";
 
 /** A buffer for output that grew beyond this (bytes) is not kept. */
@@ -167,7 +169,7 @@ export class LogTree {
     this.#followed = options.follow;
     this.#decorations = new Decorations(cli, settings);
     this.#decorate = settings.decorate === "short" || settings.decorate === "full" ||
-      (settings.decorate === "auto" && Deno.stdout.isTerminal());
+      (settings.decorate === "auto" && currentProcess().isTerminal("stdout"));
     const wantNotes = settings.showNotes ??
       ((settings.pretty === "" && options.verbose && options.always) ||
         (settings.pretty === "format" && /%[-+ ]?N/.test(settings.format ?? "")));
@@ -379,7 +381,7 @@ export class LogTree {
       abbrev: (id) =>
         this.#diff.abbrev === 0 ? id : this.#cli.abbrev(id, this.#settings.abbrevLength),
       date: dateMode(this.#cli, this.#settings.date),
-      now: currentTime(this.#cli.env.get("GIT_TEST_DATE_NOW")),
+      now: currentTime(this.#cli.env),
       decorate: (id, form, color) => {
         const colors = color ? this.#colors : this.#plain;
         return form === "bare"

@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { fromByteString } from "../_bytes.ts";
-import { nativePath, readTextIfAny, removeFile } from "../_files.ts";
+import { readTextIfAny, removeFile, writeFile } from "../_files.ts";
 import { applyStash, makeStash } from "./_autostash.ts";
 import type { Cli } from "./_context.ts";
 
@@ -16,10 +15,7 @@ export function beginAutostash(cli: Cli, reset: () => void): boolean {
   if (made === undefined) return false;
   // Written after the reset, which gives up what an earlier merge had put away.
   reset();
-  Deno.writeFileSync(
-    nativePath(`${cli.repo.paths.gitDir}/${FILE}`),
-    fromByteString(`${made.id}\n`),
-  );
+  writeFile(`${cli.repo.paths.gitDir}/${FILE}`, `${made.id}\n`);
   cli.out(`Created autostash: ${cli.abbrev(made.id)}\n`);
   return true;
 }

@@ -6,13 +6,14 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { nativePath } from "../_files.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import type { MergeAttributes, MergeDriver } from "../merge_content.ts";
-import type { MergeTreesOptions, SubmoduleRepository } from "../merge_trees.ts";
+import { runChild, shellPath, shellQuote } from "../_program.ts";
+import type { MergeAttributes, MergeDriver } from "../diff/merge_content.ts";
+import type { MergeTreesOptions, SubmoduleRepository } from "../diff/merge_trees.ts";
+import { MAX_SCORE } from "../diff/tree_diff.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { Repository } from "../repository.ts";
-import { MAX_SCORE } from "../tree_diff.ts";
 import { attributesOf, cleanWorktreeContent, smudgeContent } from "../worktree_content.ts";
-import { type Cli, die, runChild } from "./_context.ts";
+import { type Cli, die } from "./_context.ts";
 
 /** How conflicts are marked, from the configuration. */
 export function conflictStyle(cli: Cli): "merge" | "diff3" | "zdiff3" {
@@ -110,12 +111,12 @@ function commandDriver(cli: Cli, name: ByteString, command: ByteString | undefin
         A: files[1]!,
         B: files[2]!,
         L: `${markerSize}`,
-        P: `'${path.replaceAll("'", "'\\''")}'`,
+        P: shellQuote(path),
         "%": "%",
       };
       const line = command.replace(/%([OABLP%])/g, (_, key: string) => values[key]!);
       cli.flush();
-      const code = runChild(["/bin/sh", "-c", line], { cwd: directory, inherit: true });
+      const code = runChild([shellPath(), "-c", line], { cwd: directory, inherit: true });
       if (code > 128) die("Failed to execute internal merge");
       return {
         data: Deno.readFileSync(nativePath(`${directory}/${files[1]}`)),

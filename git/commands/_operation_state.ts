@@ -5,8 +5,8 @@
  */
 import { type ByteString, trimSpace } from "../_bytes.ts";
 import { isDirectory, readTextIfAny, stat } from "../_files.ts";
-import { isHex } from "../objects.ts";
-import { peelTo } from "../object_store.ts";
+import { isHex } from "../objects/objects.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { interpretBranchName, resolveRevision } from "../revision.ts";
 import type { Cli } from "./_context.ts";
 

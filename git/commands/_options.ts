@@ -4,6 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { currentProcess } from "../_process.ts";
 import { parseInt64 } from "../config.ts";
 import { type Cli, Exit } from "./_context.ts";
 
@@ -21,6 +22,22 @@ export class Options {
   flag(name: string): boolean {
     const value = this.values.get(name);
     return value !== undefined && value !== false && value !== 0;
+  }
+  /** On for `--x`, off for `--no-x`, `undefined` when neither was given. */
+  toggle(name: string): boolean | undefined {
+    return this.given(name) ? this.flag(name) : undefined;
+  }
+  /** Which of some options was given last. */
+  lastOf<T extends string>(...names: T[]): T | undefined {
+    return this.order.findLast(([key, value]) => value !== false && names.includes(key as T))
+      ?.[0] as T | undefined;
+  }
+  /** Some of the options as arguments for another command. */
+  forward(...names: string[]): ByteString[] {
+    return this.order.filter(([key]) => names.includes(key)).map(([key, value]) => {
+      if (key.length === 1) return `-${key}${value === true ? "" : value}`;
+      return value === false ? `--no-${key}` : value === true ? `--${key}` : `--${key}=${value}`;
+    });
   }
   /** Whether it was given at all. */
   given(name: string): boolean {
@@ -283,7 +300,9 @@ function findLong(
   const keys = new Set(found.map((one) => `${one.spec.key}${one.negated}`));
   if (
     found.length > 0 &&
-    /^(1|true|yes|on)$/i.test(Deno.env.get("GIT_TEST_DISALLOW_ABBREVIATED_OPTIONS") ?? "")
+    /^(1|true|yes|on)$/i.test(
+      currentProcess().env.get("GIT_TEST_DISALLOW_ABBREVIATED_OPTIONS") ?? "",
+    )
   ) throw new Exit(128, `fatal: disallowed abbreviated or ambiguous option '${name}'\n`);
   if (keys.size > 1) return "ambiguous";
   return found[0];
@@ -310,4 +329,13 @@ export function splitWords(text: ByteString): ByteString[] {
   }
   if (word !== undefined) out.push(word);
   return out;
+}
+
+/** The usage error for a subcommand that is missing or unknown. */
+export function subcommandError(word: ByteString | undefined, usage: string): Exit {
+  if (word === "-h") return usageError("", usage);
+  return usageError(
+    word === undefined ? "error: need a subcommand" : `error: unknown subcommand: \`${word}'`,
+    usage,
+  );
 }

@@ -5,9 +5,9 @@
  */
 import { type ByteString, decodeText, fromByteString, toByteString } from "../_bytes.ts";
 import { writeAll } from "../_files.ts";
-import type { PacketStream } from "../packet_stream.ts";
-import { type Packet, PacketReader } from "../pkt_line.ts";
-import type { GitService, RequestBody, Transport } from "../transport.ts";
+import type { PacketStream } from "../transport/packet_stream.ts";
+import { type Packet, PacketReader } from "../transport/pkt_line.ts";
+import type { GitService, RequestBody, Transport } from "../transport/transport.ts";
 import type { Cli } from "./_context.ts";
 
 /** Shows a transport's packets where `GIT_TRACE_PACKET` says; gives it back unchanged without. */

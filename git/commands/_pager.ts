@@ -4,9 +4,10 @@
  * @module
  */
 import { type ByteString, decodeText } from "../_bytes.ts";
+import { currentProcess } from "../_process.ts";
+import { shellPath } from "../_program.ts";
 import { parseBool } from "../config.ts";
 import type { Cli } from "./_context.ts";
-import { streams } from "./_streams.ts";
 
 /** Commands whose output is paged unless `pager.<command>` says otherwise. */
 const PAGED = new Set([
@@ -39,7 +40,7 @@ export function pagerCommand(
   name: ByteString,
   args: readonly ByteString[],
 ): ByteString | undefined {
-  if (cli.global.noPager || !Deno.stdout.isTerminal()) return undefined;
+  if (cli.global.noPager || !currentProcess().isTerminal("stdout")) return undefined;
   const configured = cli.config.entry(`pager.${name}`);
   const listed = PAGED_LISTS[name];
   const possible = listed === undefined || listed(args);
@@ -65,8 +66,8 @@ export class Pager {
   private constructor(child: Deno.ChildProcess, pipe: Deno.FsFile) {
     this.#child = child;
     this.#pipe = pipe;
-    this.#before = streams.out;
-    streams.out = (data) => {
+    this.#before = currentProcess().out;
+    currentProcess().out = (data) => {
       for (let at = 0; at < data.length;) at += pipe.writeSync(data.subarray(at));
     };
   }
@@ -83,13 +84,13 @@ export class Pager {
       Deno.removeSync(directory, { recursive: true });
       return undefined;
     }
-    const child = new Deno.Command("/bin/sh", {
+    const child = new Deno.Command(shellPath(), {
       args: ["-c", `exec <"$GIT_PAGER_INPUT"; ${decodeText(command)}`],
       env: {
         GIT_PAGER_INPUT: fifo,
         GIT_PAGER_IN_USE: "true",
-        LESS: Deno.env.get("LESS") ?? "FRX",
-        LV: Deno.env.get("LV") ?? "-c",
+        LESS: currentProcess().env.get("LESS") ?? "FRX",
+        LV: currentProcess().env.get("LV") ?? "-c",
       },
       stdin: "null",
       stdout: "inherit",
@@ -102,7 +103,7 @@ export class Pager {
 
   /** Says that there is no more, and waits until the user has seen enough. */
   async finish(): Promise<void> {
-    streams.out = this.#before;
+    currentProcess().out = this.#before;
     this.#pipe.close();
     await this.#child.status;
   }

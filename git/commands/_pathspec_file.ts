@@ -5,8 +5,9 @@
  */
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { readFileIfAny } from "../_files.ts";
-import { type Cli, die, unquotePath } from "./_context.ts";
+import { type Cli, die } from "./_context.ts";
 import type { Options } from "./_options.ts";
+import { unquotePath } from "./_quote.ts";
 
 /** The pathspecs of a command. Fails when both ways are used at once. */
 export function pathArguments(cli: Cli, o: Options, given: ByteString[] = o.rest): ByteString[] {

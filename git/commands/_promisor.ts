@@ -3,8 +3,9 @@
  *
  * @module
  */
-import { type ByteString, decodeText } from "../_bytes.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import { type ByteString, decodeText, encodeText, joinLines } from "../_bytes.ts";
+import { runChild } from "../_program.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { Cli } from "./_context.ts";
 
 /** The remotes that promised objects, in the order they are asked. */
@@ -31,51 +32,40 @@ function fetchPromised(
   remotes: readonly ByteString[],
   ids: readonly ObjectId[],
 ): boolean {
-  const file = Deno.makeTempFileSync();
-  try {
-    Deno.writeTextFileSync(file, ids.map((id) => `${id}\n`).join(""));
-    for (const remote of remotes) {
-      const { code } = new Deno.Command("/bin/sh", {
-        args: [
-          "-c",
-          'exec "$@" <"$GROUNDWORK_WANTED"',
-          "sh",
-          ...ownCommand(),
-          "-c",
-          "fetch.negotiationAlgorithm=noop",
-          "fetch",
-          decodeText(remote),
-          "--no-tags",
-          "--no-write-fetch-head",
-          "--filter=blob:none",
-          "--quiet",
-          "--stdin",
-        ],
-        env: {
-          GROUNDWORK_WANTED: file,
-          GIT_NO_LAZY_FETCH: "1",
-          GIT_DIR: decodeText(cli.repo.paths.gitDir),
-          GIT_REFLOG_ACTION: "fetch",
-        },
-        stdin: "null",
-        stdout: "null",
-        stderr: "inherit",
-      }).outputSync();
-      if (code === 0) return true;
-    }
-    return false;
-  } finally {
-    Deno.removeSync(file);
-  }
+  const options = [
+    "--no-tags",
+    "--no-write-fetch-head",
+    "--recurse-submodules=no",
+    "--filter=blob:none",
+    "--quiet",
+    "--stdin",
+  ];
+  const program = [...ownCommand().map(encodeText), "-c", "fetch.negotiationAlgorithm=noop"];
+  const env = {
+    GIT_NO_LAZY_FETCH: "1",
+    GIT_DIR: decodeText(cli.repo.paths.gitDir),
+    GIT_REFLOG_ACTION: "fetch",
+  };
+  return remotes.some((remote) =>
+    runChild([...program, "fetch", remote, ...options], {
+      env,
+      input: joinLines(ids),
+      stdout: "capture",
+    }) === 0
+  );
 }
 
 /** The command line that runs this program again. */
 export function ownCommand(): string[] {
   const executable = Deno.execPath();
   if (!/deno(?:\.exe)?$/.test(executable)) return [executable];
-  // The program that runs now if it is the command line, else the command line of this module.
-  const main = /\/cli\.[jt]s$/.test(Deno.mainModule)
-    ? Deno.mainModule
-    : import.meta.resolve("../cli.ts");
-  return [executable, "run", "-A", "--no-check", "--quiet", main];
+  return [
+    executable,
+    "run",
+    "-A",
+    "--no-check",
+    "--no-config",
+    "--quiet",
+    import.meta.resolve("../cli.ts"),
+  ];
 }

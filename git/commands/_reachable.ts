@@ -5,9 +5,9 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { readTextIfAny } from "../_files.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readIndex } from "../index_file.ts";
-import { isGitlinkMode } from "../objects.ts";
+import { isGitlinkMode } from "../objects/objects.ts";
 import { FileRefStore } from "../ref_store.ts";
 import type { Repository } from "../repository.ts";
 import { walkObjects } from "../rev_list.ts";

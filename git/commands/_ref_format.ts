@@ -6,10 +6,10 @@
 import { type ByteString, toByteString, trimSpace } from "../_bytes.ts";
 import { COLOR_RESET, colorSequence } from "../color.ts";
 import { currentTime, formatDate, parseDateMode } from "../date.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isAncestor } from "../merge_base.ts";
-import { peelTo, readTag } from "../object_store.ts";
-import { parseSignature } from "../objects.ts";
+import { peelTo, readTag } from "../objects/object_store.ts";
+import { parseSignature } from "../objects/objects.ts";
 import { bodyOf, expandFormat, parseTrailerFormat, subjectOf } from "../pretty.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { mapRefspec, pushRemote, pushTarget, trackingRef } from "../revision.ts";
@@ -280,7 +280,7 @@ function refAtom(cli: Cli, atomText: string, row: RefRow): ByteString {
         s.time,
         s.zone,
         parseDateMode(form ?? "default"),
-        currentTime(cli.env.get("GIT_TEST_DATE_NOW")),
+        currentTime(cli.env),
       );
     }
     return line;

@@ -4,12 +4,12 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
 import { makeEntry } from "../index_file.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { flattenTree, WorktreeComparer } from "../status.ts";
 import { checkoutFile, removeWorktreeFile } from "../worktree.ts";
 import { type Cli, Exit } from "./_context.ts";
-import { makePathspec } from "./_revs.ts";
+import { makePathspec } from "./_revision_arguments.ts";
 
 /** Takes files from the index or a tree into the worktree (and index). */
 export function restorePaths(

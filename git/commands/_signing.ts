@@ -4,8 +4,9 @@
  * @module
  */
 import { type ByteString, decodeText, fromByteString, toByteString } from "../_bytes.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import { parseSignature } from "../objects.ts";
+import { shellPath } from "../_program.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { parseSignature } from "../objects/objects.ts";
 import { type Cli, Exit } from "./_context.ts";
 
 /** A detached signature of a text; fails when the program does. */
@@ -18,7 +19,7 @@ export function signText(cli: Cli, text: ByteString, key: ByteString | undefined
   const input = Deno.makeTempFileSync();
   try {
     Deno.writeFileSync(input, fromByteString(text));
-    const result = new Deno.Command("/bin/sh", {
+    const result = new Deno.Command(shellPath(), {
       args: ["-c", `exec "$@" <"$GIT_INPUT_FILE"`, "sh"].concat(
         [program, "--status-fd=2", "-bsau", signer].map(decodeText),
       ),
@@ -92,7 +93,7 @@ export function verifySignature(
   try {
     Deno.writeFileSync(input, fromByteString(payload));
     Deno.writeFileSync(detached, fromByteString(signature));
-    const result = new Deno.Command("/bin/sh", {
+    const result = new Deno.Command(shellPath(), {
       args: ["-c", `exec "$@" <"$GIT_INPUT_FILE"`, "sh", decodeText(program)].concat(
         ["--keyid-format=long", "--status-fd=1", "--verify", detached, "-"],
       ),

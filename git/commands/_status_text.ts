@@ -8,11 +8,12 @@ import { readTextIfAny, stat } from "../_files.ts";
 import { COLOR_RESET, colorSequence } from "../color.ts";
 import { type ColumnLayout, formatColumns } from "../columns.ts";
 import { parseConfig } from "../config.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import { detectRenames } from "../diff/rename.ts";
+import type { DiffPair } from "../diff/tree_diff.ts";
 import type { GitIndex } from "../index_file.ts";
-import { isGitlinkMode } from "../objects.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { isGitlinkMode } from "../objects/objects.ts";
 import { shortenRef } from "../ref_filter.ts";
-import { detectRenames } from "../rename.ts";
 import { walkCommits } from "../rev_list.ts";
 import { trackingRef } from "../revision.ts";
 import {
@@ -21,10 +22,11 @@ import {
   listUntracked,
   type SubmoduleIgnore,
 } from "../status.ts";
-import type { DiffPair } from "../tree_diff.ts";
-import { type Cli, quotePath, relativeToPrefix } from "./_context.ts";
+import type { Cli } from "./_context.ts";
+import { terminalColumns } from "./_diff_arguments.ts";
 import { detachedLine, operationText } from "./_operation_state.ts";
-import { makePathspec, terminalColumns } from "./_revs.ts";
+import { quotePath, relativeToPrefix } from "./_quote.ts";
+import { makePathspec } from "./_revision_arguments.ts";
 import { submoduleSummary } from "./_submodule_summary.ts";
 
 /** What `status` and commit templates show. */

@@ -4,14 +4,14 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { mergeBases } from "../merge_base.ts";
-import { isGitlinkMode } from "../objects.ts";
-import { readCommit } from "../object_store.ts";
+import { isGitlinkMode } from "../objects/objects.ts";
+import { readCommit } from "../objects/object_store.ts";
 import { subjectOf } from "../pretty.ts";
 import { Repository } from "../repository.ts";
 import { walkCommits } from "../rev_list.ts";
-import type { DiffPair } from "../tree_diff.ts";
+import type { DiffPair } from "../diff/tree_diff.ts";
 import type { Cli } from "./_context.ts";
 
 /** The paragraphs of changed submodules; at most `limit` commits each (negative: all). */

@@ -4,9 +4,9 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
-import { peelTo, readCommit } from "../object_store.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
 import { subjectOf } from "../pretty.ts";
 import { isRefName } from "../ref_name.ts";
 import { walkCommits } from "../rev_list.ts";

@@ -7,7 +7,7 @@ import type { GitIndex } from "../index_file.ts";
 import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
 import type { Cli } from "./_context.ts";
 import { headTree, parentTree } from "./_head_tree.ts";
-import { DiffArguments } from "./_revs.ts";
+import { DiffArguments } from "./_diff_arguments.ts";
 
 /** The changes that `-v` shows: staged, and from level 2 unstaged. */
 export function showVerbose(

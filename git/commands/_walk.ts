@@ -3,18 +3,18 @@
  *
  * @module
  */
-import type { ObjectId } from "../hash_algorithm.ts";
+import { patchId } from "../diff/patch_id.ts";
+import { diffTrees } from "../diff/tree_diff.ts";
 import { simplifyMerges } from "../history_simplification.ts";
 import { commitLinks } from "../merge_base.ts";
-import { parseSignature } from "../objects.ts";
-import { peelTo, readCommit } from "../object_store.ts";
-import { patchId } from "../patch_id.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
+import { parseSignature } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
-import { diffTrees } from "../tree_diff.ts";
 import { type Cli, die } from "./_context.ts";
 import { Decorations, type LogSettings } from "./_log_options.ts";
-import type { RevArguments } from "./_revs.ts";
+import type { RevArguments } from "./_revision_arguments.ts";
 
 /** Commits that a command starts from. */
 export function startingCommits(cli: Cli, revs: RevArguments): ObjectId[] {

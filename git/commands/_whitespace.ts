@@ -4,17 +4,17 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { type DiffFormatOptions, looksBinary } from "../diff_format.ts";
-import { LineDiff } from "../line_diff.ts";
-import { MemoryObjectStore } from "../object_store.ts";
-import { type DiffPair, fileContent } from "../tree_diff.ts";
+import { type DiffFormatOptions, looksBinary } from "../diff/diff_format.ts";
+import { LineDiff } from "../diff/line_diff.ts";
+import { MemoryObjectStore } from "../objects/object_store.ts";
+import { type DiffPair, fileContent } from "../diff/tree_diff.ts";
 import {
   blankAtEnd,
   paintWhitespace,
   parseWhitespaceRule,
   whitespaceErrors,
   type WhitespaceRule,
-} from "../whitespace.ts";
+} from "../diff/whitespace.ts";
 import { attributesOf } from "../worktree_content.ts";
 import type { Cli } from "./_context.ts";
 

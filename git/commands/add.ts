@@ -13,15 +13,15 @@ import {
   refreshIndex,
   worktreeMode,
 } from "../status.ts";
-import { addPath } from "./_add_path.ts";
 import { linkAbove } from "../worktree.ts";
+import { addPath } from "./_add_path.ts";
 import { type Cli, die, Exit } from "./_context.ts";
-import { pathArguments } from "./_pathspec_file.ts";
 import { parseOptions, refusePatchMode } from "./_options.ts";
-import { makePathspec } from "./_revs.ts";
+import { pathArguments } from "./_pathspec_file.ts";
+import { makePathspec } from "./_revision_arguments.ts";
 
 /** `git add` */
-export function add(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git add [<options>] [--] <pathspec>...";
   const o = parseOptions(
     cli,

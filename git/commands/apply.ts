@@ -4,7 +4,14 @@
  * @module
  */
 import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
-import { directoryName, lstat, makeDirectories, nativePath, readFileIfAny } from "../_files.ts";
+import {
+  directoryName,
+  lstat,
+  makeDirectories,
+  nativePath,
+  readFileIfAny,
+  writeFile,
+} from "../_files.ts";
 import {
   applyBinary,
   applyHunks,
@@ -13,24 +20,24 @@ import {
   PatchConflict,
   type PatchHunk,
   reversePatch,
-} from "../apply_patch.ts";
-import { type FileStat, formatNumStat, formatSummary, summaryLine } from "../diff_format.ts";
+} from "../diff/apply_patch.ts";
+import { type FileStat, formatNumStat, formatSummary, summaryLine } from "../diff/diff_format.ts";
+import { mergeFile } from "../diff/merge_file.ts";
+import type { DiffPair } from "../diff/tree_diff.ts";
 import { GitError } from "../errors.ts";
-import { hashObject, type ObjectId } from "../hash_algorithm.ts";
 import { type GitIndex, makeEntry, statDataOf } from "../index_file.ts";
-import { mergeFile } from "../merge_file.ts";
-import { canonicalMode } from "../objects.ts";
-import { readBlob } from "../object_store.ts";
+import { hashObject, type ObjectId } from "../objects/hash_algorithm.ts";
+import { readBlob } from "../objects/object_store.ts";
+import { canonicalMode } from "../objects/objects.ts";
+import { ensureSafePath } from "../safe_path.ts";
 import { readWorktreeFile, WorktreeComparer } from "../status.ts";
-import type { DiffPair } from "../tree_diff.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { removeWorktreeFile } from "../worktree.ts";
-import { ensureSafePath } from "../safe_path.ts";
 import { smudgeContent } from "../worktree_content.ts";
 import { type Cli, die, Exit } from "./_context.ts";
-import { type Options, parseOptions } from "./_options.ts";
-import { DiffArguments } from "./_revs.ts";
+import { DiffArguments } from "./_diff_arguments.ts";
 import { conflictStyle } from "./_merge_settings.ts";
+import { type Options, parseOptions } from "./_options.ts";
 
 /** Which files a patch may touch, in the order given. */
 interface Limits {
@@ -456,7 +463,7 @@ function warnWhitespace(cli: Cli, name: ByteString, text: ByteString, mode: stri
 }
 
 /** `git apply` */
-export function apply(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git apply [<options>] [<patch>...]";
   const o = parseOptions(
     cli,
@@ -534,7 +541,7 @@ export function apply(cli: Cli, args: ByteString[]): number {
   }
   let code = 0;
   if (!reportOnly || o.flag("check")) {
-    code = run(cli, o, patches, o.flag("check") && !o.flag("apply"));
+    code = applyPatches(cli, o, patches, o.flag("check") && !o.flag("apply"));
   }
   if (code > 1) return code;
   const format = new DiffArguments().format(cli);
@@ -551,7 +558,12 @@ export function apply(cli: Cli, args: ByteString[]): number {
   return code;
 }
 
-function run(cli: Cli, o: Options, patches: readonly FilePatch[], checkOnly: boolean): number {
+function applyPatches(
+  cli: Cli,
+  o: Options,
+  patches: readonly FilePatch[],
+  checkOnly: boolean,
+): number {
   const state = new Apply(cli, o);
   const results: Result[] = [];
   let failed = false;
@@ -645,10 +657,7 @@ function run(cli: Cli, o: Options, patches: readonly FilePatch[], checkOnly: boo
         );
         const head = `diff a/${path} b/${path}\t(rejected hunks)\n`;
         const file = cli.findRepository()?.worktreePath(path) ?? `${cli.startDirectory}/${path}`;
-        Deno.writeFileSync(
-          nativePath(`${file}.rej`),
-          fromByteString(head + result.rejected.map(formatHunk).join("")),
-        );
+        writeFile(`${file}.rej`, head + result.rejected.map(formatHunk).join(""));
       } else if (talk) cli.err(`Applied patch ${path} cleanly.\n`);
     }
     for (const result of results) {

@@ -1,27 +1,28 @@
 /**
- * `git archive` and `git get-tar-commit-id`.
+ * `git archive`: a tree as a tar or zip file.
  *
  * @module
  */
-import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
 import { zlib } from "../_builtins.ts";
-import { lstat, readFileIfAny, readTextIfAny } from "../_files.ts";
+import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
+import { lstat, nativePath, readFileIfAny, readTextIfAny } from "../_files.ts";
+import { runChild, shellPath } from "../_program.ts";
 import { type ArchiveEntry, writeTar, writeZip } from "../archive.ts";
 import { Attributes } from "../attributes.ts";
 import { currentTime } from "../date.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
 import { commitLinks } from "../merge_base.ts";
-import { isGitlinkMode, isTreeMode } from "../objects.ts";
-import { checkTreeDepth, peelTo, readBlob, readCommit, readTree } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { checkTreeDepth, peelTo, readBlob, readCommit, readTree } from "../objects/object_store.ts";
+import { isGitlinkMode, isTreeMode } from "../objects/objects.ts";
 import { expandFormat } from "../pretty.ts";
-import { type Cli, die, runChild } from "./_context.ts";
+import { type Cli, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { makePathspec } from "./_revs.ts";
+import { makePathspec } from "./_revision_arguments.ts";
 
 const FORMATS = ["tar", "tgz", "tar.gz", "zip"];
 
 /** `git archive` */
-export function archive(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const usage =
     "git archive [<options>] <tree-ish> [<path>...]\n   or: git archive --list\n   or: git archive --remote <repo> [--exec <cmd>] [<options>] <tree-ish> [<path>...]\n   or: git archive --remote <repo> [--exec <cmd>] --list";
   const o = parseOptions(
@@ -159,7 +160,11 @@ export function archive(cli: Cli, args: ByteString[]): number {
   };
   using file = output === undefined
     ? undefined
-    : Deno.openSync(cli.fileArgument(output), { write: true, create: true, truncate: true });
+    : Deno.openSync(nativePath(cli.fileArgument(output)), {
+      write: true,
+      create: true,
+      truncate: true,
+    });
   const put = (data: Uint8Array): void => {
     if (file === undefined) cli.out(data);
     else for (let at = 0; at < data.length;) at += file.writeSync(data.subarray(at));
@@ -179,7 +184,7 @@ export function archive(cli: Cli, args: ByteString[]): number {
     let whole = "";
     for (const part of parts) whole += toByteString(part);
     if (file !== undefined) die("a command of your own writes to standard output only");
-    return runChild(["/bin/sh", "-c", level === undefined ? command : `${command} -${level}`], {
+    return runChild([shellPath(), "-c", level === undefined ? command : `${command} -${level}`], {
       input: whole,
     });
   }
@@ -208,15 +213,4 @@ function substitute(cli: Cli, data: Uint8Array, id: ObjectId): Uint8Array {
         abbrev: (one) => cli.abbrev(one),
       })),
   );
-}
-
-/** `git get-tar-commit-id` */
-export function getTarCommitId(cli: Cli): number {
-  const data = cli.readStdin();
-  if (data.length < 1024 || data[156] !== 103) return 1;
-  const text = toByteString(data, 512, 1024);
-  const match = /^(\d+) comment=([0-9a-f]{40,64})\n/.exec(text);
-  if (match === null) return 1;
-  cli.out(`${match[2]}\n`);
-  return 0;
 }

@@ -5,18 +5,19 @@
  */
 import { type ByteString, fromByteString } from "../_bytes.ts";
 import { nativePath, readTextIfAny, removeFile, stat } from "../_files.ts";
+import { runChild, shellPath, shellQuote } from "../_program.ts";
 import { GitError } from "../errors.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
 import { isAncestor, mergeBases } from "../merge_base.ts";
-import { peelTo, readCommit } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
-import { type Cli, Exit, runChild } from "./_context.ts";
-import { makePathspec } from "./_revs.ts";
-import { diffTree } from "./history.ts";
+import { type Cli, Exit } from "./_context.ts";
 import { splitWords } from "./_options.ts";
-import { checkout } from "./checkout.ts";
+import { makePathspec } from "./_revision_arguments.ts";
+import { run as checkout } from "./checkout.ts";
+import { run as diffTree } from "./diff_tree.ts";
 
 const USAGE =
   "git bisect [help|start|bad|good|new|old|terms|skip|next|reset|visualize|view|replay|log|run]";
@@ -32,10 +33,6 @@ const STATE = [
   "BISECT_HEAD",
   "BISECT_START",
 ];
-
-function shellQuote(text: ByteString): ByteString {
-  return `'${text.replaceAll("'", "'\\''").replaceAll("!", "'\\!'")}'`;
-}
 
 /** How many more steps a number of commits takes. */
 export function estimateSteps(count: number): number {
@@ -475,7 +472,7 @@ class Bisect {
     for (;;) {
       cli.out(`running ${line}\n`);
       cli.flush();
-      const code = runChild(["/bin/sh", "-c", line], { inherit: true });
+      const code = runChild([shellPath(), "-c", line], { inherit: true });
       if (code < 0 || code >= 128) {
         throw new Exit(
           code,
@@ -588,7 +585,7 @@ function rank(list: readonly Listed[], weights: ReadonlyMap<ObjectId, number>): 
 }
 
 /** `git bisect` */
-export async function bisectCommand(cli: Cli, args: ByteString[]): Promise<number> {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const [word, ...rest] = args;
   const run = new Bisect(cli);
   const { bad, good } = run.terms;
@@ -638,7 +635,7 @@ export async function bisectCommand(cli: Cli, args: ByteString[]): Promise<numbe
     }
     case "visualize":
     case "view": {
-      const { log } = await import("./history.ts");
+      const { run: log } = await import("./log.ts");
       const known = run.known();
       return await log(cli, [known.bad ?? "HEAD", ...known.good.map((id) => `^${id}`), ...rest]);
     }

@@ -3,8 +3,10 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
-import { nativePath, readFileIfAny, readTextIfAny } from "../_files.ts";
+import { type ByteString, decodeText, toByteString } from "../_bytes.ts";
+import { readFileIfAny, readTextIfAny, writeFile } from "../_files.ts";
+import { currentProcess } from "../_process.ts";
+import { colorSequence } from "../color.ts";
 import {
   type Config,
   copySection,
@@ -13,12 +15,10 @@ import {
   updateConfigFile,
 } from "../config.ts";
 import { GitError } from "../errors.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
 import { isAncestor, mergeBases } from "../merge_base.ts";
-import { peelTo, readCommit } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
 import { displayWidth, subjectOf } from "../pretty.ts";
-import { decodeText } from "../_bytes.ts";
-import { colorSequence } from "../color.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { isRefName } from "../ref_name.ts";
 import { parseRefspec, unmapRef } from "../refspec.ts";
@@ -27,10 +27,10 @@ import { wildmatch } from "../wildmatch.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
 import { columnLayout, printColumns } from "./_columns.ts";
 import { type Cli, die, Exit } from "./_context.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
 import { cleanupMessage } from "./_message.ts";
-import { aheadBehind } from "./_status_text.ts";
+import { type Options, parseOptions, usageError } from "./_options.ts";
 import { expandRefFormat, FILTER_SPEC, filterRows, type RefRow, sortRows } from "./_ref_format.ts";
+import { aheadBehind } from "./_status_text.ts";
 
 const USAGE =
   "git branch [<options>] [-r | -a] [--merged] [--no-merged]\n   or: git branch [<options>] [-f] [--recurse-submodules] <branch-name> [<start-point>]\n   or: git branch [<options>] [-l] [<pattern>...]\n   or: git branch [<options>] [-r] (-d | -D) <branch-name>...\n   or: git branch [<options>] (-m | -M) [<old-branch>] <new-branch>\n   or: git branch [<options>] (-c | -C) [<old-branch>] <new-branch>\n   or: git branch [<options>] [-r | -a] [--points-at]\n   or: git branch [<options>] [-r | -a] [--format]";
@@ -479,7 +479,7 @@ function renameBranch(
       if (tree.branch !== oldName) continue;
       if (tree.gitDir === repo.paths.gitDir) refs.setSymbolic("HEAD", newName, message);
       else {
-        Deno.writeFileSync(nativePath(`${tree.gitDir}/HEAD`), fromByteString(`ref: ${newName}\n`));
+        writeFile(`${tree.gitDir}/HEAD`, `ref: ${newName}\n`);
       }
     }
   }
@@ -501,11 +501,9 @@ function editDescription(cli: Cli, name: ByteString): void {
   const before = repo.config.get(key);
   const path = `${repo.paths.gitDir}/EDIT_DESCRIPTION`;
   const text = (before ?? "").replace(/\n?$/, "\n");
-  Deno.writeFileSync(
-    nativePath(path),
-    fromByteString(
-      `${text}# Please edit the description for the branch\n#   ${name}\n# Lines starting with '#' will be stripped.\n`,
-    ),
+  writeFile(
+    path,
+    `${text}# Please edit the description for the branch\n#   ${name}\n# Lines starting with '#' will be stripped.\n`,
   );
   cli.edit(path);
   const after = cleanupMessage(
@@ -612,7 +610,7 @@ function listBranches(cli: Cli, o: Options): void {
     ? cli.useColor(cli.config.has("color.branch") ? "color.branch" : "color.ui")
     : colored === true || colored === "always"
     ? true
-    : colored === "auto" && Deno.stdout.isTerminal();
+    : colored === "auto" && currentProcess().isTerminal("stdout");
   const color = (slot: string, fallback: string): string => {
     const text = cli.config.get(`color.branch.${slot}`);
     return !on ? "" : text === undefined ? fallback : colorSequence(text);
@@ -684,7 +682,7 @@ function listBranches(cli: Cli, o: Options): void {
 }
 
 /** `git branch` */
-export function branch(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

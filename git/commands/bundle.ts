@@ -5,21 +5,21 @@
  */
 import { type ByteString, encodeText } from "../_bytes.ts";
 import { nativePath, readAt, stat } from "../_files.ts";
-import { formatBundleHeader, parseBundleHeader, readBundleHeader } from "../bundle.ts";
 import { GitError } from "../errors.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
 import { LockFile } from "../lock_file.ts";
 import { commitLinks } from "../merge_base.ts";
-import { peelTo, readCommit } from "../object_store.ts";
-import { PackReceiver } from "../pack_receiver.ts";
-import { writePack } from "../pack_writer.ts";
-import { thinBases } from "../thin_bases.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
+import { writePack } from "../objects/pack_writer.ts";
 import { subjectOf } from "../pretty.ts";
 import { REF_RULES } from "../refspec.ts";
 import { parseFilter, type RevListOptions, walkCommits, walkObjects } from "../rev_list.ts";
+import { formatBundleHeader, parseBundleHeader, readBundleHeader } from "../transport/bundle.ts";
+import { PackReceiver } from "../transport/pack_receiver.ts";
+import { thinBases } from "../transport/thin_bases.ts";
 import { type Cli, die, Exit } from "./_context.ts";
-import { parseOptions, usageError } from "./_options.ts";
-import { parseRevs, timeArgument } from "./_revs.ts";
+import { parseOptions, subcommandError, usageError } from "./_options.ts";
+import { parseRevs, timeArgument } from "./_revision_arguments.ts";
 
 const USAGE =
   "git bundle create [-q | --quiet | --progress | --all-progress] [--all-progress-implied]\n                    [--version=<version>] <file> <git-rev-list-args>\n   or: git bundle verify [-q | --quiet] <file>\n   or: git bundle list-heads <file> [<refname>...]\n   or: git bundle unbundle [--progress] <file> [<refname>...]";
@@ -310,7 +310,7 @@ function take(
 }
 
 /** `git bundle` */
-export function bundleCommand(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const [word, ...rest] = args;
   switch (word) {
     case "create":
@@ -329,7 +329,7 @@ export function bundleCommand(cli: Cli, args: ByteString[]): number {
       cli.out(`usage: ${USAGE}\n`);
       return 129;
     case undefined:
-      throw new Exit(129, `error: need a subcommand\nusage: ${USAGE}\n`);
+      throw subcommandError(undefined, USAGE);
     default:
       throw new Exit(129, `error: unknown subcommand: \`${word}'\nusage: ${USAGE}\n`);
   }

@@ -5,15 +5,22 @@
  */
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
-import type { FileObjectStore } from "../file_object_store.ts";
-import type { ObjectId, ObjectType } from "../hash_algorithm.ts";
-import type { ObjectStream } from "../object_stream.ts";
-import { peelTo, readTree } from "../object_store.ts";
-import { type GitObject, isObjectType, isTreeMode, parseTree, type TreeEntry } from "../objects.ts";
+import type { FileObjectStore } from "../objects/file_object_store.ts";
+import type { ObjectId, ObjectType } from "../objects/hash_algorithm.ts";
+import { peelTo, readTree } from "../objects/object_store.ts";
+import type { ObjectStream } from "../objects/object_stream.ts";
+import {
+  type GitObject,
+  isObjectType,
+  isTreeMode,
+  parseTree,
+  type TreeEntry,
+} from "../objects/objects.ts";
 import { AmbiguousIdError, resolveRevision } from "../revision.ts";
 import { smudgeContent } from "../worktree_content.ts";
-import { type Cli, die, Exit, quotePath } from "./_context.ts";
+import { type Cli, die, Exit } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
+import { quotePath } from "./_quote.ts";
 
 /** Writes an object the way `cat-file -p` does. */
 export function prettyPrint(cli: Cli, id: ObjectId, type: ObjectType, data: Uint8Array): void {
@@ -40,7 +47,7 @@ const CAT_FILE_USAGE =
   "git cat-file <type> <object>\n   or: git cat-file (-e | -p) <object>\n   or: git cat-file (-t | -s) [--allow-unknown-type] <object>\n   or: git cat-file (--batch | --batch-check | --batch-command) [--batch-all-objects]\n                [--buffer] [--follow-symlinks] [--unordered]\n                [--textconv | --filters] [-z]\n   or: git cat-file (--textconv | --filters)\n                [<rev>:<path|tree-ish> | --path=<path|tree-ish> <rev>]";
 
 /** `git cat-file` */
-export function catFile(cli: Cli, args: ByteString[]): number | Promise<number> {
+export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   const o = parseOptions(
     cli,
     args,

@@ -5,11 +5,12 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { attributesOf } from "../worktree_content.ts";
-import { type Cli, quotePath } from "./_context.ts";
+import type { Cli } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
+import { quotePath } from "./_quote.ts";
 
 /** `git check-attr` */
-export function checkAttr(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

@@ -10,7 +10,7 @@ import type { Cli } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git check-ignore` */
-export function checkIgnore(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

@@ -10,7 +10,7 @@ import { type Cli, die } from "./_context.ts";
 import { usageError } from "./_options.ts";
 
 /** `git check-ref-format` */
-export function checkRefFormat(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   let normalize = false, oneLevel = false, pattern = false, i = 0;
   if (args[0] === "--branch") {
     const name = args[1] === undefined

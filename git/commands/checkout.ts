@@ -5,7 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
-import { peelTo } from "../object_store.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { mapRefspec } from "../revision.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { parseOptions, refusePatchMode, usageError } from "./_options.ts";
@@ -17,7 +17,7 @@ const CHECKOUT_SPEC =
   "b= B= l guess overlay q,quiet recurse-submodules? progress m,merge conflict= d,detach t,track? f,force orphan= overwrite-ignore ignore-other-worktrees 2,ours 3,theirs p,patch ignore-skip-worktree-bits pathspec-from-file= pathspec-file-nul";
 
 /** `git checkout` */
-export function checkout(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const usage =
     "git checkout [<options>] <branch>\n   or: git checkout [<options>] [<branch>] -- <file>...";
   const o = parseOptions(cli, args, CHECKOUT_SPEC, usage, { keepDashes: true });

@@ -9,10 +9,10 @@ import { diffIndexWorktree } from "../status.ts";
 import { checkoutFile } from "../worktree.ts";
 import type { Cli } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
-import { makePathspec } from "./_revs.ts";
+import { makePathspec } from "./_revision_arguments.ts";
 
 /** `git checkout-index` */
-export function checkoutIndex(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

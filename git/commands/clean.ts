@@ -10,12 +10,13 @@ import { IgnoreRules } from "../ignore.ts";
 import { reason } from "../lock_file.ts";
 import { isGitDirectory, readGitFile } from "../repository.ts";
 import { ignoreRulesOf, listUntracked } from "../status.ts";
-import { type Cli, die, quotePath, relativeToPrefix } from "./_context.ts";
+import { type Cli, die } from "./_context.ts";
 import { parseOptions, refusePatchMode } from "./_options.ts";
-import { makePathspec } from "./_revs.ts";
+import { quotePath, relativeToPrefix } from "./_quote.ts";
+import { makePathspec } from "./_revision_arguments.ts";
 
 /** `git clean` */
-export function clean(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

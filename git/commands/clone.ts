@@ -1,5 +1,5 @@
 /**
- * `git clone` and `git ls-remote`.
+ * `git clone`: copies a repository.
  *
  * @module
  */
@@ -13,26 +13,32 @@ import {
   readTextIfAny,
   stat,
 } from "../_files.ts";
+import { currentProcess } from "../_process.ts";
 import { canonicalKey, type Config, editConfig, updateConfigFile } from "../config.ts";
-import { isBundle } from "../bundle.ts";
 import { approximateDate } from "../date.ts";
-import { FetchSession, isConnected, type RemoteRef } from "../fetch_pack.ts";
-import { hashAlgorithm, type ObjectId } from "../hash_algorithm.ts";
 import { commitLinks } from "../merge_base.ts";
-import { peelTo } from "../object_store.ts";
+import { hashAlgorithm, type ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { isRefName } from "../ref_name.ts";
 import type { RefUpdate } from "../ref_store.ts";
 import { REF_RULES } from "../refspec.ts";
-import { anonymousUrl, defaultRemoteName, readRemote, rewriteUrl } from "../remote.ts";
-import { absolutePath, initRepository, loadConfig, type Repository } from "../repository.ts";
+import {
+  absolutePath,
+  initRepository,
+  loadConfig,
+  LOCAL_VARIABLES,
+  type Repository,
+} from "../repository.ts";
 import { writeIndexTree } from "../status.ts";
-import { findServedRepository } from "../transport.ts";
-import { wildmatch } from "../wildmatch.ts";
+import { isBundle } from "../transport/bundle.ts";
+import { FetchSession, isConnected, type RemoteRef } from "../transport/fetch_pack.ts";
+import { anonymousUrl, rewriteUrl } from "../transport/remote.ts";
+import { findServedRepository } from "../transport/transport.ts";
 import { switchTree } from "../worktree.ts";
-import { commandPromisor } from "./_promisor.ts";
-import { connect, LOCAL_VARIABLES, protocolVersion, remoteMessages } from "./_connect.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { connect, protocolVersion, remoteMessages } from "./_connect.ts";
+import { type Cli, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
+import { commandPromisor } from "./_promisor.ts";
 import { registerPartialClone } from "./fetch.ts";
 
 const USAGE = "git clone [<options>] [--] <repo> [<dir>]";
@@ -73,7 +79,7 @@ interface Wanted {
 }
 
 /** `git clone` */
-export async function cloneCommand(cli: Cli, args: ByteString[]): Promise<number> {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
@@ -106,7 +112,7 @@ export async function cloneCommand(cli: Cli, args: ByteString[]): Promise<number
     isBundle(name);
   if (path !== undefined || bundle) {
     // Kept as it was typed: `.` stays at its end.
-    url = name.startsWith("/") ? name : `${encodeText(Deno.cwd())}/${name}`;
+    url = name.startsWith("/") ? name : `${encodeText(currentProcess().cwd())}/${name}`;
   } else if (rewriteUrl(outside, name) === undefined && !name.includes(":")) {
     die(`repository '${name}' does not exist`);
   }
@@ -130,7 +136,7 @@ export async function cloneCommand(cli: Cli, args: ByteString[]): Promise<number
   }
   // A clone has nothing to do with the repository it is started in, say from a hook.
   for (const variable of LOCAL_VARIABLES) {
-    if (!variable.startsWith("GIT_CONFIG")) Deno.env.delete(variable);
+    if (!variable.startsWith("GIT_CONFIG")) currentProcess().env.delete(variable);
   }
   const origin = o.text("origin") ?? outside.get("clone.defaultremotename") ?? "origin";
   if (!isRefName(`refs/remotes/${origin}/test`)) die(`'${origin}' is not a valid remote name`);
@@ -154,7 +160,7 @@ export async function cloneCommand(cli: Cli, args: ByteString[]): Promise<number
       die(`could not create work tree dir '${directory}': ${(error as Error).message}`);
     }
     const fetchUrl = rewriteUrl(outside, url) ?? url;
-    return await run(cli, {
+    return await cloneInto(cli, {
       o,
       bare,
       origin,
@@ -203,7 +209,7 @@ interface CloneRun {
   quiet: boolean;
 }
 
-async function run(cli: Cli, clone: CloneRun): Promise<number> {
+async function cloneInto(cli: Cli, clone: CloneRun): Promise<number> {
   const { o, bare, origin, outside, quiet } = clone;
   const mirror = o.flag("mirror");
   let isLocal = clone.local !== undefined && !o.negated("local");
@@ -359,7 +365,7 @@ async function run(cli: Cli, clone: CloneRun): Promise<number> {
           repo.objects.directory,
           !o.flag("no-hardlinks"),
         );
-        if (!quiet && Deno.stderr.isTerminal()) cli.err("done.\n");
+        if (!quiet && currentProcess().isTerminal("stderr")) cli.err("done.\n");
       }
       repo.objects.refresh();
     } else if (!empty) {
@@ -373,7 +379,7 @@ async function run(cli: Cli, clone: CloneRun): Promise<number> {
         includeTags: single && !noTags,
         remoteRefs: refs,
         strict: outside.bool("fetch.fsckobjects") ?? outside.bool("transfer.fsckobjects") ?? false,
-        quiet: quiet || !(o.flag("progress") || Deno.stderr.isTerminal()),
+        quiet: quiet || !(o.flag("progress") || currentProcess().isTerminal("stderr")),
         remoteMessage: messages.write,
       });
       messages.end();
@@ -589,7 +595,7 @@ function checkOut(cli: Cli, quiet: boolean): number {
   const { workTree } = repo.paths;
   if (workTree !== undefined) {
     makeDirectories(workTree);
-    Deno.chdir(nativePath(workTree));
+    currentProcess().chdir(nativePath(workTree));
   }
   commandPromisor(cli);
   const index = repo.readIndex();
@@ -602,126 +608,4 @@ function checkOut(cli: Cli, quiet: boolean): number {
     lock.rollback();
   }
   return cli.runHook("post-checkout", [repo.algorithm.zero, head, "1"]) === 0 ? 0 : 1;
-}
-
-/** `git ls-remote` */
-export async function lsRemote(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage =
-    "git ls-remote [--heads] [--tags] [--refs] [--upload-pack=<exec>]\n              [-q | --quiet] [--exit-code] [--get-url] [--sort=<key>]\n              [--symref] [<repository> [<refs>...]]";
-  const o = parseOptions(
-    cli,
-    args,
-    "q,quiet upload-pack= exec= t,tags h,heads refs get-url sort* exit-code symref o,server-option*",
-    usage,
-    { stopAtArgument: true },
-  );
-  const [given, ...patterns] = o.rest;
-  const repository = cli.findRepository();
-  let name = given;
-  let urls: readonly ByteString[];
-  let program: ByteString | undefined;
-  if (repository !== undefined) {
-    name ??= defaultRemoteName(repository);
-    const remote = readRemote(repository, name);
-    if (given === undefined && !remote.configured) {
-      die("No remote configured to list refs from.");
-    }
-    urls = remote.urls;
-    program = remote.uploadPack;
-  } else {
-    if (name === undefined) die("No remote configured to list refs from.");
-    urls = [rewriteUrl(cli.config, name) ?? name];
-  }
-  const url = urls[0]!;
-  if (o.flag("get-url")) {
-    cli.out(`${url}\n`);
-    return 0;
-  }
-  const transport = connect(cli, url, {
-    program: o.text("upload-pack") ?? o.text("exec") ?? program,
-  });
-  let refs: RemoteRef[];
-  try {
-    const session = await FetchSession.open(transport, {
-      version: protocolVersion(cli),
-      serverOptions: o.list("server-option"),
-    });
-    const prefixes: ByteString[] = [];
-    if (patterns.length === 0) {
-      if (o.flag("heads")) prefixes.push("refs/heads/");
-      if (o.flag("tags")) prefixes.push("refs/tags/");
-    }
-    refs = await session.listRefs(prefixes);
-    await session.close();
-  } catch (error) {
-    await transport.close();
-    throw error;
-  }
-  if (given === undefined && !o.flag("quiet")) cli.err(`From ${url}\n`);
-  const rows: { id: ObjectId; name: ByteString; symbolic: ByteString | undefined }[] = [];
-  for (const ref of refs) {
-    if (ref.id === undefined) continue;
-    if ((o.flag("heads") || o.flag("tags"))) {
-      const fits = (o.flag("heads") && ref.name.startsWith("refs/heads/")) ||
-        (o.flag("tags") && ref.name.startsWith("refs/tags/"));
-      if (!fits) continue;
-    }
-    if (o.flag("refs") && !ref.name.startsWith("refs/")) continue;
-    const fits = (name: ByteString): boolean =>
-      patterns.length === 0 ||
-      patterns.some((pattern) => wildmatch(`*/${pattern}`, `/${name}`, { pathname: false }));
-    if (fits(ref.name)) rows.push({ id: ref.id, name: ref.name, symbolic: ref.symbolic });
-    if (ref.peeled !== undefined && !o.flag("refs") && fits(`${ref.name}^{}`)) {
-      rows.push({ id: ref.peeled, name: `${ref.name}^{}`, symbolic: undefined });
-    }
-  }
-  for (const key of [...o.list("sort")].reverse()) sortRefs(rows, key);
-  for (const row of rows) {
-    if (o.flag("symref") && row.symbolic !== undefined) {
-      cli.out(`ref: ${row.symbolic}\t${row.name}\n`);
-    }
-    cli.out(`${row.id}\t${row.name}\n`);
-  }
-  return o.flag("exit-code") && rows.length === 0 ? 2 : 0;
-}
-
-function sortRefs(
-  rows: { id: ObjectId; name: ByteString }[],
-  keyText: ByteString,
-): void {
-  const down = keyText.startsWith("-");
-  const key = keyText.replace(/^-/, "");
-  const version = /^(?:version|v):refname$/.exec(key) !== null;
-  if (!version && key !== "refname" && key !== "objectname") {
-    throw new Exit(128, `fatal: missing object for sort key '${key}'\n`);
-  }
-  const compare = (
-    a: { id: ObjectId; name: ByteString },
-    b: { id: ObjectId; name: ByteString },
-  ) => {
-    if (key === "objectname") return a.id < b.id ? -1 : a.id > b.id ? 1 : 0;
-    return version
-      ? compareVersions(a.name, b.name)
-      : a.name < b.name
-      ? -1
-      : a.name > b.name
-      ? 1
-      : 0;
-  };
-  rows.sort((a, b) => down ? -compare(a, b) : compare(a, b));
-}
-
-/** Order of names in which runs of digits count as numbers. */
-export function compareVersions(a: ByteString, b: ByteString): number {
-  const x = a.match(/\d+|\D+/g) ?? [], y = b.match(/\d+|\D+/g) ?? [];
-  for (let i = 0; i < Math.min(x.length, y.length); i++) {
-    const p = x[i]!, q = y[i]!;
-    if (p === q) continue;
-    if (/^\d/.test(p) && /^\d/.test(q)) {
-      const difference = Number(p) - Number(q);
-      if (difference !== 0) return difference;
-    }
-    return p < q ? -1 : 1;
-  }
-  return x.length - y.length;
 }

@@ -3,13 +3,14 @@
  *
  * @module
  */
-import { type ByteString, decodeText, fromByteString, toByteString } from "../_bytes.ts";
-import { nativePath, readTextIfAny, removeFile, stat } from "../_files.ts";
+import { type ByteString, decodeText, toByteString } from "../_bytes.ts";
+import { readTextIfAny, removeFile, stat, writeFile } from "../_files.ts";
+import { currentProcess } from "../_process.ts";
 import { approximateDate, isApproximateDate, localZone, parseDate } from "../date.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
-import { peelTo, readCommit } from "../object_store.ts";
-import { formatCommit, parseSignature } from "../objects.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
+import { formatCommit, parseSignature } from "../objects/objects.ts";
 import { walkCommits } from "../rev_list.ts";
 import { writeIndexTree } from "../status.ts";
 import { CommitIndex, type CommitOrigin, refusePartial } from "./_commit_index.ts";
@@ -21,11 +22,11 @@ import {
   messageTemplate,
   templateUntouched,
 } from "./_commit_message.ts";
-import { finishPick } from "./_merge_state.ts";
 import { printCommitSummary } from "./_commit_summary.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { headTree, parentTree } from "./_head_tree.ts";
 import { finishAutostash } from "./_merge_autostash.ts";
+import { finishPick } from "./_merge_state.ts";
 import { addTrailer, cleanupMessage, commentCharacter } from "./_message.ts";
 import { type Options, parseOptions } from "./_options.ts";
 import { pathArguments } from "./_pathspec_file.ts";
@@ -199,7 +200,7 @@ function expandTemplate(cli: Cli, path: ByteString): ByteString {
 }
 
 /** `git commit` */
-export function commit(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
@@ -281,7 +282,7 @@ export function commit(cli: Cli, args: ByteString[]): number {
   const shownFile = repo.paths.gitDir === `${repo.paths.workTree}/.git`
     ? ".git/COMMIT_EDITMSG"
     : file;
-  Deno.writeFileSync(nativePath(file), fromByteString(text));
+  writeFile(file, text);
   if (refused) {
     showStatus(false);
     if (amend) cli.err(EMPTY_AMEND);
@@ -433,9 +434,9 @@ function reflogAction(cli: Cli, request: CommitRequest): ByteString {
 /** Hooks see who the author is. */
 function exportAuthor(author: ByteString): void {
   const { name, email, time, zone } = parseSignature(author);
-  Deno.env.set("GIT_AUTHOR_NAME", decodeText(name));
-  Deno.env.set("GIT_AUTHOR_EMAIL", decodeText(email));
-  Deno.env.set("GIT_AUTHOR_DATE", `@${time} ${zone}`);
+  currentProcess().env.set("GIT_AUTHOR_NAME", decodeText(name));
+  currentProcess().env.set("GIT_AUTHOR_EMAIL", decodeText(email));
+  currentProcess().env.set("GIT_AUTHOR_DATE", `@${time} ${zone}`);
 }
 
 function authorOf(cli: Cli, request: CommitRequest): ByteString {

@@ -5,13 +5,13 @@
  */
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { readFileIfAny } from "../_files.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import { formatCommit } from "../objects.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { formatCommit } from "../objects/objects.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git commit-tree` */
-export function commitTree(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const usage =
     "git commit-tree <tree> [(-p <parent>)...]\n   or: git commit-tree [(-p <parent>)...] [-S[<keyid>]] [(-m <message>)...]\n                       [(-F <file>)...] <tree>";
   const o = parseOptions(cli, args, "!p* !m* !F* S,gpg-sign?", usage);

@@ -9,7 +9,7 @@ import { type Cli, die, Exit } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git env--helper`, which Git's own scripts use to read switches. */
-export function envHelper(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

@@ -4,16 +4,18 @@
  * @module
  */
 import { type ByteString, fromByteString } from "../_bytes.ts";
-import { nativePath, readTextIfAny } from "../_files.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import { readTextIfAny, writeFile } from "../_files.ts";
+import { diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks } from "../merge_base.ts";
-import { isGitlinkMode } from "../objects.ts";
-import { peelTo, readBlob, readCommit, readTag } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readBlob, readCommit, readTag } from "../objects/object_store.ts";
+import { isGitlinkMode } from "../objects/objects.ts";
 import { walkCommits } from "../rev_list.ts";
-import { diffTrees } from "../tree_diff.ts";
-import { type Cli, die, quoteBody } from "./_context.ts";
+import { type Cli, die } from "./_context.ts";
+import { DiffArguments } from "./_diff_arguments.ts";
 import { parseOptions } from "./_options.ts";
-import { DiffArguments, makePathspec, parseRevs } from "./_revs.ts";
+import { quoteBody } from "./_quote.ts";
+import { makePathspec, parseRevs } from "./_revision_arguments.ts";
 
 function quoted(path: ByteString): ByteString {
   // Spaces end a path where another follows.
@@ -28,7 +30,7 @@ function quotedSource(path: ByteString): ByteString {
 }
 
 /** `git fast-export` */
-export function fastExport(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git fast-export [<rev-list-opts>]";
   const mine: ByteString[] = [];
   const rest: ByteString[] = [];
@@ -299,9 +301,9 @@ export function fastExport(cli: Cli, args: ByteString[]): number {
   }
   const out = o.text("export-marks");
   if (out !== undefined) {
-    Deno.writeFileSync(
-      nativePath(cli.fileArgument(out)),
-      fromByteString([...marks].map(([id, number]) => `:${number} ${id}\n`).join("")),
+    writeFile(
+      cli.fileArgument(out),
+      [...marks].map(([id, number]) => `:${number} ${id}\n`).join(""),
     );
   }
   if (o.flag("use-done-feature")) cli.out("done\n");

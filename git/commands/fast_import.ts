@@ -4,16 +4,18 @@
  * @module
  */
 import { type ByteString, fromByteString, toByteString, trimSpaceStart } from "../_bytes.ts";
-import { nativePath, readTextIfAny } from "../_files.ts";
+import { readTextIfAny, writeFile } from "../_files.ts";
+import { currentProcess } from "../_process.ts";
 import { parseDate } from "../date.ts";
 import { GitError } from "../errors.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
 import { isAncestor } from "../merge_base.ts";
-import { formatCommit, formatTag, formatTree, isTreeMode, MODE_TREE } from "../objects.ts";
-import { peelTo, readCommit, readTree } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit, readTree } from "../objects/object_store.ts";
+import { formatCommit, formatTag, formatTree, isTreeMode, MODE_TREE } from "../objects/objects.ts";
 import { isRefName } from "../ref_name.ts";
-import { type Cli, die, unquotePath } from "./_context.ts";
+import { type Cli, die } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
+import { unquotePath } from "./_quote.ts";
 
 /** A tree that is being changed; parts that are not touched stay ids. */
 interface Node {
@@ -39,7 +41,7 @@ class Input {
   #fill(): boolean {
     if (this.#ended) return false;
     const chunk = new Uint8Array(1 << 16);
-    const n = Deno.stdin.readSync(chunk);
+    const n = currentProcess().read(chunk);
     if (n === null) {
       this.#ended = true;
       return false;
@@ -612,9 +614,9 @@ class Importer {
     }
     if (this.exportMarks !== undefined) {
       const rows = [...this.marks].sort((a, b) => a[0] - b[0]);
-      Deno.writeFileSync(
-        nativePath(cli.fileArgument(this.exportMarks)),
-        fromByteString(rows.map(([mark, id]) => `:${mark} ${id}\n`).join("")),
+      writeFile(
+        cli.fileArgument(this.exportMarks),
+        rows.map(([mark, id]) => `:${mark} ${id}\n`).join(""),
       );
     }
     return failed;
@@ -622,7 +624,7 @@ class Importer {
 }
 
 /** `git fast-import` */
-export function fastImport(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

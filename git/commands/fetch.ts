@@ -14,14 +14,13 @@ import {
   stat,
   writeFileAtomically,
 } from "../_files.ts";
+import { currentProcess } from "../_process.ts";
 import { editConfig, updateConfigFile } from "../config.ts";
 import { approximateDate } from "../date.ts";
 import { GitError } from "../errors.ts";
-import type { NegotiationAlgorithm } from "../negotiator.ts";
-import { FetchSession, INFINITE_DEPTH, isConnected, type RemoteRef } from "../fetch_pack.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
 import { isAncestor } from "../merge_base.ts";
-import { peelTo } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { isRefName } from "../ref_name.ts";
 import type { RefUpdate } from "../ref_store.ts";
 import {
@@ -36,13 +35,20 @@ import {
   unmapRef,
 } from "../refspec.ts";
 import {
+  FetchSession,
+  INFINITE_DEPTH,
+  isConnected,
+  type RemoteRef,
+} from "../transport/fetch_pack.ts";
+import type { NegotiationAlgorithm } from "../transport/negotiator.ts";
+import {
   anonymousUrl,
   currentBranch,
   defaultRemoteName,
   readRemote,
   type Remote,
   remoteNames,
-} from "../remote.ts";
+} from "../transport/remote.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
 import { connect, protocolVersion, remoteMessages } from "./_connect.ts";
 import { type Cli, die, Exit } from "./_context.ts";
@@ -743,7 +749,8 @@ class FetchRun {
           strict: cli.config.bool("fetch.fsckobjects") ?? cli.config.bool("transfer.fsckobjects") ??
             false,
           unpackLimit: o.flag("keep") ? 0 : limit,
-          quiet: !(o.flag("progress") || (Deno.stderr.isTerminal() && this.verbosity >= 0)),
+          quiet:
+            !(o.flag("progress") || (currentProcess().isTerminal("stderr") && this.verbosity >= 0)),
           remoteMessage: messages.write,
         });
         messages.end();
@@ -786,7 +793,7 @@ class FetchRun {
         ? o.flag("write-commit-graph")
         : cli.config.bool("fetch.writecommitgraph", false);
       if (graph && !failed && !this.dryRun) {
-        const { commitGraphCommand } = await import("./pack_indexes.ts");
+        const { run: commitGraphCommand } = await import("./commit_graph.ts");
         await commitGraphCommand(cli, ["write", "--reachable", "--no-progress"]);
         chainCommitGraph(cli);
       }
@@ -953,7 +960,7 @@ export function remoteGroup(cli: Cli, name: ByteString): ByteString[] | undefine
 }
 
 /** `git fetch` */
-export async function fetchCommand(cli: Cli, args: ByteString[]): Promise<number> {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(cli, args, SPECS, USAGE);
   const code = await fetchWith(cli, o, args);
   const wanted = o.given("auto-maintenance")
@@ -962,7 +969,7 @@ export async function fetchCommand(cli: Cli, args: ByteString[]): Promise<number
     ? o.flag("auto-gc")
     : cli.config.bool("maintenance.auto") ?? true;
   if (wanted && !o.flag("negotiate-only") && !o.flag("dry-run")) {
-    const { maintenance } = await import("./gc.ts");
+    const { run: maintenance } = await import("./maintenance.ts");
     cli.reopen();
     await maintenance(cli, ["run", "--auto", ...(o.flag("quiet") ? ["--quiet"] : [])]);
   }

@@ -4,13 +4,15 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { currentProcess } from "../_process.ts";
+import { shellQuote } from "../_program.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { expandRefFormat, FILTER_SPEC, filterRows, type RefRow, sortRows } from "./_ref_format.ts";
 
 /** `git for-each-ref` */
-export function forEachRef(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const usage = "git for-each-ref [<options>] [<pattern>]";
   const o = parseOptions(cli, args, `s,shell p,perl python tcl ${FILTER_SPEC}`, usage);
   const { repo } = cli;
@@ -23,7 +25,7 @@ export function forEachRef(cli: Cli, args: ByteString[]): number {
   const quote = (text: ByteString): ByteString => {
     switch (quoting[0]) {
       case "shell":
-        return `'${text.replaceAll("'", "'\\''").replaceAll("!", "'\\!'")}'`;
+        return shellQuote(text);
       case "perl":
         return `'${text.replace(/([\\'])/g, "\\$1")}'`;
       case "python":
@@ -69,7 +71,7 @@ export function forEachRef(cli: Cli, args: ByteString[]): number {
   }
   const color = o.order.findLast(([key]) => key === "color")?.[1];
   const colored = color === true || color === "always" ||
-    ((color === undefined || color === "auto") && Deno.stdout.isTerminal());
+    ((color === undefined || color === "auto") && currentProcess().isTerminal("stdout"));
   for (const row of rows) row.color = colored;
   for (const row of rows) cli.out(`${expandRefFormat(cli, format, row, quote)}\n`);
   return 0;

@@ -6,17 +6,18 @@
 import type { ByteString } from "../_bytes.ts";
 import { makeDirectories, nativePath } from "../_files.ts";
 import { formatDate } from "../date.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import { diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks } from "../merge_base.ts";
-import { type Commit, parseSignature, type Signature } from "../objects.ts";
-import { peelTo, readCommit } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
+import { type Commit, parseSignature, type Signature } from "../objects/objects.ts";
 import { subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
-import { diffTrees } from "../tree_diff.ts";
 import { type Cli, die, Exit } from "./_context.ts";
-import { LogTree, type MailSettings, MIME_BOUNDARY_LEADER } from "./_log_tree.ts";
+import { DiffArguments } from "./_diff_arguments.ts";
 import { parseLogOptions } from "./_log_options.ts";
-import { DiffArguments, makePathspec, parseRevs, VALUE_OPTIONS } from "./_revs.ts";
+import { LogTree, type MailSettings, MIME_BOUNDARY_LEADER } from "./_log_tree.ts";
+import { makePathspec, parseRevs, VALUE_OPTIONS } from "./_revision_arguments.ts";
 
 /** Columns of statistics in mails. */
 const MAIL_WIDTH = 72;
@@ -294,7 +295,7 @@ function addresses(label: string, list: readonly ByteString[]): ByteString {
 }
 
 /** `git format-patch` */
-export function formatPatchCommand(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const [o, rest] = parsePatchOptions(cli, args);
   const revs = parseRevs(cli, rest, { takesValue: VALUE_OPTIONS });
   const { diff, rest: logArguments } = DiffArguments.parse(cli, revs.rest);

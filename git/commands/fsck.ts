@@ -18,13 +18,14 @@ import {
   stat,
   writeFileAtomically,
 } from "../_files.ts";
+import { currentProcess } from "../_process.ts";
 import { expandHome } from "../config.ts";
 import { GitError } from "../errors.ts";
-import { decodeLoose, type Pack } from "../file_object_store.ts";
-import { type FsckSeverity, ObjectChecker, type ObjectCheckerOptions } from "../fsck.ts";
-import { hashObject, type ObjectId, type ObjectType } from "../hash_algorithm.ts";
-import { indexPack } from "../index_pack.ts";
 import type { CacheTree } from "../index_file.ts";
+import { decodeLoose, type Pack } from "../objects/file_object_store.ts";
+import { type FsckSeverity, ObjectChecker, type ObjectCheckerOptions } from "../objects/fsck.ts";
+import { hashObject, type ObjectId, type ObjectType } from "../objects/hash_algorithm.ts";
+import { indexPack } from "../objects/index_pack.ts";
 import {
   isGitlinkMode,
   isObjectType,
@@ -32,14 +33,15 @@ import {
   parseSignature,
   parseTag,
   parseTree,
-} from "../objects.ts";
-import { reverseIndex } from "../pack_index.ts";
+} from "../objects/objects.ts";
+import { reverseIndex } from "../objects/pack_index.ts";
 import { FileRefStore, type RefValue } from "../ref_store.ts";
 import { listWorktrees } from "../worktree_list.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
-import { commitGraphCommand, multiPackIndexCommand } from "./pack_indexes.ts";
 import { promisorRemotes } from "./_promisor.ts";
+import { run as commitGraphCommand } from "./commit_graph.ts";
+import { run as multiPackIndexCommand } from "./multi_pack_index.ts";
 
 const ERROR_OBJECT = 1, ERROR_REACHABLE = 2, ERROR_PACK = 4, ERROR_REFS = 8;
 const ERROR_COMMIT_GRAPH = 16, ERROR_MULTI_PACK_INDEX = 32;
@@ -155,7 +157,7 @@ function checkerOptions(cli: Cli, strict: boolean): ObjectCheckerOptions {
     if (!key.startsWith("fsck.") || value === undefined) continue;
     const name = key.slice(5);
     if (name === "skiplist") {
-      const text = readTextIfAny(expandHome(value, Deno.env.get("HOME")));
+      const text = readTextIfAny(expandHome(value, currentProcess().env.get("HOME")));
       if (text === undefined) die(`could not open object name list: ${value}`);
       for (const line of text.split("\n")) {
         const id = line.replace(/#.*/, "").trim();
@@ -863,7 +865,7 @@ function shownPath(cli: Cli, path: ByteString): ByteString {
 }
 
 /** `git fsck` */
-export function fsckCommand(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   cli.findRepository()?.objects.setReplacements(undefined);
   const o = parseOptions(
     cli,

@@ -1,109 +1,18 @@
 /**
- * `git gc`, `git prune` and `git maintenance run`.
+ * `git gc`: packs objects and refs, and removes what has expired.
  *
  * @module
  */
-import process from "node:process";
 import { type ByteString, encodeText, fromByteString } from "../_bytes.ts";
 import { listDirectory, nativePath, readTextIfAny, removeFile, stat, writeAll } from "../_files.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import { walkObjects } from "../rev_list.ts";
-import { objectsInUse } from "./_reachable.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { type Cli, Exit } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { timeArgument } from "./_revs.ts";
-import { packRefs } from "./pack_refs.ts";
-import { reflog } from "./reflog.ts";
-import { repack } from "./repack.ts";
-import { worktreeCommand } from "./worktree.ts";
-
-function limitOf(cli: Cli, text: ByteString): number {
-  if (text === "now" || text === "all") return Infinity;
-  if (text === "never" || text === "false") return -Infinity;
-  return timeArgument(cli, text);
-}
-
-/** `git prune`: removes loose objects that nothing leads to. */
-export function prune(cli: Cli, args: ByteString[]): number {
-  const usage = "git prune [-n] [-v] [--progress] [--expire <time>] [--] [<head>...]";
-  const o = parseOptions(
-    cli,
-    args,
-    "n,dry-run v,verbose progress expire= exclude-promisor-objects",
-    usage,
-  );
-  const { repo } = cli;
-  if (repo.config.bool("extensions.preciousobjects", false)) {
-    die("cannot prune in a precious-objects repo");
-  }
-  const limit = o.text("expire") === undefined ? Infinity : limitOf(cli, o.text("expire")!);
-  const used = objectsInUse(repo);
-  const extra = o.rest.map((name) =>
-    cli.tryRevision(name) ?? die(`unrecognized argument: ${name}`)
-  );
-  for (const object of walkObjects(repo.objects, { include: extra.map((id) => ({ id })) })) {
-    used.add(object.id);
-  }
-  const old = (path: ByteString): boolean => {
-    const time = stat(path)?.mtime?.getTime();
-    return time !== undefined && time / 1000 < limit;
-  };
-  // What is young keeps what it leads to.
-  const loose: { id: ObjectId; path: ByteString }[] = [];
-  const young: ObjectId[] = [];
-  const root = repo.objects.directory;
-  const directories = listDirectory(root).sort((a, b) => a.name < b.name ? -1 : 1);
-  for (const { name, isDirectory } of directories) {
-    if (!isDirectory || !/^[0-9a-f]{2}$/.test(name)) continue;
-    for (const file of listDirectory(`${root}/${name}`)) {
-      const path = `${root}/${name}/${file.name}`;
-      if (file.name.startsWith("tmp_obj_")) {
-        if (old(path)) {
-          cli.out(o.flag("dry-run") ? `Removing stale temporary file ${path}\n` : "");
-          if (!o.flag("dry-run")) removeFile(path);
-        }
-        continue;
-      }
-      const id = name + file.name;
-      if (!/^[0-9a-f]+$/.test(file.name) || id.length !== repo.algorithm.hexSize) continue;
-      if (used.has(id)) continue;
-      if (old(path)) loose.push({ id, path });
-      else young.push(id);
-    }
-  }
-  if (young.length > 0 && loose.length > 0) {
-    for (const id of young) {
-      try {
-        for (const object of walkObjects(repo.objects, { include: [{ id }] })) used.add(object.id);
-      } catch { /* It leads to something that is gone already. */ }
-    }
-  }
-  for (const { id, path } of loose) {
-    if (used.has(id)) continue;
-    if (o.flag("dry-run") || o.flag("verbose")) {
-      cli.out(`${id} ${repo.objects.describe(id)?.type ?? "unknown"}\n`);
-    }
-    if (!o.flag("dry-run")) removeFile(path);
-  }
-  if (!o.flag("dry-run")) {
-    for (const { name, isDirectory } of listDirectory(root)) {
-      if (!isDirectory || !/^[0-9a-f]{2}$/.test(name)) continue;
-      try {
-        Deno.removeSync(nativePath(`${root}/${name}`));
-      } catch { /* Objects are left in it. */ }
-    }
-    for (const { name } of listDirectory(`${root}/pack`)) {
-      const path = `${root}/pack/${name}`;
-      if (name.startsWith("tmp_") && old(path)) removeFile(path);
-    }
-    for (const { name } of listDirectory(root)) {
-      if (name.startsWith("tmp_objdir-") && old(`${root}/${name}`)) {
-        Deno.removeSync(nativePath(`${root}/${name}`), { recursive: true });
-      }
-    }
-  }
-  return 0;
-}
+import { run as packRefs } from "./pack_refs.ts";
+import { run as prune } from "./prune.ts";
+import { run as reflog } from "./reflog.ts";
+import { run as repack } from "./repack.ts";
+import { run as worktreeCommand } from "./worktree.ts";
+import process from "node:process";
 
 /** Whether there is so much loose that `gc --auto` has work. */
 function needsWork(cli: Cli): boolean {
@@ -167,7 +76,7 @@ function isAlive(pid: number): boolean {
 }
 
 /** `git gc` */
-export async function gc(cli: Cli, args: ByteString[]): Promise<number> {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git gc [<options>]";
   const o = parseOptions(
     cli,
@@ -212,28 +121,4 @@ export async function gc(cli: Cli, args: ByteString[]): Promise<number> {
   } finally {
     removeFile(running);
   }
-}
-
-/** `git maintenance run` */
-export async function maintenance(cli: Cli, args: ByteString[]): Promise<number> {
-  const usage = "git maintenance <subcommand> [<options>]";
-  const [word, ...rest] = args;
-  if (word === undefined) throw new Exit(129, `error: need a subcommand\nusage: ${usage}\n`);
-  if (word !== "run") {
-    throw new Exit(129, `error: unknown subcommand: \`${word}'\nusage: ${usage}\n`);
-  }
-  const o = parseOptions(cli, rest, "auto schedule= quiet task*", usage);
-  for (const task of o.list("task").length > 0 ? o.list("task") : ["gc"]) {
-    if (task === "gc") {
-      const code = await gc(cli, [
-        ...(o.flag("auto") ? ["--auto"] : []),
-        ...(o.flag("quiet") ? ["-q"] : []),
-      ]);
-      if (code !== 0) return code;
-    } else if (task === "pack-refs") packRefs(cli, ["--all", "--prune"]);
-    else if (task === "loose-objects") repack(cli, ["-d", "-q"]);
-    else if (task === "incremental-repack") repack(cli, ["-d", "-q"]);
-    else throw new Exit(129, `error: '${task}' is not a valid task\n`);
-  }
-  return 0;
 }

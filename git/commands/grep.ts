@@ -5,17 +5,18 @@
  */
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { lstat, readFileIfAny, readTextIfAny } from "../_files.ts";
-import { looksBinary } from "../diff_format.ts";
+import { looksBinary } from "../diff/diff_format.ts";
 import { GitError } from "../errors.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import { isGitlinkMode, isTreeMode } from "../objects.ts";
-import { peelTo, readBlob, readTree } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readBlob, readTree } from "../objects/object_store.ts";
+import { isGitlinkMode, isTreeMode } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { listUntracked } from "../status.ts";
 import { attributesOf } from "../worktree_content.ts";
-import { type Cli, die, Exit, quotePath, relativeToPrefix } from "./_context.ts";
-import { makePathspec } from "./_revs.ts";
+import { type Cli, die, Exit } from "./_context.ts";
+import { quotePath, relativeToPrefix } from "./_quote.ts";
+import { makePathspec } from "./_revision_arguments.ts";
 
 const USAGE = "git grep [<options>] [-e] <pattern> [<rev>...] [[--] <path>...]";
 
@@ -274,7 +275,7 @@ class Grep {
 }
 
 /** `git grep`; 0 when something was found, 1 when not. */
-export function grep(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const configured = cli.config.get("grep.patterntype");
   const s: Settings = {
     type: configured === "extended" ||

@@ -6,8 +6,8 @@
 import type { ByteString } from "../_bytes.ts";
 import { isDirectory, nativePath, readFileIfAny, stat } from "../_files.ts";
 import { GitError } from "../errors.ts";
-import { hashObject, SHA1 } from "../hash_algorithm.ts";
-import { isObjectType, parseCommit, parseTag, parseTree } from "../objects.ts";
+import { hashObject, SHA1 } from "../objects/hash_algorithm.ts";
+import { isObjectType, parseCommit, parseTag, parseTree } from "../objects/objects.ts";
 import { cleanWorktreeContent } from "../worktree_content.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
@@ -16,7 +16,7 @@ import { parseOptions, usageError } from "./_options.ts";
 const BIG_FILE = 16 * 1024 * 1024;
 
 /** `git hash-object` */
-export async function hashObjectCommand(cli: Cli, args: ByteString[]): Promise<number> {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage =
     "git hash-object [-t <type>] [-w] [--path=<file> | --no-filters]\n                       [--stdin [--literally]] [--] <file>...";
   const o = parseOptions(cli, args, "t= w stdin+ stdin-paths no-filters literally path=", usage);

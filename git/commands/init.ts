@@ -4,8 +4,9 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { isDirectory, makeDirectories, nativePath, stat } from "../_files.ts";
-import { hashAlgorithm, SHA1 } from "../hash_algorithm.ts";
+import { isDirectory, makeDirectories, nativePath, realPath, stat } from "../_files.ts";
+import { currentProcess } from "../_process.ts";
+import { hashAlgorithm, SHA1 } from "../objects/hash_algorithm.ts";
 import { isRefName } from "../ref_name.ts";
 import {
   absolutePath,
@@ -14,11 +15,11 @@ import {
   loadConfig,
   readGitFile,
 } from "../repository.ts";
-import { type Cli, currentDirectory, die, realPath } from "./_context.ts";
+import { type Cli, currentDirectory, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git init` */
-export function init(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const usage =
     "git init [-q | --quiet] [--bare] [--template=<template-directory>]\n         [--separate-git-dir <git-dir>] [--object-format=<format>]\n         [-b <branch-name> | --initial-branch=<branch-name>]\n         [--shared[=<permissions>]] [<directory>]";
   const o = parseOptions(
@@ -41,7 +42,7 @@ export function init(cli: Cli, args: ByteString[]): number {
     } catch {
       die(`cannot mkdir ${directory}`);
     }
-    Deno.chdir(nativePath(target));
+    currentProcess().chdir(nativePath(target));
     target = currentDirectory();
   }
   const testName = cli.env.get("GIT_TEST_DEFAULT_INITIAL_BRANCH_NAME") || undefined;

@@ -5,16 +5,17 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { readTextIfAny } from "../_files.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
 import { IgnoreRules } from "../ignore.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { diffIndexWorktree, ignoreRulesOf, listUntracked } from "../status.ts";
-import { type Cli, die, quotePath, relativeToPrefix } from "./_context.ts";
+import { type Cli, die } from "./_context.ts";
 import { ignoredBy } from "./_exclude_options.ts";
 import { parseOptions } from "./_options.ts";
-import { makePathspec } from "./_revs.ts";
+import { quotePath, relativeToPrefix } from "./_quote.ts";
+import { makePathspec } from "./_revision_arguments.ts";
 
 /** `git ls-files` */
-export function lsFiles(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

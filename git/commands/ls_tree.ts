@@ -4,14 +4,15 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import { checkTreeDepth, peelTo, readTree } from "../object_store.ts";
-import { isTreeMode, type TreeEntry } from "../objects.ts";
-import { type Cli, die, quotePath, relativeToPrefix } from "./_context.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { checkTreeDepth, peelTo, readTree } from "../objects/object_store.ts";
+import { isTreeMode, type TreeEntry } from "../objects/objects.ts";
+import { type Cli, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
+import { quotePath, relativeToPrefix } from "./_quote.ts";
 
 /** `git ls-tree` */
-export function lsTree(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const usage =
     "git ls-tree [-d] [-r] [-t] [-l] [-z]\n                   [--name-only] [--name-status] [--object-only] [--full-name] [--full-tree] [--abbrev[=<n>]] [--format=<format>] <tree-ish> [<path>...]";
   const o = parseOptions(

@@ -3,174 +3,16 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
-import { concatBytes, decodeText, encodeText } from "../_bytes.ts";
+import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
 import { nativePath } from "../_files.ts";
+import { currentProcess } from "../_process.ts";
+import { isExecutable, runChild, shellCommand, shellQuote } from "../_program.ts";
 import { canonicalKey } from "../config.ts";
 import { GitError } from "../errors.ts";
-import { Pager, pagerCommand } from "./_pager.ts";
-import { streams } from "./_streams.ts";
+import { Cli, Exit, type GlobalOptions, isBrokenPipe } from "./_context.ts";
 import { splitWords } from "./_options.ts";
-import { Cli, Exit, type GlobalOptions, isBrokenPipe, runChild } from "./_context.ts";
-
-type Command = (cli: Cli, args: ByteString[], name: string) => number | Promise<number>;
-type Module = Record<string, Command>;
-
-const history = (): Promise<unknown> => import("./history.ts");
-const fsck = (): Promise<unknown> => import("./fsck.ts");
-const packs = (): Promise<unknown> => import("./packs.ts");
-const repack = (): Promise<unknown> => import("./repack.ts");
-const merges = (): Promise<unknown> => import("./merges.ts");
-
-/** Every command: where it is and what the function is called. */
-const COMMANDS: Record<string, [() => Promise<unknown>, string]> = {
-  "hash-object": [() => import("./hash_object.ts"), "hashObjectCommand"],
-  "cat-file": [() => import("./cat_file.ts"), "catFile"],
-  "ls-tree": [() => import("./ls_tree.ts"), "lsTree"],
-  "mktree": [() => import("./mktree.ts"), "mktree"],
-  "mktag": [() => import("./mktag.ts"), "mktag"],
-  "commit-tree": [() => import("./commit_tree.ts"), "commitTree"],
-  "write-tree": [() => import("./write_tree.ts"), "writeTree"],
-  "read-tree": [() => import("./read_tree.ts"), "readTreeCommand"],
-  "ls-files": [() => import("./ls_files.ts"), "lsFiles"],
-  "update-index": [() => import("./update_index.ts"), "updateIndex"],
-  "checkout-index": [() => import("./checkout_index.ts"), "checkoutIndex"],
-  "check-ignore": [() => import("./check_ignore.ts"), "checkIgnore"],
-  "check-attr": [() => import("./check_attr.ts"), "checkAttr"],
-  "rev-parse": [() => import("./rev_parse.ts"), "revParse"],
-  "var": [() => import("./var.ts"), "varCommand"],
-  "env--helper": [() => import("./env_helper.ts"), "envHelper"],
-  "init": [() => import("./init.ts"), "init"],
-  "init-db": [() => import("./init.ts"), "init"],
-  "remote": [() => import("./remote.ts"), "remoteCommand"],
-  "upload-pack": [() => import("./serve_pack.ts"), "uploadPackCommand"],
-  "receive-pack": [() => import("./serve_pack.ts"), "receivePackCommand"],
-  "fetch-pack": [() => import("./serve_pack.ts"), "fetchPackCommand"],
-  "send-pack": [() => import("./serve_pack.ts"), "sendPackCommand"],
-  "pull": [() => import("./pull.ts"), "pullCommand"],
-  "fmt-merge-msg": [() => import("./pull.ts"), "fmtMergeMsg"],
-  "rebase": [() => import("./rebase.ts"), "rebase"],
-  "stash": [() => import("./stash.ts"), "stashCommand"],
-  "describe": [() => import("./describe.ts"), "describe"],
-  "name-rev": [() => import("./describe.ts"), "nameRev"],
-  "shortlog": [() => import("./describe.ts"), "shortlog"],
-  "check-mailmap": [() => import("./describe.ts"), "checkMailmap"],
-  "grep": [() => import("./grep.ts"), "grep"],
-  "worktree": [() => import("./worktree.ts"), "worktreeCommand"],
-  "archive": [() => import("./archive.ts"), "archive"],
-  "get-tar-commit-id": [() => import("./archive.ts"), "getTarCommitId"],
-  "apply": [() => import("./apply.ts"), "apply"],
-  "gc": [() => import("./gc.ts"), "gc"],
-  "prune": [() => import("./gc.ts"), "prune"],
-  "maintenance": [() => import("./gc.ts"), "maintenance"],
-  "fast-export": [() => import("./fast_export.ts"), "fastExport"],
-  "fast-import": [() => import("./fast_import.ts"), "fastImport"],
-  "bisect": [() => import("./bisect.ts"), "bisectCommand"],
-  "bundle": [() => import("./bundle.ts"), "bundleCommand"],
-  "push": [() => import("./push.ts"), "pushCommand"],
-  "fetch": [() => import("./fetch.ts"), "fetchCommand"],
-  "clone": [() => import("./clone.ts"), "cloneCommand"],
-  "ls-remote": [() => import("./clone.ts"), "lsRemote"],
-  "serve": [() => import("./serve.ts"), "serveCommand"],
-  "config": [() => import("./config_command.ts"), "configCommand"],
-  "update-ref": [() => import("./update_ref.ts"), "updateRef"],
-  "symbolic-ref": [() => import("./symbolic_ref.ts"), "symbolicRef"],
-  "show-ref": [() => import("./show_ref.ts"), "showRef"],
-  "for-each-ref": [() => import("./for_each_ref.ts"), "forEachRef"],
-  "check-ref-format": [() => import("./check_ref_format.ts"), "checkRefFormat"],
-  "pack-refs": [() => import("./pack_refs.ts"), "packRefs"],
-  "reflog": [() => import("./reflog.ts"), "reflog"],
-  "branch": [() => import("./branch.ts"), "branch"],
-  "credential": [() => import("./credential.ts"), "credentialCommand"],
-  "credential-store": [() => import("./credential.ts"), "credentialStore"],
-  "verify-tag": [() => import("./verify.ts"), "verifyTag"],
-  "verify-commit": [() => import("./verify.ts"), "verifyCommit"],
-  "tag": [() => import("./tag.ts"), "tag"],
-  "add": [() => import("./add.ts"), "add"],
-  "stage": [() => import("./add.ts"), "add"],
-  "rm": [() => import("./rm.ts"), "rm"],
-  "mv": [() => import("./mv.ts"), "mv"],
-  "status": [() => import("./status.ts"), "status"],
-  "commit": [() => import("./commit.ts"), "commit"],
-  "checkout": [() => import("./checkout.ts"), "checkout"],
-  "switch": [() => import("./switch.ts"), "switchCommand"],
-  "restore": [() => import("./restore.ts"), "restore"],
-  "reset": [() => import("./reset.ts"), "reset"],
-  "clean": [() => import("./clean.ts"), "clean"],
-  "stripspace": [() => import("./stripspace.ts"), "stripspace"],
-  "log": [history, "log"],
-  "show": [history, "show"],
-  "whatchanged": [history, "whatchanged"],
-  "diff": [history, "diff"],
-  "diff-tree": [history, "diffTree"],
-  "diff-index": [history, "diffIndex"],
-  "diff-files": [history, "diffFiles"],
-  "replace": [() => import("./replace.ts"), "replaceCommand"],
-  "commit-graph": [() => import("./pack_indexes.ts"), "commitGraphCommand"],
-  "multi-pack-index": [() => import("./pack_indexes.ts"), "multiPackIndexCommand"],
-  "notes": [() => import("./notes.ts"), "notesCommand"],
-  "format-patch": [() => import("./format_patch.ts"), "formatPatchCommand"],
-  "rev-list": [history, "revListCommand"],
-  "blame": [history, "blame"],
-  "annotate": [history, "blame"],
-  "merge-base": [merges, "mergeBaseCommand"],
-  "merge": [() => import("./merge.ts"), "merge"],
-  "merge-tree": [merges, "mergeTree"],
-  "merge-file": [merges, "mergeFileCommand"],
-  "cherry-pick": [() => import("./cherry_pick.ts"), "cherryPick"],
-  "revert": [() => import("./cherry_pick.ts"), "cherryPick"],
-  "index-pack": [packs, "indexPackCommand"],
-  "verify-pack": [packs, "verifyPack"],
-  "show-index": [packs, "showIndex"],
-  "unpack-objects": [packs, "unpackObjects"],
-  "pack-objects": [packs, "packObjects"],
-  "repack": [repack, "repack"],
-  "prune-packed": [repack, "prunePacked"],
-  "count-objects": [repack, "countObjects"],
-  "fsck": [fsck, "fsckCommand"],
-};
-
-/** Commands that work without a repository. */
-const GENTLE = new Set([
-  "apply",
-  "archive",
-  "bundle",
-  "check-ref-format",
-  "clone",
-  "config",
-  "credential",
-  "credential-store",
-  "diff",
-  "env--helper",
-  "get-tar-commit-id",
-  "grep",
-  "hash-object",
-  "index-pack",
-  "init",
-  "init-db",
-  "ls-remote",
-  "merge-file",
-  "serve",
-  "shortlog",
-  "show-index",
-  "stripspace",
-  "var",
-  "verify-pack",
-]);
-
-/** Commands that do not look at the settings `core.*`, so that those can be mended. */
-const UNCHECKED = new Set([
-  "check-ref-format",
-  "clone",
-  "config",
-  "env--helper",
-  "get-tar-commit-id",
-  "init",
-  "init-db",
-  "merge-file",
-  "serve",
-  "show-index",
-]);
+import { Pager, pagerCommand } from "./_pager.ts";
+import { ABSENT_COMMANDS, COMMANDS, loadCommand } from "./_table.ts";
 
 const CORE_BOOLEANS = [
   "bare",
@@ -204,8 +46,11 @@ export function commandNames(): string[] {
   return Object.keys(COMMANDS).sort();
 }
 
-/** Runs the command line; returns the exit code. */
-export async function main(args: ByteString[]): Promise<number> {
+/** Runs the command line; returns the exit code. `onError` sees what made a command fail. */
+export async function main(
+  args: ByteString[],
+  onError?: (error: unknown) => void,
+): Promise<number> {
   let cli: Cli | undefined;
   try {
     const global: GlobalOptions = { overrides: [], noPager: false, paginate: false };
@@ -229,7 +74,7 @@ export async function main(args: ByteString[]): Promise<number> {
         }
         if (directory !== "") {
           try {
-            Deno.chdir(nativePath(directory));
+            currentProcess().chdir(nativePath(directory));
           } catch {
             throw new Exit(
               128,
@@ -255,7 +100,7 @@ export async function main(args: ByteString[]): Promise<number> {
             `fatal: missing environment variable name for configuration '${text.slice(0, at)}'\n`,
           );
         }
-        const content = Deno.env.get(variable);
+        const content = currentProcess().env.get(variable);
         if (content === undefined) {
           throw new Exit(
             128,
@@ -267,29 +112,38 @@ export async function main(args: ByteString[]): Promise<number> {
         global.overrides.push([overrideKey(text.slice(0, at)), encodeText(content)]);
       } else if (is("--git-dir")) {
         global.gitDir = value("--git-dir");
-        Deno.env.set("GIT_DIR", decodeText(global.gitDir));
+        currentProcess().env.set("GIT_DIR", decodeText(global.gitDir));
       } else if (is("--work-tree")) {
         global.workTree = value("--work-tree");
-        Deno.env.set("GIT_WORK_TREE", decodeText(global.workTree));
-      } else if (is("--namespace")) Deno.env.set("GIT_NAMESPACE", decodeText(value("--namespace")));
-      else if (is("--super-prefix")) value("--super-prefix");
+        currentProcess().env.set("GIT_WORK_TREE", decodeText(global.workTree));
+      } else if (is("--namespace")) {
+        currentProcess().env.set("GIT_NAMESPACE", decodeText(value("--namespace")));
+      } else if (is("--super-prefix")) value("--super-prefix");
       else if (argument === "--bare") {
         global.bare = true;
-        Deno.env.set("GIT_IMPLICIT_WORK_TREE", "0");
-        if (Deno.env.get("GIT_DIR") === undefined) Deno.env.set("GIT_DIR", Deno.cwd());
+        currentProcess().env.set("GIT_IMPLICIT_WORK_TREE", "0");
+        if (currentProcess().env.get("GIT_DIR") === undefined) {
+          currentProcess().env.set("GIT_DIR", currentProcess().cwd());
+        }
       } else if (argument === "-P" || argument === "--no-pager") global.noPager = true;
       else if (argument === "-p" || argument === "--paginate") global.paginate = true;
-      else if (argument === "--no-replace-objects") Deno.env.set("GIT_NO_REPLACE_OBJECTS", "1");
-      else if (argument === "--literal-pathspecs") Deno.env.set("GIT_LITERAL_PATHSPECS", "1");
-      else if (argument === "--glob-pathspecs") Deno.env.set("GIT_GLOB_PATHSPECS", "1");
-      else if (argument === "--noglob-pathspecs") Deno.env.set("GIT_NOGLOB_PATHSPECS", "1");
-      else if (argument === "--icase-pathspecs") Deno.env.set("GIT_ICASE_PATHSPECS", "1");
-      else if (argument === "--no-optional-locks") Deno.env.set("GIT_OPTIONAL_LOCKS", "0");
-      else if (argument === "--exec-path") {
-        print(`${Deno.env.get("GIT_EXEC_PATH") ?? ""}\n`);
+      else if (argument === "--no-replace-objects") {
+        currentProcess().env.set("GIT_NO_REPLACE_OBJECTS", "1");
+      } else if (argument === "--literal-pathspecs") {
+        currentProcess().env.set("GIT_LITERAL_PATHSPECS", "1");
+      } else if (argument === "--glob-pathspecs") {
+        currentProcess().env.set("GIT_GLOB_PATHSPECS", "1");
+      } else if (argument === "--noglob-pathspecs") {
+        currentProcess().env.set("GIT_NOGLOB_PATHSPECS", "1");
+      } else if (argument === "--icase-pathspecs") {
+        currentProcess().env.set("GIT_ICASE_PATHSPECS", "1");
+      } else if (argument === "--no-optional-locks") {
+        currentProcess().env.set("GIT_OPTIONAL_LOCKS", "0");
+      } else if (argument === "--exec-path") {
+        print(`${currentProcess().env.get("GIT_EXEC_PATH") ?? ""}\n`);
         return 0;
       } else if (argument.startsWith("--exec-path=")) {
-        Deno.env.set("GIT_EXEC_PATH", decodeText(argument.slice(12)));
+        currentProcess().env.set("GIT_EXEC_PATH", decodeText(argument.slice(12)));
       } else if (argument === "--version" || argument === "-v") {
         args = ["version", ...args.slice(i + 1)];
         i = 0;
@@ -305,10 +159,10 @@ export async function main(args: ByteString[]): Promise<number> {
     // What -c set is passed on to hooks and aliases.
     if (global.overrides.length > 0) {
       const quoted = global.overrides.map(([key, value]) =>
-        value === undefined ? `${quoteShell(key)}=` : `${quoteShell(key)}=${quoteShell(value)}`
+        value === undefined ? `${shellQuote(key)}=` : `${shellQuote(key)}=${shellQuote(value)}`
       );
-      const before = Deno.env.get("GIT_CONFIG_PARAMETERS");
-      Deno.env.set(
+      const before = currentProcess().env.get("GIT_CONFIG_PARAMETERS");
+      currentProcess().env.set(
         "GIT_CONFIG_PARAMETERS",
         [...(before === undefined ? [] : [before]), ...quoted.map(decodeText)].join(" "),
       );
@@ -325,6 +179,7 @@ export async function main(args: ByteString[]): Promise<number> {
     cli.flush();
     return code;
   } catch (error) {
+    onError?.(error);
     return report(cli, error);
   } finally {
     cli?.close();
@@ -332,7 +187,7 @@ export async function main(args: ByteString[]): Promise<number> {
 }
 
 function print(text: string): void {
-  streams.out(new TextEncoder().encode(text));
+  currentProcess().out(new TextEncoder().encode(text));
 }
 
 const GROUPS: [title: string, names: string][] = [
@@ -357,10 +212,6 @@ function helpText(all = false): string {
   return `${HELP}\n${
     all ? "" : `${grouped.join("\n")}\n`
   }${rest}Permissions: --allow-read --allow-write --allow-env --allow-run --allow-net --allow-sys\n`;
-}
-
-function quoteShell(text: ByteString): ByteString {
-  return `'${text.replaceAll("'", "'\\''")}'`;
 }
 
 function parseOverride(text: ByteString): [ByteString, ByteString | undefined] {
@@ -388,7 +239,7 @@ function report(cli: Cli | undefined, error: unknown): number {
     try {
       cli?.flush();
     } catch { /* The pipe is gone. */ }
-    (cli ?? new Cli({ overrides: [], noPager: true, paginate: false })).err(text);
+    (cli ?? new Cli()).err(text);
   };
   if (isBrokenPipe(error)) return 141;
   if (error instanceof Exit) {
@@ -444,36 +295,36 @@ async function dispatch(
   }
   const found = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
   if (found !== undefined) {
-    cli.gentle = GENTLE.has(name);
-    if (!UNCHECKED.has(name)) checkCoreSettings(cli.config);
-    const module = await found[0]() as Module;
+    cli.gentle = found.needsRepository === false;
+    if (found.checksSettings !== false) checkCoreSettings(cli.config);
+    const run = await loadCommand(name);
     const command = pagerCommand(cli, name, args);
     const pager = command === undefined ? undefined : Pager.start(command);
-    if (pager === undefined) return await module[found[1]]!(cli, args, name);
+    if (pager === undefined) return await run(cli, args, name);
     try {
-      const code = await module[found[1]]!(cli, args, name);
+      const code = await run(cli, args, name);
       cli.flush();
       return code;
     } finally {
       await pager.finish();
     }
   }
-  const external = Deno.env.get("GIT_EXEC_PATH");
+  const external = currentProcess().env.get("GIT_EXEC_PATH");
   const alias = cli.config.entry(`alias.${name.toLowerCase()}`)?.value ??
     cli.config.entry(`alias.${name}.command`)?.value;
   if (alias !== undefined && depth < 10) {
     if (alias.startsWith("!")) {
       cli.flush();
-      return runChild(["/bin/sh", "-c", `${alias.slice(1)} "$@"`, alias.slice(1), ...args], {
+      return runChild(shellCommand(alias.slice(1), ...args), {
         inherit: true,
-        env: cli.prefix === "" ? {} : { GIT_PREFIX: decodeText(cli.prefix) },
+        env: cli.findRepository() === undefined ? {} : cli.childVariables(),
       });
     }
     const words = splitWords(alias);
     // Options in front of the aliased command are taken as if typed.
     if (words[0]?.startsWith("-")) return await main([...words, ...args]);
     // The lookup may have moved to the top of the worktree; the command starts where it was typed.
-    Deno.chdir(nativePath(cli.startDirectory));
+    currentProcess().chdir(nativePath(cli.startDirectory));
     const inner = new Cli(cli.global);
     try {
       return await dispatch(inner, words[0]!, [...words.slice(1), ...args], depth + 1);
@@ -485,56 +336,19 @@ async function dispatch(
   for (
     const directory of [
       ...(external === undefined ? [] : [external]),
-      ...(Deno.env.get("PATH") ?? "").split(":"),
+      ...(currentProcess().env.get("PATH") ?? "").split(":"),
     ]
   ) {
-    try {
-      const path = `${directory}/git-${decodeText(name)}`;
-      const info = Deno.statSync(path);
-      if (info.isFile && ((info.mode ?? 0) & 0o111) !== 0) {
-        cli.flush();
-        return runChild([path, ...args], { inherit: true });
-      }
-    } catch { /* Not here. */ }
+    const path = `${encodeText(directory)}/git-${name}`;
+    if (directory !== "" && isExecutable(path)) {
+      return runChild([path, ...args], { inherit: true, cwd: cli.startDirectory });
+    }
+  }
+  if (Object.hasOwn(ABSENT_COMMANDS, name)) {
+    throw new Exit(
+      1,
+      `git: '${name}' is not available in this Git; use ${ABSENT_COMMANDS[name]}.\n`,
+    );
   }
   throw new Exit(1, `git: '${name}' is not a git command. See 'git --help'.\n`);
-}
-
-/** Where and as whom {@linkcode runCommand} runs. */
-export interface RunSettings {
-  /** Directory in which the command starts. */
-  cwd: string;
-  /** The whole environment. */
-  env: Record<string, string>;
-}
-
-/**
- * Runs one command line inside this process, one at a time, and returns what it printed. The
- * directory and the environment of the process are those of the command meanwhile.
- */
-export async function runCommand(
-  args: ByteString[],
-  settings: RunSettings,
-): Promise<{ code: number; out: Uint8Array; err: Uint8Array }> {
-  const cwd = Deno.cwd(), env = Deno.env.toObject(), { out, err } = streams;
-  const written: { out: Uint8Array[]; err: Uint8Array[] } = { out: [], err: [] };
-  const replaceEnvironment = (wanted: Record<string, string>): void => {
-    for (const key of Object.keys(Deno.env.toObject())) {
-      if (!Object.hasOwn(wanted, key)) Deno.env.delete(key);
-    }
-    for (const [key, value] of Object.entries(wanted)) Deno.env.set(key, value);
-  };
-  try {
-    Deno.chdir(settings.cwd);
-    replaceEnvironment(settings.env);
-    streams.out = (data) => void written.out.push(data.slice());
-    streams.err = (data) => void written.err.push(data.slice());
-    const code = await main(args);
-    return { code, out: concatBytes(written.out), err: concatBytes(written.err) };
-  } finally {
-    streams.out = out;
-    streams.err = err;
-    replaceEnvironment(env);
-    Deno.chdir(cwd);
-  }
 }

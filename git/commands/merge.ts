@@ -3,32 +3,33 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, toByteString, trimSpaceEnd } from "../_bytes.ts";
-import { nativePath, readFileIfAny, readTextIfAny, removeFile, stat } from "../_files.ts";
-import { diffStats, formatStat, formatSummary } from "../diff_format.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import { type ByteString, toByteString, trimSpaceEnd } from "../_bytes.ts";
+import { readFileIfAny, readTextIfAny, removeFile, stat, writeFile } from "../_files.ts";
+import { currentProcess } from "../_process.ts";
+import { diffStats, formatStat, formatSummary } from "../diff/diff_format.ts";
+import { mergeCommits, mergeTrees, type MergeTreesResult } from "../diff/merge_trees.ts";
+import { diffTrees } from "../diff/tree_diff.ts";
 import type { GitIndex } from "../index_file.ts";
 import { commitLinks, isAncestor, mergeBases, octopusBases } from "../merge_base.ts";
-import { mergeCommits, mergeTrees, type MergeTreesResult } from "../merge_trees.ts";
-import { formatCommit, parseSignature } from "../objects.ts";
-import { peelTo, readCommit, readTag } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit, readTag } from "../objects/object_store.ts";
+import { formatCommit, parseSignature } from "../objects/objects.ts";
 import { formatMessage, subjectOf } from "../pretty.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { walkCommits } from "../rev_list.ts";
 import { diffTreeIndex, writeIndexTree } from "../status.ts";
-import { diffTrees } from "../tree_diff.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import { beginAutostash, finishAutostash } from "./_merge_autostash.ts";
-import { type Options, parseOptions, splitWords, usageError } from "./_options.ts";
-import { DiffArguments, terminalColumns } from "./_revs.ts";
 import { applyMerge, showMerge } from "./_apply_merge.ts";
-import { removeMergeState } from "./_merge_state.ts";
+import { type Cli, die, Exit } from "./_context.ts";
+import { DiffArguments, terminalColumns } from "./_diff_arguments.ts";
+import { beginAutostash, finishAutostash } from "./_merge_autostash.ts";
 import { mergeSettings } from "./_merge_settings.ts";
+import { removeMergeState } from "./_merge_state.ts";
 import { cleanupMessage } from "./_message.ts";
+import { type Options, parseOptions, splitWords, usageError } from "./_options.ts";
 import { switchMessage } from "./_switch.ts";
-import { commit as commitCommand } from "./commit.ts";
-import { reset } from "./reset.ts";
+import { run as commitCommand } from "./commit.ts";
+import { run as reset } from "./reset.ts";
 
 const USAGE =
   "git merge [<options>] [<commit>...]\n   or: git merge --abort\n   or: git merge --continue";
@@ -201,7 +202,7 @@ function squashMessage(cli: Cli, head: ObjectId, heads: readonly ObjectId[]): vo
 }
 
 function writeState(cli: Cli, name: string, text: ByteString): void {
-  Deno.writeFileSync(nativePath(`${cli.repo.paths.gitDir}/${name}`), fromByteString(text));
+  writeFile(`${cli.repo.paths.gitDir}/${name}`, text);
 }
 
 function showStat(cli: Cli, o: Options, head: ObjectId, tree: ObjectId): void {
@@ -307,7 +308,7 @@ function octopus(
 }
 
 /** `git merge` */
-export function merge(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   if (args.length === 1 && args[0] === "-h") throw usageError("", USAGE);
   const { repo } = cli;
   const branch = repo.headBranch()?.replace(/^refs\/heads\//, "");
@@ -622,7 +623,7 @@ export function merge(cli: Cli, args: ByteString[]): number {
     ? o.flag("edit")
     : o.list("message").length === 0 && !o.given("file") &&
       cli.env.get("GIT_MERGE_AUTOEDIT") !== "no" &&
-      Deno.stdin.isTerminal() && Deno.stdout.isTerminal();
+      currentProcess().isTerminal("stdin") && currentProcess().isTerminal("stdout");
   if (o.flag("signoff")) {
     const who = parseSignature(committer);
     writeState(

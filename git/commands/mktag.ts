@@ -4,13 +4,13 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { checkObject } from "../fsck.ts";
-import { parseTag } from "../objects.ts";
+import { checkObject } from "../objects/fsck.ts";
+import { parseTag } from "../objects/objects.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git mktag` */
-export function mktag(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   parseOptions(cli, args, "strict", "git mktag");
   const data = cli.readStdin();
   const problems = checkObject("tag", data, cli.repo.algorithm);

@@ -4,12 +4,13 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { formatTree, isTreeMode, type TreeEntry } from "../objects.ts";
-import { type Cli, die, unquotePath } from "./_context.ts";
+import { formatTree, isTreeMode, type TreeEntry } from "../objects/objects.ts";
+import { type Cli, die } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
+import { unquotePath } from "./_quote.ts";
 
 /** `git mktree` */
-export function mktree(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, "z missing batch", "git mktree [-z] [--missing] [--batch]");
   const { repo } = cli;
   let entries: TreeEntry[] = [];

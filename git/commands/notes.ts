@@ -4,11 +4,11 @@
  * @module
  */
 import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
-import { nativePath, readFileIfAny } from "../_files.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import { nativePath, readFileIfAny, writeFile } from "../_files.ts";
 import { findNote, listNotes, writeNotes } from "../notes.ts";
-import { formatCommit } from "../objects.ts";
-import { peelTo, readBlob } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readBlob } from "../objects/object_store.ts";
+import { formatCommit } from "../objects/objects.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { defaultNotesRef } from "./_log_tree.ts";
 import { type Options, parseOptions } from "./_options.ts";
@@ -41,7 +41,7 @@ function clean(text: ByteString): ByteString {
 }
 
 /** `git notes` */
-export function notesCommand(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const { repo } = cli;
   const outer = parseOptions(cli, args, "ref=", USAGE, { stopAtArgument: true });
   const given = outer.text("ref");
@@ -82,11 +82,9 @@ export function notesCommand(cli: Cli, args: ByteString[]): number {
   };
   const edited = (target: ObjectId, text: ByteString): ByteString => {
     const path = `${repo.paths.gitDir}/NOTES_EDITMSG`;
-    Deno.writeFileSync(
-      nativePath(path),
-      fromByteString(
-        `${text}\n#\n# Write/edit the notes for the following object:\n#\n# ${target}\n`,
-      ),
+    writeFile(
+      path,
+      `${text}\n#\n# Write/edit the notes for the following object:\n#\n# ${target}\n`,
     );
     cli.edit(path);
     const result = toByteString(readFileIfAny(path) ?? new Uint8Array(0)).split("\n").filter((

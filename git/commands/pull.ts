@@ -1,116 +1,23 @@
 /**
- * `git pull` and `git fmt-merge-msg`.
+ * `git pull`: a fetch, then a merge or a rebase.
  *
  * @module
  */
-import { type ByteString, decodeText, toByteString } from "../_bytes.ts";
-import { readFileIfAny, stat } from "../_files.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import { type ByteString, decodeText } from "../_bytes.ts";
+import { stat } from "../_files.ts";
+import { currentProcess } from "../_process.ts";
 import { commitLinks, isAncestor, mergeBases } from "../merge_base.ts";
-import { peelTo } from "../object_store.ts";
-import { anonymousUrl, currentBranch, remoteNames } from "../remote.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
+import { anonymousUrl, currentBranch, remoteNames } from "../transport/remote.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { type Options, parseOptions } from "./_options.ts";
-import { fetchCommand, readFetchHead } from "./fetch.ts";
-import { merge } from "./merge.ts";
-import { rebase } from "./rebase.ts";
-
-/** The message of a merge of what was fetched, or of named branches. */
-export function fetchedMergeMessage(
-  cli: Cli,
-  heads: readonly { description: ByteString }[],
-  into: ByteString | undefined,
-): ByteString {
-  const order: ByteString[] = [];
-  const groups = new Map<ByteString, Map<string, ByteString[]>>();
-  for (const { description } of heads) {
-    const match = /^(?:(branch|tag|remote-tracking branch|commit) )?'(.*?)'(?: of (.*))?$/s.exec(
-      description,
-    );
-    let source: ByteString, kind: string, name: ByteString;
-    if (match !== null) {
-      [kind, name, source] = [match[1] ?? "generic", match[2]!, match[3] ?? "."];
-      if (kind === "generic" || kind === "commit") {
-        name = description.replace(/ of .*$/s, "");
-        kind = "generic";
-      }
-    } else [kind, name, source] = ["head", "", description];
-    if (!groups.has(source)) {
-      groups.set(source, new Map());
-      order.push(source);
-    }
-    const kinds = groups.get(source)!;
-    kinds.set(kind, [...(kinds.get(kind) ?? []), name]);
-  }
-  const join = (singular: string, plural: string, names: readonly ByteString[]): ByteString =>
-    names.length === 1
-      ? `${singular}'${names[0]}'`
-      : `${plural}${names.slice(0, -1).map((name) => `'${name}'`).join(", ")} and '${
-        names.at(-1)
-      }'`;
-  const parts = order.map((source) => {
-    const kinds = groups.get(source)!;
-    const words: ByteString[] = [];
-    if (kinds.has("head")) {
-      if (kinds.size === 1) return source;
-      words.push("HEAD");
-    }
-    const branches = kinds.get("branch"), tracking = kinds.get("remote-tracking branch");
-    const tags = kinds.get("tag"), generic = kinds.get("generic");
-    if (branches) words.push(join("branch ", "branches ", branches));
-    if (tracking) {
-      words.push(join("remote-tracking branch ", "remote-tracking branches ", tracking));
-    }
-    if (tags) words.push(join("tag ", "tags ", tags));
-    if (generic) words.push(generic.join(", "));
-    return `${words.join(", ")}${source === "." ? "" : ` of ${source}`}`;
-  });
-  const quiet = suppressed(cli, into);
-  return `Merge ${parts.join("; ")}${quiet ? "" : ` into ${into ?? "HEAD"}`}\n`;
-}
-
-function suppressed(cli: Cli, into: ByteString | undefined): boolean {
-  if (into === undefined) return false;
-  const patterns = cli.config.all("merge.suppressdest");
-  const list = patterns.length === 0 && !cli.config.has("merge.suppressdest")
-    ? ["main", "master"]
-    : patterns.slice(patterns.lastIndexOf("") + 1);
-  return list.some((pattern) =>
-    new RegExp(
-      `^${
-        pattern.replace(/[.+^${}()|[\]\\]/g, "\\$&").replaceAll("*", ".*").replaceAll("?", ".")
-      }$`,
-    )
-      .test(into)
-  );
-}
-
-/** `git fmt-merge-msg` */
-export function fmtMergeMsg(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(
-    cli,
-    args,
-    "log? summary m,message= F,file= into-name=",
-    "git fmt-merge-msg [-m <message>] [--log[=<n>] | --no-log] [--file <file>]",
-  );
-  const file = o.text("file");
-  const text = toByteString(
-    file === undefined || file === "-"
-      ? cli.readStdin()
-      : readFileIfAny(cli.fileArgument(file)) ?? die(`cannot open '${file}'`),
-  );
-  const heads = text.split("\n").filter((line) => line !== "").map((line) => line.split("\t"))
-    .filter((fields) => fields[1] === "").map((fields) => ({
-      description: fields.slice(2).join("\t"),
-    }));
-  if (o.text("message") !== undefined) cli.out(`${o.text("message")}\n`);
-  else if (heads.length > 0) {
-    cli.out(fetchedMergeMessage(cli, heads, o.text("into-name") ?? currentBranch(cli.repo)));
-  }
-  return 0;
-}
+import { readFetchHead, run as fetchCommand } from "./fetch.ts";
+import { fetchedMergeMessage } from "./fmt_merge_msg.ts";
+import { run as merge } from "./merge.ts";
+import { run as rebase } from "./rebase.ts";
 
 function noCandidates(
   cli: Cli,
@@ -201,7 +108,7 @@ const FETCH_VALUES = [
 const FETCH_LISTS = ["shallow-exclude", "refmap", "server-option", "negotiation-tip"];
 
 /** `git pull` */
-export async function pullCommand(cli: Cli, args: ByteString[]): Promise<number> {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage = "git pull [<options>] [<repository> [<refspec>...]]";
   const o = parseOptions(
     cli,
@@ -213,7 +120,7 @@ export async function pullCommand(cli: Cli, args: ByteString[]): Promise<number>
   cli.needWorkTree();
   const action = cli.env.get("GIT_REFLOG_ACTION") ??
     ["pull", ...args.map((word) => anonymousUrl(word))].join(" ");
-  Deno.env.set("GIT_REFLOG_ACTION", decodeText(action));
+  currentProcess().env.set("GIT_REFLOG_ACTION", decodeText(action));
   const [name, ...refspecs] = o.rest;
   let ff = o.flag("ff-only") ? "only" : o.given("ff") ? (o.flag("ff") ? "yes" : "no") : undefined;
   const rebaseGiven = o.given("rebase");

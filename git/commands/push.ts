@@ -5,10 +5,10 @@
  */
 import { type ByteString, encodeText } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
-import { FetchSession, type RemoteRef } from "../fetch_pack.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import { FetchSession, type RemoteRef } from "../transport/fetch_pack.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isAncestor } from "../merge_base.ts";
-import { peelTo } from "../object_store.ts";
+import { peelTo } from "../objects/object_store.ts";
 import {
   isLeftOut,
   mapRef,
@@ -24,8 +24,8 @@ import {
   defaultRemoteName,
   readRemote,
   type Remote,
-} from "../remote.ts";
-import { PushSession } from "../send_pack.ts";
+} from "../transport/remote.ts";
+import { PushSession } from "../transport/send_pack.ts";
 import { connect, remoteMessages } from "./_connect.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { type Options, parseOptions } from "./_options.ts";
@@ -541,7 +541,7 @@ async function negotiated(
 }
 
 /** `git push` */
-export async function pushCommand(cli: Cli, args: ByteString[]): Promise<number> {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,

@@ -6,8 +6,8 @@
 import type { ByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
 import { GitIndex, type IndexEntry, makeEntry } from "../index_file.ts";
-import { peelTo } from "../object_store.ts";
-import { isGitlinkMode } from "../objects.ts";
+import { peelTo } from "../objects/object_store.ts";
+import { isGitlinkMode } from "../objects/objects.ts";
 import type { Repository } from "../repository.ts";
 import { ensureSafePath } from "../safe_path.ts";
 import { flattenTree, ignoreRulesOf, WorktreeComparer, writeIndexTree } from "../status.ts";
@@ -61,7 +61,7 @@ function refuseUntracked(repo: Repository, index: GitIndex, writes: readonly Wri
 }
 
 /** `git read-tree` */
-export function readTreeCommand(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const usage =
     "git read-tree [(-m [--trivial] [--aggressive] | --reset | --prefix=<prefix>)\n                      [-u | -i]] [--index-output=<file>] [--no-sparse-checkout]\n                      (--empty | <tree-ish1> [<tree-ish2> [<tree-ish3>]])";
   const o = parseOptions(

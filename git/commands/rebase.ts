@@ -7,28 +7,37 @@
  * @module
  */
 import { type ByteString, decodeText, fromByteString, trimSpace, trimSpaceEnd } from "../_bytes.ts";
-import { makeDirectories, nativePath, readTextIfAny, removeFile, stat } from "../_files.ts";
+import {
+  makeDirectories,
+  nativePath,
+  readTextIfAny,
+  removeFile,
+  stat,
+  writeFile,
+} from "../_files.ts";
+import { currentProcess } from "../_process.ts";
+import { runChild, shellPath, shellQuote } from "../_program.ts";
+import { mergeCommits, mergeTrees, type MergeTreesOptions } from "../diff/merge_trees.ts";
+import { patchId } from "../diff/patch_id.ts";
 import { GitError } from "../errors.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
 import { commitLinks, isAncestor, mergeBases } from "../merge_base.ts";
-import { mergeCommits, mergeTrees, type MergeTreesOptions } from "../merge_trees.ts";
-import { formatCommit, parseSignature } from "../objects.ts";
-import { peelTo, readCommit } from "../object_store.ts";
-import { patchId } from "../patch_id.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
+import { formatCommit, parseSignature } from "../objects/objects.ts";
 import { subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
 import { diffIndexWorktree, diffTreeIndex, writeIndexTree } from "../status.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
-import { applyStash, makeStash } from "./_autostash.ts";
-import { type Cli, die, Exit, runChild } from "./_context.ts";
-import { type Options, parseOptions, splitWords, usageError } from "./_options.ts";
 import { applyMerge, showMerge } from "./_apply_merge.ts";
+import { applyStash, makeStash } from "./_autostash.ts";
 import { printCommitSummary } from "./_commit_summary.ts";
+import { type Cli, die, Exit } from "./_context.ts";
 import { mergeSettings } from "./_merge_settings.ts";
 import { cleanupMessage } from "./_message.ts";
+import { type Options, parseOptions, splitWords, usageError } from "./_options.ts";
 import { refuseTaken, switchMessage } from "./_switch.ts";
-import { checkout } from "./checkout.ts";
-import { commit as commitCommand } from "./commit.ts";
+import { run as checkout } from "./checkout.ts";
+import { run as commitCommand } from "./commit.ts";
 
 const USAGE =
   "git rebase [-i] [options] [--exec <cmd>] [--onto <newbase> | --keep-base] [<upstream> [<branch>]]\n   or: git rebase [-i] [options] [--exec <cmd>] [--onto <newbase>] --root [<branch>]\n   or: git rebase --continue | --abort | --skip | --edit-todo";
@@ -108,11 +117,6 @@ const TODO_HELP = `#
 #
 `;
 
-/** Quotes a value as a shell would. */
-function shellQuote(text: ByteString): ByteString {
-  return `'${text.replaceAll("'", "'\\''").replaceAll("!", "'\\!'")}'`;
-}
-
 class Rebase {
   readonly cli: Cli;
   readonly dir: ByteString;
@@ -133,7 +137,7 @@ class Rebase {
   }
 
   write(name: string, text: ByteString): void {
-    Deno.writeFileSync(nativePath(`${this.dir}/${name}`), fromByteString(text));
+    writeFile(`${this.dir}/${name}`, text);
   }
 
   append(name: string, text: ByteString): void {
@@ -345,14 +349,11 @@ class Rebase {
     this.write("author-script", this.authorScript(commit.author));
     this.write("message", message);
     cli.repo.refs.update({ name: "REBASE_HEAD", newId: id, noDeref: true, skipReflog: true });
-    Deno.writeFileSync(nativePath(`${gitDir}/CHERRY_PICK_HEAD`), fromByteString(`${id}\n`));
+    writeFile(`${gitDir}/CHERRY_PICK_HEAD`, `${id}\n`);
     const note = paths.length === 0
       ? ""
       : `\n# Conflicts:\n${paths.map((path) => `#\t${path}\n`).join("")}`;
-    Deno.writeFileSync(
-      nativePath(`${gitDir}/MERGE_MSG`),
-      fromByteString(`${trimSpaceEnd(message)}\n${note}`),
-    );
+    writeFile(`${gitDir}/MERGE_MSG`, `${trimSpaceEnd(message)}\n${note}`);
     const subject = subjectOf(commit.message);
     throw new Exit(
       1,
@@ -514,10 +515,7 @@ class Rebase {
         this.write("stopped-sha", `${cli.abbrev(id)}\n`);
         this.write("author-script", this.authorScript(commit.author));
         this.write("message", commit.message);
-        Deno.writeFileSync(
-          nativePath(`${repo.paths.gitDir}/CHERRY_PICK_HEAD`),
-          fromByteString(`${id}\n`),
-        );
+        writeFile(`${repo.paths.gitDir}/CHERRY_PICK_HEAD`, `${id}\n`);
         throw new Exit(
           1,
           `The previous cherry-pick is now empty, possibly due to conflict resolution.\nIf you wish to commit it anyway, use:\n\n    git commit --allow-empty\n\nOtherwise, please use 'git rebase --skip'\nCould not apply ${
@@ -549,7 +547,7 @@ class Rebase {
   /** `git commit --amend` with an editor. */
   amendWithEditor(): number {
     this.cli.flush();
-    Deno.env.set("GIT_REFLOG_ACTION", decodeText(this.action("reword")));
+    currentProcess().env.set("GIT_REFLOG_ACTION", decodeText(this.action("reword")));
     try {
       return commitCommand(this.cli, ["--amend", "-e", "--allow-empty", "-q", "--no-verify"]);
     } catch (error) {
@@ -559,7 +557,7 @@ class Rebase {
       }
       throw error;
     } finally {
-      Deno.env.delete("GIT_REFLOG_ACTION");
+      currentProcess().env.delete("GIT_REFLOG_ACTION");
     }
   }
 
@@ -619,7 +617,7 @@ class Rebase {
     this.#hookRan = false;
     if (seen || cli.hookPath("prepare-commit-msg") === undefined) return message;
     const path = `${cli.repo.paths.gitDir}/COMMIT_EDITMSG`;
-    Deno.writeFileSync(nativePath(path), fromByteString(message));
+    writeFile(path, message);
     const env = { GIT_EDITOR: ":" };
     if (cli.runHook("prepare-commit-msg", [path, "message"], { env }) !== 0) {
       throw new Exit(1, "error: 'prepare-commit-msg' hook failed\n");
@@ -632,15 +630,13 @@ class Rebase {
     const { cli } = this;
     const path = `${cli.repo.paths.gitDir}/COMMIT_EDITMSG`;
     const head = this.read("head-name") ?? "";
-    Deno.writeFileSync(
-      nativePath(path),
-      fromByteString(
-        `${
-          trimSpaceEnd(message)
-        }\n\n# Please enter the commit message for your changes. Lines starting\n# with '#' will be ignored, and an empty message aborts the commit.\n#\n# interactive rebase in progress; onto ${
-          cli.abbrev(this.read("onto") ?? this.head())
-        }\n# You are currently rebasing branch '${head.replace(/^refs\/heads\//, "")}'.\n#\n`,
-      ),
+    writeFile(
+      path,
+      `${
+        trimSpaceEnd(message)
+      }\n\n# Please enter the commit message for your changes. Lines starting\n# with '#' will be ignored, and an empty message aborts the commit.\n#\n# interactive rebase in progress; onto ${
+        cli.abbrev(this.read("onto") ?? this.head())
+      }\n# You are currently rebasing branch '${head.replace(/^refs\/heads\//, "")}'.\n#\n`,
     );
     cli.runHook("prepare-commit-msg", [path, "message"]);
     this.#hookRan = true;
@@ -653,7 +649,7 @@ class Rebase {
     if (!this.quiet) cli.err(`Executing: ${command}\n`);
     cli.flush();
     const cwd = cli.repo.paths.workTree;
-    const code = runChild(["/bin/sh", "-c", command], {
+    const code = runChild([shellPath(), "-c", command], {
       inherit: true,
       ...(cwd === undefined ? {} : { cwd }),
       env: { GIT_DIR: decodeText(cli.repo.paths.gitDir), GIT_WORK_TREE: decodeText(cwd ?? ".") },
@@ -730,11 +726,8 @@ class Rebase {
     showMerge(cli, result);
     const author = original?.author ?? cli.ident("author");
     if (!result.clean) {
-      Deno.writeFileSync(
-        nativePath(`${repo.paths.gitDir}/MERGE_HEAD`),
-        fromByteString(`${theirs}\n`),
-      );
-      Deno.writeFileSync(nativePath(`${repo.paths.gitDir}/MERGE_MSG`), fromByteString(message));
+      writeFile(`${repo.paths.gitDir}/MERGE_HEAD`, `${theirs}\n`);
+      writeFile(`${repo.paths.gitDir}/MERGE_MSG`, message);
       this.write("message", message);
       this.write("author-script", this.authorScript(author));
       if (step.id !== undefined) this.write("stopped-sha", `${cli.abbrev(step.id)}\n`);
@@ -1168,7 +1161,7 @@ function mergeSteps(cli: Cli, commits: readonly ObjectId[]): Step[] {
 }
 
 /** `git rebase` */
-export async function rebase(cli: Cli, args: ByteString[]): Promise<number> {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
@@ -1210,7 +1203,7 @@ export async function rebase(cli: Cli, args: ByteString[]): Promise<number> {
       }
       default: {
         const id = repo.refs.id("REBASE_HEAD") ?? die("REBASE_HEAD not found");
-        const { show } = await import("./history.ts");
+        const { run: show } = await import("./show.ts");
         return show(cli, [id, "--"]);
       }
     }
@@ -1225,12 +1218,12 @@ export async function rebase(cli: Cli, args: ByteString[]): Promise<number> {
 }
 
 function editTodo(cli: Cli, path: ByteString, text: ByteString): void {
-  Deno.writeFileSync(nativePath(path), fromByteString(text));
+  writeFile(path, text);
   const editor = cli.env.get("GIT_SEQUENCE_EDITOR") ?? cli.config.get("sequence.editor") ??
     cli.editor();
   if (editor === ":") return;
   cli.flush();
-  const code = runChild(["/bin/sh", "-c", `${editor} "$@"`, editor, path], { inherit: true });
+  const code = runChild([shellPath(), "-c", `${editor} "$@"`, editor, path], { inherit: true });
   if (code !== 0) {
     throw new Exit(1, `error: There was a problem with the editor '${editor}'.\n`);
   }

@@ -4,15 +4,15 @@
  * @module
  */
 import { type ByteString, fromByteString } from "../_bytes.ts";
-import { parseSignature } from "../objects.ts";
+import { parseSignature } from "../objects/objects.ts";
 import { formatReflog } from "../ref_store.ts";
 import type { Cli } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
-import { timeArgument } from "./_revs.ts";
-import { log } from "./history.ts";
+import { timeArgument } from "./_revision_arguments.ts";
+import { run as log } from "./log.ts";
 
 /** `git reflog` */
-export function reflog(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const { repo } = cli;
   const full = (name: ByteString): ByteString => {
     for (const rule of [name, `refs/${name}`, `refs/tags/${name}`, `refs/heads/${name}`]) {

@@ -3,20 +3,20 @@
  *
  * @module
  */
-import { type ByteString, fromByteString } from "../_bytes.ts";
-import { nativePath, removeFile } from "../_files.ts";
+import type { ByteString } from "../_bytes.ts";
+import { removeFile, writeFile } from "../_files.ts";
 import { editConfig, renameSection, updateConfigFile } from "../config.ts";
-import { FetchSession, type RemoteRef } from "../fetch_pack.ts";
 import { isAncestor } from "../merge_base.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { isRefName } from "../ref_name.ts";
 import { formatReflog, type RefUpdate } from "../ref_store.ts";
 import { isLeftOut, mapRef, matchPattern, type Refspec, unmapRef } from "../refspec.ts";
-import { readRemote, type Remote, remoteNames } from "../remote.ts";
+import { FetchSession, type RemoteRef } from "../transport/fetch_pack.ts";
+import { readRemote, type Remote, remoteNames } from "../transport/remote.ts";
 import { connect, protocolVersion } from "./_connect.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { fetchCommand, staleRefs } from "./fetch.ts";
+import { run as fetchCommand, staleRefs } from "./fetch.ts";
 
 const USAGE =
   "git remote [-v | --verbose]\n   or: git remote add [-t <branch>] [-m <master>] [-f] [--tags | --no-tags] [--mirror=<fetch|push>] <name> <url>\n   or: git remote rename [--[no-]progress] <old> <new>\n   or: git remote remove <name>\n   or: git remote set-head <name> (-a | --auto | -d | --delete | <branch>)\n   or: git remote [-v | --verbose] show [-n] <name>\n   or: git remote prune [-n | --dry-run] <name>\n   or: git remote [-v | --verbose] update [-p | --prune] [(<group> | <remote>)...]\n   or: git remote set-branches [--add] <name> <branch>...\n   or: git remote get-url [--push] [--all] <name>\n   or: git remote set-url [--push] <name> <newurl> [<oldurl>]\n   or: git remote set-url --add <name> <newurl>\n   or: git remote set-url --delete <name> <url>";
@@ -723,7 +723,7 @@ function renameRef(cli: Cli, from: ByteString, id: ByteString, to: ByteString): 
   refs.update({ name: to, newId: id, noDeref: true, skipReflog: true });
   if (history === undefined) return;
   refs.createLog(to);
-  Deno.writeFileSync(nativePath(refs.logPath(to)), fromByteString(formatReflog(history)));
+  writeFile(refs.logPath(to), formatReflog(history));
   refs.appendLog(to, id, id, `remote: renamed ${from} to ${to}`, true);
 }
 
@@ -736,7 +736,7 @@ function danglingLinks(cli: Cli, gone: ReadonlySet<ByteString>): ByteString[] {
 }
 
 /** `git remote` */
-export async function remoteCommand(cli: Cli, args: ByteString[]): Promise<number> {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const command = new RemoteCommand(cli);
   const verbose = args[0] === "-v" || args[0] === "--verbose";
   if (args[0] === "-h") {

@@ -1,72 +1,19 @@
 /**
- * `git repack`, `git prune-packed` and `git count-objects`.
+ * `git repack`: combines objects into packs.
  *
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { makeDirectories, removeFile, stat, syncDirectory } from "../_files.ts";
-import type { Pack } from "../file_object_store.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import { type PackWriterOptions, writePackFile } from "../pack_writer.ts";
+import { makeDirectories, nativePath, removeFile, stat, syncDirectory } from "../_files.ts";
+import type { Pack } from "../objects/file_object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { type PackWriterOptions, writePackFile } from "../objects/pack_writer.ts";
 import { walkObjects } from "../rev_list.ts";
 import type { Cli } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
 import { rootsInUse } from "./_reachable.ts";
-import { timeArgument } from "./_revs.ts";
-
-/** `git prune-packed` */
-export function prunePacked(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(
-    cli,
-    args,
-    "n,dry-run q,quiet",
-    "git prune-packed [-n | --dry-run] [-q | --quiet]",
-  );
-  const { objects } = cli.repo;
-  for (const id of [...objects.looseIds(true)]) {
-    if (!objects.packs().some((pack) => pack.find(id) >= 0)) continue;
-    const path = `${objects.directory}/${id.slice(0, 2)}/${id.slice(2)}`;
-    if (o.flag("dry-run")) cli.out(`rm -f ${path}\n`);
-    else removeFile(path);
-  }
-  return 0;
-}
-
-/** `git count-objects` */
-export function countObjects(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(
-    cli,
-    args,
-    "v,verbose H,human-readable",
-    "git count-objects [-v] [-H | --human-readable]",
-  );
-  const { objects } = cli.repo;
-  let count = 0, size = 0, packable = 0;
-  for (const id of objects.looseIds(true)) {
-    count++;
-    const info = stat(`${objects.directory}/${id.slice(0, 2)}/${id.slice(2)}`);
-    size += (info?.blocks ?? 0) * 512;
-    if (o.flag("verbose") && objects.packs().some((pack) => pack.find(id) >= 0)) packable++;
-  }
-  if (!o.flag("verbose")) {
-    cli.out(`${count} objects, ${Math.floor(size / 1024)} kilobytes\n`);
-    return 0;
-  }
-  const packs = objects.packs().filter((pack) => pack.path.startsWith(`${objects.directory}/`));
-  let inPack = 0, packSize = 0;
-  for (const pack of packs) {
-    inPack += pack.index.count;
-    packSize += (stat(`${pack.path}.pack`)?.size ?? 0) + (stat(`${pack.path}.idx`)?.size ?? 0);
-  }
-  cli.out(
-    `count: ${count}\nsize: ${
-      Math.floor(size / 1024)
-    }\nin-pack: ${inPack}\npacks: ${packs.length}\nsize-pack: ${
-      Math.floor(packSize / 1024)
-    }\nprune-packable: ${packable}\ngarbage: 0\nsize-garbage: 0\n`,
-  );
-  return 0;
-}
+import { timeArgument } from "./_revision_arguments.ts";
+import { run as prunePacked } from "./prune_packed.ts";
 
 /** Options that say how a pack is written, with the configured values. */
 function writerOptions(cli: Cli, text: (name: string) => string | undefined): PackWriterOptions {
@@ -98,13 +45,13 @@ function loosenUnreachable(
       objects.writeLoose(id, object.type, object.data);
       // It is as old as the pack it was in.
       const path = objects.loosePath(id);
-      if (path !== undefined) Deno.utimeSync(path, time, time);
+      if (path !== undefined) Deno.utimeSync(nativePath(path), time, time);
     }
   }
 }
 
 /** `git repack` */
-export function repack(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   cli.findRepository()?.objects.setReplacements(undefined);
   const o = parseOptions(
     cli,

@@ -4,9 +4,9 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import { formatCommit } from "../objects.ts";
-import { peelTo, readCommit } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { formatCommit } from "../objects/objects.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
@@ -16,7 +16,7 @@ const USAGE =
 const PREFIX = "refs/replace/";
 
 /** `git replace` */
-export function replaceCommand(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, "!l,list !d,delete g,graft f,force raw format=", USAGE);
   const { repo } = cli;
   repo.objects.setReplacements(undefined);

@@ -7,18 +7,18 @@ import type { ByteString } from "../_bytes.ts";
 import { lstat, stat } from "../_files.ts";
 import { type GitIndex, makeEntry } from "../index_file.ts";
 import { commitLinks } from "../merge_base.ts";
-import { peelTo } from "../object_store.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { diffIndexWorktree, flattenTree, refreshIndex, writeIndexTree } from "../status.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
-import { removeBranchState } from "./_merge_state.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { finishAutostash } from "./_merge_autostash.ts";
+import { removeBranchState } from "./_merge_state.ts";
 import { parseOptions, refusePatchMode } from "./_options.ts";
-import { makePathspec } from "./_revs.ts";
+import { makePathspec } from "./_revision_arguments.ts";
 import { describeDetached } from "./_switch.ts";
 
 /** `git reset` */
-export function reset(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

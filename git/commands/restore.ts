@@ -4,13 +4,13 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { peelTo } from "../object_store.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions, refusePatchMode } from "./_options.ts";
 import { restorePaths } from "./_restore_paths.ts";
 
 /** `git restore` */
-export function restore(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

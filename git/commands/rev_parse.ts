@@ -4,24 +4,25 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { relativePath, stat } from "../_files.ts";
+import { realPath, relativePath, stat } from "../_files.ts";
+import { shellQuote } from "../_program.ts";
 import { approximateDate, currentTime } from "../date.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
 import { mergeBases } from "../merge_base.ts";
-import { peelTo } from "../object_store.ts";
-import { parseCommit } from "../objects.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
+import { parseCommit } from "../objects/objects.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { absolutePath, isGitDirectory, readGitFile } from "../repository.ts";
 import { abbreviate, expandRef, interpretBranchName } from "../revision.ts";
 import { wildmatch } from "../wildmatch.ts";
-import { type Cli, currentDirectory, die, Exit, realPath } from "./_context.ts";
+import { type Cli, currentDirectory, die, Exit } from "./_context.ts";
 
 /** `git rev-parse` */
-export function revParse(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   if (args[0] === "--sq-quote") {
     cli.out(
       `${
-        args.slice(1).map((word) => ` '${word.replaceAll("'", "'\\''").replaceAll("!", "'\\!'")}'`)
+        args.slice(1).map((word) => ` ${shellQuote(word)}`)
           .join("")
       }\n`,
     );
@@ -42,7 +43,7 @@ export function revParse(cli: Cli, args: ByteString[]): number {
   let excludes: ByteString[] = [];
   let found: { name: ByteString; id: ObjectId; negative: boolean } | undefined;
   const put = (text: ByteString): void => {
-    cli.out(sq ? `'${text.replaceAll("'", "'\\''")}' ` : `${text}\n`);
+    cli.out(sq ? `${shellQuote(text)} ` : `${text}\n`);
   };
   const dieVerify = (): never => {
     if (quiet) throw new Exit(1);
@@ -344,17 +345,13 @@ export function revParse(cli: Cli, args: ByteString[]): number {
         case "--since":
         case "--after":
           put(
-            `--max-age=${
-              approximateDate(value ?? "", currentTime(cli.env.get("GIT_TEST_DATE_NOW")))
-            }`,
+            `--max-age=${approximateDate(value ?? "", currentTime(cli.env))}`,
           );
           continue;
         case "--until":
         case "--before":
           put(
-            `--min-age=${
-              approximateDate(value ?? "", currentTime(cli.env.get("GIT_TEST_DATE_NOW")))
-            }`,
+            `--min-age=${approximateDate(value ?? "", currentTime(cli.env))}`,
           );
           continue;
         case "--not":

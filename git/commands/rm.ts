@@ -10,10 +10,10 @@ import { removeWorktreeFile } from "../worktree.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { headTree } from "./_head_tree.ts";
 import { parseOptions } from "./_options.ts";
-import { makePathspec } from "./_revs.ts";
+import { makePathspec } from "./_revision_arguments.ts";
 
 /** `git rm` */
-export function rm(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

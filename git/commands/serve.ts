@@ -6,7 +6,7 @@
 import { readArguments, readPort, UsageError } from "../../parser/command_line.ts";
 import { type HttpServer, ListenError, serve } from "../../web/mod.ts";
 import { type ByteString, decodeText } from "../_bytes.ts";
-import { createGitHost } from "../host.ts";
+import { createGitHost } from "../transport/host.ts";
 import type { Cli } from "./_context.ts";
 
 const DEFAULT_PORT = 3000;
@@ -35,7 +35,7 @@ function readServeArguments(args: string[]) {
 }
 
 /** `git serve` */
-export async function serveCommand(cli: Cli, args: ByteString[]): Promise<number> {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   let parsed: ReturnType<typeof readServeArguments>;
   try {
     parsed = readServeArguments(args.map(decodeText));

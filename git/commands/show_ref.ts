@@ -4,13 +4,13 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import { peelTo } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git show-ref` */
-export function showRef(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

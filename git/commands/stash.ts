@@ -3,23 +3,24 @@
  *
  * @module
  */
-import { type ByteString, fromByteString } from "../_bytes.ts";
-import { lstat, nativePath, readTextIfAny } from "../_files.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import { commitLinks } from "../merge_base.ts";
-import type { Pathspec } from "../pathspec.ts";
-import { peelTo, readCommit } from "../object_store.ts";
-import { formatReflog } from "../ref_store.ts";
+import type { ByteString } from "../_bytes.ts";
+import { lstat, readTextIfAny, writeFile } from "../_files.ts";
 import { GitIndex, makeEntry } from "../index_file.ts";
+import { commitLinks } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
+import type { Pathspec } from "../pathspec.ts";
+import { formatReflog } from "../ref_store.ts";
 import { flattenTree, listUntracked, writeIndexTree } from "../status.ts";
 import { checkoutFile, removeWorktreeFile, switchTree } from "../worktree.ts";
 import { applyStash, makeStash, type StashOutcome, treePaths } from "./_autostash.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { type Options, parseOptions } from "./_options.ts";
-import { makePathspec } from "./_revs.ts";
-import { diff as diffCommand, log } from "./history.ts";
-import { checkout } from "./checkout.ts";
-import { status } from "./status.ts";
+import { makePathspec } from "./_revision_arguments.ts";
+import { run as checkout } from "./checkout.ts";
+import { run as diffCommand } from "./diff.ts";
+import { run as log } from "./log.ts";
+import { run as status } from "./status.ts";
 
 const USAGE =
   "git stash list [<log-options>]\n   or: git stash show [-u | --include-untracked | --only-untracked] [<diff-options>] [<stash>]\n   or: git stash drop [-q | --quiet] [<stash>]\n   or: git stash pop [--index] [-q | --quiet] [<stash>]\n   or: git stash apply [--index] [-q | --quiet] [<stash>]\n   or: git stash branch <branchname> [<stash>]\n   or: git stash [push [-p | --patch] [-S | --staged] [-k | --[no-]keep-index] [-q | --quiet]\n          [-u | --include-untracked] [-a | --all] [(-m | --message) <message>]\n          [--pathspec-from-file=<file> [--pathspec-file-nul]]\n          [--] [<pathspec>...]]\n   or: git stash save [-p | --patch] [-S | --staged] [-k | --[no-]keep-index] [-q | --quiet]\n          [-u | --include-untracked] [-a | --all] [<message>]\n   or: git stash clear\n   or: git stash create [<message>]\n   or: git stash store [(-m | --message) <message>] [-q | --quiet] <commit>";
@@ -195,7 +196,7 @@ function drop(cli: Cli, stash: Named, quiet: boolean): number {
   }
   if (kept.length === 0) refs.update({ name: REF, newId: cli.repo.algorithm.zero });
   else {
-    Deno.writeFileSync(nativePath(refs.logPath(REF)), fromByteString(formatReflog(kept)));
+    writeFile(refs.logPath(REF), formatReflog(kept));
     refs.update({ name: REF, newId: kept.at(-1)!.newId, skipReflog: true });
   }
   if (!quiet) cli.out(`Dropped ${stash.name} (${stash.id})\n`);
@@ -252,7 +253,7 @@ function joined(cli: Cli, all: ReadonlyMap<ByteString, { mode: number; id: Objec
 }
 
 /** `git stash` */
-export async function stashCommand(cli: Cli, args: ByteString[]): Promise<number> {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const { repo } = cli;
   const pushSpec =
     "k,keep-index p,patch S,staged q,quiet u,include-untracked a,all m,message= pathspec-from-file= pathspec-file-nul";

@@ -5,19 +5,20 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
-import { percent } from "../diff_format.ts";
+import type { ColumnLayout } from "../columns.ts";
+import { percent } from "../diff/diff_format.ts";
+import type { DiffPair } from "../diff/tree_diff.ts";
+import type { GitIndex } from "../index_file.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { trackingRef } from "../revision.ts";
 import { hasRacyEntries, worktreeMode } from "../status.ts";
-import type { DiffPair } from "../tree_diff.ts";
-import type { ColumnLayout } from "../columns.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import type { GitIndex } from "../index_file.ts";
 import { columnLayout } from "./_columns.ts";
-import { type Cli, die, quotePath, relativeToPrefix } from "./_context.ts";
+import { type Cli, die } from "./_context.ts";
 import { headTree } from "./_head_tree.ts";
 import { commentCharacter } from "./_message.ts";
 import { type Options, parseOptions } from "./_options.ts";
+import { quotePath, relativeToPrefix } from "./_quote.ts";
 import {
   aheadBehind,
   collectStatus,
@@ -107,7 +108,7 @@ export function statusSettings(cli: Cli, o: Options, deferred: boolean): StatusS
 }
 
 /** `git status` */
-export function status(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

@@ -9,7 +9,7 @@ import { cleanupMessage } from "./_message.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git stripspace` */
-export function stripspace(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

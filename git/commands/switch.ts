@@ -10,7 +10,7 @@ import { type SwitchRequest, switchTo } from "./_switch.ts";
 import { guessRemote } from "./checkout.ts";
 
 /** `git switch` */
-export function switchCommand(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

@@ -10,7 +10,7 @@ import { type Cli, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git symbolic-ref` */
-export function symbolicRef(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

@@ -4,11 +4,11 @@
  * @module
  */
 import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
-import { nativePath, readFileIfAny } from "../_files.ts";
+import { nativePath, readFileIfAny, writeFile } from "../_files.ts";
 import { formatDate } from "../date.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
-import { formatTag, isObjectType, parseSignature } from "../objects.ts";
-import { readCommit } from "../object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { readCommit } from "../objects/object_store.ts";
+import { formatTag, isObjectType, parseSignature } from "../objects/objects.ts";
 import { subjectOf } from "../pretty.ts";
 import { isRefName } from "../ref_name.ts";
 import { wildmatch } from "../wildmatch.ts";
@@ -26,7 +26,7 @@ const USAGE =
 const LIST_ONLY = ["n", "contains", "no-contains", "points-at", "merged", "no-merged"];
 
 /** `git tag` */
-export function tag(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
@@ -232,10 +232,7 @@ function writeTag(
       : `Lines starting with '${comment}' will be kept; you may remove them yourself if you want to.`;
     const template =
       `\n${comment}\n${comment} Write a message for tag:\n${comment}   ${name}\n${comment} ${kept}\n`;
-    Deno.writeFileSync(
-      nativePath(path),
-      fromByteString(given ?? (before === undefined ? template : tagBody(cli, before))),
-    );
+    writeFile(path, given ?? (before === undefined ? template : tagBody(cli, before)));
     try {
       cli.edit(path);
     } catch (error) {

@@ -5,17 +5,18 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
-import { isSafePath } from "../safe_path.ts";
-import { linkAbove } from "../worktree.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
 import { makeEntry } from "../index_file.ts";
-import { isHex } from "../objects.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { isHex } from "../objects/objects.ts";
+import { isSafePath } from "../safe_path.ts";
 import { refreshIndex } from "../status.ts";
+import { linkAbove } from "../worktree.ts";
 import { addPath } from "./_add_path.ts";
-import { type Cli, die, Exit, unquotePath } from "./_context.ts";
+import { type Cli, die, Exit } from "./_context.ts";
+import { unquotePath } from "./_quote.ts";
 
 /** `git update-index` */
-export function updateIndex(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const { repo } = cli;
   using lock = repo.lockIndex();
   const index = repo.readIndex();

@@ -5,14 +5,15 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
-import type { ObjectId } from "../hash_algorithm.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isRefName } from "../ref_name.ts";
 import { RefTransaction, type RefUpdate } from "../ref_store.ts";
-import { type Cli, die, unquotePath } from "./_context.ts";
+import { type Cli, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
+import { unquotePath } from "./_quote.ts";
 
 /** `git update-ref` */
-export function updateRef(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const usage =
     "git update-ref [<options>] -d <refname> [<old-val>]\n   or: git update-ref [<options>]    <refname> <new-val> [<old-val>]\n   or: git update-ref [<options>] --stdin [-z]";
   const o = parseOptions(cli, args, "m= d no-deref z stdin create-reflog", usage);

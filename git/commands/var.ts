@@ -8,7 +8,7 @@ import { type Cli, Exit } from "./_context.ts";
 import { usageError } from "./_options.ts";
 
 /** `git var` */
-export function varCommand(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const show = (name: string): ByteString | undefined => {
     switch (name) {
       case "GIT_AUTHOR_IDENT":

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, trimSpace } from "../_bytes.ts";
+import { type ByteString, trimSpace } from "../_bytes.ts";
 import {
   isDirectory,
   listDirectory,
@@ -11,27 +11,29 @@ import {
   makeDirectories,
   nativePath,
   readTextIfAny,
+  realPath,
   removeFile,
   stat,
+  writeFile,
 } from "../_files.ts";
 import { commitLinks } from "../merge_base.ts";
-import { peelTo, readCommit } from "../object_store.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
 import { subjectOf } from "../pretty.ts";
 import { isRefName } from "../ref_name.ts";
 import { absolutePath, Repository } from "../repository.ts";
-import { collectStatusEntries } from "./_worktree_state.ts";
 import { writeIndexTree } from "../status.ts";
 import { switchTree } from "../worktree.ts";
 import { checkedOutAt, listWorktrees, type WorktreeInfo } from "../worktree_list.ts";
-import { type Cli, die, Exit, realPath } from "./_context.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { type Cli, die, Exit } from "./_context.ts";
+import { parseOptions, subcommandError, usageError } from "./_options.ts";
 import { remoteTracking, setupTracking } from "./_tracking.ts";
+import { collectStatusEntries } from "./_worktree_state.ts";
 
 const USAGE =
   "git worktree add [-f] [--detach] [--checkout] [--lock [--reason <string>]]\n                 [-b <new-branch>] <path> [<commit-ish>]\n   or: git worktree list [-v | --porcelain [-z]]\n   or: git worktree lock [--reason <string>] <worktree>\n   or: git worktree move <worktree> <new-path>\n   or: git worktree prune [-n] [-v] [--expire <expire>]\n   or: git worktree remove [-f] <worktree>\n   or: git worktree repair [<path>...]\n   or: git worktree unlock <worktree>";
 
 function write(path: ByteString, text: ByteString): void {
-  Deno.writeFileSync(nativePath(path), fromByteString(text));
+  writeFile(path, text);
 }
 
 /** The worktree that a path, or the end of one, names. */
@@ -411,7 +413,7 @@ function repair(cli: Cli, args: ByteString[]): number {
 }
 
 /** `git worktree` */
-export function worktreeCommand(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const [word, ...rest] = args;
   switch (word) {
     case "add":
@@ -434,7 +436,7 @@ export function worktreeCommand(cli: Cli, args: ByteString[]): number {
       cli.out(`usage: ${USAGE}\n`);
       return 129;
     case undefined:
-      throw new Exit(129, `error: need a subcommand\nusage: ${USAGE}\n`);
+      throw subcommandError(undefined, USAGE);
     default:
       throw new Exit(129, `error: unknown subcommand: \`${word}'\nusage: ${USAGE}\n`);
   }

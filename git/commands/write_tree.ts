@@ -10,7 +10,7 @@ import { type Cli, die, Exit } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git write-tree` */
-export function writeTree(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,

@@ -1,0 +1,106 @@
+/**
+ * The working directory, environment and standard streams of a command.
+ *
+ * They are the operating system's, unless the command runs inside another one or inside a program
+ * that uses the library. Then it has its own, and several can run at once.
+ *
+ * @module
+ */
+import type { AsyncLocalStorage } from "node:async_hooks";
+import { asyncHooks } from "./_builtins.ts";
+
+type Stream = "stdin" | "stdout" | "stderr";
+
+/** The state that a process has of its own. */
+export interface Process {
+  readonly env: Pick<Deno.Env, "get" | "set" | "delete" | "toObject">;
+  /** Whether directory and environment are the operating system's. */
+  readonly real: boolean;
+  /** The streams that are not the operating system's, so that a child cannot inherit them. */
+  readonly redirected: Set<Stream>;
+  cwd(): string;
+  chdir(directory: string): void;
+  /** Reads from standard input; `null` at its end. */
+  read(buffer: Uint8Array): number | null;
+  out: (data: Uint8Array) => void;
+  err: (data: Uint8Array) => void;
+  isTerminal(stream: Stream): boolean;
+}
+
+function writerOf(stream: "stdout" | "stderr"): (data: Uint8Array) => void {
+  return (data) => {
+    for (let at = 0; at < data.length;) at += Deno[stream].writeSync(data.subarray(at));
+  };
+}
+
+const REAL: Process = {
+  get env() {
+    return Deno.env;
+  },
+  real: true,
+  redirected: new Set(),
+  cwd: () => withSlashes(Deno.cwd()),
+  chdir: (directory) => Deno.chdir(directory),
+  read: (buffer) => Deno.stdin.readSync(buffer),
+  out: writerOf("stdout"),
+  err: writerOf("stderr"),
+  isTerminal: (stream) => Deno[stream].isTerminal(),
+};
+
+let storage: AsyncLocalStorage<Process> | undefined;
+
+/** The process of the running command. */
+export function currentProcess(): Process {
+  return storage?.getStore() ?? REAL;
+}
+
+/** A path of the operating system with `/` between its parts. */
+export function withSlashes(path: string): string {
+  return Deno.build.os === "windows" ? path.replace(/^\\\\\?\\/, "").replaceAll("\\", "/") : path;
+}
+
+/** The settings of an inner process. Streams that are left out are the caller's. */
+export interface ProcessOptions {
+  /** An absolute path. */
+  cwd: string;
+  /** The whole environment. */
+  env: Readonly<Record<string, string>>;
+  input?: Uint8Array | undefined;
+  out?: Process["out"] | undefined;
+  err?: Process["err"] | undefined;
+}
+
+/** Calls `run` in a process of its own, without starting one. */
+export function withProcess<T>(options: ProcessOptions, run: () => T): T {
+  const parent = currentProcess();
+  const variables = new Map(Object.entries(options.env));
+  const redirected = new Set(parent.redirected);
+  let { input } = options;
+  let cwd = withSlashes(Deno.realPathSync(options.cwd));
+  if (input !== undefined) redirected.add("stdin");
+  if (options.out !== undefined) redirected.add("stdout");
+  if (options.err !== undefined) redirected.add("stderr");
+  storage ??= new (asyncHooks().AsyncLocalStorage)();
+  return storage.run({
+    env: {
+      get: (name) => variables.get(name),
+      set: (name, value) => void variables.set(name, value),
+      delete: (name) => void variables.delete(name),
+      toObject: () => Object.fromEntries(variables),
+    },
+    real: false,
+    redirected,
+    cwd: () => cwd,
+    chdir: (directory) => void (cwd = withSlashes(Deno.realPathSync(directory))),
+    read(buffer) {
+      if (input === undefined) return parent.read(buffer);
+      const piece = input.subarray(0, buffer.length);
+      buffer.set(piece);
+      input = input.subarray(piece.length);
+      return piece.length || null;
+    },
+    out: options.out ?? parent.out,
+    err: options.err ?? parent.err,
+    isTerminal: (stream) => !redirected.has(stream) && parent.isTerminal(stream),
+  }, run);
+}

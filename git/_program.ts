@@ -1,0 +1,102 @@
+/**
+ * Running other programs: hooks, filters, editors, helpers.
+ *
+ * @module
+ */
+import { type ByteString, decodeText, encodeText } from "./_bytes.ts";
+import { nativePath, stat, temporaryFile } from "./_files.ts";
+import { currentProcess } from "./_process.ts";
+
+/** The POSIX shell: on Windows the one that comes with Git. */
+export function shellPath(): string {
+  if (Deno.build.os !== "windows") return "/bin/sh";
+  const installed = `${currentProcess().env.get("ProgramFiles")}/Git/bin/sh.exe`;
+  return stat(encodeText(installed)) === undefined ? "sh" : installed;
+}
+
+/** Quotes a word for the shell. */
+export function shellQuote(text: ByteString): ByteString {
+  return `'${text.replace(/['!]/g, "'\\$&'")}'`;
+}
+
+/** The program and arguments that run a line of the shell, with `args` after it. */
+export function shellCommand(line: ByteString, ...args: ByteString[]): ByteString[] {
+  return [shellPath(), "-c", args.length === 0 ? line : `${line} "$@"`, line, ...args];
+}
+
+/** Whether a file can be run. Windows has no such mark, so every file counts there. */
+export function isExecutable(path: ByteString): boolean {
+  const info = stat(path);
+  return info?.isFile === true && (Deno.build.os === "windows" || ((info.mode ?? 0) & 0o111) !== 0);
+}
+
+/** Changes to an environment; `undefined` removes a variable. */
+export type Variables = Readonly<Record<string, string | undefined>>;
+
+/** The current environment with changes. */
+export function environmentWith(changes: Variables = {}): Record<string, string> {
+  const env = currentProcess().env.toObject();
+  for (const [name, value] of Object.entries(changes)) {
+    if (value === undefined) delete env[name];
+    else env[name] = value;
+  }
+  return env;
+}
+
+/** Options of {@linkcode runProgram}. */
+export interface ProgramOptions {
+  cwd?: ByteString | undefined;
+  env?: Variables | undefined;
+  /** Its standard input. Default: empty. */
+  input?: ByteString | Uint8Array | undefined;
+  /** Whether it reads this process's standard input. */
+  inherit?: boolean;
+  /** Default: this process's. */
+  stdout?: "capture" | "stderr";
+  /** Default: this process's. */
+  stderr?: "capture" | "stdout";
+}
+
+/** The directory and environment of a child, as `Deno.Command` takes them. */
+export function childSettings({ cwd, env = {} }: ProgramOptions): Deno.CommandOptions {
+  // Inheriting keeps the values that are not UTF-8.
+  const clearEnv = !currentProcess().real || Object.values(env).includes(undefined);
+  return {
+    cwd: nativePath(cwd ?? "."),
+    clearEnv,
+    env: clearEnv ? environmentWith(env) : env as Record<string, string>,
+  };
+}
+
+/** Runs a program and waits. The code is 127 when there is no such program. */
+export function runProgram(
+  command: readonly ByteString[],
+  options: ProgramOptions = {},
+): { code: number; stdout: Uint8Array; stderr: Uint8Array } {
+  const { redirected, out, err } = currentProcess();
+  // A synchronous child cannot be fed through a pipe, so its input is a file.
+  using input = options.input === undefined ? undefined : temporaryFile(options.input);
+  let script = 'exec "$@"';
+  if (input !== undefined) script += ` <${shellQuote(input.path)}`;
+  if (options.stdout === "stderr") script += " >&2";
+  if (options.stderr === "stdout") script += " 2>&1";
+  const pipesOut = options.stdout === "capture" || redirected.has("stdout");
+  const pipesErr = options.stderr === "capture" || redirected.has("stderr");
+  const result = new Deno.Command(shellPath(), {
+    ...childSettings(options),
+    args: ["-c", script, "git", ...command].map(decodeText),
+    stdin: options.inherit && !redirected.has("stdin") ? "inherit" : "null",
+    stdout: pipesOut ? "piped" : "inherit",
+    stderr: pipesErr ? "piped" : "inherit",
+  }).outputSync();
+  const stdout = pipesOut ? result.stdout : new Uint8Array();
+  const stderr = pipesErr ? result.stderr : new Uint8Array();
+  if (options.stdout !== "capture") out(stdout);
+  if (options.stderr !== "capture") err(stderr);
+  return { code: result.code, stdout, stderr };
+}
+
+/** Runs a program and waits; returns its exit code. */
+export function runChild(command: readonly ByteString[], options: ProgramOptions = {}): number {
+  return runProgram(command, options).code;
+}

@@ -1,0 +1,107 @@
+/**
+ * Runs the same steps with the real Git and with ours, and compares what they print.
+ *
+ * @module
+ */
+import { assert } from "@std/assert";
+import { encodeText, fromByteString, toByteString } from "./_bytes.ts";
+import { makeDirectories, realPath, temporaryDirectory } from "./_files.ts";
+import { withProcess } from "./_process.ts";
+import { runChild, runProgram, shellCommand } from "./_program.ts";
+import { ENV, type Ran } from "./_test_support.ts";
+import { runCommand } from "./commands/_nested.ts";
+import { formatHunks } from "./diff/diff_format.ts";
+
+/**
+ * A command line without `git`, with `<<< text` for its input; or `sh …` for the shell, in which
+ * `git` is the real one. It runs in the directory `r` unless `in` says otherwise.
+ */
+export type Step = string | { in: string; run: string };
+
+async function runStep(root: string, step: Step, ours: boolean): Promise<Ran> {
+  const { run, in: at } = typeof step === "string" ? { run: step, in: "r" } : step;
+  const env = {
+    ...ENV,
+    PATH: Deno.env.get("PATH") ?? "",
+    HOME: root,
+    DENO_DIR: Deno.env.get("DENO_DIR") ?? `${Deno.env.get("HOME")}/.cache/deno`,
+    GIT_ALLOW_PROTOCOL: "file",
+    GIT_PAGER: "cat",
+    TERM: "dumb",
+    EDITOR: ":",
+    LC_ALL: "C",
+    FILTER_BRANCH_SQUELCH_WARNING: "1",
+  };
+  const [line, input = ""] = encodeText(run).split(" <<< ");
+  const args = [...line!.matchAll(/'([^']*)'|(\S+)/g)].map((match) => match[1] ?? match[2]!);
+  const options = { cwd: `${root}/${at}`, env, input: fromByteString(input) };
+  const clean = (text: string) => text.replaceAll(root, "ROOT");
+  if (ours && args[0] !== "sh") {
+    const { code, out, err } = await runCommand(args, options);
+    return { code, out: clean(out), err: clean(err) };
+  }
+  const command = args[0] === "sh" ? shellCommand(line!.slice(3)) : ["git", ...args];
+  const { code, stdout, stderr } = withProcess(
+    options,
+    () => runProgram(command, { input, stdout: "capture", stderr: "capture" }),
+  );
+  return {
+    code,
+    out: clean(toByteString(stdout)),
+    err: args[0] === "sh" ? "" : clean(toByteString(stderr)),
+  };
+}
+
+/** Declares a test that compares every step; `err: false` leaves out standard error. */
+export function compare(
+  name: string,
+  steps: readonly Step[],
+  options: { err?: boolean; needs?: string } = {},
+): void {
+  const missing = ["git", options.needs].find((program) => program && !isInstalled(program));
+  Deno.test({
+    name: `${name}, as in git${missing ? ` (ignored: ${missing} is not installed)` : ""}`,
+    ignore: missing !== undefined,
+    async fn() {
+      using real = temporaryDirectory(), ours = temporaryDirectory();
+      for (const { path } of [real, ours]) makeDirectories(`${path}/r`);
+      const differences: string[] = [];
+      for (const step of steps) {
+        const expected = await runStep(realPath(real.path), step, false);
+        const actual = await runStep(realPath(ours.path), step, true);
+        for (const key of ["code", "out", "err"] as const) {
+          if (
+            actual[key] === expected[key] ||
+            (key === "err" && options.err === false && actual.code === expected.code)
+          ) continue;
+          differences.push(
+            `${key} of ${JSON.stringify(step)}\n${
+              describeDifference(`${expected[key]}\n`, `${actual[key]}\n`)
+            }`,
+          );
+        }
+      }
+      assert(differences.length === 0, `- git, + ours\n${differences.slice(0, 8).join("")}`);
+    },
+  });
+}
+
+function describeDifference(expected: string, actual: string): string {
+  return formatHunks(fromByteString(expected), fromByteString(actual), { context: 0 }).replace(
+    /^@@.*\n/gm,
+    "",
+  );
+}
+
+const installed = new Map<string, boolean>();
+
+/** Whether a program is in `PATH`. */
+export function isInstalled(program: string): boolean {
+  if (!installed.has(program)) {
+    installed.set(
+      program,
+      runChild(shellCommand("command -v", program), { stdout: "capture" }) === 0,
+    );
+  }
+  return installed.get(program)!;
+}

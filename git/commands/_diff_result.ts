@@ -1,0 +1,87 @@
+/**
+ * What the diff commands share: unmerged paths and the exit code.
+ *
+ * @module
+ */
+import { readFileIfAny } from "../_files.ts";
+import { formatCombined } from "../diff/combined_diff.ts";
+import type { DiffPair } from "../diff/tree_diff.ts";
+import type { Cli } from "./_context.ts";
+import type { DiffArguments } from "./_diff_arguments.ts";
+
+export function diffResult(
+  cli: Cli,
+  diff: DiffArguments,
+  pairs: DiffPair[],
+  rawFull: boolean,
+): number {
+  if (!diff.quiet) cli.out(diff.show(cli, pairs, rawFull));
+  const differs = diff.exitCode && diff.differs(cli, pairs);
+  return (differs ? 1 : 0) | (diff.check && diff.problems ? 2 : 0);
+}
+
+export function unmergedPairs(
+  cli: Cli,
+  index: ReturnType<Cli["repo"]["readIndex"]>,
+  pairs: DiffPair[],
+  base: number,
+  d: DiffArguments,
+): DiffPair[] {
+  const out: DiffPair[] = [];
+  for (const pair of pairs) {
+    out.push(pair);
+    if (pair.status !== "U") continue;
+    const entry = index.get(pair.new.path, base === 0 ? 2 : base);
+    if ((base > 0 || !d.patch) && entry !== undefined && pair.new.mode !== 0) {
+      out.push({
+        old: { path: entry.path, mode: entry.mode, id: entry.id, idKnown: true },
+        new: {
+          path: entry.path,
+          mode: pair.new.mode,
+          id: cli.repo.algorithm.zero,
+          idKnown: false,
+          load: () => readFileIfAny(cli.repo.worktreePath(entry.path)) ?? new Uint8Array(0),
+        },
+        status: "M",
+        score: 0,
+      });
+    }
+  }
+  return out;
+}
+
+export function showUnmerged(cli: Cli, d: DiffArguments, pairs: DiffPair[]): number {
+  const { repo } = cli;
+  const index = repo.readIndex();
+  const format = d.format(cli);
+  for (const pair of pairs) {
+    if (pair.status !== "U") {
+      cli.out(d.show(cli, d.process(cli, [pair]), false));
+      continue;
+    }
+    const path = pair.new.path;
+    const stages = index.stages(path);
+    const ours = stages.find((entry) => entry.stage === 2),
+      theirs = stages.find((entry) => entry.stage === 3);
+    if (ours === undefined || theirs === undefined || pair.new.mode === 0) {
+      cli.out(`* Unmerged path ${path}\n`);
+      continue;
+    }
+    const data = readFileIfAny(repo.worktreePath(path)) ?? new Uint8Array(0);
+    cli.out(formatCombined(
+      repo.objects,
+      path,
+      [ours, theirs].map((entry) => ({ mode: entry.mode, id: entry.id, path })),
+      {
+        path,
+        mode: pair.new.mode,
+        id: repo.algorithm.zero,
+        idKnown: false,
+        load: () => data,
+      },
+      true,
+      { ...format, inWorktree: true },
+    ));
+  }
+  return d.exitCode && pairs.length > 0 ? 1 : 0;
+}

@@ -1,0 +1,102 @@
+/**
+ * Commands that run inside another command, or inside a program, as if they were started anew.
+ *
+ * @module
+ */
+import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
+import { nativePath } from "../_files.ts";
+import { type ProcessOptions, withProcess } from "../_process.ts";
+import { environmentWith, type Variables } from "../_program.ts";
+import { absolutePath, OTHER_REPOSITORY } from "../repository.ts";
+import { type Cli, Exit } from "./_context.ts";
+import { main } from "./main.ts";
+
+/** What a command did. */
+export interface Outcome {
+  code: number;
+  out: ByteString;
+  err: ByteString;
+  /** What was thrown, if anything. */
+  error?: unknown;
+}
+
+/** Runs a command line and collects the streams that `capture` names. */
+export async function runCommand(
+  args: ByteString[],
+  options: ProcessOptions,
+  capture: "none" | "stdout" | "both" = "both",
+): Promise<Outcome> {
+  const outcome: Outcome = { code: 0, out: "", err: "" };
+  const collect = (stream: "out" | "err") => (data: Uint8Array): void => {
+    outcome[stream] += toByteString(data);
+  };
+  const streams = {
+    out: capture === "none" ? undefined : collect("out"),
+    err: capture === "both" ? collect("err") : undefined,
+  };
+  outcome.code = await withProcess(
+    { ...streams, ...options },
+    () => main(args, (error) => outcome.error = error),
+  );
+  return outcome;
+}
+
+/** Options of {@linkcode nested}. */
+export interface NestedOptions {
+  /** The directory of another repository to run in. Default: the top of this one. */
+  at?: ByteString | undefined;
+  env?: Variables;
+  input?: ByteString;
+  /** Default: none. */
+  capture?: "none" | "stdout" | "both";
+}
+
+/** Runs another command. */
+export async function nested(
+  cli: Cli,
+  args: readonly ByteString[],
+  options: NestedOptions = {},
+): Promise<Outcome> {
+  const { at, input } = options;
+  const repository = at === undefined ? cli.findRepository() : undefined;
+  cli.flush();
+  const outcome = await runCommand(["--no-pager", ...args], {
+    cwd: nativePath(absolutePath(at ?? repository?.paths.workTree ?? ".")),
+    env: environmentWith({
+      ...(repository === undefined ? OTHER_REPOSITORY : cli.childVariables()),
+      ...options.env,
+    }),
+    input: input === undefined ? undefined : fromByteString(input),
+  }, options.capture ?? "none");
+  repository?.refs.invalidate();
+  return outcome;
+}
+
+/** Whether another command succeeds. */
+export async function succeeds(
+  cli: Cli,
+  args: readonly ByteString[],
+  options?: NestedOptions,
+): Promise<boolean> {
+  return (await nested(cli, args, options)).code === 0;
+}
+
+/** Runs another command, and fails if it does. */
+export async function mustRun(
+  cli: Cli,
+  args: readonly ByteString[],
+  options?: NestedOptions,
+): Promise<Outcome> {
+  const outcome = await nested(cli, args, options);
+  if (outcome.code !== 0) throw new Exit(outcome.code, outcome.err);
+  return outcome;
+}
+
+/** The standard output of another command; fails if it does. */
+export async function outputOf(
+  cli: Cli,
+  args: readonly ByteString[],
+  options?: NestedOptions,
+): Promise<ByteString> {
+  return (await mustRun(cli, args, { ...options, capture: "stdout" })).out;
+}

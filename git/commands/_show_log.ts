@@ -1,0 +1,254 @@
+/**
+ * What `log`, `show`, `whatchanged` and `rev-list` share.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { currentTime, formatDate } from "../date.ts";
+import { commitLinks } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { readCommit } from "../objects/object_store.ts";
+import { parseSignature } from "../objects/objects.ts";
+import { walkCommits, type WalkedCommit } from "../rev_list.ts";
+import { type Cli, die } from "./_context.ts";
+import { DiffArguments } from "./_diff_arguments.ts";
+import { commitFilter, type LogSettings, parseLogOptions } from "./_log_options.ts";
+import { LogTree } from "./_log_tree.ts";
+import {
+  dateMode,
+  makePathspec,
+  parseRevs,
+  type RevArguments,
+  VALUE_OPTIONS,
+} from "./_revision_arguments.ts";
+import { excludedCommits, leftSide, startingCommits, walkHistory } from "./_walk.ts";
+
+/** Excluded commits that are parents of included ones, newest first. */
+export function boundaryOf(cli: Cli, revs: RevArguments): Set<ObjectId> {
+  const store = cli.repo.objects;
+  const exclude = excludedCommits(cli, revs);
+  const shown = new Set<ObjectId>();
+  const commits = [...walkCommits(store, { include: startingCommits(cli, revs), exclude })];
+  for (const { id } of commits) shown.add(id);
+  const out: ObjectId[] = [];
+  for (const { id } of commits) {
+    for (const parent of commitLinks(store, id).parents) {
+      if (!shown.has(parent) && !out.includes(parent)) out.push(parent);
+    }
+  }
+  out.sort((a, b) => commitLinks(store, b).time - commitLinks(store, a).time);
+  return new Set(out);
+}
+
+/** Draws commits with the history beside them. */
+export function showGraph(
+  tree: LogTree,
+  commits: readonly WalkedCommit[],
+  settings: LogSettings,
+  mark: (id: ObjectId) => string,
+  show: (commit: WalkedCommit) => boolean,
+): void {
+  const drawn = new Set(commits.map((commit) => commit.id));
+  let { skip } = settings;
+  let count = 0;
+  for (const commit of settings.reverse ? [...commits].reverse() : commits) {
+    if (settings.maxCount >= 0 && count >= settings.maxCount) break;
+    if (skip > 0) {
+      skip--;
+      continue;
+    }
+    const parents = settings.walk.firstParent ? commit.parents.slice(0, 1) : commit.parents;
+    tree.graph!.update({
+      id: commit.id,
+      parents: parents.filter((id) => drawn.has(id)),
+      mark: mark(commit.id) || "*",
+    });
+    if (show(commit)) count++;
+  }
+}
+
+export function logSettings(
+  cli: Cli,
+  args: ByteString[],
+): { revs: RevArguments; settings: LogSettings; diff: DiffArguments } {
+  const configuredMerges = cli.config.get("log.diffmerges");
+  if (configuredMerges !== undefined && !new DiffArguments().setMerges(configuredMerges, cli)) {
+    die(`unable to parse 'log.diffmerges' from command-line config\n`);
+  }
+  const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS });
+  const { diff, rest } = DiffArguments.parse(cli, revs.rest);
+  const settings = parseLogOptions(cli, rest);
+  if (settings.rest.length > 0) die(`unrecognized argument: ${settings.rest[0]}`);
+  if (diff.abbrev !== undefined) {
+    if (diff.abbrev > 0) settings.abbrevLength = diff.abbrev;
+    if (diff.abbrev === 0) settings.abbrevCommit = false;
+  }
+  const configured = cli.config.get("format.pretty");
+  if (settings.pretty === "" && configured !== undefined) {
+    const again = parseLogOptions(cli, [`--pretty=${configured}`]);
+    [settings.pretty, settings.format, settings.terminator] = [
+      again.pretty,
+      again.format,
+      again.terminator,
+    ];
+  }
+  if (settings.decorate === "auto" && cli.config.has("log.decorate")) {
+    const text = cli.config.entry("log.decorate")!.value;
+    settings.decorate = text === "full" || text === "short"
+      ? text
+      : text === "auto"
+      ? "auto"
+      : cli.config.bool("log.decorate", true)
+      ? "short"
+      : "no";
+  }
+  if (cli.config.bool("log.abbrevcommit", false) && !args.includes("--no-abbrev-commit")) {
+    settings.abbrevCommit = true;
+  }
+  settings.showRoot ??= cli.config.bool("log.showroot", true);
+  if (settings.follow === undefined) {
+    settings.follow = revs.paths.length === 1 && cli.config.bool("log.follow", false);
+  }
+  settings.mailmap ??= cli.config.bool("log.mailmap", true);
+  diff.convertsText = true;
+  diff.applyConfig(cli);
+  return { revs, settings, diff };
+}
+
+/** Whether `log` computes differences at all. */
+export function needsDiff(diff: DiffArguments): boolean {
+  return diff.anyOutput || diff.pickaxe !== undefined || diff.filter !== undefined;
+}
+
+export function showLog(
+  cli: Cli,
+  revs: RevArguments,
+  settings: LogSettings,
+  diff: DiffArguments,
+  always: boolean,
+  mergesOnly = false,
+): number {
+  const store = cli.repo.objects;
+  const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
+  const keep = commitFilter(settings);
+  const side = revs.symmetric !== undefined && settings.leftRight ? leftSide(cli, revs) : undefined;
+  const boundary = settings.boundary ? boundaryOf(cli, revs) : undefined;
+  const follow = settings.follow === true && revs.paths.length === 1 && !settings.walkReflogs;
+  const { commits: walk, picked, source } = walkHistory(
+    cli,
+    revs,
+    settings,
+    follow ? undefined : pathspec,
+  );
+  const mark = (id: ObjectId): string =>
+    boundary?.has(id)
+      ? settings.graph ? "o" : "-"
+      : picked.has(id)
+      ? "="
+      : side === undefined
+      ? settings.cherryMark && !settings.graph ? "+" : ""
+      : side.has(id)
+      ? "<"
+      : ">";
+  const tree = new LogTree(cli, settings, diff, {
+    pathspec,
+    verbose: true,
+    always: always && !follow,
+    diff: needsDiff(diff) || follow,
+    mergesOnly,
+    showRoot: settings.showRoot ?? true,
+    mark,
+    ...(source === undefined ? {} : { source }),
+    ...(follow ? { follow: cli.pathArgument(revs.paths[0]!) } : {}),
+  });
+  // A walk along first parents still shows merges as merges.
+  const display = (commit: WalkedCommit): boolean =>
+    tree.show(
+      settings.walk.firstParent && !settings.parents
+        ? { id: commit.id, parents: commitLinks(store, commit.id).parents }
+        : commit,
+    );
+  let count = 0;
+  let { skip } = settings;
+  const list: WalkedCommit[] = [];
+  if (settings.walkReflogs) {
+    showReflogs(cli, revs, settings, tree);
+    return 0;
+  }
+  const collect = settings.reverse || settings.graph;
+  for (const commit of walk) {
+    if (keep !== undefined && !keep(readCommit(store, commit.id))) continue;
+    if (settings.graph) {
+      list.push(commit);
+      continue;
+    }
+    if (skip > 0) {
+      skip--;
+      continue;
+    }
+    if (settings.maxCount >= 0 && count >= settings.maxCount) break;
+    count++;
+    if (collect) list.push(commit);
+    else if (!display(commit)) count--;
+  }
+  if (settings.graph) {
+    for (const id of boundary ?? []) list.push({ id, parents: commitLinks(store, id).parents });
+    showGraph(tree, list, settings, mark, (commit) => display(commit));
+    return diff.exitCode && tree.shownOne ? 1 : 0;
+  }
+  for (const commit of list.reverse()) display(commit);
+  for (const id of boundary ?? []) tree.show({ id, parents: commitLinks(store, id).parents });
+  return diff.check && diff.problems ? 2 : 0;
+}
+
+/** `log -g` */
+function showReflogs(
+  cli: Cli,
+  revs: RevArguments,
+  settings: LogSettings,
+  tree: LogTree,
+): void {
+  let count = 0;
+  let { skip } = settings;
+  for (const { name } of revs.include) {
+    const plain = name.replace(/@\{.*\}$/, "") || "HEAD";
+    const ref = plain === "HEAD" ? "HEAD" : cli.repo.refs.resolve(`refs/heads/${plain}`)?.target ??
+      [plain, `refs/${plain}`, `refs/tags/${plain}`, `refs/remotes/${plain}`].find((full) =>
+        cli.repo.refs.hasLog(full)
+      ) ?? `refs/${plain}`;
+    const entries = cli.repo.refs.readLog(ref) ?? [];
+    const shown = plain.replace(/^refs\/heads\//, "");
+    const start = /@\{(\d+)\}$/.exec(name);
+    const first = entries.length - 1 - (start === null ? 0 : Number(start[1]));
+    for (let i = first, n = start === null ? 0 : Number(start[1]); i >= 0; i--, n++) {
+      if (settings.maxCount >= 0 && count >= settings.maxCount) return;
+      const entry = entries[i]!;
+      if (cli.repo.objects.describe(entry.newId)?.type !== "commit") continue;
+      if (skip > 0) {
+        skip--;
+        continue;
+      }
+      count++;
+      const selector = settings.date !== undefined || /@\{[^}\d]/.test(name)
+        ? `${shown}@{${formatReflogDate(cli, settings, entry.who)}}`
+        : `${shown}@{${n}}`;
+      const { parents } = commitLinks(cli.repo.objects, entry.newId);
+      tree.show({ id: entry.newId, parents }, {
+        selector,
+        short: selector,
+        who: entry.who.replace(/ \d+ [+-]\d+$/, ""),
+        message: entry.message,
+      });
+    }
+  }
+}
+
+function formatReflogDate(cli: Cli, settings: LogSettings, who: ByteString): ByteString {
+  const { time, zone } = parseSignature(who);
+  return formatDate(
+    time,
+    zone,
+    dateMode(cli, settings.date) ?? { type: "default" },
+    currentTime(cli.env),
+  );
+}

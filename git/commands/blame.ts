@@ -1,0 +1,90 @@
+/**
+ * `git blame`: the commit that last changed each line.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { readFileIfAny, stat } from "../_files.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
+import { blameFile, formatBlame } from "./_blame.ts";
+import { type Cli, die, Exit } from "./_context.ts";
+import { parseRevs } from "./_revision_arguments.ts";
+
+/** `git blame` and `git annotate` */
+export function run(cli: Cli, args: ByteString[], command: string): number {
+  const revs: ByteString[] = [];
+  let path: ByteString | undefined;
+  const options: ByteString[] = [];
+  const ranges: ByteString[] = [];
+  let contents: ByteString | undefined;
+  const values = new Set([
+    "-L",
+    "--contents",
+    "--date",
+    "-S",
+    "--ignore-rev",
+    "--ignore-revs-file",
+  ]);
+  const plain: ByteString[] = [];
+  let after: ByteString[] | undefined;
+  for (let i = 0; i < args.length; i++) {
+    const one = args[i]!;
+    if (after !== undefined) after.push(one);
+    else if (one === "--") after = [];
+    else if (values.has(one)) {
+      const value = args[++i] ?? die(`option '${one}' requires a value`);
+      if (one === "-L") ranges.push(value);
+      else if (one === "--contents") contents = value;
+      else options.push(`${one}=${value}`);
+    } else if (one.startsWith("-L")) ranges.push(one.slice(2));
+    else if (one.startsWith("-")) options.push(one);
+    else plain.push(one);
+  }
+  if (after !== undefined && after.length > 0) {
+    path = after[0];
+    revs.push(...plain);
+    if (after.length === 2 && revs.length === 0) revs.push(after[1]!);
+  } else if (plain.length === 1) path = plain[0];
+  else if (plain.length >= 2) {
+    // Both "<rev> <file>" and "<file> <rev>" are taken.
+    const last = plain.at(-1)!;
+    if (stat(cli.fileArgument(last)) !== undefined || cli.tryRevision(last) === undefined) {
+      [path] = [plain.pop()!];
+    } else path = plain.shift();
+    revs.push(...plain);
+  }
+  if (path === undefined) {
+    throw new Exit(129, "usage: git blame [<options>] [<rev-opts>] [<rev>] [--] <file>\n");
+  }
+  const full = cli.pathArgument(path);
+  const { repo } = cli;
+  let start: ObjectId | undefined;
+  const stop: ObjectId[] = [];
+  for (const rev of revs) {
+    const parsed = parseRevs(cli, [rev]);
+    for (const { id } of parsed.include) start = peelTo(repo.objects, id, "commit");
+    for (const id of parsed.exclude) stop.push(peelTo(repo.objects, id, "commit")!);
+  }
+  let worktree: Uint8Array | undefined;
+  if (start === undefined || contents !== undefined) {
+    if (contents !== undefined) {
+      worktree = contents === "-" ? cli.readStdin() : readFileIfAny(cli.fileArgument(contents)) ??
+        die(`Cannot stat '${contents}': No such file or directory`);
+    } else if (revs.length === 0 && repo.paths.workTree !== undefined) {
+      worktree = readFileIfAny(repo.worktreePath(full));
+      if (worktree === undefined) die(`Cannot lstat '${path}': No such file or directory`);
+    }
+    start ??= repo.head() ?? die("no such ref: HEAD");
+  }
+  if (options.includes("--exclude-promisor-objects")) {
+    throw new Exit(129, "usage: git blame [<options>] [<rev-opts>] [<rev>] [--] <file>\n");
+  }
+  const result = blameFile(cli, start, full, worktree, stop, ranges, options);
+  if (options.includes("--progress")) {
+    const total = result.entries.reduce((sum, entry) => sum + entry.count, 0);
+    cli.err(`Blaming lines: 100% (${total}/${total}), done.\n`);
+  }
+  cli.out(formatBlame(cli, result, options, command === "annotate"));
+  return 0;
+}

@@ -1,0 +1,234 @@
+/**
+ * `git diff`: differences between commits, the index and the worktree.
+ *
+ * @module
+ */
+import { type ByteString, encodeText, fromByteString } from "../_bytes.ts";
+import { isDirectory, listDirectory, lstat, nativePath, readFileIfAny } from "../_files.ts";
+import {
+  type DiffFile,
+  type DiffPair,
+  diffTrees,
+  fileContent,
+  makePair,
+} from "../diff/tree_diff.ts";
+import { commitLinks, mergeBases } from "../merge_base.ts";
+import { type ObjectId, SHA1 } from "../objects/hash_algorithm.ts";
+import { MemoryObjectStore, peelTo } from "../objects/object_store.ts";
+import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
+import { type Cli, die, Exit } from "./_context.ts";
+import { DiffArguments } from "./_diff_arguments.ts";
+import { diffResult, showUnmerged, unmergedPairs } from "./_diff_result.ts";
+import { combinedDiff } from "./_log_tree.ts";
+import { makePathspec, parseRevs, VALUE_OPTIONS } from "./_revision_arguments.ts";
+
+/** `git diff` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const noIndex = args.includes("--no-index");
+  if (noIndex || cli.findRepository() === undefined) {
+    return diffNoIndex(
+      cli,
+      args.filter((one) => one !== "--no-index"),
+    );
+  }
+  const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS });
+  const { diff: d, rest } = DiffArguments.parse(cli, revs.rest);
+  d.runsPrograms = d.convertsText = true;
+  d.applyConfig(cli);
+  let mergeBase = false;
+  let base = 0;
+  const unknown = rest.filter((option) => {
+    if (option === "--merge-base") return !(mergeBase = true);
+    const stage = option === "--base" ? 1 : option === "--ours" ? 2 : option === "--theirs" ? 3 : 0;
+    if (stage > 0) base = stage;
+    return stage === 0 && option !== "-q" && option !== "-0";
+  });
+  if (unknown.length > 0) {
+    throw new Exit(
+      129,
+      `error: invalid option: ${
+        unknown[0]
+      }\nusage: git diff [<options>] [<commit>] [--] [<path>...]\n`,
+    );
+  }
+  if (!d.given) d.patch = true;
+  const { repo } = cli;
+  const store = repo.objects;
+  const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
+  const trees: ObjectId[] = [];
+  const blobs: { id: ObjectId; name: ByteString }[] = [];
+  const take = (id: ObjectId, name: ByteString): void => {
+    const type = store.describe(peelTo(store, id, "any") ?? id)?.type;
+    if (type === "blob") blobs.push({ id, name });
+    else trees.push(peelTo(store, id, "tree") ?? die(`unable to read tree ${id}`));
+  };
+  if (revs.symmetric !== undefined) {
+    const bases = mergeBases(store, revs.symmetric[0], [revs.symmetric[1]]);
+    if (bases.length === 0) die(`${revs.symmetric.join("...")}: no merge base`);
+    take(bases[0]!, "");
+    take(revs.symmetric[1], "");
+  } else {
+    for (const { id, name } of revs.names) take(id, name);
+  }
+  if (mergeBase && revs.names.length > 0) {
+    const a = peelTo(store, revs.names[0]!.id, "commit")!;
+    const b = revs.names[1] === undefined
+      ? cli.revision("HEAD")
+      : peelTo(store, revs.names[1].id, "commit")!;
+    trees[0] = commitLinks(store, mergeBases(store, a, [b])[0] ?? die("no merge base found")).tree;
+  }
+  let pairs: DiffPair[];
+  const unchanged: DiffPair[] = [];
+  if (blobs.length === 2) {
+    const file = (blob: { id: ObjectId; name: ByteString }): DiffFile => {
+      const path = blob.name.includes(":") ? blob.name.slice(blob.name.indexOf(":") + 1) : blob.id;
+      return { path, mode: 0o100644, id: blob.id, idKnown: true };
+    };
+    pairs = blobs[0]!.id === blobs[1]!.id
+      ? []
+      : [{ old: file(blobs[0]!), new: file(blobs[1]!), status: "M", score: 0 }];
+  } else if (blobs.length === 1 && revs.paths.length === 1) {
+    const path = cli.pathArgument(revs.paths[0]!);
+    pairs = [{
+      old: { path, mode: 0o100644, id: blobs[0]!.id, idKnown: true },
+      new: {
+        path,
+        mode: 0o100644,
+        id: repo.algorithm.zero,
+        idKnown: false,
+        load: () => readFileIfAny(repo.worktreePath(path)) ?? die(`unable to read ${path}`),
+      },
+      status: "M",
+      score: 0,
+    }];
+  } else if (trees.length >= 2) {
+    const [a, b] =
+      trees.length === 2 && revs.names[0]?.negative !== true && revs.names[1]?.negative === true
+        ? [trees[1]!, trees[0]!]
+        : [trees[0]!, trees[1]!];
+    if (trees.length > 2) {
+      if (d.combined === "") d.setMerges("cc");
+      cli.out(combinedDiff(cli, trees.slice(1), trees[0]!, d, pathspec, { rawFull: false }));
+      return 0;
+    }
+    pairs = diffTrees(store, a, b, { pathspec });
+    if (d.copies === "harder") {
+      unchanged.push(
+        ...diffTrees(store, a, b, { unchanged: true }).filter((pair) => pair.status === ""),
+      );
+    }
+  } else {
+    const index = repo.readIndex();
+    if (trees.length === 1 || d.cached) {
+      const head = trees[0] ??
+        (repo.head() === undefined ? undefined : commitLinks(store, repo.head()!).tree);
+      if (!d.cached) cli.needWorkTree();
+      d.mnemonicPrefixes(cli, "c/", d.cached ? "i/" : "w/");
+      pairs = diffTreeIndex(repo, head, index, { cached: d.cached, pathspec });
+    } else {
+      cli.needWorkTree();
+      d.mnemonicPrefixes(cli, "i/", "w/");
+      pairs = diffIndexWorktree(repo, index, pathspec);
+      pairs = unmergedPairs(cli, index, pairs, base, d);
+    }
+  }
+  if (
+    pairs.some((pair) => pair.status === "U") && d.patch && trees.length === 0 && !d.cached &&
+    base === 0
+  ) {
+    return showUnmerged(cli, d, pairs);
+  }
+  return diffResult(cli, d, d.process(cli, pairs, unchanged), false);
+}
+
+/** Paths of the files below a directory, sorted; "" alone for a file. */
+function filesBelow(path: ByteString): ByteString[] {
+  const out: ByteString[] = [];
+  const stack: ByteString[] = [""];
+  while (stack.length > 0) {
+    const at = stack.pop()!;
+    for (const { name, isDirectory } of listDirectory(`${path}/${at}`)) {
+      if (isDirectory) stack.push(`${at}${name}/`);
+      else out.push(at + name);
+    }
+  }
+  return out.sort();
+}
+
+function diffNoIndex(cli: Cli, args: ByteString[]): number {
+  const { diff: d, rest } = DiffArguments.parse(cli, args);
+  const paths = rest.filter((one) => one !== "--" && (!one.startsWith("-") || one === "-"));
+  if (paths.length !== 2) {
+    throw new Exit(129, "usage: git diff --no-index [<options>] <path> <path>\n");
+  }
+  const repository = cli.findRepository();
+  const store = repository?.objects ?? new MemoryObjectStore(SHA1);
+  d.runsPrograms = d.convertsText = true;
+  d.applyConfig(cli);
+  if (!d.given) d.patch = d.given = true;
+  const full = (path: ByteString): ByteString => cli.fileArgument(path);
+  let [a, b] = paths as [ByteString, ByteString];
+  const directory = (path: ByteString): boolean => path !== "-" && isDirectory(full(path));
+  const file = (path: ByteString, shown: ByteString): DiffFile => {
+    if (path === "/dev/null") {
+      return { path: shown, mode: 0, id: store.algorithm.zero, idKnown: false };
+    }
+    if (path === "-") {
+      const data = cli.readStdin();
+      return {
+        path: shown,
+        mode: 0o100644,
+        id: store.algorithm.zero,
+        idKnown: false,
+        load: () => data,
+      };
+    }
+    const info = lstat(full(path));
+    if (info === undefined) die(`Could not access '${path}'`);
+    const link = info.isSymlink;
+    return {
+      path: shown,
+      mode: link ? 0o120000 : ((info.mode ?? 0) & 0o100) !== 0 ? 0o100755 : 0o100644,
+      id: store.algorithm.zero,
+      idKnown: false,
+      load: () =>
+        link
+          ? fromByteString(encodeText(Deno.readLinkSync(nativePath(full(path)))))
+          : readFileIfAny(full(path)) ?? new Uint8Array(0),
+    };
+  };
+  const strip = (path: ByteString): ByteString => path.replace(/^\/+/, "");
+  const pair = (from: ByteString, to: ByteString): DiffPair | undefined => {
+    const old = file(from, strip(from === "/dev/null" ? to : from));
+    const next = file(to, strip(to === "/dev/null" ? from : to));
+    if (old.mode === next.mode && old.mode !== 0) {
+      const x = fileContent(store, old), y = fileContent(store, next);
+      if (x.length === y.length && x.every((byte, i) => byte === y[i])) return undefined;
+    }
+    return makePair(old, next);
+  };
+  let pairs: DiffPair[] = [];
+  if (directory(a) && directory(b)) {
+    const left = filesBelow(full(a)), right = filesBelow(full(b));
+    [a, b] = [a.replace(/\/+$/, ""), b.replace(/\/+$/, "")];
+    for (const path of [...new Set([...left, ...right])].sort()) {
+      const one = pair(
+        left.includes(path) ? `${a}/${path}` : "/dev/null",
+        right.includes(path) ? `${b}/${path}` : "/dev/null",
+      );
+      if (one !== undefined) pairs.push(one);
+    }
+  } else {
+    // A file beside a directory is compared with the file of its name in there.
+    if (directory(a) && b !== "/dev/null") a = `${a.replace(/\/+$/, "")}/${b.split("/").at(-1)}`;
+    else if (directory(b) && a !== "/dev/null") {
+      b = `${b.replace(/\/+$/, "")}/${a.split("/").at(-1)}`;
+    }
+    const one = pair(a, b);
+    if (one !== undefined) pairs.push(one);
+  }
+  if (repository !== undefined) pairs = d.process(cli, pairs);
+  const text = d.show(cli, pairs, false);
+  if (!d.quiet) cli.out(text);
+  return (d.differs(cli, pairs) ? 1 : 0) | (d.check && d.problems ? 2 : 0);
+}

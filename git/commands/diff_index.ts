@@ -1,0 +1,44 @@
+/**
+ * `git diff-index`: compares a tree with the index or the worktree.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { commitLinks, mergeBases } from "../merge_base.ts";
+import { peelTo } from "../objects/object_store.ts";
+import { diffTreeIndex } from "../status.ts";
+import { type Cli, die, Exit } from "./_context.ts";
+import { DiffArguments } from "./_diff_arguments.ts";
+import { diffResult } from "./_diff_result.ts";
+import { makePathspec, parseRevs, VALUE_OPTIONS } from "./_revision_arguments.ts";
+
+/** `git diff-index` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS });
+  const { diff: d, rest } = DiffArguments.parse(cli, revs.rest);
+  const matchMissing = d.mergeMode === "m";
+  const mergeBase = rest.includes("--merge-base");
+  if (revs.names.length !== 1) {
+    throw new Exit(
+      129,
+      "usage: git diff-index [-m] [--cached] [--merge-base] [<common-diff-options>] <tree-ish> [<path>...]\n",
+    );
+  }
+  if (!d.given) d.raw = true;
+  const { repo } = cli;
+  let tree = peelTo(repo.objects, revs.names[0]!.id, "tree") ??
+    die(`bad tree object ${revs.names[0]!.name}`);
+  if (mergeBase) {
+    tree = commitLinks(
+      repo.objects,
+      mergeBases(repo.objects, peelTo(repo.objects, revs.names[0]!.id, "commit")!, [
+        cli.revision("HEAD"),
+      ])[0] ?? die("no merge base found"),
+    ).tree;
+  }
+  if (!d.cached) cli.needWorkTree();
+  const index = repo.readIndex();
+  const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
+  const pairs = diffTreeIndex(repo, tree, index, { cached: d.cached, pathspec, matchMissing });
+  return diffResult(cli, d, d.process(cli, pairs), true);
+}

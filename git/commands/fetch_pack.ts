@@ -1,0 +1,82 @@
+/**
+ * `git fetch-pack`: fetches objects without updating refs.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { findAbbreviated } from "../refspec.ts";
+import { FetchSession } from "../transport/fetch_pack.ts";
+import { connect, protocolVersion, remoteMessages } from "./_connect.ts";
+import { type Cli, die } from "./_context.ts";
+import { parseOptions, usageError } from "./_options.ts";
+
+/** `git fetch-pack` */
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
+  const usage =
+    "git fetch-pack [--all] [--stdin] [--quiet | -q] [--keep | -k] [--thin] [--include-tag] [--upload-pack=<git-upload-pack>] [--depth=<n>] [--no-progress] [--diag-url] [-v] [<host>:]<directory> [<refs>...]";
+  const o = parseOptions(
+    cli,
+    args,
+    "all stdin q,quiet k,keep+ thin include-tag upload-pack= exec= depth= shallow-since= shallow-exclude* deepen-relative progress v,verbose check-self-contained-and-connected cloning update-shallow filter= stateless-rpc refetch lock-pack from-promisor",
+    usage,
+  );
+  const [url, ...names] = o.rest;
+  if (url === undefined) throw usageError("", usage);
+  if (o.flag("stdin")) {
+    for (const line of cli.stdinLines()) if (line !== "") names.push(line);
+  }
+  const { repo } = cli;
+  const transport = connect(cli, url, { program: o.text("upload-pack") ?? o.text("exec") });
+  const messages = remoteMessages(cli);
+  try {
+    const session = await FetchSession.open(transport, { version: protocolVersion(cli) });
+    const refs = (await session.listRefs()).filter((ref) => ref.id !== undefined);
+    let code = 0;
+    const wanted = o.flag("all")
+      ? refs.filter((ref) =>
+        ref.name.startsWith("refs/heads/") || ref.name.startsWith("refs/tags/")
+      )
+      : [...new Set(names)].flatMap((name) => {
+        const found = refs.find((ref) => ref.name === name) ?? findAbbreviated(refs, name) ??
+          (/^[0-9a-f]{40}([0-9a-f]{24})?$/.test(name) ? { name, id: name } : undefined);
+        if (found === undefined) {
+          cli.err(`error: no such remote ref ${name}\n`);
+          code = 1;
+          return [];
+        }
+        return [found];
+      });
+    if (wanted.length === 0) {
+      await session.close();
+      if (names.length === 0) die("no matching remote head");
+      return 1;
+    }
+    const result = await session.fetch(repo, {
+      wants: wanted.map((ref) => ref.id!),
+      remoteRefs: refs,
+      depth: o.text("depth") === undefined ? undefined : Number(o.text("depth")),
+      relative: o.flag("deepen-relative"),
+      filter: o.text("filter"),
+      includeTags: o.flag("include-tag"),
+      cloning: o.flag("cloning"),
+      noNegotiation: o.flag("refetch"),
+      updateShallow: o.flag("update-shallow"),
+      unpackLimit: o.count("keep") > 0
+        ? 0
+        : cli.config.int("fetch.unpacklimit") ?? cli.config.int("transfer.unpacklimit") ?? 100,
+      quiet: o.flag("quiet") || o.negated("progress"),
+      remoteMessage: messages.write,
+    });
+    messages.end();
+    await session.close();
+    if (o.count("keep") > 0 && result.pack?.name !== undefined) {
+      cli.out(`pack\t${result.pack.name}\n`);
+    }
+    for (const ref of wanted) cli.out(`${ref.id} ${ref.name}\n`);
+    return code;
+  } catch (error) {
+    messages.end();
+    await transport.close();
+    throw error;
+  }
+}

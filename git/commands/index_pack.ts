@@ -1,0 +1,164 @@
+/**
+ * `git index-pack`: builds the index of a pack.
+ *
+ * @module
+ */
+import { type ByteString, encodeText, equalBytes, toHex } from "../_bytes.ts";
+import { readFileIfAny, stat, writeFileAtomically } from "../_files.ts";
+import { currentProcess } from "../_process.ts";
+import { GitError } from "../errors.ts";
+import type { FileObjectStore } from "../objects/file_object_store.ts";
+import { LinkChecker } from "../objects/fsck.ts";
+import { type ObjectId, type ObjectType, SHA1 } from "../objects/hash_algorithm.ts";
+import { indexPack } from "../objects/index_pack.ts";
+import type { GitObject } from "../objects/objects.ts";
+import { MemorySource, WindowedFile } from "../objects/pack_file.ts";
+import { formatPackIndexV1 } from "../objects/pack_index.ts";
+import type { Repository } from "../repository.ts";
+import { PackReceiver } from "../transport/pack_receiver.ts";
+import { type Cli, die } from "./_context.ts";
+import { parseOptions, usageError } from "./_options.ts";
+
+/** A thin pack with the bases that it lacks. */
+function completed(repository: Repository, data: Uint8Array): Uint8Array {
+  const directory = Deno.makeTempDirSync({ prefix: "index-pack-" });
+  try {
+    using receiver = new PackReceiver(encodeText(directory), repository.algorithm, {
+      store: repository.objects,
+      fsync: false,
+    });
+    receiver.write(data);
+    return Deno.readFileSync(`${directory}/pack/pack-${receiver.finish().name}.pack`);
+  } finally {
+    Deno.removeSync(directory, { recursive: true });
+  }
+}
+
+/** `git index-pack` */
+export function run(cli: Cli, args: ByteString[]): number {
+  cli.findRepository()?.objects.setReplacements(undefined);
+  const usage =
+    "git index-pack [-v] [-o <index-file>] [--keep | --keep=<msg>] [--[no-]rev-index] [--verify] [--strict] (<pack-file> | --stdin [--fix-thin] [<pack-file>])";
+  const o = parseOptions(
+    cli,
+    args,
+    "v o= keep? verify verify-stat verify-stat-only stdin fix-thin strict? fsck-objects check-self-contained-and-connected threads= index-version= rev-index max-input-size= object-format= progress-title= show-resolving-progress promisor?",
+    usage,
+  );
+  const repository = cli.findRepository();
+  const algorithm = repository?.algorithm ?? SHA1;
+  const strict = o.given("strict") || o.flag("fsck-objects");
+  const links = o.given("strict") || o.flag("check-self-contained-and-connected")
+    ? new LinkChecker(algorithm)
+    : undefined;
+  const finishLinks = (): void => links?.finish((id) => repository?.objects.describe(id));
+  if (o.flag("fix-thin") && !o.flag("stdin")) die("the option '--fix-thin' requires '--stdin'");
+  const name = o.rest[0];
+  if (o.flag("stdin") && name === undefined) {
+    if (repository === undefined) die("--stdin requires a git repository");
+    const keep = o.values.get("keep");
+    const collides = collisionCheck(repository.objects);
+    const limit = o.text("max-input-size");
+    using receiver = new PackReceiver(repository.objects.directory, algorithm, {
+      strict,
+      fsync: repository.fsync,
+      inspect(id, type, data) {
+        collides(id, type, data);
+        links?.add(id, type, data);
+      },
+      accept: finishLinks,
+      ...(limit === undefined || Number(limit) === 0 ? {} : { maxSize: Number(limit) }),
+      ...(o.flag("fix-thin") ? { store: repository.objects } : {}),
+      ...(keep === undefined || keep === false
+        ? {}
+        : { keep: typeof keep === "string" ? `${keep}\n` : "" }),
+    });
+    for (const chunk of stdinChunks()) receiver.write(chunk);
+    const result = receiver.finish();
+    cli.out(`${keep === undefined ? "pack" : "keep"}\t${result.name}\n`);
+    return 0;
+  }
+  if (name === undefined) throw usageError("", usage);
+  const path = cli.fileArgument(name);
+  let data: Uint8Array | undefined;
+  if (o.flag("stdin")) {
+    data = cli.readStdin();
+    if (o.flag("fix-thin") && repository !== undefined) data = completed(repository, data);
+    writeFileAtomically(path, data, { mode: 0o444 });
+  }
+  const source = data === undefined ? new WindowedFile(path) : new MemorySource(data);
+  const collides = repository === undefined || o.flag("verify")
+    ? undefined
+    : collisionCheck(repository.objects);
+  try {
+    const indexed = indexPack(source, algorithm, {
+      strict,
+      inspect(id, type, data) {
+        collides?.(id, type, data);
+        links?.add(id, type, data);
+      },
+    });
+    finishLinks();
+    const version = Number(
+      o.text("index-version")?.split(",")[0] ?? cli.config.int("pack.indexversion") ?? 2,
+    );
+    const large = o.text("index-version")?.split(",")[1];
+    const bytes = version === 1
+      ? formatPackIndexV1(indexed.entries, indexed.checksum, algorithm)
+      : indexed.formatIndex(large === undefined ? undefined : Number(large));
+    const target = o.text("o") === undefined
+      ? (path.endsWith(".pack")
+        ? path.replace(/\.pack$/, ".idx")
+        : die(`packfile name '${name}' does not end with '.pack'`))
+      : cli.fileArgument(o.text("o")!);
+    if (o.flag("verify")) {
+      const existing = readFileIfAny(target);
+      if (existing === undefined || !equalBytes(existing, bytes)) {
+        die(`pack index of ${name} does not match`);
+      }
+      return 0;
+    }
+    writeFileAtomically(target, bytes, { mode: 0o444 });
+    for (const extension of ["keep", "promisor"]) {
+      const note = o.values.get(extension);
+      if (note === undefined || note === false) continue;
+      const file = path.replace(/\.pack$/, `.${extension}`);
+      if (stat(file) === undefined) {
+        writeFileAtomically(file, typeof note === "string" ? `${note}\n` : "", { mode: 0o600 });
+      }
+    }
+    cli.out(`${toHex(indexed.checksum)}\n`);
+  } finally {
+    source.close();
+  }
+  return 0;
+}
+
+/** Standard input in pieces. */
+function* stdinChunks(): Generator<Uint8Array> {
+  const chunk = new Uint8Array(1 << 20);
+  for (let n = currentProcess().read(chunk); n !== null; n = currentProcess().read(chunk)) {
+    yield chunk.subarray(0, n);
+  }
+}
+
+/** Fails when an object that comes has the id of another one that is known. */
+function collisionCheck(
+  store: FileObjectStore,
+): (id: ObjectId, type: ObjectType, data: Uint8Array) => void {
+  // A look at the disk for each object would cost more than all the rest.
+  const loose = new Set(store.looseIds());
+  return (id, type, data) => {
+    if (store.packed(id) === undefined && !loose.has(id)) return;
+    let known: GitObject | undefined;
+    try {
+      known = store.read(id);
+    } catch (error) {
+      if (!(error instanceof GitError)) throw error;
+      die(`cannot read existing object info ${id}`);
+    }
+    if (known === undefined || known.type !== type || !equalBytes(known.data, data)) {
+      die(`SHA1 COLLISION FOUND WITH ${id} !`);
+    }
+  };
+}

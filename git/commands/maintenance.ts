@@ -1,0 +1,35 @@
+/**
+ * `git maintenance`: runs housekeeping tasks.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { type Cli, Exit } from "./_context.ts";
+import { parseOptions, subcommandError } from "./_options.ts";
+import { run as gc } from "./gc.ts";
+import { run as packRefs } from "./pack_refs.ts";
+import { run as repack } from "./repack.ts";
+
+/** `git maintenance run` */
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
+  const usage = "git maintenance <subcommand> [<options>]";
+  const [word, ...rest] = args;
+  if (word === undefined) throw subcommandError(word, usage);
+  if (word !== "run") {
+    throw new Exit(129, `error: unknown subcommand: \`${word}'\nusage: ${usage}\n`);
+  }
+  const o = parseOptions(cli, rest, "auto schedule= quiet task*", usage);
+  for (const task of o.list("task").length > 0 ? o.list("task") : ["gc"]) {
+    if (task === "gc") {
+      const code = await gc(cli, [
+        ...(o.flag("auto") ? ["--auto"] : []),
+        ...(o.flag("quiet") ? ["-q"] : []),
+      ]);
+      if (code !== 0) return code;
+    } else if (task === "pack-refs") packRefs(cli, ["--all", "--prune"]);
+    else if (task === "loose-objects") repack(cli, ["-d", "-q"]);
+    else if (task === "incremental-repack") repack(cli, ["-d", "-q"]);
+    else throw new Exit(129, `error: '${task}' is not a valid task\n`);
+  }
+  return 0;
+}

@@ -1,0 +1,46 @@
+/**
+ * `git merge-base`: finds common ancestors.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { isAncestor, mergeBases, octopusBases, removeRedundant } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
+import { type Cli, die } from "./_context.ts";
+import { parseOptions, usageError } from "./_options.ts";
+
+function commitArgument(cli: Cli, name: ByteString): ObjectId {
+  const id = cli.tryRevision(name, { prefer: "committish" });
+  if (id === undefined) die(`Not a valid object name ${name}`);
+  return peelTo(cli.repo.objects, id, "commit") ?? die(`Not a valid commit name ${name}`);
+}
+
+/** `git merge-base` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const o = parseOptions(
+    cli,
+    args,
+    "a,all octopus independent is-ancestor fork-point",
+    "git merge-base [-a | --all] <commit> <commit>...",
+  );
+  const store = cli.repo.objects;
+  const ids = o.rest.map((name) => commitArgument(cli, name));
+  if (o.flag("is-ancestor")) {
+    if (ids.length !== 2) die("--is-ancestor takes exactly two commits");
+    return isAncestor(store, ids[0]!, ids[1]!) ? 0 : 1;
+  }
+  if (ids.length === 0 || (ids.length < 2 && !o.flag("independent") && !o.flag("octopus"))) {
+    throw usageError("", "git merge-base [-a | --all] <commit> <commit>...");
+  }
+  const found = o.flag("independent")
+    ? removeRedundant(store, ids)
+    : o.flag("octopus")
+    ? octopusBases(store, ids)
+    : mergeBases(store, ids[0]!, ids.slice(1));
+  if (found.length === 0) return 1;
+  for (const id of o.flag("all") || o.flag("independent") ? found : found.slice(0, 1)) {
+    cli.out(`${id}\n`);
+  }
+  return 0;
+}

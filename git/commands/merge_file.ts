@@ -1,0 +1,55 @@
+/**
+ * `git merge-file`: a three-way merge of files.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { nativePath, readFileIfAny } from "../_files.ts";
+import { mergeFile } from "../diff/merge_file.ts";
+import { type Cli, die, Exit } from "./_context.ts";
+import { parseOptions, usageError } from "./_options.ts";
+
+/** `git merge-file` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const o = parseOptions(
+    cli,
+    args,
+    "p,stdout diff3 zdiff3 ours theirs union marker-size= q,quiet L*",
+    "git merge-file [<options>] [-L <name1> [-L <orig> [-L <name2>]]] <file1> <orig-file> <file2>",
+  );
+  if (o.rest.length !== 3) {
+    throw usageError(
+      "",
+      "git merge-file [<options>] [-L <name1> [-L <orig> [-L <name2>]]] <file1> <orig-file> <file2>",
+    );
+  }
+  const [ours, base, theirs] = o.rest.map((path) =>
+    readFileIfAny(cli.fileArgument(path)) ?? die(`Could not stat ${path}`)
+  ) as [Uint8Array, Uint8Array, Uint8Array];
+  for (const data of [ours, base, theirs]) {
+    if (data.subarray(0, 8000).includes(0)) {
+      throw new Exit(255, `error: Cannot merge binary files: ${o.rest[0]}\n`);
+    }
+  }
+  const labels = o.list("L");
+  const result = mergeFile(base, ours, theirs, {
+    labels: {
+      ours: labels[0] ?? o.rest[0]!,
+      base: labels[1] ?? o.rest[1]!,
+      theirs: labels[2] ?? o.rest[2]!,
+    },
+    style: o.flag("zdiff3") ? "zdiff3" : o.flag("diff3") ? "diff3" : "merge",
+    favor: o.flag("ours")
+      ? "ours"
+      : o.flag("theirs")
+      ? "theirs"
+      : o.flag("union")
+      ? "union"
+      : undefined,
+    level: "zealous-alnum",
+    ...(o.given("marker-size") ? { markerSize: Number(o.text("marker-size")) } : {}),
+  });
+  if (o.flag("stdout")) cli.out(result.data);
+  else Deno.writeFileSync(nativePath(cli.fileArgument(o.rest[0]!)), result.data);
+  return Math.min(result.conflicts, 127);
+}

@@ -1,0 +1,83 @@
+/**
+ * `git merge-tree`: a merge without index or worktree.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { mergeCommits } from "../diff/merge_trees.ts";
+import { mergeBases } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
+import { showMerge } from "./_apply_merge.ts";
+import { type Cli, die } from "./_context.ts";
+import { mergeSettings } from "./_merge_settings.ts";
+import { type Options, parseOptions, usageError } from "./_options.ts";
+import { quotePath } from "./_quote.ts";
+
+/** `git merge-tree --write-tree` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const usage = "git merge-tree [--write-tree] [<options>] <branch1> <branch2>";
+  const o = parseOptions(
+    cli,
+    args,
+    "write-tree trivial-merge messages z !name-only !allow-unrelated-histories !stdin",
+    usage,
+  );
+  if (o.flag("trivial-merge")) {
+    if (o.order.some(([key]) => key !== "trivial-merge")) {
+      die("--trivial-merge is incompatible with all other options");
+    }
+    throw usageError("", usage);
+  }
+  if (o.flag("stdin")) {
+    for (const line of cli.stdinLines()) {
+      const names = line.split(" ");
+      if (names.length !== 2) die(`malformed input line: '${line}'.`);
+      mergeOne(cli, o, names[0]!, names[1]!.trimEnd());
+    }
+    return 0;
+  }
+  if (o.rest.length !== 2) throw usageError("", usage);
+  return mergeOne(cli, o, o.rest[0]!, o.rest[1]!);
+}
+
+/** One merge of `git merge-tree --write-tree`; 1 when it conflicts. */
+function mergeOne(cli: Cli, o: Options, a: ByteString, b: ByteString): number {
+  const { objects } = cli.repo;
+  const [ours, theirs] = [a, b].map((name) => {
+    const id = cli.tryRevision(name, { prefer: "committish" });
+    return (id === undefined ? undefined : peelTo(objects, id, "commit")) ??
+      die(`merge-tree: ${name} - not something we can merge`, 1);
+  }) as [ObjectId, ObjectId];
+  const bases = mergeBases(objects, ours, [theirs]);
+  if (bases.length === 0 && !o.flag("allow-unrelated-histories")) {
+    die("refusing to merge unrelated histories");
+  }
+  const result = mergeCommits(
+    objects,
+    ours,
+    theirs,
+    { ...mergeSettings(cli), ours: a, theirs: b },
+    bases,
+  );
+  const detailed = o.flag("z") || o.flag("stdin");
+  const end = detailed ? "\0" : "\n";
+  if (o.flag("stdin")) cli.out(`${result.clean ? 1 : 0}\0`);
+  cli.out(result.tree + end);
+  for (const { path, stages } of result.conflicts) {
+    const name = (detailed ? path : quotePath(path, cli.config.bool("core.quotepath", true))) + end;
+    if (o.flag("name-only")) cli.out(name);
+    else {
+      stages.forEach((side, i) =>
+        side !== undefined &&
+        cli.out(`${side.mode.toString(8).padStart(6, "0")} ${side.id} ${i + 1}\t${name}`)
+      );
+    }
+  }
+  if (o.given("messages") ? o.flag("messages") : !result.clean) {
+    cli.out(end);
+    showMerge(cli, result, detailed);
+  }
+  if (o.flag("stdin")) cli.out("\0");
+  return result.clean ? 0 : 1;
+}

@@ -1,0 +1,174 @@
+/**
+ * `git pack-objects`: writes a pack.
+ *
+ * @module
+ */
+import { type ByteString, toHex } from "../_bytes.ts";
+import { stat } from "../_files.ts";
+import { parseInt64 } from "../config.ts";
+import type { Pack } from "../objects/file_object_store.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import {
+  type PackSummary,
+  type PackWriterOptions,
+  writePack,
+  writePackFiles,
+} from "../objects/pack_writer.ts";
+import { walkObjects } from "../rev_list.ts";
+import { type Cli, die } from "./_context.ts";
+import { parseOptions, usageError } from "./_options.ts";
+import { parseRevs } from "./_revision_arguments.ts";
+
+/** The objects of the packs that lines name, without those of packs with `^` in front. */
+function objectsOfPacks(cli: Cli, lines: readonly ByteString[]): ObjectId[] {
+  const packs = new Map(cli.repo.objects.packs().map((pack) => [pack.name, pack]));
+  const names = lines.filter((line) => line !== "").sort();
+  for (const line of names) {
+    const name = line.replace(/^\^/, "");
+    if (!packs.has(name)) die(`could not find pack '${name}'`);
+  }
+  const left = new Set<ObjectId>();
+  const each = (name: ByteString, visit: (id: ObjectId) => void): void => {
+    const { index } = packs.get(name)!;
+    for (let i = 0; i < index.count; i++) visit(index.id(i));
+  };
+  for (const line of names) if (line.startsWith("^")) each(line.slice(1), (id) => left.add(id));
+  const out = new Set<ObjectId>();
+  for (const line of names) {
+    if (!line.startsWith("^")) each(line, (id) => left.has(id) || out.add(id));
+  }
+  return [...out];
+}
+
+/** Which objects options leave out of a pack: those that are packed, kept, or borrowed already. */
+function leftOut(
+  cli: Cli,
+  flag: (name: string) => boolean,
+): ((id: ObjectId) => boolean) | undefined {
+  const { objects } = cli.repo;
+  const packs = objects.packs();
+  const isOwn = (pack: Pack): boolean => pack.path.startsWith(`${objects.directory}/`);
+  const having = flag("incremental") || (flag("unpacked") && !flag("stdin-packs"))
+    ? packs
+    : packs.filter((pack) =>
+      (flag("local") && !isOwn(pack)) ||
+      (flag("honor-pack-keep") && stat(`${pack.path}.keep`) !== undefined)
+    );
+  const own = flag("local") && objects.directories().length > 1
+    ? new Set(objects.looseIds(true))
+    : undefined;
+  if (having.length === 0 && own === undefined) return undefined;
+  return (id) =>
+    having.some((pack) => pack.find(id) >= 0) ||
+    (own !== undefined && !own.has(id) && objects.packed(id) === undefined);
+}
+
+/** `git pack-objects` */
+export function run(cli: Cli, args: ByteString[]): number {
+  cli.findRepository()?.objects.setReplacements(undefined);
+  const o = parseOptions(
+    cli,
+    args,
+    "q,quiet progress all-progress all-progress-implied no-reuse-delta no-reuse-object window= depth= window-memory= delta-base-offset threads= revs unpacked all reflog indexed-objects stdout include-tag thin shallow local incremental honor-pack-keep keep-true-parents compression= index-version= filter= missing= sparse non-empty max-pack-size= use-bitmap-index write-bitmap-index name-hash-version= stdin-packs cruft",
+    "git pack-objects --stdout [<options>] [< <ref-list> | < <object-list>]\n   or: git pack-objects [<options>] <base-name> [< <ref-list> | < <object-list>]",
+  );
+  const { repo } = cli;
+  if (o.flag("stdout") === (o.rest.length === 1)) {
+    throw usageError(
+      "",
+      "git pack-objects --stdout [<options>] [< <ref-list> | < <object-list>]\n   or: git pack-objects [<options>] <base-name> [< <ref-list> | < <object-list>]",
+    );
+  }
+  let list: { id: ObjectId; path: ByteString }[] = [];
+  const boundary: ObjectId[] = [];
+  if (o.flag("stdin-packs")) {
+    if (o.given("filter")) die("cannot use --filter with --stdin-packs");
+    if (o.flag("revs") || o.flag("all")) die("cannot use internal rev list with --stdin-packs");
+    for (const id of objectsOfPacks(cli, [...cli.stdinLines()])) list.push({ id, path: "" });
+    if (o.flag("unpacked")) {
+      for (const id of repo.objects.looseIds()) {
+        if (repo.objects.packed(id) === undefined) list.push({ id, path: "" });
+      }
+    }
+  } else if (o.flag("revs") || o.flag("all")) {
+    const names: ByteString[] = o.flag("all") ? ["--all"] : [];
+    if (o.flag("revs")) {
+      for (const line of cli.stdinLines()) {
+        if (line === "") break;
+        if (
+          !line.startsWith("-") && !line.includes("..") &&
+          cli.tryRevision(line.replace(/^\^/, "")) === undefined
+        ) die(`bad revision '${line}'`);
+        names.push(line);
+      }
+    }
+    const revs = parseRevs(cli, names);
+    for (
+      const object of walkObjects(repo.objects, { include: revs.include, exclude: revs.exclude })
+    ) list.push({ id: object.id, path: object.path });
+    if (o.flag("thin")) boundary.push(...revs.exclude);
+  } else {
+    for (const line of cli.stdinLines()) {
+      if (line.startsWith("-")) {
+        if (o.flag("thin")) boundary.push(line.slice(1));
+        continue;
+      }
+      const id = line.slice(0, repo.algorithm.hexSize);
+      if (!/^[0-9a-f]+$/.test(id) || id.length !== repo.algorithm.hexSize) {
+        die(`expected object ID, got garbage:\n ${line}\n`);
+      }
+      list.push({ id, path: line.slice(repo.algorithm.hexSize + 1) });
+    }
+  }
+  const left = leftOut(cli, (name) => o.flag(name));
+  if (left !== undefined) list = list.filter(({ id }) => !left(id));
+  if (list.length === 0 && o.flag("non-empty")) return 0;
+  const options: PackWriterOptions = {
+    window: Math.max(0, Number(o.text("window") ?? cli.config.int("pack.window", 10))),
+    depth: Math.max(0, Number(o.text("depth") ?? cli.config.int("pack.depth", 50))),
+    offsetDeltas: o.flag("delta-base-offset"),
+    compression: o.given("compression")
+      ? Number(o.text("compression"))
+      : cli.config.int("pack.compression") ?? cli.config.int("core.compression") ?? -1,
+    reuseDeltas: !o.negated("reuse-delta"),
+    reuseObjects: !o.negated("reuse-object"),
+    ...(boundary.length > 0 ? { boundary } : {}),
+  };
+  const report = (written: PackSummary): void => {
+    if (!o.flag("progress") && !o.flag("all-progress")) return;
+    cli.err(
+      `Total ${written.count} (delta ${written.deltas}), reused ${written.reused} (delta ${written.reusedDeltas}), pack-reused 0\n`,
+    );
+  };
+  if (o.flag("stdout")) {
+    report(writePack(repo.objects, list, (data) => cli.out(data), options));
+    return 0;
+  }
+  const version = Number(
+    o.text("index-version")?.split(",")[0] ?? cli.config.int("pack.indexversion") ?? 2,
+  );
+  const large = o.text("index-version")?.split(",")[1];
+  const limit = o.text("max-pack-size") ?? cli.config.get("pack.packsizelimit");
+  const packs = writePackFiles(repo.objects, list, cli.fileArgument(o.rest[0]!), {
+    ...options,
+    fsync: repo.fsync,
+    indexVersion: version === 1 ? 1 : 2,
+    ...(large === undefined ? {} : { largeOffsetsFrom: Number(large) }),
+    ...(limit === undefined ? {} : { sizeLimit: packSizeLimit(cli, limit) }),
+  });
+  for (const written of packs) {
+    report(written);
+    cli.out(`${toHex(written.checksum)}\n`);
+  }
+  return 0;
+}
+
+/** A limit as written, at least a mebibyte; 0 is none. */
+function packSizeLimit(cli: Cli, text: ByteString): number {
+  const size = parseInt64(text);
+  if (size === undefined) die(`bad numeric config value '${text}' for 'pack.packsizelimit'`);
+  if (size <= 0) return Infinity;
+  const least = 1024 * 1024;
+  if (size < least) cli.err("warning: minimum pack size limit is 1 MiB\n");
+  return Math.max(size, least);
+}

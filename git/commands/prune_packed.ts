@@ -1,0 +1,27 @@
+/**
+ * `git prune-packed`: removes loose objects that are also packed.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { removeFile } from "../_files.ts";
+import type { Cli } from "./_context.ts";
+import { parseOptions } from "./_options.ts";
+
+/** `git prune-packed` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const o = parseOptions(
+    cli,
+    args,
+    "n,dry-run q,quiet",
+    "git prune-packed [-n | --dry-run] [-q | --quiet]",
+  );
+  const { objects } = cli.repo;
+  for (const id of [...objects.looseIds(true)]) {
+    if (!objects.packs().some((pack) => pack.find(id) >= 0)) continue;
+    const path = `${objects.directory}/${id.slice(0, 2)}/${id.slice(2)}`;
+    if (o.flag("dry-run")) cli.out(`rm -f ${path}\n`);
+    else removeFile(path);
+  }
+  return 0;
+}

@@ -1,0 +1,60 @@
+/**
+ * `git receive-pack`: serves a push on the standard streams.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { receivePack } from "../transport/receive_pack.ts";
+import { pushOffers } from "../transport/service_settings.ts";
+import { advertise } from "../transport/upload_pack.ts";
+import { openServed, receiveOptions } from "./_connect.ts";
+import type { Cli } from "./_context.ts";
+import { parseOptions, usageError } from "./_options.ts";
+import { askedVersion, served } from "./_serve_pack.ts";
+
+async function* stdinChunks(): AsyncGenerator<Uint8Array> {
+  for (;;) {
+    const chunk = new Uint8Array(65536);
+    const n = await Deno.stdin.read(chunk);
+    if (n === null) return;
+    yield chunk.subarray(0, n);
+  }
+}
+
+/** `git receive-pack` */
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
+  const usage = "git receive-pack <git-dir>";
+  const o = parseOptions(
+    cli,
+    args,
+    "q,quiet stateless-rpc http-backend-info-refs,advertise-refs skip-connectivity-check reject-thin-pack-for-testing",
+    usage,
+  );
+  if (o.rest.length !== 1) throw usageError("fatal: You must specify a directory.", usage);
+  const repository = openServed(cli, served(cli.fileArgument(o.rest[0]!), false));
+  const options = receiveOptions(repository);
+  try {
+    if (o.flag("advertise-refs") || !o.flag("stateless-rpc")) {
+      cli.out(
+        advertise(
+          repository,
+          "git-receive-pack",
+          askedVersion(cli) === 1 ? 1 : 0,
+          {
+            push: pushOffers(repository.config),
+            ...(options.hideRef === undefined ? {} : { hideRef: options.hideRef }),
+          },
+        ),
+      );
+      cli.flush();
+      if (o.flag("advertise-refs")) return 0;
+    }
+    for await (const part of receivePack(repository, stdinChunks(), options)) {
+      cli.out(part);
+      cli.flush();
+    }
+    return 0;
+  } finally {
+    repository.close();
+  }
+}

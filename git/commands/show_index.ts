@@ -1,0 +1,26 @@
+/**
+ * `git show-index`: lists a pack index.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { SHA1 } from "../objects/hash_algorithm.ts";
+import { PackIndex } from "../objects/pack_index.ts";
+import type { Cli } from "./_context.ts";
+import { parseOptions } from "./_options.ts";
+
+/** `git show-index` */
+export function run(cli: Cli, args: ByteString[]): number {
+  parseOptions(cli, args, "object-format=", "git show-index [--object-format=<hash-algorithm>]");
+  const data = cli.readStdin();
+  const index = new PackIndex(data, data.length, SHA1);
+  for (let i = 0; i < index.count; i++) {
+    const crc = index.crc(i);
+    cli.out(
+      `${index.offset(i)} ${index.id(i)}${
+        crc === undefined ? "" : ` (${crc.toString(16).padStart(8, "0")})`
+      }\n`,
+    );
+  }
+  return 0;
+}

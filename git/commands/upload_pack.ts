@@ -1,0 +1,104 @@
+/**
+ * `git upload-pack`: serves a fetch on the standard streams.
+ *
+ * @module
+ */
+import { type ByteString, toByteString } from "../_bytes.ts";
+import { currentProcess } from "../_process.ts";
+import { GitError } from "../errors.ts";
+import type { PacketSource } from "../transport/pkt_line.ts";
+import { uploadSettings } from "../transport/service_settings.ts";
+import { advertise, errorPacket, serveV0, serveV2 } from "../transport/upload_pack.ts";
+import { openServed } from "./_connect.ts";
+import type { Cli } from "./_context.ts";
+import { parseOptions, usageError } from "./_options.ts";
+import { askedVersion, served } from "./_serve_pack.ts";
+
+/** Packets from standard input, read as they are asked for. */
+class StdinPackets implements PacketSource {
+  #read(length: number): Uint8Array | undefined {
+    const out = new Uint8Array(length);
+    let got = 0;
+    while (got < length) {
+      const n = currentProcess().read(out.subarray(got));
+      if (n === null) break;
+      got += n;
+    }
+    if (got === 0 && length > 0) return undefined;
+    if (got < length) throw new GitError("protocol", "the remote end hung up unexpectedly");
+    return out;
+  }
+
+  line(): ByteString | "flush" | "delimiter" | "end" | undefined {
+    const head = this.#read(4);
+    if (head === undefined) return undefined;
+    const text = toByteString(head);
+    if (!/^[0-9a-fA-F]{4}$/.test(text)) {
+      throw new GitError("protocol", `protocol error: bad line length character: ${text}`);
+    }
+    const length = parseInt(text, 16);
+    if (length < 4) return length === 0 ? "flush" : length === 1 ? "delimiter" : "end";
+    const body = length === 4 ? new Uint8Array(0) : this.#read(length - 4);
+    if (body === undefined) {
+      throw new GitError("protocol", "the remote end hung up unexpectedly");
+    }
+    return toByteString(body).replace(/\n$/, "");
+  }
+}
+
+/** `git upload-pack` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const usage =
+    "git-upload-pack [--[no-]strict] [--timeout=<n>] [--stateless-rpc]\n                [--advertise-refs] <directory>";
+  const o = parseOptions(
+    cli,
+    args,
+    "stateless-rpc http-backend-info-refs,advertise-refs strict timeout=",
+    usage,
+  );
+  if (o.rest.length !== 1) throw usageError("", usage);
+  const gitDir = served(cli.fileArgument(o.rest[0]!), o.flag("strict"));
+  const repository = openServed(cli, gitDir);
+  const stateless = o.flag("stateless-rpc");
+  const options = { ...uploadSettings(repository.config), stateless };
+  const version = askedVersion(cli);
+  const put = (data: Uint8Array): void => {
+    cli.out(data);
+  };
+  try {
+    const advertiseOnly = o.flag("advertise-refs");
+    if (advertiseOnly || !stateless) {
+      put(advertise(repository, "git-upload-pack", version, options));
+      cli.flush();
+      if (advertiseOnly) return 0;
+    }
+    const source = new StdinPackets();
+    // Answers are written before more is read, or both sides would wait.
+    const input: PacketSource = {
+      line: () => {
+        cli.flush();
+        return source.line();
+      },
+    };
+    if (version === 2) {
+      do {
+        let answered = false;
+        for (const part of serveV2(repository, input, options)) {
+          answered = true;
+          put(part);
+        }
+        cli.flush();
+        if (!answered) break;
+      } while (!stateless);
+    } else for (const part of serveV0(repository, input, options)) put(part);
+    cli.flush();
+    return 0;
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    put(errorPacket(error.message));
+    cli.flush();
+    throw error;
+  } finally {
+    repository.close();
+  }
+}

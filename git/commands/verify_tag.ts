@@ -1,0 +1,32 @@
+/**
+ * `git verify-tag`: checks the signatures of tags.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import type { Cli } from "./_context.ts";
+import { parseOptions, usageError } from "./_options.ts";
+import { expandRefFormat } from "./_ref_format.ts";
+import { verifyTagSignature } from "./_signing.ts";
+
+/** `git verify-tag` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const usage = "git verify-tag [-v | --verbose] [--format=<format>] [--raw] <tag>...";
+  const o = parseOptions(cli, args, "v,verbose raw format=", usage);
+  if (o.rest.length === 0) throw usageError("", usage);
+  const format = o.text("format");
+  let failed = 0;
+  for (const name of o.rest) {
+    const id = cli.tryRevision(name);
+    if (id === undefined) {
+      failed = cli.error(`tag '${name}' not found.`);
+      continue;
+    }
+    const shown = { show: o.flag("verbose") && format === undefined, raw: o.flag("raw") };
+    if (!verifyTagSignature(cli, id, name, shown)) failed = 1;
+    else if (format !== undefined) {
+      cli.out(`${expandRefFormat(cli, format, { name, id }, (text) => text)}\n`);
+    }
+  }
+  return failed;
+}

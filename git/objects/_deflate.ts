@@ -1,0 +1,68 @@
+/**
+ * Compression of loose objects. Loading `node:zlib` takes a third of the time of a small commit,
+ * so the first few small objects get the fixed Huffman codes of RFC 1951, section 3.2.6.
+ *
+ * @module
+ */
+import { zlib, zlibLoaded } from "../_builtins.ts";
+import { ByteWriter } from "../_bytes.ts";
+
+const MAX_SMALL_BYTES = 4096;
+const MAX_MATCH = 257;
+let smallObjectsLeft = 32;
+
+/** A zlib stream of `data`. */
+export function deflateObject(data: Uint8Array, level: number): Uint8Array {
+  const small = level === -1 && data.length <= MAX_SMALL_BYTES && !zlibLoaded();
+  return small && smallObjectsLeft-- > 0 ? deflateFixed(data) : zlib().deflateSync(data, { level });
+}
+
+/** A zlib stream of one block with fixed codes, for at most 32 KiB. */
+export function deflateFixed(data: Uint8Array): Uint8Array {
+  const out = new ByteWriter(data.length + 16);
+  let pending = 0, used = 0;
+  const bits = (value: number, count: number): void => {
+    pending |= value << used;
+    for (used += count; used >= 8; used -= 8, pending >>>= 8) out.u8(pending & 255);
+  };
+  const code = (value: number, count: number): void => {
+    while (count > 0) bits(value >> --count & 1, 1);
+  };
+  const symbol = (value: number): void => {
+    if (value < 144) code(0x30 + value, 8);
+    else if (value < 256) code(0x190 + value - 144, 9);
+    else if (value < 280) code(value - 256, 7);
+    else code(0xc0 + value - 280, 8);
+  };
+  /** Lengths and distances: a code for the leading bits, then the others as they are. */
+  const ranged = (value: number, kept: number, write: (code: number) => void): void => {
+    const extra = Math.max(0, 31 - Math.clz32(value) - kept);
+    write((extra << kept) + (value >> extra));
+    bits(value & (1 << extra) - 1, extra);
+  };
+  out.u16(0x7801);
+  bits(0b011, 3);
+  const seen = new Map<number, number>();
+  for (let at = 0; at < data.length;) {
+    const key = data[at]! << 16 | data[at + 1]! << 8 | data[at + 2]!;
+    const from = seen.get(key);
+    seen.set(key, at);
+    let length = 0;
+    while (from !== undefined && length < MAX_MATCH && data[from + length] === data[at + length]) {
+      length++;
+    }
+    if (length < 3) symbol(data[at++]!);
+    else {
+      ranged(length - 3, 2, (value) => symbol(257 + value));
+      ranged(at - from! - 1, 1, (value) => code(value, 5));
+      at += length;
+    }
+  }
+  symbol(256);
+  bits(0, 7);
+  let low = 1, high = 0;
+  for (const byte of data) high = (high + (low = (low + byte) % 65521)) % 65521;
+  out.u16(high);
+  out.u16(low);
+  return out.view();
+}

@@ -1,0 +1,89 @@
+import { assertEquals } from "@std/assert";
+import { createGitHost, type GitHostOptions } from "./host.ts";
+import { Repository } from "../mod.ts";
+import { HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
+
+async function ask(options: GitHostOptions, path: string): Promise<number> {
+  const service = path.includes("service=") ? path : `${path}/info/refs?service=git-receive-pack`;
+  const response = await createGitHost(options)(new Request(`http://localhost/${service}`));
+  await response.body?.cancel();
+  return response.status;
+}
+
+Deno.test("`createGitHost()` lets in for a clear yes alone", async () => {
+  const root = await Deno.makeTempDir();
+  Repository.init(`${root}/a.git`, { bare: true }).close();
+  const verdicts: [verdict: unknown, status: number][] = [
+    [true, 200],
+    [undefined, 403],
+    [null, 403],
+    [false, 403],
+    ["deny", 403],
+    ["", 403],
+    [1, 403],
+    ["challenge", 401],
+  ];
+  for (const [verdict, status] of verdicts) {
+    const authorize = (() => verdict) as NonNullable<GitHostOptions["authorize"]>;
+    assertEquals([verdict, await ask({ root, authorize }, "a.git")], [verdict, status]);
+    const later = (() => Promise.resolve(verdict)) as typeof authorize;
+    assertEquals([verdict, await ask({ root, authorize: later }, "a.git")], [verdict, status]);
+  }
+  assertEquals(await ask({ root }, "a.git"), 200);
+  await Deno.remove(root, { recursive: true });
+});
+
+Deno.test({
+  name: "`createGitHost()` tells rules the one name of a repository",
+  ignore: Deno.build.os === "windows", // links need a privilege there
+  async fn() {
+    const root = await Deno.makeTempDir();
+    Repository.init(`${root}/secret.git`, { bare: true }).close();
+    Repository.init(`${root}/plain`).close();
+    await Deno.symlink(`${root}/secret.git`, `${root}/alias`);
+    const asked: string[] = [];
+    const authorize = ({ repository }: { repository: string }) => {
+      asked.push(repository);
+      return repository !== "secret.git";
+    };
+    const names = ["secret.git", "secret", "alias", "plain", "plain/.git", "new"];
+    const statuses = [];
+    for (const name of names) statuses.push(await ask({ root, create: true, authorize }, name));
+    assertEquals(asked, ["secret.git", "secret.git", "secret.git", "plain", "new"]);
+    assertEquals(statuses, [403, 403, 403, 200, 404, 200]);
+    await Deno.remove(root, { recursive: true });
+  },
+});
+
+Deno.test({
+  name: `the first branch that is pushed becomes HEAD${
+    HAVE_GIT ? "" : " (ignored: git is not installed)"
+  }`,
+  ignore: !HAVE_GIT,
+  async fn() {
+    const root = await Deno.makeTempDir();
+    const work = await Deno.makeTempDir();
+    const handler = createGitHost({ root, create: true });
+    const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, handler);
+    const url = `http://127.0.0.1:${server.addr.port}/project.git`;
+    await realGit(work, "init", "-q", "-b", "trunk", ".");
+    await Deno.writeTextFile(`${work}/file`, "text\n");
+    await realGit(work, "add", ".");
+    await realGit(work, "commit", "-qm", "one");
+    await realGit(work, "tag", "v1");
+    assertEquals((await realGit(work, "push", "-q", url, "v1", "trunk")).err, "");
+    await realGit(work, "push", "-q", url, "trunk:other");
+    assertEquals((await realGit(work, "clone", "-q", url, "copy")).err, "");
+    assertEquals(await Deno.readTextFile(`${work}/copy/file`), "text\n");
+    assertEquals((await realGit(`${work}/copy`, "branch", "--show-current")).out, "trunk\n");
+    await server.shutdown();
+    await Deno.remove(root, { recursive: true });
+    await Deno.remove(work, { recursive: true });
+  },
+});
+
+Deno.test("`git serve` refuses an option that it does not know", async () => {
+  for (const option of ["--readonly", "--password=x", "--port=x"]) {
+    assertEquals((await ourGitHere(Deno.cwd(), "serve", "--root", ".", option)).code, 129);
+  }
+});
