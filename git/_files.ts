@@ -5,11 +5,12 @@
  */
 import { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
 import { currentProcess, withSlashes } from "./_process.ts";
+import { isRawName, listRawNames, lstatRawName, onRawName } from "./_raw_names.ts";
 import { GitError } from "./errors.ts";
 
 /**
  * The platform path of a byte-string path. Throws `GitError` ("invalid") for a path with a NUL byte,
- * which no file system has. Deno's file calls take UTF-8 only: other bytes become U+FFFD.
+ * which no file system has. Deno's file calls take UTF-8 only: `_raw_names.ts` is for other names.
  */
 export function nativePath(path: ByteString): string {
   if (path.includes("\0")) throw new GitError("invalid", "a path may not contain a NUL byte");
@@ -25,6 +26,7 @@ export function isAbsolute(path: ByteString): boolean {
 
 /** Reads a whole file; `undefined` when there is none (or a directory is in the way). */
 export function readFileIfAny(path: ByteString): Uint8Array | undefined {
+  if (isRawName(path)) return onRawName(path, 'cat "$p"');
   try {
     return Deno.readFileSync(nativePath(path));
   } catch (error) {
@@ -51,6 +53,7 @@ export function isMissing(error: unknown): boolean {
 
 /** `lstat`, or `undefined` when nothing is there. */
 export function lstat(path: ByteString): Deno.FileInfo | undefined {
+  if (isRawName(path)) return lstatRawName(path);
   try {
     return Deno.lstatSync(nativePath(path));
   } catch (error) {
@@ -76,19 +79,29 @@ export function isDirectory(path: ByteString): boolean {
 
 /** Makes a directory and those above it. */
 export function makeDirectories(path: ByteString, mode?: number): void {
+  if (isRawName(path)) return void onRawName(path, 'mkdir -p "$p"');
   Deno.mkdirSync(
     nativePath(path),
     mode === undefined ? { recursive: true } : { recursive: true, mode },
   );
 }
 
+/** An entry of a directory. */
+export interface DirectoryEntry {
+  name: ByteString;
+  isDirectory: boolean;
+  isSymlink: boolean;
+  isFile: boolean;
+}
+
 /** Names in a directory, unsorted; empty when there is none. */
-export function listDirectory(
-  path: ByteString,
-): { name: ByteString; isDirectory: boolean; isSymlink: boolean; isFile: boolean }[] {
+export function listDirectory(path: ByteString): DirectoryEntry[] {
+  if (isRawName(path)) return listRawNames(path) ?? [];
   const out = [];
+  let garbled = false;
   try {
     for (const entry of Deno.readDirSync(nativePath(path))) {
+      garbled ||= entry.name.includes("\ufffd");
       out.push({
         name: encodeText(entry.name),
         isDirectory: entry.isDirectory,
@@ -99,11 +112,12 @@ export function listDirectory(
   } catch (error) {
     if (!isMissing(error)) throw error;
   }
-  return out;
+  return garbled ? listRawNames(path) ?? out : out;
 }
 
 /** Removes a file; false when there was none. */
 export function removeFile(path: ByteString): boolean {
+  if (isRawName(path)) return onRawName(path, 'rm "$p"') !== undefined;
   try {
     Deno.removeSync(nativePath(path));
     return true;
@@ -119,6 +133,7 @@ export function removeFile(path: ByteString): boolean {
  */
 export function removeEmptyDirectory(path: ByteString): boolean {
   if (!lstat(path)?.isDirectory) return false;
+  if (isRawName(path)) return onRawName(path, 'rmdir "$p"') !== undefined;
   try {
     Deno.removeSync(nativePath(path));
     return true;
@@ -129,9 +144,15 @@ export function removeEmptyDirectory(path: ByteString): boolean {
 
 /** Flushes a directory's entries to disk. */
 export function syncDirectory(path: ByteString): void {
+  // As `syncFolder()` of `parser/platform.ts`, which would load `node:fs` at every start.
+  if (Deno.build.os === "windows") return;
   const directory = Deno.openSync(nativePath(path), { read: true });
   try {
     directory.syncSync();
+  } catch (error) {
+    if (!/^E(INVAL|NOTSUP|OPNOTSUPP|NOSYS)$/.test((error as { code?: string }).code ?? "")) {
+      throw error;
+    }
   } finally {
     directory.close();
   }
@@ -255,7 +276,8 @@ export function exists(path: ByteString): boolean {
 
 /** Removes a file, or a directory with its contents, if it is there. */
 export function removeTree(path: ByteString): void {
-  if (exists(path)) Deno.removeSync(nativePath(path), { recursive: true });
+  if (isRawName(path)) onRawName(path, 'rm -rf "$p"');
+  else if (exists(path)) Deno.removeSync(nativePath(path), { recursive: true });
 }
 
 /** Moves a file or directory, and makes the directories above its new place. */
@@ -284,4 +306,24 @@ export function temporaryFile(
   const path = `${directory.path}/${name}`;
   writeFile(path, data);
   return { ...directory, path };
+}
+
+/** The target of a symbolic link. */
+export function readLink(path: ByteString): ByteString {
+  const raw = isRawName(path) ? onRawName(path, 'readlink -n "$p"') : undefined;
+  return raw === undefined ? encodeText(Deno.readLinkSync(nativePath(path))) : toByteString(raw);
+}
+
+/** The content of a file in pieces of at most 4 MiB, which share one buffer. */
+export function* readPieces(path: ByteString): Generator<Uint8Array> {
+  using file = Deno.openSync(nativePath(path));
+  const buffer = new Uint8Array(4 << 20);
+  for (let size = file.readSync(buffer); size !== null; size = file.readSync(buffer)) {
+    yield buffer.subarray(0, size);
+  }
+}
+
+/** The directories on the way to a relative path, outermost first. */
+export function directoriesAbove(path: ByteString): ByteString[] {
+  return Array.from(path.matchAll(/\//g), ({ index }) => path.slice(0, index));
 }

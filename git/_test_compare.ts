@@ -14,7 +14,8 @@ import { formatHunks } from "./diff/diff_format.ts";
 
 /**
  * A command line without `git`, with `<<< text` for its input; or `sh …` for the shell, in which
- * `git` is the real one. It runs in the directory `r` unless `in` says otherwise.
+ * `git` is the real one. After `> /dev/null` only its effects count.
+ * It runs in the directory `r` unless `in` says otherwise.
  */
 export type Step = string | { in: string; run: string };
 
@@ -32,7 +33,7 @@ async function runStep(root: string, step: Step, ours: boolean): Promise<Ran> {
     LC_ALL: "C",
     FILTER_BRANCH_SQUELCH_WARNING: "1",
   };
-  const [line, input = ""] = encodeText(run).split(" <<< ");
+  const [line, input = ""] = encodeText(run).replace(/ > \/dev\/null$/, "").split(" <<< ");
   const args = [...line!.matchAll(/'([^']*)'|(\S+)/g)].map((match) => match[1] ?? match[2]!);
   const options = { cwd: `${root}/${at}`, env, input: fromByteString(input) };
   const clean = (text: string) => text.replaceAll(root, "ROOT");
@@ -69,6 +70,7 @@ export function compare(
       for (const step of steps) {
         const expected = await runStep(realPath(real.path), step, false);
         const actual = await runStep(realPath(ours.path), step, true);
+        if (String(step).endsWith(" > /dev/null")) continue;
         for (const key of ["code", "out", "err"] as const) {
           if (
             actual[key] === expected[key] ||
@@ -105,3 +107,13 @@ export function isInstalled(program: string): boolean {
   }
   return installed.get(program)!;
 }
+
+/** A repository in which `main` and `side` changed `f` differently; `side` also added `d/new`. */
+export const FORKED: Step =
+  `sh git init -qb main; mkdir -p d/e o; seq 20 >f; for p in d/x d/e/y o/z; do echo $p >$p; done
+  git add .; git commit -qm one; git checkout -qb side; echo new >d/new; git add .; git commit -qm new
+  seq 20 | sed s/^5$/side/ >f; git commit -qam side; git checkout -q main
+  seq 20 | sed s/^5$/main/ >f; git commit -qam main`;
+
+/** Index, worktree and `HEAD` as the real Git sees them. */
+export const STATE: Step = "sh git status -sb; git ls-files -st; git diff; git rev-parse HEAD";

@@ -11,27 +11,25 @@
  */
 import { concatBytes, fromByteString, toByteString } from "./_bytes.ts";
 import { writeFileAtomically } from "./_files.ts";
-import { inflateInto } from "./objects/_inflate.ts";
-import { applyBinary, applyHunks, parsePatches, reversePatch } from "./diff/apply_patch.ts";
 import { Attributes, parseAttributes } from "./attributes.ts";
-import { parseBundleHeader } from "./transport/bundle.ts";
-import { CommitGraph } from "./objects/commit_graph.ts";
 import { editConfig, readConfigText } from "./config.ts";
 import { approximateDate, parseDate, parseDateMode } from "./date.ts";
-import { applyDelta, DeltaIndex } from "./objects/delta.ts";
+import { applyBinary, applyHunks, parsePatches, reversePatch } from "./diff/apply_patch.ts";
+import { diffLines } from "./diff/line_diff.ts";
+import { mergeFile } from "./diff/merge_file.ts";
 import { GitError } from "./errors.ts";
-import { readAdvertisement } from "./transport/fetch_pack.ts";
+import { IgnoreRules } from "./ignore.ts";
+import { formatIndex, parseIndex } from "./index_file.ts";
+import { Mailmap } from "./mailmap.ts";
+import { listNotes } from "./notes.ts";
+import { inflateInto } from "./objects/_inflate.ts";
+import { CommitGraph } from "./objects/commit_graph.ts";
+import { applyDelta, DeltaIndex } from "./objects/delta.ts";
 import { FileObjectStore } from "./objects/file_object_store.ts";
 import { checkObject } from "./objects/fsck.ts";
 import { type HashAlgorithm, hashObject, SHA1, SHA256 } from "./objects/hash_algorithm.ts";
-import { IgnoreRules } from "./ignore.ts";
 import { indexPack } from "./objects/index_pack.ts";
-import { formatIndex, parseIndex } from "./index_file.ts";
-import { diffLines } from "./diff/line_diff.ts";
-import { Mailmap } from "./mailmap.ts";
-import { mergeFile } from "./diff/merge_file.ts";
 import { MultiPackIndex } from "./objects/multi_pack_index.ts";
-import { listNotes } from "./notes.ts";
 import { MemoryObjectStore } from "./objects/object_store.ts";
 import {
   formatCommit,
@@ -44,18 +42,20 @@ import {
 } from "./objects/objects.ts";
 import { MemorySource, PackFile } from "./objects/pack_file.ts";
 import { PackIndex } from "./objects/pack_index.ts";
-import { PackReceiver } from "./transport/pack_receiver.ts";
-import { PacketStream } from "./transport/packet_stream.ts";
 import { Pathspec } from "./pathspec.ts";
-import { PacketReader } from "./transport/pkt_line.ts";
 import { PosixRegex } from "./posix_regex.ts";
-import { parseTrailers } from "./pretty.ts";
 import { isRefName } from "./ref_name.ts";
 import { FileRefStore, parseReflog } from "./ref_store.ts";
 import { parseRefspec } from "./refspec.ts";
 import { discoverRepository, loadConfig, readGitFile } from "./repository.ts";
 import { isSafePath } from "./safe_path.ts";
 import { readShallow } from "./shallow.ts";
+import { splitTrailers } from "./trailers.ts";
+import { parseBundleHeader } from "./transport/bundle.ts";
+import { readAdvertisement } from "./transport/fetch_pack.ts";
+import { PackReceiver } from "./transport/pack_receiver.ts";
+import { PacketStream } from "./transport/packet_stream.ts";
+import { PacketReader } from "./transport/pkt_line.ts";
 import { wildmatch } from "./wildmatch.ts";
 
 /** How many lines of an input are tried by the parsers of single lines. */
@@ -386,7 +386,7 @@ export const OTHER_PARSERS: readonly (readonly [name: string, parse: Parser])[] 
         attempt(() => new PosixRegex(line, { extended: true }).test(all[0]!, 0));
         attempt(() => new PosixRegex(line, {}).test("aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa", 0));
       }
-      parseTrailers(toByteString(data));
+      splitTrailers(toByteString(data));
     },
   ],
   [

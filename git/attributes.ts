@@ -4,7 +4,6 @@
  * @module
  */
 import type { ByteString } from "./_bytes.ts";
-import { readTextIfAny } from "./_files.ts";
 import { wildmatch } from "./wildmatch.ts";
 
 /** `true` set, `false` unset, text a value. */
@@ -57,7 +56,8 @@ export function parseAttributes(text: ByteString, base: ByteString): AttributeFi
       else states.push([word, true]);
     }
     if (pattern.startsWith("[attr]")) {
-      macros.set(pattern.slice(6), states);
+      // Only files at the top may define macros.
+      if (base === "") macros.set(pattern.slice(6), states);
       continue;
     }
     if (pattern.startsWith("!")) continue;
@@ -85,22 +85,6 @@ export class Attributes {
     this.#read = read;
     this.#global = [BUILTIN, ...globals].map((text) => parseAttributes(text, ""));
     this.#info = info === undefined ? undefined : parseAttributes(info, "");
-  }
-
-  /** Attributes of a worktree on disk. */
-  static ofWorktree(
-    workTree: ByteString,
-    commonDir: ByteString,
-    globalPath?: ByteString,
-  ): Attributes {
-    const globals: ByteString[] = [];
-    const text = globalPath === undefined ? undefined : readTextIfAny(globalPath);
-    if (text !== undefined) globals.push(text);
-    return new Attributes(
-      (path) => readTextIfAny(`${workTree}/${path}`),
-      globals,
-      readTextIfAny(`${commonDir}/info/attributes`),
-    );
   }
 
   #file(directory: ByteString): AttributeFile | undefined {

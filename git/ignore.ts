@@ -82,6 +82,7 @@ export class IgnoreRules {
   readonly #read: (path: ByteString) => ByteString | undefined;
   readonly #fold: boolean;
   readonly #outer: Rule[] = [];
+  readonly #given: Rule[] = [];
   #perDirectory = new Map<ByteString, Rule[]>();
   #ignoredDirectories = new Map<ByteString, IgnoreMatch | undefined>();
   readonly #file: ByteString | undefined;
@@ -103,9 +104,9 @@ export class IgnoreRules {
     if (text !== undefined) this.#outer.push(...parseIgnore(text, "", path));
   }
 
-  /** Adds one pattern. */
+  /** Adds a pattern of the command line, which wins over all files. */
   addPattern(pattern: ByteString): void {
-    this.#outer.push(...parseIgnore(pattern, "", ""));
+    this.#given.push(...parseIgnore(pattern, "", ""));
   }
 
   #rules(directory: ByteString): Rule[] {
@@ -120,9 +121,12 @@ export class IgnoreRules {
     return rules;
   }
 
-  #decide(path: ByteString, directory: boolean): IgnoreMatch | undefined {
+  /** The rule that matches a path itself, whatever is said of its directories. */
+  decide(path: ByteString, directory: boolean): IgnoreMatch | undefined {
     const slash = path.lastIndexOf("/");
     const name = path.slice(slash + 1);
+    const given = this.#last(this.#given, path, name, directory);
+    if (given !== undefined) return given;
     for (let at = slash < 0 ? "" : path.slice(0, slash);;) {
       const found = this.#last(this.#rules(at), path, name, directory);
       if (found !== undefined) return found;
@@ -166,12 +170,12 @@ export class IgnoreRules {
       const above = path.slice(0, slash);
       let found = this.#ignoredDirectories.get(above);
       if (found === undefined && !this.#ignoredDirectories.has(above)) {
-        found = this.#decide(above, true);
+        found = this.decide(above, true);
         this.#ignoredDirectories.set(above, found);
       }
       if (found !== undefined && !found.negative) return found;
     }
-    return this.#decide(path, directory);
+    return this.decide(path, directory);
   }
 
   /** Whether a path is ignored. */

@@ -7,12 +7,13 @@
  *
  * @module
  */
-import { mergeSplitEntries, parseSplitLink, type SplitLink } from "./_split_index.ts";
 import { type ByteString, ByteWriter, readU32, toByteString, toHex } from "./_bytes.ts";
 import { readFileIfAny, stat } from "./_files.ts";
+import { mergeSplitEntries, parseSplitLink, type SplitLink } from "./_split_index.ts";
 import { corrupt } from "./errors.ts";
-import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
 import type { LockFile } from "./lock_file.ts";
+import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
+import { isTreeMode } from "./objects/objects.ts";
 import { ensureSafePath } from "./safe_path.ts";
 
 /** What `lstat` said about a file when it was last known to be unchanged. Seconds and nanoseconds. */
@@ -437,9 +438,7 @@ export function parseIndex(
     else if (name === "REUC") resolveUndo = parseResolveUndo(body, algorithm);
     else if (name === "link" && shared !== undefined) {
       link = parseSplitLink(body, algorithm, MAX_SHARED_ENTRIES);
-    } else if (name === "sdir") {
-      throw corrupt("sparse index is not supported: index uses sdir extension");
-    } else if (!/^[A-Z]/.test(name)) {
+    } else if (name !== "sdir" && !/^[A-Z]/.test(name)) {
       throw corrupt(`index uses ${name} extension, which we do not understand`);
     }
   }
@@ -589,6 +588,10 @@ export function formatIndex(index: GitIndex, skipHash = false): Uint8Array {
     out.u32(body.length);
     out.bytes(body.view());
   }
+  if (index.entries.some(({ mode }) => isTreeMode(mode))) {
+    out.text("sdir");
+    out.u32(0);
+  }
   if (skipHash) {
     out.bytes(new Uint8Array(index.algorithm.rawSize));
   } else {
@@ -625,4 +628,20 @@ export function statDataOf(info: Deno.FileInfo): StatData {
     gid: (info.gid ?? 0) >>> 0,
     size: info.size % 0x100000000,
   };
+}
+
+/** The paths that are in conflict, sorted. */
+export function unmergedPaths(index: GitIndex): ByteString[] {
+  return [...new Set(index.entries.filter(({ stage }) => stage > 0).map(({ path }) => path))];
+}
+
+/** Brings back the stages of conflicts that were resolved. */
+export function unresolve(index: GitIndex, wanted: (path: ByteString) => boolean): void {
+  for (const [path, { modes, ids }] of index.resolveUndo) {
+    if (!wanted(path)) continue;
+    for (const [i, mode] of modes.entries()) {
+      if (mode !== 0) index.add(makeEntry(path, mode, ids[i]!, i + 1));
+    }
+    index.resolveUndo.delete(path);
+  }
 }

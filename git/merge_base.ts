@@ -6,8 +6,8 @@
 import { readU32, toByteString } from "./_bytes.ts";
 import { corrupt } from "./errors.ts";
 import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
+import { type ObjectStore, peelTo, readTyped } from "./objects/object_store.ts";
 import { isHex } from "./objects/objects.ts";
-import { type ObjectStore, readTyped } from "./objects/object_store.ts";
 
 /** What walks need of a commit. */
 export interface CommitLinks {
@@ -275,4 +275,12 @@ export function octopusBases(store: ObjectStore, commits: readonly ObjectId[]): 
     bases = removeRedundant(store, next);
   }
   return bases;
+}
+
+/** Whether moving a ref from one object to another loses no history. */
+export function isFastForward(store: ObjectStore, from: ObjectId, to: ObjectId): boolean {
+  const [before, after] = [from, to].map((id) =>
+    store.has(id) ? peelTo(store, id, "commit") : undefined
+  );
+  return before !== undefined && after !== undefined && isAncestor(store, before, after);
 }

@@ -1,6 +1,7 @@
 /**
  * Git: objects, packs, refs, index, diff, merge and a host, compatible with Git byte for byte.
  *
+ * - {@linkcode Git} has the verbs of the command line as methods, with text for names and paths.
  * - {@linkcode Repository} opens or makes a repository on disk, {@linkcode cloneRepository} copies one,
  *   {@linkcode MemoryRepository} is one without files.
  * - {@linkcode status}, {@linkcode stage}, {@linkcode commit}, {@linkcode checkout}, {@linkcode merge},
@@ -9,18 +10,19 @@
  *   {@linkcode mergeCommits}, {@linkcode blame} and others work on any {@linkcode ObjectStore}.
  * - Formats can be read and written alone: packs, indexes, commit-graphs, patches, archives.
  *
- * Names, paths and messages are bytes: a {@linkcode ByteString} has one byte in each code unit;
+ * Elsewhere names, paths and messages are bytes: a {@linkcode ByteString} has one byte in each code unit;
  * {@linkcode decodeText} and {@linkcode encodeText} turn it into text and back. Everything that can go
  * wrong throws {@linkcode GitError} with a stable `code`, hostile data included.
  *
  * Limits: an object that is read whole 2 GiB; a tree 1024 directories deep and 5,000,000 entries in
  * all; chains of tags 1000; symbolic refs 5; includes of settings 10; packet lines 65,520 bytes;
  * patterns 1024 runs of stars; `.git` files 1 MiB; headers of bundles 64 MiB. Chains of deltas have no
- * limit. File names that are not UTF-8 cannot be written by Deno: they become U+FFFD on disk.
+ * limit.
  *
  * @module
  */
 export { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
+export { type CommitSummary, Git, type GitOptions, type Integration } from "./git.ts";
 export { GitError, type GitErrorCode } from "./errors.ts";
 export {
   type HashAlgorithm,
@@ -99,6 +101,7 @@ export { isRefName, type RefNameOptions } from "./ref_name.ts";
 export {
   FileRefStore,
   type RefEntry,
+  type RefLock,
   type ReflogEntry,
   type RefStoreOptions,
   type RefUpdate,

@@ -120,6 +120,12 @@ function parseItem(
     literal = settings.literal ?? false,
     fold = settings.icase ?? false;
   const noglob = settings.noglob ?? false;
+  if (spec === "" && !settings.literal) {
+    throw new GitError(
+      "invalid",
+      "empty string is not a valid pathspec. please use . instead if you meant to match all paths",
+    );
+  }
   let fromTop = false;
   let text = spec;
   if (!settings.literal && spec.startsWith(":(")) {

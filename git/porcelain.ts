@@ -9,26 +9,28 @@
  * @module
  */
 import { type ByteString, encodeText } from "./_bytes.ts";
-import { readTextIfAny, removeFile, writeFile } from "./_files.ts";
-import { mergeCommits, type MergeConflict } from "./diff/merge_trees.ts";
+import { exists } from "./_files.ts";
+import { Cli, Exit, refuse } from "./commands/_context.ts";
+import { mergeInto } from "./commands/_merge.ts";
+import { describeHead } from "./commands/_merge_message.ts";
+import { nextParents, recordCommit } from "./commands/_record_commit.ts";
+import { findUnstaged, stageFiles } from "./commands/_stage.ts";
+import { guessRemote, switchTo } from "./commands/_switch.ts";
+import type { MergeConflict } from "./diff/merge_trees.ts";
 import type { DiffPair } from "./diff/tree_diff.ts";
 import { GitError } from "./errors.ts";
-import { identity } from "./ident.ts";
-import { type GitIndex, makeEntry } from "./index_file.ts";
-import { commitLinks, isAncestor, mergeBases } from "./merge_base.ts";
+import { type Environment, identity } from "./ident.ts";
+import { commitLinks, isFastForward } from "./merge_base.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
-import { peelTo } from "./objects/object_store.ts";
-import { formatCommit, isHex } from "./objects/objects.ts";
+import type { Commit } from "./objects/objects.ts";
 import { Pathspec } from "./pathspec.ts";
 import { isRefName } from "./ref_name.ts";
 import { mapRef, parseRefspec, type Refspec } from "./refspec.ts";
 import type { Repository } from "./repository.ts";
-import { resolveRevision } from "./revision.ts";
 import { diffIndexWorktree, diffTreeIndex, listUntracked, writeIndexTree } from "./status.ts";
 import { openTransport, type TransportOptions } from "./transport/clone.ts";
 import { FetchSession } from "./transport/fetch_pack.ts";
 import { type PushReport, PushSession, type PushUpdate } from "./transport/send_pack.ts";
-import { stageFile, switchTree } from "./worktree.ts";
 
 /** How a file differs. */
 export type FileChange = "added" | "modified" | "deleted" | "type changed";
@@ -111,13 +113,46 @@ export function status(repository: Repository, options: StatusOptions = {}): Sta
   return [...found.values()].sort((a, b) => (a.path < b.path ? -1 : 1));
 }
 
-/** Does something to the index under its lock, and writes it. */
-function withIndex<T>(repository: Repository, change: (index: GitIndex) => T): T {
-  using lock = repository.lockIndex();
-  const index = repository.readIndex();
-  const result = change(index);
-  repository.writeIndex(index, lock);
-  return result;
+/** The context in which the verbs of the commands work for a program: no output and no hooks. */
+class Silent extends Cli {
+  override readonly env: Environment;
+
+  constructor(repository: Repository) {
+    super();
+    this.env = repository.environment;
+    this.adopt(repository);
+  }
+
+  override out(): void {}
+  override err(): void {}
+  override hookPath(): undefined {}
+  override reopen(): Repository {
+    return this.repo;
+  }
+}
+
+function silently<T>(repository: Repository, verb: (cli: Cli) => T): T {
+  try {
+    return verb(new Silent(repository));
+  } catch (error) {
+    throw error instanceof Exit ? error.cause ?? new GitError("invalid", error.text.trim()) : error;
+  }
+}
+
+function peopleOf(
+  { config, environment }: Repository,
+  { author, committer = author }: Pick<CommitOptions, "author" | "committer">,
+): Pick<Commit, "author" | "committer"> {
+  return {
+    author: author === undefined ? identity("author", config, environment) : encodeText(author),
+    committer: committer === undefined
+      ? identity("committer", config, environment)
+      : encodeText(committer),
+  };
+}
+
+function messageOf(text: string): ByteString {
+  return encodeText(text.endsWith("\n") ? text : `${text}\n`);
 }
 
 /**
@@ -134,28 +169,17 @@ export function stage(
   options: { signal?: AbortSignal } = {},
 ): ByteString[] {
   const top = worktreeOf(repository);
-  return withIndex(repository, (index) => {
+  return repository.updateIndex((index) => {
     const spec = new Pathspec(paths.map(encodeText), "", top, { literal: true });
-    const changed: ByteString[] = [];
-    for (const entry of index.entries) spec.matches(entry.path);
-    for (const pair of diffIndexWorktree(repository, index, spec)) {
-      options.signal?.throwIfAborted();
-      const { path, mode } = pair.new;
-      if (pair.status === "D" || (pair.status === "U" && mode === 0)) index.remove(path);
-      else stageFile(repository, index, path);
-      changed.push(path);
-    }
-    const { untracked } = listUntracked(repository, index, { collapse: false, pathspec: spec });
-    for (const path of untracked) {
-      options.signal?.throwIfAborted();
-      stageFile(repository, index, path.replace(/\/$/, ""));
-      changed.push(path);
-    }
+    const { changed, removed, untracked } = findUnstaged(repository, index, spec, "untracked");
     const missing = spec.unmatched()[0];
     if (missing !== undefined && !paths.includes(".")) {
       throw new GitError("not_found", `pathspec '${missing}' did not match any files`);
     }
-    return changed.sort();
+    options.signal?.throwIfAborted();
+    for (const path of removed) index.remove(path);
+    stageFiles(repository, index, changed.concat(untracked), options);
+    return changed.concat(removed, untracked).sort();
   });
 }
 
@@ -201,8 +225,6 @@ export interface CommitOptions {
  * ```
  */
 export function commit(repository: Repository, options: CommitOptions): ObjectId {
-  const { objects, config, environment } = repository;
-  const { gitDir } = repository.paths;
   const index = repository.readIndex();
   const conflicted = index.entries.find((entry) => entry.stage !== 0);
   if (conflicted !== undefined) {
@@ -210,42 +232,21 @@ export function commit(repository: Repository, options: CommitOptions): ObjectId
   }
   const tree = writeIndexTree(repository, index);
   const head = repository.head();
-  const merging = (readTextIfAny(`${gitDir}/MERGE_HEAD`) ?? "").split("\n").filter((id) =>
-    isHex(id, repository.algorithm.hexSize)
-  );
-  if (!options.allowEmpty && merging.length === 0 && tree === headTree(repository)) {
-    throw new GitError("invalid", "nothing to commit");
-  }
-  const author = options.author === undefined
-    ? identity("author", config, environment)
-    : encodeText(options.author);
-  const committer = options.committer !== undefined
-    ? encodeText(options.committer)
-    : options.author === undefined
-    ? identity("committer", config, environment)
-    : author;
-  const message = encodeText(options.message.replace(/\n?$/, "\n"));
-  const id = objects.write(
-    "commit",
-    formatCommit({
+  return silently(repository, (cli) => {
+    const parents = nextParents(cli, head);
+    const merging = exists(cli.gitPath("MERGE_HEAD"));
+    if (!options.allowEmpty && !merging && tree === headTree(repository)) {
+      throw new GitError("invalid", "nothing to commit");
+    }
+    const action = head === undefined ? "commit (initial)" : merging ? "commit (merge)" : "commit";
+    return recordCommit(cli, {
       tree,
-      parents: [...(head === undefined ? [] : [head]), ...merging],
-      author,
-      committer,
+      parents,
+      ...peopleOf(repository, options),
       extra: [],
-      message,
-    }),
-  );
-  repository.refs.update({
-    name: "HEAD",
-    newId: id,
-    oldId: head ?? repository.algorithm.zero,
-    message: `commit${head === undefined ? " (initial)" : merging.length > 0 ? " (merge)" : ""}: ${
-      message.slice(0, message.indexOf("\n"))
-    }`,
+      message: messageOf(options.message),
+    }, { head, action, signing: false });
   });
-  for (const file of ["MERGE_HEAD", "MERGE_MSG", "MERGE_MODE"]) removeFile(`${gitDir}/${file}`);
-  return id;
 }
 
 /** Options of {@linkcode checkout}. */
@@ -262,6 +263,7 @@ export interface CheckoutOptions {
 
 /**
  * Switches to a branch, or to any commit without one. Files that do not differ keep their changes.
+ * A branch that only one remote has is created from there.
  *
  * Throws `GitError`: "not_found" for an unknown name, "invalid" for a bad one, "exists" when the
  * branch to make is there; `SwitchError` ("conflict") when changes would be lost, before anything is
@@ -273,37 +275,15 @@ export function checkout(
   options: CheckoutOptions = {},
 ): void {
   worktreeOf(repository);
-  const { refs, objects } = repository;
   const name = encodeText(revision);
-  const branch = `refs/heads/${name}`;
-  const before = repository.head();
-  if (options.create) {
-    if (!isRefName(branch)) throw new GitError("invalid", `'${name}' is not a valid branch name`);
-    if (refs.id(branch) !== undefined) throw new GitError("exists", `branch '${name}' exists`);
-  }
-  const isBranch = options.create || (isRefName(branch) && refs.id(branch) !== undefined);
-  const found = options.create ? before : resolveRevision(repository, isBranch ? branch : name);
-  const target = found === undefined ? undefined : peelTo(objects, found, "commit");
-  if (target === undefined && !(options.create && before === undefined)) {
-    throw new GitError("not_found", `'${name}' does not name a commit`);
-  }
-  if (target !== undefined) {
-    withIndex(repository, (index) => {
-      switchTree(repository, index, headTree(repository), commitLinks(objects, target).tree, {
-        ...(options.force ? { force: true } : {}),
-        ...(options.progress === undefined ? {} : { progress: options.progress }),
-        ...(options.signal === undefined ? {} : { signal: options.signal }),
-      });
-      writeIndexTree(repository, index, { dry: true });
-    });
-  }
-  const from = repository.headBranch()?.replace(/^refs\/heads\//, "") ?? before;
-  const message = `checkout: moving from ${from} to ${name}`;
-  if (options.create && target !== undefined) {
-    refs.update({ name: branch, newId: target, oldId: repository.algorithm.zero, message });
-  }
-  if (isBranch) refs.setSymbolic("HEAD", branch, message);
-  else refs.update({ name: "HEAD", newId: target, noDeref: true, message });
+  const request = { ...options, create: undefined, quiet: true };
+  silently(repository, (cli) => {
+    if (options.create) return switchTo(cli, undefined, { ...request, create: name });
+    const remote = cli.tryRevision(name) === undefined ? guessRemote(cli, name) : undefined;
+    return remote === undefined
+      ? switchTo(cli, name, request)
+      : switchTo(cli, remote, { ...request, create: name, track: "remote" });
+  });
 }
 
 /** What {@linkcode merge} did. */
@@ -339,55 +319,21 @@ export function merge(
   options: MergeOptions = {},
 ): MergeResult {
   worktreeOf(repository);
-  const { objects, refs } = repository;
-  const { gitDir } = repository.paths;
   const name = encodeText(revision);
-  const found = resolveRevision(repository, name);
-  const theirs = found === undefined ? undefined : peelTo(objects, found, "commit");
-  if (theirs === undefined) throw new GitError("not_found", `'${name}' does not name a commit`);
-  const head = repository.head();
-  if (head === undefined) throw new GitError("conflict", "HEAD has no commit to merge into");
-  if (isAncestor(objects, theirs, head)) return { kind: "up to date", head, conflicts: [] };
-  const ours = commitLinks(objects, head).tree;
-  if (!options.noFastForward && isAncestor(objects, head, theirs)) {
-    withIndex(
-      repository,
-      (index) => switchTree(repository, index, ours, commitLinks(objects, theirs).tree),
-    );
-    refs.update({
-      name: "HEAD",
-      newId: theirs,
-      oldId: head,
-      message: `merge ${name}: Fast-forward`,
+  return silently(repository, (cli) => {
+    const theirs = cli.tryCommit(name) ?? refuse("not_found", `'${name}' does not name a commit`);
+    const head = repository.head() ?? refuse("conflict", "HEAD has no commit to merge into");
+    const { kind, conflicts } = mergeInto(cli, head, {
+      heads: [describeHead(cli, name, theirs)],
+      message: messageOf(options.message ?? `Merge '${revision}'`),
+      fastForward: options.noFastForward ? "no" : "allow",
+      action: `merge ${name}`,
+      cleanup: "verbatim",
+      signing: false,
+      people: () => peopleOf(repository, options),
     });
-    return { kind: "fast-forward", head: theirs, conflicts: [] };
-  }
-  if (mergeBases(objects, head, [theirs]).length === 0) {
-    throw new GitError("conflict", "refusing to merge unrelated histories");
-  }
-  const result = mergeCommits(objects, head, theirs, { ours: "HEAD", theirs: name });
-  withIndex(repository, (index) => {
-    switchTree(repository, index, ours, result.tree);
-    const conflicted = new Set(result.conflicts.map(({ path }) => path));
-    if (conflicted.size === 0) return;
-    index.filter((entry) => entry.stage !== 0 || !conflicted.has(entry.path));
-    for (const { path, stages } of result.conflicts) {
-      for (const [i, side] of stages.entries()) {
-        if (side === undefined) continue;
-        index.add(makeEntry(path, side.mode, side.id, i + 1), { keepDirectoryConflicts: true });
-      }
-    }
+    return { kind: kind as MergeResult["kind"], head: repository.head()!, conflicts };
   });
-  const message = options.message ?? `Merge '${revision}'`;
-  writeFile(`${gitDir}/MERGE_HEAD`, `${theirs}\n`);
-  writeFile(`${gitDir}/MERGE_MSG`, encodeText(`${message}\n`));
-  if (!result.clean) return { kind: "conflicts", head, conflicts: result.conflicts };
-  const id = commit(repository, {
-    message,
-    ...(options.author === undefined ? {} : { author: options.author }),
-    ...(options.committer === undefined ? {} : { committer: options.committer }),
-  });
-  return { kind: "merged", head: id, conflicts: [] };
 }
 
 /** Options of {@linkcode fetchRemote} and {@linkcode pushBranches}. */
@@ -446,7 +392,7 @@ export async function fetchRemote(
     const out: { name: ByteString; id: ObjectId }[] = [];
     for (const { name, id, forced } of moved) {
       const old = repository.refs.id(name);
-      if (!forced && old !== undefined && !isAncestor(repository.objects, old, id)) continue;
+      if (!forced && old !== undefined && !isFastForward(repository.objects, old, id)) continue;
       repository.refs.update({
         name,
         newId: id,
@@ -485,7 +431,7 @@ export async function pushBranches(
       const oldId = there.get(name) ?? repository.algorithm.zero;
       if (
         !options.force && oldId !== repository.algorithm.zero &&
-        !(repository.objects.has(oldId) && isAncestor(repository.objects, oldId, newId))
+        !isFastForward(repository.objects, oldId, newId)
       ) throw new GitError("refused", `'${branch}' would lose history of the remote`);
       return { name, oldId, newId };
     });

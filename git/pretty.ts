@@ -6,12 +6,15 @@
 import { type ByteString, decodeText, encodeText, trimSpaceEnd } from "./_bytes.ts";
 import { COLOR_RESET, colorSequence } from "./color.ts";
 import { currentTime, type DateMode, formatDate } from "./date.ts";
-import type { ObjectId } from "./objects/hash_algorithm.ts";
 import type { Mailmap } from "./mailmap.ts";
+import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { type Commit, parseSignature, type Signature } from "./objects/objects.ts";
+import { splitTrailers } from "./trailers.ts";
 
 /** What a format needs to know besides the commit. */
 export interface PrettyContext {
+  /** What `%G` and a letter stand for. */
+  signature?: (letter: string) => ByteString;
   /** `oneline`, `short`, `medium`, `full`, `fuller`, `reference`, `email`, `raw`, or `format`. */
   style: string;
   /** The format string, for `format`. */
@@ -633,11 +636,7 @@ class FormatExpander {
         return item(reflog === undefined ? "" : this.#person(reflog.who, c) ?? "", 2);
       }
       case "G":
-        return rest[1] === "?"
-          ? item("N", 2)
-          : rest[1] !== undefined && "GSKFPT".includes(rest[1])
-          ? item(rest[1] === "T" ? "undefined" : "", 2)
-          : undefined;
+        return /^G[?GSKFPT]/.test(rest) ? item(context.signature?.(rest[1]!) ?? "", 2) : undefined;
       case "(": {
         const trailers = /^\(trailers(?::([^)]*))?\)/.exec(rest);
         if (trailers !== null) {
@@ -778,36 +777,7 @@ interface TrailerLine {
 
 /** The lines of the last paragraph, when it is a block of trailers. */
 function trailerBlock(message: ByteString): TrailerLine[] {
-  const paragraphs = trimSpaceEnd(message).split(/\n[\t ]*\n/);
-  if (paragraphs.length < 2) return [];
-  const lines = paragraphs.at(-1)!.split("\n");
-  const out: TrailerLine[] = [];
-  let trailers = 0, other = 0, recognised = false;
-  for (const line of lines) {
-    const last = out.at(-1);
-    const match = /^([A-Za-z0-9-]+)[\t ]*:[\t ]*(.*)$/.exec(line);
-    if (match !== null) {
-      out.push({ key: match[1]!, value: match[2]!, text: line });
-      trailers++;
-      recognised ||= /^Signed-off-by$/i.test(match[1]!);
-    } else if (/^[\t ]/.test(line) && last !== undefined) {
-      last.value += `\n${line}`;
-      last.text += `\n${line}`;
-    } else {
-      out.push({ key: "", value: line, text: line });
-      if (/^\(cherry picked from commit /.test(line)) recognised = true;
-      else other++;
-    }
-  }
-  // A paragraph of trailers only, or one in which a line of Git's own stands among a few others.
-  return (trailers > 0 && other === 0) || (recognised && trailers * 3 >= other) ? out : [];
-}
-
-/** The trailers at the end of a message, as `[key, value]`. */
-export function parseTrailers(message: ByteString): [ByteString, ByteString][] {
-  return trailerBlock(message).filter((line) => line.key !== "").map((
-    { key, value },
-  ) => [key, value]);
+  return splitTrailers(message).trailers.map(({ token, ...rest }) => ({ key: token, ...rest }));
 }
 
 /** How `%(trailers:…)` shows trailers. */

@@ -17,7 +17,6 @@ import {
   stat,
   syncDirectory,
   writeAll,
-  writeFile,
 } from "./_files.ts";
 import { GitError } from "./errors.ts";
 import { LockFile, reason } from "./lock_file.ts";
@@ -116,6 +115,14 @@ interface Packed {
   sorted: ByteString[];
 }
 
+/** The lock of one ref; disposing of it gives it up. */
+export interface RefLock extends Disposable {
+  /** Makes the next value ready. */
+  prepare(value: RefValue | undefined): void;
+  /** Puts that value into place, or removes the ref if there is none. */
+  commit(): void;
+}
+
 /** Refs as files below a Git directory. */
 export class FileRefStore {
   /** The directory of this worktree's refs. */
@@ -156,6 +163,22 @@ export class FileRefStore {
       return `${this.commonDir}/${name.slice(0, rest)}/logs/${name.slice(rest + 1)}`;
     }
     return `${isPerWorktreeRef(name) ? this.gitDir : this.commonDir}/logs/${name}`;
+  }
+
+  /** Locks a ref. Throws `GitError` ("locked"). */
+  lockRef(name: ByteString): RefLock {
+    const lock = LockFile.takeIn(this.path(name), this.options.lockTimeoutMs ?? 100);
+    const { fsync = true } = this.options;
+    let removes = true;
+    return {
+      prepare(value) {
+        removes = value === undefined;
+        if (value) lock.write(value.kind === "id" ? `${value.id}\n` : `ref: ${value.target}\n`);
+        lock.close(fsync && !removes);
+      },
+      commit: () => removes ? void removeFile(lock.path) : lock.commit(fsync),
+      [Symbol.dispose]: () => lock.rollback(),
+    };
   }
 
   /** Forgets what was read of `packed-refs`. */
@@ -398,20 +421,20 @@ export class FileRefStore {
     message: ByteString,
     create = false,
   ): void {
-    const path = this.logPath(name);
     if (!create && !this.#shouldLog(name) && !this.hasLog(name)) return;
     const text = trimSpace(message.replace(/[ \t\n\r]+/g, " "));
     const who = this.options.who?.() ?? "unknown <unknown> 0 +0000";
-    const line = `${oldId} ${newId} ${who}${text === "" ? "" : `\t${text}`}\n`;
-    this.#openLog(name, path, line);
+    this.addToLog(name, [{ oldId, newId, who, message: text }]);
   }
 
-  #openLog(name: ByteString, path: ByteString, line: ByteString): void {
+  /** Appends entries to a reflog, which is made if need be. */
+  protected addToLog(name: ByteString, entries: readonly ReflogEntry[]): void {
+    const path = this.logPath(name);
     for (let attempt = 0;; attempt++) {
       try {
         const file = Deno.openSync(nativePath(path), { append: true, create: true, write: true });
         try {
-          writeAll(file, fromByteString(line));
+          writeAll(file, fromByteString(formatReflog(entries)));
         } finally {
           file.close();
         }
@@ -438,9 +461,17 @@ export class FileRefStore {
     }
   }
 
+  /** Replaces the entries of a reflog. */
+  writeLog(name: ByteString, entries: readonly ReflogEntry[]): void {
+    this.createLog(name);
+    using lock = LockFile.take(this.logPath(name), this.options.lockTimeoutMs ?? 100);
+    lock.write(formatReflog(entries));
+    lock.commit(this.options.fsync !== false);
+  }
+
   /** Makes an empty reflog. */
   createLog(name: ByteString): void {
-    if (!this.hasLog(name)) this.#openLog(name, this.logPath(name), "");
+    if (!this.hasLog(name)) this.addToLog(name, []);
   }
 
   /** Removes a reflog and the directories it leaves empty. */
@@ -480,9 +511,9 @@ export class FileRefStore {
         `cannot lock ref '${name}': there is a non-empty directory '${path}' blocking reference '${name}'`,
       );
     }
-    using lock = LockFile.takeIn(path, this.options.lockTimeoutMs ?? 100);
-    lock.write(`ref: ${target}\n`);
-    lock.commit(this.options.fsync !== false);
+    using lock = this.lockRef(name);
+    lock.prepare({ kind: "symbolic", target });
+    lock.commit();
     if (message !== undefined) {
       const after = this.id(target);
       if (after !== undefined) this.appendLog(name, before ?? this.algorithm.zero, after, message);
@@ -545,8 +576,7 @@ export class FileRefStore {
     if (from !== to && this.exists(to)) this.update({ name: to, newId: zero, noDeref: true });
     this.update({ name: to, newId: id, noDeref: true, skipReflog: true });
     if (history === undefined) return;
-    this.createLog(to);
-    writeFile(this.logPath(to), formatReflog(history));
+    this.writeLog(to, history);
     this.appendLog(to, id, id, message, true);
   }
 
@@ -692,7 +722,7 @@ interface Locked {
   name: ByteString;
   /** Names for the error messages: what the caller asked for. */
   original: ByteString;
-  lock: LockFile | undefined;
+  lock: RefLock | undefined;
   before: ObjectId | undefined;
   /** `HEAD` that points at an updated branch: its log is written, it is not. */
   logOnly: boolean;
@@ -858,7 +888,7 @@ export class RefTransaction {
       }
     }
     try {
-      locked.lock = LockFile.takeIn(path, store.options.lockTimeoutMs ?? 100);
+      locked.lock = store.lockRef(name);
     } catch (error) {
       if (update.oldId !== undefined && update.oldId !== zero && !store.exists(name)) {
         throw cannot(`unable to resolve reference '${name}'`);
@@ -911,17 +941,14 @@ export class RefTransaction {
       if (lstat(path)?.isDirectory && !removeEmptyDirectories(path)) {
         throw cannot(`there is a non-empty directory '${path}' blocking reference '${name}'`);
       }
-      // An unchanged ref is not rewritten, but its log is.
-      if (before !== id || update.noDeref) locked.lock.write(`${id}\n`);
-      locked.lock.close(store.options.fsync !== false);
-    } else locked.lock.close(false);
+      locked.lock.prepare({ kind: "id", id });
+    } else locked.lock.prepare(undefined);
   }
 
   /** Writes what was prepared. */
   commit(): void {
     const store = this.#store;
     const zero = store.algorithm.zero;
-    const fsync = store.options.fsync !== false;
     for (const locked of this.#locked) {
       if (!locked.write) continue;
       const { update, name } = locked;
@@ -933,9 +960,8 @@ export class RefTransaction {
           store.appendLog(link, before, id, update.message ?? "", false);
         }
       }
-      if (locked.before !== id || update.noDeref) locked.lock!.commit(fsync);
-      else locked.lock!.rollback();
-      locked.lock = undefined;
+      // An unchanged ref is not rewritten, but its log is.
+      if (locked.before !== id || update.noDeref) locked.lock!.commit();
     }
     const removed = this.#locked.filter((locked) => locked.remove);
     if (removed.length > 0) {
@@ -947,7 +973,7 @@ export class RefTransaction {
         this.#packedLock = undefined;
       }
       for (const locked of removed) {
-        removeFile(store.path(locked.name));
+        locked.lock!.commit();
         for (const link of locked.via) {
           if (link === "HEAD" && locked.before !== undefined) {
             store.appendLog(link, locked.before, zero, locked.update.message ?? "");
@@ -963,7 +989,7 @@ export class RefTransaction {
 
   #release(): void {
     for (const locked of this.#locked) {
-      locked.lock?.rollback();
+      locked.lock?.[Symbol.dispose]();
       locked.lock = undefined;
     }
     this.#packedLock?.rollback();

@@ -6,6 +6,7 @@
 import { type ByteString, decodeText, encodeText, trimSpace, trimSpaceEnd } from "./_bytes.ts";
 import {
   directoryName,
+  exists,
   isDirectory,
   joinPath,
   listDirectory,
@@ -14,11 +15,13 @@ import {
   nativePath,
   normalisePath,
   readTextIfAny,
+  removeFile,
   stat,
+  temporaryName,
   writeFile,
 } from "./_files.ts";
 import { currentProcess } from "./_process.ts";
-import type { Variables } from "./_program.ts";
+import { isExecutable, type Variables } from "./_program.ts";
 import {
   Config,
   type ConfigEntry,
@@ -45,9 +48,12 @@ import {
 import { peelTo } from "./objects/object_store.ts";
 import { isHex } from "./objects/objects.ts";
 import { isRefName } from "./ref_name.ts";
-import { FileRefStore } from "./ref_store.ts";
+import type { FileRefStore } from "./ref_store.ts";
+import { openRefStore } from "./reftable_store.ts";
 import { readShallow } from "./shallow.ts";
+import { collapseSparseIndex, expandSparseIndex } from "./sparse_checkout.ts";
 import { smudgeRacyEntries } from "./status.ts";
+import { rememberIndex } from "./worktree_content.ts";
 
 /** Where a repository's parts are. */
 export interface RepositoryPaths {
@@ -77,6 +83,8 @@ export interface InitOptions extends OpenOptions {
   initialBranch?: ByteString | undefined;
   /** Hash. Default SHA-1. */
   algorithm?: HashAlgorithm | undefined;
+  /** How refs are stored. Default `files`; Git reads `reftable` from version 2.45 on. */
+  refFormat?: "files" | "reftable" | undefined;
   /** Put the Git directory here and a `.git` file into the worktree. */
   separateGitDir?: ByteString | undefined;
   /** Directory whose files are copied into the new Git directory. */
@@ -474,6 +482,10 @@ export class Repository {
   readonly environment: Environment;
   /** Whether writes are flushed to disk. */
   readonly fsync: boolean;
+  /** Receives warnings, such as the name of a file that could not be written. */
+  onWarning: ((message: ByteString) => void) | undefined;
+  /** Receives the blobs that are checked out as LFS pointers because their objects are not here. */
+  onMissingLfsObjects: ((pointerBlobs: readonly ObjectId[]) => void) | undefined;
 
   private constructor(paths: RepositoryPaths, options: OpenOptions) {
     this.paths = paths;
@@ -509,6 +521,9 @@ export class Repository {
         "partialclone",
         "worktreeconfig",
         "objectformat",
+        ...(/^(files|reftable)$/.test(localValue(this.config, "extensions.refstorage") ?? "")
+          ? ["refstorage"]
+          : []),
       ]);
       const unknown = this.config.entries.filter((entry) =>
         entry.scope === "local" && entry.key.startsWith("extensions.") &&
@@ -546,7 +561,7 @@ export class Repository {
     setShallow(this.objects, new Set(readShallow(paths.commonDir)));
     const logging = this.config.entry("core.logallrefupdates");
     const always = logging?.value?.toLowerCase() === "always";
-    this.refs = new FileRefStore(paths.gitDir, paths.commonDir, algorithm, {
+    this.refs = openRefStore(paths.gitDir, paths.commonDir, algorithm, {
       fsync: this.fsync,
       logAllRefUpdates: always
         ? "always"
@@ -606,7 +621,19 @@ export class Repository {
 
   /** Reads the index. */
   readIndex(): GitIndex {
-    return readIndex(this.indexPath, this.algorithm);
+    const index = readIndex(this.indexPath, this.algorithm);
+    expandSparseIndex(this, index);
+    rememberIndex(this, index);
+    return index;
+  }
+
+  /** Changes the index under its lock and writes it, unless `change` throws. */
+  updateIndex<T>(change: (index: GitIndex) => T): T {
+    using lock = this.lockIndex();
+    const index = this.readIndex();
+    const result = change(index);
+    this.writeIndex(index, lock);
+    return result;
   }
 
   /** Where the index is. */
@@ -622,7 +649,8 @@ export class Repository {
   /** Writes the index under its lock. */
   writeIndex(index: GitIndex, lock: LockFile = this.lockIndex()): void {
     smudgeRacyEntries(this, index);
-    commitIndex(index, lock, { fsync: this.fsync });
+    commitIndex(collapseSparseIndex(this, index), lock, { fsync: this.fsync });
+    index.changed = false;
   }
 
   /** The id that `HEAD` leads to, or `undefined` on an unborn branch. */
@@ -692,7 +720,14 @@ export function initRepository(
   const { template } = options;
   if (template === undefined) writeDefaultTemplate(commonDir);
   else if (template !== "") copyTemplate(template, commonDir);
-  for (const directory of ["refs/heads", "refs/tags", "objects/info", "objects/pack"]) {
+  const reftable = existed ? exists(`${commonDir}/reftable`) : options.refFormat === "reftable";
+  for (
+    const directory of [
+      ...(reftable ? ["refs", "reftable"] : ["refs/heads", "refs/tags"]),
+      "objects/info",
+      "objects/pack",
+    ]
+  ) {
     if (directory.startsWith("objects") && environment.get("GIT_OBJECT_DIRECTORY") !== undefined) {
       makeDirectories(`${environment.get("GIT_OBJECT_DIRECTORY")}/${directory.slice(8)}`);
     } else makeDirectories(`${commonDir}/${directory}`);
@@ -711,14 +746,25 @@ export function initRepository(
     if (!isRefName(`refs/heads/${branch}`)) {
       throw new GitError("invalid", `invalid initial branch name: '${branch}'`);
     }
-    Deno.writeTextFileSync(nativePath(`${gitDir}/HEAD`), `ref: refs/heads/${decodeText(branch)}\n`);
+    // Beside reftables, the file is only there so that older programs see a repository.
+    writeFile(`${gitDir}/HEAD`, `ref: refs/heads/${reftable ? ".invalid" : branch}\n`);
+    if (reftable) {
+      writeFile(`${gitDir}/reftable/tables.list`, "");
+      openRefStore(gitDir, gitDir, options.algorithm ?? SHA1).setSymbolic(
+        "HEAD",
+        `refs/heads/${branch}`,
+      );
+    }
   }
   const sha256 = existed ? known === "sha256" : options.algorithm?.name === "sha256";
   const configFile = `${commonDir}/config`;
   const format = localValue(config, "core.repositoryformatversion");
   const settings: [string, string | undefined][] = [
-    ["core.repositoryformatversion", existed && format !== undefined ? format : sha256 ? "1" : "0"],
-    ["core.filemode", "true"],
+    [
+      "core.repositoryformatversion",
+      existed && format !== undefined ? format : sha256 || reftable ? "1" : "0",
+    ],
+    ["core.filemode", String(keepsExecutableBit(gitDir))],
     ["core.bare", workTree === undefined ? "true" : "false"],
   ];
   if (workTree !== undefined && config.entry("core.logallrefupdates") === undefined) {
@@ -727,6 +773,9 @@ export function initRepository(
   if (options.workTree !== undefined && `${options.workTree}/.git` !== gitDir) {
     settings.push(["core.worktree", options.workTree]);
   }
+  if (!existed && !hasSymbolicLinks(gitDir)) settings.push(["core.symlinks", "false"]);
+  if (!existed && exists(`${gitDir}/hEaD`)) settings.push(["core.ignorecase", "true"]);
+  if (reftable) settings.push(["extensions.refstorage", "reftable"]);
   if (sha256) settings.push(["extensions.objectformat", "sha256"]);
   const shared = options.shared;
   if (shared !== undefined) {
@@ -745,6 +794,21 @@ export function initRepository(
   if (shared !== undefined) shareFiles(gitDir, sharedValue(shared));
   const repository = Repository.at({ gitDir, commonDir, workTree }, options);
   return { repository, existed, gitDir };
+}
+
+function keepsExecutableBit(gitDir: ByteString): boolean {
+  return Deno.build.os !== "windows" && !isExecutable(`${gitDir}/HEAD`);
+}
+
+function hasSymbolicLinks(gitDir: ByteString): boolean {
+  const link = temporaryName(`${gitDir}/probe_`);
+  try {
+    Deno.symlinkSync("HEAD", nativePath(link), { type: "file" });
+    return removeFile(link);
+  } catch (error) {
+    // A missing permission of this process says nothing of the file system.
+    return (error as Error).name === "NotCapable";
+  }
 }
 
 /** Tells linked worktrees that the repository has moved. */

@@ -27,6 +27,8 @@ export interface RevListOptions {
   pathspec?: Pathspec | undefined;
   /** Do not simplify merges away. */
   fullHistory?: boolean;
+  /** With `fullHistory`: keep merges that change nothing, as they hold the history together. */
+  keepMerges?: boolean;
   /** Time window in seconds: not older than, not newer than. */
   since?: number | undefined;
   /** Not newer than this (seconds). */
@@ -115,10 +117,8 @@ export function* walkCommits(store: ObjectStore, options: RevListOptions): Gener
     if (spec === undefined) return { id, parents, same: false };
     if (parents.length === 0) return { id, parents, same: same(id, undefined) };
     let allSame = true;
-    let anyTreeSame = false;
     for (const parent of parents) {
       if (same(id, parent)) {
-        anyTreeSame = true;
         if (!options.fullHistory && !uninteresting.has(parent)) {
           return { id, parents: [parent], same: true };
         }
@@ -127,11 +127,7 @@ export function* walkCommits(store: ObjectStore, options: RevListOptions): Gener
     return {
       id,
       parents,
-      same: parents.length === 1
-        ? anyTreeSame
-        : options.fullHistory
-        ? allSame || (parents.length > 1 && anyTreeSame)
-        : anyTreeSame && allSame,
+      same: allSame && !(options.keepMerges && parents.length > 1),
     };
   };
   if (!limited) {
@@ -142,7 +138,7 @@ export function* walkCommits(store: ObjectStore, options: RevListOptions): Gener
       const node = simplify(id);
       if (options.since !== undefined && commitLinks(store, id).time < options.since) continue;
       for (const parent of node.parents) push(parent);
-      if (pick(id, node.parents)) yield { id, parents: node.parents };
+      if (pick(id, commitLinks(store, id).parents)) yield { id, parents: node.parents };
     }
   }
   // Limited: everything first, then output.

@@ -4,32 +4,50 @@
  *
  * @module
  */
-import { type ByteString, encodeText, fromByteString, toByteString } from "./_bytes.ts";
-import { listDirectory, lstat, nativePath, readFileIfAny, readTextIfAny, stat } from "./_files.ts";
+import { type ByteString, decodeText, fromByteString, toByteString } from "./_bytes.ts";
+import {
+  listDirectory,
+  lstat,
+  readFileIfAny,
+  readLink,
+  readPieces,
+  readTextIfAny,
+  stat,
+} from "./_files.ts";
 import { expandHome } from "./config.ts";
-import { hashObject } from "./objects/hash_algorithm.ts";
+import { type DiffFile, type DiffPair, makePair } from "./diff/tree_diff.ts";
+import { GitError } from "./errors.ts";
+import { IgnoreRules } from "./ignore.ts";
 import {
   type CacheTree,
-  type GitIndex,
+  GitIndex,
   type IndexEntry,
+  makeEntry,
   type StatData,
   statDataOf,
 } from "./index_file.ts";
+import { MAX_POINTER_BYTES, storeLfsObject } from "./lfs/pointer.ts";
+import { hashBigFile } from "./objects/big_file.ts";
+import { hashObject, type ObjectId, SHA1, SHA256 } from "./objects/hash_algorithm.ts";
+import { flattenTree as flattenObjects, peelTo } from "./objects/object_store.ts";
 import {
   formatTree,
   isGitlinkMode,
+  isLinkMode,
   MODE_EXECUTABLE,
   MODE_FILE,
   MODE_GITLINK,
   MODE_SYMLINK,
 } from "./objects/objects.ts";
-import { flattenTree as flattenObjects, peelTo } from "./objects/object_store.ts";
-import { type DiffFile, type DiffPair, makePair } from "./diff/tree_diff.ts";
-import type { Repository } from "./repository.ts";
-import { GitError } from "./errors.ts";
-import { IgnoreRules } from "./ignore.ts";
 import type { Pathspec } from "./pathspec.ts";
-import { cleanWorktreeContent } from "./worktree_content.ts";
+import { openRefStore } from "./reftable_store.ts";
+import { commonDirectory, isGitDirectory, type Repository } from "./repository.ts";
+import {
+  type CleanOptions,
+  cleanWorktreeContent,
+  isBigFile,
+  isOwnLfsPath,
+} from "./worktree_content.ts";
 
 /** The mode that a file on disk would be recorded with. */
 export function worktreeMode(
@@ -50,14 +68,30 @@ export function readWorktreeFile(
   repository: Repository,
   path: ByteString,
   mode: number,
+  options?: CleanOptions,
 ): Uint8Array {
   const full = repository.worktreePath(path);
-  if ((mode & 0o170000) === 0o120000) {
-    return fromByteString(encodeText(Deno.readLinkSync(nativePath(full))));
+  if (isLinkMode(mode)) {
+    // Where links cannot be made, a link is a file that holds its target.
+    return lstat(full)?.isFile ? readFileIfAny(full)! : fromByteString(readLink(full));
+  }
+  if (isOwnLfsPath(repository, path) && (stat(full)?.size ?? 0) >= MAX_POINTER_BYTES) {
+    return storeLfsObject(repository.paths.commonDir, readPieces(full));
   }
   const data = readFileIfAny(full);
   if (data === undefined) throw new Deno.errors.NotFound(`unable to read ${path}`);
-  return cleanWorktreeContent(repository, path, data);
+  return cleanWorktreeContent(repository, path, data, options);
+}
+
+/** The id that the file of an index entry would have now. */
+function hashWorktreeFile(
+  repository: Repository,
+  { path, mode }: IndexEntry,
+  info: Deno.FileInfo,
+): ObjectId {
+  return isBigFile(repository, path, info)
+    ? hashBigFile(repository.algorithm, repository.worktreePath(path), info.size)
+    : hashObject(repository.algorithm, "blob", readWorktreeFile(repository, path, mode));
 }
 
 function statMatches(a: StatData, b: StatData, trustCtime: boolean): boolean {
@@ -128,7 +162,16 @@ export class WorktreeComparer {
 
   /** The mode on disk. */
   mode(entry: IndexEntry, info: Deno.FileInfo): number {
+    if (
+      isLinkMode(entry.mode) && info.isFile && !this.#repository.config.bool("core.symlinks", true)
+    ) return entry.mode;
     return worktreeMode(info, entry.mode, this.#trustExecutable);
+  }
+
+  /** Whether writing over a file would lose changes, whatever marks its entry has. */
+  hasChanges(entry: IndexEntry): boolean {
+    const state = this.state({ ...entry, assumeValid: false, skipWorktree: false });
+    return state !== "clean" && state !== "deleted";
   }
 
   /**
@@ -157,8 +200,7 @@ export class WorktreeComparer {
       entry.stat.size !== 0 && entry.stat.size !== now.size && entry.stat.mtime !== 0 &&
       !this.#converts(entry)
     ) return "modified";
-    const data = readWorktreeFile(this.#repository, entry.path, entry.mode);
-    if (hashObject(this.#repository.algorithm, "blob", data) !== entry.id) return "modified";
+    if (hashWorktreeFile(this.#repository, entry, info) !== entry.id) return "modified";
     if (refresh && !statMatches(entry.stat, now, true)) {
       entry.stat = now;
       this.#index.changed = true;
@@ -181,19 +223,11 @@ export function submoduleHead(path: ByteString): string | undefined {
     if (!text.startsWith("gitdir: ")) return undefined;
     gitDir = text.slice(8).startsWith("/") ? text.slice(8) : `${path}/${text.slice(8)}`;
   }
-  let name = "HEAD";
-  for (let depth = 0; depth < 5; depth++) {
-    const text = readTextIfAny(`${gitDir}/${name}`)?.trim();
-    if (text === undefined) {
-      const packed = readTextIfAny(`${gitDir}/packed-refs`)?.split("\n").find((line) =>
-        line.endsWith(` ${name}`)
-      );
-      return packed?.split(" ")[0];
-    }
-    if (!text.startsWith("ref: ")) return /^[0-9a-f]{40,64}$/.test(text) ? text : undefined;
-    name = text.slice(5);
-  }
-  return undefined;
+  const commonDir = commonDirectory(gitDir);
+  const algorithm = /objectformat\s*=\s*sha256/i.test(readTextIfAny(`${commonDir}/config`) ?? "")
+    ? SHA256
+    : SHA1;
+  return openRefStore(gitDir, commonDir, algorithm).id("HEAD");
 }
 
 /** What of submodules is left out: nothing, files that are not tracked, all changes, everything. */
@@ -215,7 +249,7 @@ function submoduleChanges(
   }
   submoduleDepth++;
   try {
-    using inner = repository.openAt(directory);
+    using inner = repository.openAt(decodeText(directory));
     const index = inner.readIndex();
     const head = inner.head();
     const tree = head === undefined ? undefined : peelTo(inner.objects, head, "tree");
@@ -277,7 +311,9 @@ export function diffIndexWorktree(
   const zero = repository.algorithm.zero;
   let unmerged = "";
   for (const entry of index.entries) {
-    if (pathspec !== undefined && !pathspec.matches(entry.path)) continue;
+    if (pathspec !== undefined && !pathspec.matches(entry.path, isGitlinkMode(entry.mode))) {
+      continue;
+    }
     if (entry.stage !== 0) {
       if (unmerged === entry.path) continue;
       unmerged = entry.path;
@@ -478,20 +514,19 @@ export function listUntracked(
   const ignored: ByteString[] = [];
   const collapse = options.collapse ?? true;
   const spec = options.pathspec?.empty ? undefined : options.pathspec;
-  const tracked = new Map<ByteString, number>();
-  const trackedDirectories = new Set<ByteString>();
-  for (const entry of index.entries) {
-    tracked.set(entry.path, entry.mode);
-    for (
-      let slash = entry.path.lastIndexOf("/");
-      slash > 0;
-      slash = entry.path.lastIndexOf("/", slash - 1)
-    ) {
-      const directory = entry.path.slice(0, slash);
-      if (trackedDirectories.has(directory)) break;
-      trackedDirectories.add(directory);
+  const folded = repository.config.bool("core.ignorecase", false)
+    ? new Map(index.entries.map(({ path, mode }) => [path.toLowerCase(), mode]))
+    : undefined;
+  // Names come sorted, so the entry after the last one found is nearly always the next.
+  let next = 0;
+  const trackedMode = (path: ByteString): number | undefined => {
+    if (index.entries[next]?.path !== path) {
+      const at = index.search(path);
+      next = at < 0 ? -1 - at : at;
+      if (index.entries[next]?.path !== path) return folded?.get(path.toLowerCase());
     }
-  }
+    return index.entries[next++]!.mode;
+  };
   /** Returns what is inside: has untracked files, has ignored files, has tracked ones. */
   const scan = (
     directory: ByteString,
@@ -503,21 +538,28 @@ export function listUntracked(
       b,
     ) => (a.name < b.name ? -1 : 1));
     for (const entry of entries) {
-      if (entry.name === ".git" || entry.name.toLowerCase() === ".git") continue;
+      if (entry.name.length === 4 && entry.name.toLowerCase() === ".git") continue;
+      if (!entry.isFile && !entry.isDirectory && !entry.isSymlink) continue;
       const path = directory === "" ? entry.name : `${directory}/${entry.name}`;
-      const mode = tracked.get(path);
+      const mode = trackedMode(path);
       // A directory may stand where a file is tracked; a submodule is one.
       if (mode !== undefined && (!entry.isDirectory || isGitlinkMode(mode))) continue;
       if (entry.isDirectory) {
         if (spec !== undefined && !spec.mayMatchInside(path)) continue;
         const isIgnored = inIgnored || rules.isIgnored(path, true);
-        if (trackedDirectories.has(path)) {
+        if (index.hasDirectory(path)) {
           scan(path, isIgnored, collect);
           continue;
         }
         if (isIgnored && !options.ignored) continue;
-        const nested = stat(`${repository.worktreePath(path)}/.git`) !== undefined;
-        if (nested) {
+        const dotGit = `${repository.worktreePath(path)}/.git`;
+        const marker = stat(dotGit);
+        if (
+          marker?.isFile
+            ? readTextIfAny(dotGit)?.startsWith("gitdir: ")
+            : marker && isGitDirectory(dotGit)
+        ) {
+          if (spec !== undefined && !spec.matches(path, true)) continue;
           (isIgnored ? collect.ignored : collect.untracked).push(`${path}/`);
           continue;
         }
@@ -648,7 +690,16 @@ export function smudgeRacyEntries(repository: Repository, index: GitIndex): void
     if (info === undefined || info.isDirectory) continue;
     if (!statMatches(entry.stat, statDataOf(info), true)) continue;
     if (worktreeMode(info, entry.mode, true) !== entry.mode) continue;
-    const data = readWorktreeFile(repository, entry.path, entry.mode);
-    if (hashObject(repository.algorithm, "blob", data) !== entry.id) entry.stat.size = 0;
+    if (hashWorktreeFile(repository, entry, info) !== entry.id) entry.stat.size = 0;
   }
+}
+
+/** Writes the tree that has the given files. */
+export function writeFilesTree(
+  repository: Repository,
+  files: Iterable<readonly [ByteString, { mode: number; id: ObjectId }]>,
+): ObjectId {
+  const index = new GitIndex(repository.algorithm);
+  for (const [path, { mode, id }] of files) index.add(makeEntry(path, mode, id));
+  return writeIndexTree(repository, index);
 }

@@ -11,17 +11,24 @@ import {
   lstat,
   makeDirectories,
   nativePath,
-  readFileIfAny,
+  readPieces,
   removeEmptyDirectory,
   removeFile,
+  removeTree,
   writeAll,
 } from "./_files.ts";
+import { isRawName, onRawName } from "./_raw_names.ts";
 import { GitError } from "./errors.ts";
+import { IgnoreRules } from "./ignore.ts";
 import { type GitIndex, type IndexEntry, makeEntry, statDataOf } from "./index_file.ts";
+import { hasLfsObject, lfsObjectPath, parsePointer } from "./lfs/pointer.ts";
+import { commitLinks } from "./merge_base.ts";
+import { storeBigFile } from "./objects/big_file.ts";
+import { type ObjectStore, readBlob } from "./objects/object_store.ts";
 import { isGitlinkMode, isLinkMode, MODE_GITLINK, MODE_SYMLINK } from "./objects/objects.ts";
-import { readBlob } from "./objects/object_store.ts";
 import type { Repository } from "./repository.ts";
 import { ensureSafePath, isSafePath } from "./safe_path.ts";
+import { type SparseFilter, sparseFilterOf } from "./sparse_checkout.ts";
 import {
   flattenTree,
   ignoreRulesOf,
@@ -29,8 +36,9 @@ import {
   submoduleHead,
   WorktreeComparer,
   worktreeMode,
+  writeIndexTree,
 } from "./status.ts";
-import { smudgeContent } from "./worktree_content.ts";
+import { isBigFile, isOwnLfsPath, prepareCheckout, smudgeContent } from "./worktree_content.ts";
 
 /** Makes the directories above a path; a file or link in the way is removed when `force`. */
 function prepareParents(repository: Repository, path: ByteString, force: boolean): void {
@@ -65,7 +73,12 @@ export function linkAbove(repository: Repository, path: ByteString): ByteString 
  * "not_found" when it is not there, "unsafe" for a path that must not be tracked or that leads through
  * a symbolic link, "invalid" for a directory that is no repository with a commit.
  */
-export function stageFile(repository: Repository, index: GitIndex, path: ByteString): void {
+export function stageFile(
+  repository: Repository,
+  index: GitIndex,
+  path: ByteString,
+  options: { renormalize?: boolean; store?: ObjectStore } = {},
+): void {
   ensureSafePath(path);
   if (linkAbove(repository, path) !== undefined) {
     throw new GitError("unsafe", `'${path}' is beyond a symbolic link`);
@@ -94,8 +107,13 @@ export function stageFile(repository: Repository, index: GitIndex, path: ByteStr
   const mode = plainLink
     ? MODE_SYMLINK
     : worktreeMode(info, known?.mode, repository.config.bool("core.filemode", true));
-  const data = plainLink ? readFileIfAny(full)! : readWorktreeFile(repository, path, mode);
-  const id = repository.objects.write("blob", data);
+  const { store = repository.objects, renormalize = false } = options;
+  const id = isBigFile(repository, path, info)
+    ? storeBigFile(repository.objects, full, info.size)
+    : store.write(
+      "blob",
+      readWorktreeFile(repository, path, mode, { renormalize, stores: !renormalize }),
+    );
   index.add({ ...makeEntry(path, mode, id), stat: statDataOf(info) });
 }
 
@@ -112,35 +130,105 @@ export function checkoutFile(
   prepareParents(repository, path, force);
   const full = repository.worktreePath(path);
   const entry = makeEntry(path, mode, id);
-  const info = lstat(full);
   if (isGitlinkMode(mode)) {
-    if (info === undefined) makeDirectories(full);
+    const info = lstat(full);
+    if (info !== undefined && !info.isDirectory) removeFile(full);
+    makeDirectories(full);
     const now = lstat(full);
     if (now !== undefined) entry.stat = statDataOf(now);
     return entry;
   }
-  if (info !== undefined) {
-    if (info.isDirectory) Deno.removeSync(nativePath(full), { recursive: true });
-    else removeFile(full);
+  if (writeBlobTo(repository, entry, full)) entry.stat = statDataOf(lstat(full)!);
+  else {
+    repository.onWarning?.(`'${path}' is left out: this system cannot hold a file of that name`);
+    entry.skipWorktree = true;
   }
+  return entry;
+}
+
+// deno-lint-ignore no-control-regex
+const NOT_ON_WINDOWS = /[<>:"|?*\\\0-\x1f]|[ .](\/|$)|(^|\/)(con|prn|aux|nul|com\d|lpt\d)([./]|$)/i;
+
+/** Replaces what is at `full` by a blob as the worktree has it; `false` for an impossible name. */
+export function writeBlobTo(
+  repository: Repository,
+  { path, mode, id }: TreeFile,
+  full: ByteString,
+): boolean {
+  if (Deno.build.os === "windows" && NOT_ON_WINDOWS.test(path)) return false;
+  // The content comes first: if a filter fails, the old file stays.
   const data = readBlob(repository.objects, id);
-  if (isLinkMode(mode) && repository.config.bool("core.symlinks", true)) {
-    Deno.symlinkSync(decodeText(toByteString(data)), nativePath(full));
-  } else {
-    const content = isLinkMode(mode) ? data : smudgeContent(repository, path, data);
-    const file = Deno.openSync(nativePath(full), {
+  const pointer = isLinkMode(mode) || isRawName(full) ? undefined : parsePointer(data);
+  const { commonDir } = repository.paths;
+  const pieces = pointer && isOwnLfsPath(repository, path) && hasLfsObject(commonDir, pointer)
+    ? readPieces(lfsObjectPath(commonDir, pointer.oid))
+    : [isLinkMode(mode) ? data : smudgeContent(repository, path, data)];
+  const link = isLinkMode(mode) && repository.config.bool("core.symlinks", true);
+  removeTree(full);
+  if (isRawName(full)) {
+    const script = link
+      ? 'ln -s -- "$(cat)" "$p"'
+      : `set -C; cat >"$p"${mode & 0o100 ? ' && chmod +x "$p"' : ""}`;
+    return onRawName(full, script, [...pieces][0]) !== undefined;
+  }
+  if (link) Deno.symlinkSync(decodeText(toByteString(data)), nativePath(full));
+  else {
+    using file = Deno.openSync(nativePath(full), {
       write: true,
       createNew: true,
       mode: mode & 0o100 ? 0o777 : 0o666,
     });
-    try {
-      writeAll(file, content);
-    } finally {
-      file.close();
+    for (const piece of pieces) writeAll(file, piece);
+  }
+  return true;
+}
+
+/** A file of a tree. */
+export interface TreeFile {
+  path: ByteString;
+  mode: number;
+  id: string;
+}
+
+/** Removes and writes files so that the worktree has what a sparse checkout includes. */
+export function applySparsity(
+  repository: Repository,
+  index: GitIndex,
+  includes: SparseFilter,
+): void {
+  const comparer = new WorktreeComparer(repository, index);
+  const dirty: ByteString[] = [], present: ByteString[] = [], wanted: IndexEntry[] = [];
+  for (const entry of index.entries) {
+    const { path } = entry;
+    if (entry.stage !== 0 || entry.skipWorktree !== includes(path)) continue;
+    if (entry.skipWorktree) {
+      entry.skipWorktree = false;
+      if (comparer.info(path) === undefined && blockingFile(repository, path) === undefined) {
+        wanted.push(entry);
+      } else present.push(path);
+    } else if (comparer.hasChanges(entry)) dirty.push(path);
+    else {
+      removeWorktreeFile(repository, path);
+      entry.skipWorktree = true;
     }
   }
-  entry.stat = statDataOf(lstat(full)!);
-  return entry;
+  prepareCheckout(repository, wanted);
+  for (const entry of wanted) {
+    Object.assign(entry, checkoutFile(repository, entry.path, entry.mode, entry.id));
+  }
+  for (
+    const [paths, what] of [[dirty, "are not up to date and were left"], [
+      present,
+      "were already present and thus not updated",
+    ]] as const
+  ) {
+    if (paths.length === 0) continue;
+    repository.onWarning?.(
+      `The following paths ${what} despite sparse patterns:\n\t${
+        paths.join("\n\t")
+      }\n\nAfter fixing the above paths, you may want to run \`git sparse-checkout reapply\`.`,
+    );
+  }
 }
 
 /** Removes a file of the worktree and the directories it leaves empty. */
@@ -207,6 +295,8 @@ export function switchTree(
     overwriteIgnored?: boolean;
     updateWorktree?: boolean;
     dry?: boolean;
+    /** Whether a sparse checkout applies. Default true. */
+    sparse?: boolean;
     /**
      * Give up what is in the index, `from` or not, but not what is only in the worktree; what is
      * unmerged is given up in both.
@@ -231,7 +321,7 @@ export function switchTree(
     if (entry.stage === 0) current.set(entry.path, entry);
   }
   const update = options.updateWorktree ?? true;
-  const rules = ignoreRulesOf(repository);
+  const wouldLoseUntracked = untrackedGuard(repository, index, options.overwriteIgnored);
   const same = (
     a: { mode: number; id: string } | undefined,
     b: { mode: number; id: string } | undefined,
@@ -250,7 +340,10 @@ export function switchTree(
         if (c !== undefined || index.hasPath(path)) plan.remove.push(path);
         continue;
       }
-      if (c !== undefined && same(c, b) && update && comparer.state(c) === "clean") {
+      if (
+        c !== undefined && same(c, b) && !c.intentToAdd &&
+        (!update || comparer.state(c) === "clean")
+      ) {
         plan.entries.push(c);
       } else plan.write.push({ path, ...b });
       continue;
@@ -271,25 +364,9 @@ export function switchTree(
         continue;
       }
       // New in the target: nothing untracked may be lost.
-      if (update && b !== undefined) {
-        const info = comparer.info(path);
-        if (info !== undefined && !(info.isDirectory && isGitlinkMode(b.mode))) {
-          if (info.isDirectory) {
-            if (directoryHasUntracked(repository, index, path, rules)) {
-              conflicts.untracked.push(path);
-            }
-          } else if (!(options.overwriteIgnored !== false && rules.isIgnored(path, false))) {
-            conflicts.untracked.push(path);
-          }
-        } else if (info === undefined) {
-          const blocking = blockingFile(repository, path);
-          if (
-            blocking !== undefined && !current.has(blocking) && !before.has(blocking) &&
-            !rules.isIgnored(blocking, false)
-          ) conflicts.untracked.push(path);
-        }
-      }
-      if (b !== undefined) plan.write.push({ path, ...b });
+      if (b === undefined) continue;
+      if (update && wouldLoseUntracked(path, b.mode)) conflicts.untracked.push(path);
+      plan.write.push({ path, ...b });
       continue;
     }
     // Changed between the trees: the index must be as before, and the file clean.
@@ -298,12 +375,12 @@ export function switchTree(
       continue;
     }
     // A submodule may be at another commit than the index says: it stays there.
-    if (update && !isGitlinkMode(c.mode)) {
-      const state = comparer.state(c);
-      if (state !== "clean" && state !== "deleted") {
-        conflicts.changed.push(path);
-        continue;
-      }
+    if (update && !isGitlinkMode(c.mode) && comparer.hasChanges(c)) {
+      conflicts.changed.push(path);
+      continue;
+    }
+    if (update && b !== undefined && wouldLoseUntracked(path, b.mode)) {
+      conflicts.untracked.push(path);
     }
     if (b === undefined) plan.remove.push(path);
     else plan.write.push({ path, ...b });
@@ -312,18 +389,49 @@ export function switchTree(
     throw new SwitchError(conflicts);
   }
   if (options.dry) return;
+  const includes = options.sparse === false ? undefined : sparseFilterOf(repository);
+  const writes: TreeFile[] = [];
+  for (const file of plan.write) {
+    const skipWorktree = includes?.(file.path) === false;
+    if (update && !skipWorktree) writes.push(file);
+    else plan.entries.push({ ...makeEntry(file.path, file.mode, file.id), skipWorktree });
+    if (skipWorktree && index.hasPath(file.path)) plan.remove.push(file.path);
+  }
   if (update) {
-    for (const path of plan.remove) if (!after.has(path)) removeWorktreeFile(repository, path);
-    repository.objects.prefetch(
-      plan.write.filter(({ mode }) => !isGitlinkMode(mode)).map(({ id }) => id),
-    );
-    for (const [done, { path, mode, id }] of plan.write.entries()) {
-      options.signal?.throwIfAborted();
-      plan.entries.push(checkoutFile(repository, path, mode, id));
-      options.progress?.(done + 1, plan.write.length);
-    }
-  } else for (const { path, mode, id } of plan.write) plan.entries.push(makeEntry(path, mode, id));
+    prepareCheckout(repository, writes);
+    for (const path of plan.remove) removeWorktreeFile(repository, path);
+  }
+  for (const [done, { path, mode, id }] of writes.entries()) {
+    options.signal?.throwIfAborted();
+    plan.entries.push(checkoutFile(repository, path, mode, id));
+    options.progress?.(done + 1, writes.length);
+  }
   index.replaceAll(plan.entries);
+  if (update && includes !== undefined) applySparsity(repository, index, includes);
+}
+
+/** Makes the test of whether writing a path would destroy something that is not tracked. */
+export function untrackedGuard(
+  repository: Repository,
+  index: GitIndex,
+  overwriteIgnored = true,
+): (path: ByteString, mode: number) => boolean {
+  const rules = overwriteIgnored ? ignoreRulesOf(repository) : new IgnoreRules(() => undefined);
+  const comparer = new WorktreeComparer(repository, index);
+  const folded = new Set(
+    repository.config.bool("core.ignorecase", false)
+      ? index.entries.map(({ path }) => path.toLowerCase())
+      : [],
+  );
+  return (path, mode) => {
+    const info = comparer.info(path);
+    if (info?.isDirectory) {
+      return !isGitlinkMode(mode) && directoryHasUntracked(repository, index, path, rules);
+    }
+    const file = info === undefined ? blockingFile(repository, path) : path;
+    return file !== undefined && !index.hasPath(file) && !folded.has(file.toLowerCase()) &&
+      !rules.isIgnored(file, false);
+  };
 }
 
 function blockingFile(repository: Repository, path: ByteString): ByteString | undefined {
@@ -348,4 +456,13 @@ function directoryHasUntracked(
     } else if (!index.hasPath(inner) && !rules.isIgnored(inner, false)) return true;
   }
   return false;
+}
+
+/** Writes the files and the index of `HEAD` in a new worktree. */
+export function populateWorktree(repository: Repository): void {
+  const { tree } = commitLinks(repository.objects, repository.head()!);
+  repository.updateIndex((index) => {
+    switchTree(repository, index, undefined, tree, { force: true });
+    writeIndexTree(repository, index, { dry: true });
+  });
 }

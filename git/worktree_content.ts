@@ -3,36 +3,157 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, toByteString } from "./_bytes.ts";
+import { type ByteString, concatBytes, fromByteString, toByteString } from "./_bytes.ts";
+import { lstat, readFileIfAny, readPieces, readTextIfAny } from "./_files.ts";
 import { runProgram, shellCommand, shellQuote } from "./_program.ts";
+import { isRawName } from "./_raw_names.ts";
 import { Attributes, type AttributeValue } from "./attributes.ts";
-import { expandHome } from "./config.ts";
+import { expandHome, parseBool } from "./config.ts";
 import { GitError } from "./errors.ts";
-import { hashObject } from "./objects/hash_algorithm.ts";
+import type { GitIndex } from "./index_file.ts";
+import {
+  hasLfsObject,
+  lfsObjectPath,
+  parsePointer,
+  pointerOfBlob,
+  storeLfsObject,
+  usesOwnLfs,
+} from "./lfs/pointer.ts";
+import { hashObject, type ObjectId } from "./objects/hash_algorithm.ts";
+import { readBlob } from "./objects/object_store.ts";
+import { isFileMode, isGitlinkMode } from "./objects/objects.ts";
 import type { Repository } from "./repository.ts";
+import { FLUSH, MAX_PAYLOAD, packet, PacketReader } from "./transport/pkt_line.ts";
 import { decodeFile, encodeFile } from "./working_tree_encoding.ts";
 
 const cache = new WeakMap<Repository, Attributes>();
 
 /** Attributes of a repository's paths. */
+const recentIndexes = new WeakMap<Repository, GitIndex>();
+
+/** Notes the index that was read last, for attributes and line endings. */
+export function rememberIndex(repository: Repository, index: GitIndex): void {
+  recentIndexes.set(repository, index);
+  cache.delete(repository);
+}
+
+/** The content of a path in the index. */
+export function stagedContent(repository: Repository, path: ByteString): Uint8Array | undefined {
+  const index = recentIndexes.get(repository) ?? repository.readIndex();
+  const entry = index.get(path) ?? index.get(path, 2);
+  return entry && repository.objects.read(entry.id)?.data;
+}
+
+/** Attributes by the `.gitattributes` files that `read` gives, and those of user and repository. */
+export function attributesFrom(
+  repository: Repository,
+  read: (path: ByteString) => Uint8Array | undefined,
+): Attributes {
+  const { environment, config, paths } = repository;
+  const home = environment.get("HOME");
+  const xdg = environment.get("XDG_CONFIG_HOME") || (home && `${home}/.config`);
+  const file = config.get("core.attributesfile") ?? (xdg && `${xdg}/git/attributes`);
+  return new Attributes(
+    (path) => {
+      const data = read(path);
+      return data && toByteString(data);
+    },
+    file ? [readTextIfAny(expandHome(file, home)) ?? ""] : [],
+    readTextIfAny(`${paths.commonDir}/info/attributes`),
+  );
+}
+
+function attributesFile(repository: Repository, path: ByteString): Uint8Array | undefined {
+  if (repository.bare) return undefined;
+  const full = repository.worktreePath(path);
+  if (lstat(full)?.isFile) return readFileIfAny(full);
+  return recentIndexes.has(repository) ? stagedContent(repository, path) : undefined;
+}
+
+/** Attributes of a repository's paths: by the worktree, else by the index. */
 export function attributesOf(repository: Repository): Attributes {
-  let attributes = cache.get(repository);
-  if (attributes === undefined) {
-    const home = repository.environment.get("HOME");
-    const configured = repository.config.get("core.attributesfile");
-    const xdg = repository.environment.get("XDG_CONFIG_HOME") ||
-      (home === undefined ? undefined : `${home}/.config`);
-    const path = configured === undefined
-      ? (xdg === undefined ? undefined : `${xdg}/git/attributes`)
-      : expandHome(configured, home);
-    attributes = Attributes.ofWorktree(
-      repository.paths.workTree ?? "/nonexistent",
-      repository.paths.commonDir,
-      path,
+  if (!cache.has(repository)) {
+    cache.set(
+      repository,
+      attributesFrom(repository, (path) => attributesFile(repository, path)),
     );
-    cache.set(repository, attributes);
   }
-  return attributes;
+  return cache.get(repository)!;
+}
+
+/** Before files are written: their own `.gitattributes` count, and what they need is fetched. */
+export function prepareCheckout(
+  repository: Repository,
+  files: readonly { path: ByteString; mode: number; id: ObjectId }[],
+): void {
+  const { objects, paths } = repository;
+  objects.prefetch(files.filter(({ mode }) => !isGitlinkMode(mode)).map(({ id }) => id));
+  const incoming = new Map(
+    files.filter(({ mode }) => isFileMode(mode)).map(({ path, id }) => [path, id]),
+  );
+  cache.set(
+    repository,
+    attributesFrom(
+      repository,
+      (path) =>
+        incoming.has(path)
+          ? readBlob(objects, incoming.get(path)!)
+          : attributesFile(repository, path),
+    ),
+  );
+  if (repository.onMissingLfsObjects === undefined) return;
+  const missing = [...incoming].filter(([path, id]) => {
+    const pointer = isOwnLfsPath(repository, path) && pointerOfBlob(objects, id);
+    return pointer && !hasLfsObject(paths.commonDir, pointer);
+  });
+  if (missing.length > 0) repository.onMissingLfsObjects(missing.map(([, id]) => id));
+}
+
+/** Whether a path goes through this module's `lfs` filter. */
+export function isOwnLfsPath(repository: Repository, path: ByteString): boolean {
+  return attributesOf(repository).get(path).get("filter") === "lfs" &&
+    usesOwnLfs(repository.config);
+}
+
+/** Whether a file is large and equals its blob, so that it is read in pieces. */
+export function isBigFile(repository: Repository, path: ByteString, info: Deno.FileInfo): boolean {
+  if (
+    !info.isFile || info.size <= repository.config.int("core.bigfilethreshold", 32 << 20) ||
+    isRawName(path)
+  ) return false;
+  const { text, filter, ident, encoding } = conversion(repository, path);
+  if (filter !== undefined || ident || encoding !== undefined || text === "text") return false;
+  if (text === "none") return true;
+  const [start] = readPieces(repository.worktreePath(path));
+  return start?.includes(0) ?? false;
+}
+
+/** The line endings of content, in the words of `ls-files --eol`. */
+export function lineEndings(data: Uint8Array): string {
+  if (looksBinary(data)) return "-text";
+  if (hasCrLf(data)) return hasLoneLf(data) ? "mixed" : "crlf";
+  return hasLoneLf(data) ? "lf" : "none";
+}
+
+function hasLoneLf(data: Uint8Array): boolean {
+  return data.some((byte, at) => byte === 10 && data[at - 1] !== 13);
+}
+
+/** `core.safecrlf`: warns of, or refuses, line endings that a checkout would not bring back. */
+function checkRoundTrip(
+  repository: Repository,
+  path: ByteString,
+  data: Uint8Array,
+  crlf: boolean,
+): void {
+  const setting = repository.config.entry("core.safecrlf");
+  const strict = setting && parseBool(setting.value);
+  if (strict === false || !(crlf ? hasLoneLf(data) : hasCrLf(data))) return;
+  const [from, to] = crlf ? ["LF", "CRLF"] : ["CRLF", "LF"];
+  if (strict) throw new GitError("encoding", `${from} would be replaced by ${to} in ${path}`);
+  repository.onWarning?.(
+    `in the working copy of '${path}', ${from} will be replaced by ${to} the next time Git touches it`,
+  );
 }
 
 interface Conversion {
@@ -126,29 +247,78 @@ function runFilter(
   return code === 0 ? stdout : undefined;
 }
 
+/** One conversation with a long-running filter, which is started anew for each file. */
+function runFilterProcess(
+  repository: Repository,
+  command: ByteString,
+  direction: string,
+  path: ByteString,
+  data: Uint8Array,
+): Uint8Array | undefined {
+  const list = (...lines: ByteString[]) => [...lines.map((line) => packet(`${line}\n`)), FLUSH];
+  const request = [
+    ...list("git-filter-client", "version=2"),
+    ...list("capability=clean", "capability=smudge"),
+    ...list(`command=${direction}`, `pathname=${path}`),
+  ];
+  for (let at = 0; at < data.length; at += MAX_PAYLOAD) {
+    request.push(packet(data.subarray(at, at + MAX_PAYLOAD)));
+  }
+  const { stdout } = runProgram(shellCommand(command), {
+    cwd: repository.paths.workTree,
+    input: concatBytes([...request, FLUSH]),
+    stdout: "capture",
+  });
+  const reader = new PacketReader(stdout);
+  const sections: Uint8Array[][] = [[]];
+  for (let next = reader.next(); next !== undefined; next = reader.next()) {
+    if (typeof next === "string") sections.push([]);
+    else sections.at(-1)!.push(next);
+  }
+  const [, capabilities, status, content, last, end] = sections.map(concatBytes);
+  if (capabilities && !toByteString(capabilities).includes(direction)) return data;
+  return end && /status=success\n?$/.test(toByteString(status!) + toByteString(last!))
+    ? content
+    : undefined;
+}
+
 function applyFilter(
   repository: Repository,
-  conv: Conversion,
+  { filter }: Conversion,
   direction: "clean" | "smudge",
   path: ByteString,
   data: Uint8Array,
 ): Uint8Array {
-  if (conv.filter === undefined) return data;
-  const command = repository.config.get(`filter.${conv.filter}.${direction}`);
-  if (command === undefined || command === "") {
-    if (repository.config.bool(`filter.${conv.filter}.required`, false)) {
-      throw new GitError("invalid", `${path}: ${direction} filter '${conv.filter}' failed`);
+  const { config, paths: { commonDir } } = repository;
+  if (filter === undefined) return data;
+  if (filter === "lfs" && usesOwnLfs(config)) {
+    const pointer = parsePointer(data);
+    if (direction === "smudge") {
+      return (pointer && readFileIfAny(lfsObjectPath(commonDir, pointer.oid))) ?? data;
     }
-    return data;
+    return pointer !== undefined || data.length === 0 ? data : storeLfsObject(commonDir, [data]);
   }
-  const out = runFilter(repository, command, path, data);
-  if (out === undefined) {
-    if (repository.config.bool(`filter.${conv.filter}.required`, false)) {
-      throw new GitError("invalid", `${path}: ${direction} filter '${conv.filter}' failed`);
-    }
-    return data;
+  const command = config.get(`filter.${filter}.${direction}`),
+    process = config.get(`filter.${filter}.process`);
+  const out = command
+    ? runFilter(repository, command, path, data)
+    : process
+    ? runFilterProcess(repository, process, direction, path, data)
+    : undefined;
+  if (out !== undefined) return out;
+  if (config.bool(`filter.${filter}.required`, false)) {
+    throw new GitError("invalid", `${path}: ${direction} filter '${filter}' failed`);
   }
-  return out;
+  if (command || process) repository.onWarning?.(`external filter '${command || process}' failed`);
+  return data;
+}
+
+/** Options of {@linkcode cleanWorktreeContent}. */
+export interface CleanOptions {
+  /** Convert line endings even where the index has CR LF. */
+  renormalize?: boolean;
+  /** The result is going to be stored, so `core.safecrlf` applies. */
+  stores?: boolean;
 }
 
 /** The blob content for what a file in the worktree holds. */
@@ -156,22 +326,22 @@ export function cleanWorktreeContent(
   repository: Repository,
   path: ByteString,
   data: Uint8Array,
-  options: { renormalize?: boolean } = {},
+  options: CleanOptions = {},
 ): Uint8Array {
   const conv = conversion(repository, path);
   let out = applyFilter(repository, conv, "clean", path, data);
   if (conv.encoding !== undefined && out.length > 0) out = decodeFile(path, out, conv.encoding);
-  if (conv.text !== "none" && out.includes(13)) {
+  if (conv.text !== "none" && (out.includes(13) || (options.stores && conv.crlf))) {
     let convert = true;
     if (conv.text === "auto") {
       if (looksBinary(out)) convert = false;
-      else if (!options.renormalize) {
+      else if (!options.renormalize && hasCrLf(out)) {
         // A blob that already has CR LF in the index is left as it is.
-        const entry = repository.readIndex().get(path);
-        const known = entry === undefined ? undefined : repository.objects.read(entry.id)?.data;
+        const known = stagedContent(repository, path);
         if (known !== undefined && hasCrLf(known)) convert = false;
       }
     }
+    if (convert && options.stores) checkRoundTrip(repository, path, out, conv.crlf);
     if (convert) out = dropCr(out);
   }
   if (conv.ident) {

@@ -12,7 +12,7 @@ import {
   readTextIfAny,
 } from "./_files.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
-import { FileRefStore } from "./ref_store.ts";
+import { openRefStore } from "./reftable_store.ts";
 import type { Repository } from "./repository.ts";
 
 /** One worktree. */
@@ -43,7 +43,7 @@ export function listWorktrees(repository: Repository): WorktreeInfo[] {
     path: ByteString,
     bare: boolean,
   ): void => {
-    const refs = new FileRefStore(gitDir, commonDir, repository.algorithm);
+    const refs = openRefStore(gitDir, commonDir, repository.algorithm);
     let branch: ByteString | undefined;
     try {
       const head = refs.read("HEAD");

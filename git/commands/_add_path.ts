@@ -4,9 +4,11 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { directoriesAbove } from "../_files.ts";
 import { GitError } from "../errors.ts";
-import type { GitIndex } from "../index_file.ts";
-import { stageFile } from "../worktree.ts";
+import { type GitIndex, type IndexEntry, makeEntry } from "../index_file.ts";
+import { MODE_GITLINK } from "../objects/objects.ts";
+import { linkAbove, stageFile } from "../worktree.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 
 /** Adds a file of the worktree to an index. */
@@ -21,4 +23,24 @@ export function addPath(cli: Cli, index: GitIndex, path: ByteString): void {
     }
     throw error;
   }
+}
+
+/** The entry of a file that is going to be added (`add -N`). */
+export function intendedEntry(cli: Cli, path: ByteString, mode: number): IndexEntry {
+  return {
+    ...makeEntry(path, mode, cli.repo.objects.write("blob", new Uint8Array())),
+    intentToAdd: true,
+  };
+}
+
+/** Fails for a path that leads through a symbolic link or into a submodule. */
+export function refuseIndirectPath(
+  cli: Cli,
+  index: GitIndex,
+  path: ByteString,
+  shown: ByteString,
+): void {
+  if (linkAbove(cli.repo, path) !== undefined) die(`pathspec '${shown}' is beyond a symbolic link`);
+  const submodule = directoriesAbove(path).find((above) => index.get(above)?.mode === MODE_GITLINK);
+  if (submodule !== undefined) die(`Pathspec '${shown}' is in submodule '${submodule}'`);
 }

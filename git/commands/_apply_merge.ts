@@ -4,11 +4,11 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { writeFile } from "../_files.ts";
+import { exists, writeFile } from "../_files.ts";
 import type { MergeSubmodule, MergeTreesResult } from "../diff/merge_trees.ts";
 import { type GitIndex, makeEntry } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { switchTree } from "../worktree.ts";
+import { checkoutFile, switchTree } from "../worktree.ts";
 import type { Cli } from "./_context.ts";
 
 /** What to do about submodules that could not be merged. */
@@ -57,6 +57,12 @@ export function applyMerge(
   writeFile(`${cli.repo.paths.gitDir}/AUTO_MERGE`, `${result.tree}\n`);
   const conflicted = new Set(result.conflicts.map(({ path }) => path));
   if (conflicted.size === 0) return;
+  // A conflict shows in the worktree, even outside a sparse checkout.
+  for (const { path, mode, id, skipWorktree } of index.entries) {
+    if (skipWorktree && conflicted.has(path) && !exists(cli.repo.worktreePath(path))) {
+      checkoutFile(cli.repo, path, mode, id);
+    }
+  }
   index.filter((entry) => entry.stage !== 0 || !conflicted.has(entry.path));
   for (const { path, stages } of result.conflicts) {
     stages.forEach((side, i) =>

@@ -3,34 +3,27 @@
  *
  * @module
  */
-import { trimSpaceEnd } from "../_bytes.ts";
-import type { ByteString } from "../_bytes.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { commitLinks } from "../merge_base.ts";
+import { type ByteString, trimSpaceEnd } from "../_bytes.ts";
 import { mergeTrees } from "../diff/merge_trees.ts";
-import {
-  formatCommit,
-  formatTree,
-  MODE_EXECUTABLE,
-  MODE_FILE,
-  MODE_SYMLINK,
-} from "../objects/objects.ts";
+import { GitError } from "../errors.ts";
+import { GitIndex } from "../index_file.ts";
+import { commitLinks } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
+import { formatCommit } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { subjectOf } from "../pretty.ts";
 import type { Repository } from "../repository.ts";
-import {
-  diffIndexWorktree,
-  diffTreeIndex,
-  flattenTree,
-  readWorktreeFile,
-  writeIndexTree,
-} from "../status.ts";
+import { diffIndexWorktree, diffTreeIndex, flattenTree, writeIndexTree } from "../status.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
-import { type Cli, die } from "./_context.ts";
 import { addPath } from "./_add_path.ts";
 import { applyMerge, showMerge } from "./_apply_merge.ts";
+import { type Cli, die, Exit } from "./_context.ts";
+import { headTree } from "./_head_tree.ts";
 import { mergeSettings } from "./_merge_settings.ts";
+import { rerere } from "./_rerere.ts";
+import { stageFiles } from "./_stage.ts";
+import { switchMessage } from "./_switch.ts";
 
 /** A stash: the commit, its parents and what it says. */
 export interface MadeStash {
@@ -42,50 +35,9 @@ export interface MadeStash {
 
 /** Makes a tree of some files that are not tracked. */
 function treeOfFiles(repository: Repository, paths: readonly ByteString[]): ObjectId {
-  interface Directory {
-    files: { name: ByteString; mode: number; id: ObjectId }[];
-    directories: Map<ByteString, Directory>;
-  }
-  const root: Directory = { files: [], directories: new Map() };
-  for (const path of paths) {
-    const info = Deno.lstatSync(repository.worktreePath(path));
-    const mode = info.isSymlink
-      ? MODE_SYMLINK
-      : ((info.mode ?? 0) & 0o111) !== 0
-      ? MODE_EXECUTABLE
-      : MODE_FILE;
-    const data = readWorktreeFile(repository, path, mode);
-    const id = repository.objects.write("blob", data);
-    const parts = path.split("/");
-    let at = root;
-    for (const part of parts.slice(0, -1)) {
-      let next = at.directories.get(part);
-      if (next === undefined) {
-        at.directories.set(part, next = { files: [], directories: new Map() });
-      }
-      at = next;
-    }
-    at.files.push({ name: parts.at(-1)!, mode, id });
-  }
-  const write = (directory: Directory): ObjectId =>
-    repository.objects.write(
-      "tree",
-      formatTree(
-        [
-          ...directory.files,
-          ...[...directory.directories].map(([name, inner]) => ({
-            name,
-            mode: 0o40000,
-            id: write(inner),
-          })),
-        ].sort((a, b) => {
-          const x = a.mode === 0o40000 ? `${a.name}/` : a.name;
-          const y = b.mode === 0o40000 ? `${b.name}/` : b.name;
-          return x < y ? -1 : x > y ? 1 : 0;
-        }),
-      ),
-    );
-  return write(root);
+  const index = new GitIndex(repository.algorithm);
+  stageFiles(repository, index, paths, {});
+  return writeIndexTree(repository, index);
 }
 
 /** Whether anything tracked differs from `HEAD`. */
@@ -100,15 +52,20 @@ export function hasLocalChanges(repository: Repository, spec?: Pathspec): boolea
       { cached: true, pathspec: spec },
     ).length > 0
   ) return true;
-  return diffIndexWorktree(repository, index, spec).some((pair) => pair.status !== "");
+  return diffIndexWorktree(repository, index, spec, { submodules: () => "all" }).some((pair) =>
+    pair.status !== ""
+  );
 }
 
 /** Writes the commits of a stash; `undefined` when there is nothing to keep. */
 export function makeStash(
   cli: Cli,
   message: ByteString | undefined,
-  options: { untracked?: readonly ByteString[]; spec?: Pathspec | undefined; staged?: boolean } =
-    {},
+  options: {
+    untracked?: readonly ByteString[];
+    spec?: Pathspec | undefined;
+    tree?: ObjectId | undefined;
+  } = {},
 ): MadeStash | undefined {
   const { repo } = cli;
   const store = repo.objects;
@@ -140,8 +97,8 @@ export function makeStash(
   if (untracked.length > 0) {
     untrackedCommit = commit(treeOfFiles(repo, untracked), [], `untracked files on ${where}`);
   }
-  let tree = indexTree;
-  if (!options.staged) {
+  let { tree } = options;
+  if (tree === undefined) {
     // The worktree's tree: the index with what differs added, without touching the index file.
     for (const pair of diffIndexWorktree(repo, index)) {
       const path = pair.new.path;
@@ -207,27 +164,13 @@ export function applyStash(
       applyMerge(cli, index, current, result);
     } catch (error) {
       if (!(error instanceof SwitchError)) throw error;
-      const { changed, untracked } = error.conflicts;
-      if (changed.length > 0) {
-        cli.err(
-          `error: Your local changes to the following files would be overwritten by merge:\n${
-            changed.map((path) => `\t${path}\n`).join("")
-          }Please commit your changes or stash them before you merge.\n`,
-        );
-      }
-      if (untracked.length > 0) {
-        cli.err(
-          `error: The following untracked working tree files would be overwritten by merge:\n${
-            untracked.map((path) => `\t${path}\n`).join("")
-          }Please move or remove them before you merge.\n`,
-        );
-      }
-      cli.err("Aborting\n");
+      cli.err(switchMessage(error, "merge"));
       return "refused";
     }
     if (!options.quiet) showMerge(cli, result);
     if (!result.clean) {
       repo.writeIndex(index, lock);
+      rerere(cli);
       if (options.index) cli.err("Index was not unstashed.\n");
       return "conflicts";
     }
@@ -253,4 +196,25 @@ export function applyStash(
 /** The files of a tree, by path. */
 export function treePaths(repository: Repository, tree: ObjectId): ByteString[] {
   return [...flattenTree(repository, tree).keys()].sort();
+}
+
+/** Fails with `code` when the index or the worktree has changes, which `action` would mix with its own. */
+export function requireClean(cli: Cli, action: string, code: number): void {
+  const { repo } = cli;
+  const index = repo.readIndex();
+  const unstaged =
+    diffIndexWorktree(repo, index, undefined, { submodules: () => "all" }).length > 0;
+  const staged = diffTreeIndex(repo, headTree(cli), index, { cached: true }).length > 0;
+  if (!unstaged && !staged) return;
+  const message = `cannot ${action}: ${
+    unstaged ? "You have unstaged changes." : "Your index contains uncommitted changes."
+  }`;
+  const more = unstaged && staged
+    ? "error: additionally, your index contains uncommitted changes.\n"
+    : "";
+  throw new Exit(
+    code,
+    `error: ${message}\n${more}error: ${code === 1 ? "P" : "p"}lease commit or stash them.\n`,
+    new GitError("conflict", message),
+  );
 }

@@ -169,51 +169,7 @@ export function formatBlame(
     return line.endsWith("\n") ? line : `${line}\n`;
   };
   if (has("-p", "--porcelain", "--line-porcelain", "--incremental")) {
-    let out = "";
-    const seen = new Set<ObjectId>();
-    const paths = new Map<ObjectId, Set<ByteString>>();
-    for (const entry of result.entries) {
-      const set = paths.get(entry.commit);
-      if (set === undefined) paths.set(entry.commit, new Set([entry.path]));
-      else set.add(entry.path);
-    }
-    const details = (entry: BlameEntry): ByteString => {
-      const commit = commitOf(entry.commit);
-      const a = parseSignature(commit.author), c = parseSignature(commit.committer);
-      let lines =
-        `author ${a.name}\nauthor-mail <${a.email}>\nauthor-time ${a.time}\nauthor-tz ${a.zone}\n`;
-      lines +=
-        `committer ${c.name}\ncommitter-mail <${c.email}>\ncommitter-time ${c.time}\ncommitter-tz ${c.zone}\nsummary ${
-          subjectOf(commit.message)
-        }\n`;
-      if (entry.boundary) lines += "boundary\n";
-      return lines;
-    };
-    const file = (entry: BlameEntry): ByteString =>
-      (entry.previous === undefined
-        ? ""
-        : `previous ${entry.previous.commit} ${entry.previous.path}\n`) +
-      `filename ${entry.path}\n`;
-    for (const entry of result.entries) {
-      if (has("--incremental")) {
-        out += `${entry.commit} ${entry.origin + 1} ${entry.line + 1} ${entry.count}\n`;
-        if (!seen.has(entry.commit)) out += details(entry);
-        seen.add(entry.commit);
-        out += file(entry);
-        continue;
-      }
-      for (let k = 0; k < entry.count; k++) {
-        out += `${entry.commit} ${entry.origin + k + 1} ${entry.line + k + 1}${
-          k === 0 ? ` ${entry.count}` : ""
-        }\n`;
-        const fresh = !seen.has(entry.commit);
-        if (fresh || has("--line-porcelain")) out += details(entry) + file(entry);
-        else if (k === 0 && paths.get(entry.commit)!.size > 1) out += file(entry);
-        seen.add(entry.commit);
-        out += `\t${text(entry.line + k)}`;
-      }
-    }
-    return out;
+    return formatPorcelain(result, commitOf, has, text);
   }
   const dateOption = options.find((one) => one.startsWith("--date="));
   const mode = parseDateMode(dateOption?.slice(7) ?? cli.config.get("blame.date") ?? "iso");
@@ -284,6 +240,59 @@ export function formatBlame(
         out += ` (${name}${pad} ${date}`;
       }
       out += ` ${String(line).padStart(lineWidth)}) ${text(entry.line + k)}`;
+    }
+  }
+  return out;
+}
+
+function formatPorcelain(
+  result: BlameResult,
+  commitOf: (id: ObjectId) => Commit,
+  has: (...names: string[]) => boolean,
+  text: (i: number) => ByteString,
+) {
+  let out = "";
+  const seen = new Set<ObjectId>();
+  const paths = new Map<ObjectId, Set<ByteString>>();
+  for (const entry of result.entries) {
+    const set = paths.get(entry.commit);
+    if (set === undefined) paths.set(entry.commit, new Set([entry.path]));
+    else set.add(entry.path);
+  }
+  const details = (entry: BlameEntry): ByteString => {
+    const commit = commitOf(entry.commit);
+    const a = parseSignature(commit.author), c = parseSignature(commit.committer);
+    let lines =
+      `author ${a.name}\nauthor-mail <${a.email}>\nauthor-time ${a.time}\nauthor-tz ${a.zone}\n`;
+    lines +=
+      `committer ${c.name}\ncommitter-mail <${c.email}>\ncommitter-time ${c.time}\ncommitter-tz ${c.zone}\nsummary ${
+        subjectOf(commit.message)
+      }\n`;
+    if (entry.boundary) lines += "boundary\n";
+    return lines;
+  };
+  const file = (entry: BlameEntry): ByteString =>
+    (entry.previous === undefined
+      ? ""
+      : `previous ${entry.previous.commit} ${entry.previous.path}\n`) +
+    `filename ${entry.path}\n`;
+  for (const entry of result.entries) {
+    if (has("--incremental")) {
+      out += `${entry.commit} ${entry.origin + 1} ${entry.line + 1} ${entry.count}\n`;
+      if (!seen.has(entry.commit)) out += details(entry);
+      seen.add(entry.commit);
+      out += file(entry);
+      continue;
+    }
+    for (let k = 0; k < entry.count; k++) {
+      out += `${entry.commit} ${entry.origin + k + 1} ${entry.line + k + 1}${
+        k === 0 ? ` ${entry.count}` : ""
+      }\n`;
+      const fresh = !seen.has(entry.commit);
+      if (fresh || has("--line-porcelain")) out += details(entry) + file(entry);
+      else if (k === 0 && paths.get(entry.commit)!.size > 1) out += file(entry);
+      seen.add(entry.commit);
+      out += `\t${text(entry.line + k)}`;
     }
   }
   return out;

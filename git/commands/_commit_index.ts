@@ -8,10 +8,12 @@ import { lstat } from "../_files.ts";
 import { formatIndex, GitIndex, makeEntry, readIndex } from "../index_file.ts";
 import { LockFile } from "../lock_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { collapseSparseIndex, expandSparseIndex } from "../sparse_checkout.ts";
 import { diffIndexWorktree, flattenTree, smudgeRacyEntries, writeIndexTree } from "../status.ts";
 import { addPath } from "./_add_path.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { headTree } from "./_head_tree.ts";
+import { refuseUnmatched } from "./_pathspec_file.ts";
 import { makePathspec } from "./_revision_arguments.ts";
 
 /** Which paths of the worktree go into a commit besides what is staged. */
@@ -85,6 +87,7 @@ export class CommitIndex {
   /** Reads it again: a hook may have changed it. */
   reload(): void {
     this.committed = readIndex(this.path, this.#cli.repo.algorithm);
+    expandSparseIndex(this.#cli.repo, this.committed);
   }
 
   /** Puts the index into place. */
@@ -108,7 +111,7 @@ export class CommitIndex {
 
 function write(cli: Cli, index: GitIndex, lock: LockFile): void {
   smudgeRacyEntries(cli.repo, index);
-  lock.write(formatIndex(index));
+  lock.write(formatIndex(collapseSparseIndex(cli.repo, index)));
   lock.close(cli.repo.fsync);
 }
 
@@ -118,6 +121,7 @@ function writeIndexTreeQuietly(cli: Cli, index: GitIndex): void {
 }
 
 function stage(cli: Cli, index: GitIndex, path: ByteString): void {
+  if (index.get(path)?.skipWorktree) return;
   if (lstat(cli.repo.worktreePath(path)) === undefined) index.remove(path);
   else addPath(cli, index, path);
 }
@@ -136,14 +140,7 @@ function choosePaths(
       if (spec.matches(path)) chosen.add(path);
     }
   }
-  const missing = spec.unmatched();
-  if (missing.length > 0) {
-    throw new Exit(
-      1,
-      missing.map((path) => `error: pathspec '${path}' did not match any file(s) known to git\n`)
-        .join(""),
-    );
-  }
+  refuseUnmatched(spec);
   return [...chosen];
 }
 

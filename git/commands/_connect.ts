@@ -164,7 +164,7 @@ function worktreeState(repository: Repository): { index: GitIndex; dirty: boolea
 }
 
 /** A program's name and arguments for the user's ssh. */
-function sshCommand(
+export function sshCommand(
   cli: Cli,
   config: Config,
   host: ByteString,
@@ -242,12 +242,7 @@ function connectTo(cli: Cli, url: ByteString, options: ConnectOptions): Transpor
     new ProcessTransport(() => [shellPath(), "-c", `${program} ${shellQuote(path)}`]);
   switch (address.kind) {
     case "http":
-      allowed(cli, config, /^https:/i.test(url) ? "https" : "http");
-      return new HttpTransport(url, {
-        config,
-        credentials: new CommandCredentials(cli, config),
-        warn: (text) => cli.warn(text),
-      });
+      return connectHttp(cli, url, config);
     case "ssh":
       allowed(cli, config, "ssh");
       return new ProcessTransport((service, version) =>
@@ -287,6 +282,17 @@ function connectTo(cli: Cli, url: ByteString, options: ConnectOptions): Transpor
       });
     }
   }
+}
+
+/** The connection to an HTTP address, with the user's credentials. */
+export function connectHttp(cli: Cli, url: ByteString, config: Config = cli.config): HttpTransport {
+  allowed(cli, config, /^https:/i.test(url) ? "https" : "http");
+  return new HttpTransport(url, {
+    config,
+    environment: cli.env,
+    credentials: new CommandCredentials(cli, config, true),
+    warn: (text) => cli.warn(text),
+  });
 }
 
 function isOwnProgram(program: ByteString): boolean {

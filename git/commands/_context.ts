@@ -17,13 +17,15 @@ import {
   joinPath,
   nativePath,
   normalisePath,
+  readTextIfAny,
   realPath,
   stat,
+  writeFile,
 } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { isExecutable, runChild, shellPath, type Variables } from "../_program.ts";
 import { type Config, expandHome, writeSettings } from "../config.ts";
-import { GitError } from "../errors.ts";
+import { GitError, type GitErrorCode } from "../errors.ts";
 import { type Environment, identity, type IdentityOptions } from "../ident.ts";
 import { LockFile } from "../lock_file.ts";
 import { commitLinks } from "../merge_base.ts";
@@ -46,14 +48,16 @@ import {
   type RevisionOptions,
 } from "../revision.ts";
 import { commandPromisor } from "./_promisor.ts";
+import { unquotePath } from "../quote.ts";
 
 /** Ends a command with a message and an exit code. */
 export class Exit extends Error {
   readonly code: number;
   /** Text for standard error; may be empty. */
   readonly text: ByteString;
-  constructor(code: number, text: ByteString = "") {
-    super(text);
+  /** `cause` is the error that a program gets in its place. */
+  constructor(code: number, text: ByteString = "", cause?: GitError) {
+    super(text, { cause });
     this.code = code;
     this.text = text;
   }
@@ -62,6 +66,11 @@ export class Exit extends Error {
 /** Fails with `fatal: …` and 128. */
 export function die(message: ByteString, code = 128): never {
   throw new Exit(code, `fatal: ${message}\n`);
+}
+
+/** Fails with `fatal: …` and 128, and with a code for programs. */
+export function refuse(code: GitErrorCode, message: ByteString): never {
+  throw new Exit(128, `fatal: ${message}\n`, new GitError(code, message));
 }
 
 /** Whether an error says that the reader of a pipe has gone. */
@@ -110,6 +119,8 @@ export class Cli {
   #abbrev: number | undefined;
   /** Whether the command works without a repository, even where `GIT_DIR` names none. */
   gentle = false;
+  /** LFS pointers that were checked out as they are: a checkout cannot wait for the network. */
+  missingLfsBlobs: ObjectId[] = [];
   /** Receives output instead of standard output, when set. */
   capture: ((data: Uint8Array) => void) | undefined;
 
@@ -152,6 +163,13 @@ export class Cli {
     const out = this.#out ??= new Uint8Array(OUT_SIZE);
     for (let i = 0, at = this.#outSize; i < length; i++) out[at++] = data[i]!;
     this.#outSize += length;
+  }
+
+  /** Sends standard output to a file from now on. */
+  redirect(path: ByteString): void {
+    this.flush();
+    writeFile(path, "");
+    this.capture = (data) => writeFile(path, data, { append: true });
   }
 
   /** Writes what is buffered. */
@@ -201,11 +219,36 @@ export class Cli {
     return out;
   }
 
+  /** The content of a file argument; `-` is standard input. */
+  readArgument(name: ByteString): ByteString {
+    if (name === "-") return toByteString(this.readStdin());
+    return readTextIfAny(this.fileArgument(name)) ??
+      die(`could not open '${name}' for reading: No such file or directory`);
+  }
+
+  /** Paths on standard input: ended by NUL, or one a line and possibly quoted. */
+  *stdinPaths(nul: boolean): Generator<ByteString> {
+    for (const line of this.stdinLines(nul ? "\0" : "\n")) {
+      yield nul || !line.startsWith('"')
+        ? line
+        : unquotePath(line)?.path ?? die("line is badly quoted");
+    }
+  }
+
+  /** Prints `hint:` lines unless `advice.<key>` is off. */
+  advise(key: string, text: ByteString): void {
+    if (this.config.bool(`advice.${key.toLowerCase()}`, true)) {
+      this.err(`${text.replace(/^/gm, "hint: ")}\n`);
+    }
+  }
+
   /** Lines of standard input as they come. */
   *stdinLines(delimiter = "\n"): Generator<ByteString> {
     let rest = "";
     const chunk = new Uint8Array(65536);
     for (;;) {
+      // The other side may wait for a response before it writes more.
+      this.flush();
       const n = currentProcess().read(chunk);
       if (n === null) break;
       rest += toByteString(chunk, 0, n);
@@ -309,8 +352,7 @@ export class Cli {
       fsync: env.get("GIT_TEST_FSYNC") === undefined ? true : env.get("GIT_TEST_FSYNC") !== "0",
     });
     this.#config = this.#repository.config;
-    commandPromisor(this);
-    this.#watchRefs();
+    this.#attach();
     if (workTree !== undefined) {
       const at = realPath(start);
       if (at === workTree || at.startsWith(workTree === "/" ? "/" : `${workTree}/`)) {
@@ -326,8 +368,12 @@ export class Cli {
     return this.#repository;
   }
 
-  /** Lets the hook `reference-transaction` see, and refuse, changes of refs. */
-  #watchRefs(): void {
+  /** Connects the repository to standard error, to its remotes and to the hook that sees refs change. */
+  #attach(): void {
+    commandPromisor(this);
+    this.#repository!.onWarning = (message) => this.warn(message);
+    this.#repository!.onMissingLfsObjects = (blobs) =>
+      this.missingLfsBlobs = this.missingLfsBlobs.concat(blobs);
     this.#repository!.refs.options.hook = (state, lines) => {
       const code = this.runHook("reference-transaction", [state], { input: lines });
       if (code !== 0 && state === "prepared") {
@@ -338,17 +384,16 @@ export class Cli {
 
   /** Opens the repository again, after its configuration changed. */
   reopen(): Repository {
-    const { paths } = this.repo;
+    const { paths, environment } = this.repo;
     this.#repository!.close();
     this.#replaced.push(this.#repository!);
     this.#repository = Repository.at(paths, {
-      environment: this.env,
+      environment,
       overrides: this.global.overrides,
       fsync: this.#repository!.fsync,
     });
     this.#config = this.#repository.config;
-    commandPromisor(this);
-    this.#watchRefs();
+    this.#attach();
     return this.#repository;
   }
 
@@ -516,7 +561,7 @@ export class Cli {
   runHook(
     name: string,
     args: ByteString[] = [],
-    options: { input?: ByteString; env?: Record<string, string>; cwd?: ByteString } = {},
+    options: { input?: ByteString; env?: Variables; cwd?: ByteString } = {},
   ): number {
     const path = this.hookPath(name);
     if (path === undefined) return 0;
@@ -624,7 +669,8 @@ export class Cli {
     const value = this.config.entry(key)?.value ?? this.config.entry("color.ui")?.value ?? "auto";
     if (value === "always") return true;
     if (value === "never" || value === "false" || value === "no" || value === "off") return false;
-    return currentProcess().isTerminal("stdout") && this.env.get("TERM") !== "dumb";
+    return this.capture === undefined && currentProcess().isTerminal("stdout") &&
+      this.env.get("TERM") !== "dumb";
   }
 }
 

@@ -4,6 +4,7 @@
  * @module
  */
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
+import { readTextIfAny } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { runProgram, shellCommand } from "../_program.ts";
 import type { Config } from "../config.ts";
@@ -20,8 +21,11 @@ export class CommandCredentials implements CredentialSource {
   readonly #cli: Cli;
   readonly #config: Config;
 
-  /** Reads helpers from the configuration. */
-  constructor(cli: Cli, config: Config) {
+  readonly #netrc: boolean;
+
+  /** Reads helpers from the configuration; `netrc` puts `~/.netrc` before them. */
+  constructor(cli: Cli, config: Config, netrc = false) {
+    this.#netrc = netrc;
     this.#cli = cli;
     this.#config = config;
   }
@@ -90,6 +94,14 @@ export class CommandCredentials implements CredentialSource {
   // deno-lint-ignore require-await
   async fill(url: URL, username: string | undefined): Promise<Credential | undefined> {
     let user = username ?? this.#settings(url, "username").map(decodeText).at(-1);
+    const stored = this.#netrc
+      ? netrcCredential(
+        readTextIfAny(`${this.#cli.env.get("HOME")}/.netrc`) ?? "",
+        url.hostname,
+        user,
+      )
+      : undefined;
+    if (stored !== undefined) return stored;
     let password: string | undefined;
     for (const helper of this.#helpers(url)) {
       const answer = this.#run(helper, "get", this.#describe(url, { username: user }));
@@ -121,4 +133,26 @@ export class CommandCredentials implements CredentialSource {
       this.#run(helper, "erase", this.#describe(url, credential));
     }
   }
+}
+
+/** The entry of a `.netrc` for a host, and for a user if one is named. */
+function netrcCredential(
+  text: ByteString,
+  host: string,
+  user: string | undefined,
+): Credential | undefined {
+  const words = Array.from(
+    decodeText(text).replace(/^\s*#.*|^macdef(?:.+\n)*/gm, "").matchAll(/"((?:[^"\\]|\\.)*)"|\S+/g),
+    ([word, quoted]) => quoted?.replace(/\\(.)/g, "$1") ?? word,
+  );
+  const entries: Record<string, string | undefined>[] = [{}];
+  for (let key = words.shift(); key !== undefined; key = words.shift()) {
+    if (key === "machine" || key === "default") {
+      entries.push({ machine: key === "default" ? host : words.shift()?.toLowerCase() });
+    } else entries.at(-1)![key] = words.shift();
+  }
+  const { login = user, password } =
+    entries.find(({ machine, login }) => machine === host && (!user || !login || login === user)) ??
+      {};
+  return login === undefined || password === undefined ? undefined : { username: login, password };
 }

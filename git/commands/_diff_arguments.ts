@@ -4,6 +4,7 @@
  * @module
  */
 import { type ByteString, ByteWriter, fromByteString, toByteString } from "../_bytes.ts";
+import { directoriesAbove } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { colorSequence } from "../color.ts";
 import { type BreakOptions, breakRewrites, mergeBroken } from "../diff/break_rewrites.ts";
@@ -32,11 +33,16 @@ import { detectRenames } from "../diff/rename.ts";
 import { type DiffPair, fileContent, MAX_SCORE } from "../diff/tree_diff.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { MemoryObjectStore } from "../objects/object_store.ts";
+import { isGitlinkMode } from "../objects/objects.ts";
 import { PosixRegex } from "../posix_regex.ts";
+import { readSubmodules, submoduleSetting } from "../submodules.ts";
+import { wildmatch } from "../wildmatch.ts";
 import { LogColors } from "./_colors.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { countExternal, diffDrivers } from "./_diff_drivers.ts";
-import { quotePath } from "./_quote.ts";
+import { optionTable } from "./_option_table.ts";
+import { quotePath } from "../quote.ts";
+import { submoduleDiff } from "./_submodule_summary.ts";
 import { checkWhitespace, whitespaceRule } from "./_whitespace.ts";
 
 /** How often an expression matches, one match behind the other. */
@@ -50,6 +56,277 @@ function countMatches(pattern: PosixRegex, text: ByteString): number {
   }
   return count;
 }
+
+const DIFF_OPTIONS = optionTable<DiffArguments>({
+  "-p -u --patch": (d) => {
+    d.patch = true;
+    d.noPatch = false;
+    d.given = true;
+  },
+  "-s --no-patch": (d) => {
+    d.noPatch = true;
+    d.given = true;
+  },
+  "--raw": (d) => {
+    d.raw = true;
+    d.given = true;
+  },
+  "--patch-with-raw": (d) => {
+    d.patch = d.raw = true;
+    d.given = true;
+  },
+  "--patch-with-stat": (d) => {
+    d.patch = d.stat = true;
+    d.given = true;
+  },
+  "--stat": (d, { inline }) => {
+    d.stat = true;
+    d.given = true;
+    if (inline !== undefined) {
+      const [width, nameWidth, count] = inline.split(",");
+      d.output.statWidth = Number(width);
+      if (nameWidth) d.output.statNameWidth = Number(nameWidth);
+      if (count) d.output.statCount = Number(count);
+    }
+  },
+  "--stat-width": (d, { value }) => {
+    d.output.statWidth = Number(value());
+    d.stat = true;
+    d.given = true;
+  },
+  "--stat-name-width": (d, { value }) => {
+    d.output.statNameWidth = Number(value());
+    d.stat = true;
+    d.given = true;
+  },
+  "--stat-graph-width": (d, { value }) => {
+    d.output.statGraphWidth = Number(value());
+    d.stat = true;
+    d.given = true;
+  },
+  "--stat-count": (d, { value }) => {
+    d.output.statCount = Number(value());
+    d.stat = true;
+    d.given = true;
+  },
+  "--compact-summary": (d) => {
+    d.output.compactSummary = true;
+    d.stat = true;
+    d.given = true;
+  },
+  "--shortstat": (d) => {
+    d.shortstat = true;
+    d.given = true;
+  },
+  "--numstat": (d) => {
+    d.numstat = true;
+    d.given = true;
+  },
+  "--summary": (d) => {
+    d.summary = true;
+    d.given = true;
+  },
+  "--name-only": (d) => {
+    d.nameOnly = true;
+    d.given = true;
+  },
+  "--name-status": (d) => {
+    d.nameStatus = true;
+    d.given = true;
+  },
+  "-z": (d) => d.nul = true,
+  "-r": (d) => d.recursive = true,
+  "-t": (d) => {
+    d.recursive = true;
+    d.showTrees = true;
+  },
+  "-w --ignore-all-space": (d) => d.output.ignoreAllSpace = true,
+  "-b --ignore-space-change": (d) => d.output.ignoreSpaceChange = true,
+  "--ignore-space-at-eol": (d) => d.output.ignoreSpaceAtEol = true,
+  "--ignore-cr-at-eol": (d) => d.output.ignoreCrAtEol = true,
+  "--ignore-blank-lines": (d) => d.output.ignoreBlankLines = true,
+  "--minimal": (d) => d.output.minimal = true,
+  "--patience": (d) => d.output.algorithm = "patience",
+  "--histogram": (d) => d.output.algorithm = "histogram",
+  "--diff-algorithm": (d, { value }) => {
+    const text = value();
+    if (text === "minimal") d.output.minimal = true;
+    d.output.algorithm = text === "patience" || text === "histogram" ? text : "myers";
+  },
+  "--indent-heuristic": (d) => d.output.indentHeuristic = true,
+  "--no-indent-heuristic": (d) => d.output.indentHeuristic = false,
+  "--output": (_, { cli, value }) => cli.redirect(cli.fileArgument(value())),
+  "--remerge-diff": (d) => d.mergesImplyPatch = d.setMerges("remerge"),
+  "-U --unified": (d, { inline }) => {
+    if (inline !== undefined) d.output.context = Number(inline);
+    d.patch = true;
+    d.given = true;
+  },
+  "--inter-hunk-context": (d, { value }) => d.output.interHunk = Number(value()),
+  "-W --function-context": (d) => d.output.functionContext = true,
+  "-a --text": (d) => d.output.text = true,
+  "--binary": (d) => {
+    d.output.binary = true;
+    d.fullIndex = true;
+    d.patch = true;
+    d.given = true;
+  },
+  "--full-index": (d) => d.fullIndex = true,
+  "--abbrev": (d, { inline }) => d.abbrev = inline === undefined ? -1 : Number(inline),
+  "--no-abbrev": (d) => d.abbrev = 0,
+  "-R": (d) => d.reverse = true,
+  "-D --irreversible-delete": (d) => d.output.irreversibleDelete = true,
+  "-M --find-renames": (d, { inline }) => {
+    d.findRenames = true;
+    if (inline !== undefined) d.renameScore = score(inline);
+  },
+  "--no-renames": (d) => {
+    d.findRenames = false;
+    d.copies = false;
+  },
+  "-C --find-copies": (d, { inline }) => {
+    d.findRenames = true;
+    d.copies = d.copies !== false ? "harder" : true;
+    if (inline !== undefined) d.renameScore = score(inline);
+  },
+  "--find-copies-harder": (d) => {
+    d.findRenames = true;
+    d.copies = "harder";
+  },
+  "-B --break-rewrites": (d, { inline }) => d.rewrites = breakOptions(inline ?? ""),
+  "-l": (d, { value }) => d.renameLimit = Number(value()),
+  "--exit-code": (d) => d.exitCode = true,
+  "--quiet": (d) => d.quiet = d.exitCode = true,
+  "--cached --staged": (d) => d.cached = true,
+  "-S": (d, { value }) =>
+    d.pickaxe = {
+      kind: "S",
+      text: value(),
+      regex: d.pickaxe?.regex ?? false,
+      all: d.pickaxe?.all ?? false,
+    },
+  "-G": (d, { value }) =>
+    d.pickaxe = { kind: "G", text: value(), regex: true, all: d.pickaxe?.all ?? false },
+  "--pickaxe-regex": (d) =>
+    d.pickaxe = {
+      kind: "S",
+      text: d.pickaxe?.text ?? "",
+      regex: true,
+      all: d.pickaxe?.all ?? false,
+    },
+  "--pickaxe-all": (d) =>
+    d.pickaxe = {
+      kind: d.pickaxe?.kind ?? "S",
+      text: d.pickaxe?.text ?? "",
+      regex: d.pickaxe?.regex ?? false,
+      all: true,
+    },
+  "--diff-filter": (d, { value }) => d.filter = value(),
+  "--relative": (d, { cli, inline }) =>
+    d.relative = inline === undefined
+      ? cli.prefix
+      : inline === "" || inline.endsWith("/")
+      ? inline
+      : `${inline}/`,
+  "--no-relative": (d) => d.relative = undefined,
+  "--src-prefix": (d, { value }) => d.output.oldPrefix = value(),
+  "--dst-prefix": (d, { value }) => d.output.newPrefix = value(),
+  "--no-prefix": (d) => {
+    d.output.oldPrefix = "";
+    d.output.newPrefix = "";
+  },
+  "--default-prefix": (d) => {
+    delete d.output.oldPrefix;
+    delete d.output.newPrefix;
+  },
+  "--line-prefix": (d, { value }) => d.linePrefix = value(),
+  "-c --cc": (d, { name }) => {
+    d.setMerges(name === "-c" ? "c" : "cc");
+    d.mergesImplyPatch = true;
+  },
+  "-m": (d, { cli }) => {
+    d.setMerges("m", cli);
+    d.mergesNeedDiff = false;
+  },
+  "--diff-merges": (d, { cli, value }) => {
+    const word = value();
+    if (!d.setMerges(word, cli)) die(`invalid value for '--diff-merges': '${word}'`);
+  },
+  "--no-diff-merges": (d) => d.setMerges("off"),
+  "--check": (d) => {
+    d.check = true;
+    d.given = true;
+  },
+  "--ext-diff --no-ext-diff": (d, { name }) => d.externalDrivers = name === "--ext-diff",
+  "--textconv --no-textconv": (d, { name }) => d.textconv = name === "--textconv",
+  "--color-moved": (d, { inline }) =>
+    d.moved = inline === undefined ? "default" : movedMode(inline) ??
+      usage(`${MOVED_HELP}\nerror: bad --color-moved argument: ${inline}`),
+  "--no-color-moved": (d) => d.moved = "no",
+  "--color-moved-ws": (d, { value }) => {
+    d.movedWhitespace = value();
+    movedWhitespace(d.movedWhitespace);
+  },
+  "--no-color-moved-ws": (d) => d.movedWhitespace = "no",
+  "--ws-error-highlight": (d, { value }) => {
+    d.highlight = value();
+    highlighted(d.highlight) ??
+      usage(`unknown value after ws-error-highlight=${d.highlight}`);
+  },
+  "--output-indicator-new --output-indicator-old --output-indicator-context": (
+    d,
+    { name, value },
+  ) => {
+    const mark = value();
+    if (mark.length !== 1) usage(`${name} expects a character, got '${mark}'`);
+    const marks: [string, string, string] = d.output.indicators ?? ["+", "-", " "];
+    marks[name.endsWith("new") ? 0 : name.endsWith("old") ? 1 : 2] = mark;
+    d.output.indicators = marks;
+  },
+  "--submodule": (d, { inline }) => {
+    const text = inline ?? "log";
+    if (text !== "log" && text !== "short" && text !== "diff") {
+      usage(`failed to parse --submodule option parameter: '${text}'`);
+    }
+    d.submodule = text;
+  },
+  "-O": (d, { value }) => d.orderFile = value(),
+  "--rename-empty --no-rename-empty": (d, { name }) => d.renameEmpty = name === "--rename-empty",
+  "--ita-invisible-in-index": () => {},
+  "--ignore-submodules": (d, { inline }) => d.ignoreSubmodules = inline ?? "all",
+  "--color": (d, { inline }) => {
+    if (inline !== undefined && !/^(always|never|auto)$/.test(inline)) {
+      throw new Exit(129, 'error: option `color\' expects "always", "auto", or "never"\n');
+    }
+    d.color = inline === undefined ? "always" : inline as "always";
+  },
+  "--no-color": (d) => d.color = "never",
+  "--word-diff": (d, { inline }) => {
+    if (inline === undefined || inline === "plain") d.wordDiff = "plain";
+    else if (inline === "color" || inline === "porcelain" || inline === "none") {
+      d.wordDiff = inline;
+    } else usage(`bad --word-diff argument: ${inline}`);
+    if (d.wordDiff === "color") d.color = "always";
+  },
+  "--color-words": (d, { inline }) => {
+    d.wordDiff = "color";
+    d.color = "always";
+    if (inline !== undefined) d.wordRegex = inline;
+  },
+  "--word-diff-regex": (d, { value }) => {
+    if (d.wordDiff === "none") d.wordDiff = "plain";
+    d.wordRegex = value();
+  },
+  "-I --ignore-matching-lines": (d, { value }) => d.ignoreLines.push(value()),
+  "--dirstat --cumulative --dirstat-by-file -X": (d, { cli, name, inline }) => {
+    d.dirstat ??= dirstatDefaults(cli);
+    d.given = true;
+    if (name === "--cumulative") d.dirstat.cumulative = true;
+    if (name === "--dirstat-by-file") d.dirstat.mode = "files";
+    const problem = dirstatParameters(d.dirstat, inline ?? "");
+    if (problem !== "") die(`Failed to parse --dirstat/-X option parameter:\n${problem}`);
+  },
+});
 
 /** Diff options of a command line. */
 export class DiffArguments {
@@ -82,7 +359,8 @@ export class DiffArguments {
   filter: string | undefined;
   relative: ByteString | undefined;
   combined: "" | "c" | "cc" = "";
-  mergeMode: "" | "m" | "first" | "off" = "";
+  mergeMode: "" | "m" | "first" | "off" | "remerge" = "";
+  ignoreSubmodules: ByteString | undefined;
   root = false;
   stdin = false;
   output: Partial<DiffFormatOptions> = {};
@@ -106,435 +384,7 @@ export class DiffArguments {
   /** Takes the options it knows out of `args`; the others are returned. */
   static parse(cli: Cli, args: readonly ByteString[]): { diff: DiffArguments; rest: ByteString[] } {
     const d = new DiffArguments();
-    const rest: ByteString[] = [];
-    const form = (): void => {
-      d.given = true;
-    };
-    const score = (text: string): number => {
-      if (text === "") return MAX_SCORE / 2;
-      const percentText = /^(\d+(?:\.\d+)?)%$/.exec(text);
-      if (percentText !== null) return Math.floor(Number(percentText[1]) * MAX_SCORE / 100);
-      if (/^\d*\.\d+$/.test(text)) return Math.floor(Number(text) * MAX_SCORE);
-      if (!/^\d+$/.test(text)) die(`invalid rename score '${text}'`);
-      return Math.min(MAX_SCORE, Math.floor(Number(`0.${text}`) * MAX_SCORE));
-    };
-    for (let i = 0; i < args.length; i++) {
-      const argument = args[i]!;
-      const equals = argument.indexOf("=");
-      const name = argument.startsWith("--") && equals >= 0 ? argument.slice(0, equals) : argument;
-      const inline = argument.startsWith("--") && equals >= 0
-        ? argument.slice(equals + 1)
-        : undefined;
-      const value = (): ByteString =>
-        inline ?? args[++i] ?? die(`option '${name}' requires a value`);
-      switch (name) {
-        case "-p":
-        case "-u":
-        case "--patch":
-          d.patch = true;
-          d.noPatch = false;
-          form();
-          continue;
-        case "-s":
-        case "--no-patch":
-          d.noPatch = true;
-          form();
-          continue;
-        case "--raw":
-          d.raw = true;
-          form();
-          continue;
-        case "--patch-with-raw":
-          d.patch = d.raw = true;
-          form();
-          continue;
-        case "--patch-with-stat":
-          d.patch = d.stat = true;
-          form();
-          continue;
-        case "--stat": {
-          d.stat = true;
-          form();
-          if (inline !== undefined) {
-            const [width, nameWidth, count] = inline.split(",");
-            d.output.statWidth = Number(width);
-            if (nameWidth) d.output.statNameWidth = Number(nameWidth);
-            if (count) d.output.statCount = Number(count);
-          }
-          continue;
-        }
-        case "--stat-width":
-          d.output.statWidth = Number(value());
-          d.stat = true;
-          form();
-          continue;
-        case "--stat-name-width":
-          d.output.statNameWidth = Number(value());
-          d.stat = true;
-          form();
-          continue;
-        case "--stat-graph-width":
-          d.output.statGraphWidth = Number(value());
-          d.stat = true;
-          form();
-          continue;
-        case "--stat-count":
-          d.output.statCount = Number(value());
-          d.stat = true;
-          form();
-          continue;
-        case "--compact-summary":
-          d.output.compactSummary = true;
-          d.stat = true;
-          form();
-          continue;
-        case "--shortstat":
-          d.shortstat = true;
-          form();
-          continue;
-        case "--numstat":
-          d.numstat = true;
-          form();
-          continue;
-        case "--summary":
-          d.summary = true;
-          form();
-          continue;
-        case "--name-only":
-          d.nameOnly = true;
-          form();
-          continue;
-        case "--name-status":
-          d.nameStatus = true;
-          form();
-          continue;
-        case "-z":
-          d.nul = true;
-          continue;
-        case "-r":
-          d.recursive = true;
-          continue;
-        case "-t":
-          d.recursive = true;
-          d.showTrees = true;
-          continue;
-        case "-w":
-        case "--ignore-all-space":
-          d.output.ignoreAllSpace = true;
-          continue;
-        case "-b":
-        case "--ignore-space-change":
-          d.output.ignoreSpaceChange = true;
-          continue;
-        case "--ignore-space-at-eol":
-          d.output.ignoreSpaceAtEol = true;
-          continue;
-        case "--ignore-cr-at-eol":
-          d.output.ignoreCrAtEol = true;
-          continue;
-        case "--ignore-blank-lines":
-          d.output.ignoreBlankLines = true;
-          continue;
-        case "--minimal":
-          d.output.minimal = true;
-          continue;
-        case "--patience":
-          d.output.algorithm = "patience";
-          continue;
-        case "--histogram":
-          d.output.algorithm = "histogram";
-          continue;
-        case "--diff-algorithm": {
-          const text = value();
-          if (text === "minimal") d.output.minimal = true;
-          d.output.algorithm = text === "patience" || text === "histogram" ? text : "myers";
-          continue;
-        }
-        case "--indent-heuristic":
-          d.output.indentHeuristic = true;
-          continue;
-        case "--no-indent-heuristic":
-          d.output.indentHeuristic = false;
-          continue;
-        case "--unified":
-          if (inline !== undefined) d.output.context = Number(inline);
-          d.patch = true;
-          form();
-          continue;
-        case "--inter-hunk-context":
-          d.output.interHunk = Number(value());
-          continue;
-        case "-W":
-        case "--function-context":
-          d.output.functionContext = true;
-          continue;
-        case "-a":
-        case "--text":
-          d.output.text = true;
-          continue;
-        case "--binary":
-          d.output.binary = true;
-          d.fullIndex = true;
-          d.patch = true;
-          form();
-          continue;
-        case "--full-index":
-          d.fullIndex = true;
-          continue;
-        case "--abbrev":
-          d.abbrev = inline === undefined ? -1 : Number(inline);
-          continue;
-        case "--no-abbrev":
-          d.abbrev = 0;
-          continue;
-        case "-R":
-          d.reverse = true;
-          continue;
-        case "-D":
-        case "--irreversible-delete":
-          d.output.irreversibleDelete = true;
-          continue;
-        case "-M":
-        case "--find-renames":
-          d.findRenames = true;
-          if (inline !== undefined) d.renameScore = score(inline);
-          continue;
-        case "--no-renames":
-          d.findRenames = false;
-          d.copies = false;
-          continue;
-        case "-C":
-        case "--find-copies":
-          d.findRenames = true;
-          d.copies = d.copies !== false ? "harder" : true;
-          if (inline !== undefined) d.renameScore = score(inline);
-          continue;
-        case "--find-copies-harder":
-          d.findRenames = true;
-          d.copies = "harder";
-          continue;
-        case "-B":
-        case "--break-rewrites":
-          d.rewrites = breakOptions(inline ?? "", score);
-          continue;
-        case "-l":
-          d.renameLimit = Number(value());
-          continue;
-        case "--exit-code":
-          d.exitCode = true;
-          continue;
-        case "--quiet":
-          d.quiet = d.exitCode = true;
-          continue;
-        case "--cached":
-        case "--staged":
-          d.cached = true;
-          continue;
-        case "-S":
-          d.pickaxe = {
-            kind: "S",
-            text: value(),
-            regex: d.pickaxe?.regex ?? false,
-            all: d.pickaxe?.all ?? false,
-          };
-          continue;
-        case "-G":
-          d.pickaxe = { kind: "G", text: value(), regex: true, all: d.pickaxe?.all ?? false };
-          continue;
-        case "--pickaxe-regex":
-          d.pickaxe = {
-            kind: "S",
-            text: d.pickaxe?.text ?? "",
-            regex: true,
-            all: d.pickaxe?.all ?? false,
-          };
-          continue;
-        case "--pickaxe-all":
-          d.pickaxe = {
-            kind: d.pickaxe?.kind ?? "S",
-            text: d.pickaxe?.text ?? "",
-            regex: d.pickaxe?.regex ?? false,
-            all: true,
-          };
-          continue;
-        case "--diff-filter":
-          d.filter = value();
-          continue;
-        case "--relative":
-          d.relative = inline === undefined
-            ? cli.prefix
-            : inline === "" || inline.endsWith("/")
-            ? inline
-            : `${inline}/`;
-          continue;
-        case "--no-relative":
-          d.relative = undefined;
-          continue;
-        case "--src-prefix":
-          d.output.oldPrefix = value();
-          continue;
-        case "--dst-prefix":
-          d.output.newPrefix = value();
-          continue;
-        case "--no-prefix":
-          d.output.oldPrefix = "";
-          d.output.newPrefix = "";
-          continue;
-        case "--default-prefix":
-          delete d.output.oldPrefix;
-          delete d.output.newPrefix;
-          continue;
-        case "--line-prefix":
-          d.linePrefix = value();
-          continue;
-        case "-c":
-        case "--cc":
-          d.setMerges(name === "-c" ? "c" : "cc");
-          d.mergesImplyPatch = true;
-          continue;
-        case "-m":
-          d.setMerges("m", cli);
-          d.mergesNeedDiff = false;
-          continue;
-        case "--diff-merges":
-          if (!d.setMerges(value(), cli)) {
-            die(`invalid value for '--diff-merges': '${inline ?? args[i]}'`);
-          }
-          continue;
-        case "--no-diff-merges":
-          d.setMerges("off");
-          continue;
-        case "--check":
-          d.check = true;
-          form();
-          continue;
-        case "--ext-diff":
-        case "--no-ext-diff":
-          d.externalDrivers = name === "--ext-diff";
-          continue;
-        case "--textconv":
-        case "--no-textconv":
-          d.textconv = name === "--textconv";
-          continue;
-        case "--color-moved":
-          d.moved = inline === undefined ? "default" : movedMode(inline) ??
-            usage(`${MOVED_HELP}\nerror: bad --color-moved argument: ${inline}`);
-          continue;
-        case "--no-color-moved":
-          d.moved = "no";
-          continue;
-        case "--color-moved-ws":
-          d.movedWhitespace = value();
-          movedWhitespace(d.movedWhitespace);
-          continue;
-        case "--no-color-moved-ws":
-          d.movedWhitespace = "no";
-          continue;
-        case "--ws-error-highlight":
-          d.highlight = value();
-          highlighted(d.highlight) ??
-            usage(`unknown value after ws-error-highlight=${d.highlight}`);
-          continue;
-        case "--output-indicator-new":
-        case "--output-indicator-old":
-        case "--output-indicator-context": {
-          const mark = value();
-          if (mark.length !== 1) usage(`${name} expects a character, got '${mark}'`);
-          const marks: [string, string, string] = d.output.indicators ?? ["+", "-", " "];
-          marks[name.endsWith("new") ? 0 : name.endsWith("old") ? 1 : 2] = mark;
-          d.output.indicators = marks;
-          continue;
-        }
-        case "--submodule": {
-          const text = inline ?? "log";
-          if (text !== "log" && text !== "short" && text !== "diff") {
-            usage(`failed to parse --submodule option parameter: '${text}'`);
-          }
-          d.submodule = text;
-          continue;
-        }
-        case "-O":
-          d.orderFile = value();
-          continue;
-        case "--rename-empty":
-        case "--no-rename-empty":
-          d.renameEmpty = name === "--rename-empty";
-          continue;
-        case "--ita-invisible-in-index":
-        case "--ignore-submodules":
-          continue;
-        case "--color":
-          if (inline !== undefined && !/^(always|never|auto)$/.test(inline)) {
-            throw new Exit(129, 'error: option `color\' expects "always", "auto", or "never"\n');
-          }
-          d.color = inline === undefined ? "always" : inline as "always";
-          continue;
-        case "--no-color":
-          d.color = "never";
-          continue;
-        case "--word-diff":
-          if (inline === undefined || inline === "plain") d.wordDiff = "plain";
-          else if (inline === "color" || inline === "porcelain" || inline === "none") {
-            d.wordDiff = inline;
-          } else usage(`bad --word-diff argument: ${inline}`);
-          if (d.wordDiff === "color") d.color = "always";
-          continue;
-        case "--color-words":
-          d.wordDiff = "color";
-          d.color = "always";
-          if (inline !== undefined) d.wordRegex = inline;
-          continue;
-        case "--word-diff-regex":
-          if (d.wordDiff === "none") d.wordDiff = "plain";
-          d.wordRegex = value();
-          continue;
-        case "--ignore-matching-lines":
-          d.ignoreLines.push(value());
-          continue;
-        case "--dirstat":
-        case "--cumulative":
-        case "--dirstat-by-file":
-        case "-X": {
-          d.dirstat ??= dirstatDefaults(cli);
-          form();
-          if (name === "--cumulative") d.dirstat.cumulative = true;
-          if (name === "--dirstat-by-file") d.dirstat.mode = "files";
-          const problem = dirstatParameters(d.dirstat, inline ?? "");
-          if (problem !== "") die(`Failed to parse --dirstat/-X option parameter:\n${problem}`);
-          continue;
-        }
-      }
-      let match: RegExpExecArray | null;
-      if ((match = /^-U(\d*)$/.exec(argument)) !== null) {
-        if (match[1] !== "") d.output.context = Number(match[1]);
-        d.patch = true;
-        form();
-      } else if ((match = /^-M([\d.]+%?)$/.exec(argument)) !== null) {
-        d.findRenames = true;
-        d.renameScore = score(match[1]!);
-      } else if ((match = /^-C([\d.]+%?)$/.exec(argument)) !== null) {
-        d.findRenames = true;
-        d.copies = d.copies !== false ? "harder" : true;
-        d.renameScore = score(match[1]!);
-      } else if ((match = /^-B(.+)$/.exec(argument)) !== null) {
-        d.rewrites = breakOptions(match[1]!, score);
-      } else if ((match = /^-O(.+)$/s.exec(argument)) !== null) d.orderFile = match[1]!;
-      else if ((match = /^-I(.+)$/s.exec(argument)) !== null) d.ignoreLines.push(match[1]!);
-      else if ((match = /^-X(.+)$/s.exec(argument)) !== null) {
-        d.dirstat ??= dirstatDefaults(cli);
-        form();
-        const problem = dirstatParameters(d.dirstat, match[1]!);
-        if (problem !== "") die(`Failed to parse --dirstat/-X option parameter:\n${problem}`);
-      } else if ((match = /^-l(\d+)$/.exec(argument)) !== null) d.renameLimit = Number(match[1]);
-      else if ((match = /^-([SG])(.+)$/s.exec(argument)) !== null) {
-        d.pickaxe = {
-          kind: match[1] as "S" | "G",
-          text: match[2]!,
-          regex: match[1] === "G" || (d.pickaxe?.regex ?? false),
-          all: d.pickaxe?.all ?? false,
-        };
-      } else rest.push(argument);
-    }
+    const rest = DIFF_OPTIONS(cli, d, args);
     d.#normalise();
     return { diff: d, rest };
   }
@@ -564,6 +414,8 @@ export class DiffArguments {
       off: ["", "off"],
       none: ["", "off"],
       separate: ["", "m"],
+      r: ["", "remerge"],
+      remerge: ["", "remerge"],
       "1": ["", "first"],
       "first-parent": ["", "first"],
       c: ["c", ""],
@@ -699,6 +551,8 @@ export class DiffArguments {
   applyConfig(cli: Cli): void {
     const { config } = cli;
     this.#checkMoved(cli);
+    this.orderFile ??= config.get("diff.orderfile");
+    this.submodule ??= config.get("diff.submodule") as typeof this.submodule;
     if (this.findRenames === undefined) {
       const setting = config.entry("diff.renames")?.value?.toLowerCase();
       if (setting === "copies" || setting === "copy") {
@@ -725,7 +579,14 @@ export class DiffArguments {
 
   /** Detects renames, filters, searches. */
   process(cli: Cli, pairs: DiffPair[], unchanged: DiffPair[] = []): DiffPair[] {
-    let out = pairs;
+    let out = pairs.flatMap((pair) => {
+      if (!isGitlinkMode(pair.new.mode || pair.old.mode)) return pair;
+      const ignore = this.ignoreSubmodules ??
+        submoduleSetting(cli.repo, readSubmodules(cli.repo).get(pair.new.path), "ignore") ??
+        cli.config.get("diff.ignoresubmodules");
+      if (ignore === "all" || (ignore === "dirty" && pair.old.id === pair.new.id)) return [];
+      return ignore === "dirty" ? { ...pair, new: { ...pair.new, dirty: false } } : pair;
+    });
     if (this.relative !== undefined && this.relative !== "") {
       out = out.filter((pair) =>
         pair.new.path.startsWith(this.relative!) || pair.old.path.startsWith(this.relative!)
@@ -752,6 +613,17 @@ export class DiffArguments {
     }
     if (this.rewrites !== undefined) out = mergeBroken(out);
     if (this.pickaxe !== undefined) out = this.#pickaxe(cli, out);
+    if (this.orderFile !== undefined) {
+      const patterns = [
+        ...cli.readArgument(this.orderFile).split("\n").filter((line) => /^[^#]/.test(line)),
+        "*",
+      ];
+      const rank = ({ new: { path } }: DiffPair) =>
+        patterns.findIndex((pattern) =>
+          [path, ...directoriesAbove(path)].some((one) => wildmatch(pattern, one))
+        );
+      out.sort((a, b) => rank(a) - rank(b));
+    }
     if (this.filter !== undefined) {
       const wanted = this.filter;
       const upper = wanted.replace(/[^A-Z]/g, ""),
@@ -775,6 +647,9 @@ export class DiffArguments {
       const before = toByteString(fileContent(cli.repo.objects, pair.old)),
         after = toByteString(fileContent(cli.repo.objects, pair.new));
       if (kind === "G") {
+        if (
+          !this.output.text && [before, after].some((side) => side.slice(0, 8000).includes("\0"))
+        ) return false;
         const patch = formatHunks(fromByteString(before), fromByteString(after), {
           ...this.output,
           context: 0,
@@ -826,6 +701,9 @@ export class DiffArguments {
       ...(this.wordRegex === undefined ? {} : { wordRegex: this.wordRegex }),
       ...(defaultWords === undefined ? {} : { defaultWordRegex: defaultWords }),
       whitespace: (path) => whitespaceRule(cli, path),
+      submodule: this.submodule === "log" || this.submodule === "diff"
+        ? (pair) => submoduleDiff(cli, pair, this.submodule === "diff")
+        : undefined,
     };
   }
 
@@ -989,8 +867,17 @@ export class DiffArguments {
   problems = false;
 }
 
+function score(text: string): number {
+  if (text === "") return MAX_SCORE / 2;
+  const percentText = /^(\d+(?:\.\d+)?)%$/.exec(text);
+  if (percentText !== null) return Math.floor(Number(percentText[1]) * MAX_SCORE / 100);
+  if (/^\d*\.\d+$/.test(text)) return Math.floor(Number(text) * MAX_SCORE);
+  if (!/^\d+$/.test(text)) die(`invalid rename score '${text}'`);
+  return Math.min(MAX_SCORE, Math.floor(Number(`0.${text}`) * MAX_SCORE));
+}
+
 /** The scores of `-B<break>/<merge>`. */
-function breakOptions(text: string, score: (text: string) => number): BreakOptions {
+function breakOptions(text: string): BreakOptions {
   const [first, second] = text.split("/");
   return {
     ...(first ? { breakScore: score(first) } : {}),

@@ -7,12 +7,13 @@ import type { ByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readTag } from "../objects/object_store.ts";
 import type { Commit } from "../objects/objects.ts";
-import { PosixRegex } from "../posix_regex.ts";
 import type { RevListOptions } from "../rev_list.ts";
 import { hasWildcard, wildmatch } from "../wildmatch.ts";
 import type { LogColors } from "./_colors.ts";
 import { type Cli, die } from "./_context.ts";
-import { timeArgument } from "./_revision_arguments.ts";
+import { optionTable } from "./_option_table.ts";
+import { compilePattern, configuredPatternType, type PatternType } from "./_pattern.ts";
+import { timeArgument, VALUE_OPTIONS } from "./_revision_arguments.ts";
 
 /** Options of `log` and its kin. */
 export interface LogSettings {
@@ -36,9 +37,12 @@ export interface LogSettings {
   invertGrep: boolean;
   allMatch: boolean;
   ignoreCase: boolean;
-  fixed: boolean;
-  /** Patterns are extended expressions. */
-  extended: boolean;
+  patternType: PatternType;
+  showSignature: boolean | undefined;
+  /** Paths choose commits, but do not limit their differences. */
+  fullDiff: boolean;
+  /** The arguments of `-L`. */
+  lineRanges: ByteString[];
   walkReflogs: boolean;
   /** Only the given commits, newest first or as they were given. */
   noWalk: false | "sorted" | "unsorted";
@@ -91,6 +95,127 @@ const STYLES = [
   "raw",
 ];
 
+const LOG_OPTIONS = optionTable<LogSettings>({
+  "-n --max-count": (s, { value }) => s.maxCount = integer(value()),
+  "--skip": (s, { value }) => s.skip = integer(value()),
+  "--oneline": (s) => {
+    s.pretty = "oneline";
+    s.abbrevCommit = true;
+  },
+  "--pretty --format": (s, { cli, name, inline, value }) =>
+    setPretty(cli, s, name === "--format" ? (inline ?? value()) : (inline ?? "medium")),
+  "--abbrev-commit": (s) => s.abbrevCommit = true,
+  "--no-abbrev-commit": (s) => s.abbrevCommit = false,
+  "--date": (s, { value }) => s.date = value(),
+  "--relative-date": (s) => s.date = "relative",
+  "--since --after": (s, { cli, value }) => s.walk.since = timeArgument(cli, value()),
+  "--until --before": (s, { cli, value }) => s.walk.until = timeArgument(cli, value()),
+  "--max-age": (s, { value }) => s.walk.since = integer(value()),
+  "--min-age": (s, { value }) => s.walk.until = integer(value()),
+  "--merges": (s) => s.walk.minParents = 2,
+  "--no-merges": (s) => s.walk.maxParents = 1,
+  "--min-parents": (s, { value }) => s.walk.minParents = integer(value()),
+  "--max-parents": (s, { value }) => s.walk.maxParents = integer(value()),
+  "--no-min-parents": (s) => delete s.walk.minParents,
+  "--no-max-parents": (s) => delete s.walk.maxParents,
+  "--first-parent": (s) => s.walk.firstParent = true,
+  "--topo-order": (s) => s.walk.order = "topo",
+  "--date-order": (s) => s.walk.order = "date",
+  "--author-date-order": (s) => s.walk.order = "author-date",
+  "--reverse": (s) => s.reverse = !s.reverse,
+  "--full-history": (s) => s.walk.fullHistory = true,
+  "--parents": (s) => s.parents = true,
+  "--children": (s) => s.children = true,
+  "--left-right": (s) => s.leftRight = true,
+  "--boundary": (s) => s.boundary = true,
+  "--graph": (s) => {
+    s.graph = true;
+    if (s.walk.order === undefined) s.walk.order = "topo";
+  },
+  "--author": (s, { value }) => s.authors.push(value()),
+  "--committer": (s, { value }) => s.committers.push(value()),
+  "--grep": (s, { value }) => s.greps.push(value()),
+  "--invert-grep": (s) => s.invertGrep = true,
+  "--all-match": (s) => s.allMatch = true,
+  "-i --regexp-ignore-case": (s) => s.ignoreCase = true,
+  "-F --fixed-strings": (s) => s.patternType = "fixed",
+  "-E --extended-regexp": (s) => s.patternType = "extended",
+  "-P --perl-regexp": (s) => s.patternType = "perl",
+  "--basic-regexp": (s) => s.patternType = "basic",
+  "-L": (s, { value }) => s.lineRanges.push(value()),
+  "-g --walk-reflogs": (s) => s.walkReflogs = true,
+  "--no-walk": (s, { inline }) => s.noWalk = inline === "unsorted" ? "unsorted" : "sorted",
+  "--do-walk": (s) => s.noWalk = false,
+  "--decorate": (s, { inline }) =>
+    s.decorate = inline === "no" ? "no" : inline === "full" ? "full" : "short",
+  "--no-decorate": (s) => s.decorate = "no",
+  "--header": (s) => s.header = true,
+  "--objects": (s) => s.objects = true,
+  "--objects-edge --objects-edge-aggressive": (s) => s.objects = true,
+  "--count": (s) => s.count = true,
+  "--filter": (s, { value }) => s.filter = value(),
+  "--no-filter": (s) => s.filter = undefined,
+  "--timestamp": (s) => s.timestamp = true,
+  "--no-object-names": (s) => s.noNames = true,
+  "--object-names": () => {
+  },
+  "--no-commit-header": (s) => s.noCommitHeader = true,
+  "--commit-header": (s) => s.noCommitHeader = false,
+  "--disk-usage": (s) => s.diskUsage = true,
+  "--source": (s) => s.source = true,
+  "--follow": (s) => s.follow = true,
+  "--no-follow": (s) => s.follow = false,
+  "--notes --show-notes": (s, { inline }) => {
+    s.showNotes = true;
+    if (inline !== undefined) {
+      s.defaultNotes = s.defaultNotes && s.notesRefs.length > 0;
+      s.notesRefs.push(
+        inline.startsWith("refs/") ? inline : `refs/notes/${inline.replace(/^notes\//, "")}`,
+      );
+    }
+  },
+  "--no-notes": (s) => {
+    s.showNotes = false;
+    s.notesRefs = [];
+    s.defaultNotes = true;
+  },
+  "--decorate-refs": (s, { value }) => s.decorateRefs.push(value()),
+  "--decorate-refs-exclude": (s, { value }) => s.decorateRefsExclude.push(value()),
+  "--clear-decorations": (s) => {
+    s.clearDecorations = true;
+    s.decorateRefs = [];
+    s.decorateRefsExclude = [];
+  },
+  "--root": (s) => s.showRoot = true,
+  "--no-expand-tabs": (s) => s.expandTabs = 0,
+  "--expand-tabs": (s, { inline }) => s.expandTabs = inline === undefined ? 8 : integer(inline),
+  "--log-size": (s) => s.logSize = true,
+  "--no-graph": (s) => s.graph = false,
+  "--simplify-merges": (s) => s.simplifyMerges = true,
+  "--simplify-by-decoration": (s) => s.simplifyByDecoration = true,
+  "--ancestry-path": (s, { inline }) => {
+    s.ancestryPath ??= [];
+    if (inline !== undefined) s.ancestryPath.push(inline);
+  },
+  "--cherry": (s) => {
+    s.cherryMark = s.rightOnly = true;
+    s.walk.maxParents = 1;
+  },
+  "--cherry-mark": (s) => s.cherryMark = true,
+  "--cherry-pick": (s) => s.cherryPick = true,
+  "--left-only": (s) => s.leftOnly = true,
+  "--right-only": (s) => s.rightOnly = true,
+  "--encoding": (s, { value }) => s.encoding = value(),
+  "--use-mailmap --mailmap": (s) => s.mailmap = true,
+  "--no-mailmap --no-use-mailmap": (s) => s.mailmap = false,
+  "--show-signature": (s) => s.showSignature = true,
+  "--no-show-signature": (s) => s.showSignature = false,
+  "--full-diff": (s) => s.fullDiff = true,
+  "--dense --use-bitmap-index --progress --always": () => {},
+  "--sparse --in-commit-order --remove-empty --missing --exclude-promisor-objects --unpacked --indexed-objects":
+    (_, { cli, name }) => cli.warn(`${name} is not supported by this Git and is ignored`),
+});
+
 /** Takes the options of `log`; what it does not know is left in `rest`. */
 export function parseLogOptions(cli: Cli, args: ByteString[]): LogSettings {
   const s: LogSettings = {
@@ -114,8 +239,10 @@ export function parseLogOptions(cli: Cli, args: ByteString[]): LogSettings {
     invertGrep: false,
     allMatch: false,
     ignoreCase: false,
-    fixed: false,
-    extended: false,
+    patternType: configuredPatternType(cli),
+    showSignature: undefined,
+    fullDiff: false,
+    lineRanges: [],
     walkReflogs: false,
     noWalk: false,
     simplifyMerges: false,
@@ -151,341 +278,14 @@ export function parseLogOptions(cli: Cli, args: ByteString[]): LogSettings {
     abbrevLength: undefined,
     rest: [],
   };
-  let patternsGiven = false;
-  const pretty = (text: ByteString): void => {
-    if (text.startsWith("format:")) {
-      [s.pretty, s.format, s.terminator] = ["format", text.slice(7), false];
-    } else if (text.startsWith("tformat:")) {
-      [s.pretty, s.format, s.terminator] = ["format", text.slice(8), true];
-    } else if (text.includes("%")) [s.pretty, s.format, s.terminator] = ["format", text, true];
-    else {
-      const style = STYLES.find((one) => one === text) ??
-        (text === "" ? "medium" : STYLES.find((one) => one.startsWith(text)));
-      if (style === undefined) {
-        const custom = cli.config.get(`pretty.${text}`);
-        if (custom === undefined) die(`invalid --pretty format: ${text}`);
-        return pretty(custom);
-      }
-      s.pretty = style;
-    }
-  };
-  const number = (text: ByteString): number => {
-    if (!/^-?\d+$/.test(text)) die(`'${text}': not an integer`);
-    return Number(text);
-  };
-  for (let i = 0; i < args.length; i++) {
-    const argument = args[i]!;
-    const equals = argument.indexOf("=");
-    const name = argument.startsWith("--") && equals >= 0 ? argument.slice(0, equals) : argument;
-    const inline = argument.startsWith("--") && equals >= 0
-      ? argument.slice(equals + 1)
-      : undefined;
-    const value = (): ByteString => inline ?? args[++i] ?? die(`option '${name}' requires a value`);
-    let match: RegExpExecArray | null;
-    if (
-      (match = /^-(\d+)$/.exec(argument)) !== null || (match = /^-n(\d+)$/.exec(argument)) !== null
-    ) {
-      s.maxCount = Number(match[1]);
-      continue;
-    }
-    switch (name) {
-      case "-n":
-      case "--max-count":
-        s.maxCount = number(value());
-        break;
-      case "--skip":
-        s.skip = number(value());
-        break;
-      case "--oneline":
-        s.pretty = "oneline";
-        s.abbrevCommit = true;
-        break;
-      case "--pretty":
-      case "--format":
-        pretty(name === "--format" ? (inline ?? value()) : (inline ?? "medium"));
-        break;
-      case "--abbrev-commit":
-        s.abbrevCommit = true;
-        break;
-      case "--no-abbrev-commit":
-        s.abbrevCommit = false;
-        break;
-      case "--date":
-        s.date = value();
-        break;
-      case "--relative-date":
-        s.date = "relative";
-        break;
-      case "--since":
-      case "--after":
-        s.walk.since = timeArgument(cli, value());
-        break;
-      case "--until":
-      case "--before":
-        s.walk.until = timeArgument(cli, value());
-        break;
-      case "--max-age":
-        s.walk.since = number(value());
-        break;
-      case "--min-age":
-        s.walk.until = number(value());
-        break;
-      case "--merges":
-        s.walk.minParents = 2;
-        break;
-      case "--no-merges":
-        s.walk.maxParents = 1;
-        break;
-      case "--min-parents":
-        s.walk.minParents = number(value());
-        break;
-      case "--max-parents":
-        s.walk.maxParents = number(value());
-        break;
-      case "--no-min-parents":
-        delete s.walk.minParents;
-        break;
-      case "--no-max-parents":
-        delete s.walk.maxParents;
-        break;
-      case "--first-parent":
-        s.walk.firstParent = true;
-        break;
-      case "--topo-order":
-        s.walk.order = "topo";
-        break;
-      case "--date-order":
-        s.walk.order = "date";
-        break;
-      case "--author-date-order":
-        s.walk.order = "author-date";
-        break;
-      case "--reverse":
-        s.reverse = !s.reverse;
-        break;
-      case "--full-history":
-        s.walk.fullHistory = true;
-        break;
-      case "--parents":
-        s.parents = true;
-        break;
-      case "--children":
-        s.children = true;
-        break;
-      case "--left-right":
-        s.leftRight = true;
-        break;
-      case "--boundary":
-        s.boundary = true;
-        break;
-      case "--graph":
-        s.graph = true;
-        if (s.walk.order === undefined) s.walk.order = "topo";
-        break;
-      case "--author":
-        s.authors.push(value());
-        break;
-      case "--committer":
-        s.committers.push(value());
-        break;
-      case "--grep":
-        s.greps.push(value());
-        break;
-      case "--invert-grep":
-        s.invertGrep = true;
-        break;
-      case "--all-match":
-        s.allMatch = true;
-        break;
-      case "-i":
-      case "--regexp-ignore-case":
-        s.ignoreCase = true;
-        break;
-      case "-F":
-      case "--fixed-strings":
-        s.fixed = true;
-        s.extended = false;
-        patternsGiven = true;
-        break;
-      case "-E":
-      case "--extended-regexp":
-        s.extended = true;
-        s.fixed = false;
-        patternsGiven = true;
-        break;
-      case "-P":
-      case "--perl-regexp":
-        throw die("cannot use Perl-compatible regexes when not compiled with USE_LIBPCRE");
-      case "-G":
-      case "--basic-regexp":
-        s.fixed = s.extended = false;
-        patternsGiven = true;
-        break;
-      case "-g":
-      case "--walk-reflogs":
-        s.walkReflogs = true;
-        break;
-      case "--no-walk":
-        s.noWalk = inline === "unsorted" ? "unsorted" : "sorted";
-        break;
-      case "--do-walk":
-        s.noWalk = false;
-        break;
-      case "--decorate":
-        s.decorate = inline === "no" ? "no" : inline === "full" ? "full" : "short";
-        break;
-      case "--no-decorate":
-        s.decorate = "no";
-        break;
-      case "--header":
-        s.header = true;
-        break;
-      case "--objects":
-        s.objects = true;
-        break;
-      case "--objects-edge":
-      case "--objects-edge-aggressive":
-        s.objects = true;
-        break;
-      case "--count":
-        s.count = true;
-        break;
-      case "--filter":
-        s.filter = value();
-        break;
-      case "--no-filter":
-        s.filter = undefined;
-        break;
-      case "--timestamp":
-        s.timestamp = true;
-        break;
-      case "--no-object-names":
-        s.noNames = true;
-        break;
-      case "--object-names":
-        break;
-      case "--no-commit-header":
-        s.noCommitHeader = true;
-        break;
-      case "--commit-header":
-        s.noCommitHeader = false;
-        break;
-      case "--disk-usage":
-        s.diskUsage = true;
-        break;
-      case "--source":
-        s.source = true;
-        break;
-      case "--follow":
-        s.follow = true;
-        break;
-      case "--no-follow":
-        s.follow = false;
-        break;
-      case "--notes":
-      case "--show-notes":
-        s.showNotes = true;
-        if (inline !== undefined) {
-          s.defaultNotes = s.defaultNotes && s.notesRefs.length > 0;
-          s.notesRefs.push(
-            inline.startsWith("refs/") ? inline : `refs/notes/${inline.replace(/^notes\//, "")}`,
-          );
-        }
-        break;
-      case "--no-notes":
-        s.showNotes = false;
-        s.notesRefs = [];
-        s.defaultNotes = true;
-        break;
-      case "--decorate-refs":
-        s.decorateRefs.push(value());
-        break;
-      case "--decorate-refs-exclude":
-        s.decorateRefsExclude.push(value());
-        break;
-      case "--clear-decorations":
-        s.clearDecorations = true;
-        s.decorateRefs = [];
-        s.decorateRefsExclude = [];
-        break;
-      case "--root":
-        s.showRoot = true;
-        break;
-      case "--no-expand-tabs":
-        s.expandTabs = 0;
-        break;
-      case "--expand-tabs":
-        s.expandTabs = inline === undefined ? 8 : number(inline);
-        break;
-      case "--log-size":
-        s.logSize = true;
-        break;
-      case "--no-graph":
-        s.graph = false;
-        break;
-      case "--simplify-merges":
-        s.simplifyMerges = true;
-        break;
-      case "--simplify-by-decoration":
-        s.simplifyByDecoration = true;
-        break;
-      case "--ancestry-path":
-        s.ancestryPath ??= [];
-        if (inline !== undefined) s.ancestryPath.push(inline);
-        break;
-      case "--cherry":
-        s.cherryMark = s.rightOnly = true;
-        s.walk.maxParents = 1;
-        break;
-      case "--cherry-mark":
-        s.cherryMark = true;
-        break;
-      case "--cherry-pick":
-        s.cherryPick = true;
-        break;
-      case "--left-only":
-        s.leftOnly = true;
-        break;
-      case "--right-only":
-        s.rightOnly = true;
-        break;
-      case "--encoding":
-        s.encoding = value();
-        break;
-      case "--use-mailmap":
-      case "--mailmap":
-        s.mailmap = true;
-        break;
-      case "--no-mailmap":
-      case "--no-use-mailmap":
-        s.mailmap = false;
-        break;
-      case "--dense":
-      case "--sparse":
-      case "--show-signature":
-      case "--no-show-signature":
-      case "--ignore-missing":
-      case "--use-bitmap-index":
-      case "--progress":
-      case "--in-commit-order":
-      case "--always":
-      case "--full-diff":
-      case "--remove-empty":
-      case "--missing":
-      case "--exclude-promisor-objects":
-      case "--unpacked":
-      case "--indexed-objects":
-      case "--reflog":
-        break;
-      default:
-        s.rest.push(argument);
-    }
-  }
-  const kind = cli.config.get("grep.patterntype");
-  if (!patternsGiven && kind !== undefined && kind !== "default") {
-    s.fixed = kind === "fixed";
-    s.extended = kind === "extended" || kind === "perl";
-  } else if (!patternsGiven && cli.config.bool("grep.extendedregexp", false)) s.extended = true;
+  s.rest = LOG_OPTIONS(
+    cli,
+    s,
+    args.map((word, i) =>
+      VALUE_OPTIONS.has(args[i - 1]!) ? word : word.replace(/^-(?=\d+$)/, "-n")
+    ),
+  );
+  s.walk.keepMerges = s.parents || s.graph || s.children;
   const together = (a: string, b: string): never =>
     die(`options '${a}' and '${b}' cannot be used together`);
   if (s.graph && s.reverse) together("--reverse", "--graph");
@@ -494,6 +294,30 @@ export function parseLogOptions(cli: Cli, args: ByteString[]): LogSettings {
   if (s.cherryPick && s.cherryMark) together("--cherry-pick", "--cherry-mark");
   if (s.leftOnly && s.rightOnly) together("--left-only", "--right-only");
   return s;
+}
+
+function setPretty(cli: Cli, s: LogSettings, text: ByteString): void {
+  if (text.startsWith("format:")) {
+    [s.pretty, s.format, s.terminator] = ["format", text.slice(7), false];
+  } else if (text.startsWith("tformat:")) {
+    [s.pretty, s.format, s.terminator] = ["format", text.slice(8), true];
+  } else if (text === "" || text.includes("%")) {
+    [s.pretty, s.format, s.terminator] = ["format", text, true];
+  } else {
+    const style = STYLES.find((one) => one === text) ??
+      STYLES.find((one) => one.startsWith(text));
+    if (style === undefined) {
+      const custom = cli.config.get(`pretty.${text}`);
+      if (custom === undefined) die(`invalid --pretty format: ${text}`);
+      return setPretty(cli, s, custom);
+    }
+    s.pretty = style;
+  }
+}
+
+function integer(text: ByteString): number {
+  if (!/^-?\d+$/.test(text)) die(`'${text}': not an integer`);
+  return Number(text);
 }
 
 /** A ref that points at a commit. */
@@ -606,20 +430,11 @@ export class Decorations {
   }
 }
 
-function matcher(patterns: ByteString[], settings: LogSettings): (text: ByteString) => boolean {
-  const tests = patterns.map((pattern) => {
-    if (settings.fixed) {
-      return (text: ByteString): boolean =>
-        settings.ignoreCase
-          ? text.toLowerCase().includes(pattern.toLowerCase())
-          : text.includes(pattern);
-    }
-    const { extended, ignoreCase } = settings;
-    const expression = new PosixRegex(pattern, { extended, ignoreCase, multiline: true });
-    return (text: ByteString): boolean => expression.test(text);
-  });
-  return (text) =>
-    settings.allMatch ? tests.every((test) => test(text)) : tests.some((test) => test(text));
+function matcher(sources: ByteString[], settings: LogSettings): (text: ByteString) => boolean {
+  const patterns = sources.map((source) =>
+    compilePattern(source, settings.patternType, settings.ignoreCase)
+  );
+  return (text) => patterns[settings.allMatch ? "every" : "some"]((pattern) => pattern.test(text));
 }
 
 /** Whether a commit has what `--author`, `--committer` and `--grep` look for. */

@@ -4,10 +4,11 @@
  *
  * @module
  */
-import { type ByteString, ByteWriter, toByteString, trimSpaceEnd } from "../_bytes.ts";
+import { type ByteString, ByteWriter, toByteString } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
 import { currentTime } from "../date.ts";
 import { formatCombined } from "../diff/combined_diff.ts";
+import { mergeCommits, type MergeMessage } from "../diff/merge_trees.ts";
 import { detectRenames } from "../diff/rename.ts";
 import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
 import { reencode, sameEncoding } from "../encoding.ts";
@@ -19,14 +20,17 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob, readCommit } from "../objects/object_store.ts";
 import type { Commit, Signature } from "../objects/objects.ts";
 import { Pathspec } from "../pathspec.ts";
-import { formatMessage, isMailStyle, type PrettyContext } from "../pretty.ts";
+import { formatMessage, isMailStyle, type PrettyContext, subjectOf } from "../pretty.ts";
 import type { WalkedCommit } from "../rev_list.ts";
+import { appendTrailer } from "../trailers.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { LogColors } from "./_colors.ts";
 import type { Cli } from "./_context.ts";
 import { type DiffArguments, terminalColumns } from "./_diff_arguments.ts";
 import { Decorations, type LogSettings } from "./_log_options.ts";
+import { mergeSettings } from "./_merge_settings.ts";
 import { dateMode } from "./_revision_arguments.ts";
+import { signatureField, type Verification, verifyObject } from "./_signing.ts";
 import { describeText } from "./describe.ts";
 
 /** A buffer for output that grew beyond this (bytes) is not kept. */
@@ -263,6 +267,22 @@ export class LogTree {
         this.#combined(commit);
         return this.#pending === undefined;
       }
+      if (d.mergeMode === "remerge" && parents.length === 2) {
+        const [ours = "", theirs = ""] = parents.map((id) =>
+          `${this.#cli.abbrev(id)} (${subjectOf(readCommit(store, id).message)})`
+        );
+        const merged = mergeCommits(store, parents[0]!, parents[1]!, {
+          ...mergeSettings(this.#cli),
+          ours,
+          theirs,
+        });
+        this.#flush(
+          merged.tree,
+          tree,
+          merged.messages.filter(({ kind }) => kind !== "Auto-merging"),
+        );
+        return this.#pending === undefined;
+      }
       if (d.mergeMode !== "m" && d.mergeMode !== "first") return false;
       if (d.mergeMode === "first") {
         this.#flush(parents[0], tree);
@@ -327,7 +347,11 @@ export class LogTree {
     return [found];
   }
 
-  #flush(parent: ObjectId | undefined, tree: ObjectId): void {
+  #flush(
+    parent: ObjectId | undefined,
+    tree: ObjectId,
+    conflicts: readonly MergeMessage[] = [],
+  ): void {
     const d = this.#diff;
     const pairs = this.#pairs(parent, tree).filter((pair) => pair.status !== "");
     this.#shownDashes = false;
@@ -348,7 +372,15 @@ export class LogTree {
       statSeparator: this.#separator,
       indent: this.graph?.width ?? 0,
     });
-    if (this.graph === undefined) this.#cli.out(writer.view());
+    if (conflicts.length > 0) {
+      const notes = (header: ByteString) =>
+        conflicts.filter(({ paths }) => header.endsWith(`/${paths[0]}`)).map(({ text }) =>
+          `\nremerge ${text}`
+        ).join("");
+      this.#diffText(
+        toByteString(writer.view()).replace(/^diff --git .*/gm, (header) => header + notes(header)),
+      );
+    } else if (this.graph === undefined) this.#cli.out(writer.view());
     else this.#diffText(toByteString(writer.view()));
     // One huge difference does not keep its memory.
     if (writer.length > LARGE) this.#writer = new ByteWriter(65536);
@@ -374,8 +406,10 @@ export class LogTree {
   #context(commit: WalkedCommit, reflog: PrettyContext["reflog"]): PrettyContext {
     const { mail } = this.#options;
     const style = this.#style;
+    let check: Verification | undefined;
     return {
       style,
+      signature: (letter) => signatureField(check ??= verifyObject(this.#cli, commit.id), letter),
       format: this.#settings.format,
       abbrevCommit: this.#settings.abbrevCommit,
       abbrev: (id) =>
@@ -527,11 +561,12 @@ export class LogTree {
         );
       }
     }
+    if (settings.showSignature) this.#out(verifyObject(this.#cli, id).output);
     const context = this.#context(commit, reflog);
     const encoding = outputEncoding(this.#cli, settings.encoding);
     let message = formatMessage(id, reencodeCommit(full, encoding, style === "raw"), context);
     if (this.#options.mail?.signoff !== undefined) {
-      message = addSignoff(message, this.#options.mail.signoff);
+      message = appendTrailer(message, `Signed-off-by: ${this.#options.mail.signoff}`);
     }
     const notes = context.notes ?? "";
     if (!this.#userFormat && notes !== "") {
@@ -627,16 +662,6 @@ function mailPrefix(mail: MailSettings | undefined): ByteString {
     }/${total}] `;
   }
   return total === 0 && subjectPrefix !== "" ? `[${subjectPrefix}] ` : "";
-}
-
-function addSignoff(message: ByteString, signoff: ByteString): ByteString {
-  const line = `Signed-off-by: ${signoff}`;
-  const lines = trimSpaceEnd(message).split("\n");
-  if (lines.at(-1) === line) return message;
-  const trailer = /^[A-Za-z-]+: |^\(cherry picked from/.test(lines.at(-1)!) &&
-    lines.lastIndexOf("") > 0 &&
-    lines.slice(lines.lastIndexOf("") + 1).every((one) => /^[A-Za-z-]+: |^\(cherry/.test(one));
-  return `${trimSpaceEnd(message)}\n${trailer ? "" : "\n"}${line}\n`;
 }
 
 /** A combined diff of a commit (or tree) and its parents, in all forms asked for. */

@@ -3,8 +3,10 @@
  *
  * @module
  */
-import { trimSpaceEnd } from "../_bytes.ts";
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, joinLines, trimSpaceEnd } from "../_bytes.ts";
+import type { MergeTreesResult } from "../diff/merge_trees.ts";
+import { parseSignature } from "../objects/objects.ts";
+import { appendTrailer } from "../trailers.ts";
 import { type Cli, Exit } from "./_context.ts";
 
 /** The character before comments, `core.commentChar`. Fails when it is not one character. */
@@ -64,53 +66,24 @@ export function cleanupMessage(text: ByteString, mode: string, comment: string):
   return lines.length === 0 ? "" : `${lines.join("\n")}\n`;
 }
 
-/** How many bytes at the end of a message are comments, empty lines or a list of conflicts. */
-function ignoredTail(message: ByteString): number {
-  let from = -1;
-  let inConflicts = false;
-  for (let at = 0; at < message.length;) {
-    const next = message.indexOf("\n", at) + 1 || message.length;
-    const first = message[at];
-    if (first === "#" || first === "\n") {
-      if (from < 0) from = at;
-    } else if (message.startsWith("Conflicts:\n", at)) {
-      inConflicts = true;
-      if (from < 0) from = at;
-    } else if (!(inConflicts && first === "\t")) {
-      from = -1;
-      inConflicts = false;
-    }
-    at = next;
-  }
-  return from < 0 ? 0 : message.length - from;
+/** Adds the committer's `Signed-off-by` to a message. */
+export function addSignoff(cli: Cli, message: ByteString): ByteString {
+  const { name, email } = parseSignature(cli.ident("committer"));
+  return appendTrailer(message, `Signed-off-by: ${name} <${email}>`);
 }
 
-/** Adds a trailer at the end of a message; `once`: not after an equal last line. */
-export function addTrailer(message: ByteString, trailer: ByteString, once = false): ByteString {
-  const line = /^[^:=]+=/.test(trailer) && !/^[^:=]+:/.test(trailer)
-    ? trailer.replace("=", ": ")
-    : trailer.replace(/^([^:]+):\s*/, "$1: ");
-  const end = message.length - ignoredTail(message);
-  const text = message.slice(0, end).replace(/\n+$/, "");
-  const last = text.slice(text.lastIndexOf("\n") + 1);
-  if (once && last === line) return message;
-  const tail = message.slice(end);
-  const gap = text !== "" && endsInTrailers(text) ? "\n" : "\n\n";
-  const rest = /^\n*$/.test(tail) ? "" : tail.startsWith("\n") ? tail : `\n${tail}`;
-  return `${text}${gap}${line}\n${rest}`;
-}
+/** The line below which a message is cut off, with its explanation. */
+export const SCISSORS =
+  "# ------------------------ >8 ------------------------\n# Do not modify or remove the line above.\n# Everything below it will be ignored.\n#\n";
 
-/** Whether the last paragraph of a message, which is not its first, is one of trailers. */
-function endsInTrailers(text: ByteString): boolean {
-  const at = text.lastIndexOf("\n\n");
-  if (at < 0) return false;
-  let trailers = 0, others = 0, own = false;
-  for (const line of text.slice(at + 2).split("\n")) {
-    if (/^(Signed-off-by: |\(cherry picked from commit )/.test(line)) {
-      own = true;
-      trailers++;
-    } else if (/^[A-Za-z0-9-]+[ \t]*:/.test(line)) trailers++;
-    else if (!/^[ \t]/.test(line)) others++;
-  }
-  return trailers > 0 && (others === 0 || (own && trailers * 3 >= others));
+/** The comment that lists the conflicts of a merge below its message. */
+export function conflictNote(
+  cli: Cli,
+  result: MergeTreesResult,
+  cleanup: string | undefined,
+): ByteString {
+  const paths = [...new Set(result.conflicts.map(({ path }) => path))].sort();
+  const scissors = (cleanup ?? cli.config.get("commit.cleanup")) === "scissors" ? SCISSORS : "";
+  const note = `\n${scissors}# Conflicts:\n${joinLines(paths.map((path) => `#\t${path}`))}`;
+  return note.replace(/^#/gm, () => commentCharacter(cli));
 }

@@ -6,7 +6,7 @@
 import type { ByteString } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
 import { parseInt64 } from "../config.ts";
-import { type Cli, Exit } from "./_context.ts";
+import { type Cli, die, Exit } from "./_context.ts";
 
 /** What was given: flags as booleans, counts as numbers, values as text. */
 export class Options {
@@ -69,7 +69,8 @@ interface Spec {
   names: string[];
   kind: "flag" | "count" | "value" | "list" | "optional" | "number" | "last";
   negatable: boolean;
-  hidden: boolean;
+  /** Why the command does not read it: one of the marks `.`, `&` and `^`. */
+  unread: string;
 }
 
 const cache = new Map<string, Spec[]>();
@@ -77,14 +78,19 @@ const cache = new Map<string, Spec[]>();
 /**
  * The grammar of one spec: names separated by commas, then nothing for a flag, `+` for a count,
  * `=` for a value, `*` for a list of values, `?` for an optional value (only with `=`), `#` for a
- * number, `~` for a value that may be missing where it would be the last argument. A leading `!` means there is no `--no-` form. The last name is the key.
+ * number, `~` for a value that may be missing where it would be the last argument. The last
+ * name is the key. A leading `!` means there is no `--no-` form.
+ *
+ * An option that the command does not read starts with `.` when it cannot change the result
+ * (progress, threads), with `&` when it is ignored with a warning, and with `^` when it is refused.
  */
 function parseSpecs(text: string): Spec[] {
   const known = cache.get(text);
   if (known !== undefined) return known;
   const specs = text.trim().split(/\s+/).filter((word) => word !== "").map((word): Spec => {
     const negatable = !word.startsWith("!");
-    const body = negatable ? word : word.slice(1);
+    const unread = /^[.&^]?/.exec(word)![0];
+    const body = word.replace(/^[!.&^]/, "");
     const mark = body.at(-1)!;
     const kinds: Record<string, Spec["kind"]> = {
       "+": "count",
@@ -96,7 +102,7 @@ function parseSpecs(text: string): Spec[] {
     };
     const kind = kinds[mark] ?? "flag";
     const names = (kind === "flag" ? body : body.slice(0, -1)).split(",");
-    return { key: names.at(-1)!, names, kind, negatable, hidden: false };
+    return { key: names.at(-1)!, names, kind, negatable, unread };
   });
   cache.set(text, specs);
   return specs;
@@ -114,19 +120,14 @@ export interface ParseSettings {
   numberKey?: string;
 }
 
-/** Fails for the modes that ask about each hunk, which would otherwise change everything unasked. */
-export function refusePatchMode(options: Options, command: string): void {
-  if (!options.flag("patch") && !options.flag("interactive")) return;
-  if (options.flag("dry-run")) {
-    throw new Exit(
-      128,
-      "fatal: options '--dry-run' and '--interactive/--patch' cannot be used together\n",
-    );
-  }
-  throw new Exit(
-    128,
-    `fatal: '${command} --patch' and '--interactive' are not available; name the paths instead\n`,
-  );
+/** Fails when more than one of some options is on. */
+export function refuseTogether(o: Options, ...names: string[]): void {
+  const [first, second] = names.filter((name) => o.flag(name)).map(optionName);
+  if (second !== undefined) die(`options '${first}' and '${second}' cannot be used together`);
+}
+
+function optionName(key: string): string {
+  return key.length === 1 ? `-${key}` : `--${key}`;
 }
 
 /** The message and exit of a usage error. */
@@ -136,8 +137,8 @@ export function usageError(text: ByteString, usage: string): Exit {
 
 /** The options of a command, one a line, below its usage. */
 function optionList(specs: readonly Spec[]): string {
-  const lines = specs.filter((spec) => !spec.hidden).map((spec) => {
-    const names = spec.names.map((name) => name.length === 1 ? `-${name}` : `--${name}`).join(", ");
+  const lines = specs.filter((spec) => spec.unread !== "^").map((spec) => {
+    const names = spec.names.map(optionName).join(", ");
     const long = spec.names.some((name) => name.length > 1);
     switch (spec.kind) {
       case "value":
@@ -168,6 +169,12 @@ export function parseOptions(
     new Exit(129, `${text}\nusage: ${usage}\n${optionList(specs)}`);
   const out = new Options();
   const set = (spec: Spec, value: ByteString | boolean, shown: string): void => {
+    if (value !== false && !/^(no|false|never)$/.test(String(value))) {
+      if (spec.unread === "^") die(`${optionName(spec.key)} is not supported by this Git`);
+      if (spec.unread === "&") {
+        cli.warn(`${optionName(spec.key)} is not supported by this Git and is ignored`);
+      }
+    }
     out.order.push([spec.key, value]);
     if (value === false) {
       out.values.set(spec.key, spec.kind === "count" ? 0 : spec.kind === "list" ? [] : false);
@@ -306,29 +313,6 @@ function findLong(
   ) throw new Exit(128, `fatal: disallowed abbreviated or ambiguous option '${name}'\n`);
   if (keys.size > 1) return "ambiguous";
   return found[0];
-}
-
-/** Splits text into words as a shell would, with quotes and backslashes. */
-export function splitWords(text: ByteString): ByteString[] {
-  const out: ByteString[] = [];
-  let word: ByteString | undefined;
-  let quote = "";
-  for (let i = 0; i < text.length; i++) {
-    const c = text[i]!;
-    if (quote === "" && /\s/.test(c)) {
-      if (word !== undefined) out.push(word);
-      word = undefined;
-    } else if (quote === "" && (c === "'" || c === '"')) {
-      quote = c;
-      word ??= "";
-    } else if (c === quote) quote = "";
-    else {
-      if (c === "\\" && quote !== "'" && i + 1 < text.length) i++;
-      word = (word ?? "") + text[i];
-    }
-  }
-  if (word !== undefined) out.push(word);
-  return out;
 }
 
 /** The usage error for a subcommand that is missing or unknown. */

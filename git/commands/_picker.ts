@@ -12,27 +12,33 @@ import type { GitIndex } from "../index_file.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
-import { formatCommit, parseSignature } from "../objects/objects.ts";
+import { parseSignature } from "../objects/objects.ts";
 import { subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
 import { refreshIndex, writeIndexTree } from "../status.ts";
+import { splitTrailers } from "../trailers.ts";
 import { SwitchError } from "../worktree.ts";
 import { applyMerge, showMerge } from "./_apply_merge.ts";
 import { printCommitSummary } from "./_commit_summary.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { mergeSettings } from "./_merge_settings.ts";
 import { removeBranchState, removeSequence } from "./_merge_state.ts";
-import { addTrailer, cleanupMessage } from "./_message.ts";
+import { addSignoff, cleanupMessage, conflictNote } from "./_message.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
+import { recordCommit } from "./_record_commit.ts";
+import { rerere } from "./_rerere.ts";
+import { resetTo } from "./_reset.ts";
 import { parseRevs } from "./_revision_arguments.ts";
+import { type Signing, signingArguments, signingOption } from "./_signing.ts";
 import { switchMessage } from "./_switch.ts";
 import { run as commitCommand } from "./commit.ts";
-import { run as reset } from "./reset.ts";
 
 type Action = "cherry-pick" | "revert";
 
 /** How each commit is taken over; kept in `sequencer/opts` while a sequence waits. */
 interface Settings {
+  signing: Signing;
+  stagesResolutions: boolean | undefined;
   noCommit: boolean;
   edit: boolean | undefined;
   signoff: boolean;
@@ -134,6 +140,9 @@ class Picker {
     let text = "";
     for (const [name, key] of SWITCHES) if (settings[key]) text += `\t${name} = true\n`;
     if (settings.edit !== undefined) text += `\tedit = ${settings.edit}\n`;
+    if (settings.signing) {
+      text += `\tgpg-sign = ${settings.signing === true ? "" : settings.signing}\n`;
+    }
     if (settings.mainline > 0) text += `\tmainline = ${settings.mainline}\n`;
     if (settings.strategy !== undefined) text += `\tstrategy = ${settings.strategy}\n`;
     for (const option of settings.strategyOptions) text += `\tstrategy-option = ${option}\n`;
@@ -151,6 +160,7 @@ class Picker {
       const known = SWITCHES.find(([one]) => one === name);
       if (known !== undefined) settings[known[1]] = value === "true";
       else if (name === "edit") settings.edit = value === "true";
+      else if (name === "gpg-sign") settings.signing = value || true;
       else if (name === "mainline") settings.mainline = Number(value);
       else if (name === "strategy") settings.strategy = value;
       else if (name === "strategy-option") settings.strategyOptions.push(value);
@@ -204,7 +214,7 @@ class Picker {
     let { message } = picked;
     if (settings.recordOrigin) {
       if (message !== "" && !message.endsWith("\n")) message += "\n";
-      if (!endsInTrailers(message)) message += "\n";
+      if (splitTrailers(message).trailers.length === 0) message += "\n";
       message += `(cherry picked from commit ${id})\n`;
     }
     return message;
@@ -255,7 +265,9 @@ class Picker {
       : commitLinks(store, parent).tree;
     const label = `${cli.abbrev(id)} (${subjectOf(picked.message)})`;
     const shared = mergeSettings(cli, settings.strategyOptions);
-    const result = revert
+    const result = settings.strategy === "ours"
+      ? mergeTrees(store, current, current, current)
+      : revert
       ? mergeTrees(store, picked.tree, current, parentTree, {
         ...shared,
         ours: "HEAD",
@@ -271,16 +283,17 @@ class Picker {
     this.#apply(index, current, result);
     showMerge(cli, result);
     let message = this.#message(id, parent);
-    if (settings.signoff) message = addTrailer(message, this.#signoff(), true);
+    if (settings.signoff) message = addSignoff(cli, message);
     const stateFile = revert ? "REVERT_HEAD" : "CHERRY_PICK_HEAD";
     if (!result.clean) {
-      this.#write("MERGE_MSG", message + this.#conflictNote(result));
+      this.#write("MERGE_MSG", message + conflictNote(cli, result, settings.cleanup));
       if (!settings.noCommit || revert) this.#write(stateFile, `${id}\n`);
       cli.err(
         `error: could not ${revert ? "revert" : "apply"} ${cli.abbrev(id)}... ${
           subjectOf(picked.message)
         }\n${this.#advice()}`,
       );
+      rerere(cli, settings.stagesResolutions);
       return 1;
     }
     if (settings.noCommit) {
@@ -300,19 +313,6 @@ class Picker {
   #mayBeEmpty(originally: boolean): boolean {
     const { settings } = this;
     return settings.keepRedundant || (originally && settings.allowEmpty);
-  }
-
-  #signoff(): ByteString {
-    return `Signed-off-by: ${this.cli.ident("committer").replace(/ \d+ [+-]\d+$/, "")}`;
-  }
-
-  #conflictNote(result: MergeTreesResult): ByteString {
-    const paths = [...new Set(result.conflicts.map(({ path }) => path))];
-    const cleanup = this.settings.cleanup ?? this.cli.config.get("commit.cleanup");
-    const scissors = cleanup === "scissors"
-      ? "# ------------------------ >8 ------------------------\n# Do not modify or remove the line above.\n# Everything below it will be ignored.\n#\n"
-      : "";
-    return `\n${scissors}# Conflicts:\n${paths.map((path) => `#\t${path}\n`).join("")}`;
   }
 
   #advice(): ByteString {
@@ -372,7 +372,7 @@ class Picker {
     if (edit) {
       this.#write("MERGE_MSG", message);
       if (!revert) this.#write("CHERRY_PICK_HEAD", `${id}\n`);
-      const args: ByteString[] = ["-e"];
+      const args: ByteString[] = ["-e", ...signingArguments(settings.signing)];
       if (settings.cleanup !== undefined) args.push(`--cleanup=${settings.cleanup}`);
       if (settings.allowEmptyMessage) args.push("--allow-empty-message");
       if (tree === headTree) args.push("--allow-empty");
@@ -392,26 +392,15 @@ class Picker {
     const encoding = revert
       ? []
       : readCommit(repo.objects, id).extra.filter(([key]) => key === "encoding");
-    const made = repo.objects.write(
-      "commit",
-      formatCommit({
-        tree,
-        parents: head === undefined ? [] : [head],
-        author,
-        committer,
-        extra: encoding,
-        message: text,
-      }),
-    );
-    repo.refs.update({
-      name: "HEAD",
-      newId: made,
-      oldId: head ?? repo.algorithm.zero,
-      message: `${cli.env.get("GIT_REFLOG_ACTION") ?? action}: ${subjectOf(text)}`,
-    });
-    for (const name of ["CHERRY_PICK_HEAD", "REVERT_HEAD", "MERGE_MSG", "AUTO_MERGE"]) {
-      removeFile(`${repo.paths.gitDir}/${name}`);
-    }
+    const parents = head === undefined ? [] : [head];
+    const made = recordCommit(cli, {
+      tree,
+      parents,
+      author,
+      committer,
+      extra: encoding,
+      message: text,
+    }, { head, action, signing: settings.signing });
     cli.runHook("post-commit");
     printCommitSummary(
       cli,
@@ -493,8 +482,8 @@ class Picker {
     const rest = this.inSequence ? this.#todo().slice(1) : [];
     const wasSequence = this.inSequence;
     if (wasSequence) this.loadOptions();
-    const code = reset(cli, ["--merge", "-q"]);
-    if (code !== 0 || !wasSequence) return code;
+    resetTo(cli, "merge");
+    if (!wasSequence) return 0;
     return this.#run(rest);
   }
 
@@ -509,7 +498,8 @@ class Picker {
     if (saved === undefined) {
       if (!this.stopped) this.fail("no cherry-pick or revert in progress");
       if (cli.repo.head() === undefined) this.fail("cannot abort from a branch yet to be born");
-      return reset(cli, ["--merge", "-q"]);
+      resetTo(cli, "merge");
+      return 0;
     }
     if (saved === cli.repo.algorithm.zero) this.fail("cannot abort from a branch yet to be born");
     if (!this.#headUnmoved()) {
@@ -517,23 +507,11 @@ class Picker {
         "warning: You seem to have moved HEAD. Not rewinding, check your HEAD!\n",
       );
     } else {
-      const code = reset(cli, ["--merge", "-q", saved]);
-      if (code !== 0) return code;
+      resetTo(cli, "merge", saved);
     }
     removeSequence(cli);
     return 0;
   }
-}
-
-/** Whether a message ends in a paragraph of trailers, to which another line can be added. */
-function endsInTrailers(message: ByteString): boolean {
-  const lines = message.replace(/\n+$/, "").split("\n");
-  const from = lines.lastIndexOf("") + 1;
-  if (from === 0) return false;
-  return lines.slice(from).every((line) =>
-    /^[A-Za-z0-9-]+:/.test(line) || /^\(cherry picked from commit /.test(line) ||
-    /^[ \t]/.test(line)
-  );
 }
 
 /** The commits to take over, in order, and whether only one was named. */
@@ -605,6 +583,8 @@ export function pickCommits(cli: Cli, args: ByteString[], action: Action): numbe
   }
   const keepRedundant = o.flag("keep-redundant-commits");
   const picker = new Picker(cli, action, {
+    signing: signingOption(o),
+    stagesResolutions: o.toggle("rerere-autoupdate"),
     noCommit: o.flag("no-commit"),
     edit: o.given("edit") ? o.flag("edit") : undefined,
     signoff: o.flag("signoff"),

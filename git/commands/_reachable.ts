@@ -5,10 +5,10 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { readTextIfAny } from "../_files.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readIndex } from "../index_file.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
-import { FileRefStore } from "../ref_store.ts";
+import { openRefStore } from "../reftable_store.ts";
 import type { Repository } from "../repository.ts";
 import { walkObjects } from "../rev_list.ts";
 import { listWorktrees } from "../worktree_list.ts";
@@ -16,31 +16,16 @@ import { listWorktrees } from "../worktree_list.ts";
 /** Objects from which everything that is in use can be reached, with the paths of those in an index. */
 export function rootsInUse(repository: Repository): { id: ObjectId; name: ByteString }[] {
   const out = new Map<ObjectId, ByteString>();
-  const { objects, refs, algorithm } = repository;
+  const { objects, algorithm } = repository;
   const add = (id: ObjectId | undefined, name: ByteString = ""): void => {
     if (id === undefined || id === algorithm.zero || out.has(id)) return;
     if (objects.has(id)) out.set(id, name);
   };
-  for (const ref of refs.list()) if (!ref.broken) add(ref.id);
+
   for (const worktree of listWorktrees(repository)) {
-    const own = new FileRefStore(worktree.gitDir, repository.paths.commonDir, algorithm);
-    for (
-      const name of [
-        "HEAD",
-        "ORIG_HEAD",
-        "MERGE_HEAD",
-        "CHERRY_PICK_HEAD",
-        "REVERT_HEAD",
-        "REBASE_HEAD",
-        "AUTO_MERGE",
-      ]
-    ) {
-      add(own.id(name));
-    }
-    for (const line of (readTextIfAny(`${worktree.gitDir}/FETCH_HEAD`) ?? "").split("\n")) {
-      const id = line.slice(0, algorithm.hexSize);
-      if (/^[0-9a-f]{40,}$/.test(id)) add(id);
-    }
+    const own = openRefStore(worktree.gitDir, repository.paths.commonDir, algorithm);
+    add(own.id("HEAD"));
+    for (const ref of own.list()) if (!ref.broken) add(ref.id);
     for (const name of own.logNames()) {
       for (const entry of own.readLog(name) ?? []) {
         add(entry.oldId);
@@ -50,8 +35,11 @@ export function rootsInUse(repository: Repository): { id: ObjectId; name: ByteSt
     for (const entry of readIndex(`${worktree.gitDir}/index`, algorithm).entries) {
       if (!isGitlinkMode(entry.mode)) add(entry.id, entry.path);
     }
+    // What an unfinished operation is going to need.
     for (
       const name of [
+        "MERGE_HEAD",
+        "MERGE_AUTOSTASH",
         "rebase-merge/autostash",
         "rebase-apply/autostash",
         "rebase-merge/onto",

@@ -255,7 +255,19 @@ function refAtom(cli: Cli, atomText: string, row: RefRow): ByteString {
       return refNameForm(cli, ref, form);
     }
   }
-  const { type, data } = object();
+  return contentAtom(cli, object(), name, form, { ...row, id }, atomText);
+}
+
+/** An atom that is read from the text of an object. */
+function contentAtom(
+  cli: Cli,
+  { type, data }: { type: string; data: Uint8Array },
+  name: string,
+  form: string | undefined,
+  row: RefRow,
+  atomText: string,
+): ByteString {
+  const { id } = row, atom = atomText.replace(/^\*/, "");
   const text = toByteString(data);
   const headerEnd = text.indexOf("\n\n");
   const header = (key: string): ByteString =>

@@ -5,11 +5,19 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
-import { approximateDate, currentTime, type DateMode, parseDateMode } from "../date.ts";
+import {
+  approximateDate,
+  currentTime,
+  type DateMode,
+  isApproximateDate,
+  parseDate,
+  parseDateMode,
+} from "../date.ts";
 import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { Pathspec } from "../pathspec.ts";
+import type { Repository } from "../repository.ts";
 import { hasWildcard, wildmatch } from "../wildmatch.ts";
 import { type Cli, die } from "./_context.ts";
 
@@ -26,6 +34,7 @@ export interface RevArguments {
   dashes: boolean;
   /** Names as typed, in order. */
   names: { name: ByteString; id: ObjectId; negative: boolean }[];
+  /** Whether refs were asked for as a group, even one that is empty. */
   all: boolean;
 }
 
@@ -46,6 +55,7 @@ export function parseRevs(
     all: false,
   };
   const { repo } = cli;
+  const lenient = args.includes("--ignore-missing");
   let not = false;
   let excludes: ByteString[] = [];
   const add = (id: ObjectId, name: ByteString, negative: boolean): void => {
@@ -54,6 +64,7 @@ export function parseRevs(
     else out.include.push({ id, name });
   };
   const addRefs = (prefix: ByteString, pattern?: ByteString): void => {
+    out.all = true;
     let glob = pattern;
     if (glob !== undefined) {
       if (!glob.startsWith("refs/")) glob = prefix + glob;
@@ -115,7 +126,9 @@ export function parseRevs(
     const name = negative ? argument.slice(1) : argument;
     const id = cli.tryRevision(name);
     if (id === undefined || !(repo.objects.has(id) || id === repo.algorithm.emptyTree)) {
-      if (id !== undefined && name.length === repo.algorithm.hexSize) die(`bad object ${name}`);
+      if (!lenient && id !== undefined && name.length === repo.algorithm.hexSize) {
+        die(`bad object ${name}`);
+      }
       return false;
     }
     add(id, name, negative);
@@ -132,7 +145,6 @@ export function parseRevs(
       const name = equals < 0 ? argument : argument.slice(0, equals);
       const value = equals < 0 ? undefined : argument.slice(equals + 1);
       if (name === "--all") {
-        out.all = true;
         addRefs("refs/");
         const head = repo.head();
         if (head !== undefined) add(head, "HEAD", false);
@@ -142,6 +154,8 @@ export function parseRevs(
       else if (name === "--glob") addRefs("refs/", value ?? args[++i]);
       else if (name === "--exclude") excludes.push(value ?? args[++i] ?? "");
       else if (name === "--not") not = !not;
+      else if (name === "--reflog") { for (const id of loggedCommits(repo)) add(id, "", false); }
+      else if (name === "--ignore-missing") out.all = true;
       else if (name === "--stdin" && options.stdin) {
         let paths = false;
         for (const line of cli.stdinLines()) {
@@ -149,7 +163,7 @@ export function parseRevs(
           if (line === "--") paths = true;
           else if (paths) out.paths.push(line);
           else if (line === "--not") not = !not;
-          else if (!revision(line)) die(`bad revision '${line}'`);
+          else if (!revision(line) && !lenient) die(`bad revision '${line}'`);
         }
       } else if (argument === "--end-of-options") continue;
       else {
@@ -158,27 +172,41 @@ export function parseRevs(
       }
       continue;
     }
-    if (revision(argument)) continue;
+    if (revision(argument) || lenient) continue;
     if (out.dashes) die(`bad revision '${argument}'`);
     // The first argument that is no revision begins the paths.
-    for (const path of args.slice(i)) {
-      if (path.startsWith("-")) {
-        out.rest.push(path);
-        continue;
-      }
-      if (
-        !path.startsWith(":") && !hasWildcard(path) && lstat(cli.fileArgument(path)) === undefined
-      ) {
-        die(
-          `ambiguous argument '${path}': unknown revision or path not in the working tree.\n` +
-            "Use '--' to separate paths from revisions, like this:\n'git <command> [<revision>...] -- [<file>...]'",
-        );
-      }
-      out.paths.push(path);
-    }
+    takePaths(cli, args.slice(i), out);
     break;
   }
   return out;
+}
+
+function takePaths(cli: Cli, args: readonly ByteString[], out: RevArguments): void {
+  for (const path of args) {
+    if (path.startsWith("-")) {
+      out.rest.push(path);
+      continue;
+    }
+    if (
+      !path.startsWith(":") && !hasWildcard(path) && lstat(cli.fileArgument(path)) === undefined
+    ) {
+      die(
+        `ambiguous argument '${path}': unknown revision or path not in the working tree.\n` +
+          "Use '--' to separate paths from revisions, like this:\n'git <command> [<revision>...] -- [<file>...]'",
+      );
+    }
+    out.paths.push(path);
+  }
+}
+
+function loggedCommits({ refs, objects }: Repository): ObjectId[] {
+  return refs.logNames().flatMap((name) => refs.readLog(name) ?? []).map(({ newId }) => newId)
+    .filter((id) => objects.has(id));
+}
+
+/** Whether a command falls back on `HEAD`. */
+export function namesNothing(revs: RevArguments): boolean {
+  return revs.names.length === 0 && !revs.all;
 }
 
 /** The pathspec of some arguments. */
@@ -195,6 +223,8 @@ export function makePathspec(cli: Cli, paths: readonly ByteString[]): Pathspec {
 /** Options with a separate value, for {@linkcode parseRevs}. */
 export const VALUE_OPTIONS: ReadonlySet<string> = new Set([
   "-n",
+  "-L",
+  "-I",
   "-S",
   "-G",
   "-O",
@@ -233,4 +263,14 @@ export function dateMode(cli: Cli, text: ByteString | undefined): DateMode | und
 /** A time given as text. */
 export function timeArgument(cli: Cli, text: ByteString): number {
   return approximateDate(text, currentTime(cli.env));
+}
+
+/** The time before which something expires, by a text such as `2.weeks.ago`, `now` or `never`. */
+export function expiryTime(cli: Cli, text: ByteString): number {
+  if (text === "now" || text === "all") return Infinity;
+  if (text === "never" || text === "false") return -Infinity;
+  if (parseDate(text) === undefined && !isApproximateDate(text)) {
+    die(`'${text}' is not a valid timestamp`);
+  }
+  return timeArgument(cli, text);
 }

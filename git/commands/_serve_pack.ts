@@ -3,7 +3,10 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, toByteString } from "../_bytes.ts";
+import { currentProcess } from "../_process.ts";
+import { GitError } from "../errors.ts";
+import type { PacketSource } from "../transport/pkt_line.ts";
 import { findServedRepository } from "../transport/transport.ts";
 import { type Cli, die } from "./_context.ts";
 
@@ -20,4 +23,38 @@ export function askedVersion(cli: Cli): number {
 export function served(path: ByteString, strict: boolean): ByteString {
   return findServedRepository(path, { strict }) ??
     die(`'${path}' does not appear to be a git repository`);
+}
+
+
+
+/** Packets from standard input, read as they are asked for. */
+export class StdinPackets implements PacketSource {
+  #read(length: number): Uint8Array | undefined {
+    const out = new Uint8Array(length);
+    let got = 0;
+    while (got < length) {
+      const n = currentProcess().read(out.subarray(got));
+      if (n === null) break;
+      got += n;
+    }
+    if (got === 0 && length > 0) return undefined;
+    if (got < length) throw new GitError("protocol", "the remote end hung up unexpectedly");
+    return out;
+  }
+
+  line(): ByteString | "flush" | "delimiter" | "end" | undefined {
+    const head = this.#read(4);
+    if (head === undefined) return undefined;
+    const text = toByteString(head);
+    if (!/^[0-9a-fA-F]{4}$/.test(text)) {
+      throw new GitError("protocol", `protocol error: bad line length character: ${text}`);
+    }
+    const length = parseInt(text, 16);
+    if (length < 4) return length === 0 ? "flush" : length === 1 ? "delimiter" : "end";
+    const body = length === 4 ? new Uint8Array(0) : this.#read(length - 4);
+    if (body === undefined) {
+      throw new GitError("protocol", "the remote end hung up unexpectedly");
+    }
+    return toByteString(body).replace(/\n$/, "");
+  }
 }

@@ -75,7 +75,7 @@ export function logSettings(
   if (configuredMerges !== undefined && !new DiffArguments().setMerges(configuredMerges, cli)) {
     die(`unable to parse 'log.diffmerges' from command-line config\n`);
   }
-  const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS });
+  const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS, stdin: true });
   const { diff, rest } = DiffArguments.parse(cli, revs.rest);
   const settings = parseLogOptions(cli, rest);
   if (settings.rest.length > 0) die(`unrecognized argument: ${settings.rest[0]}`);
@@ -105,6 +105,7 @@ export function logSettings(
   if (cli.config.bool("log.abbrevcommit", false) && !args.includes("--no-abbrev-commit")) {
     settings.abbrevCommit = true;
   }
+  settings.showSignature ??= cli.config.bool("log.showsignature");
   settings.showRoot ??= cli.config.bool("log.showroot", true);
   if (settings.follow === undefined) {
     settings.follow = revs.paths.length === 1 && cli.config.bool("log.follow", false);
@@ -151,7 +152,7 @@ export function showLog(
       ? "<"
       : ">";
   const tree = new LogTree(cli, settings, diff, {
-    pathspec,
+    pathspec: settings.fullDiff ? undefined : pathspec,
     verbose: true,
     always: always && !follow,
     diff: needsDiff(diff) || follow,
@@ -161,10 +162,10 @@ export function showLog(
     ...(source === undefined ? {} : { source }),
     ...(follow ? { follow: cli.pathArgument(revs.paths[0]!) } : {}),
   });
-  // A walk along first parents still shows merges as merges.
+  // Parents are the commit's own, unless the simplified history is what is shown.
   const display = (commit: WalkedCommit): boolean =>
     tree.show(
-      settings.walk.firstParent && !settings.parents
+      !settings.parents && (settings.walk.firstParent || !settings.walk.keepMerges)
         ? { id: commit.id, parents: commitLinks(store, commit.id).parents }
         : commit,
     );

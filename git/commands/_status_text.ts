@@ -4,10 +4,9 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { readTextIfAny, stat } from "../_files.ts";
+import { stat } from "../_files.ts";
 import { COLOR_RESET, colorSequence } from "../color.ts";
 import { type ColumnLayout, formatColumns } from "../columns.ts";
-import { parseConfig } from "../config.ts";
 import { detectRenames } from "../diff/rename.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
 import type { GitIndex } from "../index_file.ts";
@@ -22,10 +21,11 @@ import {
   listUntracked,
   type SubmoduleIgnore,
 } from "../status.ts";
+import { readSubmodules, submoduleSetting } from "../submodules.ts";
 import type { Cli } from "./_context.ts";
 import { terminalColumns } from "./_diff_arguments.ts";
 import { detachedLine, operationText } from "./_operation_state.ts";
-import { quotePath, relativeToPrefix } from "./_quote.ts";
+import { quotePath, relativeToPrefix } from "../quote.ts";
 import { makePathspec } from "./_revision_arguments.ts";
 import { submoduleSummary } from "./_submodule_summary.ts";
 
@@ -106,7 +106,8 @@ export function collectStatus(
   staged.sort((a, b) => (a.new.path < b.new.path ? -1 : 1));
   const unstaged = repo.paths.workTree === undefined ? [] : diffIndexWorktree(repo, index, spec, {
     submodules: (path) =>
-      (options.ignoreSubmodules ?? ignoredSubmodule(cli, path) ??
+      (options.ignoreSubmodules ??
+        submoduleSetting(repo, readSubmodules(repo).get(path), "ignore") ??
         cli.config.get("diff.ignoresubmodules") ?? "none") as SubmoduleIgnore,
   }).filter((pair) => pair.status !== "U");
   if (options.ignoreSubmodules === "all") {
@@ -227,20 +228,7 @@ export function renamesSetting(cli: Cli): boolean {
 export function longStatus(
   cli: Cli,
   info: StatusInfo,
-  options: {
-    comment?: string;
-    amend?: boolean;
-    verbose?: number;
-    untrackedShown: boolean;
-    ignoredShown: boolean;
-    aheadBehind: boolean;
-    template?: boolean;
-    committing?: boolean;
-    columns?: ColumnLayout | undefined;
-    ignoreSubmodules?: ByteString | undefined;
-    paint?: StatusPaint;
-    hints?: boolean;
-  },
+  options: LongStatusOptions,
 ): { text: ByteString; committable: boolean } {
   const { repo } = cli;
   const hints = options.hints ??
@@ -322,46 +310,9 @@ export function longStatus(
     }
     out += "\n";
   }
-  if (info.unstaged.length > 0) {
-    out += "Changes not staged for commit:\n";
-    if (hints) {
-      const removal = info.unstaged.some((pair) => pair.status === "D");
-      out += removal
-        ? '  (use "git add/rm <file>..." to update what will be committed)\n'
-        : '  (use "git add <file>..." to update what will be committed)\n';
-      out += '  (use "git restore <file>..." to discard changes in working directory)\n';
-      if (info.unstaged.some((pair) => pair.new.dirty)) {
-        out += "  (commit or discard the untracked or modified content in submodules)\n";
-      }
-    }
-    for (const pair of info.unstaged) {
-      const inside = pair.new.submodule;
-      const notes = inside === undefined ? [] : [
-        ...(inside.commits ? ["new commits"] : []),
-        ...(inside.modified ? ["modified content"] : []),
-        ...(inside.untracked ? ["untracked content"] : []),
-      ];
-      out += `\t${paint("changed", `${pad(labels[pair.status]!, 12)}${shown(pair.new.path)}`)}${
-        notes.length === 0 ? "" : ` (${notes.join(", ")})`
-      }\n`;
-    }
-    out += "\n";
-  }
+  out = listUnstaged(info, out, hints, paint, pad, labels, shown);
   const limit = submoduleLimit(cli);
-  if (limit !== 0) {
-    const section = (title: string, pairs: readonly DiffPair[]): void => {
-      const text = submoduleSummary(
-        cli,
-        pairs.filter((pair) => ignoredSubmodule(cli, pair.new.path) !== "all"),
-        limit,
-      );
-      if (text !== "") out += `${title}\n\n${text}`;
-    };
-    if (options.ignoreSubmodules !== "all") {
-      section("Submodule changes to be committed:", info.staged);
-      section("Submodules changed but not updated:", info.unstaged);
-    }
-  }
+  out = summariseSubmodules(limit, cli, out, options, info);
   const group = (title: string, hint: string, paths: ByteString[]): void => {
     if (paths.length === 0) return;
     out += `${title}\n`;
@@ -391,6 +342,27 @@ export function longStatus(
     out += `Untracked files not listed${hints ? " (use -u option to show untracked files)" : ""}\n`;
   }
   let tail = "";
+  tail = explainNothingToCommit(committable, options, tail, info, hints, initial);
+  if (options.comment !== undefined) {
+    out = out.replace(/\n$/, "").split("\n").map((line) =>
+      line === ""
+        ? options.comment
+        : line.startsWith("\t")
+        ? options.comment + line
+        : `${options.comment} ${line}`
+    ).join("\n") + "\n";
+  }
+  return { text: out + tail, committable };
+}
+
+function explainNothingToCommit(
+  committable: boolean,
+  options: LongStatusOptions,
+  tail: string,
+  info: StatusInfo,
+  hints: boolean,
+  initial: boolean,
+) {
   if (!committable && !options.template) {
     if (options.amend) tail += "No changes\n";
     else if (info.unstaged.length > 0 || info.unmerged.length > 0) {
@@ -411,16 +383,71 @@ export function longStatus(
         : "nothing to commit\n";
     } else tail += "nothing to commit, working tree clean\n";
   }
-  if (options.comment !== undefined) {
-    out = out.replace(/\n$/, "").split("\n").map((line) =>
-      line === ""
-        ? options.comment
-        : line.startsWith("\t")
-        ? options.comment + line
-        : `${options.comment} ${line}`
-    ).join("\n") + "\n";
+  return tail;
+}
+
+function summariseSubmodules(
+  limit: number,
+  cli: Cli,
+  out: string,
+  options: LongStatusOptions,
+  info: StatusInfo,
+) {
+  if (limit !== 0) {
+    const section = (title: string, pairs: readonly DiffPair[]): void => {
+      const text = submoduleSummary(
+        cli,
+        pairs.filter((pair) =>
+          submoduleSetting(cli.repo, readSubmodules(cli.repo).get(pair.new.path), "ignore") !==
+            "all"
+        ),
+        limit,
+      );
+      if (text !== "") out += `${title}\n\n${text}`;
+    };
+    if (options.ignoreSubmodules !== "all") {
+      section("Submodule changes to be committed:", info.staged);
+      section("Submodules changed but not updated:", info.unstaged);
+    }
   }
-  return { text: out + tail, committable };
+  return out;
+}
+
+function listUnstaged(
+  info: StatusInfo,
+  out: string,
+  hints: boolean,
+  paint: StatusPaint,
+  pad: (label: string, width: number) => string,
+  labels: Record<string, string>,
+  shown: (path: ByteString) => ByteString,
+) {
+  if (info.unstaged.length > 0) {
+    out += "Changes not staged for commit:\n";
+    if (hints) {
+      const removal = info.unstaged.some((pair) => pair.status === "D");
+      out += removal
+        ? '  (use "git add/rm <file>..." to update what will be committed)\n'
+        : '  (use "git add <file>..." to update what will be committed)\n';
+      out += '  (use "git restore <file>..." to discard changes in working directory)\n';
+      if (info.unstaged.some((pair) => pair.new.dirty)) {
+        out += "  (commit or discard the untracked or modified content in submodules)\n";
+      }
+    }
+    for (const pair of info.unstaged) {
+      const inside = pair.new.submodule;
+      const notes = inside === undefined ? [] : [
+        ...(inside.commits ? ["new commits"] : []),
+        ...(inside.modified ? ["modified content"] : []),
+        ...(inside.untracked ? ["untracked content"] : []),
+      ];
+      out += `\t${paint("changed", `${pad(labels[pair.status]!, 12)}${shown(pair.new.path)}`)}${
+        notes.length === 0 ? "" : ` (${notes.join(", ")})`
+      }\n`;
+    }
+    out += "\n";
+  }
+  return out;
 }
 
 /** How many commits of each submodule are shown; 0 for none, negative for all. */
@@ -431,20 +458,6 @@ function submoduleLimit(cli: Cli): number {
   return cli.config.bool("status.submodulesummary", false) ? -1 : 0;
 }
 
-/** `ignore` of a submodule, from the configuration or `.gitmodules`. */
-function ignoredSubmodule(cli: Cli, path: ByteString): ByteString | undefined {
-  const modules = readTextIfAny(`${cli.repo.paths.workTree}/.gitmodules`);
-  const entries = modules === undefined
-    ? []
-    : parseConfig(modules, "file .gitmodules").filter((token) => token.kind === "entry");
-  const name = entries.find((token) =>
-    token.key.startsWith("submodule.") && token.key.endsWith(".path") && token.value === path
-  )?.key.slice("submodule.".length, -".path".length);
-  if (name === undefined) return undefined;
-  return cli.config.get(`submodule.${name}.ignore`) ??
-    entries.findLast((token) => token.key === `submodule.${name}.ignore`)?.value;
-}
-
 /** Whether the next commit concludes a merge or a cherry-pick. */
 function concluding(cli: Cli): boolean {
   return mergeInProgress(cli) ||
@@ -453,4 +466,21 @@ function concluding(cli: Cli): boolean {
 
 function mergeInProgress(cli: Cli): boolean {
   return stat(`${cli.repo.paths.gitDir}/MERGE_HEAD`) !== undefined;
+}
+
+interface LongStatusOptions {
+  /** Put in front of every line. */
+  comment?: string;
+  amend?: boolean;
+  verbose?: number;
+  untrackedShown: boolean;
+  ignoredShown: boolean;
+  aheadBehind: boolean;
+  /** The text goes into a commit message's template. */
+  template?: boolean;
+  committing?: boolean;
+  columns?: ColumnLayout | undefined;
+  ignoreSubmodules?: ByteString | undefined;
+  paint?: StatusPaint;
+  hints?: boolean;
 }

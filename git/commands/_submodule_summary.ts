@@ -4,14 +4,16 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
+import { formatPatch } from "../diff/diff_format.ts";
+import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
+import { isAncestor, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { mergeBases } from "../merge_base.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
-import { readCommit } from "../objects/object_store.ts";
 import { subjectOf } from "../pretty.ts";
-import { Repository } from "../repository.ts";
+import type { Repository } from "../repository.ts";
 import { walkCommits } from "../rev_list.ts";
-import type { DiffPair } from "../diff/tree_diff.ts";
+import { openSubmodule } from "../submodules.ts";
 import type { Cli } from "./_context.ts";
 
 /** The paragraphs of changed submodules; at most `limit` commits each (negative: all). */
@@ -27,7 +29,7 @@ export function submoduleSummary(
     const path = pair.new.path;
     let sub: Repository | undefined;
     try {
-      sub = Repository.open(cli.repo.worktreePath(path), { environment: cli.env });
+      sub = openSubmodule(cli.repo, path);
     } catch { /* Not checked out: nothing is known of its commits. */ }
     const to = isNew ? pair.new.idKnown ? pair.new.id : sub?.head() : undefined;
     const from = isOld ? pair.old.id : undefined;
@@ -81,4 +83,38 @@ export function submoduleSummary(
     out += "\n";
   }
   return out;
+}
+
+/** A submodule's change for `--submodule`: its commits, or the patch between them. */
+export function submoduleDiff(
+  cli: Cli,
+  { old, new: { id, path, mode, dirty } }: DiffPair,
+  patch: boolean,
+): ByteString {
+  const state = dirty ? `Submodule ${path} contains modified content\n` : "";
+  if (old.id === id) return state;
+  using inner = openSubmodule(cli.repo, path);
+  const title = (dots: string) =>
+    `${state}Submodule ${path} ${old.id.slice(0, 7)}${dots}${id.slice(0, 7)}`;
+  const store = inner?.objects;
+  if (!store?.has(old.id) || !store.has(id)) {
+    return `${title("...")} (${
+      old.mode === 0 ? "new submodule" : mode === 0 ? "submodule deleted" : "commits not present"
+    })\n`;
+  }
+  const exclude = mergeBases(store, old.id, [id]);
+  const lines = patch
+    ? diffTrees(store, peelTo(store, old.id, "tree"), peelTo(store, id, "tree")).map((pair) =>
+      formatPatch(store, pair, { oldPrefix: `a/${path}/`, newPrefix: `b/${path}/` })
+    )
+    : Array.from(
+      walkCommits(store, { include: [old.id, id], exclude, firstParent: true }),
+      (one) =>
+        `  ${isAncestor(store, one.id, id) ? ">" : "<"} ${
+          subjectOf(readCommit(store, one.id).message)
+        }\n`,
+    );
+  return `${
+    exclude[0] === id ? `${title("..")} (rewind)` : title(exclude[0] === old.id ? ".." : "...")
+  }:\n${lines.join("")}`;
 }

@@ -3,21 +3,39 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
+import { exists } from "../_files.ts";
+import { mergeTrees, type MergeTreesOptions } from "../diff/merge_trees.ts";
+import { GitError } from "../errors.ts";
+import { type GitIndex, unmergedPaths } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { commitLinks, mergeBases } from "../merge_base.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
+import { Pathspec } from "../pathspec.ts";
 import { subjectOf } from "../pretty.ts";
 import { isRefName } from "../ref_name.ts";
+import { prettyRef } from "../refspec.ts";
 import { walkCommits } from "../rev_list.ts";
-import { interpretBranchName } from "../revision.ts";
+import { interpretBranchName, mapRefspec } from "../revision.ts";
 import { diffTreeIndex, writeIndexTree } from "../status.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
+import { applyMerge } from "./_apply_merge.ts";
+import { type Cli, die, Exit, refuse } from "./_context.ts";
+import {
+  branchStart,
+  configuredTrack,
+  createBranch,
+  type Track,
+  trackOption,
+} from "./_create_branch.ts";
+import { mergeBaseOrRevision } from "./_head_tree.ts";
+import { type conflictStyle, mergeSettings } from "./_merge_settings.ts";
 import { removeBranchState } from "./_merge_state.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { type Options, refuseTogether } from "./_options.ts";
+import { resetEntries } from "./_reset.ts";
+import { conflictOption } from "./_restore_paths.ts";
+import { findUnstaged, stageFiles } from "./_stage.ts";
 import { trackingText } from "./_status_text.ts";
-import { remoteTracking, setupTracking } from "./_tracking.ts";
 
 /** What stands in the way of a switch, in Git's words. */
 export function switchMessage(error: SwitchError, verb: string): ByteString {
@@ -38,19 +56,84 @@ export function switchMessage(error: SwitchError, verb: string): ByteString {
   return `${text}Aborting\n`;
 }
 
+/** How to switch. */
 export interface SwitchRequest {
+  /** A branch to make. */
   create?: ByteString | undefined;
+  /** Whether that branch may exist. */
   reset?: boolean;
-  detach: boolean;
+  detach?: boolean;
+  /** A branch without history to start. */
   orphan?: ByteString | undefined;
-  force: boolean;
-  merge: boolean;
-  quiet: boolean;
+  /** Whether that one starts without files. */
+  empty?: boolean;
+  force?: boolean;
+  /** Merge local changes that are in the way, with conflicts in this style. */
+  merge?: ReturnType<typeof conflictStyle> | undefined;
+  quiet?: boolean;
   /** Whether a branch that another worktree has may be taken. */
-  ignoreOthers: boolean;
-  track: string | boolean | undefined;
-  createLog: boolean;
-  guess: boolean;
+  ignoreOthers?: boolean;
+  overwriteIgnored?: boolean;
+  track?: Track;
+  createLog?: boolean;
+  progress?: (done: number, total: number) => void;
+  signal?: AbortSignal;
+}
+
+/** The request by the options that `checkout` and `switch` share; `create` is a new branch's name. */
+export function switchRequest(
+  cli: Cli,
+  o: Options,
+  start: ByteString | undefined,
+  create: ByteString | undefined,
+): SwitchRequest {
+  refuseTogether(o, "detach", "orphan", "track");
+  refuseTogether(o, "force", "merge");
+  if (o.given("track")) {
+    create ??= /\/(.+)/.exec(start?.replace(/^(refs\/)?(remotes\/)?/, "") ?? "")?.[1] ??
+      die("missing branch name; try -b");
+  }
+  if (create !== undefined && (o.flag("detach") || o.given("orphan"))) {
+    die("a new branch cannot be used with '--detach' or '--orphan'");
+  }
+  return {
+    create: create && interpretBranchName(cli.repo, create),
+    detach: o.flag("detach"),
+    orphan: o.text("orphan"),
+    force: o.flag("force"),
+    merge: o.flag("merge") || o.flag("conflict") ? conflictOption(cli, o) : undefined,
+    quiet: o.flag("quiet"),
+    ignoreOthers: o.flag("ignore-other-worktrees"),
+    overwriteIgnored: !o.negated("overwrite-ignore"),
+    track: trackOption(o, configuredTrack(cli.config)),
+  };
+}
+
+/** The remote-tracking branch that a name stands for when nothing here has that name. */
+export function guessRemote(cli: Cli, name: ByteString): ByteString | undefined {
+  const { config, refs } = cli.repo;
+  const candidates = (remote: ByteString) =>
+    config.all(`remote.${remote}.fetch`).flatMap((spec) =>
+      mapRefspec(spec, `refs/heads/${name}`) ?? []
+    ).filter((ref) => refs.id(ref) !== undefined).slice(0, 1);
+  const found = config.subsections("remote").flatMap(candidates);
+  if (found.length <= 1) return found[0];
+  return candidates(config.get("checkout.defaultremote") ?? "")[0] ??
+    die(`'${name}' matched multiple (${found.length}) remote tracking branches`);
+}
+
+/** Whether the options allow {@linkcode guessRemote}. */
+export function mayGuess(cli: Cli, o: Options, request: SwitchRequest): boolean {
+  return (o.toggle("guess") ?? cli.config.bool("checkout.guess", true)) &&
+    request.create === undefined && request.orphan === undefined && !request.detach;
+}
+
+/** Explains a detached `HEAD`. */
+export function adviseDetached(cli: Cli, name: ByteString): void {
+  if (!cli.config.bool("advice.detachedhead", true)) return;
+  cli.err(
+    `Note: switching to '${name}'.\n\nYou are in 'detached HEAD' state. You can look around, make experimental\nchanges and commit them, and you can discard any commits you make in this\nstate without impacting any branches by switching back to a branch.\n\nIf you want to create a new branch to retain commits you create, you may\ndo so (now or later) by using -c with the switch command. Example:\n\n  git switch -c <new-branch-name>\n\nOr undo this operation with:\n\n  git switch -\n\nTurn off this advice by setting config variable advice.detachedHead to false\n\n`,
+  );
 }
 
 export function describeDetached(cli: Cli, id: ObjectId): ByteString {
@@ -64,175 +147,158 @@ export function refuseTaken(cli: Cli, branch: ByteString): void {
   const others = listWorktrees(repo).filter(({ gitDir }) => gitDir !== repo.paths.gitDir);
   const at = checkedOutAt(others, branch);
   if (at === undefined) return;
-  die(`'${branch.replace(/^refs\/heads\//, "")}' is already checked out at '${at.path}'`);
+  refuse(
+    "conflict",
+    `'${branch.replace(/^refs\/heads\//, "")}' is already checked out at '${at.path}'`,
+  );
 }
 
-export function switchTo(
+/** Moves to a tree and takes local changes along by a three-way merge. */
+function mergeLocalChanges(
   cli: Cli,
-  nameText: ByteString | undefined,
-  request: SwitchRequest,
-): number {
+  index: GitIndex,
+  from: ObjectId,
+  to: ObjectId,
+  options: MergeTreesOptions,
+): void {
   const { repo } = cli;
-  const oldHead = repo.head();
-  const oldBranch = repo.headBranch();
-  const oldShort = oldBranch?.replace(/^refs\/heads\//, "");
-  let name = nameText === "-" ? "@{-1}" : nameText;
-  if (name !== undefined) name = interpretBranchName(repo, name);
-  let targetBranch: ByteString | undefined;
-  let target: ObjectId | undefined;
-  if (name === undefined) target = oldHead;
-  else {
-    if (name !== "HEAD" && repo.refs.id(`refs/heads/${name}`) !== undefined) {
-      targetBranch = `refs/heads/${name}`;
-    }
-    const symmetric = /^(.*)\.\.\.(.*)$/.exec(name);
-    if (symmetric !== null) {
-      const a = cli.revision(symmetric[1]! || "HEAD"), b = cli.revision(symmetric[2]! || "HEAD");
-      target = mergeBases(repo.objects, a, [b])[0];
-    } else target = targetBranch === undefined ? cli.tryRevision(name) : repo.refs.id(targetBranch);
-    if (target === undefined) {
-      die(
-        nameText === "-" || nameText?.startsWith("@{-")
-          ? `invalid reference: ${nameText}`
-          : `invalid reference: ${name}`,
-      );
-    }
-    const commitId = peelTo(repo.objects, target, "commit");
-    if (commitId === undefined) die(`reference is not a tree: ${name}`);
-    target = commitId;
+  const staged = diffTreeIndex(repo, from, index, { cached: true }).map((pair) => pair.new.path);
+  if (staged.length > 0) {
+    die(`cannot continue with staged changes in the following files:\n${staged.join(" ")}`);
   }
-  if (request.create !== undefined || request.orphan !== undefined) {
-    const branch = request.create ?? request.orphan!;
-    if (branch.startsWith("-") || !isRefName(`refs/heads/${branch}`)) {
-      die(`'${branch}' is not a valid branch name`);
+  const { changed, removed } = findUnstaged(repo, index, new Pathspec([]), "tracked");
+  for (const path of removed) index.remove(path);
+  stageFiles(repo, index, changed, {});
+  const local = writeIndexTree(repo, index);
+  applyMerge(
+    cli,
+    index,
+    local,
+    mergeTrees(repo.objects, from, to, local, {
+      ...mergeSettings(cli),
+      theirs: "local",
+      ...options,
+    }),
+  );
+  const conflicted = new Set(unmergedPaths(index));
+  resetEntries(cli, index, to, (path) => !conflicted.has(path));
+}
+
+function switchFiles(
+  cli: Cli,
+  name: ByteString,
+  target: ObjectId | undefined,
+  request: SwitchRequest,
+): void {
+  const { repo } = cli;
+  // After `clone --no-checkout` there is no index yet, and every file is new.
+  const from = cli.treeOf(exists(repo.indexPath) ? repo.head() : undefined),
+    to = cli.treeOf(target);
+  repo.updateIndex((index) => {
+    if (index.unmerged && !request.force) {
+      cli.out(joinLines(unmergedPaths(index).map((path) => `${path}: needs merge`)));
+      const message = "you need to resolve your current index first";
+      throw new Exit(1, `error: ${message}\n`, new GitError("conflict", message));
     }
-    if (repo.refs.exists(`refs/heads/${branch}`) && !request.reset) {
-      die(`a branch named '${branch}' already exists`);
-    }
-  }
-  const moves = request.create === undefined && request.orphan === undefined && !request.detach;
-  if (targetBranch !== undefined && moves && !request.ignoreOthers) refuseTaken(cli, targetBranch);
-  const index = repo.readIndex();
-  if (index.unmerged && !request.force) {
-    const paths = [
-      ...new Set(index.entries.filter((entry) => entry.stage > 0).map((entry) => entry.path)),
-    ];
-    throw new Exit(
-      1,
-      `${
-        paths.map((path) => `${path}: needs merge\n`).join("")
-      }error: you need to resolve your current index first\n`,
-    );
-  }
-  const newTree = target === undefined ? undefined : commitLinks(repo.objects, target).tree;
-  const oldTree = oldHead === undefined ? undefined : commitLinks(repo.objects, oldHead).tree;
-  if (target !== undefined && (target !== oldHead || request.force || nameText !== undefined)) {
-    using lock = repo.lockIndex();
     try {
-      switchTree(repo, index, oldHead === undefined ? repo.algorithm.emptyTree : oldTree, newTree, {
-        force: request.force,
-      });
+      switchTree(repo, index, from, to, request);
     } catch (error) {
       if (!(error instanceof SwitchError)) throw error;
-      throw new Exit(1, switchMessage(error, "checkout"));
+      if (request.merge === undefined || error.conflicts.untracked.length > 0) {
+        throw new Exit(1, switchMessage(error, "checkout"), error);
+      }
+      mergeLocalChanges(cli, index, from, to, {
+        ours: name,
+        base: prettyRef(repo.headBranch() ?? cli.abbrev(repo.head()!)),
+        style: request.merge,
+      });
     }
-    writeIndexTree(repo, index, { dry: true });
-    repo.writeIndex(index, lock);
-    if (!request.quiet && !request.force) {
-      const pairs = diffTreeIndex(repo, newTree, index, { cached: false });
-      cli.out(
-        pairs.filter((pair) => pair.status !== "").map((pair) =>
-          `${pair.status}\t${pair.new.path}\n`
-        ).join(""),
-      );
+    index.resolveUndo.clear();
+    if (!index.unmerged) writeIndexTree(repo, index, { dry: true });
+    if (request.quiet || request.force || target === undefined) return;
+    for (const pair of diffTreeIndex(repo, to, index, { cached: false })) {
+      if (pair.status !== "U") cli.out(`${pair.status}\t${pair.new.path}\n`);
     }
+  });
+}
+
+function checkNewBranch(cli: Cli, name: ByteString, request: SwitchRequest): void {
+  const full = `refs/heads/${name}`;
+  if (name.startsWith("-") || name === "HEAD" || !isRefName(full)) {
+    refuse("invalid", `'${name}' is not a valid branch name`);
   }
-  const from = oldShort ?? (oldHead ?? "");
-  const log = (to: ByteString): ByteString => `checkout: moving from ${from} to ${to}`;
-  if (request.orphan !== undefined) {
-    repo.refs.setSymbolic("HEAD", `refs/heads/${request.orphan}`);
-    if (!request.quiet) cli.err(`Switched to a new branch '${request.orphan}'\n`);
-    return 0;
+  if (cli.repo.refs.exists(full) && !request.reset) {
+    refuse("exists", `a branch named '${name}' already exists`);
   }
-  if (request.create !== undefined) {
-    const branch = request.create;
-    const full = `refs/heads/${branch}`;
-    const existed = repo.refs.exists(full);
-    if (target === undefined) {
-      repo.refs.setSymbolic("HEAD", full);
-      if (!request.quiet) cli.err(`Switched to a new branch '${branch}'\n`);
-      return 0;
+  const blocking = cli.repo.refs.conflict(full);
+  if (blocking !== undefined) {
+    refuse("conflict", `cannot lock ref '${full}': '${blocking}' exists; cannot create '${full}'`);
+  }
+}
+
+/** Switches to a branch or commit, by default the current one; returns the exit code. */
+export function switchTo(cli: Cli, typed: ByteString | undefined, request: SwitchRequest): number {
+  const { repo } = cli;
+  const { refs, algorithm: { zero } } = repo;
+  const { quiet = false, track = "never" } = request;
+  const oldHead = repo.head(), oldBranch = repo.headBranch();
+  const name = interpretBranchName(repo, typed === "-" ? "@{-1}" : typed ?? "HEAD");
+  const tip = name === "HEAD" ? undefined : refs.id(`refs/heads/${name}`);
+  const fresh = request.create ?? request.orphan;
+  const found = tip ?? mergeBaseOrRevision(cli, name);
+  if (found === undefined && (typed !== undefined || fresh === undefined)) {
+    refuse("not_found", `invalid reference: ${typed ?? name}`);
+  }
+  const target = found &&
+    (peelTo(repo.objects, found, "commit") ??
+      refuse("not_found", `reference is not a tree: ${name}`));
+  const branch = fresh ?? (tip === undefined || request.detach ? undefined : name);
+  const full = `refs/heads/${branch}`;
+  if (fresh !== undefined) checkNewBranch(cli, fresh, request);
+  if (branch !== undefined && !request.ignoreOthers) refuseTaken(cli, full);
+  const creates = request.create !== undefined && target !== undefined;
+  if (creates) branchStart(cli, name, track);
+  if (
+    fresh === undefined || typed !== undefined || request.force || request.empty ||
+    (target && !exists(repo.indexPath))
+  ) switchFiles(cli, name, request.empty ? undefined : target, request);
+  if (!quiet && oldBranch === undefined && oldHead !== undefined && oldHead !== target) {
+    leaving(cli, oldHead, target!);
+  }
+  const message = cli.env.get("GIT_REFLOG_ACTION") ??
+    `checkout: moving from ${oldBranch?.replace(/^refs\/heads\//, "") ?? oldHead} to ${
+      branch ?? name
+    }`;
+  if (branch !== undefined) {
+    const existed = refs.exists(full);
+    if (creates) {
+      createBranch(cli, branch, name, {
+        force: true,
+        clobberHead: true,
+        reflog: request.createLog ?? false,
+        quiet,
+        track,
+      });
     }
-    repo.refs.update({
-      name: full,
-      newId: target,
-      message: existed
-        ? `branch: Reset to ${nameText ?? "HEAD"}`
-        : `branch: Created from ${nameText ?? "HEAD"}`,
-      createReflog: request.createLog,
-    });
-    const upstream = name === undefined ? undefined : remoteTracking(cli, name);
-    const auto = cli.config.entry("branch.autosetupmerge")?.value ?? "true";
-    if (
-      request.track !== false && upstream !== undefined &&
-      (request.track !== undefined || auto !== "false")
-    ) setupTracking(cli, branch, upstream, request.quiet);
-    else if (
-      request.track !== undefined && request.track !== false && name !== undefined &&
-      targetBranch !== undefined
-    ) setupTracking(cli, branch, { remote: ".", merge: targetBranch, shown: name }, request.quiet);
-    repo.refs.setSymbolic("HEAD", full, log(branch));
-    if (!request.quiet) {
+    refs.setSymbolic("HEAD", full, message);
+    const [same, other] = fresh === undefined
+      ? ["Already on", "Switched to branch"]
+      : ["Reset branch", "Switched to and reset branch"];
+    if (!quiet) {
       cli.err(
-        existed
-          ? (oldBranch === full
-            ? `Reset branch '${branch}'\n`
-            : `Switched to and reset branch '${branch}'\n`)
-          : `Switched to a new branch '${branch}'\n`,
+        `${
+          !existed ? "Switched to a new branch" : oldBranch === full ? same : other
+        } '${branch}'\n`,
       );
     }
-  } else if (targetBranch !== undefined && !request.detach) {
-    const short = targetBranch.replace(/^refs\/heads\//, "");
-    if (oldBranch === targetBranch) {
-      if (!request.quiet) cli.err(`Already on '${short}'\n`);
-      repo.refs.setSymbolic("HEAD", targetBranch, log(short));
-    } else {
-      if (
-        !request.quiet && oldBranch === undefined && oldHead !== undefined && oldHead !== target
-      ) leaving(cli, oldHead, target!);
-      repo.refs.setSymbolic("HEAD", targetBranch, log(short));
-      if (!request.quiet) cli.err(`Switched to branch '${short}'\n`);
-    }
-    if (!request.quiet) cli.out(trackingText(cli, short, true));
-  } else if (target !== undefined && (nameText !== undefined || request.detach)) {
-    if (name === "HEAD" && !request.detach) return 0;
-    if (!request.quiet && oldBranch === undefined && oldHead !== undefined && oldHead !== target) {
-      leaving(cli, oldHead, target);
-    }
-    if (
-      !request.quiet && oldBranch !== undefined && cli.config.bool("advice.detachedhead", true) &&
-      !request.detach
-    ) {
-      cli.err(
-        `Note: switching to '${nameText}'.\n\nYou are in 'detached HEAD' state. You can look around, make experimental\nchanges and commit them, and you can discard any commits you make in this\nstate without impacting any branches by switching back to a branch.\n\nIf you want to create a new branch to retain commits you create, you may\ndo so (now or later) by using -c with the switch command. Example:\n\n  git switch -c <new-branch-name>\n\nOr undo this operation with:\n\n  git switch -\n\nTurn off this advice by setting config variable advice.detachedHead to false\n\n`,
-      );
-    }
-    repo.refs.update({
-      name: "HEAD",
-      newId: target,
-      noDeref: true,
-      message: log(nameText ?? target),
-    });
-    if (!request.quiet) cli.err(`HEAD is now at ${describeDetached(cli, target)}\n`);
+    if (!quiet && existed) cli.out(trackingText(cli, branch, true));
+  } else if ((name !== "HEAD" && name !== "@") || request.detach) {
+    refs.update({ name: "HEAD", newId: target, noDeref: true, message });
+    if (!quiet && oldBranch !== undefined && !request.detach) adviseDetached(cli, name);
+    if (!quiet) cli.err(`HEAD is now at ${describeDetached(cli, target!)}\n`);
   }
   removeBranchState(cli);
-  return cli.runHook("post-checkout", [
-      oldHead ?? repo.algorithm.zero,
-      target ?? repo.algorithm.zero,
-      "1",
-    ]) === 0
-    ? 0
-    : 1;
+  return cli.runHook("post-checkout", [oldHead ?? zero, target ?? zero, "1"]) === 0 ? 0 : 1;
 }
 
 function leaving(cli: Cli, old: ObjectId, target: ObjectId): void {

@@ -21,12 +21,14 @@ interface Row {
 /** Every command, by name. */
 export const COMMANDS: Readonly<Record<string, Row>> = {
   "add": {},
+  "am": {},
   "annotate": { sameAs: "blame" },
   "apply": { needsRepository: false },
   "archive": { needsRepository: false },
   "bisect": {},
   "blame": {},
   "branch": {},
+  "bugreport": { needsRepository: false },
   "bundle": { needsRepository: false },
   "cat-file": {},
   "check-attr": {},
@@ -35,9 +37,11 @@ export const COMMANDS: Readonly<Record<string, Row>> = {
   "check-ref-format": { needsRepository: false, checksSettings: false },
   "checkout": {},
   "checkout-index": {},
+  "cherry": {},
   "cherry-pick": {},
   "clean": {},
   "clone": { needsRepository: false, checksSettings: false },
+  "column": { needsRepository: false },
   "commit": {},
   "commit-graph": {},
   "commit-tree": {},
@@ -50,31 +54,43 @@ export const COMMANDS: Readonly<Record<string, Row>> = {
   "diff-files": {},
   "diff-index": {},
   "diff-tree": {},
+  "difftool": {},
   "env--helper": { needsRepository: false, checksSettings: false },
   "fast-export": {},
   "fast-import": {},
   "fetch": {},
   "fetch-pack": {},
+  "filter-branch": {},
   "fmt-merge-msg": {},
   "for-each-ref": {},
+  "for-each-repo": { needsRepository: false },
   "format-patch": {},
   "fsck": {},
   "gc": {},
   "get-tar-commit-id": { needsRepository: false, checksSettings: false },
   "grep": { needsRepository: false },
   "hash-object": { needsRepository: false },
+  "hook": {},
+  "http-backend": { needsRepository: false },
   "index-pack": { needsRepository: false },
   "init": { needsRepository: false, checksSettings: false },
   "init-db": { sameAs: "init", needsRepository: false, checksSettings: false },
+  "interpret-trailers": { needsRepository: false },
+  "lfs": { needsRepository: false },
   "log": {},
   "ls-files": {},
   "ls-remote": { needsRepository: false },
   "ls-tree": {},
+  "mailinfo": { needsRepository: false },
+  "mailsplit": { needsRepository: false },
   "maintenance": {},
   "merge": {},
   "merge-base": {},
   "merge-file": { needsRepository: false, checksSettings: false },
+  "merge-index": {},
+  "merge-one-file": {},
   "merge-tree": {},
+  "mergetool": {},
   "mktag": {},
   "mktree": {},
   "multi-pack-index": {},
@@ -83,10 +99,12 @@ export const COMMANDS: Readonly<Record<string, Row>> = {
   "notes": {},
   "pack-objects": {},
   "pack-refs": {},
+  "patch-id": { needsRepository: false },
   "prune": {},
   "prune-packed": {},
   "pull": {},
   "push": {},
+  "range-diff": {},
   "read-tree": {},
   "rebase": {},
   "receive-pack": {},
@@ -94,6 +112,8 @@ export const COMMANDS: Readonly<Record<string, Row>> = {
   "remote": {},
   "repack": {},
   "replace": {},
+  "request-pull": {},
+  "rerere": {},
   "reset": {},
   "restore": {},
   "rev-list": {},
@@ -104,18 +124,25 @@ export const COMMANDS: Readonly<Record<string, Row>> = {
   "serve": { needsRepository: false, checksSettings: false },
   "shortlog": { needsRepository: false },
   "show": {},
+  "show-branch": {},
   "show-index": { needsRepository: false, checksSettings: false },
   "show-ref": {},
+  "sparse-checkout": {},
   "stage": { sameAs: "add" },
   "stash": {},
   "status": {},
   "stripspace": { needsRepository: false },
+  "submodule": {},
+  "subtree": {},
   "switch": {},
   "symbolic-ref": {},
   "tag": {},
+  "unpack-file": {},
   "unpack-objects": {},
   "update-index": {},
   "update-ref": {},
+  "update-server-info": {},
+  "upload-archive": { needsRepository: false },
   "upload-pack": {},
   "var": { needsRepository: false },
   "verify-commit": {},
@@ -126,12 +153,19 @@ export const COMMANDS: Readonly<Record<string, Row>> = {
   "write-tree": {},
 };
 
+/**
+ * Loads a file of this folder. Deno would read every file that a literal `import()` names before it
+ * starts, which is a third of a short run.
+ */
+export function loadModule<T>(stem: string): Promise<T> {
+  const file = `./${stem}${import.meta.url.slice(-".ts".length)}`;
+  return import(file);
+}
+
 /** Loads a command of the table. */
 export async function loadCommand(name: string): Promise<Command> {
-  // Deno reads every file that a literal `import()` names before it starts: a third of a short run.
-  const stem = (COMMANDS[name]!.sameAs ?? name).replace(/-+/g, "_");
-  const file = `./${stem}${import.meta.url.slice(-".ts".length)}`;
-  return (await import(file) as { run: Command }).run;
+  return (await loadModule<{ run: Command }>((COMMANDS[name]!.sameAs ?? name).replace(/-+/g, "_")))
+    .run;
 }
 
 /** Commands of Git that are not here, and what to use instead. */

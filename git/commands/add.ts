@@ -1,227 +1,183 @@
 /**
- * `add`: files of the worktree into the index.
+ * `git add`: stages the content of files.
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
-import { isDirectory, lstat } from "../_files.ts";
-import { makeEntry } from "../index_file.ts";
-import {
-  diffIndexWorktree,
-  ignoreRulesOf,
-  listUntracked,
-  refreshIndex,
-  worktreeMode,
-} from "../status.ts";
-import { linkAbove } from "../worktree.ts";
-import { addPath } from "./_add_path.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import { parseOptions, refusePatchMode } from "./_options.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
+import { directoriesAbove, lstat, readTextIfAny, removeFile, writeFile } from "../_files.ts";
+import { GitError } from "../errors.ts";
+import type { GitIndex } from "../index_file.ts";
+import { isFileMode, MODE_EXECUTABLE, MODE_FILE, MODE_GITLINK } from "../objects/objects.ts";
+import type { Pathspec } from "../pathspec.ts";
+import { diffIndexWorktree, ignoreRulesOf, refreshIndex, worktreeMode } from "../status.ts";
+import { addInteractively } from "./_add_interactive.ts";
+import { intendedEntry, refuseIndirectPath } from "./_add_path.ts";
+import { type Cli, die, refuse } from "./_context.ts";
+import { DiffArguments } from "./_diff_arguments.ts";
+import { type Options, parseOptions } from "./_options.ts";
+import { applyChosenHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";
 import { makePathspec } from "./_revision_arguments.ts";
+import { findUnstaged, reportOutsideSparse, sparseLimit, stageFiles } from "./_stage.ts";
+import { applyText } from "./apply.ts";
+
+const SPEC =
+  "n,dry-run v,verbose i,interactive p,patch e,edit f,force u,update renormalize N,intent-to-add A,all ignore-removal refresh ignore-errors ignore-missing sparse chmod= warn-embedded-repo pathspec-from-file= pathspec-file-nul";
+
+function hint(cli: Cli, key: string, text: string): void {
+  cli.advise(key, `${text}\nTurn this message off by running\n"git config advice.${key} false"`);
+}
+
+/** Fails for paths that match nothing; names those that are ignored, and returns the exit code. */
+function checkNamedPaths(cli: Cli, o: Options, index: GitIndex, spec: Pathspec): number {
+  const { repo } = cli;
+  const rules = ignoreRulesOf(repo, index);
+  const unmatched = new Set(spec.unmatched());
+  const ignored = new Set<ByteString>();
+  for (const { original, match } of spec.items) {
+    const path = match.replace(/\/$/, "");
+    if (path === "" || /^:([!^]|\(.*exclude)/.test(original)) continue;
+    refuseIndirectPath(cli, index, path, original);
+    const info = lstat(repo.worktreePath(path));
+    if (info === undefined && !o.flag("ignore-missing")) {
+      if (unmatched.has(original)) {
+        refuse("not_found", `pathspec '${original}' did not match any files`);
+      }
+    } else if (
+      !o.flag("force") && !o.flag("update") && !index.hasPath(path) &&
+      rules.isIgnored(path, info?.isDirectory ?? false)
+    ) {
+      ignored.add(directoriesAbove(path).find((above) => rules.isIgnored(above, true)) ?? path);
+    }
+  }
+  if (ignored.size === 0) return 0;
+  cli.err(
+    `The following paths are ignored by one of your .gitignore files:\n${
+      joinLines([...ignored].sort())
+    }`,
+  );
+  hint(cli, "addIgnoredFile", "Use -f if you really want to add them.");
+  return 1;
+}
+
+function addFiles(cli: Cli, o: Options, index: GitIndex, paths: ByteString[]): number {
+  const { repo } = cli;
+  const fresh = paths.filter((path) => !index.hasPath(path));
+  if (o.flag("intent-to-add")) {
+    for (const path of fresh) {
+      index.add(
+        intendedEntry(cli, path, worktreeMode(lstat(repo.worktreePath(path))!, undefined, true)),
+      );
+    }
+    return 0;
+  }
+  let code = 0;
+  stageFiles(repo, index, paths, {
+    renormalize: o.flag("renormalize"),
+    onError(path, error) {
+      if (error instanceof Deno.errors.PermissionDenied) {
+        code = cli.error(
+          `open("${path}"): Permission denied\nerror: unable to index file '${path}'`,
+        );
+      } else if (error instanceof GitError && error.code === "invalid") {
+        code = cli.error(
+          error.message,
+        );
+      } else throw error;
+      if (
+        !(o.toggle("ignore-errors") ?? cli.config.bool("add.ignoreerrors") ??
+          cli.config.bool("add.ignore-errors"))
+      ) die("adding files failed");
+    },
+  });
+  for (const path of o.negated("warn-embedded-repo") ? [] : fresh) {
+    if (index.get(path)?.mode === MODE_GITLINK) cli.warn(`adding embedded git repository: ${path}`);
+  }
+  return code;
+}
+
+function addPaths(cli: Cli, o: Options, index: GitIndex, spec: Pathspec): number {
+  const scope = o.flag("update") || o.flag("renormalize")
+    ? "tracked"
+    : o.flag("force")
+    ? "ignored"
+    : "untracked";
+  const found = findUnstaged(cli.repo, index, spec, scope);
+  const inside = sparseLimit(cli, o, index);
+  const matching = () =>
+    index.entries.filter(({ stage, path }) => stage === 0 && spec.matches(path) && inside(path));
+  const fresh = found.untracked.concat(o.flag("force") ? found.ignored : []).sort();
+  const outside = spec.items.filter(({ match }) => index.hasPath(match) && !inside(match)).map((
+    { original },
+  ) => original);
+  let code = checkNamedPaths(cli, o, index, spec) |
+    reportOutsideSparse(cli, outside.concat(fresh.filter((path) => !inside(path))));
+  const gone = new Set(found.removed);
+  const keepsRemoved = !o.flag("update") && (o.flag("ignore-removal") || o.negated("all"));
+  const changed = o.flag("renormalize")
+    ? matching().map(({ path }) => path)
+    : found.changed.concat(keepsRemoved ? [] : found.removed).sort();
+  const paths = changed.concat(fresh).filter(inside);
+  if (!o.flag("dry-run")) {
+    for (const path of paths) if (gone.has(path)) index.remove(path);
+    code |= addFiles(cli, o, index, paths.filter((path) => !gone.has(path)));
+  }
+  if (o.flag("verbose") || o.flag("dry-run")) {
+    cli.out(joinLines(paths.map((path) => `${gone.has(path) ? "remove" : "add"} '${path}'`)));
+  }
+  const chmod = o.text("chmod");
+  for (const entry of chmod === undefined ? [] : matching()) {
+    if (isFileMode(entry.mode)) {
+      index.add({ ...entry, mode: chmod === "+x" ? MODE_EXECUTABLE : MODE_FILE });
+    } else code = cli.error(`cannot chmod ${chmod} '${entry.path}'`, 255);
+  }
+  return code;
+}
+
+function editPatch(cli: Cli, paths: ByteString[]): number {
+  const file = cli.gitPath("ADD_EDIT.patch");
+  const pairs = diffIndexWorktree(cli.repo, cli.repo.readIndex(), makePathspec(cli, paths));
+  writeFile(file, DiffArguments.parse(cli, ["-U7", "--no-color"]).diff.show(cli, pairs, false));
+  cli.edit(file);
+  const patch = readTextIfAny(file) || die("Empty patch. Aborted.");
+  if (applyText(cli, patch, ["--cached", "--recount"]) !== 0) die(`Could not apply '${file}'`);
+  removeFile(file);
+  return 0;
+}
 
 /** `git add` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git add [<options>] [--] <pathspec>...";
-  const o = parseOptions(
-    cli,
-    args,
-    "n,dry-run v,verbose i,interactive p,patch e,edit f,force u,update renormalize N,intent-to-add A,all ignore-removal refresh ignore-errors ignore-missing sparse chmod= pathspec-from-file= pathspec-file-nul",
-    usage,
-  );
+  const o = parseOptions(cli, args, SPEC, "git add [<options>] [--] <pathspec>...");
   cli.needWorkTree();
   const { repo } = cli;
   if (o.flag("all") && o.flag("update")) die("options '-A' and '-u' cannot be used together");
-  if (o.flag("dry-run") === false && o.flag("ignore-missing")) {
+  if (!o.flag("dry-run") && o.flag("ignore-missing")) {
     die("the option '--ignore-missing' requires '--dry-run'");
   }
-  refusePatchMode(o, "add");
-  const chmod = o.text("chmod");
-  if (chmod !== undefined && chmod !== "+x" && chmod !== "-x") {
-    die(`--chmod param '${chmod}' must be either -x or +x`);
+  if (!/^[+-]x$/.test(o.text("chmod") ?? "+x")) {
+    die(`--chmod param '${o.text("chmod")}' must be either -x or +x`);
   }
   const paths = pathArguments(cli, o);
+  if (o.flag("patch") || o.flag("interactive")) {
+    if (o.flag("dry-run")) {
+      die("options '--dry-run' and '--interactive/--patch' cannot be used together");
+    }
+    return o.flag("patch")
+      ? applyChosenHunks(cli, "stage", undefined, paths)
+      : addInteractively(cli, paths);
+  }
+  if (o.flag("edit")) return editPatch(cli, paths);
   if (paths.length === 0 && !o.flag("all") && !o.flag("update") && !o.flag("renormalize")) {
     cli.err("Nothing specified, nothing added.\n");
-    if (cli.config.bool("advice.addemptypathspec", true)) {
-      cli.err(
-        "hint: Maybe you wanted to say 'git add .'?\nhint: Turn this message off by running\nhint: \"git config advice.addEmptyPathspec false\"\n",
-      );
-    }
+    hint(cli, "addEmptyPathspec", "Maybe you wanted to say 'git add .'?");
     return 0;
   }
-  if (paths.includes("")) {
-    die(
-      "empty string is not a valid pathspec. please use . instead if you meant to match all paths",
-    );
-  }
-  const wholeTree = paths.length === 0;
-  using lock = repo.lockIndex();
-  const index = repo.readIndex();
-  const spec = wholeTree ? makePathspec(cli, [":/"]) : makePathspec(cli, paths);
-  for (const path of paths) {
-    if (!path.startsWith(":") && linkAbove(repo, cli.pathArgument(path)) !== undefined) {
-      die(`pathspec '${path}' is beyond a symbolic link`);
-    }
-  }
-  let failed = 0;
-  if (o.flag("refresh")) {
-    refreshIndex(repo, index, wholeTree ? undefined : spec);
-    for (const entry of index.entries) spec.matches(entry.path);
-    const missing = wholeTree ? [] : spec.unmatched();
-    if (missing.length > 0) die(`pathspec '${missing[0]}' did not match any files`);
-    repo.writeIndex(index, lock);
-    return 0;
-  }
-  const show = (text: ByteString): void => {
-    if (o.flag("verbose") || o.flag("dry-run")) cli.out(text);
-  };
-  const shownLines: [ByteString, ByteString][] = [];
-  const removal = o.flag("all") || o.flag("update") ||
-    !(o.flag("ignore-removal") || o.negated("all"));
-  const changed = diffIndexWorktree(repo, index, spec);
-  // Paths that match something tracked count as matched.
-  for (const entry of index.entries) spec.matches(entry.path);
-  const additions: ByteString[] = [];
-  const unresolved: ByteString[] = [];
-  for (const pair of changed) {
-    const path = pair.new.path;
-    if (pair.status === "D" || (pair.status === "U" && pair.new.mode === 0)) {
-      if (!removal) {
-        if (pair.status === "U" && !wholeTree) unresolved.push(path);
-        continue;
-      }
-      shownLines.push([path, `remove '${path}'\n`]);
-      if (!o.flag("dry-run")) index.remove(path);
-    } else additions.push(path);
-  }
-  for (const path of unresolved) {
-    if (paths.some((one) => cli.pathArgument(one) === path)) {
-      die(`pathspec '${path}' did not match any files`);
-    }
-  }
-  if (o.flag("renormalize")) {
-    additions.push(
-      ...index.entries.filter((entry) => entry.stage === 0 && spec.matches(entry.path)).map((
-        entry,
-      ) => entry.path),
-    );
-  }
-  if (!o.flag("update") && !o.flag("renormalize")) {
-    const { untracked, ignored } = listUntracked(repo, index, {
-      collapse: false,
-      ignored: true,
-      pathspec: spec,
-    });
-    additions.push(...untracked.map((path) => path.replace(/\/$/, "")));
-    if (o.flag("force")) additions.push(...ignored.map((path) => path.replace(/\/$/, "")));
-    else {
-      const refused = paths.filter((path) => {
-        const full = cli.pathArgument(path).replace(/\/$/, "");
-        return full !== "" &&
-          ignored.some((one) =>
-            one === full || one === `${full}/` ||
-            (isIgnoredDirectory(cli, full) && one.startsWith(`${full}/`))
-          );
-      }).map((path) => cli.pathArgument(path).replace(/\/$/, ""));
-      if (refused.length > 0) {
-        const tops = [...new Set(refused.map((path) => topIgnored(cli, path)))];
-        cli.err(
-          `The following paths are ignored by one of your .gitignore files:\n${tops.join("\n")}\n`,
-        );
-        if (cli.config.bool("advice.addignoredfile", true)) {
-          cli.err(
-            'hint: Use -f if you really want to add them.\nhint: Turn this message off by running\nhint: "git config advice.addIgnoredFile false"\n',
-          );
-        }
-        failed = 1;
-      }
-    }
-  }
-  if (!wholeTree && !(o.flag("ignore-missing") && o.flag("dry-run"))) {
-    for (const path of spec.unmatched()) {
-      const full = path.startsWith(":") ? undefined : cli.pathArgument(path).replace(/\/$/, "");
-      if (full === "" || (full !== undefined && lstat(repo.worktreePath(full)) !== undefined)) {
-        continue;
-      }
-      die(`pathspec '${path}' did not match any files`);
-    }
-  }
-  if (o.flag("ignore-missing")) {
-    const rules = ignoreRulesOf(repo, index);
-    const refused = spec.unmatched().map((path) => cli.pathArgument(path)).filter((path) =>
-      rules.isIgnored(path, false)
-    );
-    if (refused.length > 0) {
-      failed = 1;
-      cli.err(
-        `The following paths are ignored by one of your .gitignore files:\n${refused.join("\n")}\n`,
-      );
-      if (cli.config.bool("advice.addignoredfile", true)) {
-        cli.err(
-          'hint: Use -f if you really want to add them.\nhint: Turn this message off by running\nhint: "git config advice.addIgnoredFile false"\n',
-        );
-      }
-    }
-  }
-  for (const path of [...new Set(additions)].sort()) {
-    shownLines.push([path, `add '${path}'\n`]);
-    if (o.flag("dry-run")) continue;
-    if (o.flag("intent-to-add") && index.get(path) === undefined) {
-      index.add({
-        ...makeEntry(
-          path,
-          worktreeMode(lstat(repo.worktreePath(path))!, undefined, true),
-          repo.algorithm.emptyBlob,
-        ),
-        intentToAdd: true,
-      });
-      continue;
-    }
-    try {
-      addPath(cli, index, path);
-    } catch (error) {
-      const denied = error instanceof Deno.errors.PermissionDenied;
-      if (!denied && !(error instanceof Exit)) throw error;
-      if (denied) {
-        cli.err(
-          `error: open("${path}"): Permission denied\nerror: unable to index file '${path}'\n`,
-        );
-      }
-      if (!o.flag("ignore-errors") && !cli.config.bool("add.ignoreerrors", false)) {
-        if (error instanceof Exit) throw error;
-        throw new Exit(128, "fatal: adding files failed\n");
-      }
-      failed = 1;
-    }
-  }
-  if (chmod !== undefined) {
-    for (const entry of index.entries) {
-      if (entry.stage !== 0 || !spec.matches(entry.path)) continue;
-      if ((entry.mode & 0o170000) !== 0o100000) {
-        cli.err(`cannot chmod ${chmod} '${entry.path}'\n`);
-        failed = 1;
-        continue;
-      }
-      index.add({ ...entry, mode: chmod === "+x" ? 0o100755 : 0o100644 });
-    }
-  }
-  for (const [, line] of shownLines.sort((a, b) => (a[0] < b[0] ? -1 : a[0] > b[0] ? 1 : 0))) {
-    show(line);
-  }
-  if (o.flag("dry-run")) lock.rollback();
-  else repo.writeIndex(index, lock);
-  return failed;
-}
-
-function isIgnoredDirectory(cli: Cli, path: ByteString): boolean {
-  return isDirectory(cli.repo.worktreePath(path)) && ignoreRulesOf(cli.repo).isIgnored(path, true);
-}
-
-function topIgnored(cli: Cli, path: ByteString): ByteString {
-  const rules = ignoreRulesOf(cli.repo);
-  for (let slash = path.indexOf("/"); slash >= 0; slash = path.indexOf("/", slash + 1)) {
-    if (rules.isIgnored(path.slice(0, slash), true)) return path.slice(0, slash);
-  }
-  return path;
+  const spec = makePathspec(cli, paths);
+  if (o.flag("dry-run")) return addPaths(cli, o, repo.readIndex(), spec);
+  return repo.updateIndex((index) => {
+    if (!o.flag("refresh")) return addPaths(cli, o, index, spec);
+    refreshIndex(repo, index, spec);
+    const [missing] = spec.unmatched();
+    return missing === undefined ? 0 : die(`pathspec '${missing}' did not match any files`);
+  });
 }

@@ -3,13 +3,15 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
+import { type ByteString, decodeText, fromByteString, toByteString } from "../_bytes.ts";
 import {
   directoryName,
   lstat,
   makeDirectories,
   nativePath,
   readFileIfAny,
+  temporaryDirectory,
+  writeAll,
   writeFile,
 } from "../_files.ts";
 import {
@@ -19,6 +21,7 @@ import {
   parsePatches,
   PatchConflict,
   type PatchHunk,
+  recountHunks,
   reversePatch,
 } from "../diff/apply_patch.ts";
 import { type FileStat, formatNumStat, formatSummary, summaryLine } from "../diff/diff_format.ts";
@@ -28,13 +31,15 @@ import { GitError } from "../errors.ts";
 import { type GitIndex, makeEntry, statDataOf } from "../index_file.ts";
 import { hashObject, type ObjectId } from "../objects/hash_algorithm.ts";
 import { readBlob } from "../objects/object_store.ts";
-import { canonicalMode } from "../objects/objects.ts";
+import { canonicalMode, isGitlinkMode } from "../objects/objects.ts";
+import { Repository } from "../repository.ts";
 import { ensureSafePath } from "../safe_path.ts";
-import { readWorktreeFile, WorktreeComparer } from "../status.ts";
+import { readWorktreeFile, WorktreeComparer, writeIndexTree } from "../status.ts";
 import { wildmatch } from "../wildmatch.ts";
-import { removeWorktreeFile } from "../worktree.ts";
+import { removeWorktreeFile, switchTree } from "../worktree.ts";
 import { smudgeContent } from "../worktree_content.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { intendedEntry } from "./_add_path.ts";
+import { Cli, die, Exit } from "./_context.ts";
 import { DiffArguments } from "./_diff_arguments.ts";
 import { conflictStyle } from "./_merge_settings.ts";
 import { type Options, parseOptions } from "./_options.ts";
@@ -99,6 +104,9 @@ class Apply {
     const entry = this.index?.get(path);
     if (this.useIndex) {
       if (entry === undefined) throw new Exit(1, `error: ${name}: does not exist in index\n`);
+      if (isGitlinkMode(entry.mode)) {
+        return { data: fromByteString(`Subproject commit ${entry.id}\n`), mode: entry.mode };
+      }
       if (!this.cached) {
         const state = new WorktreeComparer(cli.repo, this.index!).state(entry);
         if (state === "deleted") {
@@ -135,17 +143,24 @@ class Apply {
     const file = this.#file(path);
     ensureSafePath(path, mode);
     this.#refuseLinks(path);
+    if (isGitlinkMode(mode)) return makeDirectories(file);
     makeDirectories(directoryName(file));
     if (lstat(file) !== undefined) Deno.removeSync(nativePath(file));
     if (mode === 0o120000) {
-      Deno.symlinkSync(nativePath(toByteString(data)), nativePath(file));
+      Deno.symlinkSync(decodeText(toByteString(data)), nativePath(file));
       return;
     }
     const repository = this.cli.findRepository();
     const content = repository?.paths.workTree === undefined
       ? data
       : smudgeContent(repository, path, data);
-    Deno.writeFileSync(nativePath(file), content, { mode: (mode & 0o111) !== 0 ? 0o777 : 0o666 });
+    // Unlike `writeFile()`, this leaves the mode to the umask.
+    using handle = Deno.openSync(nativePath(file), {
+      write: true,
+      createNew: true,
+      mode: (mode & 0o111) !== 0 ? 0o777 : 0o666,
+    });
+    writeAll(handle, content);
   }
 
   /** Nothing is written through a symbolic link. */
@@ -462,15 +477,43 @@ function warnWhitespace(cli: Cli, name: ByteString, text: ByteString, mode: stri
   return count;
 }
 
+const USAGE = "git apply [<options>] [<patch>...]";
+const SPEC =
+  "exclude* include* p= ^no-add stat numstat summary check index N,intent-to-add cached &unsafe-paths apply 3,3way ^build-fake-ancestor= z C= whitespace= ignore-space-change ignore-whitespace R,reverse unidiff-zero reject allow-overlap v,verbose+ q,quiet ^inaccurate-eof recount directory= allow-empty";
+
 /** `git apply` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const usage = "git apply [<options>] [<patch>...]";
-  const o = parseOptions(
-    cli,
-    args,
-    "exclude* include* p= add stat numstat summary check index N,intent-to-add cached unsafe-paths apply 3,3way build-fake-ancestor= z C= whitespace= ignore-space-change ignore-whitespace R,reverse unidiff-zero reject allow-overlap v,verbose+ q,quiet inaccurate-eof recount directory= allow-empty",
-    usage,
-  );
+  const o = parseOptions(cli, args, SPEC, USAGE);
+  cli.findRepository();
+  const inputs = (o.rest.length === 0 ? ["-"] : o.rest).map((name) => ({
+    name: name === "-" ? "<stdin>" : name,
+    text: cli.readArgument(name),
+  }));
+  return applyInputs(cli, o, inputs, cli.prefix);
+}
+
+/** Applies a patch from the top of the worktree, with options of `git apply`. */
+export function applyText(
+  cli: Cli,
+  text: ByteString,
+  args: readonly ByteString[],
+  name = "<stdin>",
+): number {
+  try {
+    return applyInputs(cli, parseOptions(cli, args, SPEC, USAGE), [{ name, text }], "");
+  } catch (error) {
+    if (!(error instanceof Exit)) throw error;
+    cli.err(error.text);
+    return error.code;
+  }
+}
+
+function applyInputs(
+  cli: Cli,
+  o: Options,
+  inputs: readonly { name: ByteString; text: ByteString }[],
+  prefix: ByteString,
+): number {
   const repository = cli.findRepository();
   if (o.flag("reject") && o.flag("3way")) {
     die("options '--reject' and '--3way' cannot be used together");
@@ -491,21 +534,14 @@ export function run(cli: Cli, args: ByteString[]): number {
     }
   }
   const strip = o.text("p") === undefined ? 1 : Number(o.text("p"));
-  const files = o.rest.length === 0 ? ["-"] : o.rest;
   const patches: FilePatch[] = [];
-  const options = cli.prefix;
   const reportOnly =
     (o.flag("stat") || o.flag("numstat") || o.flag("summary") || o.flag("check")) &&
     !o.flag("apply");
-  for (const file of files) {
-    const data = file === "-" ? cli.readStdin() : readFileIfAny(cli.fileArgument(file));
-    if (data === undefined) {
-      throw new Exit(128, `error: can't open patch '${file}': No such file or directory\n`);
-    }
-    const text = toByteString(data);
+  for (const { name, text } of inputs) {
     let parsed: FilePatch[];
     try {
-      parsed = parsePatches(text, { strip });
+      parsed = parsePatches(o.flag("recount") ? recountHunks(text) : text, { strip });
     } catch (error) {
       if (!(error instanceof GitError)) throw error;
       throw new Exit(128, `error: ${error.message}\n`);
@@ -514,16 +550,17 @@ export function run(cli: Cli, args: ByteString[]): number {
       throw new Exit(128, 'error: No valid patches in input (allow with "--allow-empty")\n');
     }
     if (!reportOnly || o.flag("check")) {
-      warnWhitespace(cli, file === "-" ? "<stdin>" : file, text, mode);
+      warnWhitespace(cli, name, text, mode);
     }
-    for (const patch of parsed) {
+    const fromTop = /^diff --git /m.test(text);
+    for (const patch of o.flag("reverse") ? parsed.reverse() : parsed) {
       const turned = o.flag("reverse") ? reversePatch(patch) : patch;
       const path = turned.newName ?? turned.oldName!;
-      if (options !== "" && repository?.paths.workTree !== undefined) {
-        // Started in a subdirectory: names are taken from there.
-        if (turned.oldName !== undefined) turned.oldName = options + turned.oldName;
-        if (turned.newName !== undefined) turned.newName = options + turned.newName;
-      }
+      // In a subdirectory, Git's own patches name paths from the top, and others from there.
+      if (!fromTop) {
+        turned.oldName &&= prefix + turned.oldName;
+        turned.newName &&= prefix + turned.newName;
+      } else if (!path.startsWith(prefix)) continue;
       const rule = limits.rules.find((one) => wildmatch(one.pattern, path, { pathname: false }));
       if (rule === undefined ? limits.hasInclude : !rule.include) continue;
       patches.push(turned);
@@ -636,13 +673,19 @@ function applyPatches(
           });
           code = 1;
         } else {
-          const id = cli.repo.objects.write("blob", data);
+          const id = isGitlinkMode(mode)
+            ? /^Subproject commit ([0-9a-f]{40,64})/.exec(toByteString(data))?.[1] ??
+              die(`corrupt patch for submodule ${path}`)
+            : cli.repo.objects.write("blob", data);
           const info = state.cached ? undefined : lstat(cli.repo.worktreePath(path));
           index.add({
             ...makeEntry(path, mode, id),
             ...(info === undefined ? {} : { stat: statDataOf(info) }),
           });
         }
+      }
+      if (index === undefined && patch.isNew && o.flag("intent-to-add")) {
+        cli.findRepository()?.updateIndex((own) => own.add(intendedEntry(cli, path, mode)));
       }
       if (result.rejected.length > 0) {
         code = 1;
@@ -668,4 +711,27 @@ function applyPatches(
     lock?.rollback();
   }
   return code;
+}
+
+/** The tree that a patch makes of another; `undefined` when it does not apply. */
+export function patchedTree(
+  cli: Cli,
+  base: ObjectId,
+  patch: ByteString,
+  args: readonly ByteString[] = [],
+): ObjectId | undefined {
+  const { repo } = cli;
+  using directory = temporaryDirectory();
+  const get = (name: string) =>
+    name === "GIT_INDEX_FILE" ? `${directory.path}/index` : repo.environment.get(name);
+  using scratch = Repository.at(repo.paths, { environment: { get }, fsync: repo.fsync });
+  const inner = new Cli();
+  inner.adopt(scratch);
+  scratch.updateIndex((index) =>
+    switchTree(scratch, index, undefined, base, { updateWorktree: false })
+  );
+  cli.flush();
+  return applyText(inner, patch, ["--cached", "--whitespace=nowarn", ...args]) === 0
+    ? writeIndexTree(scratch, scratch.readIndex())
+    : undefined;
 }

@@ -4,36 +4,41 @@
  * @module
  */
 import { zlib } from "../_builtins.ts";
-import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
-import { lstat, nativePath, readFileIfAny, readTextIfAny } from "../_files.ts";
-import { runChild, shellPath } from "../_program.ts";
-import { type ArchiveEntry, writeTar, writeZip } from "../archive.ts";
+import { type ByteString, concatBytes, fromByteString, toByteString } from "../_bytes.ts";
+import { baseName, readFileIfAny, readTextIfAny } from "../_files.ts";
+import { isExecutable, runProgram, shellCommand } from "../_program.ts";
+import { type ArchiveEntry, type ArchiveOptions, writeTar, writeZip } from "../archive.ts";
 import { Attributes } from "../attributes.ts";
 import { currentTime } from "../date.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { checkTreeDepth, peelTo, readBlob, readCommit, readTree } from "../objects/object_store.ts";
-import { isGitlinkMode, isTreeMode } from "../objects/objects.ts";
+import { isGitlinkMode, isTreeMode, MODE_EXECUTABLE, MODE_FILE } from "../objects/objects.ts";
 import { expandFormat } from "../pretty.ts";
+import { FLUSH, packet, PacketReader } from "../transport/pkt_line.ts";
+import { parseRemoteAddress } from "../transport/remote.ts";
+import { sshCommand } from "./_connect.ts";
 import { type Cli, die } from "./_context.ts";
-import { parseOptions, usageError } from "./_options.ts";
+import { nested } from "./_nested.ts";
+import { type Options, parseOptions, usageError } from "./_options.ts";
+import { unquotePath } from "../quote.ts";
 import { makePathspec } from "./_revision_arguments.ts";
 
 const FORMATS = ["tar", "tgz", "tar.gz", "zip"];
 
 /** `git archive` */
-export function run(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   const usage =
     "git archive [<options>] <tree-ish> [<path>...]\n   or: git archive --list\n   or: git archive --remote <repo> [--exec <cmd>] [<options>] <tree-ish> [<path>...]\n   or: git archive --remote <repo> [--exec <cmd>] --list";
   const o = parseOptions(
     cli,
     args.filter((word) => !/^-\d$/.test(word)),
-    "format= prefix* add-file* o,output= worktree-attributes v,verbose l,list remote= exec=",
+    "format= prefix* add-file* add-virtual-file* o,output= worktree-attributes v,verbose l,list remote= exec=",
     usage,
   );
   const level = args.map((word) => /^-(\d)$/.exec(word)?.[1]).filter((one) => one !== undefined)
     .map(Number).at(-1);
-  if (o.text("remote") !== undefined) die("archives of other repositories are not available");
+  if (o.given("remote")) return fetchArchive(cli, o, level);
   const custom = cli.config.subsections("tar").filter((name) =>
     cli.config.entry(`tar.${name}.command`) !== undefined
   );
@@ -141,15 +146,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       die(`pathspec '${path}' did not match any files`);
     }
   }
-  for (const file of o.list("add-file")) {
-    const data = readFileIfAny(cli.fileArgument(file)) ?? die(`File not found: ${file}`);
-    const executable = ((lstat(cli.fileArgument(file))?.mode ?? 0) & 0o111) !== 0;
-    entries.push({
-      path: `${prefix}${file.slice(file.lastIndexOf("/") + 1)}`,
-      mode: executable ? 0o100755 : 0o100644,
-      data,
-    });
-  }
+  entries.push(...addedFiles(cli, o));
   if (o.flag("verbose")) { for (const { path } of entries) cli.err(`${path}\n`); }
   const umaskText = cli.config.get("tar.umask");
   const options = {
@@ -158,47 +155,93 @@ export function run(cli: Cli, args: ByteString[]): number {
     level,
     umask: umaskText === undefined || umaskText === "user" ? 0o002 : parseInt(umaskText, 8),
   };
-  using file = output === undefined
-    ? undefined
-    : Deno.openSync(nativePath(cli.fileArgument(output)), {
-      write: true,
-      create: true,
-      truncate: true,
-    });
-  const put = (data: Uint8Array): void => {
-    if (file === undefined) cli.out(data);
-    else for (let at = 0; at < data.length;) at += file.writeSync(data.subarray(at));
-  };
-  if (format === "zip") {
-    for (const part of writeZip(entries, options)) put(part);
-    return 0;
-  }
-  if (format === "tar") {
-    for (const part of writeTar(entries, options)) put(part);
-    return 0;
-  }
-  const parts: Uint8Array[] = [];
-  for (const part of writeTar(entries, options)) parts.push(part);
+  if (output !== undefined) cli.redirect(cli.fileArgument(output));
+  writeArchive(cli, format, entries, options);
+  return 0;
+}
+
+function writeArchive(
+  cli: Cli,
+  format: string,
+  entries: ArchiveEntry[],
+  options: ArchiveOptions,
+): void {
+  const parts = (format === "zip" ? writeZip : writeTar)(entries, options);
+  if (format === "zip" || format === "tar") return parts.forEach((part) => cli.out(part));
+  const input = concatBytes([...parts]), { level } = options;
   const command = cli.config.get(`tar.${format}.command`);
   if (command !== undefined && command !== "git archive gzip") {
-    let whole = "";
-    for (const part of parts) whole += toByteString(part);
-    if (file !== undefined) die("a command of your own writes to standard output only");
-    return runChild([shellPath(), "-c", level === undefined ? command : `${command} -${level}`], {
-      input: whole,
-    });
+    const { code, stdout } = runProgram(
+      shellCommand(level === undefined ? command : `${command} -${level}`),
+      { input, stdout: "capture" },
+    );
+    return code === 0 ? cli.out(stdout) : die(`'${command}' filter reported error`);
   }
-  const size = parts.reduce((sum, part) => sum + part.length, 0);
-  const whole = new Uint8Array(size);
-  let at = 0;
-  for (const part of parts) {
-    whole.set(part, at);
-    at += part.length;
-  }
-  const packed = zlib().gzipSync(whole, { level: level ?? -1 });
+  const packed = zlib().gzipSync(input, { level: level ?? -1 });
   // No name and no time, so that the same tree gives the same bytes.
   packed[9] = 3;
-  put(packed);
+  cli.out(packed);
+}
+
+/** Files from outside the tree; each has the last prefix that was given before it. */
+function* addedFiles(cli: Cli, o: Options): Generator<ArchiveEntry> {
+  let prefix = "";
+  for (const [key, value] of o.order) {
+    const text = String(value || "");
+    if (key === "prefix") prefix = text;
+    if (key === "add-file") {
+      yield {
+        path: prefix + baseName(text),
+        mode: isExecutable(cli.fileArgument(text)) ? MODE_EXECUTABLE : MODE_FILE,
+        data: fromByteString(cli.readArgument(text)),
+      };
+    }
+    if (key !== "add-virtual-file") continue;
+    const { path, end } = unquotePath(text) ??
+      { path: text.split(":")[0]!, end: text.indexOf(":") };
+    if (text[end] !== ":") die(`missing colon: '${text}'`);
+    yield { path, mode: MODE_FILE, data: fromByteString(text.slice(end + 1)) };
+  }
+}
+
+/** Asks `upload-archive` of a repository on this machine or behind SSH. */
+async function fetchArchive(cli: Cli, o: Options, level: number | undefined): Promise<number> {
+  const remote = o.text("remote")!, output = o.text("output");
+  const address = parseRemoteAddress(cli.config.get(`remote.${remote}.url`) ?? remote);
+  if (address.kind !== "file" && address.kind !== "ssh") die("operation not supported by protocol");
+  const words = [
+    ...FORMATS.filter((name) => output?.endsWith(`.${name}`)).map((name) => `--format=${name}`),
+    ...o.forward("format", "prefix", "list"),
+    ...(level === undefined ? [] : [`-${level}`]),
+    ...o.rest,
+  ];
+  const input = concatBytes([...words.map((word) => packet(`argument ${word}\n`)), FLUSH]);
+  const program = o.text("exec") ?? "git-upload-archive";
+  const reader = new PacketReader(
+    address.kind === "file" && !o.given("exec")
+      ? fromByteString(
+        (await nested(cli, ["upload-archive", address.path], {
+          input: toByteString(input),
+          capture: "stdout",
+        })).out,
+      )
+      : runProgram(
+        address.kind === "file"
+          ? shellCommand(program, address.path)
+          : sshCommand(cli, cli.config, address.host, address.port, program, address.path, 0),
+        { input, stdout: "capture" },
+      ).stdout,
+  );
+  if (reader.line() !== "ACK" || reader.line() !== "flush") {
+    die("git archive: the remote end refused");
+  }
+  if (output !== undefined) cli.redirect(cli.fileArgument(output));
+  for (let data = reader.next(); data !== "flush"; data = reader.next()) {
+    if (!(data instanceof Uint8Array)) die("the remote end hung up unexpectedly");
+    if (data[0] === 1) cli.out(data.subarray(1));
+    else cli.err(`remote: ${toByteString(data, 1)}`);
+    if (data[0] === 3) return 1;
+  }
   return 0;
 }
 

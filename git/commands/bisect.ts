@@ -5,7 +5,7 @@
  */
 import { type ByteString, fromByteString } from "../_bytes.ts";
 import { nativePath, readTextIfAny, removeFile, stat } from "../_files.ts";
-import { runChild, shellPath, shellQuote } from "../_program.ts";
+import { runChild, shellPath, shellQuote, splitWords } from "../_program.ts";
 import { GitError } from "../errors.ts";
 import { isAncestor, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -14,7 +14,6 @@ import type { Pathspec } from "../pathspec.ts";
 import { subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
 import { type Cli, Exit } from "./_context.ts";
-import { splitWords } from "./_options.ts";
 import { makePathspec } from "./_revision_arguments.ts";
 import { run as checkout } from "./checkout.ts";
 import { run as diffTree } from "./diff_tree.ts";

@@ -39,7 +39,7 @@ function create(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "q,quiet progress all-progress all-progress-implied version=",
+    "q,quiet progress .all-progress .all-progress-implied version=",
     USAGE,
     { stopAtArgument: true },
   );

@@ -20,7 +20,7 @@ import { AmbiguousIdError, resolveRevision } from "../revision.ts";
 import { smudgeContent } from "../worktree_content.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { quotePath } from "./_quote.ts";
+import { quotePath } from "../quote.ts";
 
 /** Writes an object the way `cat-file -p` does. */
 export function prettyPrint(cli: Cli, id: ObjectId, type: ObjectType, data: Uint8Array): void {
@@ -51,7 +51,7 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "!e !p !t !s allow-unknown-type !textconv !filters path= buffer !batch? !batch-check? !batch-command? batch-all-objects unordered follow-symlinks use-mailmap,mailmap z",
+    "!e !p !t !s allow-unknown-type !textconv !filters path= buffer !batch? !batch-check? !batch-command? batch-all-objects .unordered follow-symlinks &use-mailmap,mailmap z",
     CAT_FILE_USAGE,
   );
   const modes = ["e", "p", "t", "s", "textconv", "filters"].filter((name) => o.flag(name));

@@ -4,20 +4,21 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { attributesOf } from "../worktree_content.ts";
+import { attributesFrom, attributesOf, stagedContent } from "../worktree_content.ts";
 import type { Cli } from "./_context.ts";
-import { parseOptions } from "./_options.ts";
-import { quotePath } from "./_quote.ts";
+import { parseOptions, usageError } from "./_options.ts";
+import { quotePath } from "../quote.ts";
 
 /** `git check-attr` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(
-    cli,
-    args,
-    "a,all cached stdin z source=",
-    "git check-attr [-a | --all | <attr>...] [--] <pathname>...",
-  );
-  const attributes = attributesOf(cli.repo);
+  const usage = "git check-attr [-a | --all | <attr>...] [--] <pathname>...";
+  const o = parseOptions(cli, args, "a,all cached stdin z ^source=", usage);
+  const { repo } = cli;
+  // Where the worktree lacks a `.gitattributes`, the one of the index that was read counts.
+  repo.readIndex();
+  const attributes = o.flag("cached")
+    ? attributesFrom(repo, (path) => stagedContent(repo, path))
+    : attributesOf(repo);
   const names = o.flag("all")
     ? []
     : o.dashes >= 0
@@ -25,9 +26,15 @@ export function run(cli: Cli, args: ByteString[]): number {
     : o.flag("stdin")
     ? o.rest
     : o.rest.slice(0, 1);
-  const paths = o.flag("stdin")
-    ? cli.stdinLines(o.flag("z") ? "\0" : "\n")
-    : o.rest.slice(names.length);
+  if (o.flag("all") ? o.dashes > 0 : names.length === 0) {
+    throw usageError("error: Specify either attributes or --all", usage);
+  }
+  if (o.flag("stdin") === o.rest.length > names.length) {
+    throw usageError("error: Specify either files or --stdin", usage);
+  }
+  const invalid = names.find((name) => !/^[\w.][\w.-]*$/.test(name));
+  if (invalid !== undefined) return cli.error(`${invalid}: not a valid attribute name`, 255);
+  const paths = o.flag("stdin") ? cli.stdinPaths(o.flag("z")) : o.rest.slice(names.length);
   for (const path of paths) {
     const found = attributes.get(cli.pathArgument(path));
     const show = (name: ByteString): void => {

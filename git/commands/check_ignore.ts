@@ -4,10 +4,12 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { isDirectory } from "../_files.ts";
+import { lstat } from "../_files.ts";
 import { ignoreRulesOf } from "../status.ts";
-import type { Cli } from "./_context.ts";
+import { refuseIndirectPath } from "./_add_path.ts";
+import { type Cli, die } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
+import { quotePath } from "../quote.ts";
 
 /** `git check-ignore` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -17,25 +19,35 @@ export function run(cli: Cli, args: ByteString[]): number {
     "q,quiet v,verbose stdin z n,non-matching no-index",
     "git check-ignore [<options>] <pathname>...",
   );
+  cli.needWorkTree();
+  if (o.flag("stdin") && o.rest.length > 0) die("cannot specify pathnames with --stdin");
+  if (!o.flag("stdin") && o.flag("z")) die("-z only makes sense with --stdin");
+  if (!o.flag("stdin") && o.rest.length === 0) die("no path specified");
+  if (o.flag("quiet") && o.rest.length > 1) die("--quiet is only valid with a single pathname");
+  if (o.flag("quiet") && o.flag("verbose")) die("cannot have both --quiet and --verbose");
+  if (o.flag("non-matching") && !o.flag("verbose")) {
+    die("--non-matching is only valid with --verbose");
+  }
   const { repo } = cli;
   const rules = ignoreRulesOf(repo);
   const index = repo.readIndex();
   let found = false;
-  for (const path of o.flag("stdin") ? cli.stdinLines(o.flag("z") ? "\0" : "\n") : o.rest) {
+  for (const path of o.flag("stdin") ? cli.stdinPaths(o.flag("z")) : o.rest) {
     const full = cli.pathArgument(path);
+    refuseIndirectPath(cli, index, full, path);
     let match = full === "" || (!o.flag("no-index") && index.hasPath(full))
       ? undefined
-      : rules.match(full, isDirectory(repo.worktreePath(full)));
+      : rules.match(full, lstat(repo.worktreePath(full))?.isDirectory ?? path.endsWith("/"));
     if (!o.flag("verbose") && match?.negative) match = undefined;
     if (match !== undefined) found = true;
     if (o.flag("quiet") || (match === undefined && !o.flag("non-matching"))) continue;
-    if (o.flag("verbose")) {
-      cli.out(
-        o.flag("z")
-          ? `${match?.source ?? ""}\0${match?.line ?? ""}\0${match?.text ?? ""}\0${path}\0`
-          : `${match?.source ?? ""}:${match?.line ?? ""}:${match?.text ?? ""}\t${path}\n`,
-      );
-    } else cli.out(path + (o.flag("z") ? "\0" : "\n"));
+    const rule = [
+      match?.source.replace(`${repo.paths.workTree}/.git/`, ".git/"),
+      match?.line,
+      match?.text,
+    ];
+    if (o.flag("verbose")) cli.out(o.flag("z") ? `${rule.join("\0")}\0` : `${rule.join(":")}\t`);
+    cli.out(o.flag("z") ? `${path}\0` : `${quotePath(path)}\n`);
   }
   return found ? 0 : 1;
 }

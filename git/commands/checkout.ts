@@ -4,120 +4,81 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { lstat } from "../_files.ts";
-import { peelTo } from "../objects/object_store.ts";
-import { mapRefspec } from "../revision.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import { parseOptions, refusePatchMode, usageError } from "./_options.ts";
+import { exists } from "../_files.ts";
+import { type Cli, die, refuse } from "./_context.ts";
+import { mergeBaseOrRevision } from "./_head_tree.ts";
+import { type Options, parseOptions, refuseTogether } from "./_options.ts";
+import { pathArguments } from "./_pathspec_file.ts";
+import { followSubmodules } from "./_recurse.ts";
 import { restorePaths } from "./_restore_paths.ts";
-import { type SwitchRequest, switchTo } from "./_switch.ts";
-import { remoteTracking } from "./_tracking.ts";
+import { guessRemote, mayGuess, type SwitchRequest, switchRequest, switchTo } from "./_switch.ts";
 
 const CHECKOUT_SPEC =
-  "b= B= l guess overlay q,quiet recurse-submodules? progress m,merge conflict= d,detach t,track? f,force orphan= overwrite-ignore ignore-other-worktrees 2,ours 3,theirs p,patch ignore-skip-worktree-bits pathspec-from-file= pathspec-file-nul";
+  "b= B= l guess overlay q,quiet recurse-submodules? .progress m,merge conflict= d,detach t,track? f,force orphan= overwrite-ignore ignore-other-worktrees 2,ours 3,theirs p,patch ignore-skip-worktree-bits pathspec-from-file= pathspec-file-nul";
 
 /** `git checkout` */
-export function run(cli: Cli, args: ByteString[]): number {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const usage =
     "git checkout [<options>] <branch>\n   or: git checkout [<options>] [<branch>] -- <file>...";
-  const o = parseOptions(cli, args, CHECKOUT_SPEC, usage, { keepDashes: true });
-  refusePatchMode(o, "checkout");
+  const o = parseOptions(cli, args, CHECKOUT_SPEC, usage);
   cli.needWorkTree();
-  const { repo } = cli;
-  const dash = o.rest.indexOf("--");
-  const creating = o.text("b") ?? o.text("B");
-  let before = dash < 0 ? o.rest : o.rest.slice(0, dash);
-  let paths = dash < 0 ? [] : o.rest.slice(dash + 1);
-  const request: SwitchRequest = {
-    create: creating,
+  refuseTogether(o, "b", "B");
+  if (o.dashes > 1) die(`only one reference expected, ${o.dashes} given.`);
+  const request = {
+    ...switchRequest(cli, o, o.rest[0], o.text("b") ?? o.text("B")),
     reset: o.given("B"),
-    detach: o.flag("detach"),
-    orphan: o.text("orphan"),
-    force: o.flag("force"),
-    merge: o.flag("merge"),
-    quiet: o.flag("quiet"),
-    ignoreOthers: o.flag("ignore-other-worktrees"),
-    track: o.values.get("track") as string | boolean | undefined,
     createLog: o.flag("l"),
-    guess: !o.negated("guess"),
   };
-  if (dash < 0 && before.length > 0) {
-    const first = before[0]!;
-    const isRev = first === "-" || cli.tryRevision(first) !== undefined ||
-      /^.*\.\.\.?.*$/.test(first) && repo.head() !== undefined && !lstat(cli.fileArgument(first));
-    if (!isRev) {
-      const guess = request.guess && creating === undefined && before.length === 1
-        ? guessRemote(cli, first)
-        : undefined;
-      const exists = lstat(cli.fileArgument(first)) !== undefined || /[*?[]/.test(first) ||
-        first.startsWith(":");
-      if (guess !== undefined && !exists) {
-        return switchTo(cli, guess, { ...request, create: first, track: true });
-      }
-      paths = before;
-      before = [];
-      if (creating !== undefined) {
-        die(`'${first}' is not a commit and a branch '${creating}' cannot be created from it`);
-      }
-    } else {
-      paths = before.slice(1);
-      before = before.slice(0, 1);
-      if (
-        paths.length === 0 && first !== "-" && lstat(cli.fileArgument(first)) !== undefined &&
-        repo.refs.id(`refs/heads/${first}`) === undefined && !first.includes("/")
-      ) {
-        throw new Exit(
-          128,
-          `fatal: '${first}' could be both a local file and a tracking branch.\nPlease use -- (and optionally --no-guess) to disambiguate\n`,
-        );
-      }
-    }
+  const revision = revisionArgument(cli, o, request);
+  const paths = pathArguments(cli, o, o.rest.slice(revision === undefined ? 0 : 1));
+  if (paths.length === 0 && !o.flag("patch")) {
+    if (o.lastOf("ours", "theirs")) die("'--ours/--theirs' cannot be used with switching branches");
+    return switchTo(cli, revision, request) || await followSubmodules(cli, o, o.flag("force"));
   }
-  if (
-    request.track !== undefined && request.track !== false && creating === undefined &&
-    before.length === 1 && paths.length === 0
-  ) {
-    const upstream = remoteTracking(cli, before[0]!);
-    if (upstream === undefined && !before[0]!.includes("/")) die("missing branch name; try -b");
-    const short = before[0]!.replace(/^(refs\/)?remotes\//, "").replace(/^[^/]*\//, "");
-    return switchTo(cli, before[0], { ...request, create: short });
+  const branch = request.create ?? request.orphan;
+  if (branch !== undefined) {
+    die(
+      revision === undefined && paths.length === 1
+        ? `'${paths[0]}' is not a commit and a branch '${branch}' cannot be created from it`
+        : `Cannot update paths and switch to branch '${branch}' at the same time.`,
+    );
   }
-  if (paths.length > 0) {
-    if (creating !== undefined || request.orphan !== undefined) {
-      die(`'${before[0]}' is not a commit and a branch '${creating}' cannot be created from it`);
-    }
-    if (request.detach) die("'--detach' does not take a path argument '" + paths[0] + "'");
-    const source = before[0] === undefined
-      ? undefined
-      : peelTo(repo.objects, cli.revision(before[0]), "tree");
-    return restorePaths(cli, source, paths, {
-      staged: source !== undefined,
-      worktree: true,
-      overlay: !o.negated("overlay"),
-      quiet: request.quiet,
-      ...(o.flag("ours") ? { stage: 2 } : o.flag("theirs") ? { stage: 3 } : {}),
-      ignoreUnmerged: request.force,
-      verb: "checkout",
-    });
-  }
-  if (before.length > 1) throw usageError("", usage);
-  return switchTo(cli, before[0], request);
+  if (request.detach) die(`git checkout: --detach does not take a path argument '${paths[0]}'`);
+  return restorePaths(cli, o, paths, {
+    source: revision === "-" ? "@{-1}" : revision,
+    staged: revision !== undefined,
+    worktree: true,
+    overlay: !o.negated("overlay"),
+    ignoreUnmerged: o.flag("force"),
+    counts: !request.quiet && o.dashes < 0,
+  }) || await followSubmodules(cli, o, true, paths);
 }
 
-export function guessRemote(cli: Cli, name: ByteString): ByteString | undefined {
-  const found: ByteString[] = [];
-  for (const remote of cli.repo.config.subsections("remote")) {
-    for (const spec of cli.repo.config.all(`remote.${remote}.fetch`)) {
-      const mapped = mapRefspec(spec, `refs/heads/${name}`);
-      if (mapped !== undefined && cli.repo.refs.id(mapped) !== undefined) found.push(mapped);
+/** The first argument if it is a revision. A remote's branch of that name becomes one to create. */
+function revisionArgument(cli: Cli, o: Options, request: SwitchRequest): ByteString | undefined {
+  const [first] = o.rest;
+  if (first === undefined || o.dashes === 0) return undefined;
+  const isFile = o.dashes < 0 && exists(cli.fileArgument(first));
+  if (
+    first === "-" ||
+    (!/^:($|[(!^]|\/$)/.test(first) && mergeBaseOrRevision(cli, first) !== undefined)
+  ) {
+    if (isFile && o.rest.length > 1) {
+      die(`ambiguous argument '${first}': both revision and filename`);
     }
+    return first;
   }
-  const preferred = cli.config.get("checkout.defaultremote");
-  if (found.length > 1 && preferred !== undefined) {
-    return found.find((ref) => ref.startsWith(`refs/remotes/${preferred}/`));
+  const guess = o.rest.length === 1 && !o.flag("patch") && mayGuess(cli, o, request)
+    ? guessRemote(cli, first)
+    : undefined;
+  if (guess === undefined) {
+    return o.dashes < 0 ? undefined : refuse("not_found", `invalid reference: ${first}`);
   }
-  if (found.length > 1) {
-    die(`'${name}' matched multiple (${found.length}) remote tracking branches`);
+  if (isFile) {
+    die(
+      `'${first}' could be both a local file and a tracking branch.\nPlease use -- (and optionally --no-guess) to disambiguate`,
+    );
   }
-  return found[0]?.replace(/^refs\/remotes\//, "");
+  request.create = first;
+  return guess;
 }

@@ -3,13 +3,91 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
-import { lstat } from "../_files.ts";
-import { diffIndexWorktree } from "../status.ts";
-import { checkoutFile } from "../worktree.ts";
-import type { Cli } from "./_context.ts";
-import { parseOptions } from "./_options.ts";
-import { makePathspec } from "./_revision_arguments.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
+import {
+  directoriesAbove,
+  directoryName,
+  exists,
+  lstat,
+  makeDirectories,
+  removeFile,
+  temporaryName,
+} from "../_files.ts";
+import type { GitIndex, IndexEntry } from "../index_file.ts";
+import { isGitlinkMode, MODE_FILE } from "../objects/objects.ts";
+import { ensureSafePath } from "../safe_path.ts";
+import { WorktreeComparer } from "../status.ts";
+import { checkoutFile, writeBlobTo } from "../worktree.ts";
+import { type Cli, die } from "./_context.ts";
+import { type Options, parseOptions } from "./_options.ts";
+import { quotePath, relativeToPrefix } from "../quote.ts";
+
+/** Writes stages of a path to files of their own, and prints their names. */
+function writeTemporary(
+  cli: Cli,
+  o: Options,
+  path: ByteString,
+  entries: (IndexEntry | undefined)[],
+): void {
+  const names = entries.map((entry) => {
+    if (entry === undefined) return ".";
+    const name = temporaryName(".merge_file_");
+    writeBlobTo(cli.repo, { ...entry, mode: MODE_FILE }, name);
+    return name;
+  });
+  const shown = relativeToPrefix(path, cli.prefix);
+  cli.out(`${names.join(" ")}\t${o.flag("z") ? `${shown}\0` : `${quotePath(shown)}\n`}`);
+}
+
+/** Checks out one path; returns why that is not possible. */
+function checkOutPath(
+  cli: Cli,
+  o: Options,
+  index: GitIndex,
+  path: ByteString,
+  stages: number[],
+): ByteString | undefined {
+  const { repo } = cli;
+  const entries = stages.map((stage) => index.get(path, stage));
+  const entry = entries.find(Boolean);
+  if (entry === undefined) {
+    if (!index.hasPath(path)) return `git checkout-index: ${path} is not in the cache`;
+    return stages.length > 1
+      ? undefined
+      : `git checkout-index: ${path} ${
+        stages[0] === 0 ? "is unmerged" : `does not exist at stage ${stages[0]}`
+      }`;
+  }
+  if (entry.skipWorktree && !o.flag("ignore-skip-worktree-bits")) {
+    return o.flag("all")
+      ? undefined
+      : `git checkout-index: ${path} has skip-worktree enabled; use '--ignore-skip-worktree-bits' to checkout`;
+  }
+  if (o.flag("temp") || stages.length > 1) return void writeTemporary(cli, o, path, entries);
+  ensureSafePath(path, entry.mode);
+  const prefix = o.text("prefix") ?? "";
+  const target = prefix + path;
+  if (exists(target)) {
+    if (
+      prefix === "" && lstat(target)!.isDirectory === isGitlinkMode(entry.mode) &&
+      !new WorktreeComparer(repo, index).hasChanges(entry) && !o.flag("force")
+    ) return undefined;
+    if (!o.flag("force")) return `${target} already exists, no checkout`;
+  } else if (o.flag("no-create")) return undefined;
+  if (prefix === "") {
+    return void (entry.stat =
+      checkoutFile(repo, path, entry.mode, entry.id, { force: o.flag("force") }).stat);
+  }
+  // The prefix may lead through links; the path may not.
+  for (const above of directoriesAbove(path)) {
+    if (lstat(prefix + above)?.isDirectory !== false) continue;
+    if (!o.flag("force")) die(`cannot create directory at '${prefix}${above}': File exists`);
+    removeFile(prefix + above);
+  }
+  makeDirectories(isGitlinkMode(entry.mode) ? target : directoryName(target));
+  if (!isGitlinkMode(entry.mode)) writeBlobTo(repo, entry, target);
+  return undefined;
+}
 
 /** `git checkout-index` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -19,43 +97,21 @@ export function run(cli: Cli, args: ByteString[]): number {
     "a,all f,force q,quiet n,no-create u,index z stdin temp prefix= stage= ignore-skip-worktree-bits",
     "git checkout-index [<options>] [--] [<file>...]",
   );
-  const { repo } = cli;
   cli.needWorkTree();
-  const index = repo.readIndex();
-  const names = o.flag("all")
-    ? index.entries.filter((entry) => entry.stage === 0).map((entry) => entry.path)
-    : [
-      ...o.rest.map((path) => cli.pathArgument(path)),
-      ...(o.flag("stdin") ? [...cli.stdinLines(o.flag("z") ? "\0" : "\n")] : []),
-    ];
-  let failed = 0;
-  for (const path of names) {
-    const entry = index.get(path, Number(o.text("stage") ?? 0));
-    if (entry === undefined) {
-      if (!o.flag("quiet")) {
-        cli.err(
-          `git checkout-index: ${path} is ${
-            index.hasPath(path) ? "unmerged" : "not in the cache"
-          }\n`,
-        );
-      }
-      failed = 1;
-      continue;
-    }
-    if (lstat(repo.worktreePath(path)) !== undefined && !o.flag("force")) {
-      if (
-        !o.flag("quiet") &&
-        diffIndexWorktree(repo, index, makePathspec(cli, [`:/${path}`])).length > 0
-      ) {
-        cli.err(`${path} already exists, no checkout\n`);
-        failed = 1;
-      }
-      continue;
-    }
-    if (o.flag("no-create")) continue;
-    entry.stat = checkoutFile(repo, path, entry.mode, entry.id).stat;
-    index.changed = true;
-  }
-  if (o.flag("index")) repo.writeIndex(index);
-  return failed;
+  const index = cli.repo.readIndex();
+  const stages = o.text("stage") === "all" ? [1, 2, 3] : [Number(o.text("stage") ?? 0)];
+  const paths = o.flag("all")
+    ? index.entries.filter(({ stage, path }) =>
+      stages.includes(stage) && path.startsWith(cli.prefix)
+    ).map(({ path }) => path)
+    : Array.from(
+      o.flag("stdin") ? cli.stdinPaths(o.flag("z")) : o.rest,
+      (path) => cli.pathArgument(path),
+    );
+  const problems = [...new Set(paths)].flatMap((path) =>
+    checkOutPath(cli, o, index, path, stages) ?? []
+  );
+  if (!o.flag("quiet")) cli.err(joinLines(problems));
+  if (o.flag("index")) cli.repo.writeIndex(index);
+  return problems.length > 0 ? 1 : 0;
 }

@@ -11,8 +11,8 @@ import { reason } from "../lock_file.ts";
 import { isGitDirectory, readGitFile } from "../repository.ts";
 import { ignoreRulesOf, listUntracked } from "../status.ts";
 import { type Cli, die } from "./_context.ts";
-import { parseOptions, refusePatchMode } from "./_options.ts";
-import { quotePath, relativeToPrefix } from "./_quote.ts";
+import { parseOptions } from "./_options.ts";
+import { quotePath, relativeToPrefix } from "../quote.ts";
 import { makePathspec } from "./_revision_arguments.ts";
 
 /** `git clean` */
@@ -20,10 +20,10 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "q,quiet n,dry-run f,force+ i,interactive d e,exclude* x X",
+    "q,quiet n,dry-run f,force+ ^i,interactive d e,exclude* x X",
     "git clean [-d] [-f] [-i] [-n] [-q] [-e <pattern>] [-x | -X] [--] [<pathspec>...]",
   );
-  refusePatchMode(o, "clean");
+
   cli.needWorkTree();
   const { repo } = cli;
   if (o.count("force") === 0 && !o.flag("dry-run") && cli.config.bool("clean.requireforce", true)) {

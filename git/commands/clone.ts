@@ -16,7 +16,6 @@ import {
 import { currentProcess } from "../_process.ts";
 import { canonicalKey, type Config, editConfig, updateConfigFile } from "../config.ts";
 import { approximateDate } from "../date.ts";
-import { commitLinks } from "../merge_base.ts";
 import { hashAlgorithm, type ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { isRefName } from "../ref_name.ts";
@@ -29,16 +28,17 @@ import {
   LOCAL_VARIABLES,
   type Repository,
 } from "../repository.ts";
-import { writeIndexTree } from "../status.ts";
 import { isBundle } from "../transport/bundle.ts";
 import { FetchSession, isConnected, type RemoteRef } from "../transport/fetch_pack.ts";
 import { anonymousUrl, rewriteUrl } from "../transport/remote.ts";
 import { findServedRepository } from "../transport/transport.ts";
-import { switchTree } from "../worktree.ts";
+import { populateWorktree } from "../worktree.ts";
 import { connect, protocolVersion, remoteMessages } from "./_connect.ts";
 import { type Cli, die } from "./_context.ts";
-import { parseOptions, usageError } from "./_options.ts";
-import { commandPromisor } from "./_promisor.ts";
+import { prefetchLfs } from "./_lfs.ts";
+import { mustRun, nested } from "./_nested.ts";
+import { type Options, parseOptions, usageError } from "./_options.ts";
+import { adviseDetached } from "./_switch.ts";
 import { registerPartialClone } from "./fetch.ts";
 
 const USAGE = "git clone [<options>] [--] <repo> [<dir>]";
@@ -83,7 +83,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "v,verbose+ q,quiet progress reject-shallow n,no-checkout bare mirror l,local no-hardlinks s,shared recursive? recurse-submodules? j,jobs= template= reference* reference-if-able* dissociate o,origin= b,branch= u,upload-pack= depth= shallow-since= shallow-exclude* single-branch tags shallow-submodules separate-git-dir= c,config* server-option* 4,ipv4 6,ipv6 filter= also-filter-submodules remote-submodules sparse bundle-uri=",
+    "v,verbose+ q,quiet progress reject-shallow n,no-checkout bare mirror l,local no-hardlinks s,shared recursive,recurse-submodules? .j,jobs= template= reference* reference-if-able* dissociate o,origin= b,branch= u,upload-pack= depth= shallow-since= shallow-exclude* single-branch tags shallow-submodules separate-git-dir= c,config* server-option* &4,ipv4 &6,ipv6 filter= also-filter-submodules remote-submodules sparse &bundle-uri=",
     USAGE,
   );
   if (o.rest.length > 2) throw usageError("fatal: Too many arguments.", USAGE);
@@ -105,6 +105,11 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       die("unable to write parameters to config file");
     }
   });
+  for (const [key, value] of o.flag("recurse-submodules") ? o.order : []) {
+    if (key === "recurse-submodules" && value !== false) {
+      settings.push(["submodule.active", value === true ? "." : value]);
+    }
+  }
   const outside = outsideConfig(cli, settings);
   let url = name;
   const path = localPath(name);
@@ -149,6 +154,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     );
   }
   const target = absolutePath(directory);
+  let populated: boolean;
   const made: ByteString[] = [];
   try {
     if (!existed) made.push(target);
@@ -160,7 +166,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       die(`could not create work tree dir '${directory}': ${(error as Error).message}`);
     }
     const fetchUrl = rewriteUrl(outside, url) ?? url;
-    return await cloneInto(cli, {
+    populated = await cloneInto(cli, {
       o,
       bare,
       origin,
@@ -187,6 +193,25 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     }
     throw error;
   }
+  // From here on a failure leaves the repository in place.
+  if (bare) return 0;
+  if (o.flag("sparse")) await mustRun(cli, ["sparse-checkout", "set"]);
+  if (!populated || o.flag("no-checkout")) return 0;
+  return await checkOut(cli, origin, quiet) || await cloneSubmodules(cli, o);
+}
+
+async function cloneSubmodules(cli: Cli, o: Options): Promise<number> {
+  if (!o.flag("recurse-submodules")) return 0;
+  return (await nested(cli, [
+    "submodule",
+    "update",
+    "--init",
+    "--recursive",
+    ...o.forward("quiet", "single-branch"),
+    ...(o.flag("shallow-submodules") ? ["--depth=1"] : []),
+    ...(o.flag("remote-submodules") ? ["--remote", "--no-fetch"] : []),
+    ...(o.flag("also-filter-submodules") ? o.forward("filter") : []),
+  ])).code;
 }
 
 /** The Git directory that a plain path leads to. */
@@ -209,7 +234,163 @@ interface CloneRun {
   quiet: boolean;
 }
 
-async function cloneInto(cli: Cli, clone: CloneRun): Promise<number> {
+function settingsWriter(cli: Cli): (key: ByteString, value: ByteString, add?: boolean) => void {
+  const file = `${cli.repo.paths.commonDir}/config`;
+  return (key, value, add) =>
+    updateConfigFile(
+      file,
+      (text) => editConfig(text, `file ${file}`, key, value, add ? { add } : { all: true }).text,
+    );
+}
+
+/** Which refs a clone takes, and that those below `prefix` go below `top`. */
+interface RefScope {
+  mirror: boolean;
+  single: boolean;
+  noTags: boolean;
+  prefix: ByteString;
+  top: ByteString;
+  wantedBranch: ByteString | undefined;
+}
+
+/** Decides which refs come and what `HEAD` will be, and records the refspec. */
+function chooseRefs(
+  cli: Cli,
+  { bare, origin, outside }: CloneRun,
+  scope: RefScope,
+  refs: readonly RemoteRef[],
+) {
+  const { mirror, single, noTags, prefix, top, wantedBranch } = scope;
+  const put = settingsWriter(cli);
+  const heads = refs.filter((ref) => ref.id !== undefined);
+  const head = heads.find((ref) => ref.name === "HEAD");
+  const headTarget = guessHead(head, heads);
+  const branchRef = wantedBranch === undefined
+    ? undefined
+    : heads.find((ref) => ref.name === `refs/heads/${wantedBranch}`) ??
+      heads.find((ref) => ref.name === `refs/tags/${wantedBranch}`);
+  const wanted: Wanted[] = [];
+  const take = (ref: RemoteRef): void => {
+    if (!ref.name.startsWith(prefix) || !isRefName(ref.name)) return;
+    wanted.push({ name: ref.name, id: ref.id!, peer: top + ref.name.slice(prefix.length) });
+  };
+  const takeTag = (ref: RemoteRef): void => {
+    if (!ref.name.startsWith("refs/tags/") || !isRefName(ref.name)) return;
+    if (mirror) return;
+    wanted.push({ name: ref.name, id: ref.id!, peer: ref.name });
+  };
+  if (single) {
+    const chosen = wantedBranch === undefined ? headTarget : branchRef;
+    if (chosen === undefined && wantedBranch !== undefined) {
+      cli.warn(`Could not find remote branch ${wantedBranch} to clone.`);
+    }
+    if (wantedBranch === undefined && head?.id !== undefined) {
+      wanted.push({ name: "HEAD", id: head.id, peer: undefined });
+    }
+    if (chosen !== undefined) {
+      take(chosen);
+      takeTag(chosen);
+    }
+  } else {
+    if (head?.id !== undefined) wanted.push({ name: "HEAD", id: head.id, peer: undefined });
+    for (const ref of heads) take(ref);
+    if (!mirror && !noTags) { for (const ref of heads) takeTag(ref); }
+  }
+  const empty = wanted.length === 0;
+  let ours: RemoteRef | undefined;
+  let unborn: ByteString | undefined;
+
+  if (wantedBranch !== undefined) {
+    ours = branchRef;
+    if (ours === undefined) die(`Remote branch ${wantedBranch} not found in upstream ${origin}`);
+  } else if (headTarget !== undefined) ours = headTarget;
+  else if (head === undefined) {
+    if (empty) {
+      cli.warn("You appear to have cloned an empty repository.");
+    }
+    const told = refs.find((ref) => ref.name === "HEAD" && ref.id === undefined)?.symbolic;
+    unborn = told?.startsWith("refs/heads/")
+      ? told
+      : `refs/heads/${
+        outside.get("init.defaultbranch") ??
+          cli.env.get("GIT_TEST_DEFAULT_INITIAL_BRANCH_NAME") ?? "master"
+      }`;
+    ours = heads.find((ref) => ref.name === unborn);
+  }
+  if (mirror || !bare) {
+    let spec: ByteString | undefined = `+${prefix}*:${top}*`;
+    if (single && !mirror) {
+      if (wantedBranch !== undefined) {
+        spec = ours!.name.startsWith("refs/tags/")
+          ? `+${ours!.name}:${ours!.name}`
+          : `+${ours!.name}:${top}${wantedBranch}`;
+      } else if (headTarget !== undefined) {
+        spec = `+${headTarget.name}:${top}${headTarget.name.slice(11)}`;
+      } else spec = undefined;
+    }
+    if (spec !== undefined) {
+      put(`remote.${origin}.fetch`, spec, true);
+      if (mirror) put(`remote.${origin}.mirror`, "true");
+    }
+  }
+  return { heads, head, headTarget, wanted, empty, ours, unborn };
+}
+
+function storeRefs(
+  cli: Cli,
+  clone: CloneRun,
+  { single, noTags, top }: RefScope,
+  chosen: ReturnType<typeof chooseRefs>,
+): void {
+  const { heads, head, headTarget, wanted, ours, unborn } = chosen;
+  const { bare, origin, outside } = clone;
+  const { repo } = cli;
+  const put = settingsWriter(cli);
+  const message = `clone: from ${anonymousUrl(clone.url)}`;
+  const updates: RefUpdate[] = wanted.filter((one) => one.peer !== undefined).map((one) => ({
+    name: one.peer!,
+    newId: one.id,
+    message,
+    skipReflog: !one.peer!.startsWith("refs/heads/") && !one.peer!.startsWith("refs/remotes/"),
+  }));
+  if (single && !noTags) {
+    for (const ref of heads) {
+      if (!ref.name.startsWith("refs/tags/") || !isRefName(ref.name)) {
+        continue;
+      }
+      if (repo.objects.has(ref.id!)) updates.push({ name: ref.name, newId: ref.id, message });
+    }
+  }
+  writeClonedRefs(repo, updates);
+  if (headTarget !== undefined && !bare) {
+    const peer = wanted.find((one) => one.name === headTarget.name)?.peer;
+    if (peer !== undefined) repo.refs.setSymbolic(`${top}HEAD`, peer, message);
+  }
+  const upstream = (branch: ByteString, merge: ByteString): void => {
+    put(`branch.${branch}.remote`, origin);
+    put(`branch.${branch}.merge`, merge);
+    const rebase = outside.get("branch.autosetuprebase");
+    if (rebase === "remote" || rebase === "always") put(`branch.${branch}.rebase`, "true");
+  };
+  if (ours?.name.startsWith("refs/heads/")) {
+    repo.refs.setSymbolic("HEAD", ours.name);
+    if (!bare) {
+      repo.refs.update({ name: "HEAD", newId: ours.id!, message });
+      upstream(ours.name.slice(11), ours.name);
+    }
+  } else if (ours !== undefined) {
+    const commit = peelTo(repo.objects, ours.id!, "commit");
+    repo.refs.update({ name: "HEAD", newId: commit!, noDeref: true, message });
+  } else if (head?.id !== undefined) {
+    repo.refs.update({ name: "HEAD", newId: head.id, noDeref: true, message });
+  } else if (unborn !== undefined) {
+    repo.refs.setSymbolic("HEAD", unborn);
+    if (!bare) upstream(unborn.slice(11), unborn);
+  }
+}
+
+/** Makes the repository and fetches; returns whether anything came. */
+async function cloneInto(cli: Cli, clone: CloneRun): Promise<boolean> {
   const { o, bare, origin, outside, quiet } = clone;
   const mirror = o.flag("mirror");
   let isLocal = clone.local !== undefined && !o.negated("local");
@@ -269,12 +450,7 @@ async function cloneInto(cli: Cli, clone: CloneRun): Promise<number> {
       ...(clone.workTree === undefined ? {} : { workTree: clone.workTree, gitDir: clone.target }),
     });
     cli.adopt(repository);
-    const file = `${repository.paths.commonDir}/config`;
-    const put = (key: ByteString, value: ByteString, add = false): void =>
-      updateConfigFile(
-        file,
-        (text) => editConfig(text, `file ${file}`, key, value, add ? { add } : { all: true }).text,
-      );
+    const put = settingsWriter(cli);
     for (const [key, value] of clone.settings) put(key, value ?? "true", true);
     if (bare) put("core.bare", "true");
     put(`remote.${origin}.url`, clone.url);
@@ -282,79 +458,9 @@ async function cloneInto(cli: Cli, clone: CloneRun): Promise<number> {
     addReferences(cli, repository, o.list("reference"), o.list("reference-if-able"));
     const repo = cli.reopen();
 
-    // Which refs come, and what HEAD will be.
-    const heads = refs.filter((ref) => ref.id !== undefined);
-    const head = heads.find((ref) => ref.name === "HEAD");
-    const headTarget = guessHead(head, heads);
-    const branchRef = wantedBranch === undefined
-      ? undefined
-      : heads.find((ref) => ref.name === `refs/heads/${wantedBranch}`) ??
-        heads.find((ref) => ref.name === `refs/tags/${wantedBranch}`);
-    const wanted: Wanted[] = [];
-    const take = (ref: RemoteRef): void => {
-      if (!ref.name.startsWith(prefix) || !isRefName(ref.name)) return;
-      wanted.push({ name: ref.name, id: ref.id!, peer: top + ref.name.slice(prefix.length) });
-    };
-    const takeTag = (ref: RemoteRef): void => {
-      if (!ref.name.startsWith("refs/tags/") || !isRefName(ref.name)) return;
-      if (wanted.some((one) => one.peer === ref.name)) return;
-      wanted.push({ name: ref.name, id: ref.id!, peer: ref.name });
-    };
-    if (single) {
-      const chosen = wantedBranch === undefined ? headTarget : branchRef;
-      if (chosen === undefined && wantedBranch !== undefined) {
-        cli.warn(`Could not find remote branch ${wantedBranch} to clone.`);
-      }
-      if (wantedBranch === undefined && head?.id !== undefined) {
-        wanted.push({ name: "HEAD", id: head.id, peer: undefined });
-      }
-      if (chosen !== undefined) {
-        take(chosen);
-        takeTag(chosen);
-      }
-    } else {
-      if (head?.id !== undefined) wanted.push({ name: "HEAD", id: head.id, peer: undefined });
-      for (const ref of heads) take(ref);
-      if (!mirror && !noTags) { for (const ref of heads) takeTag(ref); }
-    }
-    const empty = wanted.length === 0;
-    let ours: RemoteRef | undefined;
-    let unborn: ByteString | undefined;
-    let checkout = !o.flag("no-checkout") && !bare;
-    if (wantedBranch !== undefined) {
-      ours = branchRef;
-      if (ours === undefined) die(`Remote branch ${wantedBranch} not found in upstream ${origin}`);
-    } else if (headTarget !== undefined) ours = headTarget;
-    else if (head === undefined) {
-      if (empty) {
-        cli.warn("You appear to have cloned an empty repository.");
-        checkout = false;
-      }
-      const told = refs.find((ref) => ref.name === "HEAD" && ref.id === undefined)?.symbolic;
-      unborn = told?.startsWith("refs/heads/")
-        ? told
-        : `refs/heads/${
-          outside.get("init.defaultbranch") ??
-            cli.env.get("GIT_TEST_DEFAULT_INITIAL_BRANCH_NAME") ?? "master"
-        }`;
-      ours = heads.find((ref) => ref.name === unborn);
-    }
-    if (mirror || !bare) {
-      let spec: ByteString | undefined = `+${prefix}*:${top}*`;
-      if (single && !mirror) {
-        if (wantedBranch !== undefined) {
-          spec = ours!.name.startsWith("refs/tags/")
-            ? `+${ours!.name}:${ours!.name}`
-            : `+${ours!.name}:${top}${wantedBranch}`;
-        } else if (headTarget !== undefined) {
-          spec = `+${headTarget.name}:${top}${headTarget.name.slice(11)}`;
-        } else spec = undefined;
-      }
-      if (spec !== undefined) {
-        put(`remote.${origin}.fetch`, spec, true);
-        if (mirror) put(`remote.${origin}.mirror`, "true");
-      }
-    }
+    const scope = { mirror, single, noTags, prefix, top, wantedBranch };
+    const chosen = chooseRefs(cli, clone, scope, refs);
+    const { wanted, empty } = chosen;
     if (filter !== undefined) registerPartialClone(cli, origin, filter);
     if (isLocal) {
       if (o.flag("shared")) {
@@ -365,7 +471,7 @@ async function cloneInto(cli: Cli, clone: CloneRun): Promise<number> {
           repo.objects.directory,
           !o.flag("no-hardlinks"),
         );
-        if (!quiet && currentProcess().isTerminal("stderr")) cli.err("done.\n");
+        if (!quiet) cli.err("done.\n");
       }
       repo.objects.refresh();
     } else if (!empty) {
@@ -392,47 +498,7 @@ async function cloneInto(cli: Cli, clone: CloneRun): Promise<number> {
       }
     }
     await session.close();
-    const message = `clone: from ${anonymousUrl(clone.url)}`;
-    const updates: RefUpdate[] = wanted.filter((one) => one.peer !== undefined).map((one) => ({
-      name: one.peer!,
-      newId: one.id,
-      message,
-      skipReflog: !one.peer!.startsWith("refs/heads/") && !one.peer!.startsWith("refs/remotes/"),
-    }));
-    if (single && !noTags) {
-      for (const ref of heads) {
-        if (!ref.name.startsWith("refs/tags/") || updates.some((one) => one.name === ref.name)) {
-          continue;
-        }
-        if (repo.objects.has(ref.id!)) updates.push({ name: ref.name, newId: ref.id, message });
-      }
-    }
-    writeClonedRefs(repo, updates);
-    if (headTarget !== undefined && !bare) {
-      const peer = wanted.find((one) => one.name === headTarget.name)?.peer;
-      if (peer !== undefined) repo.refs.setSymbolic(`${top}HEAD`, peer, message);
-    }
-    const upstream = (branch: ByteString, merge: ByteString): void => {
-      put(`branch.${branch}.remote`, origin);
-      put(`branch.${branch}.merge`, merge);
-      const rebase = outside.get("branch.autosetuprebase");
-      if (rebase === "remote" || rebase === "always") put(`branch.${branch}.rebase`, "true");
-    };
-    if (ours?.name.startsWith("refs/heads/")) {
-      repo.refs.setSymbolic("HEAD", ours.name);
-      if (!bare) {
-        repo.refs.update({ name: "HEAD", newId: ours.id!, message });
-        upstream(ours.name.slice(11), ours.name);
-      }
-    } else if (ours !== undefined) {
-      const commit = peelTo(repo.objects, ours.id!, "commit");
-      repo.refs.update({ name: "HEAD", newId: commit!, noDeref: true, message });
-    } else if (head?.id !== undefined) {
-      repo.refs.update({ name: "HEAD", newId: head.id, noDeref: true, message });
-    } else if (unborn !== undefined) {
-      repo.refs.setSymbolic("HEAD", unborn);
-      if (!bare) upstream(unborn.slice(11), unborn);
-    }
+    storeRefs(cli, clone, scope, chosen);
     if (o.flag("dissociate") && stat(`${repo.objects.directory}/info/alternates`) !== undefined) {
       copyObjects(repo.objects.directories()[1]!, repo.objects.directory, true);
       for (const extra of repo.objects.directories().slice(2)) {
@@ -442,7 +508,7 @@ async function cloneInto(cli: Cli, clone: CloneRun): Promise<number> {
       repo.objects.refresh();
     }
     cli.reopen();
-    return checkout ? checkOut(cli, quiet) : 0;
+    return !empty;
   } catch (error) {
     messages.end();
     await transport.close();
@@ -573,39 +639,20 @@ function copyObjects(from: ByteString, to: ByteString, link: boolean): void {
   visit(from, to, "");
 }
 
-function checkOut(cli: Cli, quiet: boolean): number {
-  const { repo } = cli;
+async function checkOut(cli: Cli, origin: ByteString, quiet: boolean): Promise<number> {
+  const repo = cli.reopen();
   const head = repo.head();
   if (head === undefined) {
     cli.warn("remote HEAD refers to nonexistent ref, unable to checkout");
     return 0;
   }
-  const branch = repo.headBranch();
-  if (branch === undefined && !quiet && cli.config.bool("advice.detachedhead", true)) {
-    cli.err(
-      `Note: switching to '${head}'.\n\nYou are in 'detached HEAD' state. You can look around, make experimental\n` +
-        "changes and commit them, and you can discard any commits you make in this\n" +
-        "state without impacting any branches by switching back to a branch.\n\n" +
-        "If you want to create a new branch to retain commits you create, you may\n" +
-        "do so (now or later) by using -c with the switch command. Example:\n\n" +
-        "  git switch -c <new-branch-name>\n\nOr undo this operation with:\n\n  git switch -\n\n" +
-        "Turn off this advice by setting config variable advice.detachedHead to false\n\n",
-    );
-  }
+  if (repo.headBranch() === undefined && !quiet) adviseDetached(cli, head);
   const { workTree } = repo.paths;
   if (workTree !== undefined) {
     makeDirectories(workTree);
     currentProcess().chdir(nativePath(workTree));
   }
-  commandPromisor(cli);
-  const index = repo.readIndex();
-  const lock = repo.lockIndex();
-  try {
-    switchTree(repo, index, undefined, commitLinks(repo.objects, head).tree, { force: true });
-    writeIndexTree(repo, index, { dry: true });
-    repo.writeIndex(index, lock);
-  } finally {
-    lock.rollback();
-  }
+  await prefetchLfs(cli, origin, head);
+  populateWorktree(repo);
   return cli.runHook("post-checkout", [repo.algorithm.zero, head, "1"]) === 0 ? 0 : 1;
 }

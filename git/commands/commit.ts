@@ -3,16 +3,16 @@
  *
  * @module
  */
-import { type ByteString, decodeText, toByteString } from "../_bytes.ts";
-import { readTextIfAny, removeFile, stat, writeFile } from "../_files.ts";
-import { currentProcess } from "../_process.ts";
+import { type ByteString, decodeText } from "../_bytes.ts";
+import { readTextIfAny, stat, writeFile } from "../_files.ts";
 import { approximateDate, isApproximateDate, localZone, parseDate } from "../date.ts";
-import { commitLinks, mergeBases } from "../merge_base.ts";
+import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
-import { formatCommit, parseSignature } from "../objects/objects.ts";
+import { type Commit, parseSignature } from "../objects/objects.ts";
 import { walkCommits } from "../rev_list.ts";
 import { writeIndexTree } from "../status.ts";
+import { addInteractively } from "./_add_interactive.ts";
 import { CommitIndex, type CommitOrigin, refusePartial } from "./_commit_index.ts";
 import {
   type Cleanup,
@@ -26,11 +26,13 @@ import { printCommitSummary } from "./_commit_summary.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { headTree, parentTree } from "./_head_tree.ts";
 import { finishAutostash } from "./_merge_autostash.ts";
-import { finishPick } from "./_merge_state.ts";
-import { addTrailer, cleanupMessage, commentCharacter } from "./_message.ts";
+import { addSignoff, cleanupMessage, commentCharacter } from "./_message.ts";
 import { type Options, parseOptions } from "./_options.ts";
+import { applyChosenHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";
-import { signText } from "./_signing.ts";
+import { encodingHeader, nextParents, recordCommit } from "./_record_commit.ts";
+import { signingOption } from "./_signing.ts";
+import { interpretTrailers } from "./interpret_trailers.ts";
 import { printStatus, statusInfo, statusSettings } from "./status.ts";
 
 const USAGE =
@@ -41,7 +43,7 @@ const EMPTY_AMEND =
 const EMPTY_PICK =
   "The previous cherry-pick is now empty, possibly due to conflict resolution.\nIf you wish to commit it anyway, use:\n\n    git commit --allow-empty\n\n";
 
-function refuseTogether(pairs: [boolean, string][]): void {
+function refuseCombination(pairs: [boolean, string][]): void {
   const given = pairs.filter(([on]) => on).map(([, name]) => `'${name}'`);
   if (given.length < 2) return;
   const last = given.pop();
@@ -116,13 +118,13 @@ function readRequest(cli: Cli, o: Options): CommitRequest {
   }
   const reuseText = o.text("reuse-message"), reedit = o.text("reedit-message");
   const file = o.text("file");
-  refuseTogether([
+  refuseCombination([
     [reuseText !== undefined, "-C"],
     [reedit !== undefined, "-c"],
     [file !== undefined, "-F"],
     [o.given("fixup"), "--fixup"],
   ]);
-  refuseTogether([
+  refuseCombination([
     [messages, "-m"],
     [reedit !== undefined, "-c"],
     [reuseText !== undefined, "-C"],
@@ -142,7 +144,7 @@ function readRequest(cli: Cli, o: Options): CommitRequest {
       authorFrom = commitNamed(cli, "CHERRY_PICK_HEAD");
     }
   } else if (reuse !== undefined) commitNamed(cli, reuse);
-  refuseTogether([
+  refuseCombination([
     [o.flag("include"), "-i/--include"],
     [o.flag("only"), "-o/--only"],
     [o.flag("all"), "-a/--all"],
@@ -208,17 +210,29 @@ export function run(cli: Cli, args: ByteString[]): number {
     USAGE,
   );
   cli.needWorkTree();
-  const { repo } = cli;
   const request = readRequest(cli, o);
+  const paths = pathArguments(cli, o);
+  if (!o.flag("interactive") && !o.flag("patch")) return commit(cli, request, paths);
+  const before = cli.repo.readIndex();
+  try {
+    if (o.flag("patch")) applyChosenHunks(cli, "stage", undefined, paths);
+    else addInteractively(cli, paths);
+    return commit(cli, request, []);
+  } finally {
+    // What was chosen is staged for this commit only.
+    if (cli.repo.head() === request.head) cli.repo.writeIndex(before);
+  }
+}
+
+function commit(cli: Cli, request: CommitRequest, paths: ByteString[]): number {
+  const { repo } = cli;
+  const o = request.options;
   const { origin, amend, head } = request;
   const settings = statusSettings(cli, o, false);
-  const paths = pathArguments(cli, o);
   if (o.flag("all") && paths.length > 0) {
     die(`paths '${paths[0]} ...' with -a does not make sense`);
   }
-  if (o.flag("interactive") || o.flag("patch")) {
-    die("commit has no interactive mode; stage with 'git add' and run commit again");
-  }
+
   if (
     paths.length === 0 &&
     (o.flag("include") ||
@@ -237,8 +251,8 @@ export function run(cli: Cli, args: ByteString[]): number {
   };
   if (dry) return showStatus(true) ? 0 : 1;
   const author = authorOf(cli, request);
-  exportAuthor(author);
   const hookEnvironment = {
+    ...authorVariables(author),
     ...prepared.environment(),
     ...(request.useEditor ? {} : { GIT_EDITOR: ":" }),
   };
@@ -252,7 +266,9 @@ export function run(cli: Cli, args: ByteString[]): number {
   let text = composed.text;
   if (o.flag("signoff")) text = addSignoff(cli, text);
   const committer = cli.ident("committer");
-  for (const trailer of o.list("trailer")) text = addTrailer(text, trailer);
+  if (o.list("trailer").length > 0) {
+    text = interpretTrailers(cli, text, o.list("trailer").map((text) => ({ text })));
+  }
   const comment = commentCharacter(cli, text);
   const tree = writeIndexTree(repo, prepared.committed);
   const base = amend ? readCommit(repo.objects, head!).parents[0] : head;
@@ -300,24 +316,15 @@ export function run(cli: Cli, args: ByteString[]): number {
   }
   if (!o.flag("no-verify") && runHook("commit-msg", [shownFile]) !== 0) return 1;
   const message = finalMessage(request, file, comment);
-  const parents = parentsOf(cli, request);
-  const id = writeCommit(cli, request, { tree, parents, author, committer, message });
-  repo.refs.update({
-    name: "HEAD",
-    newId: id,
-    oldId: head ?? repo.algorithm.zero,
-    message: `${reflogAction(cli, request)}: ${message.split("\n", 1)[0]}`,
-  });
-  finishPick(cli);
-  for (
-    const name of [
-      "MERGE_HEAD",
-      "MERGE_MSG",
-      "MERGE_MODE",
-      "SQUASH_MSG",
-      "AUTO_MERGE",
-    ]
-  ) removeFile(`${repo.paths.gitDir}/${name}`);
+  const parents = amend ? readCommit(repo.objects, head!).parents : nextParents(cli, head);
+  const id = recordCommit(cli, {
+    tree,
+    parents,
+    author,
+    committer,
+    message,
+    extra: extraHeaders(cli, request),
+  }, { head, action: reflogAction(request), signing: signingOption(o) });
   prepared.commit();
   cli.runHook("post-commit", [], { env: request.useEditor ? {} : { GIT_EDITOR: ":" } });
   if (amend && !o.flag("no-post-rewrite")) {
@@ -366,77 +373,26 @@ function finalMessage(
   return message;
 }
 
-function parentsOf(cli: Cli, request: CommitRequest): ObjectId[] {
-  const { repo } = cli;
-  const { amend, head, origin } = request;
-  if (head === undefined) return [];
-  if (amend) return [...readCommit(repo.objects, head).parents];
-  if (origin !== "merge") return [head];
-  const { gitDir } = repo.paths;
-  const parents = [head];
-  for (const line of (readTextIfAny(`${gitDir}/MERGE_HEAD`) ?? "").split("\n")) {
-    if (line === "") continue;
-    const id = cli.tryRevision(line);
-    if (id === undefined || peelTo(repo.objects, id, "commit") === undefined) {
-      die(`Corrupt MERGE_HEAD file (${line})`);
-    }
-    if (!parents.includes(id)) parents.push(id);
-  }
-  if (readTextIfAny(`${gitDir}/MERGE_MODE`) === "no-ff") return parents;
-  // What another parent contains already is no parent of its own.
-  return parents.filter((one) =>
-    !parents.some((other) => other !== one && mergeBases(repo.objects, one, [other]).includes(one))
-  );
+/** The headers of the new commit: an amended one keeps those that still hold. */
+function extraHeaders(cli: Cli, { amend, head }: CommitRequest): Commit["extra"] {
+  const old = amend ? readCommit(cli.repo.objects, head!).extra : [];
+  return [...encodingHeader(cli), ...old.filter(([key]) => !/^(gpgsig|encoding$)/.test(key))];
 }
 
-function writeCommit(
-  cli: Cli,
-  request: CommitRequest,
-  parts: {
-    tree: ObjectId;
-    parents: ObjectId[];
-    author: ByteString;
-    committer: ByteString;
-    message: ByteString;
-  },
-): ObjectId {
-  const { repo, config } = cli;
-  const encoding = config.get("i18n.commitencoding");
-  const extra: [string, string][] = encoding !== undefined && !/^utf-?8$/i.test(encoding)
-    ? [["encoding", encoding]]
-    : [];
-  if (request.amend) {
-    for (const [key, value] of readCommit(repo.objects, request.head!).extra) {
-      if (!["gpgsig", "gpgsig-sha256", "encoding", "mergetag"].includes(key)) {
-        extra.push([key, value]);
-      }
-    }
-  }
-  const o = request.options;
-  const signing = o.given("gpg-sign")
-    ? !o.negated("gpg-sign")
-    : config.bool("commit.gpgsign", false);
-  if (signing) {
-    const payload = toByteString(formatCommit({ ...parts, extra }));
-    extra.push(["gpgsig", signText(cli, payload, o.text("gpg-sign")).trimEnd()]);
-  }
-  return repo.objects.write("commit", formatCommit({ ...parts, extra }));
-}
-
-function reflogAction(cli: Cli, request: CommitRequest): ByteString {
-  const action = cli.env.get("GIT_REFLOG_ACTION");
-  if (action !== undefined) return action;
+function reflogAction(request: CommitRequest): ByteString {
   if (request.head === undefined) return "commit (initial)";
   if (request.amend) return "commit (amend)";
   return request.origin === "commit" ? "commit" : `commit (${request.origin})`;
 }
 
-/** Hooks see who the author is. */
-function exportAuthor(author: ByteString): void {
+/** The variables by which hooks see who the author is. */
+function authorVariables(author: ByteString): Record<string, string> {
   const { name, email, time, zone } = parseSignature(author);
-  currentProcess().env.set("GIT_AUTHOR_NAME", decodeText(name));
-  currentProcess().env.set("GIT_AUTHOR_EMAIL", decodeText(email));
-  currentProcess().env.set("GIT_AUTHOR_DATE", `@${time} ${zone}`);
+  return {
+    GIT_AUTHOR_NAME: decodeText(name),
+    GIT_AUTHOR_EMAIL: decodeText(email),
+    GIT_AUTHOR_DATE: `@${time} ${zone}`,
+  };
 }
 
 function authorOf(cli: Cli, request: CommitRequest): ByteString {
@@ -483,9 +439,4 @@ function dateOrDie(text: ByteString): ByteString {
     return `@${approximateDate(text)} ${localZone(approximateDate(text))}`;
   }
   return `@${parsed.time} ${parsed.zone}`;
-}
-
-function addSignoff(cli: Cli, message: ByteString): ByteString {
-  const who = parseSignature(cli.ident("committer"));
-  return addTrailer(message, `Signed-off-by: ${who.name} <${who.email}>`, true);
 }

@@ -31,7 +31,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     rest,
-    "object-dir= append split? reachable stdin-packs stdin-commits changed-paths max-new-filters= size-multiple= max-commits= expire-time= progress shallow",
+    "object-dir= append .split? reachable stdin-packs stdin-commits .changed-paths .max-new-filters= .size-multiple= .max-commits= .expire-time= .progress .shallow",
     GRAPH_USAGE,
   );
   const { repo } = cli;

@@ -6,9 +6,10 @@
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { readFileIfAny } from "../_files.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { formatCommit } from "../objects/objects.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
+import { encodingHeader } from "./_record_commit.ts";
+import { signingOption, storeCommit } from "./_signing.ts";
 
 /** `git commit-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -42,19 +43,14 @@ export function run(cli: Cli, args: ByteString[]): number {
     if (!message.endsWith("\n")) message += "\n";
   }
   if (!given) message = toByteString(cli.readStdin());
-  const encoding = cli.config.get("i18n.commitencoding");
-  const extra: [string, string][] = encoding !== undefined && !/^utf-?8$/i.test(encoding)
-    ? [["encoding", encoding]]
-    : [];
-  const author = cli.ident("author");
-  const committer = cli.ident("committer");
-  cli.out(
-    `${
-      repo.objects.write(
-        "commit",
-        formatCommit({ tree: treeId, parents, author, committer, extra, message }),
-      )
-    }\n`,
-  );
+  const commit = {
+    tree: treeId,
+    parents,
+    author: cli.ident("author"),
+    committer: cli.ident("committer"),
+    extra: encodingHeader(cli),
+    message,
+  };
+  cli.out(`${storeCommit(cli, commit, signingOption(o) ?? false)}\n`);
   return 0;
 }

@@ -23,11 +23,11 @@ import {
 import { approximateDate, isApproximateDate } from "../date.ts";
 import { GitError } from "../errors.ts";
 import { PosixRegex } from "../posix_regex.ts";
+import { quotePath } from "../quote.ts";
 import { configPaths, loadConfig } from "../repository.ts";
 import { settingsForUrl } from "../transport/url_match.ts";
 import { type Cli, die, Exit } from "./_context.ts";
-import { parseOptions, usageError } from "./_options.ts";
-import { quotePath } from "./_quote.ts";
+import { type Options, parseOptions, usageError } from "./_options.ts";
 
 const TYPES = ["bool", "int", "bool-or-int", "bool-or-str", "path", "expiry-date", "color"];
 
@@ -42,8 +42,8 @@ const PATTERN_ARGUMENTS: Record<string, number> = {
   "replace-all": 3,
 };
 
-/** `git config` */
-export function run(cli: Cli, args: ByteString[]): number {
+/** The action, the type of values and the file, by the command line. */
+function readRequest(cli: Cli, args: ByteString[]) {
   const usage = "git config [<options>]";
   const o = parseOptions(
     cli,
@@ -163,199 +163,222 @@ export function run(cli: Cli, args: ByteString[]): number {
   const given = file !== undefined && (o.given("file") || cli.env.get("GIT_CONFIG") !== undefined);
   if (given && file !== "-" && !file!.startsWith("/")) cli.findRepository();
   const filePath = given && file !== "-" ? cli.fileArgument(file!) : file;
-  const load = (): Config => {
-    if (o.given("blob")) {
-      const id = cli.revision(o.text("blob")!);
-      const entries: ConfigEntry[] = [];
-      readConfigText(
-        toByteString(cli.repo.objects.read(id)!.data),
-        { scope: "command", originType: "blob", origin: o.text("blob")! },
-        { includes: false },
-        entries,
-      );
-      return new ConfigClass(entries);
-    }
-    if (file === undefined) return o.negated("includes") ? loadPlain(cli) : cli.config;
+  return { o, action, type, rest, paths, home, file, given, filePath };
+}
+
+type ConfigRequest = ReturnType<typeof readRequest>;
+
+function loadSource(
+  cli: Cli,
+  { o, action, paths, home, file, given, filePath }: ConfigRequest,
+): Config {
+  if (o.given("blob")) {
+    const id = cli.revision(o.text("blob")!);
     const entries: ConfigEntry[] = [];
-    const includes = o.flag("includes");
-    const scope = o.flag("global")
-      ? "global"
-      : o.flag("system")
-      ? "system"
-      : o.flag("local")
-      ? "local"
-      : o.flag("worktree")
-      ? "worktree"
-      : "command";
-    if (file === "-") {
-      const bytes = cli.readStdin();
-      readConfigText(
-        Array.from(bytes, (c) => String.fromCharCode(c)).join(""),
-        { scope, originType: "stdin", origin: "" },
-        { includes, home },
-        entries,
-      );
-    } else {
-      const files = o.flag("global") ? paths.global : [filePath!];
-      let any = false;
-      for (const one of files) {
-        const text = readTextIfAny(one);
-        if (text === undefined) continue;
-        any = true;
-        readConfigText(text, { scope, originType: "file", origin: given ? file! : one }, {
-          includes,
-          home,
-        }, entries);
-      }
-      if (!any && action === "list") {
-        die(`unable to read config file '${file}': No such file or directory`);
-      }
-    }
+    readConfigText(
+      toByteString(cli.repo.objects.read(id)!.data),
+      { scope: "command", originType: "blob", origin: o.text("blob")! },
+      { includes: false },
+      entries,
+    );
     return new ConfigClass(entries);
-  };
-  const end = o.flag("null") ? "\0" : "\n";
-  const normalise = (
-    value: ByteString | undefined,
-    key: ByteString,
-    entry?: ConfigEntry,
-  ): ByteString => {
-    const where = entry?.originType === "file"
-      ? ` in file ${relativeOrigin(cli, entry.origin)}`
-      : entry?.originType === "stdin"
-      ? " in standard input"
-      : entry?.originType === "blob"
-      ? ` in blob ${entry.origin}`
-      : entry?.originType === "command line"
-      ? " in command line"
+  }
+  if (file === undefined) return o.negated("includes") ? loadPlain(cli) : cli.config;
+  const entries: ConfigEntry[] = [];
+  const includes = o.flag("includes");
+  const scope = o.flag("global")
+    ? "global"
+    : o.flag("system")
+    ? "system"
+    : o.flag("local")
+    ? "local"
+    : o.flag("worktree")
+    ? "worktree"
+    : "command";
+  if (file === "-") {
+    const bytes = cli.readStdin();
+    readConfigText(
+      Array.from(bytes, (c) => String.fromCharCode(c)).join(""),
+      { scope, originType: "stdin", origin: "" },
+      { includes, home },
+      entries,
+    );
+  } else {
+    const files = o.flag("global") ? paths.global : [filePath!];
+    let any = false;
+    for (const one of files) {
+      const text = readTextIfAny(one);
+      if (text === undefined) continue;
+      any = true;
+      readConfigText(text, { scope, originType: "file", origin: given ? file! : one }, {
+        includes,
+        home,
+      }, entries);
+    }
+    if (!any && action === "list") {
+      die(`unable to read config file '${file}': No such file or directory`);
+    }
+  }
+  return new ConfigClass(entries);
+}
+
+function typedValue(
+  cli: Cli,
+  type: string | undefined,
+  value: ByteString | undefined,
+  key: ByteString,
+  entry?: ConfigEntry,
+): ByteString {
+  const home = cli.env.get("HOME");
+  const where = entry?.originType === "file"
+    ? ` in file ${relativeOrigin(cli, entry.origin)}`
+    : entry?.originType === "stdin"
+    ? " in standard input"
+    : entry?.originType === "blob"
+    ? ` in blob ${entry.origin}`
+    : entry?.originType === "command line"
+    ? " in command line"
+    : "";
+  const missing = (): never => {
+    const from = entry?.originType === "file"
+      ? `fatal: bad config variable '${key}' in file '${
+        relativeOrigin(cli, entry.origin)
+      }' at line ${entry.line}\n`
       : "";
-    const missing = (): never => {
-      const from = entry?.originType === "file"
-        ? `fatal: bad config variable '${key}' in file '${
-          relativeOrigin(cli, entry.origin)
-        }' at line ${entry.line}\n`
-        : "";
-      throw new Exit(128, `error: missing value for '${key}'\n${from}`);
-    };
-    switch (type) {
-      case "bool": {
-        const bool = parseBool(value);
-        if (bool === undefined) die(`bad boolean config value '${value}' for '${key}'`);
-        return String(bool);
-      }
-      case "int": {
-        const n = value === undefined ? undefined : parseInt64(value);
-        if (n === undefined) {
-          die(`bad numeric config value '${value ?? ""}' for '${key}'${where}: invalid unit`);
-        }
-        return String(n);
-      }
-      case "bool-or-int": {
-        const n = value === undefined ? undefined : parseInt64(value);
-        if (n !== undefined) return String(n);
-        const bool = parseBool(value);
-        if (bool === undefined) {
-          die(`bad numeric config value '${value}' for '${key}'${where}: invalid unit`);
-        }
-        return String(bool);
-      }
-      case "bool-or-str": {
-        const bool = value !== undefined && /^\d+$/.test(value)
-          ? parseBool(value)
-          : parseBool(value);
-        return bool === undefined ? value! : String(bool);
-      }
-      case "path":
-        return expandHome(value ?? missing(), home);
-      case "expiry-date": {
-        if (value === undefined) missing();
-        if (value === "never" || value === "false") return "0";
-        if (value === "now" || value === "all") return "18446744073709551615";
-        if (!isApproximateDate(value!)) {
-          throw new Exit(
-            128,
-            `error: '${value}' for '${key}' is not a valid timestamp\n` +
-              (entry?.originType === "file"
-                ? `fatal: bad config variable '${key}' in file '${
-                  relativeOrigin(cli, entry.origin)
-                }' at line ${entry.line}\n`
-                : ""),
-          );
-        }
-        return String(approximateDate(value!));
-      }
-      case "color":
-        return colorSequence(value ?? missing());
-      default:
-        return value ?? "";
-    }
+    throw new Exit(128, `error: missing value for '${key}'\n${from}`);
   };
-  const origin = (entry: ConfigEntry): ByteString => {
-    let out = "";
-    if (o.flag("show-scope")) out += `${entry.scope}${o.flag("null") ? "\0" : "\t"}`;
-    if (o.flag("show-origin")) {
-      out += `${entry.originType === "stdin" ? "standard input" : entry.originType}:${
-        entry.originType === "file" && !o.flag("null")
-          ? quotePath(relativeOrigin(cli, entry.origin))
-          : relativeOrigin(cli, entry.origin)
-      }${o.flag("null") ? "\0" : "\t"}`;
+  switch (type) {
+    case "bool": {
+      const bool = parseBool(value);
+      if (bool === undefined) die(`bad boolean config value '${value}' for '${key}'`);
+      return String(bool);
     }
-    return out;
-  };
-  const valueTest = (pattern: ByteString | undefined): (value: ByteString) => boolean => {
-    if (pattern === undefined) return () => true;
-    if (o.flag("fixed-value")) return (value) => value === pattern;
-    const negate = pattern.startsWith("!");
-    let expression: PosixRegex;
-    try {
-      expression = new PosixRegex(negate ? pattern.slice(1) : pattern, { extended: true });
-    } catch {
-      throw new Exit(6, `error: invalid pattern: ${pattern}\n`);
+    case "int": {
+      const n = value === undefined ? undefined : parseInt64(value);
+      if (n === undefined) {
+        die(`bad numeric config value '${value ?? ""}' for '${key}'${where}: invalid unit`);
+      }
+      return String(n);
     }
-    return (value) => expression.test(value) !== negate;
-  };
-  const key = (text: ByteString): ByteString => {
-    try {
-      return canonicalKey(text);
-    } catch (error) {
-      if (error instanceof GitError) {
+    case "bool-or-int": {
+      const n = value === undefined ? undefined : parseInt64(value);
+      if (n !== undefined) return String(n);
+      const bool = parseBool(value);
+      if (bool === undefined) {
+        die(`bad numeric config value '${value}' for '${key}'${where}: invalid unit`);
+      }
+      return String(bool);
+    }
+    case "bool-or-str": {
+      const bool = value !== undefined && /^\d+$/.test(value) ? parseBool(value) : parseBool(value);
+      return bool === undefined ? value! : String(bool);
+    }
+    case "path":
+      return expandHome(value ?? missing(), home);
+    case "expiry-date": {
+      if (value === undefined) missing();
+      if (value === "never" || value === "false") return "0";
+      if (value === "now" || value === "all") return "18446744073709551615";
+      if (!isApproximateDate(value!)) {
         throw new Exit(
-          error.message.startsWith("key does not") ? 2 : 1,
-          `error: ${error.message}\n`,
+          128,
+          `error: '${value}' for '${key}' is not a valid timestamp\n` +
+            (entry?.originType === "file"
+              ? `fatal: bad config variable '${key}' in file '${
+                relativeOrigin(cli, entry.origin)
+              }' at line ${entry.line}\n`
+              : ""),
         );
       }
-      throw error;
+      return String(approximateDate(value!));
     }
-  };
+    case "color":
+      return colorSequence(value ?? missing());
+    default:
+      return value ?? "";
+  }
+}
+
+function originOf(cli: Cli, o: Options, entry: ConfigEntry): ByteString {
+  let out = "";
+  if (o.flag("show-scope")) out += `${entry.scope}${o.flag("null") ? "\0" : "\t"}`;
+  if (o.flag("show-origin")) {
+    out += `${entry.originType === "stdin" ? "standard input" : entry.originType}:${
+      entry.originType === "file" && !o.flag("null")
+        ? quotePath(relativeOrigin(cli, entry.origin))
+        : relativeOrigin(cli, entry.origin)
+    }${o.flag("null") ? "\0" : "\t"}`;
+  }
+  return out;
+}
+
+function valueTest(o: Options, pattern: ByteString | undefined): (value: ByteString) => boolean {
+  if (pattern === undefined) return () => true;
+  if (o.flag("fixed-value")) return (value) => value === pattern;
+  const negate = pattern.startsWith("!");
+  let expression: PosixRegex;
+  try {
+    expression = new PosixRegex(negate ? pattern.slice(1) : pattern, { extended: true });
+  } catch {
+    throw new Exit(6, `error: invalid pattern: ${pattern}\n`);
+  }
+  return (value) => expression.test(value) !== negate;
+}
+
+function checkedKey(text: ByteString): ByteString {
+  try {
+    return canonicalKey(text);
+  } catch (error) {
+    if (error instanceof GitError) {
+      throw new Exit(
+        error.message.startsWith("key does not") ? 2 : 1,
+        `error: ${error.message}\n`,
+      );
+    }
+    throw error;
+  }
+}
+
+/** `git config` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const request = readRequest(cli, args);
+  const { o, action, type, rest } = request;
+  const load = () => loadSource(cli, request);
+  const end = o.flag("null") ? "\0" : "\n";
   switch (action) {
     case "list":
       for (const entry of load().entries) {
-        if (o.flag("name-only")) cli.out(`${origin(entry)}${entry.key}${end}`);
+        if (o.flag("name-only")) cli.out(`${originOf(cli, o, entry)}${entry.key}${end}`);
         else if (type !== undefined) {
           cli.out(
-            `${origin(entry)}${entry.key}${o.flag("null") ? "\n" : "="}${
-              normalise(entry.value, entry.key, entry)
+            `${originOf(cli, o, entry)}${entry.key}${o.flag("null") ? "\n" : "="}${
+              typedValue(cli, type, entry.value, entry.key, entry)
             }${end}`,
           );
         } else {cli.out(
             entry.value === undefined
-              ? `${origin(entry)}${entry.key}${end}`
-              : `${origin(entry)}${entry.key}${o.flag("null") ? "\n" : "="}${entry.value}${end}`,
+              ? `${originOf(cli, o, entry)}${entry.key}${end}`
+              : `${originOf(cli, o, entry)}${entry.key}${
+                o.flag("null") ? "\n" : "="
+              }${entry.value}${end}`,
           );}
       }
       return 0;
     case "get":
     case "get-all": {
-      const name = key(rest[0]!);
-      const test = valueTest(rest[1]);
+      const name = checkedKey(rest[0]!);
+      const test = valueTest(o, rest[1]);
       const found = load().entries.filter((entry) => entry.key === name && test(entry.value ?? ""));
       if (found.length === 0) {
         const fallback = o.text("default");
         if (fallback === undefined || action !== "get") return 1;
-        cli.out(`${normalise(fallback, name)}${end}`);
+        cli.out(`${typedValue(cli, type, fallback, name)}${end}`);
         return 0;
       }
       for (const entry of action === "get" ? found.slice(-1) : found) {
-        cli.out(`${origin(entry)}${normalise(entry.value, name, entry)}${end}`);
+        cli.out(
+          `${originOf(cli, o, entry)}${typedValue(cli, type, entry.value, name, entry)}${end}`,
+        );
       }
       return 0;
     }
@@ -368,16 +391,16 @@ export function run(cli: Cli, args: ByteString[]): number {
             rest[0]!.slice(at).toLowerCase(),
         { extended: true },
       );
-      const test = valueTest(rest[1]);
+      const test = valueTest(o, rest[1]);
       const found = load().entries.filter((entry) =>
         pattern.test(entry.key) && test(entry.value ?? "")
       );
       for (const entry of found) {
-        if (o.flag("name-only")) cli.out(`${origin(entry)}${entry.key}${end}`);
+        if (o.flag("name-only")) cli.out(`${originOf(cli, o, entry)}${entry.key}${end}`);
         else {
-          const text = normalise(entry.value, entry.key, entry);
+          const text = typedValue(cli, type, entry.value, entry.key, entry);
           cli.out(
-            `${origin(entry)}${entry.key}${
+            `${originOf(cli, o, entry)}${entry.key}${
               entry.value === undefined && type === undefined
                 ? ""
                 : `${o.flag("null") ? "\n" : " "}${text}`
@@ -398,7 +421,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         if (o.flag("show-scope")) cli.out(`${entry.scope}${o.flag("null") ? "\0" : "\t"}`);
         const text = entry.value === undefined && type === undefined
           ? undefined
-          : normalise(entry.value, full, entry);
+          : typedValue(cli, type, entry.value, full, entry);
         if (name !== undefined) cli.out(`${text ?? ""}${end}`);
         else {
           cli.out(
@@ -409,7 +432,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       return names.length > 0 ? 0 : 1;
     }
     case "get-color": {
-      const entry = rest[0] === "" ? undefined : load().entry(key(rest[0]!));
+      const entry = rest[0] === "" ? undefined : load().entry(checkedKey(rest[0]!));
       try {
         cli.out(colorSequence(entry?.value ?? rest[1] ?? ""));
       } catch (error) {
@@ -423,7 +446,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     }
     case "get-colorbool": {
       const config = load();
-      const slot = key(rest[0]!);
+      const slot = checkedKey(rest[0]!);
       const value = (config.entry(slot) ??
         (slot === "color.diff" ? config.entry("diff.color") : undefined) ??
         config.entry("color.ui"))?.value ?? "auto";
@@ -445,7 +468,10 @@ export function run(cli: Cli, args: ByteString[]): number {
       return on ? 0 : 1;
     }
   }
-  // Everything below writes.
+  return change(cli, request);
+}
+
+function change(cli: Cli, { o, action, type, rest, file, filePath }: ConfigRequest): number {
   const editing = action === "edit";
   if (file === undefined && !o.given("blob") && cli.findRepository() === undefined) {
     die("not in a git directory");
@@ -490,7 +516,7 @@ export function run(cli: Cli, args: ByteString[]): number {
         return out;
       }
       const name = rest[0]!;
-      key(name);
+      checkedKey(name);
       if (type === "color" && !action!.startsWith("unset")) {
         try {
           colorSequence(rest[1]!);
@@ -503,14 +529,14 @@ export function run(cli: Cli, args: ByteString[]): number {
         ? undefined
         : type === undefined || type === "path" || type === "expiry-date" || type === "color"
         ? rest[1]!
-        : normalise(rest[1], name);
+        : typedValue(cli, type, rest[1], name);
       const pattern = action === "set-matching" || action === "replace-all"
         ? rest[2]
         : action!.startsWith("unset")
         ? rest[1]
         : undefined;
       const result = editConfig(text, describe, name, value, {
-        matches: valueTest(pattern),
+        matches: valueTest(o, pattern),
         all: action === "replace-all" || action === "unset-all",
         add: action === "add",
       });

@@ -13,7 +13,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "v,verbose H,human-readable",
+    "v,verbose &H,human-readable",
     "git count-objects [-v] [-H | --human-readable]",
   );
   const { objects } = cli.repo;

@@ -50,7 +50,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "contains debug all tags long first-parent abbrev# exact-match candidates# match* exclude* always dirty? broken?",
+    "contains .debug all tags long first-parent abbrev# exact-match candidates# match* exclude* always dirty? broken?",
     usage,
   );
   const { repo } = cli;

@@ -7,15 +7,24 @@ import { type ByteString, fromByteString } from "../_bytes.ts";
 import { readTextIfAny, writeFile } from "../_files.ts";
 import { diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks } from "../merge_base.ts";
+import type { FileObjectStore } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo, readBlob, readCommit, readTag } from "../objects/object_store.ts";
+import {
+  type ObjectStore,
+  peelTo,
+  readBlob,
+  readCommit,
+  readTag,
+} from "../objects/object_store.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
-import { walkCommits } from "../rev_list.ts";
+import type { Pathspec } from "../pathspec.ts";
+import { quoteBody } from "../quote.ts";
+import type { Repository } from "../repository.ts";
+import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { type Cli, die } from "./_context.ts";
 import { DiffArguments } from "./_diff_arguments.ts";
-import { parseOptions } from "./_options.ts";
-import { quoteBody } from "./_quote.ts";
-import { makePathspec, parseRevs } from "./_revision_arguments.ts";
+import { type Options, parseOptions } from "./_options.ts";
+import { makePathspec, parseRevs, type RevArguments } from "./_revision_arguments.ts";
 
 function quoted(path: ByteString): ByteString {
   // Spaces end a path where another follows.
@@ -54,7 +63,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     mine,
-    "progress= signed-tags= tag-of-filtered-object= reencode= export-marks= import-marks= import-marks-if-exists= fake-missing-tagger full-tree use-done-feature no-data data refspec* anonymize reference-excluded-parents show-original-ids mark-tags",
+    "progress= signed-tags= tag-of-filtered-object= reencode= export-marks= import-marks= import-marks-if-exists= fake-missing-tagger full-tree use-done-feature no-data data refspec* ^anonymize reference-excluded-parents show-original-ids mark-tags",
     usage,
   );
   const { repo } = cli;
@@ -93,44 +102,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const extraRefs: { name: ByteString; commit: ObjectId }[] = [];
   const sourceOf = new Map<ObjectId, ByteString>();
   const queue: ObjectId[] = [];
-  for (const { name, id, negative } of revs.names) {
-    const commit = peelTo(store, id, "commit");
-    if (negative) continue;
-    let full = name;
-    for (
-      const rule of [
-        name,
-        `refs/${name}`,
-        `refs/tags/${name}`,
-        `refs/heads/${name}`,
-        `refs/remotes/${name}`,
-      ]
-    ) {
-      const resolved = repo.refs.resolve(rule);
-      if (resolved?.id !== undefined) {
-        full = resolved.target;
-        break;
-      }
-    }
-    if (!full.startsWith("refs/") && commit !== undefined) full = name;
-    if (store.describe(id)?.type === "tag") {
-      if (!tags.some((tag) => tag.name === full)) tags.push({ name: full, id });
-      if (commit !== undefined && !sourceOf.has(commit)) {
-        sourceOf.set(commit, full);
-        queue.push(commit);
-      }
-      continue;
-    }
-    if (commit === undefined) {
-      cli.warn(`${name}: Unexpected object of type ${store.describe(id)?.type}, skipping.`);
-      continue;
-    }
-    refsOf.push({ name: full, id, commit });
-    if (!sourceOf.has(commit)) {
-      sourceOf.set(commit, full);
-      queue.push(commit);
-    } else if (sourceOf.get(commit) !== full) extraRefs.push({ name: full, commit });
-  }
+  collectRefs(revs, store, repo, tags, sourceOf, queue, cli, refsOf, extraRefs);
   const include = [...new Set(queue)];
   const exclude = revs.exclude.map((id) => peelTo(store, id, "commit")).filter((id): id is string =>
     id !== undefined
@@ -182,6 +154,93 @@ export function run(cli: Cli, args: ByteString[]): number {
     return name;
   };
   walked.reverse();
+  const stream = { cli, o, store, marks, original, assign, mark, renamed, tick };
+  exportCommits(stream, walked, shown, sourceOf, { diff, spec, noData });
+  // Tags, and refs at commits that were written under another name.
+  const signedMode = o.text("signed-tags") ?? "abort";
+  exportTags(stream, tags, signedMode);
+  const written = new Set(walked.map(({ id }) => id));
+  for (const { name, commit } of [...extraRefs].reverse()) {
+    if (!written.has(commit) && !marks.has(commit)) continue;
+    cli.out(`reset ${renamed(name)}\nfrom ${mark(commit)}\n\n`);
+  }
+  for (const { name, commit } of refsOf) {
+    if (written.has(commit) || sourceOf.get(commit) !== name) continue;
+    if (marks.has(commit)) cli.out(`reset ${renamed(name)}\nfrom ${mark(commit)}\n\n`);
+  }
+  const out = o.text("export-marks");
+  if (out !== undefined) {
+    writeFile(
+      cli.fileArgument(out),
+      [...marks].map(([id, number]) => `:${number} ${id}\n`).join(""),
+    );
+  }
+  if (o.flag("use-done-feature")) cli.out("done\n");
+  return 0;
+}
+
+function exportTags(
+  stream: Stream,
+  tags: { name: ByteString; id: ObjectId }[],
+  signedMode: string,
+): void {
+  const { cli, o, store, marks, original, assign, mark, renamed, tick } = stream;
+  for (const { name, id } of [...tags].reverse()) {
+    const tag = readTag(store, id);
+    let target = tag.object;
+    if (store.describe(target)?.type === "tag") target = peelTo(store, target, "commit") ?? target;
+    if (!marks.has(target) && store.describe(target)?.type !== "blob") {
+      const mode = o.text("tag-of-filtered-object") ?? "abort";
+      if (mode === "drop") continue;
+      die(`tag ${id} tags unexported object; use --tag-of-filtered-object=<mode> to handle it`);
+    }
+    let message = tag.message;
+    const signature = message.indexOf("-----BEGIN PGP SIGNATURE-----");
+    if (signature >= 0) {
+      if (signedMode === "abort") {
+        die(`encountered signed tag ${id}; use --signed-tags=<mode> to handle it`);
+      }
+      if (signedMode === "warn") cli.warn(`exporting signed tag ${id}`);
+      if (signedMode === "warn-strip") cli.warn(`stripping signature from tag ${id}`);
+      if (signedMode.endsWith("strip")) message = message.slice(0, signature);
+    }
+    const data = fromByteString(message);
+    cli.out(`tag ${renamed(name).replace(/^refs\/tags\//, "")}\n`);
+    if (o.flag("mark-tags")) cli.out(`mark :${assign(id)}\n`);
+    cli.out(`from ${mark(target)}\n`);
+    if (original) cli.out(`original-oid ${id}\n`);
+    if (tag.tagger !== undefined) cli.out(`tagger ${tag.tagger}\n`);
+    else if (o.flag("fake-missing-tagger")) {
+      cli.out("tagger Unspecified Tagger <unspecified-tagger> 0 +0000\n");
+    }
+    cli.out(`data ${data.length}\n`);
+    cli.out(data);
+    cli.out("\n");
+    tick();
+  }
+}
+
+/** What the commits and tags of a stream share. */
+interface Stream {
+  cli: Cli;
+  o: Options;
+  store: ObjectStore;
+  marks: Map<ObjectId, number>;
+  original: boolean;
+  assign(id: ObjectId): number;
+  mark(id: ObjectId): ByteString;
+  renamed(name: ByteString): ByteString;
+  tick(): void;
+}
+
+function exportCommits(
+  stream: Stream,
+  walked: WalkedCommit[],
+  shown: Set<ObjectId>,
+  sourceOf: Map<ObjectId, ByteString>,
+  { diff, spec, noData }: { diff: DiffArguments; spec: Pathspec | undefined; noData: boolean },
+): void {
+  const { cli, o, store, marks, original, assign, mark, renamed, tick } = stream;
   for (const { id, parents } of walked) {
     const commit = readCommit(store, id);
     const base = parents.length === 0 ||
@@ -255,57 +314,55 @@ export function run(cli: Cli, args: ByteString[]): number {
     shown.add(id);
     tick();
   }
-  // Tags, and refs at commits that were written under another name.
-  const signedMode = o.text("signed-tags") ?? "abort";
-  for (const { name, id } of [...tags].reverse()) {
-    const tag = readTag(store, id);
-    let target = tag.object;
-    if (store.describe(target)?.type === "tag") target = peelTo(store, target, "commit") ?? target;
-    if (!marks.has(target) && store.describe(target)?.type !== "blob") {
-      const mode = o.text("tag-of-filtered-object") ?? "abort";
-      if (mode === "drop") continue;
-      die(`tag ${id} tags unexported object; use --tag-of-filtered-object=<mode> to handle it`);
-    }
-    let message = tag.message;
-    const signature = message.indexOf("-----BEGIN PGP SIGNATURE-----");
-    if (signature >= 0) {
-      if (signedMode === "abort") {
-        die(`encountered signed tag ${id}; use --signed-tags=<mode> to handle it`);
+}
+
+function collectRefs(
+  revs: RevArguments,
+  store: FileObjectStore,
+  repo: Repository,
+  tags: { name: ByteString; id: ObjectId }[],
+  sourceOf: Map<string, string>,
+  queue: string[],
+  cli: Cli,
+  refsOf: { name: ByteString; id: ObjectId; commit: ObjectId }[],
+  extraRefs: { name: ByteString; commit: ObjectId }[],
+) {
+  for (const { name, id, negative } of revs.names) {
+    const commit = peelTo(store, id, "commit");
+    if (negative) continue;
+    let full = name;
+    for (
+      const rule of [
+        name,
+        `refs/${name}`,
+        `refs/tags/${name}`,
+        `refs/heads/${name}`,
+        `refs/remotes/${name}`,
+      ]
+    ) {
+      const resolved = repo.refs.resolve(rule);
+      if (resolved?.id !== undefined) {
+        full = resolved.target;
+        break;
       }
-      if (signedMode === "warn") cli.warn(`exporting signed tag ${id}`);
-      if (signedMode === "warn-strip") cli.warn(`stripping signature from tag ${id}`);
-      if (signedMode.endsWith("strip")) message = message.slice(0, signature);
     }
-    const data = fromByteString(message);
-    cli.out(`tag ${renamed(name).replace(/^refs\/tags\//, "")}\n`);
-    if (o.flag("mark-tags")) cli.out(`mark :${assign(id)}\n`);
-    cli.out(`from ${mark(target)}\n`);
-    if (original) cli.out(`original-oid ${id}\n`);
-    if (tag.tagger !== undefined) cli.out(`tagger ${tag.tagger}\n`);
-    else if (o.flag("fake-missing-tagger")) {
-      cli.out("tagger Unspecified Tagger <unspecified-tagger> 0 +0000\n");
+    if (!full.startsWith("refs/") && commit !== undefined) full = name;
+    if (store.describe(id)?.type === "tag") {
+      if (!tags.some((tag) => tag.name === full)) tags.push({ name: full, id });
+      if (commit !== undefined && !sourceOf.has(commit)) {
+        sourceOf.set(commit, full);
+        queue.push(commit);
+      }
+      continue;
     }
-    cli.out(`data ${data.length}\n`);
-    cli.out(data);
-    cli.out("\n");
-    tick();
+    if (commit === undefined) {
+      cli.warn(`${name}: Unexpected object of type ${store.describe(id)?.type}, skipping.`);
+      continue;
+    }
+    refsOf.push({ name: full, id, commit });
+    if (!sourceOf.has(commit)) {
+      sourceOf.set(commit, full);
+      queue.push(commit);
+    } else if (sourceOf.get(commit) !== full) extraRefs.push({ name: full, commit });
   }
-  const written = new Set(walked.map(({ id }) => id));
-  for (const { name, commit } of [...extraRefs].reverse()) {
-    if (!written.has(commit) && !marks.has(commit)) continue;
-    cli.out(`reset ${renamed(name)}\nfrom ${mark(commit)}\n\n`);
-  }
-  for (const { name, commit } of refsOf) {
-    if (written.has(commit) || sourceOf.get(commit) !== name) continue;
-    if (marks.has(commit)) cli.out(`reset ${renamed(name)}\nfrom ${mark(commit)}\n\n`);
-  }
-  const out = o.text("export-marks");
-  if (out !== undefined) {
-    writeFile(
-      cli.fileArgument(out),
-      [...marks].map(([id, number]) => `:${number} ${id}\n`).join(""),
-    );
-  }
-  if (o.flag("use-done-feature")) cli.out("done\n");
-  return 0;
 }

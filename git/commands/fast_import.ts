@@ -10,12 +10,20 @@ import { parseDate } from "../date.ts";
 import { GitError } from "../errors.ts";
 import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { ObjectBatch } from "../objects/object_batch.ts";
 import { peelTo, readCommit, readTree } from "../objects/object_store.ts";
-import { formatCommit, formatTag, formatTree, isTreeMode, MODE_TREE } from "../objects/objects.ts";
+import {
+  formatCommit,
+  formatTag,
+  formatTree,
+  isGitlinkMode,
+  isTreeMode,
+  MODE_TREE,
+} from "../objects/objects.ts";
+import { unquotePath } from "../quote.ts";
 import { isRefName } from "../ref_name.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
-import { unquotePath } from "./_quote.ts";
 
 /** A tree that is being changed; parts that are not touched stay ids. */
 interface Node {
@@ -121,11 +129,16 @@ class Importer {
 
   constructor(cli: Cli) {
     this.cli = cli;
+    const { objects, config, fsync } = cli.repo;
+    this.#store = new ObjectBatch(objects, {
+      fsync,
+      unpackLimit: config.int("fastimport.unpacklimit") ?? config.int("transfer.unpacklimit", 100),
+    });
   }
 
-  get #store(): Cli["repo"]["objects"] {
-    return this.cli.repo.objects;
-  }
+  readonly #store: ObjectBatch;
+  /** Whether the stream may name files to read and write. */
+  allowsFiles = false;
 
   data(line = this.input.line()): Uint8Array {
     if (line === undefined || !line.startsWith("data ")) {
@@ -363,6 +376,11 @@ class Importer {
       const id = match[2] === "inline"
         ? this.#store.write("blob", this.data())
         : this.#object(match[2]!);
+      const [type, title] = isTreeMode(mode) ? ["tree", "Tree"] : ["blob", "Blob"];
+      if (
+        !isGitlinkMode(mode) && id !== this.#store.algorithm.emptyTree &&
+        this.#store.describe(id)?.type !== type
+      ) die(`${title} not found: ${line}`);
       if (isTreeMode(mode)) {
         if (id === this.cli.repo.algorithm.emptyTree) this.#remove(root, path);
         else this.#put(root, path, { mode, id, children: undefined });
@@ -532,7 +550,9 @@ class Importer {
     if (text === "done") this.needsDone = true;
     else if (text === "force") this.force = true;
     else if (text.startsWith("date-format=")) this.dateFormat = text.slice(12);
-    else if (text.startsWith("export-marks=")) this.exportMarks = text.slice(13);
+    else if (/^(ex|im)port-marks/.test(text) && !this.allowsFiles) {
+      die(`feature '${text.split("=")[0]}' forbidden in input without --allow-unsafe-features`);
+    } else if (text.startsWith("export-marks=")) this.exportMarks = text.slice(13);
     else if (text.startsWith("import-marks=") || text.startsWith("import-marks-if-exists=")) {
       this.readMarks(text.slice(text.indexOf("=") + 1), text.startsWith("import-marks="));
     } else if (
@@ -590,6 +610,7 @@ class Importer {
   save(): boolean {
     const { cli } = this;
     const { refs, algorithm } = cli.repo;
+    this.#store.flush();
     let failed = false;
     for (const [name, { tip }] of this.branches) {
       const before = refs.id(name);
@@ -628,11 +649,12 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "force quiet stats date-format= done export-marks= import-marks= import-marks-if-exists= relative-marks cat-blob-fd= export-pack-edges= max-pack-size= big-file-threshold= depth= active-branches= allow-unsafe-features rewrite-submodules-from* rewrite-submodules-to*",
+    "force .quiet .stats date-format= done export-marks= import-marks= import-marks-if-exists= relative-marks ^cat-blob-fd= ^export-pack-edges= .max-pack-size= .big-file-threshold= .depth= .active-branches= allow-unsafe-features ^rewrite-submodules-from* ^rewrite-submodules-to*",
     "git fast-import [--date-format=<f>] [--max-pack-size=<n>] [--big-file-threshold=<n>] [--depth=<n>] [--active-branches=<n>] [--export-marks=<marks.file>]",
   );
   const run = new Importer(cli);
   run.force = o.flag("force");
+  run.allowsFiles = o.flag("allow-unsafe-features");
   run.needsDone = o.flag("done");
   run.dateFormat = o.text("date-format") ?? "raw";
   run.exportMarks = o.text("export-marks");

@@ -52,13 +52,15 @@ import {
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
 import { connect, protocolVersion, remoteMessages } from "./_connect.ts";
 import { type Cli, die, Exit } from "./_context.ts";
+import { mustRun } from "./_nested.ts";
 import { type Options, parseOptions } from "./_options.ts";
+import { fetchWithSubmodules } from "./_recurse.ts";
 
 const USAGE =
   "git fetch [<options>] [<repository> [<refspec>...]]\n   or: git fetch [<options>] <group>\n   or: git fetch --multiple [<options>] [(<repository> | <group>)...]\n   or: git fetch --all [<options>]";
 
 const SPECS =
-  "v,verbose+ q,quiet all set-upstream a,append atomic upload-pack= f,force m,multiple t,tags n j,jobs= prefetch p,prune P,prune-tags recurse-submodules? dry-run porcelain write-fetch-head k,keep u,update-head-ok progress depth= shallow-since= shallow-exclude* deepen= unshallow refetch update-shallow refmap* o,server-option* 4,ipv4 6,ipv6 negotiation-tip* negotiate-only filter= auto-maintenance auto-gc show-forced-updates write-commit-graph stdin";
+  "v,verbose+ q,quiet all set-upstream a,append atomic upload-pack= f,force m,multiple t,tags n .j,jobs= prefetch p,prune P,prune-tags recurse-submodules? submodule-prefix= dry-run ^porcelain write-fetch-head k,keep u,update-head-ok progress depth= shallow-since= shallow-exclude* deepen= unshallow refetch update-shallow refmap* o,server-option* &4,ipv4 &6,ipv6 negotiation-tip* negotiate-only filter= auto-maintenance auto-gc show-forced-updates write-commit-graph stdin";
 
 /** One ref that is fetched. */
 interface FetchItem {
@@ -612,10 +614,9 @@ class FetchRun {
   }
 
   /** Fetches from one remote. Returns the exit code. */
-  async one(remote: Remote, refspecTexts: readonly ByteString[]): Promise<number> {
+  /** What is fetched and pruned, by the arguments and the settings of the remote. */
+  #scope(remote: Remote, refspecTexts: readonly ByteString[]) {
     const { cli, o } = this;
-    const { repo } = cli;
-    const { gitDir } = repo.paths;
     let refspecs: Refspec[] = [];
     for (let i = 0; i < refspecTexts.length; i++) {
       let text = refspecTexts[i]!;
@@ -654,6 +655,23 @@ class FetchRun {
       if (remote.tagOption === "--tags") tags = "set";
       else if (remote.tagOption === "--no-tags") tags = "unset";
     }
+    return { refspecs, remoteFetch, refmap, prune, tags };
+  }
+
+  async #writeCommitGraph(): Promise<void> {
+    const { cli, o } = this;
+    if (
+      this.dryRun || !(o.toggle("write-commit-graph") ?? cli.config.bool("fetch.writecommitgraph"))
+    ) return;
+    await mustRun(cli, ["commit-graph", "write", "--reachable"]);
+    chainCommitGraph(cli);
+  }
+
+  async one(remote: Remote, refspecTexts: readonly ByteString[]): Promise<number> {
+    const { cli, o } = this;
+    const { repo } = cli;
+    const { gitDir } = repo.paths;
+    const { refspecs, remoteFetch, refmap, prune, tags } = this.#scope(remote, refspecTexts);
     if (!this.append && this.writeHead) {
       try {
         Deno.writeFileSync(nativePath(`${gitDir}/FETCH_HEAD`), new Uint8Array(0));
@@ -789,14 +807,7 @@ class FetchRun {
         this.#flushHead();
       }
       if (o.flag("set-upstream")) this.#setUpstream(remote, items);
-      const graph = o.given("write-commit-graph")
-        ? o.flag("write-commit-graph")
-        : cli.config.bool("fetch.writecommitgraph", false);
-      if (graph && !failed && !this.dryRun) {
-        const { run: commitGraphCommand } = await import("./commit_graph.ts");
-        await commitGraphCommand(cli, ["write", "--reachable", "--no-progress"]);
-        chainCommitGraph(cli);
-      }
+      if (!failed) await this.#writeCommitGraph();
     } catch (error) {
       messages.end();
       await transport.close();
@@ -962,7 +973,7 @@ export function remoteGroup(cli: Cli, name: ByteString): ByteString[] | undefine
 /** `git fetch` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(cli, args, SPECS, USAGE);
-  const code = await fetchWith(cli, o, args);
+  const code = await fetchWithSubmodules(cli, o, () => fetchWith(cli, o, args));
   const wanted = o.given("auto-maintenance")
     ? o.flag("auto-maintenance")
     : o.given("auto-gc")

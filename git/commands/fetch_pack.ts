@@ -17,7 +17,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "all stdin q,quiet k,keep+ thin include-tag upload-pack= exec= depth= shallow-since= shallow-exclude* deepen-relative progress v,verbose check-self-contained-and-connected cloning update-shallow filter= stateless-rpc refetch lock-pack from-promisor",
+    "all stdin q,quiet k,keep+ .thin include-tag upload-pack= exec= depth= ^shallow-since= ^shallow-exclude* deepen-relative progress .v,verbose ^check-self-contained-and-connected cloning update-shallow filter= ^stateless-rpc refetch ^lock-pack ^from-promisor",
     usage,
   );
   const [url, ...names] = o.rest;

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { type ByteString, toByteString } from "../_bytes.ts";
-import { readFileIfAny } from "../_files.ts";
+import type { ByteString } from "../_bytes.ts";
 import { currentBranch } from "../transport/remote.ts";
-import { type Cli, die } from "./_context.ts";
+import type { Cli } from "./_context.ts";
+import { fetchedHeads, logLength, mergeLog } from "./_merge_message.ts";
 import { parseOptions } from "./_options.ts";
 
 /** The message of a merge of what was fetched, or of named branches. */
@@ -84,22 +84,22 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "log? summary m,message= F,file= into-name=",
+    "summary,log? m,message= F,file= into-name=",
     "git fmt-merge-msg [-m <message>] [--log[=<n>] | --no-log] [--file <file>]",
   );
-  const file = o.text("file");
-  const text = toByteString(
-    file === undefined || file === "-"
-      ? cli.readStdin()
-      : readFileIfAny(cli.fileArgument(file)) ?? die(`cannot open '${file}'`),
+  const text = cli.readArgument(o.text("file") ?? "-");
+  const lines = text.split("\n").map((line) => line.split("\t")).filter((fields) =>
+    fields[1] === ""
   );
-  const heads = text.split("\n").filter((line) => line !== "").map((line) => line.split("\t"))
-    .filter((fields) => fields[1] === "").map((fields) => ({
-      description: fields.slice(2).join("\t"),
-    }));
-  if (o.text("message") !== undefined) cli.out(`${o.text("message")}\n`);
-  else if (heads.length > 0) {
-    cli.out(fetchedMergeMessage(cli, heads, o.text("into-name") ?? currentBranch(cli.repo)));
-  }
+  if (lines.length === 0) return 0;
+  const title = fetchedMergeMessage(
+    cli,
+    lines.map((fields) => ({ description: fields.slice(2).join("\t") })),
+    o.text("into-name") ?? currentBranch(cli.repo),
+  );
+  cli.out(
+    (o.given("message") ? `${o.text("message")}\n` : title) +
+      mergeLog(cli, fetchedHeads(cli, text), logLength(cli, o)),
+  );
   return 0;
 }

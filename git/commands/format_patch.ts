@@ -13,11 +13,12 @@ import { peelTo, readCommit } from "../objects/object_store.ts";
 import { type Commit, parseSignature, type Signature } from "../objects/objects.ts";
 import { subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { type Cli, Exit } from "./_context.ts";
 import { DiffArguments } from "./_diff_arguments.ts";
 import { parseLogOptions } from "./_log_options.ts";
 import { LogTree, type MailSettings, MIME_BOUNDARY_LEADER } from "./_log_tree.ts";
-import { makePathspec, parseRevs, VALUE_OPTIONS } from "./_revision_arguments.ts";
+import { optionTable } from "./_option_table.ts";
+import { makePathspec, namesNothing, parseRevs, VALUE_OPTIONS } from "./_revision_arguments.ts";
 
 /** Columns of statistics in mails. */
 const MAIL_WIDTH = 72;
@@ -50,13 +51,62 @@ interface PatchOptions {
   reroll: ByteString;
   nameLength: number;
   ignoreIfInUpstream: boolean;
-  count: number;
+
   root: boolean;
   always: boolean;
   noStat: boolean;
   quiet: boolean;
   description: ByteString;
 }
+
+const PATCH_OPTIONS = optionTable<PatchOptions>({
+  "--stdout": (o) => o.stdout = true,
+  "-n --numbered": (o) => o.numbered = true,
+  "-N --no-numbered": (o) => o.numbered = false,
+  "--numbered-files": (o) => o.numberedFiles = true,
+  "--start-number": (o, { value }) => o.startNumber = Number(value()),
+  "--suffix": (o, { value }) => o.suffix = value(),
+  "--subject-prefix": (o, { value }) => o.prefix = value(),
+  "--rfc": (o) => o.prefix = "RFC PATCH",
+  "-v --reroll-count": (o, { value }) => o.reroll = value(),
+  "-o --output-directory": (o, { value }) => o.directory = value(),
+  "--cover-letter": (o) => o.cover = true,
+  "--no-cover-letter": (o) => o.cover = o.coverAuto = false,
+
+  "--attach --inline": (o, { name, inline }) => {
+    o.attach = name === "--attach";
+    if (inline !== undefined) o.boundary = inline;
+  },
+  "--no-attach": (o) => o.attach = undefined,
+  "-k --keep-subject": (o) => o.keepSubject = true,
+  "--thread": (o, { inline }) => o.thread = inline === "deep" ? "deep" : "shallow",
+  "--no-thread": (o) => o.thread = "",
+  "--in-reply-to": (o, { value }) =>
+    o.inReplyTo = value().replace(/^\s*<?/, "").replace(/>?\s*$/, ""),
+  "--add-header": (o, { value }) => o.headers += `${value().replace(/\n$/, "")}\n`,
+  "--to": (o, { value }) => o.to.push(value()),
+  "--no-to": (o) => o.to = [],
+  "--cc": (o, { value }) => o.cc.push(value()),
+  "--no-cc": (o) => o.cc = [],
+  "--no-add-header": (o) => o.headers = "",
+  "--from": (o, { cli, inline }) =>
+    o.from = parseSignature(inline === undefined ? cli.ident("committer") : `${inline} 0 +0000`),
+  "--no-from": (o) => o.from = undefined,
+  "--signature": (o, { value }) => o.signature = value(),
+  "--no-signature": (o) => o.signature = "",
+  "-s --signoff": (o) => o.signoff = true,
+  "--no-signoff": (o) => o.signoff = false,
+  "--zero-commit": (o) => o.zeroCommit = true,
+  "--filename-max-length": (o, { value }) => o.nameLength = Number(value()),
+  "--ignore-if-in-upstream": (o) => o.ignoreIfInUpstream = true,
+  "--root": (o) => o.root = true,
+  "--always": (o) => o.always = true,
+  "-p --no-stat": (o) => o.noStat = true,
+  "-q --quiet": (o) => o.quiet = true,
+  "--progress": () => {},
+  "--base --cover-from-description": (_, { cli, name, value }) =>
+    cli.warn(`${name}=${value()} is not supported by this Git and is ignored`),
+});
 
 function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions, ByteString[]] {
   const { config } = cli;
@@ -95,7 +145,7 @@ function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions
     reroll: "",
     nameLength: config.int("format.filenamemaxlength") ?? DEFAULT_NAME_LENGTH,
     ignoreIfInUpstream: false,
-    count: -1,
+
     root: false,
     always: false,
     noStat: false,
@@ -109,156 +159,11 @@ function parsePatchOptions(cli: Cli, args: readonly ByteString[]): [PatchOptions
   if (threadSetting === "deep" || threadSetting === "shallow") o.thread = threadSetting;
   else if (threadSetting !== undefined && config.bool("format.thread", false)) o.thread = "shallow";
   const self = (): Signature => parseSignature(cli.ident("committer"));
-  const rest: ByteString[] = [];
-  for (let i = 0; i < args.length; i++) {
-    const argument = args[i]!;
-    if (argument === "--") {
-      rest.push(...args.slice(i));
-      break;
-    }
-    const equals = argument.startsWith("--") ? argument.indexOf("=") : -1;
-    const name = equals < 0 ? argument : argument.slice(0, equals);
-    const inline = equals < 0 ? undefined : argument.slice(equals + 1);
-    const value = (): ByteString => inline ?? args[++i] ?? die(`option '${name}' requires a value`);
-    switch (name) {
-      case "--stdout":
-        o.stdout = true;
-        break;
-      case "-n":
-      case "--numbered":
-        o.numbered = true;
-        break;
-      case "-N":
-      case "--no-numbered":
-        o.numbered = false;
-        break;
-      case "--numbered-files":
-        o.numberedFiles = true;
-        break;
-      case "--start-number":
-        o.startNumber = Number(value());
-        break;
-      case "--suffix":
-        o.suffix = value();
-        break;
-      case "--subject-prefix":
-        o.prefix = value();
-        break;
-      case "--rfc":
-        o.prefix = "RFC PATCH";
-        break;
-      case "-v":
-      case "--reroll-count":
-        o.reroll = value();
-        break;
-      case "-o":
-      case "--output-directory":
-        o.directory = value();
-        break;
-      case "--cover-letter":
-        o.cover = true;
-        break;
-      case "--no-cover-letter":
-        o.cover = o.coverAuto = false;
-        break;
-      case "--cover-from-description":
-        value();
-        break;
-      case "--attach":
-      case "--inline":
-        o.attach = name === "--attach";
-        if (inline !== undefined) o.boundary = inline;
-        break;
-      case "--no-attach":
-        o.attach = undefined;
-        break;
-      case "-k":
-      case "--keep-subject":
-        o.keepSubject = true;
-        break;
-      case "--thread":
-        o.thread = inline === "deep" ? "deep" : "shallow";
-        break;
-      case "--no-thread":
-        o.thread = "";
-        break;
-      case "--in-reply-to":
-        o.inReplyTo = value().replace(/^\s*<?/, "").replace(/>?\s*$/, "");
-        break;
-      case "--add-header":
-        o.headers += `${value().replace(/\n$/, "")}\n`;
-        break;
-      case "--to":
-        o.to.push(value());
-        break;
-      case "--no-to":
-        o.to = [];
-        break;
-      case "--cc":
-        o.cc.push(value());
-        break;
-      case "--no-cc":
-        o.cc = [];
-        break;
-      case "--no-add-header":
-        o.headers = "";
-        break;
-      case "--from":
-        o.from = inline === undefined ? self() : parseSignature(`${inline} 0 +0000`);
-        break;
-      case "--no-from":
-        o.from = undefined;
-        break;
-      case "--signature":
-        o.signature = value();
-        break;
-      case "--no-signature":
-        o.signature = "";
-        break;
-      case "-s":
-      case "--signoff":
-        o.signoff = true;
-        break;
-      case "--no-signoff":
-        o.signoff = false;
-        break;
-      case "--zero-commit":
-        o.zeroCommit = true;
-        break;
-      case "--filename-max-length":
-        o.nameLength = Number(value());
-        break;
-      case "--ignore-if-in-upstream":
-        o.ignoreIfInUpstream = true;
-        break;
-      case "--root":
-        o.root = true;
-        break;
-      case "--always":
-        o.always = true;
-        break;
-      case "-p":
-      case "--no-stat":
-        o.noStat = true;
-        break;
-      case "-q":
-      case "--quiet":
-        o.quiet = true;
-        break;
-      case "--base":
-      case "--progress":
-        break;
-      default: {
-        const reroll = /^-v(.+)$/.exec(argument);
-        const count = /^-(\d+)$/.exec(argument);
-        const directory = /^-o(.+)$/.exec(argument);
-        if (reroll !== null) o.reroll = reroll[1]!;
-        else if (count !== null) o.count = Number(count[1]);
-        else if (directory !== null) o.directory = directory[1]!;
-        else rest.push(argument);
-      }
-    }
-  }
+  const rest = PATCH_OPTIONS(cli, o, args);
+  o.headers = o.headers.replace(/^(to|cc): (.*)\n/gim, (_, name: string, address) => {
+    o[name.toLowerCase() as "to" | "cc"].push(address);
+    return "";
+  });
   if (
     config.has("format.from") && o.from === undefined &&
     !args.some((one) => /^--(no-)?from/.test(one))
@@ -304,11 +209,11 @@ export function run(cli: Cli, args: ByteString[]): number {
     throw new Exit(128, `fatal: unrecognized argument: ${settings.rest[0]}\n`);
   }
   const store = cli.repo.objects;
-  if (revs.names.length === 1 && !revs.names[0]!.negative && !o.root && o.count < 0) {
+  if (revs.names.length === 1 && !revs.names[0]!.negative && !o.root && settings.maxCount < 0) {
     // One revision: what HEAD has that it has not.
     revs.exclude.push(revs.names[0]!.id);
     revs.include = [{ id: cli.revision("HEAD"), name: "HEAD" }];
-  } else if (revs.include.length === 0) {
+  } else if (namesNothing(revs)) {
     revs.include.push({ id: cli.revision("HEAD"), name: "HEAD" });
   }
   const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
@@ -319,11 +224,10 @@ export function run(cli: Cli, args: ByteString[]): number {
     exclude,
     pathspec,
     ...settings.walk,
-    order: "topo",
     maxParents: 1,
   })];
   if (settings.maxCount >= 0) commits = commits.slice(0, settings.maxCount);
-  if (o.count >= 0) commits = commits.slice(0, o.count);
+
   const total = commits.length;
   if (total === 0) return 0;
   if (!diff.given || (!diff.anyOutput && !diff.noPatch)) {

@@ -35,7 +35,8 @@ import {
   parseTree,
 } from "../objects/objects.ts";
 import { reverseIndex } from "../objects/pack_index.ts";
-import { FileRefStore, type RefValue } from "../ref_store.ts";
+import type { FileRefStore, RefValue } from "../ref_store.ts";
+import { openRefStore } from "../reftable_store.ts";
 import { listWorktrees } from "../worktree_list.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
@@ -576,7 +577,7 @@ class Fsck {
       if (ref.id !== undefined) this.#addRef(ref.name, ref.id);
     }
     for (const worktree of listWorktrees(repo)) {
-      const refs = new FileRefStore(worktree.gitDir, repo.paths.commonDir, algorithm);
+      const refs = openRefStore(worktree.gitDir, repo.paths.commonDir, algorithm);
       const prefix = stat(worktree.gitDir)?.ino === stat(repo.paths.gitDir)?.ino
         ? ""
         : worktree.id === undefined
@@ -870,7 +871,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "v,verbose unreachable dangling tags root cache reflogs full connectivity-only strict lost-found progress name-objects",
+    ".v,verbose unreachable dangling tags root cache reflogs full connectivity-only strict lost-found .progress name-objects",
     "git fsck [--tags] [--root] [--unreachable] [--cache] [--no-reflogs]\n                [--[no-]full] [--strict] [--verbose] [--lost-found]\n                [--[no-]dangling] [--[no-]progress] [--connectivity-only]\n                [--[no-]name-objects] [<object>...]",
   );
   const { repo } = cli;

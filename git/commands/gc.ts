@@ -11,8 +11,8 @@ import { run as packRefs } from "./pack_refs.ts";
 import { run as prune } from "./prune.ts";
 import { run as reflog } from "./reflog.ts";
 import { run as repack } from "./repack.ts";
+import { run as rerereCommand } from "./rerere.ts";
 import { run as worktreeCommand } from "./worktree.ts";
-import process from "node:process";
 
 /** Whether there is so much loose that `gc --auto` has work. */
 function needsWork(cli: Cli): boolean {
@@ -68,7 +68,7 @@ function takeTurn(path: ByteString, isForced: boolean): void {
 function isAlive(pid: number): boolean {
   if (pid === Deno.pid) return false;
   try {
-    process.kill(pid, 0);
+    globalThis.process.kill(pid, 0);
     return true;
   } catch (error) {
     return (error as { code?: string }).code === "EPERM";
@@ -81,7 +81,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "q,quiet prune? cruft aggressive auto force keep-largest-pack",
+    "q,quiet prune? .cruft aggressive auto force .keep-largest-pack",
     usage,
   );
   const { repo } = cli;
@@ -116,7 +116,11 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     repack(cli, ["-d", "-l", "-q", ...options, ...deep]);
     cli.reopen();
     if (expire !== "never") prune(cli, ["--expire", expire]);
-    await worktreeCommand(cli, ["prune"]);
+    await worktreeCommand(cli, [
+      "prune",
+      `--expire=${repo.config.get("gc.worktreepruneexpire") ?? "3.months.ago"}`,
+    ]);
+    rerereCommand(cli, ["gc"]);
     return 0;
   } finally {
     removeFile(running);

@@ -4,30 +4,37 @@
  * @module
  */
 import { type ByteString, toByteString } from "../_bytes.ts";
-import { lstat, readFileIfAny, readTextIfAny } from "../_files.ts";
+import { listDirectory, lstat, readFileIfAny } from "../_files.ts";
 import { looksBinary } from "../diff/diff_format.ts";
 import { GitError } from "../errors.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob, readTree } from "../objects/object_store.ts";
 import { isGitlinkMode, isTreeMode } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { PosixRegex } from "../posix_regex.ts";
 import { listUntracked } from "../status.ts";
+import { hasWildcard } from "../wildmatch.ts";
 import { attributesOf } from "../worktree_content.ts";
 import { type Cli, die, Exit } from "./_context.ts";
-import { quotePath, relativeToPrefix } from "./_quote.ts";
+import { type Options, parseOptions } from "./_options.ts";
+import {
+  compilePattern,
+  configuredPatternType,
+  type Pattern,
+  type PatternType,
+} from "./_pattern.ts";
+import { quotePath, relativeToPrefix } from "../quote.ts";
 import { makePathspec } from "./_revision_arguments.ts";
 
 const USAGE = "git grep [<options>] [-e] <pattern> [<rev>...] [[--] <path>...]";
 
 /** What a line is asked: a pattern, or several joined. */
 type Test =
-  | { kind: "pattern"; pattern: PosixRegex; index: number }
+  | { kind: "pattern"; pattern: Pattern; index: number }
   | { kind: "not"; inner: Test }
   | { kind: "and" | "or"; left: Test; right: Test };
 
 interface Settings {
-  type: "basic" | "extended" | "fixed";
+  type: PatternType;
   ignoreCase: boolean;
   word: boolean;
   invert: boolean;
@@ -53,33 +60,13 @@ interface Settings {
   allMatch: boolean;
 }
 
-const SPECIAL = /[.[\]{}()*+?^$|\\]/g;
-
-function compile(source: ByteString, s: Settings): PosixRegex {
-  try {
-    if (s.type === "fixed") {
-      return new PosixRegex(
-        source.replace(SPECIAL, (c) => c === "^" ? "\\^" : c === "]" || c === "}" ? c : `\\${c}`),
-        {
-          extended: true,
-          ignoreCase: s.ignoreCase,
-        },
-      );
-    }
-    return new PosixRegex(source, { extended: s.type === "extended", ignoreCase: s.ignoreCase });
-  } catch (error) {
-    if (!(error instanceof GitError)) throw error;
-    die(`command line, '${source}': ${error.message}`);
-  }
-}
-
 function isWordByte(c: number): boolean {
   return (c >= 48 && c <= 57) || (c >= 65 && c <= 90) || (c >= 97 && c <= 122) || c === 95;
 }
 
 /** The next match of a pattern in a line, as a word where asked. */
 function find(
-  pattern: PosixRegex,
+  pattern: Pattern,
   line: ByteString,
   from: number,
   word: boolean,
@@ -104,12 +91,12 @@ class Grep {
   readonly cli: Cli;
   readonly s: Settings;
   readonly test: Test;
-  readonly patterns: PosixRegex[];
+  readonly patterns: Pattern[];
   hit = false;
   #last: ByteString | undefined;
   #binary: (path: ByteString) => boolean | undefined;
 
-  constructor(cli: Cli, s: Settings, test: Test, patterns: PosixRegex[]) {
+  constructor(cli: Cli, s: Settings, test: Test, patterns: Pattern[]) {
     this.cli = cli;
     this.s = s;
     this.test = test;
@@ -213,14 +200,17 @@ class Grep {
       const line = lines[i]!;
       let head = "";
       if (s.names !== "without" && !s.heading) head += `${name}${s.nul ? "\0" : sign}`;
-      if (s.lineNumber) head += `${i + 1}${sign}`;
+      const separator = s.nul ? "\0" : sign;
+      if (s.lineNumber) head += `${i + 1}${separator}`;
       if (sign === ":" && s.only && !s.invert) {
+        // Git counts the column of a later match from that of the first.
+        const column = (this.#nextMatch(line, 0)?.start ?? 0) + 1;
         for (let at = 0; at <= line.length;) {
           const found = this.#nextMatch(line, at);
           if (found === undefined) break;
           if (found.end > found.start) {
             cli.out(
-              `${head}${s.column ? `${found.start + 1}:` : ""}${
+              `${head}${s.column ? `${column + at}${separator}` : ""}${
                 line.slice(found.start, found.end)
               }\n`,
             );
@@ -231,7 +221,7 @@ class Grep {
       }
       if (s.column && sign === ":") {
         const found = s.invert ? undefined : this.#nextMatch(line, 0);
-        head += `${(found?.start ?? 0) + 1}${sign}`;
+        head += `${(found?.start ?? 0) + 1}${separator}`;
       }
       cli.out(`${head}${line}\n`);
     };
@@ -274,308 +264,80 @@ class Grep {
   }
 }
 
+const SPEC =
+  "!and !or !not ( ) cached no-index untracked exclude-standard all-match v,invert-match i,ignore-case w,word-regexp a,text I r,recursive max-depth# E,extended-regexp G,basic-regexp F,fixed-strings P,perl-regexp n,line-number column h H full-name l,name-only,files-with-matches L,files-without-match z,null o,only-matching c,count break heading C,context# B,before-context# A,after-context# p,show-function W,function-context q,quiet m,max-count# e= f= .threads# &color? &textconv ^recurse-submodules";
+
+function readSettings(cli: Cli, o: Options): Settings {
+  const limit = (name: string) => Number(o.text(name) ?? -1) < 0 ? Infinity : Number(o.text(name));
+  const context = (side: string) => Number(o.text(o.lastOf("context", side) ?? side) ?? 0);
+  return {
+    type:
+      o.lastOf("extended-regexp", "basic-regexp", "fixed-strings", "perl-regexp")?.split("-")[0] as
+        | PatternType
+        | undefined ?? configuredPatternType(cli),
+    ignoreCase: o.flag("ignore-case"),
+    word: o.flag("word-regexp"),
+    invert: o.flag("invert-match"),
+    lineNumber: o.toggle("line-number") ?? cli.config.bool("grep.linenumber", false),
+    column: o.toggle("column") ?? cli.config.bool("grep.column", false),
+    names: o.lastOf("h", "H") === "h" ? "without" : "with",
+    list: o.flag("files-without-match")
+      ? "missing"
+      : o.flag("files-with-matches")
+      ? "matching"
+      : undefined,
+    count: o.flag("count"),
+    only: o.flag("only-matching"),
+    quiet: o.flag("quiet"),
+    heading: o.flag("heading"),
+    breaks: o.flag("break"),
+    nul: o.flag("null"),
+    before: context("before-context"),
+    after: context("after-context"),
+    functionContext: o.flag("function-context"),
+    showFunction: o.flag("show-function"),
+    text: o.flag("text"),
+    skipBinary: o.flag("I"),
+    max: limit("max-count"),
+    maxDepth: o.negated("recursive") ? 0 : limit("max-depth"),
+    fullName: o.toggle("full-name") ?? cli.config.bool("grep.fullname", false),
+    allMatch: o.flag("all-match"),
+  };
+}
+
+function readTokens(cli: Cli, o: Options): ({ pattern: ByteString } | { operator: string })[] {
+  return o.order.flatMap(([key, value]): ReturnType<typeof readTokens> => {
+    if (["and", "or", "not", "(", ")"].includes(key)) return [{ operator: key }];
+    const lines = key === "e"
+      ? String(value).split("\n")
+      : key === "f"
+      ? cli.readArgument(String(value)).split("\n").filter(Boolean)
+      : [];
+    return lines.map((pattern) => ({ pattern }));
+  });
+}
+
 /** `git grep`; 0 when something was found, 1 when not. */
 export function run(cli: Cli, args: ByteString[]): number {
-  const configured = cli.config.get("grep.patterntype");
-  const s: Settings = {
-    type: configured === "extended" ||
-        (configured === undefined && cli.config.bool("grep.extendedregexp", false))
-      ? "extended"
-      : configured === "fixed"
-      ? "fixed"
-      : "basic",
-    ignoreCase: false,
-    word: false,
-    invert: false,
-    lineNumber: cli.config.bool("grep.linenumber", false) ?? false,
-    column: cli.config.bool("grep.column", false) ?? false,
-    names: undefined,
-    list: undefined,
-    count: false,
-    only: false,
-    quiet: false,
-    heading: false,
-    breaks: false,
-    nul: false,
-    before: 0,
-    after: 0,
-    functionContext: false,
-    showFunction: false,
-    text: false,
-    skipBinary: false,
-    max: Infinity,
-    maxDepth: Infinity,
-    fullName: cli.config.bool("grep.fullname", false) ?? false,
-    allMatch: false,
-  };
-  let cached = false, untracked = false, noIndex = false, standard: boolean | undefined;
-  let recursive = true;
-  const tokens: ({ pattern: ByteString } | { operator: string })[] = [];
-  const rest: ByteString[] = [];
-  let dashes = -1;
-  for (let i = 0; i < args.length; i++) {
-    const word = args[i]!;
-    if (word === "--") {
-      dashes = rest.length;
-      rest.push(...args.slice(i + 1));
-      break;
-    }
-    if (word === "-" || !word.startsWith("-")) {
-      if (word === "(" || word === ")") tokens.push({ operator: word });
-      else rest.push(word);
-      continue;
-    }
-    if (word.startsWith("--")) {
-      const equals = word.indexOf("=");
-      const name = equals < 0 ? word.slice(2) : word.slice(2, equals);
-      const value = (): ByteString =>
-        equals < 0
-          ? args[++i] ?? die(`option \`${name}' requires a value`)
-          : word.slice(equals + 1);
-      switch (name) {
-        case "and":
-        case "or":
-        case "not":
-          tokens.push({ operator: name });
-          break;
-        case "cached":
-          cached = true;
-          break;
-        case "no-index":
-          noIndex = true;
-          break;
-        case "untracked":
-          untracked = true;
-          break;
-        case "exclude-standard":
-          standard = true;
-          break;
-        case "no-exclude-standard":
-          standard = false;
-          break;
-        case "all-match":
-          s.allMatch = true;
-          break;
-        case "invert-match":
-          s.invert = true;
-          break;
-        case "ignore-case":
-          s.ignoreCase = true;
-          break;
-        case "word-regexp":
-          s.word = true;
-          break;
-        case "text":
-          s.text = true;
-          break;
-        case "recursive":
-          recursive = true;
-          break;
-        case "no-recursive":
-          recursive = false;
-          break;
-        case "max-depth":
-          s.maxDepth = Number(value());
-          if (s.maxDepth < 0) s.maxDepth = Infinity;
-          break;
-        case "extended-regexp":
-          s.type = "extended";
-          break;
-        case "basic-regexp":
-          s.type = "basic";
-          break;
-        case "fixed-strings":
-          s.type = "fixed";
-          break;
-        case "perl-regexp":
-          die("cannot use Perl-compatible regexes; use -E, -G or -F");
-          break;
-        case "line-number":
-          s.lineNumber = true;
-          break;
-        case "no-line-number":
-          s.lineNumber = false;
-          break;
-        case "column":
-          s.column = true;
-          break;
-        case "no-column":
-          s.column = false;
-          break;
-        case "full-name":
-          s.fullName = true;
-          break;
-        case "files-with-matches":
-        case "name-only":
-          s.list = "matching";
-          break;
-        case "files-without-match":
-          s.list = "missing";
-          break;
-        case "null":
-          s.nul = true;
-          break;
-        case "only-matching":
-          s.only = true;
-          break;
-        case "count":
-          s.count = true;
-          break;
-        case "break":
-          s.breaks = true;
-          break;
-        case "heading":
-          s.heading = true;
-          break;
-        case "context":
-          s.before = s.after = Number(value());
-          break;
-        case "before-context":
-          s.before = Number(value());
-          break;
-        case "after-context":
-          s.after = Number(value());
-          break;
-        case "show-function":
-          s.showFunction = true;
-          break;
-        case "function-context":
-          s.functionContext = true;
-          break;
-        case "quiet":
-          s.quiet = true;
-          break;
-        case "max-count":
-          s.max = Number(value());
-          break;
-        case "threads":
-          value();
-          break;
-        case "color":
-        case "no-color":
-        case "textconv":
-        case "no-textconv":
-        case "no-exclude":
-        case "recurse-submodules":
-        case "no-recurse-submodules":
-          break;
-        default:
-          throw new Exit(129, `error: unknown option \`${name}'\nusage: ${USAGE}\n`);
-      }
-      continue;
-    }
-    if (/^-\d+$/.test(word)) {
-      s.before = s.after = Number(word.slice(1));
-      continue;
-    }
-    for (let at = 1; at < word.length; at++) {
-      const c = word[at]!;
-      const value = (): ByteString => {
-        const tail = word.slice(at + 1);
-        at = word.length;
-        return tail !== "" ? tail : args[++i] ?? die(`switch \`${c}' requires a value`);
-      };
-      switch (c) {
-        case "v":
-          s.invert = true;
-          break;
-        case "i":
-          s.ignoreCase = true;
-          break;
-        case "w":
-          s.word = true;
-          break;
-        case "a":
-          s.text = true;
-          break;
-        case "I":
-          s.skipBinary = true;
-          break;
-        case "r":
-          recursive = true;
-          break;
-        case "E":
-          s.type = "extended";
-          break;
-        case "G":
-          s.type = "basic";
-          break;
-        case "F":
-          s.type = "fixed";
-          break;
-        case "P":
-          die("cannot use Perl-compatible regexes; use -E, -G or -F");
-          break;
-        case "n":
-          s.lineNumber = true;
-          break;
-        case "h":
-          s.names = "without";
-          break;
-        case "H":
-          s.names = "with";
-          break;
-        case "l":
-          s.list = "matching";
-          break;
-        case "L":
-          s.list = "missing";
-          break;
-        case "z":
-          s.nul = true;
-          break;
-        case "o":
-          s.only = true;
-          break;
-        case "c":
-          s.count = true;
-          break;
-        case "q":
-          s.quiet = true;
-          break;
-        case "p":
-          s.showFunction = true;
-          break;
-        case "W":
-          s.functionContext = true;
-          break;
-        case "A":
-          s.after = Number(value());
-          break;
-        case "B":
-          s.before = Number(value());
-          break;
-        case "C":
-          s.before = s.after = Number(value());
-          break;
-        case "m":
-          s.max = Number(value());
-          break;
-        case "e":
-          tokens.push({ pattern: value() });
-          break;
-        case "f": {
-          const file = value();
-          const text = file === "-"
-            ? toByteString(cli.readStdin())
-            : readTextIfAny(cli.fileArgument(file)) ?? die(`cannot open '${file}'`);
-          for (const line of text.replace(/\n$/, "").split("\n")) tokens.push({ pattern: line });
-          break;
-        }
-        default:
-          throw new Exit(129, `error: unknown switch \`${c}'\nusage: ${USAGE}\n`);
-      }
-    }
-  }
+  // Parentheses are options without a dash.
+  const words = args.map((word, i) =>
+    /^[()]$/.test(word) && args[i - 1] !== "-e" && args[i - 1] !== "--" ? `-${word}` : word
+  );
+  const o = parseOptions(cli, words, SPEC, USAGE, { numberKey: "context" });
+  const s = readSettings(cli, o), tokens = readTokens(cli, o), { rest } = o;
+  const cached = o.flag("cached"),
+    untracked = o.flag("untracked"),
+    standard = o.toggle("exclude-standard");
+  let { dashes } = o, noIndex = o.flag("no-index");
   if (!tokens.some((token) => "pattern" in token)) {
     const first = rest.shift();
     if (first === undefined) throw new Exit(128, "fatal: no pattern given\n");
     if (dashes > 0) dashes--;
     for (const line of first.split("\n")) tokens.push({ pattern: line });
   }
-  const patterns: PosixRegex[] = [];
+  const patterns: Pattern[] = [];
   const test = parseTests(tokens, s, patterns);
-  if (s.names === undefined) s.names = "with";
+
   const repository = noIndex ? undefined : cli.findRepository();
   if (repository === undefined && !noIndex) {
     if (!cli.config.bool("grep.fallbacktonoindex", false)) void cli.repo;
@@ -615,8 +377,8 @@ export function run(cli: Cli, args: ByteString[]): number {
   const run = new Grep(cli, s, test, patterns);
   let found = false;
   const deep = (path: ByteString): boolean => {
-    if (recursive && s.maxDepth === Infinity) return true;
-    const limit = recursive ? s.maxDepth : 0;
+    const limit = s.maxDepth;
+    if (limit === Infinity || paths.some(hasWildcard)) return true;
     const bases = paths.length > 0
       ? paths.map((one) => cli.pathArgument(one))
       : [cli.prefix.replace(/\/$/, "")];
@@ -742,7 +504,7 @@ function grepFiles(
     const info = lstat(native);
     if (info === undefined) return;
     if (info.isDirectory) {
-      const names = [...Deno.readDirSync(native)].map((entry) => entry.name).filter((name) =>
+      const names = listDirectory(native).map((entry) => entry.name).filter((name) =>
         name !== ".git"
       ).sort();
       for (const name of names) visit(path === "." ? name : `${path.replace(/\/$/, "")}/${name}`);
@@ -759,7 +521,7 @@ function grepFiles(
 function parseTests(
   tokens: readonly ({ pattern: ByteString } | { operator: string })[],
   s: Settings,
-  patterns: PosixRegex[],
+  patterns: Pattern[],
 ): Test {
   let at = 0;
   const peek = (): string | undefined => {
@@ -771,7 +533,7 @@ function parseTests(
     const token = tokens[at++];
     if (token === undefined) die("not a pattern expression");
     if ("pattern" in token) {
-      const pattern = compile(token.pattern, s);
+      const pattern = compilePattern(token.pattern, s.type, s.ignoreCase);
       patterns.push(pattern);
       return { kind: "pattern", pattern, index: patterns.length - 1 };
     }

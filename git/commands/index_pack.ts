@@ -42,7 +42,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "v o= keep? verify verify-stat verify-stat-only stdin fix-thin strict? fsck-objects check-self-contained-and-connected threads= index-version= rev-index max-input-size= object-format= progress-title= show-resolving-progress promisor?",
+    ".v o= keep? verify ^verify-stat ^verify-stat-only stdin fix-thin strict? fsck-objects check-self-contained-and-connected .threads= index-version= .rev-index max-input-size= &object-format= .progress-title= .show-resolving-progress promisor?",
     usage,
   );
   const repository = cli.findRepository();

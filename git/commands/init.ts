@@ -25,10 +25,14 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "template= bare shared? q,quiet separate-git-dir= b,initial-branch= object-format=",
+    "template= bare shared? q,quiet separate-git-dir= b,initial-branch= object-format= ref-format=",
     usage,
   );
   if (o.rest.length > 1) throw usageError("", usage);
+  const refFormat = o.text("ref-format") ?? "files";
+  if (refFormat !== "files" && refFormat !== "reftable") {
+    die(`unknown ref storage format '${refFormat}'`);
+  }
   const bareRequested = o.flag("bare") || cli.global.bare === true;
   if (o.given("separate-git-dir") && bareRequested) {
     die("options '--separate-git-dir' and '--bare' cannot be used together");
@@ -142,6 +146,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     bare,
     initialBranch: o.text("initial-branch") ?? defaultBranch,
     algorithm,
+    refFormat,
     template,
     gitDir: bare ? undefined : gitDir,
     workTree,

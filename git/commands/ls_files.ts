@@ -4,15 +4,122 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { readTextIfAny } from "../_files.ts";
+import { lstat, readFileIfAny, readTextIfAny } from "../_files.ts";
 import { IgnoreRules } from "../ignore.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { diffIndexWorktree, ignoreRulesOf, listUntracked } from "../status.ts";
+import { type GitIndex, type IndexEntry, makeEntry, readIndex } from "../index_file.ts";
+import { readBlob } from "../objects/object_store.ts";
+import { isFileMode, isGitlinkMode } from "../objects/objects.ts";
+import type { Repository } from "../repository.ts";
+import { flattenTree, ignoreRulesOf, listUntracked, WorktreeComparer } from "../status.ts";
+import { openSubmodule } from "../submodules.ts";
+import { attributesOf, lineEndings } from "../worktree_content.ts";
 import { type Cli, die } from "./_context.ts";
-import { ignoredBy } from "./_exclude_options.ts";
-import { parseOptions } from "./_options.ts";
-import { quotePath, relativeToPrefix } from "./_quote.ts";
+import { treeArgument } from "./_head_tree.ts";
+import { type Options, parseOptions } from "./_options.ts";
+import { refuseUnmatched } from "./_pathspec_file.ts";
+import { quotePath, relativeToPrefix } from "../quote.ts";
 import { makePathspec } from "./_revision_arguments.ts";
+
+/** The rules that the options `--exclude*` give. */
+function excludeRules(cli: Cli, o: Options, index: GitIndex): IgnoreRules {
+  const { repo } = cli;
+  const rules = o.flag("exclude-standard") ? ignoreRulesOf(repo, index) : new IgnoreRules(
+    (path) => readTextIfAny(repo.worktreePath(path)),
+    false,
+    o.text("exclude-per-directory") ?? "",
+  );
+  for (const pattern of o.list("exclude")) rules.addPattern(pattern);
+  for (const file of o.list("exclude-from")) rules.addFile(cli.fileArgument(file));
+  return rules;
+}
+
+function eolAttribute(cli: Cli, path: ByteString): string {
+  const attributes = attributesOf(cli.repo).get(path);
+  const text = attributes.get("text") ?? attributes.get("crlf"), eol = attributes.get("eol");
+  if (text === false) return "-text";
+  const ending = eol === "lf" || eol === "crlf" ? ` eol=${eol}` : text === "input" ? " eol=lf" : "";
+  return text === "auto"
+    ? `text=auto${ending}`
+    : text === true || ending !== ""
+    ? `text${ending}`
+    : "";
+}
+
+/** Makes the function that prints an entry, or with mode 0 a file that is not tracked. */
+function printer(cli: Cli, o: Options): (tag: string, entry: IndexEntry) => void {
+  const { repo } = cli;
+  const quoteHigh = cli.config.bool("core.quotepath", true);
+  const atoms: Record<string, (entry: IndexEntry) => ByteString> = {
+    "objectmode": ({ mode }) => mode.toString(8).padStart(6, "0"),
+    "objecttype": ({ mode }) => isGitlinkMode(mode) ? "commit" : "blob",
+    "objectname": ({ id }) =>
+      o.flag("abbrev") ? cli.abbrev(id, Number(o.text("abbrev")) || undefined) : id,
+    "stage": ({ stage }) => String(stage),
+    "eolinfo:index": ({ mode, id }) =>
+      isFileMode(mode) ? lineEndings(readBlob(repo.objects, id)) : "",
+    "eolinfo:worktree": ({ path }) =>
+      lstat(repo.worktreePath(path))?.isFile
+        ? lineEndings(readFileIfAny(repo.worktreePath(path))!)
+        : "",
+    "eolattr": ({ path }) => eolAttribute(cli, path),
+    "path": ({ path }) => {
+      const shown = o.flag("full-name") ? path : relativeToPrefix(path, cli.prefix);
+      return o.flag("z") ? shown : quotePath(shown, quoteHigh);
+    },
+  };
+  const tagged = o.lastOf("t", "v", "f") !== undefined,
+    staged = o.lastOf("stage", "unmerged", "resolve-undo") !== undefined;
+  const format = o.text("format");
+  let last: ByteString | undefined;
+  return (tag, entry) => {
+    if (o.flag("deduplicate") && !tagged && !staged && last === entry.path) return;
+    last = entry.path;
+    const atom = (name: string) =>
+      Object.hasOwn(atoms, name) ? atoms[name]!(entry) : die(`bad ls-files format: %(${name})`);
+    if (tagged) cli.out(`${o.flag("v") && entry.assumeValid ? tag.toLowerCase() : tag} `);
+    if (staged && entry.mode !== 0) {
+      cli.out(`${atom("objectmode")} ${atom("objectname")} ${entry.stage}\t`);
+    }
+    if (o.flag("eol")) {
+      cli.out(
+        `i/${atom("eolinfo:index").padEnd(5)} w/${atom("eolinfo:worktree").padEnd(5)} attr/${
+          atom("eolattr").padEnd(17)
+        }\t`,
+      );
+    }
+    cli.out(
+      format?.replace(
+        /%(?:\(([^)]*)\)|x([0-9a-fA-F]{2})|[%n])/g,
+        (all, name, hex) =>
+          name !== undefined
+            ? atom(name)
+            : hex
+            ? String.fromCharCode(parseInt(hex, 16))
+            : all === "%n"
+            ? "\n"
+            : "%",
+      ) ?? atom("path"),
+    );
+    cli.out(o.flag("z") ? "\0" : "\n");
+    if (!o.flag("debug")) return;
+    const s = entry.stat;
+    cli.out(
+      `  ctime: ${s.ctime}:${s.ctimeNs}\n  mtime: ${s.mtime}:${s.mtimeNs}\n  dev: ${s.dev}\tino: ${s.ino}\n  uid: ${s.uid}\tgid: ${s.gid}\n  size: ${s.size}\tflags: ${
+        entry.intentToAdd ? "20004000" : "0"
+      }\n`,
+    );
+  };
+}
+
+/** The entries of an index, with those of its submodules in their place. */
+function entriesWithSubmodules(repository: Repository): IndexEntry[] {
+  return repository.readIndex().entries.flatMap((entry) => {
+    using inner = isGitlinkMode(entry.mode) ? openSubmodule(repository, entry.path) : undefined;
+    return inner === undefined
+      ? entry
+      : entriesWithSubmodules(inner).map((one) => ({ ...one, path: `${entry.path}/${one.path}` }));
+  });
+}
 
 /** `git ls-files` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -23,117 +130,58 @@ export function run(cli: Cli, args: ByteString[]): number {
     "git ls-files [<options>] [<file>...]",
   );
   const { repo } = cli;
-  const index = repo.readIndex();
-  const spec = o.rest.length > 0 || cli.prefix !== ""
-    ? makePathspec(cli, o.rest.length > 0 ? o.rest : ["."])
-    : undefined;
-  const end = o.flag("z") ? "\0" : "\n";
-  const quoteHigh = cli.config.bool("core.quotepath", true);
-  const shown = (path: ByteString): ByteString => {
-    const text = o.flag("full-name") || cli.prefix === ""
-      ? path
-      : relativeToPrefix(path, cli.prefix);
-    return o.flag("z") ? text : quotePath(text, quoteHigh);
-  };
-  const tagged = o.flag("t") || o.flag("v");
-  const stage = o.flag("stage") || o.flag("unmerged");
-  const any = o.flag("deleted") || o.flag("modified") || o.flag("others") || o.flag("unmerged") ||
-    o.flag("killed") || o.flag("resolve-undo");
-  const abbrev = o.values.get("abbrev");
-  const id = (oid: ObjectId): string =>
-    abbrev === undefined
-      ? oid
-      : cli.abbrev(oid, typeof abbrev === "string" ? Number(abbrev) : undefined);
-  if (o.flag("others") || o.flag("killed")) {
-    const rules = o.flag("exclude-standard") ? ignoreRulesOf(repo) : new IgnoreRules(
-      (path) => readTextIfAny(repo.worktreePath(path)),
-      false,
-      o.text("exclude-per-directory") ?? "",
-    );
-    for (const pattern of o.list("exclude")) rules.addPattern(pattern);
-    for (const file of o.list("exclude-from")) rules.addFile(cli.fileArgument(file));
+  const index = o.flag("sparse") ? readIndex(repo.indexPath, repo.algorithm) : repo.readIndex();
+  const pathspec = makePathspec(cli, o.rest.length === 0 && cli.prefix !== "" ? ["."] : o.rest);
+  const rules = excludeRules(cli, o, index);
+  const print = printer(cli, o);
+  if (o.flag("ignored") && !o.lastOf("others", "cached")) {
+    die("ls-files -i must be used with either -o or -c");
+  }
+  if (o.lastOf("others", "killed")) {
+    const collapse = o.flag("directory"), ignored = o.flag("ignored");
     const found = listUntracked(repo, index, {
-      collapse: o.flag("directory"),
-      ignored: o.flag("ignored"),
-      pathspec: spec,
+      collapse,
+      ignored,
+      pathspec,
       rules,
-      emptyDirectories: o.flag("directory") && !o.negated("empty-directory"),
+      emptyDirectories: collapse && !o.negated("empty-directory"),
     });
-    for (const path of o.flag("ignored") ? found.ignored : found.untracked) {
-      spec?.matches(path.replace(/\/$/, ""));
-      cli.out(`${tagged ? "? " : ""}${shown(path)}${end}`);
+    for (const path of ignored ? found.ignored : found.untracked) {
+      if (o.flag("others")) print("?", makeEntry(path, 0, ""));
+      if (o.flag("killed") && index.directoryConflict(path)) print("K", makeEntry(path, 0, ""));
     }
   }
-  if (o.flag("cached") || stage || !any) {
-    let last = "";
-    for (const entry of index.entries) {
-      if (spec !== undefined && !spec.matches(entry.path)) continue;
-      if (o.flag("unmerged") && entry.stage === 0) continue;
-      if (o.flag("ignored") && !ignoredBy(cli, o).isIgnored(entry.path, false)) continue;
-      if (o.flag("deduplicate") && last === entry.path && !stage) continue;
-      last = entry.path;
-      const mark = o.flag("v") && entry.assumeValid
-        ? "h "
-        : entry.skipWorktree
-        ? "S "
-        : entry.stage > 0
-        ? "M "
-        : "H ";
-      const format = o.text("format");
-      if (format !== undefined) {
-        const known: Record<string, string> = {
-          objectmode: entry.mode.toString(8).padStart(6, "0"),
-          objectname: id(entry.id),
-          stage: String(entry.stage),
-          path: shown(entry.path),
-          objecttype: (entry.mode & 0o170000) === 0o160000 ? "commit" : "blob",
-        };
-        cli.out(
-          format.replace(
-            /%\(([^)]*)\)/g,
-            (_, atom: string) => known[atom] ?? die(`bad ls-files format: %(${atom})`),
-          ) + end,
-        );
-      } else if (stage) {
-        cli.out(
-          `${tagged ? mark : ""}${entry.mode.toString(8).padStart(6, "0")} ${
-            id(entry.id)
-          } ${entry.stage}\t${shown(entry.path)}${end}`,
-        );
-      } else cli.out(`${tagged ? mark : ""}${shown(entry.path)}${end}`);
-      if (o.flag("debug")) {
-        const s = entry.stat;
-        cli.out(
-          `  ctime: ${s.ctime}:${s.ctimeNs}\n  mtime: ${s.mtime}:${s.mtimeNs}\n  dev: ${s.dev}\tino: ${s.ino}\n  uid: ${s.uid}\tgid: ${s.gid}\n  size: ${s.size}\tflags: ${
-            entry.intentToAdd ? "20004000" : "0"
-          }\n`,
-        );
-      }
-    }
+  const withTree = o.text("with-tree");
+  for (const [path, { mode, id }] of flattenTree(repo, withTree && treeArgument(cli, withTree))) {
+    if (!index.hasPath(path)) index.add(makeEntry(path, mode, id, 1));
   }
-  if (o.flag("deleted") || o.flag("modified")) {
-    for (const pair of diffIndexWorktree(repo, index, spec, { refresh: false })) {
-      const gone = pair.new.mode === 0;
-      if (gone && o.flag("deleted")) cli.out(`${tagged ? "R " : ""}${shown(pair.new.path)}${end}`);
-      if (o.flag("modified")) cli.out(`${tagged ? "C " : ""}${shown(pair.new.path)}${end}`);
+  const cached = o.lastOf("cached", "stage", "unmerged") ||
+    !o.lastOf("deleted", "modified", "others", "killed", "resolve-undo");
+  const comparer = o.lastOf("deleted", "modified") && new WorktreeComparer(repo, index);
+  for (
+    const entry of o.flag("recurse-submodules")
+      ? entriesWithSubmodules(repo)
+      : cached || comparer
+      ? index.entries
+      : []
+  ) {
+    if (
+      !pathspec.matches(entry.path, isGitlinkMode(entry.mode)) ||
+      (o.flag("ignored") && !rules.isIgnored(entry.path, false))
+    ) continue;
+    if (cached && (entry.stage > 0 || !o.flag("unmerged"))) {
+      print(entry.stage > 0 ? "M" : entry.skipWorktree ? "S" : "H", entry);
     }
+    if (o.flag("deleted") && !entry.skipWorktree && comparer!.info(entry.path) === undefined) {
+      print("R", entry);
+    }
+    if (o.flag("modified") && comparer!.state(entry) !== "clean") print("C", entry);
   }
-  if (o.flag("resolve-undo")) {
-    for (const [path, undo] of [...index.resolveUndo].sort()) {
-      undo.modes.forEach((mode, i) =>
-        mode !== 0 && cli.out(`${mode.toString(8)} ${undo.ids[i]} ${i + 1}\t${shown(path)}${end}`)
-      );
-    }
+  for (const [path, { modes, ids }] of o.flag("resolve-undo") ? index.resolveUndo : []) {
+    modes.forEach((mode, i) =>
+      mode !== 0 && pathspec.matches(path) && print("U", makeEntry(path, mode, ids[i]!, i + 1))
+    );
   }
-  if (o.flag("error-unmatch") && spec !== undefined) {
-    const missing = spec.unmatched();
-    for (const path of missing) {
-      cli.err(`error: pathspec '${path}' did not match any file(s) known to git\n`);
-    }
-    if (missing.length > 0) {
-      cli.err("Did you forget to 'git add'?\n");
-      return 1;
-    }
-  }
+  if (o.flag("error-unmatch")) refuseUnmatched(pathspec, "Did you forget to 'git add'?\n");
   return 0;
 }

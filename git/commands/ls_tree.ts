@@ -9,7 +9,7 @@ import { checkTreeDepth, peelTo, readTree } from "../objects/object_store.ts";
 import { isTreeMode, type TreeEntry } from "../objects/objects.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { quotePath, relativeToPrefix } from "./_quote.ts";
+import { quotePath, relativeToPrefix } from "../quote.ts";
 
 /** `git ls-tree` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -3,16 +3,18 @@
  *
  * @module
  */
-import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
+import { type ByteString, decodeText, encodeText, joinLines } from "../_bytes.ts";
 import { nativePath } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { isExecutable, runChild, shellCommand, shellQuote } from "../_program.ts";
+import { isExecutable, runChild, shellCommand, shellQuote, splitWords } from "../_program.ts";
 import { canonicalKey } from "../config.ts";
 import { GitError } from "../errors.ts";
+import type { SwitchError } from "../worktree.ts";
 import { Cli, Exit, type GlobalOptions, isBrokenPipe } from "./_context.ts";
-import { splitWords } from "./_options.ts";
 import { Pager, pagerCommand } from "./_pager.ts";
-import { ABSENT_COMMANDS, COMMANDS, loadCommand } from "./_table.ts";
+import { ABSENT_COMMANDS, COMMANDS, loadCommand, loadModule } from "./_table.ts";
+
+import type * as Lfs from "./_lfs.ts";
 
 const CORE_BOOLEANS = [
   "bare",
@@ -214,7 +216,8 @@ function helpText(all = false): string {
   }${rest}Permissions: --allow-read --allow-write --allow-env --allow-run --allow-net --allow-sys\n`;
 }
 
-function parseOverride(text: ByteString): [ByteString, ByteString | undefined] {
+/** The key and value of an argument of `-c`. */
+export function parseOverride(text: ByteString): [ByteString, ByteString | undefined] {
   const equals = text.indexOf("=");
   const key = equals < 0 ? text : text.slice(0, equals);
   return [overrideKey(key), equals < 0 ? undefined : text.slice(equals + 1)];
@@ -253,6 +256,16 @@ function report(cli: Cli | undefined, error: unknown): number {
     return error.code;
   }
   if (error instanceof GitError) {
+    const { conflicts } = error as Partial<SwitchError>;
+    if (conflicts) {
+      say(
+        joinLines(
+          [...conflicts.changed, ...conflicts.untracked].map((path) =>
+            `error: '${path}' is in the way`
+          ),
+        ),
+      );
+    }
     say(`fatal: ${error.message}\n`);
     return 128;
   }
@@ -300,13 +313,16 @@ async function dispatch(
     const run = await loadCommand(name);
     const command = pagerCommand(cli, name, args);
     const pager = command === undefined ? undefined : Pager.start(command);
-    if (pager === undefined) return await run(cli, args, name);
+
     try {
       const code = await run(cli, args, name);
       cli.flush();
       return code;
     } finally {
-      await pager.finish();
+      await pager?.finish();
+      if (cli.missingLfsBlobs.length > 0) {
+        await (await loadModule<typeof Lfs>("_lfs")).completeCheckout(cli);
+      }
     }
   }
   const external = currentProcess().env.get("GIT_EXEC_PATH");

@@ -18,7 +18,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   if (word !== "run") {
     throw new Exit(129, `error: unknown subcommand: \`${word}'\nusage: ${usage}\n`);
   }
-  const o = parseOptions(cli, rest, "auto schedule= quiet task*", usage);
+  const o = parseOptions(cli, rest, "auto &schedule= quiet task*", usage);
   for (const task of o.list("task").length > 0 ? o.list("task") : ["gc"]) {
     if (task === "gc") {
       const code = await gc(cli, [

@@ -7,6 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { isAncestor, mergeBases, octopusBases, removeRedundant } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
+import { expandRef, interpretBranchName } from "../revision.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
@@ -26,6 +27,11 @@ export function run(cli: Cli, args: ByteString[]): number {
   );
   const store = cli.repo.objects;
   const ids = o.rest.map((name) => commitArgument(cli, name));
+  if (o.flag("fork-point") && ids.length > 0) {
+    const fork = forkPoint(cli, o.rest[0]!, ids[1] ?? commitArgument(cli, "HEAD"));
+    if (fork !== undefined) cli.out(`${fork}\n`);
+    return fork === undefined ? 1 : 0;
+  }
   if (o.flag("is-ancestor")) {
     if (ids.length !== 2) die("--is-ancestor takes exactly two commits");
     return isAncestor(store, ids[0]!, ids[1]!) ? 0 : 1;
@@ -43,4 +49,16 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli.out(`${id}\n`);
   }
   return 0;
+}
+
+/** Where a commit left a ref, at any of the places that the ref's log has. */
+export function forkPoint({ repo }: Cli, name: ByteString, commit: ObjectId): ObjectId | undefined {
+  const [ref] = expandRef(repo, interpretBranchName(repo, name));
+  if (ref === undefined) return undefined;
+  const logged = (repo.refs.readLog(ref.name) ?? []).flatMap(({ oldId, newId }) => [oldId, newId]);
+  const tips = [...new Set([ref.id, ...logged])].filter((id) =>
+    id !== repo.algorithm.zero && repo.objects.describe(id)?.type === "commit"
+  );
+  const bases = mergeBases(repo.objects, commit, tips);
+  return bases.length === 1 && tips.includes(bases[0]!) ? bases[0] : undefined;
 }

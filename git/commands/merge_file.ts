@@ -14,7 +14,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "p,stdout diff3 zdiff3 ours theirs union marker-size= q,quiet L*",
+    "p,stdout diff3 zdiff3 ours theirs union marker-size= .q,quiet L*",
     "git merge-file [<options>] [-L <name1> [-L <orig> [-L <name2>]]] <file1> <orig-file> <file2>",
   );
   if (o.rest.length !== 3) {

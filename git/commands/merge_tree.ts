@@ -12,7 +12,7 @@ import { showMerge } from "./_apply_merge.ts";
 import { type Cli, die } from "./_context.ts";
 import { mergeSettings } from "./_merge_settings.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
-import { quotePath } from "./_quote.ts";
+import { quotePath } from "../quote.ts";
 
 /** `git merge-tree --write-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -20,7 +20,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "write-tree trivial-merge messages z !name-only !allow-unrelated-histories !stdin",
+    ".write-tree trivial-merge messages z !name-only !allow-unrelated-histories !stdin",
     usage,
   );
   if (o.flag("trivial-merge")) {

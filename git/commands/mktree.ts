@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import { formatTree, isTreeMode, type TreeEntry } from "../objects/objects.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
-import { unquotePath } from "./_quote.ts";
+import { unquotePath } from "../quote.ts";
 
 /** `git mktree` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -4,10 +4,14 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { isDirectory, lstat, nativePath } from "../_files.ts";
+import { exists, isDirectory, lstat, nativePath } from "../_files.ts";
 import { reason } from "../lock_file.ts";
+import { isGitlinkMode } from "../objects/objects.ts";
+import { ensureSafePath } from "../safe_path.ts";
+import { recordSubmoduleMove } from "../submodules.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
+import { reportOutsideSparse, sparseLimit } from "./_stage.ts";
 
 /** `git mv` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -30,6 +34,9 @@ export function run(cli: Cli, args: ByteString[]): number {
   if (!into && targetText.endsWith("/") && !isDirectory(repo.worktreePath(sources[0]!))) {
     die(`destination directory does not exist, source=${sources[0]}, destination=${target}/`);
   }
+  // Everything is checked before anything moves.
+  const moves = new Map<ByteString, ByteString>();
+  const outside: ByteString[] = [];
   for (const source of sources) {
     const to = into
       ? `${target === "" ? "" : `${target}/`}${source.slice(source.lastIndexOf("/") + 1)}`
@@ -58,13 +65,28 @@ export function run(cli: Cli, args: ByteString[]): number {
       );
       continue;
     }
-    if (lstat(repo.worktreePath(to)) !== undefined) {
+    ensureSafePath(to);
+    if (!directory && !sparseLimit(cli, o, index)(to)) {
+      outside.push(to);
+      continue;
+    }
+    const sameFile = cli.config.bool("core.ignorecase", false) &&
+      source.toLowerCase() === to.toLowerCase();
+    if (!sameFile && (exists(repo.worktreePath(to)) || moves.has(to))) {
+      if (moves.has(to)) {
+        bad("multiple sources for the same target");
+        continue;
+      }
       if (!o.flag("force") || directory) {
         bad(directory ? "destination already exists" : "destination exists");
         continue;
       }
       if (o.flag("verbose")) cli.warn(`overwriting '${to}'`);
     }
+    moves.set(to, source);
+  }
+  if (reportOutsideSparse(cli, outside) !== 0 && !o.flag("k")) return 1;
+  for (const [to, source] of moves) {
     if (o.flag("verbose") || o.flag("dry-run")) cli.out(`Renaming ${source} to ${to}\n`);
     if (o.flag("dry-run")) continue;
     try {
@@ -73,10 +95,13 @@ export function run(cli: Cli, args: ByteString[]): number {
       if (o.flag("k")) continue;
       die(`renaming '${source}' failed: ${reason(error)}`);
     }
-    const moved = directory ? index.entries.slice(start, end) : [index.get(source)!];
-    for (const entry of [...moved]) {
+    for (
+      const entry of index.stages(source).concat(index.entries.slice(...index.range(`${source}/`)))
+    ) {
+      const path = to + entry.path.slice(source.length);
       index.remove(entry.path);
-      index.add({ ...entry, path: directory ? to + entry.path.slice(source.length) : to });
+      index.add({ ...entry, path });
+      if (isGitlinkMode(entry.mode)) recordSubmoduleMove(repo, index, entry.path, path);
     }
   }
   index.resolveUndo.clear();

@@ -5,6 +5,7 @@
  */
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { commitLinks } from "../merge_base.ts";
+import type { FileObjectStore } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readTag } from "../objects/object_store.ts";
 import { shortenRef } from "../ref_filter.ts";
@@ -72,14 +73,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     }
     return -1;
   };
-  interface Tip {
-    id: ObjectId;
-    name: ByteString;
-    commit: ObjectId | undefined;
-    date: number;
-    fromTag: boolean;
-    deref: boolean;
-  }
+
   const tips: Tip[] = [];
   for (const ref of repo.refs.list()) {
     if (ref.broken) continue;
@@ -123,6 +117,57 @@ export function run(cli: Cli, args: ByteString[]): number {
     names.set(id, next);
     return true;
   };
+  spreadNames(sorted, store, cutoff, offer, names);
+  const nameOf = (id: ObjectId): ByteString | undefined => {
+    const name = names.get(id);
+    if (name === undefined) return tips.find((tip) => tip.id === id && tip.commit !== id)?.name;
+    if (name.generation === 0) return name.tip;
+    return `${name.tip.endsWith("^0") ? name.tip.slice(0, -2) : name.tip}~${name.generation}`;
+  };
+  if (stdin) {
+    const hex = repo.algorithm.hexSize;
+    const pattern = new RegExp(`(?<![0-9a-f])[0-9a-f]{${hex}}(?![0-9a-f])`, "g");
+    for (const line of toByteString(cli.readStdin()).split(/(?<=\n)/)) {
+      cli.out(line.replace(pattern, (id) => {
+        const name = store.has(id) ? nameOf(id) : undefined;
+        return name === undefined ? id : nameOnly ? name : `${id} (${name})`;
+      }));
+    }
+    return 0;
+  }
+  if (o.flag("all")) {
+    for (const id of [...names.keys()].sort()) {
+      cli.out(nameOnly ? `${nameOf(id)}\n` : `${id} ${nameOf(id)}\n`);
+    }
+    return 0;
+  }
+  for (const { id, name } of wanted) {
+    if (!nameOnly) cli.out(`${name} `);
+    const found = nameOf(id);
+    if (found !== undefined) cli.out(`${found}\n`);
+    else if (!o.given("undefined") || o.flag("undefined")) cli.out("undefined\n");
+    else if (o.flag("always")) cli.out(`${cli.abbrev(id)}\n`);
+    else die(`cannot describe '${id}'`);
+  }
+  return 0;
+}
+
+interface Tip {
+  id: ObjectId;
+  name: ByteString;
+  commit: ObjectId | undefined;
+  date: number;
+  fromTag: boolean;
+  deref: boolean;
+}
+
+function spreadNames(
+  sorted: Tip[],
+  store: FileObjectStore,
+  cutoff: number,
+  offer: (id: ObjectId, next: RevName) => boolean,
+  names: Map<string, RevName>,
+) {
   for (const tip of sorted) {
     if (tip.commit === undefined || commitLinks(store, tip.commit).time < cutoff) continue;
     const first = {
@@ -161,36 +206,4 @@ export function run(cli: Cli, args: ByteString[]): number {
       while (push.length > 0) stack.push(push.pop()!);
     }
   }
-  const nameOf = (id: ObjectId): ByteString | undefined => {
-    const name = names.get(id);
-    if (name === undefined) return tips.find((tip) => tip.id === id && tip.commit !== id)?.name;
-    if (name.generation === 0) return name.tip;
-    return `${name.tip.endsWith("^0") ? name.tip.slice(0, -2) : name.tip}~${name.generation}`;
-  };
-  if (stdin) {
-    const hex = repo.algorithm.hexSize;
-    const pattern = new RegExp(`(?<![0-9a-f])[0-9a-f]{${hex}}(?![0-9a-f])`, "g");
-    for (const line of toByteString(cli.readStdin()).split(/(?<=\n)/)) {
-      cli.out(line.replace(pattern, (id) => {
-        const name = store.has(id) ? nameOf(id) : undefined;
-        return name === undefined ? id : nameOnly ? name : `${id} (${name})`;
-      }));
-    }
-    return 0;
-  }
-  if (o.flag("all")) {
-    for (const id of [...names.keys()].sort()) {
-      cli.out(nameOnly ? `${nameOf(id)}\n` : `${id} ${nameOf(id)}\n`);
-    }
-    return 0;
-  }
-  for (const { id, name } of wanted) {
-    if (!nameOnly) cli.out(`${name} `);
-    const found = nameOf(id);
-    if (found !== undefined) cli.out(`${found}\n`);
-    else if (!o.given("undefined") || o.flag("undefined")) cli.out("undefined\n");
-    else if (o.flag("always")) cli.out(`${cli.abbrev(id)}\n`);
-    else die(`cannot describe '${id}'`);
-  }
-  return 0;
 }

@@ -6,9 +6,11 @@
 import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
 import { nativePath, readFileIfAny, writeFile } from "../_files.ts";
 import { findNote, listNotes, writeNotes } from "../notes.ts";
+import type { FileObjectStore } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob } from "../objects/object_store.ts";
 import { formatCommit } from "../objects/objects.ts";
+import type { Repository } from "../repository.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { defaultNotesRef } from "./_log_tree.ts";
 import { type Options, parseOptions } from "./_options.ts";
@@ -59,26 +61,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const object = (name: ByteString | undefined): ObjectId =>
     cli.tryRevision(name ?? "HEAD") ?? die(`failed to resolve '${name ?? "HEAD"}' as a valid ref.`);
   const save = (notes: ReadonlyMap<ObjectId, ObjectId>, message: ByteString): void => {
-    if (!ref.startsWith("refs/notes/")) {
-      die(`refusing to ${command} notes in ${ref} (outside of refs/notes/)`);
-    }
-    const commit = store.write(
-      "commit",
-      formatCommit({
-        tree: writeNotes(store, notes),
-        parents: tip === undefined ? [] : [peelTo(store, tip, "commit")!],
-        author: cli.ident("author"),
-        committer: cli.ident("committer"),
-        extra: [],
-        message: `${message}\n`,
-      }),
-    );
-    repo.refs.update({
-      name: ref,
-      newId: commit,
-      oldId: tip ?? repo.algorithm.zero,
-      message: `notes: ${message}`,
-    });
+    saveNotes(ref, command, store, notes, tip, cli, message, repo);
   };
   const edited = (target: ObjectId, text: ByteString): ByteString => {
     const path = `${repo.paths.gitDir}/NOTES_EDITMSG`;
@@ -198,4 +181,36 @@ export function run(cli: Cli, args: ByteString[]): number {
     default:
       throw new Exit(129, `error: unknown subcommand: \`${command}'\nusage: ${USAGE}\n`);
   }
+}
+
+function saveNotes(
+  ref: string,
+  command: string,
+  store: FileObjectStore,
+  notes: ReadonlyMap<string, string>,
+  tip: string | undefined,
+  cli: Cli,
+  message: string,
+  repo: Repository,
+) {
+  if (!ref.startsWith("refs/notes/")) {
+    die(`refusing to ${command} notes in ${ref} (outside of refs/notes/)`);
+  }
+  const commit = store.write(
+    "commit",
+    formatCommit({
+      tree: writeNotes(store, notes),
+      parents: tip === undefined ? [] : [peelTo(store, tip, "commit")!],
+      author: cli.ident("author"),
+      committer: cli.ident("committer"),
+      extra: [],
+      message: `${message}\n`,
+    }),
+  );
+  repo.refs.update({
+    name: ref,
+    newId: commit,
+    oldId: tip ?? repo.algorithm.zero,
+    message: `notes: ${message}`,
+  });
 }

@@ -69,7 +69,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "q,quiet progress all-progress all-progress-implied no-reuse-delta no-reuse-object window= depth= window-memory= delta-base-offset threads= revs unpacked all reflog indexed-objects stdout include-tag thin shallow local incremental honor-pack-keep keep-true-parents compression= index-version= filter= missing= sparse non-empty max-pack-size= use-bitmap-index write-bitmap-index name-hash-version= stdin-packs cruft",
+    ".q,quiet progress all-progress .all-progress-implied .no-reuse-delta .no-reuse-object window= depth= .window-memory= delta-base-offset .threads= revs unpacked all ^reflog ^indexed-objects stdout &include-tag thin .shallow local incremental honor-pack-keep .keep-true-parents compression= index-version= filter= &missing= .sparse non-empty max-pack-size= .use-bitmap-index &write-bitmap-index .name-hash-version= stdin-packs ^cruft",
     "git pack-objects --stdout [<options>] [< <ref-list> | < <object-list>]\n   or: git pack-objects [<options>] <base-name> [< <ref-list> | < <object-list>]",
   );
   const { repo } = cli;

@@ -24,7 +24,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "n,dry-run v,verbose progress expire= exclude-promisor-objects",
+    "n,dry-run v,verbose .progress expire= &exclude-promisor-objects",
     usage,
   );
   const { repo } = cli;

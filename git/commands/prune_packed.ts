@@ -13,7 +13,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "n,dry-run q,quiet",
+    "n,dry-run .q,quiet",
     "git prune-packed [-n | --dry-run] [-q | --quiet]",
   );
   const { objects } = cli.repo;

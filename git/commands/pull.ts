@@ -6,17 +6,26 @@
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { stat } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { commitLinks, isAncestor, mergeBases } from "../merge_base.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { commitLinks, isAncestor } from "../merge_base.ts";
 import { peelTo } from "../objects/object_store.ts";
-import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
-import { anonymousUrl, currentBranch, remoteNames } from "../transport/remote.ts";
+import { trackingRef } from "../revision.ts";
+import {
+  anonymousUrl,
+  currentBranch,
+  defaultRemoteName,
+  remoteNames,
+} from "../transport/remote.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
+import { requireClean } from "./_autostash.ts";
 import { type Cli, die, Exit } from "./_context.ts";
+import { prefetchLfs } from "./_lfs.ts";
+import { refuseConflicts } from "./_merge.ts";
 import { type Options, parseOptions } from "./_options.ts";
+import { followSubmodules } from "./_recurse.ts";
 import { readFetchHead, run as fetchCommand } from "./fetch.ts";
 import { fetchedMergeMessage } from "./fmt_merge_msg.ts";
 import { run as merge } from "./merge.ts";
+import { forkPoint } from "./merge_base.ts";
 import { run as rebase } from "./rebase.ts";
 
 function noCandidates(
@@ -113,9 +122,14 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "v,verbose+ q,quiet progress recurse-submodules? r,rebase? n stat summary log? signoff squash commit edit e cleanup= ff ff-only verify verify-signatures autostash s,strategy* X,strategy-option* S,gpg-sign? allow-unrelated-histories all a,append upload-pack= f,force t,tags p,prune j,jobs= dry-run k,keep depth= shallow-since= shallow-exclude* deepen= unshallow update-shallow refmap* o,server-option* 4,ipv4 6,ipv6 negotiation-tip* show-forced-updates set-upstream",
+    "v,verbose+ q,quiet progress recurse-submodules? r,rebase? n stat summary log? signoff squash commit e,edit cleanup= ff ff-only verify verify-signatures autostash s,strategy* X,strategy-option* S,gpg-sign? allow-unrelated-histories all a,append upload-pack= f,force t,tags p,prune j,jobs= dry-run k,keep depth= shallow-since= shallow-exclude* deepen= unshallow update-shallow refmap* o,server-option* &4,ipv4 &6,ipv6 negotiation-tip* show-forced-updates set-upstream",
     usage,
   );
+  const code = await pull(cli, o, args);
+  return code || o.flag("dry-run") ? code : await followSubmodules(cli, o, false);
+}
+
+async function pull(cli: Cli, o: Options, args: ByteString[]): Promise<number> {
   const { repo } = cli;
   cli.needWorkTree();
   const action = cli.env.get("GIT_REFLOG_ACTION") ??
@@ -154,12 +168,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     }
   }
   const rebasing = mode !== "false";
-  if (repo.readIndex().unmerged) {
-    throw new Exit(
-      128,
-      "error: Pulling is not possible because you have unmerged files.\nhint: Fix them up in the work tree, and then use 'git add/rm <file>'\nhint: as appropriate to mark resolution and make a commit.\nfatal: Exiting because of an unresolved conflict.\n",
-    );
-  }
+  refuseConflicts(cli, "Pulling");
   if (stat(`${repo.paths.gitDir}/MERGE_HEAD`) !== undefined) {
     die(
       "You have not concluded your merge (MERGE_HEAD exists).\nPlease, commit your changes before merging.",
@@ -169,8 +178,13 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const autostash = o.given("autostash")
     ? o.flag("autostash")
     : repo.config.bool("rebase.autostash", false) ?? false;
-  if (rebasing && !autostash) requireClean(cli, before);
-  const fetchArgs = passedOn(o);
+  if (rebasing && !autostash) requireClean(cli, "pull with rebase", 128);
+  const remoteName = name ?? defaultRemoteName(repo);
+  const followed = refspecs.length === 0
+    ? branch && trackingRef(repo, branch)
+    : `refs/remotes/${remoteName}/${refspecs[0]}`;
+  const fork = rebasing && followed && before ? forkPoint(cli, followed, before) : undefined;
+  const fetchArgs = [...passedOn(o), ...o.forward("recurse-submodules")];
   const code = await fetchCommand(cli, ["--update-head-ok", ...fetchArgs, ...o.rest]);
   if (code !== 0) return 1;
   if (o.flag("dry-run")) return 0;
@@ -203,9 +217,10 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const commits = heads.map((head) =>
     peelTo(store, head.id, "commit") ?? die(`${head.id} is not a commit`)
   );
+  for (const id of commits) await prefetchLfs(cli, remoteName, id);
   if (before === undefined) {
     if (commits.length > 1) die("Cannot merge multiple branches into empty head.");
-    return await merge(cli, [...(o.flag("quiet") ? ["-q"] : []), "FETCH_HEAD"]);
+    return await merge(cli, [...o.forward("quiet", "verify-signatures"), "FETCH_HEAD"]);
   }
   if (commits.length > 1) {
     if (rebasing) die("Cannot rebase onto multiple branches.");
@@ -218,12 +233,6 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const divergent = !canForward && !upToDate;
   let doRebase = rebasing;
   if (ff === "only") {
-    if (divergent) {
-      throw new Exit(
-        128,
-        'hint: Diverging branches can\'t be fast-forwarded, you need to either:\nhint: \nhint: \tgit merge --no-ff\nhint: \nhint: or:\nhint: \nhint: \tgit rebase\nhint: \nhint: Disable this message with "git config advice.diverging false"\nfatal: Not possible to fast-forward, aborting.\n',
-      );
-    }
     doRebase = false;
   }
   if (ff === undefined && unspecified && divergent) {
@@ -243,64 +252,15 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     return await rebase(cli, [
       ...(o.flag("quiet") ? ["-q"] : []),
       ...(mode === "merges" ? ["--rebase-merges"] : mode === "interactive" ? ["-i"] : []),
-      ...(o.given("autostash") ? [o.flag("autostash") ? "--autostash" : "--no-autostash"] : []),
+      ...o.forward("autostash", "strategy", "strategy-option", "gpg-sign", "signoff"),
       "--onto",
       first,
-      forkPoint(cli, branch, head, first) ?? first,
+      fork === undefined || isAncestor(store, fork, first) ? first : fork,
     ]);
   }
   const mergeArgs = mergeOptions(o, ff, doRebase);
   const message = fetchedMergeMessage(cli, heads, branch);
   return await merge(cli, [...mergeArgs, "--fetched-message", message, "FETCH_HEAD"]);
-}
-
-/** Where our branch left the one it follows, by the reflog of the latter. */
-function forkPoint(
-  cli: Cli,
-  branch: ByteString | undefined,
-  head: ObjectId,
-  upstream: ObjectId,
-): ObjectId | undefined {
-  if (branch === undefined) return undefined;
-  const { repo } = cli;
-  const remote = repo.config.entry(`branch.${branch}.remote`)?.value;
-  const from = repo.config.entry(`branch.${branch}.merge`)?.value;
-  if (remote === undefined || !from?.startsWith("refs/heads/")) return undefined;
-  const log = repo.refs.readLog(`refs/remotes/${remote}/${from.slice(11)}`) ?? [];
-  for (const entry of [...log].reverse()) {
-    for (const id of [entry.newId, entry.oldId]) {
-      if (!repo.objects.has(id) || id === upstream) continue;
-      if (isAncestor(repo.objects, id, head)) {
-        return mergeBases(repo.objects, head, [upstream]).includes(id) ? undefined : id;
-      }
-    }
-  }
-  return undefined;
-}
-
-function requireClean(cli: Cli, head: ObjectId | undefined): void {
-  const { repo } = cli;
-  const index = repo.readIndex();
-  if (head === undefined) {
-    if (index.entries.length > 0) {
-      die("Updating an unborn branch with changes added to the index.");
-    }
-    return;
-  }
-  const unstaged = diffIndexWorktree(repo, index).length > 0;
-  const staged =
-    diffTreeIndex(repo, commitLinks(repo.objects, head).tree, index, { cached: true }).length > 0;
-  if (!unstaged && !staged) return;
-  throw new Exit(
-    128,
-    `${
-      unstaged
-        ? `error: cannot pull with rebase: You have unstaged changes.\n${
-          staged ? "error: additionally, your index contains uncommitted changes.\n" : ""
-        }`
-        : "error: cannot pull with rebase: Your index contains uncommitted changes.\n"
-    }error: please commit or stash them.\n`,
-  );
 }
 
 function passedOn(o: Options): ByteString[] {
@@ -319,18 +279,26 @@ function passedOn(o: Options): ByteString[] {
 }
 
 function mergeOptions(o: Options, ff: string | undefined, forwardOnly: boolean): ByteString[] {
-  const out: ByteString[] = [];
-  if (o.flag("quiet")) out.push("-q");
-  if (o.flag("n")) out.push("-n");
-  for (const key of ["stat", "signoff", "squash", "commit", "edit", "autostash"]) {
-    if (o.given(key)) out.push(o.flag(key) ? `--${key}` : `--no-${key}`);
-  }
-  if (o.flag("allow-unrelated-histories")) out.push("--allow-unrelated-histories");
-  if (o.negated("verify")) out.push("--no-verify");
+  const out = o.forward(
+    "quiet",
+    "n",
+    "stat",
+    "summary",
+    "log",
+    "signoff",
+    "squash",
+    "commit",
+    "edit",
+    "cleanup",
+    "autostash",
+    "allow-unrelated-histories",
+    "verify",
+    "verify-signatures",
+    "gpg-sign",
+    "strategy",
+    "strategy-option",
+  );
   if (forwardOnly || ff === "only") out.push("--ff-only");
-  else if (ff === "no") out.push("--no-ff");
-  else if (ff === "yes") out.push("--ff");
-  for (const value of o.list("strategy")) out.push(`--strategy=${value}`);
-  for (const value of o.list("strategy-option")) out.push(`--strategy-option=${value}`);
+  else if (ff !== undefined) out.push(ff === "no" ? "--no-ff" : "--ff");
   return out;
 }

@@ -5,9 +5,9 @@
  */
 import { type ByteString, encodeText } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
-import { FetchSession, type RemoteRef } from "../transport/fetch_pack.ts";
+import { usesOwnLfs } from "../lfs/pointer.ts";
+import { isAncestor, isFastForward } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { isAncestor } from "../merge_base.ts";
 import { peelTo } from "../objects/object_store.ts";
 import {
   isLeftOut,
@@ -17,6 +17,7 @@ import {
   prettyRef,
   type Refspec,
 } from "../refspec.ts";
+import { FetchSession, type RemoteRef } from "../transport/fetch_pack.ts";
 import {
   anonymousUrl,
   currentBranch,
@@ -28,7 +29,9 @@ import {
 import { PushSession } from "../transport/send_pack.ts";
 import { connect, remoteMessages } from "./_connect.ts";
 import { type Cli, die, Exit } from "./_context.ts";
+import { pushLfs } from "./_lfs.ts";
 import { type Options, parseOptions } from "./_options.ts";
+import { pushSubmodules } from "./_recurse.ts";
 import { setUpstreamConfig } from "./fetch.ts";
 
 const USAGE = "git push [<options>] [<repository> [<refspec>...]]";
@@ -327,7 +330,7 @@ function judge(cli: Cli, refs: readonly PushRef[], mirror: boolean, forceAll: bo
         const before = peelTo(store, ref.oldId, "commit"),
           after = peelTo(store, ref.newId, "commit");
         if (before === undefined || after === undefined) reason = "needs-force";
-        else if (!isAncestor(store, before, after)) reason = "non-fast-forward";
+        else if (!isFastForward(store, before, after)) reason = "non-fast-forward";
       }
     }
     if (reason !== undefined && !force) ref.status = reason;
@@ -545,7 +548,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "v,verbose+ q,quiet repo= all mirror d,delete tags n,dry-run porcelain f,force force-with-lease? force-if-includes recurse-submodules? thin receive-pack= exec= u,set-upstream progress prune no-verify follow-tags signed? atomic o,push-option* 4,ipv4 6,ipv6",
+    "v,verbose+ q,quiet repo= all mirror d,delete tags n,dry-run porcelain f,force force-with-lease? force-if-includes recurse-submodules? thin receive-pack= exec= u,set-upstream progress prune no-verify follow-tags ^signed? atomic o,push-option* &4,ipv4 &6,ipv6",
     USAGE,
   );
   const { repo } = cli;
@@ -748,7 +751,7 @@ async function pushTo(cli: Cli, push: PushRun): Promise<number> {
     }
     const chosen = refs.filter((ref) => ref.matched);
     applyLeases(cli, remote, chosen, push.leases, push.everywhere, push.ifIncludes);
-    judge(cli, chosen, push.mirror, o.flag("force"));
+    judge(cli, chosen, push.mirror, o.flag("force") || push.mirror);
     if (!session.capabilities.has("delete-refs")) {
       for (const ref of chosen) if (ref.newId === zero) ref.status = "no-delete";
     }
@@ -778,7 +781,11 @@ async function pushTo(cli: Cli, push: PushRun): Promise<number> {
     const options = o.list("push-option").length > 0
       ? o.list("push-option")
       : cli.config.all("push.pushoption");
+    const tips = sending.map((ref) => ref.newId).filter((id) => id !== zero);
+    const known = refs.map((ref) => ref.oldId).filter((id) => repo.objects.hasLocally(id));
+    await pushSubmodules(cli, o, tips, known);
     if (sending.length > 0 && !o.flag("dry-run")) {
+      if (usesOwnLfs(cli.config)) await pushLfs(cli, remote.name, url, tips, known);
       const report = await session.push(repo, sending, {
         atomic: o.flag("atomic"),
         thin: !o.negated("thin"),

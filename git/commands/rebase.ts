@@ -6,8 +6,16 @@
  *
  * @module
  */
-import { type ByteString, decodeText, fromByteString, trimSpace, trimSpaceEnd } from "../_bytes.ts";
 import {
+  type ByteString,
+  decodeText,
+  fromByteString,
+  joinLines,
+  trimSpace,
+  trimSpaceEnd,
+} from "../_bytes.ts";
+import {
+  exists,
   makeDirectories,
   nativePath,
   readTextIfAny,
@@ -16,7 +24,7 @@ import {
   writeFile,
 } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { runChild, shellPath, shellQuote } from "../_program.ts";
+import { runChild, shellPath, splitWords } from "../_program.ts";
 import { mergeCommits, mergeTrees, type MergeTreesOptions } from "../diff/merge_trees.ts";
 import { patchId } from "../diff/patch_id.ts";
 import { GitError } from "../errors.ts";
@@ -26,18 +34,23 @@ import { peelTo, readCommit } from "../objects/object_store.ts";
 import { formatCommit, parseSignature } from "../objects/objects.ts";
 import { subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
-import { diffIndexWorktree, diffTreeIndex, writeIndexTree } from "../status.ts";
+import { diffIndexWorktree, writeIndexTree } from "../status.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
 import { applyMerge, showMerge } from "./_apply_merge.ts";
-import { applyStash, makeStash } from "./_autostash.ts";
+import { formatAuthorScript, parseAuthorScript } from "./_author_script.ts";
+import { applyStash, makeStash, requireClean } from "./_autostash.ts";
 import { printCommitSummary } from "./_commit_summary.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { mergeSettings } from "./_merge_settings.ts";
-import { cleanupMessage } from "./_message.ts";
-import { type Options, parseOptions, splitWords, usageError } from "./_options.ts";
+import { addSignoff, cleanupMessage } from "./_message.ts";
+import { type Options, parseOptions, usageError } from "./_options.ts";
+import { setOrigHead } from "./_record_commit.ts";
+import { clearOpenConflicts, recordResolutions, rerere } from "./_rerere.ts";
+import { signingArguments, signingOption, storeCommit } from "./_signing.ts";
 import { refuseTaken, switchMessage } from "./_switch.ts";
 import { run as checkout } from "./checkout.ts";
 import { run as commitCommand } from "./commit.ts";
+import { forkPoint } from "./merge_base.ts";
 
 const USAGE =
   "git rebase [-i] [options] [--exec <cmd>] [--onto <newbase> | --keep-base] [<upstream> [<branch>]]\n   or: git rebase [-i] [options] [--exec <cmd>] [--onto <newbase>] --root [<branch>]\n   or: git rebase --continue | --abort | --skip | --edit-todo";
@@ -149,6 +162,7 @@ class Rebase {
   }
 
   removeState(): void {
+    clearOpenConflicts(this.cli);
     for (const name of ["REBASE_HEAD", "CHERRY_PICK_HEAD", "MERGE_MSG", "AUTO_MERGE"]) {
       removeFile(`${this.cli.repo.paths.gitDir}/${name}`);
     }
@@ -256,23 +270,9 @@ class Rebase {
     this.cli.runHook("post-checkout", [before ?? this.cli.repo.algorithm.zero, id, "1"]);
   }
 
-  authorScript(author: ByteString): ByteString {
-    const { name, email, time, zone } = parseSignature(author);
-    return `GIT_AUTHOR_NAME=${shellQuote(name)}\nGIT_AUTHOR_EMAIL=${
-      shellQuote(email)
-    }\nGIT_AUTHOR_DATE=${shellQuote(`@${time} ${zone}`)}\n`;
-  }
-
   readAuthor(): ByteString | undefined {
     const text = this.read("author-script");
-    if (text === undefined) return undefined;
-    const value = (name: string): ByteString => {
-      const match = new RegExp(`^${name}='(.*)'$`, "m").exec(text);
-      return (match?.[1] ?? "").replaceAll("'\\''", "'").replaceAll("'\\!'", "!");
-    };
-    return `${value("GIT_AUTHOR_NAME")} <${value("GIT_AUTHOR_EMAIL")}> ${
-      value("GIT_AUTHOR_DATE").replace(/^@/, "")
-    }`;
+    return text && parseAuthorScript(this.cli, text);
   }
 
   /** Makes a commit and moves HEAD to it. */
@@ -296,21 +296,22 @@ class Rebase {
       const own = parseSignature(committer);
       by = `${signature.name} <${signature.email}> ${own.time} ${own.zone}`;
     }
-    let text = message;
-    if (this.read("signoff") !== undefined) {
-      const own = parseSignature(committer);
-      const line = `Signed-off-by: ${own.name} <${own.email}>`;
-      if (!text.includes(`\n${line}\n`)) {
-        text = `${trimSpaceEnd(text)}\n${
-          /\n[A-Za-z-]+: [^\n]*\n*$/.test(text) ? "" : "\n"
-        }${line}\n`;
-      }
-    }
-    text = this.prepareMessage(text);
-    const id = repo.objects.write(
-      "commit",
-      formatCommit({ tree, parents, author: by, committer, extra: [], message: text }),
+    const text = this.prepareMessage(
+      this.read("signoff") === undefined ? message : addSignoff(cli, message),
     );
+    const key = this.read("gpg_sign_opt")?.slice("-S".length);
+    // The commit that stands for "before everything" is nobody's parent.
+    const real = parents.filter((id) => id !== this.read("squash-onto"));
+    const id = storeCommit(cli, {
+      tree,
+      parents: real,
+      author: by,
+      committer,
+      extra: [],
+      message: text,
+    }, key !== undefined && (key || true));
+    recordResolutions(cli);
+    removeFile(cli.gitPath("MERGE_RR"));
     repo.refs.update({
       name: "HEAD",
       newId: id,
@@ -346,7 +347,7 @@ class Rebase {
     const id = step.id!;
     const commit = readCommit(cli.repo.objects, id);
     this.write("stopped-sha", `${cli.abbrev(id)}\n`);
-    this.write("author-script", this.authorScript(commit.author));
+    this.write("author-script", formatAuthorScript(commit.author));
     this.write("message", message);
     cli.repo.refs.update({ name: "REBASE_HEAD", newId: id, noDeref: true, skipReflog: true });
     writeFile(`${gitDir}/CHERRY_PICK_HEAD`, `${id}\n`);
@@ -354,6 +355,8 @@ class Rebase {
       ? ""
       : `\n# Conflicts:\n${paths.map((path) => `#\t${path}\n`).join("")}`;
     writeFile(`${gitDir}/MERGE_MSG`, `${trimSpaceEnd(message)}\n${note}`);
+    const stages = this.read("allow_rerere_autoupdate");
+    rerere(cli, stages === undefined ? undefined : stages === "--rerere-autoupdate");
     const subject = subjectOf(commit.message);
     throw new Exit(
       1,
@@ -369,7 +372,7 @@ class Rebase {
     this.write("stopped-sha", `${cli.abbrev(id)}\n`);
     this.write("amend", `${this.head()}\n`);
     const commit = readCommit(cli.repo.objects, id);
-    this.write("author-script", this.authorScript(commit.author));
+    this.write("author-script", formatAuthorScript(commit.author));
     cli.repo.refs.update({ name: "REBASE_HEAD", newId: id, noDeref: true, skipReflog: true });
     throw new Exit(
       0,
@@ -448,7 +451,7 @@ class Rebase {
     }
     const parent = links.parents[0];
     const forced = this.read("force-rebase") !== undefined;
-    if (!melting && parent === head && !forced) {
+    if (!melting && (parent ?? this.read("squash-onto")) === head && !forced) {
       this.moveTo(id, `${this.action(step.verb)}: ${subjectOf(commit.message)}`);
       this.finishPick(step, meltsNext);
       return;
@@ -456,7 +459,8 @@ class Rebase {
     const parentTree = parent === undefined ? undefined : commitLinks(store, parent).tree;
     const headTree = commitLinks(store, head).tree;
     const label = `${cli.abbrev(id)} (${subjectOf(commit.message)})`;
-    const result = mergeTrees(store, parentTree, headTree, commit.tree, {
+    const theirs = this.read("strategy") === "ours" ? cli.treeOf(parent) : commit.tree;
+    const result = mergeTrees(store, parentTree, headTree, theirs, {
       ours: "HEAD",
       base: `parent of ${label}`,
       theirs: label,
@@ -513,7 +517,7 @@ class Rebase {
       }
       if (mode === "ask") {
         this.write("stopped-sha", `${cli.abbrev(id)}\n`);
-        this.write("author-script", this.authorScript(commit.author));
+        this.write("author-script", formatAuthorScript(commit.author));
         this.write("message", commit.message);
         writeFile(`${repo.paths.gitDir}/CHERRY_PICK_HEAD`, `${id}\n`);
         throw new Exit(
@@ -652,11 +656,17 @@ class Rebase {
     const code = runChild([shellPath(), "-c", command], {
       inherit: true,
       ...(cwd === undefined ? {} : { cwd }),
-      env: { GIT_DIR: decodeText(cli.repo.paths.gitDir), GIT_WORK_TREE: decodeText(cwd ?? ".") },
+      env: cli.childVariables(),
     });
     const index = cli.repo.readIndex();
     const dirty = diffIndexWorktree(cli.repo, index).length > 0;
     if (code === 0 && !dirty) return;
+    if (this.read("reschedule-failed-exec") !== undefined) {
+      this.saveTodo([
+        { verb: "exec", text: command },
+        ...this.parse(this.read("git-rebase-todo") ?? ""),
+      ]);
+    }
     if (code === 0) {
       throw new Exit(
         1,
@@ -729,7 +739,7 @@ class Rebase {
       writeFile(`${repo.paths.gitDir}/MERGE_HEAD`, `${theirs}\n`);
       writeFile(`${repo.paths.gitDir}/MERGE_MSG`, message);
       this.write("message", message);
-      this.write("author-script", this.authorScript(author));
+      this.write("author-script", formatAuthorScript(author));
       if (step.id !== undefined) this.write("stopped-sha", `${cli.abbrev(step.id)}\n`);
       throw new Exit(
         1,
@@ -897,7 +907,7 @@ class Rebase {
         }You must edit all merge conflicts and then\nmark them as resolved using git add\n`,
       );
     }
-    const unstaged = diffIndexWorktree(repo, index);
+    const unstaged = diffIndexWorktree(repo, index, undefined, { submodules: () => "all" });
     if (unstaged.length > 0) {
       throw new Exit(
         1,
@@ -1001,6 +1011,7 @@ class Rebase {
 
   skip(): number {
     const { cli } = this;
+    clearOpenConflicts(cli);
     this.moveTo(this.head(), `${this.action("skip")}`, true);
     for (const name of ["CHERRY_PICK_HEAD", "MERGE_MSG", "MERGE_HEAD"]) {
       removeFile(`${cli.repo.paths.gitDir}/${name}`);
@@ -1021,29 +1032,6 @@ class Rebase {
 /** Keeps an autostash that could not be applied as a stash entry. */
 export function storeAutostash(cli: Cli, id: ObjectId): void {
   cli.repo.refs.update({ name: "refs/stash", newId: id, message: "autostash", createReflog: true });
-}
-
-function requireClean(cli: Cli): void {
-  const { repo } = cli;
-  const index = repo.readIndex();
-  const head = repo.head();
-  const unstaged = diffIndexWorktree(repo, index).length > 0;
-  const staged = diffTreeIndex(
-    repo,
-    head === undefined ? undefined : commitLinks(repo.objects, head).tree,
-    index,
-    { cached: true },
-  ).length > 0;
-  if (!unstaged && !staged) return;
-  throw new Exit(
-    1,
-    (unstaged
-      ? `error: cannot rebase: You have unstaged changes.\n${
-        staged ? "error: additionally, your index contains uncommitted changes.\n" : ""
-      }`
-      : "error: cannot rebase: Your index contains uncommitted changes.\n") +
-      "error: Please commit or stash them.\n",
-  );
 }
 
 function noUpstream(cli: Cli): never {
@@ -1165,22 +1153,20 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "onto= keep-base no-verify q,quiet v,verbose n,no-stat stat signoff committer-date-is-author-date reset-author-date ignore-date C= ignore-whitespace whitespace= f,force-rebase no-ff ff continue skip abort quit edit-todo show-current-patch apply m,merge i,interactive rerere-autoupdate empty= keep-empty autosquash update-refs S,gpg-sign? autostash x,exec* r,rebase-merges? fork-point s,strategy= X,strategy-option* root reschedule-failed-exec reapply-cherry-picks",
+    "onto= keep-base no-verify q,quiet v,verbose .n,no-stat &stat signoff committer-date-is-author-date reset-author-date ignore-date &C= ignore-whitespace &whitespace= f,force-rebase no-ff ff continue skip abort quit edit-todo show-current-patch .apply .m,merge i,interactive rerere-autoupdate empty= keep-empty autosquash update-refs S,gpg-sign? autostash x,exec* r,rebase-merges? fork-point s,strategy= X,strategy-option* root reschedule-failed-exec reapply-cherry-picks",
     USAGE,
   );
   cli.needWorkTree();
   const { repo } = cli;
+  if (exists(cli.gitPath("rebase-apply"))) {
+    die("It looks like 'git am' is in progress. Cannot rebase.");
+  }
   const run = new Rebase(cli);
   const verb = ["continue", "skip", "abort", "quit", "edit-todo", "show-current-patch"].find((
     one,
   ) => o.flag(one));
   if (verb !== undefined) {
-    if (!run.running) {
-      if (stat(`${repo.paths.gitDir}/rebase-apply`) !== undefined) {
-        die("It looks like 'git am' is in progress. Cannot rebase.");
-      }
-      die("No rebase in progress?");
-    }
+    if (!run.running) die("No rebase in progress?");
     run.quiet = run.read("quiet") !== undefined;
     switch (verb) {
       case "continue":
@@ -1229,7 +1215,8 @@ function editTodo(cli: Cli, path: ByteString, text: ByteString): void {
   }
 }
 
-async function begin(cli: Cli, run: Rebase, o: Options): Promise<number> {
+/** What is rebased onto what, by the command line. */
+function readPlan(cli: Cli, o: Options) {
   const { repo } = cli;
   const store = repo.objects;
   const commitOf = (name: ByteString): ObjectId | undefined => {
@@ -1317,48 +1304,38 @@ async function begin(cli: Cli, run: Rebase, o: Options): Promise<number> {
   const force = o.flag("force-rebase") || o.flag("no-ff") || o.negated("ff") || o.flag("signoff") ||
     o.flag("committer-date-is-author-date") || o.flag("reset-author-date") ||
     o.flag("ignore-date");
-  if (!autostash) requireClean(cli);
-  // Nothing to do when the branch already sits on what it is to sit on.
-  const bases = upstream === undefined ? [] : mergeBases(store, onto!, [head]);
-  if (
-    !interactive && !force && !root && !rebaseMerges && o.list("exec").length === 0 &&
-    !autosquash && bases.length === 1 && bases[0] === onto &&
-    isAncestor(store, upstream!, head) === isAncestor(store, onto!, head) &&
-    linear(cli, onto!, head) && mergeBases(store, upstream!, [head])[0] === onto
-  ) {
-    if (branchName !== undefined) {
-      const code = await checkout(cli, ["-q", branchName, "--"]);
-      if (code !== 0) return code;
-    }
-    if (!run.quiet) {
-      cli.out(
-        headName === undefined
-          ? "HEAD is up to date.\n"
-          : `Current branch ${headName.replace(/^refs\/heads\//, "")} is up to date.\n`,
-      );
-    }
-    return 0;
-  }
-  if (!o.flag("no-verify")) {
-    const hookArgs = [
-      root ? "--root" : upstreamName!,
-      ...(branchName === undefined ? [] : [branchName]),
-    ];
-    if (cli.runHook("pre-rebase", hookArgs) !== 0) die("The pre-rebase hook refused to rebase.");
-  }
-  let stash: ObjectId | undefined;
-  if (autostash) {
-    const made = makeStash(cli, "autostash");
-    if (made !== undefined) {
-      stash = made.id;
-      cli.out(`Created autostash: ${cli.abbrev(stash)}\n`);
-      run.moveTo(repo.head()!, "rebase: autostash", true);
-    }
-  }
-  // The commits to take along.
+
+  const forks = o.toggle("fork-point") ??
+    (o.rest.length === 0 && !o.flag("keep-base") && cli.config.bool("rebase.forkpoint", true));
+  const fork = forks && upstreamName ? forkPoint(cli, upstreamName, head) : undefined;
+  return {
+    interactive,
+    root,
+    upstreamName,
+    upstream,
+    fork,
+    autostash,
+    branchName,
+    ontoName,
+    onto,
+    headName,
+    head,
+    squashOnto,
+    rebaseMerges,
+    autosquash,
+    force,
+  };
+}
+
+type Plan = ReturnType<typeof readPlan>;
+
+/** The steps that take the commits along. */
+function planSteps(cli: Cli, run: Rebase, o: Options, plan: Plan): Step[] {
+  const { upstream, fork, onto, headName, head, squashOnto, rebaseMerges, autosquash } = plan;
+  const store = cli.repo.objects;
   const range = [...walkCommits(store, {
     include: [head],
-    exclude: upstream === undefined ? (squashOnto ? [] : [onto!]) : [upstream],
+    exclude: upstream === undefined ? (squashOnto ? [] : [onto!]) : [upstream, fork ?? upstream],
     order: "topo",
     reverse: true,
   })].map((one) => one.id);
@@ -1426,6 +1403,18 @@ async function begin(cli: Cli, run: Rebase, o: Options): Promise<number> {
     steps = out;
   }
   if (steps.length === 0) steps = [{ verb: "noop", text: "" }];
+  return steps;
+}
+
+function saveState(
+  cli: Cli,
+  run: Rebase,
+  o: Options,
+  plan: Plan,
+  stash: ObjectId | undefined,
+): void {
+  const { interactive, onto, headName, head, squashOnto, force } = plan;
+  const commands = o.list("exec");
   makeDirectories(run.dir);
   run.write("head-name", `${headName ?? "detached HEAD"}\n`);
   run.write("onto", `${onto}\n`);
@@ -1440,13 +1429,89 @@ async function begin(cli: Cli, run: Rebase, o: Options): Promise<number> {
   if (force) run.write("force-rebase", "");
   const empty = o.text("empty") ?? (interactive ? "ask" : "drop");
   run.write("empty", `${commands.length > 0 && o.text("empty") === undefined ? "keep" : empty}\n`);
-  const strategy = o.list("strategy-option");
+  const signing = signingOption(o) ?? cli.config.bool("commit.gpgsign");
+  if (signing) run.write("gpg_sign_opt", joinLines(signingArguments(signing)));
+  if (squashOnto) run.write("squash-onto", `${onto}\n`);
+  if (o.given("strategy")) run.write("strategy", `${o.text("strategy")}\n`);
+  if (o.given("rerere-autoupdate")) {
+    run.write("allow_rerere_autoupdate", o.forward("rerere-autoupdate").at(-1)!);
+  }
+  if (o.toggle("reschedule-failed-exec") ?? cli.config.bool("rebase.reschedulefailedexec")) {
+    run.write("reschedule-failed-exec", "");
+  }
+  const strategy = [
+    ...o.list("strategy-option"),
+    ...(o.flag("ignore-whitespace") ? ["ignore-space-change"] : []),
+  ];
   if (strategy.length > 0) {
     run.write(
       "strategy_opts",
       strategy.map((one) => ` '--${one}'`).join(""),
     );
   }
+}
+
+async function begin(cli: Cli, run: Rebase, o: Options): Promise<number> {
+  const { repo } = cli;
+  const store = repo.objects;
+  const plan = readPlan(cli, o);
+  const {
+    interactive,
+    root,
+    upstreamName,
+    upstream,
+    fork,
+    autostash,
+    branchName,
+    ontoName,
+    onto,
+    headName,
+    head,
+    rebaseMerges,
+    autosquash,
+    force,
+  } = plan;
+  if (!autostash) requireClean(cli, "rebase", 1);
+  // Nothing to do when the branch already sits on what it is to sit on.
+  const bases = upstream === undefined ? [] : mergeBases(store, onto!, [head]);
+  if (
+    (fork === undefined || isAncestor(store, fork, onto!)) && !interactive && !force && !root &&
+    !rebaseMerges && o.list("exec").length === 0 &&
+    !autosquash && bases.length === 1 && bases[0] === onto &&
+    isAncestor(store, upstream!, head) === isAncestor(store, onto!, head) &&
+    linear(cli, onto!, head) && mergeBases(store, upstream!, [head])[0] === onto
+  ) {
+    if (branchName !== undefined) {
+      const code = await checkout(cli, ["-q", branchName, "--"]);
+      if (code !== 0) return code;
+    }
+    if (!run.quiet) {
+      cli.out(
+        headName === undefined
+          ? "HEAD is up to date.\n"
+          : `Current branch ${headName.replace(/^refs\/heads\//, "")} is up to date.\n`,
+      );
+    }
+    return 0;
+  }
+  if (!o.flag("no-verify")) {
+    const hookArgs = [
+      root ? "--root" : upstreamName!,
+      ...(branchName === undefined ? [] : [branchName]),
+    ];
+    if (cli.runHook("pre-rebase", hookArgs) !== 0) die("The pre-rebase hook refused to rebase.");
+  }
+  let stash: ObjectId | undefined;
+  if (autostash) {
+    const made = makeStash(cli, "autostash");
+    if (made !== undefined) {
+      stash = made.id;
+      cli.out(`Created autostash: ${cli.abbrev(stash)}\n`);
+      run.moveTo(repo.head()!, "rebase: autostash", true);
+    }
+  }
+  let steps = planSteps(cli, run, o, plan);
+  saveState(cli, run, o, plan, stash);
   if (interactive) {
     const todo = steps.map((step) => run.format(step, true)).join("");
     const path = `${run.dir}/git-rebase-todo`;
@@ -1483,7 +1548,7 @@ async function begin(cli: Cli, run: Rebase, o: Options): Promise<number> {
   run.write("git-rebase-todo.backup", steps.map((step) => run.format(step, false)).join(""));
   run.write("end", `${steps.length}\n`);
   run.write("done", "");
-  repo.refs.update({ name: "ORIG_HEAD", newId: head, noDeref: true, skipReflog: true });
+  setOrigHead(cli, head);
   if (branchName !== undefined && repo.head() !== head) {
     run.begin(head, branchName);
   }

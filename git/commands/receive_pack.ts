@@ -27,7 +27,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "q,quiet stateless-rpc http-backend-info-refs,advertise-refs skip-connectivity-check reject-thin-pack-for-testing",
+    ".q,quiet stateless-rpc http-backend-info-refs,advertise-refs .skip-connectivity-check ^reject-thin-pack-for-testing",
     usage,
   );
   if (o.rest.length !== 1) throw usageError("fatal: You must specify a directory.", usage);

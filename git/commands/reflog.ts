@@ -1,83 +1,156 @@
 /**
- * `reflog`: the logs of references.
+ * `git reflog`: shows and prunes the logs of refs.
  *
  * @module
  */
-import { type ByteString, fromByteString } from "../_bytes.ts";
+import type { ByteString } from "../_bytes.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
-import { formatReflog } from "../ref_store.ts";
+import { isRefName } from "../ref_name.ts";
+import type { FileRefStore, ReflogEntry } from "../ref_store.ts";
+import { openRefStore } from "../reftable_store.ts";
+import { walkCommits } from "../rev_list.ts";
+import { expandRef } from "../revision.ts";
+import { isConnected } from "../transport/fetch_pack.ts";
+import { wildmatch } from "../wildmatch.ts";
+import { listWorktrees } from "../worktree_list.ts";
 import type { Cli } from "./_context.ts";
-import { parseOptions } from "./_options.ts";
-import { timeArgument } from "./_revision_arguments.ts";
-import { run as log } from "./log.ts";
+import { type Options, parseOptions } from "./_options.ts";
+import { expiryTime, timeArgument } from "./_revision_arguments.ts";
+import { run as logCommand } from "./log.ts";
+
+function logName(cli: Cli, name: ByteString): ByteString | undefined {
+  const { repo } = cli;
+  return [name || "HEAD", ...expandRef(repo, name).map((ref) => ref.name)].find((full) =>
+    isRefName(full, { oneLevel: true }) && repo.refs.hasLog(full)
+  );
+}
+
+function prune(
+  cli: Cli,
+  o: Options,
+  refs: FileRefStore,
+  name: ByteString,
+  drops: (entry: ReflogEntry, at: number) => boolean,
+): void {
+  const entries = refs.readLog(name) ?? [];
+  const kept: ReflogEntry[] = [];
+  for (const [at, entry] of entries.entries()) {
+    const dropped = drops(entry, at);
+    if (o.flag("verbose")) {
+      cli.out(
+        `${!dropped ? "keep" : o.flag("dry-run") ? "would prune" : "prune"} ${entry.message}\n`,
+      );
+    }
+    if (!dropped) {
+      kept.push(
+        o.flag("rewrite") ? { ...entry, oldId: kept.at(-1)?.newId ?? refs.algorithm.zero } : entry,
+      );
+    }
+  }
+  if (o.flag("dry-run") || kept.length === entries.length) return;
+  refs.writeLog(name, kept);
+  if (o.flag("updateref") && kept.length > 0 && refs.read(name)?.kind === "id") {
+    refs.update({ name, newId: kept.at(-1)!.newId, skipReflog: true });
+  }
+}
+
+function deleteEntries(cli: Cli, args: ByteString[]): number {
+  const o = parseOptions(
+    cli,
+    args,
+    "rewrite updateref n,dry-run verbose",
+    "git reflog delete [--rewrite] [--updateref] [--dry-run | -n] [--verbose] <ref>@{<specifier>}...",
+  );
+  if (o.rest.length === 0) return cli.error("no reflog specified to delete", 255);
+  const { refs } = cli.repo;
+  for (const spec of o.rest) {
+    const [, short, which = ""] = /^(.*)@\{(.*)\}$/.exec(spec) ?? [];
+    if (short === undefined) return cli.error(`not a reflog: ${spec}`, 255);
+    const name = logName(cli, short);
+    if (name === undefined) return cli.error(`no reflog for '${spec}'`, 255);
+    const entries = refs.readLog(name)!;
+    const count = /^\d+$/.test(which)
+      ? entries.length - Number(which)
+      : entries.filter(({ who }) => parseSignature(who).time < timeArgument(cli, which)).length;
+    prune(cli, o, refs, name, (_, at) => at === count - 1);
+  }
+  return 0;
+}
+
+/** The expiry of a log by `gc.<pattern>.<key>` and `gc.<key>`. Stashes stay. */
+function configuredExpiry(
+  { config }: Cli,
+  name: ByteString,
+  key: string,
+  fallback: string,
+): ByteString {
+  const pattern = config.subsections("gc").find((pattern) => wildmatch(pattern, name));
+  if (pattern !== undefined) return config.get(`gc.${pattern}.${key}`) ?? "never";
+  return name === "refs/stash" ? "never" : config.get(`gc.${key}`) ?? fallback;
+}
+
+function expireLog(cli: Cli, o: Options, refs: FileRefStore, name: ByteString): void {
+  const { objects, algorithm } = cli.repo;
+  const always = expiryTime(
+    cli,
+    o.text("expire") ?? configuredExpiry(cli, name, "reflogexpire", "90.days.ago"),
+  );
+  const ifUnreachable = expiryTime(
+    cli,
+    o.text("expire-unreachable") ??
+      configuredExpiry(cli, name, "reflogexpireunreachable", "30.days.ago"),
+  );
+  let reachable: Set<ObjectId> | undefined;
+  const isReachable = (id: ObjectId): boolean => {
+    if (reachable === undefined) {
+      const tips = name === "HEAD" ? refs.list().map((ref) => ref.id) : [refs.id(name)];
+      const include = tips.flatMap((tip) => (tip && peelTo(objects, tip, "commit")) ?? []);
+      reachable = new Set(Array.from(walkCommits(objects, { include }), (commit) => commit.id));
+    }
+    return reachable.has(id);
+  };
+  prune(cli, o, refs, name, ({ who, oldId, newId }) => {
+    const { time } = parseSignature(who);
+    const ids = [oldId, newId].filter((id) => id !== algorithm.zero);
+    return time < always || (o.flag("stale-fix") && !isConnected(cli.repo, ids)) ||
+      (time < ifUnreachable && !ids.every(isReachable));
+  });
+}
+
+function expire(cli: Cli, args: ByteString[]): number {
+  const o = parseOptions(
+    cli,
+    args,
+    "expire= expire-unreachable= rewrite updateref stale-fix n,dry-run verbose all single-worktree",
+    "git reflog expire [--expire=<time>] [--expire-unreachable=<time>] [--all | <refs>...]",
+  );
+  const { repo } = cli;
+  for (const short of o.flag("all") ? repo.refs.logNames() : o.rest) {
+    const name = logName(cli, short);
+    if (name === undefined) return cli.error(`${short} points nowhere!`, 255);
+    expireLog(cli, o, repo.refs, name);
+  }
+  if (!o.flag("all") || o.flag("single-worktree")) return 0;
+  for (const { gitDir } of listWorktrees(repo)) {
+    if (gitDir !== repo.paths.gitDir) {
+      expireLog(cli, o, openRefStore(gitDir, repo.paths.commonDir, repo.algorithm), "HEAD");
+    }
+  }
+  return 0;
+}
 
 /** `git reflog` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const { repo } = cli;
-  const full = (name: ByteString): ByteString => {
-    for (const rule of [name, `refs/${name}`, `refs/tags/${name}`, `refs/heads/${name}`]) {
-      if (repo.refs.hasLog(rule)) return rule;
-    }
-    return repo.refs.resolve(name)?.target ?? name;
-  };
-  if (args[0] === "exists") return repo.refs.hasLog(args[1] ?? "") ? 0 : 1;
-  if (args[0] === "delete") {
-    const o = parseOptions(
-      cli,
-      args.slice(1),
-      "rewrite updateref n,dry-run verbose",
-      "git reflog delete [--rewrite] [--updateref] [--dry-run | -n] [--verbose] <ref>@{<specifier>}...",
-    );
-    for (const spec of o.rest) {
-      const match = /^(.*)@\{(.*)\}$/.exec(spec);
-      if (match === null) return cli.error(`not a reflog: ${spec}`);
-      const name = full(match[1]!);
-      const entries = repo.refs.readLog(name) ?? [];
-      const index = /^\d+$/.test(match[2]!)
-        ? entries.length - 1 - Number(match[2])
-        : entries.findIndex((entry) =>
-          parseSignature(entry.who).time >= timeArgument(cli, match[2]!)
-        );
-      if (index < 0 || index >= entries.length) continue;
-      const kept = entries.filter((_, i) => i !== index);
-      if (o.flag("rewrite")) {
-        for (let i = 1; i < kept.length; i++) {
-          kept[i] = { ...kept[i]!, oldId: kept[i - 1]!.newId };
-        }
-      }
-      Deno.writeFileSync(repo.refs.logPath(name), fromByteString(formatReflog(kept)));
-      if (o.flag("updateref") && kept.length > 0 && repo.refs.read(name)?.kind === "id") {
-        repo.refs.update({ name, newId: kept.at(-1)!.newId, skipReflog: true });
-      }
-    }
-    return 0;
-  }
-  if (args[0] === "expire") {
-    const o = parseOptions(
-      cli,
-      args.slice(1),
-      "expire= expire-unreachable= rewrite updateref stale-fix n,dry-run verbose all single-worktree",
-      "git reflog expire",
-    );
-    const limit = (text: ByteString | undefined, days: number): number =>
-      text === undefined
-        ? Date.now() / 1000 - days * 86400
-        : text === "now" || text === "all"
-        ? Infinity
-        : text === "never" || text === "false"
-        ? -Infinity
-        : timeArgument(cli, text);
-    const total = limit(o.text("expire") ?? repo.config.get("gc.reflogexpire"), 90);
-    const names = o.flag("all") ? repo.refs.logNames() : o.rest.map(full);
-    for (const name of names) {
-      const entries = repo.refs.readLog(name) ?? [];
-      const kept = entries.filter((entry) => parseSignature(entry.who).time >= total);
-      if (!o.flag("dry-run") && kept.length !== entries.length) {
-        Deno.writeFileSync(repo.refs.logPath(name), fromByteString(formatReflog(kept)));
-      }
-    }
-    return 0;
-  }
-  const rest = args[0] === "show" ? args.slice(1) : args;
-  return log(cli, ["-g", "--abbrev-commit", "--pretty=oneline", ...rest]);
+  const [word, ...rest] = args;
+  if (word === "exists") return cli.repo.refs.hasLog(rest.at(-1) ?? "") ? 0 : 1;
+  if (word === "delete") return deleteEntries(cli, rest);
+  if (word === "expire") return expire(cli, rest);
+  return logCommand(cli, [
+    "-g",
+    "--abbrev-commit",
+    "--pretty=oneline",
+    ...(word === "show" ? rest : args),
+  ]);
 }

@@ -4,12 +4,12 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { removeFile, writeFile } from "../_files.ts";
+import { removeFile } from "../_files.ts";
 import { editConfig, renameSection, updateConfigFile } from "../config.ts";
 import { isAncestor } from "../merge_base.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { isRefName } from "../ref_name.ts";
-import { formatReflog, type RefUpdate } from "../ref_store.ts";
+import type { RefUpdate } from "../ref_store.ts";
 import { isLeftOut, mapRef, matchPattern, type Refspec, unmapRef } from "../refspec.ts";
 import { FetchSession, type RemoteRef } from "../transport/fetch_pack.ts";
 import { readRemote, type Remote, remoteNames } from "../transport/remote.ts";
@@ -723,7 +723,7 @@ function renameRef(cli: Cli, from: ByteString, id: ByteString, to: ByteString): 
   refs.update({ name: to, newId: id, noDeref: true, skipReflog: true });
   if (history === undefined) return;
   refs.createLog(to);
-  writeFile(refs.logPath(to), formatReflog(history));
+  refs.writeLog(to, history);
   refs.appendLog(to, id, id, `remote: renamed ${from} to ${to}`, true);
 }
 

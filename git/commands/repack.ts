@@ -56,7 +56,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "a A d f F n q,quiet l,local b,write-bitmap-index window= window-memory= depth= threads= k,keep-unreachable keep-pack* pack-kept-objects unpack-unreachable= cruft",
+    "a A d f F .n q,quiet l,local &b,write-bitmap-index window= .window-memory= depth= .threads= k,keep-unreachable keep-pack* pack-kept-objects unpack-unreachable= ^cruft",
     "git repack [<options>]",
   );
   const { repo } = cli;

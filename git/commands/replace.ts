@@ -17,7 +17,7 @@ const PREFIX = "refs/replace/";
 
 /** `git replace` */
 export function run(cli: Cli, args: ByteString[]): number {
-  const o = parseOptions(cli, args, "!l,list !d,delete g,graft f,force raw format=", USAGE);
+  const o = parseOptions(cli, args, "!l,list !d,delete g,graft f,force ^raw format=", USAGE);
   const { repo } = cli;
   repo.objects.setReplacements(undefined);
   const { objects, refs } = repo;

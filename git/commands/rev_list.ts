@@ -5,8 +5,10 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { commitLinks } from "../merge_base.ts";
+import type { FileObjectStore } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
+import type { Pathspec } from "../pathspec.ts";
 import { formatMessage } from "../pretty.ts";
 import { ObjectWalk, parseFilter, walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { LogColors } from "./_colors.ts";
@@ -21,8 +23,8 @@ import {
   type RevArguments,
   VALUE_OPTIONS,
 } from "./_revision_arguments.ts";
-import { excludedCommits, leftSide, startingCommits, walkHistory } from "./_walk.ts";
 import { boundaryOf, showGraph } from "./_show_log.ts";
+import { excludedCommits, leftSide, startingCommits, walkHistory } from "./_walk.ts";
 
 /** `git rev-list` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -49,51 +51,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const name = (id: ObjectId): string => settings.abbrevCommit ? cli.abbrev(id, abbrev) : id;
   const keep = commitFilter(settings);
   if (settings.objects) {
-    const filter = settings.filter === undefined
-      ? undefined
-      : parseFilter(settings.filter) ?? die(`invalid filter-spec '${settings.filter}'`);
-    let count = 0;
-    let disk = 0;
-    let commitsLeft = settings.maxCount;
-    const walk = new ObjectWalk(store, {
-      // `<rev>:<path>` and `:<stage>:<path>` name a path; other names do not.
-      include: revs.include.map(({ id, name }) => ({
-        id,
-        name: /^[^:]*:(?:[0-3]:)?(.*)$/s.exec(name)?.[1] ?? "",
-      })),
-      exclude: revs.exclude,
-      pathspec,
-      filter,
-      commits: { ...settings.walk, pathspec, reverse: settings.reverse },
-    });
-    let line = new Uint8Array(512);
-    while (walk.next()) {
-      if (walk.type === "commit") {
-        if (commitsLeft === 0) continue;
-        commitsLeft--;
-      }
-      count++;
-      if (settings.diskUsage) disk += store.locate(walk.id)?.diskSize ?? 0;
-      else if (settings.count || settings.quiet) continue;
-      else if (walk.type === "commit") cli.out(`${name(walk.id)}\n`);
-      else if (!walk.inTree) {
-        cli.out(settings.noNames ? `${walk.id}\n` : `${walk.id} ${walk.path}\n`);
-      } else {
-        // Straight from the trees' bytes: there may be millions.
-        const { trees } = walk;
-        if (line.length < trees.pathLength + 80) line = new Uint8Array(2 * trees.pathLength + 80);
-        let at = trees.ids.writeHex(trees.number, line, 0);
-        if (!settings.noNames) {
-          line[at++] = 32;
-          for (let i = 0; i < trees.pathLength; i++) line[at++] = trees.path[i]!;
-        }
-        line[at++] = 10;
-        cli.outBytes(line, at);
-      }
-    }
-    if (settings.diskUsage) cli.out(`${disk}\n`);
-    else if (settings.count) cli.out(`${count}\n`);
-    return 0;
+    return listObjects(settings, store, revs, pathspec, cli, name);
   }
   let count = 0, left = 0, right = 0;
   let skip = settings.skip;
@@ -180,6 +138,61 @@ export function run(cli: Cli, args: ByteString[]): number {
     for (const id of boundary) show({ id, parents: commitLinks(store, id).parents });
   }
   if (settings.count) cli.out(side === undefined ? `${count}\n` : `${left}\t${right}\n`);
+  return 0;
+}
+
+function listObjects(
+  settings: LogSettings,
+  store: FileObjectStore,
+  revs: RevArguments,
+  pathspec: Pathspec | undefined,
+  cli: Cli,
+  name: (id: ObjectId) => string,
+) {
+  const filter = settings.filter === undefined
+    ? undefined
+    : parseFilter(settings.filter) ?? die(`invalid filter-spec '${settings.filter}'`);
+  let count = 0;
+  let disk = 0;
+  let commitsLeft = settings.maxCount;
+  const walk = new ObjectWalk(store, {
+    // `<rev>:<path>` and `:<stage>:<path>` name a path; other names do not.
+    include: revs.include.map(({ id, name }) => ({
+      id,
+      name: /^[^:]*:(?:[0-3]:)?(.*)$/s.exec(name)?.[1] ?? "",
+    })),
+    exclude: revs.exclude,
+    pathspec,
+    filter,
+    commits: { ...settings.walk, pathspec, reverse: settings.reverse },
+  });
+  let line = new Uint8Array(512);
+  while (walk.next()) {
+    if (walk.type === "commit") {
+      if (commitsLeft === 0) continue;
+      commitsLeft--;
+    }
+    count++;
+    if (settings.diskUsage) disk += store.locate(walk.id)?.diskSize ?? 0;
+    else if (settings.count || settings.quiet) continue;
+    else if (walk.type === "commit") cli.out(`${name(walk.id)}\n`);
+    else if (!walk.inTree) {
+      cli.out(settings.noNames ? `${walk.id}\n` : `${walk.id} ${walk.path}\n`);
+    } else {
+      // Straight from the trees' bytes: there may be millions.
+      const { trees } = walk;
+      if (line.length < trees.pathLength + 80) line = new Uint8Array(2 * trees.pathLength + 80);
+      let at = trees.ids.writeHex(trees.number, line, 0);
+      if (!settings.noNames) {
+        line[at++] = 32;
+        for (let i = 0; i < trees.pathLength; i++) line[at++] = trees.path[i]!;
+      }
+      line[at++] = 10;
+      cli.outBytes(line, at);
+    }
+  }
+  if (settings.diskUsage) cli.out(`${disk}\n`);
+  else if (settings.count) cli.out(`${count}\n`);
   return 0;
 }
 

@@ -3,443 +3,336 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
-import { realPath, relativePath, stat } from "../_files.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
+import {
+  baseName,
+  directoryName,
+  exists,
+  normalisePath,
+  realPath,
+  relativePath,
+} from "../_files.ts";
 import { shellQuote } from "../_program.ts";
-import { approximateDate, currentTime } from "../date.ts";
-import { mergeBases } from "../merge_base.ts";
+import { GitError } from "../errors.ts";
+import { commitLinks, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo } from "../objects/object_store.ts";
-import { parseCommit } from "../objects/objects.ts";
+import { MODE_GITLINK } from "../objects/objects.ts";
 import { shortenRef } from "../ref_filter.ts";
-import { absolutePath, isGitDirectory, readGitFile } from "../repository.ts";
+import { prettyRef } from "../refspec.ts";
+import {
+  discoverRepository,
+  isGitDirectory,
+  LOCAL_VARIABLES,
+  readGitFile,
+  Repository,
+} from "../repository.ts";
 import { abbreviate, expandRef, interpretBranchName } from "../revision.ts";
-import { wildmatch } from "../wildmatch.ts";
-import { type Cli, currentDirectory, die, Exit } from "./_context.ts";
+import { hasWildcard } from "../wildmatch.ts";
+import { type Cli, die } from "./_context.ts";
+import { optionTable } from "./_option_table.ts";
+import { parseRevs, timeArgument } from "./_revision_arguments.ts";
+
+/** Where the Git directory is, as seen from where the command started. */
+function shownGitDir(cli: Cli): ByteString {
+  const { gitDir } = cli.repo.paths;
+  const named = cli.env.get("GIT_DIR");
+  if (named !== undefined && cli.prefix === "") return named;
+  return gitDir === cli.startDirectory
+    ? "."
+    : gitDir === `${cli.startDirectory}/.git`
+    ? ".git"
+    : gitDir;
+}
+
+/** The same, but relative also from a subdirectory. */
+function nearGitDir(cli: Cli): ByteString {
+  const { gitDir, workTree } = cli.repo.paths;
+  return cli.prefix !== "" && gitDir === `${workTree}/.git`
+    ? relativePath(cli.startDirectory, gitDir)
+    : shownGitDir(cli);
+}
+
+function startedIn(cli: Cli, directory: ByteString | undefined): boolean {
+  return directory !== undefined &&
+    `${realPath(cli.startDirectory)}/`.startsWith(realPath(directory).replace(/\/?$/, "/"));
+}
+
+function isInsideWorkTree(cli: Cli): boolean {
+  const { workTree, gitDir } = cli.repo.paths;
+  return startedIn(cli, workTree) &&
+    (!startedIn(cli, gitDir) || cli.env.get("GIT_WORK_TREE") !== undefined);
+}
+
+function superprojectOf(cli: Cli): ByteString | undefined {
+  const { workTree } = cli.repo.paths;
+  const above = workTree && discoverRepository(directoryName(workTree), cli.env);
+  if (!above) return undefined;
+  using repository = Repository.at(above);
+  return repository.readIndex().stages(above.prefix + baseName(workTree))[0]?.mode === MODE_GITLINK
+    ? above.workTree
+    : undefined;
+}
+
+interface Revision {
+  negative: boolean;
+  id: ObjectId;
+  name: ByteString | undefined;
+}
+
+/** The options so far, and the output by them. */
+class Printer {
+  readonly #cli: Cli;
+  readonly verified: Revision[] = [];
+  /** The kinds of arguments that are left out. */
+  readonly hidden = new Set<"revisions" | "others" | "flags" | "words">();
+  verify = false;
+  quiet = false;
+  quotes = false;
+  not = false;
+  naming: "id" | "typed" | "full" | "strict" | "loose" = "id";
+  length: number | undefined;
+  fallback: ByteString | undefined;
+  prefix: ByteString = "";
+  pathFormat: ByteString | undefined;
+  excludes: ByteString[] = [];
+
+  constructor(cli: Cli) {
+    this.#cli = cli;
+  }
+
+  put(text: ByteString | boolean): void {
+    this.#cli.out(this.quotes ? `${shellQuote(String(text))} ` : `${text}\n`);
+  }
+
+  path(path: ByteString | undefined): void {
+    if (path === undefined) return;
+    const full = realPath(normalisePath(this.#cli.fileArgument(path)));
+    this.put(
+      this.pathFormat === undefined
+        ? path
+        : this.pathFormat === "absolute"
+        ? full
+        : relativePath(this.#cli.startDirectory, full).replace(/(?<=^\.|\.\.)$/, "/"),
+    );
+  }
+
+  flag(word: ByteString): void {
+    if (
+      !this.verify && !this.hidden.has("flags") &&
+      !this.hidden.has(REV_FLAGS.test(word) ? "revisions" : "others")
+    ) this.put(word);
+  }
+
+  word(word: ByteString): void {
+    this.useFallback();
+    if (!this.verify && !this.hidden.has("words") && !this.hidden.has("others")) this.put(word);
+  }
+
+  useFallback(): void {
+    const id = this.fallback && this.#cli.tryRevision(this.fallback);
+    if (id) this.revision({ negative: false, id, name: this.fallback });
+  }
+
+  revision(revision: Revision): void {
+    this.fallback = undefined;
+    if (this.verify) this.verified.push(revision);
+    else if (!this.hidden.has("revisions")) this.print(revision);
+  }
+
+  print({ negative, id, name }: Revision): void {
+    const { repo } = this.#cli;
+    const sign = negative === this.not ? "" : "^";
+    if (name === undefined || this.naming === "id") {
+      return this.put(sign + (this.length === undefined ? id : abbreviate(repo, id, this.length)));
+    }
+    if (this.naming === "typed") return this.put(sign + name);
+    const [ref] = expandRef(
+      repo,
+      interpretBranchName(repo, name.replace(/^(HEAD|@)(?=@\{[uUpP])/, "").replace(/^@$/, "HEAD")),
+    );
+    if (ref === undefined) return;
+    const full = repo.refs.resolve(ref.name)?.target ?? ref.name;
+    this.put(
+      sign + (this.naming === "full" ? full : shortenRef(repo, full, this.naming === "strict")),
+    );
+  }
+
+  /** The refs of `--all`, `--tags` and the like. */
+  refs(option: ByteString, negative = false): void {
+    for (const { id, name } of parseRevs(this.#cli, [...this.excludes.splice(0), option]).include) {
+      if (name !== "HEAD") {
+        this.revision({
+          negative,
+          id,
+          name: this.naming === "typed" && !/^--(all|glob)/.test(option) ? prettyRef(name) : name,
+        });
+      }
+    }
+  }
+}
+
+function oneOf<T extends string>(option: string, value: ByteString, ...choices: T[]): T {
+  return choices.includes(value as T) ? value as T : die(`unknown mode for ${option}: ${value}`);
+}
+
+const WITH_VALUE = /^(--(git-path|default|prefix|glob|exclude|resolve-git-dir)|-n)$/;
+const OPTIONS = optionTable<Printer>({
+  "--default": (p, { value }) => p.fallback = value(),
+  "--prefix": (p, { cli, value }) => cli.prefix = p.prefix = value(),
+  "--revs-only": (p) => p.hidden.add("others"),
+  "--no-revs": (p) => p.hidden.add("revisions"),
+  "--flags": (p) => p.hidden.add("words"),
+  "--no-flags": (p) => p.hidden.add("flags"),
+  "--verify": (p) => p.verify = true,
+  "-q --quiet": (p) => p.quiet = true,
+  "--short": (p, { cli, inline }) => {
+    p.verify = true;
+    p.length = inline === undefined ? cli.abbrevLength : Math.max(4, Number(inline));
+  },
+  "--sq": (p) => p.quotes = true,
+  "--not": (p) => p.not = !p.not,
+  "--symbolic": (p) => p.naming = "typed",
+  "--symbolic-full-name": (p) =>
+    p.naming = p.naming === "strict" || p.naming === "loose" ? p.naming : "full",
+  "--abbrev-ref": (p, { cli, name, inline }) =>
+    p.naming = oneOf(
+      name,
+      inline ?? (cli.config.bool("core.warnambiguousrefs", true) ? "strict" : "loose"),
+      "strict",
+      "loose",
+    ),
+  "--all --branches --tags --remotes": (p, { name, inline }) =>
+    p.refs(inline === undefined ? name : `${name}=${inline}`),
+  "--glob": (p, { value }) => p.refs(`--glob=${value()}`),
+  "--exclude": (p, { value }) => p.excludes.push(`--exclude=${value()}`),
+  "--bisect": (p) => {
+    p.refs("--glob=bisect/bad*");
+    p.refs("--glob=bisect/good*", true);
+  },
+  "--disambiguate": (p, { cli, inline = "" }) =>
+    inline.length >= 4 && cli.repo.objects.withPrefix(inline, 100_000).forEach((id) => p.put(id)),
+  "--since --after": (p, { cli, value }) => p.flag(`--max-age=${timeArgument(cli, value())}`),
+  "--until --before": (p, { cli, value }) => p.flag(`--min-age=${timeArgument(cli, value())}`),
+  "--local-env-vars": (_, { cli }) => cli.out(joinLines(LOCAL_VARIABLES)),
+  "--path-format": (p, { inline }) =>
+    p.pathFormat = inline === "absolute" || inline === "relative" ? inline : die(
+      inline
+        ? `unknown argument to --path-format: ${inline}`
+        : "--path-format requires an argument",
+    ),
+  "--git-path": (p, { cli, value }) => p.path(gitPath(cli, value(), nearGitDir(cli))),
+  "--git-dir": (p, { cli }) => p.path(shownGitDir(cli)),
+  "--absolute-git-dir": (p, { cli }) => p.put(realPath(cli.repo.paths.gitDir)),
+  "--git-common-dir": (p, { cli }) =>
+    p.path(
+      cli.repo.paths.commonDir === cli.repo.paths.gitDir
+        ? nearGitDir(cli)
+        : cli.repo.paths.commonDir,
+    ),
+  "--show-toplevel": (p, { cli }) => p.path(cli.needWorkTree()),
+  "--show-superproject-working-tree": (p, { cli }) => p.path(superprojectOf(cli)),
+  "--show-prefix": (p, { cli }) => p.put(isInsideWorkTree(cli) ? cli.prefix : ""),
+  "--show-cdup": (p, { cli }) => isInsideWorkTree(cli) && p.put(cli.prefix.replace(/[^/]+/g, "..")),
+  "--is-inside-git-dir": (p, { cli }) => p.put(startedIn(cli, cli.repo.paths.gitDir)),
+  "--is-inside-work-tree": (p, { cli }) => p.put(isInsideWorkTree(cli)),
+  "--is-bare-repository": (p, { cli }) => p.put(cli.repo.bare),
+  "--is-shallow-repository": (p, { cli }) => p.put(exists(`${cli.repo.paths.commonDir}/shallow`)),
+  "--show-object-format": (p, { cli, name, inline = "storage" }) =>
+    oneOf(name, inline, "storage", "input", "output") && p.put(cli.repo.algorithm.name),
+  "--shared-index-path": () => {},
+  "--resolve-git-dir": (p, { value }) => {
+    const path = value();
+    p.put(readGitFile(path) ?? (isGitDirectory(path) ? path : die(`not a gitdir '${path}'`)));
+  },
+});
+
+/** What a revision, a range or a notation for parents stands for. */
+function revisionsOf(cli: Cli, word: ByteString): Revision[] | undefined {
+  const named = (name: ByteString, negative = false): Revision[] | undefined => {
+    const id = cli.tryRevision(name || "HEAD", name === word ? {} : { prefer: "committish" });
+    return id === undefined ? undefined : [{ id, negative, name: name || "HEAD" }];
+  };
+  const [, left = "", dots, right = ""] = word === ".."
+    ? []
+    : /^(.*?)(\.\.\.?)(?!\/)(.*)$/s.exec(word) ?? [];
+  const from = dots && named(left, dots === ".."), to = from && named(right);
+  if (from && to) {
+    const [a, b] = [from, to].map(([side]) => cli.tryCommit(side!.id));
+    return [
+      ...to,
+      ...from,
+      ...(dots === "..." && a && b ? mergeBases(cli.repo.objects, a, [b]) : []).map((id) => ({
+        id,
+        negative: true,
+        name: undefined,
+      })),
+    ];
+  }
+  const [, name = "", mark, nth] = /^(.+)\^([@!]|-(\d*))$/s.exec(word) ?? [];
+  const commit = mark && cli.tryCommit(name);
+  if (!commit) {
+    return /^\^?$/.test(word) ? undefined : named(word.replace(/^\^/, ""), word[0] === "^");
+  }
+  const parents = commitLinks(cli.repo.objects, commit).parents.map((id, i) => ({
+    id,
+    negative: mark !== "@",
+    name: `${name}^${i + 1}`,
+  })).filter((_, i) => nth === undefined || i + 1 === Number(nth || 1));
+  return nth !== undefined && parents.length === 0
+    ? undefined
+    : mark === "@"
+    ? parents
+    : [...named(name)!, ...parents];
+}
 
 /** `git rev-parse` */
-export function run(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, [...args]: ByteString[]): number {
   if (args[0] === "--sq-quote") {
-    cli.out(
-      `${
-        args.slice(1).map((word) => ` ${shellQuote(word)}`)
-          .join("")
-      }\n`,
-    );
+    cli.out(`${args.slice(1).map((word) => ` ${shellQuote(word)}`).join("")}\n`);
     return 0;
   }
-  let verify = false,
-    quiet = false,
-    symbolic = false,
-    symbolicFull = false,
-    sq = false,
-    abbrevRef: string | undefined;
-  let short: number | undefined;
-  let revsOnly = false, noRevs = false, flags = true, noFlags = false, asIs = false;
-  let defaultName: ByteString | undefined;
-  let pathPrefix: ByteString | undefined;
-  let pathFormat: "absolute" | "relative" | undefined;
-  let count = 0;
-  let excludes: ByteString[] = [];
-  let found: { name: ByteString; id: ObjectId; negative: boolean } | undefined;
-  const put = (text: ByteString): void => {
-    cli.out(sq ? `${shellQuote(text)} ` : `${text}\n`);
-  };
-  const dieVerify = (): never => {
-    if (quiet) throw new Exit(1);
-    die("Needed a single revision");
-  };
-  const showRev = (negative: boolean, id: ObjectId, name: ByteString | undefined): void => {
-    if (noRevs) return;
-    defaultName = undefined;
-    count++;
-    const sign = negative ? "^" : "";
-    if (verify) {
-      if (count > 1) dieVerify();
-      found = { name: name ?? id, id, negative };
-      return;
-    }
-    emitRev(sign, id, name);
-  };
-  const emitRev = (sign: string, id: ObjectId, name: ByteString | undefined): void => {
-    if ((symbolic || symbolicFull || abbrevRef !== undefined) && name !== undefined) {
-      if (symbolicFull || abbrevRef !== undefined) {
-        const inner = interpretBranchName(cli.repo, name);
-        const candidates = expandRef(cli.repo, inner);
-        if (candidates.length > 0) {
-          let full = candidates[0]!.name;
-          const resolved = cli.repo.refs.resolve(full);
-          if (full === "HEAD" && resolved?.symbolic) full = resolved.target;
-          else if (resolved?.symbolic) full = resolved.target;
-          put(
-            sign +
-              (abbrevRef !== undefined ? shortenRef(cli.repo, full, abbrevRef !== "loose") : full),
-          );
-        }
-        return;
-      }
-      put(sign + name);
-      return;
-    }
-    put(
-      sign +
-        (short === undefined
-          ? id
-          : abbreviate(cli.repo, id, short === 0 ? cli.abbrevLength : short)),
-    );
-  };
-  const showFlag = (flag: ByteString): boolean => {
-    if (noFlags) return false;
-    if (!revsOnly || REV_FLAGS.test(flag)) {
-      if (flags) put(flag);
-      return true;
-    }
-    return false;
-  };
-  const showFile = (path: ByteString): void => {
-    defaultName = undefined;
-    if (!revsOnly) put(pathPrefix === undefined ? path : pathPrefix + path);
-  };
-  const formatPath = (
-    path: ByteString,
-    fallback: "absolute" | "relative" | "as-is",
-  ): ByteString => {
-    const format = pathFormat ?? fallback;
-    if (format === "as-is") return path;
-    const full = realPath(absolutePath(path));
-    if (format === "absolute") return full;
-    return relativePath(realPath(currentDirectory()), full);
-  };
-  const shownGitDir = (): ByteString => {
-    const { paths } = cli.repo;
-    const env = cli.env.get("GIT_DIR");
-    if (env !== undefined) return env;
-    if (paths.workTree === undefined && paths.gitDir === cli.startDirectory) return ".";
-    if (
-      paths.workTree !== undefined && paths.gitDir === `${paths.workTree}/.git` &&
-      cli.prefix === "" && cli.startDirectory === paths.workTree
-    ) return ".git";
-    if (paths.gitDir === `${cli.startDirectory}/.git`) return ".git";
-    return paths.gitDir;
-  };
-  const refsMatching = (prefix: ByteString, pattern: ByteString | undefined): void => {
-    let glob = pattern;
-    if (glob !== undefined) {
-      if (!glob.startsWith("refs/")) glob = prefix + glob;
-      if (!/[*?[]/.test(glob)) glob = `${glob.replace(/\/$/, "")}/*`;
-    }
-    for (const ref of cli.repo.refs.list(glob === undefined ? prefix : "refs/")) {
-      if (ref.broken || (glob !== undefined && !wildmatch(glob, ref.name))) continue;
+  if (args[0] === "--parseopt") die("--parseopt is not supported by this Git; use getopts");
+  if (args[0] !== "--local-env-vars" && args[0] !== "--resolve-git-dir") void cli.repo;
+  const p = new Printer(cli);
+  const notSingle = () => p.quiet ? 1 : die("Needed a single revision");
+  let options = true;
+  for (let word = args.shift(); word !== undefined; word = args.shift()) {
+    if (options && word === "--end-of-options") {
+      options = false;
+      p.word(word);
+    } else if (options && /^-(?!-?$)/.test(word)) {
+      OPTIONS(cli, p, [word, ...args.splice(0, WITH_VALUE.test(word) ? 1 : 0)]).forEach((flag) =>
+        p.flag(flag)
+      );
+    } else {
+      const revisions = word === "--"
+        ? undefined
+        : tolerantly(p.verify && p.quiet, () => revisionsOf(cli, word));
+      revisions?.forEach((revision) => p.revision(revision));
+      if (revisions !== undefined) continue;
+      if (word !== "--" && p.verify) return notSingle();
+      if (word !== "--" && args.includes("--")) die(`bad revision '${word}'`);
+      p.word(word === "--" ? word : p.prefix + word);
       if (
-        excludes.some((ex) =>
-          wildmatch(ex, ref.name) || (prefix !== "refs/" && wildmatch(prefix + ex, ref.name))
-        )
-      ) continue;
-      showRev(false, ref.id, ref.name);
-    }
-    excludes = [];
-  };
-  for (let i = 0; i < args.length; i++) {
-    const argument = args[i]!;
-    if (asIs) {
-      showFile(argument);
-      continue;
-    }
-    if (argument === "--") {
-      asIs = true;
-      // Names before "--" have been taken as revisions; the dashes stay for the caller.
-      if (flags && !revsOnly && !verify) put("--");
-      continue;
-    }
-    if (argument.startsWith("-") && argument !== "-") {
-      const equals = argument.indexOf("=");
-      const name = equals < 0 ? argument : argument.slice(0, equals);
-      const value = equals < 0 ? undefined : argument.slice(equals + 1);
-      switch (name) {
-        case "--git-path": {
-          const path = args[++i];
-          if (path === undefined) die("--git-path requires an argument");
-          put(
-            formatPath(
-              gitPath(cli, path, shownGitDir()),
-              "relative" === pathFormat ? "relative" : "as-is",
-            ),
-          );
-          continue;
-        }
-        case "-n":
-          put(argument);
-          if (i + 1 < args.length) put(args[++i]!);
-          continue;
-        case "--default":
-          defaultName = args[++i] ?? die("--default requires an argument");
-          continue;
-        case "--prefix":
-          pathPrefix = args[++i] ?? die("--prefix requires an argument");
-          cli.prefix = pathPrefix;
-          continue;
-        case "--revs-only":
-          revsOnly = true;
-          continue;
-        case "--no-revs":
-          noRevs = true;
-          continue;
-        case "--flags":
-          revsOnly = false;
-          noFlags = false;
-          flags = true;
-          continue;
-        case "--no-flags":
-          noFlags = true;
-          continue;
-        case "--verify":
-          revsOnly = true;
-          noFlags = true;
-          verify = true;
-          continue;
-        case "--quiet":
-        case "-q":
-          quiet = true;
-          continue;
-        case "--short":
-          revsOnly = true;
-          noFlags = true;
-          verify = true;
-          short = value === undefined ? 0 : Math.max(4, Number(value));
-          continue;
-        case "--sq":
-          sq = true;
-          continue;
-        case "--symbolic":
-          symbolic = true;
-          continue;
-        case "--symbolic-full-name":
-          symbolicFull = true;
-          continue;
-        case "--abbrev-ref":
-          abbrevRef = value ??
-            (cli.config.bool("core.warnambiguousrefs", true) ? "strict" : "loose");
-          if (value !== undefined && value !== "strict" && value !== "loose") {
-            die(`unknown mode for --abbrev-ref: ${value}`);
-          }
-          continue;
-        case "--all":
-          refsMatching("refs/", undefined);
-          continue;
-        case "--branches":
-          refsMatching("refs/heads/", value);
-          continue;
-        case "--tags":
-          refsMatching("refs/tags/", value);
-          continue;
-        case "--remotes":
-          refsMatching("refs/remotes/", value);
-          continue;
-        case "--glob":
-          refsMatching("refs/", value ?? args[++i]);
-          continue;
-        case "--exclude":
-          excludes.push(value ?? args[++i] ?? "");
-          continue;
-        case "--disambiguate": {
-          const prefix = value ?? "";
-          if (prefix.length >= 4) {
-            for (const id of cli.repo.objects.withPrefix(prefix, 100000)) put(id);
-          }
-          continue;
-        }
-        case "--bisect":
-          refsMatching("refs/bisect/bad", undefined);
-          continue;
-        case "--local-env-vars":
-          cli.out(
-            "GIT_ALTERNATE_OBJECT_DIRECTORIES\nGIT_CONFIG\nGIT_CONFIG_PARAMETERS\nGIT_CONFIG_COUNT\nGIT_OBJECT_DIRECTORY\nGIT_DIR\nGIT_WORK_TREE\nGIT_IMPLICIT_WORK_TREE\nGIT_GRAFT_FILE\nGIT_INDEX_FILE\nGIT_NO_REPLACE_OBJECTS\nGIT_REPLACE_REF_BASE\nGIT_PREFIX\nGIT_SHALLOW_FILE\nGIT_COMMON_DIR\n",
-          );
-          continue;
-        case "--path-format":
-          if (value !== "absolute" && value !== "relative") {
-            die(`unknown argument to --path-format: ${value}`);
-          }
-          pathFormat = value;
-          continue;
-        case "--show-toplevel":
-          if (cli.repo.paths.workTree === undefined) {
-            die("this operation must be run in a work tree");
-          }
-          put(formatPath(cli.repo.paths.workTree, "as-is"));
-          continue;
-        case "--show-superproject-working-tree":
-          continue;
-        case "--show-prefix":
-          cli.findRepository();
-          cli.out(`${cli.prefix}\n`);
-          continue;
-        case "--show-cdup":
-          cli.findRepository();
-          cli.out(`${"../".repeat(cli.prefix.split("/").length - 1)}\n`);
-          continue;
-        case "--git-dir":
-          put(formatPath(shownGitDir(), "as-is"));
-          continue;
-        case "--absolute-git-dir":
-          put(realPath(absolutePath(cli.repo.paths.gitDir)));
-          continue;
-        case "--git-common-dir": {
-          const { paths } = cli.repo;
-          put(
-            paths.commonDir === paths.gitDir
-              ? formatPath(
-                shownGitDir() === paths.gitDir &&
-                  paths.commonDir === `${paths.workTree}/.git` &&
-                  !`${cli.startDirectory}/`.startsWith(`${paths.gitDir}/`)
-                  ? relativePath(realPath(cli.startDirectory), realPath(paths.commonDir))
-                  : shownGitDir(),
-                "as-is",
-              )
-              : formatPath(paths.commonDir, "as-is"),
-          );
-          continue;
-        }
-        case "--is-inside-git-dir": {
-          const { paths } = cli.repo;
-          const here = realPath(cli.startDirectory);
-          const dir = realPath(paths.gitDir);
-          put(String(here === dir || here.startsWith(`${dir}/`)));
-          continue;
-        }
-        case "--is-inside-work-tree": {
-          const { workTree, gitDir } = cli.repo.paths;
-          const here = realPath(cli.startDirectory);
-          const inGit = here === gitDir || here.startsWith(`${gitDir}/`);
-          put(
-            String(
-              workTree !== undefined &&
-                (here === workTree || here.startsWith(`${workTree === "/" ? "" : workTree}/`)) &&
-                (!inGit || cli.env.get("GIT_WORK_TREE") !== undefined),
-            ),
-          );
-          continue;
-        }
-        case "--is-bare-repository":
-          put(String(cli.repo.bare));
-          continue;
-        case "--is-shallow-repository":
-          put(String(stat(`${cli.repo.paths.commonDir}/shallow`) !== undefined));
-          continue;
-        case "--show-object-format":
-          if (
-            value !== undefined && value !== "storage" && value !== "input" && value !== "output"
-          ) die(`unknown mode for --show-object-format: ${value}`);
-          put(cli.repo.algorithm.name);
-          continue;
-        case "--shared-index-path":
-          continue;
-        case "--resolve-git-dir": {
-          const path = args[++i] ?? die("--resolve-git-dir requires an argument");
-          const info = stat(path);
-          const target = info?.isFile ? readGitFile(path) : isGitDirectory(path) ? path : undefined;
-          if (target === undefined) die(`not a gitdir '${path}'`);
-          put(target);
-          continue;
-        }
-        case "--since":
-        case "--after":
-          put(
-            `--max-age=${approximateDate(value ?? "", currentTime(cli.env))}`,
-          );
-          continue;
-        case "--until":
-        case "--before":
-          put(
-            `--min-age=${approximateDate(value ?? "", currentTime(cli.env))}`,
-          );
-          continue;
-        case "--not":
-          put("--not");
-          continue;
-        case "--end-of-options":
-          asIs = false;
-          if (!verify && flags && !revsOnly) put(argument);
-          continue;
-      }
-      if (showFlag(argument) && verify) dieVerify();
-      continue;
-    }
-    cli.findRepository();
-    void cli.repo;
-    const range = /^(.*?)(\.\.\.?)(.*)$/s.exec(argument);
-    if (range !== null && !argument.startsWith("../") && argument !== "..") {
-      const from = cli.tryRevision(range[1]! || "HEAD", { prefer: "committish" });
-      const to = cli.tryRevision(range[3]! || "HEAD", { prefer: "committish" });
-      if (from !== undefined && to !== undefined) {
-        showRev(false, to, range[3] || "HEAD");
-        if (range[2] === "...") {
-          showRev(false, from, range[1] || "HEAD");
-          const a = peelTo(cli.repo.objects, from, "commit"),
-            b = peelTo(cli.repo.objects, to, "commit");
-          if (a !== undefined && b !== undefined) {
-            for (const base of mergeBases(cli.repo.objects, a, [b])) {
-              showRev(true, base, undefined);
-            }
-          }
-        } else showRev(true, from, range[1] || "HEAD");
-        continue;
-      }
-    }
-    const all = /^(.*)\^(@|!|-(\d*))$/s.exec(argument);
-    if (all !== null) {
-      const id = cli.tryRevision(all[1]!, { prefer: "committish" });
-      const commitId = id === undefined ? undefined : peelTo(cli.repo.objects, id, "commit");
-      if (commitId !== undefined) {
-        const { parents } = parseCommit(cli.repo.objects.read(commitId)!.data, cli.repo.algorithm);
-        if (all[2] === "@") {
-          parents.forEach((parent, n) =>
-            showRev(false, parent, symbolic ? `${all[1]}^${n + 1}` : undefined)
-          );
-        } else if (all[2] === "!") {
-          showRev(false, commitId, all[1]);
-          parents.forEach((parent, n) =>
-            showRev(true, parent, symbolic ? `${all[1]}^${n + 1}` : undefined)
-          );
-        } else {
-          const n = all[3] === "" ? 1 : Number(all[3]);
-          showRev(false, commitId, all[1]);
-          showRev(true, parents[n - 1] ?? dieVerify(), symbolic ? `${all[1]}^${n}` : undefined);
-        }
-        continue;
-      }
-    }
-    const negative = argument.startsWith("^");
-    const name = negative ? argument.slice(1) : argument;
-    const id = cli.tryRevision(name);
-    if (id !== undefined) {
-      showRev(negative, id, name);
-      continue;
-    }
-    if (verify) dieVerify();
-    {
-      const path = argument;
-      if (stat(cli.fileArgument(path)) === undefined && !asIs) {
-        cli.flush();
-        cli.out(`${path}\n`);
-        die(
-          `ambiguous argument '${path}': unknown revision or path not in the working tree.\n` +
-            "Use '--' to separate paths from revisions, like this:\n'git <command> [<revision>...] -- [<file>...]'",
-        );
-      }
-      asIs = true;
-      showFile(argument);
+        word !== "--" && !p.hidden.has("others") && !hasWildcard(word) &&
+        !exists(cli.fileArgument(p.prefix + word))
+      ) cli.revision(word);
+      for (const path of args.splice(0)) p.word(p.prefix + path);
     }
   }
-  if (defaultName !== undefined) {
-    const id = cli.tryRevision(defaultName);
-    if (id !== undefined) showRev(false, id, defaultName);
-  }
-  if (verify) {
-    if (count !== 1) dieVerify();
-    emitRev(found!.negative ? "^" : "", found!.id, found!.name);
-  }
+  p.useFallback();
+  if (p.verify && p.verified.length !== 1) return notSingle();
+  if (p.verify) p.print(p.verified[0]!);
   return 0;
+}
+
+function tolerantly<T>(tolerant: boolean, find: () => T): T | undefined {
+  try {
+    return find();
+  } catch (error) {
+    if (tolerant && error instanceof GitError) return undefined;
+    throw error;
+  }
 }
 
 const REV_FLAGS =

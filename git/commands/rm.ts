@@ -5,12 +5,16 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
+import { isGitlinkMode, MODE_GITLINK } from "../objects/objects.ts";
 import { flattenTree, refreshIndex } from "../status.ts";
+import { removeSubmodule, submoduleHasChanges } from "../submodules.ts";
 import { removeWorktreeFile } from "../worktree.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import { headTree } from "./_head_tree.ts";
 import { parseOptions } from "./_options.ts";
+import { pathArguments } from "./_pathspec_file.ts";
 import { makePathspec } from "./_revision_arguments.ts";
+import { reportOutsideSparse, sparseLimit } from "./_stage.ts";
 
 /** `git rm` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -22,16 +26,17 @@ export function run(cli: Cli, args: ByteString[]): number {
   );
   const { repo } = cli;
   if (!o.flag("cached")) cli.needWorkTree();
-  if (o.rest.length === 0) die("No pathspec was given. Which files should I remove?");
+  const paths = pathArguments(cli, o);
+  if (paths.length === 0) die("No pathspec was given. Which files should I remove?");
   using lock = repo.lockIndex();
   const index = repo.readIndex();
-  const spec = makePathspec(cli, o.rest);
-  const chosen = [
-    ...new Set(
-      index.entries.filter((entry) => spec.matches(entry.path)).map((entry) => entry.path),
-    ),
-  ];
-  for (const path of o.rest) {
+  const spec = makePathspec(cli, paths);
+  const matching = index.entries.filter(({ path, mode }) =>
+    spec.matches(path, isGitlinkMode(mode))
+  );
+  const chosen = [...new Set(matching.map(({ path }) => path))].filter(sparseLimit(cli, o, index));
+  if (chosen.length === 0 && matching.length > 0) return reportOutsideSparse(cli, paths);
+  for (const path of paths) {
     const full = cli.pathArgument(path).replace(/\/$/, "");
     if (spec.unmatched().includes(path)) {
       if (!o.flag("ignore-unmatch")) die(`pathspec '${path}' did not match any files`);
@@ -48,10 +53,11 @@ export function run(cli: Cli, args: ByteString[]): number {
     const both: string[] = [], staged: string[] = [], local: string[] = [];
     for (const path of chosen) {
       const entry = index.get(path);
-      if (entry === undefined || (entry.mode & 0o170000) === 0o160000) continue;
+      if (entry === undefined) continue;
       const info = lstat(repo.worktreePath(path));
       if (info === undefined) continue;
-      const localChange = state.get(path) === "modified" || state.get(path) === "type";
+      const localChange = state.get(path) === "modified" || state.get(path) === "type" ||
+        (isGitlinkMode(entry.mode) && submoduleHasChanges(repo, index, path));
       const known = head.get(path);
       const stagedChange = known === undefined || known.id !== entry.id ||
         known.mode !== entry.mode;
@@ -93,6 +99,9 @@ export function run(cli: Cli, args: ByteString[]): number {
   for (const path of chosen) {
     if (!o.flag("quiet")) cli.out(`rm '${path}'\n`);
     if (o.flag("dry-run")) continue;
+    if (!o.flag("cached") && index.get(path)?.mode === MODE_GITLINK) {
+      removeSubmodule(repo, index, path);
+    }
     index.remove(path);
     if (!o.flag("cached")) removeWorktreeFile(repo, path, cli.prefix);
   }

@@ -4,8 +4,10 @@
  * @module
  */
 import { readArguments, readPort, UsageError } from "../../parser/command_line.ts";
+import { onStopSignal } from "../../parser/platform.ts";
 import { type HttpServer, ListenError, serve } from "../../web/mod.ts";
-import { type ByteString, decodeText } from "../_bytes.ts";
+import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
+import { accessRules } from "../transport/access_rules.ts";
 import { createGitHost } from "../transport/host.ts";
 import type { Cli } from "./_context.ts";
 
@@ -14,24 +16,35 @@ const MAX_PORTS_TRIED = 100;
 /** A push is one request: as large as the host's own limit on a body. */
 const MAX_BODY_BYTES = 2 ** 30;
 
-const USAGE = `usage: git serve --root <folder> [--port 3000] [--host 127.0.0.1] [--read-only]
+const USAGE =
+  `usage: git serve --root <folder> [--port 3000] [--host 127.0.0.1] [--read-only] [--auth <file>]
 
 Hosts the repositories below a folder: plain git clones from it and pushes to it.
 A push to a repository that is not there makes it, unless --read-only is given.
+
+Each line of the --auth file grants access; everything else is refused:
+    <user> <password or token> read|write <repository pattern>...
+    *      -                   read|write <repository pattern>...
 
 Permissions: --allow-net --allow-read --allow-write --allow-env
 `;
 
 function readServeArguments(args: string[]) {
   const read = readArguments(args, {
-    text: ["root", "port", "host"],
+    text: ["root", "port", "host", "auth"],
     flags: ["read-only"],
     words: [0, 0],
   });
   if (typeof read === "string") return undefined;
-  const { root, port, host = "127.0.0.1" } = read.text;
+  const { root, auth, port, host = "127.0.0.1" } = read.text;
   if (root === undefined) throw new UsageError("--root needs the folder of the repositories.");
-  return { root, port: readPort("port", port), hostname: host, readOnly: read.flags["read-only"] };
+  return {
+    root,
+    auth,
+    port: readPort("port", port),
+    hostname: host,
+    readOnly: read.flags["read-only"],
+  };
 }
 
 /** `git serve` */
@@ -48,12 +61,16 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     cli.out(USAGE);
     return 0;
   }
-  const { root, port, hostname, readOnly } = parsed;
+  const { root, auth, port, hostname, readOnly } = parsed;
+  const rules = auth === undefined
+    ? () => true
+    : accessRules(decodeText(cli.readArgument(encodeText(auth))));
   const handler = createGitHost({
     root,
     create: !readOnly,
     maxBodySize: MAX_BODY_BYTES,
-    authorize: ({ write }) => !(write && readOnly),
+    list: true,
+    authorize: (access) => !(access.write && readOnly) && rules(access),
   });
   let server: HttpServer;
   try {
@@ -62,17 +79,15 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     console.error(`fatal: ${(error as Error).message}; choose another with --port`);
     return 128;
   }
-  if (!readOnly && !/^(?:127\.|localhost$|::1$)/.test(hostname)) {
-    console.log("Warning: everybody who reaches this address can push; --read-only prevents it.");
+  if (!readOnly && auth === undefined && !/^(?:127\.|localhost$|::1$)/.test(hostname)) {
+    console.log(
+      "Warning: everybody who reaches this address can push; --auth or --read-only prevents it.",
+    );
   }
   console.log(`Hosting ${root} on http://${hostname}:${server.addr.port}/`);
   console.log(`git clone http://${hostname}:${server.addr.port}/<repository>`);
-  const stop = (): void => void server.shutdown();
-  Deno.addSignalListener("SIGINT", stop);
-  Deno.addSignalListener("SIGTERM", stop);
+  using _signals = onStopSignal(() => void server.shutdown());
   await server.finished;
-  Deno.removeSignalListener("SIGINT", stop);
-  Deno.removeSignalListener("SIGTERM", stop);
   return 0;
 }
 

@@ -9,10 +9,17 @@ import { readMailmap } from "../mailmap.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import { expandFormat, subjectOf } from "../pretty.ts";
+import type { Repository } from "../repository.ts";
 import { walkCommits } from "../rev_list.ts";
 import type { Cli } from "./_context.ts";
 import { usageError } from "./_options.ts";
-import { makePathspec, parseRevs, timeArgument } from "./_revision_arguments.ts";
+import {
+  makePathspec,
+  namesNothing,
+  parseRevs,
+  type RevArguments,
+  timeArgument,
+} from "./_revision_arguments.ts";
 
 function wrap(text: ByteString, first: number, rest: number, width: number): ByteString {
   if (width <= 0) return " ".repeat(first) + text;
@@ -95,7 +102,39 @@ export function run(cli: Cli, args: ByteString[]): number {
       "--author",
     ]),
   });
-  if (revs.names.length === 0 && revs.paths.length === 0 && !currentProcess().isTerminal("stdin")) {
+  collectEntries(revs, groups, cli, put, identity, clean, repo, usage, format);
+  const rows = [...order].sort(([a], [b]) => a < b ? -1 : a > b ? 1 : 0);
+  if (numbered) rows.sort((a, b) => b[1].length - a[1].length);
+  for (const [who, subjects] of rows) {
+    if (summary) {
+      cli.out(`${String(subjects.length).padStart(6)}\t${who}\n`);
+      continue;
+    }
+    cli.out(`${who} (${subjects.length}):\n`);
+    for (const subject of [...subjects].reverse()) {
+      cli.out(
+        wrapping === undefined
+          ? `      ${subject}\n`
+          : `${wrap(subject, wrapping[1], wrapping[2], wrapping[0])}\n`,
+      );
+    }
+    cli.out("\n");
+  }
+  return 0;
+}
+
+function collectEntries(
+  revs: RevArguments,
+  groups: string[],
+  cli: Cli,
+  put: (who: ByteString, subject: ByteString) => void,
+  identity: (name: ByteString, mail: ByteString) => ByteString,
+  clean: (subject: ByteString) => ByteString,
+  repo: Repository,
+  usage: string,
+  format: string | undefined,
+) {
+  if (namesNothing(revs) && revs.paths.length === 0 && !currentProcess().isTerminal("stdin")) {
     const byCommitter = groups.includes("committer");
     const header = byCommitter
       ? /^(?:Commit: |committer )\s*(.*?) <(.*?)>/
@@ -110,7 +149,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     }
   } else {
     let include = revs.include.map(({ id }) => peelTo(repo.objects, id, "commit")!);
-    if (revs.names.length === 0) {
+    if (namesNothing(revs)) {
       const head = repo.head();
       include = head === undefined ? [] : [head];
     }
@@ -184,22 +223,4 @@ export function run(cli: Cli, args: ByteString[]): number {
       }
     }
   }
-  const rows = [...order].sort(([a], [b]) => a < b ? -1 : a > b ? 1 : 0);
-  if (numbered) rows.sort((a, b) => b[1].length - a[1].length);
-  for (const [who, subjects] of rows) {
-    if (summary) {
-      cli.out(`${String(subjects.length).padStart(6)}\t${who}\n`);
-      continue;
-    }
-    cli.out(`${who} (${subjects.length}):\n`);
-    for (const subject of [...subjects].reverse()) {
-      cli.out(
-        wrapping === undefined
-          ? `      ${subject}\n`
-          : `${wrap(subject, wrapping[1], wrapping[2], wrapping[0])}\n`,
-      );
-    }
-    cli.out("\n");
-  }
-  return 0;
 }

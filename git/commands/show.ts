@@ -11,7 +11,7 @@ import { readTag, readTree } from "../objects/object_store.ts";
 import { isTreeMode, parseSignature } from "../objects/objects.ts";
 import { type Cli, die } from "./_context.ts";
 import { LogTree } from "./_log_tree.ts";
-import { dateMode, makePathspec } from "./_revision_arguments.ts";
+import { dateMode, makePathspec, namesNothing } from "./_revision_arguments.ts";
 import { logSettings, showLog } from "./_show_log.ts";
 import { run as lsTree } from "./ls_tree.ts";
 
@@ -25,7 +25,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   }
   if (!diff.given) diff.patch = diff.given = true;
   const store = cli.repo.objects;
-  const names = revs.names.length === 0
+  const names = namesNothing(revs)
     ? [{ name: "HEAD", id: cli.revision("HEAD"), negative: false }]
     : revs.names;
   if (names.some((name) => name.negative)) return showLog(cli, revs, settings, diff, true);

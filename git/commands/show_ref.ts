@@ -14,7 +14,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "tags heads verify head d,dereference s,hash? abbrev? q,quiet exclude-existing?",
+    "tags heads verify head d,dereference s,hash? abbrev? q,quiet ^exclude-existing?",
     "git show-ref [-q | --quiet] [--verify] [--head] [-d | --dereference]\n                    [-s | --hash[=<n>]] [--abbrev[=<n>]] [--tags]\n                    [--heads] [--] [<pattern>...]",
   );
   const { repo } = cli;

@@ -4,19 +4,28 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { lstat, readTextIfAny, writeFile } from "../_files.ts";
-import { GitIndex, makeEntry } from "../index_file.ts";
+import { lstat } from "../_files.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { formatReflog } from "../ref_store.ts";
-import { flattenTree, listUntracked, writeIndexTree } from "../status.ts";
+import { diffTreeIndex, flattenTree, listUntracked, writeFilesTree } from "../status.ts";
 import { checkoutFile, removeWorktreeFile, switchTree } from "../worktree.ts";
-import { applyStash, makeStash, type StashOutcome, treePaths } from "./_autostash.ts";
+import {
+  applyStash,
+  hasLocalChanges,
+  makeStash,
+  type StashOutcome,
+  treePaths,
+} from "./_autostash.ts";
 import { type Cli, die, Exit } from "./_context.ts";
+import { DiffArguments } from "./_diff_arguments.ts";
 import { type Options, parseOptions } from "./_options.ts";
+import { chooseHunks } from "./_patch_mode.ts";
+import { pathArguments } from "./_pathspec_file.ts";
+import { resetPaths } from "./_reset.ts";
 import { makePathspec } from "./_revision_arguments.ts";
+import { applyText, patchedTree } from "./apply.ts";
 import { run as checkout } from "./checkout.ts";
 import { run as diffCommand } from "./diff.ts";
 import { run as log } from "./log.ts";
@@ -73,8 +82,11 @@ function push(
   cli.needWorkTree();
   const { repo } = cli;
   const quiet = o.flag("quiet");
-  if (o.flag("patch")) die("stashing parts of files is not available; name the files instead");
+
   const all = o.flag("all"), includeUntracked = o.flag("include-untracked") || all;
+  if (includeUntracked && o.flag("patch")) {
+    throw new Exit(1, "Can't use --patch and --include-untracked or --all at the same time\n");
+  }
   if (includeUntracked && o.flag("staged")) {
     throw new Exit(
       1,
@@ -104,7 +116,10 @@ function push(
       }
     }
   }
-  const made = makeStash(cli, message, { untracked, spec, staged: o.flag("staged") });
+  const part = (o.flag("patch") || o.flag("staged")) && hasLocalChanges(repo, spec)
+    ? choosePart(cli, o, paths)
+    : undefined;
+  const made = makeStash(cli, message, { untracked, spec, tree: part?.tree });
   if (made === undefined) {
     if (repo.readIndex().unmerged) {
       cli.err("error: could not write index\n");
@@ -116,16 +131,22 @@ function push(
   repo.refs.update({ name: REF, newId: made.id, message: made.message, createReflog: true });
   if (!quiet) cli.out(`Saved working directory and index state ${made.message}\n`);
   // What was saved goes from the worktree.
+  if (part !== undefined) {
+    if (applyText(cli, part.patch, ["-R", "--whitespace=nowarn"]) !== 0) {
+      throw new Exit(1, "Cannot remove worktree changes\n");
+    }
+    if (!(o.toggle("keep-index") ?? o.flag("patch"))) {
+      resetPaths(cli, cli.treeOf(head), paths, { quiet: true });
+    }
+    return 0;
+  }
   const keep = o.flag("keep-index");
   const headTree = commitLinks(repo.objects, head).tree;
   const indexTree = commitLinks(repo.objects, commitLinks(repo.objects, made.id).parents[1]!).tree;
   for (const path of untracked) removeWorktreeFile(repo, path);
   const lock = repo.lockIndex();
   try {
-    if (o.flag("staged")) {
-      // Only what was staged is taken back, from index and worktree.
-      switchTree(repo, index, indexTree, headTree, { force: true });
-    } else if (spec === undefined) {
+    if (spec === undefined) {
       switchTree(repo, index, undefined, keep ? indexTree : headTree, { force: true });
     } else {
       const target = new Map(files(cli, keep ? indexTree : headTree));
@@ -196,7 +217,7 @@ function drop(cli: Cli, stash: Named, quiet: boolean): number {
   }
   if (kept.length === 0) refs.update({ name: REF, newId: cli.repo.algorithm.zero });
   else {
-    writeFile(refs.logPath(REF), formatReflog(kept));
+    refs.writeLog(REF, kept);
     refs.update({ name: REF, newId: kept.at(-1)!.newId, skipReflog: true });
   }
   if (!quiet) cli.out(`Dropped ${stash.name} (${stash.id})\n`);
@@ -240,16 +261,9 @@ async function show(cli: Cli, args: ByteString[]): Promise<number> {
     for (const [path, file] of files(cli, commitLinks(repo.objects, third).tree)) {
       tracked.set(path, file);
     }
-    return await diffCommand(cli, [...options, parents[0]!, joined(cli, tracked)]);
+    return await diffCommand(cli, [...options, parents[0]!, writeFilesTree(repo, tracked)]);
   }
   return await diffCommand(cli, [...options, parents[0]!, stash.id]);
-}
-
-/** Writes a tree of files. */
-function joined(cli: Cli, all: ReadonlyMap<ByteString, { mode: number; id: ObjectId }>): ObjectId {
-  const index = new GitIndex(cli.repo.algorithm);
-  for (const [path, { mode, id }] of all) index.add(makeEntry(path, mode, id));
-  return writeIndexTree(cli.repo, index);
 }
 
 /** `git stash` */
@@ -337,7 +351,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     }
     case "push": {
       const o = parseOptions(cli, rest, pushSpec, USAGE);
-      return push(cli, o, o.text("message"), pathsOf(cli, o));
+      return push(cli, o, o.text("message"), pathArguments(cli, o));
     }
     case "-h":
       cli.out(`usage: ${USAGE}\n`);
@@ -351,7 +365,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
         );
       }
       const o = parseOptions(cli, args, pushSpec, USAGE);
-      if (o.rest.length > 0 && o.dashes !== 0) {
+      if (o.rest.length > 0 && o.dashes !== 0 && !o.flag("patch")) {
         throw new Exit(
           128,
           `fatal: subcommand wasn't specified; 'push' can't be assumed due to unexpected token '${
@@ -359,16 +373,31 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
           }'\n`,
         );
       }
-      return push(cli, o, o.text("message"), pathsOf(cli, o));
+      return push(cli, o, o.text("message"), pathArguments(cli, o));
     }
   }
 }
 
-function pathsOf(cli: Cli, o: Options): ByteString[] {
-  const file = o.text("pathspec-from-file");
-  if (file === undefined) return o.rest;
-  const text = file === "-"
-    ? [...cli.stdinLines()].join("\n")
-    : readTextIfAny(cli.fileArgument(file)) ?? "";
-  return text.split(o.flag("pathspec-file-nul") ? "\0" : "\n").filter((line) => line !== "");
+/** What `--patch` or `--staged` stashes: a patch, and the tree that it makes of `HEAD`. */
+function choosePart(
+  cli: Cli,
+  o: Options,
+  paths: readonly ByteString[],
+): { patch: ByteString; tree: ObjectId } {
+  const { repo } = cli;
+  const base = cli.treeOf(repo.head());
+  const staged = diffTreeIndex(repo, base, repo.readIndex(), {
+    cached: true,
+    pathspec: makePathspec(cli, paths),
+  });
+  const patch = o.flag("patch")
+    ? [...chooseHunks(cli, "stash", "HEAD", paths)].join("")
+    : DiffArguments.parse(cli, ["--binary", "-U1", "--no-color"]).diff.show(cli, staged, false);
+  if (patch === "") {
+    throw new Exit(1, o.flag("patch") ? "No changes selected\n" : "No staged changes\n");
+  }
+  return {
+    patch,
+    tree: patchedTree(cli, base, patch) ?? die("Cannot save the current worktree state"),
+  };
 }

@@ -10,7 +10,9 @@ import { percent } from "../diff/diff_format.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
 import type { GitIndex } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { quotePath, relativeToPrefix } from "../quote.ts";
 import { shortenRef } from "../ref_filter.ts";
+import type { Repository } from "../repository.ts";
 import { trackingRef } from "../revision.ts";
 import { hasRacyEntries, worktreeMode } from "../status.ts";
 import { columnLayout } from "./_columns.ts";
@@ -18,7 +20,6 @@ import { type Cli, die } from "./_context.ts";
 import { headTree } from "./_head_tree.ts";
 import { commentCharacter } from "./_message.ts";
 import { type Options, parseOptions } from "./_options.ts";
-import { quotePath, relativeToPrefix } from "./_quote.ts";
 import {
   aheadBehind,
   collectStatus,
@@ -196,59 +197,7 @@ export function printStatus(
   const head = repo.headBranch();
   const headId = repo.head();
   const color = (slot: string, text: ByteString): ByteString => paint?.(slot, text) ?? text;
-  if (format === "v2") {
-    if (branch) {
-      cli.out(
-        `# branch.oid ${headId ?? "(initial)"}${end}# branch.head ${
-          head === undefined ? "(detached)" : head.replace(/^refs\/heads\//, "")
-        }${end}`,
-      );
-      const short = head?.replace(/^refs\/heads\//, "");
-      const upstream = short === undefined ? undefined : trackingRef(repo, short);
-      if (upstream !== undefined && headId !== undefined) {
-        cli.out(`# branch.upstream ${shortenRef(repo, upstream, false)}${end}`);
-        const theirs = repo.refs.id(upstream);
-        if (theirs !== undefined) {
-          if (settings.aheadBehind) {
-            const [a, b] = aheadBehind(cli, headId, theirs);
-            cli.out(`# branch.ab +${a} -${b}${end}`);
-          } else cli.out(headId === theirs ? `# branch.ab +0 -0${end}` : `# branch.ab +? -?${end}`);
-        }
-      } else if (upstream !== undefined) {
-        cli.out(`# branch.upstream ${shortenRef(repo, upstream, false)}${end}`);
-      }
-    }
-    if (settings.showStash) {
-      const n = repo.refs.readLog("refs/stash")?.length ?? 0;
-      if (n > 0) cli.out(`# stash ${n}${end}`);
-    }
-  } else if (branch) {
-    if (head === undefined) cli.out(`## ${color("nobranch", "HEAD (no branch)")}${end}`);
-    else {
-      const short = head.replace(/^refs\/heads\//, "");
-      const upstream = trackingRef(repo, short);
-      let text = `## ${headId === undefined ? "No commits yet on " : ""}${
-        color("localbranch", short)
-      }`;
-      if (upstream !== undefined) {
-        text += `...${color("remotebranch", shortenRef(repo, upstream, false))}`;
-        const theirs = repo.refs.id(upstream);
-        if (theirs === undefined) text += " [gone]";
-        else if (headId !== undefined && theirs !== headId) {
-          if (!settings.aheadBehind) text += " [different]";
-          else {
-            const [a, b] = aheadBehind(cli, headId, theirs);
-            const parts = [
-              ...(a > 0 ? [`ahead ${color("localbranch", String(a))}`] : []),
-              ...(b > 0 ? [`behind ${color("remotebranch", String(b))}`] : []),
-            ];
-            if (parts.length > 0) text += ` [${parts.join(", ")}]`;
-          }
-        }
-      }
-      cli.out(text + end);
-    }
-  }
+  printBranchHeader(format, branch, cli, headId, end, head, repo, settings, color);
   const rows = new Map<
     ByteString,
     { x: string; y: string; staged?: DiffPair; unstaged?: DiffPair }
@@ -335,5 +284,71 @@ export function printStatus(
   }
   for (const path of info.ignored) {
     cli.out(`${format === "v2" ? "!" : color("untracked", "!!")} ${shown(path)}${end}`);
+  }
+}
+
+function printBranchHeader(
+  format: string,
+  branch: boolean,
+  cli: Cli,
+  headId: string | undefined,
+  end: string,
+  head: string | undefined,
+  repo: Repository,
+  settings: StatusSettings,
+  color: (slot: string, text: ByteString) => ByteString,
+) {
+  if (format === "v2") {
+    if (branch) {
+      cli.out(
+        `# branch.oid ${headId ?? "(initial)"}${end}# branch.head ${
+          head === undefined ? "(detached)" : head.replace(/^refs\/heads\//, "")
+        }${end}`,
+      );
+      const short = head?.replace(/^refs\/heads\//, "");
+      const upstream = short === undefined ? undefined : trackingRef(repo, short);
+      if (upstream !== undefined && headId !== undefined) {
+        cli.out(`# branch.upstream ${shortenRef(repo, upstream, false)}${end}`);
+        const theirs = repo.refs.id(upstream);
+        if (theirs !== undefined) {
+          if (settings.aheadBehind) {
+            const [a, b] = aheadBehind(cli, headId, theirs);
+            cli.out(`# branch.ab +${a} -${b}${end}`);
+          } else cli.out(headId === theirs ? `# branch.ab +0 -0${end}` : `# branch.ab +? -?${end}`);
+        }
+      } else if (upstream !== undefined) {
+        cli.out(`# branch.upstream ${shortenRef(repo, upstream, false)}${end}`);
+      }
+    }
+    if (settings.showStash) {
+      const n = repo.refs.readLog("refs/stash")?.length ?? 0;
+      if (n > 0) cli.out(`# stash ${n}${end}`);
+    }
+  } else if (branch) {
+    if (head === undefined) cli.out(`## ${color("nobranch", "HEAD (no branch)")}${end}`);
+    else {
+      const short = head.replace(/^refs\/heads\//, "");
+      const upstream = trackingRef(repo, short);
+      let text = `## ${headId === undefined ? "No commits yet on " : ""}${
+        color("localbranch", short)
+      }`;
+      if (upstream !== undefined) {
+        text += `...${color("remotebranch", shortenRef(repo, upstream, false))}`;
+        const theirs = repo.refs.id(upstream);
+        if (theirs === undefined) text += " [gone]";
+        else if (headId !== undefined && theirs !== headId) {
+          if (!settings.aheadBehind) text += " [different]";
+          else {
+            const [a, b] = aheadBehind(cli, headId, theirs);
+            const parts = [
+              ...(a > 0 ? [`ahead ${color("localbranch", String(a))}`] : []),
+              ...(b > 0 ? [`behind ${color("remotebranch", String(b))}`] : []),
+            ];
+            if (parts.length > 0) text += ` [${parts.join(", ")}]`;
+          }
+        }
+      }
+      cli.out(text + end);
+    }
   }
 }

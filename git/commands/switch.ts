@@ -4,59 +4,67 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { type Cli, die } from "./_context.ts";
+import { exists } from "../_files.ts";
+import { interpretBranchName } from "../revision.ts";
+import { type Cli, die, refuse } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
-import { type SwitchRequest, switchTo } from "./_switch.ts";
-import { guessRemote } from "./checkout.ts";
+import { followSubmodules } from "./_recurse.ts";
+import { guessRemote, mayGuess, switchRequest, switchTo } from "./_switch.ts";
 
 /** `git switch` */
-export function run(cli: Cli, args: ByteString[]): number {
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "c,create= C,force-create= guess discard-changes f,force q,quiet d,detach t,track? m,merge conflict= orphan= progress overwrite-ignore ignore-other-worktrees recurse-submodules?",
+    "c,create= C,force-create= guess f,discard-changes,force q,quiet d,detach t,track? m,merge conflict= orphan= .progress overwrite-ignore ignore-other-worktrees recurse-submodules?",
     "git switch [<options>] [<branch>]",
   );
   cli.needWorkTree();
-  const request: SwitchRequest = {
-    create: o.text("create") ?? o.text("force-create"),
-    reset: o.given("force-create"),
-    detach: o.flag("detach"),
-    orphan: o.text("orphan"),
-    force: o.flag("force") || o.flag("discard-changes"),
-    merge: o.flag("merge"),
-    quiet: o.flag("quiet"),
-    ignoreOthers: o.flag("ignore-other-worktrees"),
-    track: o.values.get("track") as string | boolean | undefined,
-    createLog: false,
-    guess: !o.negated("guess"),
-  };
-  const name = o.rest[0];
   if (o.rest.length > 1) die("only one reference expected");
-  if (
-    name === undefined && request.create === undefined && request.orphan === undefined &&
-    !request.detach
-  ) die("missing branch or commit argument");
-  if (
-    name !== undefined && request.create === undefined && !request.detach && name !== "-" &&
-    !name.startsWith("@{")
-  ) {
+  let [name] = o.rest;
+  const request = {
+    ...switchRequest(cli, o, name, o.text("create") ?? o.text("force-create")),
+    reset: o.given("force-create"),
+    empty: o.given("orphan"),
+  };
+  if (request.empty && name !== undefined) die("'--orphan' cannot take <start-point>");
+  if (request.create === undefined && !request.empty && !request.detach) {
+    if (name === undefined) die("missing branch or commit argument");
+    name = interpretBranchName(cli.repo, name === "-" ? "@{-1}" : name);
     if (cli.repo.refs.id(`refs/heads/${name}`) === undefined) {
-      const guess = request.guess ? guessRemote(cli, name) : undefined;
-      if (guess !== undefined) {
-        return switchTo(cli, guess, { ...request, create: name, track: true });
-      }
-      const id = cli.tryRevision(name);
-      if (id === undefined) die(`invalid reference: ${name}`);
-      const kind = cli.repo.refs.id(`refs/tags/${name}`) !== undefined
-        ? "tag"
-        : cli.repo.refs.id(`refs/remotes/${name}`) !== undefined
-        ? "remote branch"
-        : "commit";
-      die(
-        `a branch is expected, got ${kind} '${name}'\nhint: If you want to detach HEAD at the commit, try again with the --detach option.`,
-      );
+      if (cli.tryRevision(name) !== undefined) return expectedBranch(cli, name);
+      request.create = mayGuess(cli, o, request) ? name : undefined;
+      name = (request.create && guessRemote(cli, name)) ??
+        refuse("not_found", `invalid reference: ${name}`);
     }
   }
-  return switchTo(cli, name, request);
+  for (const [file, doing, command] of UNFINISHED) {
+    if (exists(cli.gitPath(file))) {
+      die(`cannot switch branch ${doing}\nConsider "git ${command} --quit" or "git worktree add".`);
+    }
+  }
+  return switchTo(cli, name, request) || await followSubmodules(cli, o, o.flag("force"));
+}
+
+const UNFINISHED = [
+  ["MERGE_HEAD", "while merging", "merge"],
+  ["rebase-apply", "in the middle of an am session", "am"],
+  ["rebase-merge", "while rebasing", "rebase"],
+  ["CHERRY_PICK_HEAD", "while cherry-picking", "cherry-pick"],
+  ["REVERT_HEAD", "while reverting", "revert"],
+] as const;
+
+function expectedBranch(cli: Cli, name: ByteString): number {
+  const { refs } = cli.repo;
+  const kind = refs.id(`refs/tags/${name}`)
+    ? "tag"
+    : refs.id(`refs/remotes/${name}`)
+    ? "remote branch"
+    : "commit";
+  cli.err(`fatal: a branch is expected, got ${kind} '${name}'\n`);
+  cli.advise(
+    "suggestDetachingHead",
+    "If you want to detach HEAD at the commit, try again with the --detach option.",
+  );
+  return 128;
 }

@@ -17,7 +17,7 @@ import { type Cli, die, Exit } from "./_context.ts";
 import { cleanupMessage, commentCharacter } from "./_message.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 import { expandRefFormat, FILTER_SPEC, filterRows, type RefRow, sortRows } from "./_ref_format.ts";
-import { signText, verifyTagSignature } from "./_signing.ts";
+import { reportSignature, signText } from "./_signing.ts";
 
 const USAGE =
   "git tag [-a | -s | -u <key-id>] [-f] [-m <msg> | -F <file>] [-e]\n        <tagname> [<commit> | <object>]\n   or: git tag -d <tagname>...\n   or: git tag [-n[<num>]] -l [--contains <commit>] [--no-contains <commit>]\n        [--points-at <object>] [--column[=<options>] | --no-column]\n        [--create-reflog] [--sort=<key>] [--format=<format>]\n        [--merged <commit>] [--no-merged <commit>] [<pattern>...]\n   or: git tag -v [--format=<format>] <tagname>...";
@@ -81,7 +81,7 @@ function verifyTags(cli: Cli, names: ByteString[], format: ByteString | undefine
       failed = cli.error(`tag '${name}' not found.`);
       continue;
     }
-    if (!verifyTagSignature(cli, id, name, { show: format === undefined, raw: false })) {
+    if (!reportSignature(cli, "tag", id, name, { show: format === undefined, raw: false })) {
       failed = 1;
     } else if (format !== undefined) {
       cli.out(

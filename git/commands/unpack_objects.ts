@@ -17,7 +17,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "n q r strict? max-input-size=",
+    "n .q &r strict? ^max-input-size=",
     "git unpack-objects [-n] [-q] [-r] [--strict]",
   );
   const { repo } = cli;

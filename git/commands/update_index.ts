@@ -3,252 +3,230 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, joinLines } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
-import { makeEntry } from "../index_file.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { isHex } from "../objects/objects.ts";
+import { type GitIndex, type IndexEntry, makeEntry, unresolve } from "../index_file.ts";
+import { isObjectId } from "../objects/hash_algorithm.ts";
+import { MemoryObjectStore } from "../objects/object_store.ts";
+import {
+  canonicalMode,
+  isFileMode,
+  isGitlinkMode,
+  MODE_EXECUTABLE,
+  MODE_FILE,
+  MODE_GITLINK,
+} from "../objects/objects.ts";
 import { isSafePath } from "../safe_path.ts";
-import { refreshIndex } from "../status.ts";
-import { linkAbove } from "../worktree.ts";
-import { addPath } from "./_add_path.ts";
+import { diffTreeIndex, submoduleHead, WorktreeComparer } from "../status.ts";
+import { linkAbove, stageFile } from "../worktree.ts";
 import { type Cli, die, Exit } from "./_context.ts";
-import { unquotePath } from "./_quote.ts";
+import { headTree } from "./_head_tree.ts";
+import { usageError } from "./_options.ts";
+import { unquotePath } from "../quote.ts";
+import { makePathspec } from "./_revision_arguments.ts";
 
-/** `git update-index` */
-export function run(cli: Cli, args: ByteString[]): number {
-  const { repo } = cli;
-  using lock = repo.lockIndex();
-  const index = repo.readIndex();
-  let addNew = false,
-    removeGone = false,
-    replace = false,
-    forceRemove = false,
-    quiet = false,
-    verbose = false,
-    nul = false,
-    ignoreMissing = false,
-    unmergedOk = false;
-  let mark: "assume" | "no-assume" | "skip" | "no-skip" | undefined;
-  let failed = 0;
-  const refresh = (): void => {
-    const unclean = refreshIndex(repo, index);
-    const unmerged = new Set(
-      index.entries.filter((entry) => entry.stage > 0).map((entry) => entry.path),
-    );
-    if (!unmergedOk) {
-      for (const path of unmerged) {
-        failed = 1;
-        if (!quiet) cli.out(`${path}: needs merge\n`);
+/** Options that hold for the paths after them. */
+const SWITCHES = [
+  "--add",
+  "--remove",
+  "--force-remove",
+  "--replace",
+  "-q",
+  "--unmerged",
+  "--ignore-missing",
+  "--info-only",
+  "--verbose",
+  "-z",
+  "--ignore-submodules",
+  "--ignore-skip-worktree-entries",
+  "--unresolve",
+];
+const MARKS: Readonly<Record<string, Partial<IndexEntry>>> = {
+  "--assume-unchanged": { assumeValid: true },
+  "--no-assume-unchanged": { assumeValid: false },
+  "--skip-worktree": { skipWorktree: true },
+  "--no-skip-worktree": { skipWorktree: false },
+};
+/** Options for caches that only make Git faster. */
+const CACHES = /^--(no-|test-|force-)?(split-index|untracked-cache|fsmonitor|fsmonitor-valid)$/;
+
+class IndexUpdate {
+  readonly #cli: Cli;
+  readonly #index: GitIndex;
+  readonly #on = new Set<string>();
+  #mark: Partial<IndexEntry> | undefined;
+  #chmod: string | undefined;
+  code = 0;
+
+  constructor(cli: Cli, index: GitIndex) {
+    this.#cli = cli;
+    this.#index = index;
+  }
+
+  #say(line: ByteString): void {
+    if (this.#on.has("--verbose")) this.#cli.out(`${line}\n`);
+  }
+
+  #refresh(really: boolean): void {
+    const on = this.#on;
+    const comparer = new WorktreeComparer(this.#cli.repo, this.#index);
+    const lines = new Set<ByteString>();
+    for (const entry of this.#index.entries) {
+      if (on.has("--ignore-submodules") && isGitlinkMode(entry.mode)) continue;
+      if (entry.stage > 0) {
+        if (!on.has("--unmerged")) lines.add(`${entry.path}: needs merge`);
+        continue;
       }
-    }
-    for (const [path, state] of unclean) {
-      if (ignoreMissing && state === "deleted") continue;
-      if (!quiet) {
-        failed = 1;
-        cli.out(`${path}: needs update\n`);
-      } else failed = 1;
-    }
-  };
-  const put = (mode: number, id: ObjectId, path: ByteString, stage: number): void => {
-    if (!isSafePath(path, mode)) die(`git update-index: --cacheinfo cannot add ${path}`);
-    if (!addNew && !index.hasPath(path)) {
-      throw new Exit(
-        128,
-        `error: ${path}: cannot add to the index - missing --add option?\nfatal: git update-index: --cacheinfo cannot add ${path}\n`,
+      const state = comparer.state(
+        really && entry.assumeValid ? { ...entry, assumeValid: false } : entry,
+        true,
       );
+      if (
+        state !== "clean" && !on.has("-q") && !(state === "deleted" && on.has("--ignore-missing"))
+      ) lines.add(`${entry.path}: needs update`);
     }
-    if (!replace && stage === 0 && index.directoryConflict(path)) {
-      throw new Exit(
-        128,
-        `error: '${path}' appears as both a file and as a directory\nerror: ${path}: cannot add to the index - missing --add option?\nfatal: git update-index: --cacheinfo cannot add ${path}\n`,
-      );
+    this.#cli.out(joinLines(lines));
+    if (lines.size > 0) this.code = 1;
+  }
+
+  #checkAddition(path: ByteString, fatal: ByteString): void {
+    const known = this.#index.hasPath(path);
+    const clash = !known && !this.#on.has("--replace") && this.#index.directoryConflict(path);
+    if (!clash && (known || this.#on.has("--add"))) return;
+    if (clash && this.#on.has("--add")) {
+      this.#cli.error(`'${path}' appears as both a file and as a directory`);
     }
-    index.add(makeEntry(path, mode, id, stage), { keepDirectoryConflicts: !replace });
-  };
-  const one = (argument: ByteString): void => {
-    const path = cli.pathArgument(argument);
-    if (!isSafePath(path)) {
-      cli.err(`Ignoring path ${argument}\n`);
-      return;
-    }
-    if (mark !== undefined) {
-      const entry = index.get(path);
-      if (entry === undefined) die(`Unable to mark file ${path}`);
-      if (mark === "assume" || mark === "no-assume") entry.assumeValid = mark === "assume";
-      else entry.skipWorktree = mark === "skip";
-      index.changed = true;
-      return;
-    }
-    if (forceRemove) {
-      index.remove(path);
-      if (verbose) cli.out(`remove '${path}'\n`);
-      return;
-    }
-    const info = lstat(repo.worktreePath(path));
-    if (
+    this.#cli.error(`${path}: cannot add to the index - missing --add option?`);
+    die(fatal);
+  }
+
+  #fromWorktree(path: ByteString): void {
+    const { repo } = this.#cli;
+    const index = this.#index, on = this.#on;
+    const fatal = `Unable to process path ${path}`;
+    const failure = (text: ByteString) => new Exit(128, `error: ${text}\nfatal: ${fatal}\n`);
+    if (linkAbove(repo, path) !== undefined) throw failure(`'${path}' is beyond a symbolic link`);
+    const info = lstat(repo.worktreePath(path)), known = index.get(path);
+    if (known?.skipWorktree) {
+      if (on.has("--remove") && !on.has("--ignore-skip-worktree-entries")) index.remove(path);
+    } else if (
       info === undefined ||
-      (info.isDirectory && lstat(`${repo.worktreePath(path)}/.git`) === undefined)
+      (info.isDirectory && submoduleHead(repo.worktreePath(path)) === undefined)
     ) {
-      if (removeGone || (info === undefined && ignoreMissing)) {
-        if (removeGone) index.remove(path);
-        return;
-      }
-      throw new Exit(
-        128,
-        info === undefined
-          ? `error: ${argument}: does not exist and --remove not passed\nfatal: Unable to process path ${argument}\n`
-          : `error: ${argument}: is a directory - add individual files instead\nfatal: Unable to process path ${argument}\n`,
+      if (info && known?.mode === MODE_GITLINK) return;
+      if (info && !known) throw failure(`${path}: is a directory - add individual files instead`);
+      if (!on.has("--remove")) throw failure(`${path}: does not exist and --remove not passed`);
+      index.remove(path);
+    } else {
+      this.#checkAddition(path, fatal);
+      stageFile(
+        repo,
+        index,
+        path,
+        on.has("--info-only") ? { store: new MemoryObjectStore(repo.algorithm) } : {},
       );
-    }
-    if (!addNew && !index.hasPath(path)) {
-      throw new Exit(
-        128,
-        `error: ${argument}: cannot add to the index - missing --add option?\nfatal: Unable to process path ${argument}\n`,
-      );
-    }
-    if (!replace && index.directoryConflict(path)) {
-      throw new Exit(
-        128,
-        `error: '${path}' appears as both a file and as a directory\nerror: ${argument}: cannot add to the index - missing --add option?\nfatal: Unable to process path ${argument}\n`,
-      );
-    }
-    if (linkAbove(repo, path) !== undefined) {
-      throw new Exit(
-        128,
-        `error: '${path}' is beyond a symbolic link\nfatal: Unable to process path ${argument}\n`,
-      );
-    }
-    addPath(cli, index, path);
-    if (verbose) cli.out(`add '${path}'\n`);
-  };
-  let onlyPaths = false;
-  for (let i = 0; i < args.length; i++) {
-    const argument = args[i]!;
-    if (onlyPaths || !argument.startsWith("-")) {
-      cli.needWorkTree();
-      one(argument);
-      continue;
-    }
-    const value = (): ByteString => args[++i] ?? die(`option '${argument}' requires a value`);
-    switch (argument) {
-      case "--":
-        onlyPaths = true;
-        break;
-      case "--add":
-        addNew = true;
-        break;
-      case "--remove":
-        removeGone = true;
-        break;
-      case "--force-remove":
-        forceRemove = true;
-        break;
-      case "--replace":
-        replace = true;
-        break;
-      case "-q":
-        quiet = true;
-        break;
-      case "--unmerged":
-        unmergedOk = true;
-        break;
-      case "--ignore-missing":
-        ignoreMissing = true;
-        break;
-      case "--info-only":
-        break;
-      case "--verbose":
-        verbose = true;
-        break;
-      case "-z":
-        nul = true;
-        break;
-      case "--assume-unchanged":
-        mark = "assume";
-        break;
-      case "--no-assume-unchanged":
-        mark = "no-assume";
-        break;
-      case "--skip-worktree":
-        mark = "skip";
-        break;
-      case "--no-skip-worktree":
-        mark = "no-skip";
-        break;
-      case "--refresh":
-      case "--really-refresh":
-        refresh();
-        break;
-      case "--again":
-      case "-g":
-        for (const entry of [...index.entries]) {
-          if (entry.stage === 0) addPath(cli, index, entry.path);
-        }
-        break;
-      case "--index-version":
-        index.version = Number(value());
-        index.changed = true;
-        break;
-      case "--cacheinfo": {
-        const text = value();
-        const match = /^([0-7]+),([0-9a-f]+),(.*)$/s.exec(text);
-        if (match !== null) put(parseInt(match[1]!, 8), match[2]!, match[3]!, 0);
-        else {
-          const id = value();
-          const path = value();
-          if (!isHex(id, repo.algorithm.hexSize)) {
-            die(`option 'cacheinfo' expects <mode>,<sha1>,<path>`);
-          }
-          put(parseInt(text, 8), id, path, 0);
-        }
-        break;
-      }
-      case "--chmod=+x":
-      case "--chmod=-x": {
-        const path = cli.pathArgument(value());
-        const entry = index.get(path) ??
-          die(`git update-index: cannot chmod ${argument.slice(8)} '${path}'`);
-        index.add({ ...entry, mode: argument.endsWith("+x") ? 0o100755 : 0o100644 });
-        break;
-      }
-      case "--index-info":
-        for (const line of cli.stdinLines(nul ? "\0" : "\n")) {
-          const match = /^([0-7]+) (?:(\w+) )?([0-9a-f]{40,64})(?: ([0-3]))?\t(.*)$/s.exec(line);
-          if (match === null) die(`malformed index info ${line}`);
-          const path = !nul && match[5]!.startsWith('"')
-            ? unquotePath(match[5]!)?.path ?? die(`git update-index: bad quoting of path name`)
-            : match[5]!;
-          if (!isSafePath(path, parseInt(match[1]!, 8))) {
-            cli.err(`Ignoring path ${path}\n`);
-            continue;
-          }
-          if (parseInt(match[1]!, 8) === 0) index.remove(path);
-          else index.add(makeEntry(path, parseInt(match[1]!, 8), match[3]!, Number(match[4] ?? 0)));
-        }
-        break;
-      case "--stdin":
-        for (const line of cli.stdinLines(nul ? "\0" : "\n")) {
-          one(
-            !nul && line.startsWith('"')
-              ? unquotePath(line)?.path ?? die(`line is badly quoted`)
-              : line,
-          );
-        }
-        break;
-      default:
-        if (
-          /^--(no-)?(split-index|untracked-cache|fsmonitor|test-untracked-cache|force-untracked-cache|force-write-index|ignore-skip-worktree-entries|ignore-submodules|unresolve|clear-resolve-undo|fsmonitor-valid|show-index-version)/
-            .test(argument)
-        ) break;
-        throw new Exit(
-          129,
-          `error: unknown option \`${
-            argument.replace(/^-+/, "")
-          }'\nusage: git update-index [<options>] [--] [<file>...]\n`,
-        );
     }
   }
-  if (index.changed) repo.writeIndex(index, lock);
-  return failed;
+
+  path(argument: ByteString): void {
+    const cli = this.#cli, index = this.#index;
+    cli.needWorkTree();
+    const path = cli.pathArgument(argument);
+    if (!isSafePath(path)) return cli.err(`Ignoring path ${argument}\n`);
+    if (this.#on.has("--unresolve")) return unresolve(index, (one) => one === path);
+    if (this.#mark !== undefined) {
+      return index.add({ ...index.get(path) ?? die(`Unable to mark file ${path}`), ...this.#mark });
+    }
+    if (this.#on.has("--force-remove")) {
+      index.remove(path);
+      return this.#say(`remove '${path}'`);
+    }
+    this.#fromWorktree(path);
+    this.#say(`add '${path}'`);
+    if (this.#chmod === undefined) return;
+    const entry = index.get(path);
+    if (entry === undefined || !isFileMode(entry.mode)) {
+      die(`git update-index: cannot chmod ${this.#chmod} '${path}'`);
+    }
+    index.add({ ...entry, mode: this.#chmod === "+x" ? MODE_EXECUTABLE : MODE_FILE });
+    this.#say(`chmod ${this.#chmod} '${path}'`);
+  }
+
+  #cacheInfo(args: ByteString[]): void {
+    const joined = /^([0-7]+),([0-9a-f]+),(.*)$/s.exec(args[0] ?? "");
+    const words = args.splice(0, joined ? 1 : 3);
+    const [mode = "", id = "", path = ""] = joined?.slice(1) ?? words;
+    if (!isObjectId(this.#cli.repo.algorithm, id)) {
+      die("option 'cacheinfo' expects <mode>,<sha1>,<path>");
+    }
+    const fatal = `git update-index: --cacheinfo cannot add ${path}`;
+    if (!isSafePath(path, parseInt(mode, 8))) die(fatal);
+    this.#checkAddition(path, fatal);
+    this.#index.add(makeEntry(path, canonicalMode(parseInt(mode, 8)), id));
+    this.#say(`add '${path}'`);
+  }
+
+  #indexInfo(): void {
+    const nul = this.#on.has("-z");
+    for (const line of this.#cli.stdinLines(nul ? "\0" : "\n")) {
+      const [, octal, id, stage = 0, name = ""] =
+        /^([0-7]+) (?:\w+ )?([0-9a-f]{40,64})(?: ([0-3]))?\t(.*)$/s.exec(line) ??
+          die(`malformed index info ${line}`);
+      const path = nul || name[0] !== '"'
+        ? name
+        : unquotePath(name)?.path ?? die("git update-index: bad quoting of path name");
+      const mode = parseInt(octal!, 8);
+      if (!isSafePath(path, mode)) this.#cli.err(`Ignoring path ${path}\n`);
+      else if (mode === 0) this.#index.remove(path);
+      else this.#index.add(makeEntry(path, mode, id!, Number(stage)));
+    }
+  }
+
+  /** Acts on an option, and takes its values from `args`. */
+  option(name: ByteString, args: ByteString[]): void {
+    const cli = this.#cli, index = this.#index;
+    if (SWITCHES.includes(name)) this.#on.add(name);
+    else if (name in MARKS) this.#mark = MARKS[name];
+    else if (/^--chmod=[+-]x$/.test(name)) this.#chmod = name.slice(-2);
+    else if (name === "--refresh" || name === "--really-refresh") {
+      this.#refresh(name !== "--refresh");
+    } else if (name === "--cacheinfo") this.#cacheInfo(args);
+    else if (name === "--index-info") this.#indexInfo();
+    else if (name === "--") args.splice(0).forEach((path) => this.path(path));
+    else if (name === "--stdin") {
+      cli.stdinPaths(this.#on.has("-z")).forEach((path) => this.path(path));
+    } else if (name === "--again" || name === "-g") {
+      const pathspec = makePathspec(cli, args.length === 0 ? ["."] : args.splice(0));
+      for (
+        const { new: file } of diffTreeIndex(cli.repo, headTree(cli), index, {
+          cached: true,
+          pathspec,
+        })
+      ) if (file.mode !== 0) this.#fromWorktree(file.path);
+    } else if (/^--(index-version|clear-resolve-undo|force-write-index)(=|$)/.test(name)) {
+      if (name.startsWith("--index-version")) {
+        index.version = Number(name.split("=")[1] ?? args.shift());
+      }
+      if (name === "--clear-resolve-undo") index.resolveUndo.clear();
+      index.changed = true;
+    } else if (!CACHES.test(name)) {
+      throw usageError(
+        `error: unknown option \`${name.replace(/^-+/, "")}'`,
+        "git update-index [<options>] [--] [<file>...]",
+      );
+    }
+  }
+}
+
+/** `git update-index` */
+export function run(cli: Cli, [...args]: ByteString[]): number {
+  using lock = cli.repo.lockIndex();
+  const index = cli.repo.readIndex();
+  const update = new IndexUpdate(cli, index);
+  for (let word = args.shift(); word !== undefined; word = args.shift()) {
+    if (word.startsWith("-")) update.option(word, args);
+    else update.path(word);
+  }
+  if (index.changed) cli.repo.writeIndex(index, lock);
+  return update.code;
 }

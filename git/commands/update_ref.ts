@@ -10,7 +10,7 @@ import { isRefName } from "../ref_name.ts";
 import { RefTransaction, type RefUpdate } from "../ref_store.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { unquotePath } from "./_quote.ts";
+import { unquotePath } from "../quote.ts";
 
 /** `git update-ref` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -83,29 +83,7 @@ function updateRefStdin(
   const words = nul ? [...cli.stdinLines("\0")] : undefined;
   let at = 0;
   const lines: Iterable<ByteString> = words ?? cli.stdinLines("\n");
-  const quoted = (text: ByteString): ByteString[] => {
-    const out: ByteString[] = [];
-    let i = 0;
-    while (i < text.length) {
-      if (text[i] === '"') {
-        const closed = /^"(?:[^"\\]|\\(?:[abtnvfr"\\]|[0-3][0-7]{2}))*"/.test(text.slice(i));
-        const parsed = closed ? unquotePath(text.slice(i)) : undefined;
-        if (parsed === undefined) die(`badly quoted argument: ${text.slice(i)}`);
-        out.push(parsed.path);
-        i += parsed.end;
-        if (i < text.length && text[i] !== " ") {
-          die(`unexpected character after quoted argument: ${text}`);
-        }
-        i++;
-      } else {
-        const end = text.indexOf(" ", i);
-        out.push(end < 0 ? text.slice(i) : text.slice(i, end));
-        i = end < 0 ? text.length : end + 1;
-        if (end >= 0 && i === text.length) out.push("");
-      }
-    }
-    return out;
-  };
+
   const finish = (): void => {
     transaction ??= new RefTransaction(repo.refs, updates);
     try {
@@ -222,6 +200,18 @@ function updateRefStdin(
     }
     cli.flush();
   };
+  at = readCommands(words, at, run, lines);
+  if (state === "open") finish();
+  else if (state !== "closed") transaction?.abort();
+  return 0;
+}
+
+function readCommands(
+  words: string[] | undefined,
+  at: number,
+  run: (command: string, parts: ByteString[]) => void,
+  lines: Iterable<string>,
+) {
   const arity: Record<string, number> = {
     update: 3,
     create: 2,
@@ -263,10 +253,32 @@ function updateRefStdin(
       const space = line.indexOf(" ");
       const command = space < 0 ? line : line.slice(0, space);
       if (!(command in arity)) die(`unknown command: ${line}`);
-      run(command, space < 0 ? [] : quoted(line.slice(space + 1)));
+      run(command, space < 0 ? [] : splitQuoted(line.slice(space + 1)));
     }
   }
-  if (state === "open") finish();
-  else if (state !== "closed") transaction?.abort();
-  return 0;
+  return at;
+}
+
+function splitQuoted(text: string) {
+  const out: ByteString[] = [];
+  let i = 0;
+  while (i < text.length) {
+    if (text[i] === '"') {
+      const closed = /^"(?:[^"\\]|\\(?:[abtnvfr"\\]|[0-3][0-7]{2}))*"/.test(text.slice(i));
+      const parsed = closed ? unquotePath(text.slice(i)) : undefined;
+      if (parsed === undefined) die(`badly quoted argument: ${text.slice(i)}`);
+      out.push(parsed.path);
+      i += parsed.end;
+      if (i < text.length && text[i] !== " ") {
+        die(`unexpected character after quoted argument: ${text}`);
+      }
+      i++;
+    } else {
+      const end = text.indexOf(" ", i);
+      out.push(end < 0 ? text.slice(i) : text.slice(i, end));
+      i = end < 0 ? text.length : end + 1;
+      if (end >= 0 && i === text.length) out.push("");
+    }
+  }
+  return out;
 }

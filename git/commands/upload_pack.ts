@@ -3,8 +3,7 @@
  *
  * @module
  */
-import { type ByteString, toByteString } from "../_bytes.ts";
-import { currentProcess } from "../_process.ts";
+import type { ByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import type { PacketSource } from "../transport/pkt_line.ts";
 import { uploadSettings } from "../transport/service_settings.ts";
@@ -12,39 +11,7 @@ import { advertise, errorPacket, serveV0, serveV2 } from "../transport/upload_pa
 import { openServed } from "./_connect.ts";
 import type { Cli } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { askedVersion, served } from "./_serve_pack.ts";
-
-/** Packets from standard input, read as they are asked for. */
-class StdinPackets implements PacketSource {
-  #read(length: number): Uint8Array | undefined {
-    const out = new Uint8Array(length);
-    let got = 0;
-    while (got < length) {
-      const n = currentProcess().read(out.subarray(got));
-      if (n === null) break;
-      got += n;
-    }
-    if (got === 0 && length > 0) return undefined;
-    if (got < length) throw new GitError("protocol", "the remote end hung up unexpectedly");
-    return out;
-  }
-
-  line(): ByteString | "flush" | "delimiter" | "end" | undefined {
-    const head = this.#read(4);
-    if (head === undefined) return undefined;
-    const text = toByteString(head);
-    if (!/^[0-9a-fA-F]{4}$/.test(text)) {
-      throw new GitError("protocol", `protocol error: bad line length character: ${text}`);
-    }
-    const length = parseInt(text, 16);
-    if (length < 4) return length === 0 ? "flush" : length === 1 ? "delimiter" : "end";
-    const body = length === 4 ? new Uint8Array(0) : this.#read(length - 4);
-    if (body === undefined) {
-      throw new GitError("protocol", "the remote end hung up unexpectedly");
-    }
-    return toByteString(body).replace(/\n$/, "");
-  }
-}
+import { askedVersion, served, StdinPackets } from "./_serve_pack.ts";
 
 /** `git upload-pack` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -53,7 +20,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "stateless-rpc http-backend-info-refs,advertise-refs strict timeout=",
+    "stateless-rpc http-backend-info-refs,advertise-refs strict &timeout=",
     usage,
   );
   if (o.rest.length !== 1) throw usageError("", usage);

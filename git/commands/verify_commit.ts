@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { type ByteString, toByteString } from "../_bytes.ts";
+import type { ByteString } from "../_bytes.ts";
 import { peelTo } from "../objects/object_store.ts";
 import type { Cli } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { verifySignature } from "./_signing.ts";
+import { reportSignature } from "./_signing.ts";
 
 /** `git verify-commit` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -22,14 +22,8 @@ export function run(cli: Cli, args: ByteString[]): number {
       failed = cli.error(`commit '${name}' not found.`);
       continue;
     }
-    const text = toByteString(cli.repo.objects.read(id)!.data);
-    // The signature is a header of several lines; what is signed is the commit without it.
-    const header = /^gpgsig (.*\n(?: .*\n)*)/m.exec(text.slice(0, text.indexOf("\n\n") + 1));
-    const payload = header === null ? text : text.replace(header[0], () => "");
-    if (o.flag("verbose")) cli.out(payload);
     if (
-      header === null ||
-      !verifySignature(cli, payload, header[1]!.replaceAll("\n ", "\n"), o.flag("raw"))
+      !reportSignature(cli, "commit", id, name, { show: o.flag("verbose"), raw: o.flag("raw") })
     ) failed = 1;
   }
   return failed;

@@ -17,7 +17,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "v,verbose s,stat-only object-format=",
+    "v,verbose s,stat-only &object-format=",
     "git verify-pack [-v | --verbose] [-s | --stat-only] [--] <pack>.idx...",
   );
   const algorithm = cli.findRepository()?.algorithm ?? SHA1;

@@ -7,7 +7,7 @@ import type { ByteString } from "../_bytes.ts";
 import type { Cli } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { expandRefFormat } from "./_ref_format.ts";
-import { verifyTagSignature } from "./_signing.ts";
+import { reportSignature } from "./_signing.ts";
 
 /** `git verify-tag` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -23,7 +23,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       continue;
     }
     const shown = { show: o.flag("verbose") && format === undefined, raw: o.flag("raw") };
-    if (!verifyTagSignature(cli, id, name, shown)) failed = 1;
+    if (!reportSignature(cli, "tag", id, name, shown)) failed = 1;
     else if (format !== undefined) {
       cli.out(`${expandRefFormat(cli, format, { name, id }, (text) => text)}\n`);
     }

@@ -5,6 +5,7 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import type { Cli } from "./_context.ts";
+import { namesNothing } from "./_revision_arguments.ts";
 import { logSettings, showLog } from "./_show_log.ts";
 
 /** `git whatchanged` */
@@ -12,6 +13,6 @@ export function run(cli: Cli, args: ByteString[]): number {
   const { revs, settings, diff } = logSettings(cli, args);
   if (!diff.given) diff.raw = diff.given = true;
   if (settings.walk.firstParent) diff.firstParentMerges();
-  if (revs.include.length === 0) revs.include.push({ id: cli.revision("HEAD"), name: "HEAD" });
+  if (namesNothing(revs)) revs.include.push({ id: cli.revision("HEAD"), name: "HEAD" });
   return showLog(cli, revs, settings, diff, false);
 }

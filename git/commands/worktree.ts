@@ -3,8 +3,11 @@
  *
  * @module
  */
-import { type ByteString, trimSpace } from "../_bytes.ts";
+import { type ByteString, decodeText, trimSpace } from "../_bytes.ts";
 import {
+  baseName,
+  directoryName,
+  exists,
   isDirectory,
   listDirectory,
   lstat,
@@ -13,20 +16,27 @@ import {
   readTextIfAny,
   realPath,
   removeFile,
+  removeTree,
   stat,
   writeFile,
 } from "../_files.ts";
-import { commitLinks } from "../merge_base.ts";
-import { peelTo, readCommit } from "../objects/object_store.ts";
-import { subjectOf } from "../pretty.ts";
-import { isRefName } from "../ref_name.ts";
-import { absolutePath, Repository } from "../repository.ts";
-import { writeIndexTree } from "../status.ts";
-import { switchTree } from "../worktree.ts";
+import { writeSettings } from "../config.ts";
+import { absolutePath, OTHER_REPOSITORY } from "../repository.ts";
+import { interpretBranchName } from "../revision.ts";
 import { checkedOutAt, listWorktrees, type WorktreeInfo } from "../worktree_list.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import { parseOptions, subcommandError, usageError } from "./_options.ts";
-import { remoteTracking, setupTracking } from "./_tracking.ts";
+import { Cli, die, Exit } from "./_context.ts";
+import { configuredTrack, createBranch, trackOption } from "./_create_branch.ts";
+import { completeCheckout } from "./_lfs.ts";
+import {
+  type Options,
+  parseOptions,
+  refuseTogether,
+  subcommandError,
+  usageError,
+} from "./_options.ts";
+import { resetTo } from "./_reset.ts";
+import { expiryTime } from "./_revision_arguments.ts";
+import { describeDetached, guessRemote } from "./_switch.ts";
 import { collectStatusEntries } from "./_worktree_state.ts";
 
 const USAGE =
@@ -48,7 +58,7 @@ function findWorktree(cli: Cli, name: ByteString): WorktreeInfo | undefined {
 }
 
 /** Why a linked worktree can be pruned; `undefined` when it is in use. */
-function prunable(cli: Cli, id: ByteString): string | undefined {
+function prunable(cli: Cli, o: Options, id: ByteString): string | undefined {
   const dir = `${cli.repo.paths.commonDir}/worktrees/${id}`;
   if (!isDirectory(dir)) return "not a valid directory";
   if (stat(`${dir}/locked`) !== undefined) return undefined;
@@ -57,190 +67,141 @@ function prunable(cli: Cli, id: ByteString): string | undefined {
   const target = trimSpace(text);
   if (target === "") return "invalid gitdir file";
   const full = target.startsWith("/") ? target : absolutePath(`${dir}/${target}`);
-  if (lstat(full) === undefined) return "gitdir file points to non-existent location";
+  const usedMs = stat(`${dir}/index`)?.mtime?.getTime() ?? 0;
+  if (!exists(full) && usedMs <= expiryTime(cli, o.text("expire") ?? "now") * 1000) {
+    return "gitdir file points to non-existent location";
+  }
   return undefined;
 }
 
-function add(cli: Cli, args: ByteString[]): number {
+/** Where a new worktree starts: at `start`, on `branch` if there is one. */
+function chooseStart(
+  cli: Cli,
+  o: Options,
+  path: ByteString,
+): { start: ByteString; branch?: ByteString; creates?: true } {
+  const given = o.rest[1];
+  const start = interpretBranchName(cli.repo, given === "-" ? "@{-1}" : given ?? "HEAD");
+  const named = o.text("b") ?? o.text("B");
+  if (named !== undefined) return { start, branch: named, creates: true };
+  if (o.flag("detach")) return { start };
+  const branch = given === undefined ? baseName(path) : start;
+  if (cli.repo.refs.id(`refs/heads/${branch}`) !== undefined) return { start: branch, branch };
+  const guesses = given === undefined
+    ? o.toggle("guess-remote") ?? cli.config.bool("worktree.guessremote")
+    : cli.tryRevision(start) === undefined;
+  const remote = guesses ? guessRemote(cli, branch) : undefined;
+  return given === undefined || remote !== undefined
+    ? { start: remote ?? start, branch, creates: true }
+    : { start };
+}
+
+/** Fails when a path is taken; with enough force, forgets a worktree that has gone from there. */
+function claimPath(cli: Cli, path: ByteString, shown: ByteString, force: number): void {
+  if (exists(path) && (!isDirectory(path) || listDirectory(path).length > 0)) {
+    die(`'${shown}' already exists`);
+  }
+  const known = listWorktrees(cli.repo).find((one) => realPath(one.path) === realPath(path));
+  if (known === undefined) return;
+  if (known.locked !== undefined && force < 2) {
+    die(
+      `'${shown}' is a missing but locked worktree;\nuse 'add -f -f' to override, or 'unlock' and 'prune' or 'remove' to clear`,
+    );
+  }
+  if (force < 1) {
+    die(
+      `'${shown}' is a missing but already registered worktree;\nuse 'add -f' to override, or 'prune' or 'remove' to clear`,
+    );
+  }
+  removeTree(known.gitDir);
+}
+
+/** Makes the Git directory of a worktree, locked, and returns its path. */
+function register(cli: Cli, workTree: ByteString, lockReason: ByteString): ByteString {
+  const name =
+    baseName(workTree).replace(/[^A-Za-z0-9._-]+/g, "-").replace(/^[.-]+|\.lock$/g, "") ||
+    "worktree";
+  const first = `${realPath(cli.repo.paths.commonDir)}/worktrees/${name}`;
+  let gitDir = first;
+  for (let i = 1; exists(gitDir); i++) gitDir = `${first}${i}`;
+  makeDirectories(gitDir);
+  writeFile(`${gitDir}/locked`, `${lockReason}\n`);
+  writeFile(`${workTree}/.git`, `gitdir: ${gitDir}\n`);
+  writeFile(`${gitDir}/gitdir`, `${workTree}/.git\n`);
+  writeFile(`${gitDir}/commondir`, "../..\n");
+  writeFile(`${gitDir}/HEAD`, "ref: refs/heads/.invalid\n");
+  for (const file of ["info/sparse-checkout", "config.worktree"]) {
+    const text = readTextIfAny(cli.gitPath(file));
+    if (text === undefined) continue;
+    makeDirectories(directoryName(`${gitDir}/${file}`));
+    writeFile(`${gitDir}/${file}`, text);
+    if (file === "config.worktree") {
+      writeSettings(`${gitDir}/${file}`, { "core.bare": undefined, "core.worktree": undefined });
+    }
+  }
+  return gitDir;
+}
+
+async function add(cli: Cli, args: ByteString[]): Promise<number> {
   const o = parseOptions(
     cli,
     args,
-    "f,force+ b= B= orphan d,detach checkout lock reason= q,quiet track guess-remote",
+    "f,force+ b= B= ^orphan d,detach checkout lock reason= q,quiet track guess-remote",
     USAGE,
   );
   const { repo } = cli;
-  const store = repo.objects;
-  const modes = [o.text("b"), o.text("B"), o.flag("detach") ? "" : undefined].filter((one) =>
-    one !== undefined
-  );
-  if (modes.length > 1) die("options '-b', '-B', and '--detach' cannot be used together");
-  if (o.text("reason") !== undefined && !o.flag("lock")) {
-    die("the option '--reason' requires '--lock'");
-  }
-  const [pathText, given] = o.rest;
-  if (pathText === undefined || o.rest.length > 2) throw usageError("", USAGE);
-  const path = absolutePath(cli.fileArgument(pathText));
-  const force = o.count("force");
-  let name = given === "-" ? "@{-1}" : given ?? "HEAD";
-  let branch = o.text("b") ?? o.text("B");
-  let make = branch !== undefined;
-  const reset = o.text("B") !== undefined;
-  if (branch !== undefined && !isRefName(`refs/heads/${branch}`)) {
-    die(`'${branch}' is not a valid branch name`);
-  }
-  let track: ByteString | undefined;
-  if (given === undefined && branch === undefined && !o.flag("detach")) {
-    const base = path.slice(path.lastIndexOf("/") + 1);
-    branch = base;
-    if (repo.refs.exists(`refs/heads/${base}`)) {
-      name = base;
-      make = false;
-    } else {
-      make = true;
-      if (
-        o.given("guess-remote")
-          ? o.flag("guess-remote")
-          : cli.config.bool("worktree.guessremote", false)
-      ) {
-        track = remoteBranch(cli, base);
-        if (track !== undefined) name = track;
-      }
-    }
-  } else if (
-    given !== undefined && branch === undefined && !o.flag("detach") &&
-    !repo.refs.exists(`refs/heads/${name}`)
-  ) {
-    const remote = cli.tryRevision(name) === undefined ? remoteBranch(cli, name) : undefined;
-    if (remote !== undefined) {
-      branch = name;
-      name = remote;
-      make = true;
-      track = remote;
-    }
-  }
-  const id = cli.tryRevision(name);
-  const commit = id === undefined ? undefined : peelTo(store, id, "commit");
-  if (commit === undefined) die(`invalid reference: ${name}`);
-  if (!make && !o.flag("detach")) {
-    branch = repo.refs.exists(`refs/heads/${name}`) ? name : undefined;
-  }
-  const worktrees = listWorktrees(repo);
-  const known = worktrees.find((one) => realPath(one.path) === realPath(path));
-  if (lstat(path) !== undefined && (!isDirectory(path) || listDirectory(path).length > 0)) {
-    die(`'${pathText}' already exists`);
-  }
-  if (known !== undefined) {
-    const locked = known.locked !== undefined;
-    if ((locked && force < 2) || force < 1) {
-      die(
-        locked
-          ? `'${pathText}' is a missing but locked worktree;\nuse 'add -f -f' to override, or 'unlock' and 'prune' or 'remove' to clear`
-          : `'${pathText}' is a missing but already registered worktree;\nuse 'add -f' to override, or 'prune' or 'remove' to clear`,
-      );
-    }
-    Deno.removeSync(nativePath(known.gitDir), { recursive: true });
-  }
-  const exists = branch !== undefined && repo.refs.exists(`refs/heads/${branch}`);
-  if (!o.flag("quiet")) {
-    if (make && reset && exists) {
-      cli.err(
-        `Preparing worktree (resetting branch '${branch}'; was at ${
-          cli.abbrev(repo.refs.id(`refs/heads/${branch}`)!)
-        })\n`,
-      );
-    } else if (make) cli.err(`Preparing worktree (new branch '${branch}')\n`);
-    else if (branch !== undefined) cli.err(`Preparing worktree (checking out '${branch}')\n`);
-    else cli.err(`Preparing worktree (detached HEAD ${cli.abbrev(commit)})\n`);
-  }
-  if (branch !== undefined && (!make || reset)) {
-    const at = checkedOutAt(listWorktrees(repo), `refs/heads/${branch}`);
-    if (at !== undefined && force === 0) {
-      die(`'${branch}' is already checked out at '${at.path}'`);
-    }
-  }
-  if (make) {
-    if (exists && !reset) die(`a branch named '${branch}' already exists`);
-    repo.refs.update({
-      name: `refs/heads/${branch}`,
-      newId: commit,
-      message: exists ? `branch: Reset to ${name}` : `branch: Created from ${name}`,
+  refuseTogether(o, "b", "B", "detach");
+  if (o.given("reason") && !o.flag("lock")) die("the option '--reason' requires '--lock'");
+  if (o.rest.length < 1 || o.rest.length > 2) throw usageError("", USAGE);
+  const path = absolutePath(cli.fileArgument(o.rest[0]!));
+  const quiet = o.flag("quiet");
+  const { start, branch, creates } = chooseStart(cli, o, path);
+  const full = `refs/heads/${branch}`;
+  const commit = cli.tryCommit(branch && !creates ? full : start) ??
+    die(`invalid reference: ${start}`);
+  claimPath(cli, path, o.rest[0]!, o.count("force"));
+  const before = o.given("B") ? repo.refs.id(full) : undefined;
+  const plan = before
+    ? `resetting branch '${branch}'; was at ${cli.abbrev(before)}`
+    : branch === undefined
+    ? `detached HEAD ${cli.abbrev(commit)}`
+    : `${creates ? "new branch" : "checking out"} '${branch}'`;
+  if (!quiet) cli.err(`Preparing worktree (${plan})\n`);
+  const taken = branch && (!creates || before) && checkedOutAt(listWorktrees(repo), full);
+  if (taken && !o.flag("force")) die(`'${branch}' is already checked out at '${taken.path}'`);
+  if (creates) {
+    createBranch(cli, branch!, start, {
+      force: o.given("B"),
+      reflog: false,
+      quiet,
+      track: trackOption(o, configuredTrack(cli.config)),
     });
-    const source = track ?? name;
-    const wantsTrack = o.given("track")
-      ? o.flag("track")
-      : track !== undefined || (repo.refs.exists(`refs/remotes/${source}`) &&
-        cli.config.bool("branch.autosetupmerge", true));
-    const upstream = wantsTrack ? remoteTracking(cli, source) : undefined;
-    if (upstream !== undefined) setupTracking(cli, branch!, upstream, o.flag("quiet"));
   }
-  // A name of its own below worktrees/.
-  const base = path.slice(path.lastIndexOf("/") + 1).replace(/[^A-Za-z0-9._-]+/g, "-").replace(
-    /^[.-]+|\.lock$/g,
-    "",
-  ) || "worktree";
-  const root = `${repo.paths.commonDir}/worktrees`;
-  makeDirectories(root);
-  let label = base;
-  for (let i = 1; stat(`${root}/${label}`) !== undefined; i++) label = `${base}${i}`;
-  const dir = `${root}/${label}`;
-  Deno.mkdirSync(nativePath(dir));
-  write(
-    `${dir}/locked`,
-    o.flag("lock")
-      ? `${o.text("reason") ?? "added with --lock"}${o.text("reason") === undefined ? "" : "\n"}`
-      : "initializing",
-  );
   makeDirectories(path);
-  const real = realPath(path);
-  write(`${real}/.git`, `gitdir: ${realPath(dir)}\n`);
-  write(`${dir}/gitdir`, `${real}/.git\n`);
-  write(`${dir}/commondir`, "../..\n");
-  write(`${dir}/HEAD`, `${commit}\n`);
-  const tree = Repository.at(
-    { gitDir: realPath(dir), commonDir: repo.paths.commonDir, workTree: real },
-    { environment: cli.env, overrides: cli.global.overrides, fsync: repo.fsync },
+  const workTree = realPath(path);
+  const gitDir = register(
+    cli,
+    workTree,
+    o.flag("lock") ? o.text("reason") ?? "added with --lock" : "initializing",
   );
+  const inner = new Cli();
+  inner.adopt(repo.openAt(decodeText(workTree)));
   try {
-    if (branch !== undefined) {
-      tree.refs.setSymbolic("HEAD", `refs/heads/${branch}`);
-      tree.refs.appendLog("HEAD", repo.algorithm.zero, commit, "");
-    } else {
-      tree.refs.update({ name: "HEAD", newId: commit, noDeref: true });
-    }
-    if (!o.negated("checkout")) {
-      const index = tree.readIndex();
-      const lock = tree.lockIndex();
-      try {
-        switchTree(tree, index, undefined, commitLinks(store, commit).tree, { force: true });
-        writeIndexTree(tree, index, { dry: true });
-        tree.writeIndex(index, lock);
-        tree.refs.update({ name: "ORIG_HEAD", newId: commit, noDeref: true, skipReflog: true });
-      } finally {
-        lock.rollback();
-      }
-      if (!o.flag("quiet")) {
-        cli.out(
-          `HEAD is now at ${cli.abbrev(commit)} ${subjectOf(readCommit(store, commit).message)}\n`,
-        );
-      }
-    }
-    if (!o.flag("lock")) removeFile(`${dir}/locked`);
-    const hook = cli.runHook("post-checkout", [repo.algorithm.zero, commit, "1"], {
-      cwd: real,
-      env: { GIT_DIR: `${real}/.git`, GIT_WORK_TREE: real },
-    });
-    return hook;
+    const { refs } = inner.reopen();
+    if (branch === undefined) refs.update({ name: "HEAD", newId: commit, noDeref: true });
+    else refs.setSymbolic("HEAD", full, "");
+    if (!o.negated("checkout")) resetTo(inner, "hard");
+    await completeCheckout(inner);
   } finally {
-    tree.close();
+    inner.close();
   }
-}
-
-function remoteBranch(cli: Cli, name: ByteString): ByteString | undefined {
-  const { repo } = cli;
-  const found = repo.config.subsections("remote").filter((remote) =>
-    repo.refs.exists(`refs/remotes/${remote}/${name}`)
-  );
-  return found.length === 1 ? `${found[0]}/${name}` : undefined;
+  if (!o.flag("lock")) removeFile(`${gitDir}/locked`);
+  if (o.negated("checkout")) return 0;
+  if (!quiet) cli.out(`HEAD is now at ${describeDetached(cli, commit)}\n`);
+  return cli.runHook("post-checkout", [repo.algorithm.zero, commit, "1"], {
+    cwd: workTree,
+    env: OTHER_REPOSITORY,
+  });
 }
 
 function list(cli: Cli, args: ByteString[]): number {
@@ -257,7 +218,7 @@ function list(cli: Cli, args: ByteString[]): number {
   const wide = Math.max(...rows.map((row) => row.path.length));
   const short = Math.max(...rows.map((row) => cli.abbrev(row.head ?? zero).length));
   for (const row of rows) {
-    const gone = row.id === undefined ? undefined : prunable(cli, row.id);
+    const gone = row.id === undefined ? undefined : prunable(cli, o, row.id);
     if (o.flag("porcelain")) {
       cli.out(`worktree ${row.path}${end}`);
       if (row.bare) cli.out(`bare${end}`);
@@ -293,7 +254,7 @@ function prune(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(cli, args, "n,dry-run v,verbose expire=", USAGE);
   const root = `${cli.repo.paths.commonDir}/worktrees`;
   for (const { name } of listDirectory(root)) {
-    const why = prunable(cli, name);
+    const why = prunable(cli, o, name);
     if (why === undefined) continue;
     if (o.flag("dry-run") || o.flag("verbose")) cli.err(`Removing worktrees/${name}: ${why}\n`);
     if (!o.flag("dry-run")) Deno.removeSync(nativePath(`${root}/${name}`), { recursive: true });
@@ -413,7 +374,7 @@ function repair(cli: Cli, args: ByteString[]): number {
 }
 
 /** `git worktree` */
-export function run(cli: Cli, args: ByteString[]): number {
+export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
   const [word, ...rest] = args;
   switch (word) {
     case "add":

@@ -3,10 +3,16 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, toByteString, trimSpaceEnd } from "../_bytes.ts";
 import { zlib } from "../_builtins.ts";
-import { applyDelta } from "../objects/delta.ts";
+import {
+  type ByteString,
+  fromByteString,
+  splitLines,
+  toByteString,
+  trimSpaceEnd,
+} from "../_bytes.ts";
 import { GitError } from "../errors.ts";
+import { applyDelta } from "../objects/delta.ts";
 
 /** A group of changed lines. */
 export interface PatchHunk {
@@ -628,4 +634,19 @@ export function applyHunks(
 /** Applies a binary change. Throws `GitError` ("corrupt"). */
 export function applyBinary(data: Uint8Array, hunk: BinaryHunk): Uint8Array {
   return hunk.kind === "literal" ? hunk.data : applyDelta(data, hunk.data, MAX_BINARY);
+}
+
+/** A patch whose hunk headers count the lines that follow them, as an edited one needs. */
+export function recountHunks(text: ByteString): ByteString {
+  const lines = splitLines(text);
+  let before = 0, after = 0;
+  for (let at = lines.length - 1; at >= 0; at--) {
+    const line = lines[at]!;
+    if (/^[ \n-]/.test(line)) before++;
+    if (/^[ \n+]/.test(line)) after++;
+    if (/^[ \n+\\-]/.test(line)) continue;
+    lines[at] = line.replace(/^@@ -(\d+)\S* \+(\d+)\S*/, `@@ -$1,${before} +$2,${after}`);
+    before = after = 0;
+  }
+  return lines.join("");
 }

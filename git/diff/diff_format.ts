@@ -3,10 +3,14 @@
  *
  * @module
  */
-import { type ByteString, ByteWriter, decodeText, equalBytes, toByteString } from "../_bytes.ts";
 import { zlib } from "../_builtins.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { hashObject } from "../objects/hash_algorithm.ts";
+import { type ByteString, ByteWriter, decodeText, equalBytes, toByteString } from "../_bytes.ts";
+import { quotePath } from "../quote.ts";
+import { hashObject, type ObjectId } from "../objects/hash_algorithm.ts";
+import type { ObjectStore } from "../objects/object_store.ts";
+import { isFileMode, isGitlinkMode, isLinkMode } from "../objects/objects.ts";
+import { PosixRegex } from "../posix_regex.ts";
+import { displayWidth } from "../pretty.ts";
 import {
   type Hunk,
   hunkHeader,
@@ -19,12 +23,7 @@ import {
   Lines,
   makeHunks,
 } from "./line_diff.ts";
-import { isFileMode, isGitlinkMode, isLinkMode } from "../objects/objects.ts";
-import type { ObjectStore } from "../objects/object_store.ts";
-import { displayWidth } from "../pretty.ts";
 import { patchDelta } from "./patch_delta.ts";
-import { changedBytes } from "./rename.ts";
-import { type DiffFile, type DiffPair, fileContent, MAX_SCORE } from "./tree_diff.ts";
 import {
   type DiffColors,
   markWords,
@@ -33,7 +32,8 @@ import {
   type WhitespaceHighlight,
   type WordDiffStyle,
 } from "./patch_painter.ts";
-import { PosixRegex } from "../posix_regex.ts";
+import { changedBytes } from "./rename.ts";
+import { type DiffFile, type DiffPair, fileContent, MAX_SCORE } from "./tree_diff.ts";
 import { blankAtEnd, type WhitespaceRule } from "./whitespace.ts";
 import { diffWords } from "./word_diff.ts";
 
@@ -160,10 +160,14 @@ export function percent(score: number): number {
 export function formatPatch(
   store: ObjectStore,
   pair: DiffPair,
-  options: DiffFormatOptions,
+  options: Partial<DiffFormatOptions> = {},
 ): ByteString {
   const out = new ByteWriter();
-  const writer = new PatchWriter(store, options, out);
+  const writer = new PatchWriter(store, {
+    abbrev: (id) => id.slice(0, 7),
+    quote: quotePath,
+    ...options,
+  }, out);
   writer.pair(pair);
   writer.finish();
   return toByteString(out.view());

@@ -5,7 +5,7 @@
  * @module
  */
 import { zlib, zlibLoaded } from "../_builtins.ts";
-import { ByteWriter } from "../_bytes.ts";
+import { ByteWriter, writeU32 } from "../_bytes.ts";
 
 const MAX_SMALL_BYTES = 4096;
 const MAX_MATCH = 257;
@@ -60,9 +60,30 @@ export function deflateFixed(data: Uint8Array): Uint8Array {
   }
   symbol(256);
   bits(0, 7);
-  let low = 1, high = 0;
-  for (const byte of data) high = (high + (low = (low + byte) % 65521)) % 65521;
-  out.u16(high);
-  out.u16(low);
+  out.u32(adler32(data, 1));
   return out.view();
+}
+
+function adler32(data: Uint8Array, before: number): number {
+  let low = before & 0xffff, high = before >>> 16;
+  for (let at = 0; at < data.length; low %= 65521, high %= 65521) {
+    // So many sums still fit a small integer.
+    for (const end = Math.min(at + 2048, data.length); at < end; at++) high += low += data[at]!;
+  }
+  return high * 65536 + low;
+}
+
+/** One zlib stream of many pieces, each compressed by itself. */
+export function* deflatePieces(pieces: Iterable<Uint8Array>, level: number): Generator<Uint8Array> {
+  const { constants, deflateRawSync } = zlib();
+  let checksum = 1;
+  yield Uint8Array.of(0x78, 0x01);
+  for (const piece of pieces) {
+    checksum = adler32(piece, checksum);
+    yield deflateRawSync(piece, { level, finishFlush: constants.Z_SYNC_FLUSH });
+  }
+  // An empty last block.
+  const end = Uint8Array.of(3, 0, 0, 0, 0, 0);
+  writeU32(end, 2, checksum);
+  yield end;
 }

@@ -35,7 +35,7 @@ export class Sha1 {
       this.#compress(this.#block, 0, 64);
       this.#used = 0;
     }
-    const whole = at + ((data.length - at) & ~63);
+    const whole = data.length - (data.length - at) % 64;
     if (whole > at) this.#compress(data, at, whole);
     if (whole < data.length) {
       this.#block.set(data.subarray(whole), 0);

@@ -4,17 +4,15 @@
  * @module
  */
 import { type ByteString, encodeText } from "../_bytes.ts";
-import { nativePath, stat } from "../_files.ts";
+import { stat } from "../_files.ts";
 import { shellQuote } from "../_program.ts";
 import { editConfig, updateConfigFile } from "../config.ts";
 import { GitError } from "../errors.ts";
-import { commitLinks } from "../merge_base.ts";
 import { hashAlgorithm } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { isRefName } from "../ref_name.ts";
 import { Repository } from "../repository.ts";
-import { writeIndexTree } from "../status.ts";
-import { switchTree } from "../worktree.ts";
+import { populateWorktree } from "../worktree.ts";
 import { FetchSession, isConnected, type RemoteRef } from "./fetch_pack.ts";
 import { type CredentialSource, HttpTransport } from "./http_transport.ts";
 import { parseRemoteAddress } from "./remote.ts";
@@ -145,7 +143,9 @@ export async function cloneRepository(
         throw new GitError("protocol", "remote did not send all necessary objects");
       }
       writeRefs(repository, there, head, bare);
-      if (!bare && head.id !== undefined && options.checkout !== false) checkOut(repository);
+      if (!bare && head.id !== undefined && options.checkout !== false) {
+        populateWorktree(repository);
+      }
       return repository;
     } catch (error) {
       repository.close();
@@ -220,22 +220,5 @@ function writeRefs(
   } else if (head.id !== undefined) {
     const commit = peelTo(repository.objects, head.id, "commit");
     repository.refs.update({ name: "HEAD", newId: commit, noDeref: true, message: "clone" });
-  }
-}
-
-function checkOut(repository: Repository): void {
-  const head = repository.head();
-  if (head === undefined) return;
-  Deno.mkdirSync(nativePath(repository.paths.workTree!), { recursive: true });
-  const index = repository.readIndex();
-  const lock = repository.lockIndex();
-  try {
-    switchTree(repository, index, undefined, commitLinks(repository.objects, head).tree, {
-      force: true,
-    });
-    writeIndexTree(repository, index, { dry: true });
-    repository.writeIndex(index, lock);
-  } finally {
-    lock.rollback();
   }
 }

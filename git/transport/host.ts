@@ -4,12 +4,14 @@
  * @module
  */
 import { setImmediate } from "node:timers";
+import { type ByteString, concatBytes, decodeText, encodeText } from "../_bytes.ts";
+import { isDirectory, listDirectory } from "../_files.ts";
+import { GitError } from "../errors.ts";
+import { serveLfs } from "../lfs/server.ts";
+import { MemoryObjectStore } from "../objects/object_store.ts";
+import { isGitDirectory, Repository } from "../repository.ts";
 import { Housekeeper } from "./_housekeeper.ts";
 import { RequestScope } from "./_request_scope.ts";
-import { type ByteString, concatBytes, decodeText, encodeText } from "../_bytes.ts";
-import { isDirectory } from "../_files.ts";
-import { GitError } from "../errors.ts";
-import { MemoryObjectStore } from "../objects/object_store.ts";
 import { FLUSH, packet } from "./pkt_line.ts";
 import {
   type PushCommand,
@@ -17,10 +19,10 @@ import {
   type PushVerdict,
   receivePack,
 } from "./receive_pack.ts";
-import { isGitDirectory, Repository } from "../repository.ts";
 import { pushOffers, receiveSettings, uploadSettings } from "./service_settings.ts";
 import { advertise, errorPacket, serveV0, serveV2, type UploadPackOptions } from "./upload_pack.ts";
 
+export { accessRules } from "./access_rules.ts";
 export type { PushCommand, PushContext, PushVerdict } from "./receive_pack.ts";
 
 /** What a request wants. */
@@ -49,6 +51,8 @@ export interface GitHostOptions {
   readonly authorize?: (
     access: HostAccess,
   ) => boolean | "challenge" | Promise<boolean | "challenge">;
+  /** Serve a page at the base path that lists the repositories which the visitor may read. Default false. */
+  readonly list?: boolean;
   /** Make a bare repository when somebody pushes to one that is not there. Default false. */
   readonly create?: boolean;
   /**
@@ -107,7 +111,9 @@ export interface GitHostOptions {
   readonly signal?: AbortSignal;
 }
 
-const NAME = /^(?:[A-Za-z0-9_][A-Za-z0-9._-]{0,199}\/)*[A-Za-z0-9_][A-Za-z0-9._-]{0,199}$/;
+const NAME = /^(?:\w[\w. -]{0,199}(?<! )\/)*\w[\w. -]{0,199}(?<! )$/;
+/** Most directories that are searched for the list of repositories. */
+const MAX_LISTED = 10_000;
 /** Longest path of a repository below the root. */
 const MAX_NAME = 1000;
 
@@ -251,7 +257,7 @@ const NOTHING_YET = {
 
 /**
  * Makes a fetch handler that serves every repository below a root to Git clients: clone, fetch
- * (protocol 0, 1 and 2, shallow and partial) and push.
+ * (protocol 0, 1 and 2, shallow and partial), push, and Git LFS with locks.
  *
  * Bodies and packs are streamed both ways: a pack that is sent is never whole in memory, one that
  * comes goes to a quarantine directory on disk. Work is done in slices of some 20 ms, is paced by
@@ -283,12 +289,21 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
     report: options.onPacked,
   });
   let active = 0;
-  const plain = (status: number, text: string, headers: Record<string, string> = {}): Response =>
-    new Response(`${text}\n`, { status, headers: { "content-type": "text/plain", ...headers } });
+  const begin = (): RequestScope => {
+    active++;
+    const scope = new RequestScope({
+      timeoutMs: options.timeoutMs ?? 3_600_000,
+      idleTimeoutMs: options.idleTimeoutMs ?? 120_000,
+    });
+    scope.onClose(() => void active--);
+    return scope;
+  };
+  const busy = () => plain(503, "Too many requests", { "retry-after": "5" });
   return async (request) => {
     const url = new URL(request.url);
     if (!url.pathname.startsWith(`${base}/`)) return plain(404, "Not found");
-    const match = /^(.*?)\/(info\/refs|git-upload-pack|git-receive-pack)$/.exec(
+    if (options.list && url.pathname === `${base}/`) return await listPage(options, root, request);
+    const match = /^(.*?)\/(info\/refs|info\/lfs\/.*|git-upload-pack|git-receive-pack)$/.exec(
       url.pathname.slice(base.length + 1),
     );
     if (match === null) return plain(404, "Not found");
@@ -298,7 +313,21 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
     } catch {
       return plain(400, "Bad path");
     }
+    if (name.length > MAX_NAME || !NAME.test(name) || /\.lock(\/|$)/.test(name)) {
+      return plain(404, "Not found");
+    }
     const action = match[2]!;
+    if (action.startsWith("info/lfs/")) {
+      if (active >= maxConcurrent) return busy();
+      const scope = begin();
+      return await serveLfs({
+        request,
+        route: action.slice("info/lfs/".length),
+        endpoint: `${publicOrigin(request)}${base}/${match[1]}/info/lfs`,
+        body: bodyChunks(request, bodyLimit, scope),
+        open: (write) => openForLfs(options, root, { repository: name, write, request }),
+      }).finally(() => scope.close());
+    }
     const service = action === "info/refs" ? url.searchParams.get("service") : action;
     if (service !== "git-upload-pack" && service !== "git-receive-pack") {
       return plain(403, "Only the smart protocol is served");
@@ -306,25 +335,17 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
     if (action === "info/refs" ? request.method !== "GET" : request.method !== "POST") {
       return plain(405, "Method not allowed", { allow: action === "info/refs" ? "GET" : "POST" });
     }
-    if (
-      name.length > MAX_NAME || !NAME.test(name) ||
-      name.split("/").some((part) => part.endsWith(".lock"))
-    ) return plain(404, "Not found");
+
     const write = service === "git-receive-pack";
     const found = findRepository(root, name);
     if (found !== undefined) name = ownName(root, found) ?? name;
-    const allowed = options.authorize === undefined ||
-      await options.authorize({ repository: name, write, request });
-    if (allowed === "challenge") {
-      return plain(401, "Authentication required", { "www-authenticate": 'Basic realm="git"' });
-    }
-    // Whoever writes no types may return nothing, or a word that means "no".
-    if (allowed !== true) return plain(403, "Forbidden");
+    const refused = await refusal(options, { repository: name, write, request });
+    if (refused !== undefined) return refused;
     if (
       action !== "info/refs" &&
       request.headers.get("content-type") !== `application/x-${service}-request`
     ) return plain(415, "Unsupported media type");
-    if (active >= maxConcurrent) return plain(503, "Too many requests", { "retry-after": "5" });
+    if (active >= maxConcurrent) return busy();
     const headers = {
       "cache-control": "no-cache, max-age=0, must-revalidate",
       "content-type": `application/x-${service}-${
@@ -346,15 +367,10 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
     if (found === undefined && action === "info/refs") {
       return advertised(advertise(NOTHING_YET, service, 0));
     }
-    active++;
-    const scope = new RequestScope({
-      timeoutMs,
-      idleTimeoutMs: options.idleTimeoutMs ?? 120_000,
-    });
-    scope.onClose(() => void active--);
+    const scope = begin();
     let streaming = false;
     try {
-      const path = found ?? encodeText(`${root}/${name}`);
+      const path = found === undefined ? `${root}/${name}` : decodeText(found);
       if (found === undefined) Repository.init(path, { bare: true }).close();
       const repository = Repository.open(path);
       scope.onClose(() => repository.close());
@@ -421,6 +437,89 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
       if (!streaming) await scope.close();
     }
   };
+}
+
+function plain(status: number, text: string, headers: Record<string, string> = {}): Response {
+  return new Response(`${text}\n`, {
+    status,
+    headers: { "content-type": "text/plain", ...headers },
+  });
+}
+
+/** The response to an access that is not allowed. */
+async function refusal(options: GitHostOptions, access: HostAccess): Promise<Response | undefined> {
+  const allowed = options.authorize === undefined || await options.authorize(access);
+  if (allowed === "challenge") {
+    return plain(401, "Authentication required", { "www-authenticate": 'Basic realm="git"' });
+  }
+  // Whoever writes no types may return nothing, or a word that means "no".
+  return allowed === true ? undefined : plain(403, "Forbidden");
+}
+
+/** The origin that the client used, which a proxy in front passes on. It only goes back to that client. */
+function publicOrigin({ url, headers }: Request): string {
+  const { protocol, host } = new URL(url);
+  return `${headers.get("x-forwarded-proto") === "https" ? "https:" : protocol}//${
+    headers.get("x-forwarded-host")?.split(",")[0] ?? host
+  }`;
+}
+
+async function openForLfs(
+  options: GitHostOptions,
+  root: string,
+  access: HostAccess,
+): Promise<ByteString | Response> {
+  const { repository: name, write } = access;
+  // LFS clients add `.git` to every URL.
+  const found = findRepository(root, name) ?? findRepository(root, name.replace(/\.git$/, ""));
+  const refused = await refusal(options, {
+    ...access,
+    repository: (found && ownName(root, found)) ?? name,
+  });
+  if (refused !== undefined) return refused;
+  if (found === undefined && !(write && options.create && !isInsideRepository(root, name))) {
+    return plain(404, "Repository not found");
+  }
+  using repository = found === undefined
+    ? Repository.init(`${root}/${name}`, { bare: true })
+    : Repository.open(decodeText(found));
+  return repository.config.bool(write ? "http.receivepack" : "http.uploadpack", true)
+    ? repository.paths.commonDir
+    : plain(403, "Forbidden by the repository's settings");
+}
+
+async function listPage(
+  options: GitHostOptions,
+  root: string,
+  request: Request,
+): Promise<Response> {
+  const names: string[] = [], queue = [""];
+  let challenge: Response | undefined;
+  for (let at = 0; at < Math.min(queue.length, MAX_LISTED); at++) {
+    for (const entry of listDirectory(encodeText(`${root}/${queue[at]}`))) {
+      const name = queue[at] + entry.name;
+      if (!entry.isDirectory || !NAME.test(name)) continue;
+      if (!["", "/.git"].some((end) => isGitDirectory(encodeText(`${root}/${name}${end}`)))) {
+        queue.push(`${name}/`);
+        continue;
+      }
+      const refused = await refusal(options, { repository: name, write: false, request });
+      if (refused === undefined) names.push(name);
+      else if (refused.status === 401) challenge = refused;
+    }
+    await pause();
+  }
+  if (challenge && (names.length === 0 || new URL(request.url).searchParams.has("login"))) {
+    return challenge;
+  }
+  // `NAME` lets nothing through that HTML would read.
+  const items = names.sort().map((name) => `<li><code>${name}</code></li>\n`).join("");
+  return new Response(
+    `<!doctype html>\n<html lang="en"><meta name="viewport" content="width=device-width"><title>Repositories</title>\n<h1>Repositories</h1>\n<p>To clone one, append its name to the address of this page.</p>\n<ul>\n${items}</ul>\n${
+      challenge ? '<a href="?login">Sign in</a>' : ""
+    }</html>\n`,
+    { headers: { "content-type": "text/html; charset=utf-8", "cache-control": "no-store" } },
+  );
 }
 
 function requestedVersion(header: string): number {

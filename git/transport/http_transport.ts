@@ -3,10 +3,12 @@
  *
  * @module
  */
-import { type ByteString, concatBytes, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { zlib } from "../_builtins.ts";
+import { type ByteString, concatBytes, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import type { Config } from "../config.ts";
 import { GitError } from "../errors.ts";
+import type { Environment } from "../ident.ts";
+import { type HttpClient, httpClient } from "./http_client.ts";
 import { PacketStream } from "./packet_stream.ts";
 import { bodyChunks, type GitService, type RequestBody, type Transport } from "./transport.ts";
 import { AGENT } from "./upload_pack.ts";
@@ -33,6 +35,8 @@ export interface CredentialSource {
 export interface HttpTransportOptions {
   /** Configuration, for `http.*`. */
   config?: Config;
+  /** Environment variables, for `GIT_SSL_*`. */
+  environment?: Environment;
   /** Credentials. */
   credentials?: CredentialSource | undefined;
   /** Called for lines to show. */
@@ -141,7 +145,7 @@ export class HttpTransport implements Transport {
   #username: string | undefined;
   #approved = false;
   #version = 0;
-  #client: Deno.HttpClient | undefined;
+  #client: HttpClient | undefined;
   readonly #pace: Pace | undefined;
 
   /** Throws `GitError` ("invalid") for an address that is none. */
@@ -168,18 +172,14 @@ export class HttpTransport implements Transport {
     this.#origin = parsed.origin;
     this.#options = options;
     this.#pace = options.lowSpeed ?? configuredPace(options.config, parsed);
-    const authority = options.config && httpSettings(options.config, parsed, "sslcainfo").at(-1);
-    const proxy = options.config && httpSettings(options.config, parsed, "proxy").at(-1);
-    if (authority !== undefined || (proxy !== undefined && proxy !== "")) {
-      this.#client = Deno.createHttpClient({
-        ...(authority === undefined
-          ? {}
-          : { caCerts: [Deno.readTextFileSync(decodeText(authority))] }),
-        ...(proxy === undefined || proxy === ""
-          ? {}
-          : { proxy: { url: decodeText(proxy.includes("://") ? proxy : `http://${proxy}`) } }),
-      });
-    }
+  }
+
+  /**
+   * Sends a request with the settings of this remote, as the LFS API needs it. Credentials go to the
+   * remote's own host only. `makeBody` is called again when the server asks for them.
+   */
+  send(url: URL, init: RequestInit & { makeBody?: () => BodyInit }): Promise<Response> {
+    return this.#send(url, init);
   }
 
   /** The address as shown to the user. */
@@ -223,19 +223,20 @@ export class HttpTransport implements Transport {
 
   async #send(url: URL, init: RequestInit & { makeBody?: () => BodyInit }): Promise<Response> {
     for (let attempt = 0; attempt < 3; attempt++) {
-      const headers = this.#headers();
+      const own = url.origin === this.#base.origin;
+      const headers = own ? this.#headers() : new Headers();
+      this.#client ??= httpClient(this.#base, this.#options.config, this.#options.environment);
       for (const [name, value] of Object.entries(init.headers ?? {})) headers.set(name, value);
       let response: Response;
       const stop = new AbortController();
       const signals = [stop.signal, ...(this.#options.signal ? [this.#options.signal] : [])];
       try {
-        const answer = fetch(url, {
+        const answer = this.#client.fetch(url, {
           ...(init.method === undefined ? {} : { method: init.method }),
           headers,
-          redirect: "manual",
+
           ...(init.makeBody === undefined ? {} : { body: init.makeBody() }),
           signal: AbortSignal.any(signals),
-          ...(this.#client === undefined ? {} : { client: this.#client }),
         });
         response = this.#pace === undefined
           ? await answer
@@ -248,6 +249,7 @@ export class HttpTransport implements Transport {
           { cause: error },
         );
       }
+      if (!own) return response;
       if (response.status !== 401) {
         if (this.#credential !== undefined && !this.#approved && response.ok) {
           this.#approved = true;

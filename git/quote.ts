@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import type { ByteString } from "./_bytes.ts";
 
 /** Quotes a path as Git does in output: C-style when it has unusual bytes. */
 export function quotePath(path: ByteString, quoteHigh = true): ByteString {

@@ -1,0 +1,161 @@
+/**
+ * The menu of `git add -i`.
+ *
+ * @module
+ */
+import { type ByteString, compareByteStrings, joinLines } from "../_bytes.ts";
+import { diffStats } from "../diff/diff_format.ts";
+import type { DiffPair } from "../diff/tree_diff.ts";
+import type { Pathspec } from "../pathspec.ts";
+import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
+import type { Cli } from "./_context.ts";
+import { DiffArguments } from "./_diff_arguments.ts";
+import { headTree } from "./_head_tree.ts";
+import { applyChosenHunks } from "./_patch_mode.ts";
+import { resetPaths } from "./_reset.ts";
+import { makePathspec } from "./_revision_arguments.ts";
+import { findUnstaged } from "./_stage.ts";
+import { run as addCommand } from "./add.ts";
+
+const MENU = {
+  "status": "show the paths with changes",
+  "update": "stage the changes of paths",
+  "revert": "unstage the changes of paths",
+  "add untracked": "stage files that are not tracked",
+  "patch": "choose hunks to stage",
+  "diff": "show what is staged",
+  "quit": "leave",
+  "help": "show this list",
+};
+const HEADING = "           staged     unstaged path\n";
+
+interface Row {
+  path: ByteString;
+  staged?: string;
+  unstaged?: string;
+}
+
+function changedRows(cli: Cli, pathspec: Pathspec): Row[] {
+  const { repo } = cli;
+  const index = repo.readIndex();
+  const rows = new Map<ByteString, Row>();
+  const note = (side: "staged" | "unstaged", pairs: DiffPair[]): void => {
+    for (
+      const { pair: { new: { path } }, added, deleted, binary } of diffStats(
+        repo.objects,
+        pairs,
+        new DiffArguments().format(cli),
+      )
+    ) {
+      rows.set(path, {
+        ...rows.get(path),
+        path,
+        [side]: binary ? "binary" : `+${added}/-${deleted}`,
+      });
+    }
+  };
+  note("staged", diffTreeIndex(repo, headTree(cli), index, { cached: true, pathspec }));
+  note("unstaged", diffIndexWorktree(repo, index, pathspec));
+  return [...rows.values()].sort((a, b) => compareByteStrings(a.path, b.path));
+}
+
+function table(rows: readonly Row[], chosen: ReadonlySet<number> = new Set()): ByteString {
+  return (rows.length === 0 ? "" : HEADING) +
+    joinLines(
+      rows.map(({ path, staged = "unchanged", unstaged = "nothing" }, i) =>
+        `${chosen.has(i) ? "*" : " "}${String(i + 1).padStart(2)}: ${staged.padStart(12)} ${
+          unstaged.padStart(12)
+        } ${path}`
+      ),
+    );
+}
+
+/** The positions that a number, a range, `*` or the start of one name stands for. */
+function positionsOf(word: ByteString, names: readonly ByteString[]): number[] {
+  const all = [...names.keys()];
+  const [, from, to = from] = /^(\d+)(?:-(\d*))?$/.exec(word === "*" ? "1-" : word) ?? [];
+  if (from !== undefined) {
+    return all.slice(Math.max(0, Number(from) - 1), to ? Number(to) : undefined);
+  }
+  const named = all.filter((i) => names[i]!.startsWith(word));
+  return named.length === 1 ? named : [];
+}
+
+/** Lets the user choose rows; returns their pathspecs. */
+function choose(cli: Cli, prompt: string, rows: readonly Row[]): ByteString[] {
+  const chosen = new Set<number>();
+  while (rows.length > 0) {
+    const answer = cli.ask(`${table(rows, chosen)}${prompt}>> `);
+    if (!answer) break;
+    for (const word of answer.split(/[\s,]+/)) {
+      const positions = positionsOf(word.replace(/^-/, ""), rows.map(({ path }) => path));
+      if (positions.length === 0) cli.err(`Huh (${word})?\n`);
+      for (const at of positions) chosen[word[0] === "-" ? "delete" : "add"](at);
+    }
+    if (answer === "*" || prompt === "Review diff") break;
+  }
+  return Array.from(chosen, (at) => `:(top,literal)${rows[at]!.path}`);
+}
+
+function perform(cli: Cli, command: string, pathspec: Pathspec): void {
+  const rows = changedRows(cli, pathspec);
+  const staged = rows.filter((row) => row.staged), unstaged = rows.filter((row) => row.unstaged);
+  const onChosen = (
+    prompt: string,
+    from: Row[],
+    action: (paths: ByteString[]) => unknown,
+    done?: string,
+  ): void => {
+    const paths = choose(cli, prompt, from);
+    if (paths.length === 0) return;
+    action(paths);
+    if (done) cli.out(`${done} ${paths.length} path${paths.length === 1 ? "" : "s"}\n`);
+  };
+  const add = (paths: ByteString[]) => addCommand(cli, paths);
+  if (command === "status") cli.out(table(rows));
+  else if (command === "update") onChosen("Update", unstaged, add, "updated");
+  else if (command === "revert") {
+    onChosen(
+      "Revert",
+      staged,
+      (paths) => resetPaths(cli, cli.treeOf(cli.repo.head()), paths, { quiet: true }),
+      "reverted",
+    );
+  } else if (command === "patch") {
+    onChosen("Patch update", unstaged, (paths) => applyChosenHunks(cli, "stage", undefined, paths));
+  } else if (command === "help") {
+    cli.out(joinLines(Object.entries(MENU).map(([name, text]) => `${name.padEnd(13)} - ${text}`)));
+  } else if (command === "diff") {
+    onChosen("Review diff", staged, (paths) => {
+      const pairs = diffTreeIndex(cli.repo, headTree(cli), cli.repo.readIndex(), {
+        cached: true,
+        pathspec: makePathspec(cli, paths),
+      });
+      cli.out(DiffArguments.parse(cli, ["-p"]).diff.show(cli, pairs, false));
+    });
+  } else {onChosen(
+      "Add untracked",
+      findUnstaged(cli.repo, cli.repo.readIndex(), pathspec, "untracked").untracked.map((path) => ({
+        path,
+      })),
+      add,
+      "added",
+    );}
+  cli.out("\n");
+}
+
+/** Runs the menu until the user leaves it. */
+export function addInteractively(cli: Cli, paths: readonly ByteString[]): number {
+  const names = Object.keys(MENU);
+  const menu = names.map((name, i) =>
+    `  ${i + 1}: [${name[0]}]${name.slice(1)}${i % 4 === 3 ? "\n" : "\t"}`
+  ).join("");
+  for (let answer = "status";; answer = cli.ask(`*** Commands ***\n${menu}What now> `) ?? "quit") {
+    const command = names[positionsOf(answer, names)[0] ?? -1];
+    if (command === "quit") break;
+    if (command === undefined) cli.err(`Huh (${answer})?\n`);
+    else perform(cli, command, makePathspec(cli, paths));
+  }
+  cli.out("Bye.\n");
+  return 0;
+}

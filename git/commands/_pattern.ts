@@ -1,0 +1,84 @@
+/**
+ * The kinds of patterns that `grep` and `log --grep` take.
+ *
+ * @module
+ */
+import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
+import { GitError } from "../errors.ts";
+import { PosixRegex, type RegexMatch } from "../posix_regex.ts";
+import { type Cli, die } from "./_context.ts";
+
+/** How a pattern is read. */
+export type PatternType = "basic" | "extended" | "fixed" | "perl";
+/** A compiled pattern. */
+export type Pattern = Pick<PosixRegex, "test" | "exec">;
+
+/** The type that the settings choose. */
+export function configuredPatternType({ config }: Cli): PatternType {
+  const type = config.get("grep.patterntype") ?? "default";
+  if (type === "default") return config.bool("grep.extendedregexp") ? "extended" : "basic";
+  return ["basic", "extended", "fixed", "perl"].includes(type)
+    ? type as PatternType
+    : die(`bad grep.patterntype argument: ${type}`);
+}
+
+const PERL_ONLY: Readonly<Record<string, string>> = {
+  "\\A": "^",
+  "\\z": "$",
+  "\\Z": "$",
+  "\\h": "[ \\t]",
+  "(?P<": "(?<",
+  "[:alpha:]": "A-Za-z",
+  "[:digit:]": "0-9",
+  "[:alnum:]": "A-Za-z0-9",
+  "[:space:]": "\\s",
+  "[:upper:]": "A-Z",
+  "[:lower:]": "a-z",
+};
+
+/** Perl's expressions by JavaScript's; what the two would read differently is refused. */
+function perlPattern(source: ByteString, ignoreCase: boolean): Pattern {
+  const literal = (text: string) =>
+    text.replace(
+      /[^\w\x80-\uffff]/g,
+      (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`,
+    );
+  const translated = decodeText(source).replace(/^\(\?i\)/, "").replace(
+    /\\Q(.*?)(?:\\E|$)|\\(\W)|\\.|\(\?P<|\[:\w+:\]/g,
+    (all, quoted, escaped) =>
+      (quoted ?? escaped) === undefined ? PERL_ONLY[all] ?? all : literal(quoted ?? escaped),
+  ).replace(/^(.*)\\K/, "(?<=$1)");
+  // Strict mode has `\p{…}` and refuses unknown escapes, but also braces that stand for themselves.
+  const strict = /\\[^dDwWsSbBtnrx\d]|\\x\{|\[:/.test(translated);
+  const expression = new RegExp(
+    translated,
+    `gm${strict ? "u" : ""}${ignoreCase || source.startsWith("(?i)") ? "i" : ""}`,
+  );
+  const exec = (line: ByteString, from = 0): RegexMatch | undefined => {
+    expression.lastIndex = decodeText(line.slice(0, from)).length;
+    const match = expression.exec(decodeText(line));
+    if (match === null) return undefined;
+    const start = encodeText(match.input.slice(0, match.index)).length;
+    return { start, end: start + encodeText(match[0]).length };
+  };
+  return { exec, test: (line) => exec(line) !== undefined };
+}
+
+/** Compiles a pattern; fails when it is malformed. */
+export function compilePattern(
+  source: ByteString,
+  type: PatternType,
+  ignoreCase: boolean,
+): Pattern {
+  try {
+    if (type === "perl") return perlPattern(source, ignoreCase);
+    return new PosixRegex(type === "fixed" ? source.replace(/[.[{()*+?^$|\\]/g, "\\$&") : source, {
+      extended: type !== "basic",
+      ignoreCase,
+      multiline: true,
+    });
+  } catch (error) {
+    if (!(error instanceof GitError || error instanceof SyntaxError)) throw error;
+    die(`command line, '${source}': ${error.message}`);
+  }
+}

@@ -1,0 +1,62 @@
+/**
+ * The last step of every verb that makes a commit.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { readTextIfAny } from "../_files.ts";
+import { isAncestor } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import type { Commit } from "../objects/objects.ts";
+import { type Cli, die } from "./_context.ts";
+import { removeBranchState } from "./_merge_state.ts";
+import { recordResolutions } from "./_rerere.ts";
+import { type Signing, storeCommit } from "./_signing.ts";
+
+/** The header that names `i18n.commitEncoding`, where that is not UTF-8. */
+export function encodingHeader(cli: Cli): [ByteString, ByteString][] {
+  const encoding = cli.config.get("i18n.commitencoding");
+  return encoding === undefined || /^utf-?8$/i.test(encoding) ? [] : [["encoding", encoding]];
+}
+
+/** The parents of the next commit: `HEAD` and what is being merged. */
+export function nextParents(cli: Cli, head: ObjectId | undefined): ObjectId[] {
+  if (head === undefined) return [];
+  const merged = (readTextIfAny(cli.gitPath("MERGE_HEAD")) ?? "").split("\n").filter(Boolean).map((
+    line,
+  ) => cli.tryCommit(line) ?? die(`Corrupt MERGE_HEAD file (${line})`));
+  const parents = [...new Set([head, ...merged])];
+  if (readTextIfAny(cli.gitPath("MERGE_MODE")) === "no-ff") return parents;
+  return parents.filter((one) =>
+    !parents.some((other) => other !== one && isAncestor(cli.repo.objects, one, other))
+  );
+}
+
+/**
+ * Stores a commit, moves `HEAD` to it if that is still at `head`, and ends the merge or pick that
+ * was under way. `action` starts the reflog's message.
+ */
+export function recordCommit(
+  cli: Cli,
+  commit: Commit,
+  options: { head: ObjectId | undefined; action: ByteString; signing: Signing },
+): ObjectId {
+  const { refs, algorithm } = cli.repo;
+  const id = storeCommit(cli, commit, options.signing);
+  const action = cli.env.get("GIT_REFLOG_ACTION") ?? options.action;
+  refs.update({
+    name: "HEAD",
+    newId: id,
+    oldId: options.head ?? algorithm.zero,
+    message: `${action}: ${commit.message.split("\n", 1)[0]}`,
+  });
+  recordResolutions(cli);
+  removeBranchState(cli);
+  return id;
+}
+
+/** Remembers where `HEAD` was before a verb moves it far. */
+export function setOrigHead(cli: Cli, id: ObjectId | undefined): void {
+  const { refs, algorithm } = cli.repo;
+  refs.update({ name: "ORIG_HEAD", newId: id ?? algorithm.zero, noDeref: true, skipReflog: true });
+}

@@ -1,0 +1,77 @@
+import { assertEquals, assertStringIncludes } from "@std/assert";
+import { temporaryDirectory } from "../_files.ts";
+import { ourGitHere } from "../_test_support.ts";
+import { COMMANDS, loadCommand } from "./_table.ts";
+
+const HERE = new URL("./", import.meta.url);
+
+function sources(folder: URL): Map<string, string> {
+  const names = [...Deno.readDirSync(folder)].filter(({ isFile }) => isFile).map(({ name }) =>
+    name
+  );
+  return new Map(names.map((name) => [name, Deno.readTextFileSync(new URL(name, folder))]));
+}
+
+const FILES = sources(HERE);
+const CODE = [...FILES].filter(([name]) => !name.endsWith("_test.ts"));
+
+Deno.test("every command has a file of its name, and every such file is a command", async () => {
+  for (const name of Object.keys(COMMANDS)) {
+    assertEquals(typeof await loadCommand(name), "function", name);
+  }
+  assertEquals(
+    CODE.map(([name]) => name).filter((name) => name[0] !== "_" && name !== "main.ts").sort(),
+    Object.entries(COMMANDS).filter(([, row]) => !row.sameAs).map(([name]) =>
+      `${name.replace(/-+/g, "_")}.ts`
+    ).sort(),
+  );
+});
+
+Deno.test("every option that a command takes is read, or is marked as not read", () => {
+  const unread = CODE.flatMap(([name, text]) => {
+    const imported = Array.from(
+      text.matchAll(/from "\.\/(\w+\.ts)"/g),
+      ([, file]) => FILES.get(file!)!,
+    );
+    const readers = [
+      text,
+      ...imported.filter((code) => /: Options\b|typeof parseOptions/.test(code)),
+    ].join();
+    const specs = Array.from(
+      text.matchAll(
+        /(?:parseOptions\(\s*cli,\s*[^"`;]*?,|\b(?:SPECS?|[A-Z]+T_SPEC|\w+Spec) =|spec:)\s*["`](?!git )([^"`$]*)/g,
+      ),
+      ([, spec]) => spec!,
+    );
+    return specs.join(" ").split(" ").filter((word) => /^[!\w]/.test(word)).map((word) =>
+      /([\w-]+)\W?$/.exec(word)![1]
+    ).filter((key) => !readers.includes(`"${key}"`)).map((key) => `${name}: ${key}`);
+  });
+  assertEquals(unread, []);
+});
+
+Deno.test("every command is named in a test", () => {
+  const tests = ["./", "../", "../objects/", "../transport/", "../lfs/"].flatMap((
+    folder,
+  ) => [...sources(new URL(folder, HERE))]).filter(([name]) => name.endsWith("_test.ts")).join();
+  assertEquals(
+    Object.keys(COMMANDS).filter((name) => !new RegExp(`["\`]${name}[ "]`).test(tests)),
+    [],
+  );
+});
+
+Deno.test("what is not there says so", async () => {
+  using directory = temporaryDirectory();
+  const git = (...args: string[]) => ourGitHere(directory.path, ...args);
+  await git("init");
+  assertStringIncludes((await git("daemon")).err, "not available in this Git; use 'git serve'");
+  assertEquals(await git("fast-export", "--anonymize"), {
+    code: 128,
+    out: "",
+    err: "fatal: --anonymize is not supported by this Git\n",
+  });
+  assertStringIncludes(
+    (await git("repack", "-b")).err,
+    "warning: --write-bitmap-index is not supported",
+  );
+});

@@ -1,0 +1,46 @@
+/**
+ * `git bugreport`: starts a report with the facts about this installation.
+ *
+ * @module
+ */
+import { type ByteString, joinLines } from "../_bytes.ts";
+import { directoryName, joinPath, listDirectory, makeDirectories, writeFile } from "../_files.ts";
+import { currentTime, formatDate, parseDateMode } from "../date.ts";
+import type { Cli } from "./_context.ts";
+import { outputOf } from "./_nested.ts";
+import { parseOptions } from "./_options.ts";
+
+/** `git bugreport` */
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
+  const o = parseOptions(
+    cli,
+    args,
+    "o,output-directory= s,suffix=",
+    "git bugreport [-o <path>] [-s <format>]",
+  );
+  const suffix = formatDate(
+    currentTime(cli.env),
+    "+0000",
+    parseDateMode(`format-local:${o.text("suffix") ?? "%Y-%m-%d-%H%M"}`),
+  );
+  const name = joinPath(o.text("output-directory") ?? "", `git-bugreport-${suffix}.txt`);
+  const directory = cli.findRepository() &&
+    (cli.config.get("core.hookspath") ?? `${cli.repo.paths.commonDir}/hooks`);
+  const hooks = (directory ? listDirectory(directory) : []).map(({ name }) => name).filter((name) =>
+    !name.includes(".") && cli.hookPath(name)
+  );
+  const path = cli.fileArgument(name);
+  makeDirectories(directoryName(path));
+  writeFile(
+    path,
+    `Steps to reproduce:\n\nExpected:\n\nActual:\n\n[System Info]\n${await outputOf(cli, [
+      "version",
+    ])}groundwork on Deno ${Deno.version.deno}, ${Deno.build.target}\n\n[Enabled Hooks]\n${
+      joinLines(hooks.sort())
+    }`,
+    { createNew: true },
+  );
+  cli.err(`Created new report at '${name}'.\n`);
+  cli.edit(path);
+  return 0;
+}

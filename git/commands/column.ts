@@ -1,0 +1,34 @@
+/**
+ * `git column`: lays out the lines of standard input in columns.
+ *
+ * @module
+ */
+import { type ByteString, joinLines } from "../_bytes.ts";
+import { formatColumns } from "../columns.ts";
+import { columnLayout } from "./_columns.ts";
+import type { Cli } from "./_context.ts";
+import { terminalColumns } from "./_diff_arguments.ts";
+import { parseOptions } from "./_options.ts";
+
+/** `git column` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const o = parseOptions(
+    cli,
+    args,
+    "command= mode,column? width# indent= nl= padding#",
+    "git column [<options>]",
+  );
+  const { layout, active } = columnLayout(cli, o.text("command") ?? "ui", o);
+  const lines = [...cli.stdinLines()];
+  const options = {
+    width: Number(o.text("width")) || terminalColumns(cli) - 1,
+    padding: Number(o.text("padding") ?? 1),
+    indent: o.text("indent") ?? "",
+  };
+  cli.out(
+    active
+      ? formatColumns(lines, layout, options).replaceAll("\n", () => o.text("nl") ?? "\n")
+      : joinLines(lines),
+  );
+  return 0;
+}

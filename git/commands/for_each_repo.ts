@@ -1,0 +1,25 @@
+/**
+ * `git for-each-repo`: runs a command in each repository that a setting lists.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { canonicalKey, expandHome } from "../config.ts";
+import { type Cli, die } from "./_context.ts";
+import { mustRun } from "./_nested.ts";
+import { parseOptions } from "./_options.ts";
+
+/** `git for-each-repo` */
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
+  const o = parseOptions(
+    cli,
+    args,
+    "config=",
+    "git for-each-repo --config=<config> [--] <arguments>",
+    { stopAtArgument: true },
+  );
+  for (
+    const path of cli.config.all(canonicalKey(o.text("config") ?? die("missing --config=<config>")))
+  ) await mustRun(cli, o.rest, { at: expandHome(path, cli.env.get("HOME")) });
+  return 0;
+}

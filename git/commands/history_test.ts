@@ -1,0 +1,208 @@
+import { compare, FORKED, STATE } from "../_test_compare.ts";
+
+const MERGE = "sh git merge side; seq 20 | sed s/^5$/both/ >f; git commit -qam merged";
+
+compare("which commits `log` shows, and how", [
+  FORKED,
+  MERGE,
+  "log --format= --name-only",
+  "log --tags",
+  "log --branches=x*",
+  "log --glob=none",
+  "log ^side",
+  "format-patch -1 --stdout --no-signature",
+  "log --diff-filter=A --max-count=1 --format=%h:%p -- d/new",
+  "log --oneline --full-history -- d/new",
+  "log --oneline --first-parent --merges",
+  "show --remerge-diff",
+  "log -L4,6:f",
+  "log --oneline -L/^3/,+4:f side",
+  "log --oneline -P --grep=^\\w{3}$",
+  "whatchanged -1",
+  "annotate d/x",
+  "diff --output=out HEAD^",
+  "sh cat out; printf 'needle\\0' >bin; git add bin; git commit -qm bin",
+  "log --oneline -Gneedle",
+  "rebase -qf --root side",
+  "log --format=%H",
+  "-c format.to=a@example.com format-patch -1 --stdout --no-signature '--add-header=To: b@example.com' '--add-header=Cc: c@example.com'",
+]);
+
+compare("`grep`", [
+  FORKED,
+  "sh echo 'ab ab  ab' >d/x",
+  "grep --null -n ab",
+  "grep --column -o ab",
+  "grep --max-depth 0 . -- d",
+  "grep --max-depth 0 y -- *",
+  "grep -P '(?<=1)\\d'",
+  "grep -oP 'a\\Kb'",
+  "grep -e 1 --and ( -e 2 -e 3 )",
+]);
+
+compare("names and paths", [
+  FORKED,
+  "sh git clone -q . ../c",
+  "-C d rev-parse --path-format=relative --git-common-dir --show-toplevel",
+  "-C d rev-parse --git-path hooks --git-dir",
+  "-C ../c rev-parse --abbrev-ref HEAD@{u}",
+  "-C ../c branch -a",
+  "rev-parse --not main...side --symbolic --branches",
+  "check-ignore",
+  "check-ignore -n f",
+  "check-ignore -q f d",
+  "archive -o ../a.tar --prefix=a/ --add-file=f --prefix=b/ HEAD",
+  "sh tar tf ../a.tar",
+  "archive --remote=. main d",
+  "upload-archive . <<< 0010argument -l\n0000",
+]);
+
+compare("what `gc` keeps", [
+  FORKED,
+  "sh git init -q ../o; echo x >f; git stash -q",
+  "-C ../o fetch -q ../r side",
+  "-C ../o gc -q --prune=now",
+  "sh git -C ../o cat-file -t FETCH_HEAD",
+  "reflog delete --dry-run HEAD@{0}",
+  "reflog delete HEAD@{2006-01-01}",
+  "reflog",
+  "gc -q",
+  "stash list",
+  "reflog",
+]);
+
+compare("`fast-import` packs, and needs its blobs", [
+  FORKED,
+  "-c fastimport.unpackLimit=0 fast-import --quiet <<< blob\ndata 2\nq\n",
+  "sh ls .git/objects/pack | grep -c pack$",
+  `fast-import --quiet <<< commit refs/heads/x\ncommitter A <a@example.com> 1 +0000\ndata 0\nM 644 ${
+    "1".repeat(40)
+  } f\n`,
+], { err: false });
+
+compare("`am`", [
+  FORKED,
+  "sh git format-patch --stdout main..side >../box",
+  "mailsplit -o.. ../box",
+  "am ../box",
+  "am --show-current-patch=diff",
+  "am --abort",
+  STATE,
+  "am -3s ../box",
+  "sh cat f; echo both >f",
+  "am --continue",
+  "add f",
+  "am --continue",
+  STATE,
+  "reset --hard HEAD~2",
+  "am -q ../box",
+  "am --skip",
+  STATE,
+  "mailinfo ../m ../p <<< From: =?ISO-8859-1?Q?J=F6rg?= <j@example.com>\nSubject: Re: [PATCH 1/2] a\n b\nContent-Transfer-Encoding: base64\n\nYm9keQotLS0KcGF0Y2gK\n",
+  "sh cat ../m ../p",
+]);
+
+compare("trailers", [
+  FORKED,
+  "config trailer.ack.key Acked-by",
+  "config trailer.ack.where start",
+  "interpret-trailers --trailer ack=me --if-exists replace --trailer A:2 <<< title\n\nA: 1\nB: x\n y\n---\npatch\n",
+  "interpret-trailers --parse <<< title\n\nB: x\n y\n",
+  "commit -qs --allow-empty -m title --trailer ack=me",
+  "log -1",
+]);
+
+compare("comparing series", [
+  FORKED,
+  "sh git checkout -qb again main^; git cherry-pick -x side^; seq 20 | sed s/^5$/again/ >f; git commit -qam side; git rm -q o/z; git commit -qm gone",
+  "cherry -v side",
+  "range-diff side...again",
+  "range-diff main^ side main",
+  "show-branch main side",
+  "show-branch --list",
+  "request-pull main^ . side",
+  ...["--stable", "--unstable"].map((mode) =>
+    `patch-id ${mode} <<< ${
+      ["a", "b"].map((name) =>
+        `diff --git a/${name} b/${name}\nindex 1..2\n--- a/${name}\n+++ b/${name}\n@@ -1 +1 @@\n-x\n+y z\n`
+      ).join("")
+    }`
+  ),
+  "merge-base --fork-point side",
+  "checkout -q main",
+  "merge -s resolve side^",
+  STATE,
+]);
+
+compare("`subtree`", [
+  FORKED,
+  "subtree -q split -P d -b only side",
+  "subtree add -P lib only^",
+  "subtree merge -P lib -m update only",
+  "sh echo x >lib/x; git commit -qam local",
+  "subtree -q split -P lib",
+  "subtree add -P flat --squash only^",
+  "subtree pull -P flat --squash -m pull . only",
+  STATE,
+], { err: false, needs: "/usr/lib/git-core/git-subtree" });
+
+compare("`filter-branch`", [
+  FORKED,
+  "filter-branch --index-filter 'git rm -q --cached --ignore-unmatch d/new' --prune-empty --msg-filter 'tr a-z A-Z' --env-filter GIT_AUTHOR_NAME=B -- --all > /dev/null",
+  "for-each-ref",
+  "filter-branch HEAD",
+  "filter-branch -f --subdirectory-filter d HEAD > /dev/null",
+  "filter-branch -f --tree-filter 'mv x w' HEAD > /dev/null",
+  STATE,
+], { err: false });
+
+compare("signatures by SSH", [
+  FORKED,
+  `sh ssh-keygen -qt ed25519 -N '' -f ../key; echo "me $(cat ../key.pub)" >../allowed; git config gpg.format ssh; git config user.signingKey ../key; git config gpg.ssh.allowedSignersFile ../allowed`,
+  "merge --verify-signatures side",
+  "config commit.gpgSign true",
+  "commit -q --allow-empty -m signed",
+  "merge -q -m merged side^",
+  "revert --no-edit HEAD~2 > /dev/null",
+  "tag -sm v1 v1",
+  "sh git log --first-parent --format=%G?; git verify-tag v1",
+  "log --first-parent --format=%G?%GS",
+  "verify-commit HEAD",
+  "verify-tag v1",
+  "log -1 --show-signature --output=../log",
+  "sh grep -c Good ../log",
+  "sh git update-ref refs/forged $(git cat-file commit HEAD | sed s/Revert/Forged/ | git hash-object -wt commit --stdin)",
+  "log -1 --format=%G? forged",
+  "verify-commit forged",
+  "sh : >../allowed",
+  "log -1 --format=%G?",
+  "verify-commit HEAD",
+], { err: false, needs: "ssh-keygen" });
+
+compare("small plumbing", [
+  FORKED,
+  "sh echo 'echo $1' >.git/hooks/mine; chmod +x .git/hooks/mine",
+  "hook run mine -- word",
+  "hook run none",
+  "column --mode=column --width=12 <<< a\nb\nc\nlong\n",
+  "-c my.repo=. for-each-repo --config=my.repo branch",
+  "update-server-info",
+  "sh cat .git/info/refs",
+  "unpack-file HEAD:d/x > /dev/null",
+  "sh cat .merge_file_*",
+  "bugreport -s x",
+  "init-db -q ../x",
+  "stripspace <<< a \n\n\n",
+  "check-ref-format --normalize a//b",
+  "check-mailmap <a@example.com>",
+  "var GIT_AUTHOR_IDENT",
+  "env--helper --type=bool --default=1 NONE",
+  "diff-files",
+  "diff-index side",
+  "name-rev side^",
+  "prune-packed",
+  "maintenance run --auto",
+  "http-backend > /dev/null",
+  "fetch -q . side",
+  "fmt-merge-msg -F .git/FETCH_HEAD",
+]);

@@ -1,0 +1,21 @@
+/**
+ * `git hook run`: runs a hook.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import type { Cli } from "./_context.ts";
+import { parseOptions, subcommandError, usageError } from "./_options.ts";
+
+/** `git hook` */
+export function run(cli: Cli, [word, ...args]: ByteString[]): number {
+  const usage = "git hook run [--ignore-missing] <hook-name> [-- <hook-args>]";
+  if (word !== "run") throw subcommandError(word, usage);
+  const o = parseOptions(cli, args, "ignore-missing", usage);
+  const [name, ...rest] = o.rest;
+  if (
+    name === undefined || (rest.length > 0 && o.dashes < 0 && !args.includes("--end-of-options"))
+  ) throw usageError("", usage);
+  if (cli.hookPath(name) !== undefined) return cli.runHook(name, rest);
+  return o.flag("ignore-missing") ? 0 : cli.error(`cannot find a hook named ${name}`);
+}

@@ -1,0 +1,143 @@
+/**
+ * `git lfs`: large files without the program git-lfs. Where that is set up as the filter, it runs
+ * instead.
+ *
+ * @module
+ */
+import {
+  type ByteString,
+  decodeText,
+  encodeText,
+  joinLines,
+  splitLines,
+  trimSpaceEnd,
+} from "../_bytes.ts";
+import { readTextIfAny, writeFile } from "../_files.ts";
+import { runChild } from "../_program.ts";
+import { LfsClient } from "../lfs/client.ts";
+import { pointerOfBlob, usesOwnLfs } from "../lfs/pointer.ts";
+import type { LfsLock } from "../lfs/server.ts";
+import { defaultRemoteName } from "../transport/remote.ts";
+import { type Cli, die } from "./_context.ts";
+import {
+  blobsBetween,
+  fillIn,
+  isPointerFile,
+  lfsFiles,
+  lfsRemote,
+  pushLfs,
+  transferLfs,
+} from "./_lfs.ts";
+import { type Options, parseOptions, subcommandError, usageError } from "./_options.ts";
+
+const USAGE =
+  "git lfs (install | track | untrack | ls-files | fetch | checkout | pull | push | lock | unlock | locks) [<options>] [<args>]";
+
+function track(cli: Cli, o: Options, on: boolean): void {
+  const file = cli.fileArgument(".gitattributes");
+  let lines = splitLines(readTextIfAny(file) ?? "").map(trimSpaceEnd);
+  const patternOf = (line: ByteString) =>
+    line.includes(" filter=lfs") ? line.split(" ")[0] : undefined;
+  if (o.rest.length === 0) {
+    return cli.out(
+      `Listing tracked patterns\n${
+        joinLines(lines.filter(patternOf).map((line) => `    ${patternOf(line)} (.gitattributes)`))
+      }`,
+    );
+  }
+  for (const given of o.rest) {
+    const pattern = given.replaceAll(" ", "[[:space:]]");
+    lines = lines.filter((line) => patternOf(line) !== pattern);
+    if (on) {
+      lines.push(
+        `${pattern} filter=lfs diff=lfs merge=lfs -text${o.flag("lockable") ? " lockable" : ""}`,
+      );
+    }
+    cli.out(`${on ? "Tracking" : "Untracking"} "${given}"\n`);
+  }
+  writeFile(file, joinLines(lines));
+}
+
+function listFiles(cli: Cli, o: Options): void {
+  for (const { path, id } of lfsFiles(cli, cli.tryCommit(o.rest[0] ?? "HEAD"))) {
+    const oid = pointerOfBlob(cli.repo.objects, id)?.oid.slice(0, o.flag("long") ? 64 : 10);
+    if (oid !== undefined) {
+      cli.out(
+        o.flag("name-only") ? `${path}\n` : `${oid} ${isPointerFile(path) ? "-" : "*"} ${path}\n`,
+      );
+    }
+  }
+}
+
+async function transfer(cli: Cli, o: Options, word: string): Promise<void> {
+  const [remote = defaultRemoteName(cli.repo), ...names] = o.rest;
+  if (names.length === 0) {
+    names.push(...o.flag("all") ? cli.repo.refs.list().map(({ name }) => name) : ["HEAD"]);
+  }
+  const tips = names.map((name) => cli.revision(`${name}^{commit}`));
+  if (word === "push") return await pushLfs(cli, remote, undefined, tips, []);
+  await transferLfs(
+    cli,
+    "download",
+    remote,
+    o.flag("all")
+      ? blobsBetween(cli, tips, [])
+      : tips.flatMap((tip) => lfsFiles(cli, tip)).map(({ id }) => id),
+  );
+  if (word === "pull") fillIn(cli);
+}
+
+async function locking(cli: Cli, o: Options, word: string): Promise<void> {
+  const server = lfsRemote(
+    cli,
+    o.text("remote") ?? defaultRemoteName(cli.repo),
+    word === "locks" ? "download" : "upload",
+  );
+  await using client = server instanceof LfsClient
+    ? server
+    : die("locks need an LFS server, and the remote is a directory");
+  const list = (query: Record<string, string>) =>
+    client.call<{ locks: LfsLock[]; next_cursor: string }>(`locks?${new URLSearchParams(query)}`);
+  if (word === "locks") {
+    for (let page = await list({});; page = await list({ cursor: page.next_cursor! })) {
+      for (const { path, owner, id } of page.locks ?? []) {
+        cli.out(encodeText(`${path}\t${owner.name}\tID:${id}\n`));
+      }
+      if (!page.next_cursor) return;
+    }
+  }
+  if (o.rest.length === 0) throw usageError("", USAGE);
+  for (const name of o.rest) {
+    const path = decodeText(cli.pathArgument(name));
+    if (word === "lock") await client.call("locks", { path });
+    else {
+      const { id } = (await list({ path })).locks?.[0] ?? die(`'${name}' is not locked`);
+      await client.call(`locks/${encodeURIComponent(id)}/unlock`, { force: o.flag("force") });
+    }
+    cli.out(`${word === "lock" ? "Locked" : "Unlocked"} ${name}\n`);
+  }
+}
+
+/** `git lfs` */
+export async function run(cli: Cli, [word, ...args]: ByteString[]): Promise<number> {
+  if (!usesOwnLfs(cli.config)) {
+    return runChild(["git-lfs", word ?? "help", ...args], {
+      inherit: true,
+      cwd: cli.startDirectory,
+    });
+  }
+  const o = parseOptions(
+    cli,
+    args,
+    "lockable l,long n,name-only all f,force r,remote= .local",
+    USAGE,
+  );
+  if (word === "install") cli.out("Git LFS is built in.\n");
+  else if (word === "track" || word === "untrack") track(cli, o, word === "track");
+  else if (word === "ls-files") listFiles(cli, o);
+  else if (word === "checkout") fillIn(cli);
+  else if (word === "fetch" || word === "pull" || word === "push") await transfer(cli, o, word);
+  else if (word === "lock" || word === "unlock" || word === "locks") await locking(cli, o, word);
+  else throw subcommandError(word, USAGE);
+  return 0;
+}

@@ -1,0 +1,32 @@
+/**
+ * `git mailinfo`: the author, message and patch of a mail.
+ *
+ * @module
+ */
+import { type ByteString, joinLines } from "../_bytes.ts";
+import { writeFile } from "../_files.ts";
+import { parseMail } from "../mail.ts";
+import type { Cli } from "./_context.ts";
+import { parseOptions, usageError } from "./_options.ts";
+
+/** `git mailinfo` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const usage = "git mailinfo [<options>] <msg> <patch> < mail >info";
+  const o = parseOptions(cli, args, "k b m,message-id u n encoding= scissors quoted-cr=", usage);
+  if (o.rest.length !== 2) throw usageError("", usage);
+  const { config } = cli;
+  const { name, email, subject, date, body, patch } = parseMail(cli.readArgument("-"), {
+    keep: o.flag("k") ? "all" : o.flag("b") ? "brackets" : undefined,
+    scissors: o.toggle("scissors") ?? config.bool("mailinfo.scissors", false),
+    messageId: o.flag("message-id"),
+    encoding: o.lastOf("u", "n") === "n"
+      ? undefined
+      : o.text("encoding") ?? config.get("i18n.commitencoding") ?? "UTF-8",
+    stripCr: (o.text("quoted-cr") ?? config.get("mailinfo.quotedcr")) === "strip",
+  });
+  writeFile(cli.fileArgument(o.rest[0]!), body);
+  writeFile(cli.fileArgument(o.rest[1]!), patch);
+  const fields = Object.entries({ Author: name, Email: email, Subject: subject, Date: date });
+  cli.out(`${joinLines(fields.filter(([, value]) => value).map((field) => field.join(": ")))}\n`);
+  return 0;
+}

@@ -1,0 +1,48 @@
+/**
+ * `git mailsplit`: writes the mails of mailboxes and Maildirs to numbered files.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { isDirectory, listDirectory, writeFile } from "../_files.ts";
+import { isFromLine, splitMailbox } from "../mail.ts";
+import { type Cli, Exit } from "./_context.ts";
+import { parseOptions, usageError } from "./_options.ts";
+
+/** The texts of files and Maildirs; of standard input for no names. */
+export function readMailboxes(cli: Cli, names: readonly ByteString[]): ByteString[] {
+  const { compare } = new Intl.Collator("en", { numeric: true });
+  const inside = (folder: ByteString) =>
+    listDirectory(cli.fileArgument(folder)).filter(({ name }) => name[0] !== ".").map(({ name }) =>
+      `${folder}/${name}`
+    ).sort(compare);
+  return (names.length === 0 ? ["-"] : names).flatMap((name) =>
+    isDirectory(cli.fileArgument(name)) ? [`${name}/cur`, `${name}/new`].flatMap(inside) : name
+  ).map((name) => cli.readArgument(name));
+}
+
+/** `git mailsplit` */
+export function run(cli: Cli, args: ByteString[]): number {
+  const usage =
+    "git mailsplit [-d<prec>] [-f<n>] [-b] [--keep-cr] [--mboxrd] -o<directory> [(<mbox>|<Maildir>)...]";
+  const o = parseOptions(cli, args, "d# f# b keep-cr mboxrd o=", usage);
+  if (!o.given("o")) throw usageError("", usage);
+  const mails = readMailboxes(cli, o.rest).flatMap((text) =>
+    splitMailbox(text, { keepCr: o.flag("keep-cr"), mboxrd: o.flag("mboxrd") })
+  );
+  if (
+    !o.flag("b") && !o.rest.some((name) => isDirectory(cli.fileArgument(name))) &&
+    !mails.every(isFromLine)
+  ) throw new Exit(1, "corrupt mailbox\n");
+  let number = Number(o.text("f") ?? 0);
+  for (const mail of mails) {
+    writeFile(
+      cli.fileArgument(
+        `${o.text("o")}/${String(++number).padStart(Number(o.text("d") ?? 4), "0")}`,
+      ),
+      mail,
+    );
+  }
+  cli.out(`${mails.length}\n`);
+  return 0;
+}

@@ -1,0 +1,37 @@
+/**
+ * `git merge-index`: runs a program for each unmerged file.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { runChild } from "../_program.ts";
+import { unmergedPaths } from "../index_file.ts";
+import { type Cli, die } from "./_context.ts";
+import { succeeds } from "./_nested.ts";
+import { parseOptions, usageError } from "./_options.ts";
+
+/** `git merge-index` */
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
+  const usage = "git merge-index [-o] [-q] <merge-program> (-a | [--] [<filename>...])";
+  const o = parseOptions(cli, args, "o q a", usage);
+  const [program, ...paths] = o.rest;
+  if (program === undefined) throw usageError("", usage);
+  const index = cli.repo.readIndex();
+  let failures = 0;
+  for (const path of o.flag("a") ? unmergedPaths(index) : paths) {
+    if (!index.hasPath(path)) die(`git merge-index: ${path} not in the cache`);
+    if (index.get(path) !== undefined) continue;
+    const sides = [1, 2, 3].map((stage) => index.get(path, stage));
+    const words = [
+      ...sides.map((side) => side?.id ?? ""),
+      path,
+      ...sides.map((side) => side?.mode.toString(8) ?? ""),
+    ];
+    const merged = program === "git-merge-one-file"
+      ? await succeeds(cli, ["merge-one-file", ...words])
+      : runChild([program, ...words]) === 0;
+    if (!merged) failures++;
+    if (!merged && !o.flag("o")) break;
+  }
+  return failures === 0 || o.flag("q") ? failures : die("merge program failed");
+}

@@ -1,0 +1,41 @@
+/**
+ * `git merge-one-file`: the usual program for `git merge-index`.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { exists } from "../_files.ts";
+import { mergeTrees } from "../diff/merge_trees.ts";
+import { findInTree } from "../revision.ts";
+import { writeFilesTree } from "../status.ts";
+import { checkoutFile, removeWorktreeFile } from "../worktree.ts";
+import { type Cli, Exit } from "./_context.ts";
+import { conflictStyle } from "./_merge_settings.ts";
+import { usageError } from "./_options.ts";
+
+/** `git merge-one-file` */
+export function run(cli: Cli, args: ByteString[]): number {
+  if (args.length !== 7) {
+    throw usageError(
+      "",
+      "git merge-one-file <orig blob> <our blob> <their blob> <path> <orig mode> <our mode> <their mode>",
+    );
+  }
+  cli.needWorkTree();
+  const { repo } = cli, path = args[3]!;
+  const [base, ours, theirs] = [0, 1, 2].map((i) =>
+    writeFilesTree(repo, args[i] ? [[path, { id: args[i], mode: parseInt(args[i + 4]!, 8) }]] : [])
+  );
+  if (args[1] === "" && args[0] === "" && exists(path)) {
+    return cli.error(`untracked ${path} is overwritten by the merge.`);
+  }
+  const result = mergeTrees(repo.objects, base, ours!, theirs!, { style: conflictStyle(cli) });
+  const merged = findInTree(repo, result.tree, path);
+  if (args[1] && args[2] && args[1] !== args[2]) cli.out(`Auto-merging ${path}\n`);
+  if (!args[0] && !args[1]) cli.out(`Adding ${path}\n`);
+  const entry = merged && checkoutFile(repo, path, merged.mode, merged.id);
+  if (!result.clean) throw new Exit(1, `ERROR: content conflict in ${path}\n`);
+  if (entry === undefined && args[1]) removeWorktreeFile(repo, path);
+  repo.updateIndex((index) => entry ? index.add(entry) : index.remove(path));
+  return 0;
+}

@@ -1,0 +1,68 @@
+/**
+ * `git request-pull`: a summary of changes for somebody to pull.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { mergeBases } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { readTag } from "../objects/object_store.ts";
+import { currentBranch, readRemote } from "../transport/remote.ts";
+import { type Cli, die } from "./_context.ts";
+import { nested, outputOf } from "./_nested.ts";
+import { parseOptions, usageError } from "./_options.ts";
+
+const RULE = `${"-".repeat(64)}\n`;
+
+/** `git request-pull` */
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
+  const usage = "git request-pull [-p] <start> <url> [<end>]";
+  const o = parseOptions(cli, args, "p", usage);
+  const [start, url, end = ""] = o.rest;
+  if (start === undefined || url === undefined) throw usageError("", usage);
+  const { repo } = cli;
+  const local = end.split(":")[0] || "HEAD", remote = end.split(":").at(-1)!;
+  const [from, head] = [start, local].map((name) =>
+    cli.tryCommit(name) ?? die(`Not a valid revision: ${name}`, 1)
+  );
+  const base = mergeBases(repo.objects, from!, [head!])[0] ??
+    die(`No commits in common between ${start} and ${local}`, 1);
+  const git = (...words: ByteString[]) => outputOf(cli, words);
+  const id = cli.revision(local);
+  const published = (await nested(cli, ["ls-remote", url], { capture: "stdout" })).out.split("\n")
+    .map((line) => line.split("\t")).find(([there, name]) =>
+      there === id && `/${name}`.endsWith(`/${remote || "HEAD"}`)
+    )?.[1];
+  if (published === undefined) {
+    cli.err(
+      `warn: No match for commit ${head} found at ${url}\nwarn: Are you sure you pushed '${
+        remote || "HEAD"
+      }' there?\n`,
+    );
+  }
+  const name = (published?.startsWith("refs/tags/") ? published : remote).replace(
+    /^(refs\/)?(heads\/)?/,
+    "",
+  );
+  const commit = (id: ObjectId) => git("show", "-s", "--format=%H:%n%n  %s (%ci)%n", id);
+  cli.out(
+    `The following changes since commit ${await commit(
+      base,
+    )}are available in the Git repository at:\n\n  ${
+      readRemote(repo, url).urls[0]
+    } ${name}\n\nfor you to fetch changes up to ${await commit(head!)}${RULE}`,
+  );
+  if (id !== head) {
+    cli.out(`${readTag(repo.objects, id).message.replace(/^-----BEGIN [^]*/m, "")}\n${RULE}`);
+  }
+  const branch = local === "HEAD" ? currentBranch(repo) : local;
+  const description = cli.config.get(`branch.${branch}.description`);
+  if (description !== undefined) {
+    cli.out(`(from the branch description for ${branch} local branch)\n\n${description}\n${RULE}`);
+  }
+  cli.out(
+    await git("shortlog", `${from}..${head}`) +
+      await git("diff", "-M", "--stat", "--summary", ...o.forward("p"), base, head!),
+  );
+  return published === undefined ? 1 : 0;
+}

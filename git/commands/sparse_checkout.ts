@@ -1,0 +1,139 @@
+/**
+ * `git sparse-checkout`: limits the worktree to some directories or patterns.
+ *
+ * @module
+ */
+import { type ByteString, joinLines, trimSpace } from "../_bytes.ts";
+import { directoriesAbove, exists, readTextIfAny } from "../_files.ts";
+import { parseBool, writeSettings } from "../config.ts";
+import { parseIgnore } from "../ignore.ts";
+import { LockFile } from "../lock_file.ts";
+import { sparseFilterOf } from "../sparse_checkout.ts";
+import { applySparsity } from "../worktree.ts";
+import { type Cli, die } from "./_context.ts";
+import { type Options, parseOptions, subcommandError } from "./_options.ts";
+import { quotePath } from "../quote.ts";
+
+const USAGE = "git sparse-checkout (init | list | set | add | reapply | disable) [<options>]";
+const TOP_FILES = "/*\n!/*/\n";
+
+/** The directories that patterns include whole; `undefined` when they are not those of a cone. */
+function coneDirectories(text: ByteString): ByteString[] | undefined {
+  const directories = new Set<ByteString>();
+  for (const { text: line } of parseIgnore(text, "", "")) {
+    if (line === "/*" || line === "!/*/") continue;
+    const [, not, path, star] = /^(!?)\/((?:[^*?[\\]|\\.)+)\/(\*\/|)$/.exec(line) ?? [];
+    if (path === undefined || !not !== !star) return undefined;
+    directories[not ? "delete" : "add"](path.replace(/\\(.)/g, "$1"));
+  }
+  return [...directories].sort();
+}
+
+function conePatterns(directories: readonly ByteString[]): ByteString {
+  const all = new Set(directories.filter(Boolean));
+  const whole = [...all].filter((path) => !directoriesAbove(path).some((above) => all.has(above)));
+  const escaped = (paths: Iterable<ByteString>) =>
+    [...paths].sort().map((path) => path.replace(/[*?[\\]/g, "\\$&"));
+  return TOP_FILES +
+    joinLines([
+      ...escaped(new Set(whole.flatMap(directoriesAbove))).map((path) => `/${path}/\n!/${path}/*/`),
+      ...escaped(whole).map((path) => `/${path}/`),
+    ]);
+}
+
+/** Writes settings that hold for this worktree only. */
+function configureWorktree(cli: Cli, settings: Record<string, string>): void {
+  if (!cli.config.bool("extensions.worktreeconfig", false)) {
+    // These two describe the main worktree, and would now count for all.
+    const moved = cli.config.entries.filter(({ key, value, scope }) =>
+      scope === "local" && (key === "core.worktree" || (key === "core.bare" && parseBool(value)))
+    );
+    for (const { key, value = "true" } of moved) {
+      writeSettings(`${cli.repo.paths.commonDir}/config.worktree`, { [key]: value });
+    }
+    cli.configure({
+      "extensions.worktreeConfig": "true",
+      ...Object.fromEntries(moved.map(({ key }) => [key, undefined])),
+    });
+  }
+  writeSettings(cli.gitPath("config.worktree"), settings);
+  cli.reopen();
+}
+
+function newPatterns(cli: Cli, o: Options, cone: boolean, old: ByteString): ByteString {
+  const words = o.flag("stdin") ? [...cone ? cli.stdinPaths(false) : cli.stdinLines()] : o.rest;
+  if (!cone) {
+    if (cli.prefix !== "" && words.length > 0) {
+      die("please run from the toplevel directory in non-cone mode");
+    }
+    return joinLines([...parseIgnore(old, "", "").map(({ text }) => text), ...words]) || TOP_FILES;
+  }
+  const index = cli.repo.readIndex();
+  for (const word of o.flag("skip-checks") || o.flag("stdin") ? [] : words) {
+    if (word.startsWith("/")) die("specify directories rather than patterns (no leading slash)");
+    if (/^!|[*?[\]]/.test(word)) {
+      die(
+        "specify directories rather than patterns.  If your directory really has such a name, pass --skip-checks",
+      );
+    }
+    if (index.hasPath(cli.prefix + word)) {
+      die(
+        `'${cli.prefix}${word}' is not a directory; to treat it as a directory anyway, rerun with --skip-checks`,
+      );
+    }
+  }
+  const kept = coneDirectories(old) ??
+    die("existing sparse-checkout patterns do not use cone mode");
+  return conePatterns([
+    ...kept,
+    ...words.map((word) => cli.pathArgument(trimSpace(word).replace(/^\/+/, ""))),
+  ]);
+}
+
+/** `git sparse-checkout` */
+export function run(cli: Cli, [word, ...args]: ByteString[]): number {
+  if (!["init", "list", "set", "add", "reapply", "disable"].includes(word!)) {
+    throw subcommandError(word, USAGE);
+  }
+  const o = parseOptions(cli, args, "cone sparse-index !skip-checks stdin", USAGE);
+  cli.needWorkTree();
+  const file = cli.gitPath("info/sparse-checkout");
+  const old = readTextIfAny(file);
+  const active = cli.config.bool("core.sparsecheckout", false);
+  const cone = o.toggle("cone") ?? (!active || cli.config.bool("core.sparsecheckoutcone", false));
+  if (!active && word === "list") die("this worktree is not sparse");
+  if (!active && word === "add") die("no sparse-checkout to add to");
+  if (!active && word === "reapply") {
+    die("must be in a sparse-checkout to reapply sparsity patterns");
+  }
+  if (word === "list") {
+    if (old === undefined) {
+      cli.warn("this worktree is not sparse (sparse-checkout file may not exist)");
+    }
+    const directories = cone
+      ? coneDirectories(old ?? "")?.map((path) => quotePath(path))
+      : undefined;
+    cli.out(joinLines(directories ?? parseIgnore(old ?? "", "", "").map(({ text }) => text)));
+    return 0;
+  }
+  const on = word !== "disable";
+  if (on) {
+    using lock = LockFile.takeIn(file);
+    lock.write(
+      word === "set" || word === "add"
+        ? newPatterns(cli, o, cone, word === "add" ? old ?? "" : "")
+        : old ?? TOP_FILES,
+    );
+    lock.commit(cli.repo.fsync);
+  }
+  configureWorktree(cli, {
+    "core.sparseCheckout": String(on),
+    "core.sparseCheckoutCone": String(on && cone),
+    ...((!on || o.given("sparse-index")) && { "index.sparse": String(o.flag("sparse-index")) }),
+  });
+  const { repo } = cli;
+  if (exists(repo.indexPath)) {
+    repo.updateIndex((index) => applySparsity(repo, index, sparseFilterOf(repo) ?? (() => true)));
+  }
+  return 0;
+}

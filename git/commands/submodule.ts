@@ -1,0 +1,293 @@
+/**
+ * `git submodule`: adds, updates and inspects submodules.
+ *
+ * @module
+ */
+import { type ByteString, trimSpace } from "../_bytes.ts";
+import { exists, isDirectory, makeDirectories, removeTree } from "../_files.ts";
+import { runChild, shellCommand, shellQuote } from "../_program.ts";
+import { writeSettings } from "../config.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { MODE_GITLINK } from "../objects/objects.ts";
+import { OTHER_REPOSITORY } from "../repository.ts";
+import { diffIndexWorktree, diffTreeIndex, submoduleHead } from "../status.ts";
+import {
+  absorbSubmodule,
+  isActiveSubmodule,
+  isPopulated,
+  isSubmoduleName,
+  openSubmodule,
+  removeSubmoduleSection,
+  resolveSubmoduleUrl,
+  type Submodule,
+  submoduleGitDir,
+  submoduleHasChanges,
+  submoduleWorktree,
+} from "../submodules.ts";
+import { defaultRemoteName } from "../transport/remote.ts";
+import { type Cli, die, Exit } from "./_context.ts";
+import { treeArgument } from "./_head_tree.ts";
+import { mustRun } from "./_nested.ts";
+import { parseOptions, refuseTogether, usageError } from "./_options.ts";
+import { makePathspec } from "./_revision_arguments.ts";
+import { stageFiles } from "./_stage.ts";
+import { submoduleSummary } from "./_submodule_summary.ts";
+import {
+  cloneSubmodule,
+  type Gitlink,
+  initSubmodules,
+  Superproject,
+  updateSubmodules,
+} from "./_superproject.ts";
+import { cloneDirectory } from "./clone.ts";
+
+const USAGE =
+  "git submodule [--quiet] [add | status | init | deinit | update | set-branch | set-url | summary | foreach | sync | absorbgitdirs] [<options>] [--] [<path>...]";
+
+function mapped({ module, entry }: Gitlink): Submodule {
+  return module ?? die(`no submodule mapping found in .gitmodules for path '${entry.path}'`);
+}
+
+async function add(top: Superproject, [given, place, ...more]: ByteString[]): Promise<void> {
+  const { cli, o, repo } = top;
+  if (given === undefined || more.length > 0) throw usageError("", USAGE);
+  if (!/^\.{0,2}\/|:/.test(given)) {
+    die(`repo URL: '${given}' must be absolute or begin with ./|../`);
+  }
+  if (given.startsWith(".") && cli.prefix !== "") {
+    die("Relative path can only be used from the toplevel of the working tree");
+  }
+  const url = resolveSubmoduleUrl(repo, given);
+  const path = cli.pathArgument(place ?? cloneDirectory(given, false));
+  const name = o.text("name") ?? path, branch = o.text("branch");
+  const index = repo.readIndex();
+  if (!isSubmoduleName(name)) die(`'${name}' is not a valid submodule name`);
+  if (index.hasPath(".gitmodules") && !exists(".gitmodules")) {
+    die("please make sure that the .gitmodules file is in the working tree");
+  }
+  if (
+    index.hasDirectory(path) ||
+    (index.hasPath(path) && !(o.flag("force") && index.get(path)?.mode === MODE_GITLINK))
+  ) die(`'${path}' already exists in the index`);
+  if (!o.flag("force")) {
+    await mustRun(cli, ["add", "--dry-run", "--ignore-missing", "--", path], { capture: "both" });
+  }
+  if (isPopulated(repo, path)) {
+    if (submoduleHead(path) === undefined) die(`'${path}' does not have a commit checked out`);
+    cli.out(`Adding existing repo at '${path}' to the index\n`);
+  } else {
+    if (exists(path)) die(`'${path}' already exists and is not a valid git repo`);
+    if (exists(submoduleGitDir(repo, name))) {
+      if (!o.flag("force")) {
+        die(
+          `A git directory for '${name}' is found locally. Reuse it with '--force', or choose another name with '--name'.`,
+        );
+      }
+      cli.out(`Reactivating local git directory for submodule '${name}'\n`);
+    }
+    await cloneSubmodule(top, name, path, url);
+    if (
+      (await top.git(path, [
+        "checkout",
+        "-qf",
+        ...(branch ? ["-B", branch, `origin/${branch}`] : []),
+      ])).code !== 0
+    ) die(`unable to checkout submodule '${path}'`);
+  }
+  const key = `submodule.${name}`;
+  const covered = repo.config.has("submodule.active") && isActiveSubmodule(repo, { name, path });
+  writeSettings(".gitmodules", {
+    [`${key}.path`]: path,
+    [`${key}.url`]: given,
+    ...(branch && { [`${key}.branch`]: branch }),
+  });
+  repo.updateIndex((index) => stageFiles(repo, index, [path, ".gitmodules"], {}));
+  top.configure({ [`${key}.url`]: url, ...(!covered && { [`${key}.active`]: "true" }) });
+}
+
+async function describeIn(top: Superproject, path: ByteString, id: ObjectId): Promise<ByteString> {
+  for (const options of [[], ["--tags"], ["--contains"], ["--all", "--always"]]) {
+    const { code, out } = await top.git(path, ["describe", ...options, id], { capture: "both" });
+    if (code === 0) return ` (${trimSpace(out)})`;
+  }
+  return "";
+}
+
+async function showStatus(top: Superproject, paths: ByteString[]): Promise<void> {
+  for (const link of top.list(paths)) {
+    const { entry: { path, id, stage }, shown } = link;
+    const head = isActiveSubmodule(top.repo, mapped(link))
+      ? submoduleHead(top.repo.worktreePath(path))
+      : undefined;
+    if (stage > 0) top.say(`U${top.repo.algorithm.zero} ${shown}`);
+    else if (head === undefined) top.say(`-${id} ${shown}`);
+    else {
+      const commit = top.o.flag("cached") ? id : head;
+      top.say(`${head === id ? " " : "+"}${commit} ${shown}${await describeIn(top, path, commit)}`);
+      await top.recurse(path, showStatus);
+    }
+  }
+}
+
+function deinit(top: Superproject, paths: ByteString[]): void {
+  const { o, repo } = top;
+  if (o.flag("all") === paths.length > 0) {
+    die("Use '--all' if you really want to deinitialize all submodules");
+  }
+  for (const { module, shown } of top.list(paths)) {
+    if (module === undefined) continue;
+    const { name, path } = module;
+    const workTree = submoduleWorktree(repo, path), gitDir = submoduleGitDir(repo, name);
+    if (isDirectory(workTree)) {
+      if (!o.flag("force") && submoduleHasChanges(repo, repo.readIndex(), path)) {
+        die(
+          `Submodule work tree '${shown}' contains local modifications; use '-f' to discard them`,
+        );
+      }
+      absorbSubmodule(repo, module);
+      removeTree(workTree);
+      if (exists(gitDir)) writeSettings(`${gitDir}/config`, { "core.worktree": undefined });
+      top.say(`Cleared directory '${shown}'`);
+    }
+    makeDirectories(workTree);
+    if (!repo.config.subsections("submodule").includes(name)) continue;
+    removeSubmoduleSection(top.configFile, name);
+    top.say(`Submodule '${name}' (${module.declared("url")}) unregistered for path '${shown}'`);
+  }
+}
+
+async function forEach(top: Superproject): Promise<void> {
+  const [line = ":", ...args] = top.o.rest;
+  for (const { entry: { path, id }, module, shown } of top.list([])) {
+    if (module === undefined) die(`No url found for submodule path '${shown}' in .gitmodules`);
+    if (!isPopulated(top.repo, path)) continue;
+    top.say(`Entering '${shown}'`);
+    top.cli.flush();
+    const variables = {
+      name: module.name,
+      sm_path: path,
+      displaypath: shown,
+      sha1: id,
+      toplevel: top.repo.paths.workTree!,
+    };
+    const setup = `export ${
+      Object.entries(variables).map(([name, value]) => `${name}=${shellQuote(value)}`).join(" ")
+    }; path=$sm_path; `;
+    const code = runChild(shellCommand(args.length === 0 ? setup + line : line, ...args), {
+      cwd: top.repo.worktreePath(path),
+      env: { ...OTHER_REPOSITORY, GIT_PROTOCOL_FROM_USER: "0" },
+      inherit: true,
+    });
+    if (code !== 0) die(`run_command returned non-zero status for ${shown}\n.`);
+    await top.recurse(path, forEach);
+  }
+}
+
+async function sync(top: Superproject, paths: ByteString[]): Promise<void> {
+  for (const { module, shown } of top.list(paths)) {
+    if (module === undefined || !isActiveSubmodule(top.repo, module)) continue;
+    const url = module.declared("url") ?? "";
+    top.say(`Synchronizing submodule url for '${shown}'`);
+    top.configure({ [`submodule.${module.name}.url`]: resolveSubmoduleUrl(top.repo, url) });
+    using inner = openSubmodule(top.repo, module.path);
+    if (inner === undefined) continue;
+    const up = "../".repeat(module.path.split("/").length);
+    writeSettings(`${inner.paths.commonDir}/config`, {
+      [`remote.${defaultRemoteName(inner)}.url`]: resolveSubmoduleUrl(top.repo, url, up),
+    });
+    await top.recurse(module.path, sync);
+  }
+}
+
+function declare(
+  top: Superproject,
+  path: ByteString,
+  key: string,
+  value: ByteString | undefined,
+): void {
+  for (const link of top.list([path])) {
+    writeSettings(".gitmodules", { [`submodule.${mapped(link).name}.${key}`]: value });
+  }
+}
+
+function setBranch(top: Superproject, paths: ByteString[]): void {
+  if (paths.length !== 1 || top.o.flag("default") === top.o.given("branch")) {
+    throw usageError("", USAGE);
+  }
+  declare(top, paths[0]!, "branch", top.o.text("branch"));
+}
+
+function setUrl(top: Superproject, words: ByteString[]): Promise<void> {
+  if (words.length !== 2) throw usageError("", USAGE);
+  declare(top, words[0]!, "url", words[1]);
+  return sync(top, [words[0]!]);
+}
+
+function summary({ cli, o, repo }: Superproject, words: ByteString[]): void {
+  refuseTogether(o, "cached", "files");
+  const named = words[0] !== undefined &&
+    (words[0] === "HEAD" || cli.tryCommit(words[0]) !== undefined);
+  const pathspec = makePathspec(cli, words.slice(named ? 1 : 0));
+  const pairs = o.flag("files")
+    ? diffIndexWorktree(repo, repo.readIndex(), pathspec)
+    : diffTreeIndex(repo, treeArgument(cli, named ? words[0]! : "HEAD"), repo.readIndex(), {
+      cached: o.flag("cached"),
+      pathspec,
+    });
+  const limit = Number(o.text("summary-limit") ?? -1);
+  if (limit !== 0) cli.out(submoduleSummary(cli, pairs, limit));
+}
+
+function absorb(top: Superproject, paths: ByteString[]): void {
+  for (const link of top.list(paths)) {
+    const { name, path } = mapped(link);
+    if (absorbSubmodule(top.repo, mapped(link))) {
+      top.say(
+        `Migrating git directory of '${path}' from\n'${top.repo.worktreePath(path)}/.git' to\n'${
+          submoduleGitDir(top.repo, name)
+        }'`,
+        "err",
+      );
+    }
+  }
+}
+
+const SUBCOMMANDS = new Map<
+  string,
+  { spec: string; action(top: Superproject, words: ByteString[]): void | Promise<void> }
+>([
+  ["add", { spec: "b,branch= f,force name= reference= dissociate depth= progress", action: add }],
+  ["status", { spec: "cached recursive", action: showStatus }],
+  ["init", { spec: "", action: initSubmodules }],
+  ["deinit", { spec: "f,force all", action: deinit }],
+  ["update", {
+    spec:
+      "i,require-init,init remote N,no-fetch f,force checkout r,rebase m,merge recommend-shallow reference= dissociate depth= recursive .j,jobs= single-branch filter= progress .v,verbose",
+    action: updateSubmodules,
+  }],
+  ["set-branch", { spec: "d,default b,branch=", action: setBranch }],
+  ["set-url", { spec: "", action: setUrl }],
+  ["summary", { spec: "cached files n,summary-limit#", action: summary }],
+  ["foreach", { spec: "recursive", action: forEach }],
+  ["sync", { spec: "recursive", action: sync }],
+  ["absorbgitdirs", { spec: "", action: absorb }],
+]);
+
+/** `git submodule` */
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
+  const leading = parseOptions(cli, args, "q,quiet cached", USAGE, { stopAtArgument: true });
+  const [word = "status", ...rest] = leading.rest;
+  const subcommand = SUBCOMMANDS.get(word);
+  if (subcommand === undefined) throw new Exit(1, `usage: ${USAGE}\n`);
+  const o = parseOptions(
+    cli,
+    [...leading.forward("quiet", "cached"), ...rest],
+    `q,quiet ${subcommand.spec}`,
+    USAGE,
+    { stopAtArgument: word === "foreach" },
+  );
+  cli.needWorkTree();
+  using top = new Superproject(cli, o, cli.repo);
+  await subcommand.action(top, o.rest);
+  return 0;
+}

@@ -1,0 +1,237 @@
+/**
+ * `git subtree`: keeps another project in a directory, and takes its history out again.
+ *
+ * Commits that join the two name the directory and the project's commit in the trailers
+ * `git-subtree-dir` and `git-subtree-split`.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { exists } from "../_files.ts";
+import { isAncestor } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { readCommit } from "../objects/object_store.ts";
+import { MODE_TREE } from "../objects/objects.ts";
+import { walkCommits } from "../rev_list.ts";
+import { findInTree } from "../revision.ts";
+import { writeIndexTree } from "../status.ts";
+import { requireClean } from "./_autostash.ts";
+import { type Cli, die } from "./_context.ts";
+import { mustRun, outputOf } from "./_nested.ts";
+import { type Options, parseOptions, refuseTogether, usageError } from "./_options.ts";
+import { resetTo } from "./_reset.ts";
+import { storeCommit } from "./_signing.ts";
+
+const USAGE =
+  "git subtree (add | merge | pull | split | push) --prefix=<prefix> [<options>] [<repository>] [<commit>]";
+
+/** The project's commit that a message names for a directory, and whether it is that of a join. */
+function markOf(
+  message: ByteString,
+  directory: ByteString,
+): { split: ObjectId; joins: boolean } | undefined {
+  const field = (name: string) =>
+    new RegExp(`^git-subtree-${name}: (.*?)/?$`, "m").exec(message)?.[1];
+  return field("dir") === directory && field("split")
+    ? { split: field("split")!, joins: field("mainline") !== undefined }
+    : undefined;
+}
+
+function newCommit(cli: Cli, tree: ObjectId, parents: ObjectId[], message: ByteString): ObjectId {
+  return storeCommit(cli, {
+    tree,
+    parents,
+    author: cli.ident("author"),
+    committer: cli.ident("committer"),
+    extra: [],
+    message,
+  }, false);
+}
+
+/** One commit for all that the project did since it was last squashed. */
+async function squash(
+  cli: Cli,
+  directory: ByteString,
+  commit: ObjectId,
+  first: boolean,
+): Promise<ObjectId> {
+  const { objects } = cli.repo;
+  const trailers = `\ngit-subtree-dir: ${directory}\ngit-subtree-split: ${commit}\n`;
+  if (first) {
+    return newCommit(
+      cli,
+      cli.treeOf(commit),
+      [],
+      `Squashed '${directory}/' content from commit ${cli.abbrev(commit)}\n${trailers}`,
+    );
+  }
+  for (const { id, parents } of walkCommits(objects, { include: [cli.revision("HEAD")] })) {
+    const mark = markOf(readCommit(objects, id).message, directory);
+    if (mark === undefined) continue;
+    if (mark.split === commit) return id;
+    const changes = await outputOf(cli, ["log", "--format=%h %s", `${mark.split}..${commit}`]) +
+      await outputOf(cli, ["log", "--format=REVERT: %h %s", `${commit}..${mark.split}`]);
+    return newCommit(
+      cli,
+      cli.treeOf(commit),
+      [mark.joins ? parents.at(-1)! : id],
+      `Squashed '${directory}/' changes from ${cli.abbrev(mark.split)}..${
+        cli.abbrev(commit)
+      }\n\n${changes}${trailers}`,
+    );
+  }
+  die(`can't squash-merge: '${directory}' was never added.`, 1);
+}
+
+function join(
+  cli: Cli,
+  o: Options,
+  directory: ByteString,
+  commit: ObjectId,
+  title: ByteString,
+): void {
+  const { repo } = cli;
+  const head = cli.revision("HEAD");
+  const trailers = o.flag("squash")
+    ? ""
+    : `\ngit-subtree-dir: ${directory}\ngit-subtree-mainline: ${head}\ngit-subtree-split: ${commit}\n`;
+  resetTo(
+    cli,
+    "soft",
+    newCommit(
+      cli,
+      writeIndexTree(repo, repo.readIndex()),
+      [head, commit],
+      `${o.text("message") ?? title}\n${trailers}`,
+    ),
+  );
+}
+
+async function bringIn(
+  cli: Cli,
+  o: Options,
+  directory: ByteString,
+  words: ByteString[],
+  first: boolean,
+): Promise<void> {
+  requireClean(cli, "change a subtree", 1);
+  if (words.length === 2) await mustRun(cli, ["fetch", ...words]);
+  let commit = cli.revision(`${words.length === 2 ? "FETCH_HEAD" : words[0]}^{commit}`);
+  if (o.flag("squash")) commit = await squash(cli, directory, commit, first);
+  if (!first) {
+    return void await mustRun(cli, [
+      "merge",
+      "--no-ff",
+      `-Xsubtree=${directory}`,
+      ...o.forward("message"),
+      commit,
+    ]);
+  }
+  await mustRun(cli, ["read-tree", "-u", `--prefix=${directory}`, commit]);
+  join(
+    cli,
+    o,
+    directory,
+    commit,
+    o.flag("squash")
+      ? `Merge commit '${commit}' as '${directory}'`
+      : `Add '${directory}/' from commit '${commit}'`,
+  );
+  if (!o.flag("quiet")) cli.err(`Added dir '${directory}'\n`);
+}
+
+/** The history of a directory as a project of its own; the same commits every time. */
+function split(cli: Cli, o: Options, directory: ByteString, name: ByteString): ObjectId {
+  const { objects } = cli.repo;
+  const tip = cli.revision(`${name}^{commit}`);
+  const commits = Array.from(
+    walkCommits(objects, { include: [tip], order: "topo", reverse: true }),
+    ({ id }) => ({ id, ...readCommit(objects, id) }),
+  );
+  const own = new Set(commits.map(({ message }) => markOf(message, directory)?.split));
+  const copies = new Map<ObjectId, ObjectId>();
+  for (const { id, ...commit } of commits) {
+    const marked = markOf(commit.message, directory)?.split;
+    const entry = findInTree(cli.repo, commit.tree, directory);
+    if (marked !== undefined) {
+      copies.set(
+        id,
+        objects.has(marked)
+          ? marked
+          : die(`the subtree's commit ${marked} is missing; fetch it first`),
+      );
+    } else if (
+      own.has(id) || commit.parents.length > 0 && commit.parents.every((parent) => own.has(parent))
+    ) {
+      own.add(id);
+      copies.set(id, id);
+    } else if (entry?.mode === MODE_TREE) {
+      const parents = [...new Set(commit.parents.flatMap((parent) => copies.get(parent) ?? []))];
+      const same = parents.find((parent) =>
+        cli.treeOf(parent) === entry.id &&
+        parents.every((other) => isAncestor(objects, other, parent))
+      );
+      copies.set(
+        id,
+        same ??
+          storeCommit(cli, {
+            ...commit,
+            tree: entry.id,
+            parents,
+            extra: [],
+            message: (o.text("annotate") ?? "") + commit.message,
+          }, false),
+      );
+    }
+  }
+  return copies.get(tip) ?? die("no new revisions were found", 1);
+}
+
+/** `git subtree` */
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
+  const o = parseOptions(
+    cli,
+    args,
+    "q,quiet P,prefix= annotate= b,branch= ^ignore-joins ^onto= rejoin squash m,message=",
+    USAGE,
+  );
+  const [word = "", ...words] = o.rest;
+  if (!/^(add [12]|merge 1|pull 2|split [01]|push 2)$/.test(`${word} ${words.length}`)) {
+    throw usageError("", USAGE);
+  }
+  cli.needWorkTree();
+  const directory = cli.pathArgument(
+    o.text("prefix") ?? die("you must provide the --prefix option.", 1),
+  );
+  if (exists(directory) === (word === "add")) {
+    die(
+      word === "add"
+        ? `prefix '${directory}' already exists.`
+        : `'${directory}' does not exist; use 'git subtree add'`,
+      1,
+    );
+  }
+  if (word !== "split" && word !== "push") {
+    await bringIn(cli, o, directory, words, word === "add");
+    return 0;
+  }
+  refuseTogether(o, "rejoin", "squash");
+  const [, source, target] = /^\+?(?:(.*):)?(.*)$/.exec(words[1] ?? "")!;
+  const commit = split(cli, o, directory, (word === "push" ? source : words[0]) ?? "HEAD");
+  if (o.flag("rejoin")) {
+    requireClean(cli, "rejoin a subtree", 1);
+    join(cli, o, directory, commit, `Split '${directory}/' into commit '${commit}'`);
+  }
+  if (o.given("branch")) {
+    await mustRun(cli, [
+      "fetch",
+      "-q",
+      "--no-write-fetch-head",
+      ".",
+      `${commit}:refs/heads/${o.text("branch")}`,
+    ]);
+  }
+  if (word === "push") await mustRun(cli, ["push", words[0]!, `${commit}:refs/heads/${target}`]);
+  else cli.out(`${commit}\n`);
+  return 0;
+}

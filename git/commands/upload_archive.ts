@@ -1,0 +1,75 @@
+/**
+ * `git upload-archive`: serves `git archive --remote` on the standard streams.
+ *
+ * @module
+ */
+import { type ByteString, concatBytes, fromByteString } from "../_bytes.ts";
+import type { Repository } from "../repository.ts";
+import { expandRef } from "../revision.ts";
+import { FLUSH, packet, sideBand } from "../transport/pkt_line.ts";
+import { openServed } from "./_connect.ts";
+import { type Cli, die, Exit } from "./_context.ts";
+import { mustRun } from "./_nested.ts";
+import { parseOptions, usageError } from "./_options.ts";
+import { served, StdinPackets } from "./_serve_pack.ts";
+
+const MAX_ARGUMENTS = 64;
+
+/** The client's arguments, as far as they reach neither files of this machine nor unpublished objects. */
+function permitted(cli: Cli, repository: Repository, words: ByteString[]): ByteString[] {
+  const o = parseOptions(
+    cli,
+    words,
+    "format= prefix= l,list .v,verbose",
+    "git archive --remote=<repo> [<options>] <tree-ish> [<path>...]",
+    { numberKey: "level" },
+  );
+  const { config } = repository;
+  const format = o.text("format"), name = o.rest[0]?.split(":")[0];
+  if (config.has(`tar.${format}.command`) && !config.bool(`tar.${format}.remote`)) {
+    die(`Unknown archive format '${format}'`);
+  }
+  if (
+    name !== undefined && !config.bool("uploadarchive.allowunreachable") &&
+    expandRef(repository, name).length === 0
+  ) die(`no such ref: ${name}`);
+  if (o.rest.some((word) => word.startsWith("-"))) die("a path may not start with a dash");
+  return [
+    ...o.forward("format", "prefix", "list"),
+    ...(o.given("level") ? [`-${o.text("level")}`] : []),
+    ...o.rest,
+  ];
+}
+
+/** `git upload-archive` */
+export async function run(cli: Cli, args: ByteString[]): Promise<number> {
+  if (args.length !== 1 || args[0] === "-h") {
+    throw usageError("", "git upload-archive <repository>");
+  }
+  const gitDir = served(cli.fileArgument(args[0]!), false);
+  using repository = openServed(cli, gitDir);
+  const source = new StdinPackets(), words: ByteString[] = [];
+  for (let line = source.line(); line !== "flush"; line = source.line()) {
+    if (
+      !line?.startsWith("argument ") || words.push(line.slice("argument ".length)) > MAX_ARGUMENTS
+    ) die("'argument' token or flush expected");
+  }
+  const send = (band: number, text: ByteString) =>
+    sideBand(band, fromByteString(text)).forEach((data) => cli.out(data));
+  cli.out(concatBytes([packet("ACK\n"), FLUSH]));
+  try {
+    send(
+      1,
+      (await mustRun(cli, ["archive", ...permitted(cli, repository, words)], {
+        at: gitDir,
+        capture: "both",
+      })).out,
+    );
+  } catch (error) {
+    if (!(error instanceof Exit)) throw error;
+    send(3, error.text);
+    return 128;
+  }
+  cli.out(FLUSH);
+  return 0;
+}

@@ -1,0 +1,122 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { temporaryDirectory } from "./_files.ts";
+import { ENV } from "./_test_support.ts";
+import { GitError } from "./errors.ts";
+import { Git } from "./git.ts";
+import { commit } from "./porcelain.ts";
+import { Repository } from "./repository.ts";
+
+const options = { env: { ...ENV, PATH: Deno.env.get("PATH") ?? "" } };
+
+async function save(git: Git, path: string, text: string): Promise<string> {
+  await Deno.writeTextFile(`${git.directory}/${path}`, text);
+  await git.stage([path]);
+  return await git.commit(text);
+}
+
+async function started(directory: string): Promise<Git> {
+  const git = await Git.init(directory, { ...options, initialBranch: "main" });
+  await save(git, "ü", "one");
+  return git;
+}
+
+Deno.test("`Git` takes and gives text", async () => {
+  using root = temporaryDirectory();
+  const git = await started(`${root.path}/größe`);
+  await git.remove(["ü"]);
+  assertEquals((await git.status()).map(({ path, staged }) => [path, staged]), [["ü", "deleted"]]);
+  await git.unstage(["."]);
+  assertEquals(await git.stash(), true);
+  assertEquals(await git.stash(), false);
+  await git.stashPop();
+  await git.restore(["ü"]);
+  assertEquals(await git.status(), []);
+  await git.branch("äste");
+  await git.tag("é", { message: "tag" });
+  assertEquals([await git.branches(), await git.tags(), await git.readTextFile("é", "ü")], [
+    ["main", "äste"],
+    ["é"],
+    "one",
+  ]);
+  await git.setConfig("a.b", "-€");
+  assertEquals(await git.getConfig("a.b"), "-€");
+  await git.setConfig("a.b", undefined);
+  assertEquals(await git.getConfig("a.b"), undefined);
+  assertEquals(
+    (await assertRejects(() => git.readFile("HEAD", "none"), GitError)).code,
+    "not_found",
+  );
+  await assertRejects(() => git.fetch("--all"), GitError, "not a valid name");
+  await assertRejects(() => git.unstage([]), GitError, "array of paths");
+  await assertRejects(() => git.commit("x", { ammend: true } as never), GitError, "unknown option");
+});
+
+Deno.test("`Git` stops at conflicts, continues and aborts", async () => {
+  using root = temporaryDirectory();
+  const git = await started(root.path);
+  await git.branch("side");
+  await save(git, "ü", "main");
+  await git.checkout("side");
+  const head = await save(git, "ü", "side");
+  for (const verb of ["merge", "cherryPick"] as const) {
+    assertEquals(await git[verb]("main"), { head, conflicts: ["ü"] });
+    await assertRejects(() => git.continue(), GitError);
+    await git.abort();
+  }
+  assertEquals((await git.rebase("main")).conflicts, ["ü"]);
+  await git.stage(["ü"]);
+  const rebased = await git.continue();
+  await save(git, "b", "more");
+  await git.revert("HEAD");
+  assertEquals((await git.log()).map(({ message }) => message.split("\n")[0]), [
+    'Revert "more"',
+    "more",
+    "side",
+    "main",
+    "one",
+  ]);
+  assertEquals(
+    await git.bisect(
+      "main^",
+      "side",
+      async (id) => !(await git.readTextFile(id, "ü")).includes("side"),
+    ),
+    rebased.head,
+  );
+  await git.reset("main", "hard");
+  assertEquals([await git.currentBranch(), await Deno.readTextFile(`${root.path}/ü`)], [
+    "side",
+    "main",
+  ]);
+});
+
+Deno.test("`Git` exchanges history, in several repositories at once", async () => {
+  using root = temporaryDirectory();
+  const cwd = Deno.cwd();
+  const hub = await Git.clone((await started(`${root.path}/first`)).directory, `${root.path}/hub`, {
+    ...options,
+    bare: true,
+  });
+  const clone = (name: string) => Git.clone(hub.directory, `${root.path}/${name}`, options);
+  const [a, b] = await Promise.all([clone("a"), clone("b")]);
+  await Promise.all([save(a, "a", "a"), save(b, "b", "b")]);
+  await a.push();
+  await assertRejects(() => b.push(), GitError, "fetch first");
+  await b.pull({ rebase: true });
+  await b.push();
+  assertEquals((await hub.log()).map(({ message }) => message), ["b\n", "a\n", "one\n"]);
+  assertEquals(Deno.cwd(), cwd);
+});
+
+Deno.test("`Git` runs hooks unless told not to, and `commit()` runs none", async () => {
+  using root = temporaryDirectory();
+  const git = await started(root.path);
+  await Deno.writeTextFile(`${root.path}/.git/hooks/pre-commit`, "echo not today; exit 1", {
+    mode: 0o755,
+  });
+  await assertRejects(() => save(git, "a", "a"), GitError, "not today");
+  using repository = Repository.open(root.path);
+  commit(repository, { message: "a", author: "A <a@example.com> 1 +0000" });
+  await save(await Git.open(root.path, { ...options, hooks: false }), "b", "b");
+  assertEquals((await git.log()).length, 3);
+});

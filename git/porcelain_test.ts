@@ -1,0 +1,71 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { toByteString } from "./_bytes.ts";
+import { temporaryDirectory, writeFile } from "./_files.ts";
+import { GitError } from "./errors.ts";
+import { readBlob } from "./objects/object_store.ts";
+import { checkout, commit, fetchRemote, merge, stage } from "./porcelain.ts";
+import { Repository } from "./repository.ts";
+
+const author = "A <a@example.com> 1 +0000";
+
+function save(repository: Repository, message: string): string {
+  return commit(repository, { message, author, allowEmpty: true });
+}
+
+Deno.test("`merge()` refuses unrelated histories", () => {
+  using root = temporaryDirectory(), repository = Repository.init(root.path, { fsync: false });
+  const first = save(repository, "first");
+  repository.refs.setSymbolic("HEAD", "refs/heads/other");
+  const head = save(repository, "other");
+  assertEquals(
+    assertThrows(() => merge(repository, first, { author }), GitError, "unrelated").code,
+    "conflict",
+  );
+  assertEquals(repository.head(), head);
+});
+
+Deno.test("`commit()` does not overwrite a commit that came meanwhile", () => {
+  using root = temporaryDirectory(), repository = Repository.init(root.path, { fsync: false });
+  save(repository, "first");
+  let theirs = "";
+  // The message is read after `HEAD` is.
+  const racing = {
+    author,
+    allowEmpty: true,
+    get message() {
+      return theirs ||= save(repository, "theirs");
+    },
+  };
+  assertEquals(assertThrows(() => commit(repository, racing), GitError).code, "conflict");
+  assertEquals(repository.head(), theirs);
+});
+
+Deno.test("`fetchRemote()` only fast-forwards without a plus, and `checkout()` finds its branches", async () => {
+  using root = temporaryDirectory(),
+    source = Repository.init(`${root.path}/a`, { fsync: false, initialBranch: "side" });
+  const first = save(source, "first"), id = save(source, "second");
+  using copy = Repository.init(`${root.path}/b`, {
+    fsync: false,
+    overrides: [["remote.origin.url", `${root.path}/a`], [
+      "remote.origin.fetch",
+      "refs/heads/*:refs/remotes/origin/*",
+    ]],
+  });
+  assertEquals(await fetchRemote(copy), [{ name: "refs/remotes/origin/side", id }]);
+  source.refs.update({ name: "HEAD", newId: first });
+  save(source, "rewritten");
+  assertEquals(await fetchRemote(copy), []);
+  checkout(copy, "side");
+  assertEquals([copy.headBranch(), copy.head()], ["refs/heads/side", id]);
+});
+
+Deno.test("`stage()` puts many files into one pack", () => {
+  using root = temporaryDirectory(), repository = Repository.init(root.path);
+  for (let i = 0; i < 150; i++) writeFile(`${root.path}/${i}`, `${i}`);
+  assertEquals(stage(repository, ["."]).length, 150);
+  assertEquals([repository.objects.packs().length, [...repository.objects.looseIds()]], [1, []]);
+  assertEquals(
+    toByteString(readBlob(repository.objects, repository.readIndex().get("77")!.id)),
+    "77",
+  );
+});

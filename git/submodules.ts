@@ -1,0 +1,225 @@
+/**
+ * Submodules: what `.gitmodules` says of them, and where their repositories are (gitsubmodules).
+ *
+ * That file comes with a clone, so nothing in it is trusted.
+ *
+ * @module
+ */
+import { type ByteString, decodeText, toByteString } from "./_bytes.ts";
+import {
+  directoriesAbove,
+  exists,
+  isAbsolute,
+  isDirectory,
+  listDirectory,
+  lstat,
+  makeDirectories,
+  movePath,
+  normalisePath,
+  readFileIfAny,
+  relativePath,
+  removeTree,
+  writeFile,
+} from "./_files.ts";
+import { parseConfig, renameSection, updateConfigFile, writeSettings } from "./config.ts";
+import { GitError } from "./errors.ts";
+import type { GitIndex } from "./index_file.ts";
+import { Pathspec } from "./pathspec.ts";
+import { isGitDirectory, Repository } from "./repository.ts";
+import { ensureSafePath } from "./safe_path.ts";
+import { diffIndexWorktree } from "./status.ts";
+import { defaultRemoteName } from "./transport/remote.ts";
+import { linkAbove, stageFile } from "./worktree.ts";
+import { stagedContent } from "./worktree_content.ts";
+
+/** A section of `.gitmodules`. */
+export interface Submodule {
+  readonly name: ByteString;
+  readonly path: ByteString;
+  /** A value of the section. */
+  declared(key: string): ByteString | undefined;
+}
+
+/** Whether a name stays inside `.git/modules`. */
+export function isSubmoduleName(name: ByteString): boolean {
+  return name !== "" && !name.split(/[\\/]/).includes("..");
+}
+
+/** The submodules of a worktree, by path. */
+export function readSubmodules(repository: Repository): Map<ByteString, Submodule> {
+  const data = readFileIfAny(repository.worktreePath(".gitmodules")) ??
+    stagedContent(repository, ".gitmodules");
+  const tokens = parseConfig(data ? toByteString(data) : "", "file .gitmodules");
+  // A value that starts with a dash could be taken for an option.
+  const values = new Map(
+    tokens.filter(({ value }) => value !== undefined && !/^-|[\r\n]/.test(value)).map((
+      { key, value },
+    ) => [key, value!]),
+  );
+  const modules = new Map<ByteString, Submodule>();
+  for (const [key, path] of values) {
+    const name = /^submodule\.(.*)\.path$/.exec(key)?.[1];
+    if (name === undefined) continue;
+    if (isSubmoduleName(name)) {
+      modules.set(path, {
+        name,
+        path,
+        declared: (key) => values.get(`submodule.${name}.${key}`),
+      });
+    } else repository.onWarning?.(`ignoring suspicious submodule name: ${name}`);
+  }
+  return modules;
+}
+
+/** A setting of a submodule: the user's, else that of `.gitmodules`. */
+export function submoduleSetting(
+  { config }: Repository,
+  module: Submodule | undefined,
+  key: string,
+): ByteString | undefined {
+  return module && (config.get(`submodule.${module.name}.${key}`) ?? module.declared(key));
+}
+
+/** Whether the user wants a submodule checked out. */
+export function isActiveSubmodule(
+  { config }: Repository,
+  { name, path }: Pick<Submodule, "name" | "path">,
+): boolean {
+  const patterns = config.all("submodule.active");
+  return config.bool(`submodule.${name}.active`) ??
+    (patterns.length > 0
+      ? new Pathspec(patterns).matches(path, true)
+      : config.has(`submodule.${name}.url`));
+}
+
+/** The worktree of a submodule. Throws `GitError` ("unsafe") where a link would lead elsewhere. */
+export function submoduleWorktree(repository: Repository, path: ByteString): ByteString {
+  ensureSafePath(path);
+  const link = linkAbove(repository, `${path}/`);
+  if (link !== undefined) {
+    throw new GitError(
+      "unsafe",
+      `expected '${link}' in submodule path '${path}' not to be a symbolic link`,
+    );
+  }
+  return repository.worktreePath(path);
+}
+
+/** The Git directory of a submodule. Throws `GitError` ("unsafe") when it is inside another's. */
+export function submoduleGitDir({ paths }: Repository, name: ByteString): ByteString {
+  const root = `${paths.gitDir}/modules`;
+  const outer = directoriesAbove(name.replaceAll("\\", "/")).find((above) =>
+    isGitDirectory(`${root}/${above}`)
+  );
+  if (outer !== undefined) {
+    throw new GitError(
+      "unsafe",
+      `submodule git dir '${root}/${name}' is inside git dir '${root}/${outer}'`,
+    );
+  }
+  return `${root}/${name}`;
+}
+
+/** Whether a submodule is checked out. */
+export function isPopulated(repository: Repository, path: ByteString): boolean {
+  return exists(`${submoduleWorktree(repository, path)}/.git`);
+}
+
+/** Opens a submodule; `undefined` when it is not checked out. */
+export function openSubmodule(repository: Repository, path: ByteString): Repository | undefined {
+  return isPopulated(repository, path)
+    ? repository.openAt(decodeText(repository.worktreePath(path)))
+    : undefined;
+}
+
+/** Points a worktree and its Git directory at each other, and likewise the submodules inside. */
+export function connectSubmodule(workTree: ByteString, gitDir: ByteString): void {
+  makeDirectories(workTree);
+  writeFile(`${workTree}/.git`, `gitdir: ${relativePath(workTree, gitDir)}\n`);
+  writeSettings(`${gitDir}/config`, { "core.worktree": relativePath(gitDir, workTree) });
+  using inner = Repository.at({ gitDir, commonDir: gitDir, workTree });
+  for (const module of readSubmodules(inner).values()) absorbSubmodule(inner, module);
+}
+
+/** Moves a submodule's `.git` directory into the superproject's; returns whether there was one. */
+export function absorbSubmodule(repository: Repository, { name, path }: Submodule): boolean {
+  const workTree = submoduleWorktree(repository, path), gitDir = submoduleGitDir(repository, name);
+  const info = lstat(`${workTree}/.git`);
+  if (info?.isDirectory) {
+    if (exists(gitDir) || exists(`${workTree}/.git/worktrees`)) {
+      throw new GitError("exists", `cannot move the git directory of '${path}' to '${gitDir}'`);
+    }
+    movePath(`${workTree}/.git`, gitDir);
+  }
+  if (info !== undefined && isGitDirectory(gitDir)) connectSubmodule(workTree, gitDir);
+  return info?.isDirectory ?? false;
+}
+
+/** Whether removing a submodule's worktree would lose anything. */
+export function submoduleHasChanges(
+  repository: Repository,
+  index: GitIndex,
+  path: ByteString,
+): boolean {
+  if (!isPopulated(repository, path)) {
+    return listDirectory(repository.worktreePath(path)).length > 0;
+  }
+  return diffIndexWorktree(repository, index, new Pathspec([path], "", "", { literal: true }), {
+    submodules: () => "none",
+  }).length > 0;
+}
+
+/** Removes the section of a submodule from a configuration file. */
+export function removeSubmoduleSection(file: ByteString, name: ByteString): void {
+  updateConfigFile(
+    file,
+    (text) => renameSection(text, `file ${file}`, `submodule.${name}`, undefined),
+  );
+}
+
+/** Removes a submodule's worktree and its section of `.gitmodules`; its history stays. */
+export function removeSubmodule(repository: Repository, index: GitIndex, path: ByteString): void {
+  const module = readSubmodules(repository).get(path);
+  const workTree = submoduleWorktree(repository, path);
+  if (module !== undefined) absorbSubmodule(repository, module);
+  if (isDirectory(`${workTree}/.git`)) {
+    throw new GitError("not_found", `could not lookup name for submodule '${path}'`);
+  }
+  removeTree(workTree);
+  if (module === undefined || !exists(repository.worktreePath(".gitmodules"))) return;
+  removeSubmoduleSection(repository.worktreePath(".gitmodules"), module.name);
+  stageFile(repository, index, ".gitmodules");
+}
+
+/** Updates `.gitmodules` and the link to the Git directory after a submodule was moved. */
+export function recordSubmoduleMove(
+  repository: Repository,
+  index: GitIndex,
+  from: ByteString,
+  path: ByteString,
+): void {
+  const module = readSubmodules(repository).get(from);
+  if (module === undefined) return;
+  if (lstat(repository.worktreePath(`${path}/.git`))?.isFile) {
+    absorbSubmodule(repository, { ...module, path });
+  }
+  writeSettings(repository.worktreePath(".gitmodules"), {
+    [`submodule.${module.name}.path`]: path,
+  });
+  stageFile(repository, index, ".gitmodules");
+}
+
+/** A submodule's URL; `./` and `../` count from the superproject's remote. `up` leads to its top. */
+export function resolveSubmoduleUrl(
+  repository: Repository,
+  url: ByteString,
+  up: ByteString = "",
+): ByteString {
+  const steps = /^(?:\.\.?\/)*/.exec(url)![0];
+  if (steps === "") return url;
+  const remote = repository.config.get(`remote.${defaultRemoteName(repository)}.url`) ??
+    repository.paths.workTree!;
+  const host = /^(?:\w[\w+.-]*:\/\/[^/]*|[^/]*:)?/.exec(remote)![0];
+  const path = normalisePath(`${remote.slice(host.length)}/${url}`);
+  return host === "" && !isAbsolute(path) ? up + path : host + path;
+}

@@ -1,0 +1,100 @@
+/**
+ * Who may read and write which repository of a host.
+ *
+ * @module
+ */
+import { nodeCrypto } from "../_builtins.ts";
+import { decodeText, fromHex } from "../_bytes.ts";
+import { splitWords } from "../_program.ts";
+import { GitError } from "../errors.ts";
+import { wildmatch } from "../wildmatch.ts";
+import type { HostAccess } from "./host.ts";
+
+interface Rule {
+  name: string;
+  digest: string | undefined;
+  write: boolean;
+  patterns: string[];
+}
+
+const authenticated = new WeakMap<Request, string>();
+
+function credentialOf(request: Request): { name?: string; secret: string } | undefined {
+  const [, scheme, value] =
+    /^(basic|bearer) +(\S+)$/i.exec(request.headers.get("authorization") ?? "") ?? [];
+  if (value === undefined) return undefined;
+  if (scheme!.toLowerCase() === "bearer") return { secret: value };
+  try {
+    const [name = "", ...secret] = decodeText(atob(value)).split(":");
+    return { name, secret: secret.join(":") };
+  } catch {
+    return undefined;
+  }
+}
+
+/** The user behind a request: the one whom the rules recognised, else the one it names. */
+export function userOf(request: Request): string {
+  return authenticated.get(request) ?? credentialOf(request)?.name ?? "anonymous";
+}
+
+function digestOf(secret: string): string {
+  return nodeCrypto().createHash("sha256").update(secret).digest("hex");
+}
+
+function parseRule(line: string, at: number): Rule[] {
+  if (/^\s*(#|$)/.test(line)) return [];
+  const [name = "", secret = "", access, ...patterns] = splitWords(line);
+  if (
+    (access !== "read" && access !== "write") || patterns.length === 0 || secret === "" ||
+    (name === "*") !== (secret === "-") || /^sha256:(?![0-9a-f]{64}$)/.test(secret)
+  ) {
+    throw new GitError(
+      "invalid",
+      `line ${
+        at + 1
+      } of the access rules is not "<user> <secret> read|write <repository>..." or "* - read|write <repository>..."`,
+    );
+  }
+  return [{
+    name,
+    digest: name === "*" ? undefined : /^sha256:(.*)/.exec(secret)?.[1] ?? digestOf(secret),
+    write: access === "write",
+    patterns,
+  }];
+}
+
+/**
+ * Makes the `authorize` of a host from lines of `<user> <secret> read|write <repository>...`.
+ *
+ * A secret is the user's password or a bearer token, as it is or as `sha256:<hex>`. `* -` stands for
+ * everybody. Repositories are glob patterns in which `*` also matches slashes; `.git` may be left
+ * out. Throws `GitError` ("invalid") for any other line.
+ *
+ * @example
+ * ```ts
+ * import { accessRules, createGitHost } from "@groundwork/std/git/host";
+ *
+ * createGitHost({ root: "/srv/git", authorize: accessRules("ci t0ken write *\n* - read public/*") });
+ * ```
+ */
+export function accessRules(text: string): (access: HostAccess) => boolean | "challenge" {
+  const rules = text.split("\n").flatMap(parseRule);
+  return ({ repository, write, request }) => {
+    const credential = credentialOf(request);
+    const digest = fromHex(digestOf(credential?.secret ?? ""));
+    const own = rules.filter((rule) =>
+      credential && rule.digest && nodeCrypto().timingSafeEqual(fromHex(rule.digest), digest) &&
+      (credential.name ?? rule.name) === rule.name
+    );
+    authenticated.set(request, own[0]?.name ?? "anonymous");
+    const grants = (rule: Rule) =>
+      (rule.write || !write) &&
+      rule.patterns.some((pattern) =>
+        wildmatch(pattern, repository) || wildmatch(`${pattern}.git`, repository)
+      );
+    if (rules.some((rule) => (rule.name === "*" || own.includes(rule)) && grants(rule))) {
+      return true;
+    }
+    return own.length === 0 && "challenge";
+  };
+}

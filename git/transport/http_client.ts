@@ -1,0 +1,94 @@
+/**
+ * `fetch()` by the settings `http.ssl*` and `http.proxy`.
+ *
+ * @module
+ */
+import { type ByteString, decodeText } from "../_bytes.ts";
+import { isDirectory, listDirectory, nativePath } from "../_files.ts";
+import { Config, expandHome, parseBool } from "../config.ts";
+import { GitError } from "../errors.ts";
+import type { Environment } from "../ident.ts";
+import { httpSettings } from "./http_transport.ts";
+
+/** Sends requests; redirects are left to the caller. */
+export interface HttpClient {
+  fetch(url: URL, init: RequestInit): Promise<Response>;
+  close(): void;
+}
+
+/** Deno's own client always verifies the server; that of `node:https` can be told not to. */
+async function fetchUnverified(
+  url: URL,
+  init: RequestInit,
+  identity: { cert?: string; key?: string },
+): Promise<Response> {
+  const [https, { Readable }] = await Promise.all([import("node:https"), import("node:stream")]);
+  const { method, headers, body, signal } = new Request(url, init);
+  return await new Promise((resolve, reject) => {
+    const options = {
+      ...identity,
+      method,
+      signal,
+      headers: Object.fromEntries(headers),
+      agent: false,
+      rejectUnauthorized: false,
+    };
+    const request = https.request(url, options, (response) => {
+      const status = response.statusCode!;
+      const content = [204, 205, 304].includes(status)
+        ? null
+        : ReadableStream.from<Uint8Array>(response);
+      resolve(
+        new Response(content, { status, headers: response.headers as Record<string, string> }),
+      );
+    }).on("error", reject);
+    Readable.from(body ?? []).on("error", reject).pipe(request);
+  });
+}
+
+/** The client for an address. The variables `GIT_SSL_*` win over the settings. */
+export function httpClient(
+  url: URL,
+  config: Config = new Config(),
+  environment?: Environment,
+): HttpClient {
+  const setting = (key: string) => httpSettings(config, url, key).at(-1);
+  const path = (name: string) =>
+    expandHome(
+      environment?.get(`GIT_SSL_${name}`) ?? setting(`ssl${name.toLowerCase()}`) ?? "",
+      environment?.get("HOME"),
+    );
+  const read = (file: ByteString) => Deno.readTextFileSync(nativePath(file));
+  const identity = path("CERT")
+    ? { cert: read(path("CERT")), key: read(path("KEY") || path("CERT")) }
+    : {};
+  const verifies = environment?.get("GIT_SSL_NO_VERIFY") === undefined &&
+    parseBool(setting("sslverify")) !== false;
+  const caCerts = [
+    path("CAINFO"),
+    ...(path("CAPATH") ? listDirectory(path("CAPATH")) : []).map(({ name }) =>
+      `${path("CAPATH")}/${name}`
+    ),
+  ].filter((file) => file !== "" && !isDirectory(file)).map(read);
+  const proxy = decodeText(setting("proxy") ?? "");
+  if (proxy && !verifies) {
+    throw new GitError(
+      "usage",
+      "http.sslVerify=false does not work with http.proxy; set http.sslCAInfo instead",
+    );
+  }
+  const client = caCerts.length > 0 || proxy || identity.cert
+    ? Deno.createHttpClient({
+      caCerts,
+      ...identity,
+      ...(proxy && { proxy: { url: proxy.includes("://") ? proxy : `http://${proxy}` } }),
+    })
+    : undefined;
+  return {
+    fetch: (to, init) =>
+      !verifies && to.protocol === "https:"
+        ? fetchUnverified(to, init, identity)
+        : fetch(to, { ...init, redirect: "manual", ...(client && { client }) }),
+    close: () => client?.close(),
+  };
+}
