@@ -215,19 +215,24 @@ export function readAt(file: Deno.FsFile, out: Uint8Array, position: number): nu
 /** The directory part of a path; "." when there is none. */
 export function directoryName(path: ByteString): ByteString {
   const slash = path.lastIndexOf("/");
-  return slash < 0 ? "." : slash === 0 ? "/" : path.slice(0, slash);
+  return slash < 0 ? "." : path.slice(
+    0,
+    slash === 0 || (slash === 2 && isAbsolute(path) && path[1] === ":") ? slash + 1 : slash,
+  );
 }
 
 /** Joins two path parts; an absolute second part wins. */
 export function joinPath(base: ByteString, path: ByteString): ByteString {
-  if (path.startsWith("/") || base === "" || base === ".") return path === "" ? base : path;
+  if (isAbsolute(path) || base === "" || base === ".") return path === "" ? base : path;
   if (path === "" || path === ".") return base;
   return base.endsWith("/") ? base + path : `${base}/${path}`;
 }
 
 /** Resolves `.` and `..` textually in an absolute path. */
 export function normalisePath(path: ByteString): ByteString {
+  path = withSlashes(path);
   const absolute = path.startsWith("/");
+  if (!absolute && isAbsolute(path)) return path.slice(0, 2) + normalisePath(path.slice(2));
   const out: string[] = [];
   for (const part of path.split("/")) {
     if (part === "" || part === ".") continue;

@@ -73,6 +73,7 @@ export function parseAttributes(text: ByteString, base: ByteString): AttributeFi
 export class Attributes {
   #files = new Map<ByteString, AttributeFile | undefined>();
   readonly #read: (path: ByteString) => ByteString | undefined;
+  readonly #fold: boolean;
   readonly #global: AttributeFile[];
   readonly #info: AttributeFile | undefined;
 
@@ -81,7 +82,9 @@ export class Attributes {
     read: (path: ByteString) => ByteString | undefined,
     globals: ByteString[] = [],
     info?: ByteString,
+    fold = false,
   ) {
+    this.#fold = fold;
     this.#read = read;
     this.#global = [BUILTIN, ...globals].map((text) => parseAttributes(text, ""));
     this.#info = info === undefined ? undefined : parseAttributes(info, "");
@@ -117,7 +120,7 @@ export class Attributes {
       const { rules } = levels[i]!;
       for (let k = rules.length - 1; k >= 0; k--) {
         const rule = rules[k]!;
-        if (!matchesRule(rule, path)) continue;
+        if (!matchesRule(rule, path, this.#fold)) continue;
         this.#apply(rule.states, out, macros, 0);
       }
     }
@@ -144,14 +147,14 @@ export class Attributes {
   }
 }
 
-function matchesRule(rule: Rule, path: ByteString): boolean {
+function matchesRule(rule: Rule, path: ByteString, fold: boolean): boolean {
   if (!path.startsWith(rule.base)) return false;
   const directory = path.endsWith("/");
   if (rule.directory && !directory) return false;
   const inner = (directory ? path.slice(0, -1) : path).slice(rule.base.length);
   if (!rule.anchored) {
     const name = inner.slice(inner.lastIndexOf("/") + 1);
-    return wildmatch(rule.pattern, name);
+    return wildmatch(rule.pattern, name, { fold });
   }
-  return wildmatch(rule.pattern, inner, { pathname: true });
+  return wildmatch(rule.pattern, inner, { pathname: true, fold });
 }

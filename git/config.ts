@@ -8,6 +8,7 @@
 import { type ByteString, encodeText, trimSpace, trimSpaceEnd, trimSpaceStart } from "./_bytes.ts";
 import {
   directoryName,
+  isAbsolute,
   joinPath,
   lstat,
   nativePath,
@@ -271,7 +272,7 @@ function conditionHolds(
     pattern = expandHome(pattern, context.home);
     if (pattern.startsWith("./")) {
       pattern = `${directoryName(realPath(file))}/${pattern.slice(2)}`;
-    } else if (!pattern.startsWith("/")) pattern = `**/${pattern}`;
+    } else if (!isAbsolute(pattern)) pattern = `**/${pattern}`;
     if (pattern.endsWith("/")) pattern += "**";
     const flags = { pathname: true, fold };
     return wildmatch(pattern, context.gitDir, flags) ||
@@ -349,7 +350,7 @@ export function readConfigText(
     }
     let path = expandHome(token.value, context.home);
     let shown = path;
-    if (!path.startsWith("/")) {
+    if (!isAbsolute(path)) {
       if (source.originType !== "file") {
         throw new GitError("invalid", "relative config includes must come from files");
       }
@@ -756,7 +757,7 @@ function danglingTarget(path: ByteString): ByteString {
   let at = path;
   for (let depth = 0; depth < 5 && lstat(at)?.isSymlink; depth++) {
     const target = encodeText(Deno.readLinkSync(nativePath(at)));
-    at = target.startsWith("/") ? target : joinPath(directoryName(at), target);
+    at = isAbsolute(target) ? target : joinPath(directoryName(at), target);
   }
   return at;
 }

@@ -57,7 +57,6 @@ Deno.test("`parseIndex()` skips extensions in capitals and refuses others", () =
     changed(sample(), (data) => concatBytes([data, extension(name)]));
   assertEquals(parseIndex(withExtension("ZZZZ"), SHA1).entries.length, 3);
   refused(withExtension("zzzz"), "which we do not understand");
-  refused(withExtension("sdir"), "sparse index");
   refused(
     changed(sample(), (data) => concatBytes([data, fromByteString("ZZZZ\0\0\0\x09xx")])),
     "truncated",

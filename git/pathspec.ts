@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "./_bytes.ts";
-import { normalisePath } from "./_files.ts";
+import { isAbsolute, normalisePath } from "./_files.ts";
 import { GitError } from "./errors.ts";
 import { hasWildcard, wildmatch } from "./wildmatch.ts";
 
@@ -166,7 +166,7 @@ function parseItem(
   }
   if (noglob && !glob) literal = true;
   let path: ByteString;
-  if (text.startsWith("/") && top !== "") {
+  if (isAbsolute(text) && top !== "") {
     const clean = normalisePath(text);
     if (clean === top) path = "";
     else if (clean.startsWith(`${top}/`)) path = clean.slice(top.length + 1);

@@ -7,6 +7,7 @@ import { type ByteString, decodeText, encodeText, trimSpace, trimSpaceEnd } from
 import {
   directoryName,
   exists,
+  isAbsolute,
   isDirectory,
   joinPath,
   listDirectory,
@@ -15,6 +16,7 @@ import {
   nativePath,
   normalisePath,
   readTextIfAny,
+  realPath,
   removeFile,
   stat,
   temporaryName,
@@ -134,7 +136,7 @@ export function commonDirectory(
   const text = readTextIfAny(`${gitDir}/commondir`);
   if (text === undefined) return gitDir;
   const path = joinPath(gitDir, trimSpaceEnd(text));
-  return path.startsWith("/") ? normalisePath(path) : path;
+  return isAbsolute(path) ? normalisePath(path) : path;
 }
 
 /** Reads a `.git` file (`gitdir: …`). `undefined` when it is none. Throws when it leads nowhere. */
@@ -148,9 +150,9 @@ export function readGitFile(path: ByteString): ByteString | undefined {
   }
   const target = text.slice(8).replace(/[\r\n]+$/, "");
   if (target === "") throw new GitError("invalid", `no path in gitfile: ${path}`);
-  const full = target.startsWith("/") ? target : joinPath(directoryName(path), target);
+  const full = isAbsolute(target) ? target : joinPath(directoryName(path), target);
   if (!isGitDirectory(full)) throw new GitError("not_found", `not a git repository: ${full}`);
-  return encodeText(Deno.realPathSync(nativePath(full)));
+  return realPath(full);
 }
 
 /** What discovery found. */
@@ -173,16 +175,9 @@ export function discoverRepository(
 ): Discovery | undefined {
   const absolute = normalisePath(start) || "/";
   const ceilings = (environment.get("GIT_CEILING_DIRECTORIES") ?? "").split(":").filter((path) =>
-    path.startsWith("/")
+    isAbsolute(path)
   )
-    .map((path) => {
-      const clean = normalisePath(path);
-      try {
-        return encodeText(Deno.realPathSync(nativePath(clean)));
-      } catch {
-        return clean;
-      }
-    });
+    .map((path) => realPath(normalisePath(path)));
   const device = environment.get("GIT_DISCOVERY_ACROSS_FILESYSTEM") === "1"
     ? undefined
     : stat(absolute)?.dev;
@@ -215,8 +210,8 @@ export function discoverRepository(
         found: at,
       };
     }
-    if (at === "/") return undefined;
     const above = directoryName(at);
+    if (above === at) return undefined;
     if (ceilings.includes(above) || (device !== undefined && stat(above)?.dev !== device)) {
       return undefined;
     }
@@ -300,7 +295,11 @@ export function configPaths(
 ): { system: ByteString | undefined; global: ByteString[] } {
   const home = environment.get("HOME");
   const noSystem = /^(1|true|yes|on)$/i.test(environment.get("GIT_CONFIG_NOSYSTEM") ?? "");
-  const system = noSystem ? undefined : environment.get("GIT_CONFIG_SYSTEM") ?? "/etc/gitconfig";
+  const system = noSystem
+    ? undefined
+    : environment.get("GIT_CONFIG_SYSTEM") ?? (Deno.build.os === "windows"
+      ? `${environment.get("ProgramFiles") ?? "C:/Program Files"}/Git/etc/gitconfig`
+      : "/etc/gitconfig");
   const forced = environment.get("GIT_CONFIG_GLOBAL");
   if (forced !== undefined) return { system, global: forced === "" ? [] : [forced] };
   const xdg = environment.get("XDG_CONFIG_HOME") ||
@@ -364,7 +363,7 @@ function pushOverride(
   entries.push({ key, value, scope: "command", originType: "command line", origin: "", line: 0 });
   if (key === "include.path" && context.includes && value !== undefined) {
     const path = expandHome(value, context.home);
-    if (!path.startsWith("/")) {
+    if (!isAbsolute(path)) {
       throw new GitError("invalid", "relative config includes must come from files");
     }
     const text = readTextIfAny(path);
@@ -461,7 +460,7 @@ function overrideKey(key: ByteString): ByteString {
 
 /** A path made absolute against the current directory. */
 export function absolutePath(path: ByteString): ByteString {
-  return path.startsWith("/")
+  return isAbsolute(path)
     ? normalisePath(path)
     : normalisePath(`${encodeText(currentProcess().cwd())}/${path}`);
 }
@@ -698,9 +697,7 @@ export function initRepository(
     const separate = absolutePath(options.separateGitDir);
     if (existing !== undefined) {
       // A symbolic link at `.git` stays and gets the new address written through it.
-      const from = existing.isFile
-        ? readGitFile(gitDir)!
-        : encodeText(Deno.realPathSync(nativePath(gitDir)));
+      const from = existing.isFile ? readGitFile(gitDir)! : realPath(gitDir);
       if (from !== separate) {
         makeDirectories(directoryName(separate));
         Deno.renameSync(nativePath(from), nativePath(separate));

@@ -6,6 +6,7 @@
  */
 import { type ByteString, decodeText, fromByteString, toByteString } from "./_bytes.ts";
 import {
+  isAbsolute,
   listDirectory,
   lstat,
   readFileIfAny,
@@ -221,7 +222,7 @@ export function submoduleHead(path: ByteString): string | undefined {
   if (info.isFile) {
     const text = readTextIfAny(gitDir)?.trim() ?? "";
     if (!text.startsWith("gitdir: ")) return undefined;
-    gitDir = text.slice(8).startsWith("/") ? text.slice(8) : `${path}/${text.slice(8)}`;
+    gitDir = isAbsolute(text.slice(8)) ? text.slice(8) : `${path}/${text.slice(8)}`;
   }
   const commonDir = commonDirectory(gitDir);
   const algorithm = /objectformat\s*=\s*sha256/i.test(readTextIfAny(`${commonDir}/config`) ?? "")

@@ -55,12 +55,18 @@ export function decodeFile(path: ByteString, data: Uint8Array, encoding: string)
     if (text === undefined) throw failed(path, encoding, "UTF-8");
     return fromByteString(text);
   }
-  const mark = markOf(data, wide.bytes);
+  const mark = markOf(data, wide.bytes), family = `UTF-${wide.bytes * 8}`;
   if (wide.marked && mark === undefined) {
-    throw new GitError("encoding", `BOM is required in '${path}' if encoded as ${encoding}`);
+    throw new GitError(
+      "encoding",
+      `BOM is required in '${path}' if encoded as ${encoding}\nhint: Please use ${family}BE or ${family}LE as working-tree-encoding.`,
+    );
   }
   if (!wide.marked && mark !== undefined) {
-    throw new GitError("encoding", `BOM is prohibited in '${path}' if encoded as ${encoding}`);
+    throw new GitError(
+      "encoding",
+      `BOM is prohibited in '${path}' if encoded as ${encoding}\nhint: Please use ${family} as working-tree-encoding.`,
+    );
   }
   const bigEndian = wide.bigEndian ?? mark === "big";
   const body = mark === undefined ? data : data.subarray(wide.bytes);

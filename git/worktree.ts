@@ -321,7 +321,10 @@ export function switchTree(
     if (entry.stage === 0) current.set(entry.path, entry);
   }
   const update = options.updateWorktree ?? true;
-  const wouldLoseUntracked = untrackedGuard(repository, index, options.overwriteIgnored);
+  const includes = options.sparse === false ? undefined : sparseFilterOf(repository);
+  const guard = untrackedGuard(repository, index, options.overwriteIgnored);
+  const wouldLoseUntracked = (path: ByteString, mode: number) =>
+    includes?.(path) !== false && guard(path, mode);
   const same = (
     a: { mode: number; id: string } | undefined,
     b: { mode: number; id: string } | undefined,
@@ -389,7 +392,7 @@ export function switchTree(
     throw new SwitchError(conflicts);
   }
   if (options.dry) return;
-  const includes = options.sparse === false ? undefined : sparseFilterOf(repository);
+
   const writes: TreeFile[] = [];
   for (const file of plan.write) {
     const skipWorktree = includes?.(file.path) === false;
@@ -398,7 +401,7 @@ export function switchTree(
     if (skipWorktree && index.hasPath(file.path)) plan.remove.push(file.path);
   }
   if (update) {
-    prepareCheckout(repository, writes);
+    prepareCheckout(repository, writes, plan.remove);
     for (const path of plan.remove) removeWorktreeFile(repository, path);
   }
   for (const [done, { path, mode, id }] of writes.entries()) {

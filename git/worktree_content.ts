@@ -60,6 +60,7 @@ export function attributesFrom(
     },
     file ? [readTextIfAny(expandHome(file, home)) ?? ""] : [],
     readTextIfAny(`${paths.commonDir}/info/attributes`),
+    config.bool("core.ignorecase", false),
   );
 }
 
@@ -81,11 +82,18 @@ export function attributesOf(repository: Repository): Attributes {
   return cache.get(repository)!;
 }
 
+/** Makes conversions follow other attributes than the worktree's, until the index is read again. */
+export function useAttributes(repository: Repository, attributes: Attributes): void {
+  cache.set(repository, attributes);
+}
+
 /** Before files are written: their own `.gitattributes` count, and what they need is fetched. */
 export function prepareCheckout(
   repository: Repository,
   files: readonly { path: ByteString; mode: number; id: ObjectId }[],
+  removed: readonly ByteString[] = [],
 ): void {
+  const gone = new Set(removed);
   const { objects, paths } = repository;
   objects.prefetch(files.filter(({ mode }) => !isGitlinkMode(mode)).map(({ id }) => id));
   const incoming = new Map(
@@ -98,6 +106,8 @@ export function prepareCheckout(
       (path) =>
         incoming.has(path)
           ? readBlob(objects, incoming.get(path)!)
+          : gone.has(path)
+          ? undefined
           : attributesFile(repository, path),
     ),
   );

@@ -6,6 +6,7 @@
 import { type ByteString, encodeText } from "./_bytes.ts";
 import {
   directoryName,
+  isAbsolute,
   listDirectory,
   nativePath,
   normalisePath,
@@ -77,7 +78,7 @@ export function listWorktrees(repository: Repository): WorktreeInfo[] {
     const gitDir = `${commonDir}/worktrees/${name}`;
     const text = readTextIfAny(`${gitDir}/gitdir`)?.trimEnd();
     if (text === undefined || text === "") continue;
-    const dotGit = text.startsWith("/") ? text : normalisePath(`${gitDir}/${text}`);
+    const dotGit = isAbsolute(text) ? text : normalisePath(`${gitDir}/${text}`);
     read(name, gitDir, dotGit.endsWith("/.git") ? directoryName(dotGit) : dotGit, false);
   }
   return out;

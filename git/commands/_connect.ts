@@ -5,7 +5,7 @@
  * @module
  */
 import { type ByteString, decodeText, encodeText, toByteString } from "../_bytes.ts";
-import { stat } from "../_files.ts";
+import { isAbsolute, stat } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { isExecutable, runChild, runProgram, shellPath, shellQuote } from "../_program.ts";
 import type { Config } from "../config.ts";
@@ -57,9 +57,7 @@ function runServedHook(
 ): number {
   const { gitDir, commonDir } = repository.paths;
   const directory = repository.config.get("core.hookspath") ?? `${commonDir}/hooks`;
-  const path = directory.startsWith("/")
-    ? `${directory}/${name}`
-    : `${gitDir}/${directory}/${name}`;
+  const path = isAbsolute(directory) ? `${directory}/${name}` : `${gitDir}/${directory}/${name}`;
   if (!isExecutable(path)) return 0;
   const env: Record<string, string | undefined> = {
     ...Object.fromEntries(LOCAL_VARIABLES.map((name) => [name, undefined])),
@@ -261,7 +259,7 @@ function connectTo(cli: Cli, url: ByteString, options: ConnectOptions): Transpor
       return new DaemonTransport(address.host, address.port, address.path);
     case "file": {
       allowed(cli, config, "file");
-      const path = address.path.startsWith("/")
+      const path = isAbsolute(address.path)
         ? address.path
         : `${encodeText(currentProcess().cwd())}/${address.path}`;
       if (options.program !== undefined && !isOwnProgram(options.program)) {

@@ -13,6 +13,7 @@ import {
 } from "../_bytes.ts";
 import {
   exists,
+  isAbsolute,
   isDirectory,
   joinPath,
   nativePath,
@@ -31,6 +32,7 @@ import { LockFile } from "../lock_file.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
+import { unquotePath } from "../quote.ts";
 import {
   absolutePath,
   commonDirectory,
@@ -48,7 +50,6 @@ import {
   type RevisionOptions,
 } from "../revision.ts";
 import { commandPromisor } from "./_promisor.ts";
-import { unquotePath } from "../quote.ts";
 
 /** Ends a command with a message and an exit code. */
 export class Exit extends Error {
@@ -300,9 +301,7 @@ export class Cli {
       )?.value;
       if (workTreeText !== undefined) workTree = workTreeText;
       else if (configured !== undefined) {
-        workTree = configured.startsWith("/")
-          ? configured
-          : joinPath(absolutePath(gitDir), configured);
+        workTree = isAbsolute(configured) ? configured : joinPath(absolutePath(gitDir), configured);
       } else if (
         probe.bool("core.bare", false) || global.bare || env.get("GIT_IMPLICIT_WORK_TREE") === "0"
       ) {
@@ -336,7 +335,7 @@ export class Cli {
       if (workTreeText !== undefined) workTree = realPath(absolutePath(workTreeText));
       else if (configured !== undefined && !isBare) {
         workTree = realPath(
-          configured.startsWith("/") ? configured : normalisePath(joinPath(gitDir, configured)),
+          isAbsolute(configured) ? configured : normalisePath(joinPath(gitDir, configured)),
         );
       } else if (isBare || global.bare) workTree = undefined;
       else if (
@@ -507,7 +506,7 @@ export class Cli {
   pathArgument(argument: ByteString): ByteString {
     const { workTree } = this.repo.paths;
     let path: ByteString;
-    if (argument.startsWith("/")) {
+    if (isAbsolute(argument)) {
       const top = workTree ?? "";
       const clean = normalisePath(argument);
       if (clean === top) return "";
@@ -533,7 +532,7 @@ export class Cli {
 
   /** A file argument as a path from where the process is now. */
   fileArgument(argument: ByteString): ByteString {
-    return argument.startsWith("/") ? argument : `${this.startDirectory}/${argument}`;
+    return isAbsolute(argument) ? argument : `${this.startDirectory}/${argument}`;
   }
 
   /** The file of a hook, or `undefined` when there is none that can run. */

@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
-import { readTextIfAny } from "../_files.ts";
+import { isAbsolute, readTextIfAny } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { runProgram, shellCommand } from "../_program.ts";
 import type { Config } from "../config.ts";
@@ -71,7 +71,7 @@ export class CommandCredentials implements CredentialSource {
   #run(helper: ByteString, action: string, input: ByteString): string {
     const line = helper.startsWith("!")
       ? helper.slice(1)
-      : helper.startsWith("/")
+      : isAbsolute(helper)
       ? helper
       : `git credential-${helper}`;
     const { stdout } = runProgram(shellCommand(line, action), { input, stdout: "capture" });

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, decodeText } from "../_bytes.ts";
 import { baseName, temporaryFile } from "../_files.ts";
 import { runProgram, shellCommand } from "../_program.ts";
 import type { DiffDriver } from "../diff/diff_format.ts";
@@ -99,7 +99,7 @@ function run(
   const cwd = cli.findRepository()?.paths.workTree ?? cli.startDirectory;
   const { code, stdout } = runProgram(shellCommand(command, ...args), {
     cwd,
-    env: environment,
+    env: { GIT_PREFIX: decodeText(cli.prefix), ...environment },
     inherit: true,
     stdout: "capture",
   });

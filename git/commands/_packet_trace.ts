@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, decodeText, fromByteString, toByteString } from "../_bytes.ts";
-import { writeAll } from "../_files.ts";
+import { isAbsolute, writeAll } from "../_files.ts";
 import type { PacketStream } from "../transport/packet_stream.ts";
 import { type Packet, PacketReader } from "../transport/pkt_line.ts";
 import type { GitService, RequestBody, Transport } from "../transport/transport.ts";
@@ -16,7 +16,7 @@ export function traced(cli: Cli, transport: Transport, name: string): Transport 
   if (target === undefined || target === "" || /^(?:0|false|no|off)$/i.test(target)) {
     return transport;
   }
-  const append = target.startsWith("/") ? decodeText(target) : undefined;
+  const append = isAbsolute(target) ? decodeText(target) : undefined;
   return new TracedTransport(transport, name, (line) => {
     if (append === undefined) {
       cli.err(line);

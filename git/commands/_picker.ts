@@ -256,7 +256,7 @@ class Picker {
       current = writeIndexTree(repo, index);
     } else if (this.#dirty(index, headTree)) this.#refuseDirty();
     const parent = this.#parents(id, picked.parents);
-    if (settings.allowFastForward && parent !== undefined && parent === head) {
+    if (settings.allowFastForward && parent === head) {
       this.#fastForward(index, id, headTree);
       return 0;
     }

@@ -230,7 +230,7 @@ function showReflogs(
         continue;
       }
       count++;
-      const selector = settings.date !== undefined || /@\{[^}\d]/.test(name)
+      const selector = (settings.date !== undefined && start === null) || /@\{[^}\d]/.test(name)
         ? `${shown}@{${formatReflogDate(cli, settings, entry.who)}}`
         : `${shown}@{${n}}`;
       const { parents } = commitLinks(cli.repo.objects, entry.newId);

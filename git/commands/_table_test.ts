@@ -71,6 +71,14 @@ Deno.test("what is not there says so", async () => {
     err: "fatal: --anonymize is not supported by this Git\n",
   });
   assertStringIncludes(
+    (await git("-c", "diff.relative", "diff")).err,
+    "warning: diff.relative is not supported",
+  );
+  assertStringIncludes(
+    (await git("-c", "push.gpgSign", "push")).err,
+    "fatal: push.gpgSign is not supported",
+  );
+  assertStringIncludes(
     (await git("repack", "-b")).err,
     "warning: --write-bitmap-index is not supported",
   );

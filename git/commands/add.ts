@@ -114,6 +114,9 @@ function addPaths(cli: Cli, o: Options, index: GitIndex, spec: Pathspec): number
     reportOutsideSparse(cli, outside.concat(fresh.filter((path) => !inside(path))));
   const gone = new Set(found.removed);
   const keepsRemoved = !o.flag("update") && (o.flag("ignore-removal") || o.negated("all"));
+  const unresolved = keepsRemoved &&
+    spec.items.find(({ match }) => gone.has(match) && !index.get(match));
+  if (unresolved) die(`unable to stat '${unresolved.match}': No such file or directory`);
   const changed = o.flag("renormalize")
     ? matching().map(({ path }) => path)
     : found.changed.concat(keepsRemoved ? [] : found.removed).sort();

@@ -13,15 +13,22 @@ import { currentTime } from "../date.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { checkTreeDepth, peelTo, readBlob, readCommit, readTree } from "../objects/object_store.ts";
-import { isGitlinkMode, isTreeMode, MODE_EXECUTABLE, MODE_FILE } from "../objects/objects.ts";
+import {
+  isFileMode,
+  isGitlinkMode,
+  isTreeMode,
+  MODE_EXECUTABLE,
+  MODE_FILE,
+} from "../objects/objects.ts";
 import { expandFormat } from "../pretty.ts";
+import { unquotePath } from "../quote.ts";
 import { FLUSH, packet, PacketReader } from "../transport/pkt_line.ts";
 import { parseRemoteAddress } from "../transport/remote.ts";
+import { smudgeContent, useAttributes } from "../worktree_content.ts";
 import { sshCommand } from "./_connect.ts";
 import { type Cli, die } from "./_context.ts";
 import { nested } from "./_nested.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
-import { unquotePath } from "../quote.ts";
 import { makePathspec } from "./_revision_arguments.ts";
 
 const FORMATS = ["tar", "tgz", "tar.gz", "zip"];
@@ -102,6 +109,7 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
     [],
     readTextIfAny(`${repo.paths.commonDir}/info/attributes`),
   );
+  useAttributes(repo, rules);
   const entries: ArchiveEntry[] = [];
   const spec = paths.length > 0 ? makePathspec(cli, paths) : undefined;
   const seenPaths = new Set<ByteString>();
@@ -130,6 +138,7 @@ export function run(cli: Cli, args: ByteString[]): number | Promise<number> {
       if (spec !== undefined && !spec.matches(path)) continue;
       seenPaths.add(path);
       let data = readBlob(store, entry.id);
+      if (isFileMode(entry.mode)) data = smudgeContent(repo, path, data);
       if (attributes.get("export-subst") === true && commit !== undefined) {
         data = substitute(cli, data, commit);
       }

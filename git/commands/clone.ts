@@ -5,6 +5,7 @@
  */
 import { type ByteString, encodeText, fromByteString } from "../_bytes.ts";
 import {
+  isAbsolute,
   isDirectory,
   listDirectory,
   lstat,
@@ -39,6 +40,7 @@ import { prefetchLfs } from "./_lfs.ts";
 import { mustRun, nested } from "./_nested.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 import { adviseDetached } from "./_switch.ts";
+import { reportUnreadSettings } from "./_unread_settings.ts";
 import { registerPartialClone } from "./fetch.ts";
 
 const USAGE = "git clone [<options>] [--] <repo> [<dir>]";
@@ -111,13 +113,14 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     }
   }
   const outside = outsideConfig(cli, settings);
+  reportUnreadSettings(cli, "clone", outside);
   let url = name;
   const path = localPath(name);
   const bundle = path === undefined && !name.startsWith("-") && stat(name)?.isFile &&
     isBundle(name);
   if (path !== undefined || bundle) {
     // Kept as it was typed: `.` stays at its end.
-    url = name.startsWith("/") ? name : `${encodeText(currentProcess().cwd())}/${name}`;
+    url = isAbsolute(name) ? name : `${encodeText(currentProcess().cwd())}/${name}`;
   } else if (rewriteUrl(outside, name) === undefined && !name.includes(":")) {
     die(`repository '${name}' does not exist`);
   }
@@ -217,7 +220,7 @@ async function cloneSubmodules(cli: Cli, o: Options): Promise<number> {
 /** The Git directory that a plain path leads to. */
 function localPath(name: ByteString): ByteString | undefined {
   if (name.startsWith("-") || name.includes("://")) return undefined;
-  return findServedRepository(name.startsWith("/") ? name : absolutePath(name));
+  return findServedRepository(isAbsolute(name) ? name : absolutePath(name));
 }
 
 interface CloneRun {
@@ -399,7 +402,9 @@ async function cloneInto(cli: Cli, clone: CloneRun): Promise<boolean> {
       if (o.given(option)) cli.warn(`--${option} is ignored in local clones; use file:// instead.`);
     }
     if (stat(`${clone.local}/shallow`) !== undefined) {
-      if (o.flag("reject-shallow")) die("source repository is shallow, reject to clone.");
+      if ((o.toggle("reject-shallow") ?? outside.bool("clone.rejectshallow"))) {
+        die("source repository is shallow, reject to clone.");
+      }
       if (o.flag("local")) cli.warn("source repository is shallow, ignoring --local");
       isLocal = false;
     }
@@ -490,7 +495,10 @@ async function cloneInto(cli: Cli, clone: CloneRun): Promise<boolean> {
       });
       messages.end();
       const shallow = readTextIfAny(`${repo.paths.commonDir}/shallow`);
-      if (shallow !== undefined && !deepen && o.flag("reject-shallow")) {
+      if (
+        shallow !== undefined && !deepen &&
+        (o.toggle("reject-shallow") ?? outside.bool("clone.rejectshallow"))
+      ) {
         die("source repository is shallow, reject to clone.");
       }
       if (!isConnected(repo, wanted.map((one) => one.id), { promised: filter !== undefined })) {
@@ -619,7 +627,7 @@ function copyObjects(from: ByteString, to: ByteString, link: boolean): void {
       if (path === "info/alternates") {
         for (const line of (readTextIfAny(at) ?? "").split("\n")) {
           if (line === "" || line.startsWith("#")) continue;
-          const absolute = line.startsWith("/") ? line : absolutePath(`${from}/${line}`);
+          const absolute = isAbsolute(line) ? line : absolutePath(`${from}/${line}`);
           Deno.writeFileSync(nativePath(into), fromByteString(`${absolute}\n`), { append: true });
         }
         continue;

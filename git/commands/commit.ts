@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, decodeText } from "../_bytes.ts";
-import { readTextIfAny, stat, writeFile } from "../_files.ts";
+import { isAbsolute, readTextIfAny, stat, writeFile } from "../_files.ts";
 import { approximateDate, isApproximateDate, localZone, parseDate } from "../date.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -198,7 +198,7 @@ function readRequest(cli: Cli, o: Options): CommitRequest {
 
 function expandTemplate(cli: Cli, path: ByteString): ByteString {
   if (path.startsWith("~/")) return `${cli.env.get("HOME") ?? ""}${path.slice(1)}`;
-  return path.startsWith("/") ? path : `${cli.repo.paths.workTree}/${path}`;
+  return isAbsolute(path) ? path : `${cli.repo.paths.workTree}/${path}`;
 }
 
 /** `git commit` */

@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
-import { nativePath, readTextIfAny, stat } from "../_files.ts";
+import { isAbsolute, nativePath, readTextIfAny, stat } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { colorSequence } from "../color.ts";
 import {
@@ -161,7 +161,7 @@ function readRequest(cli: Cli, args: ByteString[]) {
   } else if (o.given("file")) file = o.text("file") === "-" ? "-" : o.text("file")!;
   else if (cli.env.get("GIT_CONFIG") !== undefined) file = cli.env.get("GIT_CONFIG");
   const given = file !== undefined && (o.given("file") || cli.env.get("GIT_CONFIG") !== undefined);
-  if (given && file !== "-" && !file!.startsWith("/")) cli.findRepository();
+  if (given && file !== "-" && !isAbsolute(file!)) cli.findRepository();
   const filePath = given && file !== "-" ? cli.fileArgument(file!) : file;
   return { o, action, type, rest, paths, home, file, given, filePath };
 }

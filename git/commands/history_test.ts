@@ -185,7 +185,8 @@ compare("small plumbing", [
   "hook run mine -- word",
   "hook run none",
   "column --mode=column --width=12 <<< a\nb\nc\nlong\n",
-  "-c my.repo=. for-each-repo --config=my.repo branch",
+  "config my.repo .",
+  "for-each-repo --config=my.repo branch",
   "update-server-info",
   "sh cat .git/info/refs",
   "unpack-file HEAD:d/x > /dev/null",
@@ -205,4 +206,30 @@ compare("small plumbing", [
   "http-backend > /dev/null",
   "fetch -q . side",
   "fmt-merge-msg -F .git/FETCH_HEAD",
+]);
+
+compare("objects and packs by hand", [
+  FORKED,
+  "write-tree",
+  "hash-object -w --stdin <<< text",
+  "mktree <<< 100644 blob 3e757656cf36eca53338e520d134963a44f793f8\tname\n",
+  "mktag <<< object 3e757656cf36eca53338e520d134963a44f793f8\ntype blob\ntag t\ntagger A <a@example.com> 1 +0000\n\n",
+  "commit-tree -p HEAD -m message side:d",
+  "diff-tree -r side",
+  "merge-file -p d/x o/z d/e/y",
+  "pack-objects -q --revs ../p <<< side\n > /dev/null",
+  "sh git show-index <$(ls ../p*.idx) | cut -d' ' -f2; git init -q --bare ../b; git init -q --bare ../c",
+  "send-pack ../b side",
+  { in: "c", run: "fetch-pack ../b refs/heads/side" },
+  "replace main side",
+  "log --oneline",
+  "show-index <<< short",
+  "unpack-objects <<< short",
+  `get-tar-commit-id <<< ${"x".repeat(1024)}`,
+], { err: false });
+
+compare("settings that are not ASCII", [
+  "sh git init -q; echo '[a] b = €' >c; git add c",
+  "config --blob :c a.b",
+  "config -f - a.b <<< [a] b = €",
 ]);

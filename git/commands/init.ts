@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { isDirectory, makeDirectories, nativePath, realPath, stat } from "../_files.ts";
+import { isAbsolute, isDirectory, makeDirectories, nativePath, realPath, stat } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { hashAlgorithm, SHA1 } from "../objects/hash_algorithm.ts";
 import { isRefName } from "../ref_name.ts";
@@ -109,7 +109,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     }
   }
   if (template !== undefined && template !== "") {
-    const from = template.startsWith("/")
+    const from = isAbsolute(template)
       ? template
       : absolutePath(`${cli.startDirectory}/${template}`);
     if (!isDirectory(from)) {

@@ -13,6 +13,7 @@ import type { SwitchError } from "../worktree.ts";
 import { Cli, Exit, type GlobalOptions, isBrokenPipe } from "./_context.ts";
 import { Pager, pagerCommand } from "./_pager.ts";
 import { ABSENT_COMMANDS, COMMANDS, loadCommand, loadModule } from "./_table.ts";
+import { reportUnreadSettings } from "./_unread_settings.ts";
 
 import type * as Lfs from "./_lfs.ts";
 
@@ -309,7 +310,10 @@ async function dispatch(
   const found = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
   if (found !== undefined) {
     cli.gentle = found.needsRepository === false;
-    if (found.checksSettings !== false) checkCoreSettings(cli.config);
+    if (found.checksSettings !== false) {
+      checkCoreSettings(cli.config);
+      reportUnreadSettings(cli, name);
+    }
     const run = await loadCommand(name);
     const command = pagerCommand(cli, name, args);
     const pager = command === undefined ? undefined : Pager.start(command);

@@ -320,7 +320,7 @@ export function run(cli: Cli, [...args]: ByteString[]): number {
       for (const path of args.splice(0)) p.word(p.prefix + path);
     }
   }
-  p.useFallback();
+  if (p.verified.length === 0) p.useFallback();
   if (p.verify && p.verified.length !== 1) return notSingle();
   if (p.verify) p.print(p.verified[0]!);
   return 0;

@@ -13,7 +13,7 @@ import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { currentBranch } from "../transport/remote.ts";
 import { hasWildcard, wildmatch } from "../wildmatch.ts";
 import { type Cli, die } from "./_context.ts";
-import { type Options, parseOptions } from "./_options.ts";
+import { type Options, parseOptions, refuseTogether } from "./_options.ts";
 
 interface Branch {
   name: ByteString;
@@ -75,6 +75,8 @@ export function run(cli: Cli, args: ByteString[]): number {
   );
   const { objects } = cli.repo;
   const branches = chooseBranches(cli, o), tips = branches.map(({ id }) => id);
+  refuseTogether(o, "merge-base", "independent", "list");
+  if (tips.length === 0) cli.err("No revs to be shown.\n");
   if (o.lastOf("merge-base", "independent")) {
     const found = (o.flag("independent") ? removeRedundant : octopusBases)(objects, tips);
     cli.out(joinLines(found));

@@ -8,6 +8,7 @@ import {
   baseName,
   directoryName,
   exists,
+  isAbsolute,
   isDirectory,
   listDirectory,
   lstat,
@@ -66,7 +67,7 @@ function prunable(cli: Cli, o: Options, id: ByteString): string | undefined {
   if (text === undefined) return "gitdir file does not exist";
   const target = trimSpace(text);
   if (target === "") return "invalid gitdir file";
-  const full = target.startsWith("/") ? target : absolutePath(`${dir}/${target}`);
+  const full = isAbsolute(target) ? target : absolutePath(`${dir}/${target}`);
   const usedMs = stat(`${dir}/index`)?.mtime?.getTime() ?? 0;
   if (!exists(full) && usedMs <= expiryTime(cli, o.text("expire") ?? "now") * 1000) {
     return "gitdir file points to non-existent location";

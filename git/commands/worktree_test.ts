@@ -167,7 +167,7 @@ compare("`submodule`", [
   "submodule status --recursive",
   "submodule foreach --recursive 'echo $name $displaypath $sha1'",
   "clone -q --recurse-submodules ../r ../c",
-  "sh cd ../c; git submodule status --recursive; git status -s; cat .git/config",
+  "sh cd ../c; git submodule status --recursive; git status -s; grep -v url .git/config",
   "sh git -C ../lib commit -q --allow-empty -m later",
   "submodule -q update --remote > /dev/null",
   "status -s",

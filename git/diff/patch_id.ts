@@ -25,7 +25,7 @@ export function patchId(store: ObjectStore, id: ObjectId): string | undefined {
       quote: (path) => path,
       fullIndex: true,
     });
-    hasher.update(stableBytes(text, pair.old.mode !== 0 && pair.new.mode !== 0));
+    hasher.update(stableBytes(text));
   }
   return toHex(hasher.digest());
 }
@@ -33,14 +33,14 @@ export function patchId(store: ObjectStore, id: ObjectId): string | undefined {
 const encoder = new TextEncoder();
 
 /** A patch without line numbers, white space and, for text, ids. */
-function stableBytes(patch: ByteString, changed: boolean): Uint8Array {
+function stableBytes(patch: ByteString): Uint8Array {
   let out = "";
   for (const line of patch.split("\n")) {
     if (line.startsWith("@@ ")) {
       out += "@@";
       continue;
     }
-    if (changed && line.startsWith("index ") && patch.includes("\n@@ ")) continue;
+    if (line.startsWith("index ") && patch.includes("\n@@ ")) continue;
     out += line.replace(/[ \t\r\f\v]+/g, "");
   }
   return encoder.encode(out);

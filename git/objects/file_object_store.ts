@@ -8,6 +8,7 @@
 import { zlib } from "../_builtins.ts";
 import { type ByteString, fromByteString, fromHex, toByteString, toHex } from "../_bytes.ts";
 import {
+  isAbsolute,
   isDirectory,
   isMissing,
   joinPath,
@@ -175,7 +176,7 @@ export class FileObjectStore implements ObjectStore {
       if (text === undefined || depth > MAX_ALTERNATE_DEPTH) return;
       for (const line of text.split("\n")) {
         if (line === "" || line.startsWith("#")) continue;
-        if (!line.startsWith("/") && depth > 0) continue;
+        if (!isAbsolute(line) && depth > 0) continue;
         const path = joinPath(directory, line).replace(/\/+$/, "");
         if (!out.includes(path) && isDirectory(path)) {
           out.push(path);
@@ -382,6 +383,8 @@ export class FileObjectStore implements ObjectStore {
 
   /** The object, or `undefined`. */
   read(id: ObjectId): GitObject | undefined {
+    // Every repository knows the empty tree, stored or not.
+    if (id === this.algorithm.emptyTree) return { type: "tree", data: new Uint8Array() };
     return this.#readAny(this.#replaced(id));
   }
 
@@ -558,6 +561,7 @@ export class FileObjectStore implements ObjectStore {
 
   /** Type and size, or `undefined`. */
   describe(id: ObjectId): { type: ObjectType; size: number } | undefined {
+    if (id === this.algorithm.emptyTree) return { type: "tree", size: 0 };
     id = this.#replaced(id);
     for (let attempt = 0; attempt < 2; attempt++) {
       const packed = this.#findPacked(id);

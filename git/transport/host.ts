@@ -292,7 +292,7 @@ export function createGitHost(options: GitHostOptions): (request: Request) => Pr
   const begin = (): RequestScope => {
     active++;
     const scope = new RequestScope({
-      timeoutMs: options.timeoutMs ?? 3_600_000,
+      timeoutMs,
       idleTimeoutMs: options.idleTimeoutMs ?? 120_000,
     });
     scope.onClose(() => void active--);

@@ -4,9 +4,8 @@
  *
  * @module
  */
-import { trimSpace } from "../_bytes.ts";
-import type { ByteString } from "../_bytes.ts";
-import { readTextIfAny } from "../_files.ts";
+import { type ByteString, trimSpace } from "../_bytes.ts";
+import { isAbsolute, readTextIfAny } from "../_files.ts";
 import type { Config } from "../config.ts";
 import { GitError } from "../errors.ts";
 import { parseRefspec, type Refspec } from "../refspec.ts";
@@ -208,6 +207,7 @@ export function parseRemoteAddress(url: ByteString): RemoteAddress {
     throw new GitError("unsafe", `strange pathname '${url}' blocked`);
   }
   if (/[\n\0]/.test(url)) throw new GitError("unsafe", "newline in the address of a repository");
+  if (isAbsolute(url)) return { kind: "file", path: url, explicit: false };
   const match = /^([A-Za-z0-9][A-Za-z0-9+.-]*):\/\/(.*)$/s.exec(url);
   if (match !== null) {
     const scheme = match[1]!.toLowerCase();
