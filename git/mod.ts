@@ -19,6 +19,20 @@
  * patterns 1024 runs of stars; `.git` files 1 MiB; headers of bundles 64 MiB. Chains of deltas have no
  * limit.
  *
+ * Left out: the dumb HTTP protocol, bitmaps, signed pushes, and bridges to other version control systems.
+ *
+ * @example
+ * ```ts
+ * import { Git } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const git = await Git.init(await Deno.makeTempDir());
+ * await Deno.writeTextFile(`${git.directory}/notes.txt`, "hello\n");
+ * await git.stage(["notes.txt"]);
+ * assertEquals((await git.status())[0]?.staged, "added");
+ * await Deno.remove(git.directory, { recursive: true });
+ * ```
+ *
  * @module
  */
 export { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";

@@ -411,7 +411,7 @@ export function diffTreeIndex(
   const comparer = options.cached ? undefined : new WorktreeComparer(repository, index);
   const seen = new Set<ByteString>();
   for (const entry of index.entries) {
-    if (spec !== undefined && !spec.matches(entry.path)) continue;
+    if (spec !== undefined && !spec.matches(entry.path, isGitlinkMode(entry.mode))) continue;
     const old = before.get(entry.path);
     if (entry.stage !== 0) {
       if (seen.has(entry.path)) continue;

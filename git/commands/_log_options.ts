@@ -115,7 +115,7 @@ const LOG_OPTIONS = optionTable<LogSettings>({
   "--merges": (s) => s.walk.minParents = 2,
   "--no-merges": (s) => s.walk.maxParents = 1,
   "--min-parents": (s, { value }) => s.walk.minParents = integer(value()),
-  "--max-parents": (s, { value }) => s.walk.maxParents = integer(value()),
+  "--max-parents": (s, { value }) => s.walk.maxParents = integer(value()) >>> 0,
   "--no-min-parents": (s) => delete s.walk.minParents,
   "--no-max-parents": (s) => delete s.walk.maxParents,
   "--first-parent": (s) => s.walk.firstParent = true,

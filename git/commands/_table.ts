@@ -89,6 +89,7 @@ export const COMMANDS: Readonly<Record<string, Row>> = {
   "merge-file": { needsRepository: false, checksSettings: false },
   "merge-index": {},
   "merge-one-file": {},
+  "merge-recursive": {},
   "merge-tree": {},
   "mergetool": {},
   "mktag": {},
@@ -185,7 +186,7 @@ export const ABSENT_COMMANDS: Readonly<Record<string, string>> = {
   "instaweb": "'git serve'",
   "merge-octopus": "'git merge -s octopus'",
   "merge-ours": "'git merge -s ours'",
-  "merge-recursive": "'git merge' or 'git merge-tree'",
+
   "merge-resolve": "'git merge -s resolve'",
   "merge-subtree": "'git merge -s subtree'",
   "p4": "an exporter with 'git fast-import'",

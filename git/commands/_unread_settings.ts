@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { exists } from "../_files.ts";
 import { type Config, parseBool } from "../config.ts";
 import { type Cli, die } from "./_context.ts";
 
@@ -51,6 +52,10 @@ function setFor(
 
 /** Warns of, or fails for, the settings that a command is not going to follow. */
 export function reportUnreadSettings(cli: Cli, command: string, config: Config = cli.config): void {
+  const commonDir = cli.repositoryIfAny()?.paths.commonDir;
+  if (commonDir && exists(`${commonDir}/info/grafts`)) {
+    cli.warn("info/grafts is ignored by this Git; use 'git replace --graft'");
+  }
   for (const key of setFor(config, command, REFUSED)) die(`${key} is not supported by this Git`);
   for (const key of setFor(config, command, IGNORED)) {
     cli.warn(`${key} is not supported by this Git and is ignored`);

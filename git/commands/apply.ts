@@ -226,6 +226,7 @@ class Apply {
           ...(o.text("C") === undefined ? {} : { context: Number(o.text("C")) }),
           ignoreSpace: o.flag("ignore-whitespace") || o.flag("ignore-space-change"),
           unidiffZero: o.flag("unidiff-zero"),
+          anchored: true,
           ...(o.flag("reject") ? { rejected } : {}),
           offset: (hunk, found, by) => {
             if (o.count("verbose") > 0 || o.flag("reject")) {

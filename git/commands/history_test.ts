@@ -102,6 +102,15 @@ compare("`am`", [
   "sh cat ../m ../p",
 ]);
 
+compare("`apply` keeps a hunk at the end of the file", [
+  FORKED,
+  "sh echo 21 >>f; git diff >../patch",
+  "apply ../patch",
+  "sh git checkout f; echo 1 >>d/x; git diff >../patch; git checkout d",
+  "-C d apply ../../patch",
+  STATE,
+]);
+
 compare("trailers", [
   FORKED,
   "config trailer.ack.key Acked-by",
@@ -131,6 +140,7 @@ compare("comparing series", [
   "merge-base --fork-point side",
   "checkout -q main",
   "merge -s resolve side^",
+  "merge-recursive side^ -- HEAD side",
   STATE,
 ]);
 

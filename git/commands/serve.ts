@@ -4,9 +4,10 @@
  * @module
  */
 import { readArguments, readPort, UsageError } from "../../parser/command_line.ts";
+import { decodeText as decodeFileText } from "../../parser/mod.ts";
 import { onStopSignal } from "../../parser/platform.ts";
 import { type HttpServer, ListenError, serve } from "../../web/mod.ts";
-import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
+import { type ByteString, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { accessRules } from "../transport/access_rules.ts";
 import { createGitHost } from "../transport/host.ts";
 import type { Cli } from "./_context.ts";
@@ -64,8 +65,10 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const { root, auth, port, hostname, readOnly } = parsed;
   const rules = auth === undefined
     ? () => true
-    : accessRules(decodeText(cli.readArgument(encodeText(auth))));
+    : accessRules(decodeFileText(fromByteString(cli.readArgument(encodeText(auth)))).text);
+  const stopping = new AbortController();
   const handler = createGitHost({
+    signal: stopping.signal,
     root,
     create: !readOnly,
     maxBodySize: MAX_BODY_BYTES,
@@ -88,6 +91,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   console.log(`git clone http://${hostname}:${server.addr.port}/<repository>`);
   using _signals = onStopSignal(() => void server.shutdown());
   await server.finished;
+  stopping.abort();
   return 0;
 }
 

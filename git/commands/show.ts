@@ -23,12 +23,16 @@ export function run(cli: Cli, args: ByteString[]): number {
     diff.setMerges("cc");
     diff.mergeGiven = false;
   }
-  if (!diff.given) diff.patch = diff.given = true;
+  if (settings.graph) die("options '--no-walk' and '--graph' cannot be used together");
+  if (!diff.given && !diff.quiet) diff.patch = diff.given = true;
   const store = cli.repo.objects;
   const names = namesNothing(revs)
     ? [{ name: "HEAD", id: cli.revision("HEAD"), negative: false }]
     : revs.names;
-  if (names.some((name) => name.negative)) return showLog(cli, revs, settings, diff, true);
+  if (namesNothing(revs)) revs.include = names;
+  if (settings.maxCount >= 0 || names.some((name) => name.negative)) {
+    return showLog(cli, revs, settings, diff, true);
+  }
   const pathspec = revs.paths.length > 0 ? makePathspec(cli, revs.paths) : undefined;
   const tree = new LogTree(cli, settings, diff, {
     pathspec,

@@ -510,6 +510,8 @@ export interface ApplyOptions {
   ignoreSpace?: boolean;
   /** Hunks without context may sit anywhere (`--unidiff-zero`). */
   unidiffZero?: boolean;
+  /** A hunk from the start or end of a file applies only there, as in `git apply`. Default false. */
+  anchored?: boolean;
   /** Leave out hunks that do not apply, and name them here (`--reject`). */
   rejected?: PatchHunk[];
   /** Called where a hunk was found off its place. */
@@ -579,20 +581,23 @@ export function applyHunks(
         }
         return true;
       };
-      const start = wanted + cutFront;
+      const start = Math.min(wanted + cutFront, lines.length);
       for (let away = 0; away <= lines.length + 1; away++) {
         if (fits(start + away)) found = start + away;
         else if (away > 0 && fits(start - away)) found = start - away;
         if (found >= 0) break;
       }
       if (found >= 0) break;
+      const least = options.context ?? Infinity;
+      if (
+        leading <= least && trailing <= least && (options.anchored || !(matchStart || matchEnd))
+      ) break;
       // Anchors are let go first, then context from the longer side.
       if (matchStart || matchEnd) {
         matchStart = matchEnd = false;
         continue;
       }
-      const least = options.context ?? Infinity;
-      if (leading <= least && trailing <= least) break;
+
       if (leading >= trailing && leading > 0) {
         cutFront++;
         leading--;

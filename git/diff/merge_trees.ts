@@ -26,7 +26,7 @@ import {
   type Versions,
 } from "./_merge_paths.ts";
 import { findRenames, processRenames, type RenameContext } from "./_merge_renames.ts";
-import { mergeSubmodule, SubmoduleRepository } from "./_merge_submodule.ts";
+import { mergeSubmodule, type SubmoduleRepository } from "./_merge_submodule.ts";
 import { shiftSubtree } from "./_subtree_shift.ts";
 import type { LineDiffOptions } from "./line_diff.ts";
 import { type MergeAttributes, mergeContents } from "./merge_content.ts";

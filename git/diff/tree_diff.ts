@@ -6,8 +6,8 @@
 import { type ByteString, toByteString, toHex } from "../_bytes.ts";
 import { corrupt } from "../errors.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { compareTreeNames, isTreeMode, type TreeEntry } from "../objects/objects.ts";
 import { checkTreeDepth, type ObjectStore, readBlob, readTyped } from "../objects/object_store.ts";
+import { compareTreeNames, isGitlinkMode, isTreeMode, type TreeEntry } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 
 /** One side of a difference. */
@@ -147,7 +147,7 @@ export function diffTrees(
           ? !(recursive
             ? spec.mayMatchInside(path)
             : spec.matches(path, true) || spec.mayMatchInside(path))
-          : !spec.matches(path)
+          : !spec.matches(path, isGitlinkMode((b ?? a)!.mode))
       ) return;
     }
     const descend = recursive ||

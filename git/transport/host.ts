@@ -9,7 +9,7 @@ import { isDirectory, listDirectory } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import { serveLfs } from "../lfs/server.ts";
 import { MemoryObjectStore } from "../objects/object_store.ts";
-import { isGitDirectory, Repository } from "../repository.ts";
+import { absolutePath, isGitDirectory, Repository } from "../repository.ts";
 import { Housekeeper } from "./_housekeeper.ts";
 import { RequestScope } from "./_request_scope.ts";
 import { FLUSH, packet } from "./pkt_line.ts";
@@ -278,7 +278,7 @@ const NOTHING_YET = {
  */
 export function createGitHost(options: GitHostOptions): (request: Request) => Promise<Response> {
   const base = (options.basePath ?? "/").replace(/\/+$/, "");
-  const root = options.root.replace(/\/+$/, "");
+  const root = decodeText(absolutePath(encodeText(options.root))).replace(/\/+$/, "");
   const bodyLimit = options.maxBodySize ?? 2 * 1024 ** 3;
   const requestLimit = options.maxRequestSize ?? 10 * 1024 ** 2;
   const maxConcurrent = options.maxConcurrent ?? 256;

@@ -1,7 +1,11 @@
-import { assertEquals } from "@std/assert";
-import { createGitHost, type GitHostOptions } from "./host.ts";
+import { assertEquals, assertRejects } from "@std/assert";
+import { removeTree, temporaryDirectory, writeFile } from "../_files.ts";
+import { withProcess } from "../_process.ts";
+import { ENV, HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
+import { GitError } from "../errors.ts";
+import { Git } from "../git.ts";
 import { Repository } from "../mod.ts";
-import { HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
+import { createGitHost, type GitHostOptions } from "./host.ts";
 
 async function ask(options: GitHostOptions, path: string): Promise<number> {
   const service = path.includes("service=") ? path : `${path}/info/refs?service=git-receive-pack`;
@@ -86,4 +90,22 @@ Deno.test("`git serve` refuses an option that it does not know", async () => {
   for (const option of ["--readonly", "--password=x", "--port=x"]) {
     assertEquals((await ourGitHere(Deno.cwd(), "serve", "--root", ".", option)).code, 129);
   }
+});
+
+Deno.test("a host keeps its root after a change of directory, and says when it cannot store a push", async () => {
+  using root = temporaryDirectory();
+  const host = withProcess({ cwd: root.path, env: {} }, () => createGitHost({ root: "." }));
+  Repository.init(`${root.path}/full`, { bare: true, fsync: false }).close();
+  const git = await Git.init(`${root.path}/work`, { env: ENV });
+  const id = await git.commit("one", { allowEmpty: true });
+  for (const name of ["pack", id.slice(0, 2)]) {
+    removeTree(`${root.path}/full/objects/${name}`);
+    writeFile(`${root.path}/full/objects/${name}`, "");
+  }
+  await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, host);
+  await assertRejects(
+    () => git.push(`http://127.0.0.1:${server.addr.port}/full`),
+    GitError,
+    "cannot store the push",
+  );
 });

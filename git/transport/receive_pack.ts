@@ -12,17 +12,18 @@ import {
   syncDirectory,
   temporaryName,
 } from "../_files.ts";
-import { findUnconnected } from "./connectivity.ts";
 import { GitError } from "../errors.ts";
+import { reason } from "../lock_file.ts";
+import { isAncestor, setShallow, shallowCommits } from "../merge_base.ts";
 import { FileObjectStore } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { isAncestor, setShallow, shallowCommits } from "../merge_base.ts";
 import { isHex } from "../objects/objects.ts";
+import { isRefName } from "../ref_name.ts";
+import type { Repository } from "../repository.ts";
+import { findUnconnected } from "./connectivity.ts";
 import { PackReceiver } from "./pack_receiver.ts";
 import { PacketStream } from "./packet_stream.ts";
 import { FLUSH, packet, sideBand } from "./pkt_line.ts";
-import { isRefName } from "../ref_name.ts";
-import type { Repository } from "../repository.ts";
 
 /** One ref that a push wants to change. */
 export interface PushCommand {
@@ -174,8 +175,8 @@ export async function* receivePack(
   let unpack = "ok";
   try {
     if (commands.some((command) => command.newId !== zero)) {
-      makeDirectories(`${quarantine}/pack`);
       try {
+        makeDirectories(`${quarantine}/pack`);
         const strict = options.strict ?? config.bool("receive.fsckobjects") ??
           config.bool("transfer.fsckobjects", false) ?? false;
         const maxSize = options.maxPackSize ?? (config.int("receive.maxinputsize") || 0x7fffffff);
@@ -207,8 +208,7 @@ export async function* receivePack(
         } else receiver.close();
         yield* checkConnected(repository, quarantine, commands, shallow, refuse, options.signal);
       } catch (error) {
-        if (!(error instanceof GitError)) throw error;
-        unpack = error.message;
+        unpack = describeFailure(error);
         // The client reads the answer once it has said everything.
         try {
           for await (const _ of reader.rest()) { /* Nothing of it is wanted. */ }
@@ -239,7 +239,11 @@ export async function* receivePack(
     );
     if (refused !== undefined) failRest(refused);
     yield* drain();
-    if (open().some((command) => command.newId !== zero)) migrate(quarantine, repository);
+    try {
+      if (open().some((command) => command.newId !== zero)) migrate(quarantine, repository);
+    } catch (error) {
+      failRest(describeFailure(error));
+    }
     for (const command of open()) {
       const why = policy(repository, command, context) ??
         await options.update?.(command, context);
@@ -271,8 +275,7 @@ export async function* receivePack(
         }
         transact(list);
       } catch (error) {
-        if (!(error instanceof GitError)) throw error;
-        context.say(`error: ${error.message}\n`);
+        context.say(`error: ${describeFailure(error)}\n`);
         for (const command of list) {
           refuse(
             command,
@@ -495,4 +498,11 @@ function migrate(quarantine: ByteString, repository: Repository): void {
     if (repository.fsync) syncDirectory(`${target}/${directory}`);
   }
   repository.objects.refresh();
+}
+
+/** What a client is told of a bad push, or of a disk that cannot take it. Other errors are thrown. */
+function describeFailure(error: unknown): string {
+  if (error instanceof GitError) return error.message;
+  if (!(error instanceof Error) || !error.message.includes("(os error ")) throw error;
+  return `cannot store the push: ${reason(error)}`;
 }
