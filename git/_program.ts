@@ -101,8 +101,6 @@ export function runChild(command: readonly ByteString[], options: ProgramOptions
   return runProgram(command, options).code;
 }
 
-
-
 /** Splits text into words as a shell would, with quotes and backslashes. */
 export function splitWords(text: ByteString): ByteString[] {
   const out: ByteString[] = [];

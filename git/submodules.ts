@@ -220,6 +220,8 @@ export function resolveSubmoduleUrl(
   const remote = repository.config.get(`remote.${defaultRemoteName(repository)}.url`) ??
     repository.paths.workTree!;
   const host = /^(?:\w[\w+.-]*:\/\/[^/]*|[^/]*:)?/.exec(remote)![0];
-  const path = normalisePath(`${remote.slice(host.length)}/${url}`);
+  // Each `../` takes one part away, even the `.` that `git clone .` leaves at the end.
+  const base = remote.slice(host.length).replace(/\/\.$/, steps.includes("..") ? "/_" : "");
+  const path = normalisePath(`${base}/${url}`);
   return host === "" && !isAbsolute(path) ? up + path : host + path;
 }

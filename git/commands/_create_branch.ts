@@ -18,8 +18,6 @@ import { type Cli, die, Exit } from "./_context.ts";
 import type { Options } from "./_options.ts";
 import { rebaseSetting } from "./branch.ts";
 
-
-
 /** How a new branch follows another. */
 export type Track = "never" | "remote" | "always" | "explicit" | "override" | "inherit" | "simple";
 

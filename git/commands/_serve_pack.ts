@@ -25,8 +25,6 @@ export function served(path: ByteString, strict: boolean): ByteString {
     die(`'${path}' does not appear to be a git repository`);
 }
 
-
-
 /** Packets from standard input, read as they are asked for. */
 export class StdinPackets implements PacketSource {
   #read(length: number): Uint8Array | undefined {

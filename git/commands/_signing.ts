@@ -180,7 +180,7 @@ function verifyWithGpg(
     signer: word === "ERRSIG" ? "" : signer.join(" "),
     fingerprint: fields?.[1] ?? "",
     primaryFingerprint: fields?.[10] ?? "",
-    trust: /^\[GNUPG:\] TRUST_(\w+)/m.exec(status)?.[1]!.toLowerCase() ?? "undefined",
+    trust: /^\[GNUPG:\] TRUST_(\w+)/m.exec(status)?.[1]?.toLowerCase() ?? "undefined",
   };
 }
 

@@ -81,6 +81,7 @@ function readMails(cli: Cli, o: Options): ByteString[] {
     throw usageError(`error: invalid value for '--patch-format': '${format}'`, USAGE);
   }
   let texts = readMailboxes(cli, o.rest);
+  if (o.rest.length > 0 && texts[0] === "") throw new Exit(128, "Patch format detection failed.\n");
   if (format === "stgit-series" || texts[0]?.startsWith("# This series applies on GIT commit")) {
     texts = readMailboxes(
       cli,
@@ -416,6 +417,9 @@ export function run(cli: Cli, args: ByteString[]): number {
     "show-current-patch",
   ] as const;
   refuseTogether(o, ...actions);
+  if (new Set(o.forward("show-current-patch").map((word) => word.endsWith("=diff"))).size > 1) {
+    die("--show-current-patch is either raw or diff");
+  }
   const action = o.lastOf(...actions);
   const session = new Session(cli, o);
   if (session.read("last") === "") {

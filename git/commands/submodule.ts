@@ -158,6 +158,7 @@ function deinit(top: Superproject, paths: ByteString[]): void {
 
 async function forEach(top: Superproject): Promise<void> {
   const [line = ":", ...args] = top.o.rest;
+  if (line.startsWith("-")) throw new Exit(1, `usage: ${USAGE}\n`);
   for (const { entry: { path, id }, module, shown } of top.list([])) {
     if (module === undefined) die(`No url found for submodule path '${shown}' in .gitmodules`);
     if (!isPopulated(top.repo, path)) continue;
