@@ -1,5 +1,6 @@
 /** Servers in this process for the console's proxy to balance, each of which can be made to misbehave. */
 import { delay } from "@std/async";
+import { basename } from "@std/path";
 import {
   type BalanceStrategy,
   type ByteStream,
@@ -37,14 +38,14 @@ export class SampleUpstreams {
   }
 
   #dial({ address }: DialTarget): ByteStream {
-    const behaviour = () => this.behaviours.get(`unix:${address}`);
+    const behaviour = () => this.behaviours.get(`unix:${basename(address)}`);
     if (behaviour() === "stopped") throw new Error("connection refused");
     const [near, far] = streamPair();
     serveConnection(far, {}, async ({ url }) => {
       if (behaviour() === "stopped") far.close();
       if (url.endsWith("/health")) return new Response("ok");
       if (behaviour() === "slow") await delay(SLOW_MS);
-      return new Response(address, { status: behaviour() === "failing" ? 500 : 200 });
+      return new Response(null, { status: behaviour() === "failing" ? 500 : 200 });
     });
     return near;
   }

@@ -1,4 +1,5 @@
 import { Buffer } from "node:buffer";
+import { resolve } from "@std/path";
 import { Connector, DIAL_OPTIONS, type DialOptions } from "./_http_client_dial.ts";
 import { HttpClientError } from "./_http_client_error.ts";
 import { Http2Pool } from "./_http_client_http2.ts";
@@ -95,7 +96,8 @@ export class HttpClient implements AsyncDisposable {
   constructor(options: HttpClientOptions = {}) {
     checkOptions("HttpClient", options, { ...DIAL_OPTIONS, limits: true, http2: true });
     checkGiven("HttpClient", options, ["checkAddress", "socketPath"]);
-    this.#options = options;
+    const { socketPath } = options;
+    this.#options = socketPath ? { ...options, socketPath: resolve(socketPath) } : options;
     this.#limits = withDefaults("HttpClient's limits", DEFAULT_HTTP_CLIENT_LIMITS, options.limits);
   }
 

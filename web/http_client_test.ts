@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { isAbsolute } from "@std/path";
 import { type ByteStream, streamPair } from "./byte_stream.ts";
 import { serve } from "./http1.ts";
 import { HttpClient, HttpClientError, type HttpClientOptions } from "./http_client.ts";
@@ -24,6 +25,7 @@ function scripted(replies: string[], options: HttpClientOptions = {}, pieceBytes
   }
   const client = new HttpClient({
     resolve: () => ["192.0.2.1"],
+    limits: { idleTimeoutMs: Infinity },
     dial({ address }) {
       dialed.push(address);
       const [near, far] = streamPair();
@@ -176,6 +178,11 @@ Deno.test("`HttpClient` streams both ways, with trailers, and checks a stated le
   assertEquals(response.trailers.get("a"), "b");
   const headers = { "content-length": "20000" };
   await assertRejects(() => textOf(client, server.url, { ...upload(), headers }), TypeError, "fit");
+});
+
+Deno.test("`HttpClient` makes a socket's path absolute", async () => {
+  await using client = scripted([OK], { socketPath: "app.sock" });
+  assertEquals([await textOf(client), client.dialed.map(isAbsolute)], ["ok", [true]]);
 });
 
 const certificates = await makeCertificates();

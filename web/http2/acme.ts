@@ -8,6 +8,7 @@ import {
   X509Certificate,
 } from "node:crypto";
 import { encodeBase64Url } from "@std/encoding";
+import { resolve } from "@std/path";
 import type { Handler } from "../handler.ts";
 import { makeRequest } from "./_csr.ts";
 import type { TlsCertificate } from "./tls_server.ts";
@@ -92,7 +93,7 @@ export class AcmeClient {
     if (options.agreesToTerms !== true) {
       throw new TypeError("Certificates need your consent to the authority's terms: agreesToTerms");
     }
-    this.#options = options;
+    this.#options = { ...options, folder: resolve(options.folder) };
     const { caCerts } = options;
     this.#http = caCerts === undefined ? undefined : Deno.createHttpClient({ caCerts });
   }

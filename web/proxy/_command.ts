@@ -7,6 +7,7 @@ import {
   UsageError,
   VERSION,
 } from "../../parser/command_line.ts";
+import { decodeText } from "../../parser/mod.ts";
 import { onStopSignal } from "../../parser/platform.ts";
 import type { Handler } from "../handler.ts";
 import type { HttpServer, ServeOptions } from "../http1.ts";
@@ -78,7 +79,7 @@ const log = consoleLog({ format: "text" });
 
 async function readConfig(path: string): Promise<ReverseProxyOptions> {
   try {
-    return { ...JSON.parse(await Deno.readTextFile(path)) };
+    return { ...JSON.parse(decodeText(await Deno.readFile(path), path).text) };
   } catch (cause) {
     throw new Error(`Cannot read "${path}": ${messageOf(cause)}`, { cause });
   }

@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import { assertEquals, assertMatch, assertRejects } from "@std/assert";
 import { UsageError } from "../../parser/command_line.ts";
 import { HttpClient } from "../http_client.ts";
@@ -29,7 +30,7 @@ Deno.test("`proxy` reloads on SIGHUP and drops no request (not on Windows)", {
   );
   const next = cleanup.use(startServer(() => new Response("new")));
   const file = cleanup.adopt(await Deno.makeTempFile(), (path) => Deno.remove(path));
-  await Deno.writeTextFile(file, JSON.stringify({ upstreams: [old.url] }));
+  await Deno.writeFile(file, Buffer.from(`\ufeff{"upstreams":["${old.url}"]}`, "utf16le"));
   const child = cleanup.use(command(["proxy", "--port=0", "--config", file]).spawn());
   let output = "";
   const reading = [child.stdout, child.stderr].map(async (stream) => {

@@ -1,4 +1,5 @@
 /** Options, checked and with their defaults: a mistake shows at the start or at a reload, never later. */
+import { resolve } from "@std/path";
 import { DEFAULT_HTTP_CLIENT_LIMITS, type HttpClientLimits } from "../_http_client_limits.ts";
 import { TOKEN } from "../_http_client_message.ts";
 import { known, withDefaults } from "../_limits.ts";
@@ -180,7 +181,7 @@ function targetOf(options: UpstreamOptions): Target {
     weight: checkInteger(OWNER, "weight", weight, 1),
     backup: backup === true,
     origin: new URL(origin),
-    socketPath,
+    socketPath: socketPath && resolve(socketPath),
     isHttp2: /^h2c?(?::\/|\+unix)/.test(url),
   };
 }
