@@ -1,3 +1,4 @@
+import { EngineDriver } from "./_engine_driver.ts";
 import { checkOptions } from "./_options.ts";
 import { withReplicas } from "./_replicas.ts";
 import type { PoolOptions } from "./postgres/pool.ts";
@@ -73,6 +74,7 @@ function readSqliteUrl(rest: string): { path: string; options: SqliteDatabaseOpt
  * file that must exist, `sqlite::memory:`, or
  * `postgres://USER:PASSWORD@HOST:PORT/DATABASE` with the parameters of
  * {@linkcode PostgresDriver}'s URLs, which needs `--allow-net` for the server.
+ * `engine::memory:` and `engine:PATH` are the PostgreSQL-compatible engine in this process.
  * A server is reached when it is first needed.
  *
  * @throws {DatabaseError} With code `bad_query` for another URL, `connection` if a file cannot be
@@ -99,7 +101,7 @@ export function open(url: string, options: OpenOptions = {}): Database {
     const file = readSqliteUrl(rest);
     return sqlite(file.path, { ...own, ...file.options });
   }
-  if (/^postgres(?:ql)?:\/\//.test(url)) {
+  if (/^(?:postgres(?:ql)?:\/\/|engine:.)/.test(url)) {
     const pool = {
       ...postgres,
       ...(prepare !== undefined && { prepare }),
@@ -108,7 +110,10 @@ export function open(url: string, options: OpenOptions = {}): Database {
         { settings: { ...postgres?.settings, default_transaction_read_only: "on" } }),
     };
     const { log, slowMs } = own;
-    const driverOf = (target: string) => new PostgresDriver(target, postgresDialect, pool);
+    const driverOf = (target: string) =>
+      target.startsWith("engine:")
+        ? new EngineDriver(target, pool)
+        : new PostgresDriver(target, postgresDialect, pool);
     return new Database(withReplicas(driverOf(url), replicas.map(driverOf)), {
       ...(log !== undefined && { log }),
       ...(slowMs !== undefined && { slowMs }),

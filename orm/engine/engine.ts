@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
+import { turn } from "../../parser/event_loop.ts";
 import { checkOptions } from "../_options.ts";
 import { dropTemporary } from "./commands/drop.ts";
 import type { EngineSession, QueryOptions, QueryResult, SessionOptions } from "./engine_session.ts";
@@ -114,6 +115,8 @@ export class Engine implements AsyncDisposable {
   async close(): Promise<void> {
     const database = this.#database;
     database.isClosed = true;
+    // `await pool.end()` of `pg` resolves before its Terminate messages have arrived.
+    if ([...database.backends.values()].some(({ client }) => client.terminated)) await turn();
     for (const backend of database.backends.values()) backend.close();
     await (this.#closing ??= database.disk?.close());
   }

@@ -214,8 +214,20 @@ function access(scope: Scope, container: Expr, subscripts: Subscript[]): Access 
   };
 }
 
+/** A `name` can be subscripted as an array of `"char"` that starts at 0. */
+function charactersOf(name: Expr): Expr {
+  const run = (text: string) => new t.SqlArray(text.split(""), [text.length], [0]);
+  return call(t.arrayOf(t.char), [name], {
+    id: "characters",
+    strict: true,
+    run,
+    print: ([text]) => text!,
+  });
+}
+
 export function selectPart(scope: Scope, container: Expr, step: Indirection): Expr {
   if (typeof step === "string") return selectField(container, step);
+  if (container.type === t.name) return selectPart(scope, charactersOf(container), step);
   const { type, keys, read } = access(scope, container, step);
   const id = step.map(({ slice, lower, upper }) =>
     `[${lower ? "?" : ""}${slice ? ":" : ""}${upper ? "?" : ""}]`

@@ -1,4 +1,5 @@
 // Finds the function that a call means and arranges its arguments.
+import { coerce } from "./coercion.ts";
 import { inputsOf, isRoutine, type Routine } from "../catalog/objects.ts";
 import { routineFunction } from "../executor/routines.ts";
 import { WINDOW_SIGNATURES, type WindowSignature } from "../executor/window_functions.ts";
@@ -72,7 +73,10 @@ function arrange(fn: Callable, node: Call, count: number): Overload | undefined 
 }
 
 function defaultArgument(scope: Scope, fn: Callable, place: number): Expr {
-  if (fn.routine) return storedExpr(scope, inputsOf(fn.routine)[place]!.default!);
+  const stored = fn.routine && inputsOf(fn.routine)[place]!.default;
+  if (stored) {
+    return coerce(scope.with({ stored }), storedExpr(scope, stored), fn.args[place]!, "assignment");
+  }
   return constant(t.unknown, fn.defaults!.at(place - fn.args.length)!);
 }
 

@@ -132,5 +132,5 @@ export function columnDefault(scope: Scope, table: Table, index: number): Expr {
   for (let { type } = field; !stored && type.base; type = type.base) {
     stored = catalog.get<Domain>(type.oid).value.default;
   }
-  return coerceToColumn(scope, stored ? storedExpr(scope, stored) : NULL, field);
+  return coerceToColumn(scope.with({ stored }), stored ? storedExpr(scope, stored) : NULL, field);
 }

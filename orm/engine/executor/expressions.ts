@@ -16,9 +16,9 @@ import {
   save,
 } from "./runtime.ts";
 
-function isConstant(expr: Expr): boolean {
+export function isConstant(expr: Expr): boolean {
   return expr.kind === "const" ||
-    (expr.kind === "call" && !expr.volatility && expr.args.every(isConstant));
+    (expr.kind === "call" && !expr.volatility && !expr.type.base && expr.args.every(isConstant));
 }
 
 function invocation({ run, strict }: Of<Expr, "call">, args: Evaluator[]): Evaluator {

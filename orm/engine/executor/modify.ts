@@ -1,3 +1,4 @@
+import { isConstant } from "./expressions.ts";
 import { NULL } from "../analyzer/coercion.ts";
 import { descendsFrom } from "../catalog/inheritance.ts";
 import type { Action, Conflict, Plan } from "../planner/plan.ts";
@@ -69,6 +70,8 @@ function compileAction(
 ): Perform {
   if (kind === "nothing") return () => undefined;
   if (kind === "insert") {
+    // As in PostgreSQL, a bad constant fails before a default uses up a sequence value.
+    c.row([...values.values()].filter(isConstant))([]);
     const read = c.row(plan.table.columns.map((_, i) => values.get(i) ?? NULL));
     const resolve = plan.conflict && upsert(c, plan, writer, plan.conflict);
     return (r) => {

@@ -52,6 +52,7 @@ export class CompiledQuery {
         this.compiler.registers({ params, effects, snapshot: transaction.snapshot() }),
       );
       effects.finish();
+      if (transaction.running.length === 1 && locks.length > 0) transaction.checkSerializable();
       return rows;
     } finally {
       transaction.running.pop();

@@ -46,7 +46,7 @@ export class TableWriter {
       table.columns.map((column, i) =>
         column.generated
           ? coerceToColumn(
-            scope,
+            scope.with({ stored: column.default }),
             rowExpr(scope, column.default!, table, slots),
             catalog.field(column),
           )

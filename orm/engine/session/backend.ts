@@ -359,7 +359,10 @@ export class Backend implements CallContext {
         this.transaction.holdForStatement([until]);
         finish();
       };
-      if (!locks.enqueue(until, granted)) finish(new SqlError("40P01", "deadlock detected"));
+      after(milliseconds(this.setting("deadlock_timeout")), () => {
+        if (locks.isDeadlocked(until)) finish(new SqlError("40P01", "deadlock detected"));
+      });
+      locks.enqueue(until, granted);
     });
   }
 }

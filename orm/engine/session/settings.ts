@@ -69,6 +69,7 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   client_encoding: ["UTF8", fixed],
   client_min_messages: ["notice", oneOf(...MESSAGE_LEVELS)],
   datestyle: ["ISO, MDY", calendar],
+  deadlock_timeout: ["1s", duration],
   default_table_access_method: ["heap", fixed],
   default_tablespace: ["", fixed],
   default_transaction_deferrable: ["off", fixed],

@@ -85,7 +85,11 @@ export class Transaction {
       this.hasQueried = true;
       const isolation = this.backend.setting("transaction_isolation");
       if (!isolation.startsWith("read")) this.#pinned = database.forest;
-      if (isolation === "serializable") this.footprint = database.serializable.begin();
+      if (isolation === "serializable") {
+        this.footprint = database.serializable.begin(
+          this.savepoints.length === 1 && this.backend.setting("transaction_read_only") === "on",
+        );
+      }
     }
     return new Snapshot(this.#pinned ?? database.forest, this.writes.freeze());
   }

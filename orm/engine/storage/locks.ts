@@ -62,12 +62,13 @@ export class LockManager {
     return true;
   }
 
-  /** Queues a request; returns `false` instead if waiting would be a deadlock. */
-  enqueue(lock: Lock, granted: () => void): boolean {
-    if (this.#reaches(this.#holders(lock), lock.pid)) return false;
+  isDeadlocked(request: Lock): boolean {
+    return this.#reaches(this.#holders(request), request.pid);
+  }
+
+  enqueue(lock: Lock, granted: () => void): void {
     this.#waiting.set(lock.pid, { lock, granted });
     this.#grant();
-    return true;
   }
 
   dequeue(pid: number): void {

@@ -1,4 +1,4 @@
-// Serializable snapshot isolation (Cahill, Röhm and Fekete, 2008), decided at commit: a transaction
+// Serializable snapshot isolation (Cahill, Röhm and Fekete, 2008): a transaction
 // fails if it would complete two consecutive read-write dependencies.
 import { SqlError } from "../sql_error.ts";
 import type { Probe } from "./btree.ts";
@@ -15,7 +15,14 @@ export class Footprint {
   /** When the first transaction that overwrote one of its reads committed. */
   overwrittenAt = Infinity;
 
-  constructor(readonly startedAt: number) {}
+  constructor(readonly startedAt: number, readonly isReadOnly: boolean) {}
+
+  /** The last commit that can close a cycle through it: for a reader, one before its snapshot. */
+  get horizon(): number {
+    return this.isReadOnly || (this.committedAt < Infinity && this.writes.size === 0)
+      ? this.startedAt
+      : this.committedAt;
+  }
 
   read<T>({ id }: TreeHandle<T>, range?: Probe<T>): void {
     const ranges = this.#reads.get(id) ?? [];
@@ -47,8 +54,8 @@ export class SerializableTransactions {
   #all: Footprint[] = [];
   #clock = 0;
 
-  begin(): Footprint {
-    const footprint = new Footprint(++this.#clock);
+  begin(isReadOnly: boolean): Footprint {
+    const footprint = new Footprint(++this.#clock, isReadOnly);
     this.#all.push(footprint);
     return footprint;
   }
@@ -60,14 +67,14 @@ export class SerializableTransactions {
     );
     for (const other of concurrent) {
       if (!own.hasRead(other.writes)) continue;
-      if (other.overwrittenAt < (writes.size > 0 ? Infinity : own.startedAt)) {
+      if (other.overwrittenAt < (own.horizon)) {
         throw dependencyFailure();
       }
       own.overwrittenAt = Math.min(own.overwrittenAt, other.committedAt);
     }
     if (own.overwrittenAt === Infinity) return;
     if (
-      concurrent.some((other) => other.committedAt >= own.overwrittenAt && other.hasRead(writes))
+      concurrent.some((other) => other.horizon >= own.overwrittenAt && other.hasRead(writes))
     ) throw dependencyFailure();
   }
 

@@ -32,6 +32,7 @@ import { OWNER, type SystemRow } from "./system_table.ts";
 export const LANGUAGES: Record<string, number> = { sql: 14, plpgsql: 13006 };
 export const COLLATIONS: Record<string, number> = { default: 100, C: 950, POSIX: 951 };
 export const HEAP_METHOD = 2;
+export const PG_ATTRDEF = 2604;
 const RELATION_KINDS = {
   table: "r",
   view: "v",
@@ -356,7 +357,7 @@ export function dependencyRows({ catalog }: Backend, object: CatalogObject): Sys
     const target = catalog.find(on[0]);
     const isOwned = object.kind === "sequence" && automatic;
     if (
-      !target || target === object || target.parent === object.oid ||
+      !target || target === object ||
       (isOwned && on[1] === undefined) || (target.kind === "index" && automatic)
     ) return [];
     const [refclassid, refobjid] = addressOf(target);
@@ -366,9 +367,9 @@ export function dependencyRows({ catalog }: Backend, object: CatalogObject): Sys
       ? "a"
       : "n";
     return {
-      classid,
-      objid,
-      objsubid: (part[1] ?? -1) + 1,
+      ...(part[2]
+        ? { classid: PG_ATTRDEF, objid: memberOid(objid, part[1]!) }
+        : { classid, objid, objsubid: (part[1] ?? -1) + 1 }),
       refclassid,
       refobjid,
       refobjsubid: (on[1] ?? -1) + 1,

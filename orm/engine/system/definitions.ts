@@ -39,7 +39,7 @@ export function defaultDefinition(
 ): string | undefined {
   const column = owner.kind === "domain" ? owner.value : owner.columns[index]!;
   if (!column.default) return undefined;
-  const scope = rootScope(backend);
+  const scope = rootScope(backend).with({ stored: column.default });
   const expr = owner.kind === "domain"
     ? storedExpr(scope, column.default)
     : rowExpr(scope, column.default, owner, tableEntry(scope, owner).slots);

@@ -1,5 +1,6 @@
-import { isRelation, isRoutine, PG_CATALOG, type Sequence } from "../catalog/objects.ts";
+import { isRelation, isRoutine, PG_CATALOG, PUBLIC, type Sequence } from "../catalog/objects.ts";
 import { INDEX_METHODS } from "../commands/constraints.ts";
+import { quoteIdentifier } from "../functions/mod.ts";
 import { int8Value } from "../session/sequences.ts";
 import * as rows from "./catalog_rows.ts";
 import { defaultDefinition } from "./definitions.ts";
@@ -21,7 +22,13 @@ export const CATALOGS: Record<string, SystemTable> = {
     prefix: "nsp",
     columns: "oid:oid name:name owner:oid acl:text[]",
     rows: (backend) =>
-      rows.allObjects(backend).filter(({ kind }) => kind === "schema").map(rows.named),
+      rows.allObjects(backend).filter(({ kind }) => kind === "schema").map((schema) => {
+        const owner = quoteIdentifier(backend.database.config.user);
+        return {
+          ...rows.named(schema),
+          acl: schema.oid === PUBLIC ? [`${owner}=UC/${owner}`, `=U/${owner}`] : null,
+        };
+      }),
   },
   pg_class: {
     oid: 1259,
@@ -45,7 +52,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       ),
   },
   pg_attrdef: {
-    oid: 2604,
+    oid: rows.PG_ATTRDEF,
     prefix: "ad",
     columns: "oid,relid:oid num:int2 bin",
     rows: (backend) =>

@@ -1,0 +1,50 @@
+import { resolve } from "node:path";
+import type { Duplex } from "node:stream";
+import type { Engine } from "./engine/mod.ts";
+import type { PoolOptions, ServerSocket } from "./postgres/mod.ts";
+import { postgresDialect } from "./postgres_dialect.ts";
+import { PostgresDriver } from "./postgres_driver.ts";
+
+function toServerSocket(stream: Duplex): ServerSocket {
+  const chunks = stream[Symbol.asyncIterator]();
+  let rest: Uint8Array | undefined;
+  return {
+    async read(into) {
+      if (!rest?.length) rest = (await chunks.next()).value;
+      if (!rest) return null;
+      const part = rest.subarray(0, into.length);
+      into.set(part);
+      rest = rest.subarray(part.length);
+      return part.length;
+    },
+    write: (bytes) =>
+      new Promise((resolve, reject) =>
+        stream.write(bytes, (error) => error ? reject(error) : resolve(bytes.length))
+      ),
+    close: () => stream.destroy(),
+  };
+}
+
+/** The PostgreSQL driver on an engine of its own, which is loaded and opened on first use. */
+export class EngineDriver extends PostgresDriver {
+  #engine: Promise<Engine> | undefined;
+
+  constructor(url: string, options: PoolOptions) {
+    const path = url === "engine::memory:" ? undefined : resolve(url.slice("engine:".length));
+    super("postgres://postgres@localhost/postgres?sslmode=disable", postgresDialect, {
+      ...options,
+      socket: () => this.#connect(path),
+    });
+  }
+
+  override async close(): Promise<void> {
+    await super.close();
+    // A failure to open has been reported to the query that caused it.
+    await this.#engine?.then((engine) => engine.close(), () => {});
+  }
+
+  async #connect(path: string | undefined): Promise<ServerSocket> {
+    this.#engine ??= import("./engine/mod.ts").then(({ Engine }) => Engine.open(path));
+    return toServerSocket((await this.#engine).socket());
+  }
+}

@@ -1,0 +1,37 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { delay } from "@std/async";
+import { Engine, SqlError } from "./mod.ts";
+
+export async function engineWith(sql: string): Promise<Engine> {
+  const engine = await Engine.open();
+  await engine.query(sql);
+  return engine;
+}
+
+/** All values of a result, row after row. */
+export async function valuesOf(
+  session: Pick<Engine, "query">,
+  sql: string,
+  ...params: unknown[]
+): Promise<unknown[]> {
+  return (await session.query(sql, params)).rows.flatMap(Object.values);
+}
+
+export async function assertFails(query: Promise<unknown>, code: string): Promise<void> {
+  const error = await assertRejects(() => query, SqlError);
+  assertEquals(error.code, code, error.message);
+}
+
+/** Resolves once some session waits for a lock. */
+export async function untilBlocked(engine: Engine): Promise<void> {
+  for (let tries = 0; tries < 10_000; tries++) {
+    if ((await engine.query("select from pg_locks where not granted")).rowCount > 0) return;
+    await delay(5);
+  }
+  throw new Error("No session waits for a lock");
+}
+
+/** Returns a seeded source of integers below a bound. */
+export function randomIntegers(seed: number): (bound: number) => number {
+  return (bound) => (seed = seed * 48271 % 0x7fffffff) % bound;
+}

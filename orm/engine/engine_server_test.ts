@@ -1,0 +1,163 @@
+import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { connect } from "node:net";
+import type { Duplex } from "node:stream";
+import pg from "npm:pg@8.16.3";
+import postgres from "npm:postgres@3.4.7";
+import { PostgresPool } from "../postgres/mod.ts";
+import { engineWith, randomIntegers, untilBlocked, valuesOf } from "./_test_helpers.ts";
+import { Engine, EngineServer } from "./mod.ts";
+
+function message(type: string, body = ""): Buffer {
+  const bytes = Buffer.from(`${type}    ${body}`, "latin1");
+  bytes.writeInt32BE(body.length + 4, type.length);
+  return bytes;
+}
+
+const STARTUP = message("", "\0\x03\0\0user\0postgres\0\0");
+
+function extended(sql: string): Buffer[] {
+  return [
+    message("P", `\0${sql}\0\0\0`),
+    message("B", "\0".repeat(8)),
+    message("E", "\0".repeat(5)),
+  ];
+}
+
+/** All that the engine sends until it closes the connection. */
+function exchange(socket: Duplex, ...parts: Buffer[]): Promise<string> {
+  let received = "";
+  socket.on("data", (chunk) => received += chunk).on("error", () => {}).write(Buffer.concat(parts));
+  return new Promise((resolve) => socket.once("close", () => resolve(received)));
+}
+
+Deno.test("a pg pool has twenty open transactions without a network", {
+  permissions: { env: true, read: true },
+}, async () => {
+  await using engine = await engineWith("create table t (n int primary key)");
+  const pool = new pg.Pool({ stream: () => engine.socket(), max: 20 });
+  const clients = await Promise.all(Array.from({ length: 20 }, () => pool.connect()));
+  for (const [n, client] of clients.entries()) {
+    await client.query("begin");
+    await client.query("insert into t values ($1)", [n]);
+    assertEquals((await client.query("table t")).rows, [{ n }]);
+  }
+  for (const [n, client] of clients.entries()) {
+    await client.query(n % 2 ? "commit" : "rollback").finally(client.release);
+  }
+  assertEquals((await pool.query("select sum(n) from t")).rows, [{ sum: "100" }]);
+  await pool.end();
+});
+
+Deno.test("postgres.js pipelines, reads cursors, replans and listens in process", async () => {
+  await using engine = await engineWith("create table t (n int, tags text[])");
+  const sql = postgres(
+    { socket: () => engine.socket(), user: "postgres" } as postgres.Options<never>,
+  );
+  await sql.begin((tx) => [1, 2, 3].map((n) => tx`insert into t values (${n}, ${["a"]})`));
+  assertEquals((await Array.fromAsync(sql`table t`.cursor(2))).map((rows) => rows.length), [2, 1]);
+  const first = async () => (await sql`select * from t where n = ${1}`)[0];
+  assertEquals(await first(), { n: 1, tags: ["a"] });
+  await sql`alter table t drop tags`;
+  assertEquals(await first(), { n: 1 });
+  const heard = Promise.withResolvers();
+  await sql.listen("c", heard.resolve);
+  await sql.notify("c", "hello");
+  assertEquals(await heard.promise, "hello");
+  await sql.end();
+});
+
+Deno.test("EngineServer admits only the right password, user and database, up to its limit", async () => {
+  await using engine = await Engine.open();
+  await using server = await EngineServer.start({ engine, password: "secret", maxConnections: 1 });
+  await using admitted = new PostgresPool(server.url);
+  assertEquals([server.hostname, (await admitted.query("select $1::int n", [1])).rows], [
+    "127.0.0.1",
+    [{ n: 1 }],
+  ]);
+  for (
+    const [url, reason] of [
+      [server.url.replace("secret", "wrong"), "authentication failed"],
+      [server.url.replace("//postgres", "//other"), "authentication failed"],
+      [`${server.url}2`, "does not exist"],
+      [server.url, "too many clients"],
+    ]
+  ) {
+    const client = new pg.Client(url);
+    await assertRejects(() => client.connect(), Error, reason);
+    await client.end();
+  }
+});
+
+Deno.test("EngineServer drops HTTP requests, queries before login and silent clients", async () => {
+  await using engine = await Engine.open();
+  await using server = await EngineServer.start({ engine, loginTimeoutMs: 120_000 });
+  await using impatient = await EngineServer.start({ engine, loginTimeoutMs: 1 });
+  const create = message("Q", "create table t ()\0");
+  assertStringIncludes(
+    await exchange(
+      connect(server.port, server.hostname),
+      Buffer.from("POST / HTTP/1.1\r\n\r\n"),
+      create,
+    ),
+    "08P01",
+  );
+  assertStringIncludes(
+    await exchange(connect(server.port, server.hostname), STARTUP, create),
+    "expected SASL response",
+  );
+  assertEquals(await exchange(connect(impatient.port, impatient.hostname)), "");
+  assertEquals(await valuesOf(engine, "table pg_tables"), []);
+});
+
+Deno.test("after an error the engine skips to Sync and rolls the pipeline back", async () => {
+  await using engine = await engineWith("create table t (n int)");
+  const inserts = (
+    ...values: string[]
+  ) => [...values.flatMap((value) => extended(`insert into t values (${value})`)), message("S")];
+  assertStringIncludes(
+    await exchange(
+      engine.socket(),
+      STARTUP,
+      ...inserts("1", "1 / 0", "2"),
+      ...inserts("3"),
+      message("X"),
+    ),
+    "22012",
+  );
+  assertEquals(await valuesOf(engine, "table t"), [3]);
+});
+
+Deno.test("a client that vanishes while it waits is rolled back", async () => {
+  await using engine = await engineWith(
+    "create table t (n int unique); select pg_advisory_lock(1)",
+  );
+  const socket = engine.socket();
+  const ended = exchange(
+    socket,
+    STARTUP,
+    message("Q", "insert into t values (1); select pg_advisory_lock(1)\0"),
+  );
+  await untilBlocked(engine);
+  socket.destroy();
+  await ended;
+  assertEquals(await valuesOf(engine, "insert into t values (1); table t"), [1]);
+});
+
+Deno.test("mutated messages never cause an internal error (seed 3)", async () => {
+  await using engine = await Engine.open();
+  const random = randomIntegers(3);
+  assertStringIncludes(
+    await exchange(engine.socket(), STARTUP, Buffer.from("Q\x7f\0\0\0")),
+    "invalid message length",
+  );
+  for (let round = 0; round < 300; round++) {
+    const parts = [...extended("select 1"), message("D", "P\0"), message("C", "S\0")];
+    const part = parts[random(parts.length)]!;
+    part[random(4) ? 5 + random(part.length - 5) : 0] = random(256);
+    assertEquals(
+      (await exchange(engine.socket(), STARTUP, ...parts, message("X"))).match(/XX000.*/),
+      null,
+    );
+  }
+});

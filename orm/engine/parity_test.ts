@@ -1,0 +1,56 @@
+// The scripts in testdata/ must print the same through psql as they do on PostgreSQL.
+import { assert, assertEquals } from "@std/assert";
+import { cluster, postgresTest } from "../postgres/_test_cluster.ts";
+import { Engine, EngineServer } from "./mod.ts";
+
+const FOLDER = new URL("testdata/", import.meta.url);
+
+/** Runs a client program, and returns its standard output and standard error in order. */
+async function client(args: string[], input = ""): Promise<string> {
+  const child = new Deno.Command("sh", {
+    args: ["-c", '"$@" 2>&1', "sh", ...args],
+    stdin: "piped",
+    stdout: "piped",
+    env: { PGTZ: "UTC", LC_ALL: "C.UTF-8" },
+  }).spawn();
+  const [{ stdout }] = await Promise.all([
+    child.output(),
+    new Blob([input]).stream().pipeTo(child.stdin),
+  ]);
+  return new TextDecoder().decode(stdout);
+}
+
+function psql(url: string, script: string, echo = "all"): Promise<string> {
+  return client(["psql", "-X", "-v", `ECHO=${echo}`, "-v", "SHOW_CONTEXT=never", url], script);
+}
+
+for (const { name } of Deno.readDirSync(FOLDER)) {
+  if (!name.endsWith(".sql")) continue;
+  postgresTest(`the engine runs ${name} as PostgreSQL does`, async () => {
+    await using engine = await Engine.open();
+    await using server = await EngineServer.start({ engine });
+    const script = await Deno.readTextFile(new URL(name, FOLDER));
+    const expected = await psql(await cluster.createDatabase(), script);
+    assert(expected.length > script.length, expected);
+    assertEquals(await psql(server.url, script), expected);
+  });
+}
+
+postgresTest("a pg_dump of the engine loads into PostgreSQL and into another engine", async () => {
+  await using engine = await Engine.open();
+  await using empty = engine.fork();
+  await using server = await EngineServer.start({ engine });
+  await using second = await EngineServer.start({ engine: empty });
+  for (const name of ["schema.sql", "changes.sql", "routines.sql"]) {
+    await psql(server.url, await Deno.readTextFile(new URL(name, FOLDER)));
+  }
+  await engine.query("create view v(n) as select plus(id) from t");
+  const dump = await client(["pg_dump", "--no-owner", server.url]);
+  const probe =
+    "\\d people\n\\d c\ntable people; table p; table v; update t set v = 'new' returning *; insert into c default values returning id;";
+  const expected = await psql(server.url, probe);
+  for (const url of [await cluster.createDatabase(), second.url]) {
+    assertEquals((await psql(url, dump, "none")).match(/.*error.*/gi), null, dump);
+    assertEquals(await psql(url, probe), expected);
+  }
+});

@@ -1,0 +1,83 @@
+import { assert, assertEquals } from "@std/assert";
+import { Database } from "../../../kv/mod.ts";
+import { assertFails, valuesOf } from "../_test_helpers.ts";
+import { Engine } from "../mod.ts";
+
+function folderTest(name: string, run: (path: string) => Promise<void>): void {
+  Deno.test(name, async () => {
+    const path = await Deno.makeTempDir();
+    await run(path).finally(() => Deno.remove(path, { recursive: true }));
+  });
+}
+
+/** Opens the database for one query. */
+async function reopened(path: string, sql: string, ...params: unknown[]): Promise<unknown[]> {
+  await using db = await Engine.open(path);
+  return await valuesOf(db, sql, ...params);
+}
+
+folderTest("rows, definitions and sequences are there after reopening", async (path) => {
+  await reopened(
+    path,
+    `set datestyle = 'SQL, DMY'; set extra_float_digits = -5;
+    create type e as enum ('a'); create temp table scratch as select 1; create table gone as select 1;
+    create table t (id serial primary key, d date default '02/03/2020', f float8, e e[], old int);
+    create view v as select id, d, f, e from t;
+    insert into t (f, e) values (pi(), '{a}'), (0, null)`,
+  );
+  await reopened(
+    path,
+    "delete from t where id = 2; drop table gone; alter table t drop old; alter table t rename to u",
+  );
+  await reopened(path, "begin; truncate u");
+  await assertFails(reopened(path, "insert into u values (1)"), "23505");
+  assertEquals(await reopened(path, "insert into u default values; table v"), [
+    1,
+    "2020-03-02",
+    Math.PI,
+    ["a"],
+    3,
+    "2020-03-02",
+    null,
+    null,
+  ]);
+  assertEquals(await reopened(path, "select tablename from pg_tables"), ["u"]);
+});
+
+folderTest("a store with other data or a newer format is refused", async (path) => {
+  for (const key of [new Uint8Array([9]), new Uint8Array(13)]) {
+    const store = await Database.open(path);
+    await store.put(key, new TextEncoder().encode('{"format":2}'));
+    await store.close();
+    await assertFails(Engine.open(path), "55000");
+  }
+});
+
+folderTest("kill -9 loses no acknowledged commit and leaves no partial one", async (path) => {
+  await reopened(
+    path,
+    `create table transfers (id serial primary key);
+    create table accounts as select generate_series(0, 9) id, 0 balance`,
+  );
+  const importMap = import.meta.resolve("@std/assert").startsWith("file:")
+    ? [`--import-map=${import.meta.resolve("../../../.ci/std_npm.json")}`]
+    : [];
+  for (let round = 0; round < (Deno.env.get("GROUNDWORK_SOAK") ? 200 : 2); round++) {
+    const child = new Deno.Command(Deno.execPath(), {
+      args: ["run", "-A", ...importMap, import.meta.resolve("../testdata/transfers.ts"), path],
+      stdout: "piped",
+    }).spawn();
+    const enough = 50 + round * 37 % 200;
+    let output = "";
+    for await (const text of child.stdout.pipeThrough(new TextDecoderStream())) {
+      if (output.length < enough && output.length + text.length >= enough) child.kill("SIGKILL");
+      output += text;
+    }
+    assert(!(await child.status).success && output.length >= enough);
+    const acknowledged = output.split("\n").slice(0, -1);
+    const check = `select sum(balance) total,
+      sum(balance) filter (where id >= 5) - (select count(*) from transfers) unrecorded,
+      (select count(*) from transfers where id = any ($1)) kept from accounts`;
+    assertEquals(await reopened(path, check, acknowledged), [0, 0, acknowledged.length]);
+  }
+});
