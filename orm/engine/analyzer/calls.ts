@@ -120,7 +120,7 @@ export function resolveCall(scope: Scope, node: Call): ResolvedCall {
 }
 
 /** An aggregate belongs to the innermost query whose columns it uses. */
-function owningScope(scope: Scope, inputs: Expr[], position: number): Scope {
+function owningScope(scope: Scope, inputs: Expr[], position: number, direct: Expr[]): Scope {
   const references = inputs.flatMap(freeReferences);
   const owner = scope.chain().find(({ level }) => references.some((one) => one.level === level)) ??
     scope;
@@ -147,6 +147,17 @@ function owningScope(scope: Scope, inputs: Expr[], position: number): Scope {
     "0A000",
     "contain set-returning function calls",
   );
+  const inner = scope.chain().slice(0, scope.chain().indexOf(owner)).map(({ level }) => level);
+  const lower = direct.flatMap(freeReferences).find(({ level }) =>
+    inner.some((one) => one === level)
+  );
+  if (lower) {
+    throw new SqlError(
+      "42803",
+      "outer-level aggregate cannot contain a lower-level variable in its direct arguments",
+      { position: lower.pos },
+    );
+  }
   checkAllowed(owner, "aggregate", position);
   return owner;
 }
@@ -182,9 +193,21 @@ function aggregateCall(
       { position: stray.expr.pos },
     );
   }
+  const nested = directArgs.flatMap(freeReferences).find(({ slot }) =>
+    scope.level.aggregates.some((one) => one.slot.slot === slot)
+  );
+  if (nested) {
+    throw new SqlError("42803", "aggregate function calls cannot be nested", {
+      position: nested.pos,
+    });
+  }
   const filter = node.filter && condition(scope.in("FILTER"), node.filter);
-  const { aggregates } =
-    owningScope(scope, [...args, ...keyExprs(order), ...filter ? [filter] : []], node.pos).level;
+  const { aggregates } = owningScope(
+    scope,
+    [...args, ...keyExprs(order), ...filter ? [filter] : []],
+    node.pos,
+    directArgs,
+  ).level;
   const aggregate = {
     name: fn.name,
     slot: { ...scope.newSlot(site.result, fn.name), pos: node.pos },

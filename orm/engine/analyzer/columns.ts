@@ -1,4 +1,5 @@
 // Column references.
+import { levenshteinDistance } from "@std/text";
 import { FIRST_USER_OID, type Table } from "../catalog/objects.ts";
 import { homeOf } from "../executor/hierarchy_writer.ts";
 import { call, constant, type Expr, type Slot } from "../planner/expr.ts";
@@ -102,7 +103,8 @@ function findEntry(scope: Scope, path: string[], position: number): RangeEntry |
   const found = scope.entries.filter((entry) =>
     entry.name === name &&
     (path.length === 1 || scope.stored ||
-      entry.table?.schema === scope.backend.names.findSchema(path.at(-2)!))
+      entry.table?.name === name &&
+        entry.table?.schema === scope.backend.names.findSchema(path.at(-2)!))
   );
   if (found.length > 1) {
     throw new SqlError("42P09", `table reference "${name}" is ambiguous`, { position });
@@ -130,18 +132,32 @@ function missingEntry(scope: Scope, name: string, position: number): SqlError {
   });
 }
 
+/** Names the one or two columns that are spelled most like a missing one. */
+function columnHint(
+  entries: RangeEntry[],
+  name: string,
+  qualifier: string | undefined,
+): string | undefined {
+  const near = entries.flatMap(({ name: table, columns }) =>
+    table === undefined ? [] : columns.flatMap((column) => {
+      const own = levenshteinDistance(column.name, name);
+      const distance = own + levenshteinDistance(table, qualifier ?? table);
+      return own > name.length / 2 || distance > 3 ? [] : { table, column: column.name, distance };
+    })
+  ).sort((a, b) => a.distance - b.distance);
+  if (near[0]?.distance === 0) {
+    return `There is a column named "${name}" in table "${near[0].table}", ${OUT_OF_REACH}`;
+  }
+  const best = near.filter(({ distance }) => distance === near[0]!.distance);
+  if (best.length === 0 || best.length > 2) return undefined;
+  return `Perhaps you meant to reference ${
+    best.map(({ table, column }) => `the column "${table}.${column}"`).join(" or ")
+  }.`;
+}
+
 function missingColumn(scope: Scope, names: string[], position: number): SqlError {
   const name = names.at(-1)!;
-  const squeeze = (text: string) => text.toLowerCase().replaceAll("_", "");
-  const [near] = allEntries(scope).flatMap((entry) =>
-    entry.columns.filter((column) => entry.name && squeeze(column.name) === squeeze(name)).map((
-      column,
-    ) => [entry.name, column.name])
-  );
-  const hint = near &&
-    (near[1] === name && names.length === 1
-      ? `There is a column named "${name}" in table "${near[0]}", ${OUT_OF_REACH}`
-      : `Perhaps you meant to reference the column "${near.join(".")}".`);
+  const hint = columnHint(allEntries(scope), name, names.at(-2));
   return new SqlError(
     "42703",
     `column ${names.length > 1 ? names.slice(-2).join(".") : `"${name}"`} does not exist`,

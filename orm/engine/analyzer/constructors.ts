@@ -10,7 +10,7 @@ import {
   quoteIdentifier,
   stackArrays,
 } from "../functions/mod.ts";
-import { baseType, call, type Expr } from "../planner/expr.ts";
+import { baseType, call, type Expr, isArrayType } from "../planner/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Expression, Indirection, Subscript } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
@@ -49,7 +49,7 @@ export function arrayTypeOf(element: t.Type): t.Type {
 }
 
 export function arrayFrom(items: readonly Expr[], itemType: t.Type): Expr {
-  const isNested = itemType.element?.arrayOid === itemType.oid;
+  const isNested = isArrayType(itemType);
   const type = isNested ? itemType : arrayTypeOf(itemType);
   if (items.length > CHUNK_LENGTH && !isNested) {
     const halves = [items.slice(0, items.length >> 1), items.slice(items.length >> 1)].map((half) =>
@@ -253,6 +253,8 @@ export function assignPart(
   [step, ...rest]: Indirection[],
   value: Expr,
 ): Expr {
+  // A domain is checked once, after the last assignment to a part of its value.
+  if (old.kind === "call" && old.cast && old.type.base) old = old.args[0]!;
   if (step === undefined) return coerceToColumn(scope, value, target);
   const part = selectPart(scope, old, step);
   const replacement = assignPart(

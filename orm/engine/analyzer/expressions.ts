@@ -1,5 +1,14 @@
 import { quoteIdentifier } from "../functions/mod.ts";
-import { baseType, call, constant, type Expr, junction, TRUE, unchanged } from "../planner/expr.ts";
+import {
+  baseType,
+  call,
+  constant,
+  type Expr,
+  isArrayType,
+  junction,
+  TRUE,
+  unchanged,
+} from "../planner/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import { type Expression, type Of, type Query, startOf, type Target } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
@@ -136,7 +145,7 @@ export function subquery(
   }
   const { plan, columns } = analyzeQuery(scope.with({ barrier: "a subquery" }), node.query);
   const value = each(columns);
-  const type = mode === "array" && !value.type.element ? arrayTypeOf(value.type) : value.type;
+  const type = mode === "array" && !isArrayType(value.type) ? arrayTypeOf(value.type) : value.type;
   return {
     kind: "subquery",
     mode,

@@ -1,5 +1,5 @@
 import { call, type Expr, rewrite, sameExpr, type Slot, unchanged } from "../planner/expr.ts";
-import { freeReferences, type Plan } from "../planner/plan.ts";
+import { freeReferences, type Plan, SINGLE_ROW } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import * as t from "../types/mod.ts";
 import type { Scope } from "./scope.ts";
@@ -10,6 +10,9 @@ export function groupingCall(scope: Scope, args: Expr[], position: number): Expr
     throw new SqlError("42803", `grouping operations are not allowed in ${scope.clause}`, {
       position,
     });
+  }
+  if (args.length > 31) {
+    throw new SqlError("54023", "GROUPING must have fewer than 32 arguments", { position });
   }
   scope.level.hasGrouping = true;
   return call(t.int4, args, {
@@ -55,7 +58,14 @@ export class Grouping {
     const slots = [...this.#outputs, ...calls.map(({ slot }) => slot), this.#setIndex].map((
       { slot },
     ) => slot);
-    return { kind: "aggregate", inputs: [input], slots, keys: this.#keys, sets: this.#sets, calls };
+    return {
+      kind: "aggregate",
+      inputs: [calls.length + this.#keys.length === 0 ? SINGLE_ROW : input],
+      slots,
+      keys: this.#keys,
+      sets: this.#sets,
+      calls,
+    };
   }
 
   #indexOf(expr: Expr): number {

@@ -64,7 +64,12 @@ export function applyOperator(
     operator,
     run,
     strict: found.strict ?? true,
-    volatility: found.volatility,
+    // Concatenation is only as mutable as the text forms of its operands.
+    volatility: found.args.includes(t.anynonarray) && args.every(({ type }) =>
+        "NSBU".includes(type.category) && !type.name.startsWith("reg")
+      )
+      ? undefined
+      : found.volatility,
     print: (texts) => `(${texts.toSpliced(-1, 0, operator).join(" ")})`,
   });
 }

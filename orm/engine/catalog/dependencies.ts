@@ -94,6 +94,12 @@ export function dependenciesOf(catalog: Catalog, object: CatalogObject): Depende
     }
   };
   add([oid], [[parent || object.schema], ...directNeeds(catalog, object)]);
+  if (object.kind === "constraint" && object.type === "foreign") {
+    // Even within one table, a key does not go by itself with a column that it references.
+    for (const one of found) {
+      if (one.on[1] !== undefined && !object.columns.includes(one.on[1])) one.automatic = false;
+    }
+  }
   if (isKey) add([object.index], [[oid]]);
   add(
     [oid],

@@ -102,7 +102,7 @@ export type Constraint =
   & Deferral
   & { columns: number[]; valid: boolean }
   & (
-    | { type: "check"; expr: StoredSql }
+    | { type: "check"; expr: StoredSql; noInherit?: boolean | undefined }
     | { type: "primary" | "unique"; index: number }
     | { type: "foreign"; index: number; target: number; targetColumns: number[] } & ForeignKeyRules
   );

@@ -176,6 +176,7 @@ function check(
     ),
     type: "check",
     columns,
+    noInherit: node.noInherit,
     expr,
   };
 }

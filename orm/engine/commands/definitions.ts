@@ -1,8 +1,9 @@
 import type { Scope } from "../analyzer/scope.ts";
+import { rootScope } from "../analyzer/stored.ts";
 import { columnIndex } from "../catalog/names.ts";
 import { isTable } from "../catalog/objects.ts";
 import type { Row } from "../executor/runtime.ts";
-import { builtins } from "../functions/mod.ts";
+import { builtins, quoteIdentifier } from "../functions/mod.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Result } from "../session/prepared.ts";
 import { unsupported } from "../sql_error.ts";
@@ -30,7 +31,7 @@ import { createTableAs, createView, refresh } from "./views.ts";
 
 function createSchema(
   backend: Backend,
-  { name, ifNotExists, owner }: Of<Definition, "createSchema">,
+  { name, ifNotExists, owner, elements }: Of<Definition, "createSchema">,
 ): void {
   checkSchemaName(name);
   if (owner) checkRole(backend, owner);
@@ -38,6 +39,13 @@ function createSchema(
     return skipping(backend, "42P06", `schema "${name}" already exists`);
   }
   saveObject(backend, { kind: "schema", ...newPlace(backend, name) });
+  if (elements.length === 0) return;
+  const path = backend.setting("search_path");
+  backend.settings.set("search_path", `${quoteIdentifier(name)}, ${path}`, true);
+  for (const definition of elements) {
+    runDefinition(rootScope(backend), { kind: "definition", tag: "CREATE SCHEMA", definition }, []);
+  }
+  backend.settings.set("search_path", path, true);
 }
 
 function createExtension(

@@ -53,6 +53,7 @@ const NODE_TYPES: Record<Plan["kind"], string> = {
 function nodeType(plan: Plan, children: PlanNode[]): string {
   if (plan.kind === "scan" && plan.range) return "Index Scan";
   if (plan.kind === "hash" && plan.keys.length === 0) return "Materialize";
+  if (plan.kind === "aggregate" && plan.sorted) return "GroupAggregate";
   if (plan.kind !== "join") return NODE_TYPES[plan.kind];
   const isHashed = children[1]!["Node Type"] === "Hash";
   return plan.type === "left"

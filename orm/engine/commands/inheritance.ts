@@ -56,6 +56,18 @@ export function mergeColumns(
         ? { detail: "User-specified column moved to the position of the inherited column." }
         : {},
     );
+    if (
+      column.inherited
+        ? old.generated?.sql !== column.generated?.sql
+        : old.generated && column.generated
+    ) {
+      throw new SqlError(
+        "42611",
+        column.inherited
+          ? `inherited column "${column.name}" has a generation conflict`
+          : `child column "${column.name}" specifies generation expression`,
+      );
+    }
     if (old.generated && (column.default || column.identity)) {
       throw new SqlError(
         "42611",
@@ -220,7 +232,10 @@ export function handDown(backend: Backend, oid: number): void {
   if (parent.partitionKey) checkUniqueKeys(backend, parent);
   for (const child of childrenOf(backend.catalog, parent)) {
     for (const original of belongings(backend, oid)) {
-      if (!child.bound && (original.kind !== "constraint" || original.type !== "check")) continue;
+      if (
+        !child.bound &&
+        (original.kind !== "constraint" || original.type !== "check" || original.noInherit)
+      ) continue;
       const copy = belongings(backend, child.oid).find(({ copyOf }) => copyOf === original.oid);
       if (original.kind !== "trigger") {
         if (!copy) {
@@ -284,6 +299,12 @@ export function changeForChild(
 ): Alteration | undefined {
   switch (change.kind) {
     case "addColumn":
+      if (change.column.identity) {
+        throw new SqlError(
+          "42P16",
+          "cannot recursively add identity column to table that has child tables",
+        );
+      }
       return {
         ...change,
         column: inheritedColumn(

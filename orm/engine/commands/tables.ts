@@ -183,7 +183,7 @@ function valueSource(
   if (node.generated) return { default: storeGeneration(backend, table, index, node.generated) };
   let given = node.default;
   if (node.identity || SERIALS.has(node.type.name)) {
-    if (given) {
+    if (given || node.identity && SERIALS.has(node.type.name)) {
       throw new SqlError(
         "42601",
         `multiple default values specified for column "${node.name}" of table "${table.name}"`,

@@ -43,6 +43,16 @@ const SCRIPTS = {
     DROP TABLE m
     TABLE md
     TABLE ma`,
+  "ties, snapshots and operator resolution":
+    `SELECT n FROM generate_series(1, 200) n ORDER BY n * n % 7
+    SELECT 1::int8 = 'a'::text
+    CREATE TABLE t (a int PRIMARY KEY, up int REFERENCES t, b text GENERATED ALWAYS AS (a || 's') STORED)
+    CREATE FUNCTION top() RETURNS int STABLE LANGUAGE sql AS 'SELECT max(a) FROM t'
+    INSERT INTO t VALUES (1), (2); UPDATE t SET a = a + top() RETURNING *
+    ALTER TABLE t DROP b, DROP a
+    CREATE DOMAIN pair AS int[] CHECK (cardinality(VALUE) = 2); CREATE SCHEMA s CREATE TABLE d (p pair)
+    INSERT INTO s.d (p[1], p[2]) VALUES (1, 2) RETURNING p::text
+    CREATE SEQUENCE q; SELECT sum(nextval('q')) FROM t GROUP BY ROLLUP (a) ORDER BY 1`,
   inheritance: `CREATE TABLE p (id serial, a int, b int)
     CREATE TABLE c (b int, z text) INHERITS (p)
     INSERT INTO p (a, b) VALUES (1, 1); INSERT INTO c (a, b, z) VALUES (2, 2, 'z')

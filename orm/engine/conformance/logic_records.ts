@@ -34,7 +34,7 @@ export const SQLITE: Dialect = {
 /** Its files give fractions to six places. */
 export const DUCKDB: Dialect = {
   print: (cell) => String(cell ?? "NULL") || "(empty)",
-  split: (line) => line.trim().split(/\t+/),
+  split: (line) => line.trim().split(/\s*\t\s*/),
   tolerance: 1e-6,
 };
 

@@ -19,6 +19,7 @@ const PLANNER_SETTINGS = [
   "",
   "SET LOCAL enable_hashjoin = off;",
   "SET LOCAL enable_indexscan = off;",
+  "SET LOCAL enable_hashagg = off; SET LOCAL enable_seqscan = off;",
 ];
 
 /** The aliases in scope. */

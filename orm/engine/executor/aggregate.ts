@@ -1,5 +1,5 @@
 import type { Accumulator } from "../functions/mod.ts";
-import { type AggregateCall, keyExprs, type Plan } from "../planner/plan.ts";
+import { type AggregateCall, isVolatile, keyExprs, type Plan } from "../planner/plan.ts";
 import type { Of } from "../syntax/ast.ts";
 import { type Compiler, rowBytes } from "./compiler.ts";
 import {
@@ -11,6 +11,7 @@ import {
   type Row,
   rowComparator,
   rowHasher,
+  startsRun,
 } from "./runtime.ts";
 
 const ACCUMULATOR_BYTES = 200;
@@ -51,10 +52,10 @@ function buffered(
 function feeder(
   c: Compiler,
   { args, order, filter, strict }: AggregateCall,
-): (state: Accumulator, r: Registers) => void {
+): (state: Accumulator, r: Registers, set: number) => void {
   const inputs = [...args, ...keyExprs(order)];
   if (!filter && inputs.length === 0) return (state) => state.add();
-  if (!filter && inputs.length === 1) {
+  if (!filter && inputs.length === 1 && !isVolatile(inputs[0]!)) {
     const read = c.expr(inputs[0]!);
     return (state, r) => {
       const value = read(r);
@@ -62,16 +63,18 @@ function feeder(
     };
   }
   const [test, read] = [c.test(filter), c.row(inputs)];
-  return (state, r) => {
-    if (!test(r)) return;
-    const values = read(r);
+  // A row is evaluated once, for the first grouping set.
+  let values: Row | undefined;
+  return (state, r, set) => {
+    if (set === 0) values = test(r) ? read(r) : undefined;
+    if (!values) return;
     if (!strict || !values.slice(0, args.length).includes(null)) state.add(...values);
   };
 }
 
 export function aggregate(
   c: Compiler,
-  { inputs, keys, sets, calls, slots }: Of<Plan, "aggregate">,
+  { inputs, keys, sets, calls, slots, sorted }: Of<Plan, "aggregate">,
 ): Operator {
   const [open, keyOf, hash] = [c.plan(inputs[0]!), c.row(keys), rowHasher(keys)];
   const creators = calls.map((call) =>
@@ -100,13 +103,24 @@ export function aggregate(
       const key = keyOf(r);
       for (let set = 0; set < sets.length; set++) {
         const { states } = groupOf(set, key);
-        for (let i = 0; i < states.length; i++) feeders[i]!(states[i]!, r);
+        for (let i = 0; i < states.length; i++) feeders[i]!(states[i]!, r, set);
       }
     }
     return tables;
   };
+  function* runs(r: Registers): Iterable<Group> {
+    const isNew = startsRun(hash);
+    let group: Group | undefined;
+    for (const next = open(r); next();) {
+      const [key, previous] = [keyOf(r), group];
+      if (isNew(key)) group = { key, states: creators.map((create) => create()) };
+      group!.states.forEach((state, i) => feeders[i]!(state, r, 0));
+      if (previous && previous !== group) yield previous;
+    }
+    if (group) yield group;
+  }
   return generated(function* (r) {
-    for (const [set, groups] of accumulate(r).entries()) {
+    for (const [set, groups] of (sorted ? [{ values: () => runs(r) }] : accumulate(r)).entries()) {
       for (const { key, states } of groups.values()) {
         load(r, slots, key);
         states.forEach((state, i) =>

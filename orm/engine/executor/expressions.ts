@@ -1,6 +1,6 @@
 import { accumulateArrays } from "../functions/mod.ts";
 import { hashKeys } from "../planner/conditions.ts";
-import { type Expr, familyOf, unchanged } from "../planner/expr.ts";
+import { type Expr, familyOf, isArrayType, unchanged } from "../planner/expr.ts";
 import { freeSlots, isVolatile, type Plan } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -122,7 +122,7 @@ function compileSubquery(
     });
   if (mode === "exists") return (r) => rowsOf(r).length > 0;
   if (mode === "array") {
-    return args[0]!.type.element
+    return isArrayType(args[0]!.type)
       ? (r) => accumulateArrays(valuesOf(r) as SqlArray[])
       : (r) => new SqlArray(valuesOf(r));
   }

@@ -16,7 +16,9 @@ import {
   replay,
   type Row,
   rowComparator,
+  rowHasher,
   save,
+  startsRun,
 } from "./runtime.ts";
 import { functionScan, tableScan } from "./scans.ts";
 import {
@@ -27,6 +29,7 @@ import {
   union,
   withTable,
 } from "./set_operations.ts";
+import { sortRows } from "./sorting.ts";
 import { windowAggregate } from "./window.ts";
 
 function values(c: Compiler, plan: Of<Plan, "values">): Operator {
@@ -77,13 +80,13 @@ function sort(c: Compiler, { inputs, keys }: Of<Plan, "sort">): Operator {
   const keysOf = c.row(keyExprs(keys));
   const collect = c.collector(inputs[0]!, (r) => save(r, slots).concat(keysOf(r)));
   const compare = rowComparator(keys, slots.length);
-  return (r) => replay(r, slots, collect(r).sort(compare));
+  return (r) => replay(r, slots, sortRows(collect(r), compare));
 }
 
-function distinct(c: Compiler, { inputs, keys }: Of<Plan, "distinct">): Operator {
+function distinct(c: Compiler, { inputs, keys, sorted }: Of<Plan, "distinct">): Operator {
   const [open, keyOf] = [c.plan(inputs[0]!), c.row(keys)];
   return (r) => {
-    const isNew = deduplicator(c, keys);
+    const isNew = sorted ? startsRun(rowHasher(keys)) : deduplicator(c, keys);
     return filtered(open(r), () => isNew(keyOf(r)));
   };
 }

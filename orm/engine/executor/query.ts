@@ -6,12 +6,15 @@ import type { Plan } from "../planner/plan.ts";
 import type { Field, Value } from "../types/mod.ts";
 import { Compiler } from "./compiler.ts";
 import { Effects } from "./effects.ts";
-import type { Registers, Row } from "./runtime.ts";
+import { type Execution, type Registers, type Row } from "./runtime.ts";
 
 /** A column of a result, with the table and column index that it comes from. */
 export interface ResultField extends Field {
   readonly origin?: readonly [number, number] | undefined;
 }
+
+/** The snapshot of the innermost query that each session is running. */
+const snapshots = new WeakMap<object, Execution["snapshot"] | undefined>();
 
 /** An analyzed statement, optimized and compiled for one session. */
 export class CompiledQuery {
@@ -46,16 +49,23 @@ export class CompiledQuery {
     if (writes) backend.checkWritable(writes);
     for (const [table, mode] of locks) transaction.lockTable(table, mode);
     const effects = new Effects(backend);
+    const outer = snapshots.get(backend);
+    // A stable or immutable function sees the database as the query that calls it does.
+    const snapshot = outer && backend.routine && backend.routine.volatility !== "volatile"
+      ? outer
+      : transaction.snapshot();
+    snapshots.set(backend, snapshot);
     transaction.running.push(locks);
     try {
       const rows = this.#collect(
-        this.compiler.registers({ params, effects, snapshot: transaction.snapshot() }),
+        this.compiler.registers({ params, effects, snapshot }),
       );
       effects.finish();
       if (transaction.running.length === 1 && locks.length > 0) transaction.checkSerializable();
       return rows;
     } finally {
       transaction.running.pop();
+      snapshots.set(backend, outer);
     }
   }
 }

@@ -105,3 +105,10 @@ export function rowComparator(
     () => 0,
   );
 }
+
+/** Returns a test that holds for a row unless it equals the one before. */
+export function startsRun(hash: (row: Row) => unknown): (row: Row) => boolean {
+  let last: unknown;
+  // `includes` compares as the keys of a `Map` do.
+  return (row) => ![last].includes(last = hash(row));
+}

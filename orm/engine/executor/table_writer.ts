@@ -101,7 +101,7 @@ export class TableWriter {
   ): Tuple | undefined {
     const { transaction } = this.backend;
     if (!transaction.lockRow(this.table, old, "no key update")) return undefined;
-    const proposed = [...old.values];
+    const proposed = old.values.map((value, i) => this.table.columns[i]!.generated ? null : value);
     columns.forEach((column, i) => proposed[column] = assigned[i]!);
     const row = this.triggers.beforeRow("update", old.values, proposed, columns);
     if (!row) return undefined;

@@ -105,7 +105,12 @@ export class TableTriggers {
     return this.#all.filter((one) =>
       one.timing === timing && one.forEachRow === forEachRow && one.events.includes(event) &&
       (event !== "update" || one.columns.length === 0 ||
-        one.columns.some((column) => columns.includes(column)))
+        one.columns.some((column) =>
+          columns.includes(column) ||
+          this.table.columns[column]!.default?.uses.some(([, source = -1]) =>
+            columns.includes(source)
+          )
+        ))
     );
   }
 

@@ -71,7 +71,9 @@ export function defineComparisons(
 export function defineComparisonFunctions(library: Library): void {
   const families: t.Type[][] = [[t.int2, t.int4, t.int8], [t.float4, t.float8], [t.text, t.name]];
   const coerced = ["varchar", "unknown", "int2vector", "cidr"];
-  const ordered = t.BUILTIN_TYPES.filter((type) => type.compare && !coerced.includes(type.name));
+  const ordered = t.BUILTIN_TYPES.filter((type) =>
+    type.compare && !coerced.includes(type.name) && !type.name.startsWith("reg")
+  );
   for (const left of [...ordered, t.anyarray, t.anyenum]) {
     for (const right of families.find((family) => family.includes(left)) ?? [left]) {
       defineComparisons(library, left, right);

@@ -44,7 +44,7 @@ function placesOf(digits: string, { whole, fraction, keys }: NumberTemplate): st
   }
   if (whole.includes("0")) integer = integer.padStart(whole.length - whole.indexOf("0"), "0");
   else if (blankZero && decimals !== "") integer = "";
-  const point = digits.includes(".") || overflows && fraction !== "" ? "." : "";
+  const point = digits.includes(".") || overflows && keys.has(".") ? "." : "";
   return [...integer.padStart(whole.length), ...point, ...decimals];
 }
 

@@ -1,5 +1,6 @@
 /** Aggregates for statistics (PostgreSQL 15, table 9.59). */
 import { Decimal } from "../types/decimal.ts";
+import { multiply } from "../types/exact.ts";
 import type { Numeric } from "../types/numeric.ts";
 import type { Value } from "../types/type.ts";
 import { addFloats, bounded } from "./float.ts";
@@ -37,6 +38,11 @@ class Moments implements Accumulator {
   }
 }
 
+/** Unlike `multiply`, it does not round to the largest scale of `numeric`. */
+function product(a: Decimal, b: Decimal): Decimal {
+  return new Decimal(multiply(a.units, b.units), a.scale + b.scale);
+}
+
 /** `lost` is the number of degrees of freedom that estimating the mean costs. */
 function exactVariance(lost: number, root: boolean, isNumeric: boolean): Accumulator {
   let count = 0;
@@ -48,13 +54,13 @@ function exactVariance(lost: number, root: boolean, isNumeric: boolean): Accumul
       const value: Numeric = isNumeric ? input : new Decimal(input);
       count++;
       if (typeof value === "number") special = true;
-      else [sum, squares] = [sum.add(value), squares.add(value.multiply(value))];
+      else [sum, squares] = [sum.add(value), squares.add(product(value, value))];
     },
     result() {
       if (count <= lost) return null;
       if (special) return NaN;
       const n = new Decimal(count);
-      const spread = n.multiply(squares).subtract(sum.multiply(sum));
+      const spread = product(n, squares).subtract(product(sum, sum));
       if (spread.sign <= 0) return new Decimal(0);
       const variance = spread.divide(n.multiply(new Decimal(count - lost)));
       return (root ? squareRoot(variance, variance.scale) : variance).checked();

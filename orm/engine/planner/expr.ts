@@ -171,3 +171,8 @@ export function comparisons(expr: Expr): { left: Expr; operator: string; right: 
   if (operator !== "=" && [left, right].some(({ type }) => type.collation)) return [];
   return [{ left, operator, right }, { left: right, operator: COMMUTATORS[operator], right: left }];
 }
+
+/** Whether a type is an array proper, as opposed to a vector or a domain. */
+export function isArrayType(type: t.Type): boolean {
+  return type.element?.arrayOid === type.oid;
+}

@@ -16,6 +16,7 @@ import {
   outputsOf,
   type Plan,
 } from "./plan.ts";
+import { groupBySorting } from "./sorted_grouping.ts";
 
 type Join = Of<Plan, "join">;
 
@@ -64,8 +65,12 @@ export class Optimizer {
           : this.#leftJoin(plan, conditions);
       case "project":
         return this.#project(plan, [plan.exprs], conditions);
-      case "sort":
-        return { ...plan, inputs: [this.optimize(plan.inputs[0]!, conditions)] };
+      case "sort": {
+        const sorted = { ...plan, inputs: [this.optimize(plan.inputs[0]!, conditions)] };
+        return this.backend.setting("enable_seqscan") === "off"
+          ? this.#withoutSort(sorted)
+          : sorted;
+      }
       default:
         return filter(
           this.#node({
@@ -78,6 +83,7 @@ export class Optimizer {
   }
 
   #node(plan: Plan, conditions: Expr[]): Plan {
+    if (this.backend.setting("enable_hashagg") === "off") plan = groupBySorting(plan);
     if (plan.kind === "limit") return { ...plan, inputs: [this.#withoutSort(plan.inputs[0]!)] };
     if (plan.kind === "fullJoin") {
       const { keys, probes, rest } = hashKeys(plan.conditions, outputsOf(plan.inputs[1]!));

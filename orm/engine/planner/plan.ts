@@ -85,10 +85,16 @@ export type Plan =
     // Stores its input once and produces the rows whose keys equal the probes.
     | { kind: "hash"; keys: Expr[]; probes: Expr[] }
     // Slots for the keys, for the calls, then one for the index of the grouping set.
-    | { kind: "aggregate"; keys: Expr[]; sets: number[][]; calls: AggregateCall[] }
+    | {
+      kind: "aggregate";
+      sorted?: boolean;
+      keys: Expr[];
+      sets: number[][];
+      calls: AggregateCall[];
+    }
     | { kind: "window" } & WindowGroup
     | { kind: "sort"; keys: SortKey[] }
-    | { kind: "distinct"; keys: Expr[] }
+    | { kind: "distinct"; sorted?: boolean; keys: Expr[] }
     | { kind: "limit"; count: Expr; offset: Expr; ties: SortKey[] | undefined }
     | { kind: "lock"; table: Table; tuple: Expr; locking: Locking }
     | { kind: "union" | "intersect" | "except"; all: boolean; columns: Expr[][] }

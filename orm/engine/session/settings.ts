@@ -76,6 +76,8 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   default_transaction_isolation: ["read committed", isolation],
   default_transaction_read_only: ["off", flag],
   default_with_oids: ["off", fixed],
+  enable_hashagg: ["on", flag],
+  enable_seqscan: ["on", flag],
   enable_hashjoin: ["on", flag],
   enable_indexscan: ["on", flag],
   extra_float_digits: ["1", (value) => /^(?:[0-3]|-\d|-1[0-5])$/.test(value) ? value : undefined],

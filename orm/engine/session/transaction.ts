@@ -198,9 +198,10 @@ export class Transaction {
     this.#provisional = undefined;
   }
 
-  isDeferred({ oid, deferrable, deferred }: Constraint | Trigger): boolean {
+  isDeferred({ oid, copyOf = oid, deferrable, deferred }: Constraint | Trigger): boolean {
     return deferrable &&
-      (this.deferrals.get(oid) ?? this.deferrals.get(ALL_CONSTRAINTS) ?? deferred);
+      (this.deferrals.get(oid) ?? this.deferrals.get(copyOf) ??
+        this.deferrals.get(ALL_CONSTRAINTS) ?? deferred);
   }
 
   /** Runs the deferred work that is now immediate, or with `all` all of it. */

@@ -290,6 +290,18 @@ function extension(p: Parser): Definition {
   return { kind: "createExtension", ...head, schema };
 }
 
+function schemaElements(p: Parser): Definition[] {
+  const elements = [];
+  while (p.accept("create")) {
+    elements.push(
+      ["table", "view", "index", "unique", "sequence", "trigger"].includes(p.keyword())
+        ? create(p).definition
+        : p.fail(),
+    );
+  }
+  return elements;
+}
+
 function domain(p: Parser): Definition {
   const name = qualifiedName(p);
   p.accept("as");
@@ -323,6 +335,7 @@ export function create(p: Parser): { tag: string; definition: Definition } {
       ifNotExists: p.accept("if not exists"),
       name: identifier(p),
       owner: p.optional("authorization", label),
+      elements: schemaElements(p),
     }),
     index: () => index(p, unique),
     function: () => routine(p, replace, false),

@@ -26,7 +26,7 @@ export interface ForeignKeyRules {
 }
 
 export type ConstraintBody =
-  | { kind: "check"; expr: Sourced<Expression> }
+  | { kind: "check"; expr: Sourced<Expression>; noInherit?: boolean }
   | {
     kind: "key";
     primary: boolean;
@@ -184,7 +184,13 @@ export type Definition =
     nullsNotDistinct: boolean;
     where: Sourced<Expression> | undefined;
   }
-  | { kind: "createSchema"; name: string; ifNotExists: boolean; owner: string | undefined }
+  | {
+    kind: "createSchema";
+    elements: Definition[];
+    name: string;
+    ifNotExists: boolean;
+    owner: string | undefined;
+  }
   | { kind: "createExtension"; name: string; ifNotExists: boolean; schema: string | undefined }
   | { kind: "createEnum"; name: Name; labels: string[] }
   | { kind: "createComposite"; name: Name; columns: ColumnDefinition[] }

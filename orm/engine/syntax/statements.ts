@@ -206,6 +206,12 @@ function declare(p: Parser): Statement {
 function explain(p: Parser): Statement {
   const options = optionList(p);
   for (const name of ["analyze", "verbose"]) if (p.accept(name)) options.set(name, "true");
+  if (!options.has("analyze") && p.accept("create")) {
+    const { definition } = create(p);
+    return definition.kind === "createTableAs"
+      ? { kind: "explain", options, query: definition.query.node }
+      : p.fail();
+  }
   p.refuse("execute", "create", "declare");
   return { kind: "explain", options, query: plannable(p) };
 }
@@ -320,6 +326,7 @@ const RULES = new Map(Object.entries<(p: Parser) => Statement>({
   close: (p) => ({ kind: "close", name: nameOrAll(p) }),
   fetch: (p) => fetch(p, false),
   move: (p) => fetch(p, true),
+  checkpoint: () => ({ kind: "maintain", tag: "CHECKPOINT", tables: [] }),
   vacuum: (p) => maintain(p, "VACUUM"),
   analyze: (p) => maintain(p, "ANALYZE"),
   call(p) {
@@ -352,7 +359,6 @@ export function statement(p: Parser): Statement {
     "revoke",
     "cluster",
     "reindex",
-    "checkpoint",
     "load",
     "import",
     "reassign",

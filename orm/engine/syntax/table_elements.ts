@@ -116,7 +116,13 @@ export function nullsNotDistinct(p: Parser): boolean {
 
 function constraintBody(p: Parser, column?: string): ConstraintBody | undefined {
   p.refuse("exclude");
-  if (p.accept("check")) return { kind: "check", expr: p.parenthesized(sourcedExpression) };
+  if (p.accept("check")) {
+    return {
+      kind: "check",
+      expr: p.parenthesized(sourcedExpression),
+      noInherit: p.accept("no inherit"),
+    };
+  }
   const columns = () => column === undefined ? p.tuple(identifier) : [column];
   if (column === undefined ? p.accept("foreign key") : p.at("references")) {
     return references(p, columns());

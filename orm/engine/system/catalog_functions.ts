@@ -15,7 +15,7 @@ import {
   triggerDefinition,
   viewDefinition,
 } from "./definitions.ts";
-import { partitionAncestors, partitionKeyDefinition } from "./hierarchy.ts";
+import { partitionAncestors, partitionConstraint, partitionKeyDefinition } from "./hierarchy.ts";
 import { UTF8_ENCODING } from "./pg_catalog.ts";
 
 type Arguments = Parameters<Implementation>;
@@ -114,6 +114,10 @@ function addDefinitions(library: Library): void {
   about(
     "pg_get_partkeydef(oid)",
     (backend, one) => isTable(one) && partitionKeyDefinition(backend, one),
+  );
+  about(
+    "pg_get_partition_constraintdef(oid)",
+    (backend, one) => isTable(one) && partitionConstraint(backend, one),
   );
   // No OID is that of such an object.
   for (

@@ -230,7 +230,7 @@ export function constraintRow(backend: Backend, one: Constraint): SystemRow {
     validated: one.valid,
     islocal: !one.copyOf,
     parentid: one.type === "check" ? 0 : one.copyOf,
-    noinherit: one.type !== "check",
+    noinherit: one.type !== "check" || one.noInherit,
     [owner.kind === "domain" ? "typid" : "relid"]: owner.oid,
     key: one.columns.length > 0 ? numbered(one.columns) : null,
     fupdtype: " ",

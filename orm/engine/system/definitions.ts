@@ -85,7 +85,11 @@ export function constraintDefinition(backend: Backend, one: Constraint, pretty =
     !one.valid && "NOT VALID",
   );
   if (one.type === "check") {
-    return clauses(`CHECK (${checkExpression(backend, one, pretty)})`, tail);
+    return clauses(
+      `CHECK (${checkExpression(backend, one, pretty)})`,
+      one.noInherit && "NO INHERIT",
+      tail,
+    );
   }
   if (one.type === "foreign") return clauses(foreignKeyDefinition(backend, one), tail);
   const index = backend.catalog.get<Index>(one.index);

@@ -2,6 +2,7 @@
 import { type BoundValue, childrenOf, parentsOf } from "../catalog/inheritance.ts";
 import type { CatalogObject, Relation, Table } from "../catalog/objects.ts";
 import { partitionMap } from "../executor/partitions.ts";
+import { quoteLiteral } from "../functions/mod.ts";
 import { printExpr } from "../planner/print.ts";
 import type { Backend } from "../session/backend.ts";
 import { int4 } from "../types/mod.ts";
@@ -70,4 +71,40 @@ export function* partitionAncestors({ catalog }: Backend, oid: number): Iterable
     table?.kind === "table" && (table.bound || table.partitionKey);
     table = parentsOf(catalog, table)[0]
   ) yield table.oid;
+}
+
+/** The condition that a partition's own bound sets, written with row comparisons. */
+function boundCondition(backend: Backend, parent: Table, { bound }: Table): string {
+  const { keys, partitions } = partitionMap(backend, parent);
+  const names = keys.map((key) => printExpr(key, backend));
+  if (bound?.kind === "list") {
+    return bound.values.map((value) =>
+      `(${names} IS NOT DISTINCT FROM ${quoteLiteral(value as string | null)})`
+    ).join(" OR ");
+  }
+  if (bound?.kind !== "range") {
+    const others = partitions.filter(({ points }) => points.length > 0).map(({ table }) =>
+      `NOT (${boundCondition(backend, parent, table)})`
+    );
+    return others.join(" AND ") || "true";
+  }
+  const limit = (values: BoundValue[], usual: string, afterMaximum: string) => {
+    const finite = values.filter((value) => typeof value === "string");
+    return finite.length === 0
+      ? []
+      : `((${names.slice(0, finite.length)}) ${values.includes(1) ? afterMaximum : usual} (${
+        finite.map(quoteLiteral)
+      }))`;
+  };
+  return names.map((name) => `(${name} IS NOT NULL)`).concat(
+    limit(bound.from, ">=", ">"),
+    limit(bound.to, "<", "<="),
+  ).join(" AND ");
+}
+
+export function partitionConstraint(backend: Backend, table: Table): string | undefined {
+  const [parent] = parentsOf(backend.catalog, table);
+  return table.bound &&
+    [partitionConstraint(backend, parent!) ?? [], `(${boundCondition(backend, parent!, table)})`]
+      .flat().join(" AND ");
 }

@@ -136,7 +136,7 @@ export class ArrayLiteralParser extends Scanner {
     checkDimensions(depth + 1);
     const nested = this.skipSpace().peek() === "{";
     let count = 0;
-    if (this.peek() !== "}") {
+    if (depth > 0 || this.peek() !== "}") {
       do {
         if (!nested) this.#values.push(this.skipSpace().#element());
         else if (this.skipSpace().accept("{")) this.#level(depth + 1);
