@@ -4,6 +4,7 @@ import {
   filter,
   freeReferences,
   freeSlots,
+  isVolatile,
   type Plan,
   type SetCall,
   sort,
@@ -290,7 +291,12 @@ export function analyzeSelect(
     ...node.order?.[i],
     expr: columns[index]!.expr,
   }));
-  plan = sort(projected, keys);
+  // Volatile columns are computed after sorting, and so only for the rows that are taken.
+  const early = keys.map((key, i) => ({ ...key, expr: targets.items[sorted[i]!]!.expr }));
+  const postpones = keys.length > 0 && !distinct &&
+    targets.items.some(({ expr }) => isVolatile(expr)) &&
+    !early.some(({ expr }) => isVolatile(expr));
+  plan = postpones ? { ...projected, inputs: [sort(plan, early)] } : sort(projected, keys);
   if (distinct) {
     plan = {
       kind: "distinct",

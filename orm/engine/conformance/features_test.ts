@@ -52,7 +52,9 @@ const SCRIPTS = {
     ALTER TABLE t DROP b, DROP a
     CREATE DOMAIN pair AS int[] CHECK (cardinality(VALUE) = 2); CREATE SCHEMA s CREATE TABLE d (p pair)
     INSERT INTO s.d (p[1], p[2]) VALUES (1, 2) RETURNING p::text
-    CREATE SEQUENCE q; SELECT sum(nextval('q')) FROM t GROUP BY ROLLUP (a) ORDER BY 1`,
+    CREATE SEQUENCE q; SELECT sum(nextval('q')) FROM t GROUP BY ROLLUP (a) ORDER BY 1
+    SELECT nextval('q') FROM t ORDER BY -a LIMIT 1; SELECT currval('q')
+    SELECT a FROM (SELECT a, 1 / (a - a) AS unread FROM t) s`,
   inheritance: `CREATE TABLE p (id serial, a int, b int)
     CREATE TABLE c (b int, z text) INHERITS (p)
     INSERT INTO p (a, b) VALUES (1, 1); INSERT INTO c (a, b, z) VALUES (2, 2, 'z')

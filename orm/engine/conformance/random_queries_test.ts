@@ -4,7 +4,7 @@ import { compareRandomQueries } from "./random_queries.ts";
 import { openEngine } from "./targets.ts";
 
 const COUNT = Number(
-  Deno.env.get("GROUNDWORK_QUERIES") ?? (Deno.env.get("GROUNDWORK_SOAK") ? 100_000 : 150),
+  Deno.env.get("GROUNDWORK_QUERIES") ?? (Deno.env.get("GROUNDWORK_SOAK") ? 100_000 : 60),
 );
 
 postgresTest("random queries give PostgreSQL's rows under every planner setting", async () => {

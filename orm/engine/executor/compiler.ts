@@ -1,7 +1,7 @@
 import type { Scope } from "../analyzer/scope.ts";
 import { type Expr, junction, type Slot } from "../planner/expr.ts";
 import { Optimizer } from "../planner/optimizer.ts";
-import { freeSlots, outputsOf, type Plan, SlotUsage } from "../planner/plan.ts";
+import { freeSlots, liveSlots, outputsOf, type Plan } from "../planner/plan.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Value } from "../types/mod.ts";
 import { compileExpr } from "./expressions.ts";
@@ -38,9 +38,7 @@ export class Compiler {
   constructor(readonly scope: Scope, roots: readonly (Plan | Expr)[]) {
     this.backend = scope.backend;
     this.optimizer = new Optimizer(scope.backend);
-    this.#read = new Set(
-      roots.reduce((usage, root) => usage.add(root), new SlotUsage()).read.map(({ slot }) => slot),
-    );
+    this.#read = liveSlots(roots);
   }
 
   isRead(slot: number): boolean {

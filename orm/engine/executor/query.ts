@@ -6,7 +6,7 @@ import type { Plan } from "../planner/plan.ts";
 import type { Field, Value } from "../types/mod.ts";
 import { Compiler } from "./compiler.ts";
 import { Effects } from "./effects.ts";
-import { type Execution, type Registers, type Row } from "./runtime.ts";
+import type { Execution, Registers, Row } from "./runtime.ts";
 
 /** A column of a result, with the table and column index that it comes from. */
 export interface ResultField extends Field {

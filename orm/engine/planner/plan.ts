@@ -249,3 +249,26 @@ export function isVolatile(node: Plan | Expr): boolean {
   if (node.kind === "functions" && node.calls.some((one) => one.volatile)) return true;
   return node.inputs.some(isVolatile) || expressionsOf(node).some(isVolatile);
 }
+
+/** The slots whose values are needed. A computed column that nobody reads needs nothing itself. */
+export function liveSlots(roots: readonly (Plan | Expr)[]): Set<number> {
+  const live = new Set<number>();
+  const unread = new Map<number, Expr>();
+  const pending = new Set(roots);
+  for (const node of pending) {
+    for (const child of "inputs" in node ? node.inputs : node.args) pending.add(child);
+    if (node.kind === "project") {
+      node.exprs.forEach((expr, i) =>
+        live.has(node.slots[i]!) || isVolatile(expr)
+          ? pending.add(expr)
+          : unread.set(node.slots[i]!, expr)
+      );
+    } else if ("inputs" in node) { for (const expr of expressionsOf(node)) pending.add(expr); }
+    else if (node.kind === "subquery") pending.add(node.plan);
+    else if (node.kind === "slot") {
+      live.add(node.slot);
+      if (unread.has(node.slot)) pending.add(unread.get(node.slot)!);
+    }
+  }
+  return live;
+}

@@ -1,6 +1,8 @@
 /**
  * bcrypt (Provos and Mazières, 1999).
  * A hash is `$2a$`, two digits of cost, `$`, then 16 bytes of salt and 23 of digest in a base 64 of its own.
+ *
+ * @module
  */
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
