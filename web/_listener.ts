@@ -1,4 +1,5 @@
 /** A port, or a socket in the file system, whose connections go to a server. */
+import { absolutePath } from "../parser/platform.ts";
 import type { ByteStream } from "./byte_stream.ts";
 import type { HttpHost } from "./_http_host.ts";
 import { loadCertificate, type TlsFiles, versionOf } from "./tls_files.ts";
@@ -35,10 +36,14 @@ export class Listener {
     host: HttpHost,
   ) {
     this.#host = host;
-    this.#tls = tls;
+    this.#tls = tls !== undefined && "certFile" in tls
+      ? { certFile: absolutePath(tls.certFile), keyFile: absolutePath(tls.keyFile) }
+      : tls;
     this.#target = target;
     this.#listener = this.#listen();
     this.addr = this.#listener.addr;
+    // Bound as given, since a socket's path has a short limit; removed wherever the program is then.
+    if ("path" in target) this.#target = { path: absolutePath(target.path) };
     // The port that the system chose is kept when certificates change.
     if ("port" in this.addr && "port" in target) {
       this.#target = { hostname: target.hostname, port: this.addr.port };

@@ -2,6 +2,13 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { delay } from "@std/async";
 
+function argumentsFor(program: string): string[] {
+  const map = new URL("../.ci/std_npm.json", import.meta.url).href;
+  const usesNpm = import.meta.resolve("@std/assert").endsWith("/assert.ts");
+  const script = new URL(`./testdata/${program}`, import.meta.url).href;
+  return ["run", "-A", "--no-check", ...(usesNpm ? [`--import-map=${map}`] : []), script];
+}
+
 /** The program of `testdata/operated_program.ts`; nobody reads its standard output. */
 class Program implements AsyncDisposable {
   readonly #child: Deno.ChildProcess;
@@ -10,11 +17,8 @@ class Program implements AsyncDisposable {
   url = "";
 
   constructor() {
-    const map = new URL("../.ci/std_npm.json", import.meta.url).href;
-    const usesNpm = import.meta.resolve("@std/assert").endsWith("/assert.ts");
-    const script = new URL("./testdata/operated_program.ts", import.meta.url).href;
     this.#child = new Deno.Command(Deno.execPath(), {
-      args: ["run", "-A", "--no-check", ...(usesNpm ? [`--import-map=${map}`] : []), script],
+      args: argumentsFor("operated_program.ts"),
       env: { NO_COLOR: "1" },
       stdin: "null",
       stdout: "piped",
@@ -90,4 +94,13 @@ Deno.test("`drainOnUnhandled()` lets running requests finish, and ends with 1", 
   assertStringIncludes(await (await running).text(), "finished");
   assertEquals(await program.code, 1);
   await program.until("Unhandled error: Error: forgotten");
+});
+
+Deno.test("Relative paths survive `Deno.chdir()`, and a template may be UTF-16", async () => {
+  const cwd = await Deno.makeTempDir();
+  const args = argumentsFor("moving_program.ts");
+  const { stdout } = await new Deno.Command(Deno.execPath(), { args, cwd, stderr: "inherit" })
+    .output();
+  await Deno.remove(cwd, { recursive: true });
+  assertEquals(new TextDecoder().decode(stdout), "file\nä\na.html,a.txt,elsewhere\n");
 });

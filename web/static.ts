@@ -8,6 +8,7 @@
  * @module
  */
 import { fromFileUrl, join } from "@std/path";
+import { absolutePath } from "../parser/platform.ts";
 import { dropBody } from "./_headers.ts";
 import { checkGiven } from "./_options.ts";
 import { encodeLocation, pathOf } from "./_path.ts";
@@ -119,7 +120,7 @@ export function staticFiles(options: StaticFilesOptions): StaticHandler {
   if (typeof root !== "string" || root === "") {
     throw new TypeError("Cannot serve files: the root is missing or empty");
   }
-  const folder = new Folder(root, options);
+  const folder = new Folder(absolutePath(root), options);
   const prefix = options.prefix?.replace(/\/+$/, "");
   const answer = (request: Request, path: string): Promise<Response> => {
     if (prefix === undefined || prefix === "") return folder.answer(request, path);

@@ -3,7 +3,9 @@
  *
  * @module
  */
-import { fromFileUrl, join } from "@std/path";
+import { join } from "@std/path";
+import { absolutePath } from "../parser/platform.ts";
+import { decodeText } from "../parser/text_file.ts";
 import { compile, type Environment, type RunLimits } from "./_template_compile.ts";
 import { TemplateError, type TemplateErrorCode } from "./_template_error.ts";
 import { SafeContent, type SafeKind } from "./_template_escape.ts";
@@ -256,7 +258,7 @@ export class TemplateSet {
   /** Reads `folder` into this set, and looks at it again before every `render` if `reload`. */
   static load(folder: string | URL, options: LoadTemplatesOptions = {}): TemplateSet {
     const set = new TemplateSet(options);
-    const root = folder instanceof URL ? fromFileUrl(folder) : folder;
+    const root = absolutePath(folder);
     const watched: Folder = {
       root,
       extensions: options.extensions ?? [".html"],
@@ -278,7 +280,7 @@ export class TemplateSet {
     }
     for (const [name, version] of versions) {
       if (folder.versions.get(name) === version) continue;
-      this.add(name, Deno.readTextFileSync(join(folder.root, name)));
+      this.add(name, decodeText(Deno.readFileSync(join(folder.root, name)), name).text);
       folder.versions.set(name, version);
     }
   }

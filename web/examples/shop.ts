@@ -72,7 +72,13 @@ export interface ShopOptions {
   log?: (line: string) => void;
 }
 
-type Variables = { session: Session<Visitor>; requestId: string };
+/** The variables that the shop's middleware sets. */
+export interface Variables {
+  /** The visitor's session. */
+  session: Session<Visitor>;
+  /** The request's id. */
+  requestId: string;
+}
 
 const MAX_PICTURE_BYTES = 5_000_000;
 const PICTURE_TYPES = ["image/png", "image/jpeg", "image/webp"];

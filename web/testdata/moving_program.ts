@@ -1,0 +1,16 @@
+/** Opens things by relative paths, changes its directory, and prints what they give then. */
+import { loadTemplates, serve, staticFiles } from "../mod.ts";
+
+Deno.mkdirSync("elsewhere");
+Deno.writeTextFileSync("a.txt", "file");
+Deno.writeFileSync("a.html", Uint8Array.of(0xff, 0xfe, 0xe4, 0x00));
+const files = staticFiles({ root: "." });
+const templates = loadTemplates(".", { reload: true });
+const server = Deno.build.os === "windows"
+  ? undefined
+  : serve({ path: "socket" }, () => new Response());
+Deno.chdir("elsewhere");
+await server?.shutdown();
+console.log(await (await files(new Request("http://localhost/a.txt"))).text());
+console.log(templates.render("a.html", {}));
+console.log([...Deno.readDirSync("..")].map(({ name }) => name).sort().join());
