@@ -5,7 +5,9 @@ import { readSuites } from "./_suites.ts";
 Deno.test("docs/conformance.md lists the suite of every test that reads one, and no other", () => {
   const readers = listFiles().filter((path) =>
     /_conformance_test\.ts$/.test(path) &&
-    Deno.readTextFileSync(new URL(`../${path}`, import.meta.url)).includes("GROUNDWORK_SUITES")
+    /GROUNDWORK_SUITES|suites\.ts"/.test(
+      Deno.readTextFileSync(new URL(`../${path}`, import.meta.url)),
+    )
   );
   const listed = readSuites().map(({ usedBy }) => usedBy).filter((path) => !/^bench/.test(path));
   assertEquals([...new Set(listed)].sort(), readers.sort());

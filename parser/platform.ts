@@ -129,10 +129,19 @@ export function onStopSignal(
     if (signal === "SIGHUP" && !hasTerminal) return [signal, () => reload?.()];
     return [signal, () => ask(signal)];
   });
-  for (const [signal, listener] of listeners) process.on(signal, listener);
+  const installed = listeners.filter(([signal, listener]) => {
+    try {
+      process.on(signal, listener);
+      return true;
+    } catch (error) {
+      // Ctrl-Break is an extra, and no reason not to start where the runtime lacks it.
+      if (signal === "SIGBREAK") return false;
+      throw error;
+    }
+  });
   return {
     [Symbol.dispose]() {
-      for (const [signal, listener] of listeners) process.off(signal, listener);
+      for (const [signal, listener] of installed) process.off(signal, listener);
     },
   };
 }
