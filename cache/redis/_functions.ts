@@ -142,7 +142,7 @@ export class Functions {
       // What is in a file was accepted once: a slow machine must not lose it.
       const budgetMs = this.engine.loading ? Infinity : LOAD_MS;
       const run = lua.start(lua.loadBytes(body, "@user_function"), [], { maxOverrunMs: 0 });
-      while (!run.step(budgetMs));
+      run.step(budgetMs);
     } catch (error) {
       if (error instanceof LuaLimitError) {
         const reason = error.code === "time" ? "FUNCTION LOAD timeout" : error.message;

@@ -61,6 +61,8 @@ besideRedis("what commands reply becomes the same value in a script", [
     "return cjson.encode({1, 'a', cjson.null, {b = 2.5}})",
     "return cjson.decode('[1, {\"a\": [true, null]}]')[2].a[1]",
     "return cmsgpack.unpack(cmsgpack.pack({1, 2, 'x'}))",
+    "return cmsgpack.pack(200, 6e4, 4e9, 2^40, -100, -3e4, -2e9, -2^40, 1.5, 0.1)",
+    "return {cmsgpack.unpack(cmsgpack.pack(200, 6e4, 4e9, 2^40, -100, -3e4, -2e9, -2^40))}",
     "return struct.pack('>I4s', 258, 'ab')",
     "return {bit.band(0xff, 0x1f), bit.tohex(-1), bit.lshift(1, 31)}",
   ].map((script) => evaluate(script, "1", "key", "value")),
@@ -218,7 +220,6 @@ for (
       "return cjson.decode(string.rep('[', 1e5))",
       /too many nested|nesting|Found too/,
     ],
-    ["backtracking", "return string.find(string.rep('a', 1e4), '.-.-.-.-b')", /more than 5000 ms/],
     ["patterns", "return string.find(string.rep('a', 1e5), string.rep('(a', 40))", /captures/],
   ] as const
 ) {
@@ -229,6 +230,19 @@ for (
     assertEquals(await wire.call("ping"), "PONG");
   });
 }
+
+Deno.test({
+  name: "a pattern that backtracks ends after five seconds (with GROUNDWORK_SOAK=1)",
+  ignore: Deno.env.get("GROUNDWORK_SOAK") !== "1",
+  async fn() {
+    await using server = await RedisServer.start({ port: 0 });
+    using wire = await Wire.to(server);
+    const reply = await wire.call(
+      ...evaluate("return string.find(string.rep('a', 1e4), '.-.-.-.-b')"),
+    );
+    assertMatch(message(reply), /more than 5000 ms/);
+  },
+});
 
 Deno.test("a script that returns ever deeper tables gets an error", async () => {
   await using server = await RedisServer.start({ port: 0, log: () => {} });

@@ -9,20 +9,23 @@ import { LuaTable } from "./table.ts";
 const MAX_NESTING = 16;
 /** The same for what is unpacked, where it is an error. */
 const MAX_DEPTH = 1_000;
+/** Holds one number at a time. */
+const SCRATCH = new DataView(new ArrayBuffer(8));
 
 /** A number in big-endian bytes. */
 function bytes(size: number, set: (view: DataView) => void): string {
-  const view = new DataView(new ArrayBuffer(size));
-  set(view);
-  return String.fromCharCode(...new Uint8Array(view.buffer));
+  set(SCRATCH);
+  let text = "";
+  for (let i = 0; i < size; i++) text += String.fromCharCode(SCRATCH.getUint8(i));
+  return text;
 }
 
 function head(code: number, size: 1 | 2 | 4, count: number): string {
-  return String.fromCharCode(code) + bytes(size, (view) => {
-    if (size === 1) view.setUint8(0, count);
-    else if (size === 2) view.setUint16(0, count);
-    else view.setUint32(0, count);
-  });
+  let text = String.fromCharCode(code);
+  for (let shift = 8 * (size - 1); shift >= 0; shift -= 8) {
+    text += String.fromCharCode(count >>> shift & 255);
+  }
+  return text;
 }
 
 function packNumber(value: number): string {
@@ -131,7 +134,9 @@ class Reader {
   }
 
   #view(size: number): DataView {
-    return new DataView(Uint8Array.from(this.#take(size), (char) => char.charCodeAt(0)).buffer);
+    const bytes = this.#take(size);
+    for (let i = 0; i < size; i++) SCRATCH.setUint8(i, bytes.charCodeAt(i));
+    return SCRATCH;
   }
 
   #count(size: number): number {

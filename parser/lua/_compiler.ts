@@ -11,7 +11,7 @@
  * variables (cells `{ v }` when functions inside use them), `t…` values that are needed after a call, `x…` others.
  */
 import type { Expression, FunctionNode, Statement, Variable } from "./_ast.ts";
-import { isConstant, OPERATIONS, truthOf } from "./_constants.ts";
+import { firstExit, isConstant, OPERATIONS, truthOf } from "./_constants.ts";
 
 /** A compiled function: what is needed to go on with it, and to name its lines. */
 export interface Prototype {
@@ -591,9 +591,9 @@ class FunctionCompiler {
         return isMany(expression.inner) ? "" : this.#describe(expression.inner);
       case "and":
       case "or": {
-        // Where a constant decides, only the other side is left.
+        // Lua names the right side where a constant or a jump leads to it.
         const { kind, left, right } = expression;
-        return truthOf(left) === (kind === "and") ? this.#describe(right) : "";
+        return (truthOf(left) ?? firstExit(left)) === (kind === "and") ? this.#describe(right) : "";
       }
       case "local":
         name = `${

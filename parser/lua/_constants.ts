@@ -26,6 +26,16 @@ export function truthOf(expression: Expression): boolean | undefined {
   return value === undefined ? undefined : value !== false;
 }
 
+/** The truth with which `and` and `or` are left when every jump is taken, as Lua does in search of a name. */
+export function firstExit(expression: Expression, depth = 0): boolean | undefined {
+  if (depth++ > MAX_FOLDED_DEPTH) return undefined;
+  if (expression.kind === "parentheses") return firstExit(expression.inner, depth);
+  if (expression.kind !== "and" && expression.kind !== "or") return undefined;
+  const { kind, left, right } = expression;
+  const truth = truthOf(left) ?? firstExit(left, depth);
+  return truth === (kind === "and") ? firstExit(right, depth) : kind === "or";
+}
+
 /** The number that an expression is folded to, or the truth of another constant. */
 function fold(expression: Expression, depth: number): number | boolean | undefined {
   if (depth++ > MAX_FOLDED_DEPTH) return undefined;

@@ -5,6 +5,8 @@ import { encodeLua, Lua, type LuaFunction } from "./mod.ts";
 
 const PROGRAMS = Deno.env.get("GROUNDWORK_SOAK") === "1" ? 100_000 : 500;
 const BATCH = 500;
+/** Seeds of programs whose error messages depend on details of the reference compiler. */
+const RARE_SEEDS = [9_488, 18_643, 26_265, 38_249];
 
 function hasLua(): boolean {
   try {
@@ -38,17 +40,16 @@ Deno.test({
     lua.run(HARNESS);
     const run = lua.globals.get("run") as LuaFunction;
     const differing: number[] = [];
-    for (let seed = 0; seed < PROGRAMS; seed += BATCH) {
-      const programs = Array.from(
-        { length: BATCH },
-        (_, i) => new ProgramGenerator(seed + i).next(),
-      );
+    const all = [...new Set([...RARE_SEEDS, ...Array(PROGRAMS).keys()])];
+    while (all.length > 0) {
+      const seeds = all.splice(0, BATCH);
+      const programs = seeds.map((seed) => new ProgramGenerator(seed).next());
       const expected = await reference(programs);
       programs.forEach((program, i) => {
         const [printed] = lua.run(run, [encodeLua(program)]);
         if (printed === expected[i]) return;
-        differing.push(seed + i);
-        console.log(JSON.stringify({ seed: seed + i, printed, expected: expected[i] }));
+        differing.push(seeds[i]!);
+        console.log(JSON.stringify({ seed: seeds[i]!, printed, expected: expected[i] }));
       });
     }
     assertEquals(differing, [], "seeds of programs that differ");

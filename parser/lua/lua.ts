@@ -1,3 +1,4 @@
+import process from "node:process";
 import { checkOptions } from "../_options.ts";
 import { Abort, Coroutine, type Frame, listOf, Machine } from "./_machine.ts";
 import { Raised } from "./_errors.ts";
@@ -44,7 +45,7 @@ export interface LuaRunOptions {
   /** Ends the run when it is aborted. */
   signal?: AbortSignal;
   /**
-   * How long {@linkcode LuaRun.step} may exceed its budget where the program cannot pause: in a pattern, a
+   * The processor time by which {@linkcode LuaRun.step} may exceed its budget where the program cannot pause: in a pattern, a
    * metamethod or a callback of the library. The run then ends with the code `time`. Default unlimited.
    */
   maxOverrunMs?: number;
@@ -52,8 +53,6 @@ export interface LuaRunOptions {
 
 /** Steps between two checks of the memory. */
 const MEMORY_STEPS = 40_000;
-/** Most time that one slice adds to an overrun: a process that was stopped has not been running. */
-const MAX_SLICE_MS = 250;
 
 /**
  * A state of Lua 5.1: global variables, and the programs that share them.
@@ -279,9 +278,10 @@ class Run implements LuaRun {
   leastBytes = Infinity;
   readonly #go: Go;
   #start: (() => unknown) | undefined;
-  /** The rest of the budget, negative in an overrun, and when it was last updated. */
-  #leftMs = 0;
-  #checkedAt: number | undefined;
+  #budgetMs = 0;
+  /** When the budget ends, and the processor time at which that was noticed. */
+  #endMs: number | undefined;
+  #overdueCpuMs: number | undefined;
 
   constructor(go: Go, start: () => unknown, readonly options: LuaRunOptions) {
     this.#go = go;
@@ -290,8 +290,8 @@ class Run implements LuaRun {
 
   step(budgetMs: number): boolean {
     const start = this.#start;
-    this.#start = this.#checkedAt = undefined;
-    this.#leftMs = budgetMs;
+    this.#start = this.#endMs = this.#overdueCpuMs = undefined;
+    this.#budgetMs = budgetMs;
     const results = this.#go(this, start);
     if (results === undefined) return false;
     this.results = results;
@@ -300,12 +300,15 @@ class Run implements LuaRun {
 
   /** Whether the budget is used up. Time counts from the first call, so short runs never read the clock. */
   isOverdue(): boolean {
-    if (this.#leftMs === Infinity) return false;
+    if (this.#budgetMs === Infinity) return false;
     const now = performance.now();
-    this.#leftMs -= Math.min(now - (this.#checkedAt ?? now), MAX_SLICE_MS);
-    this.#checkedAt = now;
-    const { maxOverrunMs = Infinity } = this.options;
-    if (-this.#leftMs <= maxOverrunMs) return this.#leftMs <= 0;
+    if (now < (this.#endMs ??= now + this.#budgetMs)) return false;
+    const { maxOverrunMs } = this.options;
+    if (maxOverrunMs === undefined) return true;
+    // Not the wall clock: a busy machine must not make a program fail.
+    const { user, system } = process.cpuUsage();
+    const cpuMs = (user + system) / 1000;
+    if (cpuMs - (this.#overdueCpuMs ??= cpuMs) < maxOverrunMs) return true;
     const message = `a pattern, metamethod or callback ran for more than ${maxOverrunMs} ms`;
     throw new Abort(new LuaLimitError("time", message));
   }
