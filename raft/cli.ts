@@ -16,7 +16,7 @@ import { EtcdClient } from "./client.ts";
 import { defined } from "./_defined.ts";
 import { runEtcd } from "./_etcd_command.ts";
 import { nextTurn, sleep } from "./_sleep.ts";
-import { readVariable } from "./etcd/_flags.ts";
+import { readText, readVariable } from "./etcd/_flags.ts";
 import { EtcdServer, restoreBackup } from "./etcd/mod.ts";
 import { RaftError } from "./errors.ts";
 import { NodeLines } from "./_node_lines.ts";
@@ -108,7 +108,7 @@ class Command {
     const [name, password] = (text.user ?? readVariable("RAFT_USER"))?.split(/:(.*)/s) ?? [];
     if (name && password === undefined) throw new UsageError("--user needs NAME:PASSWORD.");
     const [ca, cert, key] = [text.cacert, text.cert, text.key].map((path) =>
-      path && Deno.readTextFileSync(path)
+      path && readText(path)
     );
     return EtcdClient.connect(
       endpoints,

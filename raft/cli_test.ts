@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import { assert, assertEquals } from "@std/assert";
 import { main } from "./cli.ts";
 import { eventually } from "./testdata/processes.ts";
@@ -132,6 +133,11 @@ Deno.test(
         command,
       );
     }
+    // As PowerShell writes it.
+    Deno.writeFileSync(
+      at("ca.crt"),
+      Buffer.from(`\ufeff${Deno.readTextFileSync(at("ca.crt"))}`, "utf16le"),
+    );
     await using server = await EtcdServer.start(
       await serverOptionsOf(Flags.parse([
         ...["--listen-client-urls=https://127.0.0.1:0", "--listen-peer-urls=http://127.0.0.1:0"],

@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import { createPrivateKey, createPublicKey, X509Certificate } from "node:crypto";
 import { readArguments, readNumber, UsageError } from "../../parser/command_line.ts";
+import { decodeText } from "../../parser/mod.ts";
 import type { JwtAlgorithm } from "../../web/mod.ts";
 import { defined } from "../_defined.ts";
 import { parseUrl } from "./_listeners.ts";
@@ -69,6 +70,11 @@ export function readVariable(variable: string): string | undefined {
   return isAllowed ? Deno.env.get(variable) : undefined;
 }
 
+/** Reads a file that a person wrote, with or without a byte order mark. */
+export function readText(path: string): string {
+  return decodeText(Deno.readFileSync(path), path).text;
+}
+
 /** Milliseconds of a duration as Go writes it: `1h30m`. */
 function readDuration(flag: string, value: string | undefined): number | undefined {
   if (value === undefined) return undefined;
@@ -133,7 +139,7 @@ export class Flags {
 
   file(name: string): string | undefined {
     const path = this.text(name);
-    return path === undefined ? undefined : Deno.readTextFileSync(path);
+    return path === undefined ? undefined : readText(path);
   }
 }
 
@@ -196,11 +202,11 @@ function jwtOf(settings: ReadonlyMap<string, string>): EtcdAuthOptions["jwt"] {
     const secret = Deno.readFileSync(privatePath!);
     return { algorithm, signingKey: secret, verificationKey: secret };
   }
-  const pem = Deno.readTextFileSync(publicPath);
+  const pem = readText(publicPath);
   const publicKey = pem.includes("BEGIN CERTIFICATE")
     ? new X509Certificate(pem).publicKey
     : createPublicKey(pem);
-  const privateKey = privatePath && createPrivateKey(Deno.readTextFileSync(privatePath));
+  const privateKey = privatePath && createPrivateKey(readText(privatePath));
   return {
     algorithm,
     verificationKey: publicKey.export({ format: "jwk" }) as JsonWebKey,

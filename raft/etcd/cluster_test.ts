@@ -3,7 +3,7 @@ import { GrpcError } from "../../rpc/grpc/mod.ts";
 import { type DiskFile, RealDisk } from "../disk.ts";
 import { RaftError } from "../errors.ts";
 import { bytes, connect, temporaryFolder, TestCluster, withServer } from "../testdata/cluster.ts";
-import { eventually, pause } from "../testdata/processes.ts";
+import { eventually, pause, RAFT_COMMAND } from "../testdata/processes.ts";
 import { freePort } from "../testdata/real_etcd.ts";
 import { Flags, serverOptionsOf } from "./_flags.ts";
 import { LocalCluster } from "./local_cluster.ts";
@@ -162,4 +162,23 @@ Deno.test("a leader whose disk is full hands over", async () => {
   await eventually(() => member.call("KV", "put", { key: bytes("a") }));
   await eventually(() => ![undefined, leader.status().id].includes(member.node.leader));
   await eventually(() => member.call("KV", "put", { key: bytes("b") }));
+});
+
+Deno.test("LocalCluster restarts a node in its folder after a change of directory", async () => {
+  using folder = temporaryFolder();
+  // In a process of its own, since tests share their working directory.
+  Deno.writeTextFileSync(
+    `${folder.path}/main.ts`,
+    `
+    import { LocalCluster } from "${import.meta.resolve("./local_cluster.ts")}";
+    await using cluster = await LocalCluster.start({ dataDir: "data" });
+    Deno.chdir("data");
+    await cluster.restart(1n);
+    Deno.exitCode = [...Deno.readDirSync(".")].length;`,
+  );
+  const args = [...RAFT_COMMAND.slice(1, -1), "main.ts"];
+  assertEquals(
+    (await new Deno.Command(Deno.execPath(), { args, cwd: folder.path }).output()).code,
+    3,
+  );
 });

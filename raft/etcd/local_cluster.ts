@@ -1,4 +1,5 @@
 import { join } from "@std/path";
+import { absolutePath } from "../../parser/platform.ts";
 import { RaftError } from "../errors.ts";
 import { MemoryNetwork } from "../transport.ts";
 import type { MemberId } from "../types.ts";
@@ -52,7 +53,10 @@ export class LocalCluster implements AsyncDisposable {
   #isClosed = false;
 
   private constructor({ onMessage, onFailure, ...options }: LocalClusterOptions) {
-    this.#options = options;
+    this.#options = {
+      ...options,
+      ...(options.dataDir && { dataDir: absolutePath(options.dataDir) }),
+    };
     this.#onFailure = onFailure;
     this.#network = new MemoryNetwork(onMessage);
   }
