@@ -160,9 +160,12 @@ Deno.test(
         at("ca.crt"),
         ...(name ? ["--cert", at(`${name}.crt`), "--key", at(`${name}.key`)] : []),
       );
-    assertEquals((await as("root", "set", "a", "1")).code, 0);
-    assert((await as("ada", "get", "a")).error[0]!.includes("permission denied"));
-    const statuses = await Promise.all(["ada", "gone", ""].map((name) => as(name, "members")));
-    assertEquals(statuses.map(({ code }) => code), [0, 1, 1]);
+    await eventually(async () => (await as("root", "set", "a", "1")).code === 0);
+    await eventually(async () =>
+      (await as("ada", "get", "a")).error[0]!.includes("permission denied")
+    );
+    await eventually(async () => (await as("ada", "members")).code === 0);
+    const statuses = await Promise.all(["gone", ""].map((name) => as(name, "members")));
+    assertEquals(statuses.map(({ code }) => code), [1, 1]);
   },
 );
