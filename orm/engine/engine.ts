@@ -2,10 +2,11 @@ import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
 import { turn } from "../../parser/event_loop.ts";
 import { checkOptions } from "../_options.ts";
-import { dropTemporary } from "./commands/drop.ts";
 import type { EngineSession, QueryOptions, QueryResult, SessionOptions } from "./engine_session.ts";
 import { LocalSession } from "./local_session.ts";
+import { dropTemporary } from "./session/backend.ts";
 import { Database } from "./session/database.ts";
+import { STAGES } from "./stages.ts";
 import { Disk } from "./storage/disk.ts";
 import { LocalSocket } from "./wire/local_socket.ts";
 import { serveClient } from "./wire/startup.ts";
@@ -67,7 +68,7 @@ export class Engine implements AsyncDisposable {
       readableFolders = [],
     } = options;
     if (!(maxQueryBytes > 0)) throw new RangeError("maxQueryBytes must be a positive number");
-    const database = new Database({
+    const database = new Database(STAGES, {
       database: name,
       user,
       maxQueryBytes,

@@ -5,8 +5,9 @@ import { baseType, constant, type Expr } from "../planner/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Assignment, ColumnTarget, Expression, Insertion } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
-import { assignPart, expandFields, rowOf } from "./constructors.ts";
-import { analyzeExpr, analyzeList, subquery } from "./expressions.ts";
+import { assignPart, expandFields } from "./constructors.ts";
+import { analyzeList, subquery } from "./expressions.ts";
+import { rowOf } from "./rows.ts";
 import type { Scope } from "./scope.ts";
 import { columnDefault } from "./stored.ts";
 
@@ -108,7 +109,7 @@ export function rowBuilder(
 }
 
 function assignedValues(scope: Scope, { multiple, value }: Assignment): Given[] {
-  if (!multiple) return [value.kind === "default" ? undefined : analyzeExpr(scope, value)];
+  if (!multiple) return [value.kind === "default" ? undefined : scope.analyzeExpr(value)];
   if (value.kind === "row") return valuesOrDefaults(scope, value.args);
   if (value.kind === "subquery" && value.mode === "scalar") {
     return expandFields(subquery(scope, value, "scalar", (columns) => rowOf(columns))).map((

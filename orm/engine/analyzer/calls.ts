@@ -6,46 +6,16 @@ import {
   quoteIdentifier,
 } from "../functions/mod.ts";
 import { call, type Expr, sameExpr, sameExprs } from "../planner/expr.ts";
-import {
-  type AggregateCall,
-  freeReferences,
-  keyExprs,
-  type SetCall,
-  type SortKey,
-} from "../planner/plan.ts";
+import { type AggregateCall, freeReferences, keyExprs, type SetCall } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
-import { type Call, nameText, type SortItem } from "../syntax/ast.ts";
+import { type Call, nameText } from "../syntax/ast.ts";
 import type * as t from "../types/mod.ts";
-import { coerce, comparable } from "./coercion.ts";
-import { analyzeExpr, condition } from "./expressions.ts";
+import { checkAllowed, sameKeys, sortKeys } from "./call_clauses.ts";
+import { coerce, comparable, condition } from "./coercion.ts";
 import { castByName, describeCall, type ResolvedCall, resolveFunction } from "./functions.ts";
 import { resolveHypothetical } from "./hypothetical.ts";
-import type { Construct, Scope } from "./scope.ts";
+import type { Scope } from "./scope.ts";
 import { windowCall } from "./windows.ts";
-
-const MISPLACED = { aggregate: "42803", window: "42P20", "set-returning": "0A000" };
-
-export function checkAllowed(scope: Scope, construct: Construct, position: number): void {
-  if (!scope.allowed.includes(construct)) {
-    throw new SqlError(
-      MISPLACED[construct],
-      `${construct} functions are not allowed in ${scope.clause}`,
-      { position },
-    );
-  }
-}
-
-export function sortKeys(scope: Scope, items: SortItem[] = []): SortKey[] {
-  return items.map((item) => ({
-    ...item,
-    expr: comparable(scope, analyzeExpr(scope, item.expr), "ordering"),
-  }));
-}
-
-export function sameKeys(a: SortKey[], b: SortKey[]): boolean {
-  return sameExprs(keyExprs(a), keyExprs(b)) &&
-    a.every((key, i) => key.descending === b[i]!.descending && key.nullsFirst === b[i]!.nullsFirst);
-}
 
 /** Binds a function. With `VARIADIC array`, the number of arguments is known only at run time. */
 function bind<R>(
@@ -113,7 +83,7 @@ export function resolveCall(scope: Scope, node: Call): ResolvedCall {
   const nodes = node.withinGroup
     ? [...node.args, ...node.order!.map(({ expr }) => expr)]
     : node.args;
-  const given = nodes.map((arg) => analyzeExpr(scope, arg));
+  const given = nodes.map((arg) => scope.analyzeExpr(arg));
   const resolved = resolveHypothetical(scope, node, given) ?? resolveFunction(scope, node, given);
   checkDecorations(node, resolved);
   return resolved;
@@ -281,6 +251,6 @@ export function buildCall(scope: Scope, node: Call, resolved: ResolvedCall): Exp
 export function analyzeCall(scope: Scope, node: Call): Expr {
   const type = castByName(scope, node);
   return type
-    ? coerce(scope, analyzeExpr(scope, node.args[0]!), type, "explicit")
+    ? coerce(scope, scope.analyzeExpr(node.args[0]!), type, "explicit")
     : buildCall(scope, node, resolveCall(scope, node));
 }

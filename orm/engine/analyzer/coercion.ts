@@ -1,13 +1,12 @@
 // Casts and the choice of a common type (PostgreSQL 15, chapter 10).
 import type { Domain } from "../catalog/objects.ts";
-import { domainCheck } from "../executor/domains.ts";
 import { builtins, type Cast } from "../functions/mod.ts";
 import { baseType, call, constant, type Expr, unchanged } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
-import { systemFunctions } from "../system/builtin_objects.ts";
+import type { Expression } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
-import { rowOf } from "./constructors.ts";
+import { rowOf } from "./rows.ts";
 import { located, type Scope } from "./scope.ts";
 
 type Context = Cast["context"];
@@ -80,7 +79,8 @@ export function findConversion(
   const source = baseType(from);
   const target = baseType(to);
   if (source.oid === target.oid || (target === t.record && source.fields)) return RELABEL;
-  const cast = builtins().findCast(source, target) ?? systemFunctions().findCast(source, target);
+  const cast = builtins().findCast(source, target) ??
+    backend.stages.systemFunctions().findCast(source, target);
   if (cast) {
     if (RANKS[cast.context] > RANKS[context]) return undefined;
     const { convert, volatility } = cast;
@@ -97,7 +97,9 @@ export function findConversion(
 
 /** Applies the constraints of the domains in a type, at any depth. */
 export function constrain(backend: Backend, type: t.Type, value: t.Value): t.Value {
-  if (type.base) return domainCheck(backend, type)(constrain(backend, type.base, value));
+  if (type.base) {
+    return backend.stages.domainCheck(backend, type)(constrain(backend, type.base, value));
+  }
   if (value instanceof t.SqlRow) {
     value.fields.forEach((field, i) => constrain(backend, field.type, value.values[i]!));
   } else if (value instanceof t.SqlArray && type.element) {
@@ -200,7 +202,9 @@ function convertType(
       scope.backend.catalog.get<Domain>(type.oid).value.typmod,
     );
     return inner &&
-      castNode(scope, inner, type, -1, context, { run: domainCheck(scope.backend, type) });
+      castNode(scope, inner, type, -1, context, {
+        run: scope.backend.stages.domainCheck(scope.backend, type),
+      });
   }
   if (expr.type === t.unknown && expr.kind === "param") return typeParameter(scope, expr, type);
   if (expr.type === t.unknown && expr.kind === "const") {
@@ -356,4 +360,8 @@ export function comparable(scope: Scope, expr: Expr, purpose: "ordering" | "equa
     `could not identify an ${purpose} operator for type ${typed.type.sqlName}`,
     { position: expr.pos, hint },
   );
+}
+
+export function condition(scope: Scope, node: Expression, construct = scope.clause): Expr {
+  return coerceArgument(scope, scope.analyzeExpr(node), t.bool, construct);
 }

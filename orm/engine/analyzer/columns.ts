@@ -1,13 +1,14 @@
 // Column references.
-import { levenshteinDistance } from "@std/text";
+import { homeOf } from "../catalog/inherited_tuples.ts";
 import { FIRST_USER_OID, type Table } from "../catalog/objects.ts";
-import { homeOf } from "../executor/hierarchy_writer.ts";
 import { call, constant, type Expr, type Slot } from "../planner/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
+import { levenshteinDistance } from "@std/text";
 import { syntaxError, words } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
-import { expandFields, rowOf, selectField } from "./constructors.ts";
+import { expandFields, selectField } from "./constructors.ts";
 import { isTest } from "./operators.ts";
+import { rowOf } from "./rows.ts";
 import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
 
 /** The prefix of a column that `*` leaves out. No name in SQL can have it. */

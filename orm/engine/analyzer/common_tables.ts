@@ -5,8 +5,7 @@ import { SqlError } from "../sql_error.ts";
 import type { CommonTable, Of, Query, With } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import { HIDDEN } from "./columns.ts";
-import { analyzePlannable } from "./modifications.ts";
-import { analyzeQuery, combine, type Relation } from "./queries.ts";
+import { combine, type Relation } from "./relations.ts";
 import type { CommonTableSource, NamedExpr, QueryLevel, Scope } from "./scope.ts";
 import { expandSearchAndCycle } from "./search_cycle.ts";
 
@@ -85,12 +84,12 @@ function recursiveUnion(
     defining(outer, table.name, self).nested(),
     node.with,
     (scope) => {
-      first = analyzeQuery(scope, node.left);
-      const { plan, columns } = combine(scope, node, first, analyzeQuery(scope, node.right, true));
+      first = scope.analyzeQuery(node.left);
+      const { plan, columns } = combine(scope, node, first, scope.analyzeQuery(node.right, true));
       return { plan: { ...plan, kind: "recursive", slots: [...plan.slots, source.slot] }, columns };
     },
   );
-  if (!user) return analyzeQuery(outer, node);
+  if (!user) return outer.analyzeQuery(node);
   if (user.aggregates[0]) {
     throw recursionError(
       "aggregate functions are not allowed in a recursive query's recursive term",
@@ -121,7 +120,7 @@ function trackedUnion(
   const first = withCommonTables(
     scope.nested(),
     union.with,
-    (inner) => analyzeQuery(inner, union.left),
+    (inner) => inner.analyzeQuery(union.left),
   );
   const names = renamed(table, first.columns).map(({ name }) => name);
   const { node, added } = expandSearchAndCycle(table, union, names);
@@ -147,14 +146,14 @@ function analyzeBody(scope: Scope, table: CommonTable, recursive: boolean): Rela
     }
     throw new SqlError("42601", "WITH query is not recursive", { position: pos });
   }
-  if (!recursive) return analyzePlannable(scope, query);
+  if (!recursive) return scope.backend.stages.analyzePlannable(scope, query);
   if (query.kind === "setOperation" && query.operator === "union") {
     return recursiveUnion(scope, table, query);
   }
   const problem = "table" in query
     ? "must not contain data-modifying statements"
     : "does not have the form non-recursive-term UNION [ALL] recursive-term";
-  return analyzePlannable(
+  return scope.backend.stages.analyzePlannable(
     defining(scope, name, () => {
       throw recursionError(`recursive query "${name}" ${problem}`, pos);
     }),

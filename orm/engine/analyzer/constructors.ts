@@ -15,33 +15,10 @@ import { SqlError } from "../sql_error.ts";
 import type { Expression, Indirection, Subscript } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import { coerce, coerceToColumn, isRow, resolveUnknown, tryCoerce, unify } from "./coercion.ts";
-import { analyzeExpr } from "./expressions.ts";
 import type { NamedExpr, Scope } from "./scope.ts";
 
 /** Values are passed as arguments of a JavaScript call, so long lists are built in chunks. */
 const CHUNK_LENGTH = 4096;
-
-export function fieldsOf(columns: readonly NamedExpr[]): t.Field[] {
-  return columns.map(({ name, expr }) => ({ name, type: expr.type, typmod: expr.typmod ?? -1 }));
-}
-
-/** The type `record` where its fields are known. */
-export function recordOf(fields: readonly t.Field[]): t.Type {
-  return { ...t.record, fields };
-}
-
-export function rowOf(
-  columns: readonly NamedExpr[],
-  type = recordOf(fieldsOf(columns)),
-  id = "row",
-): Expr {
-  return call(type, columns.map(({ expr }) => expr), {
-    id,
-    strict: false,
-    run: (...values) => new t.SqlRow(type.fields!, values),
-    print: (texts) => `ROW(${texts.join(", ")})`,
-  });
-}
 
 export function arrayTypeOf(element: t.Type): t.Type {
   if (element.arrayOid) return t.arrayOf(element);
@@ -83,7 +60,7 @@ export function analyzeArray(
   const items = nodes.map((node) =>
     node.kind === "array"
       ? analyzeArray(scope, node.args, node.pos, target)
-      : analyzeExpr(scope, node)
+      : scope.analyzeExpr(node)
   );
   if (target?.element) {
     const type = items.some((item) => item.type.element && !item.type.base)
@@ -167,7 +144,7 @@ function jsonbAccess(scope: Scope, subscripts: Subscript[]): Access {
         position: (upper ?? lower)?.pos,
       });
     }
-    const key = resolveUnknown(scope, analyzeExpr(scope, upper!));
+    const key = resolveUnknown(scope, scope.analyzeExpr(upper!));
     const typed = tryCoerce(scope, key, t.int4, "implicit") ??
       tryCoerce(scope, key, t.text, "implicit");
     if (typed) return typed;
@@ -193,7 +170,7 @@ function access(scope: Scope, container: Expr, subscripts: Subscript[]): Access 
     node !== undefined
   );
   const keys = nodes.map((node) => {
-    const key = tryCoerce(scope, analyzeExpr(scope, node), t.int4, "assignment");
+    const key = tryCoerce(scope, scope.analyzeExpr(node), t.int4, "assignment");
     if (key) return key;
     throw new SqlError("42804", "array subscript must have type integer", { position: node.pos });
   });

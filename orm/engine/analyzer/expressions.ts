@@ -15,9 +15,17 @@ import { syntaxError } from "../syntax/parser.ts";
 import { builtinType } from "../syntax/type_names.ts";
 import * as t from "../types/mod.ts";
 import { analyzeCall } from "./calls.ts";
-import { coerce, coerceArgument, comparable, NULL, resolveUnknown, unify } from "./coercion.ts";
+import {
+  coerce,
+  coerceArgument,
+  comparable,
+  condition,
+  NULL,
+  resolveUnknown,
+  unify,
+} from "./coercion.ts";
 import { expandStar, resolveColumn, resolveRow } from "./columns.ts";
-import { analyzeArray, arrayTypeOf, expandFields, rowOf, selectPart } from "./constructors.ts";
+import { analyzeArray, arrayTypeOf, expandFields, selectPart } from "./constructors.ts";
 import { groupingCall } from "./grouping.ts";
 import {
   applyOperator,
@@ -30,7 +38,8 @@ import {
   quantify,
   sharing,
 } from "./operators.ts";
-import { analyzeQuery, type Relation } from "./queries.ts";
+import type { Relation } from "./relations.ts";
+import { rowOf } from "./rows.ts";
 import { located, type NamedExpr, type Scope } from "./scope.ts";
 
 const MAX_PARAMETERS = 65_535;
@@ -143,7 +152,7 @@ export function subquery(
       position: node.pos,
     });
   }
-  const { plan, columns } = analyzeQuery(scope.with({ barrier: "a subquery" }), node.query);
+  const { plan, columns } = scope.with({ barrier: "a subquery" }).analyzeQuery(node.query);
   const value = each(columns);
   const type = mode === "array" && !isArrayType(value.type) ? arrayTypeOf(value.type) : value.type;
   return {
@@ -321,10 +330,6 @@ export function analyzeExpr(scope: Scope, node: Expression): Expr {
   const expr = analyzeNode(scope, node);
   const pos = startOf(node);
   return expr.pos === pos ? expr : { ...expr, pos };
-}
-
-export function condition(scope: Scope, node: Expression, construct = scope.clause): Expr {
-  return coerceArgument(scope, analyzeExpr(scope, node), t.bool, construct);
 }
 
 function queryName(query: Query): string | undefined {

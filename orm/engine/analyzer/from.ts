@@ -15,13 +15,13 @@ import type { Alias, Expression, FromItem, Name, Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
 import { buildCall, resolveCall, setCall } from "./calls.ts";
-import { NULL, resolveUnknown, unify } from "./coercion.ts";
+import { condition, NULL, resolveUnknown, unify } from "./coercion.ts";
 import { reference, tableEntry, visibleNames } from "./columns.ts";
-import { recordOf } from "./constructors.ts";
-import { analyzeExpr, columnName, condition } from "./expressions.ts";
+import { columnName } from "./expressions.ts";
 import { castByName } from "./functions.ts";
 import { applyOperator } from "./operators.ts";
-import { analyzeQuery, project, type Relation, slotNumbers } from "./queries.ts";
+import { project, type Relation, slotNumbers } from "./relations.ts";
+import { recordOf } from "./rows.ts";
 import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
 import { storedQuery } from "./stored.ts";
 
@@ -154,7 +154,7 @@ function tableFunction(
     slots: [],
   });
   if (node.kind !== "call" || castByName(scope, node)) {
-    const expr = resolveUnknown(scope, analyzeExpr(scope, node));
+    const expr = resolveUnknown(scope, scope.analyzeExpr(node));
     return { call: single(expr), type: expr.type, output: undefined };
   }
   const resolved = resolveCall(scope, node);
@@ -344,7 +344,7 @@ export function analyzeFromItem(scope: Scope, item: FromItem): Source {
       const outer = scope.in("FROM clause of their own query level");
       return derivedTable(
         scope,
-        analyzeQuery(item.lateral ? outer : outer.with({ entries: [] }), item.query),
+        (item.lateral ? outer : outer.with({ entries: [] })).analyzeQuery(item.query),
         { name: undefined },
         item.alias,
       );

@@ -1,16 +1,14 @@
 // Finds the function that a call means and arranges its arguments.
-import { coerce } from "./coercion.ts";
 import { inputsOf, isRoutine, type Routine } from "../catalog/objects.ts";
-import { routineFunction } from "../executor/routines.ts";
 import { WINDOW_SIGNATURES, type WindowSignature } from "../executor/window_functions.ts";
 import { builtins, type CallSite, type SqlFunction } from "../functions/mod.ts";
 import { baseType, constant, type Expr } from "../planner/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import { type Call, nameText } from "../syntax/ast.ts";
-import { systemFunctions } from "../system/builtin_objects.ts";
 import * as t from "../types/mod.ts";
-import { recordOf } from "./constructors.ts";
+import { coerce } from "./coercion.ts";
 import { bestMatches, type Candidate, exactMatch, instantiate } from "./overloads.ts";
+import { recordOf } from "./rows.ts";
 import type { Scope } from "./scope.ts";
 import { storedExpr } from "./stored.ts";
 
@@ -39,12 +37,16 @@ function overloadsNamed(scope: Scope, { name, pos }: Call): Callable[] {
     : names.lookUp(name, isRoutine);
   if (name.schema !== undefined && !bound) names.schema(name.schema, pos);
   const schema = name.schema === "information_schema" ? undefined : name.schema;
-  const provided = [builtins().functions, systemFunctions().functions, WINDOW_SIGNATURES].flatMap((
+  const provided = [
+    builtins().functions,
+    scope.backend.stages.systemFunctions().functions,
+    WINDOW_SIGNATURES,
+  ].flatMap((
     byName,
   ): Callable[] => byName.get(name.name) ?? []);
   return [
     ...provided.filter((fn) => names.reaches(schema, fn)),
-    ...routines.map((routine) => routineFunction(catalog, routine)),
+    ...routines.map((routine) => scope.backend.stages.routineFunction(catalog, routine)),
   ];
 }
 

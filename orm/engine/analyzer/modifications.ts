@@ -13,13 +13,13 @@ import type { MergeClause, Modification, Name, Of, OnConflict, Plannable } from 
 import { syntaxError } from "../syntax/parser.ts";
 import { any as anyType } from "../types/mod.ts";
 import { analyzeSet, rowBuilder, valuesOrDefaults } from "./assignments.ts";
-import { resolveUnknown } from "./coercion.ts";
+import { condition, resolveUnknown } from "./coercion.ts";
 import { tableEntry } from "./columns.ts";
 import { withCommonTables } from "./common_tables.ts";
-import { analyzeExpr, analyzeTarget, condition } from "./expressions.ts";
+import { analyzeTarget } from "./expressions.ts";
 import { analyzeFrom, analyzeFromItem, combineEntries, scanTable } from "./from.ts";
 import { isTest } from "./operators.ts";
-import { analyzeQuery, project, type Relation, slotNumbers } from "./queries.ts";
+import { project, type Relation, slotNumbers } from "./relations.ts";
 import type { RangeEntry, Scope } from "./scope.ts";
 import { expandSets, where } from "./select.ts";
 import { indexExprs } from "./stored.ts";
@@ -92,7 +92,7 @@ function insertSource(
   const { source } = node;
   if (!source) return [SINGLE_ROW, build([])];
   if (source.kind !== "values" || source.with || source.order || source.limit || source.offset) {
-    const { plan, columns } = analyzeQuery(scope, source, true);
+    const { plan, columns } = scope.analyzeQuery(source, true);
     return [plan, build(columns.map(({ expr }) => expr))];
   }
   const odd = source.rows.find((row) => row.length !== source.rows[0]!.length);
@@ -135,7 +135,7 @@ function arbiters(scope: Scope, table: Table, slots: Slot[], node: OnConflict): 
       { position: node.pos, hint: "For example, ON CONFLICT (column_name)." },
     );
   }
-  const wanted = node.keys.map((key) => analyzeExpr(scope, key));
+  const wanted = node.keys.map((key) => scope.analyzeExpr(key));
   const known = conjuncts(node.predicate && condition(scope.in("WHERE"), node.predicate));
   const covers = (all: Expr[], some: Expr[]) => some.every((a) => all.some((b) => sameExpr(a, b)));
   const found = unique.filter((index) => {
@@ -273,7 +273,7 @@ function merge(outer: Scope, { table, name }: Target, node: Of<Modification, "me
 }
 
 export function analyzePlannable(outer: Scope, node: Plannable): Relation {
-  if (!("table" in node)) return analyzeQuery(outer, node);
+  if (!("table" in node)) return outer.analyzeQuery(node);
   return withCommonTables(outer.nested(), node.with, (scope) => {
     const [target, change] = resolveTarget(scope, node);
     const { table } = target;

@@ -4,8 +4,17 @@ import type { AggregateCall, SetCall, WindowGroup } from "../planner/plan.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
 import type { TableLockMode } from "../storage/locks.ts";
-import { type Name, nameText, type Optional, type TypeName, type Window } from "../syntax/ast.ts";
+import {
+  type Expression,
+  type Name,
+  nameText,
+  type Optional,
+  type Query,
+  type TypeName,
+  type Window,
+} from "../syntax/ast.ts";
 import type * as t from "../types/mod.ts";
+import type { Relation } from "./relations.ts";
 
 /** The parameters of a statement, or the variables of a function. */
 export interface Parameters {
@@ -113,6 +122,14 @@ export class Scope {
 
   in(clause: string, ...allowed: Construct[]): Scope {
     return this.with({ clause, allowed });
+  }
+
+  analyzeExpr(node: Expression): Expr {
+    return this.backend.stages.analyzeExpr(this, node);
+  }
+
+  analyzeQuery(node: Query, keepUnknown?: boolean): Relation {
+    return this.backend.stages.analyzeQuery(this, node, keepUnknown);
   }
 
   /** The scope of a query within this one. */

@@ -2,7 +2,8 @@
 import { quoteIdentifier } from "../functions/mod.ts";
 import { SqlError } from "../sql_error.ts";
 import type { CommonTable, Expression, FromItem, Of, Query } from "../syntax/ast.ts";
-import { parseWhole, syntaxError } from "../syntax/parser.ts";
+import { parseWhole } from "../syntax/grammar.ts";
+import { syntaxError } from "../syntax/parser.ts";
 import { query } from "../syntax/queries.ts";
 import { HIDDEN } from "./columns.ts";
 

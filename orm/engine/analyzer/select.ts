@@ -14,13 +14,13 @@ import { SqlError, unsupported } from "../sql_error.ts";
 import type { Expression, Locking, Of, Query } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
-import { checkAllowed } from "./calls.ts";
-import { coerceArgument, comparable, resolveUnknown } from "./coercion.ts";
+import { checkAllowed } from "./call_clauses.ts";
+import { coerceArgument, comparable, condition, resolveUnknown } from "./coercion.ts";
 import { localColumn } from "./columns.ts";
-import { analyzeExpr, analyzeTarget, condition } from "./expressions.ts";
+import { analyzeTarget } from "./expressions.ts";
 import { functionsPlan, type Source } from "./from.ts";
 import { Grouping } from "./grouping.ts";
-import { project, type Relation } from "./queries.ts";
+import { project, type Relation } from "./relations.ts";
 import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
 import { defineWindow, rowIndependent } from "./windows.ts";
 
@@ -76,7 +76,7 @@ class TargetList {
   /** The index of an item of ORDER BY or DISTINCT ON. */
   key(node: Expression, clause: string): number {
     const found = this.find(node, clause);
-    const index = found ? this.items.indexOf(found) : this.add(analyzeExpr(this.scope, node));
+    const index = found ? this.items.indexOf(found) : this.add(this.scope.analyzeExpr(node));
     this.items[index]!.expr = comparable(this.scope, this.items[index]!.expr, "ordering");
     return index;
   }
@@ -85,7 +85,7 @@ class TargetList {
 function groupKey(targets: TargetList, node: Expression): Expr {
   const scope = targets.scope.in("GROUP BY", "set-returning");
   const target = targets.find(node, "GROUP BY");
-  if (!target) return comparable(scope, analyzeExpr(scope, node), "equality");
+  if (!target) return comparable(scope, scope.analyzeExpr(node), "equality");
   for (const { slot, pos } of freeReferences(target.expr)) {
     if (scope.level.aggregates.some((one) => one.slot.slot === slot)) {
       checkAllowed(scope, "aggregate", pos!);

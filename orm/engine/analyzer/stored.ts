@@ -4,13 +4,13 @@ import { call, type Expr, type Slot } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Query } from "../syntax/ast.ts";
 import { expression } from "../syntax/expressions.ts";
-import { type Parser, parseWhole } from "../syntax/parser.ts";
+import { parseWhole } from "../syntax/grammar.ts";
+import type { Parser } from "../syntax/parser.ts";
 import { query } from "../syntax/queries.ts";
 import * as t from "../types/mod.ts";
 import { coerce, coerceToColumn, NULL } from "./coercion.ts";
 import { visibleNames } from "./columns.ts";
-import { analyzeExpr } from "./expressions.ts";
-import { analyzeQuery, type Relation } from "./queries.ts";
+import type { Relation } from "./relations.ts";
 import { Analysis, type RangeEntry, Scope } from "./scope.ts";
 
 const trees = new WeakMap<StoredSql, unknown>();
@@ -41,7 +41,7 @@ export function storedTree(stored: StoredSql): Query {
 }
 
 export function storedQuery({ analysis }: Scope, stored: StoredSql): Relation {
-  return analyzeQuery(new Scope(analysis).with({ stored }), storedTree(stored));
+  return new Scope(analysis).with({ stored }).analyzeQuery(storedTree(stored));
 }
 
 export function storedExpr(
@@ -50,7 +50,7 @@ export function storedExpr(
   entries: (scope: Scope) => RangeEntry[] = () => [],
 ): Expr {
   const scope = new Scope(analysis).with({ stored });
-  return analyzeExpr(scope.with({ entries: entries(scope) }), parsed(stored, expression));
+  return scope.with({ entries: entries(scope) }).analyzeExpr(parsed(stored, expression));
 }
 
 /** A row of a table in the given slots, under the column names of `scope`. */

@@ -3,10 +3,9 @@ import { isTable, type Table } from "../catalog/objects.ts";
 import { conjuncts, type Expr } from "../planner/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Assignment, ColumnTarget, Modification, Name, Of, Query } from "../syntax/ast.ts";
-import { resolveUnknown } from "./coercion.ts";
+import { condition, resolveUnknown } from "./coercion.ts";
 import { tableEntry } from "./columns.ts";
-import { analyzeTarget, condition } from "./expressions.ts";
-import { analyzeQuery } from "./queries.ts";
+import { analyzeTarget } from "./expressions.ts";
 import { type RangeEntry, Scope } from "./scope.ts";
 import { rowEntry, storedTree } from "./stored.ts";
 
@@ -139,7 +138,7 @@ export function retarget(
       ? 0
       : source.kind === "values"
       ? source.rows[0]!.length
-      : analyzeQuery(scope, source, true).columns.length;
+      : scope.analyzeQuery(source, true).columns.length;
   const targets = node.columns ??
     view.columns.slice(0, width()).map(({ name }) => ({ name, pos: 0, path: [] }));
   return {

@@ -9,9 +9,8 @@ import {
 import { SqlError } from "../sql_error.ts";
 import type { Call, Expression, Frame, FrameBound, Window } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
-import { checkAllowed, sameKeys, sortKeys } from "./calls.ts";
-import { coerceArgument, findConversion, tryCoerce } from "./coercion.ts";
-import { analyzeExpr, condition } from "./expressions.ts";
+import { checkAllowed, sameKeys, sortKeys } from "./call_clauses.ts";
+import { coerceArgument, condition, findConversion, tryCoerce } from "./coercion.ts";
 import type { ResolvedCall } from "./functions.ts";
 import { applyOperator } from "./operators.ts";
 import type { Scope } from "./scope.ts";
@@ -62,7 +61,7 @@ export function defineWindow(scope: Scope, name: string, window: Window): void {
 
 /** An expression that cannot depend on the rows of its query, such as LIMIT. */
 export function rowIndependent(scope: Scope, node: Expression, construct: string): Expr {
-  const expr = analyzeExpr(scope.in(construct), node);
+  const expr = scope.in(construct).analyzeExpr(node);
   const column = freeReferences(expr).find(({ level }) => level === scope.level);
   if (column) {
     throw new SqlError("42P10", `argument of ${construct} must not contain variables`, {

@@ -2,8 +2,9 @@ import { quoteIdentifier } from "../functions/mod.ts";
 import { collect, find, type Tree } from "../storage/btree.ts";
 import type { Snapshot, TreeHandle } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
-import { systemObjects, systemTypes } from "../system/builtin_objects.ts";
+import type { SystemTable } from "../system/system_table.ts";
 import * as t from "../types/mod.ts";
+import { systemTypes } from "./builtin_types.ts";
 import {
   type CatalogObject,
   type Column,
@@ -38,6 +39,14 @@ export const CATALOG_TREES = [BY_OID, BY_NAME, BY_PARENT];
 /** Orders objects by name, the order in which triggers fire and checks run. */
 export const byName = BY_NAME.compare;
 
+/** The system schemas and their relations. */
+export interface BuiltinObjects {
+  all: CatalogObject[];
+  byOid: Map<number, CatalogObject>;
+  byName: Map<string, CatalogObject[]>;
+  definitions: Map<number, SystemTable>;
+}
+
 /** One immutable version of the catalog. */
 export class Catalog {
   static readonly #versions = new WeakMap<object, Catalog>();
@@ -47,17 +56,17 @@ export class Catalog {
   readonly #types = new Map<number, t.Type>();
   #all: CatalogObject[] | undefined;
 
-  private constructor(snapshot: Snapshot) {
+  private constructor(snapshot: Snapshot, readonly builtins: BuiltinObjects) {
     [this.#byOid, this.#byName, this.#byParent] = CATALOG_TREES.map((handle) =>
       snapshot.tree(handle)
     );
   }
 
   /** The same object for as long as no definition changes. */
-  static of(snapshot: Snapshot): Catalog {
+  static of(snapshot: Snapshot, builtins: BuiltinObjects): Catalog {
     const root = snapshot.tree(BY_OID) ?? BY_OID;
     let catalog = Catalog.#versions.get(root);
-    if (!catalog) Catalog.#versions.set(root, catalog = new Catalog(snapshot));
+    if (!catalog) Catalog.#versions.set(root, catalog = new Catalog(snapshot, builtins));
     return catalog;
   }
 
@@ -67,7 +76,7 @@ export class Catalog {
   }
 
   find(oid: number): CatalogObject | undefined {
-    return find(this.#byOid, (object) => object.oid - oid) ?? systemObjects().byOid.get(oid);
+    return find(this.#byOid, (object) => object.oid - oid) ?? this.builtins.byOid.get(oid);
   }
 
   /** An object that another one refers to, and that therefore exists. */
@@ -77,7 +86,7 @@ export class Catalog {
 
   named(name: string): CatalogObject[] {
     return collect(this.#byName, (object) => compareNames(object.name, name)).concat(
-      systemObjects().byName.get(name) ?? [],
+      this.builtins.byName.get(name) ?? [],
     );
   }
 

@@ -1,8 +1,8 @@
 import { quoteIdentifier } from "../functions/mod.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { type Name, nameText, type TypeName } from "../syntax/ast.ts";
-import { systemTypes } from "../system/builtin_objects.ts";
 import * as t from "../types/mod.ts";
+import { systemTypes } from "./builtin_types.ts";
 import type { Catalog } from "./catalog.ts";
 import {
   type CatalogObject,

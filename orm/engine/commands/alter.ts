@@ -9,9 +9,11 @@ import type { Of } from "../syntax/ast.ts";
 import type { Alteration, Definition } from "../syntax/statement_ast.ts";
 import { addColumn, alterColumn, duplicateColumn } from "./alter_columns.ts";
 import {
+  changeColumn,
   claimTable,
   findObject,
   placeFor,
+  rowsOf,
   saveObject,
   unlessMissing,
   wrongKind,
@@ -20,7 +22,7 @@ import { addConstraints, validateForeignKey } from "./constraints.ts";
 import { dropObjects } from "./drop.ts";
 import { changeForChild, changeLineage, checkColumnChange, handDown } from "./inheritance.ts";
 import { alterSequence } from "./sequences.ts";
-import { changeColumn, checkColumns, rowsOf } from "./tables.ts";
+import { checkColumns } from "./tables.ts";
 import { addLabel, renameLabel } from "./types.ts";
 
 /** The database has one role, which owns everything. */

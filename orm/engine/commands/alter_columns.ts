@@ -13,14 +13,13 @@ import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Alteration, ColumnChange } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
-import { skipping } from "./catalog_changes.ts";
+import { changeColumn, skipping } from "./catalog_changes.ts";
 import { addConstraints, primaryKeyOf, validateForeignKey } from "./constraints.ts";
 import { dropObjects } from "./drop.ts";
 import { alterSequence } from "./sequences.ts";
 import {
   addOwnedSequence,
   appendColumns,
-  changeColumn,
   checkColumns,
   rewriteRows,
   storeDefault,

@@ -4,6 +4,7 @@ import { CATALOG_TREES } from "../catalog/catalog.ts";
 import { dependenciesOf } from "../catalog/dependencies.ts";
 import {
   type CatalogObject,
+  type Column,
   FIRST_USER_OID,
   inputsOf,
   isRelation,
@@ -13,9 +14,12 @@ import {
   type Routine,
   type Table,
 } from "../catalog/objects.ts";
+import type { Row } from "../executor/runtime.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
+import { collect } from "../storage/btree.ts";
 import { TABLE_LOCKS, type TableLockMode } from "../storage/locks.ts";
+import { heapOf } from "../storage/versions.ts";
 import { type Name, nameText } from "../syntax/ast.ts";
 import { MAX_NAME_BYTES } from "../syntax/lexer.ts";
 import type { NewRelation, ObjectReference } from "../syntax/statement_ast.ts";
@@ -263,4 +267,21 @@ export function unlessMissing<T>(
     if (!ifExists || !(error instanceof SqlError) || !MISSING.includes(error.code)) throw error;
     return skipping(backend, "00000", error.message);
   }
+}
+
+export function changeColumn(
+  backend: Backend,
+  oid: number,
+  index: number,
+  changes: Partial<Column>,
+): Table {
+  const table = backend.catalog.get(oid);
+  return saveObject(backend, {
+    ...table,
+    columns: table.columns.with(index, { ...table.columns[index]!, ...changes }),
+  });
+}
+
+export function rowsOf({ transaction }: Backend, oid: number): Row[] {
+  return collect(transaction.latest(heapOf(oid))).map(({ values }) => values);
 }

@@ -1,6 +1,7 @@
 // Indexes and constraints.
+import { condition } from "../analyzer/coercion.ts";
 import { tableEntry } from "../analyzer/columns.ts";
-import { analyzeExpr, columnName, condition } from "../analyzer/expressions.ts";
+import { analyzeExpr, columnName } from "../analyzer/expressions.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { recordingScope } from "../analyzer/stored.ts";
 import type {
@@ -23,15 +24,16 @@ import type {
   IndexKeyDefinition,
 } from "../syntax/statement_ast.ts";
 import {
+  changeColumn,
   claimTable,
   findTable,
   generateName,
   newPlace,
   relationAt,
+  rowsOf,
   saveObject,
   skipping,
 } from "./catalog_changes.ts";
-import { changeColumn, rowsOf } from "./tables.ts";
 import { refuseInBlock } from "./transactions.ts";
 
 /** All are kept as B-trees, which serve equality and order. */

@@ -12,6 +12,7 @@ import type { Definition, Statement } from "../syntax/statement_ast.ts";
 import { BUILTIN_TYPES } from "../types/mod.ts";
 import { alter, checkRole, checkSchemaName } from "./alter.ts";
 import {
+  changeColumn,
   findObject,
   newPlace,
   placeFor,
@@ -25,7 +26,7 @@ import { drop, truncate } from "./drop.ts";
 import { handDown } from "./inheritance.ts";
 import { createRoutine, createTrigger } from "./routines.ts";
 import { alterSequence } from "./sequences.ts";
-import { appendColumns, changeColumn, createTable } from "./tables.ts";
+import { appendColumns, createTable } from "./tables.ts";
 import { createDomain, saveEnum } from "./types.ts";
 import { createTableAs, createView, refresh } from "./views.ts";
 

@@ -1,17 +1,16 @@
 // DROP and TRUNCATE.
 import { dependentsOf, describePart, type Part } from "../catalog/dependencies.ts";
 import { withDescendants } from "../catalog/inheritance.ts";
-import { type CatalogObject, isTemporarySchema, type Table } from "../catalog/objects.ts";
+import type { CatalogObject, Table } from "../catalog/objects.ts";
 import { Effects } from "../executor/effects.ts";
 import { TableTriggers } from "../executor/triggers.ts";
-import { Backend } from "../session/backend.ts";
-import type { Database } from "../session/database.ts";
-import { Wait } from "../session/wait.ts";
+import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Definition, ObjectKind } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
 import {
+  changeColumn,
   claimTable,
   findObject,
   findTable,
@@ -21,7 +20,7 @@ import {
   wrongKind,
 } from "./catalog_changes.ts";
 import { alterSequence } from "./sequences.ts";
-import { changeColumn, rewriteRows } from "./tables.ts";
+import { rewriteRows } from "./tables.ts";
 
 /** A part to drop. `cause` is what it depends on, if it goes only by CASCADE. */
 interface Doomed {
@@ -154,23 +153,6 @@ export function drop(
     roots.push([object.oid]);
   }
   dropObjects(backend, roots, cascade);
-}
-
-/** Drops the temporary schemas of sessions that have ended. One that is locked is left for the next time. */
-export function dropTemporary(database: Database): void {
-  if (database.isClosed) return;
-  const backend = new Backend(database);
-  try {
-    const orphans = backend.catalog.objects.filter((object) =>
-      isTemporarySchema(object) && !database.backends.has(Number(object.name.split("_")[2]))
-    );
-    dropObjects(backend, orphans.map(({ oid }) => [oid]), "silent");
-    backend.commit();
-  } catch (error) {
-    if (!(error instanceof Wait || error instanceof SqlError)) throw error;
-  } finally {
-    backend.close();
-  }
 }
 
 function empty({ catalog, transaction }: Backend, table: Table): void {

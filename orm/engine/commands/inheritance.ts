@@ -10,7 +10,7 @@ import {
 import type { Backend } from "../session/backend.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
-import { parseWhole } from "../syntax/parser.ts";
+import { parseWhole } from "../syntax/grammar.ts";
 import type { Lineage } from "../syntax/partitions.ts";
 import type { Alteration, ColumnDefinition } from "../syntax/statement_ast.ts";
 import { tableConstraint } from "../syntax/table_elements.ts";

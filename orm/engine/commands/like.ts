@@ -4,7 +4,7 @@ import { indexAccess } from "../executor/indexes.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Of } from "../syntax/ast.ts";
 import { create } from "../syntax/create.ts";
-import { parseWhole } from "../syntax/parser.ts";
+import { parseWhole } from "../syntax/grammar.ts";
 import type {
   ColumnDefinition,
   ConstraintDefinition,

@@ -18,8 +18,8 @@ import type { Backend } from "../session/backend.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Expression } from "../syntax/ast.ts";
 import type { Lineage } from "../syntax/partitions.ts";
+import { rowsOf } from "./catalog_changes.ts";
 import { requireImmutable, rowScope } from "./constraints.ts";
-import { rowsOf } from "./tables.ts";
 
 export function storeKey(
   backend: Backend,

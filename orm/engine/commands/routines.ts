@@ -1,6 +1,6 @@
 // CREATE FUNCTION, PROCEDURE and TRIGGER.
+import { condition } from "../analyzer/coercion.ts";
 import { tableEntry } from "../analyzer/columns.ts";
-import { condition } from "../analyzer/expressions.ts";
 import { recordingScope } from "../analyzer/stored.ts";
 import { columnIndex } from "../catalog/names.ts";
 import {

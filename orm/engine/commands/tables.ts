@@ -11,14 +11,13 @@ import { quoteLiteral } from "../functions/mod.ts";
 import { freeReferences } from "../planner/plan.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
-import { collect } from "../storage/btree.ts";
 import { heapOf } from "../storage/versions.ts";
 import type { Expression, Of, Sourced } from "../syntax/ast.ts";
-import { parseWhole } from "../syntax/parser.ts";
+import { parseWhole } from "../syntax/grammar.ts";
 import type { ColumnDefinition, Definition, SequenceOptions } from "../syntax/statement_ast.ts";
 import { sourcedExpression } from "../syntax/table_elements.ts";
 import { builtinType } from "../syntax/type_names.ts";
-import { generateName, newPlace, placeRelation, saveObject } from "./catalog_changes.ts";
+import { generateName, newPlace, placeRelation, rowsOf, saveObject } from "./catalog_changes.ts";
 import { addConstraints, requireImmutable, rowScope } from "./constraints.ts";
 import { applyLineage, handDown, mergeColumns } from "./inheritance.ts";
 import { copyIndexes, expandLike } from "./like.ts";
@@ -35,10 +34,6 @@ const SERIALS = new Map(
     serial8: "int8",
   }),
 );
-
-export function rowsOf({ transaction }: Backend, oid: number): Row[] {
-  return collect(transaction.latest(heapOf(oid))).map(({ values }) => values);
-}
 
 /** Replaces all rows of a table and rebuilds its indexes. No trigger fires. */
 export function replaceRows(backend: Backend, oid: number, rows: readonly Row[]): void {
@@ -57,19 +52,6 @@ export function rewriteRows(backend: Backend, oid: number, convert: (values: Row
   ) => user !== oid && column !== undefined && !isDefault);
   if (isStored) throw unsupported("changing the columns of a row type that a column uses");
   replaceRows(backend, oid, rowsOf(backend, oid).map(convert));
-}
-
-export function changeColumn(
-  backend: Backend,
-  oid: number,
-  index: number,
-  changes: Partial<Column>,
-): Table {
-  const table = backend.catalog.get(oid);
-  return saveObject(backend, {
-    ...table,
-    columns: table.columns.with(index, { ...table.columns[index]!, ...changes }),
-  });
 }
 
 export function checkColumns(backend: Backend, table: Table): Table {

@@ -1,5 +1,5 @@
 // Enums and domains.
-import { condition } from "../analyzer/expressions.ts";
+import { condition } from "../analyzer/coercion.ts";
 import { domainEntry, recordingScope } from "../analyzer/stored.ts";
 import { storedSqlOf } from "../catalog/dependencies.ts";
 import { type Domain, type Enum, isTable, type Table } from "../catalog/objects.ts";
@@ -10,8 +10,15 @@ import { truncateName } from "../syntax/lexer.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import type { Alteration, Definition } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
-import { generateName, newPlace, placeFor, saveObject, skipping } from "./catalog_changes.ts";
-import { bareColumn, replaceRows, rowsOf, storeDefault } from "./tables.ts";
+import {
+  generateName,
+  newPlace,
+  placeFor,
+  rowsOf,
+  saveObject,
+  skipping,
+} from "./catalog_changes.ts";
+import { bareColumn, replaceRows, storeDefault } from "./tables.ts";
 
 export function saveEnum(backend: Backend, object: Enum): void {
   object.labels.forEach((label, i) => {

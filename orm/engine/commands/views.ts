@@ -1,6 +1,7 @@
 // Relations that a query defines.
-import { fieldsOf } from "../analyzer/constructors.ts";
-import { analyzeQuery, type Relation } from "../analyzer/queries.ts";
+import { analyzeQuery } from "../analyzer/queries.ts";
+import type { Relation } from "../analyzer/relations.ts";
+import { fieldsOf } from "../analyzer/rows.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { recordingScope, rootScope, storedQuery } from "../analyzer/stored.ts";
 import type { Column, Table } from "../catalog/objects.ts";

@@ -5,7 +5,6 @@ import { freeSlots, liveSlots, outputsOf, type Plan } from "../planner/plan.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Value } from "../types/mod.ts";
 import { compileExpr } from "./expressions.ts";
-import { compileNode } from "./operators.ts";
 import {
   evaluateAll,
   type Evaluator,
@@ -71,7 +70,7 @@ export class Compiler {
   }
 
   plan(plan: Plan): Operator {
-    const open = compileNode(this, plan);
+    const open = this.backend.stages.compileNode(this, plan);
     if (!this.counts) return open;
     const count = { loops: 0, rows: 0 };
     this.counts.set(plan, count);

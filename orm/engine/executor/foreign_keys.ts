@@ -10,7 +10,6 @@ import { rowFunction } from "./compiler.ts";
 import type { Effects } from "./effects.ts";
 import { describeValues, type IndexAccess, indexAccess, violation } from "./indexes.ts";
 import { type Row, rowHasher } from "./runtime.ts";
-import { tableWriter } from "./table_writer.ts";
 
 /** The conversion of a referencing value for comparison with the referenced ones, if there is one. */
 export function keyConversion(
@@ -169,7 +168,7 @@ export class ForeignKeyGuard {
   #propagate(effects: Effects, key: Row, action: string, parent: Row | undefined): void {
     const { columns } = this.key;
     this.backend.transaction.lockTable(this.#child, "row exclusive");
-    const writer = tableWriter(this.backend, this.#child);
+    const writer = this.backend.stages.tableWriter(this.backend, this.#child);
     const event = action === "cascade" && !parent ? "delete" : "update";
     writer.triggers.beforeStatement(event, columns);
     for (const tuple of this.#children(key)) {

@@ -1,4 +1,5 @@
 import { childrenOf, columnMap } from "../catalog/inheritance.ts";
+import { type Home, homeOf } from "../catalog/inherited_tuples.ts";
 import type { Table } from "../catalog/objects.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Tuple } from "../storage/versions.ts";
@@ -6,17 +7,6 @@ import type { Effects } from "./effects.ts";
 import { convertRow, partitionMap } from "./partitions.ts";
 import type { Row } from "./runtime.ts";
 import { TableWriter, tableWriter } from "./table_writer.ts";
-
-/** A stored tuple and its table. */
-export interface Home {
-  table: Table;
-  tuple: Tuple;
-}
-
-/** Where a tuple that was read through `table` is stored. */
-export function homeOf(table: Table, tuple: Tuple & { home?: Home }): Home {
-  return tuple.home ?? { table, tuple };
-}
 
 /** A stored tuple as it appears through a table above its own. */
 export function seenThrough(backend: Backend, table: Table, home: Home): Tuple & { home?: Home } {

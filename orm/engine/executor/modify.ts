@@ -1,12 +1,14 @@
-import { isConstant } from "./expressions.ts";
 import { NULL } from "../analyzer/coercion.ts";
 import { descendsFrom } from "../catalog/inheritance.ts";
+import { homeOf } from "../catalog/inherited_tuples.ts";
 import type { Action, Conflict, Plan } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import { find } from "../storage/btree.ts";
 import { heapOf, type Tuple } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Compiler } from "./compiler.ts";
+import { isConstant } from "./expressions.ts";
+import { type RowWriter, rowWriter, seenThrough } from "./hierarchy_writer.ts";
 import {
   executionOf,
   generated,
@@ -16,7 +18,6 @@ import {
   type Row,
   save,
 } from "./runtime.ts";
-import { homeOf, type RowWriter, rowWriter, seenThrough } from "./hierarchy_writer.ts";
 
 type Modify = Of<Plan, "modify">;
 /** Applies an action to the current row and returns the row that counts as affected. */

@@ -1,10 +1,10 @@
+import { homeOf } from "../catalog/inherited_tuples.ts";
 import { isVolatile, keyExprs, type Plan } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Tuple } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import { aggregate } from "./aggregate.ts";
 import type { Compiler } from "./compiler.ts";
-import { homeOf } from "./hierarchy_writer.ts";
 import { fullJoin, hashLookup, nestedLoop } from "./joins.ts";
 import { modify } from "./modify.ts";
 import {

@@ -1,5 +1,5 @@
-import { fieldsOf } from "../analyzer/constructors.ts";
-import type { Relation } from "../analyzer/queries.ts";
+import type { Relation } from "../analyzer/relations.ts";
+import { fieldsOf } from "../analyzer/rows.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import type { Names } from "../catalog/names.ts";
 import type { Plan } from "../planner/plan.ts";

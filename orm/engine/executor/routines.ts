@@ -5,7 +5,6 @@ import type { Parameters } from "../analyzer/scope.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { inputsOf, outputsOf, type Routine } from "../catalog/objects.ts";
 import type { CallSite, SqlFunction } from "../functions/mod.ts";
-import { compileProgram } from "../plpgsql/program.ts";
 import type { Backend } from "../session/backend.ts";
 import { Prepared } from "../session/prepared.ts";
 import { SqlError } from "../sql_error.ts";
@@ -95,7 +94,7 @@ export function compileRoutine(
   result: t.Type,
 ): RoutineBody {
   let body: RoutineBody | undefined;
-  const compile = routine.language === "sql" ? compileSql : compileProgram;
+  const compile = routine.language === "sql" ? compileSql : backend.stages.compileProgram;
   return (args) =>
     backend.inRoutine(routine, () => (body ??= compile(backend, routine, inputs, result))(args));
 }

@@ -5,7 +5,6 @@ import { SqlError } from "../sql_error.ts";
 import { collect, type Probe, scan } from "../storage/btree.ts";
 import { heapOf, type IndexEntry, type Tuple } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
-import { systemRows } from "../system/builtin_objects.ts";
 import type { SqlArray, SqlRow, Value } from "../types/mod.ts";
 import type { Compiler } from "./compiler.ts";
 import { type IndexAccess, indexAccess } from "./indexes.ts";
@@ -19,6 +18,7 @@ import {
   type Row,
   rowHasher,
 } from "./runtime.ts";
+import { systemRows } from "./system_rows.ts";
 
 type TupleSource = (r: Registers) => () => Tuple | undefined;
 

@@ -1,5 +1,6 @@
 import { assignValue, isRow } from "../analyzer/coercion.ts";
-import { assignPart, recordOf, selectPart } from "../analyzer/constructors.ts";
+import { assignPart, selectPart } from "../analyzer/constructors.ts";
+import { recordOf } from "../analyzer/rows.ts";
 import { Analysis, type Parameters, Scope } from "../analyzer/scope.ts";
 import { CompiledQuery } from "../executor/query.ts";
 import type { Row } from "../executor/runtime.ts";

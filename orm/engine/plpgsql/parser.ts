@@ -1,12 +1,12 @@
 // PostgreSQL 15, chapter 43.
 import { unsupported } from "../sql_error.ts";
+import { parseWhole } from "../syntax/grammar.ts";
 import { columnTarget } from "../syntax/modifications.ts";
 import {
   dottedNames,
   identifier,
   label,
   type Parser,
-  parseWhole,
   stringLiteral,
   syntaxError,
 } from "../syntax/parser.ts";

@@ -1,15 +1,16 @@
 import { constrain } from "../analyzer/coercion.ts";
-import { ObjectNames } from "../system/object_names.ts";
 import { BY_OID, Catalog } from "../catalog/catalog.ts";
 import { Names } from "../catalog/names.ts";
-import type { Routine } from "../catalog/objects.ts";
+import { isTemporarySchema, type Routine } from "../catalog/objects.ts";
 import type { OpenCursor } from "../commands/cursors.ts";
-import { applyOnCommit, dropTemporary } from "../commands/drop.ts";
+import { applyOnCommit, dropObjects } from "../commands/drop.ts";
 import { rowBytes } from "../executor/compiler.ts";
 import type { Row } from "../executor/runtime.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
+import type { Stages } from "../stages.ts";
 import type { Lock } from "../storage/locks.ts";
 import { type Forest, NO_WRITES, Snapshot } from "../storage/versions.ts";
+import { ObjectNames } from "../system/object_names.ts";
 import type { CallContext, Type, Value } from "../types/mod.ts";
 import type { Database } from "./database.ts";
 import type { Prepared } from "./prepared.ts";
@@ -122,7 +123,7 @@ export class Backend implements CallContext {
     if (
       known && known.forest === forest && known.change === change && known.settings === settings
     ) return known.names;
-    const catalog = Catalog.of(new Snapshot(forest, writes));
+    const catalog = Catalog.of(new Snapshot(forest, writes), this.stages.systemObjects());
     const isValid = known?.names.catalog === catalog &&
       PLAN_SETTINGS.every((name) =>
         known.settings.current.get(name) === settings.current.get(name)
@@ -132,6 +133,10 @@ export class Backend implements CallContext {
       : new Names(catalog, this.setting("search_path"), `pg_temp_${this.pid}`, config.user);
     this.#resolved = { names, forest, change, settings };
     return names;
+  }
+
+  get stages(): Stages {
+    return this.database.stages;
   }
 
   get catalog(): Catalog {
@@ -359,10 +364,28 @@ export class Backend implements CallContext {
         this.transaction.holdForStatement([until]);
         finish();
       };
-      after(milliseconds(this.setting("deadlock_timeout")), () => {
-        if (locks.isDeadlocked(until)) finish(new SqlError("40P01", "deadlock detected"));
-      });
+      const checkDeadlock = () =>
+        locks.isDeadlocked(until) && finish(new SqlError("40P01", "deadlock detected"));
+      if (locks.isUpgradeDeadlock(until)) return checkDeadlock();
+      after(milliseconds(this.setting("deadlock_timeout")), checkDeadlock);
       locks.enqueue(until, granted);
     });
+  }
+}
+
+/** Drops the temporary schemas of sessions that have ended. One that is locked is left for the next time. */
+export function dropTemporary(database: Database): void {
+  if (database.isClosed) return;
+  const backend = new Backend(database);
+  try {
+    const orphans = backend.catalog.objects.filter((object) =>
+      isTemporarySchema(object) && !database.backends.has(Number(object.name.split("_")[2]))
+    );
+    dropObjects(backend, orphans.map(({ oid }) => [oid]), "silent");
+    backend.commit();
+  } catch (error) {
+    if (!(error instanceof Wait || error instanceof SqlError)) throw error;
+  } finally {
+    backend.close();
   }
 }

@@ -1,5 +1,6 @@
 import { CATALOG_TREES } from "../catalog/catalog.ts";
 import { FIRST_USER_OID, PUBLIC } from "../catalog/objects.ts";
+import type { Stages } from "../stages.ts";
 import type { Disk } from "../storage/disk.ts";
 import { LockManager } from "../storage/locks.ts";
 import { SerializableTransactions } from "../storage/serializable.ts";
@@ -49,7 +50,7 @@ export class Database {
   readonly serializable = new SerializableTransactions();
   readonly backends = new Map<number, Backend>();
 
-  constructor(readonly config: DatabaseConfig) {}
+  constructor(readonly stages: Stages, readonly config: DatabaseConfig) {}
 
   /** Leaves room for a row type and its array. */
   newOid(): number {
@@ -63,7 +64,7 @@ export class Database {
 
   /** A database in memory that starts with this one's committed state. */
   fork(): Database {
-    return Object.assign(new Database(this.config), {
+    return Object.assign(new Database(this.stages, this.config), {
       forest: this.forest,
       counters: new Map(this.counters),
       next: { ...this.next },

@@ -1,6 +1,5 @@
 import { analyzePlannable } from "../analyzer/modifications.ts";
 import { Analysis, type Parameters, Scope } from "../analyzer/scope.ts";
-import { describeUtility, runUtility } from "../commands/utility.ts";
 import { CompiledQuery, type ResultField } from "../executor/query.ts";
 import type { Row } from "../executor/runtime.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
@@ -67,7 +66,7 @@ export class Prepared {
     const { statement } = this;
     this.#checkState();
     if (statement?.kind !== "plannable") {
-      return statement && describeUtility(this.#scope(), statement);
+      return statement && this.backend.stages.describeUtility(this.#scope(), statement);
     }
     if (!this.isCurrent) {
       const compiled = compileQuery(this.#scope(), statement.query);
@@ -88,7 +87,7 @@ export class Prepared {
     if (!statement) return { command: "", rows: [] };
     if (statement.kind !== "plannable") {
       this.#checkState();
-      return runUtility(this.#scope(), statement, params);
+      return this.backend.stages.runUtility(this.#scope(), statement, params);
     }
     const fields = this.describe();
     const rows = this.#compiled!.run(params);

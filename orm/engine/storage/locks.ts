@@ -62,6 +62,15 @@ export class LockManager {
     return true;
   }
 
+  /** Whether two holders of one object wait for each other's lock on it, which PostgreSQL reports at once. */
+  isUpgradeDeadlock(request: Lock): boolean {
+    return typeof request.resource === "number" && request.resource < 0 &&
+      this.#holders(request).some((pid) => {
+        const other = this.#waiting.get(pid)?.lock;
+        return other?.resource === request.resource && this.#holders(other).includes(request.pid);
+      });
+  }
+
   isDeadlocked(request: Lock): boolean {
     return this.#reaches(this.#holders(request), request.pid);
   }

@@ -17,11 +17,9 @@ export class Footprint {
 
   constructor(readonly startedAt: number, readonly isReadOnly: boolean) {}
 
-  /** The last commit that can close a cycle through it: for a reader, one before its snapshot. */
+  /** The last commit that can close a cycle through it: if it is READ ONLY, one before its snapshot. */
   get horizon(): number {
-    return this.isReadOnly || (this.committedAt < Infinity && this.writes.size === 0)
-      ? this.startedAt
-      : this.committedAt;
+    return this.isReadOnly ? this.startedAt : this.committedAt;
   }
 
   read<T>({ id }: TreeHandle<T>, range?: Probe<T>): void {

@@ -1,8 +1,8 @@
 // CREATE AGGREGATE.
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Name, TypeName } from "./ast.ts";
-import { parameter } from "./create.ts";
 import { label, optionValue, type Parser, qualifiedName } from "./parser.ts";
+import { parameter } from "./signatures.ts";
 import type { Definition } from "./statement_ast.ts";
 import { typeName } from "./type_names.ts";
 

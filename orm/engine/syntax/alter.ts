@@ -1,6 +1,6 @@
 // Statements about existing objects: ALTER, DROP and COMMENT.
 import { unsupported } from "../sql_error.ts";
-import { objectKind, parameter } from "./create.ts";
+import { objectKind } from "./create.ts";
 import { expression } from "./expressions.ts";
 import {
   dottedNames,
@@ -13,7 +13,7 @@ import {
   toName,
 } from "./parser.ts";
 import { partitionBound } from "./partitions.ts";
-import { tableName } from "./queries.ts";
+import { objectReference } from "./signatures.ts";
 import type {
   Alteration,
   ColumnChange,
@@ -35,19 +35,6 @@ import { typeName } from "./type_names.ts";
 
 export function cascade(p: Parser): boolean {
   return p.choose("cascade", "restrict") === "cascade";
-}
-
-export function objectReference(p: Parser, kind: ObjectKind): ObjectReference {
-  const name = { ...tableName(p), pos: undefined };
-  if (kind === "trigger" || kind === "constraint") {
-    return { kind, name, table: p.required("on", qualifiedName) };
-  }
-  if (!p.at("(") || (kind !== "function" && kind !== "procedure")) return { kind, name };
-  return {
-    kind,
-    name,
-    args: p.tupleOrEmpty(parameter).filter(({ mode }) => mode !== "out").map(({ type }) => type),
-  };
 }
 
 function columnChange(p: Parser): ColumnChange {

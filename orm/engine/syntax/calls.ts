@@ -10,8 +10,8 @@ import type {
   SortItem,
   Window,
 } from "./ast.ts";
-import { expression, operand } from "./expressions.ts";
 import { identifier, label, optionValue, type Parser, syntaxError, words } from "./parser.ts";
+import { expression, operand } from "./recursion.ts";
 import { builtinType, typeModifiers } from "./type_names.ts";
 
 const CLOCK_TYPES = new Map(

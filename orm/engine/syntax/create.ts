@@ -4,6 +4,7 @@ import { raise } from "../types/errors.ts";
 import { createAggregate } from "./aggregates.ts";
 import { direction } from "./calls.ts";
 import { expression } from "./expressions.ts";
+import { parseWhole } from "./grammar.ts";
 import {
   dottedNames,
   identifier,
@@ -11,22 +12,20 @@ import {
   optionalColumns,
   optionValue,
   type Parser,
-  parseWhole,
   qualifiedName,
   signedNumber,
   stringLiteral,
 } from "./parser.ts";
 import { lineage } from "./partitions.ts";
 import { query, tableName } from "./queries.ts";
+import { parameter } from "./signatures.ts";
 import type {
   Definition,
   NewRelation,
   ObjectKind,
   OnCommit,
-  ParameterDefinition,
   RoutineTraits,
 } from "./statement_ast.ts";
-import { settingValue } from "./statements.ts";
 import {
   columnDefinition,
   deferral,
@@ -187,21 +186,6 @@ function type(p: Parser): Definition {
   };
 }
 
-export function parameter(p: Parser): ParameterDefinition {
-  const chooseMode = () => p.choose("inout", "in", "out", "variadic");
-  const leadingMode = chooseMode();
-  const unnamed = p.attempt(() => {
-    const type = typeName(p);
-    return [",", ")", "default", "="].includes(p.keyword()) ? type : undefined;
-  });
-  return {
-    name: unnamed ? "" : label(p),
-    mode: leadingMode ?? chooseMode() ?? "in",
-    type: unnamed ?? typeName(p),
-    default: p.choose("default", "=") && sourcedExpression(p),
-  };
-}
-
 function routineTraits(p: Parser): RoutineTraits {
   const traits: RoutineTraits = {
     language: "",
@@ -347,4 +331,12 @@ export function create(p: Parser): { tag: string; definition: Definition } {
     extension,
   };
   return { tag: `CREATE ${kind.toUpperCase()}`, definition: rules[kind](p) };
+}
+
+/** `TO value, …`; `undefined` for DEFAULT. */
+export function settingValue(p: Parser, name: string): string | undefined {
+  if (!p.choose("to", "=")) p.fail();
+  if (p.accept("default")) return undefined;
+  return p.list(optionValue).map((value) => name === "search_path" ? quoteIdentifier(value) : value)
+    .join(", ");
 }

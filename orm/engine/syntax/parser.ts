@@ -1,6 +1,7 @@
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Name } from "./ast.ts";
 import { type Token, tokenize } from "./lexer.ts";
+import type { Grammar } from "./recursion.ts";
 
 /** The set of the blank-separated words of `text`. */
 export function words(text: string): ReadonlySet<string> {
@@ -28,7 +29,7 @@ export class Parser {
   /** The index of the next token. */
   index = 0;
 
-  constructor(readonly source: string) {
+  constructor(readonly source: string, readonly grammar: Grammar) {
     this.#tokens = tokenize(source);
   }
 
@@ -151,13 +152,6 @@ export class Parser {
 
 export function syntaxError(message: string, position?: number): SqlError {
   return new SqlError("42601", message, { position });
-}
-
-/** Parses all of `source` by one rule. */
-export function parseWhole<T>(source: string, rule: (p: Parser) => T): T {
-  const p = new Parser(source);
-  const result = rule(p);
-  return p.peek().kind === "end" ? result : p.fail();
 }
 
 export function identifier(p: Parser): string {

@@ -12,8 +12,6 @@ import type {
   With,
 } from "./ast.ts";
 import { orderBy, specialFunction, windowDefinition } from "./calls.ts";
-import { expression, primary } from "./expressions.ts";
-import { plannable } from "./modifications.ts";
 import {
   identifier,
   label,
@@ -23,6 +21,7 @@ import {
   syntaxError,
   words,
 } from "./parser.ts";
+import { expression, plannable, primary } from "./recursion.ts";
 import { sourced } from "./table_elements.ts";
 import { typeName } from "./type_names.ts";
 

@@ -2,8 +2,9 @@ import { quoteIdentifier } from "../functions/mod.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { alter, cascade, comment, drop } from "./alter.ts";
 import { functionCall } from "./calls.ts";
-import { create, withData } from "./create.ts";
+import { create, settingValue, withData } from "./create.ts";
 import { expression } from "./expressions.ts";
+import { GRAMMAR } from "./grammar.ts";
 import { plannable } from "./modifications.ts";
 import {
   dottedNames,
@@ -68,14 +69,6 @@ function settingName(p: Parser): string {
   return p.accept("session authorization")
     ? "session_authorization"
     : dottedNames(p).join(".").toLowerCase();
-}
-
-/** `TO value, …`; `undefined` for DEFAULT. */
-export function settingValue(p: Parser, name: string): string | undefined {
-  if (!p.choose("to", "=")) p.fail();
-  if (p.accept("default")) return undefined;
-  return p.list(optionValue).map((value) => name === "search_path" ? quoteIdentifier(value) : value)
-    .join(", ");
 }
 
 function timeZone(p: Parser): string | undefined {
@@ -380,7 +373,7 @@ export function parseStatements(sql: string): Statement[] {
   if (sql.length > MAX_QUERY_LENGTH) {
     throw new SqlError("54000", `a query can have at most ${MAX_QUERY_LENGTH} characters`);
   }
-  const p = new Parser(sql);
+  const p = new Parser(sql, GRAMMAR);
   const statements = [];
   while (p.peek().kind !== "end") {
     if (p.accept(";")) continue;

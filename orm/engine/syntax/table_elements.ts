@@ -1,7 +1,6 @@
 // Columns, constraints and sequence options, as CREATE and ALTER share them.
 import { unsupported } from "../sql_error.ts";
 import type { Expression, Sourced } from "./ast.ts";
-import { expression } from "./expressions.ts";
 import {
   dottedNames,
   identifier,
@@ -11,6 +10,7 @@ import {
   signedNumber,
   syntaxError,
 } from "./parser.ts";
+import { expression } from "./recursion.ts";
 import type {
   ColumnDefinition,
   ConstraintBody,

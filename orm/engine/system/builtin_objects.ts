@@ -1,16 +1,15 @@
 // The built-in schemas with their relations, types and functions, each built on first use.
+import { systemTypes } from "../catalog/builtin_types.ts";
+import type { BuiltinObjects } from "../catalog/catalog.ts";
+import { lazy } from "../catalog/lazy.ts";
 import {
   type CatalogObject,
   INFORMATION_SCHEMA,
   PG_CATALOG,
   type Table,
 } from "../catalog/objects.ts";
-import type { Row } from "../executor/runtime.ts";
 import { Library } from "../functions/library.ts";
 import { Registry } from "../functions/mod.ts";
-import type { Backend } from "../session/backend.ts";
-import { int8Value } from "../session/sequences.ts";
-import * as t from "../types/mod.ts";
 import { addCatalogFunctions } from "./catalog_functions.ts";
 import { EMPTY_CATALOGS } from "./empty_catalogs.ts";
 import { INFORMATION_VIEWS } from "./information_schema.ts";
@@ -22,20 +21,7 @@ import type { SystemTable } from "./system_table.ts";
 const PLPGSQL_EXTENSION = 13003;
 const FIRST_VIEW_OID = 13100;
 
-function lazy<T>(build: () => T): () => T {
-  let value: T | undefined;
-  return () => value ??= build();
-}
-
-export const systemTypes = lazy(() => {
-  const all = t.BUILTIN_TYPES.flatMap((type) => type.arrayOid ? [type, t.arrayOf(type)] : type);
-  return {
-    byOid: new Map(all.map((type) => [type.oid, type])),
-    byName: new Map(t.BUILTIN_TYPES.map((type) => [type.name, type])),
-  };
-});
-
-export const systemFunctions = lazy(() => {
+export const systemFunctions: () => Registry = lazy(() => {
   const library = new Library(new Registry());
   addCatalogFunctions(library);
   addSessionFunctions(library);
@@ -54,7 +40,7 @@ function columnsOf({ columns, prefix = "" }: SystemTable): Table["columns"] {
   });
 }
 
-export const systemObjects = lazy(() => {
+export const systemObjects: () => BuiltinObjects = lazy(() => {
   const all: CatalogObject[] = [
     { kind: "schema", oid: PG_CATALOG, name: "pg_catalog", schema: 0, parent: 0 },
     { kind: "schema", oid: INFORMATION_SCHEMA, name: "information_schema", schema: 0, parent: 0 },
@@ -85,38 +71,3 @@ export const systemObjects = lazy(() => {
     byName: Map.groupBy(all, ({ name }) => name),
   };
 });
-
-function toValue(value: t.Value | undefined, type: t.Type, isCatalog: boolean): t.Value {
-  if (Array.isArray(value)) {
-    return type.name.endsWith("vector")
-      ? new t.SqlArray(value, [value.length], [0])
-      : new t.SqlArray(value);
-  }
-  if (value !== undefined || !isCatalog) return value ?? null;
-  return type === t.bool
-    ? false
-    : type === t.char
-    ? ""
-    : type.category === "N" || type === t.xid
-    ? 0
-    : null;
-}
-
-/** Returns a function that computes the rows of a relation that is not stored. */
-export function systemRows(backend: Backend, table: Table): (() => Row[]) | undefined {
-  const object = backend.catalog.find(table.oid);
-  if (object?.kind === "sequence") {
-    return () =>
-      [backend.sequences.counter(object)].map(({ last, called }) => [int8Value(last), 0, called]);
-  }
-  const definition = systemObjects().definitions.get(table.oid);
-  if (!definition) return undefined;
-  const columns = table.columns.map(({ name, type }) => ({
-    key: name === "oid" ? name : name.slice(definition.prefix?.length),
-    type: backend.catalog.type(type),
-  }));
-  return () =>
-    definition.rows?.(backend).map((row) =>
-      columns.map(({ key, type }) => toValue(row[key], type, table.kind === "table"))
-    ) ?? [];
-}

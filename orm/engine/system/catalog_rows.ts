@@ -1,4 +1,6 @@
 // The rows of the larger catalogs (PostgreSQL 15, chapter 53).
+import { systemTypes } from "../catalog/builtin_types.ts";
+import type { Catalog } from "../catalog/catalog.ts";
 import { dependenciesOf } from "../catalog/dependencies.ts";
 import {
   type CatalogObject,
@@ -23,11 +25,10 @@ import { printExpr } from "../planner/print.ts";
 import type { Backend } from "../session/backend.ts";
 import { heapOf } from "../storage/versions.ts";
 import * as t from "../types/mod.ts";
-import { systemObjects, systemTypes } from "./builtin_objects.ts";
 import { checkExpression, defaultDefinition } from "./definitions.ts";
 import { hierarchyFacts } from "./hierarchy.ts";
 import { ARRAY_IN } from "./object_names.ts";
-import { OWNER, type SystemRow } from "./system_table.ts";
+import { nodeTree, OWNER, type SystemRow } from "./system_table.ts";
 
 export const LANGUAGES: Record<string, number> = { sql: 14, plpgsql: 13006 };
 export const COLLATIONS: Record<string, number> = { default: 100, C: 950, POSIX: 951 };
@@ -51,13 +52,7 @@ const ACTIONS = {
 const EVENT_BITS = { insert: 4, delete: 8, update: 16, truncate: 32 };
 
 export function allObjects({ catalog }: Backend): CatalogObject[] {
-  return [...systemObjects().all, ...catalog.objects];
-}
-
-/** Stands in for `pg_node_tree`: the plain and the pretty text, of which `pg_get_expr` picks one. */
-export function nodeTree(print: (pretty: boolean) => string | undefined): string | undefined {
-  const plain = print(false);
-  return plain ? JSON.stringify([plain, print(true)]) : undefined;
+  return [...catalog.builtins.all, ...catalog.objects];
 }
 
 /** An OID for a default or an enum label, which are not objects of their own here. */
@@ -70,7 +65,7 @@ export function named({ oid, name, schema }: CatalogObject): SystemRow {
 }
 
 /** The catalog that lists an object, and its OID there. */
-export function addressOf(object: CatalogObject): [catalog: number, oid: number] {
+export function addressOf(catalog: Catalog, object: CatalogObject): [catalog: number, oid: number] {
   const asType = isType(object) && (object.kind === "composite" || !isTable(object));
   const name = asType
     ? "type"
@@ -82,7 +77,7 @@ export function addressOf(object: CatalogObject): [catalog: number, oid: number]
     ? "namespace"
     : object.kind;
   return [
-    systemObjects().byName.get(`pg_${name}`)![0]!.oid,
+    catalog.builtins.byName.get(`pg_${name}`)![0]!.oid,
     asType ? typeOidOf(object) : object.oid,
   ];
 }
@@ -352,7 +347,7 @@ export function triggerRow(one: Trigger): SystemRow {
 }
 
 export function dependencyRows({ catalog }: Backend, object: CatalogObject): SystemRow[] {
-  const [classid, objid] = addressOf(object);
+  const [classid, objid] = addressOf(catalog, object);
   return dependenciesOf(catalog, object).flatMap(({ part, on, automatic }) => {
     const target = catalog.find(on[0]);
     const isOwned = object.kind === "sequence" && automatic;
@@ -360,7 +355,7 @@ export function dependencyRows({ catalog }: Backend, object: CatalogObject): Sys
       !target || target === object ||
       (isOwned && on[1] === undefined) || (target.kind === "index" && automatic)
     ) return [];
-    const [refclassid, refobjid] = addressOf(target);
+    const [refclassid, refobjid] = addressOf(catalog, target);
     const deptype = isOwned && catalog.get(on[0]).columns[on[1]!]!.identity
       ? "i"
       : automatic
@@ -378,8 +373,8 @@ export function dependencyRows({ catalog }: Backend, object: CatalogObject): Sys
   });
 }
 
-export function descriptionRows(object: CatalogObject): SystemRow[] {
-  const [classoid, objoid] = addressOf(object);
+export function descriptionRows(catalog: Catalog, object: CatalogObject): SystemRow[] {
+  const [classoid, objoid] = addressOf(catalog, object);
   return [object, ...isTable(object) ? object.columns : []].flatMap(({ comment }, objsubid) =>
     comment ? { classoid, objoid, objsubid, description: comment } : []
   );

@@ -16,6 +16,7 @@ import { indexAccess } from "../executor/indexes.ts";
 import { quoteIdentifier, quoteLiteral } from "../functions/mod.ts";
 import { printExpr } from "../planner/print.ts";
 import type { Backend } from "../session/backend.ts";
+import { GRAMMAR } from "../syntax/grammar.ts";
 import { Parser, qualifiedName } from "../syntax/parser.ts";
 
 /** Joins the clauses that are present. */
@@ -169,7 +170,7 @@ export function triggerDefinition(backend: Backend, trigger: Trigger, pretty = f
 /** The query as it was written, with the current names of the relations, types and functions in it. */
 export function viewDefinition(backend: Backend, { query, columns }: Table): string | undefined {
   if (!query) return undefined;
-  const p = new Parser(query.sql);
+  const p = new Parser(query.sql, GRAMMAR);
   let [text, copied] = ["", 0];
   while (p.peek().kind !== "end") {
     const object = backend.catalog.find(query.mentions[p.pos] ?? 0);

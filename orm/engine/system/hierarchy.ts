@@ -6,8 +6,7 @@ import { quoteLiteral } from "../functions/mod.ts";
 import { printExpr } from "../planner/print.ts";
 import type { Backend } from "../session/backend.ts";
 import { int4 } from "../types/mod.ts";
-import { nodeTree } from "./catalog_rows.ts";
-import type { SystemRow } from "./system_table.ts";
+import { nodeTree, type SystemRow } from "./system_table.ts";
 
 export function partitionKeyDefinition(backend: Backend, table: Table): string | undefined {
   if (!table.partitionKey) return undefined;

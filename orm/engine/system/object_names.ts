@@ -3,8 +3,9 @@ import { checkRole } from "../commands/alter.ts";
 import { findObject } from "../commands/catalog_changes.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
-import { objectReference } from "../syntax/alter.ts";
-import { label, type Parser, parseWhole, toName } from "../syntax/parser.ts";
+import { parseWhole } from "../syntax/grammar.ts";
+import { label, type Parser, toName } from "../syntax/parser.ts";
+import { objectReference } from "../syntax/signatures.ts";
 import { typeName } from "../syntax/type_names.ts";
 import { OWNER } from "./system_table.ts";
 

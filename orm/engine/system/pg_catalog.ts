@@ -5,7 +5,7 @@ import { int8Value } from "../session/sequences.ts";
 import * as rows from "./catalog_rows.ts";
 import { defaultDefinition } from "./definitions.ts";
 import { inheritsRows } from "./hierarchy.ts";
-import { DATABASE, OWNER, type SystemRow, type SystemTable } from "./system_table.ts";
+import { DATABASE, nodeTree, OWNER, type SystemRow, type SystemTable } from "./system_table.ts";
 
 export const UTF8_ENCODING = 6;
 
@@ -61,7 +61,7 @@ export const CATALOGS: Record<string, SystemTable> = {
           oid: rows.memberOid(table.oid, i),
           relid: table.oid,
           num: i + 1,
-          bin: rows.nodeTree((pretty) => defaultDefinition(backend, table, i, pretty)),
+          bin: nodeTree((pretty) => defaultDefinition(backend, table, i, pretty)),
         }))
       ).filter(({ bin }) => bin),
   },
@@ -157,7 +157,7 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_description: {
     oid: 2609,
     columns: "objoid,classoid:oid objsubid:int4 description",
-    rows: ({ catalog }) => catalog.objects.flatMap(rows.descriptionRows),
+    rows: ({ catalog }) => catalog.objects.flatMap((one) => rows.descriptionRows(catalog, one)),
   },
   pg_extension: {
     oid: 3079,

@@ -21,3 +21,9 @@ export interface SystemTable {
   /** Absent for a kind of object that the engine does not have. */
   rows?(backend: Backend): SystemRow[];
 }
+
+/** Stands in for `pg_node_tree`: the plain and the pretty text, of which `pg_get_expr` picks one. */
+export function nodeTree(print: (pretty: boolean) => string | undefined): string | undefined {
+  const plain = print(false);
+  return plain ? JSON.stringify([plain, print(true)]) : undefined;
+}

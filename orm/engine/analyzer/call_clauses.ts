@@ -1,0 +1,31 @@
+// What calls of aggregates and window functions have in common.
+import { sameExprs } from "../planner/expr.ts";
+import { keyExprs, type SortKey } from "../planner/plan.ts";
+import { SqlError } from "../sql_error.ts";
+import type { SortItem } from "../syntax/ast.ts";
+import { comparable } from "./coercion.ts";
+import type { Construct, Scope } from "./scope.ts";
+
+const MISPLACED = { aggregate: "42803", window: "42P20", "set-returning": "0A000" };
+
+export function checkAllowed(scope: Scope, construct: Construct, position: number): void {
+  if (!scope.allowed.includes(construct)) {
+    throw new SqlError(
+      MISPLACED[construct],
+      `${construct} functions are not allowed in ${scope.clause}`,
+      { position },
+    );
+  }
+}
+
+export function sortKeys(scope: Scope, items: SortItem[] = []): SortKey[] {
+  return items.map((item) => ({
+    ...item,
+    expr: comparable(scope, scope.analyzeExpr(item.expr), "ordering"),
+  }));
+}
+
+export function sameKeys(a: SortKey[], b: SortKey[]): boolean {
+  return sameExprs(keyExprs(a), keyExprs(b)) &&
+    a.every((key, i) => key.descending === b[i]!.descending && key.nullsFirst === b[i]!.nullsFirst);
+}

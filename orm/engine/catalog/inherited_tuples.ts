@@ -1,0 +1,13 @@
+import type { Tuple } from "../storage/versions.ts";
+import type { Table } from "./objects.ts";
+
+/** Where a tuple that was read through `table` is stored. */
+export function homeOf(table: Table, tuple: Tuple & { home?: Home }): Home {
+  return tuple.home ?? { table, tuple };
+}
+
+/** A stored tuple and its table. */
+export interface Home {
+  table: Table;
+  tuple: Tuple;
+}

@@ -1,0 +1,40 @@
+import type { Table } from "../catalog/objects.ts";
+import type { Backend } from "../session/backend.ts";
+import { int8Value } from "../session/sequences.ts";
+import * as t from "../types/mod.ts";
+import type { Row } from "./runtime.ts";
+
+function toValue(value: t.Value | undefined, type: t.Type, isCatalog: boolean): t.Value {
+  if (Array.isArray(value)) {
+    return type.name.endsWith("vector")
+      ? new t.SqlArray(value, [value.length], [0])
+      : new t.SqlArray(value);
+  }
+  if (value !== undefined || !isCatalog) return value ?? null;
+  return type === t.bool
+    ? false
+    : type === t.char
+    ? ""
+    : type.category === "N" || type === t.xid
+    ? 0
+    : null;
+}
+
+/** Returns a function that computes the rows of a relation that is not stored. */
+export function systemRows(backend: Backend, table: Table): (() => Row[]) | undefined {
+  const object = backend.catalog.find(table.oid);
+  if (object?.kind === "sequence") {
+    return () =>
+      [backend.sequences.counter(object)].map(({ last, called }) => [int8Value(last), 0, called]);
+  }
+  const definition = backend.catalog.builtins.definitions.get(table.oid);
+  if (!definition) return undefined;
+  const columns = table.columns.map(({ name, type }) => ({
+    key: name === "oid" ? name : name.slice(definition.prefix?.length),
+    type: backend.catalog.type(type),
+  }));
+  return () =>
+    definition.rows?.(backend).map((row) =>
+      columns.map(({ key, type }) => toValue(row[key], type, table.kind === "table"))
+    ) ?? [];
+}

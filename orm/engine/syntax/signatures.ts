@@ -1,0 +1,34 @@
+// Parameters of routines, and references to objects, which may list them.
+import { label, type Parser, qualifiedName } from "./parser.ts";
+import { tableName } from "./queries.ts";
+import type { ObjectKind, ObjectReference, ParameterDefinition } from "./statement_ast.ts";
+import { sourcedExpression } from "./table_elements.ts";
+import { typeName } from "./type_names.ts";
+
+export function parameter(p: Parser): ParameterDefinition {
+  const chooseMode = () => p.choose("inout", "in", "out", "variadic");
+  const leadingMode = chooseMode();
+  const unnamed = p.attempt(() => {
+    const type = typeName(p);
+    return [",", ")", "default", "="].includes(p.keyword()) ? type : undefined;
+  });
+  return {
+    name: unnamed ? "" : label(p),
+    mode: leadingMode ?? chooseMode() ?? "in",
+    type: unnamed ?? typeName(p),
+    default: p.choose("default", "=") && sourcedExpression(p),
+  };
+}
+
+export function objectReference(p: Parser, kind: ObjectKind): ObjectReference {
+  const name = { ...tableName(p), pos: undefined };
+  if (kind === "trigger" || kind === "constraint") {
+    return { kind, name, table: p.required("on", qualifiedName) };
+  }
+  if (!p.at("(") || (kind !== "function" && kind !== "procedure")) return { kind, name };
+  return {
+    kind,
+    name,
+    args: p.tupleOrEmpty(parameter).filter(({ mode }) => mode !== "out").map(({ type }) => type),
+  };
+}
