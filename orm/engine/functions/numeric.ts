@@ -104,9 +104,7 @@ function widthBucket(operand: Numeric, first: Decimal, last: Decimal, count: num
   if (compareNumerics(operand, last) * direction >= 0) return checkInt4(count + 1);
   return (operand as Decimal).subtract(first).multiply(new Decimal(count)).divide(
     last.subtract(first),
-    0,
-    exact.divide,
-  ).toNumber() + 1;
+  ).floor().toNumber() + 1;
 }
 
 const specialName = (value: number) => Number.isNaN(value) ? "NaN" : "infinity";
