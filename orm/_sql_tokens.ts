@@ -31,7 +31,7 @@ export function writeTokens(tokens: readonly string[]): string {
 
 /** A name in quotes. */
 export function quote(name: string): string {
-  return `"${name.replaceAll('"', '""')}"`;
+  return `"${name.includes('"') ? name.replaceAll('"', '""') : name}"`;
 }
 
 /** A name in quotes, with its schema where it has one. */

@@ -6,7 +6,7 @@ import { fieldsOf, layOut, listOf, type SelectionFields } from "./_mapper.ts";
 import { checkOptions } from "./_options.ts";
 import { inline } from "./_schema_sql.ts";
 import { Change, type ChangeResult, PreparedChange, runAll } from "./change.ts";
-import type { Column } from "./column.ts";
+import type { Column, ColumnDefinition } from "./column.ts";
 import type { Dialect, DriverValue } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 import type { ResultOf, Subquery } from "./query.ts";
@@ -199,6 +199,8 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     }
     const most = Math.floor(dialect.maxParameters / columns.length);
     const tailText = tail.prepare(dialect).text;
+    // Definitions have many shapes, so the loop over the values does not read them.
+    const encoders = columns.map(({ definition }) => encoderOf(dialect, definition));
     const result: CompiledQuery[] = [];
     for (let start = 0; start < rows.length; start += most) {
       const end = Math.min(rows.length, start + most);
@@ -207,17 +209,15 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
       for (let index = start; index < end; index++) {
         const row = rows[index]!;
         for (let column = 0; column < keys.length; column++) {
-          const { definition } = columns[column]!;
           let content = row[keys[column]!];
           if (content === undefined) {
+            const { definition } = columns[column]!;
             if (definition.makeDefault) content = definition.makeDefault();
             else if (definition.default !== undefined || definition.notNull) return undefined;
             else content = null;
           }
           if (content instanceof Sql || content instanceof SqlSource) return undefined;
-          parameters[at++] = content === null
-            ? null
-            : encode(dialect, fit(content, definition), definition.kind);
+          parameters[at++] = content === null ? null : encoders[column]!(content);
         }
       }
       const text = insertText(dialect, info, columns, end - start, tailText);
@@ -351,6 +351,15 @@ export class Insert<T extends TableBase, Row> extends Change<Row> {
     }
     return outcome;
   }
+}
+
+function encoderOf(
+  dialect: Dialect,
+  definition: ColumnDefinition,
+): (content: unknown) => DriverValue {
+  const { kind, codec, precision, length, values } = definition;
+  const needsFit = (codec ?? precision ?? length ?? values) !== undefined;
+  return (content) => encode(dialect, needsFit ? fit(content, definition) : content, kind);
 }
 
 /** Parts of a statement's end that bring parameters, whose numbers the rows would shift. */

@@ -225,16 +225,17 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   #compiled: Compiled | undefined;
 
   /** Programs call `db.select()`. */
-  constructor(executor: Executor, state: Partial<SelectState> = {}) {
+  constructor(executor: Executor, change: Partial<SelectState> = {}, base: SelectState = EMPTY) {
     super();
     this.#executor = executor;
-    this.#state = { ...EMPTY, ...state };
+    // One clone and a few stores: a second spread copies property by property.
+    this.#state = Object.assign({ ...base }, change);
   }
 
   #next<G = F, T extends Scope = S, K extends boolean = J>(
     change: Partial<SelectState>,
   ): Select<G, T, K> {
-    return new Select<G, T, K>(this.#executor, { ...this.#state, ...change });
+    return new Select<G, T, K>(this.#executor, change, this.#state);
   }
 
   /** The table, or the query, to read. */
@@ -468,6 +469,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
   }
 
   #sourceSql(info: TableInfo, alive: Sql | undefined): Sql {
+    if (info.source === undefined && alive === undefined) return sourceSql(info);
     const name = identifier(info.alias);
     const known = this.#state.with.some((other) => other.source === info.source);
     if (info.source !== undefined && known) return name;
@@ -538,12 +540,12 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
       parts.push(sql`${new Sql([recursive ? "WITH RECURSIVE " : "WITH "])}${join(common)}`);
     }
     let body: Sql[] = [
-      state.distinct ? sql`SELECT DISTINCT ${share(list)}` : sql`SELECT ${share(list)}`,
+      clause(state.distinct ? "SELECT DISTINCT " : "SELECT ", share(list)),
     ];
     // Where rows of a table may come back as NULL, what is deleted must go before the join.
     const early = state.joins.some(({ kind }) => kind === "RIGHT JOIN" || kind === "FULL JOIN");
     const read = (info: TableInfo) => this.#sourceSql(info, early ? this.#alive(info) : undefined);
-    if (state.source !== undefined) body.push(sql`FROM ${read(state.source)}`);
+    if (state.source !== undefined) body.push(clause("FROM ", read(state.source)));
     for (const { kind, source, on, lateral } of state.joins) {
       const alive = early ? undefined : this.#alive(source);
       const condition = on === undefined ? alive : alive === undefined ? on : and(on, alive);
@@ -556,7 +558,7 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     }
     const alive = early ? undefined : state.source && this.#alive(state.source);
     const where = alive === undefined ? state.where : and(state.where, alive);
-    if (where !== undefined) body.push(sql`WHERE ${where}`);
+    if (where !== undefined) body.push(clause("WHERE ", where));
     if (state.groupBy.length > 0) {
       body.push(sql`GROUP BY ${share(join(state.groupBy.map((one) => comparable(one))))}`);
     }
@@ -687,6 +689,9 @@ for (const name of ["length", "map", "filter", "forEach", "toJSON", "0", Symbol.
     },
   });
 }
+
+/** A keyword and what follows it, without the cost of a template. */
+const clause = (keyword: string, { chunks }: Sql): Sql => new Sql([keyword, ...chunks]);
 
 const same = (piece: Sql): Sql => piece;
 

@@ -1,7 +1,7 @@
-import { withoutKey } from "./_decimal.ts";
-import { writeDecimal } from "./_decimal.ts";
+import { withoutKey, writeDecimal } from "./_decimal.ts";
 import { check, checkStep, elementOf, safeInteger } from "./_encode.ts";
 import { isFar, readBoolean, readDay, readInstant, readMoment, writeMoment } from "./_times.ts";
+import { quote } from "./_sql_tokens.ts";
 import { sqliteSchema } from "./_sqlite_schema.ts";
 import { DECIMAL_OPERATORS } from "./_sqlite_functions.ts";
 import { portable } from "./_sqlite_portable.ts";
@@ -115,7 +115,7 @@ export const sqliteDialect: Dialect = {
     return schema ??= sqliteSchema(sqliteDialect);
   },
   placeholder: () => "?",
-  identifier: (name) => `"${name.replaceAll('"', '""')}"`,
+  identifier: quote,
   typeName,
   castName: typeName,
   generated: (stored) => stored ? "STORED" : "VIRTUAL",

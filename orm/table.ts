@@ -307,8 +307,16 @@ export function nameOf({ name, options }: TableInfo): Sql {
   return options.schema === undefined ? identifier(name) : identifier(options.schema, name);
 }
 
+const SOURCES = new WeakMap<TableInfo, Sql>();
+
 /** A table, or the query behind it, as a FROM names it. */
 export function sourceSql(info: TableInfo): Sql {
+  let source = SOURCES.get(info);
+  if (source === undefined) SOURCES.set(info, source = writeSource(info));
+  return source;
+}
+
+function writeSource(info: TableInfo): Sql {
   const name = identifier(info.alias);
   if (info.source !== undefined) return sql`(${info.source}) AS ${name}`;
   return info.alias === info.name ? nameOf(info) : sql`${nameOf(info)} AS ${name}`;
