@@ -77,8 +77,8 @@ const HELD: Readonly<Record<string, string>> = {
   datetime: 'timestamp({ format: "datetime" })',
   milliseconds: 'timestamp({ format: "milliseconds" })',
   seconds: 'timestamp({ format: "seconds" })',
-  // Numbers turn into text and back where the column has the affinity for it.
-  mixed: "text()",
+  json: "json()",
+  mixed: "dynamic()",
 };
 
 /** What a type promises where there are no rows that say more. */
@@ -100,6 +100,7 @@ const MADE: Readonly<Record<string, string>> = {
   boolean: "INTEGER",
   real: "REAL",
   blob: "BLOB",
+  dynamic: "",
 };
 
 /** The builder of a column of SQLite's, by what it holds rather than by what its type says. */
@@ -111,7 +112,7 @@ export function sqliteType(
   // Decimals that were stored as numbers are read as the digits that they show.
   const isNumber = holds === "integer" || holds === "real" || holds === "bigint";
   const fits = builder === "numeric()" && isNumber;
-  if (holds !== undefined && !fits && !(builder === "json()" && holds === "text")) {
+  if (holds !== undefined && !fits) {
     builder = HELD[holds] ?? "text()";
     if (affinityOf(type) === "real" && isNumber) builder = "real()";
   }

@@ -88,6 +88,14 @@ export function check(kind: ValueKind, content: unknown, dimension = 1): unknown
       return written(kind, content, writeTime, "it is not a time of day as HH:MM:SS");
     case "interval":
       return written(kind, content, writeInterval, "it is not a span of time in ISO 8601");
+    case "dynamic":
+      if (typeof content === "number") {
+        return Number.isNaN(content) ? refuse(kind, content, "it is NaN") : content;
+      }
+      return check(
+        typeof content === "bigint" ? "bigint" : typeof content === "string" ? "text" : "blob",
+        content,
+      );
     case "uuid":
       return written(kind, content, writeUuid, "it is not a UUID");
     default: {

@@ -7,11 +7,6 @@ import type {
   TableDescription,
 } from "./schema_description.ts";
 
-/** Forms of text that have kinds of their own: a moment, as we and as SQLite write it, and a day. */
-const ISO = "????-??-??T??:??:??.???Z";
-const DATETIME = "????-??-?? ??:??:??";
-const DAY = "????-??-??";
-
 /** What is counted of a column; the names are those of {@linkcode Counts}. */
 const MEASURES: Readonly<Record<keyof Counts, (column: string) => string>> = {
   integers: (c) => `sum(typeof(${c}) = 'integer')`,
@@ -20,9 +15,10 @@ const MEASURES: Readonly<Record<keyof Counts, (column: string) => string>> = {
   blobs: (c) => `sum(typeof(${c}) = 'blob')`,
   least: (c) => `min(CASE WHEN typeof(${c}) = 'integer' THEN ${c} END)`,
   most: (c) => `max(CASE WHEN typeof(${c}) = 'integer' THEN ${c} END)`,
-  moments: (c) => `sum(${c} GLOB '${ISO}')`,
-  datetimes: (c) => `sum(${c} GLOB '${DATETIME}')`,
-  days: (c) => `sum(${c} GLOB '${DAY}' AND date(${c}) IS ${c})`,
+  documents: (c) => `sum(json_valid(${c}) AND ${c} <> 'null')`,
+  moments: (c) => `sum(strftime('%Y-%m-%dT%H:%M:%fZ', ${c}) = ${c})`,
+  datetimes: (c) => `sum(datetime(${c}) = ${c})`,
+  days: (c) => `sum(date(${c}) = ${c})`,
 };
 
 interface Counts {
@@ -32,6 +28,7 @@ interface Counts {
   blobs: bigint;
   least: bigint;
   most: bigint;
+  documents: bigint;
   moments: bigint;
   datetimes: bigint;
   days: bigint;
@@ -49,11 +46,13 @@ function kindOf({ type }: ColumnDescription, counts: Counts): ValueKind | "mixed
   if (blobs > 0n) return "blob";
   const isTime = /DATE|TIME/i.test(type);
   if (texts > 0n) {
+    if (counts.documents === texts && /JSON/i.test(type)) return "json";
     if (counts.moments === texts) return "timestamp";
     if (counts.datetimes === texts) return "datetime";
     return counts.days === texts && isTime ? "date" : "text";
   }
-  if (reals > 0n) return "real";
+  // Only a column of decimals turns a whole double back into an integer and keeps large ones.
+  if (reals > 0n) return integers > 0n && !/NUM|DEC|MONEY/i.test(type) ? "mixed" : "real";
   if (isTime) {
     return least >= FIRST_MILLISECONDS
       ? "milliseconds"

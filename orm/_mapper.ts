@@ -87,7 +87,9 @@ export function layOut(fields: SelectionFields): Selection {
     });
   const parts = members(fields, "", 0);
   if (expressions.length === 0) throw new DatabaseError("bad_query", "Nothing is selected");
-  const wide = expressions.some(({ kind }) => kind === "bigint" || kind === undefined);
+  const wide = expressions.some(({ kind }) =>
+    kind === "bigint" || kind === "dynamic" || kind === undefined
+  );
   let made: { dialect: Dialect; map: (rows: DriverValue[][]) => unknown[] } | undefined;
   const mapper = (dialect: Dialect) => {
     if (made?.dialect !== dialect) {

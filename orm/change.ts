@@ -27,13 +27,16 @@ export class PreparedChange<Row> {
   readonly #executor: Executor;
   readonly #templates: readonly Template[];
   readonly #selection: Selection | undefined;
+  readonly #verify: ((changes: number) => void) | undefined;
 
   /** Programs call `prepare()` on an insert, an update or a delete. */
   constructor(
     executor: Executor,
     templates: readonly Template[],
     selection: Selection | undefined,
+    verify?: (changes: number) => void,
   ) {
+    this.#verify = verify;
     this.#executor = executor;
     this.#templates = templates;
     this.#selection = selection;
@@ -45,7 +48,9 @@ export class PreparedChange<Row> {
       const template = one instanceof CheckedTemplate ? one.current() : one;
       statements.push((template instanceof Promise ? await template : template).bind(values));
     }
-    return await runAll(this.#executor, statements, this.#selection?.wide ?? false);
+    const result = await runAll(this.#executor, statements, this.#selection?.wide ?? false);
+    this.#verify?.(result.changes);
+    return result;
   }
 
   /** Runs it with the values of the named placeholders; returns how many rows were changed. */
@@ -252,7 +257,23 @@ export abstract class RowChange<Row> extends Change<Row> {
     const { fields } = this.#state;
     const selection = fields && layOut(fields);
     const template = new CheckedTemplate(this.#executor, this.#toSql(this.#state, selection));
-    return new PreparedChange<Row>(this.#executor, [template], selection);
+    return new PreparedChange<Row>(
+      this.#executor,
+      [template],
+      selection,
+      (changes) => this.#refuseStale(changes),
+    );
+  }
+
+  #refuseStale(changes: number): void {
+    const { version } = this.#state;
+    if (version === undefined || changes > 0) return;
+    const table = this.#info.name;
+    throw new DatabaseError(
+      "stale",
+      `Cannot ${this.#operation} a row of ${table}: version ${version} is no longer the current one`,
+      { table },
+    );
   }
 
   #refuseAll(): void {
@@ -284,19 +305,13 @@ export abstract class RowChange<Row> extends Change<Row> {
     for (const hook of executor.hooks("before", operation, info) ?? []) {
       await hook({ ...event(operation, info), values: [values] });
     }
-    const { fields, version } = this.#state;
+    const { fields } = this.#state;
     const selection = fields && layOut(fields);
     const statement = this.#toSql({ ...this.#state, set: values }, selection);
     const template = new CheckedTemplate(executor, statement).current();
     const query = (template instanceof Promise ? await template : template).bind({});
     const result = await executor.execute(query, selection?.wide ?? false);
-    if (version !== undefined && result.changes === 0) {
-      throw new DatabaseError(
-        "stale",
-        `Cannot ${operation} a row of ${info.name}: version ${version} is no longer the current one`,
-        { table: info.name },
-      );
-    }
+    this.#refuseStale(result.changes);
     const outcome = {
       changes: result.changes,
       rows: selection ? selection.mapper(dialect)(result.rows) : [],

@@ -91,13 +91,13 @@ export class ColumnBuilder<out T = unknown, out M extends InsertMode = InsertMod
   /** A list of such values. SQLite keeps it as JSON. */
   array(): ColumnBuilder<NonNullable<T>[] | Extract<T, null>, M> {
     const { kind, databaseType, codec } = this.definition;
-    if (kind.endsWith("[]")) {
-      throw new DatabaseError("bad_query", "An array's elements cannot be declared as arrays");
+    if (kind.endsWith("[]") || kind === "dynamic") {
+      throw new DatabaseError("bad_query", `There are no arrays of ${kind}`);
     }
     const each = (convert: Codec["read"]) => (list: unknown[]) =>
       list.map((one) => one === null ? null : convert(one));
     return this.#with({
-      kind: `${kind as ScalarKind}[]`,
+      kind: `${kind as Exclude<ScalarKind, "dynamic">}[]`,
       ...(databaseType !== undefined && { databaseType: `${databaseType}[]` }),
       ...(codec && { codec: { read: each(codec.read), write: each(codec.write) } }),
     });
@@ -360,4 +360,9 @@ export function blob(): ColumnBuilder<Uint8Array | null, "optional"> {
 /** Anything that JSON can hold, of the type that the program says. It is not checked. */
 export function json<T>(): ColumnBuilder<T | null, "optional"> {
   return new ColumnBuilder({ kind: "json" });
+}
+
+/** A column of SQLite's whose values differ in type. Integers are `bigint`, so each is written back as it was. */
+export function dynamic(): ColumnBuilder<bigint | number | string | Uint8Array | null, "optional"> {
+  return new ColumnBuilder({ kind: "dynamic" });
 }

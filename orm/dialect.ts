@@ -38,6 +38,8 @@ export type ValueKind =
   | "blob"
   /** Anything that JSON can hold. */
   | "json"
+  /** Whatever SQLite has stored: `bigint`, `number`, `string` or `Uint8Array`. */
+  | "dynamic"
   /** A list of values of one kind. */
   | ArrayKind;
 

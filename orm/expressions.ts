@@ -206,7 +206,10 @@ function membership(left: Sql, operator: string, empty: string, right: unknown):
   if (!Array.isArray(right)) return compare(left, ` ${operator} `, right);
   if (right.length === 0) return new Sql([empty], "boolean");
   const { chunks } = comparable(left);
-  if (right.length > MAX_SEPARATE && !right.some((item) => item === null || item instanceof Sql)) {
+  if (
+    right.length > MAX_SEPARATE && left.kind !== "dynamic" &&
+    !right.some((item) => item === null || item instanceof Sql)
+  ) {
     const list = {
       type: "list",
       values: left.codec ? right.map((item) => converted(item, left.codec?.write)) : right,

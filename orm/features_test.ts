@@ -168,6 +168,14 @@ databaseTest("A prepared change computes its defaults at each run", async (db) =
   assertEquals(await db.select({ n: max(rows.n) }).from(rows).find(), [{ n: 4 }]);
 });
 
+databaseTest("A prepared change reports a stale version", async (db) => {
+  const rows = table("rows", { version: integer() }, (t) => ({ version: t.version }));
+  await db.createTable(rows);
+  await db.insert(rows).values({ version: 2 });
+  const removal = db.delete(rows).all().ifVersion(1).prepare();
+  assertEquals((await assertRejects(() => removal.run(), DatabaseError)).code, "stale");
+});
+
 const users = table("users", {
   tenant: integer().notNull(),
   id: integer().notNull(),

@@ -250,6 +250,9 @@ Deno.test("Models of a SQLite file say what it really holds, and write back what
       9223372036854775807, 'x', 'text', '{"a":1}', x'00ff', 'o', 1), (0, NULL, NULL, NULL, NULL, 3, 'b', 1,
       'y', 5, '[]', x'', NULL, NULL);
     CREATE TABLE pairs (a INT, b TEXT NOT NULL, PRIMARY KEY (a, b)) WITHOUT ROWID;
+    CREATE TABLE messy ('all', n, data JSON, at DATETIME, owner REFERENCES things, word TEXT DEFAULT "none");
+    INSERT INTO messy ("all", n, data, at) VALUES (1, 1, '{', '0000-00-00 00:00:00'), ('1', 1.0, '{}', NULL),
+      (x'01', 9007199254740993, NULL, NULL);
     CREATE TABLE strict_one (id INTEGER PRIMARY KEY AUTOINCREMENT, n INT NOT NULL) STRICT;
     CREATE INDEX things_lower ON things (lower(code));
     CREATE VIRTUAL TABLE words USING fts5(body); INSERT INTO words VALUES ('hello world');

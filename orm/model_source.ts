@@ -14,7 +14,7 @@ function key(name: string): string {
 }
 
 const BUILDERS =
-  "integer bigint real numeric text varchar enumeration boolean timestamp instant date time interval uuid blob json";
+  "integer bigint real numeric text varchar enumeration boolean timestamp instant date time interval uuid blob json dynamic";
 
 /** Words that cannot name a variable, or that the module imports. */
 const TAKEN = new Set(

@@ -6,7 +6,7 @@ import { postgresSchema } from "./_postgres_schema.ts";
 import type { Dialect, DriverValue, ScalarKind, SchemaDialect, ValueKind } from "./dialect.ts";
 import { DatabaseError } from "./errors.ts";
 
-const CAST_NAMES: Readonly<Record<ScalarKind, string>> = {
+const CAST_NAMES: Readonly<Record<Exclude<ScalarKind, "dynamic">, string>> = {
   // A safe integer has up to 53 bits.
   integer: "bigint",
   bigint: "bigint",
@@ -28,8 +28,11 @@ const CAST_NAMES: Readonly<Record<ScalarKind, string>> = {
 };
 
 function castName(kind: ValueKind): string {
-  const element = elementOf(kind);
-  return element === undefined ? CAST_NAMES[kind as ScalarKind] : `${CAST_NAMES[element]}[]`;
+  const element = elementOf(kind) ?? kind as ScalarKind;
+  if (element === "dynamic") {
+    throw new DatabaseError("bad_query", "dynamic() is for SQLite: use json()");
+  }
+  return element === kind ? CAST_NAMES[element] : `${CAST_NAMES[element]}[]`;
 }
 
 /** What the driver reads by the type that a column has. */

@@ -34,6 +34,7 @@ const TYPE_NAMES: Readonly<Record<ScalarKind, string>> = {
   time: "TEXT",
   interval: "TEXT",
   uuid: "TEXT",
+  dynamic: "",
 };
 
 /** Arrays are kept as JSON. */
@@ -199,6 +200,8 @@ export const sqliteDialect: Dialect = {
         return value instanceof Uint8Array ? unreadable(kind, value) : writeDecimal(text) ??
           unreadable(kind, value);
       }
+      case "dynamic":
+        return value;
       case "json":
         return readJson(value);
       case "blob":
@@ -259,7 +262,7 @@ function step(column: string, path: readonly (string | number)[], operator: "->"
 /** As decimals are written, by us at least. */
 const PLAIN_DECIMAL = /^-?\d+(?:\.\d+)?$/;
 
-function unreadable(kind: ValueKind, value: unknown): never {
+function unreadable(kind: string, value: unknown): never {
   const shown = value instanceof Uint8Array
     ? `${value.length} bytes`
     : JSON.stringify(String(value));
