@@ -16,6 +16,11 @@ const SMALL_TABLE_ROWS = 100;
 const RECHECK_FACTOR = 1_000;
 /** How long it is assumed that no other connection has committed. */
 const VERSION_VALID_MS = 1;
+/** The same for numbers, which every join compares, and which a column's affinity mostly converts. */
+const NUMBERS_VALID_MS = 100;
+
+const isNumber = ({ kind }: StoredColumn) =>
+  kind === "integer" || kind === "bigint" || kind === "real";
 
 /** Runs a query and gives its first row. */
 type Read = (text: string) => Promise<DriverValue[] | undefined>;
@@ -46,11 +51,10 @@ export class ForeignValues {
   /** Counts the builders' changes, whose defaults and triggers may store a time in SQLite's own form. */
   ownWrites = 0;
   #version: DriverValue | undefined;
-  #versionUntil = 0;
+  #versionAt = -Infinity;
 
-  #writes({ kind }: StoredColumn): number {
-    const isNumber = kind === "integer" || kind === "bigint" || kind === "real";
-    return this.foreignWrites + (isNumber ? 0 : this.ownWrites);
+  #writes(column: StoredColumn): number {
+    return this.foreignWrites + (isNumber(column) ? 0 : this.ownWrites);
   }
 
   #current(column: StoredColumn, now: number): Finding | undefined {
@@ -72,7 +76,8 @@ export class ForeignValues {
     const now = performance.now();
     const foreign: StoredColumn[] = [];
     for (const column of columns) {
-      const found = now < this.#versionUntil ? this.#current(column, now) : undefined;
+      const validMs = isNumber(column) ? NUMBERS_VALID_MS : VERSION_VALID_MS;
+      const found = now < this.#versionAt + validMs ? this.#current(column, now) : undefined;
       if (found === undefined) return this.#refresh(dialect, columns, read);
       if (found.isForeign) foreign.push(column);
     }
@@ -84,11 +89,11 @@ export class ForeignValues {
     columns: readonly StoredColumn[],
     read: Read,
   ): Promise<StoredColumn[]> {
-    if (performance.now() >= this.#versionUntil) {
+    if (performance.now() >= this.#versionAt + VERSION_VALID_MS) {
       const [version] = (await read("PRAGMA data_version"))!;
       if (version !== this.#version) this.foreignWrites++;
       this.#version = version;
-      this.#versionUntil = performance.now() + VERSION_VALID_MS;
+      this.#versionAt = performance.now();
     }
     const foreign: StoredColumn[] = [];
     for (const column of columns) {

@@ -549,12 +549,9 @@ export class Select<F, S extends Scope, J extends boolean> extends SqlSource {
     for (const { kind, source, on, lateral } of state.joins) {
       const alive = early ? undefined : this.#alive(source);
       const condition = on === undefined ? alive : alive === undefined ? on : and(on, alive);
-      const head = new Sql([
-        `${condition && !on ? "INNER JOIN" : kind} `,
-        ...lateral ? LATERAL.chunks : [],
-      ]);
-      const tail = condition === undefined ? sql`` : sql` ON ${condition}`;
-      body.push(sql`${head}${read(source)}${tail}`);
+      const head = `${condition && !on ? "INNER JOIN" : kind} `;
+      body.push(clause(head, lateral ? sql`${LATERAL}${read(source)}` : read(source)));
+      if (condition !== undefined) body.push(clause("ON ", condition));
     }
     const alive = early ? undefined : state.source && this.#alive(state.source);
     const where = alive === undefined ? state.where : and(state.where, alive);

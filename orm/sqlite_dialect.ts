@@ -283,6 +283,8 @@ function encodeChecked(kind: ValueKind, checked: unknown): DriverValue {
     case "integer":
       // A JavaScript number would be bound as REAL.
       return BigInt(checked as number | bigint);
+    case "text":
+      return checked as string;
     case "boolean":
       return checked ? 1n : 0n;
     case "timestamp":
