@@ -339,7 +339,9 @@ async function runInput(session: Conversation): Promise<number> {
     failed += result.failed;
   };
   let partial = "";
-  for await (const chunk of Deno.stdin.readable.pipeThrough(new TextDecoderStream())) {
+  for await (
+    const chunk of Deno.stdin.readable.pipeThrough(new TextDecoderStream("utf-8", { fatal: true }))
+  ) {
     const end = chunk.lastIndexOf("\n") + 1;
     if (end === 0) {
       partial += chunk;

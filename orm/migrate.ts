@@ -66,10 +66,11 @@ export function migrationText({ statements, losses }: SchemaDiff): string {
 
 const checksumOf = (text: string) => createHash("sha256").update(text).digest("hex");
 
-/** Whether a file is the one that was applied, whatever line ends it was checked out with. */
+/** Whether a file is the one that was applied, whatever its line ends and byte order mark. */
 function isSame({ up }: Migration, checksum: string): boolean {
   const plain = up.replaceAll("\r\n", "\n");
-  return [up, plain, plain.replaceAll("\n", "\r\n")].some((text) => checksumOf(text) === checksum);
+  return [up, plain, plain.replaceAll("\n", "\r\n")].flatMap((text) => [text, `\ufeff${text}`])
+    .some((text) => checksumOf(text) === checksum);
 }
 
 /** The table of applied migrations, in the words of one database. */
@@ -555,31 +556,4 @@ export async function pushSchema(
     (connection) => db.dialect.schema.apply(connection, migrationText({ statements, losses }), []),
   );
   return statements;
-}
-
-/** Reads the migrations of a folder: `NAME.up.sql` and `NAME.down.sql`, sorted by name. */
-export async function readMigrations(folder: string): Promise<Migration[]> {
-  const names: string[] = [];
-  try {
-    for await (const { name } of Deno.readDir(folder)) {
-      if (name.endsWith(".up.sql")) names.push(name.slice(0, -".up.sql".length));
-    }
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
-  return await Promise.all(
-    names.sort().map(async (name) => ({
-      name,
-      up: await Deno.readTextFile(`${folder}/${name}.up.sql`),
-      down: await Deno.readTextFile(`${folder}/${name}.down.sql`),
-    })),
-  );
-}
-
-/** Writes a migration's two files; neither may be there already. */
-export async function writeMigration(folder: string, migration: Migration): Promise<void> {
-  await Deno.mkdir(folder, { recursive: true });
-  const options = { createNew: true };
-  await Deno.writeTextFile(`${folder}/${migration.name}.down.sql`, migration.down, options);
-  await Deno.writeTextFile(`${folder}/${migration.name}.up.sql`, migration.up, options);
 }

@@ -41,6 +41,7 @@ export * from "./insert.ts";
 export * from "./introspect.ts";
 export * from "./model_source.ts";
 export * from "./migrate.ts";
+export * from "./migration_files.ts";
 export * from "./model.ts";
 export * from "./open.ts";
 export * from "./postgres_dialect.ts";

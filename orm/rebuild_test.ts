@@ -154,7 +154,7 @@ Deno.test("A rebuild that is killed at any statement keeps everything", async ()
   await withFile(fill);
   const before = await withFile(contents);
   // Each attempt starts from what the one before it left behind.
-  for (let stop = 0, isThrough = false; !isThrough; stop += SOAK ? 1 : 9) {
+  for (let stop = 0, isThrough = false; !isThrough; stop += SOAK ? 1 : 4) {
     isThrough = await migrateAndDie(path, migrations, stop);
     assertEquals(await withFile(contents), before, `statement ${stop}`);
   }

@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import type { TypeRegistry } from "./types.ts";
 import type { ServerFields } from "./errors.ts";
 import { checkOptions } from "../_options.ts";
@@ -571,10 +572,16 @@ export function optionsOf<T extends ConnectionOptions>(
   if (typeof target === "string" || target instanceof URL) {
     const options = parseConnectionUrl(String(target));
     checkSettings(options.settings ?? {});
-    return options;
+    return anchored(options);
   }
   checkConnectionOptions(target, more);
-  return target;
+  return anchored(target);
+}
+
+/** The password file is read at each login, when the current folder may be another. */
+function anchored<T extends ConnectionOptions>(options: T): T {
+  const { passwordFile } = options;
+  return passwordFile === undefined ? options : { ...options, passwordFile: resolve(passwordFile) };
 }
 
 /**
@@ -590,5 +597,5 @@ export function mergeOptions<T extends ConnectionOptions>(base: T, over: T): T {
   if (base.settings !== undefined && over.settings !== undefined) {
     merged.settings = { ...base.settings, ...over.settings };
   }
-  return merged;
+  return anchored(merged);
 }

@@ -1,6 +1,12 @@
+import { resolve } from "node:path";
 import { assertEquals, assertThrows } from "@std/assert";
 import { DatabaseError } from "../errors.ts";
-import { type ConnectionOptions, environmentOptions, parseConnectionUrl } from "./options.ts";
+import {
+  type ConnectionOptions,
+  environmentOptions,
+  optionsOf,
+  parseConnectionUrl,
+} from "./options.ts";
 
 Deno.test("`parseConnectionUrl()` reads what libpq reads", () => {
   const table: [string, ConnectionOptions][] = [
@@ -119,4 +125,8 @@ Deno.test("`environmentOptions()` reads libpq's variables, and only when it is a
       else Deno.env.set(name, value);
     }
   }
+});
+
+Deno.test("`optionsOf()` makes the path of a password file absolute", () => {
+  assertEquals(optionsOf("postgres:///?passfile=secrets").passwordFile, resolve("secrets"));
 });

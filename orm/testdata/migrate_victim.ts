@@ -19,7 +19,8 @@ async function main(path: string, file: string, stop: string): Promise<void> {
   const counted = (connection: DriverConnection): DriverConnection => ({
     ...connection,
     execute(query, options) {
-      countdown();
+      // Dying before a read leaves what dying before the next write does.
+      if (!query.text.startsWith("SELECT")) countdown();
       return connection.execute(query, options);
     },
     script(text) {
