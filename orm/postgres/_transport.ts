@@ -190,9 +190,8 @@ export async function openTransport(
     return new PlainTransport(await Deno.connect({ transport: "unix", path }));
   }
   if (mode === "disable") {
-    const controller = new AbortController();
-    onClose(() => controller.abort());
-    const connection = await Deno.connect({ hostname: host, port, signal: controller.signal });
+    // The signal of Deno.connect() would reject, and leave a socket open that nobody can close.
+    const connection = await openSocket(() => Deno.connect({ hostname: host, port }), onClose);
     connection.setNoDelay(true);
     connection.setKeepAlive(keepAlive);
     return new PlainTransport(connection);
@@ -224,11 +223,11 @@ export async function openTransport(
   }
 }
 
-/** Opens a program's socket; one that comes after the time is up is closed. */
-async function openSocket(
-  open: () => ServerSocket | Promise<ServerSocket>,
+/** Opens a socket; one that comes after the time is up is closed. */
+async function openSocket<T extends ServerSocket>(
+  open: () => T | Promise<T>,
   onClose: (close: () => void) => void,
-): Promise<ServerSocket> {
+): Promise<T> {
   const ended = Promise.withResolvers<never>();
   ended.promise.catch(() => {});
   let isEnded = false;
