@@ -66,6 +66,18 @@ const examples = {
     );
     await db.close();
   },
+  async "orm/engine"() {
+    const { Engine } = await load("orm/engine");
+    const db = await Engine.open();
+    await db.query(
+      "CREATE TABLE t (id serial PRIMARY KEY, name text); INSERT INTO t (name) VALUES ('a')",
+    );
+    assert.deepEqual((await db.query("SELECT id, upper(name) FROM t")).rows, [{
+      id: 1,
+      upper: "A",
+    }]);
+    await db.close();
+  },
   async web() {
     const { App, serve } = await load("web");
     const app = new App();

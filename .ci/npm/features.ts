@@ -72,11 +72,18 @@ add(AbortSignal, "any", (signals: AbortSignal[]) => {
   }
   return controller.signal;
 });
-add(Array, "fromAsync", async <T>(items: AsyncIterable<T> | Iterable<T>) => {
-  const out: T[] = [];
-  for await (const item of items) out.push(item);
-  return out;
-});
+add(
+  Array,
+  "fromAsync",
+  async <T>(
+    items: AsyncIterable<T> | Iterable<T>,
+    map = (item: T, _index: number): unknown => item,
+  ) => {
+    const out: unknown[] = [];
+    for await (const item of items) out.push(await map(item, out.length));
+    return out;
+  },
+);
 add(Object, "groupBy", <T>(items: Iterable<T>, key: (item: T, index: number) => PropertyKey) => {
   const groups: Record<PropertyKey, T[]> = Object.create(null);
   let index = 0;
@@ -100,6 +107,7 @@ const sets: Record<string, (own: Set<unknown>, other: Set<unknown>) => unknown> 
   union: (own, other) => new Set([...own, ...other.keys()]),
   intersection: (own, other) => new Set([...own].filter((item) => other.has(item))),
   difference: (own, other) => new Set([...own].filter((item) => !other.has(item))),
+  symmetricDifference: (own, other) => own.difference(other).union(other.difference(own)),
   isSubsetOf: (own, other) => [...own].every((item) => other.has(item)),
   isSupersetOf: (own, other) => [...other.keys()].every((item) => own.has(item)),
   isDisjointFrom: (own, other) => ![...own].some((item) => other.has(item)),
@@ -165,3 +173,62 @@ const iterators: Record<
 };
 const iteratorPrototype = Object.getPrototypeOf(Object.getPrototypeOf([][Symbol.iterator]()));
 for (const [name, method] of Object.entries(iterators)) add(iteratorPrototype, name, method);
+
+/** What both kinds of disposable stack share. Of several errors in clean-up, the last is thrown. */
+class CleanUps {
+  protected actions: (() => unknown)[] = [];
+
+  defer(action: () => unknown): void {
+    this.actions.push(action);
+  }
+  adopt<T>(value: T, dispose: (value: T) => unknown): T {
+    this.defer(() => dispose(value));
+    return value;
+  }
+  move(): this {
+    const moved: this = Reflect.construct(this.constructor, []);
+    moved.actions = this.actions.splice(0);
+    return moved;
+  }
+}
+add(
+  globalThis,
+  "DisposableStack",
+  class extends CleanUps {
+    use<T extends Disposable | undefined>(value: T): T {
+      return this.adopt(value, () => value?.[Symbol.dispose]());
+    }
+    dispose(): void {
+      try {
+        while (this.actions.length > 0) this.actions.pop()!();
+      } finally {
+        if (this.actions.length > 0) this.dispose();
+      }
+    }
+    [Symbol.dispose](): void {
+      this.dispose();
+    }
+  },
+);
+add(
+  globalThis,
+  "AsyncDisposableStack",
+  class extends CleanUps {
+    use<T extends Partial<AsyncDisposable & Disposable> | undefined>(value: T): T {
+      return this.adopt(
+        value,
+        () => (value?.[Symbol.asyncDispose] ?? value?.[Symbol.dispose])?.call(value),
+      );
+    }
+    async disposeAsync(): Promise<void> {
+      try {
+        while (this.actions.length > 0) await this.actions.pop()!();
+      } finally {
+        if (this.actions.length > 0) await this.disposeAsync();
+      }
+    }
+    [Symbol.asyncDispose](): Promise<void> {
+      return this.disposeAsync();
+    }
+  },
+);
