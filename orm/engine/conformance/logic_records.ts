@@ -80,7 +80,7 @@ export function compareRows(
 ): string | undefined {
   const arrange = (lines: string[]) => {
     const sorted = words.includes("rowsort") || words.includes("sort") ? lines.toSorted() : lines;
-    const values = sorted.flatMap((line) => line.split("\t")).flatMap(dialect.split);
+    const values = sorted.flatMap((line) => line.split(/\t(?!$)/)).flatMap(dialect.split);
     return words.includes("valuesort") ? values.sort() : values;
   };
   let actual = arrange(

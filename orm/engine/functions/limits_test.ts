@@ -70,3 +70,13 @@ Deno.test("mutated text and binary input is either read or refused with an `SqlE
     }
   }
 });
+
+Deno.test("`decrypt` undoes `encrypt` for lengths around a block", () => {
+  const [encrypt, decrypt] = ["encrypt", "decrypt"].map((name) => {
+    const [found] = builtins().functions.get(name) as [ScalarFunction];
+    return (data: t.Value) => found.bind({ ...found, context })(data, Uint8Array.of(1), "aes");
+  });
+  for (const length of [0, 15, 16, 17]) {
+    assertEquals(decrypt!(encrypt!(new Uint8Array(length))), new Uint8Array(length));
+  }
+});

@@ -102,19 +102,25 @@ function runCipher(
       raise(invalidParameter(`Cannot use "${type}": No such cipher algorithm`));
   const size = [16, 24].find((size) => key.length <= size) ?? 32;
   const encrypts = name.startsWith("en");
+  const failure = () =>
+    new SqlError("39000", `${name} error: ${encrypts ? "En" : "De"}cryption failed`);
+  // Padding is handled here, as a cipher that fails is not released until it is collected.
+  const missing = encrypts && padding !== "none" ? BLOCK_BYTES - data.length % BLOCK_BYTES : 0;
+  const input = resized(data, data.length + missing).fill(missing, data.length);
+  if (input.length % BLOCK_BYTES !== 0) throw failure();
   const cipher = (encrypts ? createCipheriv : createDecipheriv)(
     `aes-${size * 8}-${mode}`,
     resized(key, size),
     mode === "cbc" ? resized(vector, BLOCK_BYTES) : null,
   );
-  cipher.setAutoPadding(padding !== "none");
-  const failure = new SqlError("39000", `${name} error: ${encrypts ? "En" : "De"}cryption failed`);
-  if (!encrypts && data.length === 0 && padding !== "none") throw failure;
-  try {
-    return concatBytes([cipher.update(data), cipher.final()]);
-  } catch {
-    throw failure;
+  cipher.setAutoPadding(false);
+  const output = concatBytes([cipher.update(input), cipher.final()]);
+  if (encrypts || padding === "none") return output;
+  const added = output.at(-1) ?? 0;
+  if (added < 1 || added > BLOCK_BYTES || output.subarray(-added).some((byte) => byte !== added)) {
+    throw failure();
   }
+  return output.slice(0, -added);
 }
 
 export function definePgcrypto({ registry }: Library): void {
