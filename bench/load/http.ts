@@ -1,7 +1,7 @@
 /**
  * The HTTP/1.1 server under wrk, with 32 connections, one request at a time and 16 pipelined,
  * against `Deno.serve` and against what Node.js programs use, each in a process of its own. The
- * subjects take turns; the median round counts.
+ * subjects take turns; the median round counts. `--deno-only` leaves out the peers on Node.js.
  */
 import { installNodePeers, NODE_PEERS, startNodePeer } from "./_http_node_peers.ts";
 import { runWrk, startSubject, type Subject } from "./_load.ts";
@@ -17,7 +17,7 @@ const LOADS = [
 ];
 
 const servers = new Map<string, Subject>();
-const folder = await installNodePeers();
+const folder = Deno.args.includes("--deno-only") ? undefined : await installNodePeers();
 try {
   for (const name of [OURS, "Deno.serve"]) {
     servers.set(name, await startSubject("_http_server.ts", name));
