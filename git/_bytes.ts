@@ -218,3 +218,8 @@ export function splitLines(text: ByteString): ByteString[] {
 export function joinLines(lines: Iterable<ByteString>): ByteString {
   return Array.from(lines, (line) => `${line}\n`).join("");
 }
+
+/** Quotes a word for the shell. */
+export function shellQuote(text: ByteString): ByteString {
+  return `'${text.replace(/['!]/g, "'\\$&'")}'`;
+}

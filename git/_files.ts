@@ -3,9 +3,16 @@
  *
  * @module
  */
-import { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
+import {
+  type ByteString,
+  decodeText,
+  encodeText,
+  fromByteString,
+  shellQuote,
+  toByteString,
+} from "./_bytes.ts";
 import { currentProcess, withSlashes } from "./_process.ts";
-import { isRawName, listRawNames, lstatRawName, onRawName } from "./_raw_names.ts";
+import { isRawName, listRawNames, onRawName } from "./_raw_names.ts";
 import { GitError } from "./errors.ts";
 
 /**
@@ -331,4 +338,17 @@ export function* readPieces(path: ByteString): Generator<Uint8Array> {
 /** The directories on the way to a relative path, outermost first. */
 export function directoriesAbove(path: ByteString): ByteString[] {
   return Array.from(path.matchAll(/\//g), ({ index }) => path.slice(0, index));
+}
+
+/** `lstat` of such a path, by way of a link that has a plain name. */
+export function lstatRawName(path: ByteString): Deno.FileInfo | undefined {
+  using directory = temporaryDirectory();
+  const [link, alias] = [`${directory.path}/link`, `${directory.path}/alias`];
+  onRawName(
+    path,
+    `if [ -L "$p" ]; then ln -s x ${shellQuote(link)}; else ln -s "$p" ${shellQuote(alias)}; fi`,
+  );
+  const info = lstat(link);
+  if (info === undefined) return stat(alias);
+  return { ...info, size: readLink(path).length, mtime: new Date(0) };
 }

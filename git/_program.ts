@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, decodeText, encodeText } from "./_bytes.ts";
+import { type ByteString, decodeText, encodeText, shellQuote } from "./_bytes.ts";
 import { nativePath, stat, temporaryFile } from "./_files.ts";
 import { currentProcess } from "./_process.ts";
 
@@ -12,11 +12,6 @@ export function shellPath(): string {
   if (Deno.build.os !== "windows") return "/bin/sh";
   const installed = `${currentProcess().env.get("ProgramFiles")}/Git/bin/sh.exe`;
   return stat(encodeText(installed)) === undefined ? "sh" : installed;
-}
-
-/** Quotes a word for the shell. */
-export function shellQuote(text: ByteString): ByteString {
-  return `'${text.replace(/['!]/g, "'\\$&'")}'`;
 }
 
 /** The program and arguments that run a line of the shell, with `args` after it. */

@@ -5,16 +5,8 @@
  * @module
  */
 import { type ByteString, decodeText, encodeText, toByteString } from "./_bytes.ts";
-import {
-  type DirectoryEntry,
-  isAbsolute,
-  lstat,
-  readLink,
-  stat,
-  temporaryDirectory,
-} from "./_files.ts";
+import type { DirectoryEntry } from "./_files.ts";
 import { currentProcess } from "./_process.ts";
-import { runProgram, shellCommand, shellQuote } from "./_program.ts";
 
 /** Whether a path has bytes that are not UTF-8. */
 export function isRawName(path: ByteString): boolean {
@@ -28,35 +20,28 @@ export function onRawName(
   script: ByteString,
   input?: Uint8Array,
 ): Uint8Array | undefined {
-  const absolute = isAbsolute(path) ? path : `${encodeText(currentProcess().cwd())}/${path}`;
+  const absolute = path.startsWith("/") ? path : `${encodeText(currentProcess().cwd())}/${path}`;
   const octal = absolute.replace(
     /[^\w/]/g,
     (byte) => `\\${byte.charCodeAt(0).toString(8).padStart(3, "0")}`,
   );
+  // A synchronous child cannot be fed through a pipe, so its input is a file.
+  const file = input && Deno.makeTempFileSync();
   try {
+    if (file && input) Deno.writeFileSync(file, input);
     // The dot keeps line feeds at the end of the name.
-    const command = shellCommand(`p=$(printf '${octal}.'); p=\${p%.}; ${script}`);
-    const { code, stdout } = runProgram(command, { input, stdout: "capture", stderr: "capture" });
+    const line = `exec <"$1"; p=$(printf '${octal}.'); p=\${p%.}; ${script}`;
+    const args = ["-c", decodeText(line), "git", file ?? "/dev/null"];
+    const { code, stdout } = new Deno.Command("/bin/sh", { args }).outputSync();
     return code === 0 ? stdout : undefined;
   } catch (error) {
     if (error instanceof Deno.errors.NotFound || (error as Error).name === "NotCapable") {
       return undefined;
     }
     throw error;
+  } finally {
+    if (file) Deno.removeSync(file);
   }
-}
-
-/** `lstat` of such a path, by way of a link that has a plain name. */
-export function lstatRawName(path: ByteString): Deno.FileInfo | undefined {
-  using directory = temporaryDirectory();
-  const [link, alias] = [`${directory.path}/link`, `${directory.path}/alias`];
-  onRawName(
-    path,
-    `if [ -L "$p" ]; then ln -s x ${shellQuote(link)}; else ln -s "$p" ${shellQuote(alias)}; fi`,
-  );
-  const info = lstat(link);
-  if (info === undefined) return stat(alias);
-  return { ...info, size: readLink(path).length, mtime: new Date(0) };
 }
 
 /** The entries of a directory with their exact names. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, decodeText, encodeText, trimSpace, trimSpaceEnd } from "./_bytes.ts";
+import { type ByteString, decodeText, encodeText, trimSpace } from "./_bytes.ts";
 import {
   directoryName,
   exists,
@@ -22,6 +22,7 @@ import {
   temporaryName,
   writeFile,
 } from "./_files.ts";
+import { commonDirectory, isGitDirectory, NO_ENVIRONMENT } from "./_git_directory.ts";
 import { currentProcess } from "./_process.ts";
 import { isExecutable, type Variables } from "./_program.ts";
 import {
@@ -48,7 +49,6 @@ import {
   SHA1,
 } from "./objects/hash_algorithm.ts";
 import { peelTo } from "./objects/object_store.ts";
-import { isHex } from "./objects/objects.ts";
 import { isRefName } from "./ref_name.ts";
 import type { FileRefStore } from "./ref_store.ts";
 import { openRefStore } from "./reftable_store.ts";
@@ -93,50 +93,6 @@ export interface InitOptions extends OpenOptions {
   template?: ByteString | undefined;
   /** `core.sharedRepository` as an octal word, `group`, `all`. */
   shared?: ByteString | undefined;
-}
-
-const NO_ENVIRONMENT: Environment = { get: () => undefined };
-
-/** Whether a directory looks like a Git directory: `HEAD`, `objects/`, `refs/`. */
-export function isGitDirectory(
-  path: ByteString,
-  environment: Environment = NO_ENVIRONMENT,
-): boolean {
-  const head = lstat(`${path}/HEAD`);
-  if (head === undefined) return false;
-  if (head.isSymlink) {
-    try {
-      if (!Deno.readLinkSync(nativePath(`${path}/HEAD`)).startsWith("refs/")) return false;
-    } catch {
-      return false;
-    }
-  } else {
-    const text = readTextIfAny(`${path}/HEAD`);
-    if (text === undefined) return false;
-    const trimmed = trimSpace(text);
-    if (
-      !(text.startsWith("ref:") && trimSpace(trimmed.slice(4)).startsWith("refs/")) &&
-      !isHex(trimmed, 40) && !isHex(trimmed, 64)
-    ) {
-      return false;
-    }
-  }
-  const common = commonDirectory(path, environment);
-  const objects = environment.get("GIT_OBJECT_DIRECTORY") ?? `${common}/objects`;
-  return isDirectory(objects) && isDirectory(`${common}/refs`);
-}
-
-/** The common directory of a Git directory (`commondir` file). */
-export function commonDirectory(
-  gitDir: ByteString,
-  environment: Environment = NO_ENVIRONMENT,
-): ByteString {
-  const forced = environment.get("GIT_COMMON_DIR");
-  if (forced !== undefined) return forced;
-  const text = readTextIfAny(`${gitDir}/commondir`);
-  if (text === undefined) return gitDir;
-  const path = joinPath(gitDir, trimSpaceEnd(text));
-  return isAbsolute(path) ? normalisePath(path) : path;
 }
 
 /** Reads a `.git` file (`gitdir: …`). `undefined` when it is none. Throws when it leads nowhere. */

@@ -15,6 +15,7 @@ import {
   readTextIfAny,
   stat,
 } from "./_files.ts";
+import { commonDirectory, isGitDirectory } from "./_git_directory.ts";
 import { expandHome } from "./config.ts";
 import { type DiffFile, type DiffPair, makePair } from "./diff/tree_diff.ts";
 import { GitError } from "./errors.ts";
@@ -42,7 +43,7 @@ import {
 } from "./objects/objects.ts";
 import type { Pathspec } from "./pathspec.ts";
 import { openRefStore } from "./reftable_store.ts";
-import { commonDirectory, isGitDirectory, type Repository } from "./repository.ts";
+import type { Repository } from "./repository.ts";
 import {
   type CleanOptions,
   cleanWorktreeContent,

@@ -21,11 +21,12 @@ import {
   removeTree,
   writeFile,
 } from "./_files.ts";
+import { isGitDirectory } from "./_git_directory.ts";
 import { parseConfig, renameSection, updateConfigFile, writeSettings } from "./config.ts";
 import { GitError } from "./errors.ts";
 import type { GitIndex } from "./index_file.ts";
 import { Pathspec } from "./pathspec.ts";
-import { isGitDirectory, Repository } from "./repository.ts";
+import { Repository } from "./repository.ts";
 import { ensureSafePath } from "./safe_path.ts";
 import { diffIndexWorktree } from "./status.ts";
 import { defaultRemoteName } from "./transport/remote.ts";

@@ -3,9 +3,15 @@
  *
  * @module
  */
-import { type ByteString, concatBytes, fromByteString, toByteString } from "./_bytes.ts";
+import {
+  type ByteString,
+  concatBytes,
+  fromByteString,
+  shellQuote,
+  toByteString,
+} from "./_bytes.ts";
 import { lstat, readFileIfAny, readPieces, readTextIfAny } from "./_files.ts";
-import { runProgram, shellCommand, shellQuote } from "./_program.ts";
+import { runProgram, shellCommand } from "./_program.ts";
 import { isRawName } from "./_raw_names.ts";
 import { Attributes, type AttributeValue } from "./attributes.ts";
 import { expandHome, parseBool } from "./config.ts";

@@ -15,7 +15,6 @@ import { applyChosenHunks } from "./_patch_mode.ts";
 import { resetPaths } from "./_reset.ts";
 import { makePathspec } from "./_revision_arguments.ts";
 import { findUnstaged } from "./_stage.ts";
-import { run as addCommand } from "./add.ts";
 
 const MENU = {
   "status": "show the paths with changes",
@@ -97,7 +96,10 @@ function choose(cli: Cli, prompt: string, rows: readonly Row[]): ByteString[] {
   return Array.from(chosen, (at) => `:(top,literal)${rows[at]!.path}`);
 }
 
-function perform(cli: Cli, command: string, pathspec: Pathspec): void {
+/** Stages paths, as `git add` does. */
+type Add = (paths: ByteString[]) => unknown;
+
+function perform(cli: Cli, command: string, pathspec: Pathspec, add: Add): void {
   const rows = changedRows(cli, pathspec);
   const staged = rows.filter((row) => row.staged), unstaged = rows.filter((row) => row.unstaged);
   const onChosen = (
@@ -111,7 +113,6 @@ function perform(cli: Cli, command: string, pathspec: Pathspec): void {
     action(paths);
     if (done) cli.out(`${done} ${paths.length} path${paths.length === 1 ? "" : "s"}\n`);
   };
-  const add = (paths: ByteString[]) => addCommand(cli, paths);
   if (command === "status") cli.out(table(rows));
   else if (command === "update") onChosen("Update", unstaged, add, "updated");
   else if (command === "revert") {
@@ -145,7 +146,7 @@ function perform(cli: Cli, command: string, pathspec: Pathspec): void {
 }
 
 /** Runs the menu until the user leaves it. */
-export function addInteractively(cli: Cli, paths: readonly ByteString[]): number {
+export function addInteractively(cli: Cli, paths: readonly ByteString[], add: Add): number {
   const names = Object.keys(MENU);
   const menu = names.map((name, i) =>
     `  ${i + 1}: [${name[0]}]${name.slice(1)}${i % 4 === 3 ? "\n" : "\t"}`
@@ -154,7 +155,7 @@ export function addInteractively(cli: Cli, paths: readonly ByteString[]): number
     const command = names[positionsOf(answer, names)[0] ?? -1];
     if (command === "quit") break;
     if (command === undefined) cli.err(`Huh (${answer})?\n`);
-    else perform(cli, command, makePathspec(cli, paths));
+    else perform(cli, command, makePathspec(cli, paths), add);
   }
   cli.out("Bye.\n");
   return 0;

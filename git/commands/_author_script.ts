@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
-import { shellQuote, splitWords } from "../_program.ts";
+import { type ByteString, shellQuote } from "../_bytes.ts";
+import { splitWords } from "../_program.ts";
 import { parseSignature } from "../objects/objects.ts";
 import type { Cli } from "./_context.ts";
 

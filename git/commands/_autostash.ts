@@ -23,7 +23,7 @@ import { headTree } from "./_head_tree.ts";
 import { mergeSettings } from "./_merge_settings.ts";
 import { rerere } from "./_rerere.ts";
 import { stageFiles } from "./_stage.ts";
-import { switchMessage } from "./_switch.ts";
+import { switchMessage } from "./_switch_messages.ts";
 
 /** A stash: the commit, its parents and what it says. */
 export interface MadeStash {

@@ -4,10 +4,10 @@
  *
  * @module
  */
-import { type ByteString, decodeText, encodeText, toByteString } from "../_bytes.ts";
+import { type ByteString, decodeText, encodeText, shellQuote, toByteString } from "../_bytes.ts";
 import { isAbsolute, stat } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { isExecutable, runChild, runProgram, shellPath, shellQuote } from "../_program.ts";
+import { isExecutable, runChild, runProgram, shellPath } from "../_program.ts";
 import type { Config } from "../config.ts";
 import { GitError } from "../errors.ts";
 import type { GitIndex } from "../index_file.ts";

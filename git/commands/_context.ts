@@ -23,6 +23,7 @@ import {
   stat,
   writeFile,
 } from "../_files.ts";
+import { commonDirectory, isGitDirectory } from "../_git_directory.ts";
 import { currentProcess } from "../_process.ts";
 import { isExecutable, runChild, shellPath, type Variables } from "../_program.ts";
 import { type Config, expandHome, writeSettings } from "../config.ts";
@@ -35,9 +36,7 @@ import { peelTo } from "../objects/object_store.ts";
 import { unquotePath } from "../quote.ts";
 import {
   absolutePath,
-  commonDirectory,
   discoverRepository,
-  isGitDirectory,
   loadConfig,
   readGitFile,
   Repository,

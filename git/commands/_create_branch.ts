@@ -16,7 +16,6 @@ import { interpretBranchName } from "../revision.ts";
 import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
 import { type Cli, die, Exit } from "./_context.ts";
 import type { Options } from "./_options.ts";
-import { rebaseSetting } from "./branch.ts";
 
 /** How a new branch follows another. */
 export type Track = "never" | "remote" | "always" | "explicit" | "override" | "inherit" | "simple";
@@ -289,4 +288,20 @@ export function createBranch(
   if (ref !== undefined && options.track !== "never") {
     setupBranchTracking(cli, name, ref, options.track, options.quiet);
   }
+}
+
+/** `branch.autoSetupRebase`; fails when it is no word it knows. */
+export function rebaseSetting(config: Config): string {
+  const auto = config.entry("branch.autosetuprebase");
+  if (auto === undefined) return "never";
+  const { value } = auto;
+  if (value !== undefined && ["never", "local", "remote", "always"].includes(value)) return value;
+  throw new Exit(
+    128,
+    `error: ${
+      value === undefined
+        ? "missing value for 'branch.autosetuprebase'"
+        : "malformed value for branch.autosetuprebase"
+    }\nfatal: bad config variable 'branch.autosetuprebase' in file '.git/config'\n`,
+  );
 }

@@ -9,11 +9,8 @@ import { currentProcess } from "../_process.ts";
 import { runProgram, shellCommand } from "../_program.ts";
 import type { Config } from "../config.ts";
 import { GitError } from "../errors.ts";
-import {
-  type Credential,
-  type CredentialSource,
-  httpSettings,
-} from "../transport/http_transport.ts";
+import { httpSettings } from "../transport/http_client.ts";
+import type { Credential, CredentialSource } from "../transport/http_transport.ts";
 import type { Cli } from "./_context.ts";
 
 /** Credentials from helpers (`credential.helper`), `GIT_ASKPASS`, or the terminal. */

@@ -29,7 +29,7 @@ import { encodingHeader, nextParents, setOrigHead } from "./_record_commit.ts";
 import { rerere } from "./_rerere.ts";
 import { resetTo } from "./_reset.ts";
 import { type Signing, storeCommit } from "./_signing.ts";
-import { switchMessage } from "./_switch.ts";
+import { switchMessage } from "./_switch_messages.ts";
 
 export type FastForward = "allow" | "no" | "only";
 

@@ -4,9 +4,9 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, shellQuote } from "../_bytes.ts";
 import { nativePath } from "../_files.ts";
-import { runChild, shellPath, shellQuote } from "../_program.ts";
+import { runChild, shellPath } from "../_program.ts";
 import type { MergeAttributes, MergeDriver } from "../diff/merge_content.ts";
 import type { MergeTreesOptions, SubmoduleRepository } from "../diff/merge_trees.ts";
 import { MAX_SCORE } from "../diff/tree_diff.ts";

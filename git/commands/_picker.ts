@@ -30,7 +30,7 @@ import { rerere } from "./_rerere.ts";
 import { resetTo } from "./_reset.ts";
 import { parseRevs } from "./_revision_arguments.ts";
 import { type Signing, signingArguments, signingOption } from "./_signing.ts";
-import { switchMessage } from "./_switch.ts";
+import { switchMessage } from "./_switch_messages.ts";
 import { run as commitCommand } from "./commit.ts";
 
 type Action = "cherry-pick" | "revert";

@@ -17,7 +17,7 @@ import { finishAutostash } from "./_merge_autostash.ts";
 import { removeBranchState } from "./_merge_state.ts";
 import { setOrigHead } from "./_record_commit.ts";
 import { makePathspec } from "./_revision_arguments.ts";
-import { describeDetached } from "./_switch.ts";
+import { describeDetached } from "./_switch_messages.ts";
 
 /** How much a reset changes; see git-reset. */
 export type ResetMode = "soft" | "mixed" | "hard" | "merge" | "keep";

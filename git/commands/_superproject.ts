@@ -5,12 +5,14 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { listDirectory, removeFile } from "../_files.ts";
+import { isGitDirectory } from "../_git_directory.ts";
 import { runChild, shellCommand } from "../_program.ts";
 import { parseBool, writeSettings } from "../config.ts";
 import type { IndexEntry } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
-import { isGitDirectory, OTHER_REPOSITORY, Repository } from "../repository.ts";
+import { relativeToPrefix } from "../quote.ts";
+import { OTHER_REPOSITORY, Repository } from "../repository.ts";
 import { submoduleHead } from "../status.ts";
 import {
   connectSubmodule,
@@ -29,7 +31,6 @@ import { type Cli, die, Exit } from "./_context.ts";
 import { nested, type NestedOptions, type Outcome, succeeds } from "./_nested.ts";
 import type { Options } from "./_options.ts";
 import { refuseUnmatched } from "./_pathspec_file.ts";
-import { relativeToPrefix } from "../quote.ts";
 import { makePathspec } from "./_revision_arguments.ts";
 
 /** A submodule that the index records. */

@@ -9,9 +9,8 @@ import { mergeTrees, type MergeTreesOptions } from "../diff/merge_trees.ts";
 import { GitError } from "../errors.ts";
 import { type GitIndex, unmergedPaths } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo, readCommit } from "../objects/object_store.ts";
+import { peelTo } from "../objects/object_store.ts";
 import { Pathspec } from "../pathspec.ts";
-import { subjectOf } from "../pretty.ts";
 import { isRefName } from "../ref_name.ts";
 import { prettyRef } from "../refspec.ts";
 import { walkCommits } from "../rev_list.ts";
@@ -36,25 +35,7 @@ import { resetEntries } from "./_reset.ts";
 import { conflictOption } from "./_restore_paths.ts";
 import { findUnstaged, stageFiles } from "./_stage.ts";
 import { trackingText } from "./_status_text.ts";
-
-/** What stands in the way of a switch, in Git's words. */
-export function switchMessage(error: SwitchError, verb: string): ByteString {
-  const { changed, untracked } = error.conflicts;
-  let text = "";
-  const list = (paths: ByteString[]): string => paths.map((path) => `\t${path}\n`).join("");
-  const again = verb === "merge" ? "merge" : "switch branches";
-  if (changed.length > 0) {
-    text += `error: Your local changes to the following files would be overwritten by ${verb}:\n${
-      list(changed)
-    }Please commit your changes or stash them before you ${again}.\n`;
-  }
-  if (untracked.length > 0) {
-    text += `error: The following untracked working tree files would be overwritten by ${verb}:\n${
-      list(untracked)
-    }Please move or remove them before you ${again}.\n`;
-  }
-  return `${text}Aborting\n`;
-}
+import { describeDetached, switchMessage } from "./_switch_messages.ts";
 
 /** How to switch. */
 export interface SwitchRequest {
@@ -134,10 +115,6 @@ export function adviseDetached(cli: Cli, name: ByteString): void {
   cli.err(
     `Note: switching to '${name}'.\n\nYou are in 'detached HEAD' state. You can look around, make experimental\nchanges and commit them, and you can discard any commits you make in this\nstate without impacting any branches by switching back to a branch.\n\nIf you want to create a new branch to retain commits you create, you may\ndo so (now or later) by using -c with the switch command. Example:\n\n  git switch -c <new-branch-name>\n\nOr undo this operation with:\n\n  git switch -\n\nTurn off this advice by setting config variable advice.detachedHead to false\n\n`,
   );
-}
-
-export function describeDetached(cli: Cli, id: ObjectId): ByteString {
-  return `${cli.abbrev(id)} ${subjectOf(readCommit(cli.repo.objects, id).message)}`;
 }
 
 /** Refuses a branch that another worktree has checked out: commits there would vanish from it. */

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { type ByteString, decodeText } from "../_bytes.ts";
-import { runChild, shellCommand, shellQuote } from "../_program.ts";
+import { type ByteString, decodeText, shellQuote } from "../_bytes.ts";
+import { runChild, shellCommand } from "../_program.ts";
 import { type Cli, die } from "./_context.ts";
 import type { Options } from "./_options.ts";
 

@@ -167,7 +167,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     }
     return o.flag("patch")
       ? applyChosenHunks(cli, "stage", undefined, paths)
-      : addInteractively(cli, paths);
+      : addInteractively(cli, paths, (chosen) => run(cli, chosen));
   }
   if (o.flag("edit")) return editPatch(cli, paths);
   if (paths.length === 0 && !o.flag("all") && !o.flag("update") && !o.flag("renormalize")) {

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { type ByteString, joinLines, trimSpace } from "../_bytes.ts";
+import { type ByteString, joinLines, shellQuote, trimSpace } from "../_bytes.ts";
 import {
   directoryName,
   exists,
@@ -16,7 +16,7 @@ import {
   writeFile,
 } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { shellQuote, splitWords } from "../_program.ts";
+import { splitWords } from "../_program.ts";
 import { currentTime, formatZone, localZone } from "../date.ts";
 import { parsePatches } from "../diff/apply_patch.ts";
 import { mergeTrees } from "../diff/merge_trees.ts";

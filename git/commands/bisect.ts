@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { type ByteString, fromByteString } from "../_bytes.ts";
+import { type ByteString, fromByteString, shellQuote } from "../_bytes.ts";
 import { nativePath, readTextIfAny, removeFile, stat } from "../_files.ts";
-import { runChild, shellPath, shellQuote, splitWords } from "../_program.ts";
+import { runChild, shellPath, splitWords } from "../_program.ts";
 import { GitError } from "../errors.ts";
 import { isAncestor, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";

@@ -7,13 +7,7 @@ import { type ByteString, decodeText, toByteString } from "../_bytes.ts";
 import { readFileIfAny, readTextIfAny, writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { colorSequence } from "../color.ts";
-import {
-  type Config,
-  copySection,
-  editConfig,
-  renameSection,
-  updateConfigFile,
-} from "../config.ts";
+import { copySection, editConfig, renameSection, updateConfigFile } from "../config.ts";
 import { GitError } from "../errors.ts";
 import { isAncestor } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -32,6 +26,7 @@ import {
   branchStart,
   configuredTrack,
   createBranch,
+  rebaseSetting,
   setupBranchTracking,
   trackOption,
 } from "./_create_branch.ts";
@@ -42,22 +37,6 @@ import { aheadBehind } from "./_status_text.ts";
 
 const USAGE =
   "git branch [<options>] [-r | -a] [--merged] [--no-merged]\n   or: git branch [<options>] [-f] [--recurse-submodules] <branch-name> [<start-point>]\n   or: git branch [<options>] [-l] [<pattern>...]\n   or: git branch [<options>] [-r] (-d | -D) <branch-name>...\n   or: git branch [<options>] (-m | -M) [<old-branch>] <new-branch>\n   or: git branch [<options>] (-c | -C) [<old-branch>] <new-branch>\n   or: git branch [<options>] [-r | -a] [--points-at]\n   or: git branch [<options>] [-r | -a] [--format]";
-
-/** `branch.autoSetupRebase`; fails when it is no word it knows. */
-export function rebaseSetting(config: Config): string {
-  const auto = config.entry("branch.autosetuprebase");
-  if (auto === undefined) return "never";
-  const { value } = auto;
-  if (value !== undefined && ["never", "local", "remote", "always"].includes(value)) return value;
-  throw new Exit(
-    128,
-    `error: ${
-      value === undefined
-        ? "missing value for 'branch.autosetuprebase'"
-        : "malformed value for branch.autosetuprebase"
-    }\nfatal: bad config variable 'branch.autosetuprebase' in file '.git/config'\n`,
-  );
-}
 
 function readQuietly(cli: Cli, name: ByteString): ReturnType<Cli["repo"]["refs"]["read"]> {
   try {

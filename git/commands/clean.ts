@@ -5,14 +5,15 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { listDirectory, nativePath, stat } from "../_files.ts";
+import { isGitDirectory } from "../_git_directory.ts";
 import { GitError } from "../errors.ts";
 import { IgnoreRules } from "../ignore.ts";
 import { reason } from "../lock_file.ts";
-import { isGitDirectory, readGitFile } from "../repository.ts";
+import { quotePath, relativeToPrefix } from "../quote.ts";
+import { readGitFile } from "../repository.ts";
 import { ignoreRulesOf, listUntracked } from "../status.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
-import { quotePath, relativeToPrefix } from "../quote.ts";
 import { makePathspec } from "./_revision_arguments.ts";
 
 /** `git clean` */

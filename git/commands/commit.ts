@@ -12,6 +12,7 @@ import { peelTo, readCommit } from "../objects/object_store.ts";
 import { type Commit, parseSignature } from "../objects/objects.ts";
 import { walkCommits } from "../rev_list.ts";
 import { writeIndexTree } from "../status.ts";
+import { run as addCommand } from "./add.ts";
 import { addInteractively } from "./_add_interactive.ts";
 import { CommitIndex, type CommitOrigin, refusePartial } from "./_commit_index.ts";
 import {
@@ -216,7 +217,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const before = cli.repo.readIndex();
   try {
     if (o.flag("patch")) applyChosenHunks(cli, "stage", undefined, paths);
-    else addInteractively(cli, paths);
+    else addInteractively(cli, paths, (chosen) => addCommand(cli, chosen));
     return commit(cli, request, []);
   } finally {
     // What was chosen is staged for this commit only.

@@ -7,12 +7,11 @@ import { type ByteString, toByteString } from "../_bytes.ts";
 import { commitLinks, TimeQueue } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readTag } from "../objects/object_store.ts";
-import { parseSignature } from "../objects/objects.ts";
 import { diffTreeIndex } from "../status.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
-import { run as nameRev } from "./name_rev.ts";
+import { run as nameRev, tagDate } from "./name_rev.ts";
 
 interface Name {
   path: ByteString;
@@ -180,11 +179,6 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     cli.out(`${shown(found.best.name)}${tail}${suffix}\n`);
   }
   return 0;
-}
-
-export function tagDate(cli: Cli, id: ObjectId): number {
-  const { tagger } = readTag(cli.repo.objects, id);
-  return tagger === undefined ? 0 : parseSignature(tagger).time;
 }
 
 function search(

@@ -3,9 +3,8 @@
  *
  * @module
  */
-import type { ByteString } from "../_bytes.ts";
+import { type ByteString, shellQuote } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
-import { shellQuote } from "../_program.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";

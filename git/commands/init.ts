@@ -5,16 +5,11 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { isAbsolute, isDirectory, makeDirectories, nativePath, realPath, stat } from "../_files.ts";
+import { commonDirectory } from "../_git_directory.ts";
 import { currentProcess } from "../_process.ts";
 import { hashAlgorithm, SHA1 } from "../objects/hash_algorithm.ts";
 import { isRefName } from "../ref_name.ts";
-import {
-  absolutePath,
-  commonDirectory,
-  initRepository,
-  loadConfig,
-  readGitFile,
-} from "../repository.ts";
+import { absolutePath, initRepository, loadConfig, readGitFile } from "../repository.ts";
 import { type Cli, currentDirectory, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
 

@@ -3,10 +3,10 @@
  *
  * @module
  */
-import { type ByteString, decodeText, encodeText, joinLines } from "../_bytes.ts";
+import { type ByteString, decodeText, encodeText, joinLines, shellQuote } from "../_bytes.ts";
 import { nativePath } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
-import { isExecutable, runChild, shellCommand, shellQuote, splitWords } from "../_program.ts";
+import { isExecutable, runChild, shellCommand, splitWords } from "../_program.ts";
 import { canonicalKey } from "../config.ts";
 import { GitError } from "../errors.ts";
 import type { SwitchError } from "../worktree.ts";

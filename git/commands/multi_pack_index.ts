@@ -14,7 +14,6 @@ import {
 } from "../objects/multi_pack_index.ts";
 import { type Cli, Exit } from "./_context.ts";
 import { parseOptions } from "./_options.ts";
-import { run as multiPackIndexCommand } from "./multi_pack_index.ts";
 
 const MIDX_USAGE =
   "git multi-pack-index [<options>] write [--preferred-pack=<pack>]\n   or: git multi-pack-index [<options>] verify\n   or: git multi-pack-index [<options>] expire";
@@ -109,7 +108,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       }
       removeFile(path);
       store.refresh();
-      return multiPackIndexCommand(cli, ["write"]);
+      return run(cli, ["write"]);
     }
     default:
       throw new Exit(

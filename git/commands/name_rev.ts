@@ -8,11 +8,11 @@ import { commitLinks } from "../merge_base.ts";
 import type { FileObjectStore } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readTag } from "../objects/object_store.ts";
+import { parseSignature } from "../objects/objects.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { type Cli, die } from "./_context.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { tagDate } from "./describe.ts";
 
 interface RevName {
   tip: ByteString;
@@ -206,4 +206,9 @@ function spreadNames(
       while (push.length > 0) stack.push(push.pop()!);
     }
   }
+}
+
+export function tagDate(cli: Cli, id: ObjectId): number {
+  const { tagger } = readTag(cli.repo.objects, id);
+  return tagger === undefined ? 0 : parseSignature(tagger).time;
 }

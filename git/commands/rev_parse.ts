@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type ByteString, joinLines } from "../_bytes.ts";
+import { type ByteString, joinLines, shellQuote } from "../_bytes.ts";
 import {
   baseName,
   directoryName,
@@ -12,20 +12,14 @@ import {
   realPath,
   relativePath,
 } from "../_files.ts";
-import { shellQuote } from "../_program.ts";
+import { isGitDirectory } from "../_git_directory.ts";
 import { GitError } from "../errors.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { MODE_GITLINK } from "../objects/objects.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { prettyRef } from "../refspec.ts";
-import {
-  discoverRepository,
-  isGitDirectory,
-  LOCAL_VARIABLES,
-  readGitFile,
-  Repository,
-} from "../repository.ts";
+import { discoverRepository, LOCAL_VARIABLES, readGitFile, Repository } from "../repository.ts";
 import { abbreviate, expandRef, interpretBranchName } from "../revision.ts";
 import { hasWildcard } from "../wildmatch.ts";
 import { type Cli, die } from "./_context.ts";

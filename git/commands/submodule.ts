@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { type ByteString, trimSpace } from "../_bytes.ts";
+import { type ByteString, shellQuote, trimSpace } from "../_bytes.ts";
 import { exists, isDirectory, makeDirectories, removeTree } from "../_files.ts";
-import { runChild, shellCommand, shellQuote } from "../_program.ts";
+import { runChild, shellCommand } from "../_program.ts";
 import { writeSettings } from "../config.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { MODE_GITLINK } from "../objects/objects.ts";

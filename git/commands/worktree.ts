@@ -37,7 +37,8 @@ import {
 } from "./_options.ts";
 import { resetTo } from "./_reset.ts";
 import { expiryTime } from "./_revision_arguments.ts";
-import { describeDetached, guessRemote } from "./_switch.ts";
+import { guessRemote } from "./_switch.ts";
+import { describeDetached } from "./_switch_messages.ts";
 import { collectStatusEntries } from "./_worktree_state.ts";
 
 const USAGE =

@@ -3,9 +3,8 @@
  *
  * @module
  */
-import { type ByteString, encodeText } from "../_bytes.ts";
+import { type ByteString, encodeText, shellQuote } from "../_bytes.ts";
 import { stat } from "../_files.ts";
-import { shellQuote } from "../_program.ts";
 import { editConfig, updateConfigFile } from "../config.ts";
 import { GitError } from "../errors.ts";
 import { hashAlgorithm } from "../objects/hash_algorithm.ts";

@@ -8,7 +8,6 @@ import { isDirectory, listDirectory, nativePath } from "../_files.ts";
 import { Config, expandHome, parseBool } from "../config.ts";
 import { GitError } from "../errors.ts";
 import type { Environment } from "../ident.ts";
-import { httpSettings } from "./http_transport.ts";
 
 /** Sends requests; redirects are left to the caller. */
 export interface HttpClient {
@@ -91,4 +90,32 @@ export function httpClient(
         : fetch(to, { ...init, redirect: "manual", ...(client && { client }) }),
     close: () => client?.close(),
   };
+}
+
+/** The values of `http.<key>` that hold for an address: general ones, then those for its prefix. */
+export function httpSettings(config: Config, url: URL, key: string): ByteString[] {
+  const found: { value: ByteString; weight: number }[] = [];
+  for (const entry of config.entries) {
+    if (entry.value === undefined || !entry.key.startsWith("http.")) continue;
+    if (entry.key === `http.${key}`) found.push({ value: entry.value, weight: 0 });
+    else if (entry.key.endsWith(`.${key}`)) {
+      const pattern = decodeText(entry.key.slice(5, -key.length - 1));
+      let other: URL;
+      try {
+        other = new URL(pattern);
+      } catch {
+        continue;
+      }
+      if (other.protocol !== url.protocol || other.port !== url.port) continue;
+      if (other.username !== "" && other.username !== url.username) continue;
+      const host = other.hostname.split("."), own = url.hostname.split(".");
+      if (host.length !== own.length || !host.every((part, i) => part === "*" || part === own[i])) {
+        continue;
+      }
+      const path = other.pathname.replace(/\/+$/, "");
+      if (url.pathname !== path && !url.pathname.startsWith(`${path}/`)) continue;
+      found.push({ value: entry.value, weight: 1 + path.length });
+    }
+  }
+  return found.sort((a, b) => a.weight - b.weight).map(({ value }) => value);
 }

@@ -8,7 +8,7 @@ import { type ByteString, concatBytes, decodeText, encodeText, fromByteString } 
 import type { Config } from "../config.ts";
 import { GitError } from "../errors.ts";
 import type { Environment } from "../ident.ts";
-import { type HttpClient, httpClient } from "./http_client.ts";
+import { type HttpClient, httpClient, httpSettings } from "./http_client.ts";
 import { PacketStream } from "./packet_stream.ts";
 import { bodyChunks, type GitService, type RequestBody, type Transport } from "./transport.ts";
 import { AGENT } from "./upload_pack.ts";
@@ -51,34 +51,6 @@ export interface HttpTransportOptions {
 }
 
 const MAX_REDIRECTS = 20;
-
-/** The values of `http.<key>` that hold for an address: general ones, then those for its prefix. */
-export function httpSettings(config: Config, url: URL, key: string): ByteString[] {
-  const found: { value: ByteString; weight: number }[] = [];
-  for (const entry of config.entries) {
-    if (entry.value === undefined || !entry.key.startsWith("http.")) continue;
-    if (entry.key === `http.${key}`) found.push({ value: entry.value, weight: 0 });
-    else if (entry.key.endsWith(`.${key}`)) {
-      const pattern = decodeText(entry.key.slice(5, -key.length - 1));
-      let other: URL;
-      try {
-        other = new URL(pattern);
-      } catch {
-        continue;
-      }
-      if (other.protocol !== url.protocol || other.port !== url.port) continue;
-      if (other.username !== "" && other.username !== url.username) continue;
-      const host = other.hostname.split("."), own = url.hostname.split(".");
-      if (host.length !== own.length || !host.every((part, i) => part === "*" || part === own[i])) {
-        continue;
-      }
-      const path = other.pathname.replace(/\/+$/, "");
-      if (url.pathname !== path && !url.pathname.startsWith(`${path}/`)) continue;
-      found.push({ value: entry.value, weight: 1 + path.length });
-    }
-  }
-  return found.sort((a, b) => a.weight - b.weight).map(({ value }) => value);
-}
 
 interface Pace {
   readonly bytesPerSecond: number;

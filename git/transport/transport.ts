@@ -6,9 +6,10 @@
  */
 import { type ByteString, concatBytes, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { isDirectory, nativePath, stat } from "../_files.ts";
+import { isGitDirectory } from "../_git_directory.ts";
 import { childSettings } from "../_program.ts";
 import { GitError } from "../errors.ts";
-import { isGitDirectory, readGitFile, Repository } from "../repository.ts";
+import { readGitFile, Repository } from "../repository.ts";
 import { type BundleHeader, readBundleHeader } from "./bundle.ts";
 import { PacketStream } from "./packet_stream.ts";
 import { FLUSH, packet, PacketReader, sideBand } from "./pkt_line.ts";

@@ -1,0 +1,61 @@
+/**
+ * How a git directory is recognised.
+ *
+ * @module
+ */
+import { type ByteString, trimSpace, trimSpaceEnd } from "./_bytes.ts";
+import {
+  isAbsolute,
+  isDirectory,
+  joinPath,
+  lstat,
+  nativePath,
+  normalisePath,
+  readTextIfAny,
+} from "./_files.ts";
+import type { Environment } from "./ident.ts";
+import { isHex } from "./objects/objects.ts";
+
+/** Whether a directory looks like a Git directory: `HEAD`, `objects/`, `refs/`. */
+export function isGitDirectory(
+  path: ByteString,
+  environment: Environment = NO_ENVIRONMENT,
+): boolean {
+  const head = lstat(`${path}/HEAD`);
+  if (head === undefined) return false;
+  if (head.isSymlink) {
+    try {
+      if (!Deno.readLinkSync(nativePath(`${path}/HEAD`)).startsWith("refs/")) return false;
+    } catch {
+      return false;
+    }
+  } else {
+    const text = readTextIfAny(`${path}/HEAD`);
+    if (text === undefined) return false;
+    const trimmed = trimSpace(text);
+    if (
+      !(text.startsWith("ref:") && trimSpace(trimmed.slice(4)).startsWith("refs/")) &&
+      !isHex(trimmed, 40) && !isHex(trimmed, 64)
+    ) {
+      return false;
+    }
+  }
+  const common = commonDirectory(path, environment);
+  const objects = environment.get("GIT_OBJECT_DIRECTORY") ?? `${common}/objects`;
+  return isDirectory(objects) && isDirectory(`${common}/refs`);
+}
+
+/** The common directory of a Git directory (`commondir` file). */
+export function commonDirectory(
+  gitDir: ByteString,
+  environment: Environment = NO_ENVIRONMENT,
+): ByteString {
+  const forced = environment.get("GIT_COMMON_DIR");
+  if (forced !== undefined) return forced;
+  const text = readTextIfAny(`${gitDir}/commondir`);
+  if (text === undefined) return gitDir;
+  const path = joinPath(gitDir, trimSpaceEnd(text));
+  return isAbsolute(path) ? normalisePath(path) : path;
+}
+
+export const NO_ENVIRONMENT: Environment = { get: () => undefined };
