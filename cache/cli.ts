@@ -10,6 +10,7 @@ import {
   UsageError,
   VERSION,
 } from "../parser/command_line.ts";
+import { decodeText } from "../parser/mod.ts";
 import { isWindows, onStopSignal } from "../parser/platform.ts";
 import { parseGroupArguments, startGroup } from "./_group_cli.ts";
 import {
@@ -128,7 +129,7 @@ async function redis(args: readonly string[]): Promise<number> {
   let { portIsAsked } = parsed;
   let loaded = "";
   if (configFile !== undefined) {
-    options.config = await Deno.readTextFile(configFile);
+    options.config = decodeText(await Deno.readFile(configFile), configFile).text;
     options.configFile = configFile;
     if (/^\s*port\s/mi.test(options.config)) portIsAsked = true;
   }

@@ -32,3 +32,19 @@ Deno.test("`main()` exits with 2 for a command that does not exist", async () =>
   }
   assertEquals(lines, ['Unknown command "nope"; see --help']);
 });
+
+Deno.test("a redis.conf in UTF-16 is read as text", async () => {
+  const file = await Deno.makeTempFile();
+  const { error } = console;
+  let printed = "";
+  console.error = (line) => printed += line;
+  try {
+    const units = Uint16Array.from("\ufeffport 0\nnonsense 1\n", (char) => char.charCodeAt(0));
+    await Deno.writeFile(file, new Uint8Array(units.buffer));
+    assertEquals(await main(["redis", file]), 1);
+    assertEquals(/Line .*/.exec(printed)?.[0], 'Line 2: unknown parameter "nonsense"');
+  } finally {
+    console.error = error;
+    await Deno.remove(file);
+  }
+});

@@ -1,3 +1,4 @@
+import { isAbsolute, relative } from "node:path";
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { RedisServer, RedisServerError, type RedisServerOptions } from "./server.ts";
 import { message, Wire } from "./_test_wire.ts";
@@ -212,5 +213,20 @@ jemalloc-bg-thread yes
     assertStringIncludes(lines[1]!, `${Deno.pid}:M `);
     assertStringIncludes(lines[1]!, "* DB saved on disk");
     await assertRejects(() => Deno.stat(`${dir}/redis.pid`), Deno.errors.NotFound);
+  });
+});
+
+Deno.test("relative paths become absolute at the start, and a missing `dir` is made", async () => {
+  await withFolder(async (folder) => {
+    const dir = relative(Deno.cwd(), `${folder}/new`);
+    await using server = await RedisServer.start({
+      port: 0,
+      dir,
+      parameters: { pidfile: `${dir}/pid` },
+    });
+    using wire = await Wire.to(server);
+    const [, path, , pidfile] = await wire.call("CONFIG", "GET", "dir", "pidfile") as string[];
+    assertEquals([isAbsolute(path!), isAbsolute(pidfile!)], [true, true]);
+    assertEquals(await Deno.readTextFile(`${folder}/new/pid`), `${Deno.pid}\n`);
   });
 });

@@ -272,7 +272,11 @@ export class RedisServer implements AsyncDisposable {
       persistence.close();
       throw new RedisServerError("ERR_LOAD", (error as Error).message, { cause: error });
     }
-    const server = new RedisServer(engine, listeners, persistence, options.configFile ?? "");
+    for (const name of ["pidfile", "unixsocket"]) {
+      if (config.text(name) !== "") config.set(name, utf8(absolutePath(config.path(name))));
+    }
+    const configFile = options.configFile ? absolutePath(options.configFile) : "";
+    const server = new RedisServer(engine, listeners, persistence, configFile);
     server.#writePid();
     return server;
   }
