@@ -23,7 +23,7 @@ await engine.query(SEED);
 const sqlite = new DatabaseSync(":memory:");
 sqlite.exec(SEED);
 
-Deno.bench("engine", { group: "new database to first result", baseline: true }, async () => {
+Deno.bench("groundwork", { group: "new database to first result", baseline: true }, async () => {
   await using db = await Engine.open();
   await db.query("SELECT 1 + 1");
 });
@@ -34,14 +34,14 @@ Deno.bench("node:sqlite", { group: "new database to first result" }, () => {
   db.close();
 });
 
-Deno.bench("engine", { group: "fork" }, () => engine.fork().close());
+Deno.bench("groundwork", { group: "fork" }, () => engine.fork().close());
 
 for (const [group, sql] of Object.entries(QUERIES)) {
   const statement = sqlite.prepare(sql.replace("$1", "?"));
   assertEquals((await engine.query(sql, [1])).rows, statement.all(1).map((row) => ({ ...row })));
   let id = 0;
   Deno.bench(
-    "engine",
+    "groundwork",
     { group, baseline: true },
     async () => void await engine.query(sql, [id++ % ROWS]),
   );

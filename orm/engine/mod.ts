@@ -3,7 +3,7 @@
  * copy for each test. `psql`, `pg` and postgres.js connect to it as they do to PostgreSQL 15.
  *
  * All rows are held in memory, and a running statement does not yield to the event loop. There are no
- * roles, partitions, range types, text search or TLS; `docs/orm_engine.md` has the whole list.
+ * roles, range types, text search or TLS; `docs/orm_engine.md` has the whole list.
  *
  * @example
  * ```ts

@@ -11,6 +11,7 @@ import {
   indexColumns,
   indexDefinition,
   parameterList,
+  routineDefinition,
   routineResult,
   triggerDefinition,
   viewDefinition,
@@ -95,6 +96,10 @@ function addDefinitions(library: Library): void {
       (backend, one) => isTable(one) && viewDefinition(backend, one),
     );
   }
+  about(
+    "pg_get_functiondef(oid)",
+    (backend, one) => isRoutine(one) && routineDefinition(backend, one),
+  );
   about("pg_get_function_arguments(oid)", argumentList(true));
   about("pg_get_function_identity_arguments(oid)", argumentList(false));
   about(

@@ -212,3 +212,28 @@ export function routineResult(
     ? `TABLE(${parameterList(backend, columns)})`
     : clauses(returnsSet && "SETOF", backend.names.printType(backend.catalog.type(returns)));
 }
+
+export function routineDefinition(backend: Backend, routine: Routine): string {
+  const { kind, body, volatility } = routine;
+  const parameters = parameterList(
+    backend,
+    routine.parameters.filter(({ mode }) => mode !== "table"),
+    true,
+  );
+  let tag = `$${kind}`;
+  while (body.includes(tag)) tag += "x";
+  const head = [
+    `CREATE OR REPLACE ${kind.toUpperCase()} ${backend.names.print(routine, true)}(${parameters})`,
+    kind === "function" && `RETURNS ${routineResult(backend, routine)}`,
+    `LANGUAGE ${routine.language}`,
+    clauses(
+      volatility !== "volatile" && volatility.toUpperCase(),
+      routine.strict && "STRICT",
+      routine.securityDefiner && "SECURITY DEFINER",
+    ),
+    ...routine.settings.map(([name, value]) =>
+      `SET ${name} TO ${name === "search_path" ? value.replace(/^""$/, "''") : quoteLiteral(value)}`
+    ),
+  ];
+  return `${head.filter(Boolean).join("\n ")}\nAS ${tag}$${body}${tag}$\n`;
+}

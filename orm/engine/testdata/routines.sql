@@ -39,4 +39,5 @@ do $$ begin raise exception 'no %', 1 using errcode = 'check_violation', hint = 
 create procedure bump(inout n int) language plpgsql as $$ begin n := n + 1; end $$;
 call bump(1);
 drop function touch;
+\sf plus
 \df
