@@ -1,5 +1,5 @@
 import { assertEquals, assertInstanceOf, assertMatch, assertNotEquals } from "@std/assert";
-import { integer, open, table, text } from "../mod.ts";
+import { integer, introspect, open, table, text } from "../mod.ts";
 import { assertFails, engineWith, randomIntegers, valuesOf } from "./_test_helpers.ts";
 import { Engine, SqlError } from "./mod.ts";
 
@@ -133,6 +133,7 @@ Deno.test("open() takes engine: URLs", async () => {
     for (const url of ["engine::memory:", `engine:${path}`]) {
       await using db = open(url);
       await db.createTable(users);
+      assertEquals([...(await introspect(db)).tables.keys()], ["users"]);
       await db.insert(users).values([{ name: "Ada" }]).run();
     }
     await using engine = await Engine.open(path);

@@ -4,7 +4,7 @@ import { type CatalogObject, isRoutine, isTable, isTemporarySchema } from "../ca
 import { type Library, STABLE, STABLE_NULLABLE } from "../functions/library.ts";
 import { builtins, type Implementation } from "../functions/mod.ts";
 import type { Backend } from "../session/backend.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import * as t from "../types/mod.ts";
 import {
   constraintDefinition,
@@ -37,7 +37,15 @@ export function definer(library: Library, usual = STABLE) {
 
 function addObjectIds(library: Library): void {
   for (
-    const type of [t.regclass, t.regtype, t.regproc, t.regprocedure, t.regnamespace, t.regrole]
+    const type of [
+      t.regclass,
+      t.regtype,
+      t.regproc,
+      t.regprocedure,
+      t.regoperator,
+      t.regnamespace,
+      t.regrole,
+    ]
   ) {
     library.cast(`oid int2 int4 -> ${type.name}`, "implicit");
     library.cast(`int8 -> ${type.name}`, "implicit", builtins().findCast(t.int8, t.oid)?.convert);
@@ -157,6 +165,13 @@ function addPrivileges(library: Library): void {
       library.scalar(`has_column_privilege(${target}, ${column}, text) -> bool`, () => true);
     }
   }
+  library.set(
+    "aclexplode(text[]) -> (grantor oid, grantee oid, privilege_type text, is_grantable bool)",
+    () => (acl: t.SqlArray) => {
+      if (acl.values.length > 0) throw unsupported("listing privileges");
+      return [];
+    },
+  );
   library.scalar("acldefault(char, oid) -> text[]", () => new t.SqlArray([]));
 }
 

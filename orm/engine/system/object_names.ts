@@ -2,7 +2,7 @@ import { describePart } from "../catalog/dependencies.ts";
 import { checkRole } from "../commands/alter.ts";
 import { findObject } from "../commands/catalog_changes.ts";
 import type { Backend } from "../session/backend.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import { label, type Parser, toName } from "../syntax/parser.ts";
 import { objectReference } from "../syntax/signatures.ts";
@@ -52,6 +52,8 @@ export class ObjectNames {
         return names.type(parseWhole(text, typeName)).oid;
       case "regnamespace":
         return names.schema(parseWhole(text, label));
+      case "regoperator":
+        throw unsupported("looking up an operator by name");
       case "regrole":
         checkRole(backend, parseWhole(text, label));
         return OWNER;

@@ -2,6 +2,7 @@ import { isRelation, isRoutine, PG_CATALOG, PUBLIC, type Sequence } from "../cat
 import { INDEX_METHODS } from "../commands/constraints.ts";
 import { quoteIdentifier } from "../functions/mod.ts";
 import { int8Value } from "../session/sequences.ts";
+import { nameText } from "../syntax/ast.ts";
 import * as rows from "./catalog_rows.ts";
 import { defaultDefinition } from "./definitions.ts";
 import { inheritsRows } from "./hierarchy.ts";
@@ -140,6 +141,24 @@ export const CATALOGS: Record<string, SystemTable> = {
       rettype:oid argtypes:oidvector allargtypes:oid[] argmodes:char[] argnames:text[] argdefaults
       trftypes:oid[] src,bin,sqlbody config,acl:text[]`,
     rows: ({ catalog }) => catalog.objects.filter(isRoutine).map(rows.routineRow),
+  },
+  pg_aggregate: {
+    oid: 2600,
+    prefix: "agg",
+    // The functions are text, since built-in ones have no OID.
+    columns: "fnoid:oid transfn,finalfn transtype:oid initval",
+    rows: ({ catalog, names }) =>
+      catalog.objects.filter(isRoutine).flatMap(({ oid, aggregate }) =>
+        aggregate
+          ? [{
+            fnoid: oid,
+            transfn: nameText(aggregate.transition),
+            finalfn: aggregate.final ? nameText(aggregate.final) : "-",
+            transtype: names.findType(aggregate.state) && names.type(aggregate.state).oid,
+            initval: aggregate.initial,
+          }]
+          : []
+      ),
   },
   pg_trigger: {
     oid: 2620,

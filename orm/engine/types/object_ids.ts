@@ -23,5 +23,6 @@ export const regclass = alias("regclass", [2205, 2210]);
 export const regtype = alias("regtype", [2206, 2211]);
 export const regproc = alias("regproc", [24, 1008]);
 export const regprocedure = alias("regprocedure", [2202, 2207]);
+export const regoperator = alias("regoperator", [2204, 2209]);
 export const regnamespace = alias("regnamespace", [4089, 4090]);
 export const regrole = alias("regrole", [4096, 4097]);
