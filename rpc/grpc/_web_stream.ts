@@ -3,7 +3,7 @@
  * gRPC's messages, and what a call sends becomes a `Response`.
  */
 import { concat } from "@std/bytes";
-import { decodeBase64, encodeBase64 } from "@std/encoding";
+import { decodeBase64 } from "@std/encoding";
 import {
   type HeaderField,
   Http2Error,
@@ -228,7 +228,7 @@ export class WebStream implements Http2ServerStream {
 
   async #send(bytes: Uint8Array): Promise<void> {
     try {
-      await this.#writer.write(this.#format.isText ? encoder.encode(encodeBase64(bytes)) : bytes);
+      await this.#writer.write(this.#format.isText ? encoder.encode(bytes.toBase64()) : bytes);
     } catch (error) {
       throw new Http2Error("cancel", "The client left", { cause: error });
     }
@@ -320,7 +320,7 @@ function connectError(trailers: readonly HeaderField[]): ConnectError | undefine
   if (details.length === 0) return error;
   return {
     ...error,
-    details: details.map(({ type, bytes }) => ({ type, value: encodeBase64(bytes) })),
+    details: details.map(({ type, bytes }) => ({ type, value: bytes.toBase64() })),
   };
 }
 

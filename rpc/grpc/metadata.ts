@@ -1,4 +1,4 @@
-import { decodeBase64, encodeBase64 } from "@std/encoding";
+import { decodeBase64 } from "@std/encoding";
 import type { HeaderField } from "../../web/http2/mod.ts";
 
 /** A value: text, or bytes where the key ends in `-bin`. */
@@ -142,7 +142,7 @@ export class Metadata {
     const fields: HeaderField[] = [];
     for (const [key, values] of this.#read()) {
       for (const value of values) {
-        const text = typeof value === "string" ? value : encodeBase64(value).replace(/=+$/, "");
+        const text = typeof value === "string" ? value : value.toBase64({ omitPadding: true });
         fields.push([key, text]);
       }
     }

@@ -1,4 +1,4 @@
-import { decodeBase64, encodeBase64 } from "@std/encoding";
+import { decodeBase64 } from "@std/encoding";
 import { parse } from "../../parser/mod.ts";
 import { extensionsIn } from "./_codec.ts";
 import {
@@ -113,7 +113,7 @@ function valueToJson(
       return context.options.enumsAsNumbers === true ? number : type.nameOf(number) ?? number;
     }
     case "bytes":
-      return encodeBase64(checked as Uint8Array);
+      return (checked as Uint8Array).toBase64();
     case "float":
     case "double": {
       const number = checked as number;
