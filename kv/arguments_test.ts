@@ -219,23 +219,27 @@ Deno.test("`codecs.json` refuses what would lose its contents", async () => {
 
 Deno.test("`Database.open()` takes a URL, and keeps its folder when the process goes to another", async () => {
   const root = await Deno.makeTempDir();
-  const before = Deno.cwd();
-  try {
-    Deno.chdir(root);
+  await Deno.mkdir(`${root}/other`);
+  // In a process of its own, since tests share their working directory.
+  const program = `
+    import { Database } from "${import.meta.resolve("./mod.ts")}";
+    Deno.chdir(Deno.args[0]);
     await using db = await Database.open("data", { memtableBytes: 1000 });
-    await Deno.mkdir(`${root}/other`);
-    Deno.chdir(`${root}/other`);
-    for (let i = 0; i < 100; i++) await db.put(bytes(`k${i}`), bytes("value"));
-    await db.checkpoint("copy");
-    assertEquals([...Deno.readDirSync(root)].map(({ name }) => name).sort(), ["data", "other"]);
-    assertEquals([...Deno.readDirSync(".")].map(({ name }) => name), ["copy"]);
-    await db.close();
-    await using again = await Database.open(new URL(`file://${root}/data`));
-    assertEquals([...again.keys()].length, 100);
-  } finally {
-    Deno.chdir(before);
-    await Deno.remove(root, { recursive: true });
-  }
+    Deno.chdir("other");
+    for (let i = 0; i < 100; i++) await db.put(Uint8Array.of(i), new Uint8Array(50));
+    await db.checkpoint("copy");`;
+  const map = `--import-map=${import.meta.resolve("../.ci/std_npm.json")}`;
+  const child = new Deno.Command(Deno.execPath(), {
+    args: ["eval", map, program, root],
+    stderr: "inherit",
+  });
+  assertEquals((await child.output()).code, 0);
+  assertEquals([...Deno.readDirSync(root)].map(({ name }) => name).sort(), ["data", "other"]);
+  assertEquals([...Deno.readDirSync(`${root}/other`)].map(({ name }) => name), ["copy"]);
+  const again = await Database.open(new URL(`file://${root}/data`));
+  assertEquals([...again.keys()].length, 100);
+  await again.close();
+  await Deno.remove(root, { recursive: true });
 });
 
 Deno.test("A lifetime that would be lost is refused", async () => {

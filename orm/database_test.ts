@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { relative } from "@std/path";
 import { DatabaseSync } from "node:sqlite";
 import {
   DatabaseError,
@@ -318,13 +319,12 @@ Deno.test("Options that do not exist, or protect something and are undefined, ar
 
 Deno.test("`open()` takes SQLite's URLs as they are meant", async () => {
   const folder = await Deno.makeTempDir();
-  const here = Deno.cwd();
-  Deno.chdir(folder);
+  const nearby = relative(Deno.cwd(), folder);
   try {
     for (
       const url of [
-        "sqlite:a.db",
-        "sqlite://b.db",
+        `sqlite:${nearby}/a.db`,
+        `sqlite://${nearby}/b.db`,
         `sqlite:${folder}/c.db`,
         `sqlite://${folder}/d.db`,
       ]
@@ -333,23 +333,22 @@ Deno.test("`open()` takes SQLite's URLs as they are meant", async () => {
       await db.createTable(items);
     }
     {
-      await using db = open("sqlite:a.db?mode=ro");
+      await using db = open(`sqlite:${nearby}/a.db?mode=ro`);
       assertEquals(await db.select().from(items).find(), []);
       await assertRejects(async () => await db.insert(items).values({ name: "x" }), DatabaseError);
     }
-    for (const url of ["sqlite:e.db?mode=ro", "sqlite:e.db?mode=rw"]) {
+    for (const url of [`sqlite:${nearby}/e.db?mode=ro`, `sqlite:${nearby}/e.db?mode=rw`]) {
       assertThrows(() => open(url), DatabaseError);
     }
-    assertThrows(() => open("sqlite:e.db?cache=shared"), DatabaseError, "mode=ro");
-    assertThrows(() => sqlite("e.db", { create: false }), DatabaseError, "no such file");
+    assertThrows(() => open(`sqlite:${nearby}/e.db?cache=shared`), DatabaseError, "mode=ro");
+    assertThrows(() => sqlite(`${nearby}/e.db`, { create: false }), DatabaseError, "no such file");
     const names = [...Deno.readDirSync(folder)].map(({ name }) => name).filter((name) =>
       /db$/.test(name)
     );
     assertEquals(names.sort(), ["a.db", "b.db", "c.db", "d.db"]);
   } finally {
-    Deno.chdir(here);
+    await Deno.remove(folder, { recursive: true });
   }
-  await Deno.remove(folder, { recursive: true });
 });
 
 Deno.test("A file that somebody reads is opened at once", async () => {
