@@ -174,61 +174,34 @@ const iterators: Record<
 const iteratorPrototype = Object.getPrototypeOf(Object.getPrototypeOf([][Symbol.iterator]()));
 for (const [name, method] of Object.entries(iterators)) add(iteratorPrototype, name, method);
 
-/** What both kinds of disposable stack share. Of several errors in clean-up, the last is thrown. */
-class CleanUps {
-  protected actions: (() => unknown)[] = [];
+/** Of several errors in clean-up, the last is thrown. */
+class CleanUpStack {
+  #actions: (() => void)[] = [];
 
-  defer(action: () => unknown): void {
-    this.actions.push(action);
+  defer(action: () => void): void {
+    this.#actions.push(action);
   }
-  adopt<T>(value: T, dispose: (value: T) => unknown): T {
+  adopt<T>(value: T, dispose: (value: T) => void): T {
     this.defer(() => dispose(value));
     return value;
   }
-  move(): this {
-    const moved: this = Reflect.construct(this.constructor, []);
-    moved.actions = this.actions.splice(0);
+  use<T extends Disposable | undefined>(value: T): T {
+    return this.adopt(value, () => value?.[Symbol.dispose]());
+  }
+  move(): CleanUpStack {
+    const moved = new CleanUpStack();
+    moved.#actions = this.#actions.splice(0);
     return moved;
   }
+  dispose(): void {
+    try {
+      while (this.#actions.length > 0) this.#actions.pop()!();
+    } finally {
+      if (this.#actions.length > 0) this.dispose();
+    }
+  }
+  [Symbol.dispose](): void {
+    this.dispose();
+  }
 }
-add(
-  globalThis,
-  "DisposableStack",
-  class extends CleanUps {
-    use<T extends Disposable | undefined>(value: T): T {
-      return this.adopt(value, () => value?.[Symbol.dispose]());
-    }
-    dispose(): void {
-      try {
-        while (this.actions.length > 0) this.actions.pop()!();
-      } finally {
-        if (this.actions.length > 0) this.dispose();
-      }
-    }
-    [Symbol.dispose](): void {
-      this.dispose();
-    }
-  },
-);
-add(
-  globalThis,
-  "AsyncDisposableStack",
-  class extends CleanUps {
-    use<T extends Partial<AsyncDisposable & Disposable> | undefined>(value: T): T {
-      return this.adopt(
-        value,
-        () => (value?.[Symbol.asyncDispose] ?? value?.[Symbol.dispose])?.call(value),
-      );
-    }
-    async disposeAsync(): Promise<void> {
-      try {
-        while (this.actions.length > 0) await this.actions.pop()!();
-      } finally {
-        if (this.actions.length > 0) await this.disposeAsync();
-      }
-    }
-    [Symbol.asyncDispose](): Promise<void> {
-      return this.disposeAsync();
-    }
-  },
-);
+add(globalThis, "DisposableStack", CleanUpStack);
