@@ -452,17 +452,19 @@ function assertions(
     const { length } = Object.keys(value);
     bound("maxProperties", length, (limit) => length <= limit, "members");
     bound("minProperties", length, (limit) => length >= limit, "members");
-    const require = (names: readonly string[], keyword: string, because: string) => {
+    const requireNames = (names: readonly string[], keyword: string, because: string) => {
       for (const name of names) {
         if (!Object.hasOwn(value, name)) {
           fail(keyword, `must have a member ${show(name)}${because}`);
         }
       }
     };
-    require((schema.required ?? []) as string[], "required", "");
+    requireNames((schema.required ?? []) as string[], "required", "");
     const dependent = (schema.dependentRequired ?? {}) as Record<string, string[]>;
     for (const [name, names] of Object.entries(dependent)) {
-      if (Object.hasOwn(value, name)) require(names, "dependentRequired", ` beside ${show(name)}`);
+      if (Object.hasOwn(value, name)) {
+        requireNames(names, "dependentRequired", ` beside ${show(name)}`);
+      }
     }
   }
 }
