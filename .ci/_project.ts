@@ -28,7 +28,7 @@ export function listFiles(folder = ROOT): string[] {
       if (SKIPPED.has(entry.name)) continue;
       const child = join(path, entry.name);
       if (entry.isDirectory) pending.push(child);
-      else if (entry.isFile) files.push(relative(ROOT, child));
+      else if (entry.isFile) files.push(relative(ROOT, child).replaceAll("\\", "/"));
     }
   }
   return files.sort();
