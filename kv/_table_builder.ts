@@ -13,7 +13,7 @@ import { FILTER_NAME, FilterBuilder } from "./_bloom.ts";
 import { ByteWriter, compareRanges, EMPTY, writeFixed32 } from "./_bytes.ts";
 import { crc32c, maskCrc } from "./_crc32c.ts";
 import { internalKey, TRAILER_BYTES, writeTrailer } from "./_internal_key.ts";
-import { snappyBound, snappyCompress } from "./_snappy.ts";
+import { snappyBound, snappyCompress } from "./snappy.ts";
 import { DatabaseOptionsError } from "./errors.ts";
 import type { StorageFile } from "./file_system.ts";
 

@@ -15,7 +15,7 @@ import type { BlockCache, CachedTable } from "./_caches.ts";
 import { crc32c, maskCrc } from "./_crc32c.ts";
 import { Cursor } from "./_cursor.ts";
 import { MAX_SEQUENCE, readSequence, TRAILER_BYTES } from "./_internal_key.ts";
-import { snappyDecompress } from "./_snappy.ts";
+import { snappyDecompress } from "./snappy.ts";
 import {
   BLOCK_TRAILER_BYTES,
   FOOTER_BYTES,

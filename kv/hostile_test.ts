@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { crc32c, maskCrc } from "./_crc32c.ts";
 import { readFixed32, writeFixed32 } from "./_bytes.ts";
-import { snappyDecompress } from "./_snappy.ts";
+import { snappyDecompress } from "./snappy.ts";
 import {
   ComparatorError,
   CorruptionError,

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { snappyBound, snappyCompress, snappyDecompress } from "./_snappy.ts";
+import { snappyBound, snappyCompress, snappyDecompress } from "./snappy.ts";
 
 Deno.test("`snappyDecompress()` restores what `snappyCompress()` wrote", () => {
   for (const length of [0, 1, 14, 15, 60, 61, 300, 4096, 65536, 65537, 200_000]) {

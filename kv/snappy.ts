@@ -6,6 +6,19 @@
  *     copy 1  := offset>>8<<5 | (length-4)<<2 | 01, offset&255        length 4..11, offset < 2048
  *     copy 2  := (length-1)<<2 | 10, offset(2 bytes)                 length 1..64
  *     copy 4  := (length-1)<<2 | 11, offset(4 bytes)
+ *
+ * @example
+ * ```ts
+ * import { snappyBound, snappyCompress, snappyDecompress } from "@groundwork/std/kv/snappy";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const input = new Uint8Array(1000).fill(7);
+ * const output = new Uint8Array(snappyBound(input.length));
+ * const size = snappyCompress(input, 0, input.length, output, 0);
+ * assertEquals(snappyDecompress(output, 0, size), input);
+ * ```
+ *
+ * @module
  */
 import { readVarint, varintEnd, writeVarint } from "./_bytes.ts";
 
