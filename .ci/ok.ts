@@ -4,17 +4,18 @@
  *
  * Takes the argument that `.ci/std.ts` printed, if any.
  */
-import { deno, readConfig } from "./_project.ts";
+import { deno, listFiles, readConfig } from "./_project.ts";
 
 /** `deno lint` asks the registry and takes no import map; a closed port makes it give up at once. */
 const NO_REGISTRY = { env: { JSR_URL: "http://127.0.0.1:9" } };
 
 const std = Deno.args;
 const entries = Object.values(readConfig().exports);
+const pages = listFiles().filter((path) => path.endsWith(".md"));
 const steps: [name: string, run: () => Promise<boolean>][] = [
   ["fmt", () => deno(["fmt", "--check"])],
   ["lint", () => deno(["lint"], NO_REGISTRY)],
-  ["check", () => deno(["check", "--quiet", ...std, "."])],
+  ["check", () => deno(["check", "--doc", "--quiet", ...std, ".", ...pages])],
   ["doc", () => deno(["doc", "--lint", "--quiet", ...std, ...entries], { stdout: "null" })],
   ["exports", () => deno(["run", "-A", ...std, ".ci/pack.ts", "--check"])],
   ["layers", () => deno(["run", "-A", ...std, ".ci/layers.ts"])],

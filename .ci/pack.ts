@@ -25,7 +25,8 @@ const publish = config["publish"] as { include: string[]; exclude: string[] };
 /** Whether a file belongs to the package. */
 function isPublished(path: string): boolean {
   const included = publish.include.some((name) => name === path || path.startsWith(name));
-  return included && !/_test\.ts$|(^|\/)_test_[^/]*\.ts$|(^|\/)testdata\//.test(path);
+  const excluded = publish.exclude.some((name) => path.startsWith(name));
+  return included && !excluded && !/_test\.ts$|(^|\/)_test_[^/]*\.ts$|(^|\/)testdata\//.test(path);
 }
 
 function compiled(path: string): string {

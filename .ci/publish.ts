@@ -7,7 +7,8 @@
 import { dirname, join } from "@std/path";
 import { deno, listFiles, readConfig, ROOT } from "./_project.ts";
 
-const DRY_RUN = ["publish", "--dry-run", "--allow-dirty", "--quiet"];
+/** Without the type check, which is a step of its own; slow types are still refused. */
+const DRY_RUN = ["publish", "--dry-run", "--no-check", "--allow-dirty", "--quiet"];
 
 /** Writes one linkable package a facade and returns their folders. */
 function writeFacades(folder: string): string[] {

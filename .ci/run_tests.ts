@@ -99,12 +99,13 @@ function topLevel(): string[] {
 }
 
 /**
- * Checks types once, then runs each target in a process of its own. `--parallel` would make them threads
+ * Runs each target in a process of its own. `--parallel` would make them threads
  * of one process, where a child that one test spawns briefly holds ports and locks that another has closed.
  */
 async function runAll(kind: string, flags: string[], named: string[]): Promise<Run[]> {
   const conformance = listFiles().filter((path) => path.endsWith("_conformance_test.ts"));
-  const args = [...flags];
+  // `deno task ok` checks the types of tests and examples.
+  const args = [...new Set([...flags, "--no-check"])];
   if (kind === "unit") args.push("--doc");
   if (kind !== "conformance") args.push(...conformance.map((path) => `--ignore=${path}`));
   if (named.length === 0) args.push("--permit-no-files");
@@ -113,11 +114,6 @@ async function runAll(kind: string, flags: string[], named: string[]): Promise<R
     GROUNDWORK_SUITES: SUITES_FOLDER,
     ...(kind === "soak" && { GROUNDWORK_SOAK: "1" }),
   };
-  if (!args.includes("--no-check")) {
-    const checked = await runProcess([...args, "--no-run", ...targets], env);
-    if (!checked.success) return [checked];
-    args.push("--no-check");
-  }
   const runs: Run[] = [];
   const waiting = targets.values();
   // One more than there are cores, since many tests wait.

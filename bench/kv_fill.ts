@@ -3,7 +3,7 @@
  * cold reads, which are the first read of every key after reopening. Medians of three interleaved rounds
  * over 200,000 entries of 100 bytes. `--cpu` counts the CPU time of all threads, for a machine that others use too.
  *
- *     deno run -A bench/kv_fill.ts [--cpu]
+ *     deno task script bench/kv_fill.ts [--cpu]
  */
 import process from "node:process";
 import { ClassicLevel } from "npm:classic-level@3.0.0";

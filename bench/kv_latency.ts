@@ -3,7 +3,7 @@
  * a scan, a loop of reads, an export. A client in a worker sends one request after the other.
  * `--cpu` counts the CPU time that the process used during a request, for a machine that others use too.
  *
- *     deno run -A bench/kv_latency.ts [--cpu]
+ *     deno task script bench/kv_latency.ts [--cpu]
  */
 import { Database, exportJsonLines } from "../kv/mod.ts";
 

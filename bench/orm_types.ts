@@ -8,7 +8,7 @@
  * Cold: no file was checked before, the library's own included. Warm: only the model was edited since.
  * The median of some runs; the shortest is in `minimum` and `peerMinimum`.
  *
- * `deno run -A bench/orm_types.ts [--runs=5] [--only=TEXT] [--without-peer] [--import-map=FILE]`
+ * `deno task script bench/orm_types.ts [--runs=5] [--only=TEXT] [--without-peer] [--import-map=FILE]`
  */
 import { parseArgs } from "@std/cli";
 

@@ -101,6 +101,7 @@ Deno.test(`a page under another name reaches no port of the stack${reason}`, {
 
 Deno.test(`forms work under the public URL without TLS, where browsers say less${reason}`, {
   ignore: executable === undefined,
+  // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,
 }, async () => {
   const dataDir = await Deno.makeTempDir();

@@ -2,7 +2,7 @@ import { assertEquals } from "@std/assert";
 import { inspect, Monkey, type MonkeyEngine, MonkeyError, MonkeySyntaxError } from "./mod.ts";
 
 const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
-const PROGRAMS = Number(Deno.env.get("MONKEY_PROGRAMS") ?? (SOAK ? 100_000 : 600));
+const PROGRAMS = Number(Deno.env.get("MONKEY_PROGRAMS") ?? (SOAK ? 100_000 : 250));
 const ENGINES: MonkeyEngine[] = ["eval", "vm", "jit", "wasm", "auto"];
 
 /** A small generator with a period long enough for this (mulberry32). */

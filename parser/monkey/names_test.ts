@@ -16,7 +16,7 @@ import {
 import { SourceText } from "../mod.ts";
 
 const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
-const PROGRAMS = SOAK ? 10_000 : 800;
+const PROGRAMS = SOAK ? 10_000 : 400;
 const ENGINES: MonkeyEngine[] = ["eval", "vm", "jit", "wasm"];
 
 class Environment {

@@ -3,7 +3,7 @@
  * A small shop: an API with sessions, validation, uploads, pages and live events, and a page that uses
  * it. Products and orders are in memory.
  *
- * Usage: `deno run --allow-net --allow-read --allow-write jsr:@groundwork/std/web/examples/shop`
+ * Usage: `deno task script web/examples/shop.ts`
  *
  * @module
  */
