@@ -9,7 +9,7 @@ import { makeDirectories, realPath, temporaryDirectory } from "./_files.ts";
 import { withProcess } from "./_process.ts";
 import { runChild, runProgram, shellCommand } from "./_program.ts";
 import { ENV, type Ran } from "./_test_support.ts";
-import { runCommand } from "./commands/_nested.ts";
+import { runCommand } from "./commands/main.ts";
 import { formatHunks } from "./diff/diff_format.ts";
 
 /**

@@ -27,7 +27,7 @@ import { CommitGraph } from "./objects/commit_graph.ts";
 import { applyDelta, DeltaIndex } from "./objects/delta.ts";
 import { FileObjectStore } from "./objects/file_object_store.ts";
 import { checkObject } from "./objects/fsck.ts";
-import { type HashAlgorithm, hashObject, SHA1, SHA256 } from "./objects/hash_algorithm.ts";
+import { type HashAlgorithm, SHA1, SHA256 } from "./objects/hash_algorithm.ts";
 import { indexPack } from "./objects/index_pack.ts";
 import { MultiPackIndex } from "./objects/multi_pack_index.ts";
 import { MemoryObjectStore } from "./objects/object_store.ts";
@@ -452,9 +452,7 @@ function peakKiB(): number {
 /** Inputs that misbehave on purpose, to see that the watcher notices. */
 const MISBEHAVE: Readonly<Record<string, () => void>> = {
   "self:memory": () => void new Uint8Array(300 << 20).fill(1),
-  "self:hang": () => {
-    for (let i = 0; i < Infinity; i++) hashObject(SHA1, "blob", BASE);
-  },
+  "self:hang": () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0),
   "self:crash": () => {
     throw new TypeError("on purpose");
   },

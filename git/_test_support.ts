@@ -4,7 +4,7 @@
  * @module
  */
 import { decodeText, encodeText } from "./_bytes.ts";
-import { runCommand } from "./commands/_nested.ts";
+import { runCommand } from "./commands/main.ts";
 
 /** Whether a real Git is installed. */
 export const HAVE_GIT: boolean = (() => {
@@ -71,8 +71,13 @@ export function ourGit(cwd: string, ...args: string[]): Promise<Ran> {
 export async function ourGitHere(cwd: string, ...args: string[]): Promise<Ran> {
   const { code, out, err } = await runCommand(args.map(encodeText), {
     cwd,
-    env: { ...Deno.env.toObject(), ...ENV },
+    env: { ...Deno.env.toObject(), ...ENV, GIT_EDITOR: ":" },
     input: new Uint8Array(),
   });
   return { code, out: decodeText(out), err: decodeText(err) };
+}
+
+/** Runs a line of the shell, in which `git` is the real one. */
+export function shell(cwd: string, line: string): Promise<Ran> {
+  return run("sh", ["-c", line], cwd);
 }

@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertStringIncludes } from "@std/assert";
 import { TextLineStream } from "@std/streams";
-import { HAVE_GIT, ourGit, realGit } from "./_test_support.ts";
+import { HAVE_GIT, ourGitHere, realGit } from "./_test_support.ts";
 
 const isSoak = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
@@ -63,7 +63,7 @@ async function killAgainAndAgain(
       const label = `${mode}, kill ${kill}, ${delayMs.toFixed(1)} ms after the first commit`;
       const left = await locks(`${cwd}/.git`);
       if (left.some((path) => path.endsWith("/.git/index.lock"))) {
-        const refused = await ourGit(cwd, "add", "-A");
+        const refused = await ourGitHere(cwd, "add", "-A");
         assertEquals(refused.code, 128, label);
         assertStringIncludes(refused.err, "/.git/index.lock': File exists.", label);
         assertStringIncludes(refused.err, "remove the file manually to continue.", label);
@@ -73,7 +73,7 @@ async function killAgainAndAgain(
       const fsck = await realGit(cwd, "fsck", "--strict", "--no-dangling");
       assertEquals([fsck.code, fsck.out], [0, ""], `${label}: ${fsck.err}`);
       if (isSoak || kill === kills - 1) {
-        const own = await ourGit(cwd, "fsck", "--strict", "--no-dangling");
+        const own = await ourGitHere(cwd, "fsck", "--strict", "--no-dangling");
         assertEquals([own.code, own.out], [0, ""], `${label}: ${own.err}`);
       }
       const staged = await realGit(cwd, "ls-files", "--stage");

@@ -7,8 +7,7 @@ import { type ByteString, decodeText, encodeText, fromByteString } from "./_byte
 import { directoryName, exists } from "./_files.ts";
 import { environmentWith } from "./_program.ts";
 import { Exit } from "./commands/_context.ts";
-import { runCommand } from "./commands/_nested.ts";
-import { parseOverride } from "./commands/main.ts";
+import { parseOverride, runCommand } from "./commands/main.ts";
 import { GitError } from "./errors.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 import { status, type StatusEntry, type StatusOptions } from "./porcelain.ts";

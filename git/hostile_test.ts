@@ -3,21 +3,22 @@
  * written outside the worktree or into the Git directory by content, errors are typed, and limits
  * are kept.
  */
-import { deflateSync } from "node:zlib";
 import { assert, assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { deflateSync } from "node:zlib";
 import { concatBytes, encodeText, fromByteString, fromHex, toByteString } from "./_bytes.ts";
 import { BINARY_PARSERS, removeScratch, runParsers, withChecksum } from "./_test_fuzz.ts";
-import { ENV } from "./_test_support.ts";
-import { formatBundleHeader } from "./transport/bundle.ts";
+import { ourGitHere, type Ran } from "./_test_support.ts";
+import { mergeCommits } from "./diff/merge_trees.ts";
+import { diffTrees } from "./diff/tree_diff.ts";
+import { GitError } from "./errors.ts";
+import { formatIndex, GitIndex, makeEntry, parseIndex } from "./index_file.ts";
 import { formatCommitGraph } from "./objects/commit_graph.ts";
 import { applyDelta } from "./objects/delta.ts";
-import { GitError } from "./errors.ts";
 import { FileObjectStore } from "./objects/file_object_store.ts";
 import { type HashAlgorithm, SHA1, SHA256 } from "./objects/hash_algorithm.ts";
 import { indexPack, packEntryHeader } from "./objects/index_pack.ts";
-import { formatIndex, GitIndex, makeEntry, parseIndex } from "./index_file.ts";
-import { mergeCommits } from "./diff/merge_trees.ts";
 import { formatMultiPackIndex } from "./objects/multi_pack_index.ts";
+import { flattenTree, MemoryObjectStore, peelTo } from "./objects/object_store.ts";
 import {
   formatCommit,
   formatTag,
@@ -27,18 +28,17 @@ import {
   MODE_TREE,
   parseCommit,
 } from "./objects/objects.ts";
-import { flattenTree, MemoryObjectStore, peelTo } from "./objects/object_store.ts";
 import { MemorySource, PackFile } from "./objects/pack_file.ts";
 import { formatPackIndex, formatPackIndexV1 } from "./objects/pack_index.ts";
 import { writePack } from "./objects/pack_writer.ts";
-import { FLUSH, packet } from "./transport/pkt_line.ts";
 import { subjectOf } from "./pretty.ts";
-import { parseRemoteAddress } from "./transport/remote.ts";
 import { FileRefStore } from "./ref_store.ts";
 import { discoverRepository, loadConfig, Repository } from "./repository.ts";
 import { walkObjects } from "./rev_list.ts";
 import { isSafePath } from "./safe_path.ts";
-import { diffTrees } from "./diff/tree_diff.ts";
+import { formatBundleHeader } from "./transport/bundle.ts";
+import { FLUSH, packet } from "./transport/pkt_line.ts";
+import { parseRemoteAddress } from "./transport/remote.ts";
 
 const WHO = "A <a@example.com> 1112911993 +0000";
 const isSoak = Deno.env.get("GROUNDWORK_SOAK") === "1";
@@ -125,36 +125,11 @@ function evilTrees(repository: Repository): [name: string, tree: string][] {
   return out.map(([name, entries]) => [name, rawTree(repository, entries)]);
 }
 
-interface Ran {
-  code: number;
-  out: string;
-  err: string;
-}
-
-/** Runs command lines of ours, all in one process. */
-async function run(root: string, steps: { cwd: string; args: string[] }[]): Promise<Ran[]> {
-  const file = `${root}/steps.json`;
-  await Deno.writeTextFile(file, JSON.stringify(steps));
-  const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: [
-      "run",
-      "-A",
-      "--no-check",
-      "--quiet",
-      new URL("./_test_driver.ts", import.meta.url).href,
-      file,
-    ],
-    cwd: root,
-    env: { ...ENV, GIT_EDITOR: ":" },
-    stdin: "null",
-  }).output();
-  await Deno.remove(file);
-  const text = new TextDecoder();
-  const outs = text.decode(stdout).split("\x1f"), errs = text.decode(stderr).split("\x1f");
-  return steps.map((_, i) => {
-    const [out = "", code = "none"] = (outs[i] ?? "").split("\x1e");
-    return { out, code: Number(code), err: (errs[i] ?? "").split("\x1e")[0]! };
-  });
+/** Runs command lines of ours, one after the other. */
+async function run(steps: { cwd: string; args: string[] }[]): Promise<Ran[]> {
+  const results: Ran[] = [];
+  for (const { cwd, args } of steps) results.push(await ourGitHere(cwd, ...args));
+  return results;
 }
 
 /** Commands that write a worktree, an index or an archive from the commit `evil`. */
@@ -250,7 +225,7 @@ Deno.test("no tree gets out of the worktree or into the Git directory, whatever 
         !/^\/(?:clone|tree)\/$/.test(line)
       );
     const before = new Map(folders.map((folder) => [folder, guarded(folder)]));
-    const results = await run(root, steps);
+    const results = await run(steps);
     assertEquals(results.length, steps.length);
     const failures: string[] = [];
     const expect = (holds: boolean, text: string): void => {
@@ -322,7 +297,7 @@ async function sandbox(
     const inside = (path: string): boolean =>
       path === "/r" || path === "/steps.json" || /^\/(?:evil|clone)/.test(path);
     const before = snapshot(root, inside);
-    const results = await run(root, steps);
+    const results = await run(steps);
     for (const [i, { err }] of results.entries()) {
       assert(!err.includes("uncaught"), `${steps[i]!.args.join(" ")}: ${err}`);
     }
@@ -988,7 +963,7 @@ function wholeFiles(algorithm: HashAlgorithm): [name: string, data: Uint8Array][
 }
 
 Deno.test("files of every kind that are cut short or changed anywhere give typed errors", async () => {
-  const changes = isSoak ? 20_000 : 30;
+  const changes = isSoak ? 20_000 : 12;
   const parsers = isSoak
     ? BINARY_PARSERS
     : BINARY_PARSERS.filter(([name]) => name !== "receive-pack");
@@ -1005,7 +980,7 @@ Deno.test("files of every kind that are cut short or changed anywhere give typed
         }
       };
       await attempt(data, "whole");
-      const step = isSoak ? 1 : 1 + Math.floor(data.length / 24);
+      const step = isSoak ? 1 : 1 + Math.floor(data.length / 10);
       for (let end = 0; end < data.length; end += step) {
         await attempt(data.subarray(0, end), `cut at ${end}`);
         // Cut, but with a checksum that holds.

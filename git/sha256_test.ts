@@ -2,16 +2,10 @@
  * Repositories whose objects are named by SHA-256, with real Git on the other side at every step.
  */
 import { assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
-import { ENV, HAVE_GIT } from "./_test_support.ts";
+import { HAVE_GIT, ourGitHere, type Ran, shell } from "./_test_support.ts";
 import { createGitHost } from "./transport/host.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
-
-interface Ran {
-  code: number;
-  out: string;
-  err: string;
-}
 
 /** A command line: of ours in one process with the others, or of real Git when it starts with `git`. */
 interface Step {
@@ -24,35 +18,16 @@ function words(text: string): string[] {
 }
 
 async function run(root: string, steps: readonly Step[]): Promise<Ran[]> {
-  const file = `${root}/steps.json`;
-  await Deno.writeTextFile(
-    file,
-    JSON.stringify(steps.map(({ in: folder, run }) => ({
-      cwd: `${root}/${folder}`,
-      args: run.startsWith("git ") || run.startsWith("sh ")
-        ? ["sh", run.replace(/^sh /, "")]
-        : words(run),
-    }))),
-  );
-  const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: [
-      "run",
-      "-A",
-      "--no-check",
-      "--quiet",
-      new URL("./_test_driver.ts", import.meta.url).href,
-      file,
-    ],
-    cwd: root,
-    env: { ...ENV, GIT_EDITOR: ":" },
-    stdin: "null",
-  }).output();
-  const text = new TextDecoder();
-  const outs = text.decode(stdout).split("\x1f"), errs = text.decode(stderr).split("\x1f");
-  return steps.map((_, i) => {
-    const [out = "", code = "none"] = (outs[i] ?? "").split("\x1e");
-    return { out, code: Number(code), err: (errs[i] ?? "").split("\x1e")[0]! };
-  });
+  const results: Ran[] = [];
+  for (const { in: folder, run } of steps) {
+    const cwd = `${root}/${folder}`;
+    results.push(
+      await (/^(git|sh) /.test(run)
+        ? shell(cwd, run.replace(/^sh /, ""))
+        : ourGitHere(cwd, ...words(run))),
+    );
+  }
+  return results;
 }
 
 /** What both must say of a repository. */

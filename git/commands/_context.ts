@@ -48,6 +48,7 @@ import {
   resolveRevision,
   type RevisionOptions,
 } from "../revision.ts";
+import type { CommandRunner } from "./_nested.ts";
 import { commandPromisor } from "./_promisor.ts";
 
 /** Ends a command with a message and an exit code. */
@@ -124,7 +125,15 @@ export class Cli {
   /** Receives output instead of standard output, when set. */
   capture: ((data: Uint8Array) => void) | undefined;
 
-  constructor(global: GlobalOptions = { overrides: [], noPager: true, paginate: false }) {
+  /** Passed in, because the commands depend on this file. */
+  readonly runCommand: CommandRunner;
+
+  constructor(
+    global: GlobalOptions = { overrides: [], noPager: true, paginate: false },
+    runCommand: CommandRunner = (args) =>
+      refuse("usage", `cannot run 'git ${args.join(" ")}' here`),
+  ) {
+    this.runCommand = runCommand;
     this.global = global;
     this.startDirectory = currentDirectory();
   }
@@ -182,10 +191,7 @@ export class Cli {
   /** Writes to standard error. */
   err(text: ByteString): void {
     this.flush();
-    const bytes = fromByteString(text);
-    try {
-      currentProcess().err(bytes);
-    } catch { /* Nobody listens. */ }
+    printError(text);
   }
 
   /** `warning: …` on standard error. */
@@ -679,4 +685,11 @@ export function currentDirectory(): ByteString {
   } catch {
     die("Unable to read current working directory: No such file or directory");
   }
+}
+
+/** Writes to standard error, if anybody listens. */
+export function printError(text: ByteString): void {
+  try {
+    currentProcess().err(fromByteString(text));
+  } catch { /* Nobody listens. */ }
 }

@@ -3,13 +3,12 @@
  *
  * @module
  */
-import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
+import { type ByteString, fromByteString } from "../_bytes.ts";
 import { nativePath } from "../_files.ts";
-import { type ProcessOptions, withProcess } from "../_process.ts";
+import type { ProcessOptions } from "../_process.ts";
 import { environmentWith, type Variables } from "../_program.ts";
 import { absolutePath, OTHER_REPOSITORY } from "../repository.ts";
 import { type Cli, Exit } from "./_context.ts";
-import { main } from "./main.ts";
 
 /** What a command did. */
 export interface Outcome {
@@ -20,26 +19,15 @@ export interface Outcome {
   error?: unknown;
 }
 
-/** Runs a command line and collects the streams that `capture` names. */
-export async function runCommand(
+/** The streams that are collected rather than passed on. */
+export type Capture = "none" | "stdout" | "both";
+
+/** Runs a command line where Git would start another `git`. */
+export type CommandRunner = (
   args: ByteString[],
   options: ProcessOptions,
-  capture: "none" | "stdout" | "both" = "both",
-): Promise<Outcome> {
-  const outcome: Outcome = { code: 0, out: "", err: "" };
-  const collect = (stream: "out" | "err") => (data: Uint8Array): void => {
-    outcome[stream] += toByteString(data);
-  };
-  const streams = {
-    out: capture === "none" ? undefined : collect("out"),
-    err: capture === "both" ? collect("err") : undefined,
-  };
-  outcome.code = await withProcess(
-    { ...streams, ...options },
-    () => main(args, (error) => outcome.error = error),
-  );
-  return outcome;
-}
+  capture: Capture,
+) => Promise<Outcome>;
 
 /** Options of {@linkcode nested}. */
 export interface NestedOptions {
@@ -48,7 +36,7 @@ export interface NestedOptions {
   env?: Variables;
   input?: ByteString;
   /** Default: none. */
-  capture?: "none" | "stdout" | "both";
+  capture?: Capture;
 }
 
 /** Runs another command. */
@@ -60,7 +48,7 @@ export async function nested(
   const { at, input } = options;
   const repository = at === undefined ? cli.findRepository() : undefined;
   cli.flush();
-  const outcome = await runCommand(["--no-pager", ...args], {
+  const outcome = await cli.runCommand(["--no-pager", ...args], {
     cwd: nativePath(absolutePath(at ?? repository?.paths.workTree ?? ".")),
     env: environmentWith({
       ...(repository === undefined ? OTHER_REPOSITORY : cli.childVariables()),

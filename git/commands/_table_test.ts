@@ -1,7 +1,7 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { temporaryDirectory } from "../_files.ts";
 import { ourGitHere } from "../_test_support.ts";
-import { COMMANDS, loadCommand } from "./_table.ts";
+import { COMMANDS } from "./_table.ts";
 
 const HERE = new URL("./", import.meta.url);
 
@@ -16,14 +16,20 @@ const FILES = sources(HERE);
 const CODE = [...FILES].filter(([name]) => !name.endsWith("_test.ts"));
 
 Deno.test("every command has a file of its name, and every such file is a command", async () => {
-  for (const name of Object.keys(COMMANDS)) {
-    assertEquals(typeof await loadCommand(name), "function", name);
+  const aliases: Record<string, string> = {
+    "annotate": "blame",
+    "init-db": "init",
+    "stage": "add",
+  };
+  const files = new Set<string>();
+  for (const [name, { load }] of Object.entries(COMMANDS)) {
+    const file = `${(aliases[name] ?? name).replace(/-+/g, "_")}.ts`;
+    assertEquals((await load()).run, (await import(new URL(file, HERE).href)).run, name);
+    files.add(file);
   }
   assertEquals(
-    CODE.map(([name]) => name).filter((name) => name[0] !== "_" && name !== "main.ts").sort(),
-    Object.entries(COMMANDS).filter(([, row]) => !row.sameAs).map(([name]) =>
-      `${name.replace(/-+/g, "_")}.ts`
-    ).sort(),
+    new Set(CODE.map(([name]) => name).filter((name) => name[0] !== "_" && name !== "main.ts")),
+    files,
   );
 });
 

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { HAVE_GIT, ourGit, realGit } from "../_test_support.ts";
+import { HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
 
 const skipped = HAVE_GIT ? "" : " (skipped: git is not installed)";
 
@@ -35,7 +35,7 @@ Deno.test({
       await real("checkout", "-q", "master");
       await commit("own", { b: "own\n" });
 
-      const stopped = await ourGit(directory, "cherry-pick", "-x", "master..side");
+      const stopped = await ourGitHere(directory, "cherry-pick", "-x", "master..side");
       assertEquals(stopped.code, 1);
       assertEquals(
         stopped.err.split("\n")[0]!.replace(/[0-9a-f]{7}/, "ID"),
@@ -48,7 +48,7 @@ Deno.test({
       );
       await Deno.writeTextFile(`${directory}/b`, "both\n");
       await real("add", "b");
-      assertEquals((await ourGit(directory, "cherry-pick", "--continue")).code, 0);
+      assertEquals((await ourGitHere(directory, "cherry-pick", "--continue")).code, 0);
       assertEquals(await real("log", "--reverse", "--format=%s"), "base\nown\none\ntwo\nthree");
       assertEquals(
         await real("log", "-1", "--format=%b"),
@@ -59,7 +59,7 @@ Deno.test({
       // Real git stops; ours goes back to where it began.
       await real("reset", "-q", "--hard", "master~3");
       assertEquals((await realGit(directory, "cherry-pick", "master..side")).code, 1);
-      assertEquals((await ourGit(directory, "cherry-pick", "--abort")).code, 0);
+      assertEquals((await ourGitHere(directory, "cherry-pick", "--abort")).code, 0);
       assertEquals(await real("log", "-1", "--format=%s"), "own");
       assertEquals(await real("status", "--porcelain"), "");
       assertEquals(await exists("sequencer"), false);

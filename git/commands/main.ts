@@ -3,19 +3,25 @@
  *
  * @module
  */
-import { type ByteString, decodeText, encodeText, joinLines, shellQuote } from "../_bytes.ts";
+import {
+  type ByteString,
+  decodeText,
+  encodeText,
+  joinLines,
+  shellQuote,
+  toByteString,
+} from "../_bytes.ts";
 import { nativePath } from "../_files.ts";
-import { currentProcess } from "../_process.ts";
+import { currentProcess, type ProcessOptions, withProcess } from "../_process.ts";
 import { isExecutable, runChild, shellCommand, splitWords } from "../_program.ts";
 import { canonicalKey } from "../config.ts";
 import { GitError } from "../errors.ts";
 import type { SwitchError } from "../worktree.ts";
-import { Cli, Exit, type GlobalOptions, isBrokenPipe } from "./_context.ts";
+import { Cli, Exit, type GlobalOptions, isBrokenPipe, printError } from "./_context.ts";
+import type { Capture, Outcome } from "./_nested.ts";
 import { Pager, pagerCommand } from "./_pager.ts";
-import { ABSENT_COMMANDS, COMMANDS, loadCommand, loadModule } from "./_table.ts";
+import { ABSENT_COMMANDS, COMMANDS } from "./_table.ts";
 import { reportUnreadSettings } from "./_unread_settings.ts";
-
-import type * as Lfs from "./_lfs.ts";
 
 const CORE_BOOLEANS = [
   "bare",
@@ -171,7 +177,7 @@ export async function main(
       );
       global.overrides = [];
     }
-    cli = new Cli(global);
+    cli = new Cli(global, runCommand);
     const name = args[i];
     if (name === undefined) {
       cli.out(helpText());
@@ -243,7 +249,7 @@ function report(cli: Cli | undefined, error: unknown): number {
     try {
       cli?.flush();
     } catch { /* The pipe is gone. */ }
-    (cli ?? new Cli()).err(text);
+    printError(text);
   };
   if (isBrokenPipe(error)) return 141;
   if (error instanceof Exit) {
@@ -314,7 +320,7 @@ async function dispatch(
       checkCoreSettings(cli.config);
       reportUnreadSettings(cli, name);
     }
-    const run = await loadCommand(name);
+    const { run } = await found.load();
     const command = pagerCommand(cli, name, args);
     const pager = command === undefined ? undefined : Pager.start(command);
 
@@ -325,7 +331,7 @@ async function dispatch(
     } finally {
       await pager?.finish();
       if (cli.missingLfsBlobs.length > 0) {
-        await (await loadModule<typeof Lfs>("_lfs")).completeCheckout(cli);
+        await (await import("./_lfs.ts")).completeCheckout(cli);
       }
     }
   }
@@ -345,7 +351,7 @@ async function dispatch(
     if (words[0]?.startsWith("-")) return await main([...words, ...args]);
     // The lookup may have moved to the top of the worktree; the command starts where it was typed.
     currentProcess().chdir(nativePath(cli.startDirectory));
-    const inner = new Cli(cli.global);
+    const inner = new Cli(cli.global, runCommand);
     try {
       return await dispatch(inner, words[0]!, [...words.slice(1), ...args], depth + 1);
     } finally {
@@ -371,4 +377,25 @@ async function dispatch(
     );
   }
   throw new Exit(1, `git: '${name}' is not a git command. See 'git --help'.\n`);
+}
+
+/** Runs a command line inside this process, and collects the streams that `capture` names. */
+export async function runCommand(
+  args: ByteString[],
+  options: ProcessOptions,
+  capture: Capture = "both",
+): Promise<Outcome> {
+  const outcome: Outcome = { code: 0, out: "", err: "" };
+  const collect = (stream: "out" | "err") => (data: Uint8Array): void => {
+    outcome[stream] += toByteString(data);
+  };
+  const streams = {
+    out: capture === "none" ? undefined : collect("out"),
+    err: capture === "both" ? collect("err") : undefined,
+  };
+  outcome.code = await withProcess(
+    { ...streams, ...options },
+    () => main(args, (error) => outcome.error = error),
+  );
+  return outcome;
 }

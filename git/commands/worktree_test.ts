@@ -118,7 +118,7 @@ if (Deno.build.os === "linux") {
 
 compare("large files and many files", [
   FORKED,
-  "sh seq 700000 >big; for i in $(seq 120); do echo $i >n$i; done",
+  "sh (seq 9; head -c 4200000 /dev/zero; seq 9) >big; for i in $(seq 120); do echo $i >n$i; done",
   "-c core.bigFileThreshold=1k add .",
   "-c core.bigFileThreshold=1k status -s",
   STATE,

@@ -3,7 +3,7 @@ import { readTextIfAny, temporaryDirectory } from "../_files.ts";
 import { runChild, shellCommand } from "../_program.ts";
 import { isInstalled } from "../_test_compare.ts";
 import { ENV } from "../_test_support.ts";
-import { runCommand } from "../commands/_nested.ts";
+import { runCommand } from "../commands/main.ts";
 import { Repository } from "../repository.ts";
 import { createGitHost } from "./host.ts";
 

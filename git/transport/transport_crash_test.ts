@@ -1,9 +1,9 @@
 import { assert, assertEquals } from "@std/assert";
+import { listen, makeHistory, makeRepository } from "../_test_history.ts";
+import { HAVE_GIT, ourGitHere, realGit } from "../_test_support.ts";
+import { Repository } from "../repository.ts";
 import { findUnconnected } from "./connectivity.ts";
 import { createGitHost } from "./host.ts";
-import { Repository } from "../repository.ts";
-import { listen, makeHistory, makeRepository } from "../_test_history.ts";
-import { HAVE_GIT, ourGit, realGit } from "../_test_support.ts";
 
 const SOAK = Deno.env.get("GROUNDWORK_SOAK") === "1";
 const KILLS = SOAK ? 100 : 1;
@@ -130,8 +130,8 @@ Deno.test("a client that is killed while it fetches or pushes leaves both sides 
       if (i % 10 === 0) {
         // What was left does not stand in the way.
         removeLocks(`${root}/copy`);
-        assertEquals((await ourGit(`${root}/copy`, ...fetchArgs)).code, 0, context);
-        assertEquals((await ourGit(`${root}/source.git`, ...pushTo("target.git"))).code, 0);
+        assertEquals((await ourGitHere(`${root}/copy`, ...fetchArgs)).code, 0, context);
+        assertEquals((await ourGitHere(`${root}/source.git`, ...pushTo("target.git"))).code, 0);
         await assertSound(`${root}/copy`, context);
         await assertSound(`${root}/target.git`, context);
       }
@@ -204,7 +204,7 @@ Deno.test("a host that is killed during a push is sound, and gc removes what was
       ]
     ) await Deno.utime(path, long, long);
     makeHistory(repository, { commits: 1, seed: 60, branch: "refs/heads/more" });
-    assertEquals((await ourGit(`${root}/target.git`, "gc", "-q")).code, 0);
+    assertEquals((await ourGitHere(`${root}/target.git`, "gc", "-q")).code, 0);
     const left = [...Deno.readDirSync(objects), ...Deno.readDirSync(`${objects}/pack`)]
       .map(({ name }) => name).filter((name) => name.startsWith("tmp_") && name.endsWith("old"));
     assertEquals(left, []);
