@@ -2,7 +2,7 @@
 /**
  * A task manager on the command line, with its tasks in a JSON file or in SQLite.
  *
- * Usage: `deno run --allow-env --allow-read --allow-write jsr:@groundwork/std/orm/examples/tasks`
+ * Usage: `deno task tasks`
  *
  * @module
  */

@@ -171,7 +171,7 @@ async function startStandby(
   const from = ["-h", "127.0.0.1", "-p", String(primary), "-U", "postgres"];
   await run(
     `${programs}/pg_basebackup`,
-    [...from, "-D", data, "-R", "-X", "stream", "-c", "fast"],
+    [...from, "-D", data, "-R", "-X", "stream", "-c", "fast", "--no-sync"],
     {
       ...identity,
       env: { PGPASSWORD: "postgres" },
