@@ -1,3 +1,4 @@
+import { existsSync, readdirSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
 import { turn } from "../../parser/event_loop.ts";
@@ -5,9 +6,10 @@ import { checkOptions } from "../_options.ts";
 import type { EngineSession, QueryOptions, QueryResult, SessionOptions } from "./engine_session.ts";
 import { LocalSession } from "./local_session.ts";
 import { dropTemporary } from "./session/backend.ts";
-import { Database } from "./session/database.ts";
+import { Cluster } from "./session/cluster.ts";
+import { SqlError } from "./sql_error.ts";
 import { STAGES } from "./stages.ts";
-import { Disk } from "./storage/disk.ts";
+import { Folder } from "./storage/folder.ts";
 import { LocalSocket } from "./wire/local_socket.ts";
 import { serveClient } from "./wire/startup.ts";
 
@@ -27,7 +29,7 @@ export interface EngineOptions {
 }
 
 /** The shared state behind each engine, for the server. */
-export const databases: WeakMap<Engine, Database> = new WeakMap();
+export const clusters: WeakMap<Engine, Cluster> = new WeakMap();
 
 /** A PostgreSQL-compatible database in this process. */
 export class Engine implements AsyncDisposable {
@@ -36,15 +38,14 @@ export class Engine implements AsyncDisposable {
 
   private constructor() {}
 
-  static #of(database: Database): Engine {
+  static #of(cluster: Cluster): Engine {
     const engine = new Engine();
-    databases.set(engine, database);
-    dropTemporary(database);
+    clusters.set(engine, cluster);
     return engine;
   }
 
-  get #database(): Database {
-    return databases.get(this)!;
+  get #cluster(): Cluster {
+    return clusters.get(this)!;
   }
 
   /**
@@ -68,14 +69,17 @@ export class Engine implements AsyncDisposable {
       readableFolders = [],
     } = options;
     if (!(maxQueryBytes > 0)) throw new RangeError("maxQueryBytes must be a positive number");
-    const database = new Database(STAGES, {
+    const cluster = new Cluster(STAGES, {
       database: name,
       user,
       maxQueryBytes,
       readableFolders: readableFolders.map((folder) => resolve(folder)),
     });
-    if (path !== undefined) database.disk = await Disk.open(path, database);
-    return Engine.#of(database);
+    if (path !== undefined) {
+      cluster.folder = await Folder.open(path, cluster);
+      cluster.databases.forEach((database) => dropTemporary(database));
+    }
+    return Engine.#of(cluster);
   }
 
   /** Runs a query in the engine's own session; see {@linkcode EngineSession.query}. */
@@ -94,7 +98,7 @@ export class Engine implements AsyncDisposable {
   /** Starts a session, which runs concurrently with all others. */
   session(options: SessionOptions = {}): EngineSession {
     checkOptions("session()", options, ["onNotice", "onNotification"]);
-    return new LocalSession(this.#database, options);
+    return new LocalSession(this.#cluster.first, options);
   }
 
   /**
@@ -103,23 +107,45 @@ export class Engine implements AsyncDisposable {
    */
   socket(): Duplex {
     const socket = new LocalSocket();
-    serveClient(socket.peer, this.#database);
+    serveClient(socket.peer, this.#cluster.first);
     return socket;
   }
 
-  /** Returns an independent database in memory with all that is committed. No row is copied. */
+  /** Returns an independent engine in memory with all that is committed. No row is copied. */
   fork(): Engine {
-    return Engine.#of(this.#database.fork());
+    return Engine.#of(this.#cluster.fork());
+  }
+
+  /**
+   * Copies all that is committed, in all databases, to a folder that {@linkcode Engine.open} opens.
+   * Sessions go on meanwhile.
+   *
+   * @throws {SqlError} With code 58P02 if the folder exists and is not empty.
+   */
+  async backup(path: string | URL): Promise<void> {
+    if (existsSync(path) && readdirSync(path).length > 0) {
+      throw new SqlError("58P02", `cannot back up to "${path}": the folder is not empty`);
+    }
+    const { folder } = this.#cluster;
+    if (!folder) return await (await Folder.open(path, this.#cluster.fork())).close();
+    await folder.flushed;
+    await folder.store.checkpoint(path);
+  }
+
+  /** Reads the engine's files and checks their checksums. Returns a message for each fault. */
+  async verify(): Promise<string[]> {
+    const report = await this.#cluster.folder?.store.verify();
+    return report?.problems.map(({ message }) => message) ?? [];
   }
 
   /** Ends all sessions, rolls back their open transactions, and closes the files. */
   async close(): Promise<void> {
-    const database = this.#database;
-    database.isClosed = true;
+    const cluster = this.#cluster;
+    for (const database of cluster.databases.values()) database.isClosed = true;
     // `await pool.end()` of `pg` resolves before its Terminate messages have arrived.
-    if ([...database.backends.values()].some(({ client }) => client.terminated)) await turn();
-    for (const backend of database.backends.values()) backend.close();
-    await (this.#closing ??= database.disk?.close());
+    if (cluster.backends().some(({ client }) => client.terminated)) await turn();
+    for (const backend of cluster.backends()) backend.close();
+    await (this.#closing ??= cluster.folder?.close());
   }
 
   /** Closes the engine. */

@@ -2,7 +2,7 @@ import { randomBytes } from "node:crypto";
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
 import { checkOptions } from "../_options.ts";
-import { databases, type Engine } from "./engine.ts";
+import { clusters, type Engine } from "./engine.ts";
 import { SqlError } from "./sql_error.ts";
 import { ScramVerifier } from "./wire/scram.ts";
 import { serveClient } from "./wire/startup.ts";
@@ -63,7 +63,7 @@ export class EngineServer implements AsyncDisposable {
       maxConnections = 100,
       loginTimeoutMs = 10_000,
     } = options;
-    if (!databases.has(engine)) throw new TypeError("EngineServer.start() needs an Engine");
+    if (!clusters.has(engine)) throw new TypeError("EngineServer.start() needs an Engine");
     if (!password || !hostname) {
       throw new TypeError("The password and the hostname cannot be empty");
     }
@@ -95,7 +95,7 @@ export class EngineServer implements AsyncDisposable {
   /** The connection URL, with the password. */
   get url(): string {
     const { engine, hostname, port, password } = this.#options;
-    const { config } = databases.get(engine)!;
+    const { config } = clusters.get(engine)!.first;
     const [user, secret, name] = [config.user, password, config.database].map(encodeURIComponent);
     return `postgres://${user}:${secret}@${
       hostname.includes(":") ? `[${hostname}]` : hostname
@@ -133,7 +133,7 @@ export class EngineServer implements AsyncDisposable {
       clearTimeout(timer);
       this.#pending.delete(socket);
     };
-    await serveClient(socket, databases.get(engine)!, { verifier, admit });
+    await serveClient(socket, clusters.get(engine)!.first, { verifier, admit });
     await closed;
     clearTimeout(timer);
     this.#pending.delete(socket);

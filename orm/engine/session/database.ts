@@ -1,11 +1,12 @@
 import { CATALOG_TREES } from "../catalog/catalog.ts";
-import { FIRST_USER_OID, PUBLIC } from "../catalog/objects.ts";
+import { PUBLIC } from "../catalog/objects.ts";
 import type { Stages } from "../stages.ts";
 import type { Disk } from "../storage/disk.ts";
 import { LockManager } from "../storage/locks.ts";
 import { SerializableTransactions } from "../storage/serializable.ts";
 import { type Forest, Snapshot, Writes } from "../storage/versions.ts";
 import type { Backend } from "./backend.ts";
+import type { Cluster } from "./cluster.ts";
 
 /** The state of a sequence. */
 export interface Counter {
@@ -40,8 +41,8 @@ export class Database {
   /** The committed tables, indexes and catalog. */
   forest = initialForest();
   counters = new Map<number, Counter>();
-  /** The next unused numbers. */
-  next = { oid: FIRST_USER_OID, position: 1, pid: 1, transaction: 1 };
+  readonly stages: Stages;
+  readonly next: Cluster["next"];
   disk: Disk | undefined;
   isClosed = false;
   /** The start of the latest statement in microseconds. No two statements share one. */
@@ -50,7 +51,10 @@ export class Database {
   readonly serializable = new SerializableTransactions();
   readonly backends = new Map<number, Backend>();
 
-  constructor(readonly stages: Stages, readonly config: DatabaseConfig) {}
+  constructor(readonly cluster: Cluster, public config: DatabaseConfig) {
+    this.stages = cluster.stages;
+    this.next = cluster.next;
+  }
 
   /** Leaves room for a row type and its array. */
   newOid(): number {
@@ -62,12 +66,9 @@ export class Database {
     this.disk?.changedCounters.add(id);
   }
 
-  /** A database in memory that starts with this one's committed state. */
-  fork(): Database {
-    return Object.assign(new Database(this.stages, this.config), {
-      forest: this.forest,
-      counters: new Map(this.counters),
-      next: { ...this.next },
-    });
+  /** Takes over the committed state of another database. No row is copied. */
+  startFrom(template: Database): void {
+    this.forest = template.forest;
+    this.counters = new Map(template.counters);
   }
 }

@@ -1,29 +1,26 @@
-// Durability. Each commit is one atomic batch in a `kv` database; opening reads everything into memory
-// and rebuilds the indexes. Format 1 has keys of a tag byte and two 48-bit big-endian numbers, and
-// values in JSON:
+// The durable copy of one database. Opening reads everything into memory and rebuilds the indexes. Its
+// keys in the folder (see folder.ts), after the database's prefix:
 //
-//   0, 0, 0              { format, oid, position }: the version and the next unused numbers
 //   1, OID, 0            an object of the catalog
 //   2, counter, 0        [last value as a string, whether it was used]
 //   3, table, position   a row: the text form of each value, or null
 import { Buffer } from "node:buffer";
-import { Database as Store, type Operation } from "../../../kv/mod.ts";
+import type { Operation } from "../../../kv/mod.ts";
 import { BY_OID, CATALOG_TREES } from "../catalog/catalog.ts";
 import { type CatalogObject, isTable, type Table } from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { Backend } from "../session/backend.ts";
 import type { Database } from "../session/database.ts";
 import { Settings } from "../session/settings.ts";
-import { SqlError } from "../sql_error.ts";
-import type { CallContext, Type } from "../types/mod.ts";
+import type { CallContext, Type, Value } from "../types/mod.ts";
 import { collect } from "./btree.ts";
-import { changesOf, heapOf, type TreeLog, treeOf, type Tuple, type WriteSet } from "./versions.ts";
+import type { Folder } from "./folder.ts";
+import { type Change, changesOf, heapOf, treeOf, type Tuple, type WriteSet } from "./versions.ts";
 
-const FORMAT = 1;
-const HEADER = 0, OBJECT = 1, COUNTER = 2, ROW = 3;
+const OBJECT = 1, COUNTER = 2, ROW = 3;
 const decoder = new TextDecoder();
 
-function keyOf(tag: number, first = 0, second = 0): Uint8Array {
+export function keyOf(tag: number, first = 0, second = 0): Uint8Array {
   const key = Buffer.allocUnsafe(13);
   key[0] = tag;
   key.writeUIntBE(first, 1, 6);
@@ -32,10 +29,14 @@ function keyOf(tag: number, first = 0, second = 0): Uint8Array {
 }
 
 /** Without a value, a deletion. */
-function operation(key: Uint8Array, value?: unknown): Operation {
+export function operation(key: Uint8Array, value?: unknown): Operation {
   return value === undefined
     ? { type: "delete", key }
     : { type: "put", key, value: Buffer.from(JSON.stringify(value)) };
+}
+
+export function parseJson(bytes: Uint8Array): ReturnType<typeof JSON.parse> {
+  return JSON.parse(decoder.decode(bytes));
 }
 
 /** A context in which text forms depend neither on settings nor on the names of objects. */
@@ -55,138 +56,118 @@ function columnTypes({ catalog }: Backend, table: Table): Type[] {
   return table.columns.map(({ type }) => catalog.type(type));
 }
 
-function* rowOperations(backend: Backend, oid: number, log: TreeLog): Generator<Operation> {
-  for (
-    const { position } of log.cleared ? collect(treeOf(backend.database.forest, heapOf(oid))) : []
-  ) {
-    // The entries of an index have no position, and are not on disk.
-    if (position === undefined) return;
-    yield operation(keyOf(ROW, oid, position));
-  }
-  const table = backend.catalog.find(oid);
-  if (!table || !isTable(table) || backend.catalog.isTemporary(table)) return;
-  const [types, context] = [columnTypes(backend, table), neutralContext(backend)];
-  for (const { item, removed } of changesOf(log)) {
-    const { position, values } = item as Tuple;
-    yield operation(
-      keyOf(ROW, oid, position),
-      removed
-        ? undefined
-        : values.map((value, i) => value === null ? null : types[i]!.format(value, context)),
-    );
-  }
-}
-
 export class Disk {
   readonly changedCounters = new Set<number>();
-  /** Settles when all commits so far are durable. After a failed write it stays rejected. */
-  flushed: Promise<void> = Promise.resolve();
-  /** The commits that wait for the write in progress, to be written together. */
-  #queued: Operation[][] = [];
 
-  private constructor(readonly store: Store, readonly database: Database) {}
+  constructor(readonly folder: Folder, readonly database: Database, readonly prefix: Uint8Array) {}
 
-  /** Fills a new database from a folder. */
-  static async open(path: string | URL, database: Database): Promise<Disk> {
-    const disk = new Disk(await Store.open(path), database);
-    const backend = new Backend(database);
+  /** Settles when all commits so far are durable. */
+  get flushed(): Promise<void> {
+    return this.folder.flushed;
+  }
+
+  /** Queues a commit that is about to become visible. */
+  write(backend: Backend, writes: WriteSet): void {
+    const operations = [...writes].flatMap(([id, log]) => [
+      ...log.cleared ? this.#deletions(id) : [],
+      ...this.#operations(backend, id, () => changesOf(log)),
+    ]);
+    if (operations.length + this.changedCounters.size > 0) this.folder.enqueue(operations);
+  }
+
+  /** Queues the whole committed state. */
+  save(): void {
+    const { forest, counters } = this.database;
+    const backend = new Backend(this.database);
     try {
-      if (await disk.#readHeader(path)) await disk.#load(backend);
-      else {disk.#enqueue(backend.catalog.objects.map((object) =>
-          operation(keyOf(OBJECT, object.oid), object)
-        ));}
-      await disk.flushed;
-      return disk;
-    } catch (error) {
-      await disk.store.close();
-      throw error;
+      this.folder.enqueue(
+        collect(forest).flatMap(({ id, tree }) =>
+          this.#operations(
+            backend,
+            id,
+            () => collect(tree).map((item) => ({ item, removed: false })),
+          )
+        ),
+      );
+      for (const id of counters.keys()) this.changedCounters.add(id);
     } finally {
       backend.close();
     }
   }
 
-  /** Queues a commit that is about to become visible. */
-  write(backend: Backend, writes: WriteSet): void {
-    const operations = [...writes].flatMap(([id, log]) =>
-      id !== BY_OID.id
-        ? [...rowOperations(backend, id, log)]
-        : changesOf(log).map(({ item, removed }) =>
-          operation(keyOf(OBJECT, (item as CatalogObject).oid), removed ? undefined : item)
-        )
-    );
-    if (operations.length + this.changedCounters.size > 0) this.#enqueue(operations);
+  /** Fills the database, which is new. */
+  async load(): Promise<void> {
+    const backend = new Backend(this.database);
+    await this.#load(backend).finally(() => backend.close());
   }
 
-  async close(): Promise<void> {
-    this.#enqueue([]);
-    await this.flushed.finally(() => this.store.close());
+  /** Queues the removal of the whole database. */
+  erase(): void {
+    this.folder.enqueue([{ type: "deleteRange", from: this.#key(OBJECT), to: this.#key(ROW + 1) }]);
   }
 
-  #enqueue(operations: Operation[]): void {
-    if (this.#queued.push(operations) > 1) return;
-    this.flushed = this.flushed.then(() => this.#flush());
-    // Sessions report the failure when they wait for it.
-    this.flushed.catch(() => {});
+  /** The sequences that have moved since the last call. */
+  takeCounters(): Operation[] {
+    const operations = [...this.changedCounters].map((id) => {
+      const { last, called } = this.database.counters.get(id)!;
+      return operation(this.#key(COUNTER, id), [String(last), called]);
+    });
+    this.changedCounters.clear();
+    return operations;
   }
 
-  async #flush(): Promise<void> {
-    const { counters, next: { oid, position } } = this.database;
-    const operations = this.#queued.splice(0).flat();
-    for (const id of this.changedCounters) {
-      operations.push(
-        operation(keyOf(COUNTER, id), [String(counters.get(id)!.last), counters.get(id)!.called]),
+  #key(tag: number, first?: number, second?: number): Uint8Array {
+    const key = keyOf(tag, first, second);
+    return this.prefix.length === 0 ? key : Buffer.concat([this.prefix, key]);
+  }
+
+  #deletions(id: number): Operation[] {
+    const tuples = collect(treeOf(this.database.forest, heapOf(id)));
+    // The entries of an index have no position, and are not on disk.
+    if (tuples[0]?.position === undefined) return [];
+    return tuples.map(({ position }) => operation(this.#key(ROW, id, position)));
+  }
+
+  /** The changes to one tree, if it is stored. */
+  #operations(
+    backend: Backend,
+    id: number,
+    changes: () => Omit<Change, "previous">[],
+  ): Operation[] {
+    if (id === BY_OID.id) {
+      return changes().map(({ item, removed }) =>
+        operation(this.#key(OBJECT, (item as CatalogObject).oid), removed ? undefined : item)
       );
     }
-    this.changedCounters.clear();
-    operations.push(operation(keyOf(HEADER), { format: FORMAT, oid, position }));
-    try {
-      await this.store.write(operations, { sync: true });
-    } catch (error) {
-      throw new SqlError("58030", `could not write to the database: ${(error as Error).message}`, {
-        hint: "Remove the cause and open the database again.",
-      });
-    }
-  }
-
-  /** Returns `false` for an empty store. */
-  async #readHeader(path: string | URL): Promise<boolean> {
-    for await (const [key, value] of this.store.iterator()) {
-      const { format, ...next } = Buffer.compare(key, keyOf(HEADER)) === 0
-        ? JSON.parse(decoder.decode(value))
-        : { format: undefined };
-      if (format !== FORMAT) {
-        throw new SqlError(
-          "55000",
-          `cannot open "${path}": ${
-            format
-              ? `it has format ${format}, and this version reads format ${FORMAT}`
-              : "it is not a SQL database"
-          }`,
-        );
-      }
-      Object.assign(this.database.next, next);
-      return true;
-    }
-    return false;
+    const table = backend.catalog.find(id);
+    if (!table || !isTable(table) || backend.catalog.isTemporary(table)) return [];
+    const [types, context] = [columnTypes(backend, table), neutralContext(backend)];
+    const format = (value: Value, i: number) =>
+      value === null ? null : types[i]!.format(value, context);
+    return changes().map(({ item, removed }) => {
+      const { position, values } = item as Tuple;
+      return operation(this.#key(ROW, id, position), removed ? undefined : values.map(format));
+    });
   }
 
   async #load(backend: Backend): Promise<void> {
     const { writes } = backend.transaction;
     const context = neutralContext(backend);
     const unused = [];
+    const range = { gte: this.#key(OBJECT), lt: this.#key(ROW + 1) };
     for (const { id } of CATALOG_TREES) writes.clear(id);
-    for await (const [bytes, json] of this.store.iterator()) {
-      const key = Buffer.from(bytes);
+    for await (const [bytes, json] of this.folder.store.iterator(range)) {
+      const key = Buffer.from(bytes).subarray(this.prefix.length);
       const [id, position, value] = [
         key.readUIntBE(1, 6),
         key.readUIntBE(7, 6),
-        JSON.parse(decoder.decode(json)),
+        parseJson(json),
       ];
       if (key[0] === OBJECT) { for (const tree of CATALOG_TREES) writes.put(tree, value); }
       if (key[0] === COUNTER) {
         if (backend.catalog.ofKind("sequence").some(({ counter }) => counter === id)) {
           this.database.counters.set(id, { last: BigInt(value[0]), called: value[1] });
-        } else unused.push(operation(key));
+        } else unused.push(operation(this.#key(COUNTER, id)));
       }
       if (key[0] !== ROW) continue;
       const types = backend.names.cached(id, () => columnTypes(backend, backend.catalog.get(id)));
@@ -198,6 +179,6 @@ export class Disk {
     }
     for (const index of backend.catalog.ofKind("index")) indexAccess(backend, index).build();
     backend.commit();
-    this.#enqueue(unused);
+    this.folder.enqueue(unused);
   }
 }

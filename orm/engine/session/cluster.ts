@@ -1,0 +1,73 @@
+import { FIRST_USER_OID } from "../catalog/objects.ts";
+import type { Stages } from "../stages.ts";
+import type { Folder } from "../storage/folder.ts";
+import { type Backend, dropTemporary } from "./backend.ts";
+import { Database, type DatabaseConfig } from "./database.ts";
+
+/** The databases of one engine, and what they share. */
+export class Cluster {
+  /** The database that the engine was opened with. It is never dropped or renamed. */
+  readonly first: Database;
+  readonly databases = new Map<string, Database>();
+  /** The next unused numbers. */
+  readonly next = { oid: FIRST_USER_OID, position: 1, pid: 1, transaction: 1 };
+  /** The `system_identifier` of `pg_control_system()`. */
+  identifier = Math.floor(Math.random() * 2 ** 53);
+  /** The values of ALTER SYSTEM. */
+  storedSettings: ReadonlyMap<string, string> = new Map();
+  /** The stored settings as of the last reload, which new sessions start with. */
+  settings = this.storedSettings;
+  folder: Folder | undefined;
+
+  constructor(readonly stages: Stages, readonly config: DatabaseConfig) {
+    this.first = this.create(config.database);
+  }
+
+  /** The sessions of all databases. */
+  backends(): Backend[] {
+    return [...this.databases.values()].flatMap(({ backends }) => [...backends.values()]);
+  }
+
+  /** Adds a database that is empty, or starts with the committed state of `template`. */
+  create(name: string, template?: Database): Database {
+    const database = new Database(this, { ...this.config, database: name });
+    if (template) copyState(template, database);
+    this.folder?.add(database);
+    this.databases.set(name, database);
+    return database;
+  }
+
+  drop(name: string): void {
+    const database = this.databases.get(name)!;
+    database.isClosed = true;
+    for (const backend of database.backends.values()) backend.close();
+    this.databases.delete(name);
+    database.disk?.erase();
+    this.folder?.saveCluster();
+  }
+
+  rename(from: string, to: string): void {
+    const database = this.databases.get(from)!;
+    database.config = { ...database.config, database: to };
+    this.databases.delete(from);
+    this.databases.set(to, database);
+    this.folder?.saveCluster();
+  }
+
+  /** A cluster in memory that starts with this one's committed state. */
+  fork(): Cluster {
+    const copy = new Cluster(this.stages, this.config);
+    Object.assign(copy.next, this.next);
+    copy.storedSettings = this.storedSettings;
+    copy.settings = this.settings;
+    for (const [name, database] of this.databases) {
+      copyState(database, database === this.first ? copy.first : copy.create(name));
+    }
+    return copy;
+  }
+}
+
+function copyState(source: Database, target: Database): void {
+  target.startFrom(source);
+  dropTemporary(target);
+}

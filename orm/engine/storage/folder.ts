@@ -1,0 +1,143 @@
+// The folder of an engine: one `kv` database for all its SQL databases. Whatever is queued without a
+// pause, such as a commit, is written as one atomic batch. Format 1 has keys of a tag byte and two 48-bit
+// big-endian numbers, and values in JSON:
+//
+//   0, 0, 0              { format, oid, position }: the version and the next unused numbers
+//   1 to 3               the first database, see disk.ts
+//   4, 0, 0              { identifier, settings, databases: [name, id][] }; may be absent
+//   5, id, 0             the prefix of the keys 1 to 3 of a further database
+import { Buffer } from "node:buffer";
+import { Database as Store, type Operation } from "../../../kv/mod.ts";
+import type { Cluster } from "../session/cluster.ts";
+import type { Database } from "../session/database.ts";
+import { SqlError } from "../sql_error.ts";
+import { Disk, keyOf, operation, parseJson } from "./disk.ts";
+
+const FORMAT = 1;
+const HEADER = 0, CLUSTER = 4, FURTHER_DATABASE = 5;
+
+export class Folder {
+  /** Settles when all commits so far are durable. After a failed write it stays rejected. */
+  flushed: Promise<void> = Promise.resolve();
+  /** The commits that wait for the write in progress, to be written together. */
+  readonly #queued: Operation[][] = [];
+  readonly #ids = new WeakMap<Database, number>();
+  #isClusterSaved = false;
+
+  private constructor(readonly store: Store, readonly cluster: Cluster) {}
+
+  /** Fills a new cluster from a folder. If the folder is empty, it gets the cluster's state instead. */
+  static async open(path: string | URL, cluster: Cluster): Promise<Folder> {
+    const folder = new Folder(await Store.open(path), cluster);
+    try {
+      if (folder.#readHeader(path)) await folder.#load();
+      else for (const database of cluster.databases.values()) folder.add(database);
+      await folder.flushed;
+      return folder;
+    } catch (error) {
+      await folder.store.close();
+      throw error;
+    }
+  }
+
+  /** Stores all of a new database, and from then on its commits. */
+  add(database: Database): void {
+    const disk = this.#diskOf(
+      database,
+      database === this.cluster.first ? undefined : database.newOid(),
+    );
+    disk.save();
+    database.disk = disk;
+    this.saveCluster();
+  }
+
+  /** Stores the settings and the names of the databases. */
+  saveCluster(): void {
+    this.#isClusterSaved = false;
+    this.enqueue([]);
+  }
+
+  enqueue(operations: Operation[]): void {
+    if (this.#queued.push(operations) > 1) return;
+    this.flushed = this.flushed.then(() => this.#flush());
+    // Sessions report the failure when they wait for it.
+    this.flushed.catch(() => {});
+  }
+
+  async close(): Promise<void> {
+    this.enqueue([]);
+    await this.flushed.finally(() => this.store.close());
+  }
+
+  #diskOf(database: Database, id: number | undefined): Disk {
+    if (id === undefined) return new Disk(this, database, new Uint8Array());
+    this.#ids.set(database, id);
+    return new Disk(this, database, keyOf(FURTHER_DATABASE, id));
+  }
+
+  async #flush(): Promise<void> {
+    const { databases, next: { oid, position } } = this.cluster;
+    const operations = [
+      ...this.#queued.splice(0),
+      ...Array.from(databases.values(), ({ disk }) => disk?.takeCounters() ?? []),
+      operation(keyOf(HEADER), { format: FORMAT, oid, position }),
+    ].flat();
+    if (!this.#isClusterSaved) operations.push(this.#clusterOperation());
+    this.#isClusterSaved = true;
+    try {
+      await this.store.write(operations, { sync: true });
+    } catch (error) {
+      throw new SqlError("58030", `could not write to the database: ${(error as Error).message}`, {
+        hint: "Remove the cause and open the database again.",
+      });
+    }
+  }
+
+  #clusterOperation(): Operation {
+    const { identifier, storedSettings, databases, first } = this.cluster;
+    const further = [...databases].filter(([, database]) => database !== first);
+    return operation(keyOf(CLUSTER), {
+      identifier,
+      settings: [...storedSettings],
+      databases: further.map(([name, database]) => [name, this.#ids.get(database)]),
+    });
+  }
+
+  /** Returns `false` for an empty store. */
+  #readHeader(path: string | URL): boolean {
+    const [entry] = this.store.iterator({ limit: 1 });
+    if (!entry) return false;
+    const isHeader = Buffer.compare(entry[0], keyOf(HEADER)) === 0;
+    const { format, ...next } = isHeader ? parseJson(entry[1]) : { format: undefined };
+    if (format !== FORMAT) {
+      const reason = format
+        ? `it has format ${format}, and this version reads format ${FORMAT}`
+        : "it is not a SQL database";
+      throw new SqlError("55000", `cannot open "${path}": ${reason}`);
+    }
+    Object.assign(this.cluster.next, next);
+    return true;
+  }
+
+  async #load(): Promise<void> {
+    const { cluster } = this;
+    const disks = [this.#diskOf(cluster.first, undefined)];
+    const bytes = this.store.getSync(keyOf(CLUSTER));
+    const { identifier = cluster.identifier, settings, databases = [] } = bytes
+      ? parseJson(bytes)
+      : {};
+    cluster.identifier = identifier;
+    cluster.storedSettings = new Map(settings);
+    for (const [name, id] of databases) {
+      if (cluster.databases.has(name)) {
+        throw new SqlError("42P04", `database "${name}" already exists`, {
+          hint: "The database option names the first database, and does not select another.",
+        });
+      }
+      disks.push(this.#diskOf(cluster.create(name), id));
+    }
+    for (const disk of disks) await disk.load();
+    for (const disk of disks) disk.database.disk = disk;
+    cluster.settings = cluster.storedSettings;
+  }
+}
