@@ -15,16 +15,18 @@ import { serveClient } from "./wire/startup.ts";
 
 /** Options of {@linkcode Engine.open}. */
 export interface EngineOptions {
-  /** The name of the database; `postgres` by default. */
+  /** The name of the first database; `postgres` by default. */
   database?: string;
-  /** The name of its one role; `postgres` by default. */
+  /** The name of the first role, a superuser; `postgres` by default. */
   user?: string;
   /**
    * The estimated size at which a result, a sort, a hash table or the rows that one statement writes
    * fail with 53200; 256 MiB by default.
    */
   maxQueryBytes?: number;
-  /** The folders whose files `COPY … FROM 'file'` may read; none by default. */
+  /** The same limit for the stored rows and all running statements of one database; 2 GiB by default. */
+  maxDatabaseBytes?: number;
+  /** The folders whose files foreign tables and `COPY … FROM 'file'` may read; none by default. */
   readableFolders?: readonly string[];
 }
 
@@ -60,19 +62,24 @@ export class Engine implements AsyncDisposable {
       "database",
       "user",
       "maxQueryBytes",
+      "maxDatabaseBytes",
       "readableFolders",
     ]);
     const {
       database: name = "postgres",
       user = "postgres",
       maxQueryBytes = 256 * 1024 * 1024,
+      maxDatabaseBytes = 2 ** 31,
       readableFolders = [],
     } = options;
-    if (!(maxQueryBytes > 0)) throw new RangeError("maxQueryBytes must be a positive number");
+    if (!(maxQueryBytes > 0 && maxDatabaseBytes > 0)) {
+      throw new RangeError("maxQueryBytes and maxDatabaseBytes must be positive numbers");
+    }
     const cluster = new Cluster(STAGES, {
       database: name,
       user,
       maxQueryBytes,
+      maxDatabaseBytes,
       readableFolders: readableFolders.map((folder) => resolve(folder)),
     });
     if (path !== undefined) {

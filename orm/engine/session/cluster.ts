@@ -1,4 +1,5 @@
 import { FIRST_USER_OID } from "../catalog/objects.ts";
+import { SqlError } from "../sql_error.ts";
 import type { Stages } from "../stages.ts";
 import type { Folder } from "../storage/folder.ts";
 import { type Backend, dropTemporary } from "./backend.ts";
@@ -21,6 +22,12 @@ export class Cluster {
 
   constructor(readonly stages: Stages, readonly config: DatabaseConfig) {
     this.first = this.create(config.database);
+  }
+
+  database(name: string): Database {
+    const database = this.databases.get(name);
+    if (!database) throw new SqlError("3D000", `database "${name}" does not exist`);
+    return database;
   }
 
   /** The sessions of all databases. */

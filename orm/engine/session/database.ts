@@ -18,6 +18,7 @@ export interface DatabaseConfig {
   readonly database: string;
   readonly user: string;
   readonly maxQueryBytes: number;
+  readonly maxDatabaseBytes: number;
   readonly readableFolders: readonly string[];
 }
 
