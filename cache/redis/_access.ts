@@ -29,7 +29,10 @@ export class Access {
   touch(dict: Dict<Value>, at: number): void {
     const { engine } = this;
     const meta = dict.meta!;
-    if (engine.current !== null && engine.current.noTouch && engine.currentName !== "touch") return;
+    if (
+      engine.running.client !== null && engine.running.client.noTouch &&
+      engine.running.name !== "touch"
+    ) return;
     if (!this.lfu) meta[at] = (engine.now / 1000) >>> 0;
     else meta[at] = lfuIncrement(meta[at]!, engine.now, engine.config);
   }

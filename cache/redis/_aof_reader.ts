@@ -36,7 +36,7 @@ export function replayAof(
     if (command === undefined) {
       throw new CommandError(`unknown command '${args[0]!.slice(0, 64)}'`);
     }
-    engine.call(client, command, args);
+    engine.dispatcher.call(client, command, args);
   };
   engine.loading = true;
   try {

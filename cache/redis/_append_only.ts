@@ -7,7 +7,8 @@
  * it succeeds. After a sync that fails nobody knows what the disk holds, so nothing more is written to that file:
  * only a rewrite, which leaves it behind, ends that.
  */
-import type { Effect, EffectSink, Engine } from "./_engine.ts";
+import type { Effect, EffectSink } from "./_effects.ts";
+import type { Engine } from "./_engine.ts";
 import { AofManifest } from "./_aof_manifest.ts";
 import { AofError, countCommands, hasPreamble, replayAof } from "./_aof_reader.ts";
 import { exists, type Files, folderOf, reasonOf, writeAll } from "./_files.ts";
@@ -111,8 +112,8 @@ export class AppendOnly implements EffectSink {
   }
 
   #attach(): void {
-    this.engine.sink = this;
-    this.engine.beforeFlush = this.#onFlush;
+    this.engine.effects.sink = this;
+    this.engine.output.beforeFlush = this.#onFlush;
   }
 
   /** Runs all files of the set. */
@@ -200,7 +201,9 @@ export class AppendOnly implements EffectSink {
   append(effects: readonly Effect[]): void {
     this.#pending.add(effects);
     this.#added = true;
-    if (this.#pending.length > BUFFER_BYTES && this.engine.sinkFault === "") this.#write();
+    if (this.#pending.length > BUFFER_BYTES && this.engine.admission.sinkFault === "") {
+      this.#write();
+    }
   }
 
   /** Writes what was collected; false when that failed. Whatever reached the file in part is cut off again. */
@@ -254,24 +257,24 @@ export class AppendOnly implements EffectSink {
 
   #failed(what: string, error: unknown): void {
     const fault = `Errors ${what} the AOF file: ${reasonOf(error)}`;
-    if (this.engine.sinkFault === "") {
+    if (this.engine.admission.sinkFault === "") {
       this.engine.log("warning", `${fault}. Writes are refused until it can be written again.`);
     }
-    this.engine.sinkFault = fault;
+    this.engine.admission.sinkFault = fault;
   }
 
   #poison(what: string, error: unknown): void {
     this.#poisoned = true;
-    this.engine.sinkFault = `Errors ${what} the AOF file: ${reasonOf(error)}`;
+    this.engine.admission.sinkFault = `Errors ${what} the AOF file: ${reasonOf(error)}`;
     this.engine.log(
       "warning",
-      `${this.engine.sinkFault}. Writes are refused until a rewrite has put a new file in its place.`,
+      `${this.engine.admission.sinkFault}. Writes are refused until a rewrite has put a new file in its place.`,
     );
   }
 
   #recovered(): void {
-    if (this.engine.sinkFault === "" || this.#poisoned) return;
-    this.engine.sinkFault = "";
+    if (this.engine.admission.sinkFault === "" || this.#poisoned) return;
+    this.engine.admission.sinkFault = "";
     this.engine.log("warning", "The AOF file can be written again, and lacks nothing.");
   }
 
@@ -298,7 +301,7 @@ export class AppendOnly implements EffectSink {
   readonly #onFlush = (): void => {
     if (this.#pending.length === 0 && !this.#unsynced) return;
     // While writing fails, the clock tries again; only what was added since then has to be refused.
-    if (this.engine.sinkFault !== "" && !this.#added) return;
+    if (this.engine.admission.sinkFault !== "" && !this.#added) return;
     const start = performance.now();
     this.#added = false;
     if (this.engine.config.text("appendfsync") === "always") {
@@ -309,7 +312,7 @@ export class AppendOnly implements EffectSink {
 
   /** Drops the replies of writes that could not be made durable, with their connections. */
   #refuseReplies(): void {
-    for (const client of this.engine.withOutput) {
+    for (const client of this.engine.output.clients) {
       client.out = "";
       client.closing = true;
     }
@@ -345,7 +348,7 @@ export class AppendOnly implements EffectSink {
       kept = manifest.files.length;
       // What a poisoned file lacks is in the image.
       if (this.#poisoned) this.#pending.clear();
-      else if (!this.#write() || !this.#sync()) throw new Error(this.engine.sinkFault);
+      else if (!this.#write() || !this.#sync()) throw new Error(this.engine.admission.sinkFault);
       this.#openIncrement();
     };
     const done = await this.images.write(manifest.pathOf(base), true, onStart, dropped);
@@ -373,22 +376,22 @@ export class AppendOnly implements EffectSink {
   /** Writes and syncs everything, then closes the file. */
   close(): void {
     if (this.#fd < 0) return;
-    this.engine.flushEffects();
+    this.engine.effects.flush();
     if (this.#write()) this.#sync();
     this.#release(this.#fd);
     this.#fd = -1;
     // What could not be written will be in the base of the next set: it must not follow that too.
     this.#pending.clear();
-    this.engine.sink = null;
-    this.engine.beforeFlush = null;
-    this.engine.sinkFault = "";
+    this.engine.effects.sink = null;
+    this.engine.output.beforeFlush = null;
+    this.engine.admission.sinkFault = "";
     this.#poisoned = false;
   }
 
   /** Writes and syncs everything; false when something could not be. */
   async finish(): Promise<boolean> {
     if (this.#fd < 0) return true;
-    this.engine.flushEffects();
+    this.engine.effects.flush();
     const written = this.#write() && this.#sync();
     await this.#syncing;
     return written && !this.#poisoned;

@@ -1,7 +1,7 @@
 /** What happens by the clock: expiry, eviction, timeouts, statistics, scheduled persistence. */
 import type { Db } from "./_db.ts";
-import { lfuDecay } from "./_access.ts";
 import type { Engine } from "./_engine.ts";
+import { exceedsOutputLimit } from "./_output.ts";
 import type { Persistence } from "./_persistence.ts";
 
 /** Time that expiry takes at once. */
@@ -10,8 +10,6 @@ const EXPIRE_BUDGET_MS = 4;
 const EXPIRE_PAUSE_MS = 12;
 /** Keys that are sampled at a time. */
 const EXPIRE_SAMPLE = 20;
-/** Keys evicted before a command at most. */
-const MAX_EVICTIONS = 10_000;
 /** Least value of maxmemory-clients that counts, so that a connection can always raise it again. */
 const MIN_CLIENTS_BYTES = 128 * 1024;
 
@@ -27,15 +25,12 @@ export class Background {
   #lastPing = Date.now();
   #lastSample = 0;
   #expireDb = 0;
-  #evictDb = 0;
 
   /**
    * @param engine The server's state.
    * @param persistence The files.
    */
-  constructor(readonly engine: Engine, readonly persistence: Persistence) {
-    engine.makeRoom = () => this.#makeRoom();
-  }
+  constructor(readonly engine: Engine, readonly persistence: Persistence) {}
 
   /** Starts the timer, again when `hz` has changed. */
   start(): void {
@@ -54,26 +49,22 @@ export class Background {
   #tick(): void {
     const { engine } = this;
     // Nothing changes while a script is half done.
-    if (engine.isSuspended) return;
+    if (engine.suspension.isActive) return;
     engine.now = Date.now();
     const start = performance.now();
     this.#expireCycle();
     this.#sample();
     this.#clients();
     this.#evictClients();
-    if (engine.pausedClients.length > 0 && engine.pauseUntil <= engine.now) {
-      const clients = engine.pausedClients;
-      engine.pausedClients = [];
-      for (const client of clients) if (!client.closing) engine.host?.resume(client);
-    }
-    if (engine.config.number("maxmemory") > 0 && !engine.pausedWrites) this.#makeRoom();
+    engine.pause.tick();
+    if (engine.config.number("maxmemory") > 0 && !engine.pause.isActive) engine.memory.makeRoom();
     this.persistence.tick();
     const pause = engine.config.number("repl-ping-replica-period") * 1000;
-    if (engine.feed !== null && engine.now - this.#lastPing > pause) {
+    if (engine.effects.feed !== null && engine.now - this.#lastPing > pause) {
       this.#lastPing = engine.now;
       engine.followers.ping();
     }
-    engine.flushEffects();
+    engine.effects.flush();
     engine.tracking.flushBroadcasts();
     engine.finish();
     const usec = (performance.now() - start) * 1000;
@@ -101,7 +92,7 @@ export class Background {
     this.#lastIn = stats.bytesIn;
     this.#lastOut = stats.bytesOut;
     this.#lastSample = engine.now;
-    engine.usedMemory();
+    engine.memory.used();
   }
 
   #clients(): void {
@@ -109,7 +100,7 @@ export class Background {
     const timeout = engine.config.number("timeout") * 1000;
     for (const client of engine.clients.values()) {
       if (client.transport === null) continue;
-      if (client.softLimitSince > 0) engine.checkOutputLimit(client, 0);
+      if (client.softLimitSince > 0) exceedsOutputLimit(engine, client, 0);
       const idle = engine.now - client.lastActive;
       if (idle > 2000) client.parser.shrink();
       if (
@@ -143,7 +134,7 @@ export class Background {
 
   #expireCycle(): void {
     const { engine } = this;
-    if (!engine.activeExpire || engine.pauseUntil > engine.now) return;
+    if (!engine.activeExpire || engine.pause.isActive) return;
     const start = performance.now();
     const { dbs } = engine;
     for (let n = 0; n < dbs.length; n++) {
@@ -154,10 +145,10 @@ export class Background {
         // Many keys have expired: go on soon, so that their memory is not held for long.
         this.#moreExpiry ??= setTimeout(() => {
           this.#moreExpiry = undefined;
-          if (engine.isSuspended) return;
+          if (engine.suspension.isActive) return;
           engine.now = Date.now();
           this.#expireCycle();
-          engine.flushEffects();
+          engine.effects.flush();
           engine.finish();
         }, EXPIRE_PAUSE_MS);
         break;
@@ -189,66 +180,5 @@ export class Background {
         (expired * 100 / sample) * 0.05;
       if (expired * 10 <= sample || performance.now() - start > EXPIRE_BUDGET_MS) return;
     }
-  }
-
-  /** Evicts until memory is below the limit; false when nothing can go. */
-  #makeRoom(): boolean {
-    const { engine } = this;
-    const limit = engine.config.number("maxmemory");
-    if (limit === 0) return true;
-    const policy = engine.config.text("maxmemory-policy");
-    // Exact only where it decides: a walk over all clients for every command would be slow.
-    let used = engine.roughMemory();
-    if (used <= limit) return true;
-    used = engine.usedMemory();
-    if (used <= limit) return true;
-    if (policy === "noeviction") return false;
-    for (let n = 0; n < MAX_EVICTIONS && used > limit; n++) {
-      const victim = this.#victim(policy);
-      if (victim === undefined) return false;
-      const [db, key] = victim;
-      const before = db.bytes;
-      db.remove(key);
-      used -= before - db.bytes;
-      engine.stats.evictedKeys++;
-      engine.alsoPropagate(db.index, [engine.evictionDeletion, key]);
-      engine.pubsub.notify("e", "evicted", key, db.index);
-      db.changed(key, null);
-    }
-    engine.flushEffects();
-    return used <= limit;
-  }
-
-  #victim(policy: string): [Db, string] | undefined {
-    const { engine } = this;
-    const { dbs, config } = engine;
-    const volatile = policy.startsWith("volatile");
-    const samples = config.number("maxmemory-samples");
-    let best: [Db, string] | undefined;
-    let bestScore = -Infinity;
-    for (let n = 0; n < dbs.length; n++) {
-      const db = dbs[this.#evictDb++ % dbs.length]!;
-      const table = volatile ? db.expires : db.dict;
-      if (table.size === 0) continue;
-      const random = policy.endsWith("random");
-      for (let i = 0; i < (random ? 1 : samples); i++) {
-        const key = table.keys[table.randomAt()]!;
-        let score: number;
-        if (random) score = 0;
-        else if (policy === "volatile-ttl") score = -db.expires.get(key)!;
-        else {
-          const word = db.dict.meta![db.dict.find(key)]!;
-          score = policy.endsWith("lfu")
-            ? 255 - lfuDecay(word, engine.now, config)
-            : Math.floor(engine.now / 1000) - word;
-        }
-        if (score > bestScore) {
-          bestScore = score;
-          best = [db, key];
-        }
-      }
-      if (random && best !== undefined) return best;
-    }
-    return best;
   }
 }

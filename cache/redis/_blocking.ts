@@ -35,14 +35,14 @@ export class Blocking {
       retry,
       timedOut,
       timer: undefined,
-      command: engine.commands.get(engine.currentName)!,
+      command: engine.commands.get(engine.running.name)!,
     };
     this.count++;
     if (timeoutMs > 0) {
       const late = (): void => {
         if (client.blocked === null) return;
         // A script is half done: whoever waits does so until it has ended.
-        if (engine.isSuspended) {
+        if (engine.suspension.isActive) {
           client.blocked.timer = setTimeout(late, 1);
           return;
         }
@@ -107,7 +107,11 @@ export class Blocking {
             // A look at an expired key would delete it; only who reads for a group waits for absence.
             const gone = !db.dict.has(key) || db.isExpired(key);
             if (gone && blocked.command.name !== "xreadgroup") continue;
-            const served = this.engine.callAgain(client, blocked.command, () => blocked.retry(key));
+            const served = this.engine.dispatcher.callAgain(
+              client,
+              blocked.command,
+              () => blocked.retry(key),
+            );
             if (served) this.release(client);
           }
         }

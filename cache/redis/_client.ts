@@ -4,6 +4,7 @@ import type { Command } from "./_command.ts";
 import type { Debugger } from "./_debugger.ts";
 import type { Engine } from "./_engine.ts";
 import { formatDouble } from "./_numbers.ts";
+import { exceedsOutputLimit } from "./_output.ts";
 import { RequestParser } from "./resp.ts";
 import { allocate, utf8, writeLatin1 } from "./_values.ts";
 
@@ -166,7 +167,19 @@ export class Client {
     this.queue = null;
     this.queueBytes = 0;
     this.queueFailed = false;
-    this.engine.unwatch(this);
+    this.unwatch();
+  }
+
+  /** Forgets the watched keys. */
+  unwatch(): void {
+    for (const { db, key } of this.watching) {
+      const watchers = db.watched.get(key);
+      watchers?.delete(this);
+      if (watchers?.size === 0) db.watched.delete(key);
+    }
+    this.watching = [];
+    this.staleWatches = 0;
+    this.dirtyWatch = false;
   }
 
   /** A watched key changed. */
@@ -184,13 +197,13 @@ export class Client {
     if (this.transport === null) return;
     this.out += text;
     if (!this.scheduled) this.schedule();
-    if (this.out.length > SPILL_CHARS && this.engine.maySpill(this.out.length)) this.spill();
+    if (this.out.length > SPILL_CHARS && this.engine.output.maySpill(this.out.length)) this.spill();
   }
 
   /** Puts the client on the list of those with output. */
   schedule(): void {
     this.scheduled = true;
-    this.engine.withOutput.push(this);
+    this.engine.output.clients.push(this);
   }
 
   /** Hands what was written so far to the connection. */
@@ -200,7 +213,7 @@ export class Client {
     this.out = "";
     if (this.transport === null) return;
     // Beyond its limit a client gets nothing more, not the reply that broke it either.
-    if (this.engine.checkOutputLimit(this, text.length)) return;
+    if (exceedsOutputLimit(this.engine, this, text.length)) return;
     const bytes = allocate(text.length);
     writeLatin1(bytes, text);
     this.bytesOut += text.length;
@@ -220,7 +233,7 @@ export class Client {
   error(text: string, isCounted = false): void {
     this.errors++;
     if (/[\r\n]/.test(text)) text = text.replace(/[\r\n]/g, " ");
-    if (!isCounted) this.engine.countError(text);
+    if (!isCounted) this.engine.stats.countError(text);
     this.raw(`-${text}\r\n`);
   }
   /** Integer. */

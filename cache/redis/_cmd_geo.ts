@@ -103,14 +103,14 @@ function geoadd(client: Client, args: string[]): void {
     const [longitude, latitude] = position(args[at]!, args[at + 1]!);
     request.push(String(encode(longitude, latitude)), args[at + 2]!);
   }
-  const outer = engine.currentName;
-  engine.currentName = "zadd";
+  const outer = engine.running.name;
+  engine.running.name = "zadd";
   try {
     engine.commands.get("zadd")!.run(client, request);
   } finally {
-    engine.currentName = outer;
+    engine.running.name = outer;
   }
-  engine.rewritten = [["ZADD", ...request.slice(1)]];
+  engine.running.rewritten = [["ZADD", ...request.slice(1)]];
 }
 
 function geohash(client: Client, args: string[]): void {
@@ -376,7 +376,7 @@ function search(
     } else if (kind === "search" && storing && option === "storedist") storeDistance = true;
     else throw SYNTAX_ERROR;
   }
-  const name = engine.currentName.toUpperCase();
+  const name = engine.running.name.toUpperCase();
   if (target !== undefined && (withDistance || withHash || withCoordinates)) {
     throw new CommandError(
       kind === "search"

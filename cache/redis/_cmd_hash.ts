@@ -21,7 +21,7 @@ function open(db: Db, key: string): HashValue {
 function hset(client: Client, args: string[]): void {
   const { db, engine } = client;
   if (args.length % 2 !== 0) {
-    throw new CommandError(`ERR wrong number of arguments for '${engine.currentName}' command`);
+    throw new CommandError(`ERR wrong number of arguments for '${engine.running.name}' command`);
   }
   const hash = open(db, args[1]!);
   let added = 0;
@@ -29,7 +29,7 @@ function hset(client: Client, args: string[]): void {
   db.touch(args[1]!, hash);
   engine.dirty += (args.length - 2) / 2 - 1;
   if (engine.pubsub.notifyFlags !== 0) engine.pubsub.notify("h", "hset", args[1]!, db.index);
-  if (engine.currentName === "hmset") client.ok();
+  if (engine.running.name === "hmset") client.ok();
   else client.int(added);
 }
 
@@ -109,7 +109,7 @@ function hincrbyfloat(client: Client, args: string[]): void {
   const hash = open(db, args[1]!);
   hash.fields.set(args[2]!, sum);
   db.touch(args[1]!, hash);
-  engine.rewritten = [["HSET", args[1]!, args[2]!, sum]];
+  engine.running.rewritten = [["HSET", args[1]!, args[2]!, sum]];
   engine.pubsub.notify("h", "hincrbyfloat", args[1]!, db.index);
   client.bulk(sum);
 }

@@ -50,7 +50,7 @@ function expire(client: Client, args: string[], seconds: boolean, relative: bool
   const key = args[1]!;
   let at = bigInteger(args[2]!);
   const invalid = (): CommandError =>
-    new CommandError(`ERR invalid expire time in '${engine.currentName}' command`);
+    new CommandError(`ERR invalid expire time in '${engine.running.name}' command`);
   if (seconds) {
     if (at > INT64_MAX / 1000n || at < INT64_MIN / 1000n) throw invalid();
     at *= 1000n;
@@ -85,13 +85,13 @@ function expire(client: Client, args: string[], seconds: boolean, relative: bool
   if (when <= engine.now && !engine.loading) {
     db.remove(key);
     db.touch(key);
-    engine.rewritten = [[engine.deletion, key]];
+    engine.running.rewritten = [[engine.effects.deletion, key]];
     engine.pubsub.notify("g", "del", key, db.index);
     return client.int(1);
   }
   db.setExpiry(key, when);
   db.touch(key);
-  engine.rewritten = [["PEXPIREAT", key, at.toString()]];
+  engine.running.rewritten = [["PEXPIREAT", key, at.toString()]];
   engine.pubsub.notify("g", "expire", key, db.index);
   client.int(1);
 }
@@ -385,7 +385,7 @@ function restore(client: Client, args: string[]): void {
   if (expiry > 0 && expiry <= engine.now && !engine.loading) {
     if (existed) {
       db.touch(key);
-      engine.rewritten = [[engine.deletion, key]];
+      engine.running.rewritten = [[engine.effects.deletion, key]];
       engine.pubsub.notify("g", "del", key, db.index);
     }
     return client.ok();
@@ -394,7 +394,7 @@ function restore(client: Client, args: string[]): void {
   if (expiry > 0) {
     db.setExpiry(key, expiry);
     if (!absolute) {
-      engine.rewritten = [["RESTORE", key, String(expiry), ...args.slice(3), "ABSTTL"]];
+      engine.running.rewritten = [["RESTORE", key, String(expiry), ...args.slice(3), "ABSTTL"]];
     }
   }
   const at = db.dict.find(key);
@@ -431,7 +431,7 @@ function lookupPattern(client: Client, pattern: string, element: string): string
 
 function sort(client: Client, args: string[]): void {
   const { db, engine } = client;
-  const readOnly = engine.currentName === "sort_ro";
+  const readOnly = engine.running.name === "sort_ro";
   let descending = false;
   let alpha = false;
   let offset = 0;

@@ -41,7 +41,7 @@ function afterPop(client: Client, db: Db, key: string, list: ListValue, event: s
 function pop(client: Client, args: string[], left: boolean): void {
   if (args.length > 3) {
     throw new CommandError(
-      `ERR wrong number of arguments for '${client.engine.currentName}' command`,
+      `ERR wrong number of arguments for '${client.engine.running.name}' command`,
     );
   }
   const { db } = client;
@@ -231,7 +231,7 @@ function move(
     db.touch(source);
   } else db.touch(source, from);
   engine.dirty--; // a move counts as one change
-  engine.rewritten = [[
+  engine.running.rewritten = [[
     "LMOVE",
     source,
     target,
@@ -242,14 +242,14 @@ function move(
 }
 
 function lmove(client: Client, args: string[]): void {
-  const pair = client.engine.currentName === "rpoplpush"
+  const pair = client.engine.running.name === "rpoplpush"
     ? [false, true]
     : [side(args[3]!), side(args[4]!)];
   client.bulkOrNull(move(client, client.db, args[1]!, args[2]!, pair[0]!, pair[1]!));
 }
 
 function blmove(client: Client, args: string[]): void {
-  const old = client.engine.currentName === "brpoplpush";
+  const old = client.engine.running.name === "brpoplpush";
   const [fromLeft, toLeft] = old ? [false, true] : [side(args[3]!), side(args[4]!)];
   const wait = timeout(args[old ? 3 : 5]!);
   const { db, engine } = client;
@@ -278,7 +278,7 @@ function blockingPop(client: Client, args: string[], left: boolean): void {
     client.array(2);
     client.bulk(key);
     client.bulk((left ? list.popLeft() : list.popRight())!);
-    engine.rewritten = [[left ? "LPOP" : "RPOP", key]];
+    engine.running.rewritten = [[left ? "LPOP" : "RPOP", key]];
     afterPop(client, db, key, list, left ? "lpop" : "rpop");
     return true;
   };
@@ -319,7 +319,7 @@ function multiPop(client: Client, args: string[], blocking: boolean): void {
     client.bulk(key);
     client.array(number);
     for (let i = 0; i < number; i++) client.bulk((left ? list.popLeft() : list.popRight())!);
-    engine.rewritten = [[left ? "LPOP" : "RPOP", key, String(number)]];
+    engine.running.rewritten = [[left ? "LPOP" : "RPOP", key, String(number)]];
     afterPop(client, db, key, list, left ? "lpop" : "rpop");
     return true;
   };

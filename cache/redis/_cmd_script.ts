@@ -53,13 +53,13 @@ function run(client: Client, args: string[], byHash: boolean, readOnly: boolean)
 /** Starts a debugging session; it ends with the script, or with the reason why that cannot run. */
 function runDebugged(client: Client, args: string[], readOnly: boolean): void {
   if (client.inExec) throw new CommandError("ERR scripts cannot be debugged in a transaction");
-  client.engine.flushOutput();
+  client.engine.output.flush();
   const runner = client.debugMode === "yes" ? forkClient(client) : client;
   const { engine } = runner;
   client.debugger = runner.debugger = new Debugger(client, engine.scripts.scripting.lua, args[1]!);
   try {
     if (runner === client) return run(client, args, false, readOnly);
-    engine.execute(runner, args);
+    engine.dispatcher.execute(runner, args);
   } finally {
     if (engine.script === undefined) {
       client.debugger.end();

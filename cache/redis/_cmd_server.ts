@@ -97,7 +97,6 @@ function resetStatistics(engine: Engine): void {
   const { stats } = engine;
   const zeroed = new (stats.constructor as new () => typeof stats)();
   Object.assign(stats, zeroed, { peakMemory: stats.peakMemory });
-  engine.errorCounts.clear();
   for (const command of engine.commands.everything()) {
     command.calls =
       command.usec =
@@ -237,7 +236,7 @@ export function percentiles(command: Command, wanted: readonly number[]): string
 
 function memoryStats(client: Client): void {
   const { engine } = client;
-  const used = engine.usedMemory();
+  const used = engine.memory.used();
   const keysCount = engine.dbs.reduce((sum, db) => sum + db.size, 0);
   const dataset = engine.dbs.reduce((sum, db) => sum + db.bytes, 0);
   const rows: [string, number | string][] = [
@@ -272,7 +271,9 @@ function shutdown(client: Client, args: string[]): void {
       options.save = word === "save";
     } else if (word !== "now") throw SYNTAX_ERROR;
   }
-  if (engine.isSuspended && options.save !== false) throw new CommandError(engine.busyReply);
+  if (engine.suspension.isActive && options.save !== false) {
+    throw new CommandError(engine.suspension.busyReply);
+  }
   client.paused = true;
   engine.host!.shutdown(options).catch(() => {
     client.error("ERR Errors trying to SHUTDOWN. Check logs.");
@@ -360,12 +361,12 @@ export const SERVER_COMMANDS: readonly CommandRow[] = [
   ["waitaof", 4, "b", 0, 0, 0, (c, a) => {
     const local = integer(a[1]!);
     if (local > 1) throw new CommandError("ERR value is out of range, value must between 0 and 1");
-    if (local === 1 && c.engine.sink === null) {
+    if (local === 1 && c.engine.effects.sink === null) {
       throw new CommandError(
         "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.",
       );
     }
-    const isDurable = c.engine.sink?.makeDurable?.() ?? false;
+    const isDurable = c.engine.effects.sink?.makeDurable?.() ?? false;
     c.array(2);
     c.int(Number(isDurable));
     c.int(0);

@@ -4,7 +4,6 @@ import type { Client } from "./_client.ts";
 import type { Command, CommandRow } from "./_command.ts";
 import type { Engine } from "./_engine.ts";
 import { removeFrom } from "./_pubsub.ts";
-import { FLAG } from "./_flags.ts";
 import { dbOf, help } from "./_cmd_keys.ts";
 import { timeoutMs } from "./_args.ts";
 import { globMatch } from "./_glob.ts";
@@ -22,7 +21,6 @@ function multi(client: Client): void {
 }
 
 function exec(client: Client): void {
-  const { engine } = client;
   const queue = client.queue;
   if (queue === null) throw new CommandError("ERR EXEC without MULTI");
   if (client.queueFailed) {
@@ -36,7 +34,7 @@ function exec(client: Client): void {
     client.leaveTransaction();
     return client.nullArray();
   }
-  engine.unwatch(client);
+  client.unwatch();
   client.queue = null;
   client.queueBytes = 0;
   client.inExec = true;
@@ -53,9 +51,9 @@ function runQueue(
 ): void {
   const { engine } = client;
   for (let i = from; i < queue.length; i++) {
-    engine.call(client, queue[i]!.command, queue[i]!.args);
-    if (engine.hasGivenWay) {
-      return engine.afterSuspension(() => runQueue(client, queue, i + 1, errors));
+    engine.dispatcher.call(client, queue[i]!.command, queue[i]!.args);
+    if (engine.suspension.hasGivenWay) {
+      return engine.suspension.afterwards(() => runQueue(client, queue, i + 1, errors));
     }
     if (client.closing) break;
   }
@@ -139,12 +137,12 @@ function unsubscribe(
 function publish(client: Client, args: string[]): void {
   const { engine } = client;
   client.int(engine.pubsub.publish(args[1]!, args[2]!));
-  if (engine.feed !== null) engine.alsoPropagate(client.db.index, args);
+  if (engine.effects.feed !== null) engine.effects.add(client.db.index, args);
 }
 
 function spublish(client: Client, args: string[]): void {
   const { engine } = client;
-  if (engine.feed !== null) engine.alsoPropagate(client.db.index, args);
+  if (engine.effects.feed !== null) engine.effects.add(client.db.index, args);
   client.int(engine.pubsub.publishToShard(args[1]!, args[2]!));
 }
 
@@ -459,11 +457,7 @@ function pause(client: Client, args: string[]): void {
   if (mode !== "all" && mode !== "write") {
     throw new CommandError("ERR CLIENT PAUSE mode must be WRITE or ALL");
   }
-  if (engine.pauseUntil <= engine.now || mode === "all") engine.pauseWritesOnly = mode === "write";
-  engine.pauseUntil = Math.max(
-    engine.pauseUntil > engine.now ? engine.pauseUntil : 0,
-    engine.now + ms,
-  );
+  engine.pause.begin(ms, mode === "write");
   client.ok();
 }
 
@@ -650,7 +644,7 @@ export const CLIENT_COMMANDS: readonly CommandRow[] = [
   ["unblock", -3, "salt", 0, 0, 0, unblock, "Ends the waiting of a connection"],
   ["pause", -3, "salt", 0, 0, 0, pause, "Suspends commands for a while"],
   ["unpause", 2, "salt", 0, 0, 0, (c) => {
-    c.engine.pauseUntil = 0;
+    c.engine.pause.until = 0;
     c.ok();
   }, "Ends a pause"],
   ["no-evict", 3, "salt", 0, 0, 0, (c, a) => {
@@ -753,7 +747,7 @@ export const TRANSACTION_COMMANDS: readonly CommandRow[] = [
   }, "Drops a transaction"],
   ["watch", -2, "sltFB", 1, -1, 1, watch, "Lets the transaction depend on keys"],
   ["unwatch", 1, "sltFB", 0, 0, 0, (c) => {
-    c.engine.unwatch(c);
+    c.unwatch();
     c.ok();
   }, "Forgets the watched keys"],
 ];
@@ -851,37 +845,3 @@ export const CONNECTION_COMMANDS: readonly CommandRow[] = [
   }, "Chooses the database"],
   ["client", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "State of connections"],
 ];
-
-const SPREADING = new Set(["publish", "spublish", "pfcount"]);
-
-/** Whether a script or a function may write: unless it declares that it does not. */
-function scriptMayWrite(
-  { scripts, functions }: Engine,
-  name: string,
-  args: readonly string[],
-): boolean {
-  const called = args[1] ?? "";
-  switch (name) {
-    case "eval":
-      return !/^#!lua\b[^\n]*\bno-writes\b/.test(called);
-    case "evalsha":
-      return scripts.get(called.toLowerCase())?.flags.noWrites !== true;
-    case "fcall":
-      return functions.get(called)?.flags.noWrites !== true;
-  }
-  return false;
-}
-
-/** Whether a command may change data: CLIENT PAUSE WRITE. */
-export function mayWrite({ engine, queue }: Client, args: readonly string[]): boolean {
-  const command = engine.commands.lookup(args);
-  if (command === undefined) return false;
-  const { name, flags } = command;
-  if (name === "exec") {
-    return queue?.some((each) =>
-      (each.command.flags & FLAG.write) !== 0 || SPREADING.has(each.command.name) ||
-      scriptMayWrite(engine, each.command.name, each.args)
-    ) ?? false;
-  }
-  return (flags & FLAG.write) !== 0 || SPREADING.has(name) || scriptMayWrite(engine, name, args);
-}

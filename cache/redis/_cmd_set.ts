@@ -139,12 +139,14 @@ function spop(client: Client, args: string[]): void {
   if (count >= set.members.size && taken.length > 0 && set.members.has(taken[0]!)) {
     db.remove(key);
     engine.pubsub.notify("g", "del", key, db.index);
-    engine.rewritten = counted ? [[engine.deletion, key]] : [["SREM", key, taken[0]!]];
+    engine.running.rewritten = counted
+      ? [[engine.effects.deletion, key]]
+      : [["SREM", key, taken[0]!]];
     db.touch(key);
   } else {
-    engine.rewritten = [];
+    engine.running.rewritten = [];
     for (let i = 0; i < taken.length; i += 1024) {
-      engine.rewritten.push(["SREM", key, ...taken.slice(i, i + 1024)]);
+      engine.running.rewritten.push(["SREM", key, ...taken.slice(i, i + 1024)]);
     }
     db.touch(key, set);
   }

@@ -196,9 +196,9 @@ function xadd(client: Client, args: string[]): void {
   if (how !== undefined && trim(client, stream, how) > 0) {
     engine.pubsub.notify("t", "xtrim", key, db.index);
   }
-  engine.rewritten = [["XADD", key, formatId(id), ...fields]];
+  engine.running.rewritten = [["XADD", key, formatId(id), ...fields]];
   if (how !== undefined) {
-    engine.rewritten.push(["XTRIM", key, "MAXLEN", "=", String(stream.entries.size)]);
+    engine.running.rewritten.push(["XTRIM", key, "MAXLEN", "=", String(stream.entries.size)]);
   }
   db.touch(key, stream);
   engine.pubsub.notify("t", "xadd", key, db.index);
@@ -280,7 +280,7 @@ function xtrim(client: Client, args: string[]): void {
   const count = trim(client, stream, how);
   if (count > 0) {
     db.touch(args[1]!, stream);
-    engine.rewritten = [["XTRIM", args[1]!, "MAXLEN", "=", String(stream.entries.size)]];
+    engine.running.rewritten = [["XTRIM", args[1]!, "MAXLEN", "=", String(stream.entries.size)]];
     engine.pubsub.notify("t", "xtrim", args[1]!, db.index);
   }
   client.int(count);
@@ -446,10 +446,10 @@ function deliver(
       ]);
     }
     // XCLAIM makes the consumer by itself.
-    const earlier = (engine.rewritten ?? []).filter((effect) =>
+    const earlier = (engine.running.rewritten ?? []).filter((effect) =>
       noAck || effect[1] !== "CREATECONSUMER" || effect[2] !== key
     );
-    engine.rewritten = [...earlier, ...effects];
+    engine.running.rewritten = [...earlier, ...effects];
     db.touch(key, stream);
   }
   replyEntries(client, entries);
@@ -500,7 +500,7 @@ function xread(client: Client, args: string[], grouped: boolean): void {
   }
   if (streamsAt === 0) throw SYNTAX_ERROR;
   const number = (args.length - streamsAt) / 2;
-  const name = engine.currentName;
+  const name = engine.running.name;
   if (!Number.isInteger(number)) {
     const symbol = grouped ? "ID or '>'" : "ID or '$'";
     throw new CommandError(
@@ -555,7 +555,13 @@ function xread(client: Client, args: string[], grouped: boolean): void {
       return consumer;
     }
     const made = newConsumer(client, group, key, consumerName);
-    (engine.rewritten ??= []).push(["XGROUP", "CREATECONSUMER", key, groupName, consumerName]);
+    (engine.running.rewritten ??= []).push([
+      "XGROUP",
+      "CREATECONSUMER",
+      key,
+      groupName,
+      consumerName,
+    ]);
     db.touch(key, value);
     return made;
   };
@@ -601,7 +607,7 @@ function xread(client: Client, args: string[], grouped: boolean): void {
     if (hasNews(i, value)) ready.push(i);
     else if (grouped) consumerOf(value.groups.get(groupName)!, key, value);
   });
-  if (grouped) engine.rewritten ??= [];
+  if (grouped) engine.running.rewritten ??= [];
   if (ready.length > 0) {
     begin(ready.length);
     for (const i of ready) serve(i, db.peek(keys[i]!) as StreamValue, false);
@@ -913,7 +919,7 @@ function xclaim(client: Client, args: string[]): void {
     if (justId) client.bulk(formatId(id));
     else replyEntry(client, id, stream.entries.get(id));
   }
-  engine.rewritten = [["XGROUP", "CREATECONSUMER", key, args[2]!, args[3]!], ...effects];
+  engine.running.rewritten = [["XGROUP", "CREATECONSUMER", key, args[2]!, args[3]!], ...effects];
   if (effects.length > 0) db.touch(key, stream);
 }
 
@@ -984,7 +990,7 @@ function xautoclaim(client: Client, args: string[]): void {
     else replyEntry(client, id, stream.entries.get(id));
   }
   client.bulks(deleted.map(formatId));
-  engine.rewritten = effects;
+  engine.running.rewritten = effects;
   if (effects.length > 1) db.touch(key, stream);
 }
 

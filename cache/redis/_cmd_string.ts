@@ -14,7 +14,7 @@ export function absoluteExpiry(
   text: string,
   seconds: boolean,
   relative: boolean,
-  name = client.engine.currentName,
+  name = client.engine.running.name,
 ): number {
   let at = bigInteger(text);
   const invalid = (): CommandError =>
@@ -85,7 +85,7 @@ function set(client: Client, args: string[]): void {
     if (exists) {
       db.remove(key);
       db.touch(key);
-      engine.rewritten = [[engine.deletion, key]];
+      engine.running.rewritten = [[engine.effects.deletion, key]];
       engine.pubsub.notify("g", "del", key, db.index);
     }
     if (wantOld) client.bulkOrNull(old);
@@ -96,9 +96,9 @@ function set(client: Client, args: string[]): void {
   if (expiry > 0) {
     db.setExpiry(key, expiry);
     // What is absolute already goes on as it was sent.
-    if (!absolute) engine.rewritten = [["SET", key, value, "PXAT", String(expiry)]];
+    if (!absolute) engine.running.rewritten = [["SET", key, value, "PXAT", String(expiry)]];
   } else if (condition !== "" || wantOld) {
-    engine.rewritten = [keep ? ["SET", key, value, "KEEPTTL"] : ["SET", key, value]];
+    engine.running.rewritten = [keep ? ["SET", key, value, "KEEPTTL"] : ["SET", key, value]];
   }
   db.touch(key);
   engine.pubsub.notify("$", "set", key, db.index);
@@ -124,7 +124,7 @@ function setWithExpiry(client: Client, args: string[], seconds: boolean): void {
   db.put(key, args[3]!);
   db.setExpiry(key, expiry);
   db.touch(key);
-  engine.rewritten = [["SET", key, args[3]!, "PXAT", String(expiry)]];
+  engine.running.rewritten = [["SET", key, args[3]!, "PXAT", String(expiry)]];
   engine.pubsub.notify("$", "set", key, db.index);
   engine.pubsub.notify("g", "expire", key, db.index);
   client.ok();
@@ -136,7 +136,7 @@ function getset(client: Client, args: string[]): void {
   const old = db.readString(key);
   db.put(key, args[2]!);
   db.touch(key);
-  engine.rewritten = [["SET", key, args[2]!]];
+  engine.running.rewritten = [["SET", key, args[2]!]];
   engine.pubsub.notify("$", "set", key, db.index);
   client.bulkOrNull(old);
 }
@@ -148,7 +148,7 @@ function getdel(client: Client, args: string[]): void {
   if (old !== undefined) {
     db.remove(key);
     db.touch(key);
-    engine.rewritten = [["DEL", key]];
+    engine.running.rewritten = [["DEL", key]];
     engine.pubsub.notify("g", "del", key, db.index);
   }
   client.bulkOrNull(old);
@@ -174,17 +174,17 @@ function getex(client: Client, args: string[]): void {
   if (persist) {
     if (db.dropExpiry(key)) {
       db.touch(key);
-      engine.rewritten = [["PERSIST", key]];
+      engine.running.rewritten = [["PERSIST", key]];
       engine.pubsub.notify("g", "persist", key, db.index);
     }
   } else if (expiry > 0) {
     if (expiry <= engine.now && !engine.loading) {
       db.remove(key);
-      engine.rewritten = [[engine.deletion, key]];
+      engine.running.rewritten = [[engine.effects.deletion, key]];
       engine.pubsub.notify("g", "del", key, db.index);
     } else {
       db.setExpiry(key, expiry);
-      engine.rewritten = [["PEXPIREAT", key, String(expiry)]];
+      engine.running.rewritten = [["PEXPIREAT", key, String(expiry)]];
       engine.pubsub.notify("g", "expire", key, db.index);
     }
     db.touch(key);
@@ -204,11 +204,11 @@ function mget(client: Client, args: string[]): void {
 function mset(client: Client, args: string[]): void {
   if (args.length % 2 === 0) {
     throw new CommandError(
-      `ERR wrong number of arguments for '${client.engine.currentName}' command`,
+      `ERR wrong number of arguments for '${client.engine.running.name}' command`,
     );
   }
   const { db, engine } = client;
-  const onlyNew = engine.currentName === "msetnx";
+  const onlyNew = engine.running.name === "msetnx";
   if (onlyNew) {
     for (let i = 1; i < args.length; i += 2) {
       if (db.peek(args[i]!) !== undefined) return client.int(0);
@@ -270,7 +270,7 @@ function incrbyfloat(client: Client, args: string[]): void {
   const text = floatSum(current ?? "0", args[2]!, "ERR value is not a valid float");
   db.put(key, text, true);
   db.touch(key);
-  engine.rewritten = [["SET", key, text, "KEEPTTL"]];
+  engine.running.rewritten = [["SET", key, text, "KEEPTTL"]];
   engine.pubsub.notify("$", "incrbyfloat", key, db.index);
   client.bulk(text);
 }

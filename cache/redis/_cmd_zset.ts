@@ -82,7 +82,7 @@ function created(client: Client, key: string, zset: ZSetValue | undefined): ZSet
 function zadd(client: Client, args: string[]): void {
   const { db, engine } = client;
   const key = args[1]!;
-  let increment = engine.currentName === "zincrby";
+  let increment = engine.running.name === "zincrby";
   let nx = false;
   let xx = false;
   let gt = false;
@@ -408,7 +408,7 @@ function bzpop(client: Client, args: string[], highest: boolean): void {
     client.bulk(key);
     client.bulk(members[0]!);
     client.double(scores[0]!);
-    engine.rewritten = [[highest ? "ZPOPMAX" : "ZPOPMIN", key]];
+    engine.running.rewritten = [[highest ? "ZPOPMAX" : "ZPOPMIN", key]];
     afterRemoval(client, key, zset, highest ? "zpopmax" : "zpopmin");
     return true;
   };
@@ -455,7 +455,11 @@ function zmpop(client: Client, args: string[], blocking: boolean): void {
       client.bulk(member);
       client.double(scores[i]!);
     });
-    engine.rewritten = [[where === "max" ? "ZPOPMAX" : "ZPOPMIN", key, String(members.length)]];
+    engine.running.rewritten = [[
+      where === "max" ? "ZPOPMAX" : "ZPOPMIN",
+      key,
+      String(members.length),
+    ]];
     afterRemoval(client, key, zset, where === "max" ? "zpopmax" : "zpopmin");
     return true;
   };
@@ -506,7 +510,7 @@ type Operation = "zunion" | "zinter" | "zdiff";
 /** ZUNION, ZINTER, ZDIFF and what stores them. `at` is the position of numkeys. */
 function combine(client: Client, args: string[], operation: Operation, at: number): void {
   const { db, engine } = client;
-  const name = engine.currentName;
+  const name = engine.running.name;
   const count = integer(args[at]!);
   if (count < 1) throw new CommandError(`ERR at least 1 input key is needed for '${name}' command`);
   if (count > args.length - at - 1) throw SYNTAX_ERROR;

@@ -158,3 +158,13 @@ export function keyPositions(command: Command, args: string[]): number[] | undef
   for (let i = command.first; i <= last && i < args.length; i += command.step) positions.push(i);
   return positions;
 }
+
+/** Whether a request has a number of arguments that its command takes. */
+export function fitsArity({ arity }: Command, args: readonly string[]): boolean {
+  return arity > 0 ? args.length === arity : args.length >= -arity;
+}
+
+/** The error reply for a request that has not. */
+export function wrongArity(command: Command): string {
+  return `ERR wrong number of arguments for '${command.fullName}' command`;
+}

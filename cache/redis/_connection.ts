@@ -1,7 +1,6 @@
 /** A connection of a client: one reader, one writer, nothing copied that need not be. */
 import { Client, type Transport } from "./_client.ts";
 import { turn } from "../../parser/event_loop.ts";
-import { mayWrite } from "./_cmd_session.ts";
 import type { Engine } from "./_engine.ts";
 import type { Conn } from "./_listeners.ts";
 import { RespProtocolError } from "./resp.ts";
@@ -159,17 +158,11 @@ export class Connection implements Transport {
           client.debugger.take(args);
           continue;
         }
-        if (engine.mustWait(client)) {
+        if (engine.suspension.mustWait(client) || engine.pause.mustWait(client, args)) {
           this.#held = args;
           return;
         }
-        if (engine.pauseUntil > engine.now && this.#mustPause(args)) {
-          this.#held = args;
-          client.paused = true;
-          engine.pausedClients.push(client);
-          return;
-        }
-        engine.execute(client, args);
+        engine.dispatcher.execute(client, args);
         if (--left === 0) {
           left = CLOCK_INTERVAL;
           if (this.#turnMs + performance.now() - start > TURN_MS) return this.#giveWay();
@@ -180,11 +173,6 @@ export class Connection implements Transport {
       client.error(`ERR Protocol error: ${error.message}`);
       client.closing = true;
     }
-  }
-
-  #mustPause(args: readonly string[]): boolean {
-    if (this.#engine.pauseWritesOnly) return mayWrite(this.client, args);
-    return args[0]!.toLowerCase() !== "client";
   }
 
   /** Bytes not yet handed to the system. */

@@ -71,7 +71,7 @@ export class Db {
   /** Deletes a key when its time has passed; true when it did. */
   expireIfNeeded(key: string): boolean {
     if (this.expires.size === 0 || !this.isExpired(key)) return false;
-    if (this.engine.pausedWrites) return true;
+    if (this.engine.pause.isActive) return true;
     this.expireNow(key);
     return true;
   }
@@ -80,7 +80,7 @@ export class Db {
   expireNow(key: string): void {
     this.remove(key);
     this.engine.stats.expiredKeys++;
-    this.engine.alsoPropagate(this.index, [this.engine.expiryDeletion, key]);
+    this.engine.effects.add(this.index, [this.engine.effects.expiryDeletion, key]);
     this.engine.pubsub.notify("x", "expired", key, this.index);
     this.changed(key, null);
   }
@@ -195,7 +195,7 @@ export class Db {
   }
 
   /** The part of {@linkcode Db.touch} that does not count as a change of data by a command. */
-  changed(key: string, by: Client | null = this.engine.current): void {
+  changed(key: string, by: Client | null = this.engine.running.client): void {
     if (this.watched.size > 0) {
       const watchers = this.watched.get(key);
       if (watchers !== undefined) {

@@ -1,5 +1,5 @@
 /** Effects in the protocol's format, for the append-only file and for followers. */
-import type { Effect } from "./_engine.ts";
+import type { Effect } from "./_effects.ts";
 import { writeLatin1 } from "./_values.ts";
 
 const FIRST_BYTES = 16 * 1024;

@@ -3,7 +3,8 @@
  * a Redis that is to take over both.
  */
 import type { Client } from "./_client.ts";
-import type { Effect, EffectSink, Engine } from "./_engine.ts";
+import type { Effect, EffectSink } from "./_effects.ts";
+import type { Engine } from "./_engine.ts";
 import { turn } from "../../parser/event_loop.ts";
 import { CommandError, toBytes, toByteString } from "./_values.ts";
 import { EffectBuffer } from "./_effect_buffer.ts";
@@ -64,7 +65,7 @@ export class Followers implements EffectSink {
       onStart: () => {
         this.#held.set(client, { texts: [], bytes: 0 });
         this.#buffer.deselect();
-        this.engine.feed = this;
+        this.engine.effects.feed = this;
       },
       async write(bytes) {
         if (mark === undefined) return void parts.push(bytes);
@@ -92,7 +93,7 @@ export class Followers implements EffectSink {
     const held = this.#held.get(client);
     this.#held.set(client, null);
     if (held) client.raw(held.texts.join(""));
-    this.engine.flushOutput();
+    this.engine.output.flush();
   }
 
   /** Whether a client follows. */
@@ -118,7 +119,7 @@ export class Followers implements EffectSink {
   delete(client: Client): void {
     this.#held.delete(client);
     this.#sent.delete(client);
-    if (this.#held.size === 0) this.engine.feed = null;
+    if (this.#held.size === 0) this.engine.effects.feed = null;
   }
 
   /** Passes effects on. */

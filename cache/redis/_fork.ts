@@ -11,7 +11,7 @@ const MAX_FORK_BYTES = 256 * 1024 * 1024;
 export function forkClient(client: Client): Client {
   const { engine } = client;
   if (
-    engine.roughMemory() > Math.min(MAX_FORK_BYTES, getHeapStatistics().total_available_size / 4)
+    engine.memory.rough() > Math.min(MAX_FORK_BYTES, getHeapStatistics().total_available_size / 4)
   ) {
     throw new CommandError("ERR there is too much data to debug on a copy: use SCRIPT DEBUG SYNC");
   }

@@ -69,7 +69,7 @@ export class ImageWriter {
   async stream(aofBase: boolean, target: ImageTarget): Promise<boolean> {
     const { engine } = this;
     // No image shows half of a script.
-    while (engine.isSuspended) await turn();
+    while (engine.suspension.isActive) await turn();
     const waiting: Uint8Array[] = [];
     const snapshot = new Snapshot(engine, (bytes) => waiting.push(bytes), aofBase);
     engine.snapshot = snapshot;

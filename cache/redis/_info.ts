@@ -37,7 +37,7 @@ export function infoSections(
 ): Record<string, Record<string, string | number>> {
   const { stats, config } = engine;
   const uptime = Math.floor((engine.now - engine.started) / 1000);
-  const used = engine.usedMemory();
+  const used = engine.memory.used();
   const process = Deno.memoryUsage();
   const { user, system } = cpuUsage();
   const dataset = engine.dbs.reduce((sum, db) => sum + db.bytes, 0);
@@ -79,7 +79,9 @@ export function infoSections(
     }
   }
   const errors: Record<string, string> = {};
-  for (const [code, count] of engine.errorCounts) errors[`errorstat_${code}`] = `count=${count}`;
+  for (const [code, count] of engine.stats.errorCounts) {
+    errors[`errorstat_${code}`] = `count=${count}`;
+  }
   return {
     server: {
       miniredis_version: GROUNDWORK_REDIS_VERSION,
@@ -116,11 +118,9 @@ export function infoSections(
       total_watched_keys: watchedKeys,
       total_blocking_keys: blockingKeys,
       total_blocking_keys_on_nokey: engine.blocking.keysWaitedForGone(),
-      paused_reason: engine.pauseUntil > engine.now ? "client_pause" : "none",
-      paused_actions: engine.pauseUntil > engine.now
-        ? (engine.pauseWritesOnly ? "write" : "all")
-        : "none",
-      paused_timeout_milliseconds: Math.max(0, engine.pauseUntil - engine.now),
+      paused_reason: engine.pause.isActive ? "client_pause" : "none",
+      paused_actions: engine.pause.isActive ? (engine.pause.writesOnly ? "write" : "all") : "none",
+      paused_timeout_milliseconds: Math.max(0, engine.pause.until - engine.now),
     },
     memory: {
       used_memory: used,

@@ -74,7 +74,7 @@ export class LuaClient extends Client {
   }
   override error(text: string): void {
     this.errors++;
-    this.engine.countError(text);
+    this.engine.stats.countError(text);
     const table = tableOf("err", text);
     table.set("ignore_error_stats_update", true);
     this.#add(table);

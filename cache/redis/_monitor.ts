@@ -40,5 +40,7 @@ export function showToMonitors(
   }]`;
   args.forEach((arg, i) => line += ` ${quote(secret && i > 0 ? "(redacted)" : arg)}`);
   line += "\r\n";
-  for (const monitor of engine.monitors) if (monitor !== client) engine.pushRaw(monitor, line);
+  for (const monitor of engine.monitors) {
+    if (monitor !== client) engine.output.pushRaw(monitor, line);
+  }
 }

@@ -4,6 +4,71 @@ import type { Engine } from "./_engine.ts";
 
 /** Output that may wait in any case. */
 const FREE_BYTES = 65_536;
+/** Output of a write at which it leaves although the write is not in the append-only file yet. */
+const MAX_HELD_CHARS = 64 * 1024 * 1024;
+
+/** The output of all clients. */
+export class Output {
+  /** Clients with output. */
+  clients: Client[] = [];
+  /** Called before replies leave: appendfsync always. */
+  beforeFlush: (() => void) | null = null;
+
+  /** @param engine The server's state. */
+  constructor(readonly engine: Engine) {}
+
+  /** Sends a push message; to the running client only after its reply. */
+  pushTo(client: Client, items: string[]): void {
+    let text = (client.resp === 2 ? "*" : ">") + items.length + "\r\n";
+    for (const item of items) text += `$${item.length}\r\n${item}\r\n`;
+    this.pushRaw(client, text);
+  }
+
+  /** Sends protocol text outside a reply. */
+  pushRaw(client: Client, text: string): void {
+    if (client.closing) return;
+    const isRunning = client === this.engine.running.client ||
+      client === this.engine.script?.client;
+    if (isRunning && this.engine.running.depth > 0) client.deferredPushes.push(text);
+    else client.raw(text);
+  }
+
+  /** Sends the push messages that had to follow the reply of the command that has just ended. */
+  sendDeferred(client: Client): void {
+    if (this.engine.running.depth > 0 || client.deferredPushes.length === 0) return;
+    const pushes = client.deferredPushes;
+    client.deferredPushes = [];
+    for (const text of pushes) client.raw(text);
+  }
+
+  /**
+   * Whether the beginning of a long output may leave before the batch has ended. What it acknowledges has to be
+   * in the append-only file first, so the reply of a write stays until that has returned.
+   */
+  maySpill(length: number): boolean {
+    if (this.beforeFlush === null) return true;
+    const unlogged = this.engine.effects.pending.length > 0 ||
+      (this.engine.running.depth > 0 && this.engine.running.writes);
+    if (unlogged && length < MAX_HELD_CHARS) return false;
+    this.beforeFlush();
+    return true;
+  }
+
+  /** Hands the replies of all clients to their connections. */
+  flush(): void {
+    if (this.beforeFlush !== null) this.beforeFlush();
+    const list = this.clients;
+    if (list.length === 0) return;
+    this.clients = [];
+    for (const client of list) {
+      client.scheduled = false;
+      // The reply of a command that has not ended stays.
+      if (client === this.engine.suspension.client) client.schedule();
+      else if (client.out.length > 0) client.spill();
+      if (client.closing) client.transport?.close(false);
+    }
+  }
+}
 
 /** The class of a client in client-output-buffer-limit and CLIENT LIST TYPE. */
 export function classOf(client: Client): "normal" | "replica" | "pubsub" {

@@ -196,7 +196,7 @@ export class Persistence {
       this.#generation++;
       await this.#running;
     }
-    if (!await this.#aof.finish()) throw new Error(this.engine.sinkFault);
+    if (!await this.#aof.finish()) throw new Error(this.engine.admission.sinkFault);
   }
 
   /** The last snapshot. A folder that somebody has removed needs none. @throws the reply of SAVE. */
@@ -222,7 +222,7 @@ export class Persistence {
     this.#dirtyAtSave = dirty;
     this.#lastStatus = "ok";
     this.#saves++;
-    this.engine.saveFailed = "";
+    this.engine.admission.saveFailed = "";
     this.engine.log("notice", "DB saved on disk");
   }
 
@@ -230,7 +230,7 @@ export class Persistence {
     this.#lastStatus = "err";
     this.#lastTry = this.engine.now;
     const reason = reasonOf(error);
-    this.engine.saveFailed = this.engine.config.text("save") === "" ? "" : reason;
+    this.engine.admission.saveFailed = this.engine.config.text("save") === "" ? "" : reason;
     this.engine.log(
       "warning",
       `The snapshot ${this.#snapshotPath} could not be written: ${reason}`,
@@ -266,7 +266,7 @@ export class Persistence {
 
   /** Sends an image to somebody who follows, once no other is being written. */
   async image(target: ImageTarget): Promise<boolean> {
-    while (this.#running !== null || this.engine.isSuspended) {
+    while (this.#running !== null || this.engine.suspension.isActive) {
       await (this.#running ?? turn());
     }
     let isWhole = false;
@@ -407,7 +407,7 @@ export class Persistence {
       aof_current_rewrite_time_sec: this.#runningKind === "aof" ? seconds : -1,
       aof_last_bgrewrite_status: this.#rewriteStatus,
       aof_rewrites: this.#rewrites,
-      aof_last_write_status: this.engine.sinkFault === "" ? "ok" : "err",
+      aof_last_write_status: this.engine.admission.sinkFault === "" ? "ok" : "err",
       aof_last_cow_size: 0,
       module_fork_in_progress: 0,
       module_fork_last_cow_size: 0,

@@ -58,14 +58,14 @@ export class PubSub {
     const direct = this.channels.get(channel);
     if (direct !== undefined) {
       for (const client of direct) {
-        this.engine.pushTo(client, ["message", channel, message]);
+        this.engine.output.pushTo(client, ["message", channel, message]);
         count++;
       }
     }
     for (const [pattern, clients] of this.patterns) {
       if (!globMatch(pattern, channel)) continue;
       for (const client of clients) {
-        this.engine.pushTo(client, ["pmessage", pattern, channel, message]);
+        this.engine.output.pushTo(client, ["pmessage", pattern, channel, message]);
         count++;
       }
     }
@@ -76,7 +76,7 @@ export class PubSub {
   publishToShard(channel: string, message: string): number {
     const clients = this.shardChannels.get(channel);
     if (clients === undefined) return 0;
-    for (const client of clients) this.engine.pushTo(client, ["smessage", channel, message]);
+    for (const client of clients) this.engine.output.pushTo(client, ["smessage", channel, message]);
     return clients.size;
   }
 

@@ -193,7 +193,7 @@ export class Scripting {
         if (typeof targets !== "number" || (targets & ~3) !== 0) {
           refuse("Invalid replication flags. Use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");
         }
-        engine.effectsTo = targets;
+        engine.effects.to = targets;
         return [];
       },
       replicate_commands: () => true,
@@ -250,7 +250,7 @@ export class Scripting {
     const problem = this.#problem(running, command, args);
     if (problem !== undefined) {
       if (command !== undefined) command.rejected++;
-      engine.countError(errorText(problem));
+      engine.stats.countError(errorText(problem));
       const table = tableOf("err", errorText(problem));
       table.set("ignore_error_stats_update", true);
       return table;
@@ -259,7 +259,7 @@ export class Scripting {
     if (command!.flags & FLAG.write) running.wrote = true;
     const client = this.#client;
     client.begin();
-    engine.call(client, command!, args);
+    engine.dispatcher.call(client, command!, args);
     if (running.client.tracking.on) engine.tracking.remember(running.client, command!, args);
     return client.reply;
   }
@@ -286,9 +286,9 @@ export class Scripting {
       return "Write commands are not allowed from read-only scripts.";
     }
     if (!(flags & FLAG.write) || running.wrote) return undefined;
-    const fault = this.engine.whyReadOnly();
+    const fault = this.engine.admission.whyReadOnly();
     if (fault !== undefined) return `-${fault}`;
-    if (this.engine.wasFull && !running.flags.allowOom && flags & FLAG.denyoom) {
+    if (this.engine.admission.wasFull && !running.flags.allowOom && flags & FLAG.denyoom) {
       return "-OOM command not allowed when used memory > 'maxmemory'.";
     }
     return undefined;
@@ -297,7 +297,7 @@ export class Scripting {
   /** Checks the flags that a script declares against the state of the server. @throws the reply. */
   #admit({ flags, readOnly }: ScriptCall): void {
     if (!flags.declared || flags.noWrites) return;
-    const fault = this.engine.whyReadOnly();
+    const fault = this.engine.admission.whyReadOnly();
     if (fault?.startsWith("MISCONF")) {
       throw new CommandError(
         `${fault} Writable scripts are blocked. Use 'no-writes' flag for read only scripts.`,
@@ -307,7 +307,7 @@ export class Scripting {
     if (readOnly) {
       throw new CommandError("ERR Can not execute a script with write flag using *_ro command.");
     }
-    if (this.engine.wasFull && !flags.allowOom) {
+    if (this.engine.admission.wasFull && !flags.allowOom) {
       throw new CommandError(
         "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'",
       );
@@ -340,7 +340,7 @@ export class Scripting {
     // Files that are loaded wait for nobody.
     const budget = engine.loading || client.transport === null ? Infinity : SLICE_MS;
     if (!this.#step(run, budget)) {
-      engine.suspend(client, () => this.#step(run, SLICE_MS), client.debugger?.wait);
+      engine.suspension.suspend(client, () => this.#step(run, SLICE_MS), client.debugger?.wait);
     }
   }
 
@@ -367,7 +367,7 @@ export class Scripting {
     client.debugger?.end();
     client.closing ||= client.debugger !== undefined;
     this.engine.script = undefined;
-    this.engine.effectsTo = TO_FILES | TO_FOLLOWERS;
+    this.engine.effects.to = TO_FILES | TO_FOLLOWERS;
   }
 
   #errorReply(running: RunningScript, error: unknown): string {
@@ -405,6 +405,6 @@ export function killScript(engine: Engine, kind: ScriptCall["kind"]): void {
         "You can either wait the script termination or kill the server in a hard way using the SHUTDOWN NOSAVE command.",
     );
   }
-  if (script.kind !== kind) throw new CommandError(engine.busyReply);
+  if (script.kind !== kind) throw new CommandError(engine.suspension.busyReply);
   script.abort.abort();
 }

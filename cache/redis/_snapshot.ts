@@ -46,7 +46,7 @@ export class Snapshot implements SnapshotObserver {
       ["redis-ver", "7.0.0"],
       ["redis-bits", "64"],
       ["ctime", String(Math.floor(engine.now / 1000))],
-      ["used-mem", String(engine.usedMemory())],
+      ["used-mem", String(engine.memory.used())],
       ["aof-base", aofPreamble ? "1" : "0"],
     ];
     for (const [name, value] of aux) {

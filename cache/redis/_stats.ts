@@ -1,5 +1,8 @@
 /** Counters of INFO. */
 
+/** Most names of errors that are counted. */
+const MAX_ERROR_KINDS = 128;
+
 /** What a server has counted since it started, or since CONFIG RESETSTAT. */
 export class Stats {
   connections = 0;
@@ -36,6 +39,18 @@ export class Stats {
   totalReads = 0;
   totalWrites = 0;
   authFailures = 0;
+  /** Error counts by code. */
+  readonly errorCounts: Map<string, number> = new Map<string, number>();
+
+  /** Counts an error reply by its code. */
+  countError(text: string): void {
+    this.errorReplies++;
+    const space = text.indexOf(" ");
+    const code = space < 0 ? text : text.slice(0, space);
+    const count = this.errorCounts.get(code);
+    if (count !== undefined) this.errorCounts.set(code, count + 1);
+    else if (this.errorCounts.size < MAX_ERROR_KINDS) this.errorCounts.set(code, 1);
+  }
 }
 
 /** Turns of the event loop that did something: batches of requests, and work by the clock. */

@@ -169,7 +169,7 @@ export class Tracking {
       if (other === undefined || other.closing) {
         state.redirectBroken = true;
         if (client.resp === 3) {
-          this.engine.pushRaw(
+          this.engine.output.pushRaw(
             client,
             `>2\r\n$21\r\ntracking-redir-broken\r\n:${state.redirect}\r\n`,
           );
@@ -184,9 +184,10 @@ export class Tracking {
       payload = `*${keys.length}\r\n`;
       for (const key of keys) payload += `$${key.length}\r\n${key}\r\n`;
     }
-    if (target.resp === 3) this.engine.pushRaw(target, `>2\r\n$10\r\ninvalidate\r\n${payload}`);
-    else if (state.redirect !== 0 && target.channels.has("__redis__:invalidate")) {
-      this.engine.pushRaw(
+    if (target.resp === 3) {
+      this.engine.output.pushRaw(target, `>2\r\n$10\r\ninvalidate\r\n${payload}`);
+    } else if (state.redirect !== 0 && target.channels.has("__redis__:invalidate")) {
+      this.engine.output.pushRaw(
         target,
         `*3\r\n$7\r\nmessage\r\n$20\r\n__redis__:invalidate\r\n${payload}`,
       );

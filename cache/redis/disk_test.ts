@@ -41,7 +41,7 @@ class Rig {
   /** Runs one request as a batch; returns its reply. */
   call(...args: string[]): string {
     this.output = "";
-    this.engine.execute(this.client, args);
+    this.engine.dispatcher.execute(this.client, args);
     this.engine.finish();
     return this.output.trimEnd();
   }

@@ -6,7 +6,8 @@ import { Background } from "./_background.ts";
 import { registerCommands } from "./_commands.ts";
 import { Config } from "./_config.ts";
 import { Connection } from "./_connection.ts";
-import { Engine, type EngineHost } from "./_engine.ts";
+import { Engine } from "./_engine.ts";
+import type { EngineHost } from "./_host.ts";
 import { reasonOf, SYSTEM_FILES } from "./_files.ts";
 import { infoSections } from "./_info.ts";
 import { acceptAll, type Conn, listenTcp, listenUnix } from "./_listeners.ts";
@@ -320,7 +321,7 @@ export class RedisServer implements AsyncDisposable {
     if (name === "requirepass" && this.#engine.config.text(name) === "") {
       for (const { client } of this.#connections) client.authenticated = true;
     }
-    if (name === "maxmemory" || name === "maxmemory-policy") this.#engine.makeRoom();
+    if (name === "maxmemory" || name === "maxmemory-policy") this.#engine.memory.makeRoom();
     if (name === "hz") this.#background.start();
     this.#persistence.configChanged(name);
   }
@@ -400,7 +401,7 @@ export class RedisServer implements AsyncDisposable {
       do {
         await this.#endScripts();
         await persistence.prepareEnd();
-      } while (this.#engine.isSuspended);
+      } while (this.#engine.suspension.isActive);
       if (!this.#hasCutScript && (save ?? persistence.savesAtEnd)) persistence.saveAtEnd();
     } catch (error) {
       const message = `Cannot end without loss: ${(error as Error).message.replace(/^ERR /, "")}`;
@@ -425,11 +426,11 @@ export class RedisServer implements AsyncDisposable {
   /** Ends scripts that have not written, and waits for the others; of one that is cut short nothing is kept. */
   async #endScripts(): Promise<void> {
     const engine = this.#engine;
-    while (engine.isSuspended) {
+    while (engine.suspension.isActive) {
       const script = engine.script!;
       if (script.wrote && this.#mayCutScript) {
         this.#hasCutScript = true;
-        engine.sink = engine.feed = null;
+        engine.effects.sink = engine.effects.feed = null;
         // Nobody may read its half, or have a write acknowledged that no file gets.
         for (const connection of this.#connections) connection.close(true);
       }

@@ -1,0 +1,91 @@
+/** The checks that a request passes before it is run or queued. */
+import type { Client } from "./_client.ts";
+import { type Command, fitsArity, wrongArity } from "./_command.ts";
+import type { Engine } from "./_engine.ts";
+import { FLAG } from "./_flags.ts";
+
+const OUT_OF_MEMORY = "OOM command not allowed when used memory > 'maxmemory'.";
+const SUBSCRIBED_COMMANDS = new Set([
+  "subscribe",
+  "psubscribe",
+  "ssubscribe",
+  "unsubscribe",
+  "punsubscribe",
+  "sunsubscribe",
+  "ping",
+  "quit",
+  "reset",
+]);
+
+/** The states of a server in which it refuses commands. */
+export class Admission {
+  /** Why the last snapshot failed, while save points are set, or empty. */
+  saveFailed = "";
+  /** Why the append-only file cannot be written, or empty. */
+  sinkFault = "";
+  /** Whether memory was over the limit when the running request began; nothing is evicted inside one. */
+  wasFull = false;
+  #evictable = false;
+  #minReplicas = 0;
+
+  /** @param engine The server's state. */
+  constructor(readonly engine: Engine) {}
+
+  /** Takes over the parameters that are kept in fields. */
+  applyConfig(): void {
+    const { config } = this.engine;
+    this.#evictable = config.number("maxmemory") > 0;
+    this.#minReplicas = config.number("min-replicas-to-write");
+  }
+
+  /** Why a request may not run now, as an error reply, or undefined. */
+  refusal(client: Client, command: Command, args: string[]): string | undefined {
+    const { flags } = command;
+    const { suspension, memory } = this.engine;
+    if (!fitsArity(command, args)) return wrongArity(command);
+    if (!client.authenticated && (flags & FLAG.noAuth) === 0) {
+      return "NOAUTH Authentication required.";
+    }
+    if (this.engine.loading && (flags & FLAG.loading) === 0) {
+      return "LOADING Redis is loading the dataset in memory";
+    }
+    if (suspension.isActive && (flags & FLAG.allowBusy) === 0) return suspension.busyReply;
+    if (client.resp === 2 && client.subscribed && !SUBSCRIBED_COMMANDS.has(command.name)) {
+      return `ERR Can't execute '${command.fullName}': only (P|S)SUBSCRIBE / ` +
+        "(P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context";
+    }
+    if (!suspension.isActive) {
+      this.wasFull = this.#evictable && !memory.makeRoom();
+      if (this.wasFull && hasFlag(client, command, FLAG.denyoom)) return OUT_OF_MEMORY;
+    }
+    if (hasFlag(client, command, FLAG.write)) return this.whyReadOnly();
+    // What looks after a server by PING hears of a disk that fails.
+    return command.name === "ping" ? this.#diskFault() : undefined;
+  }
+
+  /** Why no command may change data now, as an error reply, or undefined. */
+  whyReadOnly(): string | undefined {
+    const fault = this.#diskFault();
+    if (fault !== undefined) return fault;
+    if (this.#minReplicas === 0) return undefined;
+    const maxLagMs = this.engine.config.number("min-replicas-max-lag") * 1000;
+    if (maxLagMs === 0 || this.engine.followers.countGood(maxLagMs) >= this.#minReplicas) {
+      return undefined;
+    }
+    return "NOREPLICAS Not enough good replicas to write.";
+  }
+
+  #diskFault(): string | undefined {
+    if (this.saveFailed !== "" && this.engine.config.yes("stop-writes-on-bgsave-error")) {
+      return `MISCONF Errors writing snapshots to disk: ${this.saveFailed}. Commands that may modify the data set ` +
+        "are disabled until one succeeds (stop-writes-on-bgsave-error).";
+    }
+    return this.sinkFault === "" ? undefined : `MISCONF ${this.sinkFault}`;
+  }
+}
+
+/** Whether a command has a flag; EXEC has those of the commands that it would run. */
+function hasFlag({ queue }: Client, command: Command, flag: number): boolean {
+  if (queue === null || command.name !== "exec") return (command.flags & flag) !== 0;
+  return queue.some((entry) => (entry.command.flags & flag) !== 0);
+}

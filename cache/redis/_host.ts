@@ -1,0 +1,27 @@
+/** The part of a server that has sockets and files, as the engine sees it. */
+import type { Client } from "./_client.ts";
+import type { Db } from "./_db.ts";
+import type { ImageTarget } from "./_image.ts";
+import type { Value } from "./_values.ts";
+
+/** What the server around the engine does for commands. */
+export interface EngineHost {
+  save(): void;
+  flushed(): void;
+  backgroundSave(schedule: boolean): string;
+  rewriteAof(): string;
+  shutdown(options: { save?: boolean; force: boolean }): Promise<void>;
+  reload(options: { save: boolean; flush: boolean; merge: boolean }): void;
+  loadAof(): void;
+  checkConfig(name: string, value: string): void;
+  configChanged(name: string): void;
+  rewriteConfig(): void;
+  info(): Record<string, Record<string, string | number>>;
+  digest(keys: string[] | undefined, db: Db): string[];
+  /** Sends an image of all data in steps; false when it was dropped meanwhile. */
+  image(target: ImageTarget): Promise<boolean>;
+  dump(value: Value): string;
+  restore(payload: string): Value;
+  lastSave(): number;
+  resume(client: Client): void;
+}
