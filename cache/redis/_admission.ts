@@ -1,4 +1,5 @@
 /** The checks that a request passes before it is run or queued. */
+import { explain } from "./_acl.ts";
 import type { Client } from "./_client.ts";
 import { type Command, fitsArity, wrongArity } from "./_command.ts";
 import type { Engine } from "./_engine.ts";
@@ -41,11 +42,13 @@ export class Admission {
   /** Why a request may not run now, as an error reply, or undefined. */
   refusal(client: Client, command: Command, args: string[]): string | undefined {
     const { flags } = command;
-    const { suspension, memory } = this.engine;
+    const { acl, suspension, memory } = this.engine;
     if (!fitsArity(command, args)) return wrongArity(command);
-    if (!client.authenticated && (flags & FLAG.noAuth) === 0) {
+    if (acl.needsAuth(client) && (flags & FLAG.noAuth) === 0) {
       return "NOAUTH Authentication required.";
     }
+    const denial = acl.check(client, command, args);
+    if (denial !== undefined) return `NOPERM ${explain(client.user, denial)}`;
     if (this.engine.loading && (flags & FLAG.loading) === 0) {
       return "LOADING Redis is loading the dataset in memory";
     }

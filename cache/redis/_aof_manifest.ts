@@ -2,7 +2,7 @@
  * The manifest of an append-only set: `<name>.manifest`, a line for each file,
  * `file <name> seq <number> type <b|i|h>` for a base, an increment or one that is to be removed.
  */
-import { exists, type Files, replaceText } from "./_files.ts";
+import { exists, type Files, replaceContents } from "./_files.ts";
 import { splitArguments } from "./resp.ts";
 
 /** A file of the set. */
@@ -100,6 +100,6 @@ export class AofManifest {
     const lines = files.map((file) =>
       `file ${quote(file.name)} seq ${file.sequence} type ${file.type}\n`
     );
-    replaceText(this.system, this.#path, lines.join(""));
+    replaceContents(this.system, this.#path, lines.join(""));
   }
 }

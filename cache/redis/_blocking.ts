@@ -1,7 +1,9 @@
 /** Clients that wait for keys, and serving them in order of arrival. */
-import type { Client } from "./_client.ts";
+import { explain } from "./_acl.ts";
+import type { Blocked, Client } from "./_client.ts";
 import type { Db } from "./_db.ts";
 import type { Engine } from "./_engine.ts";
+import { addTime } from "./_timing.ts";
 
 /** Longest delay that a timer takes. */
 const MAX_TIMER_MS = 2_147_483_000;
@@ -35,6 +37,8 @@ export class Blocking {
       retry,
       timedOut,
       timer: undefined,
+      args: [],
+      usec: 0,
       command: engine.commands.get(engine.running.name)!,
     };
     this.count++;
@@ -74,6 +78,12 @@ export class Blocking {
   release(client: Client): void {
     const blocked = client.blocked;
     if (blocked === null) return;
+    blocked.command.calls++;
+    addTime(blocked.command, blocked.usec);
+    this.#remove(client, blocked);
+  }
+
+  #remove(client: Client, blocked: Blocked): void {
     clearTimeout(blocked.timer);
     for (const key of blocked.keys) {
       const waiting = blocked.db.blocked.get(key);
@@ -103,21 +113,29 @@ export class Blocking {
           if (waiting === undefined) continue;
           for (const client of [...waiting]) {
             const { blocked } = client;
-            if (blocked === null || blocked.db !== db) continue;
+            if (blocked === null || blocked.db !== db || client.closing) continue;
             // A look at an expired key would delete it; only who reads for a group waits for absence.
             const gone = !db.dict.has(key) || db.isExpired(key);
             if (gone && blocked.command.name !== "xreadgroup") continue;
-            const served = this.engine.dispatcher.callAgain(
-              client,
-              blocked.command,
-              () => blocked.retry(key),
-            );
-            if (served) this.release(client);
+            this.#retry(client, blocked, key);
           }
         }
       }
     } finally {
       this.#serving = false;
+    }
+  }
+
+  #retry(client: Client, blocked: Blocked, key: string): void {
+    const { acl, dispatcher } = this.engine;
+    const { command, args } = blocked;
+    const denial = acl.check(client, command, args);
+    if (denial !== undefined) {
+      command.rejected++;
+      client.error(`NOPERM ${explain(client.user, denial)}`);
+      this.#remove(client, blocked);
+    } else if (dispatcher.callAgain(client, command, () => blocked.retry(key))) {
+      this.release(client);
     }
   }
 

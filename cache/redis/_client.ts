@@ -1,4 +1,5 @@
 /** A connection as the commands see it: replies, modes, transaction, subscriptions. */
+import type { User } from "./_acl_user.ts";
 import type { Db } from "./_db.ts";
 import type { Command } from "./_command.ts";
 import type { Debugger } from "./_debugger.ts";
@@ -36,6 +37,10 @@ export interface Blocked {
   timer: ReturnType<typeof setTimeout> | undefined;
   /** Command that blocks. */
   command: Command;
+  /** Its request. */
+  args: string[];
+  /** Microseconds that it ran; they count once it has ended. */
+  usec: number;
 }
 
 const SPILL_CHARS = 64 * 1024;
@@ -71,7 +76,9 @@ export class Client {
   libName = "";
   /** Library version by CLIENT SETINFO. */
   libVersion = "";
-  /** Whether it may run commands. */
+  /** Whose permissions it has. */
+  user: User;
+  /** Whether it has logged in, or came when that was not needed. */
   authenticated = true;
   /** Queued commands of MULTI, or null. */
   queue: { command: Command; args: string[] }[] | null = null;
@@ -152,6 +159,7 @@ export class Client {
    */
   constructor(readonly engine: Engine, readonly transport: Transport | null) {
     this.id = engine.nextClientId++;
+    this.user = transport === null ? engine.acl.system : engine.acl.defaultUser;
     this.db = engine.dbs[0]!;
     this.created = this.lastActive = engine.now;
     this.parser.maxBulkBytes = engine.maxBulkBytes;
@@ -160,6 +168,13 @@ export class Client {
   /** Estimated bytes of its buffers. */
   get memoryBytes(): number {
     return 2048 + this.parser.bufferBytes + this.queueBytes + (this.transport?.pendingBytes() ?? 0);
+  }
+
+  /** Ends the connection at once, or after the reply if its own command asks for that. */
+  kill(): void {
+    this.closing = true;
+    if (this === this.engine.running.client) this.schedule();
+    else this.transport?.close(true);
   }
 
   /** Leaves a transaction. */

@@ -1,11 +1,11 @@
 /** COMMAND: what clients and tools ask about the commands. */
 import type { Client } from "./_client.ts";
-import { type Command, type CommandRow, keyPositions } from "./_command.ts";
+import { type Command, type CommandRow, fitsArity, keyPositions } from "./_command.ts";
 import { help } from "./_cmd_keys.ts";
 import { describeDocs } from "./_command_docs.ts";
-import type { Engine } from "./_engine.ts";
 import { FLAG } from "./_flags.ts";
 import { globMatch } from "./_glob.ts";
+import { keyFlags } from "./_key_flags.ts";
 import { CommandError, SYNTAX_ERROR } from "./_values.ts";
 
 const FLAG_NAMES: [number, string][] = [
@@ -24,39 +24,8 @@ const FLAG_NAMES: [number, string][] = [
   [FLAG.noMulti, "no_multi"],
   [FLAG.skipMonitor, "skip_monitor"],
   [FLAG.skipSlowlog, "skip_slowlog"],
+  [FLAG.allowBusy, "allow_busy"],
 ];
-
-const GROUP_CATEGORY: Record<string, string> = {
-  string: "@string",
-  list: "@list",
-  hash: "@hash",
-  set: "@set",
-  "sorted-set": "@sortedset",
-  stream: "@stream",
-  bitmap: "@bitmap",
-  hyperloglog: "@hyperloglog",
-  geo: "@geo",
-  generic: "@keyspace",
-  pubsub: "@pubsub",
-  transactions: "@transaction",
-  connection: "@connection",
-  scripting: "@scripting",
-};
-
-/** Access categories of a command. */
-export function categoriesOf(command: Command): string[] {
-  const { flags } = command;
-  const found: string[] = [];
-  if (flags & FLAG.write) found.push("@write");
-  if (flags & FLAG.readonly && command.group !== "scripting") found.push("@read");
-  const group = GROUP_CATEGORY[command.group];
-  if (group !== undefined) found.push(group);
-  if (flags & FLAG.admin) found.push("@admin");
-  if (flags & (FLAG.admin | FLAG.dangerous)) found.push("@dangerous");
-  if (flags & FLAG.blocking) found.push("@blocking");
-  found.push(flags & FLAG.fast ? "@fast" : "@slow");
-  return found;
-}
 
 function describeCommand(client: Client, command: Command): void {
   client.array(10);
@@ -66,13 +35,13 @@ function describeCommand(client: Client, command: Command): void {
   client.int(command.first);
   client.int(command.last);
   client.int(command.step);
-  client.simples(categoriesOf(command));
+  client.simples(command.categories);
   client.array(0);
   if (command.first > 0) {
     client.array(1);
     client.map(3);
     client.bulk("flags");
-    client.simples(command.flags & FLAG.write ? ["RW", "update"] : ["RO", "access"]);
+    client.simples(keyFlags(command, 0));
     client.bulk("begin_search");
     client.map(2);
     client.bulk("type");
@@ -99,17 +68,11 @@ function describeCommand(client: Client, command: Command): void {
   for (const child of children) describeCommand(client, child);
 }
 
-function findCommand(engine: Engine, name: string): Command | undefined {
-  const [top, child] = name.toLowerCase().split("|");
-  const command = engine.commands.get(top!);
-  return child === undefined ? command : command?.children?.get(child);
-}
-
 function commandInfo(client: Client, args: string[]): void {
   if (args.length === 2) return commandAll(client);
   client.array(args.length - 2);
   for (const name of args.slice(2)) {
-    const command = findCommand(client.engine, name);
+    const command = client.engine.commands.find(name);
     if (command === undefined) client.nullArray();
     else describeCommand(client, command);
   }
@@ -126,23 +89,21 @@ function commandDocs(client: Client, args: string[]): void {
   const { engine } = client;
   const found = args.length === 2
     ? engine.commands.all()
-    : args.slice(2).map((name) => findCommand(engine, name)).filter((each) => each !== undefined);
+    : args.slice(2).map((name) => engine.commands.find(name)).filter((each) => each !== undefined);
   client.map(found.length);
   for (const command of found) describeDocs(client, command);
 }
 
 function commandList(client: Client, args: string[]): void {
   const { engine } = client;
-  let found = engine.commands.all().flatMap((
-    command,
-  ) => [command, ...(command.children?.values() ?? [])]);
+  let found = engine.commands.everything();
   if (args.length > 2) {
     if (args.length !== 5 || args[2]!.toLowerCase() !== "filterby") throw SYNTAX_ERROR;
     const kind = args[3]!.toLowerCase();
     const value = args[4]!;
     if (kind === "module") found = [];
     else if (kind === "aclcat") {
-      found = found.filter((each) => categoriesOf(each).includes("@" + value.toLowerCase()));
+      found = found.filter((each) => each.categories.includes("@" + value.toLowerCase()));
     } else if (kind === "pattern") {
       found = found.filter((each) => globMatch(value, each.fullName, true));
     } else throw SYNTAX_ERROR;
@@ -159,8 +120,7 @@ function getKeys(client: Client, args: string[], withFlags: boolean): void {
   if (command.keys === undefined && command.first === 0) {
     throw new CommandError("ERR The command has no key arguments");
   }
-  const { arity } = command;
-  if (arity > 0 ? arity !== request.length : request.length < -arity) {
+  if (!fitsArity(command, request)) {
     throw new CommandError("ERR Invalid number of arguments specified for command");
   }
   const positions = keyPositions(command, request);
@@ -172,10 +132,10 @@ function getKeys(client: Client, args: string[], withFlags: boolean): void {
     throw new CommandError("ERR The command has no key arguments");
   }
   client.array(positions.length);
-  for (const at of positions) {
+  for (const [nth, at] of positions.entries()) {
     if (withFlags) client.array(2);
     client.bulk(request[at]!);
-    if (withFlags) client.simples(command.flags & FLAG.write ? ["RW", "update"] : ["RO", "access"]);
+    if (withFlags) client.simples(keyFlags(command, nth, request));
   }
 }
 

@@ -460,7 +460,7 @@ function search(
 function radiusKeys(args: string[]): number[] {
   const positions = [1];
   for (let i = 5; i < args.length - 1; i++) {
-    if (/^store(?:dist)?$/i.test(args[i]!)) positions[1] = i + 1;
+    if (/^store(?:dist)?$/i.test(args[i]!)) positions[1] = ++i;
   }
   return positions;
 }

@@ -461,6 +461,12 @@ function sort(client: Client, args: string[]): void {
     } else throw SYNTAX_ERROR;
   }
   const unsorted = by !== undefined && !by.includes("*");
+  const patterned = by?.includes("*") ? "BY" : gets.length > 0 ? "GET" : undefined;
+  if (patterned !== undefined && !client.user.mayReadAnyKey(engine.commands.lookup(args)!, args)) {
+    throw new CommandError(
+      `ERR ${patterned} option of SORT denied due to insufficient ACL permissions.`,
+    );
+  }
   const value = db.read(args[1]!);
   let items: string[] = [];
   if (value instanceof ListValue) items = [...value];
@@ -542,7 +548,10 @@ function sort(client: Client, args: string[]): void {
 function sortKeys(args: string[]): number[] {
   const positions = [1];
   for (let i = 2; i < args.length - 1; i++) {
-    if (args[i]!.toLowerCase() === "store") positions[1] = i + 1;
+    const option = args[i]!.toLowerCase();
+    // The argument of an option may be called "store" too.
+    if (option === "store") positions[1] = ++i;
+    else if (option === "by" || option === "get") i++;
   }
   return positions;
 }

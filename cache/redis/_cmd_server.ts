@@ -8,7 +8,7 @@ import { integer } from "./_args.ts";
 import { commandAll } from "./_cmd_command.ts";
 import { debug } from "./_cmd_debug.ts";
 import { ConfigError } from "./_config.ts";
-import { CommandError, SYNTAX_ERROR, utf8 } from "./_values.ts";
+import { CommandError, SYNTAX_ERROR } from "./_values.ts";
 
 function configGet(client: Client, args: string[]): void {
   const found = client.engine.config.matching(args.slice(2));
@@ -16,9 +16,7 @@ function configGet(client: Client, args: string[]): void {
   for (const [name, value] of found) {
     client.bulk(name);
     client.bulk(
-      name === "notify-keyspace-events"
-        ? formatNotifyFlags(parseNotifyFlags(value) ?? 0)
-        : utf8(value),
+      name === "notify-keyspace-events" ? formatNotifyFlags(parseNotifyFlags(value) ?? 0) : value,
     );
   }
 }
@@ -72,6 +70,9 @@ const PROTECTED = new Set(["dir", "dbfilename"]);
 function configSet(client: Client, args: string[]): void {
   const { engine } = client;
   const { config } = engine;
+  engine.timing.redacted = args.map((arg, i) =>
+    /^requirepass$/i.test(args[i - 1] ?? "") ? "(redacted)" : arg
+  );
   if (args.length % 2 !== 0) {
     throw new CommandError("ERR wrong number of arguments for 'config|set' command");
   }
@@ -88,6 +89,11 @@ function configSet(client: Client, args: string[]): void {
       engine.applyConfig();
       throw configFailure(name, (error as Error).message.replace(/^ERR /, ""));
     }
+  }
+  // Last, since restoring the parameter would not restore the passwords that it replaces.
+  if (changes.has("requirepass")) {
+    config.passwordOverrides = false;
+    engine.acl.applyPassword();
   }
   engine.tracking.trim();
   client.ok();
@@ -308,6 +314,7 @@ export const SERVER_COMMANDS: readonly CommandRow[] = [
   ["time", 1, "ltF", 0, 0, 0, (c) => time(c), "The server's clock"],
   ["command", -1, "lt", 0, 0, 0, (c) => commandAll(c), "Describes the commands"],
   ["config", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "Parameters of the server"],
+  ["acl", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "Users and their permissions"],
   ["slowlog", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "Slow commands"],
   ["latency", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "Latency spikes"],
   ["memory", -2, "", 0, 0, 0, (c) => c.error("ERR syntax error"), "Use of memory"],
@@ -353,12 +360,12 @@ export const SERVER_COMMANDS: readonly CommandRow[] = [
     c.int(0);
     c.array(0);
   }, "Role in replication"],
-  ["wait", 3, "b", 0, 0, 0, (c, a) => {
+  ["wait", 3, "", 0, 0, 0, (c, a) => {
     integer(a[1]!);
     integer(a[2]!);
     c.int(0);
   }, "Waits for replicas; there are none"],
-  ["waitaof", 4, "b", 0, 0, 0, (c, a) => {
+  ["waitaof", 4, "", 0, 0, 0, (c, a) => {
     const local = integer(a[1]!);
     if (local > 1) throw new CommandError("ERR value is out of range, value must between 0 and 1");
     if (local === 1 && c.engine.effects.sink === null) {

@@ -1,6 +1,6 @@
 /** Commands on the connection: transactions, subscriptions, authentication, CLIENT. */
-import { createHash, timingSafeEqual } from "node:crypto";
 import type { Client } from "./_client.ts";
+import { describe } from "./_client_info.ts";
 import type { Command, CommandRow } from "./_command.ts";
 import type { Engine } from "./_engine.ts";
 import { removeFrom } from "./_pubsub.ts";
@@ -8,10 +8,19 @@ import { dbOf, help } from "./_cmd_keys.ts";
 import { timeoutMs } from "./_args.ts";
 import { globMatch } from "./_glob.ts";
 import { parseInteger } from "./_numbers.ts";
-import { CommandError, SYNTAX_ERROR, toBytes } from "./_values.ts";
+import { CommandError, SYNTAX_ERROR } from "./_values.ts";
 
 /** Version that is told to clients: the Redis whose commands and files this server has. */
 export const REDIS_VERSION = "7.2.4";
+
+const RULES_CHANGED =
+  "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC call. " +
+  "This command is no longer allowed for the following reason: no permission to ";
+const NO_PERMISSION = {
+  command: "execute the command or subcommand",
+  key: "touch the specified keys",
+  channel: "access one of the channels used as arguments",
+};
 
 function multi(client: Client): void {
   if (client.queue !== null) throw new CommandError("ERR MULTI calls can not be nested");
@@ -51,11 +60,13 @@ function runQueue(
 ): void {
   const { engine } = client;
   for (let i = from; i < queue.length; i++) {
-    engine.dispatcher.call(client, queue[i]!.command, queue[i]!.args);
+    const { command, args } = queue[i]!;
+    const denial = engine.acl.check(client, command, args);
+    if (denial === undefined) engine.dispatcher.call(client, command, args);
+    else client.error(RULES_CHANGED + NO_PERMISSION[denial.reason]);
     if (engine.suspension.hasGivenWay) {
       return engine.suspension.afterwards(() => runQueue(client, queue, i + 1, errors));
     }
-    if (client.closing) break;
   }
   client.inExec = false;
   // Errors of its commands are theirs: EXEC itself has not failed.
@@ -160,35 +171,17 @@ function counts(client: Client, args: string[], table: Table): void {
   }
 }
 
-/** Whether two secrets are equal, in time that does not tell where they differ. */
-function secretsEqual(given: string, wanted: string): boolean {
-  const digest = (text: string): Uint8Array => createHash("sha256").update(toBytes(text)).digest();
-  return timingSafeEqual(digest(given), digest(wanted));
-}
-
-function authenticate(client: Client, user: string, password: string): void {
-  const { engine } = client;
-  const wanted = engine.config.text("requirepass");
-  const right = secretsEqual(password, wanted) && wanted !== "";
-  if (user !== "default" || (!right && wanted !== "")) {
-    engine.stats.authFailures++;
-    throw new CommandError("WRONGPASS invalid username-password pair or user is disabled.");
-  }
-  client.authenticated = true;
-  client.parser.restricted = false;
-}
-
 function auth(client: Client, args: string[]): void {
   const { engine } = client;
   engine.timing.redacted = args.map((arg, i) => i === 0 ? arg : "(redacted)");
   if (args.length > 3) throw SYNTAX_ERROR;
-  if (args.length === 2 && engine.config.text("requirepass") === "") {
+  if (args.length === 2 && engine.acl.defaultUser.noPassword) {
     throw new CommandError(
       "ERR AUTH <password> called without any password configured for the default user. " +
         "Are you sure your configuration is correct?",
     );
   }
-  authenticate(client, args.length === 3 ? args[1]! : "default", args[args.length - 1]!);
+  engine.acl.logIn(client, args.length === 3 ? args[1]! : "default", args[args.length - 1]!);
   client.ok();
 }
 
@@ -226,8 +219,8 @@ function hello(client: Client, args: string[]): void {
       checkName(name, "Client names");
     } else throw new CommandError(`ERR Syntax error in HELLO option '${args[at]!}'`);
   }
-  if (credentials !== undefined) authenticate(client, credentials[0], credentials[1]);
-  if (!client.authenticated) {
+  if (credentials !== undefined) engine.acl.logIn(client, credentials[0], credentials[1]);
+  if (engine.acl.needsAuth(client)) {
     throw new CommandError(
       "NOAUTH HELLO must be called with the client already authenticated, otherwise the HELLO <proto> AUTH <user> <pass> " +
         "option can be used to authenticate the client and select the RESP protocol version at the same time",
@@ -274,70 +267,8 @@ function reset(client: Client): void {
   client.name = "";
   client.noEvict = client.noTouch = false;
   client.replyMode = "on";
-  client.authenticated = engine.config.text("requirepass") === "";
+  engine.acl.logOut(client);
   client.simple("RESET");
-}
-
-function flagsOf(client: Client): string {
-  let flags = "";
-  if (client.monitor) flags += "O";
-  if (client.subscribed) flags += "P";
-  if (client.queue !== null) flags += "x";
-  if (client.blocked !== null) flags += "b";
-  if (client.tracking.on) flags += "t";
-  if (client.tracking.redirectBroken) flags += "R";
-  if (client.tracking.bcast) flags += "B";
-  if (client.dirtyWatch) flags += "d";
-  if (client.noEvict) flags += "e";
-  if (client.noTouch) flags += "T";
-  if (client.closing) flags += "c";
-  return flags === "" ? "N" : flags;
-}
-
-/** The line of a client in CLIENT LIST. */
-export function describe(client: Client): string {
-  const { engine, transport } = client;
-  const seconds = (since: number): number => Math.max(0, Math.floor((engine.now - since) / 1000));
-  const redirect = client.tracking.on ? client.tracking.redirect : -1;
-  const fields: Record<string, string | number> = {
-    id: client.id,
-    addr: transport?.peer ?? "",
-    laddr: transport?.local ?? "",
-    fd: client.id + 7,
-    name: client.name,
-    age: seconds(client.created),
-    idle: seconds(client.lastActive),
-    flags: flagsOf(client),
-    capa: "",
-    db: client.db.index,
-    sub: client.channels.size,
-    psub: client.patterns.size,
-    ssub: client.shardChannels.size,
-    multi: client.queue === null ? -1 : client.queue.length,
-    watch: client.watching.length,
-    "qbuf": client.parser.pendingBytes,
-    "qbuf-free": Math.max(0, client.parser.heldBytes - client.parser.pendingBytes),
-    "argv-mem": client.parser.pendingArguments,
-    "multi-mem": client.queueBytes,
-    rbs: 16_384,
-    rbp: 0,
-    obl: client.out.length,
-    oll: transport !== null && transport.pendingBytes() > 0 ? 1 : 0,
-    omem: transport?.pendingBytes() ?? 0,
-    "tot-mem": 2048 + client.parser.bufferBytes + client.queueBytes +
-      (transport?.pendingBytes() ?? 0),
-    events: "r",
-    cmd: client.lastCommand,
-    user: "default",
-    redir: redirect,
-    resp: client.resp,
-    "lib-name": client.libName,
-    "lib-ver": client.libVersion,
-    "tot-net-in": client.bytesIn,
-    "tot-net-out": client.bytesOut,
-    "tot-cmds": client.commands,
-  };
-  return Object.entries(fields).map(([name, value]) => `${name}=${value}`).join(" ");
 }
 
 function kindOf(client: Client): string {
@@ -367,18 +298,12 @@ function list(client: Client, args: string[]): void {
   client.verbatim(clients.map((each) => describe(each) + "\n").join(""));
 }
 
-function close(client: Client, victim: Client): void {
-  victim.closing = true;
-  if (victim === client) return;
-  victim.transport?.close(true);
-}
-
 function kill(client: Client, args: string[]): void {
   const { engine } = client;
   if (args.length === 3) {
     for (const victim of engine.clients.values()) {
       if (victim.transport?.peer !== args[2]) continue;
-      close(client, victim);
+      victim.kill();
       return client.ok();
     }
     throw new CommandError("ERR No such client");
@@ -401,7 +326,10 @@ function kill(client: Client, args: string[]): void {
     } else if (option === "addr") filters.push((each) => each.transport?.peer === value);
     else if (option === "laddr") filters.push((each) => each.transport?.local === value);
     else if (option === "user") {
-      if (value !== "default") throw new CommandError(`ERR No such user '${value}'`);
+      if (engine.acl.get(value) === undefined) {
+        throw new CommandError(`ERR No such user '${value}'`);
+      }
+      filters.push((each) => each.user.name === value);
     } else if (option === "maxage") {
       const age = parseInteger(value);
       if (age === undefined) throw new CommandError("ERR maxage is not an integer or out of range");
@@ -415,7 +343,7 @@ function kill(client: Client, args: string[]): void {
   let killed = 0;
   for (const victim of [...engine.clients.values()]) {
     if ((skipMe && victim === client) || !filters.every((filter) => filter(victim))) continue;
-    close(client, victim);
+    victim.kill();
     killed++;
   }
   client.int(killed);

@@ -1,4 +1,5 @@
 /** Commands: what is known of each, and the table that finds them. */
+import { categoriesOf } from "./_categories.ts";
 import type { Client } from "./_client.ts";
 import { FLAG } from "./_flags.ts";
 
@@ -8,6 +9,10 @@ export interface Command {
   name: string;
   /** Name with the container's, `config|get`. */
   fullName: string;
+  /** Name of the command that it is a subcommand of. */
+  container: string | undefined;
+  /** ACL categories, such as `@read`. */
+  categories: string[];
   /** Arguments with the name; negative for a minimum. */
   arity: number;
   /** {@linkcode FLAG} bits. */
@@ -92,9 +97,12 @@ export class CommandTable {
     for (const [name, arity, letters, first, last, step, run, summary, keys] of rows) {
       let flags = 0;
       for (const letter of letters) flags |= FLAG_LETTERS[letter] ?? 0;
+      const fullName = container === undefined ? name : `${container}|${name}`;
       const command: Command = {
         name,
-        fullName: container === undefined ? name : `${container}|${name}`,
+        fullName,
+        container,
+        categories: categoriesOf(fullName, group, flags),
         arity,
         flags,
         first,
@@ -128,7 +136,7 @@ export class CommandTable {
     const name = args[0]!;
     const command = this.#byName.get(name) ?? this.#byName.get(name.toLowerCase());
     if (command !== undefined && command.children !== undefined && args.length > 1) {
-      return command.children.get(args[1]!.toLowerCase()) ?? command;
+      return command.children.get(args[1]!.toLowerCase());
     }
     return command;
   }
@@ -136,6 +144,13 @@ export class CommandTable {
   /** A command by its name, in any case; subcommands are found by {@linkcode CommandTable.lookup}. */
   get(name: string): Command | undefined {
     return this.#byName.get(name) ?? this.#byName.get(name.toLowerCase());
+  }
+
+  /** A command or subcommand by its full name, such as `config|get`. */
+  find(fullName: string): Command | undefined {
+    const names = fullName.toLowerCase().split("|", 3);
+    const command = this.lookup(names);
+    return command?.fullName === names.join("|") ? command : undefined;
   }
 
   /** All commands, without subcommands. */

@@ -1,5 +1,6 @@
 /** Puts the tables of all groups together. */
 import type { Engine } from "./_engine.ts";
+import { ACL_COMMANDS } from "./_cmd_acl.ts";
 import { BITMAP_COMMANDS } from "./_cmd_bitmap.ts";
 import { FUNCTION_CALLS, FUNCTION_COMMANDS } from "./_cmd_function.ts";
 import { GEO_COMMANDS } from "./_cmd_geo.ts";
@@ -52,6 +53,7 @@ export function registerCommands({ commands }: Engine): void {
   commands.register("connection", CLIENT_COMMANDS, "client");
   commands.register("server", SERVER_COMMANDS);
   commands.register("server", CONFIG_COMMANDS, "config");
+  commands.register("server", ACL_COMMANDS, "acl");
   commands.register("cluster", CLUSTER_COMMANDS, "cluster");
   commands.register("server", COMMAND_COMMANDS, "command");
   commands.register("server", SLOWLOG_COMMANDS, "slowlog");

@@ -125,6 +125,7 @@ syslog-enabled bool no !
 crash-log-enabled bool no
 crash-memcheck-enabled bool no
 watchdog-period number 0 0 2147483647
+aclfile text - !
 acllog-max-len number 128 0 2147483647
 acl-pubsub-default enum resetchannels allchannels,resetchannels
 lua-time-limit number 5000 0 9007199254740991
@@ -188,8 +189,6 @@ const UNSUPPORTED: Record<string, string> = {
   "masteruser": "there is no replication",
   "primaryauth": "there is no replication",
   "loadmodule": "there are no modules",
-  "user": "there are no ACL rules: use requirepass",
-  "aclfile": "there are no ACL rules: use requirepass",
   "rename-command": "commands keep their names",
   "tls-port": "there is no TLS: put a proxy in front",
 };
@@ -288,6 +287,10 @@ export class Config {
   readonly warnings: string[] = [];
   /** The same, for what matters to nobody. */
   readonly notices: string[] = [];
+  /** The `user` lines of a redis.conf. */
+  readonly users: { line: number; words: string[] }[] = [];
+  /** Whether `requirepass` replaces the passwords of a defined default user: as an option, or in a later line. */
+  passwordOverrides = false;
 
   /** Everything at its default. */
   constructor() {
@@ -347,6 +350,7 @@ export class Config {
   /** Sets a parameter at the start; what cannot be done is a warning. @throws {ConfigError} */
   give(name: string, value: string): void {
     this.#giveBytes(name, utf8(value));
+    if (name === "requirepass") this.passwordOverrides = true;
   }
 
   #giveBytes(name: string, value: string): void {
@@ -536,6 +540,7 @@ export class Config {
       // Names from before version 5.
       const name = args[0]!.toLowerCase().replace(/^slave(?=-|of$)/, "replica")
         .replace("-slave", "-replica");
+      if (name === "user") return void this.users.push({ line: at + 1, words: args });
       if (!this.has(name)) {
         const reason = UNSUPPORTED[name];
         throw new ConfigError(
@@ -547,6 +552,10 @@ export class Config {
         );
       }
       let value = args.slice(1).join(" ");
+      if (name === "requirepass") {
+        this.passwordOverrides = value !== "" &&
+          this.users.some(({ words }) => words[1] === "default");
+      }
       if (name === "save") {
         if (savesSeen && value !== "") value = `${this.text("save")} ${value}`.trim();
         savesSeen = true;

@@ -144,7 +144,8 @@ export class Dispatcher {
   ): void {
     const { engine } = this;
     engine.running.depth--;
-    command.calls++;
+    if (client.blocked === null) command.calls++;
+    else client.blocked.args = args;
     engine.stats.commands++;
     client.commands++;
     if (client.errors > errorsBefore) command.failed++;

@@ -1,5 +1,6 @@
 /** The server without sockets: its data, its clients, and the parts that work on them, all on one thread. */
 import { Access } from "./_access.ts";
+import { Acl } from "./_acl.ts";
 import { Admission } from "./_admission.ts";
 import { Blocking } from "./_blocking.ts";
 import type { Client } from "./_client.ts";
@@ -59,6 +60,8 @@ export class Engine {
   readonly pause: Pause = new Pause(this);
   /** Clients that follow the effects with SYNC. */
   readonly followers: Followers = new Followers(this);
+  /** Users. */
+  readonly acl: Acl;
   /** Counters. */
   readonly stats: Stats = new Stats();
   /** Times of commands. */
@@ -108,6 +111,7 @@ export class Engine {
   constructor(readonly config: Config, readonly commands: CommandTable = new CommandTable()) {
     const id = crypto.getRandomValues(new Uint8Array(20));
     this.runId = Array.from(id, (byte) => byte.toString(16).padStart(2, "0")).join("");
+    this.acl = new Acl(this);
     const count = config.number("databases");
     for (let i = 0; i < count; i++) this.dbs.push(new Db(this, i));
     this.applyConfig();

@@ -75,12 +75,16 @@ export function exists(path: string): boolean {
 }
 
 /** Writes a whole file durably, in the place of the one before. */
-export function replaceText(files: Files, path: string, text: string): void {
+export function replaceContents(files: Files, path: string, contents: string | Uint8Array): void {
   const temporary = `${path}.temp-${Deno.pid}`;
   try {
     const fd = files.open(temporary, "empty");
     try {
-      writeAll(files, fd, new TextEncoder().encode(text));
+      writeAll(
+        files,
+        fd,
+        typeof contents === "string" ? new TextEncoder().encode(contents) : contents,
+      );
       files.sync(fd);
     } finally {
       files.close(fd);

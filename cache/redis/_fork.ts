@@ -28,6 +28,7 @@ export function forkClient(client: Client): Client {
   });
   const twin = new Client(fork, client.transport);
   twin.db = fork.dbs[client.db.index]!;
+  twin.user = client.user;
   twin.resp = client.resp;
   return twin;
 }

@@ -4,12 +4,13 @@
  * Snapshots are RDB files that appear under their name when they are whole; every rename is preceded by a sync of
  * the file and followed by one of the folder. The names that are written are locked against other servers.
  */
+import { userLines } from "./_acl_file.ts";
 import { AppendOnly } from "./_append_only.ts";
 import type { Db } from "./_db.ts";
 import { digestOf, digestOfKey } from "./_digest.ts";
 import type { Engine } from "./_engine.ts";
 import { FileLock } from "./_file_lock.ts";
-import { exists, type Files, reasonOf, replaceText, SYSTEM_FILES } from "./_files.ts";
+import { exists, type Files, reasonOf, replaceContents, SYSTEM_FILES } from "./_files.ts";
 import { type ImageTarget, ImageWriter } from "./_image.ts";
 import { quote } from "./_monitor.ts";
 import { dumpValue, readRdb, restoreValue } from "./_rdb.ts";
@@ -372,14 +373,14 @@ export class Persistence {
   rewriteConfig(path: string): void {
     if (path === "") throw new CommandError("ERR The server is running without a config file");
     const lines = this.engine.config.entries()
-      .filter(([, value]) => value !== "")
+      .filter(([name, value]) => value !== "" || name === "save")
       .map(([name, value]) =>
-        name === "save" || name === "client-output-buffer-limit"
+        (name === "save" && value !== "") || name === "client-output-buffer-limit"
           ? `${name} ${value}`
           : `${name} ${quote(value)}`
       );
     try {
-      replaceText(this.files, path, lines.join("\n") + "\n");
+      replaceContents(this.files, path, [...lines, ...userLines(this.engine), ""].join("\n"));
     } catch (error) {
       throw new CommandError(`ERR Rewriting config file: ${reasonOf(error)}`);
     }

@@ -15,9 +15,10 @@ import {
   LuaTable,
   raiseLuaError,
 } from "../../parser/lua/mod.ts";
+import { explain } from "./_acl.ts";
 import type { Client } from "./_client.ts";
 import { REDIS_VERSION } from "./_cmd_session.ts";
-import type { Command } from "./_command.ts";
+import { type Command, fitsArity } from "./_command.ts";
 import type { Engine } from "./_engine.ts";
 import { FLAG, TO_FILES, TO_FOLLOWERS } from "./_flags.ts";
 import type { RedisLogEntry } from "./_log.ts";
@@ -35,6 +36,7 @@ const SLOW_COMMAND_STEPS = 500;
 /** Memory that a script may add to the process, if that is no more than a quarter of the heap. */
 const MAX_SCRIPT_BYTES = 1024 * 1024 * 1024;
 const LOG_LEVELS: RedisLogEntry["level"][] = ["debug", "verbose", "notice", "warning"];
+const NOT_STRINGS = "Lua redis lib command arguments must be strings or integers";
 /** What Lua has and scripts do not. */
 const HIDDEN = ["print"];
 /** In Redis `pcall` gives the text of an error reply, not its table. */
@@ -88,6 +90,16 @@ function errorText(text: string): string {
 
 function refuse(text: string): never {
   raiseLuaError(tableOf("err", errorText(text)));
+}
+
+/** Turns the numbers among a script's arguments into strings; false when one is neither. */
+function toRequest(values: unknown[]): values is string[] {
+  for (let i = 0; i < values.length; i++) {
+    const value = values[i];
+    if (typeof value === "number") values[i] = argumentOf(value);
+    else if (typeof value !== "string") return false;
+  }
+  return true;
 }
 
 /** Makes a table of variables and what is in it read-only, and unknown names an error. */
@@ -201,10 +213,11 @@ export class Scripting {
         if (args.length === 0) {
           refuse("Please specify at least one argument for this redis.acl_check_cmd() call");
         }
-        if (engine.commands.lookup(args.map(String)) === undefined) {
-          refuse("Invalid command passed to redis.acl_check_cmd()");
-        }
-        return true;
+        if (!toRequest(args)) refuse(NOT_STRINGS);
+        const command = engine.commands.lookup(args);
+        if (command === undefined) refuse("Invalid command passed to redis.acl_check_cmd()");
+        if (!fitsArity(command, args)) refuse("Wrong number of args for redis.acl_check_cmd()");
+        return this.#client.user.denial(command, args) === undefined;
       },
       breakpoint: () => session()?.stopSoon() ?? false,
       debug: (...args: unknown[]) => {
@@ -229,22 +242,15 @@ export class Scripting {
   }
 
   /** Runs a command for the script; returns its reply as a value. */
-  #call(values: unknown[]): unknown {
+  #call(args: unknown[]): unknown {
     const running = this.engine.script;
     if (running === undefined) {
       refuse("redis.call/pcall can only be called inside a script invocation");
     }
-    if (values.length === 0) {
+    if (args.length === 0) {
       return tableOf("err", "ERR Please specify at least one argument for this redis lib call");
     }
-    for (let i = 0; i < values.length; i++) {
-      const value = values[i];
-      if (typeof value === "number") values[i] = argumentOf(value);
-      else if (typeof value !== "string") {
-        return tableOf("err", "ERR Lua redis lib command arguments must be strings or integers");
-      }
-    }
-    const args = values as string[];
+    if (!toRequest(args)) return tableOf("err", errorText(NOT_STRINGS));
     const { engine } = this;
     const command = engine.commands.lookup(args);
     const problem = this.#problem(running, command, args);
@@ -268,17 +274,21 @@ export class Scripting {
   #problem(
     running: RunningScript,
     command: Command | undefined,
-    args: readonly string[],
+    args: string[],
   ): string | undefined {
-    if (command === undefined || (command.children !== undefined && args.length > 1)) {
+    if (command === undefined) {
       return "Unknown Redis command called from script";
     }
-    const { arity, flags } = command;
-    if (arity > 0 ? args.length !== arity : args.length < -arity) {
+    const { flags } = command;
+    if (!fitsArity(command, args)) {
       return "Wrong number of args calling Redis command from script";
     }
     if (flags & FLAG.noscript && !this.engine.scriptsMayAll) {
       return "This Redis command is not allowed from script";
+    }
+    const denial = this.engine.acl.check(running.client, command, args);
+    if (denial !== undefined) {
+      return `ACL failure in script: ${explain(running.client.user, denial)}`;
     }
     const mayReplicate = command.name === "publish" || command.name === "spublish" ||
       command.name === "pfcount";
@@ -334,6 +344,7 @@ export class Scripting {
       wrote: false,
     };
     this.#client.db = client.db;
+    this.#client.user = client.user;
     this.#client.resp = 2;
     const maxOverrunMs = Math.max(MIN_OVERRUN_MS, engine.config.number("busy-reply-threshold"));
     const run = this.lua.start(call.main, call.args, { signal: abort.signal, maxOverrunMs });

@@ -38,7 +38,8 @@ export class Stats {
   peakMemory = 0;
   totalReads = 0;
   totalWrites = 0;
-  authFailures = 0;
+  /** Failed logins, and requests that ACL rules denied. */
+  denied = { auth: 0, command: 0, key: 0, channel: 0 };
   /** Error counts by code. */
   readonly errorCounts: Map<string, number> = new Map<string, number>();
 

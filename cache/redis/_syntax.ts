@@ -5,6 +5,20 @@
  * are tokens. A suffix gives the type: `:k` key, `:i` integer, `:d` double, `:p` pattern, `:t` Unix time.
  */
 export const SYNTAX = `
+acl 6.0.0
+acl|cat 6.0.0 [category]
+acl|deluser 6.0.0 username...
+acl|dryrun 7.0.0 username command [arg...]
+acl|genpass 6.0.0 [bits:i]
+acl|getuser 6.0.0 username
+acl|help 6.0.0
+acl|list 6.0.0
+acl|load 6.0.0
+acl|log 6.0.0 [count:i | RESET]
+acl|save 6.0.0
+acl|setuser 6.0.0 username [rule...]
+acl|users 6.0.0
+acl|whoami 6.0.0
 append 2.0.0 key value
 asking 3.0.0
 auth 1.0.0 [username] password

@@ -94,7 +94,8 @@ export class Timing {
     if (this.#unmeasured.length > 0) this.#measure();
     else this.#tick = performance.now();
     const usec = (this.#tick - start) * 1000;
-    addTime(command, usec);
+    if (client.blocked === null) addTime(command, usec);
+    else client.blocked.usec = usec;
     if (usec >= this.#slowThreshold || this.latencyThreshold > 0) {
       this.#slow(client, command, args, usec);
     }
@@ -180,7 +181,8 @@ export class Timing {
   }
 }
 
-function addTime(command: Command, usec: number): void {
+/** Adds the duration of one call to the statistics of a command. */
+export function addTime(command: Command, usec: number): void {
   command.usec += usec;
   const histogram = command.histogram ??= new Array<number>(32).fill(0);
   histogram[usec < 1 ? 0 : 32 - Math.clz32(usec)]!++;

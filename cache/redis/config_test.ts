@@ -41,7 +41,7 @@ for (
     ["replicaof localhost 6379", "Line 2: replicaof is not supported: there is no replication"],
     ["slaveof localhost 6379", "Line 2: replicaof is not supported: there is no replication"],
     ["cluster-enabled yes", "Line 2: cluster-enabled: there is no cluster mode"],
-    ["user alice on >x", "Line 2: user is not supported: there are no ACL rules: use requirepass"],
+    ["loadmodule x.so", "Line 2: loadmodule is not supported: there are no modules"],
     ["no-such-thing 1", 'Line 2: unknown parameter "no-such-thing"'],
     ["port x", "Line 2: port: argument couldn't be parsed into an integer"],
     ['dir "a', "Line 2: quotes do not balance"],

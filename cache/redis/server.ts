@@ -2,6 +2,7 @@
 import { checkNames } from "../_option_names.ts";
 import { basename, dirname } from "@std/path";
 import { absolutePath } from "../../parser/platform.ts";
+import { loadUsers } from "./_acl_file.ts";
 import { Background } from "./_background.ts";
 import { registerCommands } from "./_commands.ts";
 import { Config } from "./_config.ts";
@@ -122,6 +123,16 @@ function configure(options: RedisServerOptions): Config {
   return config;
 }
 
+/** Runs a step of the start that depends on the configuration. @throws {RedisServerError} */
+function configuring<T>(step: () => T): T {
+  try {
+    return step();
+  } catch (error) {
+    const message = `Cannot use the configuration: ${(error as Error).message}`;
+    throw new RedisServerError("ERR_CONFIG", message, { cause: error });
+  }
+}
+
 /** Whether anything was said that names files. */
 function isOnDisk(config: Config): boolean {
   return config.isGiven("dir") || config.isGiven("dbfilename") || config.yes("appendonly") ||
@@ -154,7 +165,7 @@ async function listen(config: Config, options: RedisServerOptions): Promise<Deno
  * values are byte strings. Snapshots are written in RDB format, the append-only file in the multi-part
  * layout of Redis 7.
  *
- * Not there: ACL rules, replication and cluster mode.
+ * Not there: TLS, replication and cluster mode.
  *
  * @example In a test
  * ```ts
@@ -242,15 +253,9 @@ export class RedisServer implements AsyncDisposable {
    * folder that another server uses, `ERR_LISTEN` when the port cannot be had.
    */
   static async start(options: RedisServerOptions = {}): Promise<RedisServer> {
-    let config: Config;
-    let logFile: LogFile | undefined;
-    try {
-      config = configure(options);
-      if (config.path("logfile") !== "") logFile = LogFile.open(config.path("logfile"));
-    } catch (error) {
-      const message = `Cannot use the configuration: ${(error as Error).message}`;
-      throw new RedisServerError("ERR_CONFIG", message, { cause: error });
-    }
+    const config = configuring(() => configure(options));
+    const logPath = config.path("logfile");
+    const logFile = logPath === "" ? undefined : configuring(() => LogFile.open(logPath));
     const onDisk = isOnDisk(config);
     if (onDisk) config.set("dir", utf8(absolutePath(config.path("dir"))));
     else config.set("save", "");
@@ -264,6 +269,7 @@ export class RedisServer implements AsyncDisposable {
     for (const warning of config.warnings) engine.log("warning", `redis.conf: ${warning}`);
     for (const notice of config.notices) engine.log("verbose", `redis.conf: ${notice}`);
     registerCommands(engine);
+    configuring(() => loadUsers(engine));
     const persistence = new Persistence(engine, onDisk);
     const listeners = await listen(config, options);
     try {
@@ -318,9 +324,6 @@ export class RedisServer implements AsyncDisposable {
   }
 
   #configChanged(name: string): void {
-    if (name === "requirepass" && this.#engine.config.text(name) === "") {
-      for (const { client } of this.#connections) client.authenticated = true;
-    }
     if (name === "maxmemory" || name === "maxmemory-policy") this.#engine.memory.makeRoom();
     if (name === "hz") this.#background.start();
     this.#persistence.configChanged(name);
@@ -346,7 +349,7 @@ export class RedisServer implements AsyncDisposable {
       return refuse("-ERR max number of clients reached\r\n");
     }
     if (
-      config.yes("protected-mode") && config.text("requirepass") === "" &&
+      config.yes("protected-mode") && engine.acl.defaultUser.noPassword &&
       !isLocal(conn.remoteAddr)
     ) {
       return refuse(
@@ -365,10 +368,7 @@ export class RedisServer implements AsyncDisposable {
     }
     engine.now = Date.now();
     const connection = new Connection(conn, engine, (ended) => this.#connections.delete(ended));
-    if (config.text("requirepass") !== "") {
-      connection.client.authenticated = false;
-      connection.client.parser.restricted = true;
-    }
+    engine.acl.logOut(connection.client);
     this.#connections.add(connection);
     engine.clients.set(connection.client.id, connection.client);
     connection.start();
