@@ -6,7 +6,7 @@ import { bigInteger, integer } from "./_args.ts";
 import { floatSum } from "./_cmd_string.ts";
 import { INT64_MAX, INT64_MIN, isInt64, parseDouble } from "./_numbers.ts";
 import { CommandError, HashValue, SYNTAX_ERROR } from "./_values.ts";
-import { scanTable } from "./_scan.ts";
+import { scanTable, takeFlag } from "./_scan.ts";
 
 /** A hash to write into, made when absent. */
 function open(db: Db, key: string): HashValue {
@@ -169,18 +169,15 @@ export function randomPositions(size: number, count: number): number[] {
 }
 
 function hscan(client: Client, args: string[]): void {
-  let noValues = false;
-  const rest = args.slice(3).filter((arg) => {
-    if (arg.toLowerCase() !== "novalues") return true;
-    noValues = true;
-    return false;
-  });
+  const rest = args.slice(3);
+  const noValues = takeFlag(rest, "novalues");
   scanTable(
     client,
     args[2]!,
     rest,
     () => client.db.readHash(args[1]!),
     (hash) => hash.fields,
+    (hash) => hash.fields.keys,
     (fields, at) => {
       return noValues ? [fields.keys[at]!] : [fields.keys[at]!, fields.values[at]!];
     },

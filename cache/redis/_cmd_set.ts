@@ -257,6 +257,7 @@ function sscan(client: Client, args: string[]): void {
     args.slice(3),
     () => client.db.readSet(args[1]!),
     (set) => set.members,
+    orderedMembers,
     (table, at) => [table.keys[at]!],
   );
 }
@@ -364,11 +365,7 @@ export const SET_COMMANDS: readonly CommandRow[] = [
     0,
     sintercard,
     "Number of members that all sets share",
-    (a) => countedKeysAtMost(a),
+    countedKeys(1),
   ],
   ["sscan", -3, "r", 1, 1, 1, sscan, "Walks over the members of a set"],
 ];
-
-function countedKeysAtMost(args: string[]): number[] | undefined {
-  return countedKeys(1)([...args, ""]);
-}

@@ -6,7 +6,7 @@ import { double, integer, natural, timeout } from "./_args.ts";
 import { MAX_RANDOM, randomPositions } from "./_cmd_hash.ts";
 import { clampRange, countedKeys } from "./_cmd_list.ts";
 import { formatDouble, parseDouble, parseInteger } from "./_numbers.ts";
-import { scanTable } from "./_scan.ts";
+import { scanTable, takeFlag } from "./_scan.ts";
 import {
   CommandError,
   SetValue,
@@ -618,18 +618,19 @@ function zintercard(client: Client, args: string[]): void {
 }
 
 function zscan(client: Client, args: string[]): void {
-  let noScores = false;
-  const rest = args.slice(3).filter((arg) => {
-    if (arg.toLowerCase() !== "noscores") return true;
-    noScores = true;
-    return false;
-  });
+  const rest = args.slice(3);
+  const noScores = takeFlag(rest, "noscores");
   scanTable(
     client,
     args[2]!,
     rest,
     () => client.db.readZSet(args[1]!),
     (zset) => zset.scores,
+    (zset) => {
+      const members: string[] = [];
+      zset.order.forRange(0, zset.size - 1, false, (member) => members.push(member));
+      return members;
+    },
     (table, at) => {
       return noScores ? [table.keys[at]!] : [table.keys[at]!, formatDouble(table.values[at]!)];
     },
@@ -647,10 +648,10 @@ export function writeZSet(db: Db, key: string): ZSetValue {
 }
 
 const storeKeys = (args: string[]): number[] | undefined => {
-  const sources = countedKeys(2)([...args, ""]);
+  const sources = countedKeys(2)(args);
   return sources === undefined ? undefined : [1, ...sources];
 };
-const sourceKeys = (args: string[]): number[] | undefined => countedKeys(1)([...args, ""]);
+const sourceKeys = countedKeys(1);
 
 /** The table. */
 export const ZSET_COMMANDS: readonly CommandRow[] = [

@@ -54,8 +54,11 @@ export class Dict<V> {
   /** Entries in each table. */
   #counts: number[] = [];
 
-  /** @param keepMeta Whether each entry has a word in `meta`. */
-  constructor(keepMeta = false) {
+  /**
+   * @param keepMeta Whether each entry has a word in `meta`.
+   * @param orderedSize Up to this size, removing an entry keeps the order of the others, in linear time.
+   */
+  constructor(keepMeta = false, readonly orderedSize = 0) {
     if (keepMeta) this.meta = new Uint32Array(16);
   }
 
@@ -170,6 +173,14 @@ export class Dict<V> {
     table[this.#slotOf(table, hash, from) + 1] = to + 1;
   }
 
+  /** Frees the slot of an entry, and says that all after it move down by one. */
+  #closeGap(key: string, at: number): void {
+    this.#drop(key, at);
+    for (const table of this.#tables!) {
+      for (let slot = 1; slot < table.length; slot += 2) if (table[slot]! > at) table[slot]!--;
+    }
+  }
+
   #index(): void {
     const { keys } = this;
     this.#tables = [new Int32Array(FIRST_PAIRS * 2)];
@@ -241,7 +252,8 @@ export class Dict<V> {
     const key = keys[at]!;
     const value = values[at];
     this.bytes -= ENTRY_OVERHEAD + key.length + (typeof value === "string" ? value.length : 0);
-    if (this.#tables === null) {
+    if (this.#tables === null || keys.length <= this.orderedSize) {
+      if (this.#tables !== null) this.#closeGap(key, at);
       if (meta !== null) meta.copyWithin(at, at + 1, keys.length);
       keys.splice(at, 1);
       values.splice(at, 1);

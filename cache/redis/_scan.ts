@@ -41,13 +41,21 @@ export function scanOptions(
   return { pattern, count, type };
 }
 
-/** HSCAN, SSCAN and ZSCAN: what Redis keeps in one piece is given whole. */
+/** Removes an option without a value from those that have one; true when it was there. */
+export function takeFlag(options: string[], flag: string): boolean {
+  const at = options.findIndex((option, i) => i % 2 === 0 && option.toLowerCase() === flag);
+  if (at >= 0) options.splice(at, 1);
+  return at >= 0;
+}
+
+/** HSCAN, SSCAN and ZSCAN: what Redis keeps in one piece is given whole, and in its order. */
 export function scanTable<T extends Value, V>(
   client: Client,
   cursorText: string,
   options: readonly string[],
   read: () => T | undefined,
   tableOf: (value: T) => Dict<V>,
+  inOrder: (value: T) => Iterable<string>,
   item: (table: Dict<V>, at: number) => string[],
 ): void {
   const cursor = parseCursor(cursorText);
@@ -57,12 +65,14 @@ export function scanTable<T extends Value, V>(
   let next = 0;
   if (value !== undefined) {
     const table = tableOf(value);
-    const isTable = ["hashtable", "skiplist"].includes(encodingOf(client, value));
-    next = table.scan(isTable ? cursor : 0, isTable ? count : table.size, (at) => {
+    const visit = (at: number): void => {
       if (pattern === undefined || globMatch(pattern, table.keys[at]!)) {
         found.push(...item(table, at));
       }
-    });
+    };
+    if (["hashtable", "skiplist"].includes(encodingOf(client, value))) {
+      next = table.scan(cursor, count, visit);
+    } else for (const key of inOrder(value)) visit(table.find(key));
   }
   client.array(2);
   client.bulk(String(next));

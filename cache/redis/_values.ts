@@ -104,12 +104,16 @@ export class BytesValue {
   }
 }
 
+/** Sizes up to which hashes and sets keep the order of insertion, as Redis' listpacks do by default. */
+const ORDERED_FIELDS = 512;
+const ORDERED_MEMBERS = 128;
+
 /** A hash value. */
 export class HashValue {
   /** Tag. */
   readonly type = "hash";
   /** Fields. */
-  readonly fields: Dict<string> = new Dict<string>();
+  readonly fields: Dict<string> = new Dict<string>(false, ORDERED_FIELDS);
   /** What the key space has accounted for this value. */
   accounted = 0;
   /** Estimated bytes. */
@@ -123,7 +127,7 @@ export class SetValue {
   /** Tag. */
   readonly type = "set";
   /** Members. */
-  readonly members: Dict<undefined> = new Dict<undefined>();
+  readonly members: Dict<undefined> = new Dict<undefined>(false, ORDERED_MEMBERS);
   /** What the key space has accounted for this value. */
   accounted = 0;
   /** Whether it has left the integer encoding: OBJECT ENCODING. */

@@ -54,16 +54,30 @@ Deno.test({
     const both = (line: string) => Promise.all([ask(own, line), ask(real, line)]);
     const users = ["%R~*", "%W~*", "~1", "%R~1 %W~2", "%W~1 %R~2", "~1 %R~2", "~1 %W~2", "&1"];
     for (const [i, rules] of users.entries()) await both(`acl setuser u${i} +@all ${rules}`);
+    const dryRuns = (request: string) =>
+      new TextEncoder().encode(users.map((_, i) => `acl dryrun u${i} ${request}\r\n`).join(""));
     let compared = 0;
     for (const name of await ask(own, "command list") as string[]) {
       const [ours, theirs] = (await both(`command info ${name}`) as RespValue[][][]).flat();
       // CLUSTER is refused whoever asks; the others came after 7.0.
       if (name.startsWith("cluster|") || !theirs) continue;
       assertEquals(ours![6], theirs[6], name);
-      const request = [...name.split("|"), ..."12121212121"].slice(0, Math.abs(ours![1] as number));
-      for (const i of users.keys()) {
-        const [here, there] = await both(`acl dryrun u${i} ${request.join(" ")}`);
-        assertEquals(here === "OK", there === "OK", `${request.join(" ")} with ${users[i]}`);
+      // Redis 7.0 overlooks the key of a PFMERGE without sources.
+      const length = name === "pfmerge" ? 3 : Math.abs(theirs[1] as number);
+      // With the second list, a count of keys is often one too high.
+      for (const digits of ["1212121212", "2121212121"]) {
+        const request = [...name.split("|"), ...digits].slice(0, length).join(
+          " ",
+        );
+        await Promise.all([own, real].map((wire) => wire.raw(dryRuns(request))));
+        for (const rules of users) {
+          const [here, there] = [await own.read(), await real.read()];
+          assertEquals(
+            [typeof here, here === "OK"],
+            [typeof there, there === "OK"],
+            `${request} with ${rules}`,
+          );
+        }
       }
       compared++;
     }

@@ -46,3 +46,27 @@ besideRedis(
     ...["cluster info", "cluster slots", "cluster keyslot a", "readonly", "asking"],
   ].map(words),
 );
+
+besideRedis(
+  "small collections come in the same order, also after a removal",
+  [
+    `hset h ${[..."qwertyuiopas"].map((field, i) => `${field} ${i}`).join(" ")} novalues 1`,
+    "hscan h 0",
+    "hdel h w y",
+    "hset h w again",
+    "hgetall h",
+    "hscan h 0 match novalues",
+    "hmget h q e y s",
+    "sadd s 5 -1 30 2",
+    "sscan s 0",
+    "zadd z 2 b inf c 1 d 2 a",
+    "zscan z 0",
+    "copy h g",
+    "hkeys g",
+  ].map(words),
+);
+
+besideRedis(
+  "`CONFIG GET` returns the bytes that were set",
+  ["config set requirepass süß", "config get requirepass"].map(words),
+);
