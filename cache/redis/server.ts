@@ -16,6 +16,7 @@ import { isLogged, LogFile, logWarnings, type RedisLogEntry } from "./_log.ts";
 import { Persistence } from "./_persistence.ts";
 import { turn } from "../../parser/event_loop.ts";
 import { CommandError, utf8 } from "./_values.ts";
+import { warmUpScripts } from "./_warm_up.ts";
 
 /** Options of {@linkcode RedisServer.start}. */
 export interface RedisServerOptions {
@@ -270,6 +271,7 @@ export class RedisServer implements AsyncDisposable {
     for (const notice of config.notices) engine.log("verbose", `redis.conf: ${notice}`);
     registerCommands(engine);
     configuring(() => loadUsers(engine));
+    warmUpScripts();
     const persistence = new Persistence(engine, onDisk);
     const listeners = await listen(config, options);
     try {

@@ -1,0 +1,27 @@
+/**
+ * V8 compiles the Lua compiler and its libraries when they are first used, which takes some 50 ms. A lock that the
+ * first script sets would lose that much of its time, so a throwaway engine runs one before clients come.
+ */
+import { Client } from "./_client.ts";
+import { registerCommands } from "./_commands.ts";
+import { Config } from "./_config.ts";
+import { Engine } from "./_engine.ts";
+
+const SCRIPT = `
+  local count = 0
+  for _, key in ipairs(KEYS) do
+    if redis.call("exists", key) == 0 then count = count + 1 end
+    redis.call("set", key, "n:" .. count, "px", ARGV[1])
+  end
+  return { count, #KEYS }`;
+
+let isWarm = false;
+
+/** Runs a script, once in a process. */
+export function warmUpScripts(): void {
+  if (isWarm) return;
+  isWarm = true;
+  const engine = new Engine(new Config());
+  registerCommands(engine);
+  engine.dispatcher.execute(new Client(engine, null), ["eval", SCRIPT, "1", "key", "1000"]);
+}
