@@ -7,6 +7,7 @@ import { compileNode } from "./executor/operators.ts";
 import { routineFunction } from "./executor/routines.ts";
 import { tableWriter } from "./executor/table_writer.ts";
 import { compileProgram } from "./plpgsql/program.ts";
+import { shareObjects } from "./session/sharing.ts";
 import { systemFunctions, systemObjects } from "./system/builtin_objects.ts";
 
 /**
@@ -24,6 +25,7 @@ export const STAGES = {
   compileProgram,
   describeUtility,
   runUtility,
+  shareObjects,
   systemFunctions,
   systemObjects,
 };

@@ -1,6 +1,6 @@
 // The new values of columns in INSERT and UPDATE.
 import { columnIndex } from "../catalog/names.ts";
-import { liveColumns, type Table } from "../catalog/objects.ts";
+import { liveColumns } from "../catalog/objects.ts";
 import { baseType, constant, type Expr } from "../planner/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Assignment, ColumnTarget, Expression, Insertion } from "../syntax/ast.ts";
@@ -10,6 +10,9 @@ import { analyzeList, subquery } from "./expressions.ts";
 import { rowOf } from "./rows.ts";
 import type { Scope } from "./scope.ts";
 import { columnDefault } from "./stored.ts";
+import type { TargetView } from "./view_targets.ts";
+
+type Destination = Pick<TargetView, "table" | "authorize">;
 
 /** A value, or `undefined` for DEFAULT. */
 type Given = Expr | undefined;
@@ -48,7 +51,7 @@ function generatedError(
 /** Returns a function from the values of one inserted row to those of all columns. */
 export function rowBuilder(
   scope: Scope,
-  table: Table,
+  { table, authorize }: Destination,
   { columns, overriding }: Insertion,
 ): (row: Given[]) => Map<number, Expr> {
   const { catalog } = scope.backend;
@@ -77,6 +80,7 @@ export function rowBuilder(
         targets[row.length]!.pos,
       );
     }
+    authorize("insert", indexes.slice(0, row.length));
     const values: Expr[] = [];
     row.forEach((value, i) => {
       const index = indexes[i]!;
@@ -126,7 +130,7 @@ function assignedValues(scope: Scope, { multiple, value }: Assignment): Given[] 
 /** A SET clause. `old` has the current value of each column. */
 export function analyzeSet(
   outer: Scope,
-  table: Table,
+  { table, authorize }: Destination,
   old: readonly Expr[],
   assignments: Assignment[],
 ): Map<number, Expr> {
@@ -167,5 +171,6 @@ export function analyzeSet(
       );
     });
   }
+  if (values.size > 0) authorize("update", [...values.keys()]);
   return values;
 }

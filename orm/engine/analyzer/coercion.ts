@@ -283,7 +283,11 @@ export function coerceToColumn(
   throw new SqlError(
     "42804",
     `column "${name}" is of type ${type.sqlName} but ${noun} is of type ${expr.type.sqlName}`,
-    { position: expr.pos, hint: "You will need to rewrite or cast the expression." },
+    {
+      position: expr.pos,
+      hint: "You will need to rewrite or cast the expression.",
+      routine: "transformAssignedExpr",
+    },
   );
 }
 

@@ -1,13 +1,14 @@
 // Column references.
+import { levenshteinDistance } from "@std/text";
 import { homeOf } from "../catalog/inherited_tuples.ts";
 import { FIRST_USER_OID, type Table } from "../catalog/objects.ts";
 import { call, constant, type Expr, type Slot } from "../planner/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
-import { levenshteinDistance } from "@std/text";
 import { syntaxError, words } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
 import { expandFields, selectField } from "./constructors.ts";
 import { isTest } from "./operators.ts";
+import type { Watched } from "./privileges.ts";
 import { rowOf } from "./rows.ts";
 import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
 
@@ -51,7 +52,8 @@ export function tableEntry(
 }
 
 /** A use of a column at a position. */
-export function reference(scope: Scope, expr: Expr, pos?: number): Expr {
+export function reference(scope: Scope, expr: Watched, pos?: number): Expr {
+  if (!scope.passesColumns) expr.onRead?.();
   if (expr.kind === "slot" && expr.origin) scope.recording?.uses.push(expr.origin);
   return { ...expr, pos };
 }
@@ -168,6 +170,7 @@ function missingColumn(scope: Scope, names: string[], position: number): SqlErro
 
 function wholeRow(scope: Scope, { columns, table, presence, scalar, nullable }: RangeEntry): Expr {
   if (scalar) return columns[0]!.expr;
+  for (const { expr } of columns) (expr as Watched).onRead?.();
   const type = table && table.oid >= FIRST_USER_OID
     ? scope.backend.catalog.rowType(table)
     : undefined;

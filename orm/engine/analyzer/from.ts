@@ -11,6 +11,7 @@ import {
   SINGLE_ROW,
 } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
+import type { PolicyCommand } from "../syntax/access_ast.ts";
 import type { Alias, Expression, FromItem, Name, Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
@@ -20,10 +21,12 @@ import { reference, tableEntry, visibleNames } from "./columns.ts";
 import { columnName } from "./expressions.ts";
 import { castByName } from "./functions.ts";
 import { applyOperator } from "./operators.ts";
+import { guardColumn, hasOption, requirePrivilege, viewScope } from "./privileges.ts";
 import { project, type Relation, slotNumbers } from "./relations.ts";
+import { RowSecurity, securityBarrier } from "./row_security.ts";
 import { recordOf } from "./rows.ts";
 import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
-import { storedQuery } from "./stored.ts";
+import { storedTree } from "./stored.ts";
 
 /** A plan with the names that it brings into scope. */
 export interface Source {
@@ -131,13 +134,36 @@ function tableItem(scope: Scope, { name, alias }: Of<FromItem, "table">): Source
     );
   }
   scope.analysis.locks.push([table, "access share"]);
-  if (table.kind !== "view" || !table.query) return scanTable(scope, table, name, alias);
-  const view = storedQuery(scope, table.query);
+  requirePrivilege(scope, table, "select");
+  if (table.kind === "view" && table.query) {
+    return guarded(scope, table, viewItem(scope, table, name, alias));
+  }
+  const { plan, entries, slots } = scanTable(scope, table, name, alias);
+  const commands: PolicyCommand[] = scope.level.locks(entries[0]!.name)
+    ? ["update", "select"]
+    : ["select"];
+  return guarded(scope, table, {
+    entries,
+    plan: RowSecurity.of(scope, table, slots)?.restrict(plan, commands) ?? plan,
+  });
+}
+
+function guarded(scope: Scope, table: Table, source: Source): Source {
+  if (scope.rights.has(table, "select")) return source;
+  for (const column of source.entries[0]!.columns) {
+    column.expr = guardColumn(scope, table, column.expr, (column.expr as Slot).origin![1]);
+  }
+  return source;
+}
+
+export function viewItem(scope: Scope, table: Table, name: Name, alias?: Alias): Source {
+  const view = viewScope(scope, table).analyzeQuery(storedTree(table.query!));
+  const plan = hasOption(table, "security_barrier") ? securityBarrier(view.plan) : view.plan;
   const columns = visibleNames(scope, table).map((name, i) => ({
     name,
     expr: { ...view.columns[i]!.expr, origin: [table.oid, i] as const },
   })).filter(({ name }) => name !== "");
-  return derivedTable(scope, { plan: view.plan, columns }, { name: name.name, table }, alias);
+  return derivedTable(scope, { plan, columns }, { name: name.name, table }, alias);
 }
 
 function tableFunction(

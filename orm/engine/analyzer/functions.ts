@@ -8,6 +8,7 @@ import { type Call, nameText } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import { coerce } from "./coercion.ts";
 import { bestMatches, type Candidate, exactMatch, instantiate } from "./overloads.ts";
+import { requireExecute } from "./privileges.ts";
 import { recordOf } from "./rows.ts";
 import type { Scope } from "./scope.ts";
 import { storedExpr } from "./stored.ts";
@@ -118,7 +119,10 @@ function choose(scope: Scope, node: Call, given: Expr[]): Overload {
 
 export function resolveFunction(scope: Scope, node: Call, given: Expr[]): ResolvedCall {
   const { fn, places } = choose(scope, node, given);
-  if (fn.routine) scope.bind(`function ${nameText(node.name)}`, () => fn.routine!.oid);
+  if (fn.routine) {
+    scope.bind(`function ${nameText(node.name)}`, () => fn.routine!.oid);
+    requireExecute(scope, fn.routine);
+  }
   scope.use(
     fn.extension
       ? scope.backend.catalog.named(fn.extension).find(({ kind }) => kind === "extension")

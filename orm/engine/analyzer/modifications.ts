@@ -1,4 +1,4 @@
-import { FIRST_USER_OID, type Index, type Table } from "../catalog/objects.ts";
+import type { Index, Table } from "../catalog/objects.ts";
 import { conjuncts, type Expr, junction, sameExpr, type Slot } from "../planner/expr.ts";
 import {
   type Action,
@@ -8,8 +8,8 @@ import {
   type Plan,
   SINGLE_ROW,
 } from "../planner/plan.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
-import type { MergeClause, Modification, Name, Of, OnConflict, Plannable } from "../syntax/ast.ts";
+import { SqlError } from "../sql_error.ts";
+import type { MergeClause, Modification, Of, OnConflict, Plannable } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import { any as anyType } from "../types/mod.ts";
 import { analyzeSet, rowBuilder, valuesOrDefaults } from "./assignments.ts";
@@ -21,13 +21,14 @@ import { analyzeFrom, analyzeFromItem, combineEntries, scanTable } from "./from.
 import { isTest } from "./operators.ts";
 import { project, type Relation, slotNumbers } from "./relations.ts";
 import type { RangeEntry, Scope } from "./scope.ts";
-import { expandSets, where } from "./select.ts";
+import { expandSets } from "./select.ts";
 import { indexExprs } from "./stored.ts";
-import { retarget, type TargetView, viewEntry, viewTarget } from "./view_targets.ts";
+import { WriteTarget } from "./write_target.ts";
 
 /** The parts of a `modify` node that differ among the statements, and the names for RETURNING. */
 interface Parts {
-  input: Plan;
+  /** Called last, as policies depend on all that the statement reads. */
+  input(): Plan;
   actions: Action[];
   slots: Slot[];
   entries: readonly RangeEntry[];
@@ -35,60 +36,12 @@ interface Parts {
   conflict?: Conflict | undefined;
 }
 
-/** The table that a statement changes. */
-export function targetTable(scope: Scope, name: Name): Table {
-  const table = scope.relation(name);
-  if (table.oid < FIRST_USER_OID) throw unsupported("changing a system catalog");
-  if (table.kind === "view") throw new SqlError("42809", `cannot copy to view "${table.name}"`);
-  if (table.kind !== "table") {
-    throw new SqlError("42809", `cannot change ${table.kind} "${table.name}"`);
-  }
-  scope.analysis.locks.push([table, "row exclusive"]);
-  return table;
-}
-
-function targetView(scope: Scope, name: Name, kind: string): TargetView {
-  const view = scope.relation(name);
-  if (view.kind !== "view" || view.oid < FIRST_USER_OID) {
-    return {
-      table: targetTable(scope, name),
-      only: name.only,
-      over: (columns) => ({ columns, conditions: [] }),
-    };
-  }
-  scope.analysis.locks.push([view, "row exclusive"]);
-  return viewTarget(scope, view, kind, (inner, base) => targetView(inner, base, kind));
-}
-
-/** The table to change, the name that the statement has for it, and how the statement sees its rows. */
-interface Target {
-  table: Table;
-  name: Name;
-  expose(entry: RangeEntry, slots: Slot[]): { entry: RangeEntry; conditions: Expr[] };
-}
-
-function resolveTarget(scope: Scope, node: Modification): [Target, Modification] {
-  const found = targetView(scope, node.table, node.kind);
-  const view = scope.relation(node.table) as Table;
-  const expose: Target["expose"] = (entry, slots) => {
-    const { columns, conditions } = found.over(slots);
-    return {
-      entry: view === found.table ? entry : viewEntry(scope, view, columns, entry),
-      conditions,
-    };
-  };
-  return [
-    { table: found.table, name: { name: node.alias ?? view.name, only: found.only }, expose },
-    view === found.table ? node : retarget(scope, node, view, found),
-  ];
-}
-
 function insertSource(
   scope: Scope,
-  table: Table,
+  target: WriteTarget,
   node: Of<Modification, "insert">,
 ): [Plan, Map<number, Expr>] {
-  const build = rowBuilder(scope, table, node);
+  const build = rowBuilder(scope, target, node);
   const { source } = node;
   if (!source) return [SINGLE_ROW, build([])];
   if (source.kind !== "values" || source.with || source.order || source.limit || source.offset) {
@@ -151,10 +104,11 @@ function arbiters(scope: Scope, table: Table, slots: Slot[], node: OnConflict): 
 
 function onConflict(
   scope: Scope,
-  { table, expose }: Target,
+  target: WriteTarget,
   slots: Slot[],
   node: OnConflict,
 ): Conflict {
+  const { table } = target;
   const oids = arbiters(scope, table, slots, node).map(({ oid }) => oid);
   if (
     scope.backend.catalog.children(table.oid, "constraint").some((one) =>
@@ -168,13 +122,13 @@ function onConflict(
     );
   }
   const excluded = tableEntry(scope, table, "excluded");
-  excluded.entry = expose(excluded.entry, excluded.slots).entry;
+  excluded.entry = target.entry(excluded.slots, undefined, "excluded");
   if (node.set) scope.level.entries.push(excluded.entry);
   const inner = scope.with({ entries: [...scope.entries, excluded.entry] });
   const update: Action | undefined = node.set &&
     {
       kind: "update",
-      values: analyzeSet(inner, table, slots, node.set),
+      values: analyzeSet(inner, target, slots, node.set),
       when: node.where && condition(inner.in("WHERE"), node.where),
     };
   return {
@@ -184,16 +138,16 @@ function onConflict(
   };
 }
 
-function insert(scope: Scope, target: Target, node: Of<Modification, "insert">): Parts {
+function insert(scope: Scope, target: WriteTarget, node: Of<Modification, "insert">): Parts {
   const { table } = target;
-  const { entry: own, slots } = tableEntry(scope, table, target.name.name);
+  const { slots } = tableEntry(scope, table, target.name.name);
   const tuple = scope.newSlot(anyType);
-  const { entry } = target.expose(own, slots);
+  const entry = target.entry(slots);
   scope.level.entries.push(entry);
-  const [input, values] = insertSource(scope, table, node);
+  const [input, values] = insertSource(scope, target, node);
   const entries = [entry];
   return {
-    input,
+    input: () => input,
     slots,
     tuple,
     entries: [{ ...entry, presence: tuple }],
@@ -203,56 +157,56 @@ function insert(scope: Scope, target: Target, node: Of<Modification, "insert">):
   };
 }
 
+function scanTarget(scope: Scope, target: WriteTarget) {
+  const { plan, slots, entries } = scanTable(scope, target.table, target.name);
+  return {
+    slots,
+    plan: () => target.restrict(plan, slots),
+    entries: [target.entry(slots, entries[0]!.presence)],
+  };
+}
+
 function updateOrDelete(
   outer: Scope,
-  { table, name, expose }: Target,
+  target: WriteTarget,
   node: Of<Modification, "update" | "delete">,
 ): Parts {
-  const { slots, ...scan } = scanTable(outer, table, name);
-  const { entry, conditions } = expose(scan.entries[0]!, slots);
-  const [plan, entries] = [filter(scan.plan, conditions), [entry]];
+  const { plan, slots, entries } = scanTarget(outer, target);
   const from = analyzeFrom(outer, node.from);
   const scope = outer.with({ entries: combineEntries(entries, from.entries) });
-  const input = where(
-    scope,
-    node.from.length > 0 ? join("inner", plan, from.plan) : plan,
-    node.where,
-  );
+  const conditions = conjuncts(node.where && condition(scope.in("WHERE"), node.where));
   return {
-    input,
+    input: () =>
+      filter(from.plan === SINGLE_ROW ? plan() : join("inner", plan(), from.plan), conditions),
     slots,
     entries: scope.entries,
     tuple: entries[0]!.presence,
-    actions: [{ kind: node.kind, values: analyzeSet(scope, table, slots, node.set) }],
+    actions: [{ kind: node.kind, values: analyzeSet(scope, target, slots, node.set) }],
   };
 }
 
 function mergeValues(
   scope: Scope,
-  table: Table,
+  target: WriteTarget,
   slots: Slot[],
   clause: MergeClause,
 ): Map<number, Expr> {
   if (clause.kind !== "insert") {
-    return analyzeSet(scope, table, slots, clause.kind === "update" ? clause.set : []);
+    return analyzeSet(scope, target, slots, clause.kind === "update" ? clause.set : []);
   }
   const { source } = clause;
   if (source && (source.kind !== "values" || source.rows.length > 1)) {
     throw syntaxError("INSERT in MERGE takes one row of VALUES");
   }
-  return rowBuilder(scope, table, clause)(valuesOrDefaults(scope, source?.rows[0] ?? []));
+  return rowBuilder(scope, target, clause)(valuesOrDefaults(scope, source?.rows[0] ?? []));
 }
 
-function merge(outer: Scope, { table, name }: Target, node: Of<Modification, "merge">): Parts {
-  const { plan, slots, entries } = scanTable(outer, table, name);
+function merge(outer: Scope, target: WriteTarget, node: Of<Modification, "merge">): Parts {
+  const { plan, slots, entries } = scanTarget(outer, target);
   const source = analyzeFromItem(outer, node.source);
   const both = outer.with({ entries: combineEntries(entries, source.entries) });
-  const input = join(
-    "left",
-    source.plan,
-    plan,
-    conjuncts(condition(both.in("JOIN conditions"), node.on, "JOIN/ON")),
-  );
+  const on = conjuncts(condition(both.in("JOIN conditions"), node.on, "JOIN/ON"));
+  const input = () => join("left", source.plan, plan(), on);
   const tuple = entries[0]!.presence!;
   const actions = node.clauses.map((clause, i) => {
     if (
@@ -267,7 +221,7 @@ function merge(outer: Scope, { table, name }: Target, node: Of<Modification, "me
       isTest(scope, tuple, "null", clause.matched),
       ...conjuncts(clause.condition && condition(scope, clause.condition, "WHEN")),
     ]);
-    return { kind: clause.kind, when, values: mergeValues(scope, table, slots, clause) };
+    return { kind: clause.kind, when, values: mergeValues(scope, target, slots, clause) };
   });
   return { input, slots, entries, tuple, actions };
 }
@@ -275,26 +229,33 @@ function merge(outer: Scope, { table, name }: Target, node: Of<Modification, "me
 export function analyzePlannable(outer: Scope, node: Plannable): Relation {
   if (!("table" in node)) return outer.analyzeQuery(node);
   return withCommonTables(outer.nested(), node.with, (scope) => {
-    const [target, change] = resolveTarget(scope, node);
-    const { table } = target;
+    const target = new WriteTarget(scope, node);
+    const { table, statement: change } = target;
     if (!scope.backend.catalog.isTemporary(table)) scope.analysis.writes = node.kind.toUpperCase();
     const { input, slots, entries, ...parts } = change.kind === "insert"
       ? insert(scope, target, change)
       : change.kind === "merge"
       ? merge(scope, target, change)
       : updateOrDelete(scope, target, change);
+    const returned = node.returning?.flatMap((item) =>
+      analyzeTarget(scope.with({ entries }).in("RETURNING"), item)
+    );
+    for (const action of parts.actions.concat(parts.conflict?.update ?? [])) {
+      if (action.kind !== "insert" && action.kind !== "update") {
+        target.authorize(action.kind === "delete" ? "delete" : "select", []);
+      }
+      target.secure(action, slots);
+    }
     const plan: Plan = {
       kind: "modify",
       table,
-      inputs: [input],
+      inputs: [input()],
       slots: slotNumbers(slots),
       merge: node.kind === "merge",
       ...parts,
     };
-    if (!node.returning) return { plan, columns: [] };
-    const returned = node.returning.flatMap((target) =>
-      analyzeTarget(scope.with({ entries }).in("RETURNING"), target)
-    );
+    if (!returned) return { plan, columns: [] };
+
     return project(
       scope,
       plan,

@@ -51,6 +51,7 @@ function setOperation(scope: Scope, node: Of<Query, "setOperation">): Relation {
 export function analyzeQuery(outer: Scope, node: Query, keepUnknown = false): Relation {
   return withCommonTables(outer.nested(), node.with, (scope) => {
     if (node.kind === "select") {
+      scope.level.locking = node.locking;
       return analyzeSelect(scope, node, analyzeFrom(scope, node.from), keepUnknown);
     }
     const relation = node.kind === "values" ? values(scope, node) : setOperation(scope, node);

@@ -1,4 +1,5 @@
 import type { CatalogObject, StoredSql, Table } from "../catalog/objects.ts";
+import type { Rights } from "../catalog/rights.ts";
 import type { Expr, Slot } from "../planner/expr.ts";
 import type { AggregateCall, SetCall, WindowGroup } from "../planner/plan.ts";
 import type { Backend } from "../session/backend.ts";
@@ -6,6 +7,7 @@ import { SqlError } from "../sql_error.ts";
 import type { TableLockMode } from "../storage/locks.ts";
 import {
   type Expression,
+  type Locking,
   type Name,
   nameText,
   type Optional,
@@ -35,6 +37,10 @@ export class Analysis {
   readonly locks: [Table, TableLockMode][] = [];
   /** The command that a read-only transaction refuses, if any. */
   writes: string | undefined;
+  /** The first privilege that the statement lacks. */
+  denial: SqlError | undefined;
+  /** Whether the SQL is only checked or printed, so that no policy or rule applies to it. */
+  isDefinition = false;
 
   constructor(readonly backend: Backend, readonly parameters: Parameters = { types: [] }) {}
 }
@@ -70,6 +76,12 @@ export class QueryLevel {
   /** All FROM items so far, visible or not. */
   readonly entries: RangeEntry[] = [];
   hasGrouping = false;
+  locking: readonly Locking[] | undefined;
+
+  /** The locking clause that applies to an item of the FROM clause. */
+  locks(item: string | undefined): Locking | undefined {
+    return this.locking?.find(({ tables }) => tables?.some(({ name }) => name === item) ?? true);
+  }
 }
 
 /** Resolves a reference to a common table into the slot with its rows, and its columns. */
@@ -109,11 +121,22 @@ export class Scope {
   recordingOffset = 0;
   /** Supplies the meaning of names, for SQL that the catalog has kept. */
   stored: StoredSql | undefined;
+  /** The owner of the view or rule that this place is in. */
+  owner: Rights | undefined;
+  /** The views, policies and rules that this place is in. */
+  expanding: readonly object[] = [];
+  /** Whether columns are only handed on by a view that is written to, which does not read them. */
+  passesColumns = false;
 
   constructor(readonly analysis: Analysis) {}
 
   get backend(): Backend {
     return this.analysis.backend;
+  }
+
+  /** The rights with which relations are used here. */
+  get rights(): Rights {
+    return this.owner ?? this.backend.names.rights;
   }
 
   with(changes: Partial<Scope>): Scope {

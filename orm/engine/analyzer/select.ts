@@ -20,6 +20,7 @@ import { localColumn } from "./columns.ts";
 import { analyzeTarget } from "./expressions.ts";
 import { functionsPlan, type Source } from "./from.ts";
 import { Grouping } from "./grouping.ts";
+import { requirePrivilege } from "./privileges.ts";
 import { project, type Relation } from "./relations.ts";
 import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
 import { defineWindow, rowIndependent } from "./windows.ts";
@@ -190,10 +191,11 @@ function distinctKeys(
 }
 
 function lockedEntries(
-  { level, entries, analysis }: Scope,
+  scope: Scope,
   node: Select,
   { mode, tables }: Locking,
 ): RangeEntry[] {
+  const { level, entries, analysis } = scope;
   const clause = `FOR ${mode.toUpperCase()}`;
   const obstacle = node.distinct
     ? "DISTINCT clause"
@@ -225,6 +227,7 @@ function lockedEntries(
       );
     }
     if (table?.kind !== "table") throw unsupported(`${clause} of a view or a subquery`);
+    requirePrivilege(scope, table, "update");
     analysis.locks.push([table, "row share"]);
     analysis.writes ??= `SELECT ${clause}`;
   }
@@ -247,7 +250,7 @@ function limit(scope: Scope, node: Select, input: Plan, order: SortKey[]): Plan 
   };
 }
 
-export function where(scope: Scope, input: Plan, node: Expression | undefined): Plan {
+function where(scope: Scope, input: Plan, node: Expression | undefined): Plan {
   return filter(input, conjuncts(node && condition(scope.in("WHERE"), node)));
 }
 

@@ -24,13 +24,19 @@ export function rootScope(backend: Backend): Scope {
   return new Scope(new Analysis(backend));
 }
 
+export function definitionScope(backend: Backend): Scope {
+  const scope = rootScope(backend);
+  scope.analysis.isDefinition = true;
+  return scope;
+}
+
 /** A scope whose `recording` can be stored once `sql` has been analyzed in it. */
 export function recordingScope(
   backend: Backend,
   sql: string,
   pos = 1,
 ): Scope & { recording: StoredSql } {
-  return Object.assign(rootScope(backend), {
+  return Object.assign(definitionScope(backend), {
     recordingOffset: pos - 1,
     recording: { sql, names: {}, columns: {}, uses: [], mentions: {}, literals: {} },
   });
@@ -45,11 +51,11 @@ export function storedQuery({ analysis }: Scope, stored: StoredSql): Relation {
 }
 
 export function storedExpr(
-  { analysis }: Scope,
+  { analysis, owner, expanding }: Scope,
   stored: StoredSql,
   entries: (scope: Scope) => RangeEntry[] = () => [],
 ): Expr {
-  const scope = new Scope(analysis).with({ stored });
+  const scope = new Scope(analysis).with({ stored, owner, expanding });
   return scope.with({ entries: entries(scope) }).analyzeExpr(parsed(stored, expression));
 }
 

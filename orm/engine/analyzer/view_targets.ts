@@ -1,4 +1,5 @@
 // Changing rows through a simple view (PostgreSQL 15, CREATE VIEW, "Updatable Views").
+import type { Privilege } from "../catalog/acl.ts";
 import { isTable, type Table } from "../catalog/objects.ts";
 import { conjuncts, type Expr } from "../planner/expr.ts";
 import { SqlError } from "../sql_error.ts";
@@ -6,15 +7,26 @@ import type { Assignment, ColumnTarget, Modification, Name, Of, Query } from "..
 import { condition, resolveUnknown } from "./coercion.ts";
 import { tableEntry } from "./columns.ts";
 import { analyzeTarget } from "./expressions.ts";
-import { type RangeEntry, Scope } from "./scope.ts";
+import { guardColumn, requirePrivilege, viewScope } from "./privileges.ts";
+import type { Scope } from "./scope.ts";
 import { rowEntry, storedTree } from "./stored.ts";
 
 /** The table behind the target of a statement. */
 export interface TargetView {
   table: Table;
   only: boolean | undefined;
+  /** The scope that names the table. */
+  scope: Scope;
   /** The target's columns and row conditions, given the columns of the table. */
-  over(slots: readonly Expr[]): { columns: readonly Expr[]; conditions: Expr[] };
+  over(slots: readonly Expr[]): TargetRows;
+  /** Requires a privilege on the table and on each view above it, for some of the table's columns. */
+  authorize(privilege: Privilege, columns: readonly number[]): void;
+}
+
+interface TargetRows {
+  columns: readonly Expr[];
+  /** For each view from the innermost: its conditions, and whether new rows must meet them. */
+  layers: { view: Table; conditions: Expr[]; checked: boolean }[];
 }
 
 function obstacleOf(node: Query): string | undefined | false {
@@ -32,7 +44,7 @@ function obstacleOf(node: Query): string | undefined | false {
 }
 
 export function viewTarget(
-  { analysis }: Scope,
+  outer: Scope,
   view: Table,
   kind: string,
   tableOf: (scope: Scope, name: Name) => TargetView,
@@ -48,7 +60,7 @@ export function viewTarget(
   const node = storedTree(view.query!) as Of<Query, "select">;
   const obstacle = obstacleOf(node);
   if (obstacle) throw refusal(obstacle);
-  const root = new Scope(analysis).with({ stored: view.query });
+  const root = viewScope(outer, view);
   const [item, second] = node.from;
   const source = item?.kind === "table" && !second && root.relation(item.name);
   if (!source || !isTable(source)) throw refusal("that do not select from a single table or view");
@@ -61,9 +73,9 @@ export function viewTarget(
       entries: [entry],
       allowed: ["aggregate", "window", "set-returning"],
     });
-    const columns = node.targets.flatMap((target) => analyzeTarget(scope, target)).map(({ expr }) =>
-      resolveUnknown(scope, expr)
-    );
+    const columns = node.targets.flatMap((target) =>
+      analyzeTarget(scope.with({ passesColumns: target.expr.kind === "column" }), target)
+    ).map(({ expr }) => resolveUnknown(scope, expr));
     const { aggregates, windows, setCalls } = scope.level;
     const calls = aggregates[0]
       ? "aggregate"
@@ -71,22 +83,33 @@ export function viewTarget(
       ? "window"
       : setCalls[0] && "set-returning";
     if (calls) throw refusal(`that return ${calls} functions`);
+    const option = view.options?.check_option;
     return {
-      columns,
-      conditions: [...below.conditions, ...conjuncts(node.where && condition(scope, node.where))],
+      columns: columns.map((expr, i) => guardColumn(outer, view, expr, i)),
+      layers: [
+        ...below.layers.map((layer) => ({
+          ...layer,
+          checked: layer.checked || option === "cascaded",
+        })),
+        {
+          view,
+          conditions: conjuncts(node.where && condition(scope, node.where)),
+          checked: option !== undefined,
+        },
+      ],
     };
   };
-  return { ...base, over };
-}
-
-/** The names that a statement on `view` sees in place of those of the table's entry. */
-export function viewEntry(
-  scope: Scope,
-  view: Table,
-  columns: readonly Expr[],
-  { name, presence }: RangeEntry,
-): RangeEntry {
-  return { ...rowEntry(scope, view, columns, name!), presence };
+  return {
+    ...base,
+    over,
+    authorize(privilege, columns) {
+      const own = over(tableEntry(outer, base.table).slots).columns.flatMap((expr, i) =>
+        expr.kind === "slot" && columns.includes(expr.origin?.[1] ?? -1) ? i : []
+      );
+      requirePrivilege(outer, view, privilege, own);
+      base.authorize(privilege, columns);
+    },
+  };
 }
 
 /** The statement with the table's names for the columns that it assigns. */

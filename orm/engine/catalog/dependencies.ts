@@ -34,6 +34,7 @@ export function storedSqlOf(object: CatalogObject): StoredSql[] {
     : [
       "expr" in object && object.expr,
       "when" in object && object.when,
+      ...object.kind === "policy" ? [object.using, object.check] : [],
       "value" in object && object.value.default,
     ];
   return found.filter((sql) => typeof sql === "object");
@@ -87,8 +88,9 @@ export function dependenciesOf(catalog: Catalog, object: CatalogObject): Depende
         found.push({
           part,
           on,
-          automatic: isKey ||
-            (on[0] === parent && (object.kind !== "trigger" || on[1] === undefined)),
+          automatic: isKey || object.kind === "default privileges" ||
+            (on[0] === parent &&
+              (!["trigger", "policy", "rule"].includes(object.kind) || on[1] === undefined)),
         });
       }
     }
@@ -151,7 +153,14 @@ export function describePart(names: Names, [oid, column, isDefault]: Part): stri
       inputsOf(object).map(({ type }) => names.printType(catalog.type(type)))
     })`;
   }
-  if (object.kind === "constraint" || object.kind === "trigger") {
+  if (object.kind === "default privileges") {
+    return `default privileges on new ${
+      object.on === "table" ? "relation" : object.on
+    }s belonging to role ${names.shared.roleName(object.owner!)}${
+      object.schema ? ` in schema ${catalog.get(object.schema).name}` : ""
+    }`;
+  }
+  if (object.parent && !object.schema) {
     return `${object.kind} ${object.name} on ${describePart(names, [object.parent])}`;
   }
   return `${["enum", "domain", "composite"].includes(object.kind) ? "type" : object.kind} ${

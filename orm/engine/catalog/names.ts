@@ -13,6 +13,8 @@ import {
   type Table,
   typeOidOf,
 } from "./objects.ts";
+import { permissionDenied, type Rights } from "./rights.ts";
+import type { SharedObjects } from "./shared_objects.ts";
 
 /** Types of PostgreSQL that may be absent here. */
 const MISSING_TYPES =
@@ -39,19 +41,29 @@ export class Names {
     readonly catalog: Catalog,
     readonly searchPath: string,
     readonly temporarySchema: string,
-    user: string,
+    readonly rights: Rights,
   ) {
     const listed = (searchPath.match(/"(?:[^"]|"")*"|[^\s,]+/g) ?? []).map((name) =>
       name[0] === '"' ? name.slice(1, -1).replaceAll('""', '"') : name.toLowerCase()
     );
     this.explicitPath = listed.flatMap((name) =>
-      this.findSchema(name === "$user" ? user : name) ?? []
-    );
+      this.findSchema(name === "$user" ? rights.role.name : name) ?? []
+    ).filter((oid) => this.mayUse(oid));
     const implicit = [this.findSchema("pg_temp") ?? [], PG_CATALOG].flat();
     this.path = [
       ...implicit.filter((oid) => !this.explicitPath.includes(oid)),
       ...this.explicitPath,
     ];
+  }
+
+  get shared(): SharedObjects {
+    return this.rights.shared;
+  }
+
+  /** Whether the current role may look into a schema. */
+  mayUse(oid: number): boolean {
+    const schema = this.catalog.get(oid);
+    return schema.name === this.temporarySchema || this.rights.has(schema, "usage");
   }
 
   /** Keeps something that was compiled from definitions until a definition or the path changes. */
@@ -74,11 +86,14 @@ export class Names {
 
   /** The objects that a name can mean, in search order. */
   lookUp<T extends CatalogObject>(
-    { schema, name }: Name,
+    { schema, name, pos }: Name,
     test: (object: CatalogObject) => object is T,
   ): T[] {
     const found = this.catalog.named(name).filter(test);
     const path = schema === undefined ? this.path : [this.findSchema(schema)];
+    if (schema !== undefined && path[0] && !this.mayUse(path[0])) {
+      throw permissionDenied(this.catalog.get(path[0]), pos);
+    }
     return path.flatMap((oid) => found.filter((object) => object.schema === oid));
   }
 

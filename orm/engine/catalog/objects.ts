@@ -1,14 +1,17 @@
 // The objects of the catalog. They are immutable plain data, stored on disk as JSON.
+import type { PolicyCommand, RoleFlag } from "../syntax/access_ast.ts";
 import type { Direction, Optional } from "../syntax/ast.ts";
 import type {
   Deferral,
   ForeignKeyRules,
   Identity,
+  ObjectKind,
   OnCommit,
   ParameterDefinition,
   RoutineTraits,
   TriggerTraits,
 } from "../syntax/statement_ast.ts";
+import type { Acl, AclClass } from "./acl.ts";
 import type { PartitionBound, PartitionKey } from "./inheritance.ts";
 
 export const PG_CATALOG = 11;
@@ -44,6 +47,10 @@ type Base<Kind extends string> = {
   /** The table or domain that the object belongs to, or 0. */
   parent: number;
   comment?: string | undefined;
+  /** Without one, it is the first role's or its parent's. */
+  owner?: number | undefined;
+  /** Absent while the object has its default privileges. */
+  acl?: Acl | undefined;
   /** For a constraint, an index or a trigger, that of the parent table which it was copied from. */
   copyOf?: number | undefined;
 };
@@ -58,6 +65,7 @@ export type Column =
     collation: string;
     comment: string;
     identity: Identity;
+    acl: Acl;
     /** The default, or the expression of a generated column. */
     default: StoredSql;
     generated: boolean;
@@ -70,6 +78,9 @@ export type Table =
   & Optional<{
     query: StoredSql;
     unpopulated: boolean;
+    rowSecurity: boolean;
+    forceRowSecurity: boolean;
+    options: Record<string, string>;
     inherits: number[];
     partitionKey: PartitionKey;
     bound: PartitionBound;
@@ -130,6 +141,22 @@ export type Trigger = Base<"trigger"> & TriggerTraits & {
 export type Enum = Base<"enum"> & { labels: string[] };
 export type Domain = Base<"domain"> & { value: Column };
 
+/** The keys of `settings` are the OIDs of the databases that they are for, or 0 for any. */
+type LoginRules = { connectionLimit: number; settings: Record<number, Record<string, string>> };
+/** `password` is in its stored form, and `validUntil` in epoch milliseconds. */
+export type Role = Base<"role"> & Record<RoleFlag, boolean> & LoginRules & {
+  memberOf: { role: number; grantor: number; admin: boolean }[];
+} & Optional<{ password: string; validUntil: number }>;
+export type DatabaseEntry = Base<"database"> & LoginRules & {
+  allowsConnections: boolean;
+  isTemplate: boolean;
+};
+export type Policy = Base<"policy"> & {
+  command: PolicyCommand;
+  permissive: boolean;
+  roles: number[];
+} & Optional<{ using: StoredSql; check: StoredSql }>;
+
 export type Relation = Table | Index | Sequence;
 export type CatalogObject =
   | Relation
@@ -138,6 +165,10 @@ export type CatalogObject =
   | Trigger
   | Enum
   | Domain
+  | Role
+  | DatabaseEntry
+  | Policy
+  | Base<"default privileges"> & { on: AclClass }
   | Base<"schema">
   | Base<"extension">;
 
@@ -176,4 +207,10 @@ export function inputsOf(routine: Pick<Routine, "parameters">): Parameter[] {
 
 export function outputsOf(routine: Pick<Routine, "parameters">): Parameter[] {
   return routine.parameters.filter(({ mode }) => mode !== "in" && mode !== "variadic");
+}
+
+/** Whether a statement about a kind of object can be about this one. */
+export function isOfKind(object: CatalogObject, kind: ObjectKind): boolean {
+  if (kind === "type") return ["enum", "domain", "composite"].includes(object.kind);
+  return kind === "routine" ? isRoutine(object) : object.kind === kind;
 }

@@ -1,6 +1,12 @@
 import { childrenOf, withDescendants } from "../catalog/inheritance.ts";
 import { columnIndex } from "../catalog/names.ts";
-import { type CatalogObject, type Constraint, isTable, type Table } from "../catalog/objects.ts";
+import {
+  type CatalogObject,
+  type Constraint,
+  isTable,
+  type Policy,
+  type Table,
+} from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { tableWriter } from "../executor/table_writer.ts";
 import type { Backend } from "../session/backend.ts";
@@ -21,16 +27,12 @@ import {
 import { addConstraints, validateForeignKey } from "./constraints.ts";
 import { dropObjects } from "./drop.ts";
 import { changeForChild, changeLineage, checkColumnChange, handDown } from "./inheritance.ts";
+import { changeOwner } from "./ownership.ts";
+import { savePolicy } from "./policies.ts";
+import { roleOf } from "./roles.ts";
 import { alterSequence } from "./sequences.ts";
 import { checkColumns } from "./tables.ts";
 import { addLabel, renameLabel } from "./types.ts";
-
-/** The database has one role, which owns everything. */
-export function checkRole(backend: Backend, name: string): void {
-  if (
-    ![backend.database.config.user, "current_user", "session_user", "current_role"].includes(name)
-  ) throw new SqlError("42704", `role "${name}" does not exist`);
-}
 
 export function checkSchemaName(name: string): void {
   if (name.startsWith("pg_")) {
@@ -50,7 +52,13 @@ function findConstraint({ catalog }: Backend, table: Table, name: string): Const
 
 /** A key constraint and its index share their name. */
 function rename(backend: Backend, object: CatalogObject, name: string): void {
-  if (object.kind === "schema") checkSchemaName(name);
+  const { rights, shared, catalog } = backend.names;
+  if (object.kind === "schema") {
+    checkSchemaName(name);
+    rights.require(shared.currentDatabase, "create");
+  } else if (object.schema && !catalog.isTemporary(object)) {
+    rights.require(catalog.get(object.schema), "create");
+  }
   const twin = object.kind === "index"
     ? indexAccess(backend, object).constraint
     : "index" in object && object.type !== "foreign" && backend.catalog.find(object.index);
@@ -81,6 +89,8 @@ function alterTable(backend: Backend, table: Table, change: Alteration): void {
     case "inherit":
     case "disinherit":
       return changeLineage(backend, table, change);
+    case "tableTraits":
+      return void saveObject(backend, { ...table, ...change.traits });
     case "addConstraint":
       return addConstraints(backend, table.oid, [change.constraint]);
     case "alterColumn":
@@ -134,7 +144,9 @@ function alterObject(backend: Backend, object: CatalogObject, change: Alteration
     case "setSchema":
       return moveToSchema(backend, object, change.name);
     case "owner":
-      return checkRole(backend, change.name);
+      return changeOwner(backend, object, roleOf(backend, change.role));
+    case "policy":
+      return savePolicy(backend, object as Policy, change);
     case "sequence":
       if (object.kind !== "sequence") throw wrongKind(object, "sequence");
       if (
@@ -175,6 +187,7 @@ function alterHierarchy(
 ): void {
   const object = backend.catalog.get(oid);
   const children = childrenOf(backend.catalog, object);
+  backend.names.rights.requireOwner(object);
   checkColumnChange(backend, object, change, isTarget);
   alterObject(backend, object, change);
   for (const child of children) {
@@ -204,6 +217,7 @@ export function alter(
 ): void {
   const object = unlessMissing(backend, ifExists, () => findObject(backend, reference));
   if (!object) return;
+  backend.names.rights.requireOwner(object);
   claimTable(backend, object, "ALTER TABLE");
   for (const change of alterations.toSorted((a, b) => pass(a) - pass(b))) {
     alterHierarchy(backend, object.oid, change, reference.name.only);

@@ -56,8 +56,8 @@ function checkRetypable({ catalog, names }: Backend, table: Table, index: number
     const { kind } = catalog.find(part[0])!;
     const use = kind.endsWith("view")
       ? "by a view or rule"
-      : kind === "trigger"
-      ? "in a trigger definition"
+      : kind === "trigger" || kind === "policy"
+      ? `in a ${kind} definition`
       : kind === "table" && "by a generated column";
     if (use) {
       throw new SqlError("0A000", `cannot alter type of a column used ${use}`, {

@@ -1,5 +1,6 @@
 // Adding, replacing and finding the objects that definitions are about.
 import { Buffer } from "node:buffer";
+import { BOOTSTRAP_ROLE, granteesOf, initialAcl, ownerOf } from "../catalog/acl.ts";
 import { CATALOG_TREES } from "../catalog/catalog.ts";
 import { dependenciesOf } from "../catalog/dependencies.ts";
 import {
@@ -14,6 +15,8 @@ import {
   type Routine,
   type Table,
 } from "../catalog/objects.ts";
+import { insufficientPrivilege, permissionDenied } from "../catalog/rights.ts";
+import { isShared } from "../catalog/shared_objects.ts";
 import type { Row } from "../executor/runtime.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
@@ -27,7 +30,7 @@ import type { NewRelation, ObjectReference } from "../syntax/statement_ast.ts";
 export type Place = Pick<CatalogObject, "oid" | "name" | "schema" | "parent">;
 
 /** The codes for an object or its container not existing. */
-const MISSING = ["42P01", "42704", "42883", "3F000", "42703"];
+const MISSING = ["42P01", "42704", "42883", "3F000", "3D000", "42703"];
 
 export function sameInputs(a: Routine, b: Routine): boolean {
   return inputsOf(a).map(({ type }) => type).join() === inputsOf(b).map(({ type }) => type).join();
@@ -62,18 +65,34 @@ function clash(
   );
 }
 
-function checkChangeable({ oid, name }: CatalogObject): void {
-  if (oid < FIRST_USER_OID && oid !== PUBLIC) {
+function checkChangeable(object: CatalogObject): void {
+  const { oid, name } = object;
+  if (oid < FIRST_USER_OID && oid !== PUBLIC && !isShared(object)) {
     throw new SqlError("42501", `permission denied: "${name}" is a system catalog`);
   }
 }
 
+/** Locks belong to one database, so a change of a shared object that is open in another cannot be awaited. */
+function lockShared({ database, transaction, pid }: Backend, { kind, name }: CatalogObject): void {
+  const request = { pid, resource: `${kind} ${name}`, mode: TABLE_LOCKS.exclusive };
+  transaction.lock(request.resource, request.mode);
+  for (const { locks } of database.cluster.databases.values()) {
+    if (locks === database.locks) continue;
+    if (!locks.tryAcquire(request)) {
+      throw new SqlError("40001", `${kind} "${name}" is being changed in another database`);
+    }
+    locks.release([request]);
+  }
+}
+
 export function removeObject(
-  { transaction }: Backend,
+  backend: Backend,
   object: CatalogObject,
   mode: TableLockMode = "access exclusive",
 ): void {
+  const { transaction } = backend;
   checkChangeable(object);
+  if (isShared(object)) lockShared(backend, object);
   transaction.lockTable(object, mode);
   for (const tree of CATALOG_TREES) transaction.writes.remove(tree, object);
 }
@@ -86,6 +105,16 @@ export function saveObject<T extends CatalogObject>(
 ): T {
   const { catalog, transaction } = backend;
   const old = catalog.find(object.oid);
+  if (isShared(object)) lockShared(backend, object);
+  else if (!old && (!object.parent || object.kind === "sequence")) {
+    const owner = object.parent
+      ? ownerOf(catalog, object)
+      : object.owner ?? backend.settings.currentRole;
+    object = { ...object, owner, acl: initialAcl(catalog, object, owner) };
+  }
+  for (const role of [object.owner ?? 0, ...granteesOf(object)]) {
+    if (role >= FIRST_USER_OID) transaction.lock(-role, TABLE_LOCKS["access share"]);
+  }
   if (old?.name !== object.name || old.schema !== object.schema) {
     transaction.lock(
       `name ${object.schema || object.parent} ${object.name}`,
@@ -100,7 +129,7 @@ export function saveObject<T extends CatalogObject>(
   for (const { on } of dependenciesOf(catalog, object)) {
     transaction.lock(-on[0], TABLE_LOCKS["access share"]);
   }
-  if (old) removeObject(backend, old, mode);
+  if (old) removeObject(backend, old, isShared(old) ? "exclusive" : mode);
   for (const tree of CATALOG_TREES) transaction.writes.put(tree, object);
   return object;
 }
@@ -118,12 +147,23 @@ export function placeFor(backend: Backend, { schema, name, pos }: Name, temporar
         position: pos,
       });
     }
+    const { currentDatabase } = names.shared;
+    if (!names.rights.has(currentDatabase, "temporary")) {
+      throw insufficientPrivilege(
+        `permission denied to create temporary tables in database "${currentDatabase.name}"`,
+        { position: pos },
+      );
+    }
     backend.hasTemporarySchema = true;
     return newPlace(
       backend,
       name,
       names.findSchema("pg_temp") ??
-        saveObject(backend, { kind: "schema", ...newPlace(backend, names.temporarySchema) }).oid,
+        saveObject(backend, {
+          kind: "schema",
+          owner: BOOTSTRAP_ROLE,
+          ...newPlace(backend, names.temporarySchema),
+        }).oid,
     );
   }
   const oid = schema === undefined ? names.explicitPath[0] : names.schema(schema, pos);
@@ -131,6 +171,9 @@ export function placeFor(backend: Backend, { schema, name, pos }: Name, temporar
     throw new SqlError("3F000", "no schema has been selected to create in", { position: pos });
   }
   checkChangeable(names.catalog.get(oid));
+  if (!names.rights.has(names.catalog.get(oid), "create")) {
+    throw permissionDenied(names.catalog.get(oid), pos);
+  }
   return newPlace(backend, name, oid);
 }
 
@@ -209,6 +252,13 @@ export function findTable(backend: Backend, name: Name, ...kinds: Table["kind"][
   return found;
 }
 
+/** A table that the current role owns. */
+export function findOwnTable(backend: Backend, name: Name, ...kinds: Table["kind"][]): Table {
+  const table = findTable(backend, name, ...kinds);
+  backend.names.rights.requireOwner(table);
+  return table;
+}
+
 function findRoutine({ names }: Backend, { kind, name, args }: ObjectReference): Routine {
   const types = args?.map((arg) => names.type(arg));
   const found = names.lookUp(name, isRoutine).filter((routine) =>
@@ -237,7 +287,10 @@ export function findObject(
 ): CatalogObject {
   const { names, catalog } = backend;
   const { kind, name } = reference;
-  if (kind === "function" || kind === "procedure") return findRoutine(backend, reference);
+  if (kind === "role" || kind === "database") return names.shared[kind](name.name);
+  if (kind === "function" || kind === "procedure" || kind === "routine") {
+    return findRoutine(backend, reference);
+  }
   if (kind === "schema") return catalog.get(names.schema(name.name));
   const table = reference.table && names.relation({ ...reference.table, pos: undefined });
   const [found, word] = table || kind === "extension"

@@ -12,6 +12,7 @@ import type {
   StoredSql,
   Table,
 } from "../catalog/objects.ts";
+import { permissionDenied } from "../catalog/rights.ts";
 import { ForeignKeyGuard, keyConversion } from "../executor/foreign_keys.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { contains, type Expr } from "../planner/expr.ts";
@@ -26,6 +27,7 @@ import type {
 import {
   changeColumn,
   claimTable,
+  findOwnTable,
   findTable,
   generateName,
   newPlace,
@@ -105,7 +107,7 @@ export function createIndex(backend: Backend, node: Of<Definition, "createIndex"
   if (unique && method !== "btree") {
     throw new SqlError("0A000", `access method "${method}" does not support unique indexes`);
   }
-  const table = findTable(backend, node.table, "table", "materialized view");
+  const table = findOwnTable(backend, node.table, "table", "materialized view");
   claimTable(backend, table, "CREATE INDEX", "share");
   const name = node.name ??
     generateName(backend, table, [
@@ -283,6 +285,9 @@ function foreignKey(
     : primaryKeyOf(backend, target)?.columns;
   if (!targetColumns) {
     throw new SqlError("42704", `there is no primary key for referenced table "${target.name}"`);
+  }
+  if (!backend.names.rights.hasOnColumns(target, "references", targetColumns)) {
+    throw permissionDenied(target);
   }
   if (columns.length !== targetColumns.length) {
     throw new SqlError(

@@ -1,11 +1,12 @@
 import { readFileSync, realpathSync, statSync } from "node:fs";
 import { resolve, sep } from "node:path";
 import { NULL, parseValue } from "../analyzer/coercion.ts";
-import { targetTable } from "../analyzer/modifications.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { columnDefault } from "../analyzer/stored.ts";
+import { targetTable } from "../analyzer/write_target.ts";
 import { columnIndex } from "../catalog/names.ts";
 import { liveColumns, type Table } from "../catalog/objects.ts";
+import { permissionDenied } from "../catalog/rights.ts";
 import { rowFunction } from "../executor/compiler.ts";
 import { Effects } from "../executor/effects.ts";
 import { rowWriter } from "../executor/hierarchy_writer.ts";
@@ -44,6 +45,17 @@ export function copyTarget(
     }
     return index;
   });
+  if (statement.file !== undefined) {
+    scope.rights.requirePredefined("pg_read_server_files", "COPY from a file");
+  }
+  if (!scope.rights.hasOnColumns(table, "insert", columns ?? storedColumns(table))) {
+    throw permissionDenied(table);
+  }
+  if (scope.rights.isRestricted(table)) {
+    throw new SqlError("0A000", "COPY FROM not supported with row-level security", {
+      hint: "Use INSERT statements instead.",
+    });
+  }
   return {
     table,
     columns: columns ?? storedColumns(table),

@@ -2,15 +2,17 @@ import type { Scope } from "../analyzer/scope.ts";
 import { rootScope } from "../analyzer/stored.ts";
 import { columnIndex } from "../catalog/names.ts";
 import { isTable } from "../catalog/objects.ts";
+import { insufficientPrivilege } from "../catalog/rights.ts";
 import type { Row } from "../executor/runtime.ts";
 import { builtins, quoteIdentifier } from "../functions/mod.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Result } from "../session/prepared.ts";
 import { unsupported } from "../sql_error.ts";
+import type { AccessDefinition } from "../syntax/access_ast.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Definition, Statement } from "../syntax/statement_ast.ts";
 import { BUILTIN_TYPES } from "../types/mod.ts";
-import { alter, checkRole, checkSchemaName } from "./alter.ts";
+import { alter, checkSchemaName } from "./alter.ts";
 import {
   changeColumn,
   findObject,
@@ -22,8 +24,22 @@ import {
   wrongKind,
 } from "./catalog_changes.ts";
 import { createIndex } from "./constraints.ts";
+import { alterDatabase, createDatabase, dropDatabase, renameDatabase } from "./databases.ts";
 import { drop, truncate } from "./drop.ts";
+import { alterDefaultPrivileges, grantPrivileges } from "./grants.ts";
 import { handDown } from "./inheritance.ts";
+import { dropOwnedObjects, reassignObjects } from "./ownership.ts";
+import { createPolicy } from "./policies.ts";
+import {
+  alterRole,
+  checkRoleChange,
+  createRole,
+  dropRoles,
+  grantRoles,
+  renameRole,
+  roleOf,
+  setSessionDefault,
+} from "./roles.ts";
 import { createRoutine, createTrigger } from "./routines.ts";
 import { alterSequence } from "./sequences.ts";
 import { appendColumns, createTable } from "./tables.ts";
@@ -32,21 +48,32 @@ import { createTableAs, createView, refresh } from "./views.ts";
 
 function createSchema(
   backend: Backend,
-  { name, ifNotExists, owner, elements }: Of<Definition, "createSchema">,
+  { name: given, ifNotExists, owner: spec, elements }: Of<Definition, "createSchema">,
 ): void {
+  const { rights, shared } = backend.names;
+  const owner = spec ? roleOf(backend, spec) : rights.role;
+  const name = given ?? owner.name;
+  rights.require(shared.currentDatabase, "create");
+  rights.requireMember(owner);
   checkSchemaName(name);
-  if (owner) checkRole(backend, owner);
   if (ifNotExists && backend.catalog.schema(name)) {
     return skipping(backend, "42P06", `schema "${name}" already exists`);
   }
-  saveObject(backend, { kind: "schema", ...newPlace(backend, name) });
-  if (elements.length === 0) return;
-  const path = backend.setting("search_path");
-  backend.settings.set("search_path", `${quoteIdentifier(name)}, ${path}`, true);
+  const schema = saveObject(backend, {
+    kind: "schema",
+    owner: owner.oid,
+    ...newPlace(backend, name),
+  });
+  const path = `${quoteIdentifier(name)}, ${backend.setting("search_path")}`;
+  const leave = backend.settings.enter({
+    ...schema,
+    securityDefiner: true,
+    settings: [["search_path", path]],
+  });
   for (const definition of elements) {
     runDefinition(rootScope(backend), { kind: "definition", tag: "CREATE SCHEMA", definition }, []);
   }
-  backend.settings.set("search_path", path, true);
+  leave();
 }
 
 function createExtension(
@@ -63,6 +90,12 @@ function createExtension(
       extension === name
     )
   ) throw unsupported(`extension "${name}"`);
+  const { rights, shared } = backend.names;
+  if (!rights.has(shared.currentDatabase, "create")) {
+    throw insufficientPrivilege(`permission denied to create extension "${name}"`, {
+      hint: "Must have CREATE privilege on current database to create this extension.",
+    });
+  }
   saveObject(backend, { kind: "extension", ...placeFor(backend, { schema, name }) });
 }
 
@@ -71,11 +104,48 @@ function comment(
   { object: reference, column, text }: Of<Definition, "comment">,
 ): void {
   const object = findObject(backend, reference);
+  if (object.kind === "role") checkRoleChange(backend, object, false);
+  else backend.names.rights.requireOwner(object);
   if (column === undefined) {
     saveObject(backend, { ...object, comment: text }, "share update exclusive");
   } else if (isTable(object)) {
     changeColumn(backend, object.oid, columnIndex(object, column), { comment: text });
   } else throw wrongKind(object, "table");
+}
+
+function defineAccess(backend: Backend, node: AccessDefinition): void {
+  switch (node.kind) {
+    case "createRole":
+      return createRole(backend, node);
+    case "alterRole":
+      return alterRole(backend, node);
+    case "renameRole":
+      return renameRole(backend, node.name, node.to);
+    case "dropRoles":
+      return dropRoles(backend, node);
+    case "sessionDefault":
+      return setSessionDefault(backend, node);
+    case "createDatabase":
+      return createDatabase(backend, node.name, node.options);
+    case "alterDatabase":
+      return alterDatabase(backend, node.name, node.options);
+    case "renameDatabase":
+      return renameDatabase(backend, node.name, node.to);
+    case "dropDatabase":
+      return dropDatabase(backend, node);
+    case "grantRoles":
+      return grantRoles(backend, node);
+    case "grant":
+      return grantPrivileges(backend, node);
+    case "defaultPrivileges":
+      return alterDefaultPrivileges(backend, node);
+    case "reassignOwned":
+      return reassignObjects(backend, node);
+    case "dropOwned":
+      return dropOwnedObjects(backend, node);
+    case "createPolicy":
+      return createPolicy(backend, node);
+  }
 }
 
 function define(backend: Backend, node: Exclude<Definition, { kind: "createTableAs" }>): void {
@@ -121,7 +191,10 @@ function define(backend: Backend, node: Exclude<Definition, { kind: "createTable
     case "createSequence": {
       const place = placeRelation(backend, node);
       if (place) alterSequence(backend, place, node.options);
+      return;
     }
+    default:
+      defineAccess(backend, node);
   }
 }
 

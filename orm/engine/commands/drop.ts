@@ -1,7 +1,7 @@
 // DROP and TRUNCATE.
 import { dependentsOf, describePart, type Part } from "../catalog/dependencies.ts";
 import { withDescendants } from "../catalog/inheritance.ts";
-import type { CatalogObject, Table } from "../catalog/objects.ts";
+import { type CatalogObject, isOfKind, type Table } from "../catalog/objects.ts";
 import { Effects } from "../executor/effects.ts";
 import { TableTriggers } from "../executor/triggers.ts";
 import type { Backend } from "../session/backend.ts";
@@ -117,8 +117,11 @@ function checkDroppable(
   kind: ObjectKind,
 ): void {
   const actual = object.kind === "enum" || object.kind === "composite" ? "type" : object.kind;
-  if (actual !== kind && !(actual === "domain" && kind === "type")) {
+  if (!isOfKind(object, kind)) {
     throw wrongKind(object, kind, `Use DROP ${actual.toUpperCase()} to remove a ${actual}.`);
+  }
+  if (!object.schema || !names.rights.owns(catalog.get(object.schema))) {
+    names.rights.requireOwner(object);
   }
   const key = catalog.children(object.parent, "constraint").find((one) =>
     one.type !== "foreign" && "index" in one && one.index === object.oid
@@ -180,6 +183,7 @@ export function truncate(
   const { catalog } = backend;
   const tables = new Set(names.flatMap((name) => {
     const table = findTable(backend, name, "table");
+    backend.names.rights.require(table, "truncate");
     if (!name.only || !table.partitionKey) {
       return name.only ? table : withDescendants(catalog, table);
     }
@@ -202,6 +206,7 @@ export function truncate(
         );
       }
       backend.notice("NOTICE", "00000", `truncate cascades to table "${child.name}"`);
+      backend.names.rights.require(child, "truncate");
       tables.add(child);
     }
   }
@@ -212,6 +217,7 @@ export function truncate(
     empty(backend, table);
     if (restart) {
       for (const sequence of catalog.children(table.oid, "sequence")) {
+        backend.names.rights.requireOwner(sequence);
         alterSequence(backend, sequence, { restart: null });
       }
     }

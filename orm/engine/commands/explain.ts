@@ -128,6 +128,7 @@ export function explain(scope: Scope, statement: Of<Statement, "explain">, param
   const fields = explainFields(statement);
   const analyze = option("analyze", "off");
   const query = compileQuery(scope, statement.query, analyze);
+  if (scope.analysis.denial) throw scope.analysis.denial;
   const start = performance.now();
   if (analyze) query.run(params);
   const time = analyze && option("summary", "on")

@@ -15,7 +15,13 @@ import type { Lineage } from "../syntax/partitions.ts";
 import type { Alteration, ColumnDefinition } from "../syntax/statement_ast.ts";
 import { tableConstraint } from "../syntax/table_elements.ts";
 import { constraintDefinition, indexDefinition } from "../system/definitions.ts";
-import { claimTable, findTable, removeObject, saveObject } from "./catalog_changes.ts";
+import {
+  claimTable,
+  findOwnTable,
+  findTable,
+  removeObject,
+  saveObject,
+} from "./catalog_changes.ts";
 import { addConstraints } from "./constraints.ts";
 import { copyColumn, copyIndex } from "./like.ts";
 import { checkUniqueKeys, storeBound, storeKey, validateBounds } from "./partitions.ts";
@@ -188,7 +194,7 @@ export function applyLineage(
     saveObject(backend, { ...table, partitionKey: storeKey(backend, table, partitionKey) });
   }
   for (const name of parents) {
-    link(backend, findTable(backend, name, "table"), backend.catalog.get(oid), bound);
+    link(backend, findOwnTable(backend, name, "table"), backend.catalog.get(oid), bound);
   }
 }
 
@@ -197,7 +203,7 @@ export function changeLineage(
   table: Table,
   { kind, other: name, bound }: Of<Alteration, "attach" | "detach" | "inherit" | "disinherit">,
 ): void {
-  const other = findTable(backend, name, "table");
+  const other = findOwnTable(backend, name, "table");
   const [parent, child] = kind === "attach" || kind === "detach" ? [table, other] : [other, table];
   if (kind === "attach" || kind === "inherit") link(backend, parent, child, bound);
   else unlink(backend, parent, child);

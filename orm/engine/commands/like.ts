@@ -56,6 +56,7 @@ export function expandLike(
   like: Like,
 ): (ColumnDefinition | ConstraintDefinition)[] {
   const table = sourceOf(backend, like);
+  backend.names.rights.require(table, "select", "usage");
   const constraints = backend.catalog.children(table.oid, "constraint").filter(({ type }) =>
     type !== "foreign" && like.including.has(type === "check" ? "constraints" : "indexes")
   );

@@ -111,6 +111,8 @@ export function createRoutine(backend: Backend, node: Of<Definition, "createRout
     backend.catalog.named(routine.name).filter(isRoutine).find((other) =>
       other.schema === routine.schema && sameInputs(other, routine)
     );
+  if (old) backend.names.rights.requireOwner(old);
+  for (const [name, value] of traits.settings) backend.settings.amend({}, { name, value });
   const shape = (one: Routine) =>
     [one.kind, one.returns, one.returnsSet, outputsOf(one).map(({ type }) => type)].join();
   if (old && shape(old) !== shape(routine)) {
@@ -152,12 +154,14 @@ export function createTrigger(backend: Backend, node: Of<Definition, "createTrig
   if (traits.forEachRow && traits.events.includes("truncate")) {
     throw unsupported("TRUNCATE FOR EACH ROW");
   }
+  backend.names.rights.require(table, "trigger");
   backend.transaction.lockTable(table, "share row exclusive");
   const routine = findObject(backend, {
     kind: "function",
     name: node.routine,
     args: [],
   }) as Routine;
+  backend.names.rights.require(routine, "execute");
   if (routine.returns !== t.trigger.oid) {
     throw new SqlError("42P17", `function ${routine.name} must return type trigger`);
   }

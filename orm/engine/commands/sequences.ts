@@ -1,3 +1,4 @@
+import { ownerOf } from "../catalog/acl.ts";
 import { columnIndex } from "../catalog/names.ts";
 import type { Sequence } from "../catalog/objects.ts";
 import type { Backend } from "../session/backend.ts";
@@ -5,7 +6,7 @@ import { SqlError } from "../sql_error.ts";
 import { toName } from "../syntax/parser.ts";
 import type { SequenceOptions } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
-import { findTable, type Place, saveObject } from "./catalog_changes.ts";
+import { findOwnTable, type Place, saveObject } from "./catalog_changes.ts";
 
 export const INTEGER_TYPES: readonly t.Type[] = [t.int2, t.int4, t.int8];
 
@@ -20,7 +21,7 @@ function limitsOf({ length }: t.Type): [bigint, bigint] {
 
 function ownership(
   backend: Backend,
-  schema: number,
+  { schema, owner = backend.settings.currentRole }: Place & Partial<Sequence>,
   names: string[],
 ): Pick<Sequence, "parent" | "column"> {
   if (names.length === 0) return { parent: 0, column: undefined };
@@ -29,7 +30,10 @@ function ownership(
       hint: "Specify OWNED BY table.column or OWNED BY NONE.",
     });
   }
-  const table = findTable(backend, toName(names.slice(0, -1)), "table");
+  const table = findOwnTable(backend, toName(names.slice(0, -1)), "table");
+  if (ownerOf(backend.catalog, table) !== owner) {
+    throw new SqlError("55000", "sequence must have same owner as table it is linked to");
+  }
   if (table.schema !== schema) {
     throw new SqlError("55000", "sequence must be in same schema as table it is linked to");
   }
@@ -85,6 +89,6 @@ export function alterSequence(
     cache,
     counter,
     cycle: options.cycle ?? old.cycle ?? false,
-    ...(options.ownedBy && ownership(backend, old.schema, options.ownedBy)),
+    ...(options.ownedBy && ownership(backend, old, options.ownedBy)),
   });
 }

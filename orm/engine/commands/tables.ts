@@ -3,6 +3,7 @@ import { coerceToColumn } from "../analyzer/coercion.ts";
 import { SYSTEM_COLUMNS } from "../analyzer/columns.ts";
 import { analyzeExpr, checkCollation } from "../analyzer/expressions.ts";
 import { recordingScope, rootScope } from "../analyzer/stored.ts";
+import { aclClassOf } from "../catalog/acl.ts";
 import { dependentsOf } from "../catalog/dependencies.ts";
 import type { Column, Sequence, StoredSql, Table } from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
@@ -85,6 +86,10 @@ export function bareColumn(
   const serial = written.array ? undefined : SERIALS.get(written.name);
   const { type, typmod } = rootScope(backend).type(serial ? builtinType(serial) : written);
   checkCollation(collation, type);
+  const definition = backend.catalog.typeOwner(type.oid);
+  if (definition && aclClassOf(definition) === "type") {
+    backend.names.rights.require(definition, "usage");
+  }
   return {
     name,
     type: type.oid,

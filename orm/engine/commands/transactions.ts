@@ -136,6 +136,13 @@ export function lockTables(
 ): void {
   if (!backend.inBlock) throw needsBlock("LOCK TABLE");
   for (const table of tables.map((name) => backend.names.relation(name))) {
+    backend.names.rights.require(
+      table,
+      "update",
+      "delete",
+      "truncate",
+      mode === "access share" ? "select" : mode === "row exclusive" ? "insert" : "update",
+    );
     if (nowait && !backend.transaction.tryLock(-table.oid, TABLE_LOCKS[mode])) {
       throw new SqlError("55P03", `could not obtain lock on relation "${table.name}"`);
     }

@@ -87,6 +87,7 @@ function procedureCall(scope: Scope, node: Call): Expr {
 function discard(backend: Backend, what: string): void {
   if (what === "all") {
     refuseInBlock(backend, "DISCARD ALL");
+    backend.settings.set("session_authorization", undefined, false);
     backend.settings.resetAll();
     backend.prepared.clear();
     backend.cursors.clear();

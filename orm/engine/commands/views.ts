@@ -4,7 +4,7 @@ import type { Relation } from "../analyzer/relations.ts";
 import { fieldsOf } from "../analyzer/rows.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { recordingScope, rootScope, storedQuery } from "../analyzer/stored.ts";
-import type { Column, Table } from "../catalog/objects.ts";
+import type { Column, StoredSql, Table } from "../catalog/objects.ts";
 import { CompiledQuery } from "../executor/query.ts";
 import type { Row } from "../executor/runtime.ts";
 import type { Backend } from "../session/backend.ts";
@@ -13,7 +13,13 @@ import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
-import { findTable, placeRelation, relationAt, saveObject, wrongKind } from "./catalog_changes.ts";
+import {
+  findOwnTable,
+  placeRelation,
+  relationAt,
+  saveObject,
+  wrongKind,
+} from "./catalog_changes.ts";
 import { checkColumns, replaceRows } from "./tables.ts";
 
 function columnsOf({ columns }: Relation, names: string[] = []): Column[] {
@@ -27,6 +33,7 @@ function columnsOf({ columns }: Relation, names: string[] = []): Column[] {
 }
 
 function checkReplacement({ names, catalog }: Backend, old: Table, columns: Column[]): void {
+  names.rights.requireOwner(old);
   if (columns.length < old.columns.length) {
     throw new SqlError("42P16", "cannot drop columns from view");
   }
@@ -73,6 +80,11 @@ export function createView(backend: Backend, node: Of<Definition, "createView">)
   );
 }
 
+function storedRows(backend: Backend, query: StoredSql): Row[] {
+  const scope = rootScope(backend);
+  return new CompiledQuery(scope, storedQuery(scope, query)).run();
+}
+
 export function createTableAs(
   outer: Scope,
   node: Of<Definition, "createTableAs">,
@@ -83,7 +95,11 @@ export function createTableAs(
   const relation = analyzeQuery(scope, node.query.node);
   const place = placeRelation(backend, node);
   if (!place) return undefined;
-  const rows = node.withData ? new CompiledQuery(scope, relation).run(params) : [];
+  const rows = !node.withData
+    ? []
+    : scope.recording
+    ? storedRows(backend, scope.recording)
+    : new CompiledQuery(scope, relation).run(params);
   const traits = node.materialized
     ? { kind: "materialized view", query: scope.recording, unpopulated: !node.withData } as const
     : { kind: "table", onCommit: node.onCommit } as const;
@@ -97,13 +113,13 @@ export function createTableAs(
 
 export function refresh(backend: Backend, { name, withData }: Of<Definition, "refresh">): void {
   const view = saveObject(backend, {
-    ...findTable(backend, name, "materialized view"),
+    ...findOwnTable(backend, name, "materialized view"),
     unpopulated: !withData,
   });
-  const scope = rootScope(backend);
-  replaceRows(
-    backend,
-    view.oid,
-    withData ? new CompiledQuery(scope, storedQuery(scope, view.query!)).run() : [],
-  );
+  const leave = backend.settings.enter({ ...view, securityDefiner: true, settings: [] });
+  try {
+    replaceRows(backend, view.oid, withData ? storedRows(backend, view.query!) : []);
+  } finally {
+    leave();
+  }
 }

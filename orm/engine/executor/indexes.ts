@@ -35,6 +35,7 @@ export function violation(
     schema: backend.catalog.get(table.schema).name,
     table: table.name,
     ...fields,
+    ...!backend.names.rights.seesAllOf(table) && { detail: undefined },
   });
 }
 

@@ -67,9 +67,17 @@ function compileAction(
   c: Compiler,
   plan: Modify,
   writer: RowWriter,
-  { kind, values }: Action,
+  { kind, values, check }: Action,
 ): Perform {
   if (kind === "nothing") return () => undefined;
+  const test = c.test(check);
+  const verify = (r: Registers, row: Row | undefined) => {
+    if (!check || !row) return;
+    const old = save(r, plan.slots);
+    load(r, plan.slots, row);
+    test(r);
+    load(r, plan.slots, old);
+  };
   if (kind === "insert") {
     // As in PostgreSQL, a bad constant fails before a default uses up a sequence value.
     c.row([...values.values()].filter(isConstant))([]);
@@ -77,6 +85,7 @@ function compileAction(
     const resolve = plan.conflict && upsert(c, plan, writer, plan.conflict);
     return (r) => {
       const row = writer.prepareInsert(read(r));
+      verify(r, row);
       return row && (resolve ? resolve(r, row) : writer.insert(executionOf(r).effects, row));
     };
   }
@@ -89,9 +98,10 @@ function compileAction(
       });
     }
     const { effects } = executionOf(r);
-    return kind === "delete"
-      ? writer.delete(effects, old)
-      : writer.update(effects, old, columns, read(r));
+    if (kind === "delete") return writer.delete(effects, old);
+    const updated = writer.update(effects, old, columns, read(r));
+    verify(r, updated?.values);
+    return updated;
   };
 }
 

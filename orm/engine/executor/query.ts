@@ -44,9 +44,10 @@ export class CompiledQuery {
   }
 
   run(params: Row = []): Value[][] {
-    const { backend, locks, writes } = this.compiler.scope.analysis;
+    const { backend, locks, writes, denial } = this.compiler.scope.analysis;
     const { transaction } = backend;
     if (writes) backend.checkWritable(writes);
+    if (denial) throw denial;
     for (const [table, mode] of locks) transaction.lockTable(table, mode);
     const effects = new Effects(backend);
     const outer = snapshots.get(backend);

@@ -2,6 +2,8 @@ import { constrain } from "../analyzer/coercion.ts";
 import { BY_OID, Catalog } from "../catalog/catalog.ts";
 import { Names } from "../catalog/names.ts";
 import { isTemporarySchema, type Routine } from "../catalog/objects.ts";
+import { Rights } from "../catalog/rights.ts";
+import { SharedObjects } from "../catalog/shared_objects.ts";
 import type { OpenCursor } from "../commands/cursors.ts";
 import { applyOnCommit, dropObjects } from "../commands/drop.ts";
 import { rowBytes } from "../executor/compiler.ts";
@@ -38,12 +40,14 @@ export interface Client {
 /** The settings that compiled statements depend on. */
 const PLAN_SETTINGS = [
   "search_path",
+  "row_security",
   "timezone",
   "datestyle",
   "intervalstyle",
   "enable_hashjoin",
   "enable_indexscan",
 ];
+const MAX_CACHED_NAMES = 32;
 const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** Gives the runtime's own limits PostgreSQL's codes. Anything else is a bug in the engine. */
@@ -85,6 +89,8 @@ export class Backend implements CallContext {
   routine: Routine | undefined;
   #transaction: Transaction | undefined;
   #resolved: { names: Names; forest: Forest; change: unknown; settings: SettingsState } | undefined;
+  /** Routines switch roles and paths back and forth, which must not cost their callers' plans. */
+  readonly #namesByKey = new Map<string, Names>();
   #notices: Notice[] = [];
   #deadline = Infinity;
   #ticks = 0;
@@ -99,7 +105,7 @@ export class Backend implements CallContext {
     settings: Iterable<[string, string]> = [],
   ) {
     if (database.isClosed) throw new SqlError("57P03", "the database system is shutting down");
-    this.settings = new Settings(settings);
+    this.settings = new Settings(settings, this);
     this.pid = database.next.pid++;
     database.backends.set(this.pid, this);
   }
@@ -115,7 +121,7 @@ export class Backend implements CallContext {
 
   /** Definitions are always the latest, whatever the isolation level. */
   get names(): Names {
-    const { forest, config } = this.database;
+    const { forest } = this.database;
     const writes = this.#transaction?.writes.current ?? NO_WRITES;
     const change = writes.get(BY_OID.id)?.last;
     const settings = this.settings.state;
@@ -124,13 +130,19 @@ export class Backend implements CallContext {
       known && known.forest === forest && known.change === change && known.settings === settings
     ) return known.names;
     const catalog = Catalog.of(new Snapshot(forest, writes), this.stages.systemObjects());
-    const isValid = known?.names.catalog === catalog &&
-      PLAN_SETTINGS.every((name) =>
-        known.settings.current.get(name) === settings.current.get(name)
+    if (known?.names.catalog !== catalog || this.#namesByKey.size > MAX_CACHED_NAMES) {
+      this.#namesByKey.clear();
+    }
+    const { currentRole } = this.settings;
+    const key = [currentRole, ...PLAN_SETTINGS.map((name) => this.setting(name))].join("\0");
+    const names = this.#namesByKey.get(key) ??
+      new Names(
+        catalog,
+        this.setting("search_path"),
+        `pg_temp_${this.pid}`,
+        new Rights(new SharedObjects(catalog, this.database), currentRole),
       );
-    const names = isValid
-      ? known.names
-      : new Names(catalog, this.setting("search_path"), `pg_temp_${this.pid}`, config.user);
+    this.#namesByKey.set(key, names);
     this.#resolved = { names, forest, change, settings };
     return names;
   }
@@ -210,14 +222,14 @@ export class Backend implements CallContext {
 
   inRoutine<T>(routine: Routine, work: () => T): T {
     const outer = this.routine;
-    const previous = routine.settings.map(([name]) => [name, this.settings.find(name)] as const);
+    const leave = this.settings.enter(routine);
     try {
       this.routine = routine;
-      for (const [name, value] of routine.settings) this.settings.set(name, value, true);
+
       return work();
     } finally {
       this.routine = outer;
-      for (const [name, value] of previous) this.settings.set(name, value, true);
+      leave();
     }
   }
 
@@ -258,7 +270,9 @@ export class Backend implements CallContext {
       if (!(error instanceof Wait)) this.rollback();
       throw error;
     }
+    const isDefinition = this.transaction.writes.current.has(BY_OID.id);
     this.#endTransaction(true);
+    if (isDefinition) this.stages.shareObjects(this.database);
   }
 
   /** Commits unless a transaction block is open. */

@@ -1,5 +1,10 @@
+import { BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
+import type { CatalogObject, Routine } from "../catalog/objects.ts";
+import { insufficientPrivilege } from "../catalog/rights.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
+import type { SettingClause } from "../syntax/access_ast.ts";
 import { canonicalSetting } from "../types/mod.ts";
+import type { Backend } from "./backend.ts";
 
 /** Returns the form that SHOW prints, or `undefined` for an invalid value. */
 type Normalize = (value: string, name: string, current: string) => string | undefined;
@@ -72,6 +77,7 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   deadlock_timeout: ["1s", duration],
   default_table_access_method: ["heap", fixed],
   default_tablespace: ["", fixed],
+  default_text_search_config: ["pg_catalog.english", anything],
   default_transaction_deferrable: ["off", fixed],
   default_transaction_isolation: ["read committed", isolation],
   default_transaction_read_only: ["off", flag],
@@ -85,7 +91,7 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   in_hot_standby: ["off"],
   integer_datetimes: ["on"],
   intervalstyle: ["postgres", calendar],
-  is_superuser: ["on"],
+
   lc_collate: ["C"],
   lc_ctype: ["C.UTF-8"],
   lc_messages: ["C", fixed],
@@ -95,12 +101,14 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   lock_timeout: ["0", duration],
   max_identifier_length: ["63"],
   max_index_keys: ["32"],
+  password_encryption: ["scram-sha-256", oneOf("scram-sha-256", "md5")],
   row_security: ["on", flag],
   search_path: ['"$user", public', anything],
   server_encoding: ["UTF8"],
   server_version: ["15.0"],
   server_version_num: ["150000"],
   session_replication_role: ["origin", oneOf("origin", "replica", "local")],
+  ssl: ["off"],
   standard_conforming_strings: ["on", fixed],
   statement_timeout: ["0", duration],
   synchronize_seqscans: ["off", fixed],
@@ -118,7 +126,7 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   max_parallel_workers_per_gather: ["0", fixed],
 }));
 const UNSUPPORTED =
-  /^(?:enable_\w+|\w+_(?:cost|mem|limit|timeout|buffers)|\w*parallel\w*|geqo\w*|log_\w+|plan_cache_mode|role|session_authorization)$/;
+  /^(?:enable_\w+|\w+_(?:cost|mem|limit|timeout|buffers)|\w*parallel\w*|geqo\w*|log_\w+|plan_cache_mode)$/;
 
 export const SETTING_NAMES = [...DEFINITIONS.keys()];
 
@@ -128,14 +136,8 @@ export function displayName(name: string): string {
     name;
 }
 
-type Values = ReadonlyMap<string, string>;
-/** `current` is `session` with the values that end with the transaction. */
-export interface SettingsState {
-  readonly session: Values;
-  readonly current: Values;
-}
-
-const NONE: Values = new Map();
+const SUPERUSER_SETTINGS =
+  /^(?:session_replication_role|deadlock_timeout|lc_messages|temp_file_limit|log_\w+)$/;
 
 function unknownSetting(name: string): SqlError {
   return UNSUPPORTED.test(name)
@@ -143,23 +145,78 @@ function unknownSetting(name: string): SqlError {
     : new SqlError("42704", `unrecognized configuration parameter "${name}"`);
 }
 
-/** The settings of a session, by lower-case name. */
+type Values = ReadonlyMap<string, string>;
+type Entries = Iterable<readonly [string, string]>;
+
+/** `current` is `session` with the values that end with the transaction. */
+export interface SettingsState {
+  readonly session: Values;
+  readonly current: Values;
+}
+
+const NONE: Values = new Map();
+/** The key of the role that a SECURITY DEFINER routine runs as. No name in SQL can be it. */
+const DEFINER = "\0definer";
+/** The keys whose values are the OIDs of roles, or "" for none. */
+const ROLE_KEYS = ["session_authorization", "role", DEFINER];
+
+/** The settings of a session, by lower-case name, and the roles that it acts as. */
 export class Settings {
   /** Immutable, so that a rollback can put an earlier one back. */
   state: SettingsState = { session: NONE, current: NONE };
-  readonly #initial = NONE;
+  /** The role that was authenticated. */
+  loginRole = BOOTSTRAP_ROLE;
+  #initial = NONE;
+  #isStarting = true;
+  readonly #requested: (readonly [string, string])[];
 
-  constructor(initial: Iterable<[string, string]>) {
-    for (const [name, value] of initial) this.set(name.toLowerCase(), value, false);
+  /** A role among the `requested` settings is assumed at login. */
+  constructor(requested: Entries, readonly backend: Backend) {
+    this.#requested = Array.from(requested, ([name, value]) => [name.toLowerCase(), value]);
+    for (const [name, value] of this.#requested) {
+      if (!ROLE_KEYS.includes(name)) this.set(name, value, false);
+    }
+    this.#initial = this.state.session;
+    this.#isStarting = false;
+  }
+
+  get sessionRole(): number {
+    return Number(this.state.current.get("session_authorization") || this.loginRole);
+  }
+
+  get currentRole(): number {
+    const { current } = this.state;
+    return Number(current.get(DEFINER) || current.get("role") || this.sessionRole);
+  }
+
+  /** Starts over as a role, with its `defaults` below the settings that the client asked for. */
+  restart(role: number, defaults: Entries): void {
+    const system = this.backend.database.cluster.settings;
+    this.loginRole = role;
+    this.state = { ...this.state };
+    this.#isStarting = true;
+    for (const [name, value] of defaults) {
+      try {
+        this.set(name, value, false);
+      } catch (error) {
+        if (!(error instanceof SqlError)) throw error;
+        this.backend.notice("WARNING", error.code, error.message);
+      }
+    }
+    this.#isStarting = false;
+    for (const [name, value] of this.#requested) {
+      if (system.get(name) !== value) this.set(name, value, false);
+    }
     this.#initial = this.state.session;
   }
 
   find(name: string): string | undefined {
     const { current } = this.state;
-    if (current.size === 0) return DEFINITIONS.get(name)?.[0];
+    const initial = DEFINITIONS.get(name)?.[0];
+    if (initial === undefined) return this.#roleSetting(name) ?? current.get(name);
+    if (current.size === 0) return initial;
     return current.get(name) ??
-      (name.startsWith("transaction_") ? current.get(`default_${name}`) : undefined) ??
-      DEFINITIONS.get(name)?.[0];
+      (name.startsWith("transaction_") ? current.get(`default_${name}`) : undefined) ?? initial;
   }
 
   get(name: string): string {
@@ -170,31 +227,29 @@ export class Settings {
 
   /** Without a value, resets the setting. */
   set(name: string, value: string | undefined, local: boolean): void {
-    const definition = name.includes(".") ? ["", anything] as const : DEFINITIONS.get(name);
-    if (!definition) throw unknownSetting(name);
-    const [initial, normalize] = definition;
-    if (!normalize) throw new SqlError("55P02", `parameter "${name}" cannot be changed`);
-    const normal = value === undefined
-      ? this.#initial.get(name) ?? initial
-      : normalize(value, name, this.find(name) ?? "");
-    if (normal === undefined) {
-      throw new SqlError("22023", `invalid value for parameter "${name}": "${value}"`);
+    this.#store(name, this.#check(name, value), local);
+    if (name === "session_authorization") this.#store("role", "", local);
+  }
+
+  /** A list of settings that a role, a database or a routine keeps, after a clause has changed it. */
+  amend(
+    old: Record<string, string> = {},
+    { name, value, fromCurrent }: SettingClause,
+  ): Record<string, string> {
+    if (name === undefined) {
+      return Object.fromEntries(Object.entries(old).filter(([key]) => !this.#mayChange(key)));
     }
-    const { session, current } = this.state;
-    const lasting = !local && !name.startsWith("transaction_")
-      ? normal
-      : name.includes(".")
-      ? session.get(name) ?? ""
-      : undefined;
-    this.state = {
-      session: lasting === undefined ? session : new Map(session).set(name, lasting),
-      current: new Map(current).set(name, normal),
-    };
+    if (fromCurrent) value = this.get(name);
+    this.#check(name, value);
+    const { [name]: _, ...others } = old;
+    return value === undefined ? others : { ...old, [name]: value };
   }
 
   resetAll(): void {
     for (const name of this.state.current.keys()) {
-      if (!name.startsWith("transaction_")) this.set(name, undefined, false);
+      if (!name.startsWith("transaction_") && !ROLE_KEYS.includes(name)) {
+        this.#store(name, this.#resetValue(name), false);
+      }
     }
   }
 
@@ -203,14 +258,106 @@ export class Settings {
     if (current !== session) this.state = { session, current: session };
   }
 
+  /** Takes on the role and the settings that a routine asks for. Returns the function that ends that. */
+  enter(routine: CatalogObject & Pick<Routine, "settings" | "securityDefiner">): () => void {
+    const { settings, securityDefiner } = routine;
+    if (!securityDefiner && settings.length === 0) return () => {};
+    const before = this.state.current;
+    if (securityDefiner) this.#store(DEFINER, String(ownerOf(this.backend.catalog, routine)), true);
+    for (const [name, value] of settings) this.set(name, value, true);
+    return () => this.#restore([DEFINER, ...settings.map(([name]) => name)], before);
+  }
+
   /** Runs `work` with the built-in values, under which text forms are exact and unambiguous. */
   withDefaults<T>(work: () => T): T {
-    const { state } = this;
-    this.state = { session: NONE, current: NONE };
+    const { state, currentRole } = this;
+    this.state = {
+      session: NONE,
+      current: currentRole === this.loginRole ? NONE : new Map([[DEFINER, String(currentRole)]]),
+    };
     try {
       return work();
     } finally {
       this.state = state;
     }
+  }
+
+  #restore(names: string[], before: Values): void {
+    const current = new Map(this.state.current);
+    for (const name of names) {
+      if (before.has(name)) current.set(name, before.get(name)!);
+      else current.delete(name);
+    }
+    this.state = { ...this.state, current };
+  }
+
+  #roleSetting(name: string): string | undefined {
+    if (name !== "role" && name !== "session_authorization" && name !== "is_superuser") {
+      return undefined;
+    }
+    const assumed = name !== "session_authorization" && this.state.current.get("role");
+    if (name === "role" && !assumed) return "none";
+    const { role } = this.backend.names.rights.of(Number(assumed || this.sessionRole));
+    return name !== "is_superuser" ? role.name : role.superuser ? "on" : "off";
+  }
+
+  #mayChange(name: string): boolean {
+    return this.#isStarting || !SUPERUSER_SETTINGS.test(name) ||
+      this.backend.names.rights.role.superuser;
+  }
+
+  #resetValue(name: string): string {
+    return this.#initial.get(name) ?? DEFINITIONS.get(name)?.[0] ?? "";
+  }
+
+  #checkRole(name: string, value: string | undefined): string {
+    if (this.state.current.has(DEFINER)) {
+      throw insufficientPrivilege(
+        `cannot set parameter "${name}" within security-definer function`,
+      );
+    }
+    if (value === undefined) return this.#resetValue(name);
+    if (name === "role" && value === "none") return "";
+    const { rights, shared } = this.backend.names;
+    const { oid } = shared.role(value, "22023");
+    const isAllowed = name === "role"
+      ? rights.of(this.sessionRole).isMemberOf(oid)
+      : oid === this.loginRole || rights.of(this.loginRole).role.superuser;
+    if (!isAllowed) {
+      throw insufficientPrivilege(`permission denied to set ${name.replace("_", " ")} "${value}"`);
+    }
+    return String(oid);
+  }
+
+  /** Returns the form in which a value is kept. */
+  #check(name: string, value: string | undefined): string {
+    if (name === "role" || name === "session_authorization") return this.#checkRole(name, value);
+    if (name.includes(".")) return value ?? this.#resetValue(name);
+    if (!DEFINITIONS.has(name) && name !== "is_superuser") throw unknownSetting(name);
+    const normalize = DEFINITIONS.get(name)?.[1];
+    if (!normalize) throw new SqlError("55P02", `parameter "${name}" cannot be changed`);
+    if (!this.#mayChange(name)) {
+      throw insufficientPrivilege(`permission denied to set parameter "${name}"`);
+    }
+    const normal = value === undefined
+      ? this.#resetValue(name)
+      : normalize(value, name, this.get(name));
+    if (normal === undefined) {
+      throw new SqlError("22023", `invalid value for parameter "${name}": "${value}"`);
+    }
+    return normal;
+  }
+
+  #store(name: string, value: string, local: boolean): void {
+    const { session, current } = this.state;
+    const lasting = !local && !name.startsWith("transaction_")
+      ? value
+      : name.includes(".")
+      ? session.get(name) ?? ""
+      : undefined;
+    this.state = {
+      session: lasting === undefined ? session : new Map(session).set(name, lasting),
+      current: new Map(current).set(name, value),
+    };
   }
 }

@@ -41,7 +41,7 @@ export function parseJson(bytes: Uint8Array): ReturnType<typeof JSON.parse> {
 
 /** A context in which text forms depend neither on settings nor on the names of objects. */
 function neutralContext(backend: Backend): CallContext {
-  const settings = new Settings([]);
+  const settings = new Settings([], backend);
   return {
     setting: (name) => settings.get(name),
     transactionMicros: 0,

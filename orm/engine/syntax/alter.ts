@@ -2,10 +2,11 @@
 import { unsupported } from "../sql_error.ts";
 import { objectKind } from "./create.ts";
 import { expression } from "./expressions.ts";
+import { defaultPrivileges, dropOwned, policyClauses } from "./grants.ts";
 import {
+  cascade,
   dottedNames,
   identifier,
-  label,
   type Parser,
   qualifiedName,
   stringLiteral,
@@ -13,6 +14,7 @@ import {
   toName,
 } from "./parser.ts";
 import { partitionBound } from "./partitions.ts";
+import { roleSpec } from "./roles.ts";
 import { objectReference } from "./signatures.ts";
 import type {
   Alteration,
@@ -20,6 +22,7 @@ import type {
   Definition,
   ObjectKind,
   ObjectReference,
+  Tagged,
 } from "./statement_ast.ts";
 import {
   columnDefinition,
@@ -32,10 +35,6 @@ import {
   tableConstraint,
 } from "./table_elements.ts";
 import { typeName } from "./type_names.ts";
-
-export function cascade(p: Parser): boolean {
-  return p.choose("cascade", "restrict") === "cascade";
-}
 
 function columnChange(p: Parser): ColumnChange {
   if (p.accept("set default")) return { kind: "default", expr: sourcedExpression(p) };
@@ -108,8 +107,16 @@ function tableAlteration(p: Parser): Alteration {
   }
   p.refuse(
     "disable trigger all",
-    "enable row level security",
   );
+  for (const verb of ["enable", "disable", "force", "no force"]) {
+    if (!p.accept(`${verb} row level security`)) continue;
+    return {
+      kind: "tableTraits",
+      traits: verb.endsWith("force")
+        ? { forceRowSecurity: verb === "force" }
+        : { rowSecurity: verb === "enable" },
+    };
+  }
   if (p.accept("attach partition")) {
     return { kind: "attach", other: qualifiedName(p), bound: partitionBound(p) };
   }
@@ -131,14 +138,16 @@ function tableAlteration(p: Parser): Alteration {
 function alteration(p: Parser, kind: ObjectKind): Alteration {
   if (p.accept("rename to")) return { kind: "rename", name: identifier(p) };
   if (p.accept("set schema")) return { kind: "setSchema", name: identifier(p) };
-  if (p.accept("owner to")) return { kind: "owner", name: label(p) };
+  if (p.accept("owner to")) return { kind: "owner", role: roleSpec(p) };
+  if (kind === "policy") return { kind, ...policyClauses(p) };
   if (kind === "sequence" && !p.at("set")) return { kind, options: sequenceOptions(p) };
   if (kind === "type") return typeAlteration(p);
   if (kind === "table" || kind.endsWith("view")) return tableAlteration(p);
   throw unsupported(`this form of ALTER ${kind.toUpperCase()}`, p.pos);
 }
 
-export function alter(p: Parser): { tag: string; definition: Definition } {
+export function alter(p: Parser): Tagged {
+  if (p.accept("default privileges")) return defaultPrivileges(p);
   const kind = objectKind(p, "ALTER");
   return {
     tag: `ALTER ${kind.toUpperCase()}`,
@@ -151,7 +160,8 @@ export function alter(p: Parser): { tag: string; definition: Definition } {
   };
 }
 
-export function drop(p: Parser): { tag: string; definition: Definition } {
+export function drop(p: Parser): Tagged {
+  if (p.accept("owned by")) return dropOwned(p);
   const kind = objectKind(p, "DROP");
   if (kind === "index") p.accept("concurrently");
   return {

@@ -5,8 +5,8 @@ import { createAggregate } from "./aggregates.ts";
 import { direction } from "./calls.ts";
 import { expression } from "./expressions.ts";
 import { parseWhole } from "./grammar.ts";
+import { policy } from "./grants.ts";
 import {
-  dottedNames,
   identifier,
   label,
   optionalColumns,
@@ -18,6 +18,8 @@ import {
 } from "./parser.ts";
 import { lineage } from "./partitions.ts";
 import { query, tableName } from "./queries.ts";
+import { roleSpec } from "./roles.ts";
+import { settingAssignment } from "./setting_clauses.ts";
 import { parameter } from "./signatures.ts";
 import type {
   Definition,
@@ -25,6 +27,7 @@ import type {
   ObjectKind,
   OnCommit,
   RoutineTraits,
+  Tagged,
 } from "./statement_ast.ts";
 import {
   columnDefinition,
@@ -38,11 +41,10 @@ import {
 } from "./table_elements.ts";
 import { typeName } from "./type_names.ts";
 
-const UNSUPPORTED_OBJECTS =
-  ("access method,cast,collation,conversion,database,default privileges," +
-    "event trigger,foreign,group,language,large object,operator,owned,policy,publication," +
-    "role,routine,rule,server,statistics,subscription,system,tablespace,text search,transform,user")
-    .split(",");
+const UNSUPPORTED_OBJECTS = ("access method,cast,collation,conversion," +
+  "event trigger,foreign,language,large object,operator,publication," +
+  "rule,server,statistics,subscription,system,tablespace,text search,transform")
+  .split(",");
 
 /** The kind of object after a verb such as CREATE. */
 export function objectKind(p: Parser, verb: string): ObjectKind {
@@ -63,6 +65,10 @@ export function objectKind(p: Parser, verb: string): ObjectKind {
     "extension",
     "trigger",
     "constraint",
+    "policy",
+    "routine",
+    "role",
+    "database",
   ) ?? p.fail();
 }
 
@@ -205,8 +211,8 @@ function routineTraits(p: Parser): RoutineTraits {
     } else if (p.choose("strict", "returns null on null input")) traits.strict = true;
     else if (p.accept("security definer")) traits.securityDefiner = true;
     else if (p.accept("set")) {
-      const name = dottedNames(p).join(".");
-      traits.settings.push([name, settingValue(p, name) ?? p.fail()]);
+      const { name, value } = settingAssignment(p);
+      traits.settings.push([name, value ?? p.fail()]);
     } else if (p.choose("cost", "rows")) signedNumber(p);
     else if (p.accept("parallel")) label(p);
     else if (!p.choose("called on null input", "security invoker", "leakproof", "not leakproof")) {
@@ -293,7 +299,7 @@ function domain(p: Parser): Definition {
 }
 
 /** The rest of a CREATE statement, with its command tag. */
-export function create(p: Parser): { tag: string; definition: Definition } {
+export function create(p: Parser): Tagged {
   const replace = p.accept("or replace");
   p.choose("global", "local", "unlogged", "constraint");
   const temporary = p.choose("temp", "temporary") !== undefined;
@@ -309,7 +315,7 @@ export function create(p: Parser): { tag: string; definition: Definition } {
     ifNotExists: p.accept("if not exists"),
     name: qualifiedName(p),
   });
-  const rules: Record<ObjectKind, (p: Parser) => Definition> = {
+  const rules: Partial<Record<ObjectKind, (p: Parser) => Definition>> = {
     table: () => table(p, head(), false),
     "materialized view": () => table(p, head(), true),
     view: () => view(p, head(), replace, recursive),
@@ -317,26 +323,18 @@ export function create(p: Parser): { tag: string; definition: Definition } {
     schema: () => ({
       kind: "createSchema",
       ifNotExists: p.accept("if not exists"),
-      name: identifier(p),
-      owner: p.optional("authorization", label),
+      name: p.at("authorization") ? undefined : identifier(p),
+      owner: p.optional("authorization", roleSpec),
       elements: schemaElements(p),
     }),
     index: () => index(p, unique),
     function: () => routine(p, replace, false),
     procedure: () => routine(p, replace, true),
     trigger: () => trigger(p, replace),
-    constraint: () => p.fail(),
+    policy,
     type,
     domain,
     extension,
   };
-  return { tag: `CREATE ${kind.toUpperCase()}`, definition: rules[kind](p) };
-}
-
-/** `TO value, …`; `undefined` for DEFAULT. */
-export function settingValue(p: Parser, name: string): string | undefined {
-  if (!p.choose("to", "=")) p.fail();
-  if (p.accept("default")) return undefined;
-  return p.list(optionValue).map((value) => name === "search_path" ? quoteIdentifier(value) : value)
-    .join(", ");
+  return { tag: `CREATE ${kind.toUpperCase()}`, definition: rules[kind]?.(p) ?? p.fail() };
 }

@@ -202,3 +202,22 @@ export function qualifiedName(p: Parser): Name {
 export function optionalColumns(p: Parser): string[] | undefined {
   return p.at("(") ? p.tuple(identifier) : undefined;
 }
+
+export function cascade(p: Parser): boolean {
+  return p.choose("cascade", "restrict") === "cascade";
+}
+
+/** Merges options in any order until `parse` finds none. None may be given twice. */
+export function distinctOptions<T extends object>(
+  p: Parser,
+  parse: (p: Parser) => T | undefined,
+): Partial<T> {
+  const options = {};
+  for (let pos = p.pos, option; (option = parse(p)); pos = p.pos) {
+    if (Object.hasOwn(options, Object.keys(option)[0]!)) {
+      throw syntaxError("conflicting or redundant options", pos);
+    }
+    Object.assign(options, option);
+  }
+  return options;
+}

@@ -22,10 +22,10 @@ export function parameter(p: Parser): ParameterDefinition {
 
 export function objectReference(p: Parser, kind: ObjectKind): ObjectReference {
   const name = { ...tableName(p), pos: undefined };
-  if (kind === "trigger" || kind === "constraint") {
+  if (["trigger", "constraint", "policy"].includes(kind)) {
     return { kind, name, table: p.required("on", qualifiedName) };
   }
-  if (!p.at("(") || (kind !== "function" && kind !== "procedure")) return { kind, name };
+  if (!p.at("(") || !["function", "procedure", "routine"].includes(kind)) return { kind, name };
   return {
     kind,
     name,

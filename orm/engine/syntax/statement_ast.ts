@@ -1,5 +1,7 @@
 // The syntax tree of definitions and utility statements.
+import type { Table } from "../catalog/objects.ts";
 import type { TableLockMode } from "../storage/locks.ts";
+import type { AccessDefinition, PolicyClauses, RoleSpec } from "./access_ast.ts";
 import type { AggregateParts } from "./aggregates.ts";
 import type {
   Call,
@@ -93,7 +95,11 @@ export type ObjectKind =
   | "procedure"
   | "extension"
   | "trigger"
-  | "constraint";
+  | "constraint"
+  | "policy"
+  | "routine"
+  | "role"
+  | "database";
 export type ObjectReference =
   & { kind: ObjectKind; name: Name }
   & Optional<{ table: Name; args: TypeName[] }>;
@@ -107,7 +113,10 @@ export type ColumnChange =
   | { kind: "dropIdentity" | "dropExpression"; ifExists: boolean };
 
 export type Alteration =
-  | { kind: "rename" | "setSchema" | "owner" | "validate"; name: string }
+  | { kind: "rename" | "setSchema" | "validate"; name: string }
+  | { kind: "owner"; role: RoleSpec }
+  | { kind: "policy" } & PolicyClauses
+  | { kind: "tableTraits"; traits: Partial<Table> }
   | { kind: "renameColumn" | "renameConstraint" | "renameValue"; name: string; to: string }
   | { kind: "addColumn"; column: ColumnDefinition; ifNotExists: boolean }
   | { kind: "attach" | "detach" | "inherit" | "disinherit"; other: Name; bound?: Lineage["bound"] }
@@ -158,7 +167,14 @@ export interface NewRelation {
 }
 export type OnCommit = "drop" | "delete rows" | "preserve rows";
 
+/** A definition with its command tag. */
+export interface Tagged {
+  tag: string;
+  definition: Definition;
+}
+
 export type Definition =
+  | AccessDefinition
   | {
     kind: "createTable";
     elements: TableElement[];
@@ -187,9 +203,9 @@ export type Definition =
   | {
     kind: "createSchema";
     elements: Definition[];
-    name: string;
+    name: string | undefined;
     ifNotExists: boolean;
-    owner: string | undefined;
+    owner: RoleSpec | undefined;
   }
   | { kind: "createExtension"; name: string; ifNotExists: boolean; schema: string | undefined }
   | { kind: "createEnum"; name: Name; labels: string[] }

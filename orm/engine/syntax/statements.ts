@@ -1,13 +1,13 @@
-import { quoteIdentifier } from "../functions/mod.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
-import { alter, cascade, comment, drop } from "./alter.ts";
+import { alter, comment, drop } from "./alter.ts";
 import { functionCall } from "./calls.ts";
-import { create, settingValue, withData } from "./create.ts";
+import { create, withData } from "./create.ts";
 import { expression } from "./expressions.ts";
 import { GRAMMAR } from "./grammar.ts";
+import { grant, reassignOwned } from "./grants.ts";
 import { plannable } from "./modifications.ts";
 import {
-  dottedNames,
+  cascade,
   identifier,
   label,
   optionalColumns,
@@ -18,6 +18,8 @@ import {
   stringLiteral,
 } from "./parser.ts";
 import { query, tableName, tableQuery } from "./queries.ts";
+import { sharedDefinition } from "./roles.ts";
+import { settingAssignment, settingName } from "./setting_clauses.ts";
 import type { SettingChanges, Statement, TransactionControl } from "./statement_ast.ts";
 import { typeName } from "./type_names.ts";
 
@@ -63,22 +65,6 @@ function transactionControl(p: Parser): TransactionControl | undefined {
   };
 }
 
-function settingName(p: Parser): string {
-  if (p.accept("time zone")) return "timezone";
-  if (p.accept("transaction isolation level")) return "transaction_isolation";
-  return p.accept("session authorization")
-    ? "session_authorization"
-    : dottedNames(p).join(".").toLowerCase();
-}
-
-function timeZone(p: Parser): string | undefined {
-  if (p.choose("local", "default")) return undefined;
-  if (!p.accept("interval")) return optionValue(p);
-  const [, sign, hours, minutes] = /^([+-]?)(\d+):(\d+)$/.exec(stringLiteral(p)) ?? p.fail();
-  p.accept("hour to minute");
-  return `${sign}${Number(hours) + Number(minutes) / 60}`;
-}
-
 function set(p: Parser): Statement {
   if (p.accept("constraints")) {
     return {
@@ -90,22 +76,18 @@ function set(p: Parser): Statement {
   const head = {
     kind: "set",
     tag: "SET",
-    local: p.choose("local", "session") === "local",
+    local: !p.at("session authorization") && p.choose("local", "session") === "local",
   } as const;
-  p.refuse("role", "authorization", "transaction snapshot");
+  p.refuse("transaction snapshot");
   if (p.accept("transaction")) {
     return { ...head, tag: "SET TRANSACTION", local: true, changes: transactionModes(p) };
   }
   if (p.accept("characteristics as transaction")) {
     return { ...head, changes: transactionModes(p, "default_") };
   }
-  if (p.accept("time zone")) return { ...head, changes: [["timezone", timeZone(p)]] };
-  if (p.accept("names")) return { ...head, changes: [["client_encoding", optionValue(p)]] };
-  if (p.accept("schema")) {
-    return { ...head, changes: [["search_path", quoteIdentifier(stringLiteral(p))]] };
-  }
-  const name = settingName(p);
-  return { ...head, changes: [[name, settingValue(p, name)]] };
+  const { name, value, fromCurrent } = settingAssignment(p);
+  if (fromCurrent) throw unsupported("SET FROM CURRENT for the session");
+  return { ...head, changes: [[name, value]] };
 }
 
 function optionList(p: Parser): Map<string, string> {
@@ -283,9 +265,12 @@ const RULES = new Map(Object.entries<(p: Parser) => Statement>({
   truncate,
   refresh,
   do: doBlock,
-  create: (p) => ({ kind: "definition", ...create(p) }),
-  alter: (p) => ({ kind: "definition", ...alter(p) }),
-  drop: (p) => ({ kind: "definition", ...drop(p) }),
+  create: (p) => ({ kind: "definition", ...sharedDefinition(p, "create") ?? create(p) }),
+  alter: (p) => ({ kind: "definition", ...sharedDefinition(p, "alter") ?? alter(p) }),
+  drop: (p) => ({ kind: "definition", ...sharedDefinition(p, "drop") ?? drop(p) }),
+  grant: (p) => ({ kind: "definition", ...grant(p, false) }),
+  revoke: (p) => ({ kind: "definition", ...grant(p, true) }),
+  reassign: (p) => ({ kind: "definition", ...reassignOwned(p) }),
   comment: (p) => ({ kind: "definition", tag: "COMMENT", definition: comment(p) }),
   show: (p) => ({ kind: "show", name: settingName(p) }),
   reset: (p) => ({ kind: "reset", name: p.accept("all") ? undefined : settingName(p) }),
@@ -348,13 +333,10 @@ function queryStatement(p: Parser): Statement {
 
 export function statement(p: Parser): Statement {
   p.refuse(
-    "grant",
-    "revoke",
     "cluster",
     "reindex",
     "load",
     "import",
-    "reassign",
     "security label",
     "show all",
     "prepare transaction",

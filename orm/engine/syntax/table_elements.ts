@@ -2,6 +2,7 @@
 import { unsupported } from "../sql_error.ts";
 import type { Expression, Sourced } from "./ast.ts";
 import {
+  distinctOptions,
   dottedNames,
   identifier,
   optionalColumns,
@@ -65,14 +66,7 @@ export function sequenceOption(p: Parser): SequenceOptions | undefined {
 }
 
 export function sequenceOptions(p: Parser): SequenceOptions {
-  const options = {};
-  for (let pos = p.pos, option; (option = sequenceOption(p)); pos = p.pos) {
-    if (Object.keys(option)[0]! in options) {
-      throw syntaxError("conflicting or redundant options", pos);
-    }
-    Object.assign(options, option);
-  }
-  return options;
+  return distinctOptions(p, sequenceOption);
 }
 
 export function deferral(p: Parser): Deferral {

@@ -10,11 +10,13 @@ import {
 } from "../catalog/objects.ts";
 import { Library } from "../functions/library.ts";
 import { Registry } from "../functions/mod.ts";
+import { ACCESS_CATALOGS } from "./access_catalogs.ts";
 import { addCatalogFunctions } from "./catalog_functions.ts";
 import { EMPTY_CATALOGS } from "./empty_catalogs.ts";
 import { INFORMATION_VIEWS } from "./information_schema.ts";
 import { CATALOGS } from "./pg_catalog.ts";
 import { SYSTEM_VIEWS } from "./pg_views.ts";
+import { addPrivilegeFunctions } from "./privilege_functions.ts";
 import { addSessionFunctions } from "./session_functions.ts";
 import type { SystemTable } from "./system_table.ts";
 
@@ -25,6 +27,7 @@ export const systemFunctions: () => Registry = lazy(() => {
   const library = new Library(new Registry());
   addCatalogFunctions(library);
   addSessionFunctions(library);
+  addPrivilegeFunctions(library);
   return library.registry;
 });
 
@@ -47,7 +50,9 @@ export const systemObjects: () => BuiltinObjects = lazy(() => {
     { kind: "extension", oid: PLPGSQL_EXTENSION, name: "plpgsql", schema: PG_CATALOG, parent: 0 },
   ];
   const definitions = new Map<number, SystemTable>();
-  for (const tables of [CATALOGS, EMPTY_CATALOGS, SYSTEM_VIEWS, INFORMATION_VIEWS]) {
+  for (
+    const tables of [CATALOGS, ACCESS_CATALOGS, EMPTY_CATALOGS, SYSTEM_VIEWS, INFORMATION_VIEWS]
+  ) {
     for (const [name, table] of Object.entries(tables)) {
       const oid = table.oid ?? FIRST_VIEW_OID + 3 * all.length;
       const columns = lazy(() => columnsOf(table));

@@ -4,8 +4,9 @@ import { type CatalogObject, isRoutine, isTable, isTemporarySchema } from "../ca
 import { type Library, STABLE, STABLE_NULLABLE } from "../functions/library.ts";
 import { builtins, type Implementation } from "../functions/mod.ts";
 import type { Backend } from "../session/backend.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
+import { SqlError } from "../sql_error.ts";
 import * as t from "../types/mod.ts";
+import { UTF8_ENCODING } from "./access_catalogs.ts";
 import {
   constraintDefinition,
   indexColumns,
@@ -17,7 +18,6 @@ import {
   viewDefinition,
 } from "./definitions.ts";
 import { partitionAncestors, partitionConstraint, partitionKeyDefinition } from "./hierarchy.ts";
-import { UTF8_ENCODING } from "./pg_catalog.ts";
 
 type Arguments = Parameters<Implementation>;
 
@@ -154,32 +154,11 @@ function addDefinitions(library: Library): void {
   });
 }
 
-/** The one role is a superuser. */
-function addPrivileges(library: Library): void {
-  const names = ["table", "schema", "database", "sequence", "function", "type", "any_column"].map((
-    kind,
-  ) => `has_${kind}_privilege`).join("|");
-  for (const target of ["text", "oid", "name, text", "name, oid"]) {
-    library.scalar(`${names}|pg_has_role(${target}, text) -> bool`, () => true);
-    for (const column of ["text", "int2"]) {
-      library.scalar(`has_column_privilege(${target}, ${column}, text) -> bool`, () => true);
-    }
-  }
-  library.set(
-    "aclexplode(text[]) -> (grantor oid, grantee oid, privilege_type text, is_grantable bool)",
-    () => (acl: t.SqlArray) => {
-      if (acl.values.length > 0) throw unsupported("listing privileges");
-      return [];
-    },
-  );
-  library.scalar("acldefault(char, oid) -> text[]", () => new t.SqlArray([]));
-}
-
 export function addCatalogFunctions(library: Library): void {
   const define = definer(library);
   addObjectIds(library);
   addDefinitions(library);
-  addPrivileges(library);
+
   library.generic("pg_typeof(any) -> regtype", ({ args }) => () => args[0]!.oid, STABLE_NULLABLE);
   define("format_type(oid, int4) -> text", ({ names, catalog }, oid, typmod) => {
     if (oid === null || !catalog.findType(oid)) return oid === 0 ? "-" : oid && "???";
@@ -198,7 +177,7 @@ export function addCatalogFunctions(library: Library): void {
   );
   define(
     "pg_get_userbyid(oid) -> name",
-    ({ objectNames }, oid) => objectNames.format("regrole", oid) ?? `unknown (OID=${oid})`,
+    ({ names }, oid) => names.shared.roleName(oid),
   );
   define("pg_my_temp_schema() -> oid", ({ names }) => names.findSchema("pg_temp") ?? 0);
   define(

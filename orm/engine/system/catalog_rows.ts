@@ -1,4 +1,5 @@
 // The rows of the larger catalogs (PostgreSQL 15, chapter 53).
+import { aclClassOf, aclOf, BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
 import { systemTypes } from "../catalog/builtin_types.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { dependenciesOf } from "../catalog/dependencies.ts";
@@ -13,6 +14,7 @@ import {
   isTable,
   isType,
   PG_CATALOG,
+  PUBLIC,
   type Relation,
   type Routine,
   type Trigger,
@@ -25,10 +27,11 @@ import { printExpr } from "../planner/print.ts";
 import type { Backend } from "../session/backend.ts";
 import { heapOf } from "../storage/versions.ts";
 import * as t from "../types/mod.ts";
+import { aclTexts } from "./acl_text.ts";
 import { checkExpression, defaultDefinition } from "./definitions.ts";
 import { hierarchyFacts } from "./hierarchy.ts";
 import { ARRAY_IN } from "./object_names.ts";
-import { nodeTree, OWNER, type SystemRow } from "./system_table.ts";
+import { nodeTree, type SystemRow } from "./system_table.ts";
 
 export const LANGUAGES: Record<string, number> = { sql: 14, plpgsql: 13006 };
 export const COLLATIONS: Record<string, number> = { default: 100, C: 950, POSIX: 951 };
@@ -60,8 +63,15 @@ export function memberOid(owner: number, index: number): number {
   return 2 ** 31 + (owner * 601 + index) % 2 ** 31;
 }
 
-export function named({ oid, name, schema }: CatalogObject): SystemRow {
-  return { oid, name, namespace: schema, owner: OWNER };
+export function named(backend: Backend, object: CatalogObject): SystemRow {
+  const { oid, name, schema } = object;
+  return {
+    oid,
+    name,
+    namespace: schema,
+    owner: ownerOf(backend.catalog, object),
+    acl: aclTexts(backend, oid === PUBLIC ? aclOf(backend.catalog, object) : object.acl),
+  };
 }
 
 /** The catalog that lists an object, and its OID there. */
@@ -75,6 +85,10 @@ export function addressOf(catalog: Catalog, object: CatalogObject): [catalog: nu
     ? "proc"
     : object.kind === "schema"
     ? "namespace"
+    : object.kind === "role"
+    ? "authid"
+    : object.kind === "default privileges"
+    ? "default_acl"
     : object.kind;
   return [
     catalog.builtins.byName.get(`pg_${name}`)![0]!.oid,
@@ -99,7 +113,7 @@ export function classRow(backend: Backend, relation: Relation): SystemRow {
   const { oid, kind } = relation;
   const constraints = catalog.children(oid, "constraint");
   return {
-    ...named(relation),
+    ...named(backend, relation),
     kind: RELATION_KINDS[kind],
     type: catalog.typeOwner(oid) && oid + 1,
     filenode: oid,
@@ -115,6 +129,8 @@ export function classRow(backend: Backend, relation: Relation): SystemRow {
     checks: constraints.filter(({ type }) => type === "check").length,
     ispopulated: !(isTable(relation) && relation.unpopulated),
     replident: "d",
+    ...isTable(relation) &&
+      { rowsecurity: relation.rowSecurity, forcerowsecurity: relation.forceRowSecurity },
     hastriggers: constraints.some(({ type }) => type === "foreign") ||
       catalog.children(oid, "trigger").length + catalog.referencesTo(oid).length > 0,
     ...hierarchyFacts(backend, relation),
@@ -160,6 +176,7 @@ export function attributeRows(backend: Backend, relation: Relation): SystemRow[]
       hasdef: column.default !== undefined,
       identity: column.identity && (column.identity === "always" ? "a" : "d"),
       generated: column.generated ? "s" : "",
+      acl: column.acl?.[0] && aclTexts(backend, column.acl),
       isdropped: column.dropped,
       islocal: !column.inherited,
       ...(column.collation && { collation: collations(backend)[column.collation] }),
@@ -183,7 +200,8 @@ export function typeRows(backend: Backend): SystemRow[] {
       oid: type.oid,
       name: type.name,
       namespace: owner?.schema ?? PG_CATALOG,
-      owner: OWNER,
+      owner: owner?.owner ?? BOOTSTRAP_ROLE,
+      acl: owner && !element && aclClassOf(owner) === "type" ? aclTexts(backend, owner.acl) : null,
       category: type.category,
       ispreferred: type.preferred,
       isdefined: true,
@@ -217,7 +235,7 @@ function numbered(columns: number[]): number[] {
 export function constraintRow(backend: Backend, one: Constraint): SystemRow {
   const owner = backend.catalog.find(one.parent)!;
   return {
-    ...named(one),
+    ...named(backend, one),
     namespace: owner.schema,
     type: one.type[0],
     deferrable: one.deferrable,
@@ -298,11 +316,11 @@ export function indexRow(backend: Backend, index: Index): SystemRow {
   };
 }
 
-export function routineRow(routine: Routine): SystemRow {
+export function routineRow(backend: Backend, routine: Routine): SystemRow {
   const { parameters, settings } = routine;
   const inputs = inputsOf(routine);
   return {
-    ...named(routine),
+    ...named(backend, routine),
     lang: LANGUAGES[routine.language],
     cost: 100,
     rows: routine.returnsSet ? 1000 : 0,
@@ -327,14 +345,14 @@ export function routineRow(routine: Routine): SystemRow {
   };
 }
 
-export function triggerRow(one: Trigger): SystemRow {
+export function triggerRow(backend: Backend, one: Trigger): SystemRow {
   const type = one.events.reduce(
     (bits, event) => bits | EVENT_BITS[event],
     Number(one.forEachRow) + (one.timing === "before" ? 2 : 0),
   );
   return {
     parentid: one.copyOf,
-    ...named(one),
+    ...named(backend, one),
     type,
     relid: one.parent,
     foid: one.routine,

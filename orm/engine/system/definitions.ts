@@ -1,7 +1,14 @@
 // Objects as SQL, in the form of the `pg_get_…def` functions.
 import { coerceToColumn } from "../analyzer/coercion.ts";
 import { tableEntry } from "../analyzer/columns.ts";
-import { domainEntry, rootScope, rowExpr, storedExpr, storedQuery } from "../analyzer/stored.ts";
+import {
+  definitionScope,
+  domainEntry,
+  rootScope,
+  rowExpr,
+  storedExpr,
+  storedQuery,
+} from "../analyzer/stored.ts";
 import type {
   Constraint,
   Domain,
@@ -9,6 +16,7 @@ import type {
   Index,
   Parameter,
   Routine,
+  StoredSql,
   Table,
   Trigger,
 } from "../catalog/objects.ts";
@@ -236,4 +244,14 @@ export function routineDefinition(backend: Backend, routine: Routine): string {
     ),
   ];
   return `${head.filter(Boolean).join("\n ")}\nAS ${tag}$${body}${tag}$\n`;
+}
+
+export function rowDefinition(
+  backend: Backend,
+  sql: StoredSql,
+  table: Table,
+  pretty: boolean,
+): string {
+  const scope = definitionScope(backend);
+  return printExpr(rowExpr(scope, sql, table, tableEntry(scope, table).slots), backend, pretty);
 }

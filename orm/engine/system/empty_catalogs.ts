@@ -8,10 +8,10 @@ function catalog(oid: number, prefix: string, columns: string): SystemTable {
 export const EMPTY_CATALOGS: Record<string, SystemTable> = {
   pg_amop: catalog(2602, "amop", "oid,family,lefttype,righttype:oid strategy:int2 opr:oid"),
   pg_amproc: catalog(2603, "amproc", "oid,family,lefttype,righttype:oid num:int2"),
-  pg_auth_members: catalog(1261, "", "roleid,member,grantor:oid admin_option:bool"),
+
   pg_cast: catalog(2605, "cast", "oid,source,target,func:oid context,method:char"),
   pg_conversion: catalog(2607, "con", "oid:oid name:name namespace,owner:oid"),
-  pg_default_acl: catalog(826, "defacl", "oid,role,namespace:oid objtype:char acl:text[]"),
+
   pg_event_trigger: catalog(
     3466,
     "evt",
@@ -47,11 +47,7 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
     "part",
     "relid:oid strat:char natts:int2 attrs:int2vector class:oidvector",
   ),
-  pg_policy: catalog(
-    3256,
-    "pol",
-    "oid:oid name:name relid:oid cmd:char permissive:bool roles:oid[] qual,withcheck",
-  ),
+
   pg_publication: catalog(
     6104,
     "pub",
@@ -66,7 +62,7 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
     "oid:oid rulename:name ev_class:oid ev_type,ev_enabled:char is_instead:bool",
   ),
   pg_seclabel: catalog(3596, "", "objoid,classoid:oid objsubid:int4 provider,label"),
-  pg_shdescription: catalog(2396, "", "objoid,classoid:oid description"),
+
   pg_statistic_ext: catalog(
     3381,
     "stx",
@@ -78,7 +74,7 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
     `oid,dbid:oid name:name owner:oid enabled,binary,stream:bool twophasestate:char
     disableonerr:bool conninfo slotname:name synccommit publications:text[]`,
   ),
-  pg_tablespace: catalog(1213, "spc", "oid:oid name:name owner:oid acl,options:text[]"),
+
   pg_transform: catalog(3576, "trf", "oid,type,lang:oid fromsql,tosql:regproc"),
   pg_ts_config: catalog(3602, "cfg", "oid:oid name:name namespace,owner,parser:oid"),
   pg_ts_dict: catalog(3600, "dict", "oid:oid name:name namespace,owner,template:oid initoption"),
@@ -88,8 +84,6 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
     "oid:oid name:name namespace:oid start,token,end,headline,lextype:regproc",
   ),
   pg_ts_template: catalog(3764, "tmpl", "oid:oid name:name namespace:oid init,lexize:regproc"),
-  pg_policies: {
-    columns: "schemaname,tablename,policyname:name permissive roles:name[] cmd,qual,with_check",
-  },
+
   pg_seclabels: { columns: "objoid,classoid:oid objsubid:int4 provider,label" },
 };

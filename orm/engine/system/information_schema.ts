@@ -1,4 +1,5 @@
 // PostgreSQL 15, chapter 37. Only objects that users have created are listed.
+import { type Acl, aclOf, EVERYBODY, ownerOf, withGrant } from "../catalog/acl.ts";
 import {
   type CatalogObject,
   type Constraint,
@@ -12,6 +13,7 @@ import { indexAccess } from "../executor/indexes.ts";
 import { baseType } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
 import * as t from "../types/mod.ts";
+import { explodeAcl } from "./acl_text.ts";
 import { allObjects } from "./catalog_rows.ts";
 import { checkExpression, defaultDefinition, viewDefinition } from "./definitions.ts";
 import type { SystemRow, SystemTable } from "./system_table.ts";
@@ -55,8 +57,60 @@ function identify(
   };
 }
 
-function tablesAndViews({ catalog }: Backend): Table[] {
-  return catalog.objects.filter(isTable).filter(({ kind }) => kind === "table" || kind === "view");
+/** The objects that the current role owns or has any privilege on. */
+function accessible(
+  { names: { rights } }: Backend,
+  objects: readonly CatalogObject[],
+): CatalogObject[] {
+  return objects.filter((one) =>
+    rights.owns(one) || rights.held(one) ||
+    isTable(one) && liveColumns(one).some((i) => rights.held(one, i))
+  );
+}
+
+function tablesAndViews(backend: Backend): Table[] {
+  return accessible(backend, backend.catalog.objects).filter(isTable).filter(({ kind }) =>
+    kind === "table" || kind === "view"
+  );
+}
+
+/** A view of the privileges that the current role has given or received. */
+function grantsView(noun: "table" | "routine", ofColumns = false): SystemTable {
+  const rows = (backend: Backend, object: CatalogObject, acl: Acl): SystemRow[] => {
+    const { rights, shared, catalog } = backend.names;
+    return explodeAcl(acl).filter(([grantor, grantee]) =>
+      rights.hasPrivilegesOf(grantor) || rights.hasPrivilegesOf(grantee)
+    ).map(([grantor, grantee, privilege_type, grantable]) => ({
+      ...identify(backend, noun, object),
+      grantor: shared.roleName(grantor),
+      grantee: grantee === EVERYBODY ? "PUBLIC" : shared.roleName(grantee),
+      privilege_type,
+      is_grantable: yesOrNo(grantable || grantee === ownerOf(catalog, object)),
+    }));
+  };
+  const columnRows = (backend: Backend, table: Table) =>
+    table.columns.filter(({ dropped }) => !dropped).flatMap(({ name, acl = [] }) =>
+      rows(
+        backend,
+        table,
+        acl.reduce(withGrant, aclOf(backend.catalog, table)).map((item) => ({
+          ...item,
+          granted: item.granted.replace(/[dDt]/g, ""),
+        })),
+      ).map((row) => ({ ...row, column_name: name }))
+    );
+  return {
+    columns: `grantor,grantee:name ${path(noun)}${
+      ofColumns ? " column_name:name" : ""
+    } privilege_type,is_grantable:varchar`,
+    rows: (backend) =>
+      (noun === "table" ? tablesAndViews(backend) : backend.catalog.objects.filter(isRoutine))
+        .flatMap((one) =>
+          ofColumns && isTable(one)
+            ? columnRows(backend, one)
+            : rows(backend, one, aclOf(backend.catalog, one))
+        ),
+  };
 }
 
 function typeFacts(backend: Backend, oid: number, typmod = -1): SystemRow {
@@ -132,13 +186,21 @@ function constraintView(
 }
 
 export const INFORMATION_VIEWS: Record<string, SystemTable> = {
+  table_privileges: grantsView("table"),
+  role_table_grants: grantsView("table"),
+  column_privileges: grantsView("table", true),
+  role_column_grants: grantsView("table", true),
+  routine_privileges: grantsView("routine"),
+  role_routine_grants: grantsView("routine"),
   schemata: {
     columns: "catalog_name,schema_name,schema_owner:name",
     rows: (backend) =>
-      allObjects(backend).filter(({ kind }) => kind === "schema").map(({ name }) => ({
+      accessible(backend, allObjects(backend).filter(({ kind }) => kind === "schema")).map((
+        schema,
+      ) => ({
         catalog_name: backend.database.config.database,
-        schema_name: name,
-        schema_owner: backend.database.config.user,
+        schema_name: schema.name,
+        schema_owner: backend.names.rights.ofOwner(schema).role.name,
       })),
   },
   tables: {

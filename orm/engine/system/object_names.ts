@@ -1,13 +1,12 @@
 import { describePart } from "../catalog/dependencies.ts";
-import { checkRole } from "../commands/alter.ts";
 import { findObject } from "../commands/catalog_changes.ts";
+import { quoteIdentifier } from "../functions/mod.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import { label, type Parser, toName } from "../syntax/parser.ts";
 import { objectReference } from "../syntax/signatures.ts";
 import { typeName } from "../syntax/type_names.ts";
-import { OWNER } from "./system_table.ts";
 
 /** The input function by which tools recognize array types. */
 export const ARRAY_IN = 750;
@@ -32,8 +31,10 @@ export class ObjectNames {
   }
 
   format(type: string, oid: number): string | undefined {
-    const { names, catalog, database } = this.backend;
-    if (type === "regrole") return oid === OWNER ? database.config.user : undefined;
+    const { names, catalog } = this.backend;
+    if (type === "regrole") {
+      return names.shared.findRole(oid) && quoteIdentifier(names.shared.roleName(oid));
+    }
     if (type === "regtype") return catalog.findType(oid) && names.printType(catalog.type(oid));
     if (type === "regproc" && oid === ARRAY_IN) return "array_in";
     const object = catalog.find(oid);
@@ -55,8 +56,7 @@ export class ObjectNames {
       case "regoperator":
         throw unsupported("looking up an operator by name");
       case "regrole":
-        checkRole(backend, parseWhole(text, label));
-        return OWNER;
+        return names.shared.role(parseWhole(text, label)).oid;
       default:
         return /^(?:pg_catalog\.)?array_in$/.test(text)
           ? ARRAY_IN

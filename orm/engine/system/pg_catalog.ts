@@ -1,14 +1,13 @@
-import { isRelation, isRoutine, PG_CATALOG, PUBLIC, type Sequence } from "../catalog/objects.ts";
+import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
+import { isRelation, isRoutine, PG_CATALOG, type Sequence } from "../catalog/objects.ts";
+import { isShared } from "../catalog/shared_objects.ts";
 import { INDEX_METHODS } from "../commands/constraints.ts";
-import { quoteIdentifier } from "../functions/mod.ts";
 import { int8Value } from "../session/sequences.ts";
 import { nameText } from "../syntax/ast.ts";
 import * as rows from "./catalog_rows.ts";
 import { defaultDefinition } from "./definitions.ts";
 import { inheritsRows } from "./hierarchy.ts";
-import { DATABASE, nodeTree, OWNER, type SystemRow, type SystemTable } from "./system_table.ts";
-
-export const UTF8_ENCODING = 6;
+import { nodeTree, type SystemRow, type SystemTable } from "./system_table.ts";
 
 export function sequenceRow(one: Sequence): SystemRow {
   const numbers = (["start", "increment", "min", "max", "cache"] as const).map((
@@ -23,13 +22,9 @@ export const CATALOGS: Record<string, SystemTable> = {
     prefix: "nsp",
     columns: "oid:oid name:name owner:oid acl:text[]",
     rows: (backend) =>
-      rows.allObjects(backend).filter(({ kind }) => kind === "schema").map((schema) => {
-        const owner = quoteIdentifier(backend.database.config.user);
-        return {
-          ...rows.named(schema),
-          acl: schema.oid === PUBLIC ? [`${owner}=UC/${owner}`, `=U/${owner}`] : null,
-        };
-      }),
+      rows.allObjects(backend).filter(({ kind }) => kind === "schema").map((schema) =>
+        rows.named(backend, schema)
+      ),
   },
   pg_class: {
     oid: 1259,
@@ -122,7 +117,7 @@ export const CATALOGS: Record<string, SystemTable> = {
         name,
         method: INDEX_METHODS.get("btree"),
         namespace: PG_CATALOG,
-        owner: OWNER,
+        owner: BOOTSTRAP_ROLE,
         default: !/_pat/.test(name),
       })),
   },
@@ -140,7 +135,8 @@ export const CATALOGS: Record<string, SystemTable> = {
       kind:char secdef,leakproof,isstrict,retset:bool volatile,parallel:char nargs,nargdefaults:int2
       rettype:oid argtypes:oidvector allargtypes:oid[] argmodes:char[] argnames:text[] argdefaults
       trftypes:oid[] src,bin,sqlbody config,acl:text[]`,
-    rows: ({ catalog }) => catalog.objects.filter(isRoutine).map(rows.routineRow),
+    rows: (backend) =>
+      backend.catalog.objects.filter(isRoutine).map((one) => rows.routineRow(backend, one)),
   },
   pg_aggregate: {
     oid: 2600,
@@ -165,7 +161,8 @@ export const CATALOGS: Record<string, SystemTable> = {
     prefix: "tg",
     columns: `oid,relid,parentid:oid name:name foid:oid type:int2 enabled:char isinternal:bool
       constrrelid,constrindid,constraint:oid deferrable,initdeferred:bool nargs:int2 attr:int2vector`,
-    rows: ({ catalog }) => catalog.ofKind("trigger").map(rows.triggerRow),
+    rows: (backend) =>
+      backend.catalog.ofKind("trigger").map((one) => rows.triggerRow(backend, one)),
   },
   pg_depend: {
     oid: 2608,
@@ -176,7 +173,10 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_description: {
     oid: 2609,
     columns: "objoid,classoid:oid objsubid:int4 description",
-    rows: ({ catalog }) => catalog.objects.flatMap((one) => rows.descriptionRows(catalog, one)),
+    rows: ({ catalog }) =>
+      catalog.objects.filter((one) => !isShared(one)).flatMap((one) =>
+        rows.descriptionRows(catalog, one)
+      ),
   },
   pg_extension: {
     oid: 3079,
@@ -185,7 +185,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       "oid:oid name:name owner,namespace:oid relocatable:bool version config:oid[] condition:text[]",
     rows: (backend) =>
       rows.allObjects(backend).filter(({ kind }) => kind === "extension").map((one) => ({
-        ...rows.named(one),
+        ...rows.named(backend, one),
         version: "1.0",
       })),
   },
@@ -207,7 +207,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       Object.entries(rows.LANGUAGES).map(([name, oid]) => ({
         oid,
         name,
-        owner: OWNER,
+        owner: BOOTSTRAP_ROLE,
         ispl: name !== "sql",
         pltrusted: true,
       })),
@@ -222,26 +222,10 @@ export const CATALOGS: Record<string, SystemTable> = {
         oid,
         name,
         namespace: PG_CATALOG,
-        owner: OWNER,
+        owner: BOOTSTRAP_ROLE,
         provider: name.endsWith("icu") ? "i" : "c",
         isdeterministic: true,
         encoding: -1,
       })),
-  },
-  pg_database: {
-    oid: 1262,
-    columns: `oid:oid datname:name datdba:oid encoding:int4 datlocprovider:char datistemplate,
-      datallowconn:bool datconnlimit:int4 dattablespace:oid datcollate,datctype,daticulocale datacl:text[]`,
-    rows: ({ database, settings }) => [{
-      oid: DATABASE,
-      datname: database.config.database,
-      datdba: OWNER,
-      encoding: UTF8_ENCODING,
-      datlocprovider: "c",
-      datallowconn: true,
-      datconnlimit: -1,
-      datcollate: settings.get("lc_collate"),
-      datctype: settings.get("lc_ctype"),
-    }],
   },
 };

@@ -1,13 +1,17 @@
 // PostgreSQL 15, chapter 54.
+import { ownerOf } from "../catalog/acl.ts";
+import type { Names } from "../catalog/names.ts";
 import type { CatalogObject } from "../catalog/objects.ts";
+import { PREDEFINED_ROLES } from "../catalog/shared_objects.ts";
 import type { Backend } from "../session/backend.ts";
 import { int8Value } from "../session/sequences.ts";
 import { displayName, SETTING_NAMES } from "../session/settings.ts";
 import { type Lock, ROW_LOCKS, TABLE_LOCKS } from "../storage/locks.ts";
+import { UNIX_EPOCH } from "../types/calendar.ts";
 import { classRow } from "./catalog_rows.ts";
 import { indexDefinition, viewDefinition } from "./definitions.ts";
 import { sequenceRow } from "./pg_catalog.ts";
-import { DATABASE, OWNER, type SystemRow, type SystemTable } from "./system_table.ts";
+import type { SystemRow, SystemTable } from "./system_table.ts";
 
 const STATES = {
   idle: "idle",
@@ -15,11 +19,15 @@ const STATES = {
   failed: "idle in transaction (aborted)",
 };
 
-function located({ catalog, database }: Backend, object: CatalogObject, noun: string): SystemRow {
+export function located(
+  { catalog, names }: Backend,
+  object: CatalogObject,
+  noun: string,
+): SystemRow {
   return {
     schemaname: catalog.get(object.schema).name,
     [`${noun}name`]: object.name,
-    [`${noun}owner`]: database.config.user,
+    [`${noun}owner`]: names.shared.roleName(ownerOf(catalog, object)),
   };
 }
 
@@ -31,7 +39,7 @@ function lockRows([{ pid, resource, mode }, granted]: [Lock, boolean]): SystemRo
   const row = {
     pid,
     granted,
-    database: DATABASE,
+
     mode: `${name} lock`.replace(/(?:^| )(\w)/g, (_, first) => first.toUpperCase()),
   };
   if (typeof resource === "number" && resource < 0) {
@@ -46,16 +54,24 @@ function lockRows([{ pid, resource, mode }, granted]: [Lock, boolean]): SystemRo
     : [{ ...row, locktype: "tuple" }];
 }
 
-function activityRow(one: Backend): SystemRow {
-  const { pid, query, database: { config, locks } } = one;
-  return {
+function activityRow({ rights, shared }: Names, one: Backend): SystemRow {
+  const { pid, query, settings: { loginRole }, database: { config, locks } } = one;
+  const identity = {
     pid,
-    query,
-    datid: DATABASE,
+    datid: shared.findDatabase(config.database)?.oid,
     datname: config.database,
-    usesysid: OWNER,
-    usename: config.user,
+    usesysid: loginRole,
+    usename: shared.findRole(loginRole)?.name,
     application_name: one.setting("application_name"),
+  };
+  if (
+    ![loginRole, PREDEFINED_ROLES.pg_read_all_stats].some((role) => rights.hasPrivilegesOf(role))
+  ) return { ...identity, query: "<insufficient privilege>" };
+  return {
+    ...identity,
+    query,
+    query_start: one.statementMicros + UNIX_EPOCH,
+    xact_start: one.isActive || one.state !== "idle" ? one.transactionMicros + UNIX_EPOCH : null,
     wait_event_type: locks.blockersOf(pid).length > 0 ? "Lock" : null,
     state: one.isActive ? "active" : STATES[one.state],
     backend_type: "client backend",
@@ -68,13 +84,16 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       "schemaname,tablename,tableowner,tablespace:name hasindexes,hasrules,hastriggers,rowsecurity:bool",
     rows: (backend) =>
       backend.catalog.ofKind("table").map((table) => {
-        const { hasindex, hastriggers } = classRow(backend, table);
+        const { hasindex, hastriggers, hasrules = false, rowsecurity = false } = classRow(
+          backend,
+          table,
+        );
         return {
           ...located(backend, table, "table"),
           hasindexes: hasindex,
           hastriggers,
-          hasrules: false,
-          rowsecurity: false,
+          hasrules,
+          rowsecurity,
         };
       }),
   },
@@ -130,33 +149,11 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
           increment_by: increment,
           cycle,
           cache_size: cache,
-          last_value: called ? int8Value(last) : null,
+          last_value: called && /[rU]/.test(backend.names.rights.held(one))
+            ? int8Value(last)
+            : null,
         };
       }),
-  },
-  pg_roles: {
-    prefix: "rol",
-    columns: `name:name super,inherit,createrole,createdb,canlogin,replication:bool connlimit:int4
-      password validuntil:timestamptz bypassrls:bool config:text[] oid:oid`,
-    rows: (
-      { database },
-    ) => [{
-      oid: OWNER,
-      name: database.config.user,
-      super: true,
-      inherit: true,
-      createrole: false,
-      createdb: false,
-      canlogin: true,
-      replication: false,
-      connlimit: -1,
-      bypassrls: true,
-    }],
-  },
-  pg_user: {
-    prefix: "use",
-    columns: "name:name sysid:oid super:bool",
-    rows: ({ database }) => [{ name: database.config.user, sysid: OWNER, super: true }],
   },
   pg_settings: {
     columns: "name,setting",
@@ -184,11 +181,18 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
   pg_locks: {
     columns:
       "locktype database,relation,classid,objid:oid objsubid:int2 pid:int4 mode granted:bool",
-    rows: ({ database }) => [...database.locks.entries()].flatMap(lockRows),
+    rows: ({ database, names }) =>
+      [...database.cluster.databases].flatMap(([name, { locks }]) =>
+        [...locks.entries()].flatMap(lockRows).map((row) => ({
+          ...row,
+          database: names.shared.findDatabase(name)?.oid,
+        }))
+      ),
   },
   pg_stat_activity: {
     columns: `datid:oid datname:name pid:int4 usesysid:oid usename:name
-      application_name,wait_event_type,state,query,backend_type`,
-    rows: ({ database }) => [...database.backends.values()].map(activityRow),
+      application_name client_addr:inet xact_start,query_start:timestamptz wait_event_type,state,query,backend_type`,
+    rows: (backend) =>
+      backend.database.cluster.backends().map((one) => activityRow(backend.names, one)),
   },
 };

@@ -1,8 +1,11 @@
 // Functions about sessions, settings, sequences and locks.
+import type { Privilege } from "../catalog/acl.ts";
+import { checkSignal } from "../commands/databases.ts";
 import { changeSettings } from "../commands/transactions.ts";
 import { notify } from "../commands/utility.ts";
 import { type Library, NULLABLE, STABLE, VOLATILE } from "../functions/library.ts";
 import type { Backend } from "../session/backend.ts";
+import type { Sequences } from "../session/sequences.ts";
 import { Wait } from "../session/wait.ts";
 import { type LockMode, TABLE_LOCKS } from "../storage/locks.ts";
 import { SqlArray } from "../types/mod.ts";
@@ -95,28 +98,52 @@ function sleep({ replayLog }: Backend, seconds: number): string {
 
 /** The signal arrives after the calling statement, which may be its target. */
 function signaller(action: "cancel" | "close") {
-  return ({ database }: Backend, pid: number) => {
-    queueMicrotask(() => database.backends.get(pid)?.[action]());
-    return database.backends.has(pid);
+  return (backend: Backend, pid: number) => {
+    const target = backend.database.cluster.backends().find((one) => one.pid === pid);
+    if (!target) return false;
+    checkSignal(backend, target, action);
+    queueMicrotask(() => target[action]());
+    return true;
   };
+}
+
+function sequencesFor(
+  { sequences, names }: Backend,
+  oid: number,
+  ...privileges: Privilege[]
+): Sequences {
+  const sequence = names.catalog.find(oid);
+  if (sequence?.kind === "sequence") names.rights.require(sequence, ...privileges);
+  return sequences;
 }
 
 export function addSessionFunctions(library: Library): void {
   const [stable, volatile] = [definer(library), definer(library, VOLATILE)];
   addAdvisoryLocks(library);
-  volatile("nextval(regclass) -> int8", ({ sequences }, oid) => sequences.next(oid));
-  volatile("currval(regclass) -> int8", ({ sequences }, oid) => sequences.current(oid));
+  volatile(
+    "nextval(regclass) -> int8",
+    (backend, oid) => sequencesFor(backend, oid, "usage", "update").next(oid),
+  );
+  volatile(
+    "currval(regclass) -> int8",
+    (backend, oid) => sequencesFor(backend, oid, "usage", "select").current(oid),
+  );
   volatile("lastval() -> int8", ({ sequences }) => sequences.last());
   volatile(
     "setval(regclass, int8 [, bool]) -> int8",
-    ({ sequences }, oid, value, called = true) => sequences.set(oid, BigInt(value), called),
+    (backend, oid, value, called = true) =>
+      sequencesFor(backend, oid, "update").set(oid, BigInt(value), called),
   );
   stable(
     "version() -> text",
     (backend) => `PostgreSQL ${backend.setting("server_version")} (groundwork SQL engine)`,
   );
   stable("current_database() -> name", ({ database }) => database.config.database);
-  stable("current_user|session_user() -> name", ({ database }) => database.config.user);
+  stable("current_user() -> name", ({ names }) => names.rights.role.name);
+  stable(
+    "session_user() -> name",
+    ({ names, settings }) => names.shared.roleName(settings.sessionRole),
+  );
   stable(
     "current_schema() -> name",
     ({ names, catalog }) => catalog.find(names.explicitPath[0] ?? 0)?.name,

@@ -1,8 +1,6 @@
 import type { Backend } from "../session/backend.ts";
+import { displayName } from "../session/settings.ts";
 import type { Value } from "../types/mod.ts";
-
-/** The OIDs of the one role and the one database. */
-export const OWNER = 10, DATABASE = 5;
 
 /** A row by column name, without the table's prefix. An array stands for a SQL array. */
 export type SystemRow = Record<string, Value | undefined>;
@@ -18,6 +16,8 @@ export interface SystemTable {
    * catalog, a missing Boolean, number or "char" is false, zero or empty; anything else missing is NULL.
    */
   columns: string;
+  /** Whether only superusers may read it. */
+  restricted?: boolean;
   /** Absent for a kind of object that the engine does not have. */
   rows?(backend: Backend): SystemRow[];
 }
@@ -26,4 +26,10 @@ export interface SystemTable {
 export function nodeTree(print: (pretty: boolean) => string | undefined): string | undefined {
   const plain = print(false);
   return plain ? JSON.stringify([plain, print(true)]) : undefined;
+}
+
+/** Options or settings as the catalogs list them. */
+export function optionTexts(options: Record<string, string> = {}): string[] | undefined {
+  const texts = Object.entries(options).map(([name, value]) => `${displayName(name)}=${value}`);
+  return texts.length > 0 ? texts : undefined;
 }

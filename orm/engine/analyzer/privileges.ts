@@ -1,0 +1,66 @@
+// The privileges that a statement needs. One that it lacks fails it when it runs, not when it is prepared.
+import type { Privilege } from "../catalog/acl.ts";
+import type { Routine, Table } from "../catalog/objects.ts";
+import { permissionDenied } from "../catalog/rights.ts";
+import type { Expr } from "../planner/expr.ts";
+import { isOn } from "../session/settings.ts";
+import { SqlError } from "../sql_error.ts";
+import { Scope } from "./scope.ts";
+
+/** A column that reports each reference to it. */
+export type Watched = Expr & { onRead?: (() => void) | undefined };
+
+export function watch(expr: Watched, listener: () => void): Watched {
+  return {
+    ...expr,
+    onRead() {
+      expr.onRead?.();
+      listener();
+    },
+  };
+}
+
+/** Requires a privilege on some columns, or without any on at least one. */
+export function requirePrivilege(
+  scope: Scope,
+  table: Table,
+  privilege: Privilege,
+  columns?: readonly number[],
+): void {
+  const { rights } = scope;
+  if (rights.role.superuser) return;
+  // A sequence is read in the guise of a table.
+  const object = scope.backend.catalog.get(table.oid);
+  if (!rights.hasOnColumns(object, privilege, columns)) {
+    scope.analysis.denial ??= permissionDenied(object);
+  }
+}
+
+/** A column that requires SELECT once it is referred to. */
+export function guardColumn(scope: Scope, table: Table, expr: Expr, index: number): Expr {
+  return scope.rights.role.superuser
+    ? expr
+    : watch(expr, () => requirePrivilege(scope, table, "select", [index]));
+}
+
+/** Even in a view, functions are called with the rights of the current role. */
+export function requireExecute({ analysis, backend }: Scope, routine: Routine): void {
+  if (!backend.names.rights.has(routine, "execute")) analysis.denial ??= permissionDenied(routine);
+}
+
+/** The scope of a view's query, which reads relations with the rights of the view's owner. */
+export function viewScope(outer: Scope, view: Table): Scope {
+  const { rights } = outer.backend.names;
+  if (outer.expanding.includes(view)) {
+    throw new SqlError("42P17", `infinite recursion detected in rules for relation "${view.name}"`);
+  }
+  return new Scope(outer.analysis).with({
+    stored: view.query,
+    expanding: [...outer.expanding, view],
+    owner: hasOption(view, "security_invoker") ? undefined : rights.ofOwner(view),
+  });
+}
+
+export function hasOption({ options }: Table, name: string): boolean {
+  return isOn(options?.[name] ?? "off", name);
+}

@@ -1,0 +1,156 @@
+import { FIRST_USER_OID, liveColumns, type Table } from "../catalog/objects.ts";
+import { constant, type Expr, junction, type Slot } from "../planner/expr.ts";
+import { type Action, filter, type Plan } from "../planner/plan.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { PolicyCommand } from "../syntax/access_ast.ts";
+import type { Modification, Name } from "../syntax/ast.ts";
+import * as t from "../types/mod.ts";
+import { guardColumn, hasOption, requirePrivilege, watch } from "./privileges.ts";
+import { assertion, RowSecurity, securityBarrier } from "./row_security.ts";
+import type { RangeEntry, Scope } from "./scope.ts";
+import { rowEntry } from "./stored.ts";
+import { retarget, type TargetView, viewTarget } from "./view_targets.ts";
+
+/** The table that a statement changes. */
+export function targetTable(scope: Scope, name: Name): Table {
+  const table = scope.relation(name);
+  if (table.oid < FIRST_USER_OID) throw unsupported("changing a system catalog");
+  if (table.kind === "view") throw new SqlError("42809", `cannot copy to view "${table.name}"`);
+  if (table.kind !== "table") {
+    throw new SqlError("42809", `cannot change ${table.kind} "${table.name}"`);
+  }
+  scope.analysis.locks.push([table, "row exclusive"]);
+  return table;
+}
+
+function targetView(scope: Scope, name: Name, kind: string): TargetView {
+  const view = scope.relation(name);
+  if (view.kind === "view" && view.oid >= FIRST_USER_OID) {
+    scope.analysis.locks.push([view, "row exclusive"]);
+    return viewTarget(scope, view, kind, (inner, base) => targetView(inner, base, kind));
+  }
+  const table = targetTable(scope, name);
+  return {
+    table,
+    scope,
+    only: name.only,
+    over: (slots) => ({
+      columns: slots.map((slot, i) => guardColumn(scope, table, slot, i)),
+      layers: [],
+    }),
+    authorize: (privilege, columns) => requirePrivilege(scope, table, privilege, columns),
+  };
+}
+
+function allOf(exprs: (Expr | undefined)[]): Expr | undefined {
+  const present = exprs.filter((expr) => expr !== undefined);
+  // Unlike AND, CASE stops at NULL and keeps its order.
+  return present[0] &&
+    present.reduceRight((rest, first) => ({
+      kind: "case",
+      type: t.bool,
+      args: [first, rest, constant(t.bool, false)],
+    }));
+}
+
+/** The table that a statement changes, with the views, privileges and policies in between. */
+export class WriteTarget {
+  readonly table: Table;
+  /** The name that the statement has for it. */
+  readonly name: Name;
+  /** The statement with the table's names for the columns that it assigns. */
+  readonly statement: Modification;
+  readonly authorize: TargetView["authorize"];
+  readonly #named: Table;
+  readonly #path: TargetView;
+  /** Whether the statement reads the table's columns, which brings in the policies for SELECT. */
+  #isRead = false;
+
+  constructor(readonly scope: Scope, node: Modification) {
+    this.#path = targetView(scope, node.table, node.kind);
+    this.#named = scope.relation(node.table) as Table;
+    this.table = this.#path.table;
+    this.authorize = this.#path.authorize;
+    this.name = { name: node.alias ?? node.table.name, only: this.#path.only };
+    this.statement = this.#named === this.table
+      ? node
+      : retarget(scope, node, this.#named, this.#path);
+  }
+
+  /** The names that the statement has for a row of the table. */
+  entry(slots: Slot[], presence?: Expr, name = this.name.name): RangeEntry {
+    const watched = this.table.rowSecurity
+      ? slots.map((slot) => watch(slot, () => this.#isRead = true))
+      : slots;
+    return {
+      ...rowEntry(this.scope, this.#named, this.#path.over(watched).columns, name),
+      presence,
+    };
+  }
+
+  /** The rows of a scan that the statement can change. It must have been analyzed in full. */
+  restrict(scan: Plan, slots: Slot[]): Plan {
+    const { kind } = this.statement;
+    const commands = kind === "merge" ? ["select" as const] : this.#commands(kind);
+    return this.#path.over(slots).layers.reduce(
+      (plan, { view, conditions }) =>
+        hasOption(view, "security_barrier")
+          ? securityBarrier(filter(plan, conditions))
+          : filter(plan, conditions),
+      this.#policies(slots)?.restrict(scan, commands) ?? scan,
+    );
+  }
+
+  /** Adds the checks of policies and views to an action, once the statement has been analyzed in full. */
+  secure(action: Action, slots: Slot[]): void {
+    const { kind } = action;
+    if (kind === "nothing") return;
+    const policies = this.#policies(slots);
+    if (policies && kind !== "insert" && kind !== this.statement.kind) {
+      action.when = allOf([
+        action.when,
+        ...policies.checks(
+          this.#commands(kind),
+          this.statement.kind === "merge" ? "target" : "new",
+        ),
+      ]);
+    }
+    if (kind === "delete") return;
+    const commands = kind === "insert" && this.statement.kind === "merge"
+      ? [kind]
+      : this.#commands(kind);
+    action.check = allOf([...policies?.checks(commands) ?? [], ...this.#viewChecks(slots)]);
+  }
+
+  #commands(command: PolicyCommand): PolicyCommand[] {
+    return this.#isRead ? [command, "select"] : [command];
+  }
+
+  #policies(slots: Slot[]): RowSecurity | undefined {
+    return RowSecurity.of(this.#path.scope, this.table, slots);
+  }
+
+  #viewChecks(slots: Slot[]): Expr[] {
+    const { backend } = this.scope;
+    const shown = liveColumns(this.table).map((i) => slots[i]!);
+    const describe = (values: t.Value[]) =>
+      values.map((value, i) => value === null ? "null" : shown[i]!.type.format(value, backend))
+        .join(", ");
+    return this.#path.over(slots).layers.filter(({ checked, conditions }) =>
+      checked && conditions[0]
+    ).map(({ view, conditions }) =>
+      assertion(
+        junction("and", conditions),
+        (values) =>
+          new SqlError(
+            "44000",
+            `new row violates check option for view "${view.name}"`,
+            backend.names.rights.seesAllOf(this.table)
+              ? { detail: `Failing row contains (${describe(values)}).` }
+              : {},
+          ),
+        shown,
+      )
+    );
+  }
+}

@@ -1,0 +1,177 @@
+// Owners and access control lists (PostgreSQL 15, section 5.7).
+import type { Catalog } from "./catalog.ts";
+import {
+  type CatalogObject,
+  FIRST_USER_OID,
+  isRoutine,
+  isTable,
+  isType,
+  PUBLIC,
+} from "./objects.ts";
+
+/** The grantee PUBLIC. */
+export const EVERYBODY = 0;
+export const BOOTSTRAP_ROLE = 10;
+export const DATABASE_OWNER = 6171;
+
+/** The letter of each privilege, in the order in which they are printed. */
+export const PRIVILEGES = {
+  insert: "a",
+  select: "r",
+  update: "w",
+  delete: "d",
+  truncate: "D",
+  references: "x",
+  trigger: "t",
+  execute: "X",
+  usage: "U",
+  create: "C",
+  temporary: "T",
+  connect: "c",
+} as const;
+export type Privilege = keyof typeof PRIVILEGES;
+
+/** For each class of objects: all its privileges, those that PUBLIC starts with, and its code in the catalogs. */
+export const ACL_CLASSES = {
+  table: { all: "arwdDxt", open: "", code: "r" },
+  column: { all: "arwx", open: "", code: "c" },
+  sequence: { all: "rwU", open: "", code: "S" },
+  function: { all: "X", open: "X", code: "f" },
+  type: { all: "U", open: "U", code: "T" },
+  schema: { all: "UC", open: "", code: "n" },
+  database: { all: "CTc", open: "Tc", code: "d" },
+  language: { all: "U", open: "U", code: "l" },
+} as const;
+export type AclClass = keyof typeof ACL_CLASSES;
+
+/** The privileges that one role has given another, as letters. */
+export interface AclItem {
+  grantee: number;
+  grantor: number;
+  granted: string;
+  grantable: string;
+}
+export type Acl = readonly AclItem[];
+
+/** The letters that pass a test, in their usual order. */
+export function letters(test: (letter: string) => boolean): string {
+  return Object.values(PRIVILEGES).filter(test).join("");
+}
+
+export function privilegeLetter(name: string): string | undefined {
+  return name === "temp"
+    ? "T"
+    : Object.hasOwn(PRIVILEGES, name)
+    ? PRIVILEGES[name as Privilege]
+    : undefined;
+}
+
+export function aclClassOf(object: CatalogObject): AclClass | undefined {
+  const { kind } = object;
+  if (kind === "sequence" || kind === "schema" || kind === "database") return kind;
+  if (isTable(object) && kind !== "composite") return "table";
+  return isType(object) ? "type" : isRoutine(object) ? "function" : undefined;
+}
+
+export function ownerOf(catalog: Catalog, object: CatalogObject): number {
+  return (object.parent ? catalog.get(object.parent) : object).owner ??
+    (object.oid === PUBLIC ? DATABASE_OWNER : BOOTSTRAP_ROLE);
+}
+
+export function defaultAcl(kind: AclClass, owner: number): Acl {
+  const { all, open } = ACL_CLASSES[kind];
+  return [{ grantee: EVERYBODY, granted: open }, { grantee: owner, granted: all }].filter((
+    { granted },
+  ) => granted && kind !== "column").map((item) => ({ ...item, grantor: owner, grantable: "" }));
+}
+
+/** The list that is in force, whether or not one is stored. */
+export function aclOf(catalog: Catalog, object: CatalogObject): Acl {
+  const kind = aclClassOf(object);
+  if (object.acl || !kind) return object.acl ?? [];
+  const grantor = ownerOf(catalog, object);
+  const acl = defaultAcl(kind, grantor);
+  if (
+    object.oid >= FIRST_USER_OID || kind === "database" ||
+    catalog.builtins.definitions.get(object.oid)?.restricted
+  ) return acl;
+  return [...acl, {
+    grantee: EVERYBODY,
+    grantor,
+    granted: kind === "schema" ? "U" : "r",
+    grantable: "",
+  }];
+}
+
+function sameParties(a: AclItem, b: AclItem): boolean {
+  return a.grantee === b.grantee && a.grantor === b.grantor;
+}
+
+export function withGrant(acl: Acl, item: AclItem): Acl {
+  const old = acl.find((one) => sameParties(one, item));
+  if (!old) return item.granted ? [...acl, item] : acl;
+  const merge = (key: "granted" | "grantable") =>
+    letters((one) => (old[key] + item[key]).includes(one));
+  return acl.with(acl.indexOf(old), {
+    ...old,
+    granted: merge("granted"),
+    grantable: merge("grantable"),
+  });
+}
+
+export function withoutGrant(acl: Acl, item: AclItem): Acl {
+  return acl.map((old) => {
+    const rest = (key: "granted" | "grantable") =>
+      letters((one) => old[key].includes(one) && !item[key].includes(one));
+    return sameParties(old, item)
+      ? { ...old, granted: rest("granted"), grantable: rest("grantable") }
+      : old;
+  }).filter(({ granted }) => granted);
+}
+
+/** The object with its own list and those of its columns changed. */
+export function mapAcls(object: CatalogObject, change: (acl: Acl) => Acl): CatalogObject {
+  const apply = <T extends { acl?: Acl | undefined }>(one: T) =>
+    one.acl ? { ...one, acl: change(one.acl) } : one;
+  return isTable(object) ? { ...apply(object), columns: object.columns.map(apply) } : apply(object);
+}
+
+/** The roles that an object mentions, apart from its owner. */
+export function granteesOf(object: CatalogObject): number[] {
+  if (object.kind === "policy") return object.roles;
+  return [object, ...isTable(object) ? object.columns : []].flatMap(({ acl }) => acl ?? []).flatMap(
+    ({ grantee, grantor }) => [grantee, grantor],
+  );
+}
+
+/** The name of the object that holds a role's default privileges for a class. */
+export function defaultsName(role: number, kind: AclClass): string {
+  return `${kind} ${role}`;
+}
+
+export function findDefaults(
+  catalog: Catalog,
+  role: number,
+  kind: AclClass,
+  schema: number,
+): CatalogObject | undefined {
+  return catalog.named(defaultsName(role, kind)).find((one) =>
+    one.kind === "default privileges" && one.schema === schema
+  );
+}
+
+/** The list of a new object, if ALTER DEFAULT PRIVILEGES has anything to say about it. */
+export function initialAcl(
+  catalog: Catalog,
+  object: CatalogObject,
+  owner: number,
+): Acl | undefined {
+  const kind = aclClassOf(object);
+  if (!kind) return object.acl;
+  const [global, local] = [0, object.schema].map((schema) =>
+    findDefaults(catalog, owner, kind, schema)?.acl
+  );
+  return local?.reduce(withGrant, global ?? defaultAcl(kind, owner)).toSorted((a, b) =>
+    a.grantee - b.grantee
+  ) ?? global;
+}

@@ -1,0 +1,166 @@
+// Roles and databases. The catalog of every database has a copy of those that were created or altered.
+import type { Database } from "../session/database.ts";
+import { SqlError } from "../sql_error.ts";
+import { BOOTSTRAP_ROLE, DATABASE_OWNER } from "./acl.ts";
+import type { Catalog } from "./catalog.ts";
+import { type CatalogObject, type DatabaseEntry, FIRST_USER_OID, type Role } from "./objects.ts";
+
+export const FIRST_DATABASE = 5;
+
+export const PREDEFINED_ROLES = {
+  pg_database_owner: DATABASE_OWNER,
+  pg_read_all_data: 6181,
+  pg_write_all_data: 6182,
+  pg_monitor: 3373,
+  pg_read_all_settings: 3374,
+  pg_read_all_stats: 3375,
+  pg_read_server_files: 4569,
+  pg_signal_backend: 4200,
+  pg_checkpoint: 4544,
+} as const;
+
+export function isShared(object: CatalogObject): object is Role | DatabaseEntry {
+  return object.kind === "role" || object.kind === "database";
+}
+
+/** A role with the attributes that CREATE ROLE starts from. */
+export function plainRole(oid: number, name: string): Role {
+  return {
+    kind: "role",
+    oid,
+    name,
+    schema: 0,
+    parent: 0,
+    superuser: false,
+    inherit: true,
+    createrole: false,
+    createdb: false,
+    login: false,
+    replication: false,
+    bypassrls: false,
+    connectionLimit: -1,
+    memberOf: [],
+    settings: {},
+  };
+}
+
+export function plainDatabase(oid: number, name: string): DatabaseEntry {
+  return {
+    kind: "database",
+    oid,
+    name,
+    schema: 0,
+    parent: 0,
+    allowsConnections: true,
+    isTemplate: false,
+    connectionLimit: -1,
+    settings: {},
+  };
+}
+
+const BUILTIN_ROLES: Role[] = [
+  {
+    ...plainRole(BOOTSTRAP_ROLE, ""),
+    superuser: true,
+    createrole: true,
+    createdb: true,
+    login: true,
+    replication: true,
+    bypassrls: true,
+  },
+  ...Object.entries(PREDEFINED_ROLES).map(([name, oid]) => ({
+    ...plainRole(oid, name),
+    memberOf:
+      (name === "pg_monitor"
+        ? [PREDEFINED_ROLES.pg_read_all_settings, PREDEFINED_ROLES.pg_read_all_stats]
+        : []).map((role) => ({ role, grantor: BOOTSTRAP_ROLE, admin: false })),
+  })),
+];
+
+/** The two templates are always empty, so nobody connects to them. */
+const BUILTIN_DATABASES: DatabaseEntry[] = [
+  plainDatabase(FIRST_DATABASE, ""),
+  ...[plainDatabase(1, "template1"), plainDatabase(4, "template0")].map((one) => ({
+    ...one,
+    isTemplate: true,
+    allowsConnections: false,
+  })),
+];
+
+/** The roles and databases as of one version of a catalog. */
+export class SharedObjects {
+  constructor(readonly catalog: Catalog, readonly host: Database) {}
+
+  get roles(): Role[] {
+    return this.#all(BUILTIN_ROLES);
+  }
+
+  get databases(): DatabaseEntry[] {
+    return this.#all(BUILTIN_DATABASES);
+  }
+
+  get currentDatabase(): DatabaseEntry {
+    return this.database(this.host.config.database);
+  }
+
+  findRole(key: string | number): Role | undefined {
+    return this.#find(BUILTIN_ROLES, key);
+  }
+
+  findDatabase(key: string | number): DatabaseEntry | undefined {
+    return this.#find(BUILTIN_DATABASES, key);
+  }
+
+  role(name: string, code = "42704"): Role {
+    const role = this.findRole(name);
+    if (!role) throw new SqlError(code, `role "${name}" does not exist`);
+    return role;
+  }
+
+  database(name: string): DatabaseEntry {
+    const database = this.findDatabase(name);
+    if (!database) throw new SqlError("3D000", `database "${name}" does not exist`);
+    return database;
+  }
+
+  roleName(oid: number): string {
+    return this.findRole(oid)?.name ?? `unknown (OID=${oid})`;
+  }
+
+  /** A role and all that it is a member of; with `inherited`, only those whose privileges it has. */
+  memberships(oid: number, inherited: boolean): Set<number> {
+    const found = new Set([oid]);
+    const databaseOwner = this.findDatabase(this.host.config.database)?.owner ?? BOOTSTRAP_ROLE;
+    for (const each of found) {
+      const role = this.findRole(each);
+      if (!role || (inherited && !role.inherit)) continue;
+      for (const membership of role.memberOf) found.add(membership.role);
+      if (each === databaseOwner) found.add(DATABASE_OWNER);
+    }
+    return found;
+  }
+
+  /** The first role and the first database have the names that the engine was opened with. */
+  #nameOf({ oid, name }: CatalogObject): string {
+    const { user, database } = this.host.cluster.config;
+    return oid === BOOTSTRAP_ROLE ? user : oid === FIRST_DATABASE ? database : name;
+  }
+
+  #find<T extends CatalogObject>(builtins: T[], key: string | number): T | undefined {
+    const builtin = builtins.find((one) => one.oid === key || this.#nameOf(one) === key);
+    if (builtin) {
+      return { ...this.catalog.get<T>(builtin.oid) ?? builtin, name: this.#nameOf(builtin) };
+    }
+    const found = typeof key === "number" ? [this.catalog.find(key)] : this.catalog.named(key);
+    return found.find((one): one is T =>
+      one?.kind === builtins[0]!.kind && one.oid >= FIRST_USER_OID
+    );
+  }
+
+  #all<T extends CatalogObject>(builtins: T[]): T[] {
+    const oids = new Set(
+      [...builtins, ...this.catalog.ofKind(builtins[0]!.kind)].map(({ oid }) => oid),
+    );
+    return [...oids].map((oid) => this.#find(builtins, oid)!);
+  }
+}

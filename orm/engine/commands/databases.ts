@@ -1,0 +1,162 @@
+// CREATE, ALTER and DROP DATABASE. Those that change the set of databases commit at once.
+import { type DatabaseEntry, FIRST_USER_OID } from "../catalog/objects.ts";
+import { insufficientPrivilege } from "../catalog/rights.ts";
+import { plainDatabase, PREDEFINED_ROLES } from "../catalog/shared_objects.ts";
+import type { Backend } from "../session/backend.ts";
+import { isOn } from "../session/settings.ts";
+import { Wait } from "../session/wait.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import type { Definition } from "../syntax/statement_ast.ts";
+import { removeObject, saveObject, unlessMissing } from "./catalog_changes.ts";
+import { checkConnectionLimit } from "./roles.ts";
+import { refuseInBlock } from "./transactions.ts";
+
+/** How long sessions that are about to end are waited for. */
+const GRACE_MS = 1000, POLL_MS = 10;
+const C_LOCALE = /^(?:C|POSIX|C\.UTF-?8)$/i;
+
+/** The values of options that say what every database here is like anyway. */
+const FIXED_OPTIONS = new Map(
+  Object.entries({
+    encoding: /^(?:UTF-?8|unicode|6)$/i,
+    locale: C_LOCALE,
+    lc_collate: C_LOCALE,
+    lc_ctype: C_LOCALE,
+    locale_provider: /^libc$/i,
+    tablespace: /^pg_default$/,
+    strategy: /^(?:wal_log|file_copy)$/i,
+  }),
+);
+
+function withOptions(old: DatabaseEntry, options: Iterable<[string, string]>): DatabaseEntry {
+  const entry = { ...old };
+  for (const [name, value] of options) {
+    if (name === "allow_connections") entry.allowsConnections = isOn(value, name);
+    else if (name === "is_template") entry.isTemplate = isOn(value, name);
+    else if (name === "connection_limit") {
+      entry.connectionLimit = checkConnectionLimit(Number(value));
+    } else if (!FIXED_OPTIONS.get(name)?.test(value)) {
+      throw unsupported(`database option ${name} = ${value}`);
+    }
+  }
+  return entry;
+}
+
+function otherSessions(backend: Backend, name: string): Backend[] {
+  return [...backend.database.cluster.databases.get(name)?.backends.values() ?? []].filter((one) =>
+    one !== backend
+  );
+}
+
+function requireUnused(backend: Backend, name: string, noun = "database"): void {
+  const { length } = otherSessions(backend, name);
+  if (length === 0) return;
+  if (Date.now() < backend.statementMicros / 1000 + GRACE_MS) throw new Wait(POLL_MS);
+  throw new SqlError("55006", `${noun} "${name}" is being accessed by other users`, {
+    detail: `There ${
+      length > 1 ? `are ${length} other sessions` : "is 1 other session"
+    } using the database.`,
+  });
+}
+
+function checkNewName({ names: { rights, shared } }: Backend, name: string, verb: string): void {
+  if (!rights.hasAttribute("createdb")) {
+    throw insufficientPrivilege(`permission denied to ${verb} database`);
+  }
+  if (shared.findDatabase(name)) throw new SqlError("42P04", `database "${name}" already exists`);
+}
+
+function ownDatabase({ names: { rights, shared } }: Backend, name: string): DatabaseEntry {
+  const entry = shared.database(name);
+  rights.requireOwner(entry);
+  return entry;
+}
+
+export function createDatabase(backend: Backend, name: string, options: Map<string, string>): void {
+  const { names: { rights, shared }, database, database: { cluster } } = backend;
+  const { owner: ownerName = rights.role.name, template = "template1", ...others } = Object
+    .fromEntries(options);
+  refuseInBlock(backend, "CREATE DATABASE");
+  checkNewName(backend, name, "create");
+  const [owner, source] = [shared.role(ownerName), shared.findDatabase(template)];
+  rights.requireMember(owner);
+  if (!source) throw new SqlError("3D000", `template database "${template}" does not exist`);
+  if (!source.isTemplate && !rights.owns(source)) {
+    throw insufficientPrivilege(`permission denied to copy database "${template}"`);
+  }
+  saveObject(
+    backend,
+    withOptions(
+      { ...plainDatabase(database.newOid(), name), owner: owner.oid },
+      Object.entries(others),
+    ),
+  );
+  backend.commit();
+  cluster.create(name, cluster.databases.get(template));
+  backend.stages.shareObjects(database);
+}
+
+export function alterDatabase(backend: Backend, name: string, options: Map<string, string>): void {
+  const entry = withOptions(ownDatabase(backend, name), options);
+  if (!backend.database.cluster.databases.has(name)) {
+    throw unsupported(`changing database "${name}"`);
+  }
+  if (!entry.allowsConnections && name === backend.database.config.database) {
+    throw new SqlError("22023", "cannot disallow connections for current database");
+  }
+  saveObject(backend, entry);
+}
+
+export function renameDatabase(backend: Backend, name: string, to: string): void {
+  const entry = ownDatabase(backend, name);
+  checkNewName(backend, to, "rename");
+  if (name === backend.database.config.database) {
+    throw new SqlError("0A000", "current database cannot be renamed");
+  }
+  if (entry.oid < FIRST_USER_OID) throw unsupported(`renaming database "${name}"`);
+  if (backend.inBlock) throw unsupported("renaming a database in a transaction block");
+  requireUnused(backend, name);
+  saveObject(backend, { ...entry, name: to });
+  backend.commit();
+  backend.database.cluster.rename(name, to);
+}
+
+/** Fails unless a session may cancel the query of another, or end it. */
+export function checkSignal(
+  { names: { rights } }: Backend,
+  { settings: { loginRole } }: Backend,
+  action: "cancel" | "close",
+): void {
+  const [verb, noun, done] = action === "cancel"
+    ? ["cancel", "query", "canceled"]
+    : ["terminate", "process", "terminated"];
+  if (rights.of(loginRole).role.superuser && !rights.role.superuser) {
+    throw insufficientPrivilege(`must be a superuser to ${verb} superuser ${noun}`);
+  }
+  if (
+    rights.hasPrivilegesOf(loginRole) || rights.hasPrivilegesOf(PREDEFINED_ROLES.pg_signal_backend)
+  ) return;
+  throw insufficientPrivilege(
+    `must be a member of the role whose ${noun} is being ${done} or member of pg_signal_backend`,
+  );
+}
+
+export function dropDatabase(
+  backend: Backend,
+  { name, ifExists, force }: Of<Definition, "dropDatabase">,
+): void {
+  refuseInBlock(backend, "DROP DATABASE");
+  const entry = unlessMissing(backend, ifExists, () => ownDatabase(backend, name));
+  if (!entry) return;
+  if (entry.isTemplate) throw new SqlError("42809", "cannot drop a template database");
+  if (name === backend.database.config.database) {
+    throw new SqlError("55006", "cannot drop the currently open database");
+  }
+  if (entry.oid < FIRST_USER_OID) throw unsupported("dropping the first database");
+  if (!force) requireUnused(backend, name);
+  for (const other of otherSessions(backend, name)) checkSignal(backend, other, "close");
+  removeObject(backend, entry);
+  backend.commit();
+  backend.database.cluster.drop(name);
+}

@@ -1,0 +1,249 @@
+// GRANT, REVOKE and ALTER DEFAULT PRIVILEGES.
+import {
+  type Acl,
+  ACL_CLASSES,
+  type AclClass,
+  aclClassOf,
+  aclOf,
+  defaultAcl,
+  defaultsName,
+  findDefaults,
+  letters,
+  ownerOf,
+  privilegeLetter,
+  withGrant,
+  withoutGrant,
+} from "../catalog/acl.ts";
+import { columnIndex } from "../catalog/names.ts";
+import {
+  type CatalogObject,
+  type Column,
+  FIRST_USER_OID,
+  isOfKind,
+  isTable,
+  PUBLIC,
+  type Table,
+} from "../catalog/objects.ts";
+import { permissionDenied, type Rights } from "../catalog/rights.ts";
+import { sameStructure } from "../planner/expr.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { GrantClauses } from "../syntax/access_ast.ts";
+import type { Of } from "../syntax/ast.ts";
+import { syntaxError } from "../syntax/parser.ts";
+import type { Definition } from "../syntax/statement_ast.ts";
+import { findObject, newPlace, removeObject, saveObject, wrongKind } from "./catalog_changes.ts";
+import { granteeOf, roleOf } from "./roles.ts";
+
+function invalidGrant(message: string): SqlError {
+  return new SqlError("0LP01", message);
+}
+
+function lettersOf(items: GrantClauses["items"], kind: AclClass): string {
+  const { all } = ACL_CLASSES[kind];
+  const given = items.map(({ name }) => {
+    const found = name === "all" ? all : privilegeLetter(name);
+    if (!found) throw syntaxError(`unrecognized privilege type "${name}"`);
+    if (!all.includes(found)) {
+      throw invalidGrant(`invalid privilege type ${name.toUpperCase()} for ${kind}`);
+    }
+    return found;
+  }).join("");
+  return letters((one) => given.includes(one));
+}
+
+/** Takes away what was granted with a grant option that no longer goes back to the owner. `above` is the list of a column's table. */
+export function withoutOrphans(acl: Acl, owner: number, cascade: boolean, above: Acl = []): Acl {
+  for (const letter of letters(() => true)) {
+    const entitled = new Set([owner]);
+    for (const role of entitled) {
+      for (const item of acl.concat(above)) {
+        if (item.grantor === role && item.grantable.includes(letter)) entitled.add(item.grantee);
+      }
+    }
+    for (
+      const item of acl.filter(({ grantor, granted }) =>
+        granted.includes(letter) && !entitled.has(grantor)
+      )
+    ) {
+      if (!cascade) {
+        throw new SqlError("2BP01", "dependent privileges exist", {
+          hint: "Use CASCADE to revoke them too.",
+        });
+      }
+      acl = withoutGrant(acl, { ...item, granted: letter, grantable: letter });
+    }
+  }
+  return acl;
+}
+
+function applyTo(
+  backend: Backend,
+  acl: Acl,
+  { grantees, revoke, option }: GrantClauses,
+  grantor: number,
+  privileges: string,
+): Acl {
+  return grantees.reduce((list, spec) => {
+    const parties = { grantee: granteeOf(backend, spec), grantor };
+    if (revoke) {
+      return withoutGrant(list, {
+        ...parties,
+        granted: option ? "" : privileges,
+        grantable: privileges,
+      });
+    }
+    if (option && spec === "public") {
+      throw invalidGrant("grant options can only be granted to roles");
+    }
+    return withGrant(list, {
+      ...parties,
+      granted: privileges,
+      grantable: option ? privileges : "",
+    });
+  }, acl);
+}
+
+/** The role in whose name the current one can grant the most of some privileges, and those that it can. */
+function bestGrantor(rights: Rights, acl: Acl, owner: number, wanted: string): [number, string] {
+  if (rights.hasPrivilegesOf(owner)) return [owner, wanted];
+  return [...rights.inherited].map((
+    role,
+  ): [number, string] => [
+    role,
+    letters((one) =>
+      wanted.includes(one) &&
+      acl.some(({ grantee, grantable }) => grantee === role && grantable.includes(one))
+    ),
+  ]).sort((a, b) => b[1].length - a[1].length)[0]!;
+}
+
+/** The new list of an object or of one of its columns. */
+function changedAcl(
+  backend: Backend,
+  node: GrantClauses,
+  object: CatalogObject,
+  wanted: string,
+  index?: number,
+): Acl {
+  const { rights, catalog } = backend.names;
+  const column = index === undefined ? undefined : (object as Table).columns[index]!;
+  const [owner, whole] = [ownerOf(catalog, object), aclOf(catalog, object)];
+  const [acl, above] = column ? [column.acl ?? [], whole] : [whole, []];
+  const [grantor, allowed] = bestGrantor(rights, acl.concat(above), owner, wanted);
+  if (!allowed && !rights.held(object, index)) throw permissionDenied(object);
+  if (!allowed || (allowed !== wanted && node.items[0]!.name !== "all")) {
+    backend.notice(
+      "WARNING",
+      node.revoke ? "01006" : "01007",
+      `${allowed ? "not all" : "no"} privileges ${
+        node.revoke ? "could be revoked" : "were granted"
+      } for ${column ? `column "${column.name}" of relation ` : ""}"${object.name}"`,
+    );
+  }
+  const changed = applyTo(backend, acl, node, grantor, allowed);
+  return node.revoke ? withoutOrphans(changed, owner, node.cascade, above) : changed;
+}
+
+function changedColumns(
+  backend: Backend,
+  node: GrantClauses,
+  table: Table,
+  whole: string,
+): Column[] {
+  const listed = node.items.map(({ columns = [] }) =>
+    columns.map((name) => columnIndex(table, name))
+  );
+  return table.columns.map((column, i) => {
+    // Revoking from a table also revokes from its columns.
+    const given = lettersOf(node.items.filter((_, at) => listed[at]!.includes(i)), "column") +
+      (node.revoke && column.acl ? whole : "");
+    const wanted = letters((one) => given.includes(one) && ACL_CLASSES.column.all.includes(one));
+    const acl = wanted ? changedAcl(backend, node, table, wanted, i) : column.acl;
+    return { ...column, acl: acl?.length ? acl : undefined };
+  });
+}
+
+function grantOn(backend: Backend, node: Of<Definition, "grant">, object: CatalogObject): void {
+  const kind = aclClassOf(object);
+  if (!kind || !(isOfKind(object, node.on) || (node.on === "table" && kind !== "type"))) {
+    throw wrongKind(object, node.on);
+  }
+  if (object.oid < FIRST_USER_OID && object.oid !== PUBLIC && kind !== "database") {
+    throw unsupported("changing the privileges of a system catalog");
+  }
+  if (kind !== "table" && node.items.some(({ columns }) => columns)) {
+    throw invalidGrant("column privileges are only valid for relations");
+  }
+  const whole = lettersOf(node.items.filter(({ columns }) => !columns), kind);
+  const changed = whole ? { ...object, acl: changedAcl(backend, node, object, whole) } : object;
+  saveObject(
+    backend,
+    isTable(changed)
+      ? { ...changed, columns: changedColumns(backend, node, changed, whole) }
+      : changed,
+    "share update exclusive",
+  );
+}
+
+export function grantPrivileges(backend: Backend, node: Of<Definition, "grant">): void {
+  const { names, catalog } = backend;
+  if (node.grantor && roleOf(backend, node.grantor).oid !== names.rights.role.oid) {
+    throw new SqlError("0A000", "grantor must be current user");
+  }
+  for (const spec of node.grantees) granteeOf(backend, spec);
+  for (const reference of node.objects) grantOn(backend, node, findObject(backend, reference));
+  const schemas = node.schemas.map((name) => names.schema(name));
+  for (const object of catalog.objects.filter(({ schema }) => schemas.includes(schema))) {
+    if (node.on === "table" ? aclClassOf(object) === "table" : isOfKind(object, node.on)) {
+      grantOn(backend, node, object);
+    }
+  }
+}
+
+/** Stores default privileges, unless they are what applies anyway. */
+export function saveDefaults(
+  backend: Backend,
+  owner: number,
+  on: AclClass,
+  schema: number,
+  change: (acl: Acl) => Acl,
+): void {
+  const old = findDefaults(backend.catalog, owner, on, schema);
+  const standard = schema ? [] : defaultAcl(on, owner);
+  const acl = change(old?.acl ?? standard).toSorted((a, b) => a.grantee - b.grantee);
+  if (!sameStructure(acl, standard)) {
+    saveObject(backend, {
+      ...old ?? newPlace(backend, defaultsName(owner, on), schema),
+      kind: "default privileges",
+      on,
+      owner,
+      acl,
+    });
+  } else if (old) removeObject(backend, old);
+}
+
+export function alterDefaultPrivileges(
+  backend: Backend,
+  node: Of<Definition, "defaultPrivileges">,
+): void {
+  const { names } = backend;
+  if (node.items.some(({ columns }) => columns)) {
+    throw invalidGrant("default privileges cannot be set for columns");
+  }
+  if (node.schemas && node.on === "schema") {
+    throw invalidGrant("cannot use IN SCHEMA clause when using GRANT/REVOKE ON SCHEMAS");
+  }
+  for (const role of node.roles?.map((spec) => roleOf(backend, spec)) ?? [names.rights.role]) {
+    names.rights.requireMember(role);
+    for (const schema of node.schemas?.map((name) => names.schema(name)) ?? [0]) {
+      saveDefaults(
+        backend,
+        role.oid,
+        node.on,
+        schema,
+        (acl) => applyTo(backend, acl, node, role.oid, lettersOf(node.items, node.on)),
+      );
+    }
+  }
+}

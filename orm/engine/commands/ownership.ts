@@ -1,0 +1,125 @@
+// OWNER TO, REASSIGN OWNED and DROP OWNED.
+import { type Acl, aclOf, granteesOf, mapAcls, ownerOf, withGrant } from "../catalog/acl.ts";
+import { type CatalogObject, FIRST_USER_OID, type Role } from "../catalog/objects.ts";
+import { insufficientPrivilege } from "../catalog/rights.ts";
+import { isShared } from "../catalog/shared_objects.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+import type { RoleSpec } from "../syntax/access_ast.ts";
+import type { Of } from "../syntax/ast.ts";
+import type { Definition } from "../syntax/statement_ast.ts";
+import { removeObject, saveObject } from "./catalog_changes.ts";
+import { dropObjects } from "./drop.ts";
+import { saveDefaults, withoutOrphans } from "./grants.ts";
+import { roleOf } from "./roles.ts";
+
+function checkTransfer(
+  { names: { rights, shared }, catalog }: Backend,
+  object: CatalogObject,
+  role: Role,
+): void {
+  if (rights.role.superuser) return;
+  rights.requireMember(role);
+  if (object.kind === "schema") rights.require(shared.currentDatabase, "create");
+  else if (object.kind === "database" && !rights.role.createdb) {
+    throw insufficientPrivilege("permission denied to change owner of database");
+  } else if (object.schema && !catalog.isTemporary(object)) {
+    rights.of(role.oid).require(catalog.get(object.schema), "create");
+  }
+}
+
+export function changeOwner(backend: Backend, object: CatalogObject, role: Role): void {
+  const { catalog } = backend;
+  const old = ownerOf(catalog, object);
+  if (old === role.oid) return;
+  if (object.parent) {
+    throw new SqlError(
+      "0A000",
+      `cannot change owner of ${object.kind} "${object.name}"`,
+      object.kind === "sequence"
+        ? {
+          detail: `Sequence "${object.name}" is linked to table "${
+            catalog.get(object.parent).name
+          }".`,
+        }
+        : {},
+    );
+  }
+  checkTransfer(backend, object, role);
+  const swap = (oid: number) => oid === old ? role.oid : oid;
+  const transfer = (acl: Acl) =>
+    acl.map((item) => ({ ...item, grantee: swap(item.grantee), grantor: swap(item.grantor) }))
+      .reduce(withGrant, []);
+  for (const each of [object, ...catalog.children(object.oid, "sequence")]) {
+    saveObject(backend, { ...mapAcls(each, transfer), owner: role.oid });
+  }
+}
+
+function rolesToClear(backend: Backend, specs: RoleSpec[], verb: string): number[] {
+  return specs.map((spec) => {
+    const { oid, name } = roleOf(backend, spec);
+    if (!backend.names.rights.hasPrivilegesOf(oid)) {
+      throw insufficientPrivilege(`permission denied to ${verb} objects`);
+    }
+    if (oid >= FIRST_USER_OID) return oid;
+    throw new SqlError(
+      "2BP01",
+      `cannot ${
+        verb === "drop" ? verb : "reassign ownership of"
+      } objects owned by role ${name} because they are required by the database system`,
+    );
+  });
+}
+
+function ownedBy({ catalog }: Backend, roles: number[]): CatalogObject[] {
+  return catalog.objects.filter(({ owner, parent }) => owner && !parent && roles.includes(owner));
+}
+
+export function reassignObjects(
+  backend: Backend,
+  { roles, to }: Of<Definition, "reassignOwned">,
+): void {
+  const heir = roleOf(backend, to);
+  for (const object of ownedBy(backend, rolesToClear(backend, roles, "reassign"))) {
+    if (object.kind !== "default privileges") changeOwner(backend, object, heir);
+  }
+}
+
+export function dropOwnedObjects(backend: Backend, node: Of<Definition, "dropOwned">): void {
+  const roles = rolesToClear(backend, node.roles, "drop");
+  dropObjects(
+    backend,
+    ownedBy(backend, roles).filter((one) => !isShared(one)).map(({ oid }) => [oid]),
+    node.cascade,
+  );
+  const { catalog, rights } = backend.names;
+  for (
+    const object of catalog.objects.filter((one) =>
+      granteesOf(one).some((oid) => roles.includes(oid))
+    )
+  ) {
+    const owner = ownerOf(catalog, object);
+    const revoke = (acl: Acl) =>
+      withoutOrphans(
+        acl.filter(({ grantee }) => grantee === owner || !roles.includes(grantee)),
+        owner,
+        true,
+        acl === object.acl ? [] : object.acl,
+      );
+    if (!rights.owns(object)) {
+      backend.notice("WARNING", "01006", `no privileges could be revoked for "${object.name}"`);
+    } else if (object.kind === "default privileges") {
+      saveDefaults(backend, owner, object.on, object.schema, revoke);
+    } else if (object.kind !== "policy") {
+      saveObject(
+        backend,
+        mapAcls({ ...object, acl: aclOf(catalog, object) }, revoke),
+        "share update exclusive",
+      );
+    } else if (object.roles.every((oid) => roles.includes(oid))) removeObject(backend, object);
+    else {saveObject(backend, {
+        ...object,
+        roles: object.roles.filter((oid) => !roles.includes(oid)),
+      });}
+  }
+}

@@ -1,0 +1,56 @@
+// The start of a session as a role.
+import { Catalog } from "../catalog/catalog.ts";
+import type { DatabaseEntry, Role } from "../catalog/objects.ts";
+import { insufficientPrivilege } from "../catalog/rights.ts";
+import { SharedObjects } from "../catalog/shared_objects.ts";
+import { SqlError } from "../sql_error.ts";
+import { NO_WRITES, Snapshot } from "../storage/versions.ts";
+import type { Backend } from "./backend.ts";
+import type { Database } from "./database.ts";
+
+export function committedCatalog({ forest, stages }: Database): Catalog {
+  return Catalog.of(new Snapshot(forest, NO_WRITES), stages.systemObjects());
+}
+
+export function findRole(database: Database, name: string): Role | undefined {
+  return new SharedObjects(committedCatalog(database), database).findRole(name);
+}
+
+function checkLimit({ kind, name, connectionLimit }: Role | DatabaseEntry, sessions: number): void {
+  if (connectionLimit >= 0 && sessions > connectionLimit) {
+    throw new SqlError("53300", `too many connections for ${kind} "${name}"`);
+  }
+}
+
+/** Makes a new session that of an authenticated role. The caller closes the session if this fails. */
+export function logIn(backend: Backend, name: string): void {
+  const { rights, shared } = backend.names;
+  const [role, database] = [shared.role(name, "28000"), shared.currentDatabase];
+  if (!role.login) throw new SqlError("28000", `role "${name}" is not permitted to log in`);
+  if (!database.allowsConnections) {
+    throw new SqlError(
+      "55000",
+      `database "${database.name}" is not currently accepting connections`,
+    );
+  }
+  if (!rights.of(role.oid).has(database, "connect")) {
+    throw insufficientPrivilege(`permission denied for database "${database.name}"`, {
+      detail: "User does not have CONNECT privilege.",
+    });
+  }
+  backend.settings.restart(
+    role.oid,
+    Object.entries({
+      ...database.settings[0],
+      ...role.settings[0],
+      ...role.settings[database.oid],
+    }),
+  );
+  if (role.superuser) return;
+  checkLimit(
+    role,
+    backend.database.cluster.backends().filter(({ settings }) => settings.loginRole === role.oid)
+      .length,
+  );
+  checkLimit(database, backend.database.backends.size);
+}

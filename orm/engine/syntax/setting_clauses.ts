@@ -1,0 +1,46 @@
+// The names and values of settings, in SET and in the statements that store them.
+import { quoteIdentifier } from "../functions/mod.ts";
+import type { SettingClause } from "./access_ast.ts";
+import { dottedNames, optionValue, type Parser, stringLiteral } from "./parser.ts";
+
+export function settingClause(p: Parser): SettingClause | undefined {
+  if (p.accept("reset")) return p.accept("all") ? {} : { name: settingName(p) };
+  return p.optional("set", settingAssignment);
+}
+
+/** All that follows SET. */
+export function settingAssignment(p: Parser): SettingClause & { name: string } {
+  if (p.accept("time zone")) return { name: "timezone", value: timeZone(p) };
+  if (p.accept("names")) return { name: "client_encoding", value: optionValue(p) };
+  if (p.accept("schema")) return { name: "search_path", value: quoteIdentifier(stringLiteral(p)) };
+  const name = settingName(p);
+  if (p.accept("from current")) return { name, fromCurrent: true };
+  if ((name === "role" || name === "session_authorization") && !p.at("to") && !p.at("=")) {
+    return { name, value: p.accept("default") ? undefined : optionValue(p) };
+  }
+  return { name, value: settingValue(p, name) };
+}
+
+export function settingName(p: Parser): string {
+  if (p.accept("time zone")) return "timezone";
+  if (p.accept("transaction isolation level")) return "transaction_isolation";
+  return p.accept("session authorization")
+    ? "session_authorization"
+    : dottedNames(p).join(".").toLowerCase();
+}
+
+function timeZone(p: Parser): string | undefined {
+  if (p.choose("local", "default")) return undefined;
+  if (!p.accept("interval")) return optionValue(p);
+  const [, sign, hours, minutes] = /^([+-]?)(\d+):(\d+)$/.exec(stringLiteral(p)) ?? p.fail();
+  p.accept("hour to minute");
+  return `${sign}${Number(hours) + Number(minutes) / 60}`;
+}
+
+/** `TO value, …`; `undefined` for DEFAULT. */
+function settingValue(p: Parser, name: string): string | undefined {
+  if (!p.choose("to", "=")) p.fail();
+  if (p.accept("default")) return undefined;
+  return p.list(optionValue).map((value) => name === "search_path" ? quoteIdentifier(value) : value)
+    .join(", ");
+}

@@ -1,0 +1,191 @@
+// The catalogs of roles, databases, default privileges and policies.
+import { ACL_CLASSES, BOOTSTRAP_ROLE, ownerOf, privilegeLetter } from "../catalog/acl.ts";
+import type { Policy } from "../catalog/objects.ts";
+import { isShared } from "../catalog/shared_objects.ts";
+import { expiryOf } from "../commands/roles.ts";
+import type { Backend } from "../session/backend.ts";
+import { aclTexts } from "./acl_text.ts";
+import { descriptionRows, named } from "./catalog_rows.ts";
+import { rowDefinition } from "./definitions.ts";
+import { located } from "./pg_views.ts";
+import { nodeTree, optionTexts, type SystemTable } from "./system_table.ts";
+
+export const UTF8_ENCODING = 6;
+const DEFAULT_TABLESPACE = 1663;
+const HIDDEN_PASSWORD = "********";
+
+function roleTable(prefix: string, columns: string, restricted = false): SystemTable {
+  return {
+    prefix,
+    columns,
+    restricted,
+    rows: ({ names }) =>
+      names.shared.roles.filter(({ login }) => login || prefix === "rol").map((role) => {
+        const { oid, name, inherit, createrole, createdb, replication, bypassrls } = role;
+        const [password, validuntil, config] = [
+          restricted ? role.password : HIDDEN_PASSWORD,
+          expiryOf(role),
+          optionTexts(role.settings[0]),
+        ];
+        return prefix === "rol"
+          ? {
+            oid,
+            name,
+            super: role.superuser,
+            inherit,
+            createrole,
+            createdb,
+            canlogin: role.login,
+            replication,
+            bypassrls,
+            connlimit: role.connectionLimit,
+            password,
+            validuntil,
+            config,
+          }
+          : {
+            usename: name,
+            usesysid: oid,
+            usecreatedb: createdb,
+            usesuper: role.superuser,
+            userepl: replication,
+            usebypassrls: bypassrls,
+            passwd: password,
+            valuntil: validuntil,
+            useconfig: config,
+          };
+      }),
+  };
+}
+
+const USER_COLUMNS =
+  "usename:name usesysid:oid usecreatedb,usesuper,userepl,usebypassrls:bool passwd valuntil:timestamptz useconfig:text[]";
+
+function policyText(
+  backend: Backend,
+  policy: Policy,
+  clause: "using" | "check",
+  pretty = false,
+): string | undefined {
+  return policy[clause] &&
+    rowDefinition(backend, policy[clause], backend.catalog.get(policy.parent), pretty);
+}
+
+export const ACCESS_CATALOGS: Record<string, SystemTable> = {
+  pg_authid: {
+    oid: 1260,
+    ...roleTable(
+      "rol",
+      `oid:oid name:name super,inherit,createrole,createdb,canlogin,replication,bypassrls:bool
+        connlimit:int4 password validuntil:timestamptz`,
+      true,
+    ),
+  },
+  pg_roles: roleTable(
+    "rol",
+    `name:name super,inherit,createrole,createdb,canlogin,replication:bool connlimit:int4
+      password validuntil:timestamptz bypassrls:bool config:text[] oid:oid`,
+  ),
+  pg_user: roleTable("", USER_COLUMNS),
+  pg_shadow: roleTable("", USER_COLUMNS, true),
+  pg_auth_members: {
+    oid: 1261,
+    columns: "roleid,member,grantor:oid admin_option:bool",
+    rows: ({ names }) =>
+      names.shared.roles.flatMap(({ oid, memberOf }) =>
+        memberOf.map(({ role, grantor, admin }) => ({
+          roleid: role,
+          member: oid,
+          grantor,
+          admin_option: admin,
+        }))
+      ),
+  },
+  pg_db_role_setting: {
+    oid: 2964,
+    prefix: "set",
+    columns: "database,role:oid config:text[]",
+    rows: ({ catalog, names }) =>
+      catalog.objects.filter(isShared).flatMap(({ kind, oid, settings }) =>
+        Object.entries(settings).map(([key, values]) => ({
+          database: Number(key),
+          [kind]: oid,
+          config: optionTexts(values),
+        }))
+      ).filter(({ config, database }) =>
+        config && (!database || names.shared.findDatabase(database))
+      ),
+  },
+  pg_database: {
+    oid: 1262,
+    columns: `oid:oid datname:name datdba:oid encoding:int4 datlocprovider:char datistemplate,
+      datallowconn:bool datconnlimit:int4 datfrozenxid,datminmxid:xid dattablespace:oid
+      datcollate,datctype,daticulocale,datcollversion datacl:text[]`,
+    rows: (backend) =>
+      backend.names.shared.databases.map((one) => ({
+        oid: one.oid,
+        datname: one.name,
+        datdba: ownerOf(backend.catalog, one),
+        encoding: UTF8_ENCODING,
+        datlocprovider: "c",
+        datistemplate: one.isTemplate,
+        datallowconn: one.allowsConnections,
+        datconnlimit: one.connectionLimit,
+        dattablespace: DEFAULT_TABLESPACE,
+        datcollate: backend.setting("lc_collate"),
+        datctype: backend.setting("lc_ctype"),
+        datacl: aclTexts(backend, one.acl),
+      })),
+  },
+  pg_tablespace: {
+    oid: 1213,
+    prefix: "spc",
+    columns: "oid:oid name:name owner:oid acl,options:text[]",
+    rows: () => [{ oid: DEFAULT_TABLESPACE, name: "pg_default", owner: BOOTSTRAP_ROLE }],
+  },
+  pg_shdescription: {
+    oid: 2396,
+    columns: "objoid,classoid:oid description",
+    rows: ({ catalog }) =>
+      catalog.objects.filter(isShared).flatMap((one) => descriptionRows(catalog, one)),
+  },
+  pg_default_acl: {
+    oid: 826,
+    prefix: "defacl",
+    columns: "oid,role,namespace:oid objtype:char acl:text[]",
+    rows: (backend) =>
+      backend.catalog.ofKind("default privileges").map((one) => ({
+        ...named(backend, one),
+        role: one.owner,
+        objtype: ACL_CLASSES[one.on].code,
+      })),
+  },
+  pg_policy: {
+    oid: 3256,
+    prefix: "pol",
+    columns: "oid:oid name:name relid:oid cmd:char permissive:bool roles:oid[] qual,withcheck",
+    rows: (backend) =>
+      backend.catalog.ofKind("policy").map((one) => ({
+        ...named(backend, one),
+        relid: one.parent,
+        cmd: privilegeLetter(one.command) ?? "*",
+        permissive: one.permissive,
+        roles: one.roles,
+        qual: nodeTree((pretty) => policyText(backend, one, "using", pretty)),
+        withcheck: nodeTree((pretty) => policyText(backend, one, "check", pretty)),
+      })),
+  },
+  pg_policies: {
+    columns: "schemaname,tablename,policyname:name permissive roles:name[] cmd,qual,with_check",
+    rows: (backend) =>
+      backend.catalog.ofKind("policy").map((one) => ({
+        ...located(backend, backend.catalog.get(one.parent), "table"),
+        policyname: one.name,
+        permissive: one.permissive ? "PERMISSIVE" : "RESTRICTIVE",
+        roles: one.roles.map((oid) => backend.names.shared.findRole(oid)?.name ?? "public").sort(),
+        cmd: one.command.toUpperCase(),
+        qual: policyText(backend, one, "using"),
+        with_check: policyText(backend, one, "check"),
+      })),
+  },
+};

@@ -1,0 +1,145 @@
+// PostgreSQL 15, table 9.67.
+import {
+  ACL_CLASSES,
+  type AclClass,
+  aclClassOf,
+  defaultAcl,
+  privilegeLetter,
+} from "../catalog/acl.ts";
+import { columnIndex } from "../catalog/names.ts";
+import { type CatalogObject, isTable, liveColumns, PG_CATALOG } from "../catalog/objects.ts";
+import type { Rights } from "../catalog/rights.ts";
+import { wrongKind } from "../commands/catalog_changes.ts";
+import { granteeOf } from "../commands/roles.ts";
+import { type Library, STABLE } from "../functions/library.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+import * as t from "../types/mod.ts";
+import { aclTexts, explodeAcl, parseAclItem } from "./acl_text.ts";
+import { definer } from "./catalog_functions.ts";
+
+/** A name or an OID. */
+type Key = string | number;
+/** Answers for one privilege, which is in lower case. `undefined` is NULL. */
+type Inquiry = (
+  backend: Backend,
+  rights: Rights,
+  keys: Key[],
+  privilege: string,
+  option: boolean,
+) => boolean | undefined;
+
+const NAME_TYPES = {
+  table: "regclass",
+  sequence: "regclass",
+  column: "regclass",
+  function: "regprocedure",
+  type: "regtype",
+};
+
+function unrecognized(privilege: string): SqlError {
+  return new SqlError("22023", `unrecognized privilege type: "${privilege}"`);
+}
+
+function objectOf(
+  { names, catalog, objectNames }: Backend,
+  kind: Exclude<AclClass, "language">,
+  key: Key,
+): CatalogObject | undefined {
+  if (kind === "database") {
+    return typeof key === "string" ? names.shared.database(key) : names.shared.findDatabase(key);
+  }
+  const oid = typeof key === "number"
+    ? key
+    : kind === "schema"
+    ? names.schema(key)
+    : objectNames.parse(NAME_TYPES[kind], key);
+  if (kind !== "type") return catalog.find(oid);
+  const object = catalog.typeOwner(oid);
+  // Built-in and row types are as open as the schema pg_catalog.
+  return object && aclClassOf(object) === "type"
+    ? object
+    : catalog.findType(oid) && catalog.find(PG_CATALOG);
+}
+
+function inquiry(kind: Exclude<AclClass, "language">): Inquiry {
+  return (backend, rights, [key, column], privilege, option) => {
+    const [object, letter] = [objectOf(backend, kind, key!), privilegeLetter(privilege)];
+    if (!letter || !ACL_CLASSES[kind].all.includes(letter)) throw unrecognized(privilege);
+    if (!object) return undefined;
+    if (kind === "sequence" && object.kind !== kind) throw wrongKind(object, kind);
+    const has = (index?: number) =>
+      rights.held(object, index, option ? "grantable" : "granted").includes(letter);
+    if (kind !== "column" || !isTable(object)) return has();
+    if (column === undefined) return has() || liveColumns(object).some(has);
+    const index = typeof column === "string" ? columnIndex(object, column) : column - 1;
+    return liveColumns(object).includes(index) ? has(index) : undefined;
+  };
+}
+
+const hasRole: Inquiry = (_, rights, [key], privilege, option) => {
+  const oid = typeof key === "number" ? key : rights.shared.role(key!).oid;
+  if (privilege !== "usage" && privilege !== "member") throw unrecognized(privilege);
+  return option
+    ? rights.isAdminOf(oid)
+    : privilege === "usage"
+    ? rights.hasPrivilegesOf(oid)
+    : rights.isMemberOf(oid);
+};
+
+/** Registers an inquiry about the current role and one about a given role. */
+function addInquiry(library: Library, name: string, targets: string[], inquire: Inquiry): void {
+  const run = (backend: Backend, role: Key, ...args: Key[]) => {
+    const rights = backend.names.rights.of(
+      typeof role === "number" ? role : granteeOf(backend, role),
+    );
+    return String(args.pop()).toLowerCase().split(",").map((text) => {
+      const privilege = text.trim().replace(/ with (?:grant|admin) option$/, "");
+      return inquire(backend, rights, args, privilege, privilege !== text.trim());
+    }).reduce((a, b) => a || b);
+  };
+  for (const target of targets) {
+    definer(library)(
+      `${name}(${target}, text) -> bool`,
+      (backend, ...args) => run(backend, backend.settings.currentRole, ...args),
+    );
+    for (const role of ["name", "oid"]) {
+      definer(library)(`${name}(${role}, ${target}, text) -> bool`, run);
+    }
+  }
+}
+
+export function addPrivilegeFunctions(library: Library): void {
+  const keys = ["text", "oid"];
+  for (const kind of ["table", "sequence", "function", "type", "schema", "database"] as const) {
+    addInquiry(library, `has_${kind}_privilege`, keys, inquiry(kind));
+  }
+  addInquiry(library, "has_any_column_privilege", keys, inquiry("column"));
+  addInquiry(
+    library,
+    "has_column_privilege",
+    keys.flatMap((key) => [`${key}, text`, `${key}, int2`]),
+    inquiry("column"),
+  );
+  addInquiry(library, "pg_has_role", ["name", "oid"], hasRole);
+  for (const type of keys) {
+    definer(library)(`row_security_active(${type}) -> bool`, (backend, key) => {
+      const table = objectOf(backend, "table", key);
+      return table?.kind === "table" && backend.names.rights.isRestricted(table);
+    });
+  }
+  library.set(
+    "aclexplode(text[]) -> (grantor oid, grantee oid, privilege_type text, is_grantable bool)",
+    ({ context, result }) => (acl: t.SqlArray) =>
+      explodeAcl(acl.values.map((text) => parseAclItem(context as Backend, String(text)))).map((
+        row,
+      ) => new t.SqlRow(result.fields!, row)),
+    STABLE,
+  );
+  definer(library)("acldefault(char, oid) -> text[]", (backend, code, owner) => {
+    const kind = (Object.keys(ACL_CLASSES) as AclClass[]).find((one) =>
+      ACL_CLASSES[one].code.replace("S", "s") === code
+    );
+    return new t.SqlArray(aclTexts(backend, kind ? defaultAcl(kind, owner) : [])!);
+  });
+}

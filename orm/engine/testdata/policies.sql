@@ -1,0 +1,28 @@
+create role pol_a; create role pol_b;
+create table notes (id int primary key, author name default current_user, body text, hidden bool default false);
+insert into notes values (1, 'pol_a', 'one'), (2, 'pol_b', 'two');
+create function seen(text) returns bool language plpgsql as $$ begin raise notice '%', $1; return true; end $$;
+create view all_notes as table notes;
+grant all on notes, all_notes to public;
+alter table notes enable row level security;
+set role pol_a; table notes; insert into notes values (3); reset role;
+create policy own on notes using (author = current_user);
+create policy shown on notes as restrictive for select to pol_a using (not hidden);
+create policy bad on notes for insert using (true);
+\d notes
+set role pol_a;
+select id, row_security_active('notes') from notes where seen(body); select count(*) from all_notes;
+insert into notes values (3); insert into notes values (4, 'pol_b'); insert into notes values (2);
+insert into notes (id, hidden) values (5, true) returning id; insert into notes (id, hidden) values (5, true);
+update notes set body = 'x'; update notes set body = 'y' where id > 0; update notes set author = 'pol_b';
+insert into notes values (2) on conflict (id) do update set body = 'z';
+merge into notes using (values (1), (6)) v(n) on id = n when matched then update set author = 'x';
+delete from notes where id < 3 returning id; copy notes to stdout;
+set row_security = off; table notes; reset row_security;
+drop policy own on notes;
+reset role; alter table notes owner to pol_b; set role pol_b; select count(*) from notes;
+alter table notes force row level security; select count(*) from notes;
+alter policy own on notes using (exists (table notes)); table notes;
+reset role; drop view all_notes; drop policy own on notes; alter table notes drop hidden; drop role pol_a;
+table pg_policies;
+drop owned by pol_a, pol_b; drop role pol_a, pol_b;
