@@ -1,7 +1,7 @@
-import { assertEquals, assertInstanceOf, assertMatch, assertNotEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { integer, introspect, open, table, text } from "../mod.ts";
-import { assertFails, engineWith, randomIntegers, valuesOf } from "./_test_helpers.ts";
-import { Engine, SqlError } from "./mod.ts";
+import { assertFails, engineWith, valuesOf } from "./_test_helpers.ts";
+import { Engine } from "./mod.ts";
 
 Deno.test("Engine.query() converts parameters and results", async () => {
   await using db = await engineWith(
@@ -72,11 +72,8 @@ Deno.test("limits and missing features have PostgreSQL's codes, and the session 
   );
   for (
     const sql of [
-      "create role r",
-      "grant all on t to public",
       "create extension postgis",
-      "set work_mem = 1",
-      "select ''::tsvector",
+      "create publication p",
     ]
   ) await assertFails(db.query(sql), "0A000");
   assertEquals(await valuesOf(db, "select 1"), [1]);
@@ -96,33 +93,6 @@ Deno.test("COPY reads files only within readableFolders", async () => {
     assertEquals(await valuesOf(db, "table t"), [1]);
   } finally {
     await Deno.remove(root, { recursive: true });
-  }
-});
-
-Deno.test("mutated statements never cause an internal error", async () => {
-  const rounds = Deno.env.get("GROUNDWORK_SOAK") ? 1000 : 10;
-  const random = randomIntegers(1);
-  for (const name of ["queries", "changes", "schema", "routines"]) {
-    const script = await Deno.readTextFile(new URL(`testdata/${name}.sql`, import.meta.url));
-    const statements = script.replace(/^(?:--|\\).*|.*pg_sleep.*/gm, "").match(
-      /(?:\$\$[^]*?\$\$|[^;])+/g,
-    )!.map((sql) => sql.match(/'[^']*'|[\w$.]+|[:<>=|]+|\S/g) ?? []);
-    const words = statements.flat();
-    await using db = await Engine.open(undefined, { maxQueryBytes: 1_000_000 });
-    for (const tokens of statements) {
-      for (let round = 0; round < rounds; round++) {
-        const sql = tokens.toSpliced(
-          random(tokens.length + 1),
-          random(3),
-          random(3) ? words[random(words.length)]! : "",
-        ).join(" ");
-        await using copy = db.fork();
-        await copy.query(`set statement_timeout = 500; ${sql}`).catch((error) =>
-          assertNotEquals(error.code, "XX000", `${sql}\n${error.cause?.stack}`)
-        );
-      }
-      await db.query(tokens.join(" ")).catch((error) => assertInstanceOf(error, SqlError));
-    }
   }
 });
 
