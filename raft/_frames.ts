@@ -21,15 +21,13 @@ export type Frame =
   | { kind: "response"; id: number; data: Uint8Array }
   | { kind: "error"; id: number; error: RaftError };
 
-const shared = new ProtoWriter(64 * 1024);
+const writer = new ProtoWriter(64 * 1024);
 
 export function encodeMessage(message: Message): Uint8Array {
-  // The shared buffer never shrinks, so it must not hold a snapshot.
-  const writer = message.snapshot ? new ProtoWriter(message.snapshot.data.length + 4096) : shared;
   writer.length = 0;
-  writer.raw(Uint8Array.of(MESSAGE));
+  writer.varint(MESSAGE);
   writeMessage(writer, message);
-  return writer === shared ? writer.finish() : writer.view();
+  return writer.finish();
 }
 
 function encode(kind: number, id: number, detail: number, data: Uint8Array): Uint8Array {

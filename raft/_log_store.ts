@@ -10,20 +10,8 @@ import { MemoryStorage } from "./storage.ts";
 import { type Entry, type HardState, NO_BYTES, type Snapshot } from "./types.ts";
 import { type SnapshotMark, type WalContents, type WalMetadata, WriteAheadLog } from "./_wal.ts";
 
-/** Storage that reads the snapshot from its file when a follower needs it. */
-class FileStorage extends MemoryStorage {
-  readonly #files: SnapshotFiles;
-
-  constructor(files: SnapshotFiles) {
-    super();
-    this.#files = files;
-  }
-
-  override snapshot(): Snapshot | undefined {
-    const mark = super.snapshot()!;
-    return mark.index === 0 ? undefined : this.#files.load(mark);
-  }
-
+/** Keeps only the position of snapshots: a follower that needs one is sent the current state. */
+class PositionStorage extends MemoryStorage {
   override applySnapshot(snapshot: Snapshot): void {
     super.applySnapshot({ ...snapshot, data: NO_BYTES });
   }
@@ -43,8 +31,8 @@ export interface LogStoreOptions {
 export interface LogStore {
   /** What the core reads. */
   readonly storage: MemoryStorage;
-  /** The snapshot to restore the state machine from. */
-  readonly restored: Snapshot | undefined;
+  /** The snapshot to restore the state machine from; whoever does that clears it. */
+  restored: Snapshot | undefined;
   /** Whether the member has never begun: a start that was cut short counts for nothing. */
   readonly isNew: boolean;
   /** Adds to what the next {@linkcode write} writes. */
@@ -64,8 +52,8 @@ export interface LogStore {
 
 /** Keeps everything in memory, for tests and for groups that may forget. */
 export class VolatileLogStore implements LogStore {
-  readonly storage = new MemoryStorage();
-  readonly restored = undefined;
+  readonly storage = new PositionStorage();
+  restored = undefined;
   readonly isNew = true;
 
   append(state: HardState | undefined, entries: readonly Entry[]): void {
@@ -108,7 +96,7 @@ export class DurableLogStore implements LogStore {
     this.#log = log;
     this.#files = files;
     this.#release = release;
-    this.storage = new FileStorage(files);
+    this.storage = new PositionStorage();
     if (contents !== undefined) this.#load(contents);
     this.isNew = contents?.hardState === undefined && this.restored === undefined;
   }

@@ -11,7 +11,7 @@ import {
   type LogStoreOptions,
   VolatileLogStore,
 } from "./_log_store.ts";
-import type { StateMachine } from "./state_machine.ts";
+import type { DurableStateMachine, SnapshotPosition, StateMachine } from "./state_machine.ts";
 import { entriesBytes } from "./storage.ts";
 import {
   type ConfState,
@@ -47,11 +47,12 @@ export interface ReplicaOptions<Result> {
   members: readonly { id: MemberId; context: Uint8Array }[];
   /** Where the log is kept; in memory where it is missing. */
   store: LogStoreOptions | undefined;
-  stateMachine: StateMachine<Result>;
+  stateMachine: StateMachine<Result> | DurableStateMachine<Result>;
   /** Entries between snapshots. */
   snapshotEntries: number;
   /** Entries kept behind a snapshot for followers that are a little late. */
   catchUpEntries: number;
+  /** A `MsgSnap` lacks its data: that is the state of the machine during this call. */
   send: (message: Message) => void;
   /** Called when the member had to stop: nothing more comes from it. */
   failed: (error: Error) => void;
@@ -65,6 +66,8 @@ const READ_RETRY_HEARTBEATS = 3;
 const WRITE_RETRY_TICKS = 10;
 /** Results of entries that are kept for proposals whose position is not known here yet. */
 const MAX_RECENT_RESULTS = 4096;
+/** Heartbeats for which the log is kept for a member that has taken a snapshot, and is catching up. */
+const CATCH_UP_HEARTBEATS = 300;
 
 type Job =
   | { kind: "append"; message: Message }
@@ -74,7 +77,7 @@ export class Replica<Result> {
   readonly core: RaftCore;
   readonly #options: ReplicaOptions<Result>;
   readonly #store: LogStore;
-  readonly #machine: StateMachine<Result>;
+  readonly #machine: StateMachine<Result> | DurableStateMachine<Result>;
   #stopped = false;
   /** The term that was told to `changed`. */
   #term = 0;
@@ -93,11 +96,12 @@ export class Replica<Result> {
   #confState: ConfState;
   #snapshotIndex: number;
   /** The size of the last snapshot, and of the proposals since. */
-  #snapshotBytes: number;
+  #snapshotBytes = 0;
   #appliedBytes = 0;
-  /** The last change of membership that was applied. */
-  #confIndex = 0;
   #snapshotting = false;
+  #ticks = 0;
+  /** Members that were sent a snapshot. If the log behind it went meanwhile, they would need another, and so on. */
+  readonly #catchingUp = new Map<MemberId, { index: number; lastTick: number }>();
 
   #waiting = new Map<number, { term: number; settled: Settled<Outcome<Result>> }[]>();
   /** How many proposals are on their way to a leader; see {@linkcode recall}. */
@@ -117,11 +121,11 @@ export class Replica<Result> {
     this.#store = store;
     this.#machine = options.stateMachine;
     const { restored, storage } = store;
-    if (restored !== undefined) this.#machine.restore(restored.data, restored);
+    store.restored = undefined;
+    if (restored !== undefined) this.#restoreMachine(restored);
     this.#applied = { index: restored?.index ?? 0, term: restored?.term ?? 0 };
     this.#confState = restored?.confState ?? EMPTY_CONF_STATE;
     this.#snapshotIndex = this.#applied.index;
-    this.#snapshotBytes = restored?.data.length ?? 0;
     // An answer to a question from before a restart must not be taken for one to a new question.
     this.#readContext = options.core.random(2 ** 48);
     this.core = new RaftCore({
@@ -146,7 +150,7 @@ export class Replica<Result> {
         return done(error as Error);
       }
       done(undefined, replica);
-      replica.#work();
+      replica.flush();
     };
     const begin = (store: LogStore) => {
       if (!store.isNew || options.members.length === 0) return start(store);
@@ -163,16 +167,25 @@ export class Replica<Result> {
       store.write();
       store.sync((error) => error === undefined ? start(store) : done(error));
     };
-    if (options.store === undefined) return begin(new VolatileLogStore());
-    DurableLogStore.open(options.store, (error, store) => {
-      if (store === undefined) return done(error);
-      try {
-        begin(store);
-      } catch (error) {
+    const openMachine = (store: LogStore) => {
+      const machine = options.stateMachine;
+      const fail = (error: unknown) => {
         store.close();
         done(error as Error);
+      };
+      try {
+        if (!("open" in machine)) return begin(store);
+        machine.open({ snapshot: store.restored, isNew: store.isNew }).then(() => begin(store))
+          .catch(fail);
+      } catch (error) {
+        fail(error);
       }
-    });
+    };
+    if (options.store === undefined) return openMachine(new VolatileLogStore());
+    DurableLogStore.open(
+      options.store,
+      (error, store) => store === undefined ? done(error) : openMachine(store),
+    );
   }
 
   get applied(): number {
@@ -186,6 +199,7 @@ export class Replica<Result> {
   /** Lets a tick of time pass. */
   tick(): void {
     this.#guard(() => {
+      this.#ticks++;
       this.core.tick();
       if (this.#writeRetryTicks > 0 && --this.#writeRetryTicks === 0) this.#write();
       const retryTicks = READ_RETRY_HEARTBEATS * (this.#options.core.heartbeatTicks ?? 1);
@@ -362,10 +376,42 @@ export class Replica<Result> {
       for (const message of messages) {
         if (message.type === "MsgStorageAppend") this.#jobs.push({ kind: "append", message });
         else if (message.type === "MsgStorageApply") this.#apply(message);
+        else if (message.type === "MsgSnap") this.#sendSnapshot(message);
         else this.#options.send(message);
       }
       this.#write();
     }
+  }
+
+  get #position(): SnapshotPosition {
+    const { index, term } = this.#applied;
+    return { index, term, confState: this.#confState };
+  }
+
+  /** The core names the last snapshot on disk. The current state serves as well, and knows members added since. */
+  #sendSnapshot(message: Message): void {
+    const snapshot = message.snapshot!;
+    this.#catchingUp.set(message.to, { index: snapshot.index, lastTick: Infinity });
+    this.#options.send({ ...message, snapshot: { ...snapshot, ...this.#position } });
+  }
+
+  /** Tells whether a `MsgSnap` has arrived. Until then nothing more is replicated to the member. */
+  reportSnapshot(to: MemberId, arrived: boolean): void {
+    const member = this.#catchingUp.get(to);
+    const ticks = arrived ? CATCH_UP_HEARTBEATS * (this.#options.core.heartbeatTicks ?? 1) : 0;
+    if (member !== undefined) member.lastTick = this.#ticks + ticks;
+    this.#guard(() => this.core.reportSnapshot(to, arrived));
+  }
+
+  #compact(): void {
+    const usual = Math.max(this.#snapshotIndex - this.#options.catchUpEntries, 0);
+    let last = usual;
+    for (const [id, { index, lastTick }] of this.#catchingUp) {
+      const match = this.core.status().progress.get(id)?.match ?? Infinity;
+      if (match >= usual || this.#ticks >= lastTick) this.#catchingUp.delete(id);
+      else last = Math.min(last, Math.max(index, match));
+    }
+    this.#store.compact(last);
   }
 
   #confirmReads(index: number, context: Uint8Array): void {
@@ -450,7 +496,7 @@ export class Replica<Result> {
       if (job.kind === "append") this.#respond(job.message);
       else {
         this.#snapshotting = false;
-        this.#store.compact(Math.max(this.#snapshotIndex - this.#options.catchUpEntries, 0));
+        this.#compact();
         this.#maybeSnapshot();
       }
     }
@@ -482,12 +528,19 @@ export class Replica<Result> {
     });
   }
 
-  #restore({ index, term, confState, data }: Snapshot): void {
-    this.#machine.restore(data, { index, term, confState });
+  /** A durable machine has the state already, from `open()` or `importState()`. */
+  #restoreMachine({ data, ...position }: Snapshot): void {
+    if ("open" in this.#machine) return;
+    this.#machine.restore(data, position);
+    this.#snapshotBytes = data.length;
+  }
+
+  #restore(snapshot: Snapshot): void {
+    const { index, term, confState } = snapshot;
+    this.#restoreMachine(snapshot);
     this.#applied = { index, term };
     this.#confState = confState;
     this.#snapshotIndex = index;
-    this.#snapshotBytes = data.length;
     this.#recent.clear();
     for (const [at, waiting] of this.#waiting) {
       if (at > index) continue;
@@ -528,7 +581,6 @@ export class Replica<Result> {
   #applyConfChange(entry: Entry): void {
     const change = decodeConfChange(entry);
     this.#confState = this.core.applyConfChange(change);
-    this.#confIndex = entry.index;
     const { index, term } = entry;
     this.#machine.changeMembership?.(change, { index, term, confState: this.#confState });
   }
@@ -564,23 +616,20 @@ export class Replica<Result> {
 
   /**
    * Saves the state after so many entries, so that the log before it can go; a large state only when the log
-   * has as many bytes, or most of the work would be for snapshots. Once part of the log is
-   * gone, a new member needs a snapshot that knows it, so each change of membership brings one.
+   * has as many bytes, or most of the work would be for snapshots.
    */
   #maybeSnapshot(): void {
     if (this.#snapshotting) return;
-    const isOutdated = this.#snapshotIndex > 0 && this.#confIndex > this.#snapshotIndex;
     const entries = this.#applied.index - this.#snapshotIndex;
     const isDue = entries >= this.#options.snapshotEntries &&
       this.#appliedBytes >= this.#snapshotBytes;
-    if (isDue || isOutdated) this.#snapshot();
+    if (isDue) this.#snapshot();
   }
 
   #snapshot(): void {
     this.#snapshotting = true;
     this.#appliedBytes = 0;
-    const { index, term } = this.#applied;
-    const position = { index, term, confState: this.#confState };
+    const position = this.#position;
     const save = (data: Uint8Array) => {
       if (this.#stopped) return;
       const snapshot = { ...position, data };

@@ -20,7 +20,7 @@ import { readText, readVariable } from "./etcd/_flags.ts";
 import { EtcdServer, restoreBackup } from "./etcd/mod.ts";
 import { RaftError } from "./errors.ts";
 import { NodeLines } from "./_node_lines.ts";
-import { parseAddress } from "./tcp_transport.ts";
+import { parseAddress } from "./_sockets.ts";
 import { drawHistory, FAULT_KINDS, simulate } from "./simulation/mod.ts";
 
 const DEFAULT_CLUSTER = "localhost:8001,localhost:8002,localhost:8003";

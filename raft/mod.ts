@@ -5,7 +5,7 @@
  *   all of them, through the loss of any minority.
  * - {@linkcode RaftCore} is the protocol alone, a deterministic state machine without clock or I/O.
  *
- * Left out: many groups on shared connections, and snapshots that do not fit in memory.
+ * Left out: many groups on shared connections.
  *
  * @example
  * ```ts
@@ -39,6 +39,6 @@ export type { NodeLogEntry, NodeStatus, RaftNodeOptions } from "./node_options.t
 export type { Outcome, Position } from "./_replica.ts";
 export * from "./state_machine.ts";
 export * from "./storage.ts";
-export * from "./tcp_transport.ts";
+export * from "./rpc_transport.ts";
 export * from "./transport.ts";
 export * from "./types.ts";

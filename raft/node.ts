@@ -20,13 +20,16 @@ import {
   type RaftNodeOptions,
 } from "./node_options.ts";
 import { type Outcome, type Position, Replica, type Settled } from "./_replica.ts";
-import { TcpTransport } from "./tcp_transport.ts";
+import { sleep } from "./_sleep.ts";
+import { exportState, importState, paced } from "./_snapshot_stream.ts";
+import { RpcTransport } from "./rpc_transport.ts";
 import type { Transport } from "./transport.ts";
 import {
   type ConfChangeSingle,
   type Entry,
   type EntryType,
   type MemberId,
+  type Message,
   NO_BYTES,
   NO_MEMBER,
 } from "./types.ts";
@@ -35,6 +38,8 @@ import { SEGMENT_BYTES } from "./_wal.ts";
 const TICKS_PER_HEARTBEAT = 5;
 /** Entries kept behind a snapshot for followers that are a little late, as in etcd. */
 const CATCH_UP_ENTRIES = 5000;
+/** Bytes of entries on their way to one follower: half of what the transport queues. */
+const MAX_INFLIGHT_BYTES = 32 * 2 ** 20;
 
 /** The core says this of every write that the disk confirms twice, as it does under load. */
 const ROUTINE = /missing from unstable log/;
@@ -64,6 +69,8 @@ export interface ReadOptions extends OperationOptions {
 const START_GRACE_MS = 600;
 /** Ticks between checks whether another member should lead. */
 const HANDOVER_TICKS = 20 * TICKS_PER_HEARTBEAT;
+/** The pause before a snapshot that failed is sent again. */
+const SNAPSHOT_RETRY_MS = 500;
 
 interface Request {
   to: MemberId;
@@ -126,6 +133,10 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   #replica!: Replica<Result>;
   #timer: ReturnType<typeof setInterval> | undefined;
   #closed = false;
+  readonly #closing = new AbortController();
+  #failure: Error | undefined;
+  /** The snapshot that is being received. */
+  #importing: Promise<Uint8Array> | undefined;
   #flushing = false;
   readonly #deadlines = new Set<Deadline>();
   #ticks = 0;
@@ -151,7 +162,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     if (transport !== undefined) this.#transport = transport;
     else {
       const listen = members.get(id);
-      this.#transport = new TcpTransport({
+      this.#transport = new RpcTransport({
         id,
         clusterId,
         ...(listen && { listen }),
@@ -169,13 +180,15 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   static async start<Result>(options: RaftNodeOptions<Result>): Promise<RaftNode<Result>> {
     checkOptions(options);
     const node = new RaftNode(options);
-    await node.#open();
     try {
+      await node.#open();
+      if (node.#failure !== undefined) throw node.#failure;
       for (const [id, address] of options.members) {
         if (address !== "") node.#transport.setAddress(id, address);
       }
       await node.#transport.start({
         receive: (from, frame) => node.#receive(from, frame),
+        receiveSnapshot: (from, frame, chunks) => node.#receiveSnapshot(from, frame, chunks),
         unreachable: (to, unsent) => node.#unreachable(to, unsent),
       });
     } catch (error) {
@@ -202,7 +215,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   /** Why nothing can be written at the moment, such as a full disk. */
   get diskError(): Error | undefined {
-    return this.#replica.diskError;
+    const { stateMachine } = this.#options;
+    return this.#replica.diskError ?? ("open" in stateMachine ? stateMachine.diskError : undefined);
   }
 
   /** Whether a member was heard from within the longest election timeout. Only a leader hears from all. */
@@ -269,6 +283,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
           electionTicks: Math.round(electionMs / this.#tickMs),
           leaseReads,
           maxUncommittedBytes,
+          maxInflightBytes: MAX_INFLIGHT_BYTES,
           ...(log &&
             {
               log: (level, message) =>
@@ -288,17 +303,12 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         snapshotEntries,
         catchUpEntries: Math.min(CATCH_UP_ENTRIES, snapshotEntries),
         send: (message) => {
-          const frame = encodeMessage(message);
-          if (message.type !== "MsgSnap") return this.#transport.send(message.to, frame);
-          this.#transport.sendLarge(message.to, frame).then((arrived) => {
-            if (this.#closed) return;
-            this.#replica.core.reportSnapshot(message.to, arrived);
-            this.#flush();
-          });
+          if (message.type === "MsgSnap") this.#sendSnapshot(message);
+          else this.#transport.send(message.to, encodeMessage(message));
         },
         failed: (error) => {
           this.#log("error", `the member has stopped: ${error.message}`);
-          this.#finish.reject(error);
+          this.#failure = error;
           this.close();
         },
         changed: () => this.#changed(),
@@ -308,6 +318,43 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         resolve();
       });
     });
+  }
+
+  async #sendSnapshot(message: Message): Promise<void> {
+    const { to } = message;
+    const { signal } = this.#closing;
+    try {
+      using state = await exportState(this.#options.stateMachine);
+      await this.#transport.sendSnapshot(to, encodeMessage(message), paced(state, signal));
+      this.#replica.reportSnapshot(to, true);
+    } catch (error) {
+      if (this.#closed) return;
+      this.#log(
+        "warn",
+        `cannot send a snapshot to ${to.toString(16)}: ${(error as Error).message}`,
+      );
+      await sleep(SNAPSHOT_RETRY_MS, signal);
+      this.#replica.reportSnapshot(to, false);
+    }
+  }
+
+  async #receiveSnapshot(
+    from: MemberId,
+    bytes: Uint8Array,
+    chunks: AsyncIterable<Uint8Array>,
+  ): Promise<void> {
+    this.#assertOpen();
+    const frame = decodeFrame(bytes);
+    const message = frame.kind === "message" ? frame.message : undefined;
+    if (message?.snapshot === undefined || message.from !== from || message.term < this.term) {
+      throw new RaftError("protocol", "it is not a snapshot of the current leader");
+    }
+    if (this.#importing !== undefined) {
+      throw new RaftError("protocol", "another one is being received");
+    }
+    this.#importing = importState(this.#options.stateMachine, paced(chunks, this.#closing.signal));
+    const data = await this.#importing.finally(() => this.#importing = undefined);
+    this.#replica.step({ ...message, snapshot: { ...message.snapshot, data } });
   }
 
   #log(level: NodeLogEntry["level"], message: string): void {
@@ -344,7 +391,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   /** Describes the member at this moment. */
   status(): NodeStatus {
-    const { core, applied, diskError } = this.#replica;
+    const { core, applied } = this.#replica;
     const { state, lead, term, commit, lastIndex, confState, progress } = core.status();
     return {
       id: this.id,
@@ -356,7 +403,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       lastIndex,
       members: confState,
       progress: new Map(Array.from(progress, ([id, { match }]) => [id, match])),
-      diskError,
+      diskError: this.diskError,
     };
   }
 
@@ -553,8 +600,10 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     }
     switch (frame.kind) {
       case "message":
-        // Whoever connects speaks for itself only.
-        if (frame.message.from === from && frame.message.to === this.id) {
+        // Whoever connects speaks for itself only. A snapshot would lack its data here.
+        if (
+          frame.message.from === from && frame.message.to === this.id && !frame.message.snapshot
+        ) {
           this.#replica.step(frame.message);
         }
         return;
@@ -628,15 +677,23 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   /** Stops the member. What waits is rejected with the code `closed`. */
   async close(): Promise<void> {
-    if (this.#closed) return;
+    if (this.#closed) return await this.finished.catch(() => {});
     this.#closed = true;
     clearInterval(this.#timer);
     const reason = new RaftError("closed", "The node is closed");
     for (const number of this.#requests.keys()) this.#settleRequest(number, reason);
     for (const wake of this.#leaderWaiters) wake();
-    this.#replica.stop(reason);
+    this.#closing.abort(reason);
+    // There is none after a start that failed.
+    this.#replica?.stop(reason);
     await this.#transport.close();
-    this.#finish.resolve();
+    await this.#importing?.catch(() => {});
+    const { stateMachine } = this.#options;
+    if ("open" in stateMachine) {
+      await stateMachine.close().catch((error) => this.#failure ??= error);
+    }
+    if (this.#failure === undefined) this.#finish.resolve();
+    else this.#finish.reject(this.#failure);
   }
 
   /** The same as {@linkcode close}. */

@@ -1,6 +1,6 @@
 import type { Disk } from "./disk.ts";
 import { RaftError } from "./errors.ts";
-import type { StateMachine } from "./state_machine.ts";
+import type { DurableStateMachine, StateMachine } from "./state_machine.ts";
 import type { Transport } from "./transport.ts";
 import { type ConfState, LOCAL_APPLY_THREAD, type MemberId } from "./types.ts";
 
@@ -50,7 +50,7 @@ export interface RaftNodeOptions<Result> {
   /** Members of other clusters are refused. Default: 1. */
   clusterId?: bigint;
   /** What the log is for. */
-  stateMachine: StateMachine<Result>;
+  stateMachine: StateMachine<Result> | DurableStateMachine<Result>;
   /** The folder for log and snapshots, in etcd's format. Without it everything is in memory. */
   dataDir?: string;
   /** Milliseconds between a leader's heartbeats. Default: 50. */
@@ -74,7 +74,7 @@ export interface RaftNodeOptions<Result> {
    * up-to-date voter that should. Default: all should.
    */
   isPreferredLeader?: (id: MemberId) => boolean;
-  /** Carries messages. Default: a {@linkcode TcpTransport} at the member's own address. */
+  /** Carries messages. Default: an {@linkcode RpcTransport} at the member's own address. */
   transport?: Transport;
   /** Writes files. Default: the machine's disk. */
   disk?: Disk;

@@ -3,7 +3,7 @@ import { RaftError } from "./errors.ts";
 import { RaftNode } from "./node.ts";
 import type { RaftNodeOptions } from "./node_options.ts";
 import type { StateMachine } from "./state_machine.ts";
-import { TcpTransport } from "./tcp_transport.ts";
+import { eventually } from "./testdata/processes.ts";
 import { MemoryNetwork } from "./transport.ts";
 import type { Entry, MemberId } from "./types.ts";
 
@@ -193,7 +193,7 @@ Deno.test("RaftNode.transferLeadership() and ask()", async () => {
   assertEquals(refused.code, "no_leader");
 });
 
-Deno.test("RaftNode speaks TCP, and refuses members of other clusters", async () => {
+Deno.test("RaftNode speaks TCP, and is not disturbed by other protocols", async () => {
   const listeners = [0, 0, 0].map(() => Deno.listen({ port: 0, hostname: "127.0.0.1" }));
   const members = new Map(
     listeners.map(({ addr }, i) => [BigInt(i + 1), `127.0.0.1:${(addr as Deno.NetAddr).port}`]),
@@ -203,29 +203,44 @@ Deno.test("RaftNode speaks TCP, and refuses members of other clusters", async ()
   const nodes = await Promise.all(
     journals.map((stateMachine, i) => RaftNode.start({ id: BigInt(i + 1), members, stateMachine })),
   );
-  const refusals: string[] = [];
-  const stranger = new TcpTransport({ id: 1n, clusterId: 2n, log: (line) => refusals.push(line) });
   try {
     const { result } = await nodes[2]!.propose(encode("over the wire"));
     assertEquals(result, 1);
     // Members that talk nonsense, or break off, disturb nobody.
-    const connection = await Deno.connect({ port: Number(members.get(1n)!.split(":")[1]) });
+    const connection = await Deno.connect({
+      hostname: "127.0.0.1",
+      port: Number(members.get(1n)!.split(":")[1]),
+    });
     await connection.write(encode("GET / HTTP/1.1\r\nHost: localhost\r\nAccept: */*\r\n\r\n"));
-    const answer = new Uint8Array(100);
-    assertEquals(
-      decode(answer.subarray(0, await connection.read(answer) ?? 0)).slice(0, 10),
-      "-this port",
-    );
-    connection.close();
-    await stranger.start({ receive() {}, unreachable() {} });
-    stranger.setAddress(2n, members.get(2n)!);
-    assertEquals(await stranger.sendLarge(2n, encode("?")), false);
-    stranger.send(2n, encode("?"));
-    while (refusals.length === 0) await new Promise((resolve) => setTimeout(resolve, 10));
-    assert(refusals[0]?.includes("belongs to cluster 1, not 2"), refusals[0]);
+    await new Response(connection.readable).bytes().catch(() => {});
     await nodes[0]!.propose(encode("still here"));
   } finally {
-    await stranger.close();
     for (const node of nodes) await node.close();
   }
+});
+
+Deno.test("RaftNode commits while a snapshot is under way, and keeps the log behind it", async () => {
+  await using group = new Group(1);
+  const transport = group.network.transport(1n);
+  const gate = Promise.withResolvers<void>();
+  let snapshots = 0;
+  const sendSnapshot: typeof transport.sendSnapshot = (...args) => {
+    snapshots++;
+    return gate.promise.then(() => transport.sendSnapshot(...args));
+  };
+  const leader = await group.start(1n, {
+    snapshotEntries: 2,
+    transport: { ...transport, sendSnapshot },
+  });
+  const write = async (count: number) => {
+    for (let i = 0; i < count; i++) await leader.propose(encode(`${i}`.padEnd(200_000)));
+  };
+  await write(7);
+  await group.start(2n, { join: true });
+  await leader.changeMembership([{ type: "ConfChangeAddLearnerNode", nodeId: 2n }]);
+  await eventually(() => snapshots);
+  await write(20);
+  gate.resolve();
+  await eventually(() => group.journals.get(2n)!.lines.length === 27);
+  assertEquals([snapshots, group.journals.get(2n)], [1, group.journals.get(1n)]);
 });

@@ -1,4 +1,4 @@
-import type { ConfChange, ConfState, Entry } from "./types.ts";
+import type { ConfChange, ConfState, Entry, Snapshot } from "./types.ts";
 
 /** Where a snapshot stands in the log. */
 export interface SnapshotPosition {
@@ -25,9 +25,37 @@ export interface StateMachine<Result = unknown> {
   changeMembership?(change: ConfChange, at: SnapshotPosition): void;
   /**
    * Encodes the whole state after the last `apply()`. What it returns at once must not change with
-   * later ones; a promise may take its time over a copy or a frozen view.
+   * later ones; a promise may take its time over a copy or a frozen view. It is also called for each member that
+   * the log no longer reaches.
    */
   snapshot(): Uint8Array | Promise<Uint8Array>;
   /** Replaces the whole state, at the start or when the member has fallen too far behind. */
   restore(data: Uint8Array, at: SnapshotPosition): void;
+}
+
+/** A state that was frozen to be sent, as chunks of up to a few megabytes. It is released when disposed. */
+export interface StateExport extends Iterable<Uint8Array>, Disposable {}
+
+/**
+ * A state machine with storage of its own, whose state need not fit in memory. Its snapshots hold only a note of its
+ * choice. It may be ahead of the log, after a start or an import: it keeps the index of its last entry with the state,
+ * and `apply()` and `changeMembership()` pass over entries up to there.
+ */
+export interface DurableStateMachine<Result = unknown>
+  extends Pick<StateMachine<Result>, "apply" | "changeMembership"> {
+  /** Why it cannot write at the moment, such as a full disk. */
+  readonly diskError?: Error | undefined;
+  /** Opens the storage. Rejects if the state is older than the log's last snapshot, or exists though the log is new. */
+  open(log: { snapshot: Snapshot | undefined; isNew: boolean }): Promise<void>;
+  /** Makes all that was applied durable, so that the log before it can go. Resolves to the snapshot's data. */
+  snapshot(): Promise<Uint8Array>;
+  /** Freezes the state for another member. Entries are applied while the chunks are read. */
+  exportState(): StateExport;
+  /**
+   * Stores the chunks of another member, then changes over to that state in one step, unless its own is newer. Entries
+   * are applied meanwhile. Resolves like `snapshot()`; after a rejection the state is as before.
+   */
+  importState(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array>;
+  /** Closes the storage, also after `open()` has failed. */
+  close(): Promise<void>;
 }

@@ -1,11 +1,18 @@
 import { setImmediate } from "node:timers";
 import { kindOf } from "./_frames.ts";
+import { RaftError } from "./errors.ts";
 import type { MemberId } from "./types.ts";
 
 /** Takes what arrives. */
 export interface TransportHandler {
   /** A frame of another member. */
   receive(from: MemberId, frame: Uint8Array): void;
+  /** A snapshot of another member: its message and its data. Resolves when it is stored. */
+  receiveSnapshot(
+    from: MemberId,
+    frame: Uint8Array,
+    chunks: AsyncIterable<Uint8Array>,
+  ): Promise<void>;
   /** Something that was sent to a member is probably lost; the frames in `unsent` certainly are. */
   unreachable(to: MemberId, unsent: readonly Uint8Array[]): void;
 }
@@ -16,8 +23,8 @@ export interface Transport {
   start(handler: TransportHandler): Promise<void>;
   /** Sends a frame, if the member can be reached. Never waits. */
   send(to: MemberId, frame: Uint8Array): void;
-  /** Sends a large frame past the others, and says whether it arrived. */
-  sendLarge(to: MemberId, frame: Uint8Array): Promise<boolean>;
+  /** Streams a snapshot apart from the frames, and settles as the member's `receiveSnapshot()` does. */
+  sendSnapshot(to: MemberId, frame: Uint8Array, chunks: AsyncIterable<Uint8Array>): Promise<void>;
   /** Says where a member is; `undefined` for one that has left. */
   setAddress(id: MemberId, address: string | undefined): void;
   /** Ends all connections. */
@@ -54,26 +61,31 @@ export class MemoryNetwork {
 
   /** Makes the transport of a member. */
   transport(id: MemberId): Transport {
-    const deliver = (to: MemberId, frame: Uint8Array): boolean => {
+    let own: TransportHandler | undefined;
+    const reach = (to: MemberId, frame: Uint8Array): TransportHandler | undefined => {
       const isCut = this.#isolated.has(id) || this.#isolated.has(to);
       const handler = isCut ? undefined : this.#handlers.get(to);
       if (handler !== undefined) this.#observe?.(id, to, kindOf(frame));
-      setImmediate(() => {
-        if (handler !== undefined) handler.receive(id, frame);
-        else this.#handlers.get(id)?.unreachable(to, [frame]);
-      });
-      return handler !== undefined;
+      return handler;
     };
     return {
       start: (handler) => {
-        this.#handlers.set(id, handler);
+        this.#handlers.set(id, own = handler);
         return Promise.resolve();
       },
-      send: (to, frame) => void deliver(to, frame),
-      sendLarge: (to, frame) => Promise.resolve(deliver(to, frame)),
+      send: (to, frame) => {
+        const handler = reach(to, frame);
+        setImmediate(() => {
+          if (handler !== undefined) handler.receive(id, frame);
+          else this.#handlers.get(id)?.unreachable(to, [frame]);
+        });
+      },
+      sendSnapshot: (to, frame, chunks) =>
+        reach(to, frame)?.receiveSnapshot(id, frame, chunks) ??
+          Promise.reject(new RaftError("closed", "it cannot be reached")),
       setAddress() {},
       close: () => {
-        this.#handlers.delete(id);
+        if (this.#handlers.get(id) === own) this.#handlers.delete(id);
         return Promise.resolve();
       },
     };

@@ -27,9 +27,11 @@ export async function adoptRestoredDirectory(dataDir: string): Promise<void> {
   const files = new SnapshotFiles(disk, folder);
   const snapshot = files.load(mark);
   const state = new EtcdState(await etcdApi());
-  state.restore(disk.read(`${folder}/db`), snapshot);
+  state.restore(disk.read(`${folder}/db`), { index: 0 });
   state.forgetCluster();
-  for (const entry of entries) state.changeMembership(decodeConfChange(entry), snapshot);
+  for (const entry of entries) {
+    state.changeMembership(decodeConfChange(entry), { ...snapshot, index: entry.index });
+  }
   await promisify(files.save.bind(files))({ ...snapshot, data: await state.snapshot() });
   disk.remove(`${folder}/db`);
   await promisify(disk.syncDirectory.bind(disk))(folder);

@@ -1,17 +1,23 @@
 /** What the services share: the node, its state, and the way of a request through the log. */
 import { randomBytes } from "node:crypto";
+import { absolutePath } from "../../parser/platform.ts";
 import type { EtcdApi } from "../_etcd_api.ts";
 import { defined } from "../_defined.ts";
 import { RaftError } from "../errors.ts";
 import type { ProposeOptions, RaftNode } from "../node.ts";
 import { etcdError } from "./_errors.ts";
 import { ROOT } from "./_auth_store.ts";
+import { DurableState } from "./_durable_state.ts";
+import { StateFolder } from "./_state_folder.ts";
 import { Lessor } from "./_lessor.ts";
 import { type AnyMessage, NO_SPACE } from "./_messages.ts";
 import { WatchHub } from "./_watch_hub.ts";
 import { type Applied, EtcdState, takesSpace } from "./_state.ts";
 import type { EtcdMemberOptions } from "./member.ts";
 import { DEFAULT_ETCD_LIMITS, type EtcdLimits } from "./member_options.ts";
+
+/** For the caches and memtables of the database; less with a small quota. */
+const MAX_DATABASE_MEMORY_BYTES = 32 * 2 ** 20;
 
 /** Who asks, and until when it matters. */
 export interface Context {
@@ -70,6 +76,8 @@ export class Backend {
   readonly limits: EtcdLimits;
   readonly electionMs: number;
   readonly state: EtcdState;
+  /** Keeps the state on disk, where there is a data directory. */
+  readonly durable: DurableState | undefined;
   readonly hub = new WatchHub();
   readonly lessor = new Lessor();
   readonly closing = new AbortController();
@@ -84,7 +92,7 @@ export class Backend {
     this.limits = { ...DEFAULT_ETCD_LIMITS, ...defined(options.limits ?? {}) };
     this.electionMs = options.electionMs ?? 150;
     this.state = new EtcdState(api, {
-      changed: (change) => this.hub.changed(change),
+      changed: (change) => this.hub.changed(change, this.state.store),
       leaseStarted: (lease) => this.lessor.start(lease),
       leaseRevoked: (id) => this.lessor.delete(id),
       membersChanged,
@@ -92,6 +100,10 @@ export class Backend {
         this.hub.restored(previousRevision);
         this.restartLeases();
       },
+    });
+    this.durable = options.dataDir === undefined ? undefined : new DurableState(this.state, api, {
+      folder: new StateFolder(absolutePath(options.dataDir)),
+      memoryBytes: Math.min(MAX_DATABASE_MEMORY_BYTES, Math.ceil(this.limits.quotaBytes / 2)),
     });
   }
 
@@ -144,6 +156,7 @@ export class Backend {
     const data = this.api.InternalRaftRequest.encode({ header, [kind]: body }, { shared: true });
     if (data.length > limits.maxRequestBytes) throw etcdError("request is too large");
     if (node.diskError !== undefined) throw etcdError("mvcc: database space exceeded");
+    if (this.durable?.isBacklogged) throw etcdError("too many requests");
     if (state.store.sizeBytes + data.length > limits.quotaBytes && takesSpace(kind, body)) {
       const alarm = { action: "ACTIVATE", memberID: node.id, alarm: NO_SPACE };
       if (!state.isFull) await this.propose("alarm", alarm, INTERNAL);

@@ -8,7 +8,7 @@
  *
  * A file is written as a whole: no page is free, and every tree is packed.
  */
-import { nextTurn } from "../_sleep.ts";
+import { turn } from "../../parser/event_loop.ts";
 import { RaftError } from "../errors.ts";
 
 const PAGE_BYTES = 4096;
@@ -119,7 +119,7 @@ class BoltWriter {
       bytes += size;
       if (this.#nextPage - turnStart < TURN_PAGES) continue;
       turnStart = this.#nextPage;
-      await nextTurn();
+      await turn();
     }
     flush();
     return above.length === 1 ? above[0]!.value as number : this.#branches(above);

@@ -2,7 +2,7 @@
  * The expiry of leases. Only the leader's monotonic clock counts. A new leader does not know when a lease was
  * renewed last, so it grants the time that was left at the last checkpoint, or all of it.
  */
-import type { StoredLease } from "./_state.ts";
+import type { StoredLease } from "./_records.ts";
 
 /** Times are milliseconds of `performance.now()`. */
 interface Timer {

@@ -2,9 +2,9 @@
 import { http2, type Http2Options, serveTls } from "../../web/http2/mod.ts";
 import { type Handler, serve } from "../../web/mod.ts";
 import { RaftError } from "../errors.ts";
-import { parseAddress } from "../tcp_transport.ts";
+import { parseAddress } from "../_sockets.ts";
 import { invalidOption } from "./member_options.ts";
-import type { EtcdTls } from "./server.ts";
+import type { EtcdTls } from "../server.ts";
 
 export type Location =
   & { isSecure: boolean }

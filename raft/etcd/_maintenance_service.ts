@@ -1,12 +1,12 @@
+import { turnIfDue } from "../../parser/event_loop.ts";
 import { crc32c } from "../_crc32c.ts";
-import { nextTurn } from "../_sleep.ts";
 import { type Backend, type ServiceMethods, throwEtcdError } from "./_backend.ts";
 import { hashBackup } from "./_backup.ts";
 import { etcdError } from "./_errors.ts";
 import { type AnyMessage, ETCD_VERSION, NO_SPACE } from "./_messages.ts";
+import { encodeVersion } from "./_records.ts";
 
 const CHUNK_BYTES = 32 * 1024;
-const VERSIONS_PER_TURN = 1000;
 const LIST_ALARMS = 0;
 
 /** A checksum of all versions up to a revision, for comparing members. */
@@ -18,11 +18,11 @@ async function hashUpTo(backend: Backend, revision: number): Promise<AnyMessage>
     compactRevision: BigInt(store.compactRevision || -1),
     hash: 0,
   };
-  let count = 0;
-  for (const { key, main, kv } of store.versions()) {
-    if (revision > 0 && main > revision) break;
-    response.hash = crc32c(backend.api.KeyValue.encode(kv ?? { key }), response.hash);
-    if (++count % VERSIONS_PER_TURN === 0) await nextTurn();
+  using view = store.freeze();
+  for (const version of view.versions) {
+    if (revision > 0 && version.main > revision) break;
+    response.hash = crc32c(encodeVersion(store, version, backend.api), response.hash);
+    await turnIfDue(1 + (version.valueBytes >> 10));
   }
   return response;
 }

@@ -1,13 +1,13 @@
 /**
  * Keys with their history, as etcd's `mvcc` has it: each transaction that writes raises the revision by
- * one, and every revision since the last compaction can be read. Everything is in memory; the log and
- * the snapshots of the node keep it.
+ * one, and every revision since the last compaction can be read. The index of keys and revisions is in memory;
+ * a value stays there only until it is in the database.
  */
 import { Buffer } from "node:buffer";
+import { NO_BYTES } from "../types.ts";
 import { etcdError } from "./_errors.ts";
 import type {
   DeleteRangeRequest,
-  Event,
   KeyValue,
   PutRequest,
   RangeRequest,
@@ -15,24 +15,35 @@ import type {
 } from "./_messages.ts";
 import { SortedKeys } from "./_sorted_keys.ts";
 
+/** A put or a deletion of a key. */
 export interface Version {
-  key: Uint8Array;
-  main: number;
-  sub: number;
-  /** Missing where the key was deleted. */
-  kv: KeyValue | undefined;
-  isDropped?: boolean;
+  key: string;
+  /** The revision, and the position among the changes of that revision. */
+  readonly main: number;
+  readonly sub: number;
+  readonly createRevision: number;
+  /** The number of puts since the key was created; 0 for a deletion. */
+  readonly version: number;
+  readonly lease: bigint;
+  readonly valueBytes: number;
+  /** Undefined once the database has it. */
+  value: Uint8Array | undefined;
+  /** The put that it replaced, until that is compacted. */
+  previous: Version | undefined;
+  isDropped: boolean;
 }
 
-interface History {
-  key: Uint8Array;
+/** The changes of one transaction. */
+export interface Change {
+  revision: number;
   versions: Version[];
 }
 
-/** What one transaction changed. */
-export interface Change {
-  revision: number;
-  events: Event[];
+/** The database behind a store. */
+export interface ValueStorage {
+  read(version: Version): Uint8Array;
+  /** Takes versions that were compacted, oldest first. */
+  discard(versions: Version[]): void;
 }
 
 /** Bytes that a version counts for, besides key and value. */
@@ -63,33 +74,37 @@ export function isInRange(key: string, from: string, end: string | null | undefi
   return key >= from && (end === null || key < end);
 }
 
-function sizeOf(key: Uint8Array, kv: KeyValue | undefined): number {
-  return key.length + (kv?.value.length ?? 0) + VERSION_BYTES;
+export function sizeOf({ key, valueBytes }: Version): number {
+  return key.length + valueBytes + VERSION_BYTES;
 }
 
-function latest(history: History): KeyValue | undefined {
-  return history.versions.at(-1)!.kv;
+function unlessDeleted(version: Version | undefined): Version | undefined {
+  return version?.version === 0 ? undefined : version;
 }
 
-function at(history: History, revision: number): KeyValue | undefined {
-  const { versions } = history;
-  if (versions.at(-1)!.main <= revision) return versions.at(-1)!.kv;
+/** The position of the first version at or after a revision. */
+function positionOf(versions: readonly Version[], revision: number): number {
   let low = 0;
   let high = versions.length;
   while (low < high) {
     const middle = low + high >>> 1;
-    if (versions[middle]!.main <= revision) low = middle + 1;
+    if (versions[middle]!.main < revision) low = middle + 1;
     else high = middle;
   }
-  return versions[low - 1]?.kv;
+  return low;
 }
 
-const SORT_FIELDS = ["key", "version", "createRevision", "modRevision", "value"] as const;
-
-function compareBy(field: typeof SORT_FIELDS[number]): (a: KeyValue, b: KeyValue) => number {
-  if (field === "key" || field === "value") return (a, b) => Buffer.compare(a[field], b[field]);
-  return (a, b) => a[field] < b[field] ? -1 : a[field] > b[field] ? 1 : 0;
+/** The bounds on revisions in a request, of which 0 is none. */
+function filterOf(request: RangeRequest): (version: Version) => boolean {
+  const isWithin = (value: number, min: bigint, max: bigint) =>
+    (min <= 0n || value >= min) && (max <= 0n || value <= max);
+  return ({ main, createRevision }) =>
+    isWithin(main, request.minModRevision, request.maxModRevision) &&
+    isWithin(createRevision, request.minCreateRevision, request.maxCreateRevision);
 }
+
+const SORT_FIELDS = ["key", "version", "createRevision", "main", "value"] as const;
+const DESCEND = 2;
 
 export class MvccStore {
   /** The revision of the last transaction that wrote. */
@@ -102,130 +117,162 @@ export class MvccStore {
   /** Operations since the store was loaded, for metrics. */
   puts = 0;
   deletes = 0;
-  readonly #histories = new Map<string, History>();
+  readonly #storage: ValueStorage | undefined;
+  readonly #histories = new Map<string, Version[]>();
   readonly #keys = new SortedKeys();
   /** All versions, in the order in which they were written. */
   #versions: Version[] = [];
-  /** What has changed since the compaction, in order. */
-  #changes: Change[] = [];
-  #writing: { main: number; events: Event[] } | undefined;
+  /** Where the versions of the current transaction begin. */
+  #writeStart = 0;
+  #frozenViews = 0;
+  /** Compacted versions whose values a frozen view may still read. */
+  readonly #garbage: Version[][] = [];
+
+  /** Without a storage, all values stay in memory. */
+  constructor(storage?: ValueStorage) {
+    this.#storage = storage;
+  }
 
   /** Runs what writes as one transaction, and gives what it changed. After an exception nothing has. */
   write<T>(run: () => T): { result: T; change: Change | undefined } {
-    const writing = this.#writing = { main: this.revision + 1, events: [] as Event[] };
+    const start = this.#writeStart = this.#versions.length;
     try {
       const result = run();
-      if (writing.events.length === 0) return { result, change: undefined };
-      this.revision = writing.main;
-      const change = { revision: writing.main, events: writing.events };
-      this.#changes.push(change);
-      return { result, change };
-    } catch (error) {
-      for (const { kv } of writing.events.reverse()) this.#undo(toText(kv.key));
-      throw error;
-    } finally {
-      this.#writing = undefined;
-    }
-  }
-
-  #add(text: string, key: Uint8Array, kv: KeyValue | undefined): void {
-    const { main, events } = this.#writing!;
-    this.#load(text, { key, main, sub: events.length, kv });
-  }
-
-  #load(text: string, version: Version): void {
-    const { key } = version;
-    this.#versions.push(version);
-    const history = this.#histories.get(text);
-    this.keyCount += (version.kv ? 1 : 0) - (history && latest(history) ? 1 : 0);
-    if (history !== undefined) history.versions.push(version);
-    else {
-      this.#histories.set(text, { key, versions: [version] });
-      this.#keys.add(text);
-    }
-    this.sizeBytes += sizeOf(key, version.kv);
-  }
-
-  /** Takes back the last version of a key. */
-  #undo(text: string): void {
-    const { key, versions } = this.#histories.get(text)!;
-    const { kv } = versions.pop()!;
-    this.sizeBytes -= sizeOf(key, kv);
-    this.keyCount += (versions.at(-1)?.kv ? 1 : 0) - (kv ? 1 : 0);
-    this.#versions.pop();
-    if (versions.length > 0) return;
-    this.#histories.delete(text);
-    this.#keys.delete(text);
-  }
-
-  get(key: Uint8Array): KeyValue | undefined {
-    const history = this.#histories.get(toText(key));
-    return history && latest(history);
-  }
-
-  /** Writes a value, and gives the one before. */
-  put({ key, value, lease, ignoreValue, ignoreLease }: PutRequest): KeyValue | undefined {
-    const text = toText(key);
-    const history = this.#histories.get(text);
-    const previous = history && latest(history);
-    if (previous === undefined && (ignoreValue || ignoreLease)) throw etcdError("key not found");
-    const { main, events } = this.#writing!;
-    const revision = BigInt(main);
-    // Copied, since a view would keep a whole frame or log segment in memory.
-    const kv: KeyValue = {
-      key: history?.key ?? plain(Buffer.from(key)),
-      createRevision: previous?.createRevision ?? revision,
-      modRevision: revision,
-      version: (previous?.version ?? 0n) + 1n,
-      value: ignoreValue ? previous!.value : plain(Buffer.from(value)),
-      lease: ignoreLease ? previous!.lease : lease,
-    };
-    this.#add(text, kv.key, kv);
-    this.puts++;
-    events.push({ type: 0, kv, prevKv: previous });
-    return previous;
-  }
-
-  /** Deletes keys, and gives what they had. */
-  delete({ key, rangeEnd }: Pick<DeleteRangeRequest, "key" | "rangeEnd">): KeyValue[] {
-    const { main, events } = this.#writing!;
-    const deleted = [...this.#find(key, rangeEnd, undefined)];
-    for (const previous of deleted) {
-      this.#add(toText(previous.key), previous.key, undefined);
-      const kv: KeyValue = {
-        key: previous.key,
-        createRevision: 0n,
-        modRevision: BigInt(main),
-        version: 0n,
-        value: new Uint8Array(),
-        lease: 0n,
+      if (this.#versions.length === start) return { result, change: undefined };
+      return {
+        result,
+        change: { revision: ++this.revision, versions: this.#versions.slice(start) },
       };
-      events.push({ type: 1, kv, prevKv: previous });
+    } catch (error) {
+      while (this.#versions.length > start) this.#undo();
+      throw error;
     }
-    this.deletes++;
-    return deleted;
   }
 
-  /** The pairs in a range at a revision, in the order of their keys. */
-  *#find(
-    key: Uint8Array,
-    rangeEnd: Uint8Array,
-    revision: number | undefined,
-  ): Generator<KeyValue> {
-    const from = toText(key);
-    const end = endOf(rangeEnd);
-    const read = (history: History) =>
-      revision === undefined ? latest(history) : at(history, revision);
-    if (end === undefined) {
-      const history = this.#histories.get(from);
-      const kv = history && read(history);
-      if (kv !== undefined) yield kv;
-      return;
+  #add(
+    key: string,
+    createRevision: number,
+    version: number,
+    lease: bigint,
+    value: Uint8Array,
+  ): void {
+    this.load({
+      key,
+      main: this.revision + 1,
+      sub: this.#versions.length - this.#writeStart,
+      createRevision,
+      version,
+      lease,
+      valueBytes: value.length,
+      value,
+      previous: undefined,
+      isDropped: false,
+    });
+  }
+
+  /** Adds a version that is newer than all others. */
+  load(version: Version): void {
+    this.#versions.push(version);
+    const history = this.#histories.get(version.key);
+    if (history === undefined) {
+      this.#histories.set(version.key, [version]);
+      this.#keys.add(version.key);
+    } else {
+      const last = history.at(-1)!;
+      version.key = last.key; // one string for all versions
+      version.previous = unlessDeleted(last);
+      history.push(version);
     }
-    for (const text of this.#keys.range(from, end ?? undefined)) {
-      const kv = read(this.#histories.get(text)!);
-      if (kv !== undefined) yield kv;
+    this.keyCount += Math.sign(version.version) - (version.previous ? 1 : 0);
+    this.sizeBytes += sizeOf(version);
+  }
+
+  /** Ends a series of {@linkcode load}. The last compaction may not have been through with its deletions. */
+  finishLoading(revision: number, compactRevision: number): void {
+    this.revision = Math.max(revision, compactRevision, this.#versions.at(-1)?.main ?? 1);
+    if (compactRevision > 0) this.compact(compactRevision);
+  }
+
+  #undo(): void {
+    const version = this.#versions.pop()!;
+    const history = this.#histories.get(version.key)!;
+    history.pop();
+    this.keyCount -= Math.sign(version.version) - (version.previous ? 1 : 0);
+    this.sizeBytes -= sizeOf(version);
+    if (history.length === 0) this.#forget(version.key);
+  }
+
+  #forget(key: string): void {
+    this.#histories.delete(key);
+    this.#keys.delete(key);
+  }
+
+  /** The version of a key at a revision; 0 is the current one. */
+  find(key: string, revision = 0): Version | undefined {
+    const history = this.#histories.get(key);
+    if (history === undefined) return undefined;
+    return unlessDeleted(
+      history[(revision > 0 ? positionOf(history, revision + 1) : history.length) - 1],
+    );
+  }
+
+  /** The versions of a range, in the order of their keys. */
+  #findAll({ key, rangeEnd }: Pick<RangeRequest, "key" | "rangeEnd">, revision = 0): Version[] {
+    const [from, end] = [toText(key), endOf(rangeEnd)];
+    const found: Version[] = [];
+    for (const text of end === undefined ? [from] : this.#keys.range(from, end ?? undefined)) {
+      const version = this.find(text, revision);
+      if (version !== undefined) found.push(version);
     }
+    return found;
+  }
+
+  #valueOf(version: Version): Uint8Array {
+    return version.value ?? (version.valueBytes === 0 ? NO_BYTES : this.#storage!.read(version));
+  }
+
+  /** A version as clients see it. Throws a `RaftError` where the database cannot be read. */
+  read(version: Version, isKeyOnly = false): KeyValue {
+    return {
+      key: fromText(version.key),
+      createRevision: BigInt(version.createRevision),
+      modRevision: BigInt(version.main),
+      version: BigInt(version.version),
+      value: isKeyOnly ? NO_BYTES : this.#valueOf(version),
+      lease: version.lease,
+    };
+  }
+
+  get(key: Uint8Array, isKeyOnly = false): KeyValue | undefined {
+    const version = this.find(toText(key));
+    return version && this.read(version, isKeyOnly);
+  }
+
+  put({ key, value, lease, ignoreValue, ignoreLease, prevKv }: PutRequest): { prevKv?: KeyValue } {
+    const text = toText(key);
+    const previous = this.find(text);
+    if (previous === undefined && (ignoreValue || ignoreLease)) throw etcdError("key not found");
+    if (ignoreValue) value = this.#valueOf(previous!);
+    this.#add(
+      previous?.key ?? text,
+      previous?.createRevision ?? this.revision + 1,
+      (previous?.version ?? 0) + 1,
+      ignoreLease ? previous!.lease : lease,
+      // A view that stays would keep a whole frame in memory.
+      this.#storage ? value : plain(Buffer.from(value)),
+    );
+    this.puts++;
+    return prevKv && previous ? { prevKv: this.read(previous) } : {};
+  }
+
+  delete(request: DeleteRangeRequest): { deleted: bigint; prevKvs: KeyValue[] } {
+    const found = this.#findAll(request);
+    for (const { key } of found) this.#add(key, 0, 0, 0n, NO_BYTES);
+    this.deletes++;
+    return {
+      deleted: BigInt(found.length),
+      prevKvs: request.prevKv ? found.map((one) => this.read(one)) : [],
+    };
   }
 
   /** Throws unless a revision can be read; 0 is the current one. */
@@ -236,31 +283,26 @@ export class MvccStore {
     }
   }
 
+  /** Reads only the values that it returns, unless it has to sort by them. */
   range(request: RangeRequest): RangeResponse {
     const revision = Number(request.revision);
     this.checkRevision(revision);
-    const found = this.#find(request.key, request.rangeEnd, revision > 0 ? revision : undefined);
+    const found = this.#findAll(request, revision);
+    const count = BigInt(found.length);
+    if (request.countOnly) return { kvs: [], more: false, count };
+    const versions = this.#sorted(found.filter(filterOf(request)), SORT_FIELDS[request.sortTarget]);
+    if (request.sortOrder === DESCEND) versions.reverse();
     const limit = Number(request.limit);
-    if (request.countOnly) {
-      let count = 0;
-      for (const _ of found) count++;
-      return { kvs: [], more: false, count: BigInt(count) };
-    }
-    let kvs = [...found];
-    const count = BigInt(kvs.length);
-    const { minModRevision, maxModRevision, minCreateRevision, maxCreateRevision } = request;
-    if (minModRevision > 0n) kvs = kvs.filter((kv) => kv.modRevision >= minModRevision);
-    if (maxModRevision > 0n) kvs = kvs.filter((kv) => kv.modRevision <= maxModRevision);
-    if (minCreateRevision > 0n) kvs = kvs.filter((kv) => kv.createRevision >= minCreateRevision);
-    if (maxCreateRevision > 0n) kvs = kvs.filter((kv) => kv.createRevision <= maxCreateRevision);
-    const target = SORT_FIELDS[request.sortTarget] ?? "key";
-    // Keys are in ascending order already; another target without an order means ascending, too.
-    if (request.sortOrder === 2) kvs.sort(compareBy(target)).reverse();
-    else if (target !== "key") kvs.sort(compareBy(target));
-    const more = limit > 0 && kvs.length > limit;
-    if (more) kvs.length = limit;
-    if (request.keysOnly) kvs = kvs.map((kv) => ({ ...kv, value: new Uint8Array() }));
-    return { kvs, more, count };
+    const more = limit > 0 && versions.length > limit;
+    if (more) versions.length = limit;
+    return { kvs: versions.map((one) => this.read(one, request.keysOnly)), more, count };
+  }
+
+  #sorted(versions: Version[], field: typeof SORT_FIELDS[number] = "key"): Version[] {
+    if (field === "key") return versions;
+    if (field !== "value") return versions.sort((a, b) => a[field] - b[field]);
+    const values = new Map(versions.map((one) => [one, this.#valueOf(one)]));
+    return versions.sort((a, b) => Buffer.compare(values.get(a)!, values.get(b)!));
   }
 
   /** Forgets what was replaced or deleted up to a revision. */
@@ -268,80 +310,66 @@ export class MvccStore {
     if (revision <= this.compactRevision) {
       throw etcdError("mvcc: required revision has been compacted");
     }
-    if (revision > this.revision) throw etcdError("mvcc: required revision is a future revision");
-    this.compactRevision = revision;
+    this.checkRevision(revision);
+    const versions = this.#versions;
+    const end = positionOf(versions, revision + 1);
     // Only keys that have changed since the last compaction can have something to drop.
-    for (const { events } of this.#changes.slice(0, this.#changeAt(revision + 1))) {
-      for (const { kv } of events) this.#compactKey(toText(kv.key), revision);
+    for (let i = positionOf(versions, this.compactRevision); i < end; i++) {
+      const { key, version, previous, isDropped } = versions[i]!;
+      if (!isDropped && (previous !== undefined || version === 0)) this.#compactKey(key, revision);
     }
-    this.#versions = this.#versions.filter(({ isDropped }) => !isDropped);
-    this.#changes = this.#changes.slice(this.#changeAt(revision));
+    this.compactRevision = revision;
+    this.#versions = versions.filter(({ isDropped }) => !isDropped);
+    this.#garbage.push(versions.filter(({ isDropped }) => isDropped));
+    this.#discardGarbage();
   }
 
   /** A deletion at the revision itself stays: a watch may still begin there. */
-  #compactKey(text: string, revision: number): void {
-    const { versions = [] } = this.#histories.get(text) ?? {};
-    const isNeeded = ({ main, kv }: Version, i: number) =>
-      main >= revision || kv !== undefined && (versions[i + 1]?.main ?? Infinity) > revision;
-    const first = versions.findIndex(isNeeded);
-    for (const version of versions.splice(0, first < 0 ? versions.length : first)) {
+  #compactKey(key: string, revision: number): void {
+    const history = this.#histories.get(key)!;
+    const isNeeded = ({ main, version }: Version, i: number) =>
+      main >= revision || version > 0 && (history[i + 1]?.main ?? Infinity) > revision;
+    const first = history.findIndex(isNeeded);
+    for (const version of history.splice(0, first < 0 ? history.length : first)) {
       version.isDropped = true;
-      this.sizeBytes -= sizeOf(version.key, version.kv);
+      this.sizeBytes -= sizeOf(version);
     }
-    if (versions.length === 0 && this.#histories.delete(text)) this.#keys.delete(text);
+    if (history.length === 0) this.#forget(key);
+    else history[0]!.previous = undefined;
   }
 
-  /** The position of the first change at or after a revision. */
-  #changeAt(revision: number): number {
-    let low = 0;
-    let high = this.#changes.length;
-    while (low < high) {
-      const middle = low + high >>> 1;
-      if (this.#changes[middle]!.revision < revision) low = middle + 1;
-      else high = middle;
+  #discardGarbage(): void {
+    if (this.#frozenViews > 0) return;
+    for (const versions of this.#garbage.splice(0)) this.#storage?.discard(versions);
+  }
+
+  /** The changes from a revision on, as far as they are not compacted. */
+  *changesFrom(first: number): Generator<Change> {
+    const versions = this.#versions;
+    for (
+      let at = positionOf(versions, Math.max(first, this.compactRevision));
+      at < versions.length;
+    ) {
+      const [start, revision] = [at, versions[at]!.main];
+      while (versions[at]?.main === revision) at++;
+      yield { revision, versions: versions.slice(start, at) };
     }
-    return low;
   }
 
-  /** What has changed from a revision on. */
-  *changesFrom(revision: number): Generator<Change> {
-    for (let i = this.#changeAt(revision); i < this.#changes.length; i++) yield this.#changes[i]!;
+  /** The versions from a revision on, in the order in which they were written. */
+  versionsFrom(revision: number): Version[] {
+    return this.#versions.slice(positionOf(this.#versions, revision));
   }
 
-  /** All versions, in the order in which they were written. */
-  versions(): Version[] {
-    return this.#versions.slice();
-  }
-
-  /** Fills an empty store with versions in that order. */
-  static load(
-    versions: Iterable<Version>,
-    compactRevision: number,
-    revision: number,
-  ): MvccStore {
-    const store = new MvccStore();
-    store.compactRevision = compactRevision;
-    for (const { key, main, sub, kv } of versions) {
-      const text = toText(key);
-      const history = store.#histories.get(text);
-      const previous = history && latest(history);
-      store.#load(text, { key, main, sub, kv });
-      store.revision = Math.max(store.revision, main);
-      // etcd may have been in the middle of a compaction.
-      if (main <= compactRevision) store.#compactKey(text, compactRevision);
-      if (main < compactRevision) continue;
-      if (store.#changes.at(-1)?.revision !== main) {
-        store.#changes.push({ revision: main, events: [] });
-      }
-      const deleted = { key, createRevision: 0n, modRevision: BigInt(main), version: 0n };
-      store.#changes.at(-1)!.events.push({
-        type: kv === undefined ? 1 : 0,
-        kv: kv ?? { ...deleted, value: new Uint8Array(), lease: 0n },
-        prevKv: previous,
-      });
-    }
-    store.revision = Math.max(store.revision, revision, compactRevision);
-    store.#versions = store.#versions.filter(({ isDropped }) => !isDropped);
-    return store;
+  /** All versions of this moment. They can be read until the view is disposed, in spite of compactions. */
+  freeze(): { versions: Version[] } & Disposable {
+    this.#frozenViews++;
+    return {
+      versions: this.versionsFrom(0),
+      [Symbol.dispose]: () => {
+        this.#frozenViews--;
+        this.#discardGarbage();
+      },
+    };
   }
 }

@@ -1,18 +1,18 @@
 /**
- * Members reach each other by a request of HTTP/1.1 that is upgraded to the protocol of `TcpTransport`, so
+ * Members reach each other by a request of HTTP/1.1 that is upgraded to the protocol of `RpcTransport`, so
  * one port can serve them and clients. `Raft-Sender` names the cluster, the member and its address.
  */
 import { Buffer } from "node:buffer";
 import { once } from "node:events";
 import { isIP } from "node:net";
 import { connect as connectTls } from "node:tls";
+import type { RpcStream } from "../../rpc/mod.ts";
 import { fromNodeSocket } from "../../web/mod.ts";
 import { dial, writeAll } from "../_sockets.ts";
 import { RaftError } from "../errors.ts";
-import type { ByteStream } from "../tcp_transport.ts";
 import { urlsOf } from "./_cluster_member.ts";
 import { parseUrl } from "./_listeners.ts";
-import type { EtcdPeerTls } from "./server.ts";
+import type { EtcdPeerTls } from "../server.ts";
 
 export const PEER_PATH = "/raft";
 export const MEMBERS_PATH = "/raft/members";
@@ -41,7 +41,7 @@ export function authorizationOf(secret: string): string {
   return `Bearer ${Buffer.from(secret).toString("base64")}`;
 }
 
-async function open(url: string, tls: EtcdPeerTls | undefined): Promise<ByteStream> {
+async function open(url: string, tls: EtcdPeerTls | undefined): Promise<RpcStream> {
   const { isSecure, ...place } = parseUrl(url);
   if (!isSecure || "path" in place) return await dial(place);
   const socket = connectTls({
@@ -61,7 +61,7 @@ async function open(url: string, tls: EtcdPeerTls | undefined): Promise<ByteStre
 }
 
 /** Nothing follows a response until this side has written again. */
-async function readResponse(stream: ByteStream): Promise<{ status: number; body: string }> {
+async function readResponse(stream: RpcStream): Promise<{ status: number; body: string }> {
   const buffer = Buffer.alloc(MAX_RESPONSE_BYTES);
   for (
     let size = 0, count;
@@ -81,7 +81,7 @@ async function get(
   url: string,
   { path, fields, expected }: { path: string; fields: string[]; expected: number },
   { peerTls, peerSecret }: PeerCredentials,
-): Promise<{ stream: ByteStream; body: string }> {
+): Promise<{ stream: RpcStream; body: string }> {
   const stream = await open(url, peerTls);
   const { promise: late, reject } = Promise.withResolvers<never>();
   const timer = setTimeout(() => reject(new RaftError("timeout", "no response")), TIMEOUT_MS);
@@ -119,7 +119,7 @@ export async function connectPeer(
   address: string,
   sender: string,
   credentials: PeerCredentials,
-): Promise<ByteStream> {
+): Promise<RpcStream> {
   const fields = ["Connection: Upgrade", "Upgrade: groundwork-raft", `Raft-Sender: ${sender}`];
   return (await firstOf(
     address,

@@ -2,11 +2,11 @@
 import { createHash, timingSafeEqual } from "node:crypto";
 import { isIP } from "node:net";
 import { clientCertificateOf, type ConnectionInfo } from "../../web/http2/mod.ts";
-import type { TcpTransport } from "../tcp_transport.ts";
+import type { RpcTransport } from "../rpc_transport.ts";
 import { commonNameOf } from "./_dispatcher.ts";
 import { authorizationOf, GONE, MEMBERS_PATH, type PeerCredentials } from "./_peer_client.ts";
 import type { EtcdMember } from "./member.ts";
-import type { EtcdPeerTls } from "./server.ts";
+import type { EtcdPeerTls } from "../server.ts";
 
 function hasSecret(request: Request, secret: string): boolean {
   const digest = (text: string) => createHash("sha256").update(text).digest();
@@ -32,7 +32,7 @@ function hasAllowedName(
 export async function servePeer(
   request: Request,
   info: ConnectionInfo,
-  host: PeerCredentials & { member: EtcdMember; transport: TcpTransport },
+  host: PeerCredentials & { member: EtcdMember; transport: RpcTransport },
 ): Promise<Response> {
   const { member, transport, peerSecret, peerTls } = host;
   if (!member.admitsPeers) {

@@ -2,22 +2,15 @@
 import type { EtcdApi } from "../_etcd_api.ts";
 import type { SnapshotPosition, StateMachine } from "../state_machine.ts";
 import { type ConfChange, type Entry, NO_BYTES } from "../types.ts";
-import { decodeState, encodeState } from "./_backup.ts";
+import { RaftError } from "../errors.ts";
+import { decodeBackup, encodeBackup } from "./_backup.ts";
 import { etcdError } from "./_errors.ts";
 import { type ClusterMember, decodeMember } from "./_cluster_member.ts";
 import { type AnyMessage, NO_SPACE, type PutRequest, type TxnRequest } from "./_messages.ts";
 import { runTxn, someStep } from "./_txn.ts";
+import type { Contents, SmallBucket, StoredLease } from "./_records.ts";
 import { AuthStore } from "./_auth_store.ts";
-import { type Change, fromText, MvccStore, toText } from "./_mvcc_store.ts";
-
-export interface StoredLease {
-  id: bigint;
-  ttl: number;
-  /** The seconds that were left at its last checkpoint; 0 without one. */
-  remainingTtl: number;
-  /** The keys that go with it. */
-  keys: Set<string>;
-}
+import { type Change, fromText, MvccStore } from "./_mvcc_store.ts";
 
 /** What became of a request: the response without its header, or the error. */
 export interface Applied {
@@ -38,6 +31,8 @@ export interface StateListener {
 
 const MAX_LEASE_TTL = 9_000_000_000n;
 const ACTIVATE = 1;
+/** The result of an entry that came with the database or a snapshot is not known. */
+const APPLIED_BEFORE: Applied = { revision: 0, error: etcdError("request timed out") };
 
 /** Whether a request of the log counts against the quota. */
 export function takesSpace(kind: string, body: AnyMessage): boolean {
@@ -53,16 +48,16 @@ function kindOf(request: AnyMessage): string | undefined {
   );
 }
 
-export class EtcdState implements StateMachine<Applied> {
+export class EtcdState implements Contents, StateMachine<Applied> {
   store = new MvccStore();
   auth = new AuthStore();
   leases = new Map<bigint, StoredLease>();
   members = new Map<bigint, ClusterMember>();
-  /** Former members, whose ids are never used again. */
   removed = new Set<bigint>();
   alarms: readonly { memberID: bigint; alarm: number }[] = [];
-  /** The last entry that it has. */
   index = 0;
+  /** Collects what changes besides keys, where there is a database to write it to. */
+  unsaved: { buckets: Set<SmallBucket>; leases: Set<bigint> } | undefined;
   readonly #api: EtcdApi;
   readonly #listener: StateListener | undefined;
 
@@ -73,13 +68,15 @@ export class EtcdState implements StateMachine<Applied> {
 
   apply(entries: readonly Entry[]): Applied[] {
     return entries.map(({ data, index }) => {
+      if (index <= this.index) return APPLIED_BEFORE;
       this.index = index;
       const request = this.#api.InternalRaftRequest.decode(data);
       try {
         const response = this.#applyRequest(request);
         return { revision: this.store.revision, response };
       } catch (error) {
-        // Every member refuses the same.
+        // Every member refuses the same requests, but a database that fails is this one's alone.
+        if (error instanceof RaftError) throw error;
         return { revision: this.store.revision, error };
       }
     });
@@ -93,11 +90,9 @@ export class EtcdState implements StateMachine<Applied> {
   #write<T>(run: () => T): T {
     const { result, change } = this.store.write(run);
     if (change !== undefined) {
-      for (const { kv, prevKv } of change.events) {
-        if (prevKv !== undefined && prevKv.lease !== 0n && prevKv.lease !== kv.lease) {
-          this.leases.get(prevKv.lease)?.keys.delete(toText(kv.key));
-        }
-        if (kv.lease !== 0n) this.leases.get(kv.lease)?.keys.add(toText(kv.key));
+      for (const { key, lease, previous } of change.versions) {
+        if (previous?.lease) this.leases.get(previous.lease)?.keys.delete(key);
+        if (lease !== 0n) this.leases.get(lease)?.keys.add(key);
       }
       this.#listener?.changed(change);
     }
@@ -123,11 +118,9 @@ export class EtcdState implements StateMachine<Applied> {
     switch (kind) {
       case "put":
         return this.#put(body, user);
-      case "deleteRange": {
+      case "deleteRange":
         this.auth.checkStep(user, { requestDeleteRange: body });
-        const deleted = this.#write(() => this.store.delete(body));
-        return { deleted: BigInt(deleted.length), prevKvs: body.prevKv ? deleted : [] };
-      }
+        return this.#write(() => this.store.delete(body));
       case "txn":
         return this.#txn(body, user);
       case "compaction":
@@ -147,14 +140,14 @@ export class EtcdState implements StateMachine<Applied> {
         this.auth.addToken(body.name, body.simpleToken);
         return {};
     }
+    this.unsaved?.buckets.add("auth").add("authUsers").add("authRoles");
     return this.auth.apply(kind, body, user);
   }
 
   #put(request: PutRequest, user: string | undefined): AnyMessage {
     this.auth.checkStep(user, { requestPut: request });
     if (request.lease !== 0n) this.#leaseFor(request.lease, user);
-    const previous = this.#write(() => this.store.put(request));
-    return request.prevKv && previous ? { prevKv: previous } : {};
+    return this.#write(() => this.store.put(request));
   }
 
   #txn(request: TxnRequest, user: string | undefined): AnyMessage {
@@ -177,6 +170,7 @@ export class EtcdState implements StateMachine<Applied> {
       keys: new Set<string>(),
     };
     this.leases.set(ID, lease);
+    this.unsaved?.leases.add(ID);
     this.#listener?.leaseStarted(lease);
     return { ID, TTL: BigInt(lease.ttl) };
   }
@@ -184,10 +178,11 @@ export class EtcdState implements StateMachine<Applied> {
   #revoke({ id, keys }: StoredLease): AnyMessage {
     this.#write(() => {
       for (const key of [...keys].sort()) {
-        this.store.delete({ key: fromText(key), rangeEnd: NO_BYTES });
+        this.store.delete({ key: fromText(key), rangeEnd: NO_BYTES, prevKv: false });
       }
     });
     this.leases.delete(id);
+    this.unsaved?.leases.add(id);
     this.#listener?.leaseRevoked(id);
     return {};
   }
@@ -197,6 +192,7 @@ export class EtcdState implements StateMachine<Applied> {
       const lease = this.leases.get(ID);
       if (lease === undefined) continue;
       lease.remainingTtl = Number(remainingTTL);
+      this.unsaved?.leases.add(ID);
       if (remainingTTL === 0n) this.#listener?.leaseStarted(lease);
     }
     return {};
@@ -207,6 +203,7 @@ export class EtcdState implements StateMachine<Applied> {
     const isRaised = action === ACTIVATE && alarm !== 0;
     const alarms = isRaised || others.length < this.alarms.length ? [{ memberID, alarm }] : [];
     this.alarms = isRaised ? [...others, ...alarms] : others;
+    this.unsaved?.buckets.add("alarm");
     return { alarms };
   }
 
@@ -217,10 +214,14 @@ export class EtcdState implements StateMachine<Applied> {
     if (member === undefined) return {};
     const { name = "", clientURLs = [], region } = JSON.parse(Val);
     Object.assign(member, { name, clientURLs, region });
+    this.unsaved?.buckets.add("members");
     return {};
   }
 
-  changeMembership({ changes, context }: ConfChange, { confState }: SnapshotPosition): void {
+  changeMembership({ changes, context }: ConfChange, { index, confState }: SnapshotPosition): void {
+    if (index <= this.index) return;
+    this.index = index;
+    this.unsaved?.buckets.add("members").add("members_removed");
     for (const { type, nodeId } of changes) {
       const known = this.members.get(nodeId);
       if (type === "ConfChangeRemoveNode") {
@@ -247,13 +248,16 @@ export class EtcdState implements StateMachine<Applied> {
   }
 
   snapshot(): Promise<Uint8Array> {
-    return encodeState(this, this.#api);
+    return encodeBackup(this, this.#api);
   }
 
   restore(data: Uint8Array, { index }: { index: number }): void {
+    this.replace({ ...decodeBackup(data, this.#api), index });
+  }
+
+  replace(contents: Contents): void {
     const { revision } = this.store;
-    decodeState(this, data, this.#api);
-    this.index = index;
+    Object.assign(this, contents);
     this.#listener?.restored(revision);
     this.#listener?.membersChanged();
   }

@@ -34,7 +34,6 @@ const EVERYTHING = {
   sortOrder: 0,
   sortTarget: 0,
   serializable: true,
-  keysOnly: false,
   countOnly: false,
   minModRevision: 0n,
   maxModRevision: 0n,
@@ -44,8 +43,10 @@ const EVERYTHING = {
 
 function compareAll(store: MvccStore, compares: readonly Compare[]): boolean {
   return compares.every((compare) => {
-    if (compare.rangeEnd.length === 0) return holds(store.get(compare.key), compare);
-    const { kvs } = store.range({ ...EVERYTHING, key: compare.key, rangeEnd: compare.rangeEnd });
+    const { key, rangeEnd } = compare;
+    const keysOnly = TARGETS[compare.target] !== "value";
+    if (rangeEnd.length === 0) return holds(store.get(key, keysOnly), compare);
+    const { kvs } = store.range({ ...EVERYTHING, key, rangeEnd, keysOnly });
     return kvs.length === 0 ? holds(undefined, compare) : kvs.every((kv) => holds(kv, compare));
   });
 }
@@ -77,15 +78,10 @@ export function runTxn(
     if (requestRange) return { responseRange: { header, ...store.range(requestRange) } };
     if (requestPut) {
       if (requestPut.lease !== 0n) checkLease(requestPut.lease);
-      const previous = store.put(requestPut);
-      return {
-        responsePut: { header, ...(requestPut.prevKv && previous && { prevKv: previous }) },
-      };
+      return { responsePut: { header, ...store.put(requestPut) } };
     }
     if (requestDeleteRange) {
-      const deleted = store.delete(requestDeleteRange);
-      const prevKvs = requestDeleteRange.prevKv ? deleted : [];
-      return { responseDeleteRange: { header, deleted: BigInt(deleted.length), prevKvs } };
+      return { responseDeleteRange: { header, ...store.delete(requestDeleteRange) } };
     }
     return { responseTxn: runTxn(store, requestTxn!, header, checkLease, outcomes) };
   });

@@ -1,6 +1,13 @@
 /** Brings changes to those who watch: by key where they watch one, by going through the rest. */
-import type { Event } from "./_messages.ts";
-import { type Change, endOf, isInRange, type MvccStore, toText } from "./_mvcc_store.ts";
+import type { Event, KeyValue } from "./_messages.ts";
+import {
+  type Change,
+  endOf,
+  isInRange,
+  type MvccStore,
+  toText,
+  type Version,
+} from "./_mvcc_store.ts";
 
 /** Changes that wait for a watcher before it has to read them from the store again. */
 const MAX_WAITING = 10_000;
@@ -13,25 +20,44 @@ export function eventBytes({ kv, prevKv }: Event): number {
   return kv.key.length + kv.value.length + (prevKv?.value.length ?? 0) + 40;
 }
 
+/** Reads versions for watchers, each only once. */
+function readerOf(store: MvccStore): (version: Version) => KeyValue {
+  const known = new Map<Version, KeyValue>();
+  return (version) => known.get(version) ?? known.set(version, store.read(version)).get(version)!;
+}
+
 export class Watcher {
   readonly from: string;
   readonly end: string | null | undefined;
   /** The first revision that it has not been given. */
   #next: number;
   /** Changes that wait for it; undefined while it has to catch up from the store. */
-  #waiting: Change[] | undefined;
+  #waiting: { revision: number; events: Event[] }[] | undefined;
+  readonly #wantsPrevious: boolean;
   readonly #wake: () => void;
 
-  constructor(key: Uint8Array, rangeEnd: Uint8Array, next: number, wake: () => void) {
+  constructor(
+    { key, rangeEnd, prevKv = false }: { key: Uint8Array; rangeEnd: Uint8Array; prevKv?: boolean },
+    next: number,
+    wake: () => void,
+  ) {
+    this.#wantsPrevious = prevKv;
     this.from = toText(key);
     this.end = endOf(rangeEnd);
     this.#next = next;
     this.#wake = wake;
   }
 
-  select({ revision, events }: Change): Change | undefined {
-    const found = events.filter(({ kv }) => isInRange(toText(kv.key), this.from, this.end));
-    return found.length === 0 ? undefined : { revision, events: found };
+  #select({ versions }: Change): Version[] {
+    return versions.filter(({ key }) => isInRange(key, this.from, this.end));
+  }
+
+  #eventsOf(versions: readonly Version[], read: (version: Version) => KeyValue): Event[] {
+    return versions.map((one) => ({
+      type: one.version === 0 ? 1 : 0,
+      kv: read(one),
+      prevKv: this.#wantsPrevious && one.previous ? read(one.previous) : undefined,
+    }));
   }
 
   /** Whether it has been given all that the store has. */
@@ -39,11 +65,14 @@ export class Watcher {
     return this.#waiting?.length === 0;
   }
 
-  push(change: Change): void {
-    if (change.revision < this.#next) return;
-    if (this.#waiting !== undefined && this.#waiting.push(change) > MAX_WAITING) {
-      this.restart(change.revision);
-    } else this.#wake();
+  /** Takes its part of a change. The values are read now, since a compaction may come before they are sent. */
+  push(change: Change, read: (version: Version) => KeyValue): void {
+    const { revision } = change;
+    const versions = this.#select(change);
+    if (revision < this.#next || versions.length === 0) return;
+    const count = this.#waiting?.push({ revision, events: this.#eventsOf(versions, read) }) ?? 0;
+    if (count > MAX_WAITING) this.restart(revision);
+    else this.#wake();
   }
 
   /** The next batch of events, of whole revisions; undefined if they were compacted. */
@@ -51,9 +80,14 @@ export class Watcher {
     const waiting = this.#waiting;
     if (waiting === undefined && this.#next < store.compactRevision) return undefined;
     const events: Event[] = [];
+    const read = (version: Version) => store.read(version);
     let [count, bytes] = [0, 0];
     for (const change of waiting ?? store.changesFrom(this.#next)) {
-      for (const event of (waiting ? change : this.select(change))?.events ?? []) {
+      for (
+        const event of "events" in change
+          ? change.events
+          : this.#eventsOf(this.#select(change), read)
+      ) {
         events.push(event);
         bytes += eventBytes(event);
       }
@@ -101,24 +135,14 @@ export class WatchHub {
     if (watchers?.delete(watcher) && watchers.size === 0) this.#single.delete(watcher.from);
   }
 
-  changed(change: Change): void {
+  changed(change: Change, store: MvccStore): void {
     if (this.#single.size === 0 && this.#ranges.size === 0) return;
-    const byKey = new Map<string, Event[]>();
-    for (const event of change.events) {
-      const key = toText(event.kv.key);
-      if (!this.#single.has(key)) continue;
-      const events = byKey.get(key);
-      if (events === undefined) byKey.set(key, [event]);
-      else events.push(event);
+    const read = readerOf(store);
+    const watched = change.versions.filter(({ key }) => this.#single.has(key));
+    for (const [key, versions] of Map.groupBy(watched, ({ key }) => key)) {
+      for (const watcher of this.#single.get(key)!) watcher.push({ ...change, versions }, read);
     }
-    for (const [key, events] of byKey) {
-      const selected = { revision: change.revision, events };
-      for (const watcher of this.#single.get(key)!) watcher.push(selected);
-    }
-    for (const watcher of this.#ranges) {
-      const selected = watcher.select(change);
-      if (selected !== undefined) watcher.push(selected);
-    }
+    for (const watcher of this.#ranges) watcher.push(change, read);
   }
 
   /** Resolves when a key in a range may have changed; rejects with the signal's reason. */
@@ -126,7 +150,7 @@ export class WatchHub {
     signal.throwIfAborted();
     const { promise, resolve } = Promise.withResolvers<void>();
     const wake = () => resolve();
-    const watcher = new Watcher(key, rangeEnd, 0, wake);
+    const watcher = new Watcher({ key, rangeEnd }, 0, wake);
     this.add(watcher);
     signal.addEventListener("abort", wake);
     await promise;

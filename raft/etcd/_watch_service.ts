@@ -123,8 +123,7 @@ class WatchStream {
     if (request.key.length === 0) request.key = Uint8Array.of(0);
     const start = Number(request.startRevision);
     const watcher = new Watcher(
-      request.key,
-      request.rangeEnd,
+      request,
       start > 0 ? start : store.revision + 1,
       () => this.#schedule(watch),
     );
@@ -185,8 +184,7 @@ class WatchStream {
       return [this.#cancel(watch, { cancelReason: PERMISSION_DENIED })];
     }
     watch.authRevision = auth.revision;
-    const events = watcher.take(store)?.filter(({ type }) => !request.filters.includes(type))
-      .map((event) => request.prevKv ? event : { ...event, prevKv: undefined });
+    const events = watcher.take(store)?.filter(({ type }) => !request.filters.includes(type));
     if (events === undefined) {
       return [this.#cancel(watch, { compactRevision: BigInt(store.compactRevision) })];
     }

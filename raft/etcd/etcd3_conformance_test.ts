@@ -2,7 +2,7 @@
 import { assertEquals } from "@std/assert";
 import { findProgram } from "../testdata/real_etcd.ts";
 import { findSuite } from "../testdata/suites.ts";
-import { EtcdServer } from "./server.ts";
+import { EtcdServer } from "../server.ts";
 
 const suite = findProgram("node") && findSuite("etcd3");
 

@@ -105,7 +105,7 @@ export class EtcdMember implements AsyncDisposable {
       id,
       members,
       transport: this.#transport,
-      stateMachine: state,
+      stateMachine: backend.durable ?? state,
       maxProposalBytes: backend.limits.maxRequestBytes,
       memberContext: (id, address) => encodeMember(initialMember(id, address)),
       onRequest: (request) => serveLeaderRequest(backend, request),
@@ -176,11 +176,11 @@ export class EtcdMember implements AsyncDisposable {
   recentEvents(limit: number): WatchEvent[] {
     const { store } = this.#backend.state;
     return [...store.changesFrom(store.revision - limit + 1)]
-      .flatMap(({ events }) => events.slice(-limit)).slice(-limit).reverse()
-      .map(({ type, kv, prevKv }) => ({
-        type: type === 0 ? "put" : "delete",
-        kv: new KeyValue(kv),
-        previous: prevKv && new KeyValue(prevKv),
+      .flatMap(({ versions }) => versions.slice(-limit)).slice(-limit).reverse()
+      .map((one) => ({
+        type: one.version === 0 ? "delete" : "put",
+        kv: new KeyValue(store.read(one)),
+        previous: one.previous && new KeyValue(store.read(one.previous)),
       }));
   }
 

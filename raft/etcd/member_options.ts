@@ -61,9 +61,9 @@ export interface EtcdOptions {
   join?: boolean;
   /** Members of other clusters are refused. Default: 1. */
   clusterId?: bigint;
-  /** The folder for log and snapshots. Without it everything is in memory. */
+  /** The folder for the log and the database. Without it everything is in memory. */
   dataDir?: string;
-  /** Writes files. Default: the machine's disk. */
+  /** Writes the log. Default: the machine's disk. */
   disk?: Disk;
   /** Milliseconds between a leader's heartbeats. Default: 50. */
   heartbeatMs?: number;

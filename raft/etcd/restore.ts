@@ -9,6 +9,7 @@ import { SEGMENT_BYTES } from "../_wal.ts";
 import { hashBackup } from "./_backup.ts";
 import { initialMember } from "./_cluster_member.ts";
 import { EtcdState } from "./_state.ts";
+import { StateFolder } from "./_state_folder.ts";
 
 /** For whom a backup is restored. */
 export interface RestoreOptions {
@@ -67,7 +68,7 @@ function write(
         if (error === undefined) resolve();
         else reject(error);
       };
-      if (!store.isNew) {
+      if (!store.isNew || new StateFolder(directory).current() !== undefined) {
         const reason = `Cannot restore into ${directory}: it has the data of a member`;
         return finish(new RaftError("invalid_argument", reason));
       }

@@ -6,7 +6,7 @@ import { RaftError } from "../errors.ts";
 import { bytes, TestCluster, withServer } from "../testdata/cluster.ts";
 import { eventually } from "../testdata/processes.ts";
 import type { AnyMessage } from "./_messages.ts";
-import type { EtcdServer } from "./server.ts";
+import type { EtcdServer } from "../server.ts";
 
 const ALL = { key: bytes("\0"), rangeEnd: bytes("\0") };
 

@@ -64,7 +64,7 @@ export class SimulatedCluster {
       ({ from, to, type }, arrived) => {
         const sender = this.members.find(({ id }) => id === from);
         sender?.later(0, () => {
-          if (type === "MsgSnap") sender.replica?.core.reportSnapshot(to, arrived);
+          if (type === "MsgSnap") sender.replica?.reportSnapshot(to, arrived);
           else sender.replica?.core.reportUnreachable(to);
           sender.replica?.flush();
         });

@@ -100,6 +100,7 @@ export class SimulatedMember {
       snapshotEntries: 30,
       catchUpEntries: 10,
       send: (message) => {
+        message.snapshot &&= { ...message.snapshot, data: machine.snapshot() };
         if (life === this.#life) send(message);
       },
       failed: (error) => {

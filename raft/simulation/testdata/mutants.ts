@@ -125,20 +125,20 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "a leader's snapshot does not reach the state machine",
     file: "_replica.ts",
-    from: "this.#machine.restore(data, { index, term, confState });",
-    to: "void data;",
+    from: "this.#restoreMachine(snapshot);",
+    to: "",
   },
   {
     name: "a restart begins with an empty state machine",
     file: "_replica.ts",
-    from: "if (restored !== undefined) this.#machine.restore(restored.data, restored);",
+    from: "if (restored !== undefined) this.#restoreMachine(restored);",
     to: "",
   },
   {
     name: "new members get a snapshot that does not know them",
     file: "_replica.ts",
-    from: "const isOutdated = this.#snapshotIndex > 0 && this.#confIndex > this.#snapshotIndex;",
-    to: "const isOutdated = false;",
+    from: "{ ...snapshot, ...this.#position }",
+    to: "{ ...snapshot, ...this.#position, confState: snapshot.confState }",
   },
   {
     name: "a leader reads without asking whether it still leads",
@@ -179,8 +179,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "a snapshot forgets the members",
     file: "_replica.ts",
-    from: "const position = { index, term, confState: this.#confState };",
-    to: "const position = { index, term, confState: EMPTY_CONF_STATE };",
+    from: "return { index, term, confState: this.#confState };",
+    to: "return { index, term, confState: EMPTY_CONF_STATE };",
   },
   {
     name: "segments are removed that a start still needs",

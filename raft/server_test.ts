@@ -1,11 +1,11 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { GrpcError } from "../../rpc/grpc/mod.ts";
-import { EtcdClient } from "../client.ts";
-import { etcdPath, findProgram, RealEtcd } from "../testdata/real_etcd.ts";
-import { restoreBackup } from "./restore.ts";
-import { bytes, connect, enableAuth, TestCluster, withServer } from "../testdata/cluster.ts";
-import { eventually } from "../testdata/processes.ts";
-import { bootstrap } from "./bootstrap.ts";
+import { GrpcError } from "../rpc/grpc/mod.ts";
+import { EtcdClient } from "./client.ts";
+import { etcdPath, findProgram, RealEtcd } from "./testdata/real_etcd.ts";
+import { restoreBackup } from "./etcd/restore.ts";
+import { bytes, connect, enableAuth, TestCluster, withServer } from "./testdata/cluster.ts";
+import { eventually } from "./testdata/processes.ts";
+import { bootstrap } from "./etcd/bootstrap.ts";
 
 Deno.test("EtcdServer decides nested conditions before any write", () =>
   withServer({}, async (client) => {

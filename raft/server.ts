@@ -1,13 +1,19 @@
-import type { ConnectionInfo, Handler } from "../../web/mod.ts";
-import type { Http2Options } from "../../web/http2/mod.ts";
-import type { NodeStatus } from "../node_options.ts";
-import { type ByteStream, TcpTransport } from "../tcp_transport.ts";
-import { urlsOf } from "./_cluster_member.ts";
-import { listen, type Listener } from "./_listeners.ts";
-import { connectPeer, GONE, MEMBERS_PATH, PEER_PATH, PeerRefusal } from "./_peer_client.ts";
-import { servePeer } from "./_peer_server.ts";
-import { EtcdMember, type EtcdStats } from "./member.ts";
-import { checkTypes, type EtcdOptions, invalidOption } from "./member_options.ts";
+/**
+ * A member of a replicated key-value store that serves etcd's API on its ports. `raft/etcd` has its parts.
+ *
+ * @module
+ */
+import type { RpcStream } from "../rpc/mod.ts";
+import type { ConnectionInfo, Handler } from "../web/mod.ts";
+import type { Http2Options } from "../web/http2/mod.ts";
+import type { NodeStatus } from "./node_options.ts";
+import { RpcTransport } from "./rpc_transport.ts";
+import { urlsOf } from "./etcd/_cluster_member.ts";
+import { listen, type Listener } from "./etcd/_listeners.ts";
+import { connectPeer, GONE, MEMBERS_PATH, PEER_PATH, PeerRefusal } from "./etcd/_peer_client.ts";
+import { servePeer } from "./etcd/_peer_server.ts";
+import { EtcdMember, type EtcdStats } from "./etcd/member.ts";
+import { checkTypes, type EtcdOptions, invalidOption } from "./etcd/member_options.ts";
 
 /** TLS of a listener, as PEM text. */
 export interface EtcdTls {
@@ -142,7 +148,7 @@ export class EtcdServer implements AsyncDisposable {
   readonly #refusals = new Set<string>();
   #ownUrls: string[] = [];
   #member: EtcdMember | undefined;
-  #transport!: TcpTransport;
+  #transport!: RpcTransport;
   #finished!: Promise<void>;
 
   private constructor(options: EtcdServerOptions) {
@@ -226,7 +232,7 @@ export class EtcdServer implements AsyncDisposable {
     const address = members.get(id) ?? peers.join(",");
     const { advertiseClientUrls = peers === clients ? urlsOf(address) : clients } = options;
     this.#ownUrls = [...clients, ...advertiseClientUrls, ...urlsOf(address)];
-    const transport = this.#transport = new TcpTransport({
+    const transport = this.#transport = new RpcTransport({
       id,
       clusterId,
       connect: (peer) => this.#connect(peer, `${clusterId} ${id} ${address}`),
@@ -265,7 +271,7 @@ export class EtcdServer implements AsyncDisposable {
     this.#refusals.add(message);
   }
 
-  async #connect(address: string, sender: string): Promise<ByteStream> {
+  async #connect(address: string, sender: string): Promise<RpcStream> {
     try {
       return await connectPeer(address, sender, this.#options);
     } catch (error) {

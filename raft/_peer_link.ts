@@ -1,0 +1,105 @@
+/** The stream of frames to one member: it batches them, and reconnects with backoff. */
+import type { RpcClient } from "../rpc/mod.ts";
+
+const MIN_BACKOFF_MS = 10;
+const MAX_BACKOFF_MS = 250;
+
+export interface PeerLinkHost {
+  maxQueuedBytes: number;
+  /** Opens a connection that the member has agreed to, and closes it after `use`. */
+  withClient(use: (client: RpcClient) => Promise<unknown>, signal: AbortSignal): Promise<void>;
+  /** Makes the call that carries the batches. It ends only with the connection. */
+  stream(client: RpcClient, batches: AsyncIterable<Uint8Array[]>): Promise<unknown>;
+  /** Frames may have been lost; those in `unsent` certainly were. */
+  lost(unsent: readonly Uint8Array[]): void;
+  /** Takes each new reason for which connecting fails. */
+  cannotConnect(reason: string): void;
+}
+
+export class PeerLink {
+  readonly address: string;
+  readonly #host: PeerLinkHost;
+  readonly #closing = new AbortController();
+  #running: Promise<void> | undefined;
+  #client: RpcClient | undefined;
+  #failure: string | undefined;
+  #backoffMs = MIN_BACKOFF_MS;
+  #nextAttempt = 0;
+  #queue: Uint8Array[] = [];
+  #queuedBytes = 0;
+  #wake: (() => void) | undefined;
+
+  constructor(address: string, host: PeerLinkHost) {
+    this.address = address;
+    this.#host = host;
+  }
+
+  /** Aborted when the link is closed. */
+  get signal(): AbortSignal {
+    return this.#closing.signal;
+  }
+
+  send(frame: Uint8Array): void {
+    const isBackingOff = this.#running === undefined && performance.now() < this.#nextAttempt;
+    if (isBackingOff || this.#queuedBytes + frame.length > this.#host.maxQueuedBytes) {
+      return this.#host.lost([frame]);
+    }
+    this.#queue.push(frame);
+    this.#queuedBytes += frame.length;
+    this.#running ??= this.#run();
+    this.#wakeUp();
+  }
+
+  /** The member has shown that it is up. */
+  skipBackoff(): void {
+    this.#nextAttempt = 0;
+  }
+
+  #wakeUp(): void {
+    this.#wake?.();
+    this.#wake = undefined;
+  }
+
+  #take(): Uint8Array[] {
+    const frames = this.#queue;
+    this.#queue = [];
+    this.#queuedBytes = 0;
+    return frames;
+  }
+
+  async #run(): Promise<void> {
+    try {
+      await this.#host.withClient((client) => {
+        this.#client = client;
+        this.#failure = undefined;
+        this.#backoffMs = MIN_BACKOFF_MS;
+        return this.#host.stream(client, this.#batches(client));
+      }, this.signal);
+    } catch (error) {
+      if (this.#client === undefined && !this.signal.aborted) this.#backOff(error as Error);
+    }
+    this.#running = this.#client = undefined;
+    this.#wakeUp();
+    this.#host.lost(this.#take());
+  }
+
+  async *#batches(client: RpcClient): AsyncGenerator<Uint8Array[]> {
+    while (this.#client === client) {
+      if (this.#queue.length > 0) yield this.#take();
+      else await new Promise<void>((resolve) => this.#wake = resolve);
+    }
+  }
+
+  #backOff(error: Error): void {
+    const { message } = error.cause instanceof Error ? error.cause : error;
+    if (message !== this.#failure) this.#host.cannotConnect(message);
+    this.#failure = message;
+    this.#nextAttempt = performance.now() + this.#backoffMs * (0.5 + Math.random() / 2);
+    this.#backoffMs = Math.min(this.#backoffMs * 2, MAX_BACKOFF_MS);
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await this.#running;
+  }
+}

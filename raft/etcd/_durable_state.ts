@@ -1,0 +1,290 @@
+/**
+ * The state machine of a member with a data directory: the state, kept in `kv`.
+ *
+ * The data of its snapshots is `state 1 INDEX`: the format's version, and an entry up to which the database is durable.
+ * A snapshot that holds a bbolt file instead, as after a restore, is imported at the start.
+ *
+ * Between members the state travels as chunks of protobuf fields: 1 is a key of the database, 2 its value.
+ */
+import { CorruptionError, Database, DatabaseNotFoundError, type Operation } from "../../kv/mod.ts";
+import type { EtcdApi } from "../_etcd_api.ts";
+import { ProtoReader, ProtoWriter } from "../_protobuf.ts";
+import { RaftError } from "../errors.ts";
+import type { DurableStateMachine, SnapshotPosition, StateExport } from "../state_machine.ts";
+import { type ConfChange, type Entry, NO_BYTES, type Snapshot } from "../types.ts";
+import { recordsOfBackup } from "./_backup.ts";
+import { fromText, sizeOf, toText } from "./_mvcc_store.ts";
+import {
+  BUCKETS,
+  type Contents,
+  encodeBucket,
+  encodeLease,
+  encodeNumber,
+  encodeVersion,
+  freezeRecords,
+  revisionKey,
+  type SmallBucket,
+  type StateRecord,
+} from "./_records.ts";
+import type { Applied, EtcdState } from "./_state.ts";
+import { databaseKey, putOf, recordOf, StateDatabase } from "./_state_database.ts";
+import type { StateFolder } from "./_state_folder.ts";
+
+/** Changes are written after this time, as in etcd. */
+const BATCH_INTERVAL_MS = 100;
+/** About as much as is encoded or stored in a few milliseconds. */
+const BATCH_BYTES = 256 * 1024;
+/** Bytes that wait for the database before writes are refused. */
+const MAX_QUEUED_BYTES = 256 * 2 ** 20;
+
+export interface DurableStateOptions {
+  folder: StateFolder;
+  /** For the caches and memtables of the database. */
+  memoryBytes: number;
+}
+
+function noteOf(index: number): Uint8Array {
+  return fromText(`state 1 ${index}`);
+}
+
+async function* decodeChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<StateRecord[]> {
+  for await (const chunk of chunks) {
+    const records: StateRecord[] = [];
+    for (const reader = new ProtoReader(chunk); reader.next() !== 0;) {
+      const key = reader.bytes();
+      reader.next();
+      records.push(recordOf(key, reader.bytes()));
+    }
+    yield records;
+  }
+}
+
+function* inBatches<T>(items: Iterable<T>, bytesOf: (item: T) => number): Generator<T[]> {
+  const batch: T[] = [];
+  let bytes = 0;
+  for (const item of items) {
+    batch.push(item);
+    if ((bytes += bytesOf(item)) < BATCH_BYTES) continue;
+    bytes = 0;
+    yield batch.splice(0);
+  }
+  if (batch.length > 0) yield batch;
+}
+
+function* batchesOfBackup({ data, index }: Snapshot): Generator<StateRecord[]> {
+  yield* inBatches(recordsOfBackup(data), ({ key, value }) => key.length + value.length);
+  yield [{ bucket: "meta", key: fromText("consistent_index"), value: encodeNumber(index) }];
+}
+
+export class DurableState implements DurableStateMachine<Applied> {
+  readonly #state: EtcdState;
+  readonly #api: EtcdApi;
+  readonly #options: DurableStateOptions;
+  readonly #unsaved = { buckets: new Set<SmallBucket>(), leases: new Set<bigint>() };
+  #savedRevision = 0;
+  #database: StateDatabase | undefined;
+  #timer: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(state: EtcdState, api: EtcdApi, options: DurableStateOptions) {
+    this.#state = state;
+    this.#api = api;
+    this.#options = options;
+    state.unsaved = this.#unsaved;
+  }
+
+  get diskError(): Error | undefined {
+    return this.#database?.diskError;
+  }
+
+  /** Whether the database is too far behind for more writes. */
+  get isBacklogged(): boolean {
+    return this.#database!.queuedBytes > MAX_QUEUED_BYTES;
+  }
+
+  async open(
+    { snapshot, isNew }: { snapshot: Snapshot | undefined; isNew: boolean },
+  ): Promise<void> {
+    const { folder } = this.#options;
+    const current = folder.current();
+    if (current !== undefined) await this.#load(current);
+    const { index } = this.#state;
+    if (isNew && index > 0) throw this.#corrupted("its log is missing");
+    const note = /^state (\d+) (\d+)$/.exec(toText(snapshot?.data.subarray(0, 64) ?? NO_BYTES));
+    if (note !== null && note[1] !== "1") {
+      throw new RaftError(
+        "corrupted",
+        `Cannot open ${folder.path}: format ${note[1]} needs a newer version`,
+      );
+    }
+    if (note !== null && index < Number(note[2])) {
+      throw this.#corrupted(`it ends at entry ${index}, but the log needs it up to ${note[2]}`);
+    }
+    if (note === null && snapshot && index < snapshot.index) {
+      await this.#install(batchesOfBackup(snapshot));
+    } else if (current === undefined) await this.#install([]);
+    else await folder.removeUnused();
+  }
+
+  #corrupted(reason: string): RaftError {
+    return new RaftError(
+      "corrupted",
+      `Corrupted state ${this.#options.folder.path}: ${reason}. ` +
+        "Restore the member from a backup, or remove it from the cluster and add it again",
+    );
+  }
+
+  async #openDatabase(number: number, createIfMissing: boolean): Promise<StateDatabase> {
+    const { folder: { path, fileSystem }, memoryBytes } = this.#options;
+    const database = await Database.open(`${path}/${number}`, {
+      fileSystem,
+      createIfMissing,
+      memoryBytes,
+      compression: "none",
+      retainLogBytes: 0,
+    });
+    return new StateDatabase(database, this.#api);
+  }
+
+  async #load(number: number): Promise<void> {
+    try {
+      this.#database = await this.#openDatabase(number, false);
+      this.#adopt(await this.#database.load());
+    } catch (error) {
+      const isDamage = error instanceof CorruptionError || error instanceof DatabaseNotFoundError;
+      throw isDamage ? this.#corrupted(error.message) : error;
+    }
+  }
+
+  #adopt(contents: Contents): void {
+    this.#savedRevision = contents.store.revision;
+    this.#state.replace(contents);
+  }
+
+  /** Builds another database beside the one in use, and keeps the one that is further along. Returns the new one's index. */
+  async #install(batches: AsyncIterable<StateRecord[]> | Iterable<StateRecord[]>): Promise<number> {
+    const { folder } = this.#options;
+    this.#checkDatabase();
+    const number = await folder.next();
+    let unused: StateDatabase | undefined = await this.#openDatabase(number, true);
+    try {
+      const contents = await unused.fill(batches);
+      await folder.prepare(number);
+      if (contents.index >= this.#state.index) {
+        this.#commitFolder();
+        [this.#database, unused] = [unused, this.#database];
+        this.#adopt(contents);
+      }
+      return contents.index;
+    } finally {
+      await unused?.close();
+      this.#checkDatabase();
+      await folder.removeUnused();
+    }
+  }
+
+  #commitFolder(): void {
+    try {
+      this.#options.folder.commit();
+    } catch (error) {
+      if (this.#database !== undefined) this.#database.failure = error as Error;
+      throw error;
+    }
+  }
+
+  #checkDatabase(): void {
+    if (this.#database?.failure !== undefined) throw this.#database.failure;
+  }
+
+  apply(entries: readonly Entry[]): Applied[] {
+    this.#checkDatabase();
+    this.#timer ??= setTimeout(() => this.#save(), BATCH_INTERVAL_MS);
+    return this.#state.apply(entries);
+  }
+
+  changeMembership(change: ConfChange, at: SnapshotPosition): void {
+    this.#state.changeMembership(change, at);
+  }
+
+  /** Queues all changes since the last call. */
+  #save(sync = false): Promise<void> {
+    clearTimeout(this.#timer);
+    this.#timer = undefined;
+    const { store } = this.#state;
+    for (const versions of inBatches(store.versionsFrom(this.#savedRevision + 1), sizeOf)) {
+      this.#database!.enqueue({
+        operations: () =>
+          versions.map((one) =>
+            putOf("key", revisionKey(one), encodeVersion(store, one, this.#api))
+          ),
+        written: () => versions.forEach((one) => one.value = undefined),
+        sizeBytes: versions.reduce((sum, one) => sum + sizeOf(one), 0),
+      });
+    }
+    this.#savedRevision = store.revision;
+    const others = this.#takeOtherChanges();
+    const written = this.#database!.enqueue({ operations: () => others, sync });
+    this.#database!.sweep();
+    return written;
+  }
+
+  /** Leases are many, and change one by one. The other buckets are replaced as a whole. */
+  #takeOtherChanges(): Operation[] {
+    const { buckets, leases } = this.#unsaved;
+    const operations = [...buckets].map((bucket): Operation => {
+      const number = BUCKETS.indexOf(bucket);
+      return { type: "deleteRange", from: Uint8Array.of(number), to: Uint8Array.of(number + 1) };
+    });
+    for (const bucket of buckets.add("meta")) {
+      for (const pair of encodeBucket(bucket, this.#state, this.#api)) {
+        operations.push(putOf(bucket, ...pair));
+      }
+    }
+    for (const id of leases) {
+      const [key, lease] = [databaseKey("lease", encodeNumber(id)), this.#state.leases.get(id)];
+      operations.push(
+        lease
+          ? { type: "put", key, value: encodeLease(lease, this.#api) }
+          : { type: "delete", key },
+      );
+    }
+    buckets.clear();
+    leases.clear();
+    return operations;
+  }
+
+  async snapshot(): Promise<Uint8Array> {
+    const { index } = this.#state;
+    await this.#save(true);
+    this.#checkDatabase();
+    return noteOf(index);
+  }
+
+  exportState(): StateExport {
+    const frozen = freezeRecords(this.#state, this.#api);
+    return {
+      *[Symbol.iterator]() {
+        const chunk = new ProtoWriter();
+        for (const [bucket, pairs] of frozen.buckets) {
+          for (const [key, value] of pairs) {
+            chunk.bytes(1, databaseKey(bucket, key));
+            chunk.bytes(2, value);
+            if (chunk.length < BATCH_BYTES) continue;
+            yield chunk.finish();
+            chunk.length = 0;
+          }
+        }
+        yield chunk.finish();
+      },
+      [Symbol.dispose]: () => frozen[Symbol.dispose](),
+    };
+  }
+
+  async importState(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+    return noteOf(await this.#install(decodeChunks(chunks)));
+  }
+
+  async close(): Promise<void> {
+    if (this.#timer !== undefined) this.#save();
+    await this.#database?.close();
+  }
+}

@@ -1,0 +1,71 @@
+/**
+ * `member/state` in a data directory. It has `kv` databases in numbered folders, and `CURRENT` with the number of the
+ * one in use. A snapshot is received into the next, so a crash leaves the old state or the new one.
+ */
+import { chmodSync } from "node:fs";
+import { type FileSystem, RealFileSystem } from "../../kv/mod.ts";
+import { turnIfDue } from "../../parser/event_loop.ts";
+import { RaftError } from "../errors.ts";
+import { fromText, toText } from "./_mvcc_store.ts";
+
+export class StateFolder {
+  readonly path: string;
+  readonly fileSystem: FileSystem;
+
+  constructor(dataDir: string, fileSystem: FileSystem = new RealFileSystem()) {
+    this.path = `${dataDir}/member/state`;
+    this.fileSystem = fileSystem;
+  }
+
+  /** The number of the database in use; undefined before the first. */
+  current(): number | undefined {
+    if (!this.fileSystem.list(this.path).includes("CURRENT")) return undefined;
+    const file = this.fileSystem.open(`${this.path}/CURRENT`);
+    using _file = { [Symbol.dispose]: () => file.close() };
+    const bytes = new Uint8Array(16);
+    const text = toText(bytes.subarray(0, file.read(bytes, 0)));
+    if (!/^\d+\n$/.test(text)) throw new RaftError("corrupted", `${this.path}/CURRENT is damaged`);
+    return Number(text);
+  }
+
+  /** Makes room for another database, and returns its number. */
+  async next(): Promise<number> {
+    this.fileSystem.makeDirectory(this.path);
+    // Like the log, it holds secrets and password hashes.
+    if (this.fileSystem.shared && Deno.build.os !== "windows") chmodSync(this.path, 0o700);
+    await this.removeUnused();
+    return (this.current() ?? 0) + 1;
+  }
+
+  /** Writes the number of a complete database, for {@linkcode commit}. */
+  async prepare(number: number): Promise<void> {
+    const file = this.fileSystem.create(`${this.path}/CURRENT.tmp`);
+    using _file = { [Symbol.dispose]: () => file.close() };
+    file.append(fromText(`${number}\n`));
+    await file.syncLater();
+  }
+
+  /** Puts the prepared database in use. After an exception it is not known which one a start would find. */
+  commit(): void {
+    this.fileSystem.rename(`${this.path}/CURRENT.tmp`, `${this.path}/CURRENT`);
+    this.fileSystem.syncDirectory(this.path);
+  }
+
+  /** Removes the other databases, which must be closed. */
+  async removeUnused(): Promise<void> {
+    const { fileSystem } = this;
+    const current = this.current();
+    const unused = fileSystem.list(this.path).filter((name) =>
+      /^\d+$/.test(name) && Number(name) !== current
+    );
+    // A process that was killed in `commit()` may have left its rename unsynced.
+    fileSystem.syncDirectory(this.path);
+    for (const folder of unused.map((name) => `${this.path}/${name}`)) {
+      for (const name of fileSystem.list(folder)) {
+        fileSystem.remove(`${folder}/${name}`);
+        await turnIfDue(Infinity);
+      }
+      fileSystem.removeDirectory(folder);
+    }
+  }
+}

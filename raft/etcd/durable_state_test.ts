@@ -1,0 +1,239 @@
+import { Buffer } from "node:buffer";
+import { gunzipSync } from "node:zlib";
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { dirname } from "@std/path";
+import { Database, MemoryFileSystem } from "../../kv/mod.ts";
+import { etcdApi } from "../_etcd_api.ts";
+import { RaftError } from "../errors.ts";
+import { Random } from "../simulation/_random.ts";
+import { bytes, connect, temporaryFolder, withServer } from "../testdata/cluster.ts";
+import OLD_FOLDERS from "../testdata/folders_without_database.json" with { type: "json" };
+import { eventually } from "../testdata/processes.ts";
+import { EMPTY_CONF_STATE, type Entry } from "../types.ts";
+import { DurableState } from "./_durable_state.ts";
+import type { AnyMessage } from "./_messages.ts";
+import { freezeRecords } from "./_records.ts";
+import { EtcdState } from "./_state.ts";
+import { StateFolder } from "./_state_folder.ts";
+import { EtcdMember } from "./member.ts";
+
+const api = await etcdApi();
+const SEEDS = Deno.env.has("GROUNDWORK_SOAK") ? 100 : 2;
+
+function entriesOf(requests: AnyMessage[], first = 1): Entry[] {
+  return requests.map((request, i) => ({
+    term: 1,
+    index: first + i,
+    type: "EntryNormal",
+    data: api.InternalRaftRequest.encode(request),
+  }));
+}
+
+function randomLog(random: Random): Entry[] {
+  return entriesOf(Array.from({ length: 200 }, (_, i) => {
+    const [name, ID] = [random.pick([..."abcdef"]), BigInt(random.below(3))];
+    const key = bytes(name);
+    if (random.chance(0.5)) {
+      return { put: { key, value: new Uint8Array(random.below(3000)).fill(i), lease: ID } };
+    }
+    return random.pick<AnyMessage>([
+      { put: { key, ignoreValue: true } },
+      { deleteRange: { key, rangeEnd: bytes("d") } },
+      { compaction: { revision: BigInt(random.below(1 + (i >> 1))) } },
+      { leaseGrant: { ID: ID || 1n, TTL: 60n } },
+      { leaseGrant: { ID: ID || 2n, TTL: 90n } },
+      { leaseCheckpoint: { checkpoints: [{ ID, remainingTTL: BigInt(i) }] } },
+      { leaseRevoke: { ID } },
+      { authUserAdd: { name } },
+      { authUserDelete: { name } },
+      { alarm: { action: 1 + i % 2, memberID: ID, alarm: 2 } },
+    ]);
+  }));
+}
+
+function describe(state: EtcdState): string[] {
+  using frozen = freezeRecords(state, api);
+  const records = [...frozen.buckets.values()].flatMap((pairs) => [...pairs]);
+  return [
+    ...records.map((pair) => Buffer.concat(pair).toString("base64")),
+    ...[...state.leases.values()].map(({ id, keys }) => `${id} ${[...keys].sort()}`).sort(),
+    `${state.store.keyCount} keys, ${state.store.sizeBytes} bytes`,
+  ];
+}
+
+function inMemory(entries: readonly Entry[]): string[] {
+  const state = new EtcdState(api);
+  state.apply(entries);
+  return describe(state);
+}
+
+async function open(fileSystem = new MemoryFileSystem(), data?: Uint8Array) {
+  const state = new EtcdState(api);
+  const machine = new DurableState(state, api, {
+    folder: new StateFolder("/data", fileSystem),
+    memoryBytes: 1,
+  });
+  await machine.open({
+    snapshot: data && { index: 1, term: 1, confState: EMPTY_CONF_STATE, data },
+    isNew: false,
+  });
+  return { state, machine, fileSystem, [Symbol.asyncDispose]: () => machine.close() };
+}
+
+async function* chunksOf(entries: readonly Entry[]): AsyncGenerator<Uint8Array> {
+  await using leader = await open();
+  leader.machine.apply(entries);
+  using chunks = leader.machine.exportState();
+  yield* chunks;
+}
+
+Deno.test("a power cut leaves the state of some entry since the last snapshot, also during an import", async () => {
+  for (let seed = 0; seed < SEEDS; seed++) {
+    const random = new Random(seed);
+    const log = randomLog(random);
+    await using member = await open();
+    const { machine, fileSystem } = member;
+    const snapshots = [];
+    for (let at = 0; at < log.length; at += 20) {
+      machine.apply(log.slice(at, at + 20));
+      const data =
+        await (at === 60 ? machine.importState(chunksOf(log.slice(0, 110))) : machine.snapshot());
+      snapshots.push({ data, changes: fileSystem.changes });
+    }
+    const whole = inMemory(log);
+    for (let cut = seed % 4; cut <= fileSystem.changes; cut += 4) {
+      const { data } = snapshots.findLast(({ changes }) => changes <= cut) ?? {};
+      await using after = await open(fileSystem.crash((count) => random.below(count), cut), data);
+      assertEquals(
+        describe(after.state),
+        inMemory(log.slice(0, after.state.index)),
+        `seed ${seed}, cut ${cut}`,
+      );
+      after.machine.apply(log);
+      await after.machine.snapshot();
+      assertEquals(describe(after.state), whole, `seed ${seed}, cut ${cut}`);
+    }
+  }
+});
+
+Deno.test("an import that breaks off or is out of date changes nothing, and leaves no files", async () => {
+  const log = randomLog(new Random(0));
+  await using member = await open();
+  member.machine.apply(log.slice(0, 100));
+  async function* broken() {
+    yield* chunksOf(log);
+    throw new Error("cut off");
+  }
+  await assertRejects(() => member.machine.importState(broken()), Error, "cut off");
+  await member.machine.importState(chunksOf(log.slice(0, 50)));
+  assertEquals(describe(member.state), inMemory(log.slice(0, 100)));
+  assertEquals(member.fileSystem.list("/data/member/state/2"), []);
+});
+
+Deno.test("values leave memory once written, and the database once compacted and no longer exported", async () => {
+  const log = entriesOf(
+    [..."123"].map((value) => ({ put: { key: bytes("a"), value: bytes(value) } })),
+  );
+  await using leader = await open();
+  await using follower = await open();
+  leader.machine.apply(log);
+  await eventually(() =>
+    leader.state.store.versionsFrom(0).every(({ value }) => value === undefined)
+  );
+  {
+    using chunks = leader.machine.exportState();
+    leader.machine.apply(entriesOf([{ compaction: { revision: 4n } }], 4));
+    await leader.machine.snapshot();
+    await follower.machine.importState(ReadableStream.from(chunks));
+  }
+  assertEquals(describe(follower.state), inMemory(log));
+  await leader.machine.snapshot();
+  await leader.machine.close();
+  await using database = await Database.open("/data/member/state/1", {
+    fileSystem: leader.fileSystem,
+  });
+  assertEquals([...database.keys({ prefix: Uint8Array.of(0) })].length, 1);
+});
+
+Deno.test("the state stays readable on a full disk and is written later; a failed sync stops it", async () => {
+  const log = randomLog(new Random(1));
+  await using member = await open();
+  const { machine, fileSystem } = member;
+  fileSystem.fail = ({ name }) => name === "append" ? "ENOSPC" : undefined;
+  machine.apply(log);
+  const saving = machine.snapshot();
+  await eventually(() => machine.diskError);
+  assertEquals(describe(member.state), inMemory(log));
+  fileSystem.fail = undefined;
+  const data = await saving;
+  await using after = await open(fileSystem.crash(() => 0), data);
+  assertEquals([describe(after.state), machine.diskError], [inMemory(log), undefined]);
+  fileSystem.fail = ({ name }) => name.startsWith("sync") ? "EIO" : undefined;
+  await assertRejects(() => machine.snapshot());
+  assertThrows(() => machine.apply([]));
+});
+
+Deno.test("names and keys longer than a key of kv are stored", async () => {
+  const name = "x".repeat(1_200_000);
+  await using member = await open();
+  member.machine.apply(entriesOf([{ authRoleAdd: { name } }, { put: { key: bytes(name) } }]));
+  await member.machine.snapshot();
+  await using after = await open(member.fileSystem.crash(() => 0));
+  assert(after.state.auth.roles.has(name) && after.state.store.find(name));
+});
+
+Deno.test("a member refuses to start without its log, or without the database that its snapshot needs", async () => {
+  for (
+    const [lost, reason] of [["wal", "log is missing"], ["state", "the log needs it"], [
+      "state/1",
+      "Corrupted state",
+    ]]
+  ) {
+    using folder = temporaryFolder();
+    const start = () => EtcdMember.start({ dataDir: folder.path, snapshotEntries: 1 });
+    {
+      await using member = await start();
+      await eventually(async () => {
+        await member.call("KV", "put", { key: bytes("a key of some length") });
+        return [...Deno.readDirSync(`${folder.path}/member/snap`)].length > 1;
+      });
+    }
+    // Only the owner may read secrets.
+    if (Deno.build.os !== "windows") {
+      assertEquals(Deno.statSync(`${folder.path}/member/state`).mode! & 0o77, 0);
+    }
+    Deno.removeSync(`${folder.path}/member/${lost}`, { recursive: true });
+    for (const _ of ["once", "again"]) await assertRejects(start, RaftError, reason);
+  }
+});
+
+// Written by commit 1de5cc8, which kept the state in memory; the files are gzipped.
+for (const [kind, files] of Object.entries(OLD_FOLDERS)) {
+  Deno.test(`a data directory with a ${kind} and no database opens whole`, async () => {
+    using folder = temporaryFolder();
+    for (const [name, content] of Object.entries(files)) {
+      Deno.mkdirSync(dirname(`${folder.path}/${name}`), { recursive: true });
+      Deno.writeFileSync(`${folder.path}/${name}`, gunzipSync(Buffer.from(content, "base64")));
+    }
+    for (const [life, snapshotEntries] of [1000, 1, 1].entries()) {
+      await withServer({ dataDir: folder.path, snapshotEntries }, async (anonymous, server) => {
+        await assertRejects(() => anonymous.get("a"), Error, "user name is empty");
+        await using client = await connect(server, { user: { name: "root", password: "r" } });
+        const listing = await client.list({ prefix: "" }, { revision: 11n });
+        assertEquals(listing.map((kv) => [kv.name, kv.text(), kv.modRevision]), [["a", "6", 8n], [
+          "c",
+          "8",
+          10n,
+        ]]);
+        const { hash, compactRevision } = await client.call("Maintenance", "hashKV", {
+          revision: 11n,
+        });
+        assertEquals([hash, compactRevision], [808556920, 5n]);
+        assertEquals((await client.call("Lease", "leaseTimeToLive", { ID: 7n, keys: true })).keys, [
+          bytes("a"),
+        ]);
+        assertEquals(await client.put("new", ""), BigInt(12 + life));
+      });
+    }
+  });
+}

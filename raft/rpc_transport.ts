@@ -1,0 +1,176 @@
+/**
+ * Members as an `rpc` service. Each dials each other one, and streams batches of frames in one call that lasts as
+ * long as the connection. A snapshot is a call on a connection of its own, so that it delays no heartbeat. Every call
+ * names its cluster, which leaves room for several groups on one connection.
+ */
+import { RpcClient, RpcServer, type RpcStream } from "../rpc/mod.ts";
+import { PeerLink } from "./_peer_link.ts";
+import { dial, parseAddress } from "./_sockets.ts";
+import { RaftError } from "./errors.ts";
+import type { Transport, TransportHandler } from "./transport.ts";
+import type { MemberId } from "./types.ts";
+
+const CONNECT_TIMEOUT_MS = 2000;
+/** A connection that is silent for this long is probed, and closed after twice the time. */
+const KEEP_ALIVE_MS = 5000;
+
+/** Limits of the connections between members. */
+export interface TransportLimits {
+  /** Bytes that wait for a member before more frames are dropped. No frame can be longer. */
+  maxQueuedBytes: number;
+}
+
+/** The defaults of {@linkcode TransportLimits}. */
+export const DEFAULT_TRANSPORT_LIMITS: TransportLimits = { maxQueuedBytes: 64 * 2 ** 20 };
+
+/** Options of an {@linkcode RpcTransport}. */
+export interface RpcTransportOptions {
+  /** The member's own id. */
+  id: MemberId;
+  /** Connections of other clusters are refused. */
+  clusterId: bigint;
+  /** Where to listen: `host:port`, or `unix:` and a path. Without it, hand connections to `accept()`. */
+  listen?: string;
+  /** Limits; those not given are {@linkcode DEFAULT_TRANSPORT_LIMITS}. */
+  limits?: Partial<TransportLimits>;
+  /** Opens a connection, for TLS or tests. Default: `Deno.connect()`. */
+  connect?: (address: string) => Promise<RpcStream>;
+  /** Takes a line when a member cannot be reached. */
+  log?: (text: string) => void;
+}
+
+interface Route {
+  clusterId: bigint;
+  from: MemberId;
+  to: MemberId;
+}
+
+function placeOf(address: string): Parameters<typeof dial>[0] {
+  return address.startsWith("unix:") ? { path: address.slice(5) } : parseAddress(address);
+}
+
+/** Connects members by `rpc`, over TCP, Unix sockets or any byte stream. Needs `--allow-net` for their addresses. */
+export class RpcTransport implements Transport {
+  readonly #options: RpcTransportOptions;
+  readonly #limits: TransportLimits;
+  readonly #links = new Map<MemberId, PeerLink>();
+  readonly #server: RpcServer;
+  #handler: TransportHandler | undefined;
+
+  /** Makes a transport that does nothing until it is started. */
+  constructor(options: RpcTransportOptions) {
+    this.#options = options;
+    this.#limits = { ...DEFAULT_TRANSPORT_LIMITS, ...options.limits };
+    this.#server = new RpcServer({
+      limits: { messageBytes: 2 * this.#limits.maxQueuedBytes, keepAliveMs: KEEP_ALIVE_MS },
+    });
+  }
+
+  /** The port it listens on. */
+  get port(): number | undefined {
+    return this.#server.port || undefined;
+  }
+
+  /** Begins to listen. Rejects with a `ListenError` where the port is taken. */
+  async start(handler: TransportHandler): Promise<void> {
+    this.#handler = handler;
+    this.#server.register("Raft", {
+      hello: (route: Route) => this.#links.get(this.#senderOf(route))?.skipBackoff(),
+      frames: async (route: Route, batches: AsyncIterable<Uint8Array[]>) => {
+        const from = this.#senderOf(route);
+        for await (const batch of batches) for (const frame of batch) handler.receive(from, frame);
+      },
+      snapshot: (route: Route, frame: Uint8Array, chunks: AsyncIterable<Uint8Array>) =>
+        handler.receiveSnapshot(this.#senderOf(route), frame, chunks),
+    });
+    const { listen } = this.#options;
+    if (listen !== undefined) await this.#server.listen(placeOf(listen));
+  }
+
+  /** Throws unless a call is meant for this member. */
+  #senderOf({ clusterId, from, to }: Route): MemberId {
+    const own = this.#options;
+    const unlike = (ours: bigint, theirs: bigint) =>
+      `${ours.toString(16)}, not ${theirs.toString(16)}`;
+    if (clusterId !== own.clusterId) {
+      throw new RaftError(
+        "wrong_cluster",
+        `this member belongs to cluster ${unlike(own.clusterId, clusterId)}`,
+      );
+    }
+    if (to !== own.id) throw new RaftError("wrong_member", `this is member ${unlike(own.id, to)}`);
+    return BigInt(from);
+  }
+
+  #routeTo(to: MemberId): Route {
+    return { clusterId: this.#options.clusterId, from: this.#options.id, to };
+  }
+
+  /** Serves a connection to its end. */
+  accept(stream: RpcStream): Promise<void> {
+    return this.#server.serve(stream);
+  }
+
+  /** Whether it is known where a member is. */
+  hasAddress(id: MemberId): boolean {
+    return this.#links.has(id);
+  }
+
+  /** Says where a member is; `undefined` for one that has left. */
+  setAddress(id: MemberId, address: string | undefined): void {
+    const known = this.#links.get(id);
+    if (known?.address === address) return;
+    known?.close();
+    this.#links.delete(id);
+    if (address === undefined || id === this.#options.id) return;
+    const link = new PeerLink(address, {
+      maxQueuedBytes: this.#limits.maxQueuedBytes,
+      withClient: (use, signal) => this.#withClient(id, address, use, signal),
+      stream: (client, batches) => client.call("Raft.frames", [this.#routeTo(id), batches]),
+      lost: (unsent) => queueMicrotask(() => this.#handler?.unreachable(id, unsent)),
+      cannotConnect: (reason) => this.#options.log?.(`cannot connect to ${address}: ${reason}`),
+    });
+    this.#links.set(id, link);
+  }
+
+  async #withClient(
+    to: MemberId,
+    address: string,
+    use: (client: RpcClient) => Promise<unknown>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { connect = () => dial(placeOf(address)) } = this.#options;
+    await using client = await RpcClient.over(() => connect(address), {
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
+      keepAliveMs: KEEP_ALIVE_MS,
+      signal,
+    });
+    await client.call("Raft.hello", [this.#routeTo(to)]);
+    await use(client);
+  }
+
+  /** Sends a frame, if the member can be reached. */
+  send(to: MemberId, frame: Uint8Array): void {
+    if (this.#handler !== undefined) this.#links.get(to)?.send(frame);
+  }
+
+  /** Streams a snapshot on a connection of its own, as fast as the member takes it. */
+  async sendSnapshot(
+    to: MemberId,
+    frame: Uint8Array,
+    chunks: AsyncIterable<Uint8Array>,
+  ): Promise<void> {
+    const link = this.#links.get(to);
+    if (link === undefined) throw new RaftError("unknown_peer", "its address is not known");
+    const send = (client: RpcClient) =>
+      client.call("Raft.snapshot", [this.#routeTo(to), frame, chunks]);
+    await this.#withClient(to, link.address, send, link.signal);
+  }
+
+  /** Ends all connections. */
+  async close(): Promise<void> {
+    this.#handler = undefined;
+    const links = [...this.#links.values()].map((link) => link.close());
+    await Promise.all([...links, this.#server.close({ timeoutMs: 0 })]);
+  }
+}
