@@ -5,6 +5,7 @@ export const DEFAULT_SETTINGS: Readonly<Record<string, string>> = {
   datestyle: "ISO, MDY",
   intervalstyle: "postgres",
   extra_float_digits: "1",
+  default_text_search_config: "english",
   bytea_output: "hex",
 };
 

@@ -34,6 +34,11 @@ const DOCUMENTS =
 const ADDRESSES =
   list`10.1.2.3 ¦ 10.1.2.3/8 ¦ 10.0.0.0/8 ¦ 10.1/16 ¦ 192.168.1 ¦ ::1 ¦ ::ffff:1.2.3.4
   2001:DB8:0:0:1::/80 ¦ ::/0 ¦ 1.2.3.256 ¦ 1.2.3.4/33 ¦ 1::2::3`;
+const RANGES =
+  list`EMPTY ¦ [,] ¦ [1,5) ¦  (1,"5"]  ¦ [5,) ¦ (,2] ¦ [2,2] ¦ (2,3) ¦ [7,12] ¦ [2,1] ¦ [1,2,3] ¦ [1,2`;
+const PERIODS = list`(2024-02-28,2024-03-10] ¦ (-infinity,infinity] ¦ [2024-03-10,) ¦ [x,)`;
+const MULTIRANGES =
+  list`{ } ¦ {(,)} ¦ {[5,7), empty, [1,2]} ¦ {[1,3),[3,5)} ¦ {(,1),(7,9]} ¦ {[1,2),} ¦ [1,2)`;
 const BITS = list` ¦ 0 ¦ 1 ¦ 1010 ¦ 0110 ¦ x1F3 ¦ 12`;
 
 export const SAMPLES: Readonly<Record<string, string[]>> = {
@@ -75,6 +80,10 @@ export const SAMPLES: Readonly<Record<string, string[]>> = {
     strict $.size() ¦ $.double().ceiling().abs() ¦ $.keyvalue().key ¦ $[*] like_regex "^A" flag "i"
     $[*] starts with "2020" ¦ $[*].datetime() ¦ $[0].datetime("YYYY-DD-MM").type() ¦ $[*] != null
     $[0].datetime() < $[1].datetime() ¦ (1.5).floor() ¦ $."a\tb" ¦ @ ¦ last ¦ $[ ¦ $ ? (1) ¦ $..a`,
+  tsvector:
+    list` ¦ a b ¦ b:2 a:1 ¦ a:3,1A,1 ab:2c b:4B,20000 ¦ 'it''s' é\ x a:1 ¦ a:0 ¦ a: ¦ 'a ¦ ''`,
+  tsquery:
+    list` ¦ a ¦ a:*Ba ¦ !a ¦ a&b ¦ a <-> b ¦ (a|b) & !(ab <2> (a <0> b)) ¦ a b ¦ a & ¦ (a ¦ a <99999> b`,
   inet: ADDRESSES,
   cidr: ADDRESSES,
   bit: BITS,
@@ -83,6 +92,23 @@ export const SAMPLES: Readonly<Record<string, string[]>> = {
   point: list`(1,2) ¦  4 , 6  ¦ (1 2)`,
   path: list`[(0,0),(1,1.5)] ¦ ((0,0),(1,1)) ¦ 1,2,3,4 ¦ [1]`,
   box: list`(0,3),(1,1) ¦ (1,2)`,
+  lseg: list`(0,3),(1,1) ¦ [1,2,3,4] ¦ (1,2)`,
+  polygon: list`((0,3),(1,1),(2,2)) ¦ 1,2 ¦ [(1,2)]`,
+  line: list`{1,2,3} ¦ (0,3),(1,1) ¦ 1,2,1,3 ¦ 1,2,3,2 ¦ {0,0,1} ¦ 1,1,1,1`,
+  circle: list`<(1,2),3> ¦ 9,9,0.5 ¦ ((1,2),-1) ¦ <1>`,
+  money: list`0 ¦ $1,234.505 ¦ (12) ¦ -$.5 ¦ 92233720368547758.07 ¦ 92233720368547758.08 ¦ 1x`,
+  macaddr: list`08:00:2B:01:02:03 ¦ 8:0:2b:1:2:4 ¦ 0800.2b01.0203 ¦ 08:00`,
+  macaddr8: list`08:00:2b:01:02:03 ¦ 08002b01-02030405 ¦ 08:00`,
+  xml: list`a ¦ <a b='1'>&lt;<c/><!-- < --></a> ¦ <a> ¦ <a></b> ¦ <a b></a> ¦ &x;`,
+  tid: list`(1,2) ¦ (4294967295,65535) ¦ (1,65536) ¦ 1`,
+  pg_snapshot: list`1:2: ¦ 10:20:11,11,15 ¦ 2:1: ¦ 1:5:7`,
+  int4range: RANGES.concat("[1,2147483647]"),
+  int8range: RANGES,
+  numrange: RANGES.concat("[1.5,2.25]"),
+  daterange: PERIODS,
+  tstzrange: PERIODS,
+  int4multirange: MULTIRANGES,
+  nummultirange: MULTIRANGES,
   int2vector: list`1 2 ¦ 3`,
   oidvector: list`1 2 ¦ 1 3`,
   _int4:
@@ -102,6 +128,10 @@ const SUBJECTS = list` ¦ abcd ¦ Foo bar_1 baz ¦ aabab ¦ x😀y 12.50 ¦ a%c`
 const EXPRESSIONS =
   list` ¦ a ¦ . ¦ ^.|.$ ¦ (a|ab)(c|bcd)(d*) ¦ \s* ¦ \m(\w)(\w*) ¦ (.)\1 ¦ [[:upper:]\d]+ ¦ [^a-c]{2,}?
   (?<=a)b(?!c) ¦ (?i)FOO ¦ (a)|(b) ¦ ***=. ¦ (?x) a b ¦ (?b)\(a\)\{2\} ¦ \x61\y ¦ ( ¦ a** ¦ [z-a] ¦ a{2,1} ¦ \q ¦ \2 ¦ [a`;
+const PROSE = list`The Fat Rats' tails ¦ foo-bar-beta1 a-1 1-a 1a-b a-b-1 é-a a--b ¦ or x or or y or
+  http://example.com/a/b.html?a=1, example.org:80/a ¦ a.b a.bc e.g. a_b a.com.x a.com1 ¦ a.b-c@example.org a@b
+  -1.234e56 +2 8.3.0 1e5x 2020-01-02 1,000 ¦ -1.2.3 1.5kg 3rd 1/2 ¦ /usr/local/a.txt and/or ./a a..b
+  <a href="d">x</a> <br/> a < b <!-- c --> &amp; <script>a b</script> ¦ x or -"a fat the cat" --z:y (v|w) "open q`;
 const LIKE_PATTERNS =
   list` ¦ % ¦ a% ¦ %B% ¦ _b%d ¦ %a_ ¦ x_y% ¦ a\%c ¦ a#%_ ¦ %ab%ab ¦ ____ ¦ %#"(a|b)+#"% ¦ [a_]%.5_`;
 const NUMBER_TEMPLATES =
@@ -110,6 +140,19 @@ const NUMBER_TEMPLATES =
 
 /** Inputs for single arguments, by a pattern for `name/position/types`. The first entry that fits counts. */
 export const ARGUMENTS: [RegExp, string[]][] = [
+  [/range\/2/, list`[] ¦ (] ¦ () ¦ [`],
+  [/:regconfig$/, list`simple ¦ english`],
+  [/^to_tsquery\/.*:text$/, list`foo-bar:*A ¦ 'fat the rats' <-> the <-> !(x|the) ¦ the ¦ a b`],
+  [
+    /^ts_headline\/(2\/text|3)/,
+    list`HighlightAll=on ¦ StartSel = <, StopSel='> ' ¦ MinWords=0 ¦ a=1`,
+  ],
+  [/(to_ts(vector|query)|^ts_headline)\/.*:text$/, PROSE],
+  [/^jsonb?_to_tsvector\/(1\/json|2)/, list`"all" ¦ ["key", "numeric"] ¦ [] ¦ "x"`],
+  [/^setweight\/1/, list`A ¦ b ¦ D`],
+  [/^ts_filter\/1/, list`{a} ¦ {B,d} ¦ {x}`],
+  [/^ts_rank.*:_float4$/, list`{0.5,-1,0.25,1} ¦ {1,1,1,2} ¦ {1}`],
+  [/^tsquery_phrase\/2/, list`0 ¦ 7`],
   [/^(extract|date_part|date_trunc)\/0/, UNITS],
   [/^(timezone\/0\/text|date_trunc\/2|make_timestamptz\/6)/, ZONES],
   [/^make_(time|date|interval)/, list`1 ¦ 2 ¦ 3 ¦ 7 ¦ 11 ¦ 12 ¦ 30`],

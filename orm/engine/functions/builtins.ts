@@ -30,6 +30,10 @@ import { defineRegexFunctions } from "./regexp.ts";
 import { Registry } from "./registry.ts";
 import { defineStatistics } from "./statistics.ts";
 import { defineTextFunctions } from "./text.ts";
+import { defineTextSearch } from "../text_search/functions.ts";
+import { defineGeometryFunctions } from "./geometry.ts";
+import { defineMoneyFunctions } from "./money.ts";
+import { defineRangeFunctions } from "./range.ts";
 import { defineUtilities } from "./utilities.ts";
 import { defineUuidFunctions } from "./uuid.ts";
 
@@ -68,6 +72,10 @@ export function builtins(): Registry {
   defineRegexFunctions(library);
   defineStatistics(library);
   defineTextFunctions(library);
+  defineTextSearch(library);
+  defineGeometryFunctions(library);
+  defineMoneyFunctions(library);
+  defineRangeFunctions(library);
   defineUtilities(library);
   defineUuidFunctions(library);
   // The casts of jsonb build on those of numeric.

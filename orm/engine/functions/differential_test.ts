@@ -26,6 +26,8 @@ const APPROXIMATE =
 const KNOWN_DIFFERENCES = [
   /[^ -~].*::"char"::"bpchar"/,
   /(@\?|_exists).*'-\$/,
+  /"tsquery" [<>]=? /,
+  /^(?=.*"money").*(1e308|5e-324)/,
   /avg\(.*1e308/,
   /"age".*infinity/,
   /d"\(.*5e-324/,

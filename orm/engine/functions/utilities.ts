@@ -1,8 +1,7 @@
-/** Sizes, log positions, points, and the binary forms as functions. */
+/** Sizes, log positions, and the binary forms as functions. */
 import { Decimal } from "../types/decimal.ts";
 import { invalidParameter, outOfRange, raise } from "../types/errors.ts";
 import * as exact from "../types/exact.ts";
-import type { Point } from "../types/geometry.ts";
 import type { Numeric } from "../types/numeric.ts";
 import { checkInt8 } from "./integer.ts";
 import type { Library } from "./library.ts";
@@ -42,11 +41,6 @@ export function defineUtilities(library: Library): void {
   library.scalar(
     "pg_lsn - pg_lsn as pg_wal_lsn_diff -> numeric",
     (a: bigint, b: bigint) => new Decimal(exact.of(a - b)),
-  );
-  library.scalar("point(float8, float8) -> point", (x, y) => [x, y]);
-  library.scalar(
-    "point <-> point -> float8",
-    (a: Point, b: Point) => Math.hypot(a[0] - b[0], a[1] - b[1]),
   );
   for (
     const prefix of [

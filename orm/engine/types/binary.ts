@@ -89,6 +89,12 @@ export class Reader {
     return this.#bytes.subarray(this.#take(length), this.#at);
   }
 
+  cstring(): string {
+    const text = decodeUtf8(this.bytes(this.#bytes.indexOf(0, this.#at) - this.#at));
+    this.#take(1);
+    return text;
+  }
+
   /** Reads an element or an attribute, with its length. */
   value(type: Type, context: CallContext): Value {
     if (!type.receive) throw noBinaryForm("input", type);
@@ -133,6 +139,10 @@ export class Writer {
     this.#bytes.set(bytes, this.#length);
     this.#length += bytes.length;
     return this;
+  }
+
+  cstring(text: string): this {
+    return this.bytes(encodeUtf8(text)).int(1, 0);
   }
 
   /** Writes an element or an attribute, with its length. */

@@ -1,10 +1,14 @@
-/** Every built-in type but the array types, and nothing else. */
+/** Every built-in type but arrays and ranges, and nothing else. */
 export { int2vector, oidvector } from "./array.ts";
 export { bit, varbit } from "./bit.ts";
 export { bytea, uuid } from "./bytes.ts";
 export { date, time, timestamp, timestamptz, timetz } from "./datetime.ts";
 export { float4, float8 } from "./float.ts";
-export { box, path, point } from "./geometry.ts";
+export { box, circle, line, lseg, path, point, polygon } from "./geometry.ts";
+export * from "./handles.ts";
+export * from "./macaddr.ts";
+export { money } from "./money.ts";
+export { xml } from "./xml.ts";
 export * from "./integer.ts";
 export { interval } from "./interval.ts";
 export { json, jsonb } from "./json.ts";
@@ -14,4 +18,7 @@ export { numeric } from "./numeric.ts";
 export * from "./pseudo.ts";
 export { record } from "./row.ts";
 export { bpchar, char, citext, name, text, varchar } from "./text.ts";
+export { regconfig, regdictionary } from "./regconfig.ts";
+export { tsquery } from "./tsquery.ts";
+export { tsvector } from "./tsvector.ts";
 export * from "./object_ids.ts";

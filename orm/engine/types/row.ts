@@ -22,11 +22,12 @@ function malformed({ text }: Scanner, detail: string): SqlError {
   return new SqlError("22P02", `malformed record literal: "${text}"`, { detail });
 }
 
-function scanField(scanner: Scanner): string | null {
+/** Reads up to one of the characters in `ends`, with quotes and backslashes; nothing at all is NULL. */
+export function scanField(scanner: Scanner, ends: string, error: typeof malformed): string | null {
   const start = scanner.at;
   let text = "";
-  for (let quoted = false; quoted || scanner.peek() !== "," && scanner.peek() !== ")";) {
-    if (scanner.done) throw malformed(scanner, "Unexpected end of input.");
+  for (let quoted = false; quoted || scanner.done || !ends.includes(scanner.peek()!);) {
+    if (scanner.done) throw error(scanner, "Unexpected end of input.");
     const character = scanner.next();
     if (character === "\\") text += scanner.next();
     else if (character !== '"' || quoted && scanner.accept('"')) text += character;
@@ -40,7 +41,7 @@ function parse(fields: readonly Field[], input: string, context: CallContext): S
   if (!scanner.skipSpace().accept("(")) throw malformed(scanner, "Missing left parenthesis.");
   const values = fields.map((field, at) => {
     if (at > 0 && !scanner.accept(",")) throw malformed(scanner, "Too few columns.");
-    const text = scanField(scanner);
+    const text = scanField(scanner, ",)", malformed);
     return text === null ? null : parseField(field, text, context);
   });
   if (!scanner.accept(")")) throw malformed(scanner, "Too many columns.");

@@ -82,6 +82,8 @@ export interface Type<T extends Value = Value> {
   readonly extension?: string;
   /** The type of an array's elements. */
   readonly element?: Type;
+  /** The type of the bounds of a range or a multirange. */
+  readonly subtype?: Type;
   /** The attributes of a composite type. */
   readonly fields?: readonly Field[];
   /** The labels of an enum in order. Its values are the labels. */
