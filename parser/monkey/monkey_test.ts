@@ -676,9 +676,15 @@ Deno.test("macros: not hygienic, nested, and limited", () => {
       ["let m = macro() { 1 / 0 }; m()", "in a macro: division by zero"],
     ] as const
   ) assertThrows(() => runMonkey(source), MonkeySyntaxError, message);
-  assertThrows(() => runMonkey("let m = macro() { while (true) {} }; m()"), MonkeyError, "steps");
+  assertThrows(
+    () => runMonkey("let m = macro() { while (true) {} }; m()", { timeoutMs: Infinity }),
+    MonkeyError,
+    "steps",
+  );
   assertEquals(
-    everywhere("let q = quote(1); for (i in range(2000)) { q = quote(unquote(q) + 1) }"),
+    everywhere(
+      `let q = quote(1); for (i in range(40)) { q = quote(unquote(q)${" + 1".repeat(50)}) }`,
+    ),
     "runtime: the quoted tree nests deeper than 1000 levels",
   );
 });
