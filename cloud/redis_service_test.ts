@@ -252,3 +252,9 @@ Deno.test("`formatReply()` shows replies as redis-cli does", () => {
   assertEquals(formatReply(Array(201).fill(1)).split("\n").at(-1), "… 1 more");
   assert(formatReply(Array(200).fill("x".repeat(10_000))).length < 120_000);
 });
+
+Deno.test("The Redis page runs a long command whole", async () => {
+  await withConsole(async ({ command }) => {
+    assertStringIncludes(await command(`APPEND long ${"x".repeat(20_000)}`), "(integer) 20000");
+  });
+});

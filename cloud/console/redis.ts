@@ -278,7 +278,7 @@ export function redisPage(address: () => RedisAddress | undefined): ConsolePage 
         }
       });
       console.post("/", async (c) => {
-        const command = String((await c.req.formData()).get("command") ?? "").slice(0, MAX_INPUT);
+        const command = String((await c.req.formData()).get("command") ?? "");
         const current = address();
         if (current === undefined || command.trim() === "") return await show(c, { command });
         try {

@@ -92,7 +92,6 @@ export interface OpenRpc {
 
 const TIMEOUT_MS = 5_000;
 const MAX_RESPONSES = 100;
-const MAX_INPUT = 200_000;
 const MAX_INSTANCES = 500;
 /** Messages in messages that a request to begin with shows. */
 const MAX_DEPTH = 3;
@@ -294,7 +293,7 @@ export function rpcPage(open: () => OpenRpc | undefined): ConsolePage {
       );
       console.post("/", async (c) => {
         const form = await c.req.formData();
-        const field = (name: string): string => String(form.get(name) ?? "").slice(0, MAX_INPUT);
+        const field = (name: string): string => String(form.get(name) ?? "");
         const request = field("request").replaceAll("\r\n", "\n");
         return await show(c, { server: field("server"), path: field("method"), request });
       });
