@@ -13,6 +13,7 @@ const DEFAULT_PORTS = {
   "redis-port": 6379,
   "grpc-port": 50_051,
   "etcd-port": 2_379,
+  "sql-port": 5_432,
 } as const;
 
 type Options = Readonly<Record<typeof START_OPTIONS[number], string | undefined>>;

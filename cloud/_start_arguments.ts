@@ -20,6 +20,7 @@ export interface StartArguments {
   grpcPort?: number;
   /** Port of the replicated store, if asked for. */
   etcdPort?: number;
+  sqlPort?: number;
   /** Address to listen on. */
   hostname: string;
   /** Folder for what is kept. */
@@ -47,6 +48,7 @@ export const START_OPTIONS = [
   "redis-port",
   "grpc-port",
   "etcd-port",
+  "sql-port",
   "host",
   "data",
   "password",
@@ -75,6 +77,7 @@ export function parseStart(args: readonly string[]): StartArguments | "help" | "
   const options = {
     grpcPort: readPort("grpc-port", text["grpc-port"]),
     etcdPort: readPort("etcd-port", text["etcd-port"]),
+    sqlPort: readPort("sql-port", text["sql-port"]),
     password,
     passwordFile,
     publicUrl: text["public-url"],

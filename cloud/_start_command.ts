@@ -73,16 +73,6 @@ function createStack(
   }
 }
 
-function servicesOf({ port, filesPort, redisPort, grpcPort, etcdPort }: StartArguments): Service[] {
-  return defaultServices({
-    ...(port === undefined ? {} : { port }),
-    ...(filesPort === undefined ? {} : { filesPort }),
-    ...(redisPort === undefined ? {} : { redisPort }),
-    ...(grpcPort === undefined ? {} : { grpcPort }),
-    ...(etcdPort === undefined ? {} : { etcdPort }),
-  });
-}
-
 function describeRunning(dataDir: string): string {
   const running = findRunning(dataDir);
   const remedy = `stop it with "stop --data ${dataDir}", or choose another folder with --data`;
@@ -98,7 +88,7 @@ function describeRunning(dataDir: string): string {
 export async function start(options: StartArguments): Promise<number> {
   const { dataDir } = options;
   const password = await readPassword(options);
-  const services = servicesOf(options);
+  const services = defaultServices(options);
   const target = options.log ?? join(resolve(dataDir), LOG_FILE);
   const isOnOutput = target === "-";
   const { promise: ended, resolve: end } = Promise.withResolvers<number>();

@@ -36,6 +36,7 @@ Options of start:
   --redis-port <number>   Port of the Redis server.            [default: 6379]
   --grpc-port <number>    Port of gRPC and the registry.       [default: 50051]
   --etcd-port <number>    Port of the replicated store.        [default: 2379]
+  --sql-port <number>     Port of the SQL engine.              [default: 5432]
                           0 stands for any. A folder's first start takes the
                           next free port where a default is taken; from then on
                           the folder keeps its ports.

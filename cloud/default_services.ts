@@ -10,20 +10,23 @@ import { raftService } from "./raft_service.ts";
 import { redisService } from "./redis_service.ts";
 import { rpcService } from "./rpc_service.ts";
 import type { Service } from "./service.ts";
+import { sqlService } from "./sql_service.ts";
 import { webConsole } from "./web_console.ts";
 
 /** Ports of {@linkcode defaultServices}; each that is left out has a default that may move. */
 export interface DefaultServicesOptions {
   /** Port of the console. */
-  port?: number;
+  port?: number | undefined;
   /** Port of the file host. */
-  filesPort?: number;
+  filesPort?: number | undefined;
   /** Port of the Redis server. */
-  redisPort?: number;
+  redisPort?: number | undefined;
   /** Port of gRPC and the registry; where another port is 0 and this is left out, any. */
-  grpcPort?: number;
+  grpcPort?: number | undefined;
   /** Port of etcd's API; where another port is 0 and this is left out, any. */
-  etcdPort?: number;
+  etcdPort?: number | undefined;
+  /** Port of the SQL engine; where another port is 0 and this is left out, any. */
+  sqlPort?: number | undefined;
 }
 
 /**
@@ -35,11 +38,13 @@ export function defaultServices(options: DefaultServicesOptions = {}): Service[]
   const isAnywhere = port === 0 || filesPort === 0 || redisPort === 0;
   const grpcPort = options.grpcPort ?? (isAnywhere ? 0 : undefined);
   const etcdPort = options.etcdPort ?? (isAnywhere ? 0 : undefined);
+  const sqlPort = options.sqlPort ?? (isAnywhere ? 0 : undefined);
   return [
     fileHost(filesPort === undefined ? {} : { port: filesPort }),
     redisService(redisPort === undefined ? {} : { port: redisPort }),
     kvService(),
     ormService(),
+    sqlService(sqlPort === undefined ? {} : { port: sqlPort }),
     gitService(),
     proxyService(),
     rpcService(grpcPort === undefined ? {} : { port: grpcPort }),

@@ -36,5 +36,6 @@ export * from "./redis_service.ts";
 export * from "./rpc_service.ts";
 export * from "./service.ts";
 export * from "./service_app.ts";
+export * from "./sql_service.ts";
 export * from "./stack.ts";
 export * from "./web_console.ts";

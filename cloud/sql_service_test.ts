@@ -1,0 +1,84 @@
+import {
+  assert,
+  assertEquals,
+  assertMatch,
+  assertRejects,
+  assertStringIncludes,
+} from "@std/assert";
+import { Engine } from "../orm/engine/mod.ts";
+import { PostgresConnection } from "../orm/postgres/mod.ts";
+import { sqlService } from "./sql_service.ts";
+import { Stack } from "./stack.ts";
+import { webConsole } from "./web_console.ts";
+
+async function start(options: { password?: string } = {}) {
+  const resources = new AsyncDisposableStack();
+  const dataDir = await Deno.makeTempDir();
+  resources.defer(() => Deno.remove(dataDir, { recursive: true }));
+  const [service, console] = [sqlService({ port: 0 }), webConsole({ port: 0 })];
+  await resources.use(new Stack([service, console], { dataDir, ...options })).start();
+  const page = `${console.endpoints[0]!.url}sql`;
+  return Object.assign(resources, {
+    service,
+    dataDir,
+    connect: (password = "postgres") =>
+      PostgresConnection.connect(
+        service.endpoints[0]!.url.replace("//", `//postgres:${password}@`),
+      ),
+    get: async (rest = "") => await (await fetch(page + rest)).text(),
+    async post(statement: string, action = "run") {
+      const body = new URLSearchParams({ statement, do: action });
+      return await (await fetch(page, { method: "POST", body })).text();
+    },
+  });
+}
+
+Deno.test("The SQL engine's page runs, explains and exports statements", async () => {
+  await using stack = await start();
+  const made = await stack.post(`CREATE TABLE "<b>" (n int PRIMARY KEY, s text DEFAULT '<i>x');
+    INSERT INTO "<b>" SELECT generate_series(1, 600)`);
+  assertStringIncludes(made, "Done: 600 rows changed.");
+  assert(!made.includes("<b>") && !made.includes("<i>x"));
+  assertStringIncludes(await stack.get("?view=structure"), "CREATE UNIQUE INDEX");
+  assertStringIncludes(await stack.get("?table=pg_authid"), "There is no table pg_authid");
+  assertMatch(
+    await stack.post('DELETE FROM "<b>" WHERE n % 100 = 0', "explain"),
+    /\d estimated[^]*>6 actual/,
+  );
+  assertStringIncludes(
+    await stack.post('SELECT 1; DELETE FROM "<b>"; COMMIT', "explain"),
+    "one statement",
+  );
+  assertStringIncludes(await stack.post('BEGIN; DELETE FROM "<b>"'), "has no COMMIT");
+  assertStringIncludes(await stack.post('DELETE FROM "<b>" RETURNING n', "csv"), "25006");
+  assertStringIncludes(
+    await stack.post(`DELETE FROM "<b>"${" ".repeat(100_000)}WHERE false`),
+    "longer than",
+  );
+  const rows = JSON.parse(await stack.get('/export?format=json&table="<b>"'));
+  assertEquals([rows.length, rows[599]], [600, { n: 600, s: "<i>x" }]);
+});
+
+Deno.test("The SQL engine's page shows who locks a table that it cannot read", async () => {
+  await using stack = await start();
+  await using client = await stack.connect();
+  await client.script("CREATE TABLE jobs ()");
+  await client.script("BEGIN; LOCK jobs");
+  assertMatch(
+    await stack.get(),
+    /55P03[^]*idle in transaction[^]*>jobs<.*AccessExclusiveLock.*held/,
+  );
+});
+
+Deno.test("The SQL service takes the stack's password, and backs up what is committed", async () => {
+  await using stack = await start({ password: "sesame" });
+  assert(!JSON.stringify(stack.service.endpoints).includes("sesame"));
+  await assertRejects(() => stack.connect(), Error, "password authentication failed");
+  await using client = await stack.connect("sesame");
+  await client.script("CREATE TABLE t AS SELECT 1 AS n");
+  await client.script("BEGIN; INSERT INTO t VALUES (2)");
+  const folder = await Deno.makeTempDir({ dir: stack.dataDir });
+  await stack.service.backup!(folder);
+  await using copy = await Engine.open(folder);
+  assertEquals((await copy.query("TABLE t")).rows, [{ n: 1 }]);
+});
