@@ -4,6 +4,7 @@
  * @module
  */
 import { type ByteString, fromByteString, toByteString } from "./_bytes.ts";
+import type { Commit } from "./objects/objects.ts";
 
 const UTF8 = /^utf-?8$/i;
 const LATIN1 = /^(iso[-_]?8859[-_]1|iso[-_]8859[-_]1:1987|latin[-_]?1|l1|cp819)$/i;
@@ -76,4 +77,23 @@ function encode(text: string, encoding: string): ByteString | undefined {
 export function reencode(text: ByteString, from: string, to: string): ByteString | undefined {
   const decoded = decode(text, from);
   return decoded === undefined ? undefined : encode(decoded, to);
+}
+
+/** A commit with its message and its people in another encoding, where that can be. */
+export function reencodeCommit(commit: Commit, encoding: ByteString, raw = false): Commit {
+  const own = commit.extra.find(([key]) => key === "encoding")?.[1];
+  if (encoding === "" || sameEncoding(own ?? "UTF-8", encoding)) return commit;
+  const convert = (text: ByteString): ByteString | undefined =>
+    reencode(text, own ?? "UTF-8", encoding);
+  const message = convert(commit.message),
+    author = convert(commit.author),
+    committer = convert(commit.committer);
+  if (message === undefined || author === undefined || committer === undefined) return commit;
+  // What is shown raw names the encoding it is shown in.
+  const extra: Commit["extra"] = !raw
+    ? commit.extra
+    : commit.extra.flatMap(([key, value]): [ByteString, ByteString][] =>
+      key !== "encoding" ? [[key, value]] : sameEncoding(encoding, "UTF-8") ? [] : [[key, encoding]]
+    );
+  return { ...commit, message, author, committer, extra };
 }

@@ -3,15 +3,46 @@
  *
  * @module
  */
-import { type ByteString, decodeText, encodeText, fromByteString } from "./_bytes.ts";
+import { type ByteString, decodeText, encodeText, toByteString } from "./_bytes.ts";
 import { directoryName, exists } from "./_files.ts";
+import { type ProcessOptions, withProcess } from "./_process.ts";
 import { environmentWith } from "./_program.ts";
-import { Exit } from "./commands/_context.ts";
-import { parseOverride, runCommand } from "./commands/main.ts";
+import { runCommand } from "./commands/main.ts";
+import { canonicalKey } from "./config.ts";
+import { reencodeCommit } from "./encoding.ts";
 import { GitError } from "./errors.ts";
+import { unmergedPaths } from "./index_file.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
+import { readBlob, readCommit } from "./objects/object_store.ts";
+import { parseSignature } from "./objects/objects.ts";
 import { status, type StatusEntry, type StatusOptions } from "./porcelain.ts";
 import { absolutePath, OTHER_REPOSITORY, Repository } from "./repository.ts";
+import { walkCommits } from "./rev_list.ts";
+import { currentBranch } from "./transport/remote.ts";
+import { configuredTrack, createBranch } from "./verbs/_create_branch.ts";
+import { completeCheckout } from "./verbs/_lfs.ts";
+import type { Outcome } from "./verbs/_nested.ts";
+import { makePathspec, parseRevs } from "./verbs/_revisions.ts";
+import { checkSettings, exportSettings } from "./verbs/_settings.ts";
+import { add } from "./verbs/add.ts";
+import { Bisect, FOUND } from "./verbs/bisect.ts";
+import { deleteBranches } from "./verbs/branch.ts";
+import { resumePick, startPick } from "./verbs/cherry_pick.ts";
+import { cloneAndCheckOut, leaveRepository } from "./verbs/clone.ts";
+import { makeCommit } from "./verbs/commit.ts";
+import { Context, Exit, type GlobalOptions, refuse } from "./verbs/context.ts";
+import { fetchRefs } from "./verbs/fetch.ts";
+import { init } from "./verbs/init.ts";
+import { endMerge, mergeRevisions } from "./verbs/merge.ts";
+import { pull } from "./verbs/pull.ts";
+import { pushRefs } from "./verbs/push.ts";
+import { rebase, resumeRebase } from "./verbs/rebase.ts";
+import { remove } from "./verbs/remove.ts";
+import { reset } from "./verbs/reset.ts";
+import { restore } from "./verbs/restore.ts";
+import { findStash, popStash, pushStash } from "./verbs/stash.ts";
+import { switchBranch, switchTarget } from "./verbs/switch.ts";
+import { deleteTags, makeTag } from "./verbs/tag.ts";
 
 /** Options of {@linkcode Git.open}, {@linkcode Git.init} and {@linkcode Git.clone}. */
 export interface GitOptions {
@@ -43,41 +74,76 @@ export interface CommitSummary {
   message: string;
 }
 
-const UNDER_WAY = {
-  "rebase-merge": "rebase",
-  "MERGE_HEAD": "merge",
-  "CHERRY_PICK_HEAD": "cherry-pick",
-  "REVERT_HEAD": "revert",
-};
+type Verb<T> = (context: Context) => T | Promise<T>;
 
-/** Options as arguments; `known` gives the long option of each. */
-function flags<T extends object>(options: T, known: Record<keyof T, string>): string[] {
-  return Object.entries(options).flatMap(([key, value]) => {
-    if (!Object.hasOwn(known, key)) throw new GitError("usage", `unknown option '${key}'`);
-    return value === undefined || value === false
-      ? []
-      : `--${known[key as keyof T]}${value === true ? "" : `=${value}`}`;
-  });
+/** Continues or aborts whichever operation has stopped. */
+function resume(context: Context, step: "continue" | "abort"): number | Promise<number> {
+  const has = (file: string) => exists(context.gitPath(file));
+  if (has("rebase-merge")) return resumeRebase(context, step);
+  if (has("MERGE_HEAD")) return endMerge(context, step);
+  if (has("CHERRY_PICK_HEAD")) return resumePick(context, "cherry-pick", step);
+  if (has("REVERT_HEAD")) return resumePick(context, "revert", step);
+  throw new GitError("usage", "no merge, rebase, cherry-pick or revert is in progress");
 }
 
-/** Names as arguments: none may pass for an option. */
-function names(...words: (string | undefined)[]): string[] {
-  const given = words.filter((word) => word !== undefined);
-  const bad = given.find((word) => typeof word !== "string" || /^(-|$)/.test(word));
-  if (bad !== undefined) throw new GitError("invalid", `'${bad}' is not a valid name`);
-  return given;
+function expectSuccess(code: number): void {
+  if (code !== 0) throw new Exit(code);
+}
+
+/** The error for a verb or command that failed, with what it printed as the message. */
+function failure({ code, out, err, error }: Outcome): GitError {
+  const cause = error instanceof Exit ? error.cause : error;
+  return new GitError(
+    cause instanceof GitError ? cause.code : code === 129 ? "usage" : "refused",
+    decodeText(err || out).trim() || `failed with exit code ${code}`,
+    { cause },
+  );
+}
+
+/** Refuses unknown options, and turns text into byte strings. */
+function checked<T extends object>(options: T, ...known: (keyof T)[]): T {
+  return Object.fromEntries(
+    Object.entries(options).map(([key, value]) => {
+      if (!known.includes(key as keyof T)) throw new GitError("usage", `unknown option '${key}'`);
+      return [key, typeof value === "string" ? encodeText(value) : value];
+    }),
+  ) as T;
+}
+
+/** A name as a byte string. It may not pass for an option of a hook or of `ssh`. */
+function nameOf(text: string): ByteString {
+  if (typeof text !== "string" || /^(-|$)/.test(text)) {
+    throw new GitError("invalid", `'${text}' is not a valid name`);
+  }
+  return encodeText(text);
+}
+
+function idOf(context: Context, revision: string): ObjectId {
+  return context.tryRevision(nameOf(revision)) ??
+    refuse("not_found", `unknown revision '${encodeText(revision)}'`);
+}
+
+function summaryOf({ objects }: Repository, id: ObjectId): CommitSummary {
+  const { parents, author, message } = reencodeCommit(readCommit(objects, id), "UTF-8");
+  const { name, email, time } = parseSignature(author);
+  return {
+    id,
+    parents: [...parents],
+    author: { name: decodeText(name), email: decodeText(email), date: new Date(time * 1000) },
+    message: decodeText(message),
+  };
 }
 
 function literal(paths: readonly string[]): string[] {
   if (!Array.isArray(paths) || paths.length === 0 || paths.includes("")) {
     throw new GitError("usage", 'expected an array of paths; ["."] is everything');
   }
-  return ["--", ...paths.map((path) => `:(literal)${path}`)];
+  return paths.map((path) => `:(literal)${encodeText(path)}`);
 }
 
 /**
- * A repository, with text for names, paths and messages. Each method runs the code of the command
- * inside this process, so settings, hooks, reflogs, submodules and LFS behave as they do there. Calls on
+ * A repository, with text for names, paths and messages. Each method calls the same verb as the
+ * command does, so settings, hooks, reflogs, submodules and LFS behave as they do there. Calls on
  * one instance run in order. No editor or prompt opens, and nothing needs closing.
  *
  * Methods reject with {@linkcode GitError}, whose message is Git's.
@@ -100,11 +166,11 @@ export class Git {
   /** The top of the worktree, or the directory of a bare repository. */
   readonly directory: string;
   readonly #env: Record<string, string>;
-  readonly #settings: string[];
+  readonly #settings: GlobalOptions["overrides"];
   #queue: Promise<unknown> = Promise.resolve();
 
   private constructor(directory: string, { config, env, hooks, ...unknown }: GitOptions) {
-    flags(unknown, {});
+    checked(unknown);
     this.directory = decodeText(absolutePath(encodeText(directory)));
     this.#env = {
       ...env ?? environmentWith(OTHER_REPOSITORY),
@@ -114,14 +180,14 @@ export class Git {
     this.#settings = Object.entries({
       ...config,
       ...(hooks === false && { "core.hooksPath": "/dev/null" }),
-    }).flatMap((setting) => ["-c", setting.join("=")]);
+    }).map(([key, value]) => [canonicalKey(encodeText(key)), encodeText(value)]);
   }
 
   /** Opens the repository at a directory. */
   static async open(directory: string, options: GitOptions = {}): Promise<Git> {
     Repository.open(directory).close();
     const git = new Git(directory, options);
-    await git.run(["rev-parse"]);
+    await git.#call((context) => checkSettings(context, "rev-parse"));
     return git;
   }
 
@@ -132,11 +198,15 @@ export class Git {
       {},
   ): Promise<Git> {
     const git = new Git(directory, options);
-    await git.#bytes([
-      "init",
-      ...flags({ bare, initialBranch }, { bare: "bare", initialBranch: "initial-branch" }),
-      git.directory,
-    ], { cwd: Deno.cwd() });
+    await git.#call(
+      (context) =>
+        init(context, encodeText(git.directory), {
+          bare,
+          initialBranch: initialBranch && nameOf(initialBranch),
+          quiet: true,
+        }),
+      Deno.cwd(),
+    );
     return git;
   }
 
@@ -152,101 +222,146 @@ export class Git {
     } = {},
   ): Promise<Git> {
     const git = new Git(directory, options);
-    await git.#bytes([
-      "clone",
-      "-q",
-      ...flags({ bare, branch, depth, submodules }, {
-        bare: "bare",
-        branch: "branch",
-        depth: "depth",
-        submodules: "recurse-submodules",
-      }),
-      ...names(url),
-      git.directory,
-    ], { cwd: Deno.cwd() });
+    const request = {
+      bare,
+      branch: branch && nameOf(branch),
+      depth: depth?.toString(),
+      submodules: submodules ? ["."] : [],
+      quiet: true,
+    };
+    await git.#call(async (context) => {
+      leaveRepository();
+      expectSuccess(
+        await cloneAndCheckOut(context, nameOf(url), encodeText(git.directory), request),
+      );
+    }, Deno.cwd());
     return git;
   }
 
-  #bytes(
-    args: readonly string[],
-    { cwd = this.directory, input = "", tolerated = 0 } = {},
-  ): Promise<ByteString> {
-    const result = this.#queue.then(async () => {
-      const { code, out, err, error } = await runCommand(
-        [...this.#settings, ...args].map(encodeText),
-        { cwd, env: this.#env, input: new TextEncoder().encode(input) },
-      );
-      if (code === 0 || (code === tolerated && err === "")) return out;
-      const cause = error instanceof Exit ? error.cause : error;
-      throw new GitError(
-        cause instanceof GitError ? cause.code : code === 129 ? "usage" : "refused",
-        decodeText(err || out).trim() || `git ${args[0]} failed`,
-        { cause },
-      );
-    });
+  /** Waits for earlier calls, then runs with this instance's directory, environment and settings. */
+  #enter<T>(options: Partial<ProcessOptions>, run: () => Promise<T>): Promise<T> {
+    const result = this.#queue.then(() =>
+      withProcess(
+        { cwd: this.directory, env: this.#env, input: new Uint8Array(), ...options },
+        () => {
+          exportSettings(this.#settings);
+          return run();
+        },
+      )
+    );
     this.#queue = result.catch(() => {});
     return result;
   }
 
-  /** Runs any command, such as `["diff", "--stat"]`; returns its output. Arguments are not checked. */
-  async run(args: readonly string[], input = ""): Promise<string> {
-    return decodeText(await this.#bytes(args, { input }));
+  /** Calls a verb in a new context. */
+  #call<T>(verb: Verb<T>, cwd = this.directory): Promise<T> {
+    let out = "", err = "";
+    return this.#enter({
+      cwd,
+      out: (data) => out += toByteString(data),
+      err: (data) => err += toByteString(data),
+    }, async () => {
+      const context = new Context(undefined, runCommand);
+      try {
+        try {
+          return await verb(context);
+        } finally {
+          context.flush();
+          if (context.missingLfsBlobs.length > 0) await completeCheckout(context);
+        }
+      } catch (error) {
+        if (error instanceof Exit) {
+          throw failure({ code: error.code, out, err: err + error.text, error });
+        }
+        throw error instanceof GitError
+          ? failure({ code: 128, out, err: err + error.message, error })
+          : error;
+      } finally {
+        context.close();
+      }
+    });
   }
 
-  async #lines(...args: string[]): Promise<string[]> {
-    return (await this.run(args)).split("\n").slice(0, -1);
+  /** Calls the verb of a command, and fails unless its exit code is 0. */
+  #perform(command: string, verb: Verb<number>): Promise<void> {
+    return this.#call(async (context) => {
+      checkSettings(context, command);
+      expectSuccess(await verb(context));
+    });
+  }
+
+  /** Runs any command, such as `["diff", "--stat"]`; returns its output. Arguments are not checked. */
+  async run(args: readonly string[], input = ""): Promise<string> {
+    const outcome = await this.#enter(
+      { input: new TextEncoder().encode(input) },
+      () => runCommand(args.map(encodeText), { cwd: this.directory, env: environmentWith() }),
+    );
+    if (outcome.code !== 0) throw failure(outcome);
+    return decodeText(outcome.out);
+  }
+
+  #refNames(prefix: string): Promise<string[]> {
+    return this.#call(({ repo }) =>
+      repo.refs.list(prefix).filter(({ broken }) => !broken).map(({ name }) =>
+        decodeText(name.slice(prefix.length))
+      )
+    );
   }
 
   /** The id that a revision means. */
-  async resolve(revision: string): Promise<ObjectId> {
-    const id =
-      (await this.#bytes(["rev-parse", "-q", "--verify", ...names(revision)], { tolerated: 1 }))
-        .trim();
-    if (id === "") throw new GitError("not_found", `unknown revision '${revision}'`);
-    return id;
+  resolve(revision: string): Promise<ObjectId> {
+    return this.#call((context) => idOf(context, revision));
   }
 
   /** The paths that differ between `HEAD`, the index and the worktree. */
-  async status(options: StatusOptions = {}): Promise<StatusEntry[]> {
-    await this.#queue;
-    const overrides = this.#settings.filter((word) => word !== "-c").map(encodeText).map(
-      parseOverride,
+  status(options: StatusOptions = {}): Promise<StatusEntry[]> {
+    return this.#call(({ repo }) =>
+      status(repo, options).map((entry) => ({ ...entry, path: decodeText(entry.path) }))
     );
-    const get = (name: string) => this.#env[name] && encodeText(this.#env[name]);
-    using repository = Repository.open(this.directory, { environment: { get }, overrides });
-    return status(repository, options).map((entry) => ({ ...entry, path: decodeText(entry.path) }));
   }
 
   /** Stages new, changed and deleted files at or below paths; `force` takes ignored ones too. */
-  async stage(paths: readonly string[], options: { force?: boolean } = {}): Promise<void> {
-    await this.run(["add", ...flags(options, { force: "force" }), ...literal(paths)]);
+  stage(paths: readonly string[], options: { force?: boolean } = {}): Promise<void> {
+    return this.#perform(
+      "add",
+      (context) => add(context, literal(paths), checked(options, "force")),
+    );
   }
 
   /** Makes paths of the index as `HEAD` has them. */
-  async unstage(paths: readonly string[]): Promise<void> {
-    await this.run(["reset", "-q", ...literal(paths)]);
+  unstage(paths: readonly string[]): Promise<void> {
+    return this.#perform(
+      "reset",
+      (context) => reset(context, "mixed", "HEAD", literal(paths), { quiet: true }),
+    );
   }
 
   /** Removes paths from the index and, unless `cached`, from the worktree; `force` even with changes. */
-  async remove(
+  remove(
     paths: readonly string[],
     options: { cached?: boolean; force?: boolean } = {},
   ): Promise<void> {
-    await this.run([
+    return this.#perform(
       "rm",
-      "-r",
-      ...flags(options, { cached: "cached", force: "force" }),
-      ...literal(paths),
-    ]);
+      (context) =>
+        remove(context, literal(paths), {
+          ...checked(options, "cached", "force"),
+          recursive: true,
+        }),
+    );
   }
 
   /** Overwrites files with their content in the index, or in the revision `source`. */
   async restore(paths: readonly string[], options: { source?: string } = {}): Promise<void> {
-    await this.run(["restore", ...flags(options, { source: "source" }), ...literal(paths)]);
+    const { source } = checked(options, "source");
+    await this.#perform(
+      "restore",
+      (context) => restore(context, literal(paths), { source, worktree: true }),
+    );
   }
 
   /** Commits the index, or with `all` every tracked change. `author` is `Name <mail>`. */
-  async commit(
+  commit(
     message: string,
     options: {
       all?: boolean;
@@ -256,54 +371,48 @@ export class Git {
       sign?: boolean;
     } = {},
   ): Promise<ObjectId> {
-    const done = this.run([
-      "commit",
-      "-qF-",
-      ...flags(options, {
-        all: "all",
-        amend: "amend",
-        allowEmpty: "allow-empty",
-        author: "author",
-        sign: "gpg-sign",
-      }),
-    ], message);
-    return (await Promise.all([done, this.resolve("HEAD")]))[1];
+    return this.#call((context) => {
+      const { sign, ...rest } = checked(options, "all", "amend", "allowEmpty", "author", "sign");
+      checkSettings(context, "commit");
+      expectSuccess(
+        makeCommit(context, {
+          ...rest,
+          gpgSign: sign,
+          message: [encodeText(message)],
+          quiet: true,
+        }),
+      );
+      return idOf(context, "HEAD");
+    });
   }
 
   /** The commits of a revision or range, newest first. */
-  async log(
+  log(
     revision = "HEAD",
     { paths, ...options }: { limit?: number; paths?: readonly string[] } = {},
   ): Promise<CommitSummary[]> {
-    const text = await this.run([
-      "log",
-      "-z",
-      "--no-show-signature",
-      "--encoding=UTF-8",
-      "--format=%H%n%P%n%an%n%ae%n%aI%n%B",
-      ...flags(options, { limit: "max-count" }),
-      ...names(revision),
-      ...(paths ? literal(paths) : ["--"]),
-    ]);
-    return text.split("\0").slice(0, -1).map((record) => {
-      const [id = "", parents = "", name = "", email = "", date = "", ...message] = record.split(
-        "\n",
-      );
-      return {
-        id,
-        parents: parents.split(" ").filter(Boolean),
-        author: { name, email, date: new Date(date) },
-        message: message.join("\n"),
-      };
+    return this.#call((context) => {
+      const { limit = Infinity } = checked(options, "limit");
+      const { include, exclude } = parseRevs(context, [nameOf(revision), "--"]);
+      const commitOf = (id: ObjectId) => context.tryCommit(id) ?? [];
+      const found: CommitSummary[] = [];
+      const walk = walkCommits(context.repo.objects, {
+        include: include.flatMap(({ id }) => commitOf(id)),
+        exclude: exclude.flatMap(commitOf),
+        pathspec: paths && makePathspec(context, literal(paths)),
+      });
+      for (const { id } of walk) {
+        if (found.length >= limit) break;
+        found.push(summaryOf(context.repo, id));
+      }
+      return found;
     });
   }
 
   /** The bytes of a file as a revision stores them. */
-  async readFile(revision: string, path: string): Promise<Uint8Array> {
-    return new Uint8Array(
-      fromByteString(
-        await this.#bytes(["cat-file", "blob", await this.resolve(`${revision}:${path}`)]),
-      ),
+  readFile(revision: string, path: string): Promise<Uint8Array> {
+    return this.#call((context) =>
+      new Uint8Array(readBlob(context.repo.objects, idOf(context, `${revision}:${path}`)))
     );
   }
 
@@ -314,33 +423,40 @@ export class Git {
 
   /** The branch that is checked out; `undefined` when `HEAD` is detached. */
   async currentBranch(): Promise<string | undefined> {
-    return (await this.#lines("branch", "--show-current"))[0];
+    const name = await this.#call(({ repo }) => currentBranch(repo));
+    return name && decodeText(name);
   }
 
   /** The names of the local branches. */
   branches(): Promise<string[]> {
-    return this.#lines("for-each-ref", "--format=%(refname:lstrip=2)", "refs/heads");
+    return this.#refNames("refs/heads/");
   }
 
   /** Makes a branch at `start` (default `HEAD`), or deletes it. */
-  async branch(
+  branch(
     name: string,
     { start, ...options }: { start?: string; delete?: boolean; force?: boolean } = {},
   ): Promise<void> {
-    await this.run([
-      "branch",
-      ...flags(options, { delete: "delete", force: "force" }),
-      ...names(name, start),
-    ]);
+    return this.#perform("branch", (context) => {
+      const { force = false } = checked(options, "delete", "force");
+      if (options.delete) return deleteBranches(context, [nameOf(name)], { force });
+      createBranch(context, nameOf(name), nameOf(start ?? "HEAD"), {
+        force,
+        reflog: false,
+        quiet: true,
+        track: configuredTrack(context.config),
+      });
+      return 0;
+    });
   }
 
   /** The names of the tags. */
   tags(): Promise<string[]> {
-    return this.#lines("tag", "--no-column");
+    return this.#refNames("refs/tags/");
   }
 
   /** Makes a tag at `target` (default `HEAD`), an annotated one with `message`; or deletes it. */
-  async tag(
+  tag(
     name: string,
     { target, ...options }: {
       target?: string;
@@ -349,53 +465,59 @@ export class Git {
       force?: boolean;
     } = {},
   ): Promise<void> {
-    await this.run([
-      "tag",
-      ...flags(options, { message: "message", delete: "delete", force: "force" }),
-      ...names(name, target),
-    ]);
+    return this.#perform("tag", (context) => {
+      const { message, force } = checked(options, "message", "delete", "force");
+      if (options.delete) return deleteTags(context, [nameOf(name)]);
+      return makeTag(context, nameOf(name), nameOf(target ?? "HEAD"), {
+        force,
+        message: message === undefined ? [] : [message],
+      });
+    });
   }
 
   /** Switches to a branch or commit. A branch that only a remote has is made from there. */
-  async checkout(
+  checkout(
     revision: string,
     { create, ...options }: { create?: boolean; force?: boolean } = {},
   ): Promise<void> {
-    await this.run([
-      "checkout",
-      "-q",
-      ...flags(options, { force: "force" }),
-      ...(create ? ["-b"] : []),
-      ...names(revision),
-      "--",
-    ]);
+    return this.#perform("checkout", (context) => {
+      const request = { ...checked(options, "force"), quiet: true };
+      return switchBranch(
+        context,
+        ...switchTarget(context, nameOf(revision), create ?? false, request),
+      );
+    });
   }
 
   /** Moves the current branch, and as much of index and worktree as `mode` says. */
   async reset(revision: string, mode: "soft" | "mixed" | "hard" | "keep" = "mixed"): Promise<void> {
-    await this.run(["reset", "-q", `--${mode}`, ...names(revision), "--"]);
+    if (!["soft", "mixed", "hard", "keep"].includes(mode)) {
+      throw new GitError("usage", `unknown mode '${mode}'`);
+    }
+    await this.#perform(
+      "reset",
+      (context) => reset(context, mode, nameOf(revision), [], { quiet: true }),
+    );
   }
 
-  async #integrate(...args: string[]): Promise<Integration> {
-    const unmerged = () => this.run(["ls-files", "-uz"]);
-    const [before, failure, after] = await Promise.all([
-      unmerged(),
-      this.run(args).then(() => undefined, (error) => error),
-      unmerged(),
-    ]);
-    if (failure !== undefined && (before !== "" || after === "")) throw failure;
-    return {
-      head: await this.resolve("HEAD"),
-      conflicts: [
-        ...new Set(
-          after.split("\0").slice(0, -1).map((line) => line.slice(line.indexOf("\t") + 1)),
-        ),
-      ],
-    };
+  /** Calls a verb for which stopping at new conflicts is a result. */
+  #integrate(command: string, verb: Verb<number>): Promise<Integration> {
+    return this.#call(async (context) => {
+      checkSettings(context, command);
+      const conflicts = () => unmergedPaths(context.repo.readIndex()).map(decodeText);
+      const hadConflicts = conflicts().length > 0;
+      try {
+        expectSuccess(await verb(context));
+      } catch (error) {
+        if (!(error instanceof Exit)) throw error;
+        if (error.code !== 0 && (hadConflicts || conflicts().length === 0)) throw error;
+      }
+      return { head: idOf(context, "HEAD"), conflicts: conflicts() };
+    });
   }
 
   /** Merges a revision into the current branch. */
-  async merge(
+  merge(
     revision: string,
     options: {
       message?: string;
@@ -404,81 +526,80 @@ export class Git {
       squash?: boolean;
     } = {},
   ): Promise<Integration> {
-    return await this.#integrate(
-      "merge",
-      ...flags(options, {
-        message: "message",
-        noFastForward: "no-ff",
-        fastForwardOnly: "ff-only",
-        squash: "squash",
-      }),
-      ...names(revision),
-    );
+    return this.#integrate("merge", (context) => {
+      const { message, squash } = checked(
+        options,
+        "message",
+        "noFastForward",
+        "fastForwardOnly",
+        "squash",
+      );
+      return mergeRevisions(context, [nameOf(revision)], {
+        squash,
+        message: message === undefined ? [] : [message],
+        fastForward: options.fastForwardOnly ? "only" : options.noFastForward ? "no" : undefined,
+      });
+    });
   }
 
   /** Replays the commits that `upstream` lacks on top of it, or of `onto`. */
-  async rebase(
+  rebase(
     upstream: string,
     options: { onto?: string; autostash?: boolean } = {},
   ): Promise<Integration> {
-    return await this.#integrate(
+    return this.#integrate(
       "rebase",
-      ...flags(options, { onto: "onto", autostash: "autostash" }),
-      ...names(upstream),
+      (context) => rebase(context, [nameOf(upstream)], checked(options, "onto", "autostash")),
     );
   }
 
   /** Applies a commit or a range; `mainline` is the parent that a merge is compared with. */
-  async cherryPick(revision: string, options: { mainline?: number } = {}): Promise<Integration> {
-    return await this.#integrate(
+  cherryPick(revision: string, options: { mainline?: number } = {}): Promise<Integration> {
+    return this.#integrate(
       "cherry-pick",
-      ...flags(options, { mainline: "mainline" }),
-      ...names(revision),
+      (context) =>
+        startPick(
+          context,
+          "cherry-pick",
+          { names: [nameOf(revision)] },
+          checked(options, "mainline"),
+        ),
     );
   }
 
   /** Undoes a commit or a range by new commits. */
-  async revert(revision: string, options: { mainline?: number } = {}): Promise<Integration> {
-    return await this.#integrate(
+  revert(revision: string, options: { mainline?: number } = {}): Promise<Integration> {
+    return this.#integrate(
       "revert",
-      ...flags(options, { mainline: "mainline" }),
-      ...names(revision),
+      (context) =>
+        startPick(context, "revert", { names: [nameOf(revision)] }, checked(options, "mainline")),
     );
-  }
-
-  async #underWay(): Promise<string> {
-    const [gitDir] = await this.#lines("rev-parse", "--absolute-git-dir");
-    const found = Object.entries(UNDER_WAY).find(([file]) =>
-      exists(encodeText(`${gitDir}/${file}`))
-    );
-    if (found === undefined) {
-      throw new GitError("usage", "no merge, rebase, cherry-pick or revert is in progress");
-    }
-    return found[1];
   }
 
   /** Goes on with the merge, rebase, cherry-pick or revert whose conflicts are now staged. */
-  async continue(): Promise<Integration> {
-    return await this.#integrate(await this.#underWay(), "--continue");
+  continue(): Promise<Integration> {
+    return this.#integrate("commit", (context) => resume(context, "continue"));
   }
 
   /** Gives it up instead. */
-  async abort(): Promise<void> {
-    await this.run([await this.#underWay(), "--abort"]);
+  abort(): Promise<void> {
+    return this.#perform("reset", (context) => resume(context, "abort"));
   }
 
   /** Puts local changes away; returns whether there were any. */
   async stash(options: { message?: string; untracked?: boolean } = {}): Promise<boolean> {
-    return (await this.run([
-      "stash",
-      "push",
-      ...flags(options, { message: "message", untracked: "include-untracked" }),
-    ])).startsWith("Saved");
+    const { message, untracked } = checked(options, "message", "untracked");
+    return await this.#call((context) =>
+      pushStash(context, [], { message, includeUntracked: untracked })
+    );
   }
 
   /** Brings back the newest stash; it is kept if there are conflicts. */
   stashPop(): Promise<Integration> {
-    return this.#integrate("stash", "pop", "-q");
+    return this.#integrate(
+      "stash",
+      (context) => popStash(context, findStash(context, undefined), { quiet: true }),
+    );
   }
 
   /** Finds the first commit after `good` for which `isGood`, called with it checked out, says no. */
@@ -487,67 +608,72 @@ export class Git {
     bad: string,
     isGood: (commit: ObjectId) => boolean | Promise<boolean>,
   ): Promise<ObjectId> {
-    let said = await this.run(["bisect", "start", ...names(bad, good), "--"]);
+    const step = (act: (bisect: Bisect) => Promise<number>) =>
+      this.#call(async (context) => {
+        const result = await act(new Bisect(context));
+        if (result !== FOUND) expectSuccess(result);
+        return result === FOUND;
+      });
+    let found = await step((bisect) => bisect.start([nameOf(bad), nameOf(good), "--"]));
     try {
-      while (said.startsWith("Bisecting")) {
-        said = await this.run([
-          "bisect",
-          await isGood(await this.resolve("HEAD")) ? "good" : "bad",
-        ]);
+      while (!found) {
+        const verdict = await isGood(await this.resolve("HEAD")) ? "good" : "bad";
+        found = await step((bisect) => bisect.state(verdict, []));
       }
       return await this.resolve("refs/bisect/bad");
     } finally {
-      await this.run(["bisect", "reset"]);
+      await step((bisect) => bisect.reset(undefined));
     }
   }
 
   /** Fetches from a remote; by default that of the current branch. */
-  async fetch(
+  fetch(
     remote?: string,
     options: { prune?: boolean; tags?: boolean; depth?: number } = {},
   ): Promise<void> {
-    await this.run([
+    return this.#perform(
       "fetch",
-      ...flags(options, { prune: "prune", tags: "tags", depth: "depth" }),
-      ...names(remote),
-    ]);
-  }
-
-  /** Fetches the upstream of the current branch, and merges it or rebases on it. */
-  async pull(options: { rebase?: boolean; fastForwardOnly?: boolean } = {}): Promise<Integration> {
-    return await this.#integrate(
-      "pull",
-      "--no-rebase",
-      ...flags(options, { rebase: "rebase", fastForwardOnly: "ff-only" }),
+      (context) =>
+        fetchRefs(context, remote === undefined ? [] : [nameOf(remote)], {
+          ...checked(options, "prune", "tags", "depth"),
+          depth: options.depth?.toString(),
+        }),
     );
   }
 
+  /** Fetches the upstream of the current branch, and merges it or rebases on it. */
+  pull(options: { rebase?: boolean; fastForwardOnly?: boolean } = {}): Promise<Integration> {
+    return this.#integrate("pull", (context) => {
+      const { rebase = false, fastForwardOnly } = checked(options, "rebase", "fastForwardOnly");
+      return pull(context, [], { rebase, merge: fastForwardOnly ? { fastForward: "only" } : {} });
+    });
+  }
+
   /** Pushes refspecs, by default the current branch. `force` holds only if the remote is as last fetched. */
-  async push(
+  push(
     remote = "origin",
     refspecs: readonly string[] = ["HEAD"],
     options: { force?: boolean; tags?: boolean; setUpstream?: boolean } = {},
   ): Promise<void> {
-    await this.run([
-      "push",
-      ...flags(options, { force: "force-with-lease", tags: "tags", setUpstream: "set-upstream" }),
-      ...names(remote, ...refspecs),
-    ]);
+    return this.#perform("push", (context) => {
+      const { force = false, ...rest } = checked(options, "force", "tags", "setUpstream");
+      return pushRefs(context, [remote, ...refspecs].map(nameOf), {
+        ...rest,
+        forceWithLease: [force],
+      });
+    });
   }
 
   /** The value of a setting. */
   async getConfig(key: string): Promise<string | undefined> {
-    return decodeText(await this.#bytes(["config", "-z", "--get", ...names(key)], { tolerated: 1 }))
-      .split("\0").at(-2);
+    const entry = await this.#call(({ config }) => config.entry(canonicalKey(encodeText(key))));
+    return entry && decodeText(entry.value ?? "");
   }
 
   /** Stores a setting in the repository; `undefined` removes it. */
-  async setConfig(key: string, value: string | undefined): Promise<void> {
-    await this.#bytes(
-      value === undefined
-        ? ["config", "--unset-all", "--", key]
-        : ["config", "--replace-all", "--", key, value],
-      { tolerated: 5 },
+  setConfig(key: string, value: string | undefined): Promise<void> {
+    return this.#call((context) =>
+      context.configure({ [encodeText(key)]: value && encodeText(value) })
     );
   }
 }

@@ -145,13 +145,10 @@ export {
   type CheckoutOptions,
   commit,
   type CommitOptions,
-  type ExchangeOptions,
-  fetchRemote,
   type FileChange,
   merge,
   type MergeOptions,
   type MergeResult,
-  pushBranches,
   stage,
   status,
   type StatusEntry,
@@ -226,12 +223,7 @@ export {
   type MultiPackEntry,
   MultiPackIndex,
 } from "./objects/multi_pack_index.ts";
-export {
-  type CloneOptions,
-  cloneRepository,
-  openTransport,
-  type TransportOptions,
-} from "./transport/clone.ts";
+export { openTransport, type TransportOptions } from "./transport/open_transport.ts";
 export {
   type FetchRequest,
   type FetchResult,
@@ -271,3 +263,10 @@ export { type ArchiveEntry, type ArchiveOptions, writeTar, writeZip } from "./ar
 export { Mailmap } from "./mailmap.ts";
 export { log, type LogEntry, revList } from "./log.ts";
 export { type MemoryCommitOptions, MemoryRefStore, MemoryRepository } from "./memory_repository.ts";
+export {
+  type CloneOptions,
+  cloneRepository,
+  type ExchangeOptions,
+  fetchRemote,
+  pushBranches,
+} from "./exchange.ts";

@@ -1,6 +1,6 @@
 /**
- * What people do with a repository that has a worktree: look at it, stage, commit, switch, merge and
- * exchange history. Each is one function over a {@linkcode Repository}; what works on objects alone
+ * What people do with a repository that has a worktree: look at it, stage, commit, switch and merge.
+ * Each is one function over a {@linkcode Repository}; what works on objects alone
  * (history, differences, merges of trees) takes an `ObjectStore` and is elsewhere.
  *
  * Paths and names are text here; in what is returned they are byte strings, as in the rest of the
@@ -9,28 +9,25 @@
  * @module
  */
 import { type ByteString, encodeText } from "./_bytes.ts";
-import { exists } from "./_files.ts";
-import { Cli, Exit, refuse } from "./commands/_context.ts";
-import { mergeInto } from "./commands/_merge.ts";
-import { describeHead } from "./commands/_merge_message.ts";
-import { nextParents, recordCommit } from "./commands/_record_commit.ts";
-import { findUnstaged, stageFiles } from "./commands/_stage.ts";
-import { guessRemote, switchTo } from "./commands/_switch.ts";
 import type { MergeConflict } from "./diff/merge_trees.ts";
 import type { DiffPair } from "./diff/tree_diff.ts";
 import { GitError } from "./errors.ts";
-import { type Environment, identity } from "./ident.ts";
-import { commitLinks, isFastForward } from "./merge_base.ts";
+import { identity } from "./ident.ts";
+import { commitLinks } from "./merge_base.ts";
 import type { ObjectId } from "./objects/hash_algorithm.ts";
 import type { Commit } from "./objects/objects.ts";
 import { Pathspec } from "./pathspec.ts";
-import { isRefName } from "./ref_name.ts";
-import { mapRef, parseRefspec, type Refspec } from "./refspec.ts";
 import type { Repository } from "./repository.ts";
 import { diffIndexWorktree, diffTreeIndex, listUntracked, writeIndexTree } from "./status.ts";
-import { openTransport, type TransportOptions } from "./transport/clone.ts";
-import { FetchSession } from "./transport/fetch_pack.ts";
-import { type PushReport, PushSession, type PushUpdate } from "./transport/send_pack.ts";
+import { refuseUnresolved } from "./verbs/_commit_index.ts";
+import { mergeInto } from "./verbs/_merge_into.ts";
+import { describeHead } from "./verbs/_merge_message.ts";
+import { nextParents, recordCommit } from "./verbs/_record_commit.ts";
+import { silently } from "./verbs/_silent.ts";
+import { findUnstaged, stageFiles } from "./verbs/_stage.ts";
+import { isEmptyCommit, originOf, reflogAction } from "./verbs/commit.ts";
+import { refuse } from "./verbs/context.ts";
+import { switchTarget, switchTo } from "./verbs/switch.ts";
 
 /** How a file differs. */
 export type FileChange = "added" | "modified" | "deleted" | "type changed";
@@ -111,32 +108,6 @@ export function status(repository: Repository, options: StatusOptions = {}): Sta
   for (const path of untracked) at(path).unstaged = "untracked";
   if (options.ignored) { for (const path of ignored) at(path).unstaged = "ignored"; }
   return [...found.values()].sort((a, b) => (a.path < b.path ? -1 : 1));
-}
-
-/** The context in which the verbs of the commands work for a program: no output and no hooks. */
-class Silent extends Cli {
-  override readonly env: Environment;
-
-  constructor(repository: Repository) {
-    super();
-    this.env = repository.environment;
-    this.adopt(repository);
-  }
-
-  override out(): void {}
-  override err(): void {}
-  override hookPath(): undefined {}
-  override reopen(): Repository {
-    return this.repo;
-  }
-}
-
-function silently<T>(repository: Repository, verb: (cli: Cli) => T): T {
-  try {
-    return verb(new Silent(repository));
-  } catch (error) {
-    throw error instanceof Exit ? error.cause ?? new GitError("invalid", error.text.trim()) : error;
-  }
 }
 
 function peopleOf(
@@ -226,20 +197,17 @@ export interface CommitOptions {
  */
 export function commit(repository: Repository, options: CommitOptions): ObjectId {
   const index = repository.readIndex();
-  const conflicted = index.entries.find((entry) => entry.stage !== 0);
-  if (conflicted !== undefined) {
-    throw new GitError("conflict", `'${conflicted.path}' is not resolved yet`);
-  }
-  const tree = writeIndexTree(repository, index);
-  const head = repository.head();
-  return silently(repository, (cli) => {
-    const parents = nextParents(cli, head);
-    const merging = exists(cli.gitPath("MERGE_HEAD"));
-    if (!options.allowEmpty && !merging && tree === headTree(repository)) {
+  return silently(repository, (context) => {
+    refuseUnresolved(index);
+    const tree = writeIndexTree(repository, index);
+    const head = repository.head();
+    const parents = nextParents(context, head);
+    const position = { head, amend: false, origin: originOf(context) };
+    if (!options.allowEmpty && head !== undefined && isEmptyCommit(context, position, tree)) {
       throw new GitError("invalid", "nothing to commit");
     }
-    const action = head === undefined ? "commit (initial)" : merging ? "commit (merge)" : "commit";
-    return recordCommit(cli, {
+    const action = reflogAction(position);
+    return recordCommit(context, {
       tree,
       parents,
       ...peopleOf(repository, options),
@@ -277,13 +245,11 @@ export function checkout(
   worktreeOf(repository);
   const name = encodeText(revision);
   const request = { ...options, create: undefined, quiet: true };
-  silently(repository, (cli) => {
-    if (options.create) return switchTo(cli, undefined, { ...request, create: name });
-    const remote = cli.tryRevision(name) === undefined ? guessRemote(cli, name) : undefined;
-    return remote === undefined
-      ? switchTo(cli, name, request)
-      : switchTo(cli, remote, { ...request, create: name, track: "remote" });
-  });
+  silently(
+    repository,
+    (context) =>
+      switchTo(context, ...switchTarget(context, name, options.create ?? false, request)),
+  );
 }
 
 /** What {@linkcode merge} did. */
@@ -320,11 +286,12 @@ export function merge(
 ): MergeResult {
   worktreeOf(repository);
   const name = encodeText(revision);
-  return silently(repository, (cli) => {
-    const theirs = cli.tryCommit(name) ?? refuse("not_found", `'${name}' does not name a commit`);
+  return silently(repository, (context) => {
+    const theirs = context.tryCommit(name) ??
+      refuse("not_found", `'${name}' does not name a commit`);
     const head = repository.head() ?? refuse("conflict", "HEAD has no commit to merge into");
-    const { kind, conflicts } = mergeInto(cli, head, {
-      heads: [describeHead(cli, name, theirs)],
+    const { kind, conflicts } = mergeInto(context, head, {
+      heads: [describeHead(context, name, theirs)],
       message: messageOf(options.message ?? `Merge '${revision}'`),
       fastForward: options.noFastForward ? "no" : "allow",
       action: `merge ${name}`,
@@ -334,112 +301,4 @@ export function merge(
     });
     return { kind: kind as MergeResult["kind"], head: repository.head()!, conflicts };
   });
-}
-
-/** Options of {@linkcode fetchRemote} and {@linkcode pushBranches}. */
-export interface ExchangeOptions extends TransportOptions {
-  /** Called with how many objects are indexed or written. */
-  progress?: (done: number, total: number) => void;
-  /** Stops the work. */
-  signal?: AbortSignal;
-}
-
-function remoteOf(repository: Repository, remote: ByteString): { url: string; specs: Refspec[] } {
-  const url = repository.config.get(`remote.${remote}.url`);
-  if (url === undefined) throw new GitError("not_found", `no remote named '${remote}'`);
-  const specs = repository.config.all(`remote.${remote}.fetch`).map((text) =>
-    parseRefspec(text, "fetch")
-  );
-  return { url, specs };
-}
-
-/**
- * Fetches what the settings of a remote name and moves the remote-tracking refs. Returns the refs that
- * changed with their new ids.
- *
- * Throws `GitError`: "not_found" for an unknown remote, what {@linkcode openTransport} throws, and
- * "protocol", "refused" and "io" for what goes wrong on the way; and the reason of an aborted signal.
- */
-export async function fetchRemote(
-  repository: Repository,
-  remote = "origin",
-  options: ExchangeOptions = {},
-): Promise<{ name: ByteString; id: ObjectId }[]> {
-  const { url, specs } = remoteOf(repository, encodeText(remote));
-  const session = await FetchSession.open(openTransport(url, options));
-  try {
-    const there = await session.listRefs(["refs/"]);
-    const moved: { name: ByteString; id: ObjectId; forced: boolean }[] = [];
-    for (const { name, id } of there) {
-      if (id === undefined || !isRefName(name)) continue;
-      for (const spec of specs) {
-        const local = mapRef(spec, name);
-        if (local === undefined || repository.refs.id(local) === id) continue;
-        moved.push({ name: local, id, forced: spec.force });
-      }
-    }
-    const wants = [...new Set(moved.map(({ id }) => id))].filter((id) =>
-      !repository.objects.has(id)
-    );
-    if (wants.length > 0) {
-      await session.fetch(repository, {
-        wants,
-        remoteRefs: there,
-        ...(options.progress === undefined ? {} : { progress: options.progress }),
-        ...(options.signal === undefined ? {} : { signal: options.signal }),
-      });
-    }
-    const out: { name: ByteString; id: ObjectId }[] = [];
-    for (const { name, id, forced } of moved) {
-      const old = repository.refs.id(name);
-      if (!forced && old !== undefined && !isFastForward(repository.objects, old, id)) continue;
-      repository.refs.update({
-        name,
-        newId: id,
-        oldId: old ?? repository.algorithm.zero,
-        message: "fetch",
-      });
-      out.push({ name, id });
-    }
-    return out;
-  } finally {
-    await session.close();
-  }
-}
-
-/**
- * Pushes local branches (their short names) to branches of the same name. Returns what the other side
- * answered; a branch whose history does not contain what is there is refused unless `force`.
- *
- * Throws as {@linkcode fetchRemote} does, and `GitError` ("not_found") for an unknown branch, ("refused")
- * for one that would lose history.
- */
-export async function pushBranches(
-  repository: Repository,
-  branches: readonly string[],
-  remote = "origin",
-  options: ExchangeOptions & { force?: boolean } = {},
-): Promise<PushReport> {
-  const { url } = remoteOf(repository, encodeText(remote));
-  const session = await PushSession.open(openTransport(url, options));
-  try {
-    const there = new Map(session.refs.map(({ name, id }) => [name, id]));
-    const updates: PushUpdate[] = branches.map((branch) => {
-      const name = `refs/heads/${encodeText(branch)}`;
-      const newId = repository.refs.id(name);
-      if (newId === undefined) throw new GitError("not_found", `no branch named '${branch}'`);
-      const oldId = there.get(name) ?? repository.algorithm.zero;
-      if (
-        !options.force && oldId !== repository.algorithm.zero &&
-        !isFastForward(repository.objects, oldId, newId)
-      ) throw new GitError("refused", `'${branch}' would lose history of the remote`);
-      return { name, oldId, newId };
-    });
-    return await session.push(repository, updates, {
-      ...(options.progress === undefined ? {} : { progress: options.progress }),
-      ...(options.signal === undefined ? {} : { signal: options.signal }),
-    });
-  } finally {
-    await session.close();
-  }
 }

@@ -2,8 +2,9 @@ import { assertEquals, assertThrows } from "@std/assert";
 import { toByteString } from "./_bytes.ts";
 import { temporaryDirectory, writeFile } from "./_files.ts";
 import { GitError } from "./errors.ts";
+import { fetchRemote } from "./exchange.ts";
 import { readBlob } from "./objects/object_store.ts";
-import { checkout, commit, fetchRemote, merge, stage } from "./porcelain.ts";
+import { checkout, commit, merge, stage } from "./porcelain.ts";
 import { Repository } from "./repository.ts";
 
 const author = "A <a@example.com> 1 +0000";

@@ -8,13 +8,14 @@ import { diffStats } from "../diff/diff_format.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
-import type { Cli } from "./_context.ts";
-import { DiffArguments } from "./_diff_arguments.ts";
-import { headTree } from "./_head_tree.ts";
+import { DiffOutput } from "../verbs/_diff_output.ts";
+import { headTree } from "../verbs/_head_tree.ts";
+import { makePathspec } from "../verbs/_revisions.ts";
+import { findUnstaged } from "../verbs/_stage.ts";
+import { resetPaths } from "../verbs/reset.ts";
+import type { Cli } from "./_cli.ts";
+import { parseDiffOptions } from "./_diff_arguments.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
-import { resetPaths } from "./_reset.ts";
-import { makePathspec } from "./_revision_arguments.ts";
-import { findUnstaged } from "./_stage.ts";
 
 const MENU = {
   "status": "show the paths with changes",
@@ -43,7 +44,7 @@ function changedRows(cli: Cli, pathspec: Pathspec): Row[] {
       const { pair: { new: { path } }, added, deleted, binary } of diffStats(
         repo.objects,
         pairs,
-        new DiffArguments().format(cli),
+        new DiffOutput().format(cli),
       )
     ) {
       rows.set(path, {
@@ -132,7 +133,7 @@ function perform(cli: Cli, command: string, pathspec: Pathspec, add: Add): void 
         cached: true,
         pathspec: makePathspec(cli, paths),
       });
-      cli.out(DiffArguments.parse(cli, ["-p"]).diff.show(cli, pairs, false));
+      cli.out(parseDiffOptions(cli, ["-p"]).diff.show(cli, pairs, false));
     });
   } else {onChosen(
       "Add untracked",

@@ -3,19 +3,20 @@
  *
  * @module
  */
-import { PosixRegex } from "../posix_regex.ts";
 import { type ByteString, decodeText } from "../_bytes.ts";
 import { blame, type BlameEntry, type BlameResult } from "../blame.ts";
 import { currentTime, formatDate, parseDateMode } from "../date.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
 import type { Lines } from "../diff/line_diff.ts";
 import { readMailmap } from "../mailmap.ts";
 import { commitLinks } from "../merge_base.ts";
-import { type Commit, parseSignature } from "../objects/objects.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
+import { type Commit, parseSignature } from "../objects/objects.ts";
+import { PosixRegex } from "../posix_regex.ts";
 import { displayWidth, subjectOf } from "../pretty.ts";
 import { findInTree } from "../revision.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 
 /** Finds the origin of each line as the command line asks for it. */
 export function blameFile(

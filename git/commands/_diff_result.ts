@@ -6,12 +6,12 @@
 import { readFileIfAny } from "../_files.ts";
 import { formatCombined } from "../diff/combined_diff.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
-import type { Cli } from "./_context.ts";
-import type { DiffArguments } from "./_diff_arguments.ts";
+import type { DiffOutput } from "../verbs/_diff_output.ts";
+import type { Cli } from "./_cli.ts";
 
 export function diffResult(
   cli: Cli,
-  diff: DiffArguments,
+  diff: DiffOutput,
   pairs: DiffPair[],
   rawFull: boolean,
 ): number {
@@ -25,7 +25,7 @@ export function unmergedPairs(
   index: ReturnType<Cli["repo"]["readIndex"]>,
   pairs: DiffPair[],
   base: number,
-  d: DiffArguments,
+  d: DiffOutput,
 ): DiffPair[] {
   const out: DiffPair[] = [];
   for (const pair of pairs) {
@@ -50,7 +50,7 @@ export function unmergedPairs(
   return out;
 }
 
-export function showUnmerged(cli: Cli, d: DiffArguments, pairs: DiffPair[]): number {
+export function showUnmerged(cli: Cli, d: DiffOutput, pairs: DiffPair[]): number {
   const { repo } = cli;
   const index = repo.readIndex();
   const format = d.format(cli);

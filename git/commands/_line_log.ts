@@ -12,13 +12,14 @@ import { readBlob, readCommit } from "../objects/object_store.ts";
 import { isFileMode } from "../objects/objects.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { findInTree } from "../revision.ts";
-import { type Cli, die } from "./_context.ts";
-import type { DiffArguments } from "./_diff_arguments.ts";
-import { diffDrivers } from "./_diff_drivers.ts";
+import { diffDrivers } from "../verbs/_diff_drivers.ts";
+import type { DiffOutput } from "../verbs/_diff_output.ts";
+import type { RevArguments } from "../verbs/_revisions.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { commitFilter, type LogSettings } from "./_log_options.ts";
 import { LogTree } from "./_log_tree.ts";
 import { compilePattern } from "./_pattern.ts";
-import type { RevArguments } from "./_revision_arguments.ts";
 import { excludedCommits, startingCommits } from "./_walk.ts";
 
 /** Lines of a file, counted from 0, without `end`. */
@@ -143,7 +144,7 @@ export function showLineLog(
   cli: Cli,
   revs: RevArguments,
   settings: LogSettings,
-  diff: DiffArguments,
+  diff: DiffOutput,
 ): number {
   const include = startingCommits(cli, revs);
   if (include.length !== 1 || revs.paths.length > 0 || settings.graph) {

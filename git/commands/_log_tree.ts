@@ -11,7 +11,7 @@ import { formatCombined } from "../diff/combined_diff.ts";
 import { mergeCommits, type MergeMessage } from "../diff/merge_trees.ts";
 import { detectRenames } from "../diff/rename.ts";
 import { type DiffPair, diffTrees } from "../diff/tree_diff.ts";
-import { reencode, sameEncoding } from "../encoding.ts";
+import { reencodeCommit } from "../encoding.ts";
 import { HistoryGraph } from "../graph.ts";
 import { type Mailmap, readMailmap } from "../mailmap.ts";
 import { commitLinks } from "../merge_base.ts";
@@ -23,14 +23,14 @@ import { Pathspec } from "../pathspec.ts";
 import { formatMessage, isMailStyle, type PrettyContext, subjectOf } from "../pretty.ts";
 import type { WalkedCommit } from "../rev_list.ts";
 import { appendTrailer } from "../trailers.ts";
+import { LogColors } from "../verbs/_colors.ts";
+import { type DiffOutput, terminalColumns } from "../verbs/_diff_output.ts";
+import { mergeSettings } from "../verbs/_merge_settings.ts";
+import { signatureField, type Verification, verifyObject } from "../verbs/_signing.ts";
 import { wildmatch } from "../wildmatch.ts";
-import { LogColors } from "./_colors.ts";
-import type { Cli } from "./_context.ts";
-import { type DiffArguments, terminalColumns } from "./_diff_arguments.ts";
+import type { Cli } from "./_cli.ts";
 import { Decorations, type LogSettings } from "./_log_options.ts";
-import { mergeSettings } from "./_merge_settings.ts";
 import { dateMode } from "./_revision_arguments.ts";
-import { signatureField, type Verification, verifyObject } from "./_signing.ts";
 import { describeText } from "./describe.ts";
 
 /** A buffer for output that grew beyond this (bytes) is not kept. */
@@ -124,30 +124,11 @@ export function outputEncoding(cli: Cli, option?: ByteString): ByteString {
   return chosen.toLowerCase() === "none" ? "" : chosen;
 }
 
-/** A commit with its message and its people in another encoding, where that can be. */
-export function reencodeCommit(commit: Commit, encoding: ByteString, raw = false): Commit {
-  const own = commit.extra.find(([key]) => key === "encoding")?.[1];
-  if (encoding === "" || sameEncoding(own ?? "UTF-8", encoding)) return commit;
-  const convert = (text: ByteString): ByteString | undefined =>
-    reencode(text, own ?? "UTF-8", encoding);
-  const message = convert(commit.message),
-    author = convert(commit.author),
-    committer = convert(commit.committer);
-  if (message === undefined || author === undefined || committer === undefined) return commit;
-  // What is shown raw names the encoding it is shown in.
-  const extra: Commit["extra"] = !raw
-    ? commit.extra
-    : commit.extra.flatMap(([key, value]): [ByteString, ByteString][] =>
-      key !== "encoding" ? [[key, value]] : sameEncoding(encoding, "UTF-8") ? [] : [[key, encoding]]
-    );
-  return { ...commit, message, author, committer, extra };
-}
-
 /** Shows commits. */
 export class LogTree {
   readonly #cli: Cli;
   readonly #settings: LogSettings;
-  readonly #diff: DiffArguments;
+  readonly #diff: DiffOutput;
   readonly #options: LogTreeOptions;
   readonly #colors: LogColors;
   readonly #decorations: Decorations;
@@ -163,7 +144,7 @@ export class LogTree {
   #shownDashes = false;
   #separator = "";
 
-  constructor(cli: Cli, settings: LogSettings, diff: DiffArguments, options: LogTreeOptions) {
+  constructor(cli: Cli, settings: LogSettings, diff: DiffOutput, options: LogTreeOptions) {
     this.#cli = cli;
     this.#settings = settings;
     this.#diff = diff;
@@ -669,7 +650,7 @@ export function combinedDiff(
   cli: Cli,
   parents: readonly ObjectId[],
   result: ObjectId,
-  diff: DiffArguments,
+  diff: DiffOutput,
   pathspec: Pathspec | undefined,
   options: { rawFull: boolean },
 ): ByteString {

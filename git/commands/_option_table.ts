@@ -4,7 +4,8 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 
 /** An option as it was given. */
 interface GivenOption {

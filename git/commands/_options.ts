@@ -6,7 +6,8 @@
 import type { ByteString } from "../_bytes.ts";
 import { currentProcess } from "../_process.ts";
 import { parseInt64 } from "../config.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import type { Signing } from "../verbs/_signing.ts";
+import { type Context, die, Exit } from "../verbs/context.ts";
 
 /** What was given: flags as booleans, counts as numbers, values as text. */
 export class Options {
@@ -52,10 +53,18 @@ export class Options {
     const value = this.values.get(name);
     return typeof value === "string" ? value : undefined;
   }
+  /** The text of an option whose value is optional; a boolean where it has none. */
+  optional(name: string): ByteString | boolean | undefined {
+    return this.text(name) ?? this.toggle(name);
+  }
   /** All texts of a repeatable option. */
   list(name: string): ByteString[] {
     const value = this.values.get(name);
     return Array.isArray(value) ? value : [];
+  }
+  /** Every value of an option, in order. */
+  every(name: string): (ByteString | boolean)[] {
+    return this.order.filter(([key]) => key === name).map(([, value]) => value);
   }
   /** How often a flag was given. */
   count(name: string): number {
@@ -158,7 +167,7 @@ function optionList(specs: readonly Spec[]): string {
 
 /** Parses arguments; fails with 129 on what is not known. */
 export function parseOptions(
-  cli: Cli,
+  cli: Context,
   args: readonly ByteString[],
   specText: string,
   usage: string,
@@ -322,4 +331,9 @@ export function subcommandError(word: ByteString | undefined, usage: string): Ex
     word === undefined ? "error: need a subcommand" : `error: unknown subcommand: \`${word}'`,
     usage,
   );
+}
+
+/** What `--gpg-sign` says. */
+export function signingOption(o: Options): Signing {
+  return o.text("gpg-sign") ?? o.toggle("gpg-sign");
 }

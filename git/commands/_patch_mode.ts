@@ -16,11 +16,12 @@ import {
 import { GitError } from "../errors.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
-import type { Cli } from "./_context.ts";
-import { DiffArguments } from "./_diff_arguments.ts";
-import { treeArgument } from "./_head_tree.ts";
-import { commentCharacter } from "./_message.ts";
-import { makePathspec } from "./_revision_arguments.ts";
+import { DiffOutput } from "../verbs/_diff_output.ts";
+import { treeArgument } from "../verbs/_head_tree.ts";
+import { commentCharacter } from "../verbs/_message.ts";
+import { makePathspec } from "../verbs/_revisions.ts";
+import type { Cli } from "./_cli.ts";
+import { parseDiffOptions } from "./_diff_arguments.ts";
 import { applyText } from "./apply.ts";
 
 /** What is done with a hunk: `index`, `worktree` and `both` take it from another version. */
@@ -73,7 +74,7 @@ const HELP: Readonly<Record<string, string>> = {
 };
 
 function show(cli: Cli, text: ByteString, slot?: string): void {
-  const colors = new DiffArguments().colors(cli);
+  const colors = new DiffOutput().colors(cli);
   for (const line of splitLines(text)) {
     const color = colors.diff(
       slot ?? { "+": "new", "-": "old", "@": "frag" }[line[0]!] ?? "context",
@@ -216,7 +217,7 @@ export function* chooseHunks(
       cached: target === "index",
       pathspec,
     });
-  const { diff } = DiffArguments.parse(cli, [
+  const { diff } = parseDiffOptions(cli, [
     "-p",
     "--no-color",
     `--diff-algorithm=${cli.config.get("diff.algorithm") ?? "myers"}`,

@@ -3,13 +3,12 @@
  *
  * @module
  */
-import { type ByteString, joinLines, toByteString } from "../_bytes.ts";
+import { type ByteString, toByteString } from "../_bytes.ts";
 import { readFileIfAny } from "../_files.ts";
-import { GitError } from "../errors.ts";
-import type { Pathspec } from "../pathspec.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import type { Options } from "./_options.ts";
 import { unquotePath } from "../quote.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import type { Options } from "./_options.ts";
 
 /** The pathspecs of a command. Fails when both ways are used at once. */
 export function pathArguments(cli: Cli, o: Options, given: ByteString[] = o.rest): ByteString[] {
@@ -38,17 +37,4 @@ export function pathArguments(cli: Cli, o: Options, given: ByteString[] = o.rest
       if (quoted === undefined || quoted.end !== line.length) die(`line is badly quoted: ${line}`);
       return quoted.path;
     });
-}
-
-/** Fails when a pathspec has matched nothing. */
-export function refuseUnmatched(spec: Pathspec, advice = ""): void {
-  const messages = spec.unmatched().map((path) =>
-    `pathspec '${path}' did not match any file(s) known to git`
-  );
-  if (messages.length === 0) return;
-  throw new Exit(
-    1,
-    joinLines(messages.map((text) => `error: ${text}`)) + advice,
-    new GitError("not_found", messages[0]!),
-  );
 }

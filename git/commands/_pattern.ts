@@ -6,7 +6,8 @@
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { PosixRegex, type RegexMatch } from "../posix_regex.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 
 /** How a pattern is read. */
 export type PatternType = "basic" | "extended" | "fixed" | "perl";

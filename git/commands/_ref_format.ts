@@ -6,16 +6,17 @@
 import { type ByteString, toByteString, trimSpace } from "../_bytes.ts";
 import { COLOR_RESET, colorSequence } from "../color.ts";
 import { currentTime, formatDate, parseDateMode } from "../date.ts";
-import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isAncestor } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readTag } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import { bodyOf, expandFormat, parseTrailerFormat, subjectOf } from "../pretty.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { mapRefspec, pushRemote, pushTarget, trackingRef } from "../revision.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { aheadBehind } from "../verbs/_status_text.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import type { parseOptions } from "./_options.ts";
-import { aheadBehind } from "./_status_text.ts";
 
 /** A ref with what it points at. */
 export interface RefRow {

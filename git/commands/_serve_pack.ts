@@ -8,7 +8,8 @@ import { currentProcess } from "../_process.ts";
 import { GitError } from "../errors.ts";
 import type { PacketSource } from "../transport/pkt_line.ts";
 import { findServedRepository } from "../transport/transport.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 
 export function askedVersion(cli: Cli): number {
   const text = cli.env.get("GIT_PROTOCOL") ?? "";

@@ -10,17 +10,14 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
-import { type Cli, die } from "./_context.ts";
-import { DiffArguments } from "./_diff_arguments.ts";
+import { DiffOutput } from "../verbs/_diff_output.ts";
+import { makePathspec, parseRevs, type RevArguments } from "../verbs/_revisions.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import { parseDiffOptions } from "./_diff_arguments.ts";
 import { commitFilter, type LogSettings, parseLogOptions } from "./_log_options.ts";
 import { LogTree } from "./_log_tree.ts";
-import {
-  dateMode,
-  makePathspec,
-  parseRevs,
-  type RevArguments,
-  VALUE_OPTIONS,
-} from "./_revision_arguments.ts";
+import { dateMode, VALUE_OPTIONS } from "./_revision_arguments.ts";
 import { excludedCommits, leftSide, startingCommits, walkHistory } from "./_walk.ts";
 
 /** Excluded commits that are parents of included ones, newest first. */
@@ -70,13 +67,13 @@ export function showGraph(
 export function logSettings(
   cli: Cli,
   args: ByteString[],
-): { revs: RevArguments; settings: LogSettings; diff: DiffArguments } {
+): { revs: RevArguments; settings: LogSettings; diff: DiffOutput } {
   const configuredMerges = cli.config.get("log.diffmerges");
-  if (configuredMerges !== undefined && !new DiffArguments().setMerges(configuredMerges, cli)) {
+  if (configuredMerges !== undefined && !new DiffOutput().setMerges(configuredMerges, cli)) {
     die(`unable to parse 'log.diffmerges' from command-line config\n`);
   }
   const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS, stdin: true });
-  const { diff, rest } = DiffArguments.parse(cli, revs.rest);
+  const { diff, rest } = parseDiffOptions(cli, revs.rest);
   const settings = parseLogOptions(cli, rest);
   if (settings.rest.length > 0) die(`unrecognized argument: ${settings.rest[0]}`);
   if (diff.abbrev !== undefined) {
@@ -117,7 +114,7 @@ export function logSettings(
 }
 
 /** Whether `log` computes differences at all. */
-export function needsDiff(diff: DiffArguments): boolean {
+export function needsDiff(diff: DiffOutput): boolean {
   return diff.anyOutput || diff.pickaxe !== undefined || diff.filter !== undefined;
 }
 
@@ -125,7 +122,7 @@ export function showLog(
   cli: Cli,
   revs: RevArguments,
   settings: LogSettings,
-  diff: DiffArguments,
+  diff: DiffOutput,
   always: boolean,
   mergesOnly = false,
 ): number {

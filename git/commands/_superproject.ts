@@ -27,11 +27,11 @@ import {
   submoduleWorktree,
 } from "../submodules.ts";
 import { currentBranch, defaultRemoteName } from "../transport/remote.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import { nested, type NestedOptions, type Outcome, succeeds } from "./_nested.ts";
+import { nested, type NestedOptions, type Outcome, succeeds } from "../verbs/_nested.ts";
+import { makePathspec, refuseUnmatched } from "../verbs/_revisions.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import type { Options } from "./_options.ts";
-import { refuseUnmatched } from "./_pathspec_file.ts";
-import { makePathspec } from "./_revision_arguments.ts";
 
 /** A submodule that the index records. */
 export interface Gitlink {

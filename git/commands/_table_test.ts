@@ -89,3 +89,22 @@ Deno.test("what is not there says so", async () => {
     "warning: --write-bitmap-index is not supported",
   );
 });
+
+Deno.test("the verbs do not depend on the commands, but for a setting that holds options", () => {
+  const imports = [...sources(new URL("../verbs/", HERE))].flatMap(([name, text]) =>
+    Array.from(text.matchAll(/"\.\.\/commands\/(.*)"/g), ([, file]) => `${name}: ${file}`)
+  );
+  assertEquals(imports, ["merge.ts: _merge_options.ts"]);
+});
+
+Deno.test("no function of a command or verb has more than 150 lines", () => {
+  const long = [...CODE, ...sources(new URL("../verbs/", HERE))].flatMap(([name, text]) =>
+    [
+      /^(?:export )?(?:async )?function[^]*?^\}$/gm,
+      /^ {2}(?:static |async )*[#*]?\w+\(.*[({]$[^]*?^ {0,2}\}$/gm,
+    ]
+      .flatMap((pattern) => text.match(pattern) ?? []).map((body) => body.split("\n"))
+      .filter((lines) => lines.length > 150).map(([first]) => `${name}: ${first}`)
+  );
+  assertEquals(long, []);
+});

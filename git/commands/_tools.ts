@@ -5,7 +5,8 @@
  */
 import { type ByteString, decodeText, shellQuote } from "../_bytes.ts";
 import { runChild, shellCommand } from "../_program.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import type { Options } from "./_options.ts";
 
 const VIM = [

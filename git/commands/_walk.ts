@@ -12,9 +12,10 @@ import { peelTo, readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
-import { type Cli, die } from "./_context.ts";
+import type { RevArguments } from "../verbs/_revisions.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { Decorations, type LogSettings } from "./_log_options.ts";
-import type { RevArguments } from "./_revision_arguments.ts";
 
 /** Commits that a command starts from. */
 export function startingCommits(cli: Cli, revs: RevArguments): ObjectId[] {

@@ -8,7 +8,7 @@ import { commitLinks } from "../merge_base.ts";
 import { Repository } from "../repository.ts";
 import { diffTreeIndex, listUntracked } from "../status.ts";
 import type { WorktreeInfo } from "../worktree_list.ts";
-import type { Cli } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 
 /** Paths that differ from the commit that is checked out, or are not tracked. */
 export function collectStatusEntries(cli: Cli, worktree: WorktreeInfo): ByteString[] {

@@ -26,18 +26,24 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { formatSignature, MODE_FILE, parseSignature } from "../objects/objects.ts";
 import { findInTree } from "../revision.ts";
 import { diffTreeIndex, writeFilesTree, writeIndexTree } from "../status.ts";
+import { applyMerge } from "../verbs/_apply_merge.ts";
+import { formatAuthorScript, parseAuthorScript } from "../verbs/_author_script.ts";
+import { headTree } from "../verbs/_head_tree.ts";
+import { mergeSettings } from "../verbs/_merge_settings.ts";
+import { removeMergeState } from "../verbs/_merge_state.ts";
+import { addSignoff, cleanupMessage } from "../verbs/_message.ts";
+import { encodingHeader, recordCommit, setOrigHead } from "../verbs/_record_commit.ts";
+import { clearOpenConflicts, rerere } from "../verbs/_rerere.ts";
+import { die, Exit } from "../verbs/context.ts";
 import { switchTree } from "../worktree.ts";
-import { applyMerge } from "./_apply_merge.ts";
-import { formatAuthorScript, parseAuthorScript } from "./_author_script.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import { headTree } from "./_head_tree.ts";
-import { mergeSettings } from "./_merge_settings.ts";
-import { removeMergeState } from "./_merge_state.ts";
-import { addSignoff, cleanupMessage } from "./_message.ts";
-import { type Options, parseOptions, refuseTogether, usageError } from "./_options.ts";
-import { encodingHeader, recordCommit, setOrigHead } from "./_record_commit.ts";
-import { clearOpenConflicts, rerere } from "./_rerere.ts";
-import { signingOption } from "./_signing.ts";
+import type { Cli } from "./_cli.ts";
+import {
+  type Options,
+  parseOptions,
+  refuseTogether,
+  signingOption,
+  usageError,
+} from "./_options.ts";
 import { applyText, patchedTree } from "./apply.ts";
 import { readMailboxes } from "./mailsplit.ts";
 

@@ -35,13 +35,14 @@ import { canonicalMode, isGitlinkMode } from "../objects/objects.ts";
 import { Repository } from "../repository.ts";
 import { ensureSafePath } from "../safe_path.ts";
 import { readWorktreeFile, WorktreeComparer, writeIndexTree } from "../status.ts";
+import { intendedEntry } from "../verbs/_add_path.ts";
+import { DiffOutput } from "../verbs/_diff_output.ts";
+import { conflictStyle } from "../verbs/_merge_settings.ts";
+import { die, Exit } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
 import { removeWorktreeFile, switchTree } from "../worktree.ts";
 import { smudgeContent } from "../worktree_content.ts";
-import { intendedEntry } from "./_add_path.ts";
-import { Cli, die, Exit } from "./_context.ts";
-import { DiffArguments } from "./_diff_arguments.ts";
-import { conflictStyle } from "./_merge_settings.ts";
+import { Cli } from "./_cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 
 /** Which files a patch may touch, in the order given. */
@@ -582,7 +583,7 @@ function applyInputs(
     code = applyPatches(cli, o, patches, o.flag("check") && !o.flag("apply"));
   }
   if (code > 1) return code;
-  const format = new DiffArguments().format(cli);
+  const format = new DiffOutput().format(cli);
   const stats = statsOf(cli, patches);
   if (o.flag("stat")) cli.out(statText(stats, format.quote));
   if (o.flag("numstat")) {

@@ -24,12 +24,13 @@ import { expandFormat } from "../pretty.ts";
 import { unquotePath } from "../quote.ts";
 import { FLUSH, packet, PacketReader } from "../transport/pkt_line.ts";
 import { parseRemoteAddress } from "../transport/remote.ts";
+import { sshCommand } from "../verbs/_connect.ts";
+import { nested } from "../verbs/_nested.ts";
+import { makePathspec } from "../verbs/_revisions.ts";
+import { die } from "../verbs/context.ts";
 import { smudgeContent, useAttributes } from "../worktree_content.ts";
-import { sshCommand } from "./_connect.ts";
-import { type Cli, die } from "./_context.ts";
-import { nested } from "./_nested.ts";
+import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
-import { makePathspec } from "./_revision_arguments.ts";
 
 const FORMATS = ["tar", "tgz", "tar.gz", "zip"];
 

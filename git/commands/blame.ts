@@ -7,9 +7,10 @@ import type { ByteString } from "../_bytes.ts";
 import { readFileIfAny, stat } from "../_files.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
+import { parseRevs } from "../verbs/_revisions.ts";
+import { die, Exit } from "../verbs/context.ts";
 import { blameFile, formatBlame } from "./_blame.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import { parseRevs } from "./_revision_arguments.ts";
+import type { Cli } from "./_cli.ts";
 
 /** `git blame` and `git annotate` */
 export function run(cli: Cli, args: ByteString[], command: string): number {

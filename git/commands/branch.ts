@@ -7,210 +7,34 @@ import { type ByteString, decodeText, toByteString } from "../_bytes.ts";
 import { readFileIfAny, readTextIfAny, writeFile } from "../_files.ts";
 import { currentProcess } from "../_process.ts";
 import { colorSequence } from "../color.ts";
-import { copySection, editConfig, renameSection, updateConfigFile } from "../config.ts";
-import { GitError } from "../errors.ts";
-import { isAncestor } from "../merge_base.ts";
+import { editConfig, updateConfigFile } from "../config.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { peelTo, readCommit } from "../objects/object_store.ts";
+import { readCommit } from "../objects/object_store.ts";
 import { displayWidth, subjectOf } from "../pretty.ts";
 import { shortenRef } from "../ref_filter.ts";
-import { isRefName } from "../ref_name.ts";
-import { openRefStore } from "../reftable_store.ts";
 import { interpretBranchName, trackingRef } from "../revision.ts";
-import { wildmatch } from "../wildmatch.ts";
-import { listWorktrees } from "../worktree_list.ts";
-import { columnLayout, printColumns } from "./_columns.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { columnLayout } from "../verbs/_column_layout.ts";
 import {
-  branchCheckedOut,
   branchStart,
   configuredTrack,
   createBranch,
   rebaseSetting,
   setupBranchTracking,
-  trackOption,
-} from "./_create_branch.ts";
-import { cleanupMessage } from "./_message.ts";
+} from "../verbs/_create_branch.ts";
+import { cleanupMessage } from "../verbs/_message.ts";
+import { aheadBehind } from "../verbs/_status_text.ts";
+import { deleteBranches, renameBranch } from "../verbs/branch.ts";
+import { die } from "../verbs/context.ts";
+import { wildmatch } from "../wildmatch.ts";
+import { listWorktrees } from "../worktree_list.ts";
+import type { Cli } from "./_cli.ts";
+import { printColumns } from "./_columns.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 import { expandRefFormat, FILTER_SPEC, filterRows, type RefRow, sortRows } from "./_ref_format.ts";
-import { aheadBehind } from "./_status_text.ts";
+import { trackOption } from "./_switch_options.ts";
 
 const USAGE =
   "git branch [<options>] [-r | -a] [--merged] [--no-merged]\n   or: git branch [<options>] [-f] [--recurse-submodules] <branch-name> [<start-point>]\n   or: git branch [<options>] [-l] [<pattern>...]\n   or: git branch [<options>] [-r] (-d | -D) <branch-name>...\n   or: git branch [<options>] (-m | -M) [<old-branch>] <new-branch>\n   or: git branch [<options>] (-c | -C) [<old-branch>] <new-branch>\n   or: git branch [<options>] [-r | -a] [--points-at]\n   or: git branch [<options>] [-r | -a] [--format]";
-
-function readQuietly(cli: Cli, name: ByteString): ReturnType<Cli["repo"]["refs"]["read"]> {
-  try {
-    return cli.repo.refs.read(name);
-  } catch (error) {
-    if (error instanceof GitError) return undefined;
-    throw error;
-  }
-}
-
-/** Whether everything of a branch is in its upstream or HEAD. */
-function isMerged(
-  cli: Cli,
-  name: ByteString,
-  id: ObjectId,
-  head: ObjectId | undefined,
-): boolean {
-  const { repo } = cli;
-  const upstream = trackingRef(repo, name);
-  const upstreamId = upstream === undefined ? undefined : repo.refs.id(upstream);
-  const reference = upstreamId ?? head;
-  const merged = reference !== undefined && isAncestor(repo.objects, id, reference);
-  if (upstreamId !== undefined && upstreamId !== head) {
-    const inHead = head !== undefined && isAncestor(repo.objects, id, head);
-    if (inHead !== merged) {
-      cli.warn(
-        merged
-          ? `deleting branch '${name}' that has been merged to\n         '${upstream}', but not yet merged to HEAD.`
-          : `not deleting branch '${name}' that is not yet merged to\n         '${upstream}', even though it is merged to HEAD.`,
-      );
-    }
-  }
-  return merged;
-}
-
-function deleteBranches(cli: Cli, o: Options, force: boolean): number {
-  const { repo } = cli;
-  if (o.rest.length === 0) die("branch name required");
-  if (o.flag("all")) die("cannot use -a with -d");
-  const remote = o.flag("remotes");
-  const head = repo.head();
-  let failed = 0;
-  for (const raw of o.rest) {
-    const name = interpretBranchName(repo, raw);
-    const full = remote
-      ? name.startsWith("refs/remotes/") ? name : `refs/remotes/${name}`
-      : `refs/heads/${name}`;
-    const where = remote ? undefined : branchCheckedOut(cli, full);
-    if (where !== undefined) {
-      failed = cli.error(`Cannot delete branch '${name}' checked out at '${where}'`);
-      continue;
-    }
-    if (!repo.refs.exists(full)) {
-      failed = cli.error(
-        remote ? `remote-tracking branch '${name}' not found.` : `branch '${name}' not found.`,
-      );
-      continue;
-    }
-    const value = readQuietly(cli, full);
-    const id = repo.refs.id(full);
-    if (!remote && id !== undefined && value?.kind === "id" && !force) {
-      if (peelTo(repo.objects, id, "commit") === undefined) {
-        failed = cli.error(`Couldn't look up commit object for '${full}'`);
-        continue;
-      }
-      if (!isMerged(cli, name, id, head)) {
-        failed = cli.error(
-          `The branch '${name}' is not fully merged.\nIf you are sure you want to delete it, run 'git branch -D ${name}'.`,
-        );
-        continue;
-      }
-    }
-    repo.refs.update({ name: full, newId: repo.algorithm.zero, noDeref: true });
-    const file = `${repo.paths.commonDir}/config`;
-    if (!remote && repo.config.subsections("branch").includes(name)) {
-      updateConfigFile(
-        file,
-        (text) => renameSection(text, `file ${file}`, `branch.${name}`, undefined) ?? text,
-      );
-    }
-    const shown = value?.kind === "symbolic"
-      ? value.target
-      : id === undefined
-      ? "broken"
-      : cli.abbrev(id);
-    if (!o.flag("quiet")) {
-      cli.out(`Deleted ${remote ? "remote-tracking " : ""}branch ${name} (was ${shown}).\n`);
-    }
-  }
-  return failed;
-}
-
-function renameBranch(
-  cli: Cli,
-  from: ByteString,
-  to: ByteString,
-  copy: boolean,
-  force: boolean,
-): void {
-  const { repo } = cli;
-  const { refs } = repo;
-  const current = repo.headBranch()?.replace(/^refs\/heads\//, "");
-  const oldName = `refs/heads/${from}`, newName = `refs/heads/${to}`;
-  const invalid = from.startsWith("-") || !isRefName(oldName);
-  if (invalid && !refs.exists(oldName)) die(`Invalid branch name: '${from}'`);
-  if ((copy || current !== from) && !refs.exists(oldName)) {
-    die(
-      copy && current === from
-        ? `No commit on branch '${from}' yet.`
-        : `No branch named '${from}'.`,
-    );
-  }
-  if (to.startsWith("-") || !isRefName(newName)) die(`'${to}' is not a valid branch name`);
-  if (from !== to && refs.id(newName) !== undefined) {
-    if (!force) die(`a branch named '${to}' already exists`);
-    const where = branchCheckedOut(cli, newName);
-    if (where !== undefined) {
-      die(`cannot force update the branch '${to}' checked out at '${where}'`);
-    }
-  }
-  const trees = listWorktrees(repo);
-  for (const tree of trees) {
-    if (tree.bare || tree.branch !== undefined) continue;
-    for (const file of ["rebase-merge/head-name", "rebase-apply/head-name"]) {
-      if (readTextIfAny(`${tree.gitDir}/${file}`)?.trim() === oldName) {
-        die(`Branch ${oldName} is being rebased at ${tree.path}`);
-      }
-    }
-    if (readTextIfAny(`${tree.gitDir}/BISECT_START`)?.trim() === from) {
-      die(`Branch ${oldName} is being bisected at ${tree.path}`);
-    }
-  }
-  const message = `Branch: ${copy ? "copied" : "renamed"} ${oldName} to ${newName}`;
-  if (refs.exists(oldName)) {
-    try {
-      refs.rename(oldName, newName, message, { copy });
-    } catch (error) {
-      if (!(error instanceof GitError)) throw error;
-      throw new Exit(
-        128,
-        `error: ${error.message}\nfatal: Branch ${copy ? "copy" : "rename"} failed\n`,
-      );
-    }
-  }
-  if (invalid) {
-    cli.warn(
-      copy
-        ? `Created a copy of a misnamed branch '${from}'`
-        : `Renamed a misnamed branch '${from}' away`,
-    );
-  }
-  if (!copy) {
-    for (const tree of trees) {
-      if (tree.branch !== oldName) continue;
-      if (tree.gitDir === repo.paths.gitDir) refs.setSymbolic("HEAD", newName, message);
-      else {
-        openRefStore(tree.gitDir, repo.paths.commonDir, repo.algorithm).setSymbolic(
-          "HEAD",
-          newName,
-        );
-      }
-    }
-  }
-  if (from === to) return;
-  const file = `${repo.paths.commonDir}/config`;
-  if (!repo.config.subsections("branch").includes(from)) return;
-  updateConfigFile(
-    file,
-    (text) =>
-      copy
-        ? copySection(text, `file ${file}`, `branch.${from}`, `branch.${to}`)
-        : renameSection(text, `file ${file}`, `branch.${from}`, `branch.${to}`) ?? text,
-  );
-}
 
 function editDescription(cli: Cli, name: ByteString): void {
   const { repo } = cli;
@@ -269,7 +93,7 @@ function listBranches(cli: Cli, o: Options): void {
   const remote = o.flag("remotes");
   const head = repo.headBranch();
   const headId = repo.head();
-  const columns = columnLayout(cli, "branch", o);
+  const columns = columnLayout(cli, "branch", o.every("column"));
   const verbose = o.count("verbose");
   if (verbose > 0) {
     if (columns.asked) die("options '--column' and '--verbose' cannot be used together");
@@ -433,7 +257,15 @@ export function run(cli: Cli, args: ByteString[]): number {
   ].filter((one) => one).length;
   const list = o.flag("list") || filtering || (other === 0 && o.rest.length === 0);
   if (other + (list ? 1 : 0) > 1) throw usageError("", USAGE);
-  if (deleting) return deleteBranches(cli, o, o.flag("D") || o.flag("force"));
+  if (deleting) {
+    if (o.rest.length === 0) die("branch name required");
+    if (o.flag("all")) die("cannot use -a with -d");
+    return deleteBranches(cli, o.rest, {
+      force: o.flag("D") || o.flag("force"),
+      remote: o.flag("remotes"),
+      quiet: o.flag("quiet"),
+    });
+  }
   if (o.flag("show-current")) {
     if (current !== undefined) cli.out(`${current}\n`);
     return 0;

@@ -6,8 +6,8 @@
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { directoryName, joinPath, listDirectory, makeDirectories, writeFile } from "../_files.ts";
 import { currentTime, formatDate, parseDateMode } from "../date.ts";
-import type { Cli } from "./_context.ts";
-import { outputOf } from "./_nested.ts";
+import { outputOf } from "../verbs/_nested.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git bugreport` */

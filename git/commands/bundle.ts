@@ -17,9 +17,11 @@ import { parseFilter, type RevListOptions, walkCommits, walkObjects } from "../r
 import { formatBundleHeader, parseBundleHeader, readBundleHeader } from "../transport/bundle.ts";
 import { PackReceiver } from "../transport/pack_receiver.ts";
 import { thinBases } from "../transport/thin_bases.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { parseRevs } from "../verbs/_revisions.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, subcommandError, usageError } from "./_options.ts";
-import { parseRevs, timeArgument } from "./_revision_arguments.ts";
+import { timeArgument } from "./_revision_arguments.ts";
 
 const USAGE =
   "git bundle create [-q | --quiet | --progress | --all-progress] [--all-progress-implied]\n                    [--version=<version>] <file> <git-rev-list-args>\n   or: git bundle verify [-q | --quiet] <file>\n   or: git bundle list-heads <file> [<refname>...]\n   or: git bundle unbundle [--progress] <file> [<refname>...]";

@@ -16,11 +16,12 @@ import {
   parseTree,
   type TreeEntry,
 } from "../objects/objects.ts";
-import { AmbiguousIdError, resolveRevision } from "../revision.ts";
-import { smudgeContent } from "../worktree_content.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import { parseOptions, usageError } from "./_options.ts";
 import { quotePath } from "../quote.ts";
+import { AmbiguousIdError, resolveRevision } from "../revision.ts";
+import { die, Exit } from "../verbs/context.ts";
+import { smudgeContent } from "../worktree_content.ts";
+import type { Cli } from "./_cli.ts";
+import { parseOptions, usageError } from "./_options.ts";
 
 /** Writes an object the way `cat-file -p` does. */
 export function prettyPrint(cli: Cli, id: ObjectId, type: ObjectType, data: Uint8Array): void {

@@ -4,10 +4,10 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { attributesFrom, attributesOf, stagedContent } from "../worktree_content.ts";
-import type { Cli } from "./_context.ts";
-import { parseOptions, usageError } from "./_options.ts";
 import { quotePath } from "../quote.ts";
+import { attributesFrom, attributesOf, stagedContent } from "../worktree_content.ts";
+import type { Cli } from "./_cli.ts";
+import { parseOptions, usageError } from "./_options.ts";
 
 /** `git check-attr` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -5,11 +5,12 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { lstat } from "../_files.ts";
-import { ignoreRulesOf } from "../status.ts";
-import { refuseIndirectPath } from "./_add_path.ts";
-import { type Cli, die } from "./_context.ts";
-import { parseOptions } from "./_options.ts";
 import { quotePath } from "../quote.ts";
+import { ignoreRulesOf } from "../status.ts";
+import { refuseIndirectPath } from "../verbs/_add_path.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import { parseOptions } from "./_options.ts";
 
 /** `git check-ignore` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -5,7 +5,8 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { readMailmap } from "../mailmap.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git check-mailmap` */

@@ -6,7 +6,8 @@
 import type { ByteString } from "../_bytes.ts";
 import { isRefName } from "../ref_name.ts";
 import { interpretBranchName } from "../revision.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { usageError } from "./_options.ts";
 
 /** `git check-ref-format` */

@@ -5,13 +5,14 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { exists } from "../_files.ts";
-import { type Cli, die, refuse } from "./_context.ts";
-import { mergeBaseOrRevision } from "./_head_tree.ts";
+import { mergeBaseOrRevision } from "../verbs/_head_tree.ts";
+import { die, refuse } from "../verbs/context.ts";
+import { guessStart, switchBranch, type SwitchRequest } from "../verbs/switch.ts";
+import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions, refuseTogether } from "./_options.ts";
 import { pathArguments } from "./_pathspec_file.ts";
-import { followSubmodules } from "./_recurse.ts";
-import { restorePaths } from "./_restore_paths.ts";
-import { guessRemote, mayGuess, type SwitchRequest, switchRequest, switchTo } from "./_switch.ts";
+import { restorePaths } from "./_restore_options.ts";
+import { switchRequest } from "./_switch_options.ts";
 
 const CHECKOUT_SPEC =
   "b= B= l guess overlay q,quiet recurse-submodules? .progress m,merge conflict= d,detach t,track? f,force orphan= overwrite-ignore ignore-other-worktrees 2,ours 3,theirs p,patch ignore-skip-worktree-bits pathspec-from-file= pathspec-file-nul";
@@ -33,7 +34,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const paths = pathArguments(cli, o, o.rest.slice(revision === undefined ? 0 : 1));
   if (paths.length === 0 && !o.flag("patch")) {
     if (o.lastOf("ours", "theirs")) die("'--ours/--theirs' cannot be used with switching branches");
-    return switchTo(cli, revision, request) || await followSubmodules(cli, o, o.flag("force"));
+    return await switchBranch(cli, revision, request);
   }
   const branch = request.create ?? request.orphan;
   if (branch !== undefined) {
@@ -44,14 +45,14 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     );
   }
   if (request.detach) die(`git checkout: --detach does not take a path argument '${paths[0]}'`);
-  return restorePaths(cli, o, paths, {
+  return await restorePaths(cli, o, paths, {
     source: revision === "-" ? "@{-1}" : revision,
     staged: revision !== undefined,
     worktree: true,
     overlay: !o.negated("overlay"),
     ignoreUnmerged: o.flag("force"),
     counts: !request.quiet && o.dashes < 0,
-  }) || await followSubmodules(cli, o, true, paths);
+  });
 }
 
 /** The first argument if it is a revision. A remote's branch of that name becomes one to create. */
@@ -68,8 +69,8 @@ function revisionArgument(cli: Cli, o: Options, request: SwitchRequest): ByteStr
     }
     return first;
   }
-  const guess = o.rest.length === 1 && !o.flag("patch") && mayGuess(cli, o, request)
-    ? guessRemote(cli, first)
+  const guess = o.rest.length === 1 && !o.flag("patch")
+    ? guessStart(cli, first, request)
     : undefined;
   if (guess === undefined) {
     return o.dashes < 0 ? undefined : refuse("not_found", `invalid reference: ${first}`);

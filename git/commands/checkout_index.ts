@@ -15,12 +15,13 @@ import {
 } from "../_files.ts";
 import type { GitIndex, IndexEntry } from "../index_file.ts";
 import { isGitlinkMode, MODE_FILE } from "../objects/objects.ts";
+import { quotePath, relativeToPrefix } from "../quote.ts";
 import { ensureSafePath } from "../safe_path.ts";
 import { WorktreeComparer } from "../status.ts";
+import { die } from "../verbs/context.ts";
 import { checkoutFile, writeBlobTo } from "../worktree.ts";
-import { type Cli, die } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
-import { quotePath, relativeToPrefix } from "../quote.ts";
 
 /** Writes stages of a path to files of their own, and prints their names. */
 function writeTemporary(

@@ -9,7 +9,8 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readCommit } from "../objects/object_store.ts";
 import { subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** The commits without merges that one commit reaches and others do not, oldest first. */

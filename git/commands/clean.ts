@@ -12,9 +12,10 @@ import { reason } from "../lock_file.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
 import { readGitFile } from "../repository.ts";
 import { ignoreRulesOf, listUntracked } from "../status.ts";
-import { type Cli, die } from "./_context.ts";
+import { makePathspec } from "../verbs/_revisions.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
-import { makePathspec } from "./_revision_arguments.ts";
 
 /** `git clean` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -5,9 +5,9 @@
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
 import { formatColumns } from "../columns.ts";
-import { columnLayout } from "./_columns.ts";
-import type { Cli } from "./_context.ts";
-import { terminalColumns } from "./_diff_arguments.ts";
+import { columnLayout } from "../verbs/_column_layout.ts";
+import { terminalColumns } from "../verbs/_diff_output.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git column` */
@@ -18,7 +18,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     "command= mode,column? width# indent= nl= padding#",
     "git column [<options>]",
   );
-  const { layout, active } = columnLayout(cli, o.text("command") ?? "ui", o);
+  const { layout, active } = columnLayout(cli, o.text("command") ?? "ui", o.every("column"));
   const lines = [...cli.stdinLines()];
   const options = {
     width: Number(o.text("width")) || terminalColumns(cli) - 1,

@@ -11,7 +11,8 @@ import { CommitGraph, formatCommitGraph, type GraphEntry } from "../objects/comm
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 
 const GRAPH_USAGE =

@@ -6,10 +6,11 @@
 import { type ByteString, toByteString } from "../_bytes.ts";
 import { readFileIfAny } from "../_files.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { type Cli, die } from "./_context.ts";
-import { parseOptions } from "./_options.ts";
-import { encodingHeader } from "./_record_commit.ts";
-import { signingOption, storeCommit } from "./_signing.ts";
+import { encodingHeader } from "../verbs/_record_commit.ts";
+import { storeCommit } from "../verbs/_signing.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import { parseOptions, signingOption } from "./_options.ts";
 
 /** `git commit-tree` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -26,7 +26,8 @@ import { PosixRegex } from "../posix_regex.ts";
 import { quotePath } from "../quote.ts";
 import { configPaths, loadConfig } from "../repository.ts";
 import { settingsForUrl } from "../transport/url_match.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions, usageError } from "./_options.ts";
 
 const TYPES = ["bool", "int", "bool-or-int", "bool-or-str", "path", "expiry-date", "color"];

@@ -4,8 +4,9 @@
  * @module
  */
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
-import { type Cli, die } from "./_context.ts";
-import { CommandCredentials } from "./_credentials.ts";
+import { CommandCredentials } from "../verbs/_credentials.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** What is known of one credential, `key=value` a line. */

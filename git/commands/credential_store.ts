@@ -6,7 +6,8 @@
 import { type ByteString, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { nativePath, readTextIfAny } from "../_files.ts";
 import { LockFile } from "../lock_file.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { type Attributes, readAttributes, readUrl } from "./credential.ts";
 

@@ -8,8 +8,9 @@ import { commitLinks, TimeQueue } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readTag } from "../objects/object_store.ts";
 import { diffTreeIndex } from "../status.ts";
+import { die } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
-import { type Cli, die } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 import { run as nameRev, tagDate } from "./name_rev.ts";
 

@@ -16,11 +16,13 @@ import { commitLinks, mergeBases } from "../merge_base.ts";
 import { type ObjectId, SHA1 } from "../objects/hash_algorithm.ts";
 import { MemoryObjectStore, peelTo } from "../objects/object_store.ts";
 import { diffIndexWorktree, diffTreeIndex } from "../status.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import { DiffArguments } from "./_diff_arguments.ts";
+import { makePathspec, parseRevs } from "../verbs/_revisions.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import { parseDiffOptions } from "./_diff_arguments.ts";
 import { diffResult, showUnmerged, unmergedPairs } from "./_diff_result.ts";
 import { combinedDiff } from "./_log_tree.ts";
-import { makePathspec, parseRevs, VALUE_OPTIONS } from "./_revision_arguments.ts";
+import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 
 /** `git diff` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -32,7 +34,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     );
   }
   const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS });
-  const { diff: d, rest } = DiffArguments.parse(cli, revs.rest);
+  const { diff: d, rest } = parseDiffOptions(cli, revs.rest);
   d.runsPrograms = d.convertsText = true;
   d.applyConfig(cli);
   let mergeBase = false;
@@ -156,7 +158,7 @@ function filesBelow(path: ByteString): ByteString[] {
 }
 
 function diffNoIndex(cli: Cli, args: ByteString[]): number {
-  const { diff: d, rest } = DiffArguments.parse(cli, args);
+  const { diff: d, rest } = parseDiffOptions(cli, args);
   const paths = rest.filter((one) => one !== "--" && (!one.startsWith("-") || one === "-"));
   if (paths.length !== 2) {
     throw new Exit(129, "usage: git diff --no-index [<options>] <path> <path>\n");

@@ -5,10 +5,10 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { diffIndexWorktree } from "../status.ts";
-import type { Cli } from "./_context.ts";
-import { DiffArguments } from "./_diff_arguments.ts";
+import { makePathspec } from "../verbs/_revisions.ts";
+import type { Cli } from "./_cli.ts";
+import { parseDiffOptions } from "./_diff_arguments.ts";
 import { diffResult, showUnmerged, unmergedPairs } from "./_diff_result.ts";
-import { makePathspec } from "./_revision_arguments.ts";
 
 /** `git diff-files` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -19,7 +19,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     ...(dashes < 0 ? args : args.slice(0, dashes)).filter((one) => !one.startsWith("-")),
     ...(dashes < 0 ? [] : args.slice(dashes + 1)),
   ];
-  const { diff: d, rest } = DiffArguments.parse(cli, options);
+  const { diff: d, rest } = parseDiffOptions(cli, options);
   const base = rest.includes("-1") || rest.includes("--base")
     ? 1
     : rest.includes("-3") || rest.includes("--theirs")

@@ -7,15 +7,17 @@ import type { ByteString } from "../_bytes.ts";
 import { commitLinks, mergeBases } from "../merge_base.ts";
 import { peelTo } from "../objects/object_store.ts";
 import { diffTreeIndex } from "../status.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import { DiffArguments } from "./_diff_arguments.ts";
+import { makePathspec, parseRevs } from "../verbs/_revisions.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import { parseDiffOptions } from "./_diff_arguments.ts";
 import { diffResult } from "./_diff_result.ts";
-import { makePathspec, parseRevs, VALUE_OPTIONS } from "./_revision_arguments.ts";
+import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 
 /** `git diff-index` */
 export function run(cli: Cli, args: ByteString[]): number {
   const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS });
-  const { diff: d, rest } = DiffArguments.parse(cli, revs.rest);
+  const { diff: d, rest } = parseDiffOptions(cli, revs.rest);
   const matchMissing = d.mergeMode === "m";
   const mergeBase = rest.includes("--merge-base");
   if (revs.names.length !== 1) {

@@ -8,16 +8,18 @@ import { diffTrees } from "../diff/tree_diff.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import { DiffArguments } from "./_diff_arguments.ts";
+import { makePathspec, parseRevs } from "../verbs/_revisions.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import { parseDiffOptions } from "./_diff_arguments.ts";
 import { parseLogOptions } from "./_log_options.ts";
 import { LogTree } from "./_log_tree.ts";
-import { makePathspec, parseRevs, VALUE_OPTIONS } from "./_revision_arguments.ts";
+import { VALUE_OPTIONS } from "./_revision_arguments.ts";
 
 /** `git diff-tree` */
 export function run(cli: Cli, args: ByteString[]): number {
   const revs = parseRevs(cli, args, { takesValue: VALUE_OPTIONS });
-  const { diff: d, rest } = DiffArguments.parse(cli, revs.rest);
+  const { diff: d, rest } = parseDiffOptions(cli, revs.rest);
   let root = false, noCommitId = false, verbose = false, stdin = false, always = false;
   const logOptions: ByteString[] = [];
   for (const option of rest) {

@@ -5,7 +5,8 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { parseBool, parseInt64 } from "../config.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git env--helper`, which Git's own scripts use to read switches. */

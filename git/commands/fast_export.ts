@@ -21,10 +21,12 @@ import type { Pathspec } from "../pathspec.ts";
 import { quoteBody } from "../quote.ts";
 import type { Repository } from "../repository.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
-import { type Cli, die } from "./_context.ts";
-import { DiffArguments } from "./_diff_arguments.ts";
+import type { DiffOutput } from "../verbs/_diff_output.ts";
+import { makePathspec, parseRevs, type RevArguments } from "../verbs/_revisions.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import { parseDiffOptions } from "./_diff_arguments.ts";
 import { type Options, parseOptions } from "./_options.ts";
-import { makePathspec, parseRevs, type RevArguments } from "./_revision_arguments.ts";
 
 function quoted(path: ByteString): ByteString {
   // Spaces end a path where another follows.
@@ -126,7 +128,7 @@ export function run(cli: Cli, args: ByteString[]): number {
     }
   }
   const shown = new Set<ObjectId>();
-  const { diff } = DiffArguments.parse(cli, diffFlags);
+  const { diff } = parseDiffOptions(cli, diffFlags);
   diff.findRenames ??= false;
   const progress = Number(o.text("progress") ?? 0);
   const mark = (id: ObjectId): ByteString => {
@@ -238,7 +240,7 @@ function exportCommits(
   walked: WalkedCommit[],
   shown: Set<ObjectId>,
   sourceOf: Map<ObjectId, ByteString>,
-  { diff, spec, noData }: { diff: DiffArguments; spec: Pathspec | undefined; noData: boolean },
+  { diff, spec, noData }: { diff: DiffOutput; spec: Pathspec | undefined; noData: boolean },
 ): void {
   const { cli, o, store, marks, original, assign, mark, renamed, tick } = stream;
   for (const { id, parents } of walked) {

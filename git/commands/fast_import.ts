@@ -22,7 +22,8 @@ import {
 } from "../objects/objects.ts";
 import { unquotePath } from "../quote.ts";
 import { isRefName } from "../ref_name.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** A tree that is being changed; parts that are not touched stay ids. */

@@ -14,13 +14,14 @@ import { prettyRef } from "../refspec.ts";
 import { walkCommits } from "../rev_list.ts";
 import { expandRef, findInTree } from "../revision.ts";
 import { writeFilesTree } from "../status.ts";
+import { outputOf } from "../verbs/_nested.ts";
+import { parseRevs } from "../verbs/_revisions.ts";
+import { storeCommit } from "../verbs/_signing.ts";
+import { requireClean } from "../verbs/_stash_commit.ts";
+import { die } from "../verbs/context.ts";
 import { switchTree } from "../worktree.ts";
-import { requireClean } from "./_autostash.ts";
-import { type Cli, die } from "./_context.ts";
-import { outputOf } from "./_nested.ts";
+import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
-import { parseRevs } from "./_revision_arguments.ts";
-import { storeCommit } from "./_signing.ts";
 import { excludedCommits, startingCommits } from "./_walk.ts";
 
 const SPEC =

@@ -13,12 +13,15 @@ import { peelTo, readCommit } from "../objects/object_store.ts";
 import { type Commit, parseSignature, type Signature } from "../objects/objects.ts";
 import { subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
-import { type Cli, Exit } from "./_context.ts";
-import { DiffArguments } from "./_diff_arguments.ts";
+import type { DiffOutput } from "../verbs/_diff_output.ts";
+import { makePathspec, parseRevs } from "../verbs/_revisions.ts";
+import { Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import { parseDiffOptions } from "./_diff_arguments.ts";
 import { parseLogOptions } from "./_log_options.ts";
 import { LogTree, type MailSettings, MIME_BOUNDARY_LEADER } from "./_log_tree.ts";
 import { optionTable } from "./_option_table.ts";
-import { makePathspec, namesNothing, parseRevs, VALUE_OPTIONS } from "./_revision_arguments.ts";
+import { namesNothing, VALUE_OPTIONS } from "./_revision_arguments.ts";
 
 /** Columns of statistics in mails. */
 const MAIL_WIDTH = 72;
@@ -203,7 +206,7 @@ function addresses(label: string, list: readonly ByteString[]): ByteString {
 export function run(cli: Cli, args: ByteString[]): number {
   const [o, rest] = parsePatchOptions(cli, args);
   const revs = parseRevs(cli, rest, { takesValue: VALUE_OPTIONS });
-  const { diff, rest: logArguments } = DiffArguments.parse(cli, revs.rest);
+  const { diff, rest: logArguments } = parseDiffOptions(cli, revs.rest);
   const settings = parseLogOptions(cli, logArguments);
   if (settings.rest.length > 0) {
     throw new Exit(128, `fatal: unrecognized argument: ${settings.rest[0]}\n`);
@@ -350,7 +353,7 @@ function coverLetter(
     mail: MailSettings;
     head: ObjectId;
     ordered: readonly { id: ObjectId }[];
-    diff: DiffArguments;
+    diff: DiffOutput;
     exclude: readonly ObjectId[];
     pathspec: ReturnType<typeof makePathspec> | undefined;
     o: PatchOptions;

@@ -37,10 +37,11 @@ import {
 import { reverseIndex } from "../objects/pack_index.ts";
 import type { FileRefStore, RefValue } from "../ref_store.ts";
 import { openRefStore } from "../reftable_store.ts";
+import { promisorRemotes } from "../verbs/_promisor.ts";
+import { die } from "../verbs/context.ts";
 import { listWorktrees } from "../worktree_list.ts";
-import { type Cli, die } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
-import { promisorRemotes } from "./_promisor.ts";
 import { run as commitGraphCommand } from "./commit_graph.ts";
 import { run as multiPackIndexCommand } from "./multi_pack_index.ts";
 

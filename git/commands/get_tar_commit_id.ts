@@ -4,7 +4,7 @@
  * @module
  */
 import { toByteString } from "../_bytes.ts";
-import type { Cli } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 
 /** `git get-tar-commit-id` */
 export function run(cli: Cli): number {

@@ -11,10 +11,13 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob, readTree } from "../objects/object_store.ts";
 import { isGitlinkMode, isTreeMode } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
+import { quotePath, relativeToPrefix } from "../quote.ts";
 import { listUntracked } from "../status.ts";
+import { makePathspec } from "../verbs/_revisions.ts";
+import { die, Exit } from "../verbs/context.ts";
 import { hasWildcard } from "../wildmatch.ts";
 import { attributesOf } from "../worktree_content.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
 import {
   compilePattern,
@@ -22,8 +25,6 @@ import {
   type Pattern,
   type PatternType,
 } from "./_pattern.ts";
-import { quotePath, relativeToPrefix } from "../quote.ts";
-import { makePathspec } from "./_revision_arguments.ts";
 
 const USAGE = "git grep [<options>] [-e] <pattern> [<rev>...] [[--] <path>...]";
 

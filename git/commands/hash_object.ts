@@ -8,8 +8,9 @@ import { isDirectory, nativePath, readFileIfAny, stat } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import { hashObject, SHA1 } from "../objects/hash_algorithm.ts";
 import { isObjectType, parseCommit, parseTag, parseTree } from "../objects/objects.ts";
+import { die } from "../verbs/context.ts";
 import { cleanWorktreeContent } from "../worktree_content.ts";
-import { type Cli, die } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** Files from this size on (bytes) are stored piece by piece. */

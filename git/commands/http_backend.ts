@@ -9,8 +9,9 @@ import { currentProcess } from "../_process.ts";
 import { createGitHost } from "../transport/host.ts";
 import type { ReceivePackOptions } from "../transport/receive_pack.ts";
 import { findServedRepository } from "../transport/transport.ts";
-import { openServed, receiveOptions } from "./_connect.ts";
-import { type Cli, die } from "./_context.ts";
+import { openServed, receiveOptions } from "../verbs/_connect.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 
 /** `git http-backend` */
 export async function run(cli: Cli): Promise<number> {

@@ -16,7 +16,8 @@ import { MemorySource, WindowedFile } from "../objects/pack_file.ts";
 import { formatPackIndexV1 } from "../objects/pack_index.ts";
 import type { Repository } from "../repository.ts";
 import { PackReceiver } from "../transport/pack_receiver.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** A thin pack with the bases that it lacks. */

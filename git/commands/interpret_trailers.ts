@@ -3,131 +3,17 @@
  *
  * @module
  */
-import { type ByteString, joinLines, toByteString, trimSpace } from "../_bytes.ts";
+import type { ByteString } from "../_bytes.ts";
 import { stat, writeFileAtomically } from "../_files.ts";
-import { runProgram, shellCommand } from "../_program.ts";
-import type { Config } from "../config.ts";
-import { OTHER_REPOSITORY } from "../repository.ts";
-import { parseTrailer, splitTrailers, type Trailer } from "../trailers.ts";
-import { type Cli, die } from "./_context.ts";
-import { commentCharacter } from "./_message.ts";
-import { Options, parseOptions, usageError } from "./_options.ts";
-
-const CHOICES = {
-  where: ["end", "start", "after", "before"],
-  ifexists: ["addifdifferentneighbor", "addifdifferent", "add", "replace", "donothing"],
-  ifmissing: ["add", "donothing"],
-};
-type Policy = { [Key in keyof typeof CHOICES]?: string | undefined };
-
-/** A trailer of the command line. */
-interface NewTrailer extends Policy {
-  text: ByteString;
-}
-
-function bare(token: ByteString): ByteString {
-  return token.replace(/[^A-Za-z0-9]+$/, "").toLowerCase();
-}
-
-/** A token may be abbreviated. */
-function sameToken(a: Trailer, b: Trailer): boolean {
-  const [x, y] = [bare(a.token), bare(b.token)];
-  return x !== "" && (x.startsWith(y) || y.startsWith(x));
-}
-
-/** The `trailer.<name>` section that a token belongs to. */
-function sectionOf(config: Config, token: ByteString): ByteString | undefined {
-  if (token === "") return undefined;
-  const name = config.subsections("trailer").find((name) =>
-    [name, config.get(`trailer.${name}.key`)].some((known) =>
-      known?.toLowerCase().startsWith(bare(token))
-    )
-  );
-  return name && `trailer.${name}`;
-}
-
-function withConfiguredKey(config: Config, trailer: Trailer): Trailer {
-  const section = sectionOf(config, trailer.token);
-  return { ...trailer, token: (section && config.get(`${section}.key`)) ?? trailer.token };
-}
-
-function commandOf(
-  config: Config,
-  section: ByteString | undefined,
-  value: ByteString,
-): ByteString[] | undefined {
-  if (section === undefined) return undefined;
-  const line = config.get(`${section}.cmd`);
-  if (line !== undefined) return shellCommand(line, value);
-  const old = config.get(`${section}.command`);
-  return old === undefined ? undefined : shellCommand(old.replace("$ARG", () => value));
-}
-
-function insert(config: Config, list: Trailer[], given: Trailer, policy: Policy): void {
-  const section = sectionOf(config, given.token);
-  const choice = (key: keyof Policy) =>
-    (policy[key] ?? (section && config.get(`${section}.${key}`)) ?? config.get(`trailer.${key}`) ??
-      CHOICES[key][0]!).toLowerCase();
-  const trailer = withConfiguredKey(config, given);
-  const where = choice("where");
-  const behind = where === "end" || where === "after";
-  const existing = list[behind ? "findLast" : "find"]((one) => sameToken(one, trailer));
-  const action = choice(existing ? "ifexists" : "ifmissing");
-  if (action === "donothing") return;
-  const command = commandOf(config, section, trailer.value || (existing?.value ?? ""));
-  if (command !== undefined) {
-    const { code, stdout } = runProgram(command, { stdout: "capture", env: OTHER_REPOSITORY });
-    trailer.value = code === 0 ? trimSpace(toByteString(stdout)) : "";
-  }
-  const beside = existing && (where === "after" || where === "before")
-    ? list.indexOf(existing)
-    : behind
-    ? list.length - 1
-    : 0;
-  const equal = (one: Trailer) =>
-    sameToken(one, trailer) && one.value.toLowerCase() === trailer.value.toLowerCase();
-  if (action === "addifdifferent" && list.some(equal)) return;
-  if (action === "addifdifferentneighbor" && equal(list[beside]!)) return;
-  list.splice(behind ? beside + 1 : beside, 0, trailer);
-  if (action === "replace") list.splice(list.indexOf(existing!), 1);
-}
-
-/** A message with more trailers; `o` has the options of `interpret-trailers`. */
-export function interpretTrailers(
-  cli: Cli,
-  message: ByteString,
-  additions: readonly NewTrailer[],
-  o = new Options(),
-): ByteString {
-  const { config } = cli;
-  const asked = (name: string) => o.flag(name) || o.flag("parse");
-  const separators = config.get("trailer.separators") ?? ":";
-  const { before, trailers, after } = splitTrailers(message, {
-    separators,
-    comment: commentCharacter(cli),
-    divider: !o.flag("no-divider"),
-    isKnown: (token) => sectionOf(config, token) !== undefined,
-  });
-  const list = trailers.map((trailer) => withConfiguredKey(config, trailer));
-  const automatic = config.subsections("trailer").filter((name) =>
-    config.has(`trailer.${name}.command`)
-  ).map((text) => ({ text }));
-  for (const { text, ...policy } of asked("only-input") ? [] : [...automatic, ...additions]) {
-    const trailer = parseTrailer(text, `=${separators}`) ??
-      { token: trimSpace(text), value: "", text };
-    if (trailer.token === "") cli.error(`empty trailer token in trailer '${trimSpace(text)}'`);
-    else insert(config, list, trailer, policy);
-  }
-  const block = joinLines(list.flatMap(({ token, value }) => {
-    if (token === "") return asked("only-trailers") ? [] : value;
-    if (value === "" && o.flag("trim-empty")) return [];
-    const separator = separators.includes(trimSpace(token).at(-1)!) ? "" : `${separators[0]} `;
-    return token + separator + (asked("unfold") ? value.replace(/\n[ \t]*/g, " ") : value);
-  }));
-  return asked("only-trailers")
-    ? block
-    : `${before}${/(^|\n)[ \t]*\n$/.test(before) ? "" : "\n"}${block}${after}`;
-}
+import {
+  CHOICES,
+  interpretTrailers,
+  type NewTrailer,
+  type Policy,
+} from "../verbs/_add_trailers.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import { parseOptions, usageError } from "./_options.ts";
 
 /** `git interpret-trailers` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -159,7 +45,13 @@ export function run(cli: Cli, args: ByteString[]): number {
   }
   if (o.rest.length === 0 && o.flag("in-place")) die("no input file given for in-place editing");
   for (const name of o.rest.length === 0 ? ["-"] : o.rest) {
-    const text = interpretTrailers(cli, cli.readArgument(name), additions, o);
+    const text = interpretTrailers(cli, cli.readArgument(name), additions, {
+      onlyTrailers: o.flag("only-trailers") || o.flag("parse"),
+      onlyInput: o.flag("only-input") || o.flag("parse"),
+      unfold: o.flag("unfold") || o.flag("parse"),
+      noDivider: o.flag("no-divider"),
+      trimEmpty: o.flag("trim-empty"),
+    });
     const path = cli.fileArgument(name);
     if (o.flag("in-place")) writeFileAtomically(path, text, { mode: stat(path)?.mode ?? 0o666 });
     else cli.out(text);

@@ -18,7 +18,6 @@ import { LfsClient } from "../lfs/client.ts";
 import { pointerOfBlob, usesOwnLfs } from "../lfs/pointer.ts";
 import type { LfsLock } from "../lfs/server.ts";
 import { defaultRemoteName } from "../transport/remote.ts";
-import { type Cli, die } from "./_context.ts";
 import {
   blobsBetween,
   fillIn,
@@ -27,7 +26,9 @@ import {
   lfsRemote,
   pushLfs,
   transferLfs,
-} from "./_lfs.ts";
+} from "../verbs/_lfs.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions, subcommandError, usageError } from "./_options.ts";
 
 const USAGE =

@@ -4,7 +4,8 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { showLineLog } from "./_line_log.ts";
 import { namesNothing } from "./_revision_arguments.ts";
 import { logSettings, needsDiff, showLog } from "./_show_log.ts";

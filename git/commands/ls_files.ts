@@ -9,16 +9,16 @@ import { IgnoreRules } from "../ignore.ts";
 import { type GitIndex, type IndexEntry, makeEntry, readIndex } from "../index_file.ts";
 import { readBlob } from "../objects/object_store.ts";
 import { isFileMode, isGitlinkMode } from "../objects/objects.ts";
+import { quotePath, relativeToPrefix } from "../quote.ts";
 import type { Repository } from "../repository.ts";
 import { flattenTree, ignoreRulesOf, listUntracked, WorktreeComparer } from "../status.ts";
 import { openSubmodule } from "../submodules.ts";
+import { treeArgument } from "../verbs/_head_tree.ts";
+import { makePathspec, refuseUnmatched } from "../verbs/_revisions.ts";
+import { die } from "../verbs/context.ts";
 import { attributesOf, lineEndings } from "../worktree_content.ts";
-import { type Cli, die } from "./_context.ts";
-import { treeArgument } from "./_head_tree.ts";
+import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
-import { refuseUnmatched } from "./_pathspec_file.ts";
-import { quotePath, relativeToPrefix } from "../quote.ts";
-import { makePathspec } from "./_revision_arguments.ts";
 
 /** The rules that the options `--exclude*` give. */
 function excludeRules(cli: Cli, o: Options, index: GitIndex): IgnoreRules {

@@ -7,9 +7,10 @@ import type { ByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { checkTreeDepth, peelTo, readTree } from "../objects/object_store.ts";
 import { isTreeMode, type TreeEntry } from "../objects/objects.ts";
-import { type Cli, die } from "./_context.ts";
-import { parseOptions, usageError } from "./_options.ts";
 import { quotePath, relativeToPrefix } from "../quote.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import { parseOptions, usageError } from "./_options.ts";
 
 /** `git ls-tree` */
 export function run(cli: Cli, args: ByteString[]): number {

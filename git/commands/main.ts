@@ -3,44 +3,19 @@
  *
  * @module
  */
-import {
-  type ByteString,
-  decodeText,
-  encodeText,
-  joinLines,
-  shellQuote,
-  toByteString,
-} from "../_bytes.ts";
+import { type ByteString, decodeText, encodeText, joinLines, toByteString } from "../_bytes.ts";
 import { nativePath } from "../_files.ts";
 import { currentProcess, type ProcessOptions, withProcess } from "../_process.ts";
 import { isExecutable, runChild, shellCommand, splitWords } from "../_program.ts";
 import { canonicalKey } from "../config.ts";
 import { GitError } from "../errors.ts";
+import type { Capture, Outcome } from "../verbs/_nested.ts";
+import { checkSettings, exportSettings } from "../verbs/_settings.ts";
+import { Exit, type GlobalOptions, isBrokenPipe, printError } from "../verbs/context.ts";
 import type { SwitchError } from "../worktree.ts";
-import { Cli, Exit, type GlobalOptions, isBrokenPipe, printError } from "./_context.ts";
-import type { Capture, Outcome } from "./_nested.ts";
+import { Cli } from "./_cli.ts";
 import { Pager, pagerCommand } from "./_pager.ts";
 import { ABSENT_COMMANDS, COMMANDS } from "./_table.ts";
-import { reportUnreadSettings } from "./_unread_settings.ts";
-
-const CORE_BOOLEANS = [
-  "bare",
-  "filemode",
-  "ignorecase",
-  "prefersymlinkrefs",
-  "protecthfs",
-  "protectntfs",
-  "quotepath",
-  "sparsecheckout",
-  "symlinks",
-  "trustctime",
-  "warnambiguousrefs",
-];
-
-function checkCoreSettings(config: Cli["config"]): void {
-  for (const name of CORE_BOOLEANS) config.bool(`core.${name}`);
-  config.int("core.bigfilethreshold");
-}
 
 const HELP = `usage: git [--version] [--help] [-C <path>] [-c <name>=<value>]
            [--exec-path[=<path>]] [--html-path] [--man-path] [--info-path]
@@ -165,18 +140,7 @@ export async function main(
         return 0;
       } else throw new Exit(129, `unknown option: ${argument}\n${HELP}`);
     }
-    // What -c set is passed on to hooks and aliases.
-    if (global.overrides.length > 0) {
-      const quoted = global.overrides.map(([key, value]) =>
-        value === undefined ? `${shellQuote(key)}=` : `${shellQuote(key)}=${shellQuote(value)}`
-      );
-      const before = currentProcess().env.get("GIT_CONFIG_PARAMETERS");
-      currentProcess().env.set(
-        "GIT_CONFIG_PARAMETERS",
-        [...(before === undefined ? [] : [before]), ...quoted.map(decodeText)].join(" "),
-      );
-      global.overrides = [];
-    }
+    exportSettings(global.overrides.splice(0));
     cli = new Cli(global, runCommand);
     const name = args[i];
     if (name === undefined) {
@@ -224,7 +188,7 @@ function helpText(all = false): string {
 }
 
 /** The key and value of an argument of `-c`. */
-export function parseOverride(text: ByteString): [ByteString, ByteString | undefined] {
+function parseOverride(text: ByteString): [ByteString, ByteString | undefined] {
   const equals = text.indexOf("=");
   const key = equals < 0 ? text : text.slice(0, equals);
   return [overrideKey(key), equals < 0 ? undefined : text.slice(equals + 1)];
@@ -316,10 +280,7 @@ async function dispatch(
   const found = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
   if (found !== undefined) {
     cli.gentle = found.needsRepository === false;
-    if (found.checksSettings !== false) {
-      checkCoreSettings(cli.config);
-      reportUnreadSettings(cli, name);
-    }
+    if (found.checksSettings !== false) checkSettings(cli, name);
     const { run } = await found.load();
     const command = pagerCommand(cli, name, args);
     const pager = command === undefined ? undefined : Pager.start(command);
@@ -331,7 +292,7 @@ async function dispatch(
     } finally {
       await pager?.finish();
       if (cli.missingLfsBlobs.length > 0) {
-        await (await import("./_lfs.ts")).completeCheckout(cli);
+        await (await import("../verbs/_lfs.ts")).completeCheckout(cli);
       }
     }
   }

@@ -4,7 +4,8 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { type Cli, Exit } from "./_context.ts";
+import { Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, subcommandError } from "./_options.ts";
 import { run as gc } from "./gc.ts";
 import { run as packRefs } from "./pack_refs.ts";

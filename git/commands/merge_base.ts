@@ -7,8 +7,9 @@ import type { ByteString } from "../_bytes.ts";
 import { isAncestor, mergeBases, octopusBases, removeRedundant } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
-import { expandRef, interpretBranchName } from "../revision.ts";
-import { type Cli, die } from "./_context.ts";
+import { forkPoint } from "../verbs/_fork_point.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 function commitArgument(cli: Cli, name: ByteString): ObjectId {
@@ -49,16 +50,4 @@ export function run(cli: Cli, args: ByteString[]): number {
     cli.out(`${id}\n`);
   }
   return 0;
-}
-
-/** Where a commit left a ref, at any of the places that the ref's log has. */
-export function forkPoint({ repo }: Cli, name: ByteString, commit: ObjectId): ObjectId | undefined {
-  const [ref] = expandRef(repo, interpretBranchName(repo, name));
-  if (ref === undefined) return undefined;
-  const logged = (repo.refs.readLog(ref.name) ?? []).flatMap(({ oldId, newId }) => [oldId, newId]);
-  const tips = [...new Set([ref.id, ...logged])].filter((id) =>
-    id !== repo.algorithm.zero && repo.objects.describe(id)?.type === "commit"
-  );
-  const bases = mergeBases(repo.objects, commit, tips);
-  return bases.length === 1 && tips.includes(bases[0]!) ? bases[0] : undefined;
 }

@@ -6,7 +6,8 @@
 import type { ByteString } from "../_bytes.ts";
 import { nativePath, readFileIfAny } from "../_files.ts";
 import { mergeFile } from "../diff/merge_file.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git merge-file` */

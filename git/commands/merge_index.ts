@@ -6,8 +6,9 @@
 import type { ByteString } from "../_bytes.ts";
 import { runChild } from "../_program.ts";
 import { unmergedPaths } from "../index_file.ts";
-import { type Cli, die } from "./_context.ts";
-import { succeeds } from "./_nested.ts";
+import { succeeds } from "../verbs/_nested.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git merge-index` */

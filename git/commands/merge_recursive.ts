@@ -5,11 +5,11 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { mergeCommits, mergeTrees } from "../diff/merge_trees.ts";
-import { applyMerge, showMerge } from "./_apply_merge.ts";
-import type { Cli } from "./_context.ts";
-import { treeArgument } from "./_head_tree.ts";
-import { refuseConflicts } from "./_merge.ts";
-import { mergeSettings } from "./_merge_settings.ts";
+import { applyMerge, showMerge } from "../verbs/_apply_merge.ts";
+import { treeArgument } from "../verbs/_head_tree.ts";
+import { refuseConflicts } from "../verbs/_merge_into.ts";
+import { mergeSettings } from "../verbs/_merge_settings.ts";
+import type { Cli } from "./_cli.ts";
 import { usageError } from "./_options.ts";
 
 /** `git merge-recursive` */

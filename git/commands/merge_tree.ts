@@ -8,11 +8,12 @@ import { mergeCommits } from "../diff/merge_trees.ts";
 import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo } from "../objects/object_store.ts";
-import { showMerge } from "./_apply_merge.ts";
-import { type Cli, die } from "./_context.ts";
-import { mergeSettings } from "./_merge_settings.ts";
-import { type Options, parseOptions, usageError } from "./_options.ts";
 import { quotePath } from "../quote.ts";
+import { showMerge } from "../verbs/_apply_merge.ts";
+import { mergeSettings } from "../verbs/_merge_settings.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import { type Options, parseOptions, usageError } from "./_options.ts";
 
 /** `git merge-tree --write-tree` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -14,12 +14,12 @@ import {
 import { type GitIndex, type IndexEntry, unmergedPaths } from "../index_file.ts";
 import { readBlob } from "../objects/object_store.ts";
 import { isGitlinkMode, isLinkMode } from "../objects/objects.ts";
+import { isContentConflict } from "../verbs/_rerere.ts";
+import { makePathspec } from "../verbs/_revisions.ts";
 import { checkoutFile, removeWorktreeFile, stageFile } from "../worktree.ts";
 import { smudgeContent } from "../worktree_content.ts";
-import type { Cli } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
-import { isContentConflict } from "./_rerere.ts";
-import { makePathspec } from "./_revision_arguments.ts";
 import { chooseTool, runTool } from "./_tools.ts";
 
 function describeSide(side: IndexEntry | undefined, base: IndexEntry | undefined): string {

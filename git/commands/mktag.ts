@@ -6,7 +6,8 @@
 import type { ByteString } from "../_bytes.ts";
 import { checkObject } from "../objects/fsck.ts";
 import { parseTag } from "../objects/objects.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git mktag` */

@@ -5,9 +5,10 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { formatTree, isTreeMode, type TreeEntry } from "../objects/objects.ts";
-import { type Cli, die } from "./_context.ts";
-import { parseOptions } from "./_options.ts";
 import { unquotePath } from "../quote.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import { parseOptions } from "./_options.ts";
 
 /** `git mktree` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -12,7 +12,8 @@ import {
   type MultiPackEntry,
   MultiPackIndex,
 } from "../objects/multi_pack_index.ts";
-import { type Cli, Exit } from "./_context.ts";
+import { Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 
 const MIDX_USAGE =

@@ -9,9 +9,10 @@ import { reason } from "../lock_file.ts";
 import { isGitlinkMode } from "../objects/objects.ts";
 import { ensureSafePath } from "../safe_path.ts";
 import { recordSubmoduleMove } from "../submodules.ts";
-import { type Cli, die } from "./_context.ts";
+import { reportOutsideSparse, sparseLimit } from "../verbs/_stage.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { reportOutsideSparse, sparseLimit } from "./_stage.ts";
 
 /** `git mv` */
 export function run(cli: Cli, args: ByteString[]): number {
@@ -66,7 +67,7 @@ export function run(cli: Cli, args: ByteString[]): number {
       continue;
     }
     ensureSafePath(to);
-    if (!directory && !sparseLimit(cli, o, index)(to)) {
+    if (!directory && !sparseLimit(cli, index, o.flag("sparse"))(to)) {
       outside.push(to);
       continue;
     }

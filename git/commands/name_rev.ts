@@ -10,8 +10,9 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readTag } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
 import { shortenRef } from "../ref_filter.ts";
+import { die } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
-import { type Cli, die } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 interface RevName {

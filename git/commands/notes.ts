@@ -11,7 +11,8 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readBlob } from "../objects/object_store.ts";
 import { formatCommit } from "../objects/objects.ts";
 import type { Repository } from "../repository.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { defaultNotesRef } from "./_log_tree.ts";
 import { type Options, parseOptions } from "./_options.ts";
 

@@ -15,9 +15,10 @@ import {
   writePackFiles,
 } from "../objects/pack_writer.ts";
 import { walkObjects } from "../rev_list.ts";
-import { type Cli, die } from "./_context.ts";
+import { parseRevs } from "../verbs/_revisions.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { parseRevs } from "./_revision_arguments.ts";
 
 /** The objects of the packs that lines name, without those of packs with `^` in front. */
 function objectsOfPacks(cli: Cli, lines: readonly ByteString[]): ObjectId[] {

@@ -11,10 +11,11 @@ import { readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
-import type { Cli } from "./_context.ts";
-import { DiffArguments } from "./_diff_arguments.ts";
+import type { DiffOutput } from "../verbs/_diff_output.ts";
+import { makePathspec, parseRevs } from "../verbs/_revisions.ts";
+import type { Cli } from "./_cli.ts";
+import { parseDiffOptions } from "./_diff_arguments.ts";
 import { parseOptions, refuseTogether, usageError } from "./_options.ts";
-import { makePathspec, parseRevs } from "./_revision_arguments.ts";
 import { excludedCommits, startingCommits } from "./_walk.ts";
 
 const USAGE =
@@ -30,7 +31,7 @@ interface Patch {
 }
 
 /** A file's patch without what changes when a commit is moved: ids and line numbers. */
-function fileSection(cli: Cli, diff: DiffArguments, pair: DiffPair): ByteString {
+function fileSection(cli: Cli, diff: DiffOutput, pair: DiffPair): ByteString {
   const { old, new: { path, mode }, status } = pair;
   const title = status === "R"
     ? `${old.path} => ${path}`
@@ -49,7 +50,7 @@ function readSeries(cli: Cli, range: ByteString, pathspec: Pathspec): Patch[] {
   const { objects } = cli.repo;
   const revs = parseRevs(cli, [range, "--"]);
   if (revs.exclude.length === 0) throw usageError(`fatal: not a commit range: '${range}'`, USAGE);
-  const { diff } = DiffArguments.parse(cli, ["-p", "-M", "--no-color", "--no-prefix"]);
+  const { diff } = parseDiffOptions(cli, ["-p", "-M", "--no-color", "--no-prefix"]);
   return Array.from(
     walkCommits(objects, {
       include: startingCommits(cli, revs),

@@ -12,6 +12,9 @@ import { peelTo } from "../objects/object_store.ts";
 import type { Repository } from "../repository.ts";
 import { ensureSafePath } from "../safe_path.ts";
 import { flattenTree, WorktreeComparer, writeIndexTree } from "../status.ts";
+import { followSubmodules } from "../verbs/_recurse.ts";
+import { die, Exit } from "../verbs/context.ts";
+import { obstacles } from "../verbs/reset.ts";
 import {
   checkoutFile,
   removeWorktreeFile,
@@ -21,10 +24,8 @@ import {
   untrackedGuard,
 } from "../worktree.ts";
 import { prepareCheckout } from "../worktree_content.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions } from "./_options.ts";
-import { followSubmodules } from "./_recurse.ts";
-import { obstacles } from "./_reset.ts";
 
 /** A file as trees and the index name it. */
 interface Side {
@@ -192,5 +193,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   if (o.flag("dry-run")) return 0;
   if (!index.unmerged) writeIndexTree(repo, index, { dry: true });
   repo.writeIndex(index, lock);
-  return o.flag("u") ? await followSubmodules(cli, o, o.flag("reset")) : 0;
+  return o.flag("u")
+    ? await followSubmodules(cli, o.optional("recurse-submodules"), o.flag("reset"))
+    : 0;
 }

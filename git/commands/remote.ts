@@ -13,10 +13,12 @@ import type { RefUpdate } from "../ref_store.ts";
 import { isLeftOut, mapRef, matchPattern, type Refspec, unmapRef } from "../refspec.ts";
 import { FetchSession, type RemoteRef } from "../transport/fetch_pack.ts";
 import { readRemote, type Remote, remoteNames } from "../transport/remote.ts";
-import { connect, protocolVersion } from "./_connect.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { connect, protocolVersion } from "../verbs/_connect.ts";
+import { staleRefs } from "../verbs/_fetch_run.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { run as fetchCommand, staleRefs } from "./fetch.ts";
+import { run as fetchCommand } from "./fetch.ts";
 
 const USAGE =
   "git remote [-v | --verbose]\n   or: git remote add [-t <branch>] [-m <master>] [-f] [--tags | --no-tags] [--mirror=<fetch|push>] <name> <url>\n   or: git remote rename [--[no-]progress] <old> <new>\n   or: git remote remove <name>\n   or: git remote set-head <name> (-a | --auto | -d | --delete | <branch>)\n   or: git remote [-v | --verbose] show [-n] <name>\n   or: git remote prune [-n | --dry-run] <name>\n   or: git remote [-v | --verbose] update [-p | --prune] [(<group> | <remote>)...]\n   or: git remote set-branches [--add] <name> <branch>...\n   or: git remote get-url [--push] [--all] <name>\n   or: git remote set-url [--push] <name> <newurl> [<oldurl>]\n   or: git remote set-url --add <name> <newurl>\n   or: git remote set-url --delete <name> <url>";

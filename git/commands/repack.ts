@@ -9,7 +9,7 @@ import type { Pack } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { type PackWriterOptions, writePackFile } from "../objects/pack_writer.ts";
 import { walkObjects } from "../rev_list.ts";
-import type { Cli } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 import { rootsInUse } from "./_reachable.ts";
 import { timeArgument } from "./_revision_arguments.ts";

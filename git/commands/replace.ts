@@ -5,10 +5,11 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { formatCommit } from "../objects/objects.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
+import { formatCommit } from "../objects/objects.ts";
+import { die } from "../verbs/context.ts";
 import { wildmatch } from "../wildmatch.ts";
-import { type Cli, die } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 const USAGE =

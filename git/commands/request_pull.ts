@@ -8,8 +8,9 @@ import { mergeBases } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readTag } from "../objects/object_store.ts";
 import { currentBranch, readRemote } from "../transport/remote.ts";
-import { type Cli, die } from "./_context.ts";
-import { nested, outputOf } from "./_nested.ts";
+import { nested, outputOf } from "../verbs/_nested.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 const RULE = `${"-".repeat(64)}\n`;

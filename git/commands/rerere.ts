@@ -8,8 +8,6 @@ import { listDirectory, readFileIfAny, removeFile, stat, writeFile } from "../_f
 import { formatHunks } from "../diff/diff_format.ts";
 import { unmergedPaths, unresolve } from "../index_file.ts";
 import type { Pathspec } from "../pathspec.ts";
-import { type Cli, die } from "./_context.ts";
-import { parseOptions, usageError } from "./_options.ts";
 import {
   clearOpenConflicts,
   dropVariant,
@@ -22,9 +20,13 @@ import {
   rerereEnabled,
   variantsOf,
   writeOpenConflicts,
-} from "./_rerere.ts";
-import { mergeStages } from "./_restore_paths.ts";
-import { expiryTime, makePathspec } from "./_revision_arguments.ts";
+} from "../verbs/_rerere.ts";
+import { makePathspec } from "../verbs/_revisions.ts";
+import { die } from "../verbs/context.ts";
+import { mergeStages } from "../verbs/restore.ts";
+import type { Cli } from "./_cli.ts";
+import { parseOptions, usageError } from "./_options.ts";
+import { expiryTime } from "./_revision_arguments.ts";
 
 const USAGE = "git rerere [clear | forget <pathspec>... | diff | status | remaining | gc]";
 

@@ -5,13 +5,11 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { exists } from "../_files.ts";
-import { type Cli, die } from "./_context.ts";
-import { treeArgument } from "./_head_tree.ts";
+import { reset } from "../verbs/reset.ts";
+import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions, refuseTogether } from "./_options.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
 import { pathArguments } from "./_pathspec_file.ts";
-import { followSubmodules } from "./_recurse.ts";
-import { resetPaths, resetTo } from "./_reset.ts";
 
 /** `git reset` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
@@ -22,22 +20,21 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     "git reset [--mixed | --soft | --hard | --merge | --keep] [-q] [<commit>]\n   or: git reset [-q] [<tree-ish>] [--] <pathspec>...",
   );
   const mode = o.lastOf("soft", "hard", "merge", "keep", "mixed") ?? "mixed";
-  if (mode === "mixed" && cli.repo.bare) die("mixed reset is not allowed in a bare repository");
-  if (mode !== "soft") cli.needWorkTree();
+
   if (mode !== "mixed") refuseTogether(o, "patch", "intent-to-add", mode);
   const named = startsWithRevision(cli, o);
   const name = named ? o.rest[0]! : "HEAD";
   const paths = pathArguments(cli, o, o.rest.slice(named ? 1 : 0));
-  if (o.flag("patch")) return applyChosenHunks(cli, "index", name, paths);
-  const options = {
+  if (o.flag("patch")) {
+    cli.needWorkTree();
+    return applyChosenHunks(cli, "index", name, paths);
+  }
+  return await reset(cli, mode, name, paths, {
     quiet: o.flag("quiet"),
     intentToAdd: o.flag("intent-to-add"),
     refresh: !o.negated("refresh"),
-  };
-  if (paths.length === 0) resetTo(cli, mode, name, options);
-  else if (mode === "mixed") resetPaths(cli, treeArgument(cli, name), paths, options);
-  else die(`Cannot do ${mode} reset with paths.`);
-  return mode === "soft" || mode === "mixed" ? 0 : await followSubmodules(cli, o, mode === "hard");
+    recurseSubmodules: o.optional("recurse-submodules"),
+  });
 }
 
 function startsWithRevision(cli: Cli, { rest: [first], dashes }: Options): boolean {

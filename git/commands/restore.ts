@@ -4,11 +4,11 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 import { pathArguments } from "./_pathspec_file.ts";
-import { followSubmodules } from "./_recurse.ts";
-import { restorePaths } from "./_restore_paths.ts";
+import { restorePaths } from "./_restore_options.ts";
 
 /** `git restore` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
@@ -24,13 +24,12 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
   const staged = o.flag("staged");
   const worktree = o.toggle("worktree") ?? !staged;
   const source = o.text("source") ?? (staged ? "HEAD" : undefined);
-  return restorePaths(cli, o, paths, {
+  return await restorePaths(cli, o, paths, {
     source,
     staged,
     worktree,
     overlay: o.flag("overlay"),
     ignoreUnmerged: o.flag("ignore-unmerged"),
     counts: false,
-  }) ||
-    (worktree ? await followSubmodules(cli, o, true, paths) : 0);
+  });
 }

@@ -11,18 +11,14 @@ import { readCommit } from "../objects/object_store.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { formatMessage } from "../pretty.ts";
 import { ObjectWalk, parseFilter, walkCommits, type WalkedCommit } from "../rev_list.ts";
-import { LogColors } from "./_colors.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import { DiffArguments } from "./_diff_arguments.ts";
+import { LogColors } from "../verbs/_colors.ts";
+import { makePathspec, parseRevs, type RevArguments } from "../verbs/_revisions.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import { parseDiffOptions } from "./_diff_arguments.ts";
 import { commitFilter, Decorations, type LogSettings, parseLogOptions } from "./_log_options.ts";
 import { LogTree } from "./_log_tree.ts";
-import {
-  dateMode,
-  makePathspec,
-  parseRevs,
-  type RevArguments,
-  VALUE_OPTIONS,
-} from "./_revision_arguments.ts";
+import { dateMode, VALUE_OPTIONS } from "./_revision_arguments.ts";
 import { boundaryOf, showGraph } from "./_show_log.ts";
 import { excludedCommits, leftSide, startingCommits, walkHistory } from "./_walk.ts";
 
@@ -71,7 +67,7 @@ export function run(cli: Cli, args: ByteString[]): number {
   const verbose = settings.pretty !== "" || settings.header;
   const bare = settings.pretty === "oneline" || settings.noCommitHeader;
   if (settings.header) settings.pretty = "raw";
-  const empty = DiffArguments.parse(cli, []).diff;
+  const empty = parseDiffOptions(cli, []).diff;
   empty.color = "never";
   if (settings.decorate === "auto") settings.decorate = "no";
   const children = settings.children ? childrenOf(cli, revs, settings, pathspec) : undefined;

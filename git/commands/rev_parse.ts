@@ -21,10 +21,12 @@ import { shortenRef } from "../ref_filter.ts";
 import { prettyRef } from "../refspec.ts";
 import { discoverRepository, LOCAL_VARIABLES, readGitFile, Repository } from "../repository.ts";
 import { abbreviate, expandRef, interpretBranchName } from "../revision.ts";
+import { parseRevs } from "../verbs/_revisions.ts";
+import { die } from "../verbs/context.ts";
 import { hasWildcard } from "../wildmatch.ts";
-import { type Cli, die } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 import { optionTable } from "./_option_table.ts";
-import { parseRevs, timeArgument } from "./_revision_arguments.ts";
+import { timeArgument } from "./_revision_arguments.ts";
 
 /** Where the Git directory is, as seen from where the command started. */
 function shownGitDir(cli: Cli): ByteString {

@@ -4,8 +4,8 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import type { Cli } from "./_context.ts";
-import { pickCommits } from "./_picker.ts";
+import type { Cli } from "./_cli.ts";
+import { pickCommits } from "./_pick_options.ts";
 
 /** `git revert` */
 export function run(cli: Cli, args: ByteString[]): number {

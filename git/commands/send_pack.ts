@@ -4,7 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import type { Cli } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 import { usageError } from "./_options.ts";
 
 /** `git send-pack`: push without tracking refs or hooks of ours. */

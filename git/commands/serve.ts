@@ -10,7 +10,7 @@ import { type HttpServer, ListenError, serve } from "../../web/mod.ts";
 import { type ByteString, decodeText, encodeText, fromByteString } from "../_bytes.ts";
 import { accessRules } from "../transport/access_rules.ts";
 import { createGitHost } from "../transport/host.ts";
-import type { Cli } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 
 const DEFAULT_PORT = 3000;
 const MAX_PORTS_TRIED = 100;

@@ -11,15 +11,10 @@ import { parseSignature } from "../objects/objects.ts";
 import { expandFormat, subjectOf } from "../pretty.ts";
 import type { Repository } from "../repository.ts";
 import { walkCommits } from "../rev_list.ts";
-import type { Cli } from "./_context.ts";
+import { makePathspec, parseRevs, type RevArguments } from "../verbs/_revisions.ts";
+import type { Cli } from "./_cli.ts";
 import { usageError } from "./_options.ts";
-import {
-  makePathspec,
-  namesNothing,
-  parseRevs,
-  type RevArguments,
-  timeArgument,
-} from "./_revision_arguments.ts";
+import { namesNothing, timeArgument } from "./_revision_arguments.ts";
 
 function wrap(text: ByteString, first: number, rest: number, width: number): ByteString {
   if (width <= 0) return " ".repeat(first) + text;

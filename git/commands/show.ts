@@ -9,9 +9,11 @@ import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { readTag, readTree } from "../objects/object_store.ts";
 import { isTreeMode, parseSignature } from "../objects/objects.ts";
-import { type Cli, die } from "./_context.ts";
+import { makePathspec } from "../verbs/_revisions.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { LogTree } from "./_log_tree.ts";
-import { dateMode, makePathspec, namesNothing } from "./_revision_arguments.ts";
+import { dateMode, namesNothing } from "./_revision_arguments.ts";
 import { logSettings, showLog } from "./_show_log.ts";
 import { run as lsTree } from "./ls_tree.ts";
 

@@ -11,8 +11,9 @@ import { subjectOf } from "../pretty.ts";
 import { prettyRef } from "../refspec.ts";
 import { walkCommits, type WalkedCommit } from "../rev_list.ts";
 import { currentBranch } from "../transport/remote.ts";
+import { die } from "../verbs/context.ts";
 import { hasWildcard, wildmatch } from "../wildmatch.ts";
-import { type Cli, die } from "./_context.ts";
+import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions, refuseTogether } from "./_options.ts";
 
 interface Branch {

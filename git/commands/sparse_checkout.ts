@@ -8,11 +8,12 @@ import { directoriesAbove, exists, readTextIfAny } from "../_files.ts";
 import { parseBool, writeSettings } from "../config.ts";
 import { parseIgnore } from "../ignore.ts";
 import { LockFile } from "../lock_file.ts";
-import { sparseFilterOf } from "../sparse_checkout.ts";
-import { applySparsity } from "../worktree.ts";
-import { type Cli, die } from "./_context.ts";
-import { type Options, parseOptions, subcommandError } from "./_options.ts";
 import { quotePath } from "../quote.ts";
+import { sparseFilterOf } from "../sparse_checkout.ts";
+import { die } from "../verbs/context.ts";
+import { applySparsity } from "../worktree.ts";
+import type { Cli } from "./_cli.ts";
+import { type Options, parseOptions, subcommandError } from "./_options.ts";
 
 const USAGE = "git sparse-checkout (init | list | set | add | reapply | disable) [<options>]";
 const TOP_FILES = "/*\n!/*/\n";

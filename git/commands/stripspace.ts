@@ -4,8 +4,8 @@
  * @module
  */
 import { type ByteString, toByteString } from "../_bytes.ts";
-import type { Cli } from "./_context.ts";
-import { cleanupMessage } from "./_message.ts";
+import { cleanupMessage } from "../verbs/_message.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git stripspace` */

@@ -25,13 +25,15 @@ import {
   submoduleWorktree,
 } from "../submodules.ts";
 import { defaultRemoteName } from "../transport/remote.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import { treeArgument } from "./_head_tree.ts";
-import { mustRun } from "./_nested.ts";
+import { treeArgument } from "../verbs/_head_tree.ts";
+import { mustRun } from "../verbs/_nested.ts";
+import { makePathspec } from "../verbs/_revisions.ts";
+import { stageFiles } from "../verbs/_stage.ts";
+import { submoduleSummary } from "../verbs/_submodule_summary.ts";
+import { cloneDirectory } from "../verbs/clone.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, refuseTogether, usageError } from "./_options.ts";
-import { makePathspec } from "./_revision_arguments.ts";
-import { stageFiles } from "./_stage.ts";
-import { submoduleSummary } from "./_submodule_summary.ts";
 import {
   cloneSubmodule,
   type Gitlink,
@@ -39,7 +41,6 @@ import {
   Superproject,
   updateSubmodules,
 } from "./_superproject.ts";
-import { cloneDirectory } from "./clone.ts";
 
 const USAGE =
   "git submodule [--quiet] [add | status | init | deinit | update | set-branch | set-url | summary | foreach | sync | absorbgitdirs] [<options>] [--] [<path>...]";

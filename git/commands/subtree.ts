@@ -15,12 +15,13 @@ import { MODE_TREE } from "../objects/objects.ts";
 import { walkCommits } from "../rev_list.ts";
 import { findInTree } from "../revision.ts";
 import { writeIndexTree } from "../status.ts";
-import { requireClean } from "./_autostash.ts";
-import { type Cli, die } from "./_context.ts";
-import { mustRun, outputOf } from "./_nested.ts";
+import { mustRun, outputOf } from "../verbs/_nested.ts";
+import { storeCommit } from "../verbs/_signing.ts";
+import { requireClean } from "../verbs/_stash_commit.ts";
+import { die } from "../verbs/context.ts";
+import { resetTo } from "../verbs/reset.ts";
+import type { Cli } from "./_cli.ts";
 import { type Options, parseOptions, refuseTogether, usageError } from "./_options.ts";
-import { resetTo } from "./_reset.ts";
-import { storeCommit } from "./_signing.ts";
 
 const USAGE =
   "git subtree (add | merge | pull | split | push) --prefix=<prefix> [<options>] [<repository>] [<commit>]";

@@ -6,10 +6,11 @@
 import type { ByteString } from "../_bytes.ts";
 import { exists } from "../_files.ts";
 import { interpretBranchName } from "../revision.ts";
-import { type Cli, die, refuse } from "./_context.ts";
+import { die, refuse } from "../verbs/context.ts";
+import { guessStart, switchBranch } from "../verbs/switch.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
-import { followSubmodules } from "./_recurse.ts";
-import { guessRemote, mayGuess, switchRequest, switchTo } from "./_switch.ts";
+import { switchRequest } from "./_switch_options.ts";
 
 /** `git switch` */
 export async function run(cli: Cli, args: ByteString[]): Promise<number> {
@@ -33,9 +34,9 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
     name = interpretBranchName(cli.repo, name === "-" ? "@{-1}" : name);
     if (cli.repo.refs.id(`refs/heads/${name}`) === undefined) {
       if (cli.tryRevision(name) !== undefined) return expectedBranch(cli, name);
-      request.create = mayGuess(cli, o, request) ? name : undefined;
-      name = (request.create && guessRemote(cli, name)) ??
+      const start = guessStart(cli, name, request) ??
         refuse("not_found", `invalid reference: ${name}`);
+      [request.create, name] = [name, start];
     }
   }
   for (const [file, doing, command] of UNFINISHED) {
@@ -43,7 +44,7 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       die(`cannot switch branch ${doing}\nConsider "git ${command} --quit" or "git worktree add".`);
     }
   }
-  return switchTo(cli, name, request) || await followSubmodules(cli, o, o.flag("force"));
+  return await switchBranch(cli, name, request);
 }
 
 const UNFINISHED = [

@@ -6,7 +6,8 @@
 import type { ByteString } from "../_bytes.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { isRefName } from "../ref_name.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 
 /** `git symbolic-ref` */

@@ -16,14 +16,15 @@ import {
   MODE_FILE,
   MODE_GITLINK,
 } from "../objects/objects.ts";
+import { unquotePath } from "../quote.ts";
 import { isSafePath } from "../safe_path.ts";
 import { diffTreeIndex, submoduleHead, WorktreeComparer } from "../status.ts";
+import { headTree } from "../verbs/_head_tree.ts";
+import { makePathspec } from "../verbs/_revisions.ts";
+import { die, Exit } from "../verbs/context.ts";
 import { linkAbove, stageFile } from "../worktree.ts";
-import { type Cli, die, Exit } from "./_context.ts";
-import { headTree } from "./_head_tree.ts";
+import type { Cli } from "./_cli.ts";
 import { usageError } from "./_options.ts";
-import { unquotePath } from "../quote.ts";
-import { makePathspec } from "./_revision_arguments.ts";
 
 /** Options that hold for the paths after them. */
 const SWITCHES = [

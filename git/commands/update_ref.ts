@@ -6,11 +6,12 @@
 import type { ByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { unquotePath } from "../quote.ts";
 import { isRefName } from "../ref_name.ts";
 import { RefTransaction, type RefUpdate } from "../ref_store.ts";
-import { type Cli, die } from "./_context.ts";
+import { die } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { unquotePath } from "../quote.ts";
 
 /** `git update-ref` */
 export function run(cli: Cli, args: ByteString[]): number {

@@ -4,7 +4,8 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { type Cli, Exit } from "./_context.ts";
+import { Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { usageError } from "./_options.ts";
 
 /** `git var` */

@@ -5,9 +5,9 @@
  */
 import type { ByteString } from "../_bytes.ts";
 import { peelTo } from "../objects/object_store.ts";
-import type { Cli } from "./_context.ts";
+import { reportSignature } from "../verbs/_signing.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
-import { reportSignature } from "./_signing.ts";
 
 /** `git verify-commit` */
 export function run(cli: Cli, args: ByteString[]): number {

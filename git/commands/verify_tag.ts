@@ -4,10 +4,10 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import type { Cli } from "./_context.ts";
+import { reportSignature } from "../verbs/_signing.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
 import { expandRefFormat } from "./_ref_format.ts";
-import { reportSignature } from "./_signing.ts";
 
 /** `git verify-tag` */
 export function run(cli: Cli, args: ByteString[]): number {

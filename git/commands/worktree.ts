@@ -24,10 +24,14 @@ import {
 import { writeSettings } from "../config.ts";
 import { absolutePath, OTHER_REPOSITORY } from "../repository.ts";
 import { interpretBranchName } from "../revision.ts";
+import { configuredTrack, createBranch } from "../verbs/_create_branch.ts";
+import { completeCheckout } from "../verbs/_lfs.ts";
+import { describeDetached } from "../verbs/_switch_messages.ts";
+import { die, Exit } from "../verbs/context.ts";
+import { resetTo } from "../verbs/reset.ts";
+import { guessRemote } from "../verbs/switch.ts";
 import { checkedOutAt, listWorktrees, type WorktreeInfo } from "../worktree_list.ts";
-import { Cli, die, Exit } from "./_context.ts";
-import { configuredTrack, createBranch, trackOption } from "./_create_branch.ts";
-import { completeCheckout } from "./_lfs.ts";
+import { Cli } from "./_cli.ts";
 import {
   type Options,
   parseOptions,
@@ -35,10 +39,8 @@ import {
   subcommandError,
   usageError,
 } from "./_options.ts";
-import { resetTo } from "./_reset.ts";
 import { expiryTime } from "./_revision_arguments.ts";
-import { guessRemote } from "./_switch.ts";
-import { describeDetached } from "./_switch_messages.ts";
+import { trackOption } from "./_switch_options.ts";
 import { collectStatusEntries } from "./_worktree_state.ts";
 
 const USAGE =

@@ -6,7 +6,8 @@
 import type { ByteString } from "../_bytes.ts";
 import { findInTree } from "../revision.ts";
 import { writeIndexTree } from "../status.ts";
-import { type Cli, die, Exit } from "./_context.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 
 /** `git write-tree` */

@@ -1,6 +1,6 @@
 /** Runs the parts of `git gc` that lock no ref: pushes go on, and the thread can be ended at any time. */
 import { decodeText } from "../_bytes.ts";
-import { Cli } from "../commands/_context.ts";
+import { Cli } from "../commands/_cli.ts";
 import { run as prune } from "../commands/prune.ts";
 import { run as repack } from "../commands/repack.ts";
 import { Repository } from "../repository.ts";

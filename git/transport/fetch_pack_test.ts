@@ -1,17 +1,17 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { concatBytes, fromByteString, toByteString } from "../_bytes.ts";
-import { cloneRepository } from "./clone.ts";
+import { listen, makeHistory, makeRepository } from "../_test_history.ts";
 import { GitError } from "../errors.ts";
+import { cloneRepository } from "../exchange.ts";
+import { writePack } from "../objects/pack_writer.ts";
+import { Repository } from "../repository.ts";
 import { FetchSession } from "./fetch_pack.ts";
 import { createGitHost } from "./host.ts";
 import { HttpTransport } from "./http_transport.ts";
 import { makeNegotiator, type NegotiationAlgorithm } from "./negotiator.ts";
 import { DELIMITER, FLUSH, packet, sideBand } from "./pkt_line.ts";
-import { writePack } from "../objects/pack_writer.ts";
-import { Repository } from "../repository.ts";
 import { PushSession } from "./send_pack.ts";
 import { LocalTransport } from "./transport.ts";
-import { listen, makeHistory, makeRepository } from "../_test_history.ts";
 
 const bytes = (...parts: (string | Uint8Array)[]): Uint8Array =>
   concatBytes(parts.map((part) => typeof part === "string" ? packet(part) : part));

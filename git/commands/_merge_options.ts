@@ -1,0 +1,51 @@
+/**
+ * The options of `git merge`, which `git pull` and the setting `branch.<name>.mergeOptions` take too.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { splitWords } from "../_program.ts";
+import type { Context } from "../verbs/context.ts";
+import type { MergeRevisionsOptions } from "../verbs/merge.ts";
+import { type Options, parseOptions } from "./_options.ts";
+
+/** The usage of `git merge`. */
+export const MERGE_USAGE =
+  "git merge [<options>] [<commit>...]\n   or: git merge --abort\n   or: git merge --continue";
+/** Its options. */
+export const MERGE_SPEC =
+  "n stat summary log? squash commit e,edit cleanup= ff !ff-only rerere-autoupdate verify-signatures s,strategy* X,strategy-option* m,fetched-message,message* F,file= into-name= v,verbose+ q,quiet !abort !quit !continue allow-unrelated-histories .progress S,gpg-sign? autostash overwrite-ignore signoff no-verify";
+
+/** The options that `merge` and `pull` share. */
+export function mergeOptions(o: Options): MergeRevisionsOptions {
+  const stat = o.order.findLast(([key]) => key === "stat" || key === "summary" || key === "n");
+  const ff = o.order.findLast(([key]) => key === "ff" || key === "ff-only");
+  return {
+    allowUnrelatedHistories: o.toggle("allow-unrelated-histories"),
+    autostash: o.toggle("autostash"),
+    cleanup: o.text("cleanup"),
+    commit: o.toggle("commit"),
+    edit: o.toggle("edit"),
+    file: o.text("file"),
+    gpgSign: o.optional("gpg-sign"),
+    intoName: o.text("into-name"),
+    log: o.optional("log"),
+    message: o.list("message"),
+    noVerify: o.toggle("no-verify"),
+    overwriteIgnore: o.toggle("overwrite-ignore"),
+    quiet: o.toggle("quiet"),
+    rerereAutoupdate: o.toggle("rerere-autoupdate"),
+    signoff: o.toggle("signoff"),
+    squash: o.toggle("squash"),
+    strategy: o.list("strategy"),
+    strategyOption: o.list("strategy-option"),
+    verifySignatures: o.toggle("verify-signatures"),
+    stat: stat && (stat[0] === "n") !== (stat[1] !== false),
+    fastForward: ff && (ff[0] === "ff-only" ? "only" : ff[1] ? "allow" : "no"),
+  };
+}
+
+/** The options in the text of a setting. */
+export function parseMergeOptions(context: Context, text: ByteString): MergeRevisionsOptions {
+  return mergeOptions(parseOptions(context, splitWords(text), MERGE_SPEC, MERGE_USAGE));
+}

@@ -1,0 +1,113 @@
+/**
+ * The command line that `cherry-pick` and `revert` share.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import {
+  type PickAction,
+  type PickOptions,
+  type PickRange,
+  resumePick,
+  startPick,
+} from "../verbs/cherry_pick.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { Cli } from "./_cli.ts";
+import { parseOptions, signingOption, usageError } from "./_options.ts";
+
+function usage(action: PickAction): ByteString {
+  const pick = action === "cherry-pick";
+  return `git ${action} [--edit] [-n] [-m <parent-number>] [-s]${
+    pick ? " [-x] [--ff]" : ""
+  } [-S[<keyid>]] <commit>...\n   or: git ${action} (--continue | --skip | --abort | --quit)`;
+}
+
+/** `git cherry-pick` and `git revert` */
+export function pickCommits(cli: Cli, args: ByteString[], action: PickAction): number {
+  if (args.length === 1 && args[0] === "-h") throw usageError("", usage(action));
+  const isLimit = (argument: ByteString): boolean =>
+    /^(-\d+|--max-count=\d+|--no-merges|--stdin)$/.test(argument);
+  const o = parseOptions(
+    cli,
+    args.filter((argument) => !isLimit(argument)),
+    `!quit !continue !abort !skip cleanup= n,no-commit e,edit s,signoff m,mainline= rerere-autoupdate strategy= X,strategy-option* S,gpg-sign?${
+      action === "revert"
+        ? " reference"
+        : " x ff allow-empty allow-empty-message keep-redundant-commits"
+    }`,
+    usage(action),
+    { keepDashes: true },
+  );
+  cli.needWorkTree();
+  const cleanup = o.text("cleanup");
+  if (
+    cleanup !== undefined &&
+    !["default", "verbatim", "whitespace", "strip", "scissors"].includes(cleanup)
+  ) die(`Invalid cleanup mode ${cleanup}`);
+  const mainline = o.text("mainline");
+  if (mainline !== undefined && !(Number(mainline) > 0)) {
+    throw new Exit(
+      129,
+      `error: option \`mainline' expects a number greater than zero\n`,
+    );
+  }
+  const keepRedundant = o.flag("keep-redundant-commits");
+  const options: PickOptions = {
+    signing: signingOption(o),
+    stagesResolutions: o.toggle("rerere-autoupdate"),
+    noCommit: o.flag("no-commit"),
+    edit: o.given("edit") ? o.flag("edit") : undefined,
+    signoff: o.flag("signoff"),
+    mainline: Number(mainline ?? 0),
+    recordOrigin: o.flag("x"),
+    allowFastForward: o.flag("ff"),
+    allowEmpty: o.flag("allow-empty") || keepRedundant,
+    keepRedundant,
+    allowEmptyMessage: o.flag("allow-empty-message"),
+    strategy: o.text("strategy"),
+    strategyOptions: [...o.list("strategy-option")],
+    cleanup,
+    reference: o.toggle("reference"),
+  };
+  const actions = (["quit", "continue", "abort", "skip"] as const).filter((name) => o.flag(name));
+  if (actions.length > 1) {
+    die(`options '--${actions[0]}' and '--${actions[1]}' cannot be used together`);
+  }
+  if (actions.length === 1) {
+    for (
+      const name of [
+        "no-commit",
+        "signoff",
+        "mainline",
+        "strategy",
+        "strategy-option",
+        "x",
+        "ff",
+        "rerere-autoupdate",
+      ]
+    ) {
+      if (o.given(name)) {
+        const shown = name.length === 1 ? `-${name}` : `--${name}`;
+        die(`${action}: ${shown} cannot be used with --${actions[0]}`);
+      }
+    }
+    if (o.rest.length > 0) throw usageError("", usage(action));
+    return resumePick(cli, action, actions[0]!, options);
+  }
+  if (o.flag("ff")) {
+    for (const name of ["signoff", "no-commit", "x", "edit"]) {
+      if (o.flag(name)) {
+        die(`${action}: --ff cannot be used with ${name.length === 1 ? "-x" : `--${name}`}`);
+      }
+    }
+  }
+  const limits = args.filter(isLimit);
+  if (o.rest.length === 0 && limits.length === 0) throw usageError("", usage(action));
+  const range: PickRange = { names: o.rest.map((name) => name === "-" ? "@{-1}" : name) };
+  for (const limit of limits) {
+    if (limit === "--stdin") range.names.push(...cli.stdinLines());
+    else if (limit === "--no-merges") range.maxParents = 1;
+    else range.maxCount = Number(limit.replace(/^.*[-=]/, ""));
+  }
+  return startPick(cli, action, range, options);
+}

@@ -1,0 +1,57 @@
+/**
+ * The options that `checkout`, `switch` and `branch` share.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { interpretBranchName } from "../revision.ts";
+import { configuredTrack, type Track } from "../verbs/_create_branch.ts";
+import { die, Exit } from "../verbs/context.ts";
+import type { SwitchRequest } from "../verbs/switch.ts";
+import type { Cli } from "./_cli.ts";
+import { type Options, refuseTogether } from "./_options.ts";
+import { conflictOption } from "./_restore_options.ts";
+
+/** The request by the options that `checkout` and `switch` share; `create` is a new branch's name. */
+export function switchRequest(
+  cli: Cli,
+  o: Options,
+  start: ByteString | undefined,
+  create: ByteString | undefined,
+): SwitchRequest {
+  refuseTogether(o, "detach", "orphan", "track");
+  refuseTogether(o, "force", "merge");
+  if (o.given("track")) {
+    create ??= /\/(.+)/.exec(start?.replace(/^(refs\/)?(remotes\/)?/, "") ?? "")?.[1] ??
+      die("missing branch name; try -b");
+  }
+  if (create !== undefined && (o.flag("detach") || o.given("orphan"))) {
+    die("a new branch cannot be used with '--detach' or '--orphan'");
+  }
+  return {
+    create: create && interpretBranchName(cli.repo, create),
+    detach: o.flag("detach"),
+    orphan: o.text("orphan"),
+    force: o.flag("force"),
+    merge: o.flag("merge") || o.flag("conflict") ? conflictOption(cli, o) : undefined,
+    quiet: o.flag("quiet"),
+    ignoreOthers: o.flag("ignore-other-worktrees"),
+    overwriteIgnored: !o.negated("overwrite-ignore"),
+    track: trackOption(o, configuredTrack(cli.config)),
+    guess: o.toggle("guess"),
+    recurseSubmodules: o.optional("recurse-submodules"),
+  };
+}
+
+/** The kind of tracking that `--track` asks for. */
+export function trackOption(o: Options, fallback: Track): Track {
+  let track = fallback;
+  for (const [key, value] of o.order) {
+    if (key !== "track") continue;
+    if (value === false) track = "never";
+    else if (value === true || value === "direct") track = "explicit";
+    else if (value === "inherit") track = "inherit";
+    else throw new Exit(129, `error: option \`--track' expects "direct" or "inherit"\n`);
+  }
+  return track;
+}

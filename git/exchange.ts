@@ -1,0 +1,194 @@
+/**
+ * Cloning, fetching and pushing as functions over a {@linkcode Repository}. No hooks run.
+ *
+ * @module
+ */
+import { type ByteString, decodeText, encodeText } from "./_bytes.ts";
+import { GitError } from "./errors.ts";
+import type { ObjectId } from "./objects/hash_algorithm.ts";
+import { parseRefspec, prettyRef } from "./refspec.ts";
+import { Repository } from "./repository.ts";
+import { openTransport, type TransportOptions } from "./transport/open_transport.ts";
+import { readRemote, type Remote } from "./transport/remote.ts";
+import type { PushReport } from "./transport/send_pack.ts";
+import type { Exchange } from "./verbs/_connect.ts";
+import { FetchRun } from "./verbs/_fetch_run.ts";
+import { rethrow, Silent } from "./verbs/_silent.ts";
+import { copyRepository } from "./verbs/clone.ts";
+import { pushRefspecs } from "./verbs/push.ts";
+import { populateWorktree } from "./worktree.ts";
+
+/** Options of {@linkcode fetchRemote} and {@linkcode pushBranches}. */
+export interface ExchangeOptions extends TransportOptions {
+  /** Called with how many objects are indexed or written. */
+  progress?: (done: number, total: number) => void;
+  /** Stops the work. */
+  signal?: AbortSignal;
+}
+
+function remoteOf(repository: Repository, name: string): Remote {
+  if (!repository.config.has(`remote.${encodeText(name)}.url`)) {
+    throw new GitError("not_found", `no remote named '${name}'`);
+  }
+  return readRemote(repository, encodeText(name));
+}
+
+function exchangeOf(options: ExchangeOptions): Exchange {
+  const { progress, signal } = options;
+  return {
+    open: (url) => openTransport(decodeText(url), options),
+    transfer: { ...progress && { progress }, ...signal && { signal } },
+  };
+}
+
+/**
+ * Fetches what the settings of a remote name and moves the remote-tracking refs. Returns the refs that
+ * changed with their new ids.
+ *
+ * Throws `GitError`: "not_found" for an unknown remote, what {@linkcode openTransport} throws, and
+ * "protocol", "refused" and "io" for what goes wrong on the way; and the reason of an aborted signal.
+ */
+export async function fetchRemote(
+  repository: Repository,
+  remote = "origin",
+  options: ExchangeOptions = {},
+): Promise<{ name: ByteString; id: ObjectId }[]> {
+  const source = remoteOf(repository, remote);
+  if (source.fetch.length === 0) return [];
+  const run = new FetchRun(
+    new Silent(repository),
+    {
+      ...exchangeOf(options),
+      keep: true,
+      prune: false,
+      quiet: true,
+      tags: false,
+      writeCommitGraph: false,
+      writeFetchHead: false,
+    },
+    "fetch",
+    false,
+  );
+  await run.one(source, []).catch(rethrow);
+  if (run.errors.length > 0) throw run.errors[0];
+  return run.updated;
+}
+
+/**
+ * Pushes local branches (their short names) to branches of the same name. Returns what the other side
+ * answered; a branch whose history does not contain what is there is refused unless `force`.
+ *
+ * Throws as {@linkcode fetchRemote} does, and `GitError` ("not_found") for an unknown branch, ("refused")
+ * for one that would lose history.
+ */
+export async function pushBranches(
+  repository: Repository,
+  branches: readonly string[],
+  remote = "origin",
+  options: ExchangeOptions & { force?: boolean } = {},
+): Promise<PushReport> {
+  const target = remoteOf(repository, remote);
+  const refspecs = Array.from(new Set(branches), (branch) => {
+    const name = `refs/heads/${encodeText(branch)}`;
+    if (repository.refs.id(name) === undefined) {
+      throw new GitError("not_found", `no branch named '${branch}'`);
+    }
+    return parseRefspec(`${name}:${name}`, "push");
+  });
+  const result = {
+    unpack: "ok",
+    refs: new Map<ByteString, ByteString | undefined>(),
+    reported: true,
+  };
+  await pushRefspecs(
+    new Silent(repository),
+    { ...target, pushUrls: target.urls.slice(-1) },
+    refspecs,
+    {
+      ...exchangeOf(options),
+      force: options.force,
+      followTags: false,
+      lfs: false,
+      recurseSubmodules: false,
+      onPlan(refs) {
+        for (const { name, status } of refs) {
+          if (status === "uptodate") result.refs.set(name, undefined);
+          else if (status !== "ok") {
+            throw new GitError(
+              "refused",
+              `'${decodeText(prettyRef(name))}' would lose history of the remote`,
+            );
+          }
+        }
+      },
+      onReport: (report) =>
+        Object.assign(result, report, { refs: new Map([...result.refs, ...report.refs]) }),
+    },
+  ).catch(rethrow);
+  return result;
+}
+
+/** Options of {@linkcode cloneRepository}. */
+export interface CloneOptions extends TransportOptions {
+  /** No worktree. Default false. */
+  bare?: boolean;
+  /** The branch or tag to check out. Default what the other side's `HEAD` names. */
+  branch?: string;
+  /** Only so many commits of each branch. */
+  depth?: number;
+  /** Partial clone filter, such as `blob:none`; such a clone is made bare. */
+  filter?: string;
+  /** Write files into the worktree. Default true. */
+  checkout?: boolean;
+  /** Flush writes to disk. Default true. */
+  fsync?: boolean;
+  /** Called with how many objects are indexed. */
+  progress?: (done: number, total: number) => void;
+}
+
+/**
+ * Clones a repository into a directory that does not exist or is empty. The caller closes what is
+ * returned.
+ *
+ * Throws `GitError`: "exists" when something is in the way, what {@linkcode openTransport} throws,
+ * "protocol", "refused" and "io" for what goes wrong on the way, "not_found" for an unknown branch.
+ *
+ * @example
+ * ```ts
+ * import { cloneRepository, Repository } from "@groundwork/std/git";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const root = await Deno.makeTempDir();
+ * Repository.init(`${root}/source`, { bare: true, initialBranch: "main" }).close();
+ * using copy = await cloneRepository(`${root}/source`, `${root}/copy`);
+ * assertEquals(copy.headBranch(), "refs/heads/main");
+ * await Deno.remove(root, { recursive: true });
+ * ```
+ */
+export async function cloneRepository(
+  url: string,
+  directory: string,
+  options: CloneOptions = {},
+): Promise<Repository> {
+  const { branch, depth, filter, bare = filter !== undefined, fsync = true } = options;
+  const context = new Silent();
+  try {
+    await copyRepository(context, encodeText(url), encodeText(directory), {
+      ...exchangeOf(options),
+      bare,
+      branch: branch && encodeText(branch),
+      depth: depth?.toString(),
+      filter: filter && encodeText(filter),
+      fsync,
+      local: false,
+      quiet: true,
+      singleBranch: false,
+    }).catch(rethrow);
+    if (!bare && options.checkout !== false && context.repo.head() !== undefined) {
+      populateWorktree(context.repo);
+    }
+  } finally {
+    context.close();
+  }
+  return Repository.open(directory, { fsync });
+}

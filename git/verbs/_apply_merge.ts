@@ -1,0 +1,73 @@
+/**
+ * What becomes of a merge's result: worktree, index and messages.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { exists, writeFile } from "../_files.ts";
+import type { MergeSubmodule, MergeTreesResult } from "../diff/merge_trees.ts";
+import { type GitIndex, makeEntry } from "../index_file.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { checkoutFile, switchTree } from "../worktree.ts";
+import type { Context } from "./context.ts";
+
+/** What to do about submodules that could not be merged. */
+function submoduleAdvice(submodules: readonly MergeSubmodule[]): ByteString {
+  if (submodules.length === 0) return "";
+  const steps = submodules.flatMap(({ path, commit }) =>
+    commit === undefined ? [] : [
+      ` - go to submodule (${path}), and either merge commit ${commit}\n   or update to an existing commit which has merged those changes\n`,
+    ]
+  );
+  return `Recursive merging with submodules currently only supports trivial cases.\nPlease manually handle the merging of each conflicted submodule.\nThis can be accomplished with the following steps:\n${
+    steps.join("")
+  } - come back to superproject and run:\n\n      git add ${
+    submodules.map(({ path }) => path).join(" ")
+  }\n\n   to record the above merge or update\n - resolve any other conflicts in the superproject\n - commit the resulting index in the superproject\n`;
+}
+
+/** The messages of a merge, as they are shown; with all that programs want to know of each. */
+export function shownMessages(result: MergeTreesResult, detailed = false): ByteString {
+  const messages = result.messages.map(({ kind, paths, text }) =>
+    detailed
+      ? `${paths.length}\0${paths.map((path) => `${path}\0`).join("")}${kind}\0${text}\n\0`
+      : `${text}\n`
+  );
+  return messages.join("") + submoduleAdvice(result.submodules);
+}
+
+/** Shows the messages of a merge. */
+export function showMerge(context: Context, result: MergeTreesResult, detailed = false): void {
+  context.out(shownMessages(result, detailed));
+  if (result.neededRenameLimit !== undefined) {
+    context.err(
+      `warning: inexact rename detection was skipped due to too many files.\nwarning: you may want to set your merge.renamelimit variable to at least ${result.neededRenameLimit} and retry the command.\n`,
+    );
+  }
+}
+
+/** Puts the result of a merge into worktree and index. */
+export function applyMerge(
+  context: Context,
+  index: GitIndex,
+  oursTree: ObjectId | undefined,
+  result: MergeTreesResult,
+): void {
+  switchTree(context.repo, index, oursTree, result.tree, {});
+  writeFile(`${context.repo.paths.gitDir}/AUTO_MERGE`, `${result.tree}\n`);
+  const conflicted = new Set(result.conflicts.map(({ path }) => path));
+  if (conflicted.size === 0) return;
+  // A conflict shows in the worktree, even outside a sparse checkout.
+  for (const { path, mode, id, skipWorktree } of index.entries) {
+    if (skipWorktree && conflicted.has(path) && !exists(context.repo.worktreePath(path))) {
+      checkoutFile(context.repo, path, mode, id);
+    }
+  }
+  index.filter((entry) => entry.stage !== 0 || !conflicted.has(entry.path));
+  for (const { path, stages } of result.conflicts) {
+    stages.forEach((side, i) =>
+      side !== undefined &&
+      index.add(makeEntry(path, side.mode, side.id, i + 1), { keepDirectoryConflicts: true })
+    );
+  }
+}

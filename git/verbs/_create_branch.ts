@@ -1,0 +1,293 @@
+/**
+ * Creating a branch and setting its upstream.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { readTextIfAny } from "../_files.ts";
+import { type Context, die, Exit } from "./context.ts";
+import { type Config, editConfig, updateConfigFile } from "../config.ts";
+import { GitError } from "../errors.ts";
+import { mergeBases } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
+import { isRefName } from "../ref_name.ts";
+import { parseRefspec, unmapRef } from "../refspec.ts";
+import { interpretBranchName } from "../revision.ts";
+import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
+
+/** How a new branch follows another. */
+export type Track = "never" | "remote" | "always" | "explicit" | "override" | "inherit" | "simple";
+
+/** What `branch.autoSetupMerge` says. */
+export function configuredTrack(config: Config): Track {
+  const value = config.entry("branch.autosetupmerge")?.value;
+  if (value === "always" || value === "inherit" || value === "simple") return value;
+  return config.bool("branch.autosetupmerge", true) ? "remote" : "never";
+}
+
+/** Where a branch is checked out (or being rebased or bisected), or `undefined`. */
+export function branchCheckedOut(context: Context, full: ByteString): ByteString | undefined {
+  const trees = listWorktrees(context.repo);
+  const found = checkedOutAt(trees, full)?.path;
+  if (found !== undefined) return found;
+  for (const tree of trees) {
+    const text = readTextIfAny(`${tree.gitDir}/rebase-merge/update-refs`);
+    if (text !== undefined && text.split("\n").includes(full)) return tree.path;
+  }
+  return undefined;
+}
+
+/** The remotes whose fetched branches include a ref: their names and the refs there. */
+function trackedBy(
+  context: Context,
+  full: ByteString,
+): { remote: ByteString; source: ByteString }[] {
+  const out: { remote: ByteString; source: ByteString }[] = [];
+  const { config } = context.repo;
+  for (const remote of config.subsections("remote")) {
+    for (const text of config.all(`remote.${remote}.fetch`)) {
+      let source: ByteString | undefined;
+      try {
+        source = unmapRef(parseRefspec(text, "fetch"), full);
+      } catch (error) {
+        if (!(error instanceof GitError)) throw error;
+      }
+      if (source === undefined) continue;
+      out.push({ remote, source });
+      break;
+    }
+  }
+  return out;
+}
+
+/** The commit a branch starts at, and the ref that it may follow. */
+export function branchStart(
+  context: Context,
+  start: ByteString,
+  track: Track,
+): { commit: ObjectId; ref: ByteString | undefined } {
+  const { repo } = context;
+  const explicit = track === "explicit" || track === "override";
+  let id: ObjectId | undefined;
+  const dots = start.indexOf("...");
+  if (dots >= 0) {
+    const side = (name: ByteString): ObjectId | undefined => {
+      const one = context.tryRevision(name === "" ? "HEAD" : name, { prefer: "committish" });
+      return one === undefined ? undefined : peelTo(repo.objects, one, "commit");
+    };
+    const a = side(start.slice(0, dots)), b = side(start.slice(dots + 3));
+    const bases = a === undefined || b === undefined ? [] : mergeBases(repo.objects, a, [b]);
+    if (bases.length === 1) id = bases[0];
+  } else id = context.tryRevision(start);
+  if (id === undefined) {
+    if (explicit) {
+      const hint = context.config.bool("advice.setupstreamfailure", true)
+        ? "hint: \nhint: If you are planning on basing your work on an upstream\n" +
+          "hint: branch that already exists at the remote, you may need to\n" +
+          'hint: run "git fetch" to retrieve it.\nhint: \n' +
+          "hint: If you are planning to push out a new local branch that\n" +
+          "hint: will track its remote counterpart, you may want to use\n" +
+          'hint: "git push -u" to set the upstream config as you push.\n' +
+          'hint: Disable this message with "git config advice.setUpstreamFailure false"\n'
+        : "";
+      throw new Exit(
+        128,
+        `fatal: the requested upstream branch '${start}' does not exist\n${hint}`,
+      );
+    }
+    die(`not a valid object name: '${start}'`);
+  }
+  const found = refOf(context, start);
+  if (found.length > 1) die(`ambiguous object name: '${start}'`);
+  let ref = found[0];
+  const notBranch = (): never =>
+    die(`cannot set up tracking information; starting point '${start}' is not a branch`);
+  if (ref === undefined) {
+    if (explicit) notBranch();
+  } else if (!ref.startsWith("refs/heads/") && trackedBy(context, ref).length === 0) {
+    if (explicit) notBranch();
+    ref = undefined;
+  }
+  const commit = peelTo(repo.objects, id, "commit") ?? die(`not a valid branch point: '${start}'`);
+  return { commit, ref };
+}
+
+/** The refs a short name may mean. */
+function refOf(context: Context, name: ByteString): ByteString[] {
+  const { refs } = context.repo;
+  const short = interpretBranchName(context.repo, name);
+  const out: ByteString[] = [];
+  for (
+    const full of [
+      short,
+      `refs/${short}`,
+      `refs/tags/${short}`,
+      `refs/heads/${short}`,
+      `refs/remotes/${short}`,
+      `refs/remotes/${short}/HEAD`,
+    ]
+  ) {
+    if (full !== "HEAD" && !full.startsWith("refs/")) continue;
+    const resolved = isRefName(full) || full === "HEAD" ? refs.resolve(full) : undefined;
+    if (resolved?.id !== undefined) out.push(resolved.target ?? full);
+  }
+  return out;
+}
+
+/** Writes what a branch follows into the configuration. */
+export function installTracking(
+  context: Context,
+  branch: ByteString,
+  remote: ByteString | undefined,
+  merges: readonly ByteString[],
+  quiet: boolean,
+): void {
+  const { paths } = context.repo;
+  const mode = rebaseSetting(context.repo.config);
+  const rebase = mode === "always" || (mode === "local" && remote === undefined) ||
+    (mode === "remote" && remote !== undefined);
+  if (rebase && merges.length > 1) {
+    die(
+      "cannot inherit upstream tracking configuration of multiple refs when rebasing is requested",
+    );
+  }
+  if (remote === undefined && merges.includes(`refs/heads/${branch}`)) {
+    context.warn(`not setting branch '${branch}' as its own upstream`);
+    return;
+  }
+  const file = `${paths.commonDir}/config`;
+  const describe = `file ${file}`;
+  try {
+    updateConfigFile(file, (text) => {
+      text =
+        editConfig(text, describe, `branch.${branch}.remote`, remote ?? ".", { all: true }).text;
+      text = editConfig(text, describe, `branch.${branch}.merge`, undefined, { all: true }).text;
+      for (const merge of merges) {
+        text = editConfig(text, describe, `branch.${branch}.merge`, merge, { add: true }).text;
+      }
+      return rebase
+        ? editConfig(text, describe, `branch.${branch}.rebase`, "true", { all: true }).text
+        : text;
+    });
+  } catch (error) {
+    if (!(error instanceof GitError)) throw error;
+    const shown = merges.map((merge) =>
+      `hint:   git branch --set-upstream-to=${remote === undefined ? "" : `${remote}/`}${merge}\n`
+    );
+    throw new Exit(
+      1,
+      `error: ${error.message}\nerror: unable to write upstream branch configuration\nhint: \n` +
+        "hint: After fixing the error cause you may try to fix up\n" +
+        `hint: the remote tracking information by invoking:\n${shown.join("")}`,
+    );
+  }
+  context.reopen();
+  if (quiet) return;
+  const friendly = merges.map((merge) => {
+    const short = merge.replace(/^refs\/heads\//, "");
+    return remote === undefined ? short : `${remote}/${short}`;
+  });
+  if (friendly.length === 1) {
+    context.out(
+      `branch '${branch}' set up to track '${friendly[0]}'${rebase ? " by rebasing" : ""}.\n`,
+    );
+  } else {context.out(`branch '${branch}' set up to track:\n${
+      friendly.map((one) => `  ${one}\n`).join("")
+    }`);}
+}
+
+/** Makes a branch follow the ref it starts from, as far as `track` wants that. */
+export function setupBranchTracking(
+  context: Context,
+  branch: ByteString,
+  ref: ByteString,
+  track: Track,
+  quiet: boolean,
+): void {
+  const { config } = context.repo;
+  if (track === "inherit") {
+    const origin = ref.replace(/^refs\/heads\//, "");
+    const remote = config.get(`branch.${origin}.remote`);
+    if (remote === undefined) {
+      context.warn(`asked to inherit tracking from '${origin}', but no remote is set`);
+      return;
+    }
+    const merges = config.all(`branch.${origin}.merge`);
+    if (merges.length === 0 || merges[0] === "") {
+      context.warn(`asked to inherit tracking from '${origin}', but no merge configuration is set`);
+      return;
+    }
+    installTracking(context, branch, remote === "." ? undefined : remote, merges, quiet);
+    return;
+  }
+  const found = trackedBy(context, ref);
+  if (found.length === 0 && track !== "always" && track !== "explicit" && track !== "override") {
+    return;
+  }
+  if (found.length > 1) {
+    const advice = config.bool("advice.ambiguousfetchrefspec", true)
+      ? "hint: There are multiple remotes whose fetch refspecs map to the remote\n" +
+        `hint: tracking ref '${ref}':\n${found.map((one) => `hint:   ${one.remote}\n`).join("")}` +
+        "hint: \nhint: This is typically a configuration error.\nhint: \n" +
+        "hint: To support setting up tracking branches, ensure that\n" +
+        "hint: different remotes' fetch refspecs map into different\n" +
+        "hint: tracking namespaces.\n"
+      : "";
+    throw new Exit(
+      128,
+      `fatal: not tracking: ambiguous information for ref '${ref}'\n${advice}`,
+    );
+  }
+  const only = found[0];
+  if (track === "simple" && only?.source !== `refs/heads/${branch}`) return;
+  installTracking(context, branch, only?.remote, [only?.source ?? ref], quiet);
+}
+
+/** Creates or moves a branch; fails as `git branch` does. */
+export function createBranch(
+  context: Context,
+  name: ByteString,
+  start: ByteString,
+  options: { force: boolean; reflog: boolean; quiet: boolean; track: Track; clobberHead?: boolean },
+): void {
+  const { repo } = context;
+  const full = `refs/heads/${name}`;
+  if (name.startsWith("-") || !isRefName(full) || name === "HEAD") {
+    die(`'${name}' is not a valid branch name`);
+  }
+  const exists = repo.refs.exists(full);
+  if (exists && !options.clobberHead) {
+    if (!options.force) die(`a branch named '${name}' already exists`);
+    const where = branchCheckedOut(context, full);
+    if (where !== undefined) {
+      die(`cannot force update the branch '${name}' checked out at '${where}'`);
+    }
+  }
+  const { commit, ref } = branchStart(context, start, options.track);
+  repo.refs.update({
+    name: full,
+    newId: commit,
+    message: exists ? `branch: Reset to ${start}` : `branch: Created from ${start}`,
+    createReflog: options.reflog,
+  });
+  if (ref !== undefined && options.track !== "never") {
+    setupBranchTracking(context, name, ref, options.track, options.quiet);
+  }
+}
+
+/** `branch.autoSetupRebase`; fails when it is no word it knows. */
+export function rebaseSetting(config: Config): string {
+  const auto = config.entry("branch.autosetuprebase");
+  if (auto === undefined) return "never";
+  const { value } = auto;
+  if (value !== undefined && ["never", "local", "remote", "always"].includes(value)) return value;
+  throw new Exit(
+    128,
+    `error: ${
+      value === undefined
+        ? "missing value for 'branch.autosetuprebase'"
+        : "malformed value for branch.autosetuprebase"
+    }\nfatal: bad config variable 'branch.autosetuprebase' in file '.git/config'\n`,
+  );
+}

@@ -1,0 +1,350 @@
+/**
+ * Merging commits into the current branch, for the command and the library.
+ *
+ * @module
+ */
+import { type ByteString, joinLines } from "../_bytes.ts";
+import { exists, readTextIfAny, writeFile } from "../_files.ts";
+import {
+  mergeCommits,
+  type MergeConflict,
+  mergeTrees,
+  type MergeTreesResult,
+} from "../diff/merge_trees.ts";
+import { GitError } from "../errors.ts";
+import type { GitIndex } from "../index_file.ts";
+import { commitLinks, isAncestor, mergeBases, octopusBases } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import type { Commit } from "../objects/objects.ts";
+import { diffTreeIndex, writeIndexTree } from "../status.ts";
+import { SwitchError, switchTree } from "../worktree.ts";
+import { applyMerge, showMerge } from "./_apply_merge.ts";
+import { type Context, Exit, refuse } from "./context.ts";
+import { beginAutostash, finishAutostash } from "./_autostash.ts";
+import { type MergeHead, squashMessage } from "./_merge_message.ts";
+import { mergeSettings } from "./_merge_settings.ts";
+import { removeMergeState } from "./_merge_state.ts";
+import { cleanupMessage, conflictNote, SCISSORS } from "./_message.ts";
+import { encodingHeader, nextParents, setOrigHead } from "./_record_commit.ts";
+import { rerere } from "./_rerere.ts";
+import { resetTo } from "./reset.ts";
+import { type Signing, storeCommit } from "./_signing.ts";
+import { switchMessage } from "./_switch_messages.ts";
+
+/** Whether a merge may, must not or must be a fast-forward. */
+export type FastForward = "allow" | "no" | "only";
+
+/** Merges several heads one after the other; they must not conflict before the last. */
+function octopus(
+  context: Context,
+  index: GitIndex,
+  head: ObjectId,
+  heads: readonly MergeHead[],
+  say: (text: ByteString) => void,
+): MergeTreesResult | undefined {
+  const store = context.repo.objects;
+  const headTree = commitLinks(store, head).tree;
+  let merged: ObjectId[] = [head];
+  let tree = headTree;
+  let result: MergeTreesResult | undefined;
+  let linear = true;
+  for (const { id, name } of heads) {
+    if (result !== undefined && !result.clean) {
+      context.err("Automated merge did not work.\nShould not be doing an octopus.\n");
+      return undefined;
+    }
+    const bases = mergeBases(store, id, merged);
+    if (bases.includes(id)) {
+      say(`Already up to date with ${name}\n`);
+      continue;
+    }
+    const theirs = commitLinks(store, id).tree;
+    if (linear && bases.length === 1 && bases[0] === merged[0]) {
+      say(`Fast-forwarding to: ${name}\n`);
+      merged = [id];
+      tree = theirs;
+      result = mergeTrees(store, tree, tree, tree);
+      continue;
+    }
+    linear = false;
+    say(`Trying simple merge with ${name}\n`);
+    const base = bases[0] === undefined ? undefined : commitLinks(store, bases[0]).tree;
+    result = mergeTrees(store, base, tree, theirs, {
+      ...mergeSettings(context),
+      renames: false,
+    });
+    tree = result.tree;
+    merged.push(id);
+  }
+  result ??= mergeTrees(store, headTree, headTree, headTree);
+  applyMerge(context, index, headTree, result);
+  return result;
+}
+
+/** What to merge, and how. */
+export interface MergeRequest {
+  heads: readonly MergeHead[];
+  message: ByteString;
+  fastForward: FastForward;
+  /** The start of the reflog's message. */
+  action: ByteString;
+  strategy?: string | undefined;
+  strategyOptions?: readonly ByteString[];
+  /** Stop before the commit: as a merge, or as changes without a second parent. */
+  stop?: "merge" | "squash" | undefined;
+  allowUnrelated?: boolean;
+  autostash?: boolean;
+  overwriteIgnored?: boolean;
+  stagesResolutions?: boolean | undefined;
+  quiet?: boolean;
+  /** What follows "Fast-forward". */
+  note?: string;
+  noVerify?: boolean;
+  edit?: boolean;
+  cleanup?: string | undefined;
+  signing: Signing;
+  people(): Pick<Commit, "author" | "committer">;
+  /** Called when the worktree has reached a commit. */
+  onMoved?(from: ObjectId, to: ObjectId): void;
+}
+
+/** What a merge did. */
+export interface MergeOutcome {
+  kind: "up to date" | "fast-forward" | "merged" | "conflicts" | "stopped";
+  conflicts: readonly MergeConflict[];
+}
+
+/** Fails while the index has conflicts; `doing` is "Merging" or the like. */
+export function refuseConflicts(context: Context, doing: string): void {
+  if (!context.repo.readIndex().unmerged) return;
+  context.error(`${doing} is not possible because you have unmerged files.`);
+  context.advise(
+    "resolveConflict",
+    "Fix them up in the work tree, and then use 'git add/rm <file>'\nas appropriate to mark resolution and make a commit.",
+  );
+  refuse("conflict", "Exiting because of an unresolved conflict.");
+}
+
+function say(context: Context, request: MergeRequest, text: ByteString): void {
+  if (!request.quiet) context.out(text);
+}
+
+function runStrategy(
+  context: Context,
+  index: GitIndex,
+  head: ObjectId,
+  request: MergeRequest & { strategy: string },
+): MergeTreesResult {
+  const { heads, strategy } = request;
+  const store = context.repo.objects, ours = context.treeOf(head);
+  const failure = (text: ByteString, cause = new GitError("conflict", text)) =>
+    new Exit(2, `${text}Merge with strategy ${strategy} failed.\n`, cause);
+  const changed = diffTreeIndex(context.repo, ours, index, { cached: true }).map((pair) =>
+    pair.new.path
+  );
+  if (changed.length > 0) {
+    throw failure(
+      `error: Your local changes to the following files would be overwritten by merge:\n  ${
+        changed.join(" ")
+      }\n`,
+      new SwitchError({ changed, untracked: [], removed: [] }),
+    );
+  }
+  if (strategy === "ours") return mergeTrees(store, ours, ours, ours);
+  try {
+    if (heads.length > 1) {
+      if (strategy !== "octopus") {
+        throw failure("error: Not handling anything other than two heads merge.\n");
+      }
+      const result = octopus(context, index, head, heads, (text) => say(context, request, text));
+      if (result === undefined) throw failure("");
+      return result;
+    }
+    const result = mergeCommits(store, head, heads[0]!.id, {
+      ours: "HEAD",
+      theirs: heads[0]!.name,
+      ...mergeSettings(context, request.strategyOptions),
+      ...(strategy === "subtree" && { subtree: "" }),
+      ...(strategy === "resolve" && { renames: false }),
+    });
+    applyMerge(context, index, ours, result);
+    return result;
+  } catch (error) {
+    throw error instanceof SwitchError ? failure(switchMessage(error, "merge"), error) : error;
+  }
+}
+
+/** The message after hooks and editor; `undefined` when one of them refuses. */
+function finalMessage(
+  context: Context,
+  { message, noVerify, edit, cleanup = "default" }: MergeRequest,
+): ByteString | undefined {
+  const path = context.gitPath("MERGE_MSG");
+  if (!noVerify && context.runHook("pre-merge-commit") !== 0) return undefined;
+  const cuts = cleanup === "scissors";
+  const help = cuts
+    ? "# An empty message aborts the commit.\n"
+    : "# Lines starting with '#' will be ignored, and an empty message aborts\n# the commit.\n";
+  if (edit) {
+    writeFile(
+      path,
+      `${message}\n${
+        cuts ? SCISSORS : ""
+      }# Please enter a commit message to explain why this merge is necessary,\n# especially if it merges an updated upstream into a topic branch.\n#\n${help}`,
+    );
+  }
+  if (context.runHook("prepare-commit-msg", [path, "merge"]) !== 0) return undefined;
+  if (edit) context.edit(path);
+  if (!noVerify && context.runHook("commit-msg", [path]) !== 0) return undefined;
+  const mode = (cuts || cleanup === "default") && !edit
+    ? "whitespace"
+    : cleanup === "default"
+    ? "strip"
+    : cleanup;
+  return cleanupMessage(readTextIfAny(path) ?? message, mode, "#") ||
+    void context.error("Empty commit message.");
+}
+
+function conclude(
+  context: Context,
+  request: MergeRequest,
+  head: ObjectId,
+  id: ObjectId | undefined,
+  how: ByteString,
+): void {
+  const squash = request.stop === "squash";
+  if (squash) {
+    say(context, request, "Squash commit -- not updating HEAD\n");
+    squashMessage(context, head, request.heads.map((one) => one.id));
+  } else {context.repo.refs.update({
+      name: "HEAD",
+      newId: id,
+      oldId: head,
+      message: `${request.action}: ${how}`,
+    });}
+  if (id !== undefined) request.onMoved?.(head, id);
+  context.runHook("post-merge", [squash ? "1" : "0"]);
+  if (id === undefined) return;
+  removeMergeState(context);
+  finishAutostash(context, true);
+}
+
+/** Changes index and worktree, with local changes put away if that is asked for. */
+function changeFiles<T>(
+  context: Context,
+  request: MergeRequest,
+  change: (index: GitIndex) => T,
+): T {
+  if (request.autostash) beginAutostash(context, () => resetTo(context, "hard"));
+  try {
+    return context.repo.updateIndex((index) => {
+      const result = change(index);
+      if (!index.unmerged) writeIndexTree(context.repo, index, { dry: true });
+      return result;
+    });
+  } catch (error) {
+    finishAutostash(context, true);
+    throw error instanceof SwitchError ? new Exit(1, switchMessage(error, "merge"), error) : error;
+  }
+}
+
+function trueMerge(context: Context, head: ObjectId, request: MergeRequest): MergeOutcome {
+  const { heads, stop, message, strategy = heads.length > 1 ? "octopus" : "ort" } = request;
+  const people = request.people();
+  const result = changeFiles(
+    context,
+    request,
+    (index) => runStrategy(context, index, head, { ...request, strategy }),
+  );
+  const trivial = strategy === "resolve" && result.messages.length === 0;
+  if (strategy === "resolve") {
+    say(
+      context,
+      request,
+      `Trying really trivial in-index merge...\n${
+        trivial
+          ? "Wonderful."
+          : "Nope.\nTrying simple merge.\nSimple merge failed, trying Automatic merge."
+      }\n`,
+    );
+  }
+  if (!request.quiet) showMerge(context, result);
+  const note = result.clean ? "" : conflictNote(context, result, request.cleanup);
+  if (stop === "squash") {
+    if (note !== "") writeFile(context.gitPath("MERGE_MSG"), note);
+    conclude(context, request, head, undefined, "");
+  } else {
+    writeFile(context.gitPath("MERGE_HEAD"), joinLines(heads.map((one) => one.id)));
+    writeFile(context.gitPath("MERGE_MODE"), request.fastForward === "no" ? "no-ff" : "");
+    writeFile(context.gitPath("MERGE_MSG"), message + note);
+  }
+  if (!result.clean) rerere(context, request.stagesResolutions);
+  if (!result.clean || stop) {
+    return { kind: result.clean ? "stopped" : "conflicts", conflicts: result.conflicts };
+  }
+  const text = finalMessage(context, request);
+  if (text === undefined) {
+    throw new Exit(1, "Not committing merge; use 'git commit' to complete the merge.\n");
+  }
+  const id = storeCommit(context, {
+    tree: result.tree,
+    parents: nextParents(context, head),
+    ...people,
+    extra: encodingHeader(context),
+    message: text,
+  }, request.signing);
+  const how = trivial ? "In-index merge" : `Merge made by the '${strategy}' strategy.`;
+  say(context, request, `${how}\n`);
+  conclude(context, request, head, id, how);
+  return { kind: "merged", conflicts: [] };
+}
+
+/** Merges commits into `head`, which is checked out. */
+export function mergeInto(context: Context, head: ObjectId, request: MergeRequest): MergeOutcome {
+  const store = context.repo.objects;
+  refuseConflicts(context, "Merging");
+  for (
+    const [file, what] of [["MERGE_HEAD", "merge"], ["CHERRY_PICK_HEAD", "cherry-pick"]] as const
+  ) {
+    if (exists(context.gitPath(file))) {
+      refuse(
+        "conflict",
+        `You have not concluded your ${what} (${file} exists).\nPlease, commit your changes before you merge.`,
+      );
+    }
+  }
+  // Heads that others reach add nothing.
+  const heads = request.heads.filter(({ id }, at, all) =>
+    !isAncestor(store, id, head) &&
+    !all.some((other, i) => other.id === id ? i < at : isAncestor(store, id, other.id))
+  );
+  setOrigHead(context, head);
+  if (heads.length === 0) {
+    say(
+      context,
+      request,
+      `Already up to date.${request.stop === "squash" ? " (nothing to squash)" : ""}\n`,
+    );
+    return { kind: "up to date", conflicts: [] };
+  }
+  const bases = octopusBases(store, [head, ...heads.map((one) => one.id)]);
+  if (bases.length === 0 && !request.allowUnrelated) {
+    refuse("conflict", "refusing to merge unrelated histories");
+  }
+  if (heads.length > 1 || bases[0] !== head || request.fastForward === "no") {
+    if (request.fastForward === "only") {
+      refuse("conflict", "Not possible to fast-forward, aborting.");
+    }
+    return trueMerge(context, head, { ...request, heads });
+  }
+  const { id } = heads[0]!;
+  say(context, request, `Updating ${context.abbrev(head)}..${context.abbrev(id)}\n`);
+  changeFiles(
+    context,
+    request,
+    (index) => switchTree(context.repo, index, context.treeOf(head), context.treeOf(id), request),
+  );
+  say(context, request, `Fast-forward${request.note ?? ""}\n`);
+  conclude(context, request, head, id, "Fast-forward");
+  return { kind: "fast-forward", conflicts: [] };
+}

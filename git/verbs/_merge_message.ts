@@ -1,0 +1,230 @@
+/**
+ * The commits of a merge, and its message.
+ *
+ * @module
+ */
+import { type ByteString, toByteString } from "../_bytes.ts";
+import { readFileIfAny, readTextIfAny, writeFile } from "../_files.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit, readTag } from "../objects/object_store.ts";
+import { formatMessage, subjectOf } from "../pretty.ts";
+import { walkCommits } from "../rev_list.ts";
+import type { MergeRevisionsOptions } from "./merge.ts";
+import { wildmatch } from "../wildmatch.ts";
+import { type Context, die } from "./context.ts";
+
+/** Commits that a summary lists for each branch. */
+const DEFAULT_LOG_LENGTH = 20;
+
+/** A commit to merge. */
+export interface MergeHead {
+  /** As the user called it. */
+  name: ByteString;
+  id: ObjectId;
+  /** What the message calls it: a kind and a name. */
+  kind: "branch" | "tag" | "remote" | "commit" | "HEAD";
+  label: ByteString;
+  /** Repository it came from; `.` for this one. */
+  source: ByteString;
+  /** An annotated tag's text. */
+  tagText?: ByteString | undefined;
+  /** Name used for lists of commits. */
+  origin: ByteString;
+}
+
+/** A commit to merge, with the words that the message has for it. */
+export function describeHead(context: Context, name: ByteString, id: ObjectId): MergeHead {
+  const { refs, objects } = context.repo;
+  const make = (kind: MergeHead["kind"], label: ByteString, origin: ByteString): MergeHead => ({
+    name,
+    id,
+    kind,
+    label,
+    source: ".",
+    origin,
+  });
+  if (refs.id(`refs/heads/${name}`) !== undefined) return make("branch", `'${name}'`, name);
+  const tag = refs.id(`refs/tags/${name}`);
+  if (tag !== undefined) {
+    const made = make("tag", `'${name}'`, `tag '${name}'`);
+    if (objects.describe(tag)?.type === "tag") {
+      made.tagText = readTag(objects, tag).message.replace(/-----BEGIN [^]*$/, "");
+    }
+    return made;
+  }
+  if (refs.id(`refs/remotes/${name}`) !== undefined) {
+    return make("remote", `'${name}'`, `remote-tracking branch '${name}'`);
+  }
+  const full = /^refs\/heads\/(.+)$/.exec(name);
+  if (full !== null && refs.id(name) !== undefined) return make("branch", `'${full[1]}'`, full[1]!);
+  const suffix = /^(.*?)(\^+|~(\d*))$/.exec(name);
+  if (suffix !== null && refs.id(`refs/heads/${suffix[1]}`) !== undefined) {
+    const early = suffix[2]!.startsWith("^") || suffix[3] === "" || /[1-9]/.test(suffix[3]!);
+    const label = `'${suffix[1]}'${early ? " (early part)" : ""}`;
+    return make("branch", label, label);
+  }
+  return make("commit", `'${name}'`, `commit '${name}'`);
+}
+
+/** The commits that the last fetch marked for merging. */
+export function fetchedHeads(
+  context: Context,
+  text = readTextIfAny(context.gitPath("FETCH_HEAD")) ?? "",
+): MergeHead[] {
+  const out: MergeHead[] = [];
+  for (const line of text.split("\n")) {
+    const [id, note, what] = line.split("\t");
+    if (id === undefined || id === "" || note !== "") continue;
+    const commit = peelTo(context.repo.objects, id, "commit") ??
+      die(`not something we can merge in .git/FETCH_HEAD: ${line}`);
+    const match = /^(?:(branch|tag|remote-tracking branch|commit) )?'(.*?)'(?: of (.*))?$/.exec(
+      what ?? "",
+    );
+    const word = match?.[1];
+    const kind = match === null
+      ? "HEAD"
+      : word === "remote-tracking branch"
+      ? "remote"
+      : (word ?? "commit") as MergeHead["kind"];
+    const label = match === null ? (what ?? "") : `'${match[2]}'`;
+    const made: MergeHead = {
+      name: id,
+      id: commit,
+      kind,
+      label,
+      source: match === null ? label : match[3] ?? ".",
+      origin: match === null
+        ? label
+        : kind === "branch"
+        ? match![2]!
+        : `${word ?? "commit"} ${label}`,
+    };
+    if (kind === "tag" && context.repo.objects.describe(id)?.type === "tag") {
+      made.tagText = readTag(context.repo.objects, id).message;
+    }
+    out.push(made);
+  }
+  return out;
+}
+
+function joined(singular: string, plural: string, list: readonly ByteString[]): ByteString {
+  if (list.length === 1) return `${singular} ${list[0]}`;
+  return `${plural} ${list.slice(0, -1).join(", ")} and ${list.at(-1)}`;
+}
+
+/** The first line of a merge's message, and the texts of tags. */
+export function mergeTitle(
+  context: Context,
+  heads: readonly MergeHead[],
+  into: ByteString | undefined,
+): ByteString {
+  const sources = [...new Set(heads.map((head) => head.source))];
+  const parts = sources.map((source) => {
+    const of = heads.filter((head) => head.source === source);
+    const kinds: [MergeHead["kind"], string, string][] = [
+      ["branch", "branch", "branches"],
+      ["remote", "remote-tracking branch", "remote-tracking branches"],
+      ["tag", "tag", "tags"],
+      ["commit", "commit", "commits"],
+    ];
+    const groups = kinds.flatMap(([kind, singular, plural]) => {
+      const labels = of.filter((head) => head.kind === kind).map((head) => head.label);
+      return labels.length === 0 ? [] : [joined(singular, plural, labels)];
+    });
+    if (groups.length === 0) return source;
+    if (of.some((head) => head.kind === "HEAD")) groups.unshift("HEAD");
+    return `${groups.join(", ")}${source === "." ? "" : ` of ${source}`}`;
+  });
+  const configured = context.config.all("merge.suppressdest");
+  const suppressed = configured.length === 0
+    ? ["main", "master"]
+    : configured.slice(configured.lastIndexOf("") + 1);
+  const quiet = into !== undefined && suppressed.some((pattern) => wildmatch(pattern, into));
+  return `Merge ${parts.join("; ")}${quiet ? "" : ` into ${into ?? "HEAD"}`}\n`;
+}
+
+/** The list of commits that a merge brings, for `--log`. */
+export function mergeLog(context: Context, heads: readonly MergeHead[], limit: number): ByteString {
+  if (limit <= 0) return "";
+  const store = context.repo.objects;
+  const head = context.repo.head();
+  let out = "";
+  for (const { id, origin } of heads) {
+    const subjects: ByteString[] = [];
+    let count = 0;
+    for (
+      const commit of walkCommits(store, {
+        include: [id],
+        exclude: head === undefined ? [] : [head],
+        maxParents: 1,
+      })
+    ) {
+      count++;
+      if (subjects.length < limit) {
+        subjects.push(subjectOf(readCommit(store, commit.id).message) || commit.id);
+      }
+    }
+    if (count === 0) continue;
+    out += `\n* ${origin}:${count > limit ? ` (${count} commits)` : ""}\n`;
+    out += subjects.map((subject) => `  ${subject}\n`).join("");
+    if (count > limit) out += "  ...\n";
+  }
+  return out;
+}
+
+/** The message of a squashed merge. */
+export function squashMessage(context: Context, head: ObjectId, heads: readonly ObjectId[]): void {
+  const store = context.repo.objects;
+  const lines: ByteString[] = [];
+  for (const { id } of walkCommits(store, { include: heads, exclude: [head], maxParents: 1 })) {
+    const text = formatMessage(id, readCommit(store, id), {
+      style: "medium",
+      abbrev: (one) => context.abbrev(one),
+    });
+    lines.push(`\ncommit ${id}\n${text}`);
+  }
+  writeFile(context.gitPath("SQUASH_MSG"), `Squashed commit of the following:\n${lines.join("")}`);
+}
+
+/** How many commits a message lists, by `--log` and `merge.log`. */
+export function logLength(context: Context, logOption: ByteString | boolean | undefined): number {
+  const configured = context.config.entry("merge.log") ?? context.config.entry("merge.summary");
+  let limit = 0;
+  if (logOption !== undefined) {
+    limit = logOption === true ? DEFAULT_LOG_LENGTH : logOption === false ? 0 : Number(logOption);
+  } else if (configured !== undefined) {
+    const { value } = configured;
+    limit = value !== undefined && /^\d+$/.test(value)
+      ? Number(value)
+      : context.config.bool(configured.key, false)
+      ? DEFAULT_LOG_LENGTH
+      : 0;
+  }
+  return limit;
+}
+
+/** The message of a merge into `branch`. */
+export function mergeMessage(
+  context: Context,
+  options: MergeRevisionsOptions,
+  heads: readonly MergeHead[],
+  branch: ByteString | undefined,
+): ByteString {
+  const messages = options.message ?? [];
+  const given = options.file;
+  const body = given !== undefined
+    ? toByteString(
+      readFileIfAny(context.fileArgument(given)) ?? die(`could not read file '${given}'`),
+    )
+    : messages.length > 0
+    ? `${messages.join("\n\n")}\n`
+    : undefined;
+  let out = body ??
+    mergeTitle(context, heads, options.intoName ?? branch);
+  if (body === undefined) {
+    for (const head of heads) {
+      if (head.tagText !== undefined) out += `\n${head.tagText}`;
+    }
+  }
+  return out + mergeLog(context, heads, logLength(context, options.log));
+}

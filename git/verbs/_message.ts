@@ -1,0 +1,89 @@
+/**
+ * Cleaning of messages, and trailers.
+ *
+ * @module
+ */
+import { type ByteString, joinLines, trimSpaceEnd } from "../_bytes.ts";
+import type { MergeTreesResult } from "../diff/merge_trees.ts";
+import { parseSignature } from "../objects/objects.ts";
+import { appendTrailer } from "../trailers.ts";
+import { type Context, Exit } from "./context.ts";
+
+/** The character before comments, `core.commentChar`. Fails when it is not one character. */
+export function commentCharacter(context: Context, message: ByteString = ""): string {
+  const value = context.config.get("core.commentchar") ?? "#";
+  if (value.toLowerCase() === "auto") {
+    const used = new Set(message.split("\n").map((line) => line[0]));
+    const free = [..."#;@!$%^&|:"].find((character) => !used.has(character));
+    if (free === undefined) {
+      throw new Exit(
+        128,
+        "fatal: unable to select a comment character that is not used\nin the current commit message\n",
+      );
+    }
+    return free;
+  }
+  if (value.length !== 1) {
+    throw new Exit(
+      128,
+      "error: core.commentChar should only be one ASCII character\nfatal: unable to use the value of core.commentChar\n",
+    );
+  }
+  return value;
+}
+
+/**
+ * Cleans a commit message the way `--cleanup` says; `cut` takes away what stands below the
+ * scissors and no more.
+ */
+export function cleanupMessage(text: ByteString, mode: string, comment: string): ByteString {
+  if (mode === "verbatim") return text;
+  let body = text;
+  if (mode === "scissors" || mode === "cut") {
+    const cut = body.search(
+      new RegExp(
+        `(^|\\n)${
+          comment === "#" ? "#" : comment.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")
+        } -{24} >8 -{24}\\n`,
+      ),
+    );
+    if (cut >= 0) body = body.slice(0, cut === 0 ? 0 : cut + 1);
+  }
+  if (mode === "cut") return body;
+  const lines: string[] = [];
+  let blank = false;
+  for (const raw of body.split("\n")) {
+    if (mode === "strip" && raw.startsWith(comment)) continue;
+    const line = trimSpaceEnd(raw);
+    if (line === "") {
+      blank = lines.length > 0;
+      continue;
+    }
+    if (blank) lines.push("");
+    blank = false;
+    lines.push(line);
+  }
+  return lines.length === 0 ? "" : `${lines.join("\n")}\n`;
+}
+
+/** Adds the committer's `Signed-off-by` to a message. */
+export function addSignoff(context: Context, message: ByteString): ByteString {
+  const { name, email } = parseSignature(context.ident("committer"));
+  return appendTrailer(message, `Signed-off-by: ${name} <${email}>`);
+}
+
+/** The line below which a message is cut off, with its explanation. */
+export const SCISSORS =
+  "# ------------------------ >8 ------------------------\n# Do not modify or remove the line above.\n# Everything below it will be ignored.\n#\n";
+
+/** The comment that lists the conflicts of a merge below its message. */
+export function conflictNote(
+  context: Context,
+  result: MergeTreesResult,
+  cleanup: string | undefined,
+): ByteString {
+  const paths = [...new Set(result.conflicts.map(({ path }) => path))].sort();
+  const scissors = (cleanup ?? context.config.get("commit.cleanup")) === "scissors" ? SCISSORS : "";
+  const note = `\n${scissors}# Conflicts:\n${joinLines(paths.map((path) => `#\t${path}`))}`;
+  return note.replace(/^#/gm, () => commentCharacter(context));
+}

@@ -1,0 +1,462 @@
+/**
+ * The refs that a push updates, and whether it may: refspecs, leases and fast-forwards.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { GitError } from "../errors.ts";
+import { isAncestor, isFastForward } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
+import { isLeftOut, mapRef, matchAbbreviated, parseRefspec, type Refspec } from "../refspec.ts";
+import type { RemoteRef } from "../transport/fetch_pack.ts";
+import { currentBranch, type Remote } from "../transport/remote.ts";
+import { type Context, die, Exit } from "./context.ts";
+
+/** The outcome for one ref. */
+export type Status =
+  | "none"
+  | "uptodate"
+  | "ok"
+  | "non-fast-forward"
+  | "already-exists"
+  | "fetch-first"
+  | "needs-force"
+  | "stale"
+  | "remote-updated"
+  | "no-delete"
+  | "remote-rejected"
+  | "no-report"
+  | "atomic";
+
+/** A ref of the other side and what is to become of it. */
+export interface PushRef {
+  readonly name: ByteString;
+  readonly oldId: ObjectId;
+  newId: ObjectId;
+  /** What it is pushed from: a ref, or an expression. */
+  source: ByteString | undefined;
+  matched: boolean;
+  force: boolean;
+  forced: boolean;
+  expect: ObjectId | undefined;
+  checkReachable: boolean;
+  status: Status;
+  message: ByteString | undefined;
+}
+
+/** A ref that can be pushed. */
+export interface LocalRef {
+  readonly name: ByteString;
+  readonly id: ObjectId;
+}
+
+/** One `--force-with-lease`; without `expect`, the remote-tracking ref counts. */
+export interface Lease {
+  readonly name: ByteString;
+  readonly expect: ObjectId | undefined;
+}
+
+/** How many refs a short name means, and which. */
+function countMatches<T extends { readonly name: ByteString }>(
+  short: ByteString,
+  refs: readonly T[],
+): { count: number; match: T | undefined } {
+  const strong: T[] = [], weak: T[] = [];
+  for (const ref of refs) {
+    if (matchAbbreviated(short, ref.name) === 0) continue;
+    const plain = ref.name === short || ref.name.length - 5 === short.length ||
+      ref.name.startsWith("refs/heads/") || ref.name.startsWith("refs/tags/");
+    (plain ? strong : weak).push(ref);
+  }
+  if (strong.length > 0) return { count: strong.length, match: strong.at(-1) };
+  return { count: weak.length, match: weak.at(-1) };
+}
+
+/** Pairs local refs with those of the remote, by refspecs. */
+export class Matcher {
+  readonly refs = new Map<ByteString, PushRef>();
+  readonly errors: ByteString[] = [];
+  readonly #context: Context;
+  readonly #local: readonly LocalRef[];
+  readonly #zero: ObjectId;
+
+  constructor(context: Context, local: readonly LocalRef[], remote: readonly RemoteRef[]) {
+    this.#context = context;
+    this.#local = local;
+    this.#zero = context.repo.algorithm.zero;
+    for (const ref of remote) {
+      if (ref.id !== undefined && ref.name.startsWith("refs/")) this.#add(ref.name, ref.id);
+    }
+  }
+
+  #add(name: ByteString, oldId: ObjectId): PushRef {
+    const made: PushRef = {
+      name,
+      oldId,
+      newId: this.#zero,
+      source: undefined,
+      matched: false,
+      force: false,
+      forced: false,
+      expect: undefined,
+      checkReachable: false,
+      status: "none",
+      message: undefined,
+    };
+    this.refs.set(name, made);
+    return made;
+  }
+
+  #assign(to: PushRef, source: ByteString | undefined, id: ObjectId, force: boolean): boolean {
+    if (to.matched) {
+      this.errors.push(`dst ref ${to.name} receives from more than one src`);
+      return false;
+    }
+    to.matched = true;
+    to.source = source;
+    to.newId = id;
+    to.force = force;
+    return true;
+  }
+
+  /** A refspec without a pattern. */
+  explicit(refspec: Refspec): void {
+    const context = this.#context;
+    let source: LocalRef | undefined;
+    if (refspec.source !== "") {
+      const { count, match } = countMatches(refspec.source, this.#local);
+      if (count > 1) {
+        this.errors.push(`src refspec ${refspec.source} matches more than one`);
+        return;
+      }
+      source = match;
+      if (source === undefined) {
+        let id: ObjectId | undefined;
+        try {
+          id = context.tryRevision(refspec.source);
+        } catch (error) {
+          if (!(error instanceof GitError)) throw error;
+        }
+        if (id === undefined) {
+          this.errors.push(`src refspec ${refspec.source} does not match any`);
+          return;
+        }
+        source = { name: refspec.source, id };
+      }
+    }
+    let target = refspec.destination;
+    if (target === undefined) {
+      const full = context.repo.refs.resolve(source!.name)?.target;
+      if (full === undefined || (source!.name === "HEAD" && !full.startsWith("refs/heads/"))) {
+        throw new Exit(128, `fatal: ${source!.name} cannot be resolved to branch\n`);
+      }
+      target = full;
+    }
+    const { count, match } = countMatches(target, [...this.refs.values()]);
+    let to = match;
+    if (count > 1) {
+      this.errors.push(`dst refspec ${target} matches more than one`);
+      return;
+    }
+    if (to === undefined) {
+      if (target.startsWith("refs/")) to = this.#add(target, this.#zero);
+      else if (source === undefined) {
+        this.errors.push(`unable to delete '${target}': remote ref does not exist`);
+        return;
+      } else {
+        const full = this.#guess(source, target);
+        if (full === undefined) {
+          this.errors.push(
+            `The destination you provided is not a full refname (i.e.,\nstarting with "refs/"). We tried to guess what you meant by:\n\n` +
+              `- Looking for a ref that matches '${target}' on the remote side.\n` +
+              `- Checking if the <src> being pushed ('${source.name}')\n  is a ref in "refs/{heads,tags}/". If so we add a corresponding\n  refs/{heads,tags}/ prefix on the remote side.\n\n` +
+              "Neither worked, so we gave up. You must fully qualify the ref.",
+          );
+          return;
+        }
+        to = this.refs.get(full) ?? this.#add(full, this.#zero);
+      }
+    }
+    this.#assign(to, source?.name, source?.id ?? this.#zero, refspec.force);
+  }
+
+  #guess(source: LocalRef, target: ByteString): ByteString | undefined {
+    const full = this.#context.repo.refs.resolve(source.name)?.target ?? source.name;
+    if (full.startsWith("refs/heads/")) return `refs/heads/${target}`;
+    if (full.startsWith("refs/tags/")) return `refs/tags/${target}`;
+    return undefined;
+  }
+
+  /** Refspecs with patterns, and `:`. */
+  patterns(refspecs: readonly Refspec[], all: boolean): void {
+    const matching = refspecs.find((refspec) => refspec.matching);
+    for (const local of this.#local) {
+      if (!local.name.startsWith("refs/") || isLeftOut(refspecs, local.name)) continue;
+      let to: ByteString | undefined;
+      let force = false;
+      for (const refspec of refspecs) {
+        if (!refspec.pattern || refspec.negative) continue;
+        const mapped = mapRef(
+          refspec.destination === undefined ? { ...refspec, destination: refspec.source } : refspec,
+          local.name,
+        );
+        if (mapped !== undefined) {
+          to = mapped;
+          force = refspec.force;
+          break;
+        }
+      }
+      if (to === undefined) {
+        if (matching === undefined || !local.name.startsWith("refs/heads/")) continue;
+        if (!all && !this.refs.has(local.name)) continue;
+        to = local.name;
+        force = matching.force;
+      }
+      const there = this.refs.get(to) ?? this.#add(to, this.#zero);
+      if (there.matched) continue;
+      this.#assign(there, local.name, local.id, force);
+    }
+  }
+}
+
+/** Tags that point into what is pushed and are not there yet. */
+export function missingTags(context: Context, matcher: Matcher, local: readonly LocalRef[]): void {
+  const { repo } = context;
+  const zero = repo.algorithm.zero;
+  const tips: ObjectId[] = [];
+  for (const ref of matcher.refs.values()) {
+    if (ref.matched && ref.newId !== zero) {
+      const commit = peelTo(repo.objects, ref.newId, "commit");
+      if (commit !== undefined) tips.push(commit);
+    }
+  }
+  for (const tag of local) {
+    if (!tag.name.startsWith("refs/tags/") || matcher.refs.has(tag.name)) continue;
+    if (repo.objects.describe(tag.id)?.type !== "tag") continue;
+    const commit = peelTo(repo.objects, tag.id, "commit");
+    if (commit === undefined || !tips.some((tip) => isAncestor(repo.objects, commit, tip))) {
+      continue;
+    }
+    matcher.explicit(parseRefspec(`${tag.name}:${tag.name}`, "push"));
+  }
+}
+
+/** The remote-tracking ref for a ref of the remote. */
+export function trackingName(remote: Remote, name: ByteString): ByteString | undefined {
+  for (const refspec of remote.fetch) {
+    const to = mapRef(refspec, name);
+    if (to !== undefined) return to;
+  }
+  return undefined;
+}
+
+/** Notes the id that each ref is expected to have on the remote. */
+export function applyLeases(
+  context: Context,
+  remote: Remote,
+  refs: readonly PushRef[],
+  leases: readonly Lease[],
+  everywhere: boolean,
+  ifIncludes: boolean,
+): void {
+  const { repo } = context;
+  const zero = repo.algorithm.zero;
+  const fromTracking = (ref: PushRef): void => {
+    const tracking = trackingName(remote, ref.name);
+    const id = tracking === undefined ? undefined : repo.refs.id(tracking);
+    // A lease without a tracking ref can never hold.
+    ref.expect = tracking === undefined || id === undefined ? "missing" : id;
+    if (ref.oldId === zero && id === undefined && tracking !== undefined) ref.expect = zero;
+    if (!ifIncludes || tracking === undefined || id === undefined) return;
+    // The tip we saw must have been part of the branch that is pushed.
+    const source = ref.source === undefined ? undefined : repo.refs.resolve(ref.source)?.target;
+    const log = source === undefined ? undefined : repo.refs.readLog(source);
+    const tips = [ref.newId, ...(log ?? []).map((entry) => entry.newId)].filter((one) =>
+      one !== zero && repo.objects.has(one)
+    );
+    ref.checkReachable = !tips.some((tip) => isAncestor(repo.objects, id, tip));
+  };
+  for (const ref of refs) {
+    const lease = leases.find((one) =>
+      matchAbbreviated(one.name, ref.name) > 0 || one.name === ref.name
+    );
+    if (lease !== undefined) {
+      if (lease.expect !== undefined) ref.expect = lease.expect;
+      else fromTracking(ref);
+    } else if (everywhere) fromTracking(ref);
+  }
+}
+
+/** Decides for each ref whether it is updated, forced or rejected. */
+export function judge(
+  context: Context,
+  refs: readonly PushRef[],
+  mirror: boolean,
+  forceAll: boolean,
+): void {
+  const { repo } = context;
+  const zero = repo.algorithm.zero;
+  const store = repo.objects;
+  for (const ref of refs) {
+    if (!ref.matched && !mirror) continue;
+    const deletion = ref.newId === zero;
+    if (!deletion && ref.oldId === ref.newId) {
+      ref.status = "uptodate";
+      continue;
+    }
+    let force = ref.force || forceAll;
+    let reason: Status | undefined;
+    if (ref.expect !== undefined) {
+      if (ref.oldId !== ref.expect) reason = "stale";
+      else if (ref.checkReachable) reason = "remote-updated";
+      else force = true;
+    }
+    if (reason === undefined && !deletion && ref.oldId !== zero) {
+      if (ref.name.startsWith("refs/tags/")) reason = "already-exists";
+      else if (!store.has(ref.oldId)) reason = "fetch-first";
+      else {
+        const before = peelTo(store, ref.oldId, "commit"),
+          after = peelTo(store, ref.newId, "commit");
+        if (before === undefined || after === undefined) reason = "needs-force";
+        else if (!isFastForward(store, before, after)) reason = "non-fast-forward";
+      }
+    }
+    if (reason !== undefined && !force) ref.status = reason;
+    else {
+      ref.status = "ok";
+      ref.forced = reason !== undefined;
+    }
+  }
+}
+
+/** What is pushed when no refspec is given. */
+export function defaultRefspecs(context: Context, remote: Remote, fetchName: ByteString): {
+  refspecs: ByteString[];
+  setUpstream: boolean;
+} {
+  const { repo, config } = context;
+  const mode = config.get("push.default") ?? "simple";
+  const branch = currentBranch(repo);
+  const triangular = remote.name !== fetchName;
+  const detached = (): never =>
+    die(
+      `You are not currently on a branch.\nTo push the history leading to the current (detached HEAD)\nstate now, use\n\n    git push ${remote.name} HEAD:<name-of-remote-branch>\n`,
+    );
+  const upstream = (): { refspecs: ByteString[]; setUpstream: boolean } => {
+    const merges = config.all(`branch.${branch}.merge`);
+    const from = config.entry(`branch.${branch}.remote`)?.value;
+    if (triangular) {
+      die(
+        `You are pushing to remote '${remote.name}', which is not the upstream of\nyour current branch '${branch}', without telling me what to push\nto update which remote branch.`,
+      );
+    }
+    if (merges.length === 0 || from === undefined) {
+      if (config.bool("push.autosetupremote", false)) {
+        return { refspecs: [`refs/heads/${branch}`], setUpstream: true };
+      }
+      die(
+        `The current branch ${branch} has no upstream branch.\nTo push the current branch and set the remote as upstream, use\n\n    git push --set-upstream ${remote.name} ${branch}\n\nTo have this happen automatically for branches without a tracking\nupstream, see 'push.autoSetupRemote' in 'git help config'.\n`,
+      );
+    }
+    if (merges.length > 1) {
+      die(`The current branch ${branch} has multiple upstream branches, refusing to push.`);
+    }
+    if (mode !== "upstream" && mode !== "tracking" && merges[0] !== `refs/heads/${branch}`) {
+      const short = merges[0]!.replace(/^refs\/heads\//, "");
+      die(
+        `The upstream branch of your current branch does not match\nthe name of your current branch.  To push to the upstream branch\non the remote, use\n\n    git push ${remote.name} HEAD:${short}\n\nTo push to the branch of the same name on the remote, use\n\n    git push ${remote.name} HEAD\n\nTo choose either option permanently, see push.default in 'git help config'.\n`,
+      );
+    }
+    return { refspecs: [`refs/heads/${branch}:${merges[0]}`], setUpstream: false };
+  };
+  switch (mode) {
+    case "matching":
+      return { refspecs: [":"], setUpstream: false };
+    case "nothing":
+      return die(
+        'You didn\'t specify any refspecs to push, and push.default is "nothing".',
+      );
+    case "current":
+      if (branch === undefined) detached();
+      return { refspecs: [`refs/heads/${branch}`], setUpstream: false };
+    case "upstream":
+    case "tracking":
+      if (branch === undefined) detached();
+      return upstream();
+    case "simple":
+      if (branch === undefined) detached();
+      if (triangular) return { refspecs: [`refs/heads/${branch}`], setUpstream: false };
+      return upstream();
+    default:
+      throw new Exit(
+        128,
+        `error: malformed value for push.default: ${mode}\nerror: must be one of nothing, matching, simple, upstream or current\nfatal: bad config variable 'push.default'\n`,
+      );
+  }
+}
+
+/** A plain name on the command line, through the refspecs of the remote. */
+export function mapped(
+  context: Context,
+  remote: Remote,
+  local: readonly LocalRef[],
+  text: ByteString,
+): ByteString {
+  const force = text.startsWith("+") ? "+" : "";
+  const name = text.slice(force.length);
+  const { count, match } = countMatches(name, local);
+  if (count !== 1 || match === undefined) return text;
+  for (const refspec of remote.push) {
+    const to = mapRef(refspec, match.name);
+    if (to !== undefined) return `${force || (refspec.force ? "+" : "")}${name}:${to}`;
+  }
+  const mode = context.config.get("push.default");
+  if ((mode === "upstream" || mode === "tracking") && match.name.startsWith("refs/heads/")) {
+    const branch = match.name.slice(11);
+    const merges = context.config.all(`branch.${branch}.merge`);
+    if (
+      merges.length === 1 && context.config.entry(`branch.${branch}.remote`)?.value === remote.name
+    ) return `${force}${name}:${merges[0]}`;
+  }
+  return text;
+}
+
+/** Gives a plain `HEAD` the current branch as its destination. */
+export function headSource(context: Context, refspec: Refspec): Refspec {
+  const target = context.repo.headBranch();
+  if (refspec.destination !== undefined) return refspec;
+  if (target === undefined) return refspec;
+  return { ...refspec, destination: target };
+}
+
+/** Marks for deletion the refs of the remote whose source is gone. */
+export function pruneRemote(
+  context: Context,
+  matcher: Matcher,
+  refspecs: readonly Refspec[],
+  local: readonly LocalRef[],
+): void {
+  const here = new Set(local.map((ref) => ref.name));
+  for (const ref of matcher.refs.values()) {
+    if (ref.matched) continue;
+    for (const refspec of refspecs) {
+      const back = refspec.matching
+        ? (ref.name.startsWith("refs/heads/") ? ref.name : undefined)
+        : refspec.pattern
+        ? mapRef(
+          {
+            ...refspec,
+            source: refspec.destination ?? refspec.source,
+            destination: refspec.source,
+          },
+          ref.name,
+        )
+        : undefined;
+      if (back === undefined || here.has(back)) continue;
+      ref.matched = true;
+      ref.newId = context.repo.algorithm.zero;
+      break;
+    }
+  }
+}

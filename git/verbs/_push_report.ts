@@ -1,0 +1,134 @@
+/**
+ * The lines and hints that report a push.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { prettyRef } from "../refspec.ts";
+import { currentBranch } from "../transport/remote.ts";
+import type { PushRef, Status } from "./_push_plan.ts";
+import type { Context } from "./context.ts";
+
+const REASONS: Partial<Record<Status, string>> = {
+  "non-fast-forward": "non-fast-forward",
+  "already-exists": "already exists",
+  "fetch-first": "fetch first",
+  "needs-force": "needs force",
+  "stale": "stale info",
+  "remote-updated": "remote ref updated since checkout",
+  "no-delete": "remote does not support deleting refs",
+  "atomic": "atomic push failed",
+};
+
+/** The width of the column of ranges. */
+export function summaryWidth(context: Context, refs: readonly PushRef[]): number {
+  const zero = context.repo.algorithm.zero;
+  let most = -1;
+  for (const ref of refs) {
+    for (const id of [ref.oldId, ref.newId]) {
+      if (id !== zero) most = Math.max(most, context.abbrev(id).length);
+    }
+  }
+  return 2 * (most < 0 ? 7 : most) + 3;
+}
+
+/** The line that reports one ref. */
+export function statusLine(
+  context: Context,
+  ref: PushRef,
+  porcelain: boolean,
+  width: number,
+): ByteString {
+  const zero = context.repo.algorithm.zero;
+  const deletion = ref.newId === zero;
+  let flag = "!", summary: ByteString = "[rejected]", message: ByteString | undefined;
+  let from: ByteString | undefined = deletion ? undefined : ref.source;
+  switch (ref.status) {
+    case "uptodate":
+      [flag, summary] = ["=", "[up to date]"];
+      break;
+    case "ok":
+      if (deletion) {
+        [flag, summary, from] = ["-", "[deleted]", undefined];
+      } else if (ref.oldId === zero) {
+        flag = "*";
+        summary = ref.name.startsWith("refs/tags/")
+          ? "[new tag]"
+          : ref.name.startsWith("refs/heads/")
+          ? "[new branch]"
+          : "[new reference]";
+      } else {
+        flag = ref.forced ? "+" : " ";
+        summary = `${context.abbrev(ref.oldId)}${ref.forced ? "..." : ".."}${
+          context.abbrev(ref.newId)
+        }`;
+        if (ref.forced) message = "forced update";
+      }
+      break;
+    case "remote-rejected":
+      summary = "[remote rejected]";
+      message = ref.message;
+      break;
+    case "no-report":
+      summary = "[remote failure]";
+      message = "remote failed to report status";
+      break;
+    default:
+      message = REASONS[ref.status];
+  }
+  if (porcelain) {
+    return `${flag}\t${from ?? ""}:${ref.name}\t${summary}${
+      message === undefined ? "" : ` (${message})`
+    }\n`;
+  }
+  return ` ${flag} ${summary.padEnd(width)} ${
+    from === undefined ? prettyRef(ref.name) : `${prettyRef(from)} -> ${prettyRef(ref.name)}`
+  }${message === undefined ? "" : ` (${message})`}\n`;
+}
+
+/** Prints the hint for rejected refs. */
+export function advise(context: Context, refs: readonly PushRef[]): void {
+  const head = currentBranch(context.repo);
+  const hint = (key: string, text: ByteString): void => {
+    if (
+      context.config.bool(`advice.${key.toLowerCase()}`, true) &&
+      context.config.bool("advice.pushupdaterejected", true)
+    ) context.err(text.split("\n").map((line) => `hint: ${line}`.trimEnd() + "\n").join(""));
+  };
+  const note = "See the 'Note about fast-forwards' in 'git push --help' for details.";
+  const behind = refs.filter((ref) => ref.status === "non-fast-forward");
+  const own = head === undefined
+    ? undefined
+    : behind.find((ref) => ref.source === `refs/heads/${head}` || ref.source === "HEAD");
+  if (own !== undefined) {
+    hint(
+      "pushNonFFCurrent",
+      `Updates were rejected because the tip of your current branch is behind\nits remote counterpart. Integrate the remote changes (e.g.\n'git pull ...') before pushing again.\n${note}`,
+    );
+  } else if (behind.length > 0) {
+    hint(
+      "pushNonFFMatching",
+      `Updates were rejected because a pushed branch tip is behind its remote\ncounterpart. Check out this branch and integrate the remote changes\n(e.g. 'git pull ...') before pushing again.\n${note}`,
+    );
+  } else if (refs.some((ref) => ref.status === "already-exists")) {
+    hint(
+      "pushAlreadyExists",
+      "Updates were rejected because the tag already exists in the remote.",
+    );
+  } else if (refs.some((ref) => ref.status === "fetch-first")) {
+    hint(
+      "pushFetchFirst",
+      `Updates were rejected because the remote contains work that you do\nnot have locally. This is usually caused by another repository pushing\nto the same ref. You may want to first integrate the remote changes\n(e.g., 'git pull ...') before pushing again.\n${note}`,
+    );
+  } else if (refs.some((ref) => ref.status === "needs-force")) {
+    hint(
+      "pushNeedsForce",
+      "You cannot update a remote ref that points at a non-commit object,\nor update a remote ref to make it point at a non-commit object,\nwithout using the '--force' option.",
+    );
+  } else if (refs.some((ref) => ref.status === "remote-updated")) {
+    hint(
+      "pushRefNeedsUpdate",
+      `Updates were rejected because the tip of the remote-tracking\nbranch has been updated since the last checkout. You may want\nto integrate those changes locally (e.g., 'git pull ...')\nbefore forcing an update.`,
+    );
+  }
+}

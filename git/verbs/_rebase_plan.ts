@@ -1,0 +1,350 @@
+/**
+ * The range and base of a rebase, and its list of steps.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { patchId } from "../diff/patch_id.ts";
+import { GitError } from "../errors.ts";
+import { commitLinks, mergeBases } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
+import { formatCommit } from "../objects/objects.ts";
+import { subjectOf } from "../pretty.ts";
+import { walkCommits } from "../rev_list.ts";
+import { forkPoint } from "./_fork_point.ts";
+import type { Rebase, Step } from "./_sequencer.ts";
+import { type Context, die, Exit } from "./context.ts";
+import type { RebaseOptions } from "./rebase.ts";
+import { refuseTaken } from "./switch.ts";
+
+function noUpstream(context: Context): never {
+  const branch = context.repo.headBranch()?.replace(/^refs\/heads\//, "");
+  if (branch === undefined) {
+    throw new Exit(
+      1,
+      "You are not currently on a branch.\nPlease specify which branch you want to rebase against.\nSee git-rebase(1) for details.\n\n    git rebase '<branch>'\n\n",
+    );
+  }
+  const names = context.repo.config.subsections("remote");
+  throw new Exit(
+    1,
+    `There is no tracking information for the current branch.\nPlease specify which branch you want to rebase against.\nSee git-rebase(1) for details.\n\n    git rebase '<branch>'\n\nIf you wish to set tracking information for this branch you can do so with:\n\n    git branch --set-upstream-to=${
+      names.length === 1 ? names[0] : "<remote>"
+    }/<branch> ${branch}\n\n`,
+  );
+}
+
+/** Moves `fixup!` and `squash!` commits behind the commits they name. */
+function rearrange(context: Context, steps: Step[]): Step[] {
+  const store = context.repo.objects;
+  const out: Step[] = [];
+  const used: { id: ObjectId; subject: ByteString; after: Step[] }[] = [];
+  const byStep = new Map<Step, { id: ObjectId; subject: ByteString; after: Step[] }>();
+  for (const step of steps) {
+    if (step.id === undefined || step.verb !== "pick") {
+      out.push(step);
+      continue;
+    }
+    const subject = subjectOf(readCommit(store, step.id).message);
+    const match = /^((?:fixup|squash|amend)! )+/.exec(subject);
+    if (match !== null) {
+      const target = subject.slice(match[0].length);
+      const kind = /^(fixup|squash|amend)/.exec(subject)![1]!;
+      const found = used.find((one) => one.subject === target) ??
+        (/^[0-9a-f]{4,40}$/.test(target.split(" ")[0]!)
+          ? used.find((one) => one.id.startsWith(target.split(" ")[0]!))
+          : undefined) ??
+        used.find((one) => one.subject.startsWith(target));
+      if (found !== undefined) {
+        found.after.push({
+          ...step,
+          verb: kind === "squash" ? "squash" : "fixup",
+          flag: kind === "amend" ? "-C" : undefined,
+        });
+        continue;
+      }
+    }
+    const entry = { id: step.id, subject, after: [] };
+    used.push(entry);
+    byStep.set(step, entry);
+    out.push(step);
+  }
+  return out.flatMap((step) => [step, ...(byStep.get(step)?.after ?? [])]);
+}
+
+/** The list for `--rebase-merges`: branches of the history become labels. */
+function mergeSteps(context: Context, commits: readonly ObjectId[]): Step[] {
+  const store = context.repo.objects;
+  const inside = new Set(commits);
+  const names = new Map<ObjectId, ByteString>();
+  const taken = new Set<ByteString>(["onto"]);
+  const nameFor = (id: ObjectId, hint: ByteString): ByteString => {
+    const known = names.get(id);
+    if (known !== undefined) return known;
+    let base = hint.replace(/[^A-Za-z0-9\x80-\xff]+/g, "-").replace(/^-+|-+$/g, "");
+    if (base === "") base = context.abbrev(id);
+    let name = base;
+    for (let i = 2; taken.has(name); i++) name = `${base}-${i}`;
+    taken.add(name);
+    names.set(id, name);
+    return name;
+  };
+  const steps: Step[] = [{ verb: "label", text: "onto" }];
+  const subject = (id: ObjectId): ByteString => subjectOf(readCommit(store, id).message);
+  // Tips of side branches, and commits where branches leave, need names.
+  const children = new Map<ObjectId, number>();
+  for (const id of commits) {
+    const { parents } = commitLinks(store, id);
+    parents.forEach((parent, i) => {
+      if (!inside.has(parent)) return;
+      children.set(parent, (children.get(parent) ?? 0) + 1);
+      if (i > 0) {
+        const hint = /^Merge (?:remote-tracking )?branch '([^']+)'/.exec(subject(id))?.[1] ??
+          subject(parent);
+        nameFor(parent, hint);
+      }
+    });
+  }
+  for (const [id, count] of children) {
+    if (count > 1 && !names.has(id)) nameFor(id, `branch-point-${subject(id)}`);
+  }
+  let at: ObjectId | undefined;
+  for (const id of commits) {
+    const { parents } = commitLinks(store, id);
+    const first = parents[0];
+    const base = first !== undefined && inside.has(first) ? first : undefined;
+    if (at !== base || at === undefined) {
+      if (steps.length > 1 || base !== undefined) {
+        steps.push({ verb: "reset", text: base === undefined ? "onto" : names.get(base) ?? base });
+      }
+    }
+    if (parents.length > 1) {
+      const others = parents.slice(1).map((parent) =>
+        inside.has(parent) ? names.get(parent)! : context.abbrev(parent)
+      );
+      steps.push({ verb: "merge", flag: "-C", id, text: `${others.join(" ")} # ${subject(id)}` });
+    } else steps.push({ verb: "pick", id, text: subject(id) });
+    const label = names.get(id);
+    if (label !== undefined) steps.push({ verb: "label", text: label });
+    at = id;
+  }
+  return steps;
+}
+
+/** What is rebased onto what. */
+export function readPlan(context: Context, names: readonly ByteString[], options: RebaseOptions) {
+  const { repo } = context;
+  const store = repo.objects;
+  const commitOf = (name: ByteString): ObjectId | undefined => {
+    const id = context.tryRevision(name, { prefer: "committish" });
+    return id === undefined ? undefined : peelTo(store, id, "commit");
+  };
+  const interactive = options.interactive === true;
+  const root = options.root === true;
+  const words = [...names];
+  let upstreamName: ByteString | undefined;
+  let upstream: ObjectId | undefined;
+  if (!root) {
+    upstreamName = words.shift();
+    if (upstreamName === undefined) {
+      const branch = repo.headBranch();
+      const id = branch === undefined ? undefined : safely(() => commitOf("@{upstream}"));
+      if (id === undefined) noUpstream(context);
+      upstream = id;
+      upstreamName = "@{upstream}";
+    } else {
+      if (upstreamName === "-") upstreamName = "@{-1}";
+      upstream = commitOf(upstreamName);
+      if (upstream === undefined) die(`invalid upstream '${upstreamName}'`);
+    }
+  }
+  const autostash = options.autostash ?? context.config.bool("rebase.autostash", false) ?? false;
+  const branchName = words.shift();
+  const ontoText = options.onto;
+  let ontoName = ontoText ?? upstreamName ?? "";
+  let onto: ObjectId | undefined;
+  let headName = repo.headBranch();
+  let head: ObjectId | undefined;
+  if (branchName !== undefined) {
+    const full = `refs/heads/${branchName}`;
+    if (repo.refs.exists(full)) {
+      headName = full;
+      head = repo.refs.id(full);
+      refuseTaken(context, full);
+    } else {
+      head = commitOf(branchName);
+      headName = undefined;
+      if (head === undefined) die(`no such branch/commit '${branchName}'`);
+    }
+  } else head = repo.head();
+  if (head === undefined) die("Could not resolve HEAD to a commit");
+  if (options.keepBase) {
+    const bases = mergeBases(store, upstream!, [head]);
+    if (bases.length !== 1) die(`'${upstreamName}': need exactly one merge base with branch`);
+    onto = bases[0]!;
+    ontoName = `${upstreamName}...${branchName ?? "HEAD"}`;
+  } else if (ontoText?.includes("...")) {
+    const [a = "", b = ""] = ontoText.split("...");
+    const bases = mergeBases(store, commitOf(a || "HEAD")!, [commitOf(b || "HEAD")!]);
+    if (bases.length !== 1) die(`'${ontoText}': need exactly one merge base`);
+    onto = bases[0]!;
+  } else if (ontoText !== undefined) {
+    onto = commitOf(ontoText);
+    if (onto === undefined) die(`Does not point to a valid commit '${ontoText}'`);
+  } else onto = upstream;
+  let squashOnto = false;
+  if (root && onto === undefined) {
+    // A commit that holds nothing stands in for "before everything".
+    const me = context.ident("committer");
+    onto = store.write(
+      "commit",
+      formatCommit({
+        tree: store.write("tree", new Uint8Array(0)),
+        parents: [],
+        author: me,
+        committer: me,
+        extra: [],
+        message: "",
+      }),
+    );
+    ontoName = onto;
+    squashOnto = true;
+  }
+  const rebaseMerges = options.rebaseMerges !== undefined && options.rebaseMerges !== false;
+  const autosquash = options.autosquash !== undefined
+    ? options.autosquash === true
+    : interactive && (context.config.bool("rebase.autosquash", false) ?? false);
+  const force = options.forceRebase || options.noFf || options.ff === false || options.signoff ||
+    options.committerDateIsAuthorDate || options.resetAuthorDate ||
+    options.ignoreDate === true;
+
+  const forks = options.forkPoint ??
+    (names.length === 0 && !options.keepBase && context.config.bool("rebase.forkpoint", true));
+  const fork = forks && upstreamName ? forkPoint(context, upstreamName, head) : undefined;
+  return {
+    interactive,
+    root,
+    upstreamName,
+    upstream,
+    fork,
+    autostash,
+    branchName,
+    ontoName,
+    onto,
+    headName,
+    head,
+    squashOnto,
+    rebaseMerges,
+    autosquash,
+    force,
+  };
+}
+
+/** The range, base and mode of a rebase. */
+export type Plan = ReturnType<typeof readPlan>;
+
+/** The steps that take the commits along. */
+export function planSteps(
+  context: Context,
+  run: Rebase,
+  options: RebaseOptions,
+  plan: Plan,
+): Step[] {
+  const { upstream, fork, onto, headName, head, squashOnto, rebaseMerges, autosquash } = plan;
+  const store = context.repo.objects;
+  const range = [...walkCommits(store, {
+    include: [head],
+    exclude: upstream === undefined ? (squashOnto ? [] : [onto!]) : [upstream, fork ?? upstream],
+    order: "topo",
+    reverse: true,
+  })].map((one) => one.id);
+  const upstreamIds = new Set<string>();
+  const equivalents = !options.reapplyCherryPicks && upstream !== undefined &&
+    !(options.keepBase && options.reapplyCherryPicks === undefined);
+  if (equivalents) {
+    const theirs = [...walkCommits(store, { include: [upstream!], exclude: [head] })].slice(
+      0,
+      10_000,
+    );
+    for (const { id } of theirs) {
+      const patch = patchId(store, id);
+      if (patch !== undefined) upstreamIds.add(patch);
+    }
+  }
+  let skipped = false;
+  const keepEmpty = options.keepEmpty !== false;
+  const wanted = range.filter((id) => {
+    const { parents, tree } = commitLinks(store, id);
+    if (parents.length > 1) return rebaseMerges;
+    const parentTree = parents.length === 0 ? undefined : commitLinks(store, parents[0]!).tree;
+    if (parentTree === tree) return keepEmpty;
+    const patch = upstreamIds.size === 0 ? undefined : patchId(store, id);
+    if (patch !== undefined && upstreamIds.has(patch)) {
+      skipped = true;
+      if (!run.quiet) context.warn(`skipped previously applied commit ${context.abbrev(id)}`);
+      return false;
+    }
+    return true;
+  });
+  if (skipped && !run.quiet) {
+    context.err(
+      'hint: use --reapply-cherry-picks to include skipped commits\nhint: Disable this message with "git config advice.skippedCherryPicks false"\n',
+    );
+  }
+  let steps: Step[] = rebaseMerges ? mergeSteps(context, wanted) : wanted.map((id) => ({
+    verb: "pick" as const,
+    id,
+    text: `${subjectOf(readCommit(store, id).message)}${
+      commitLinks(store, id).parents.length > 0 &&
+        commitLinks(store, commitLinks(store, id).parents[0]!).tree === commitLinks(store, id).tree
+        ? " # empty"
+        : ""
+    }`,
+  }));
+  if (autosquash) steps = rearrange(context, steps);
+  if (
+    options.updateRefs ?? context.config.bool("rebase.updaterefs", false)
+  ) {
+    steps = withUpdates(context, steps, headName);
+  }
+  const commands = options.exec ?? [];
+  if (commands.length > 0) {
+    const out: Step[] = [];
+    steps.forEach((step, i) => {
+      out.push(step);
+      const next = steps[i + 1];
+      const picks = step.verb === "pick" || step.verb === "squash" || step.verb === "fixup" ||
+        step.verb === "merge";
+      if (picks && next?.verb !== "squash" && next?.verb !== "fixup") {
+        for (const text of commands) out.push({ verb: "exec", text });
+      }
+    });
+    steps = out;
+  }
+  if (steps.length === 0) steps = [{ verb: "noop", text: "" }];
+  return steps;
+}
+
+function withUpdates(
+  context: Context,
+  steps: readonly Step[],
+  headName: ByteString | undefined,
+): Step[] {
+  const refs = context.repo.refs.list("refs/heads/").filter((ref) =>
+    !ref.broken && ref.name !== headName
+  );
+  return steps.flatMap((step) => {
+    const here = step.id === undefined ? [] : refs.filter((ref) => ref.id === step.id);
+    return [step, ...here.map((ref): Step => ({ verb: "update-ref", text: ref.name }))];
+  });
+}
+
+function safely<T>(get: () => T): T | undefined {
+  try {
+    return get();
+  } catch (error) {
+    if (error instanceof GitError || error instanceof Exit) return undefined;
+    throw error;
+  }
+}

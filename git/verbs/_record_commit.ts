@@ -1,0 +1,63 @@
+/**
+ * The last step of every verb that makes a commit.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { readTextIfAny } from "../_files.ts";
+import { isAncestor } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import type { Commit } from "../objects/objects.ts";
+import { type Context, die } from "./context.ts";
+import { removeBranchState } from "./_merge_state.ts";
+import { recordResolutions } from "./_rerere.ts";
+import { type Signing, storeCommit } from "./_signing.ts";
+
+/** The header that names `i18n.commitEncoding`, where that is not UTF-8. */
+export function encodingHeader(context: Context): [ByteString, ByteString][] {
+  const encoding = context.config.get("i18n.commitencoding");
+  return encoding === undefined || /^utf-?8$/i.test(encoding) ? [] : [["encoding", encoding]];
+}
+
+/** The parents of the next commit: `HEAD` and what is being merged. */
+export function nextParents(context: Context, head: ObjectId | undefined): ObjectId[] {
+  if (head === undefined) return [];
+  const merged = (readTextIfAny(context.gitPath("MERGE_HEAD")) ?? "").split("\n").filter(Boolean)
+    .map((
+      line,
+    ) => context.tryCommit(line) ?? die(`Corrupt MERGE_HEAD file (${line})`));
+  const parents = [...new Set([head, ...merged])];
+  if (readTextIfAny(context.gitPath("MERGE_MODE")) === "no-ff") return parents;
+  return parents.filter((one) =>
+    !parents.some((other) => other !== one && isAncestor(context.repo.objects, one, other))
+  );
+}
+
+/**
+ * Stores a commit, moves `HEAD` to it if that is still at `head`, and ends the merge or pick that
+ * was under way. `action` starts the reflog's message.
+ */
+export function recordCommit(
+  context: Context,
+  commit: Commit,
+  options: { head: ObjectId | undefined; action: ByteString; signing: Signing },
+): ObjectId {
+  const { refs, algorithm } = context.repo;
+  const id = storeCommit(context, commit, options.signing);
+  const action = context.env.get("GIT_REFLOG_ACTION") ?? options.action;
+  refs.update({
+    name: "HEAD",
+    newId: id,
+    oldId: options.head ?? algorithm.zero,
+    message: `${action}: ${commit.message.split("\n", 1)[0]}`,
+  });
+  recordResolutions(context);
+  removeBranchState(context);
+  return id;
+}
+
+/** Remembers where `HEAD` was before a verb moves it far. */
+export function setOrigHead(context: Context, id: ObjectId | undefined): void {
+  const { refs, algorithm } = context.repo;
+  refs.update({ name: "ORIG_HEAD", newId: id ?? algorithm.zero, noDeref: true, skipReflog: true });
+}

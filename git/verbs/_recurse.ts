@@ -1,0 +1,171 @@
+/**
+ * `--recurse-submodules` of the commands that change the worktree, fetch or push.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { exists } from "../_files.ts";
+import { parseBool } from "../config.ts";
+import { commitLinks, isAncestor } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
+import { isGitlinkMode, MODE_GITLINK } from "../objects/objects.ts";
+import { walkCommits } from "../rev_list.ts";
+import { findInTree } from "../revision.ts";
+import { isSafePath } from "../safe_path.ts";
+import {
+  isPopulated,
+  openSubmodule,
+  readSubmodules,
+  type Submodule,
+  submoduleSetting,
+} from "../submodules.ts";
+import { defaultRemoteName } from "../transport/remote.ts";
+import { makePathspec } from "./_revisions.ts";
+import type { FetchOptions } from "./fetch.ts";
+import type { PushRequest } from "./push.ts";
+import { type Context, die } from "./context.ts";
+import { asArguments, mustRun, nested, succeeds } from "./_nested.ts";
+
+/** The value of `--recurse-submodules`: a boolean, or a word such as `on-demand`. */
+export type Recursion = boolean | ByteString | undefined;
+
+/** What was asked for, else the value of a setting, else that of `submodule.recurse`. */
+function recursion(context: Context, asked: Recursion, key = "submodule.recurse"): Recursion {
+  const entry = context.config.entries.findLast((one) =>
+    one.key === key || one.key === "submodule.recurse"
+  );
+  const value = asked ?? (entry && (entry.value ?? true));
+  return typeof value === "string" ? parseBool(value) ?? value : value;
+}
+
+/** Checks out the recorded commits of active submodules, if asked to; returns the exit code. */
+export async function followSubmodules(
+  context: Context,
+  asked: Recursion,
+  force: boolean,
+  paths: readonly ByteString[] = [],
+): Promise<number> {
+  if (recursion(context, asked) !== true) return 0;
+  const spec = makePathspec(context, paths);
+  const chosen = context.repo.readIndex().entries.filter(({ mode, path }) =>
+    isGitlinkMode(mode) && spec.matches(path, true)
+  );
+  if (chosen.length === 0) return 0;
+  const args = [
+    "-q",
+    "--recursive",
+    "--checkout",
+    "--no-fetch",
+    ...(force ? ["--force"] : []),
+    "--",
+    ...chosen.map(({ path }) => `:(literal)${path}`),
+  ];
+  return (await nested(context, ["submodule", "update", ...args])).code;
+}
+
+/** The commits that new commits record for the submodule at a path. */
+function recordedCommits(
+  { repo }: Context,
+  path: ByteString,
+  tips: readonly ObjectId[],
+  known: readonly ObjectId[],
+): ObjectId[] {
+  const [include = [], exclude = []] = [tips, known].map((ids) =>
+    ids.flatMap((id) => peelTo(repo.objects, id, "commit") ?? [])
+  );
+  const found = Array.from(
+    walkCommits(repo.objects, { include, exclude }),
+    ({ id }) => findInTree(repo, commitLinks(repo.objects, id).tree, path),
+  );
+  return [...new Set(found.flatMap((entry) => entry?.mode === MODE_GITLINK ? entry.id : []))];
+}
+
+function populatedSubmodules({ repo }: Context): Submodule[] {
+  if (repo.bare || !exists(repo.worktreePath(".gitmodules"))) return [];
+  return [...readSubmodules(repo).values()].filter(({ path }) =>
+    isSafePath(path) && isPopulated(repo, path)
+  );
+}
+
+/** Runs a fetch, then one in each submodule that is asked for or lacks a commit that came. */
+export async function fetchWithSubmodules(
+  context: Context,
+  options: FetchOptions,
+  fetch: () => Promise<number>,
+): Promise<number> {
+  const { quiet, dryRun, prune, force, recurseSubmodules, submodulePrefix = "" } = options;
+  const modules = populatedSubmodules(context);
+  if (modules.length === 0) return await fetch();
+  const tips = () => context.repo.refs.list().filter(({ broken }) => !broken).map(({ id }) => id);
+  const before = tips();
+  let code = await fetch();
+  for (const module of code === 0 ? modules : []) {
+    const own = recurseSubmodules !== undefined
+      ? undefined
+      : submoduleSetting(context.repo, module, "fetchrecursesubmodules");
+    const mode = own === undefined
+      ? recursion(context, recurseSubmodules, "fetch.recursesubmodules")
+      : parseBool(own);
+    if (mode === false) continue;
+    using inner = openSubmodule(context.repo, module.path)!;
+    const needed = recordedCommits(context, module.path, tips(), before);
+    const missing = () => needed.filter((id) => !inner.objects.has(id));
+    if (mode !== true && missing().length === 0) continue;
+    const shown = submodulePrefix + module.path;
+    if (!quiet) context.err(`Fetching submodule ${shown}\n`);
+    const args = [
+      "fetch",
+      `--submodule-prefix=${shown}/`,
+      ...asArguments({ quiet, dryRun, prune, force, recurseSubmodules }),
+    ];
+    const at = { at: inner.paths.workTree };
+    if (
+      !await succeeds(context, args, at) ||
+      (missing().length > 0 &&
+        !await succeeds(context, [...args, defaultRemoteName(inner), ...missing()], at))
+    ) code = 1;
+  }
+  return code;
+}
+
+/** Before a push: checks that the commits it records are on the submodules' remotes, or pushes them. */
+export async function pushSubmodules(
+  context: Context,
+  { recurseSubmodules, dryRun }: PushRequest,
+  tips: readonly ObjectId[],
+  known: readonly ObjectId[],
+): Promise<void> {
+  const mode = recursion(context, recurseSubmodules, "push.recursesubmodules");
+  if (!mode) return;
+  if (mode !== true && mode !== "check" && mode !== "on-demand") {
+    die(`bad recurse-submodules argument: ${mode}; use check, on-demand or no`);
+  }
+  for (const { path } of populatedSubmodules(context)) {
+    using inner = openSubmodule(context.repo, path)!;
+    const commits = recordedCommits(context, path, tips, known).filter((id) =>
+      inner.objects.has(id)
+    );
+    const isPushed = (): boolean => {
+      const remote = inner.refs.list("refs/remotes/").filter(({ broken }) => !broken);
+      return remote.length === 0 ||
+        commits.every((id) => remote.some((ref) => isAncestor(inner.objects, id, ref.id)));
+    };
+    if (mode !== "check" && !isPushed()) {
+      context.err(`Pushing submodule '${path}'\n`);
+      await mustRun(
+        context,
+        ["push", "--recurse-submodules=on-demand", ...asArguments({ dryRun })],
+        {
+          at: inner.paths.workTree,
+        },
+      );
+      if (dryRun) continue;
+    }
+    if (!isPushed()) {
+      die(
+        `submodule '${path}' has commits that are on none of its remotes; push them, or use --recurse-submodules=on-demand`,
+      );
+    }
+  }
+}

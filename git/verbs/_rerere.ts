@@ -1,0 +1,203 @@
+/**
+ * Reuse of recorded resolutions (Documentation/technical/rerere.txt).
+ *
+ * `rr-cache/<id>/` holds a `preimage` and a `postimage` for each variant of a conflict; `MERGE_RR`
+ * lists the conflicts under way as `<id>[.<variant>] TAB <path> NUL`.
+ *
+ * @module
+ */
+import { type ByteString, fromByteString, splitLines, toHex } from "../_bytes.ts";
+import {
+  directoryName,
+  exists,
+  isDirectory,
+  listDirectory,
+  makeDirectories,
+  nativePath,
+  readFileIfAny,
+  readTextIfAny,
+  removeEmptyDirectory,
+  removeFile,
+  writeFile,
+} from "../_files.ts";
+import { mergeFile } from "../diff/merge_file.ts";
+import { type GitIndex, unmergedPaths } from "../index_file.ts";
+import { isFileMode } from "../objects/objects.ts";
+import { stageFile } from "../worktree.ts";
+import { attributesOf } from "../worktree_content.ts";
+import { type Context, die } from "./context.ts";
+
+/** Whether resolutions are recorded. */
+export function rerereEnabled(context: Context): boolean {
+  return context.config.bool("rerere.enabled") ??
+    isDirectory(`${context.repo.paths.commonDir}/rr-cache`);
+}
+
+/** The file of a variant, which is `<id>` or `<id>.<n>`. */
+export function imagePath(
+  context: Context,
+  variant: string,
+  image: "preimage" | "postimage",
+): ByteString {
+  return `${context.repo.paths.commonDir}/rr-cache/${variant.replace(/(?=\.|$)/, `/${image}`)}`;
+}
+
+/** The variants of a conflict that are on record. */
+export function variantsOf(context: Context, id: string): string[] {
+  return listDirectory(directoryName(imagePath(context, id, "preimage"))).filter(({ name }) =>
+    name.startsWith("preimage")
+  ).map(({ name }) => id + name.slice("preimage".length)).sort();
+}
+
+/** The variants under way, by path. */
+export function readOpenConflicts(context: Context): Map<ByteString, string> {
+  const records = (readTextIfAny(context.gitPath("MERGE_RR")) ?? "").split("\0").filter(Boolean);
+  return new Map(records.map((record) => {
+    const match = /^([0-9a-f]{40,64}(?:\.\d+)?)\t(.*)$/s.exec(record) ?? die("corrupt MERGE_RR");
+    return [match[2]!, match[1]!];
+  }));
+}
+
+/** Replaces the list of variants under way. */
+export function writeOpenConflicts(context: Context, open: ReadonlyMap<ByteString, string>): void {
+  writeFile(
+    context.gitPath("MERGE_RR"),
+    [...open].sort().map(([path, variant]) => `${variant}\t${path}\0`).join(""),
+  );
+}
+
+/** A text with its conflicts in normal form: no labels, no base, sides sorted. */
+interface Conflicted {
+  id: string;
+  text: ByteString;
+}
+
+/** Normalises conflicts; `none` when there are none, `broken` when a marker is missing. */
+export function normaliseConflicts(
+  context: Context,
+  path: ByteString,
+  content = readTextIfAny(context.repo.worktreePath(path)),
+): Conflicted | "none" | "broken" {
+  if (content === undefined) return "broken";
+  const size = Number(attributesOf(context.repo).get(path).get("conflict-marker-size")) || 7;
+  const hasher = context.repo.algorithm.create();
+  const stack = [{ sides: [""], at: 0 }];
+  let count = 0;
+  for (const line of splitLines(content)) {
+    const top = stack.at(-1)!;
+    const is = (mark: string, after: RegExp) =>
+      line.startsWith(mark.repeat(size)) && after.test(line[size] ?? "");
+    if (is("<", / /)) stack.push({ sides: ["", "", ""], at: 0 });
+    else if (stack.length > 1 && is("|", /\s/)) top.at = 2;
+    else if (stack.length > 1 && is("=", /\s/)) top.at = 1;
+    else if (stack.length > 1 && is(">", / /)) {
+      if (stack.pop()!.at !== 1) return "broken";
+      const [first, second] = top.sides.slice(0, 2).sort();
+      const outer = stack.at(-1)!;
+      outer.sides[outer.at] += `${"<".repeat(size)}\n${first}${"=".repeat(size)}\n${second}${
+        ">".repeat(size)
+      }\n`;
+      if (stack.length === 1) hasher.update(fromByteString(`${first}\0${second}\0`));
+      count++;
+    } else top.sides[top.at] += line;
+  }
+  if (stack.length > 1) return "broken";
+  return count === 0 ? "none" : { id: toHex(hasher.digest()), text: stack[0]!.sides[0]! };
+}
+
+/** The recorded resolution that fits a conflict, applied to it. */
+export function findResolution(
+  context: Context,
+  { id, text }: Conflicted,
+): { variant: string; data: Uint8Array } | undefined {
+  for (const variant of variantsOf(context, id)) {
+    const before = readFileIfAny(imagePath(context, variant, "preimage")),
+      after = readFileIfAny(imagePath(context, variant, "postimage"));
+    const merged = before && after && mergeFile(before, fromByteString(text), after);
+    if (merged?.conflicts === 0) return { variant, data: merged.data };
+  }
+  return undefined;
+}
+
+/** Whether both sides of an unmerged path are regular files. */
+export function isContentConflict(index: GitIndex, path: ByteString): boolean {
+  return [2, 3].every((stage) => isFileMode(index.get(path, stage)?.mode ?? 0));
+}
+
+/** Records how the conflicts under way were resolved; returns those that are still open. */
+export function recordResolutions(context: Context): Map<ByteString, string> {
+  const open = readOpenConflicts(context);
+  for (const [path, variant] of open) {
+    if (
+      normaliseConflicts(context, path) !== "none" ||
+      !exists(imagePath(context, variant, "preimage"))
+    ) {
+      continue;
+    }
+    writeFile(
+      imagePath(context, variant, "postimage"),
+      readFileIfAny(context.repo.worktreePath(path))!,
+    );
+    context.err(`Recorded resolution for '${path}'.\n`);
+    open.delete(path);
+  }
+  return open;
+}
+
+/** Records new conflicts and resolutions, and resolves the conflicts that were seen before. */
+export function rerere(
+  context: Context,
+  stages = context.config.bool("rerere.autoupdate", false),
+): void {
+  if (!rerereEnabled(context)) return;
+  const { repo } = context;
+  makeDirectories(`${repo.paths.commonDir}/rr-cache`);
+  const open = recordResolutions(context);
+  const index = repo.readIndex();
+  for (const path of unmergedPaths(index).filter((path) => isContentConflict(index, path))) {
+    const conflict = normaliseConflicts(context, path);
+    if (conflict === "broken") context.error(`could not parse conflict hunks in '${path}'`);
+    if (typeof conflict === "string") continue;
+    const resolution = findResolution(context, conflict);
+    if (resolution !== undefined) {
+      writeFile(repo.worktreePath(path), resolution.data);
+      // `rerere gc` keeps what was used lately.
+      Deno.utimeSync(
+        nativePath(imagePath(context, resolution.variant, "postimage")),
+        new Date(),
+        new Date(),
+      );
+      if (stages) repo.updateIndex((index) => stageFile(repo, index, path));
+      context.err(`${stages ? "Staged" : "Resolved"} '${path}' using previous resolution.\n`);
+      open.delete(path);
+    } else if (!open.get(path)?.startsWith(conflict.id)) {
+      let variant = conflict.id;
+      for (let n = 1; exists(imagePath(context, variant, "preimage")); n++) {
+        variant = `${conflict.id}.${n}`;
+      }
+      const image = imagePath(context, variant, "preimage");
+      makeDirectories(directoryName(image));
+      removeFile(imagePath(context, variant, "postimage"));
+      writeFile(image, conflict.text);
+      context.err(`Recorded preimage for '${path}'\n`);
+      open.set(path, variant);
+    }
+  }
+  writeOpenConflicts(context, open);
+}
+
+/** Removes a variant from the record. */
+export function dropVariant(context: Context, variant: string): void {
+  for (const image of ["postimage", "preimage"] as const) {
+    removeFile(imagePath(context, variant, image));
+  }
+  removeEmptyDirectory(directoryName(imagePath(context, variant, "preimage")));
+}
+
+/** Forgets the conflicts under way. */
+export function clearOpenConflicts(context: Context): void {
+  for (const variant of readOpenConflicts(context).values()) {
+    if (!exists(imagePath(context, variant, "postimage"))) dropVariant(context, variant);
+  }
+  removeFile(context.gitPath("MERGE_RR"));
+}

@@ -1,0 +1,222 @@
+/**
+ * Revisions, ranges and pathspecs as users write them.
+ *
+ * @module
+ */
+import { type ByteString, joinLines } from "../_bytes.ts";
+import { lstat } from "../_files.ts";
+import { type Context, die, Exit } from "./context.ts";
+import { GitError } from "../errors.ts";
+import { mergeBases } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
+import { Pathspec } from "../pathspec.ts";
+import type { Repository } from "../repository.ts";
+import { hasWildcard, wildmatch } from "../wildmatch.ts";
+
+/** What to walk. */
+export interface RevArguments {
+  /** Objects to include, with the names they were given by. */
+  include: { id: ObjectId; name: ByteString }[];
+  exclude: ObjectId[];
+  /** The commits of `A...B`, left first. */
+  symmetric: [ObjectId, ObjectId] | undefined;
+  paths: ByteString[];
+  /** Options that are not about revisions. */
+  rest: ByteString[];
+  dashes: boolean;
+  /** Names as typed, in order. */
+  names: { name: ByteString; id: ObjectId; negative: boolean }[];
+  /** Whether refs were asked for as a group, even one that is empty. */
+  all: boolean;
+}
+
+/** Takes revisions and paths from arguments; options stay in `rest`. */
+export function parseRevs(
+  context: Context,
+  args: readonly ByteString[],
+  options: { takesValue?: ReadonlySet<string>; stdin?: boolean } = {},
+): RevArguments {
+  const out: RevArguments = {
+    include: [],
+    exclude: [],
+    symmetric: undefined,
+    paths: [],
+    rest: [],
+    dashes: args.includes("--"),
+    names: [],
+    all: false,
+  };
+  const { repo } = context;
+  const lenient = args.includes("--ignore-missing");
+  let not = false;
+  let excludes: ByteString[] = [];
+  const add = (id: ObjectId, name: ByteString, negative: boolean): void => {
+    out.names.push({ name, id, negative: negative !== not });
+    if (negative !== not) out.exclude.push(id);
+    else out.include.push({ id, name });
+  };
+  const addRefs = (prefix: ByteString, pattern?: ByteString): void => {
+    out.all = true;
+    let glob = pattern;
+    if (glob !== undefined) {
+      if (!glob.startsWith("refs/")) glob = prefix + glob;
+      if (!hasWildcard(glob)) glob = `${glob.replace(/\/$/, "")}/*`;
+    }
+    for (const ref of repo.refs.list(glob === undefined ? prefix : "refs/")) {
+      if (ref.broken || (glob !== undefined && !wildmatch(glob, ref.name))) continue;
+      if (excludes.some((ex) => wildmatch(ex, ref.name) || wildmatch(prefix + ex, ref.name))) {
+        continue;
+      }
+      add(ref.id, ref.name, false);
+    }
+    excludes = [];
+  };
+  const revision = (argument: ByteString): boolean => {
+    const range = /^(.*?)(\.\.\.?)(.*)$/s.exec(argument);
+    if (
+      range !== null && argument !== ".." && !argument.startsWith("../") && !argument.includes(":/")
+    ) {
+      const from = context.tryRevision(range[1]! || "HEAD", { prefer: "committish" });
+      const to = from === undefined
+        ? undefined
+        : context.tryRevision(range[3]! || "HEAD", { prefer: "committish" });
+      if (from !== undefined && to !== undefined) {
+        if (range[2] === "..") {
+          add(from, range[1]! || "HEAD", true);
+          add(to, range[3]! || "HEAD", false);
+        } else {
+          const a = peelTo(repo.objects, from, "commit"), b = peelTo(repo.objects, to, "commit");
+          if (a === undefined || b === undefined) return false;
+          for (const base of mergeBases(repo.objects, a, [b])) add(base, argument, true);
+          add(a, range[1]! || "HEAD", false);
+          add(b, range[3]! || "HEAD", false);
+          out.symmetric = [a, b];
+        }
+        return true;
+      }
+    }
+    const special = /^(.+)\^(@|!|-(\d*))$/s.exec(argument);
+    if (special !== null) {
+      const id = context.tryRevision(special[1]!, { prefer: "committish" });
+      const commit = id === undefined ? undefined : peelTo(repo.objects, id, "commit");
+      if (commit !== undefined) {
+        const { parents } = readCommit(repo.objects, commit);
+        if (special[2] === "@") { for (const parent of parents) add(parent, argument, false); }
+        else if (special[2] === "!") {
+          for (const parent of parents) add(parent, argument, true);
+          add(commit, special[1]!, false);
+        } else {
+          const parent = parents[(special[3] === "" ? 1 : Number(special[3])) - 1];
+          if (parent === undefined) return false;
+          add(parent, argument, true);
+          add(commit, special[1]!, false);
+        }
+        return true;
+      }
+    }
+    const negative = argument.startsWith("^");
+    const name = negative ? argument.slice(1) : argument;
+    const id = context.tryRevision(name);
+    if (id === undefined || !(repo.objects.has(id) || id === repo.algorithm.emptyTree)) {
+      if (!lenient && id !== undefined && name.length === repo.algorithm.hexSize) {
+        die(`bad object ${name}`);
+      }
+      return false;
+    }
+    add(id, name, negative);
+    return true;
+  };
+  for (let i = 0; i < args.length; i++) {
+    const argument = args[i]!;
+    if (argument === "--") {
+      out.paths.push(...args.slice(i + 1));
+      break;
+    }
+    if (argument.startsWith("-") && argument !== "-") {
+      const equals = argument.indexOf("=");
+      const name = equals < 0 ? argument : argument.slice(0, equals);
+      const value = equals < 0 ? undefined : argument.slice(equals + 1);
+      if (name === "--all") {
+        addRefs("refs/");
+        const head = repo.head();
+        if (head !== undefined) add(head, "HEAD", false);
+      } else if (name === "--branches") addRefs("refs/heads/", value);
+      else if (name === "--tags") addRefs("refs/tags/", value);
+      else if (name === "--remotes") addRefs("refs/remotes/", value);
+      else if (name === "--glob") addRefs("refs/", value ?? args[++i]);
+      else if (name === "--exclude") excludes.push(value ?? args[++i] ?? "");
+      else if (name === "--not") not = !not;
+      else if (name === "--reflog") { for (const id of loggedCommits(repo)) add(id, "", false); }
+      else if (name === "--ignore-missing") out.all = true;
+      else if (name === "--stdin" && options.stdin) {
+        let paths = false;
+        for (const line of context.stdinLines()) {
+          if (line === "") continue;
+          if (line === "--") paths = true;
+          else if (paths) out.paths.push(line);
+          else if (line === "--not") not = !not;
+          else if (!revision(line) && !lenient) die(`bad revision '${line}'`);
+        }
+      } else if (argument === "--end-of-options") continue;
+      else {
+        out.rest.push(argument);
+        if (options.takesValue?.has(argument) && i + 1 < args.length) out.rest.push(args[++i]!);
+      }
+      continue;
+    }
+    if (revision(argument) || lenient) continue;
+    if (out.dashes) die(`bad revision '${argument}'`);
+    // The first argument that is no revision begins the paths.
+    takePaths(context, args.slice(i), out);
+    break;
+  }
+  return out;
+}
+
+function takePaths(context: Context, args: readonly ByteString[], out: RevArguments): void {
+  for (const path of args) {
+    if (path.startsWith("-")) {
+      out.rest.push(path);
+      continue;
+    }
+    if (
+      !path.startsWith(":") && !hasWildcard(path) && lstat(context.fileArgument(path)) === undefined
+    ) {
+      die(
+        `ambiguous argument '${path}': unknown revision or path not in the working tree.\n` +
+          "Use '--' to separate paths from revisions, like this:\n'git <command> [<revision>...] -- [<file>...]'",
+      );
+    }
+    out.paths.push(path);
+  }
+}
+
+function loggedCommits({ refs, objects }: Repository): ObjectId[] {
+  return refs.logNames().flatMap((name) => refs.readLog(name) ?? []).map(({ newId }) => newId)
+    .filter((id) => objects.has(id));
+}
+
+/** The pathspec of some arguments. */
+export function makePathspec(context: Context, paths: readonly ByteString[]): Pathspec {
+  const truthy = (name: string): boolean => /^(1|true|yes|on)$/i.test(context.env.get(name) ?? "");
+  return new Pathspec(paths, context.prefix, context.repo.paths.workTree ?? "", {
+    literal: truthy("GIT_LITERAL_PATHSPECS"),
+    glob: truthy("GIT_GLOB_PATHSPECS"),
+    noglob: truthy("GIT_NOGLOB_PATHSPECS"),
+    icase: truthy("GIT_ICASE_PATHSPECS"),
+  });
+}
+
+/** Fails when a pathspec has matched nothing. */
+export function refuseUnmatched(spec: Pathspec, advice = ""): void {
+  const messages = spec.unmatched().map((path) =>
+    `pathspec '${path}' did not match any file(s) known to git`
+  );
+  if (messages.length === 0) return;
+  throw new Exit(
+    1,
+    joinLines(messages.map((text) => `error: ${text}`)) + advice,
+    new GitError("not_found", messages[0]!),
+  );
+}

@@ -1,0 +1,306 @@
+/**
+ * Signatures of commits and tags, by OpenPGP, X.509 or SSH (gitformat-signature).
+ *
+ * @module
+ */
+import { type ByteString, splitLines, toByteString } from "../_bytes.ts";
+import { readTextIfAny, temporaryFile } from "../_files.ts";
+import { runProgram, splitWords } from "../_program.ts";
+import { expandHome } from "../config.ts";
+import { formatDate, parseDateMode } from "../date.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { mustRead } from "../objects/object_store.ts";
+import { type Commit, formatCommit, type GitObject, parseSignature } from "../objects/objects.ts";
+import { type Context, die, Exit } from "./context.ts";
+
+const FORMATS = {
+  openpgp: { program: "gpg", armor: /^-----BEGIN PGP (SIGNATURE|MESSAGE)-----/ },
+  x509: { program: "gpgsm", armor: /^-----BEGIN SIGNED MESSAGE-----/ },
+  ssh: { program: "ssh-keygen", armor: /^-----BEGIN SSH SIGNATURE-----/ },
+};
+type Format = keyof typeof FORMATS;
+const TRUST_LEVELS = ["undefined", "never", "marginal", "fully", "ultimate"];
+const RESULTS: Readonly<Record<string, string>> = {
+  GOODSIG: "G",
+  BADSIG: "B",
+  ERRSIG: "E",
+  EXPSIG: "X",
+  EXPKEYSIG: "Y",
+  REVKEYSIG: "R",
+};
+
+function formatOf(signature: ByteString): Format | undefined {
+  return (Object.keys(FORMATS) as Format[]).find((format) => FORMATS[format].armor.test(signature));
+}
+
+function runSigner(
+  context: Context,
+  format: Format,
+  args: ByteString[],
+  input: ByteString = "",
+): { ok: boolean; out: ByteString; err: ByteString } {
+  const { config } = context;
+  const program = config.get(`gpg.${format}.program`) ??
+    (format === "openpgp" ? config.get("gpg.program") : undefined) ?? FORMATS[format].program;
+  const { code, stdout, stderr } = runProgram([program, ...args], {
+    input,
+    stdout: "capture",
+    stderr: "capture",
+  });
+  const text = (data: Uint8Array) => toByteString(data).replaceAll("\r\n", "\n");
+  return { ok: code === 0, out: text(stdout), err: text(stderr) };
+}
+
+function signWithSsh(context: Context, text: ByteString, key: ByteString | undefined): ByteString {
+  if (key === undefined) {
+    const command = context.config.get("gpg.ssh.defaultkeycommand") ??
+      die("either user.signingkey or gpg.ssh.defaultKeyCommand needs to be configured");
+    key = toByteString(runProgram(splitWords(command), { stdout: "capture" }).stdout).split(
+      "\n",
+    )[0]!;
+  }
+  using literal = /^(key::|ssh-)/.test(key) ? temporaryFile(key.replace(/^key::/, "")) : undefined;
+  using payload = temporaryFile(text);
+  const { ok, err } = runSigner(context, "ssh", [
+    "-Y",
+    "sign",
+    "-n",
+    "git",
+    "-f",
+    literal?.path ?? expandHome(key, context.env.get("HOME")),
+    payload.path,
+  ]);
+  const signature = readTextIfAny(`${payload.path}.sig`);
+  if (!ok || signature === undefined) {
+    throw new Exit(128, `error: ${err}\nfatal: failed to sign the data\n`);
+  }
+  return signature;
+}
+
+/** A detached signature of a text, in the format of `gpg.format`; fails when the program does. */
+export function signText(
+  context: Context,
+  text: ByteString,
+  key: ByteString | undefined,
+): ByteString {
+  const format = context.config.get("gpg.format") ?? "openpgp";
+  if (!Object.hasOwn(FORMATS, format)) die(`invalid value for 'gpg.format': '${format}'`);
+  key ||= context.config.get("user.signingkey");
+  if (format === "ssh") return signWithSsh(context, text, key);
+  const { name, email } = parseSignature(context.ident("committer"));
+  const { ok, out, err } = runSigner(context, format as Format, [
+    "--status-fd=2",
+    "-bsau",
+    key ?? `${name} <${email}>`,
+  ], text);
+  if (!ok || !/^\[GNUPG:\] SIG_CREATED /m.test(err)) {
+    throw new Exit(128, `error: gpg failed to sign the data\n${err}`);
+  }
+  return out;
+}
+
+/** A key, `true` for the default key, `false` for no signature, `undefined` for `commit.gpgSign`. */
+export type Signing = ByteString | boolean | undefined;
+
+/** The options that ask another command for the same. */
+export function signingArguments(signing: Signing): ByteString[] {
+  if (signing === undefined) return [];
+  return [signing === false ? "--no-gpg-sign" : `-S${signing === true ? "" : signing}`];
+}
+
+function signatureHeader(context: Context): string {
+  return context.repo.algorithm.name === "sha1" ? "gpgsig" : "gpgsig-sha256";
+}
+
+/** Stores a commit, signed if that is asked for. */
+export function storeCommit(context: Context, commit: Commit, signing: Signing): ObjectId {
+  let data = formatCommit(commit);
+  if ((signing ?? context.config.bool("commit.gpgsign", false)) !== false) {
+    const signature = signText(
+      context,
+      toByteString(data),
+      typeof signing === "string" ? signing : undefined,
+    );
+    data = formatCommit({
+      ...commit,
+      extra: [...commit.extra, [signatureHeader(context), signature.trimEnd()]],
+    });
+  }
+  return context.repo.objects.write("commit", data);
+}
+
+/** The result of checking a signature. */
+export interface Verification {
+  /** Whether it is good and trusted enough. */
+  valid: boolean;
+  /** The letter of `%G?`. */
+  result: string;
+  /** What was signed. */
+  payload: ByteString;
+  /** What the program says to people. */
+  output: ByteString;
+  /** What it says to programs. */
+  status: ByteString;
+  signer: ByteString;
+  key: ByteString;
+  fingerprint: ByteString;
+  primaryFingerprint: ByteString;
+  trust: string;
+}
+
+function verifyWithGpg(
+  context: Context,
+  format: Format,
+  payload: ByteString,
+  file: ByteString,
+): Partial<Verification> {
+  const args = [
+    ...(format === "openpgp" ? ["--keyid-format=long"] : []),
+    "--status-fd=1",
+    "--verify",
+    file,
+    "-",
+  ];
+  const { ok, out: status, err: output } = runSigner(context, format, args, payload);
+  const lines = status.split("\n").filter((line) => line.startsWith("[GNUPG:] ")).map((line) =>
+    line.split(" ").slice(1)
+  );
+  const verdicts = lines.filter(([word]) => Object.hasOwn(RESULTS, word!));
+  if (verdicts.length !== 1) return { status, output, result: "E" };
+  const [word, key = "", ...signer] = verdicts[0]!;
+  const fields = lines.find(([word]) => word === "VALIDSIG");
+  return {
+    status,
+    output,
+    key,
+    valid: ok && word === "GOODSIG",
+    result: RESULTS[word!]!,
+    signer: word === "ERRSIG" ? "" : signer.join(" "),
+    fingerprint: fields?.[1] ?? "",
+    primaryFingerprint: fields?.[10] ?? "",
+    trust: /^\[GNUPG:\] TRUST_(\w+)/m.exec(status)?.[1]?.toLowerCase() ?? "undefined",
+  };
+}
+
+function verifyWithSsh(
+  context: Context,
+  payload: ByteString,
+  file: ByteString,
+): Partial<Verification> {
+  const [allowed, revoked] = ["gpg.ssh.allowedsignersfile", "gpg.ssh.revocationfile"].map((key) =>
+    expandHome(context.config.get(key) ?? "", context.env.get("HOME"))
+  );
+  if (!allowed) {
+    context.error(
+      "gpg.ssh.allowedSignersFile needs to be configured and exist for ssh signature verification",
+    );
+    return {};
+  }
+  // A key counts if it was valid when the object was made.
+  const { time } = parseSignature(/^(?:committer|tagger) (.*)/m.exec(payload)?.[1] ?? "");
+  const when = formatDate(time, "+0000", parseDateMode("format-local:%Y%m%d%H%M%S"));
+  const ssh = (...args: ByteString[]) =>
+    runSigner(context, "ssh", ["-Y", ...args, "-s", file, `-Overify-time=${when}`], payload);
+  const found = ssh("find-principals", "-f", allowed);
+  const attempts = (found.ok ? found.out.split("\n").filter(Boolean) : []).map((principal) =>
+    ssh("verify", "-n", "git", "-f", allowed, "-I", principal, ...(revoked ? ["-r", revoked] : []))
+  );
+  const { ok, out, err } = attempts.find(({ ok }) => ok) ?? attempts[0] ??
+    ssh("check-novalidate", "-n", "git");
+  const output = out + found.err + err;
+  const good = ok ? /^Good "git" signature (?:for (.*) )?with \S+ key (\S+)/.exec(out) : null;
+  if (good === null) return { output, status: output, result: "B", trust: "never" };
+  const [, signer = "", key = ""] = good;
+  return {
+    output,
+    status: output,
+    result: "G",
+    valid: signer !== "",
+    signer,
+    key,
+    fingerprint: key,
+    trust: signer === "" ? "undefined" : "fully",
+  };
+}
+
+function splitSigned(
+  context: Context,
+  { type, data }: GitObject,
+): [payload: ByteString, signature: ByteString] {
+  const text = toByteString(data);
+  if (type === "tag") {
+    // The last signature counts; one in the middle of a message is a part of the message.
+    const lines = splitLines(text);
+    const at = lines.findLastIndex(formatOf);
+    return at < 0 ? [text, ""] : [lines.slice(0, at).join(""), lines.slice(at).join("")];
+  }
+  const end = text.indexOf("\n\n") + 1;
+  let signature = "";
+  const headers = text.slice(0, end).replace(
+    /(?<=\n)(gpgsig(?:-sha256)?) ([^\n]*\n(?: [^\n]*\n)*)/g,
+    (_, name, value: string) => {
+      if (name === signatureHeader(context)) signature += value.replaceAll("\n ", "\n");
+      return "";
+    },
+  );
+  return [headers + text.slice(end), signature];
+}
+
+/** Checks the signature of a commit or tag. */
+export function verifyObject(context: Context, id: ObjectId): Verification {
+  const [payload, signature] = splitSigned(context, mustRead(context.repo.objects, id));
+  const check: Verification = {
+    valid: false,
+    result: "N",
+    payload,
+    output: "",
+    status: "",
+    signer: "",
+    key: "",
+    fingerprint: "",
+    primaryFingerprint: "",
+    trust: "undefined",
+  };
+  const format = formatOf(signature);
+  if (format === undefined) return check;
+  using file = temporaryFile(signature);
+  Object.assign(
+    check,
+    format === "ssh"
+      ? verifyWithSsh(context, payload, file.path)
+      : verifyWithGpg(context, format, payload, file.path),
+  );
+  const minimum = context.config.get("gpg.mintrustlevel")?.toLowerCase() ?? "undefined";
+  if (!TRUST_LEVELS.includes(minimum)) die(`invalid value for 'gpg.mintrustlevel': '${minimum}'`);
+  const level = TRUST_LEVELS.indexOf(check.trust);
+  check.valid &&= level >= TRUST_LEVELS.indexOf(minimum);
+  if (check.result === "G" && level < TRUST_LEVELS.indexOf("marginal")) check.result = "U";
+  return check;
+}
+
+/** What `%G` and a letter stand for. */
+export function signatureField(check: Verification, letter: string): ByteString {
+  const { result, output: G, signer: S, key: K, fingerprint: F, primaryFingerprint: P, trust: T } =
+    check;
+  return { G, S, K, F, P, T }[letter] ?? result;
+}
+
+/** Checks a commit or tag as the `verify-*` commands do; `show` prints what was signed. */
+export function reportSignature(
+  context: Context,
+  type: "commit" | "tag",
+  id: ObjectId,
+  name: ByteString,
+  options: { show: boolean; raw: boolean },
+): boolean {
+  const actual = context.repo.objects.describe(id)?.type ?? "unknown";
+  if (actual !== type) {
+    context.error(`${name}: cannot verify a non-${type} object of type ${actual}.`);
+    return false;
+  }
+  const check = verifyObject(context, id);
+  if (options.show) context.out(check.payload);
+  if (check.result === "N" && type === "tag") context.error("no signature found");
+  context.err(options.raw ? check.status : check.output);
+  return check.valid;
+}

@@ -1,0 +1,104 @@
+/**
+ * Staging what changed in the worktree.
+ *
+ * @module
+ */
+import { type ByteString, joinLines } from "../_bytes.ts";
+import { exists } from "../_files.ts";
+import type { GitIndex } from "../index_file.ts";
+import { ObjectBatch } from "../objects/object_batch.ts";
+import type { Pathspec } from "../pathspec.ts";
+import type { Repository } from "../repository.ts";
+import { type SparseFilter, sparseFilterOf } from "../sparse_checkout.ts";
+import { diffIndexWorktree, listUntracked, submoduleHead } from "../status.ts";
+import { stageFile } from "../worktree.ts";
+import type { Context } from "./context.ts";
+
+/** What differs between worktree and index below some paths. */
+export interface Unstaged {
+  changed: ByteString[];
+  removed: ByteString[];
+  untracked: ByteString[];
+  ignored: ByteString[];
+}
+
+/** Finds what could be staged; `scope` says how far to look beyond tracked files. */
+export function findUnstaged(
+  repository: Repository,
+  index: GitIndex,
+  pathspec: Pathspec,
+  scope: "tracked" | "untracked" | "ignored",
+): Unstaged {
+  const found: Unstaged = { changed: [], removed: [], untracked: [], ignored: [] };
+  for (
+    const { new: file } of diffIndexWorktree(repository, index, pathspec, {
+      submodules: () => "dirty",
+    })
+  ) {
+    found[
+      file.mode === 0 && submoduleHead(repository.worktreePath(file.path)) === undefined
+        ? "removed"
+        : "changed"
+    ].push(file.path);
+  }
+  if (scope === "tracked") return found;
+  const others = listUntracked(repository, index, {
+    collapse: false,
+    ignored: scope === "ignored",
+    pathspec,
+  });
+  for (const kind of ["untracked", "ignored"] as const) {
+    found[kind] = others[kind].map((path) => path.replace(/\/$/, ""));
+  }
+  return found;
+}
+
+/** Stages files; many of them go into one pack. `onError` may pass over a file that fails. */
+export function stageFiles(
+  repository: Repository,
+  index: GitIndex,
+  paths: readonly ByteString[],
+  options: {
+    renormalize?: boolean;
+    signal?: AbortSignal;
+    onError?: (path: ByteString, error: unknown) => void;
+  },
+): void {
+  const { objects, fsync } = repository;
+  const store = new ObjectBatch(objects, { fsync, window: 0, unpackLimit: fsync ? 100 : Infinity });
+  for (const path of paths) {
+    options.signal?.throwIfAborted();
+    if (path.includes("\xef\xbf\xbd") && !exists(repository.worktreePath(path))) {
+      repository.onWarning?.(`'${path}' is left out: its name is not UTF-8`);
+      continue;
+    }
+    try {
+      stageFile(repository, index, path, { ...options, store });
+    } catch (error) {
+      if (options.onError === undefined) throw error;
+      options.onError(path, error);
+    }
+  }
+  store.flush();
+}
+
+/** The paths that a command may change in a sparse checkout: all of them with `--sparse`. */
+export function sparseLimit(context: Context, index: GitIndex, sparse = false): SparseFilter {
+  const includes = sparseFilterOf(context.repo);
+  return (path) => sparse || (!index.get(path)?.skipWorktree && (includes?.(path) ?? true));
+}
+
+/** Names the paths that were left alone as outside the sparse checkout; returns the exit code. */
+export function reportOutsideSparse(context: Context, paths: readonly ByteString[]): number {
+  if (paths.length === 0) return 0;
+  context.err(
+    `The following paths and/or pathspecs matched paths that exist\noutside of your sparse-checkout definition, so will not be\nupdated in the index:\n${
+      joinLines(paths)
+    }`,
+  );
+  context.advise(
+    "updateSparsePath",
+    'If you intend to update such entries, try one of the following:\n* Use the --sparse option.\n* Disable or modify the sparsity rules.\nDisable this message with "git config advice.updateSparsePath false"',
+  );
+  return 1;
+}

@@ -1,0 +1,35 @@
+/**
+ * What commands say when they move HEAD, or cannot.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { readCommit } from "../objects/object_store.ts";
+import { subjectOf } from "../pretty.ts";
+import type { SwitchError } from "../worktree.ts";
+import type { Context } from "./context.ts";
+
+/** What stands in the way of a switch, in Git's words. */
+export function switchMessage(error: SwitchError, verb: string): ByteString {
+  const { changed, untracked } = error.conflicts;
+  let text = "";
+  const list = (paths: ByteString[]): string => paths.map((path) => `\t${path}\n`).join("");
+  const again = verb === "merge" ? "merge" : "switch branches";
+  if (changed.length > 0) {
+    text += `error: Your local changes to the following files would be overwritten by ${verb}:\n${
+      list(changed)
+    }Please commit your changes or stash them before you ${again}.\n`;
+  }
+  if (untracked.length > 0) {
+    text += `error: The following untracked working tree files would be overwritten by ${verb}:\n${
+      list(untracked)
+    }Please move or remove them before you ${again}.\n`;
+  }
+  return `${text}Aborting\n`;
+}
+
+/** The short id and subject of a commit. */
+export function describeDetached(context: Context, id: ObjectId): ByteString {
+  return `${context.abbrev(id)} ${subjectOf(readCommit(context.repo.objects, id).message)}`;
+}

@@ -1,0 +1,189 @@
+/**
+ * Staging files.
+ *
+ * @module
+ */
+import { type ByteString, joinLines } from "../_bytes.ts";
+import { directoriesAbove, lstat } from "../_files.ts";
+import { intendedEntry, refuseIndirectPath } from "./_add_path.ts";
+import { type Context, die, refuse } from "./context.ts";
+import { findUnstaged, reportOutsideSparse, sparseLimit, stageFiles } from "./_stage.ts";
+import { GitError } from "../errors.ts";
+import type { GitIndex } from "../index_file.ts";
+import { isFileMode, MODE_EXECUTABLE, MODE_FILE, MODE_GITLINK } from "../objects/objects.ts";
+import type { Pathspec } from "../pathspec.ts";
+import { ignoreRulesOf, refreshIndex, worktreeMode } from "../status.ts";
+import { makePathspec } from "./_revisions.ts";
+
+/** The options of git-add, by their long names. One that is left out follows the settings. */
+export interface AddOptions {
+  all?: boolean | undefined;
+  chmod?: ByteString | undefined;
+  dryRun?: boolean | undefined;
+  force?: boolean | undefined;
+  ignoreErrors?: boolean | undefined;
+  ignoreMissing?: boolean | undefined;
+  ignoreRemoval?: boolean | undefined;
+  intentToAdd?: boolean | undefined;
+  refresh?: boolean | undefined;
+  renormalize?: boolean | undefined;
+  sparse?: boolean | undefined;
+  update?: boolean | undefined;
+  verbose?: boolean | undefined;
+  warnEmbeddedRepo?: boolean | undefined;
+}
+
+function hint(context: Context, key: string, text: string): void {
+  context.advise(
+    key,
+    `${text}\nTurn this message off by running\n"git config advice.${key} false"`,
+  );
+}
+
+/** Fails for paths that match nothing; names those that are ignored, and returns the exit code. */
+function checkNamedPaths(
+  context: Context,
+  options: AddOptions,
+  index: GitIndex,
+  spec: Pathspec,
+): number {
+  const { repo } = context;
+  const rules = ignoreRulesOf(repo, index);
+  const unmatched = new Set(spec.unmatched());
+  const ignored = new Set<ByteString>();
+  for (const { original, match } of spec.items) {
+    const path = match.replace(/\/$/, "");
+    if (path === "" || /^:([!^]|\(.*exclude)/.test(original)) continue;
+    refuseIndirectPath(context, index, path, original);
+    const info = lstat(repo.worktreePath(path));
+    if (info === undefined && !options.ignoreMissing) {
+      if (unmatched.has(original)) {
+        refuse("not_found", `pathspec '${original}' did not match any files`);
+      }
+    } else if (
+      !options.force && !options.update && !index.hasPath(path) &&
+      rules.isIgnored(path, info?.isDirectory ?? false)
+    ) {
+      ignored.add(directoriesAbove(path).find((above) => rules.isIgnored(above, true)) ?? path);
+    }
+  }
+  if (ignored.size === 0) return 0;
+  context.err(
+    `The following paths are ignored by one of your .gitignore files:\n${
+      joinLines([...ignored].sort())
+    }`,
+  );
+  hint(context, "addIgnoredFile", "Use -f if you really want to add them.");
+  return 1;
+}
+
+function addFiles(
+  context: Context,
+  options: AddOptions,
+  index: GitIndex,
+  paths: ByteString[],
+): number {
+  const { repo } = context;
+  const fresh = paths.filter((path) => !index.hasPath(path));
+  if (options.intentToAdd) {
+    for (const path of fresh) {
+      index.add(
+        intendedEntry(
+          context,
+          path,
+          worktreeMode(lstat(repo.worktreePath(path))!, undefined, true),
+        ),
+      );
+    }
+    return 0;
+  }
+  let code = 0;
+  stageFiles(repo, index, paths, {
+    renormalize: options.renormalize === true,
+    onError(path, error) {
+      if (error instanceof Deno.errors.PermissionDenied) {
+        code = context.error(
+          `open("${path}"): Permission denied\nerror: unable to index file '${path}'`,
+        );
+      } else if (error instanceof GitError && error.code === "invalid") {
+        code = context.error(
+          error.message,
+        );
+      } else throw error;
+      if (
+        !(options.ignoreErrors ?? context.config.bool("add.ignoreerrors") ??
+          context.config.bool("add.ignore-errors"))
+      ) die("adding files failed");
+    },
+  });
+  for (const path of options.warnEmbeddedRepo === false ? [] : fresh) {
+    if (index.get(path)?.mode === MODE_GITLINK) {
+      context.warn(`adding embedded git repository: ${path}`);
+    }
+  }
+  return code;
+}
+
+function addPaths(context: Context, options: AddOptions, index: GitIndex, spec: Pathspec): number {
+  const scope = options.update || options.renormalize
+    ? "tracked"
+    : options.force
+    ? "ignored"
+    : "untracked";
+  const found = findUnstaged(context.repo, index, spec, scope);
+  const inside = sparseLimit(context, index, options.sparse);
+  const matching = () =>
+    index.entries.filter(({ stage, path }) => stage === 0 && spec.matches(path) && inside(path));
+  const fresh = found.untracked.concat(options.force ? found.ignored : []).sort();
+  const outside = spec.items.filter(({ match }) => index.hasPath(match) && !inside(match)).map((
+    { original },
+  ) => original);
+  let code = checkNamedPaths(context, options, index, spec) |
+    reportOutsideSparse(context, outside.concat(fresh.filter((path) => !inside(path))));
+  const gone = new Set(found.removed);
+  const keepsRemoved = !options.update && (options.ignoreRemoval || options.all === false);
+  const unresolved = keepsRemoved &&
+    spec.items.find(({ match }) => gone.has(match) && !index.get(match));
+  if (unresolved) die(`unable to stat '${unresolved.match}': No such file or directory`);
+  const changed = options.renormalize
+    ? matching().map(({ path }) => path)
+    : found.changed.concat(keepsRemoved ? [] : found.removed).sort();
+  const paths = changed.concat(fresh).filter(inside);
+  if (!options.dryRun) {
+    for (const path of paths) if (gone.has(path)) index.remove(path);
+    code |= addFiles(context, options, index, paths.filter((path) => !gone.has(path)));
+  }
+  if (options.verbose || options.dryRun) {
+    context.out(joinLines(paths.map((path) => `${gone.has(path) ? "remove" : "add"} '${path}'`)));
+  }
+  const chmod = options.chmod;
+  for (const entry of chmod === undefined ? [] : matching()) {
+    if (isFileMode(entry.mode)) {
+      index.add({ ...entry, mode: chmod === "+x" ? MODE_EXECUTABLE : MODE_FILE });
+    } else code = context.error(`cannot chmod ${chmod} '${entry.path}'`, 255);
+  }
+  return code;
+}
+
+/** Stages what matches some pathspecs; returns the exit code. */
+export function add(
+  context: Context,
+  paths: readonly ByteString[],
+  options: AddOptions = {},
+): number {
+  context.needWorkTree();
+  const { repo } = context;
+  if (paths.length === 0 && !options.all && !options.update && !options.renormalize) {
+    context.err("Nothing specified, nothing added.\n");
+    hint(context, "addEmptyPathspec", "Maybe you wanted to say 'git add .'?");
+    return 0;
+  }
+  const spec = makePathspec(context, paths);
+  if (options.dryRun) return addPaths(context, options, repo.readIndex(), spec);
+  return repo.updateIndex((index) => {
+    if (!options.refresh) return addPaths(context, options, index, spec);
+    refreshIndex(repo, index, spec);
+    const [missing] = spec.unmatched();
+    return missing === undefined ? 0 : die(`pathspec '${missing}' did not match any files`);
+  });
+}

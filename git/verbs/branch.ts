@@ -1,0 +1,198 @@
+/**
+ * Deleting, renaming and copying branches.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { readTextIfAny } from "../_files.ts";
+import { type Context, die, Exit } from "./context.ts";
+import { copySection, renameSection, updateConfigFile } from "../config.ts";
+import { GitError } from "../errors.ts";
+import { isAncestor } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo } from "../objects/object_store.ts";
+import { isRefName } from "../ref_name.ts";
+import { openRefStore } from "../reftable_store.ts";
+import { interpretBranchName, trackingRef } from "../revision.ts";
+import { listWorktrees } from "../worktree_list.ts";
+import { branchCheckedOut } from "./_create_branch.ts";
+
+function readQuietly(
+  context: Context,
+  name: ByteString,
+): ReturnType<Context["repo"]["refs"]["read"]> {
+  try {
+    return context.repo.refs.read(name);
+  } catch (error) {
+    if (error instanceof GitError) return undefined;
+    throw error;
+  }
+}
+
+/** Whether everything of a branch is in its upstream or HEAD. */
+function isMerged(
+  context: Context,
+  name: ByteString,
+  id: ObjectId,
+  head: ObjectId | undefined,
+): boolean {
+  const { repo } = context;
+  const upstream = trackingRef(repo, name);
+  const upstreamId = upstream === undefined ? undefined : repo.refs.id(upstream);
+  const reference = upstreamId ?? head;
+  const merged = reference !== undefined && isAncestor(repo.objects, id, reference);
+  if (upstreamId !== undefined && upstreamId !== head) {
+    const inHead = head !== undefined && isAncestor(repo.objects, id, head);
+    if (inHead !== merged) {
+      context.warn(
+        merged
+          ? `deleting branch '${name}' that has been merged to\n         '${upstream}', but not yet merged to HEAD.`
+          : `not deleting branch '${name}' that is not yet merged to\n         '${upstream}', even though it is merged to HEAD.`,
+      );
+    }
+  }
+  return merged;
+}
+
+/** Deletes branches, or with `remote` remote-tracking ones; returns the exit code. */
+export function deleteBranches(
+  context: Context,
+  names: readonly ByteString[],
+  { force = false, remote = false, quiet = false },
+): number {
+  const { repo } = context;
+  const head = repo.head();
+  let failed = 0;
+  for (const raw of names) {
+    const name = interpretBranchName(repo, raw);
+    const full = remote
+      ? name.startsWith("refs/remotes/") ? name : `refs/remotes/${name}`
+      : `refs/heads/${name}`;
+    const where = remote ? undefined : branchCheckedOut(context, full);
+    if (where !== undefined) {
+      failed = context.error(`Cannot delete branch '${name}' checked out at '${where}'`);
+      continue;
+    }
+    if (!repo.refs.exists(full)) {
+      failed = context.error(
+        remote ? `remote-tracking branch '${name}' not found.` : `branch '${name}' not found.`,
+      );
+      continue;
+    }
+    const value = readQuietly(context, full);
+    const id = repo.refs.id(full);
+    if (!remote && id !== undefined && value?.kind === "id" && !force) {
+      if (peelTo(repo.objects, id, "commit") === undefined) {
+        failed = context.error(`Couldn't look up commit object for '${full}'`);
+        continue;
+      }
+      if (!isMerged(context, name, id, head)) {
+        failed = context.error(
+          `The branch '${name}' is not fully merged.\nIf you are sure you want to delete it, run 'git branch -D ${name}'.`,
+        );
+        continue;
+      }
+    }
+    repo.refs.update({ name: full, newId: repo.algorithm.zero, noDeref: true });
+    const file = `${repo.paths.commonDir}/config`;
+    if (!remote && repo.config.subsections("branch").includes(name)) {
+      updateConfigFile(
+        file,
+        (text) => renameSection(text, `file ${file}`, `branch.${name}`, undefined) ?? text,
+      );
+    }
+    const shown = value?.kind === "symbolic"
+      ? value.target
+      : id === undefined
+      ? "broken"
+      : context.abbrev(id);
+    if (!quiet) {
+      context.out(`Deleted ${remote ? "remote-tracking " : ""}branch ${name} (was ${shown}).\n`);
+    }
+  }
+  return failed;
+}
+
+/** Renames or copies a branch, with its reflog and settings. */
+export function renameBranch(
+  context: Context,
+  from: ByteString,
+  to: ByteString,
+  copy: boolean,
+  force: boolean,
+): void {
+  const { repo } = context;
+  const { refs } = repo;
+  const current = repo.headBranch()?.replace(/^refs\/heads\//, "");
+  const oldName = `refs/heads/${from}`, newName = `refs/heads/${to}`;
+  const invalid = from.startsWith("-") || !isRefName(oldName);
+  if (invalid && !refs.exists(oldName)) die(`Invalid branch name: '${from}'`);
+  if ((copy || current !== from) && !refs.exists(oldName)) {
+    die(
+      copy && current === from
+        ? `No commit on branch '${from}' yet.`
+        : `No branch named '${from}'.`,
+    );
+  }
+  if (to.startsWith("-") || !isRefName(newName)) die(`'${to}' is not a valid branch name`);
+  if (from !== to && refs.id(newName) !== undefined) {
+    if (!force) die(`a branch named '${to}' already exists`);
+    const where = branchCheckedOut(context, newName);
+    if (where !== undefined) {
+      die(`cannot force update the branch '${to}' checked out at '${where}'`);
+    }
+  }
+  const trees = listWorktrees(repo);
+  for (const tree of trees) {
+    if (tree.bare || tree.branch !== undefined) continue;
+    for (const file of ["rebase-merge/head-name", "rebase-apply/head-name"]) {
+      if (readTextIfAny(`${tree.gitDir}/${file}`)?.trim() === oldName) {
+        die(`Branch ${oldName} is being rebased at ${tree.path}`);
+      }
+    }
+    if (readTextIfAny(`${tree.gitDir}/BISECT_START`)?.trim() === from) {
+      die(`Branch ${oldName} is being bisected at ${tree.path}`);
+    }
+  }
+  const message = `Branch: ${copy ? "copied" : "renamed"} ${oldName} to ${newName}`;
+  if (refs.exists(oldName)) {
+    try {
+      refs.rename(oldName, newName, message, { copy });
+    } catch (error) {
+      if (!(error instanceof GitError)) throw error;
+      throw new Exit(
+        128,
+        `error: ${error.message}\nfatal: Branch ${copy ? "copy" : "rename"} failed\n`,
+      );
+    }
+  }
+  if (invalid) {
+    context.warn(
+      copy
+        ? `Created a copy of a misnamed branch '${from}'`
+        : `Renamed a misnamed branch '${from}' away`,
+    );
+  }
+  if (!copy) {
+    for (const tree of trees) {
+      if (tree.branch !== oldName) continue;
+      if (tree.gitDir === repo.paths.gitDir) refs.setSymbolic("HEAD", newName, message);
+      else {
+        openRefStore(tree.gitDir, repo.paths.commonDir, repo.algorithm).setSymbolic(
+          "HEAD",
+          newName,
+        );
+      }
+    }
+  }
+  if (from === to) return;
+  const file = `${repo.paths.commonDir}/config`;
+  if (!repo.config.subsections("branch").includes(from)) return;
+  updateConfigFile(
+    file,
+    (text) =>
+      copy
+        ? copySection(text, `file ${file}`, `branch.${from}`, `branch.${to}`)
+        : renameSection(text, `file ${file}`, `branch.${from}`, `branch.${to}`) ?? text,
+  );
+}

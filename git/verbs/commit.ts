@@ -1,0 +1,501 @@
+/**
+ * Committing, with hooks, editor and signature.
+ *
+ * @module
+ */
+import { type ByteString, decodeText } from "../_bytes.ts";
+import { isAbsolute, readTextIfAny, stat, writeFile } from "../_files.ts";
+import { CommitIndex, type CommitOrigin, refusePartial } from "./_commit_index.ts";
+import {
+  type Cleanup,
+  type CommitRequest,
+  composeMessage,
+  messageIsEmpty,
+  messageTemplate,
+  templateUntouched,
+} from "./_commit_message.ts";
+import { printCommitSummary } from "./_commit_summary.ts";
+import { type Context, die, Exit } from "./context.ts";
+import { headTree, parentTree } from "./_head_tree.ts";
+import { finishAutostash } from "./_autostash.ts";
+import { addSignoff, cleanupMessage, commentCharacter } from "./_message.ts";
+import { encodingHeader, nextParents, recordCommit } from "./_record_commit.ts";
+import { approximateDate, isApproximateDate, localZone, parseDate } from "../date.ts";
+import { commitLinks } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
+import { type Commit, parseSignature } from "../objects/objects.ts";
+import { walkCommits } from "../rev_list.ts";
+import { writeIndexTree } from "../status.ts";
+import { interpretTrailers } from "./_add_trailers.ts";
+import { printStatus, statusInfo, type StatusReportOptions, statusSettings } from "./status.ts";
+
+/** The options of git-commit, by their long names. One that is left out follows the settings. */
+export interface MakeCommitOptions {
+  all?: boolean | undefined;
+  allowEmpty?: boolean | undefined;
+  allowEmptyMessage?: boolean | undefined;
+  amend?: boolean | undefined;
+  author?: ByteString | undefined;
+  cleanup?: ByteString | undefined;
+  date?: ByteString | undefined;
+  dryRun?: boolean | undefined;
+  edit?: boolean | undefined;
+  file?: ByteString | undefined;
+  fixup?: ByteString | undefined;
+  gpgSign?: ByteString | boolean | undefined;
+  include?: boolean | undefined;
+  message?: readonly ByteString[] | undefined;
+  noPostRewrite?: boolean | undefined;
+  noVerify?: boolean | undefined;
+  only?: boolean | undefined;
+  quiet?: boolean | undefined;
+  reeditMessage?: ByteString | undefined;
+  resetAuthor?: boolean | undefined;
+  reuseMessage?: ByteString | undefined;
+  signoff?: boolean | undefined;
+  squash?: ByteString | undefined;
+  status?: boolean | undefined;
+  trailer?: readonly ByteString[] | undefined;
+  template?: ByteString | boolean | undefined;
+  verbose?: number | undefined;
+  /** The form of the status in a dry run and in the editor. */
+  report?: StatusReportOptions | undefined;
+  /** Stages changes for this commit only. */
+  choose?: (() => unknown) | undefined;
+}
+
+const EMPTY_AMEND =
+  'You asked to amend the most recent commit, but doing so would make\nit empty. You can repeat your command with --allow-empty, or you can\nremove the commit entirely with "git reset HEAD^".\n';
+const EMPTY_PICK =
+  "The previous cherry-pick is now empty, possibly due to conflict resolution.\nIf you wish to commit it anyway, use:\n\n    git commit --allow-empty\n\n";
+
+function refuseCombination(pairs: [boolean, string][]): void {
+  const given = pairs.filter(([on]) => on).map(([, name]) => `'${name}'`);
+  if (given.length < 2) return;
+  const last = given.pop();
+  die(
+    given.length === 1
+      ? `options ${given[0]} and ${last} cannot be used together`
+      : `options ${given.join(", ")}, and ${last} cannot be used together`,
+  );
+}
+
+/** How to go on after a pick that would change nothing. */
+function afterEmptyPick(context: Context, origin: CommitOrigin): ByteString {
+  if (origin === "rebase") return "Otherwise, please use 'git rebase --skip'\n";
+  return stat(`${context.repo.paths.gitDir}/sequencer`) === undefined
+    ? "Otherwise, please use 'git cherry-pick --skip'\n"
+    : "and then use:\n\n    git cherry-pick --continue\n\nto resume cherry-picking the remaining commits.\nIf you wish to skip this commit, use:\n\n    git cherry-pick --skip\n\n";
+}
+
+/** The operation that the next commit concludes. */
+export function originOf(context: Context): CommitOrigin {
+  const { gitDir } = context.repo.paths;
+  if (stat(`${gitDir}/MERGE_HEAD`) !== undefined) return "merge";
+  if (stat(`${gitDir}/CHERRY_PICK_HEAD`) === undefined) return "commit";
+  return stat(`${gitDir}/rebase-merge`) === undefined ? "cherry-pick" : "rebase";
+}
+
+function commitNamed(context: Context, name: ByteString): ObjectId {
+  const id = context.tryRevision(name);
+  const commit = id === undefined ? undefined : peelTo(context.repo.objects, id, "commit");
+  return commit ?? die(`could not lookup commit ${name}`);
+}
+
+function fixupOf(
+  options: MakeCommitOptions,
+  paths: readonly ByteString[],
+  origin: CommitOrigin,
+): CommitRequest["fixup"] {
+  const text = options.fixup;
+  if (text === undefined) return undefined;
+  const match = /^([A-Za-z]+):(.*)$/s.exec(text);
+  if (match === null) return { prefix: "fixup", commit: text };
+  const [, word, commit] = match as unknown as [string, string, string];
+  if (word !== "amend" && word !== "reword") die(`unknown option: --fixup=${word}:${commit}`);
+  if (word === "reword") {
+    if (origin === "merge") die("You are in the middle of a merge -- cannot reword.");
+    if (origin === "cherry-pick") die("You are in the middle of a cherry-pick -- cannot reword.");
+    if (paths.length > 0) {
+      die(`reword option of '--fixup' and path '${paths[0]}' cannot be used together`);
+    }
+    if (options.choose || options.all || options.include || options.only) {
+      die(
+        "reword option of '--fixup' and '--patch/--interactive/--all/--include/--only' cannot be used together",
+      );
+    }
+  }
+  if (options.message?.length) {
+    die(`options '-m' and '--fixup:${word}' cannot be used together`);
+  }
+  return { prefix: "amend", commit };
+}
+
+function readRequest(
+  context: Context,
+  paths: readonly ByteString[],
+  options: MakeCommitOptions,
+): CommitRequest {
+  const { repo, config } = context;
+  const head = repo.head();
+  const origin = originOf(context);
+  const amend = options.amend === true;
+  const messages = (options.message ?? []).length > 0;
+  if (options.author !== undefined && options.resetAuthor) {
+    die("options '--reset-author' and '--author' cannot be used together");
+  }
+  if (amend && head === undefined) die("You have nothing to amend.");
+  if (amend && origin !== "commit") {
+    die(`You are in the middle of a ${origin} -- cannot amend.`);
+  }
+  if (options.fixup !== undefined && options.squash !== undefined) {
+    die("options '--squash' and '--fixup' cannot be used together");
+  }
+  const reuseText = options.reuseMessage, reedit = options.reeditMessage;
+  const file = options.file;
+  refuseCombination([
+    [reuseText !== undefined, "-C"],
+    [reedit !== undefined, "-c"],
+    [file !== undefined, "-F"],
+    [options.fixup !== undefined, "--fixup"],
+  ]);
+  refuseCombination([
+    [messages, "-m"],
+    [reedit !== undefined, "-c"],
+    [reuseText !== undefined, "-C"],
+    [file !== undefined, "-F"],
+  ]);
+  let useEditor = !(file !== undefined || messages || reuseText !== undefined);
+  const fixup = fixupOf(options, paths, origin);
+  const reuse = reedit ?? reuseText ?? (amend && fixup === undefined ? "HEAD" : undefined);
+  if (
+    reuse === undefined && origin !== "cherry-pick" && origin !== "rebase" &&
+    options.resetAuthor
+  ) die("--reset-author can be used only with -C, -c or --amend.");
+  let authorFrom: ObjectId | undefined;
+  if (!options.resetAuthor) {
+    if (reuse !== undefined) authorFrom = commitNamed(context, reuse);
+    if (origin === "cherry-pick" || origin === "rebase") {
+      authorFrom = commitNamed(context, "CHERRY_PICK_HEAD");
+    }
+  } else if (reuse !== undefined) commitNamed(context, reuse);
+  refuseCombination([
+    [options.include === true, "-i/--include"],
+    [options.only === true, "-o/--only"],
+    [options.all === true, "-a/--all"],
+    [options.choose !== undefined, "--interactive/-p/--patch"],
+  ]);
+  if (fixup?.prefix === "fixup") useEditor = false;
+  const edit = options.edit;
+  if (edit !== undefined) useEditor = edit !== false;
+  const word = options.cleanup ?? config.get("commit.cleanup") ?? "default";
+  if (!/^(default|verbatim|whitespace|strip|scissors)$/.test(word)) {
+    die(`Invalid cleanup mode ${word}`);
+  }
+  const cleanup = word === "default"
+    ? useEditor ? "strip" : "whitespace"
+    : word === "scissors" && !useEditor
+    ? "whitespace"
+    : word as Cleanup;
+  const given = reuse !== undefined && !amend || file !== undefined || fixup !== undefined ||
+    messages;
+  const configured = options.template !== undefined ? undefined : config.get("commit.template");
+  const template = given || options.template === false
+    ? undefined
+    : typeof options.template === "string"
+    ? context.fileArgument(options.template)
+    : configured === undefined
+    ? undefined
+    : expandTemplate(context, configured);
+  const verbose = options.verbose ??
+    (/^\d+$/.test(config.entry("commit.verbose")?.value ?? "")
+      ? Number(config.get("commit.verbose"))
+      : config.bool("commit.verbose", false)
+      ? 1
+      : 0);
+  return {
+    options,
+    origin,
+    amend,
+    head,
+    reuse,
+    authorFrom,
+    fixup,
+    template,
+    useEditor,
+    allowEmpty: options.allowEmpty || fixup?.prefix === "amend",
+    only: options.only || /^reword:/.test(options.fixup ?? ""),
+    cleanup,
+    verbose,
+  };
+}
+
+function expandTemplate(context: Context, path: ByteString): ByteString {
+  if (path.startsWith("~/")) return `${context.env.get("HOME") ?? ""}${path.slice(1)}`;
+  return isAbsolute(path) ? path : `${context.repo.paths.workTree}/${path}`;
+}
+
+/** Commits the index, or some paths, with hooks and editor; returns the exit code. */
+export function makeCommit(
+  context: Context,
+  options: MakeCommitOptions = {},
+  paths: ByteString[] = [],
+): number {
+  context.needWorkTree();
+  const request = readRequest(context, paths, options);
+  if (options.choose === undefined) return commit(context, request, paths);
+  const before = context.repo.readIndex();
+  try {
+    options.choose();
+    return commit(context, request, []);
+  } finally {
+    // What was chosen is staged for this commit only.
+    if (context.repo.head() === request.head) context.repo.writeIndex(before);
+  }
+}
+
+function commit(context: Context, request: CommitRequest, paths: ByteString[]): number {
+  const { repo } = context;
+  const options = request.options;
+  const { origin, amend, head } = request;
+  const settings = statusSettings(context, options.report ?? {}, false);
+  if (options.all && paths.length > 0) {
+    die(`paths '${paths[0]} ...' with -a does not make sense`);
+  }
+
+  if (
+    paths.length === 0 &&
+    (options.include ||
+      (request.only && !request.allowEmpty && (!amend || request.fixup?.prefix === "fixup")))
+  ) die("No paths with --include/--only does not make sense.");
+  const partial = !options.include && (paths.length > 0 || request.only);
+  if (partial) refusePartial(origin);
+  const choice = {
+    all: options.all === true,
+    include: options.include === true,
+    paths,
+    only: request.only,
+  };
+  const dry = options.dryRun || settings.format !== "long" || options.report?.long === true;
+  using prepared = CommitIndex.prepare(context, choice, dry);
+  const showStatus = (committing: boolean): boolean => {
+    const tree = amend ? parentTree(context) : headTree(context);
+    const info = statusInfo(context, prepared.committed, tree, { ...settings, paths: [] });
+    printStatus(context, prepared.committed, info, settings, { committing, amend });
+    return info.staged.length > 0 || (origin === "merge" && info.unmerged.length === 0);
+  };
+  if (dry) return showStatus(true) ? 0 : 1;
+  const author = authorOf(context, request);
+  const hookEnvironment = {
+    ...authorVariables(author),
+    ...prepared.environment(),
+    ...(request.useEditor ? {} : { GIT_EDITOR: ":" }),
+  };
+  const runHook = (name: string, hookArguments: ByteString[] = []): number =>
+    context.runHook(name, hookArguments, { env: hookEnvironment });
+  if (!options.noVerify && context.hookPath("pre-commit") !== undefined) {
+    if (runHook("pre-commit") !== 0) return 1;
+    prepared.reload();
+  }
+  const composed = composeMessage(context, request);
+  let text = composed.text;
+  if (options.signoff) text = addSignoff(context, text);
+  const committer = context.ident("committer");
+  if (options.trailer?.length) {
+    text = interpretTrailers(context, text, (options.trailer ?? []).map((text) => ({ text })));
+  }
+  const comment = commentCharacter(context, text);
+  const tree = writeIndexTree(repo, prepared.committed);
+  const refused = !request.allowEmpty && isEmptyCommit(context, request, tree);
+  if (
+    request.useEditor &&
+    (options.status ?? context.config.bool("commit.status", true))
+  ) {
+    const info = statusInfo(
+      context,
+      prepared.committed,
+      amend ? parentTree(context) : headTree(context),
+      {
+        ...settings,
+        paths: [],
+      },
+    );
+    text += messageTemplate(context, request, {
+      author,
+      committer,
+      comment,
+      info,
+      settings,
+      index: prepared.committed,
+      hasScissors: composed.hasScissors,
+    });
+  }
+  const file = `${repo.paths.gitDir}/COMMIT_EDITMSG`;
+  const shownFile = repo.paths.gitDir === `${repo.paths.workTree}/.git`
+    ? ".git/COMMIT_EDITMSG"
+    : file;
+  writeFile(file, text);
+  if (refused) {
+    showStatus(false);
+    if (amend) context.err(EMPTY_AMEND);
+    else if (origin !== "commit") context.err(EMPTY_PICK + afterEmptyPick(context, origin));
+    return 1;
+  }
+  if (runHook("prepare-commit-msg", [shownFile, ...composed.source]) !== 0) return 1;
+  if (request.useEditor) {
+    try {
+      context.edit(file, prepared.environment());
+    } catch (error) {
+      if (!(error instanceof Exit)) throw error;
+      throw new Exit(1, `${error.text}Please supply the message using either -m or -F option.\n`);
+    }
+  }
+  if (!options.noVerify && runHook("commit-msg", [shownFile]) !== 0) return 1;
+  const message = finalMessage(request, file, comment);
+  const parents = amend ? readCommit(repo.objects, head!).parents : nextParents(context, head);
+  const id = recordCommit(context, {
+    tree,
+    parents,
+    author,
+    committer,
+    message,
+    extra: extraHeaders(context, request),
+  }, { head, action: reflogAction(request), signing: options.gpgSign });
+  prepared.commit();
+  context.runHook("post-commit", [], { env: request.useEditor ? {} : { GIT_EDITOR: ":" } });
+  if (amend && !options.noPostRewrite) {
+    context.runHook("post-rewrite", ["amend"], { input: `${head} ${id}\n` });
+  }
+  if (!options.quiet) {
+    const from = parents[0] === undefined ? undefined : commitLinks(repo.objects, parents[0]).tree;
+    printCommitSummary(
+      context,
+      id,
+      from,
+      repo.headBranch(),
+      head === undefined,
+      author,
+      committer,
+      {
+        date: request.authorFrom !== undefined || options.date !== undefined,
+      },
+    );
+  }
+  finishAutostash(context, true);
+  return 0;
+}
+
+function finalMessage(
+  request: CommitRequest,
+  file: ByteString,
+  comment: string,
+): ByteString {
+  const { options, cleanup } = request;
+  let message = readTextIfAny(file) ?? die(`could not read commit message: ${file}`);
+  if (request.verbose > 0 || cleanup === "scissors") {
+    message = cleanupMessage(message, "cut", comment);
+  }
+  message = cleanupMessage(message, cleanup, comment);
+  const lenient = options.allowEmptyMessage === true;
+  if (!lenient && messageIsEmpty(message, cleanup === "verbatim")) {
+    throw new Exit(1, "Aborting commit due to empty commit message.\n");
+  }
+  if (!lenient && templateUntouched(request, message, comment)) {
+    throw new Exit(1, "Aborting commit; you did not edit the message.\n");
+  }
+  if (request.fixup !== undefined && message.startsWith("amend! ") && !lenient) {
+    const end = message.indexOf("\n\n");
+    if (end < 0 || messageIsEmpty(message.slice(end), cleanup === "verbatim")) {
+      throw new Exit(1, "Aborting commit due to empty commit message body.\n");
+    }
+  }
+  if (message.includes("\0")) {
+    throw new Exit(
+      128,
+      "error: a NUL byte in commit log message not allowed.\nfatal: failed to write commit object\n",
+    );
+  }
+  return message;
+}
+
+/** The headers of the new commit: an amended one keeps those that still hold. */
+function extraHeaders(context: Context, { amend, head }: CommitRequest): Commit["extra"] {
+  const old = amend ? readCommit(context.repo.objects, head!).extra : [];
+  return [...encodingHeader(context), ...old.filter(([key]) => !/^(gpgsig|encoding$)/.test(key))];
+}
+
+type Position = Pick<CommitRequest, "head" | "amend" | "origin">;
+
+/** Whether a commit of a tree would record nothing. A merge always records something. */
+export function isEmptyCommit(
+  context: Context,
+  { head, amend, origin }: Position,
+  tree: ObjectId,
+): boolean {
+  const parents = amend ? readCommit(context.repo.objects, head!).parents : [head];
+  return origin !== "merge" && parents.length < 2 && tree === context.treeOf(parents[0]);
+}
+
+/** The start of a commit's line in the reflog. */
+export function reflogAction(request: Position): ByteString {
+  if (request.head === undefined) return "commit (initial)";
+  if (request.amend) return "commit (amend)";
+  return request.origin === "commit" ? "commit" : `commit (${request.origin})`;
+}
+
+/** The variables by which hooks see who the author is. */
+function authorVariables(author: ByteString): Record<string, string> {
+  const { name, email, time, zone } = parseSignature(author);
+  return {
+    GIT_AUTHOR_NAME: decodeText(name),
+    GIT_AUTHOR_EMAIL: decodeText(email),
+    GIT_AUTHOR_DATE: `@${time} ${zone}`,
+  };
+}
+
+function authorOf(context: Context, request: CommitRequest): ByteString {
+  const { repo } = context;
+  const { options, authorFrom, head } = request;
+  let name: ByteString | undefined, email: ByteString | undefined, date: ByteString | undefined;
+  if (authorFrom !== undefined) {
+    const line = readCommit(repo.objects, authorFrom).author;
+    if (line === "") die(`commit '${request.reuse ?? "CHERRY_PICK_HEAD"}' lacks author header`);
+    if (!/^[^<>\n]*<[^<>\n]*> \d+ [+-]\d+$/.test(line)) {
+      die(`commit '${request.reuse ?? "CHERRY_PICK_HEAD"}' has malformed author line`);
+    }
+    const from = parseSignature(line);
+    [name, email, date] = [from.name, from.email, `@${from.time} ${from.zone}`];
+  }
+  const forced = options.author;
+  if (forced !== undefined) {
+    const match = /^(.*?)[ \t]*<([^>]*)>[ \t]*$/.exec(
+      forced.includes(">") ? forced : authorLike(context, forced, head),
+    );
+    if (match === null) die("malformed --author parameter");
+    [name, email] = [match[1]!, match[2]!];
+  }
+  const dateText = options.date;
+  if (dateText !== undefined) date = dateOrDie(dateText);
+  return context.ident("author", { name, email, date, strict: true });
+}
+
+function authorLike(context: Context, text: ByteString, head: ObjectId | undefined): ByteString {
+  const wanted = text.toLowerCase();
+  for (
+    const { id } of walkCommits(context.repo.objects, { include: head === undefined ? [] : [head] })
+  ) {
+    const who = readCommit(context.repo.objects, id).author.replace(/ \d+ [+-]\d+$/, "");
+    if (who.toLowerCase().includes(wanted)) return who;
+  }
+  die(`--author '${text}' is not 'Name <email>' and matches no existing author`);
+}
+
+function dateOrDie(text: ByteString): ByteString {
+  const parsed = parseDate(text);
+  if (parsed === undefined) {
+    if (!isApproximateDate(text)) die(`invalid date format: ${text}`);
+    return `@${approximateDate(text)} ${localZone(approximateDate(text))}`;
+  }
+  return `@${parsed.time} ${parsed.zone}`;
+}

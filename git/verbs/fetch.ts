@@ -1,0 +1,240 @@
+/**
+ * Fetching from one or several remotes.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { nativePath, stat } from "../_files.ts";
+import { GitError } from "../errors.ts";
+import { FetchSession } from "../transport/fetch_pack.ts";
+import { defaultRemoteName, readRemote, remoteNames } from "../transport/remote.ts";
+import { connect, type Exchange, protocolVersion } from "./_connect.ts";
+import { FetchRun, negotiationTips } from "./_fetch_run.ts";
+import { asArguments, nested } from "./_nested.ts";
+import { fetchWithSubmodules, type Recursion } from "./_recurse.ts";
+import { type Context, die, Exit } from "./context.ts";
+
+/** The options of git-fetch, by their long names. One that is left out follows the settings. */
+export interface FetchOptions extends Exchange {
+  all?: boolean | undefined;
+  append?: boolean | undefined;
+  atomic?: boolean | undefined;
+  deepen?: ByteString | undefined;
+  depth?: ByteString | undefined;
+  dryRun?: boolean | undefined;
+  force?: boolean | undefined;
+  keep?: boolean | undefined;
+  multiple?: boolean | undefined;
+  negotiateOnly?: boolean | undefined;
+  negotiationTip?: readonly ByteString[] | undefined;
+  prefetch?: boolean | undefined;
+  progress?: boolean | undefined;
+  prune?: boolean | undefined;
+  pruneTags?: boolean | undefined;
+  quiet?: boolean | undefined;
+  refetch?: boolean | undefined;
+  refmap?: readonly ByteString[] | undefined;
+  serverOption?: readonly ByteString[] | undefined;
+  setUpstream?: boolean | undefined;
+  shallowExclude?: readonly ByteString[] | undefined;
+  shallowSince?: ByteString | undefined;
+  showForcedUpdates?: boolean | undefined;
+  tags?: boolean | undefined;
+  unshallow?: boolean | undefined;
+  updateHeadOk?: boolean | undefined;
+  updateShallow?: boolean | undefined;
+  uploadPack?: ByteString | undefined;
+  verbose?: number | undefined;
+  writeCommitGraph?: boolean | undefined;
+  writeFetchHead?: boolean | undefined;
+  filter?: ByteString | false | undefined;
+  recurseSubmodules?: Recursion | undefined;
+  submodulePrefix?: ByteString | undefined;
+  autoMaintenance?: boolean | undefined;
+  /** The text for reflogs. */
+  action?: ByteString | undefined;
+}
+
+/** Whether a name is a remote, or one of the older files for one. */
+export function isKnownRemote(context: Context, name: ByteString): boolean {
+  return readRemote(context.repo, name).configured;
+}
+
+/** Remotes of a group (`remotes.<name>`), or `undefined` when it is none. */
+export function remoteGroup(context: Context, name: ByteString): ByteString[] | undefined {
+  const values = context.config.all(`remotes.${name}`);
+  return values.length === 0
+    ? undefined
+    : values.flatMap((value) => value.split(/[ \t\n]+/).filter((word) => word !== ""));
+}
+
+/** Fetches; `names` are a remote and refspecs, or several remotes. Returns the exit code. */
+export async function fetchRefs(
+  context: Context,
+  names: readonly ByteString[],
+  options: FetchOptions,
+): Promise<number> {
+  if (options.negotiateOnly) return await negotiateOnly(context, names[0], options);
+  const code = await fetchWithSubmodules(
+    context,
+    options,
+    () => fetchWith(context, options, names),
+  );
+  if (
+    (options.autoMaintenance ?? context.config.bool("maintenance.auto", true)) && !options.dryRun
+  ) {
+    await nested(context, [
+      "maintenance",
+      "run",
+      "--auto",
+      ...asArguments({ quiet: options.quiet }),
+    ]);
+    context.reopen();
+  }
+  return code;
+}
+
+/** Prints the commits that both sides have of some tips, and fetches nothing. */
+async function negotiateOnly(
+  context: Context,
+  name: ByteString | undefined,
+  options: FetchOptions,
+): Promise<number> {
+  const tips = negotiationTips(context, options);
+  if (tips === undefined) die("--negotiate-only needs one or more --negotiation-tip=*");
+  const remote = readRemote(context.repo, name ?? defaultRemoteName(context.repo));
+  const url = remote.urls[0];
+  if (url === undefined) die("no remote repository given");
+  const transport = connect(context, url, {
+    program: options.uploadPack ?? remote.uploadPack,
+    open: options.open,
+  });
+  try {
+    const session = await FetchSession.open(transport, {
+      version: protocolVersion(context),
+      serverOptions: options.serverOption ?? [],
+    });
+    const common = await session.negotiate(context.repo, { wants: [], haveTips: tips });
+    await session.close();
+    for (const id of common) context.out(`${id}\n`);
+    return 0;
+  } catch (error) {
+    await transport.close();
+    throw error;
+  }
+}
+
+async function fetchWith(
+  context: Context,
+  options: FetchOptions,
+  [...rest]: readonly ByteString[],
+): Promise<number> {
+  const { repo } = context;
+  if (options.deepen !== undefined) {
+    if (Number(options.deepen) < 0) die("negative depth in --deepen is not supported");
+    if (options.depth !== undefined) {
+      die("options '--deepen' and '--depth' cannot be used together");
+    }
+  }
+  if (options.unshallow) {
+    if (options.depth !== undefined) {
+      die("options '--depth' and '--unshallow' cannot be used together");
+    }
+    if (stat(`${repo.paths.commonDir}/shallow`) === undefined) {
+      die("--unshallow on a complete repository does not make sense");
+    }
+  }
+  const depth = options.depth;
+  if (depth !== undefined && !(/^\d+$/.test(depth) && Number(depth) > 0)) {
+    die(`depth ${depth} is not a positive number`);
+  }
+  const output = context.config.get("fetch.output");
+  if (output !== undefined && !/^(?:full|compact)$/i.test(output)) {
+    die(`invalid value for 'fetch.output': '${output}'`);
+  }
+  const action = context.env.get("GIT_REFLOG_ACTION") ??
+    options.action ?? "fetch";
+  if (options.all) {
+    if (rest.length === 1) die("fetch --all does not take a repository argument");
+    if (rest.length > 1) die("fetch --all does not make sense with refspecs");
+    const names = remoteNames(repo).filter((name) => !readRemote(repo, name).skipDefault);
+    return await fetchSeveral(context, options, names, action);
+  }
+  if (rest.length === 0) {
+    const name = defaultRemoteName(repo);
+    // Without any remote there is nothing to fetch, and that is no error.
+    if (!readRemote(repo, name).configured && !/[/:]/.test(name)) {
+      return await fetchSeveral(context, options, [], action);
+    }
+    return await fetchOne(context, options, name, [], action, options.append === true);
+  }
+  if (options.multiple) {
+    const names = rest.flatMap((name) => {
+      const group = remoteGroup(context, name);
+      if (group !== undefined) return group;
+      if (!isKnownRemote(context, name)) die(`no such remote or remote group: ${name}`);
+      return [name];
+    });
+    return await fetchSeveral(context, options, names, action);
+  }
+  const name = rest.shift()!;
+  const group = remoteGroup(context, name);
+  if (group !== undefined && !isKnownRemote(context, name)) {
+    if (group.length > 1 || rest.length === 0) {
+      if (rest.length > 0) die("fetching a group and specifying refspecs does not make sense");
+      return await fetchSeveral(context, options, group, action);
+    }
+  }
+
+  return await fetchOne(context, options, name, rest, action, options.append === true);
+}
+
+async function fetchOne(
+  context: Context,
+  options: FetchOptions,
+  name: ByteString,
+  refspecs: readonly ByteString[],
+  action: ByteString,
+  append: boolean,
+): Promise<number> {
+  if (name === "") {
+    die(
+      "no remote repository specified.  Please, specify either a URL or a\nremote name from which new revisions should be fetched.",
+    );
+  }
+  const remote = readRemote(context.repo, name);
+  return await new FetchRun(context, options, action, append).one(remote, refspecs);
+}
+
+async function fetchSeveral(
+  context: Context,
+  options: FetchOptions,
+  names: readonly ByteString[],
+  action: ByteString,
+): Promise<number> {
+  const quiet = options.quiet === true;
+  let code = 0;
+  const { gitDir } = context.repo.paths;
+  if (!options.append && !options.dryRun && options.writeFetchHead !== false) {
+    Deno.writeFileSync(nativePath(`${gitDir}/FETCH_HEAD`), new Uint8Array(0));
+  }
+  for (const name of names) {
+    if (!quiet) {
+      context.out(`Fetching ${name}\n`);
+      context.flush();
+    }
+    try {
+      const one = await fetchOne(context, options, name, [], action, true);
+      if (one !== 0) {
+        context.err(`error: could not fetch ${name}\n`);
+        code = 1;
+      }
+    } catch (error) {
+      const text = error instanceof Exit ? error.text : `fatal: ${(error as Error).message}\n`;
+      if (!(error instanceof Exit) && !(error instanceof GitError)) throw error;
+      context.err(`${text}error: could not fetch ${name}\n`);
+      code = 1;
+    }
+  }
+  return code;
+}

@@ -1,0 +1,190 @@
+/**
+ * Creating a repository by the settings and the environment.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { isDirectory, makeDirectories, nativePath, realPath, stat } from "../_files.ts";
+import { commonDirectory } from "../_git_directory.ts";
+import { currentProcess } from "../_process.ts";
+import { type Context, currentDirectory, die } from "./context.ts";
+import { type Config, expandHome } from "../config.ts";
+import { hashAlgorithm, SHA1 } from "../objects/hash_algorithm.ts";
+import { isRefName } from "../ref_name.ts";
+import { absolutePath, initRepository, loadConfig, readGitFile } from "../repository.ts";
+
+/** The options of git-init, by their long names. One that is left out follows the settings. */
+export interface InitRequest {
+  bare?: boolean | undefined;
+  initialBranch?: ByteString | undefined;
+  objectFormat?: ByteString | undefined;
+  quiet?: boolean | undefined;
+  refFormat?: ByteString | undefined;
+  separateGitDir?: ByteString | undefined;
+  shared?: ByteString | boolean | undefined;
+  template?: ByteString | undefined;
+}
+
+/** The template directory by option, variable or setting; "" for none. */
+export function templateOf(
+  context: Context,
+  given: ByteString | undefined,
+  config: Config,
+): ByteString | undefined {
+  const template = given ?? context.env.get("GIT_TEMPLATE_DIR") ?? config.get("init.templatedir");
+  if (!template) return template;
+  const path = absolutePath(context.fileArgument(expandHome(template, context.env.get("HOME"))));
+  if (isDirectory(path)) return path;
+  context.warn(`templates not found in ${template}`);
+  return "";
+}
+
+/** The configured name of a new repository's branch. */
+export function defaultBranchOf(context: Context, config: Config): ByteString | undefined {
+  return context.env.get("GIT_TEST_DEFAULT_INITIAL_BRANCH_NAME") ||
+    config.get("init.defaultbranch");
+}
+
+/** Makes a repository, by default in the current directory; returns the exit code. */
+export function init(
+  context: Context,
+  directory: ByteString | undefined,
+  options: InitRequest,
+): number {
+  const refFormat = options.refFormat ?? "files";
+  if (refFormat !== "files" && refFormat !== "reftable") {
+    die(`unknown ref storage format '${refFormat}'`);
+  }
+  const bareRequested = options.bare || context.global.bare === true;
+  if (options.separateGitDir !== undefined && bareRequested) {
+    die("options '--separate-git-dir' and '--bare' cannot be used together");
+  }
+
+  let target = currentDirectory();
+  if (directory !== undefined) {
+    target = absolutePath(directory);
+    try {
+      makeDirectories(target);
+    } catch {
+      die(`cannot mkdir ${directory}`);
+    }
+    currentProcess().chdir(nativePath(target));
+    target = currentDirectory();
+  }
+  const defaultBranch = defaultBranchOf(context, initConfig(context));
+  if (defaultBranch !== undefined && options.initialBranch === undefined) {
+    if (!isRefName(`refs/heads/${defaultBranch}`)) {
+      die(`invalid branch name: init.defaultBranch = ${defaultBranch}`);
+    }
+  }
+  const gitDirEnv = context.global.bare === true && directory === undefined
+    ? undefined
+    : context.env.get("GIT_DIR");
+  const workTreeEnv = context.env.get("GIT_WORK_TREE");
+  if (workTreeEnv !== undefined && gitDirEnv === undefined) {
+    die(
+      `GIT_WORK_TREE (or --work-tree=<directory>) not allowed without specifying GIT_DIR (or --git-dir=<directory>)`,
+    );
+  }
+  if (workTreeEnv !== undefined && bareRequested) {
+    die(
+      `GIT_WORK_TREE (or --work-tree=<directory>) not allowed without specifying GIT_DIR (or --git-dir=<directory>)`,
+    );
+  }
+  const formatText = options.objectFormat ?? context.env.get("GIT_DEFAULT_HASH");
+  let algorithm;
+  if (formatText !== undefined && formatText !== "") {
+    algorithm = hashAlgorithm(formatText);
+    if (algorithm === undefined) die(`unknown hash algorithm '${formatText}'`);
+    if (options.objectFormat === undefined && algorithm === SHA1) algorithm = undefined;
+  }
+  if (options.separateGitDir !== undefined && gitDirEnv === undefined) {
+    const common = linkedCommonDirectory(target);
+    if (common !== undefined) {
+      // The whole repository moves, not the part that belongs to this worktree.
+      if (!common.endsWith("/.git")) {
+        die("--separate-git-dir incompatible with bare repository");
+      }
+      target = common.slice(0, -5);
+    }
+  }
+  let bare = bareRequested;
+  let gitDir: ByteString | undefined;
+  let workTree: ByteString | undefined;
+  if (gitDirEnv !== undefined && !bareRequested) {
+    gitDir = absolutePath(gitDirEnv);
+    if (workTreeEnv !== undefined) workTree = realPath(absolutePath(workTreeEnv));
+    else if (!gitDir.endsWith("/.git")) bare = guessBare(gitDirEnv);
+  } else if (gitDirEnv !== undefined && bareRequested && directory === undefined) {
+    gitDir = absolutePath(gitDirEnv);
+  }
+  if (bare && options.separateGitDir !== undefined) {
+    die("--separate-git-dir incompatible with bare repository");
+  }
+  const template = templateOf(context, options.template, initConfig(context));
+  const existing = gitDir ?? (bare ? target : `${target}/.git`);
+  const knownHead = stat(`${existing}/HEAD`) !== undefined;
+  if (knownHead && options.initialBranch !== undefined) {
+    context.warn(`re-init: ignored --initial-branch=${options.initialBranch}`);
+  }
+  if (
+    !knownHead && options.initialBranch === undefined &&
+    defaultBranch === undefined && !options.quiet
+  ) {
+    const colored = initConfig(context).get("color.advice") === "always";
+    const hint = (text: ByteString): void =>
+      context.err(colored ? text.replace(/^.+$/gm, "\x1b[33m$&\x1b[m") : text);
+    hint(
+      "hint: Using 'master' as the name for the initial branch. This default branch name\n" +
+        "hint: is subject to change. To configure the initial branch name to use in all\n" +
+        "hint: of your new repositories, which will suppress this warning, call:\nhint: \n" +
+        "hint: \tgit config --global init.defaultBranch <name>\nhint: \n" +
+        "hint: Names commonly chosen instead of 'master' are 'main', 'trunk' and\n" +
+        "hint: 'development'. The just-created branch can be renamed via this command:\nhint: \n" +
+        "hint: \tgit branch -m <name>\n",
+    );
+  }
+  const shared = options.shared ?? initConfig(context).get("core.sharedrepository");
+  const result = initRepository(bare ? (gitDir ?? target) : target, {
+    environment: context.env,
+    overrides: context.global.overrides,
+    bare,
+    initialBranch: options.initialBranch ?? defaultBranch,
+    algorithm,
+    refFormat,
+    template,
+    gitDir: bare ? undefined : gitDir,
+    workTree,
+    separateGitDir: options.separateGitDir === undefined
+      ? undefined
+      : context.fileArgument(options.separateGitDir!),
+    shared: shared === true ? "group" : typeof shared === "string" ? shared : undefined,
+  });
+  if (!options.quiet) {
+    const word = result.existed ? "Reinitialized existing" : "Initialized empty";
+    const share = shared === undefined ? "" : " shared";
+    context.out(`${word}${share} Git repository in ${result.gitDir}/\n`);
+  }
+  result.repository.close();
+  return 0;
+}
+
+/** The common directory of a linked worktree; `undefined` for anything else. */
+function linkedCommonDirectory(workTree: ByteString): ByteString | undefined {
+  if (!stat(`${workTree}/.git`)?.isFile) return undefined;
+  const gitDir = readGitFile(`${workTree}/.git`)!;
+  const common = commonDirectory(gitDir);
+  return common === gitDir ? undefined : common;
+}
+
+function guessBare(gitDir: ByteString): boolean {
+  if (gitDir === ".") return true;
+  if (absolutePath(gitDir) === currentDirectory()) return true;
+  if (gitDir === ".git" || gitDir.endsWith("/.git")) return false;
+  return true;
+}
+
+function initConfig(context: Context): Context["config"] {
+  // The repository is about to be made: only the user's own settings count.
+  return loadConfig({ environment: context.env, overrides: context.global.overrides });
+}

@@ -1,0 +1,443 @@
+/**
+ * Pushing to a remote.
+ *
+ * @module
+ */
+import { type ByteString, encodeText } from "../_bytes.ts";
+import { GitError } from "../errors.ts";
+import { usesOwnLfs } from "../lfs/pointer.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { parseRefspec, prettyRef, type Refspec } from "../refspec.ts";
+import type { Repository } from "../repository.ts";
+import { FetchSession } from "../transport/fetch_pack.ts";
+import {
+  anonymousUrl,
+  defaultPushRemoteName,
+  defaultRemoteName,
+  readRemote,
+  type Remote,
+} from "../transport/remote.ts";
+import { type PushReport, PushSession } from "../transport/send_pack.ts";
+import { connect, type Exchange, remoteMessages } from "./_connect.ts";
+import { installTracking } from "./_create_branch.ts";
+import { pushLfs } from "./_lfs.ts";
+import {
+  applyLeases,
+  defaultRefspecs,
+  headSource,
+  judge,
+  type Lease,
+  type LocalRef,
+  mapped,
+  Matcher,
+  missingTags,
+  pruneRemote,
+  type PushRef,
+  trackingName,
+} from "./_push_plan.ts";
+import { advise, statusLine, summaryWidth } from "./_push_report.ts";
+import { pushSubmodules, type Recursion } from "./_recurse.ts";
+import { type Context, die, Exit } from "./context.ts";
+
+/** The options of git-push, by their long names. One that is left out follows the settings. */
+export interface PushRequest extends Exchange {
+  all?: boolean | undefined;
+  atomic?: boolean | undefined;
+  delete?: boolean | undefined;
+  dryRun?: boolean | undefined;
+  followTags?: boolean | undefined;
+  force?: boolean | undefined;
+  forceIfIncludes?: boolean | undefined;
+  mirror?: boolean | undefined;
+  noVerify?: boolean | undefined;
+  porcelain?: boolean | undefined;
+  prune?: boolean | undefined;
+  pushOption?: readonly ByteString[] | undefined;
+  quiet?: boolean | undefined;
+  repo?: ByteString | undefined;
+  setUpstream?: boolean | undefined;
+  tags?: boolean | undefined;
+  thin?: boolean | undefined;
+  verbose?: number | undefined;
+  recurseSubmodules?: Recursion | undefined;
+  receivePack?: ByteString | undefined;
+  forceWithLease?: readonly (ByteString | boolean)[] | undefined;
+  /** Whether LFS objects are uploaded. Default true. */
+  lfs?: boolean | undefined;
+  /** Sees what is to become of each ref, before anything is sent. */
+  onPlan?: ((refs: readonly PushRef[]) => void) | undefined;
+  /** Sees the response of the remote. */
+  onReport?: ((report: PushReport) => void) | undefined;
+}
+
+/** What both sides have, asked of the serving side of fetch (`push.negotiate`). */
+async function negotiated(
+  context: Context,
+  { url, remote, options }: PushRun,
+  sending: readonly PushRef[],
+): Promise<ObjectId[]> {
+  const transport = connect(context, url, {
+    command: "push",
+    program: remote.uploadPack,
+    open: options.open,
+  });
+  try {
+    const session = await FetchSession.open(transport, { version: 2 });
+    const haveTips = sending.map((ref) => ref.newId).filter((id) =>
+      id !== context.repo.algorithm.zero
+    );
+    const common = await session.negotiate(context.repo, { wants: [], haveTips });
+    await session.close();
+    return common;
+  } catch (error) {
+    await transport.close();
+    if (!(error instanceof GitError)) throw error;
+    context.warn(`push negotiation failed; proceeding anyway with push`);
+    return [];
+  }
+}
+
+/** Pushes; `names` are a remote and refspecs, all optional. Returns the exit code. */
+export async function pushRefs(
+  context: Context,
+  names: readonly ByteString[],
+  options: PushRequest,
+): Promise<number> {
+  const { repo } = context;
+  if (options.delete && (options.all || options.mirror || options.tags)) {
+    die("options '--delete' and '--all' cannot be used together".replace(
+      "'--all'",
+      options.all ? "'--all'" : options.mirror ? "'--mirror'" : "'--tags'",
+    ));
+  }
+  const [first, ...rest] = names;
+  if (options.delete && rest.length === 0) die("--delete doesn't make sense without any refs");
+  const name = first ?? options.repo ?? defaultPushRemoteName(repo);
+  const remote = readRemote(repo, name);
+  if (first === undefined && options.repo === undefined && !remote.configured) {
+    const known = repo.config.subsections("remote").length > 0 || name !== "origin";
+    if (!known || !remote.configured) {
+      if (name === "origin" || name === "") {
+        die(
+          "No configured push destination.\nEither specify the URL from the command-line or configure a remote repository using\n\n    git remote add <name> <url>\n\nand then push using the remote name\n\n    git push <name>\n",
+        );
+      }
+    }
+  }
+  if (name === "") die(`bad repository ''`);
+  const mirror = options.mirror || (remote.mirror && rest.length === 0 && !options.all);
+  if (options.all) {
+    if (options.tags) die("options '--all' and '--tags' cannot be used together");
+    if (rest.length > 0) die("--all can't be combined with refspecs");
+  }
+  if (options.mirror) {
+    if (options.tags) die("options '--mirror' and '--tags' cannot be used together");
+    if (rest.length > 0) die("--mirror can't be combined with refspecs");
+  }
+  if (options.all && options.mirror) {
+    die("options '--all' and '--mirror' cannot be used together");
+  }
+  if ((options.pushOption ?? []).some((option) => option.includes("\n"))) {
+    die("push options must not have new line characters");
+  }
+  const local = localRefs(repo);
+  const texts: ByteString[] = [];
+  let setUpstream = options.setUpstream === true;
+  if (options.tags) texts.push("refs/tags/*");
+  for (let i = 0; i < rest.length; i++) {
+    const text = rest[i]!;
+    if (text === "tag") {
+      const tag = rest[++i];
+      if (tag === undefined) die("tag shorthand without <tag>");
+      texts.push(options.delete ? `:refs/tags/${tag}` : `refs/tags/${tag}:refs/tags/${tag}`);
+    } else if (options.delete) {
+      if (text.includes(":") || text === "") die("--delete only accepts plain target ref names");
+      texts.push(`:${text}`);
+    } else if (!text.includes(":") && !text.startsWith("^")) {
+      texts.push(mapped(context, remote, local, text));
+    } else texts.push(text);
+  }
+  if (texts.length === 0 && !options.all && !mirror) {
+    if (remote.push.length === 0) {
+      const chosen = defaultRefspecs(context, remote, defaultRemoteName(repo));
+      texts.push(...chosen.refspecs);
+      setUpstream ||= chosen.setUpstream;
+    }
+  }
+  let refspecs = texts.map((text) => parseRefspec(text, "push"));
+  if (refspecs.length === 0 && !options.all && !mirror) refspecs = [...remote.push];
+  if (options.all) refspecs = [parseRefspec("refs/heads/*", "push")];
+  if (mirror) refspecs = [parseRefspec("refs/*", "push")];
+  return await pushRefspecs(context, remote, refspecs, { ...options, mirror, setUpstream });
+}
+
+function localRefs(repository: Repository): LocalRef[] {
+  const head = repository.head();
+  const refs = repository.refs.list().filter((ref) => !ref.broken);
+  return head === undefined ? refs : [...refs, { name: "HEAD", id: head }];
+}
+
+/** Pushes exactly some refspecs to each address of a remote; returns the exit code. */
+export async function pushRefspecs(
+  context: Context,
+  remote: Remote,
+  refspecs: Refspec[],
+  options: PushRequest,
+): Promise<number> {
+  const { repo } = context;
+  const { mirror = false, setUpstream = false } = options;
+  const local = localRefs(repo);
+  const follow = options.followTags ?? context.config.bool("push.followtags", false) ?? false;
+  const leases: Lease[] = [];
+  let everywhere = false;
+  for (const value of options.forceWithLease ?? []) {
+    if (value === false) {
+      leases.length = 0;
+      everywhere = false;
+    } else if (value === true) everywhere = true;
+    else if (typeof value === "string") {
+      const colon = value.indexOf(":");
+      const expectText = colon < 0 ? undefined : value.slice(colon + 1);
+      let expect: ObjectId | undefined;
+      if (expectText !== undefined) {
+        expect = expectText === "" ? repo.algorithm.zero : context.tryRevision(expectText);
+        if (expect === undefined) {
+          throw new Exit(129, `error: cannot parse expected object name '${expectText}'\n`);
+        }
+      }
+      leases.push({ name: colon < 0 ? value : value.slice(0, colon), expect });
+    }
+  }
+  const ifIncludes = options.forceIfIncludes ??
+    context.config.bool("push.useforceifincludes", false) ?? false;
+  let code = 0;
+  for (const url of remote.pushUrls) {
+    const one = await pushTo(context, {
+      options,
+      remote,
+      url,
+      refspecs,
+      local,
+      mirror,
+      follow,
+      leases,
+      everywhere,
+      ifIncludes,
+      setUpstream,
+    });
+    code ||= one;
+  }
+  return code;
+}
+
+interface PushRun {
+  options: PushRequest;
+  remote: Remote;
+  url: ByteString;
+  refspecs: Refspec[];
+  local: LocalRef[];
+  mirror: boolean;
+  follow: boolean;
+  leases: Lease[];
+  everywhere: boolean;
+  ifIncludes: boolean;
+  setUpstream: boolean;
+}
+
+async function pushTo(context: Context, push: PushRun): Promise<number> {
+  const { options, remote, url, refspecs, local } = push;
+  const { repo } = context;
+  const zero = repo.algorithm.zero;
+  const shownUrl = anonymousUrl(url);
+  const quiet = options.quiet === true;
+  const porcelain = options.porcelain === true;
+  if (options.verbose) context.err(`Pushing to ${shownUrl}\n`);
+  const failed = (): number => {
+    context.err(`error: failed to push some refs to '${shownUrl}'\n`);
+    return 1;
+  };
+  const transport = connect(context, url, {
+    command: "push",
+    program: options.receivePack ?? remote.receivePack,
+    open: options.open,
+  });
+  const messages = remoteMessages(context);
+  try {
+    const session = await PushSession.open(transport);
+    const matcher = new Matcher(context, local, session.refs);
+    const explicit = refspecs.filter((one) => !one.pattern && !one.matching && !one.negative);
+    for (const refspec of explicit) {
+      matcher.explicit(refspec.source === "HEAD" ? headSource(context, refspec) : refspec);
+    }
+    if (matcher.errors.length > 0) {
+      for (const text of matcher.errors) context.err(`error: ${text}\n`);
+      await session.close();
+      return failed();
+    }
+    matcher.patterns(refspecs, false);
+    if (push.follow) missingTags(context, matcher, local);
+    if (options.prune) pruneRemote(context, matcher, refspecs, local);
+    const refs = [...matcher.refs.values()];
+    if (push.mirror) {
+      for (const ref of refs) {
+        if (!ref.matched) {
+          ref.matched = true;
+          ref.newId = zero;
+        }
+      }
+    }
+    const chosen = refs.filter((ref) => ref.matched);
+    applyLeases(context, remote, chosen, push.leases, push.everywhere, push.ifIncludes);
+    judge(context, chosen, push.mirror, options.force || push.mirror);
+    if (!session.capabilities.has("delete-refs")) {
+      for (const ref of chosen) if (ref.newId === zero) ref.status = "no-delete";
+    }
+    options.onPlan?.(chosen);
+    if (!options.noVerify) {
+      const lines = chosen.filter((ref) =>
+        !["non-fast-forward", "stale", "remote-updated", "uptodate"].includes(ref.status)
+      ).map((ref) =>
+        `${ref.newId === zero ? "(delete)" : ref.source} ${ref.newId} ${ref.name} ${ref.oldId}\n`
+      );
+      if (context.runHook("pre-push", [remote.name, url], { input: lines.join("") }) !== 0) {
+        await session.close();
+        return failed();
+      }
+    }
+    if (session.refs.length === 0 && chosen.length === 0) {
+      context.err(
+        "No refs in common and none specified; doing nothing.\nPerhaps you should specify a branch.\n",
+      );
+      await session.close();
+      return failed();
+    }
+    const rejected = (ref: PushRef): boolean => ref.status !== "ok" && ref.status !== "uptodate";
+    if (options.atomic && chosen.some(rejected)) {
+      for (const ref of chosen) if (ref.status === "ok") ref.status = "atomic";
+    }
+    const sending = chosen.filter((ref) => ref.status === "ok");
+    const pushOptions = options.pushOption?.length
+      ? options.pushOption
+      : context.config.all("push.pushoption");
+    const tips = sending.map((ref) => ref.newId).filter((id) => id !== zero);
+    const known = refs.map((ref) => ref.oldId).filter((id) => repo.objects.hasLocally(id));
+    await pushSubmodules(context, options, tips, known);
+    if (sending.length > 0 && !options.dryRun) {
+      if (options.lfs !== false && usesOwnLfs(context.config)) {
+        await pushLfs(context, remote.name, url, tips, known);
+      }
+      const report = await session.push(repo, sending, {
+        atomic: options.atomic === true,
+        thin: options.thin !== false,
+        ...(context.config.bool("push.negotiate", false)
+          ? { common: await negotiated(context, push, sending) }
+          : {}),
+        pushOptions,
+        ...options.transfer,
+        quiet,
+        remoteMessage: messages.write,
+      });
+      messages.end();
+      options.onReport?.(report);
+      if (report.reported) {
+        if (report.unpack !== "ok") context.err(`error: remote unpack failed: ${report.unpack}\n`);
+        for (const ref of sending) {
+          if (!report.refs.has(ref.name)) ref.status = "no-report";
+          else if (report.refs.get(ref.name) !== undefined) {
+            ref.status = "remote-rejected";
+            ref.message = report.refs.get(ref.name);
+          }
+        }
+      }
+    }
+    await session.close();
+    finishPush(context, push, chosen, shownUrl);
+    const bad = chosen.some(rejected);
+    if (!options.dryRun) updateTracking(context, remote, chosen);
+    if (porcelain) context.out("Done\n");
+    else if (!quiet && !bad && sending.length === 0) context.err("Everything up-to-date\n");
+    if (bad) {
+      failed();
+      advise(context, chosen);
+      return 1;
+    }
+    return 0;
+  } catch (error) {
+    messages.end();
+    await transport.close();
+    throw error;
+  }
+}
+
+function finishPush(
+  context: Context,
+  push: PushRun,
+  refs: readonly PushRef[],
+  url: ByteString,
+): void {
+  const { options, remote } = push;
+  const porcelain = options.porcelain === true;
+  const verbose = (options.verbose ?? 0) > 0;
+  const width = summaryWidth(context, refs);
+  let shown = false;
+  const show = (ref: PushRef): void => {
+    const line = statusLine(context, ref, porcelain, width);
+    const head = shown ? "" : `To ${url}\n`;
+    shown = true;
+    if (porcelain) context.out(head + line);
+    else context.err(head + line);
+  };
+  const quiet = options.quiet === true;
+  if (verbose || porcelain) {
+    for (const ref of refs) if (ref.status === "uptodate") show(ref);
+  }
+  for (const ref of refs) if (ref.status === "ok" && (!quiet || porcelain)) show(ref);
+  for (const ref of refs) if (ref.status !== "ok" && ref.status !== "uptodate") show(ref);
+  if (push.setUpstream) {
+    const zero = context.repo.algorithm.zero;
+    for (const ref of refs) {
+      if ((ref.status !== "ok" && ref.status !== "uptodate") || ref.newId === zero) continue;
+      if (ref.source === undefined) continue;
+      const source = context.repo.refs.resolve(ref.source)?.target ?? ref.source;
+      if (!source.startsWith("refs/heads/") || !ref.name.startsWith("refs/heads/")) continue;
+      const branch = source.slice(11);
+      if (options.dryRun) {
+        if (!quiet) {
+          context.out(
+            `Would set upstream of '${branch}' to '${ref.name.slice(11)}' of '${remote.name}'\n`,
+          );
+        }
+        continue;
+      }
+      installTracking(context, branch, remote.name, [ref.name], true);
+      if (!quiet) {
+        const tracking = trackingName(remote, ref.name);
+        context.out(
+          `branch '${branch}' set up to track '${
+            tracking === undefined ? ref.name : prettyRef(tracking)
+          }'.\n`,
+        );
+      }
+    }
+  }
+}
+
+function updateTracking(context: Context, remote: Remote, refs: readonly PushRef[]): void {
+  const { repo } = context;
+  const zero = repo.algorithm.zero;
+  for (const ref of refs) {
+    if (ref.status !== "ok" && ref.status !== "uptodate") continue;
+    const tracking = trackingName(remote, ref.name);
+    if (tracking === undefined) continue;
+    try {
+      if (ref.newId === zero) {
+        if (repo.refs.exists(tracking)) repo.refs.update({ name: tracking, newId: zero });
+      } else if (repo.refs.id(tracking) !== ref.newId) {
+        repo.refs.update({ name: tracking, newId: ref.newId, message: "update by push" });
+      }
+    } catch (error) {
+      if (!(error instanceof GitError)) throw error;
+      context.err(`error: ${encodeText(error.message)}\n`);
+    }
+  }
+}

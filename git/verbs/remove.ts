@@ -1,0 +1,120 @@
+/**
+ * Removing files from the index and the worktree.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { lstat } from "../_files.ts";
+import { type Context, die, Exit } from "./context.ts";
+import { headTree } from "./_head_tree.ts";
+import { reportOutsideSparse, sparseLimit } from "./_stage.ts";
+import { isGitlinkMode, MODE_GITLINK } from "../objects/objects.ts";
+import { flattenTree, refreshIndex } from "../status.ts";
+import { removeSubmodule, submoduleHasChanges } from "../submodules.ts";
+import { removeWorktreeFile } from "../worktree.ts";
+import { makePathspec } from "./_revisions.ts";
+
+/** The options of git-rm, by their long names. One that is left out follows the settings. */
+export interface RemoveOptions {
+  cached?: boolean | undefined;
+  dryRun?: boolean | undefined;
+  force?: boolean | undefined;
+  ignoreUnmatch?: boolean | undefined;
+  quiet?: boolean | undefined;
+  recursive?: boolean | undefined;
+  sparse?: boolean | undefined;
+}
+
+/** Removes what matches some pathspecs from the index and the worktree; returns the exit code. */
+export function remove(
+  context: Context,
+  paths: readonly ByteString[],
+  options: RemoveOptions,
+): number {
+  const { repo } = context;
+  if (!options.cached) context.needWorkTree();
+
+  if (paths.length === 0) die("No pathspec was given. Which files should I remove?");
+  using lock = repo.lockIndex();
+  const index = repo.readIndex();
+  const spec = makePathspec(context, paths);
+  const matching = index.entries.filter(({ path, mode }) =>
+    spec.matches(path, isGitlinkMode(mode))
+  );
+  const chosen = [...new Set(matching.map(({ path }) => path))].filter(
+    sparseLimit(context, index, options.sparse),
+  );
+  if (chosen.length === 0 && matching.length > 0) return reportOutsideSparse(context, paths);
+  for (const path of paths) {
+    const full = context.pathArgument(path).replace(/\/$/, "");
+    if (spec.unmatched().includes(path)) {
+      if (!options.ignoreUnmatch) die(`pathspec '${path}' did not match any files`);
+    } else if (
+      !options.recursive && !index.hasPath(full) && (full === "" || index.hasDirectory(full)) &&
+      !/[*?[]/.test(path)
+    ) {
+      die(`not removing '${path}' recursively without -r`);
+    }
+  }
+  if (!options.force) {
+    const head = flattenTree(repo, headTree(context));
+    const state = refreshIndex(repo, index);
+    const both: string[] = [], staged: string[] = [], local: string[] = [];
+    for (const path of chosen) {
+      const entry = index.get(path);
+      if (entry === undefined) continue;
+      const info = lstat(repo.worktreePath(path));
+      if (info === undefined) continue;
+      const localChange = state.get(path) === "modified" || state.get(path) === "type" ||
+        (isGitlinkMode(entry.mode) && submoduleHasChanges(repo, index, path));
+      const known = head.get(path);
+      const stagedChange = known === undefined || known.id !== entry.id ||
+        known.mode !== entry.mode;
+      if (localChange && stagedChange) {
+        if (!(options.cached && entry.intentToAdd)) both.push(path);
+      } else if (!options.cached) {
+        if (stagedChange) staged.push(path);
+        if (localChange) local.push(path);
+      }
+    }
+    const advice = context.config.bool("advice.rmhints", true);
+    let text = "";
+    const report = (list: string[], one: string, many: string, hint: string): void => {
+      if (list.length === 0) return;
+      text += `error: ${list.length === 1 ? one : many}\n${
+        list.map((path) => `    ${path}\n`).join("")
+      }${advice ? `${hint}\n` : ""}`;
+    };
+    report(
+      both,
+      "the following file has staged content different from both the\nfile and the HEAD:",
+      "the following files have staged content different from both the\nfile and the HEAD:",
+      "(use -f to force removal)",
+    );
+    report(
+      staged,
+      "the following file has changes staged in the index:",
+      "the following files have changes staged in the index:",
+      "(use --cached to keep the file, or -f to force removal)",
+    );
+    report(
+      local,
+      "the following file has local modifications:",
+      "the following files have local modifications:",
+      "(use --cached to keep the file, or -f to force removal)",
+    );
+    if (text !== "") throw new Exit(1, text);
+  }
+  for (const path of chosen) {
+    if (!options.quiet) context.out(`rm '${path}'\n`);
+    if (options.dryRun) continue;
+    if (!options.cached && index.get(path)?.mode === MODE_GITLINK) {
+      removeSubmodule(repo, index, path);
+    }
+    index.remove(path);
+    if (!options.cached) removeWorktreeFile(repo, path, context.prefix);
+  }
+  if (options.dryRun) lock.rollback();
+  else repo.writeIndex(index, lock);
+  return 0;
+}

@@ -1,0 +1,169 @@
+/**
+ * Resetting `HEAD`, the index and the worktree.
+ *
+ * @module
+ */
+import { type ByteString, joinLines } from "../_bytes.ts";
+import { exists } from "../_files.ts";
+import { type GitIndex, makeEntry } from "../index_file.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { ensureSafePath } from "../safe_path.ts";
+import { sparseFilterOf } from "../sparse_checkout.ts";
+import { diffIndexWorktree, flattenTree, writeIndexTree } from "../status.ts";
+import { makePathspec } from "./_revisions.ts";
+import { SwitchError, switchTree } from "../worktree.ts";
+import { intendedEntry } from "./_add_path.ts";
+import { type Context, die, Exit, refuse } from "./context.ts";
+import { treeArgument } from "./_head_tree.ts";
+import { finishAutostash } from "./_autostash.ts";
+import { removeBranchState } from "./_merge_state.ts";
+import { setOrigHead } from "./_record_commit.ts";
+import { followSubmodules, type Recursion } from "./_recurse.ts";
+import { describeDetached } from "./_switch_messages.ts";
+
+/** How much a reset changes; see git-reset. */
+export type ResetMode = "soft" | "mixed" | "hard" | "merge" | "keep";
+
+interface ResetOptions {
+  quiet?: boolean;
+  /** Keep new files as to be added. */
+  intentToAdd?: boolean;
+  /** Default true. */
+  refresh?: boolean;
+}
+
+/** Makes some paths of an index as a tree has them; unchanged entries keep what they know. */
+export function resetEntries(
+  context: Context,
+  index: GitIndex,
+  tree: ObjectId,
+  wanted: (path: ByteString) => boolean,
+  intentToAdd = false,
+): void {
+  const files = flattenTree(context.repo, tree);
+  const includes = sparseFilterOf(context.repo);
+  const entries = index.entries.filter(({ path }) => !wanted(path));
+  for (const { path, mode, stage } of intentToAdd ? index.entries : []) {
+    if (stage === 0 && wanted(path) && !files.has(path)) {
+      entries.push(intendedEntry(context, path, mode));
+    }
+  }
+  for (const [path, { mode, id }] of files) {
+    if (!wanted(path)) continue;
+    ensureSafePath(path, mode);
+    const known = index.get(path);
+    const skipWorktree = known?.skipWorktree ?? includes?.(path) === false;
+    entries.push(
+      known?.id === id && known.mode === mode && !known.intentToAdd
+        ? known
+        : { ...makeEntry(path, mode, id), skipWorktree },
+    );
+  }
+  index.replaceAll(entries);
+  // A file that stayed may be where a directory has come back.
+  index.filter(({ path, stage }) => stage > 0 || wanted(path) || !index.hasDirectory(path));
+}
+
+/** Makes paths of the index as a tree has them; no paths are all. */
+export function resetPaths(
+  context: Context,
+  tree: ObjectId,
+  paths: readonly ByteString[],
+  options: ResetOptions,
+): void {
+  const spec = makePathspec(context, paths);
+  context.repo.updateIndex((index) => {
+    resetEntries(context, index, tree, (path) => spec.matches(path), options.intentToAdd);
+    if (spec.empty) {
+      index.resolveUndo.clear();
+      writeIndexTree(context.repo, index, { dry: true });
+    }
+    const pairs = options.refresh === false ? [] : diffIndexWorktree(context.repo, index);
+    if (options.quiet || pairs.length === 0) return;
+    context.out(
+      `Unstaged changes after reset:\n${
+        joinLines(pairs.map((pair) => `${pair.status}\t${pair.new.path}`))
+      }`,
+    );
+  });
+}
+
+/** What stands in the way of a change of the worktree, in the words of plumbing. */
+export function obstacles({ conflicts }: SwitchError): ByteString {
+  return joinLines([
+    ...conflicts.changed.map((path) => `error: Entry '${path}' not uptodate. Cannot merge.`),
+    ...conflicts.untracked.map((path) =>
+      `error: Untracked working tree file '${path}' would be overwritten by merge.`
+    ),
+  ]);
+}
+
+/** Moves the current branch to a revision. */
+export function resetTo(
+  context: Context,
+  mode: ResetMode,
+  name: ByteString = "HEAD",
+  options: ResetOptions = { quiet: true },
+): void {
+  const { repo } = context;
+  const head = repo.head();
+  const target = name === "HEAD"
+    ? head
+    : context.tryCommit(name) ?? refuse("not_found", `Could not parse object '${name}'.`);
+  const tree = context.treeOf(target);
+  if (
+    (mode === "soft" || mode === "keep") &&
+    (exists(context.gitPath("MERGE_HEAD")) || repo.readIndex().unmerged)
+  ) die(`Cannot do a ${mode} reset in the middle of a merge.`);
+  if (mode === "mixed") resetPaths(context, tree, [], options);
+  else if (mode !== "soft") {
+    repo.updateIndex((index) => {
+      try {
+        switchTree(repo, index, mode === "keep" ? context.treeOf(head) : undefined, tree, {
+          force: mode === "hard",
+          discardIndex: mode === "merge",
+        });
+      } catch (error) {
+        if (!(error instanceof SwitchError)) throw error;
+        throw new Exit(
+          128,
+          `${obstacles(error)}fatal: Could not reset index file to revision '${name}'.\n`,
+          error,
+        );
+      }
+      if (mode === "keep") resetEntries(context, index, tree, () => true);
+      index.resolveUndo.clear();
+      writeIndexTree(repo, index, { dry: true });
+    });
+  }
+  if (target !== undefined) {
+    setOrigHead(context, head);
+    repo.refs.update({
+      name: "HEAD",
+      newId: target,
+      message: `${context.env.get("GIT_REFLOG_ACTION") ?? "reset"}: moving to ${name}`,
+    });
+    if (mode === "hard" && !options.quiet) {
+      context.out(`HEAD is now at ${describeDetached(context, target)}\n`);
+    }
+  }
+  removeBranchState(context);
+  finishAutostash(context, false);
+}
+
+/** Resets some paths or, without any, the current branch; returns the exit code. */
+export async function reset(
+  context: Context,
+  mode: ResetMode,
+  name: ByteString,
+  paths: readonly ByteString[],
+  options: ResetOptions & { recurseSubmodules?: Recursion },
+): Promise<number> {
+  if (mode === "mixed" && context.repo.bare) die("mixed reset is not allowed in a bare repository");
+  if (mode !== "soft") context.needWorkTree();
+  if (paths.length === 0) resetTo(context, mode, name, options);
+  else if (mode === "mixed") resetPaths(context, treeArgument(context, name), paths, options);
+  else die(`Cannot do ${mode} reset with paths.`);
+  if (mode === "soft" || mode === "mixed") return 0;
+  return await followSubmodules(context, options.recurseSubmodules, mode === "hard");
+}

@@ -1,0 +1,165 @@
+/**
+ * Restoring files from the index or from a revision.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { type Context, Exit } from "./context.ts";
+import { treeArgument } from "./_head_tree.ts";
+import { conflictStyle } from "./_merge_settings.ts";
+import { followSubmodules, type Recursion } from "./_recurse.ts";
+import { mergeFile } from "../diff/merge_file.ts";
+import { type GitIndex, makeEntry, unmergedPaths, unresolve } from "../index_file.ts";
+import { readBlob } from "../objects/object_store.ts";
+import { isGitlinkMode } from "../objects/objects.ts";
+import type { Pathspec } from "../pathspec.ts";
+import { flattenTree, WorktreeComparer } from "../status.ts";
+import { checkoutFile, removeWorktreeFile, type TreeFile } from "../worktree.ts";
+import { prepareCheckout } from "../worktree_content.ts";
+import { makePathspec, refuseUnmatched } from "./_revisions.ts";
+
+/** Where files go. */
+export interface RestoreRequest {
+  /** The revision to take them from. Default: the index. */
+  source: ByteString | undefined;
+  staged?: boolean;
+  worktree: boolean;
+  /** Whether files stay that the source lacks. */
+  overlay?: boolean;
+  ignoreUnmerged?: boolean;
+  /** The side that unmerged files are taken from. */
+  side?: "ours" | "theirs" | undefined;
+  /** Writes unmerged files with conflict markers of this style. */
+  merge?: ReturnType<typeof conflictStyle> | undefined;
+  ignoreSkipWorktreeBits?: boolean;
+  quiet?: boolean;
+  recurseSubmodules?: Recursion;
+  /** Whether to say how many were written. */
+  counts?: boolean;
+}
+
+/** The stages of an unmerged file, merged again with conflict markers. */
+export function mergeStages(
+  context: Context,
+  index: GitIndex,
+  path: ByteString,
+  style = conflictStyle(context),
+): Uint8Array {
+  const [base, ours, theirs] = [1, 2, 3].map((stage) => {
+    const entry = index.get(path, stage);
+    return entry === undefined ? new Uint8Array() : readBlob(context.repo.objects, entry.id);
+  });
+  return mergeFile(base!, ours!, theirs!, {
+    style,
+    labels: { base: "base", ours: "ours", theirs: "theirs" },
+  }).data;
+}
+
+/** What each unmerged path becomes in the worktree; mode 0 for nothing. */
+function unmergedFiles(
+  context: Context,
+  index: GitIndex,
+  paths: ByteString[],
+  request: RestoreRequest,
+): TreeFile[] {
+  const { side } = request;
+  const files: TreeFile[] = [];
+  let errors = "";
+  for (const path of paths) {
+    const entry = index.get(path, side === "theirs" ? 3 : 2);
+    if (side !== undefined) {
+      if (entry || !request.overlay) files.push(entry ?? { path, mode: 0, id: "" });
+      else errors += `error: path '${path}' does not have ${side.slice(0, -1)} version\n`;
+    } else if (request.merge) {
+      if (entry && index.get(path, 3)) {
+        files.push({
+          ...entry,
+          id: context.repo.objects.write("blob", mergeStages(context, index, path, request.merge)),
+        });
+      } else errors += `error: path '${path}' does not have all necessary versions\n`;
+    } else if (!request.ignoreUnmerged) errors += `error: path '${path}' is unmerged\n`;
+    else if (!request.quiet) context.warn(`path '${path}' is unmerged`);
+  }
+  if (errors !== "") throw new Exit(1, errors);
+  return files;
+}
+
+function chooseFiles(
+  context: Context,
+  index: GitIndex,
+  spec: Pathspec,
+  request: RestoreRequest,
+): TreeFile[] {
+  const wanted = ({ path, mode }: TreeFile) =>
+    (request.ignoreSkipWorktreeBits || !index.get(path)?.skipWorktree) &&
+    spec.matches(path, isGitlinkMode(mode));
+  if (request.source !== undefined) {
+    const tree = flattenTree(context.repo, treeArgument(context, request.source));
+    const gone = request.overlay
+      ? []
+      : index.entries.filter(({ path }) => !tree.has(path)).map(({ path }) => ({
+        path,
+        mode: 0,
+        id: "",
+      }));
+    return gone.concat(Array.from(tree, ([path, file]) => ({ path, ...file }))).filter(wanted);
+  }
+  if (request.merge) unresolve(index, (path) => spec.matches(path));
+  return unmergedFiles(
+    context,
+    index,
+    unmergedPaths(index).filter((path) => spec.matches(path)),
+    request,
+  ).concat(index.entries.filter((entry) => entry.stage === 0 && wanted(entry)));
+}
+
+/** Restores what matches some pathspecs; returns the exit code. */
+export async function restore(
+  context: Context,
+  paths: readonly ByteString[],
+  request: RestoreRequest,
+): Promise<number> {
+  context.needWorkTree();
+  const { repo } = context;
+  const { source, staged, worktree } = request;
+  let count = 0, recreated = 0;
+  repo.updateIndex((index) => {
+    const spec = makePathspec(context, paths);
+    const files = chooseFiles(context, index, spec, request);
+    refuseUnmatched(spec);
+    const comparer = new WorktreeComparer(repo, index);
+    if (worktree) prepareCheckout(repo, files.filter(({ mode }) => mode !== 0));
+    for (const { path, mode, id } of files) {
+      if (mode === 0) {
+        if (worktree) removeWorktreeFile(repo, path, context.prefix);
+        if (staged) index.remove(path);
+        continue;
+      }
+      const known = index.get(path);
+      const same = known?.id === id && known.mode === mode;
+      if (
+        same &&
+        (!worktree ||
+          comparer.state({ ...known, assumeValid: false, skipWorktree: false }) === "clean")
+      ) continue;
+      const entry = worktree ? checkoutFile(repo, path, mode, id) : makeEntry(path, mode, id);
+      if (same) known.stat = entry.stat;
+      else if (staged) index.add(entry);
+      if (source === undefined && known === undefined && request.merge) recreated++;
+      else count++;
+    }
+  });
+  if (request.counts && recreated > 0) {
+    context.err(`Recreated ${recreated} merge conflict${recreated === 1 ? "" : "s"}\n`);
+  }
+  if (request.counts && (count > 0 || recreated === 0)) {
+    context.err(
+      `Updated ${count} path${count === 1 ? "" : "s"} from ${
+        source === undefined ? "the index" : context.abbrev(treeArgument(context, source))
+      }\n`,
+    );
+  }
+  const head = repo.head() ?? repo.algorithm.zero;
+  return context.runHook("post-checkout", [head, head, "0"]) ||
+    (worktree ? await followSubmodules(context, request.recurseSubmodules, true, paths) : 0);
+}

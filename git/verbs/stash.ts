@@ -1,0 +1,253 @@
+/**
+ * Putting local changes away and bringing them back.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { lstat } from "../_files.ts";
+import {
+  applyStash,
+  hasLocalChanges,
+  makeStash,
+  type StashOutcome,
+  storeStash,
+  treePaths,
+} from "./_stash_commit.ts";
+import { type Context, Exit } from "./context.ts";
+import { resetPaths } from "./reset.ts";
+import { commitLinks } from "../merge_base.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { peelTo, readCommit } from "../objects/object_store.ts";
+import type { Pathspec } from "../pathspec.ts";
+import { flattenTree, listUntracked } from "../status.ts";
+import { checkoutFile, removeWorktreeFile, switchTree } from "../worktree.ts";
+import { makePathspec } from "./_revisions.ts";
+import { showStatus } from "./status.ts";
+
+/** The options of git-stash, by their long names. One that is left out follows the settings. */
+export interface StashOptions {
+  all?: boolean | undefined;
+  includeUntracked?: boolean | undefined;
+  quiet?: boolean | undefined;
+  keepIndex?: boolean | undefined;
+  message?: ByteString | undefined;
+  /** Chooses the part to put away. Default: everything. */
+  choose?: (() => StashPart) | undefined;
+}
+
+/** The ref whose reflog is the list of stashes. */
+export const STASH_REF = "refs/stash";
+
+interface NamedStash {
+  readonly id: ObjectId;
+  /** What it was called. */
+  readonly name: ByteString;
+  /** Its place in the log; `undefined` for a commit given otherwise. */
+  readonly index: number | undefined;
+}
+
+/** The stash that a name or number means; by default the newest. */
+export function findStash(context: Context, text: ByteString | undefined): NamedStash {
+  const { repo } = context;
+  let name = text ?? `${STASH_REF}@{0}`;
+  if (text === undefined && !repo.refs.exists(STASH_REF)) {
+    throw new Exit(1, "No stash entries found.\n");
+  }
+  if (/^\d+$/.test(name)) name = `${STASH_REF}@{${name}}`;
+  const match = /^(?:refs\/)?stash(?:@\{(\d+)\})?$/.exec(name);
+  let id: ObjectId | undefined;
+  let index: number | undefined;
+  if (match !== null) {
+    index = Number(match[1] ?? 0);
+    const entries = repo.refs.readLog(STASH_REF) ?? [];
+    id = entries.at(-1 - index)?.newId;
+    if (id === undefined) {
+      throw new Exit(
+        1,
+        entries.length === 0
+          ? "No stash entries found.\n"
+          : `error: ${text ?? name} is not a valid reference\n`,
+      );
+    }
+  } else id = context.tryRevision(name);
+  if (id === undefined) throw new Exit(1, `error: ${text} is not a valid reference\n`);
+  const commit = peelTo(repo.objects, id, "commit");
+  if (commit === undefined || readCommit(repo.objects, commit).parents.length < 2) {
+    throw new Exit(1, `error: '${text}' is not a stash-like commit\n`);
+  }
+  return { id: commit, name, index };
+}
+
+/** A part of the local changes. */
+export interface StashPart {
+  /** The tree that it makes of `HEAD`. */
+  tree: ObjectId;
+  /** Takes it out of the worktree; returns whether that worked. */
+  remove(): boolean;
+}
+
+/** Puts the changes of some paths, or of all, away; returns whether there were any. */
+export function pushStash(
+  context: Context,
+  paths: readonly ByteString[],
+  options: StashOptions,
+): boolean {
+  context.needWorkTree();
+  const { repo } = context;
+  const quiet = options.quiet === true;
+
+  const all = options.all === true, includeUntracked = options.includeUntracked || all;
+  let spec: Pathspec | undefined;
+  if (paths.length > 0) spec = makePathspec(context, paths);
+  const head = repo.head();
+  if (head === undefined) throw new Exit(1, "You do not have the initial commit yet\n");
+  const index = repo.readIndex();
+  let untracked: ByteString[] = [];
+  if (includeUntracked) {
+    const found = listUntracked(repo, index, { collapse: false, ignored: all });
+    untracked = found.untracked.concat(all ? found.ignored : []).filter((path) =>
+      !path.endsWith("/") && (spec === undefined || spec.matches(path))
+    );
+  }
+  if (spec !== undefined && !includeUntracked) {
+    for (const path of paths) {
+      const one = makePathspec(context, [path]);
+      if (!index.entries.some((entry) => one.matches(entry.path))) {
+        throw new Exit(
+          1,
+          `error: pathspec ':(,prefix:0)${path}' did not match any file(s) known to git\nDid you forget to 'git add'?\n`,
+        );
+      }
+    }
+  }
+  const part = options.choose && hasLocalChanges(repo, spec) ? options.choose() : undefined;
+  const made = makeStash(context, options.message, { untracked, spec, tree: part?.tree });
+  if (made === undefined) {
+    if (repo.readIndex().unmerged) {
+      throw new Exit(1, "error: could not write index\n");
+    }
+    if (!quiet) context.out("No local changes to save\n");
+    return false;
+  }
+  storeStash(context, made.id, made.message);
+  if (!quiet) context.out(`Saved working directory and index state ${made.message}\n`);
+  // What was saved goes from the worktree.
+  if (part !== undefined) {
+    if (!part.remove()) {
+      throw new Exit(1, "Cannot remove worktree changes\n");
+    }
+    if (!options.keepIndex) {
+      resetPaths(context, context.treeOf(head), paths, { quiet: true });
+    }
+    return true;
+  }
+  const keep = options.keepIndex === true;
+  const headTree = commitLinks(repo.objects, head).tree;
+  const indexTree = commitLinks(repo.objects, commitLinks(repo.objects, made.id).parents[1]!).tree;
+  for (const path of untracked) removeWorktreeFile(repo, path);
+  const lock = repo.lockIndex();
+  try {
+    if (spec === undefined) {
+      switchTree(repo, index, undefined, keep ? indexTree : headTree, { force: true });
+    } else {
+      const target = new Map(sortedFiles(context, keep ? indexTree : headTree));
+      const touched = new Set([...index.entries.map((entry) => entry.path), ...target.keys()]);
+      for (const path of touched) {
+        if (!spec.matches(path)) continue;
+        const want = target.get(path);
+        if (want === undefined) {
+          index.remove(path);
+          if (lstat(repo.worktreePath(path)) !== undefined) removeWorktreeFile(repo, path);
+        } else index.add(checkoutFile(repo, path, want.mode, want.id));
+      }
+    }
+    repo.writeIndex(index, lock);
+  } finally {
+    lock.rollback();
+  }
+  return true;
+}
+
+/** The files of a tree, sorted by path. */
+export function sortedFiles(
+  context: Context,
+  tree: ObjectId,
+): [ByteString, { mode: number; id: ObjectId }][] {
+  return [...flattenTree(context.repo, tree)].sort(([a], [b]) => (a < b ? -1 : 1));
+}
+
+/** Applies a stash and drops it, unless there are conflicts; returns the exit code. */
+export function popStash(
+  context: Context,
+  stash: NamedStash,
+  { index = false, quiet = false },
+): number {
+  if (stash.index === undefined) {
+    throw new Exit(1, `error: '${stash.name}' is not a stash reference\n`);
+  }
+  if (unstash(context, stash, { index, quiet }) === "applied") {
+    return dropStash(context, stash, quiet);
+  }
+  context.err("The stash entry is kept in case you need it again.\n");
+  return 1;
+}
+
+/** Applies a stash with its untracked files; `index` restores what was staged. */
+export function unstash(
+  context: Context,
+  stash: NamedStash,
+  { index = false, quiet = false },
+): StashOutcome {
+  const { repo } = context;
+  context.needWorkTree();
+  const untracked = commitLinks(repo.objects, stash.id).parents[2];
+  if (untracked !== undefined) {
+    const list = treePaths(repo, commitLinks(repo.objects, untracked).tree);
+    const there = list.filter((path) => lstat(repo.worktreePath(path)) !== undefined);
+    if (there.length > 0) {
+      context.err(
+        `${
+          there.map((path) => `${path} already exists, no checkout\n`).join("")
+        }error: could not restore untracked files from stash\n`,
+      );
+      return "refused";
+    }
+  }
+  const outcome = applyStash(context, stash.id, { index, quiet });
+  if (outcome === "refused") return outcome;
+  if (untracked !== undefined) {
+    for (
+      const [path, { mode, id }] of sortedFiles(context, commitLinks(repo.objects, untracked).tree)
+    ) {
+      checkoutFile(repo, path, mode, id);
+    }
+  }
+  if (!quiet) {
+    context.reopen();
+    showStatus(context);
+  }
+  return outcome;
+}
+
+/** Takes a stash off the list; returns the exit code. */
+export function dropStash(context: Context, stash: NamedStash, quiet: boolean): number {
+  const { refs } = context.repo;
+  if (stash.index === undefined) {
+    throw new Exit(1, `error: '${stash.name}' is not a stash reference\n`);
+  }
+  const entries = refs.readLog(STASH_REF) ?? [];
+  const at = entries.length - 1 - stash.index;
+  const kept = entries.filter((_, i) => i !== at);
+  // The chain of old and new ids stays closed.
+  const next = kept[at];
+  if (next !== undefined) {
+    kept[at] = { ...next, oldId: kept[at - 1]?.newId ?? context.repo.algorithm.zero };
+  }
+  if (kept.length === 0) refs.update({ name: STASH_REF, newId: context.repo.algorithm.zero });
+  else {
+    refs.writeLog(STASH_REF, kept);
+    refs.update({ name: STASH_REF, newId: kept.at(-1)!.newId, skipReflog: true });
+  }
+  if (!quiet) context.out(`Dropped ${stash.name} (${stash.id})\n`);
+  return 0;
+}

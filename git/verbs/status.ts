@@ -1,0 +1,378 @@
+/**
+ * The status report in its long, short and porcelain formats.
+ *
+ * @module
+ */
+import type { ByteString } from "../_bytes.ts";
+import { lstat } from "../_files.ts";
+import type { ColumnLayout } from "../columns.ts";
+import { type Context, die } from "./context.ts";
+import { headTree } from "./_head_tree.ts";
+import { commentCharacter } from "./_message.ts";
+import {
+  aheadBehind,
+  collectStatus,
+  longStatus,
+  renamesSetting,
+  type StatusInfo,
+  statusPaint,
+  UNMERGED_CODES,
+} from "./_status_text.ts";
+import { showVerbose } from "./_verbose_status.ts";
+import { percent } from "../diff/diff_format.ts";
+import type { DiffPair } from "../diff/tree_diff.ts";
+import type { GitIndex } from "../index_file.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { quotePath, relativeToPrefix } from "../quote.ts";
+import { shortenRef } from "../ref_filter.ts";
+import type { Repository } from "../repository.ts";
+import { trackingRef } from "../revision.ts";
+import { hasRacyEntries, worktreeMode } from "../status.ts";
+import { columnLayout } from "./_column_layout.ts";
+
+/** The options of git-status, by their long names. One that is left out follows the settings. */
+export interface StatusReportOptions {
+  aheadBehind?: boolean | undefined;
+  branch?: boolean | undefined;
+  findRenames?: ByteString | boolean | undefined;
+  ignoreSubmodules?: ByteString | boolean | undefined;
+  ignored?: ByteString | boolean | undefined;
+  long?: boolean | undefined;
+  noRenames?: boolean | undefined;
+  null?: boolean | undefined;
+  porcelain?: ByteString | boolean | undefined;
+  short?: boolean | undefined;
+  showStash?: boolean | undefined;
+  untrackedFiles?: ByteString | boolean | undefined;
+  verbose?: number | undefined;
+  column?: readonly (ByteString | boolean)[] | undefined;
+}
+
+/** What is shown, and how. */
+export interface StatusSettings {
+  format: "long" | "short" | "v1" | "v2";
+  branch: boolean;
+  untracked: "no" | "normal" | "all";
+  ignored: boolean;
+  renames: boolean;
+  paths: ByteString[];
+  ignoreSubmodules: ByteString | undefined;
+  verbose: number;
+  aheadBehind: boolean;
+  showStash: boolean;
+  nul: boolean;
+  columns: ColumnLayout | undefined;
+}
+
+/** Reads the options that `status` and `commit` share. `deferred`: the user's defaults count. */
+export function statusSettings(
+  context: Context,
+  options: StatusReportOptions,
+  deferred: boolean,
+): StatusSettings {
+  const { config } = context;
+  const porcelain = options.porcelain;
+  let format: StatusSettings["format"] = "long";
+  if (options.short) format = "short";
+  else if (options.porcelain !== undefined && porcelain !== false) {
+    if (typeof porcelain === "string" && !/^(v1|1|v2|2)$/.test(porcelain)) {
+      die(`unsupported porcelain version '${porcelain}'`);
+    }
+    format = porcelain === "v2" || porcelain === "2" ? "v2" : "v1";
+  } else if (options.null) {
+    if (options.long) die("options '--long' and '-z' cannot be used together");
+    format = "v1";
+  } else if (
+    deferred && options.long === undefined && options.short !== false &&
+    config.bool("status.short", false)
+  ) format = "short";
+  if (options.long) format = "long";
+  const human = format === "long" || format === "short";
+  const branch = options.branch !== undefined
+    ? options.branch === true
+    : human && !options.null && config.bool("status.branch", false);
+  let untracked: StatusSettings["untracked"];
+  const configured = options.untrackedFiles ??
+    config.get("status.showuntrackedfiles") ?? "normal";
+  if (configured === true || configured === "all") untracked = "all";
+  else if (configured === "no" || configured === false || configured === "false") untracked = "no";
+  else if (configured === "normal" || configured === "true") untracked = "normal";
+  else die(`Invalid untracked files mode '${configured}'`);
+  const ignoredMode = options.ignored;
+  if (
+    typeof ignoredMode === "string" && !/^(traditional|no|matching)$/.test(ignoredMode)
+  ) die(`Invalid ignored mode '${ignoredMode}'`);
+  const columns = deferred && format === "long"
+    ? columnLayout(context, "status", options.column)
+    : undefined;
+  return {
+    format,
+    branch,
+    untracked,
+    ignored: ignoredMode !== undefined && ignoredMode !== false && ignoredMode !== "no",
+    renames: options.noRenames !== undefined
+      ? !options.noRenames
+      : options.findRenames !== undefined
+      ? true
+      : renamesSetting(context),
+    paths: [],
+    ignoreSubmodules: options.ignoreSubmodules === true
+      ? "all"
+      : options.ignoreSubmodules || undefined,
+    verbose: options.verbose ?? 0,
+    aheadBehind: options.aheadBehind !== undefined
+      ? options.aheadBehind === true
+      : human && !options.null
+      ? config.bool("status.aheadbehind", true)
+      : true,
+    showStash: options.showStash !== undefined
+      ? options.showStash === true
+      : format === "long" && config.bool("status.showstash", false),
+    nul: options.null === true,
+    columns: columns?.active ? columns.layout : undefined,
+  };
+}
+
+/** Reports the state of some paths, or of all, and refreshes the index. */
+export function showStatus(
+  context: Context,
+  paths: ByteString[] = [],
+  options: StatusReportOptions = {},
+): void {
+  context.needWorkTree();
+  const { repo } = context;
+  const settings = { ...statusSettings(context, options, true), paths };
+  const index = repo.readIndex();
+  const info = statusInfo(context, index, headTree(context), settings);
+  if ((index.changed || hasRacyEntries(index)) && context.env.get("GIT_OPTIONAL_LOCKS") !== "0") {
+    try {
+      repo.writeIndex(index, repo.lockIndex());
+    } catch { /* Another process is writing: the refresh can wait. */ }
+  }
+  printStatus(context, index, info, settings, {});
+}
+
+/** Collects what {@linkcode printStatus} shows. */
+export function statusInfo(
+  context: Context,
+  index: GitIndex,
+  tree: ObjectId | undefined,
+  settings: StatusSettings,
+): StatusInfo {
+  const { untracked, ignored, paths, renames, ignoreSubmodules } = settings;
+  return collectStatus(context, index, tree, {
+    untracked: ignored && untracked === "no" ? "normal" : untracked,
+    ignored,
+    paths,
+    renames,
+    ignoreSubmodules,
+  });
+}
+
+/** Shows the state in any of the formats. */
+export function printStatus(
+  context: Context,
+  index: GitIndex,
+  info: StatusInfo,
+  settings: StatusSettings,
+  commit: { committing?: boolean; amend?: boolean },
+): void {
+  const { repo, config } = context;
+  const { format, branch } = settings;
+  const quoteHigh = config.bool("core.quotepath", true);
+  const relative = format === "v1" || format === "v2"
+    ? false
+    : config.bool("status.relativepaths", true);
+  const shown = (path: ByteString): ByteString => {
+    if (settings.nul) return path;
+    const text = relative ? relativeToPrefix(path, context.prefix) : path;
+    const quoted = quotePath(text, quoteHigh);
+    return format === "v2"
+      ? quoted
+      : quoted.startsWith('"') || !text.includes(" ")
+      ? quoted
+      : `"${text}"`;
+  };
+  const end = settings.nul ? "\0" : "\n";
+  const paint = format === "long" || format === "short" ? statusPaint(context) : undefined;
+  if (format === "long") {
+    const { text } = longStatus(context, info, {
+      ...commit,
+      ...(paint === undefined ? {} : { paint }),
+      columns: settings.columns,
+      ignoreSubmodules: settings.ignoreSubmodules,
+      ...(config.bool("status.displaycommentprefix", false)
+        ? { comment: commentCharacter(context) }
+        : {}),
+      untrackedShown: settings.untracked !== "no",
+      ignoredShown: settings.ignored,
+      aheadBehind: settings.aheadBehind,
+    });
+    context.out(text);
+    if (settings.showStash) {
+      const n = repo.refs.readLog("refs/stash")?.length ?? 0;
+      if (n > 0) context.out(`Your stash currently has ${n} entr${n === 1 ? "y" : "ies"}\n`);
+    }
+    if (settings.verbose > 0) showVerbose(context, index, settings.verbose, commit.amend ?? false);
+    return;
+  }
+  const head = repo.headBranch();
+  const headId = repo.head();
+  const color = (slot: string, text: ByteString): ByteString => paint?.(slot, text) ?? text;
+  printBranchHeader(format, branch, context, headId, end, head, repo, settings, color);
+  const rows = new Map<
+    ByteString,
+    { x: string; y: string; staged?: DiffPair; unstaged?: DiffPair }
+  >();
+  for (const pair of info.staged) {
+    rows.set(pair.new.path, { x: pair.status, y: format === "v2" ? "." : " ", staged: pair });
+  }
+  for (const pair of info.unstaged) {
+    const row = rows.get(pair.new.path);
+    if (row === undefined) {
+      rows.set(pair.new.path, { x: format === "v2" ? "." : " ", y: pair.status, unstaged: pair });
+    } else {
+      row.y = pair.status;
+      row.unstaged = pair;
+    }
+  }
+  const unmergedPaths = new Map(info.unmerged.map(({ path, stages }) => [path, stages]));
+  const paths = [...new Set([...rows.keys(), ...unmergedPaths.keys()])].sort();
+  const octal = (mode: number): string => mode.toString(8).padStart(6, "0");
+  const zero = repo.algorithm.zero;
+  const late: string[] = [];
+  for (const path of paths) {
+    const stages = unmergedPaths.get(path);
+    if (stages !== undefined) {
+      if (format === "v2") {
+        const entries = index.stages(path);
+        const at = (n: number): { mode: number; id: string } =>
+          entries.find((entry) => entry.stage === n) ?? { mode: 0, id: zero };
+        const onDisk = lstat(repo.worktreePath(path));
+        const mode = onDisk === undefined ? 0 : worktreeMode(onDisk, undefined, true);
+        late.push(
+          `u ${UNMERGED_CODES[stages]} N... ${octal(at(1).mode)} ${octal(at(2).mode)} ${
+            octal(at(3).mode)
+          } ${octal(mode)} ${at(1).id} ${at(2).id} ${at(3).id} ${shown(path)}${end}`,
+        );
+      } else context.out(`${color("unmerged", UNMERGED_CODES[stages]!)} ${shown(path)}${end}`);
+      continue;
+    }
+    const row = rows.get(path)!;
+    const renamed = row.x === "R" || row.x === "C";
+    if (format !== "v2") {
+      const x = row.x === " " ? " " : color("added", row.x);
+      const y = row.y === " " ? " " : color("changed", row.y);
+      if (renamed) {
+        context.out(
+          settings.nul
+            ? `${x}${y} ${path}\0${row.staged!.old.path}\0`
+            : `${x}${y} ${shown(row.staged!.old.path)} -> ${shown(path)}\n`,
+        );
+      } else context.out(`${x}${y} ${shown(path)}${end}`);
+      continue;
+    }
+    const entry = index.get(path);
+    const headMode = row.staged?.old.mode ?? entry?.mode ?? 0,
+      headOid = row.staged === undefined
+        ? entry?.id ?? zero
+        : row.staged.old.mode === 0
+        ? zero
+        : row.staged.old.id;
+    const indexMode = entry === undefined || entry.intentToAdd ? 0 : entry.mode,
+      indexOid = entry === undefined || entry.intentToAdd ? zero : entry.id;
+    const workMode = row.unstaged === undefined ? indexMode : row.unstaged.new.mode;
+    const sub = (indexMode & 0o170000) === 0o160000 ? "SC.." : "N...";
+    const headModeShown = entry?.intentToAdd ? 0 : headMode,
+      headOidShown = entry?.intentToAdd ? zero : headOid;
+    if (renamed) {
+      const score = percent(row.staged!.score);
+      context.out(
+        `2 ${row.x}${row.y} ${sub} ${octal(headMode)} ${octal(indexMode)} ${
+          octal(workMode)
+        } ${headOid} ${indexOid} ${row.x}${score} ${shown(path)}${settings.nul ? "\0" : "\t"}${
+          shown(row.staged!.old.path)
+        }${end}`,
+      );
+    } else {context.out(
+        `1 ${row.x}${row.y} ${sub} ${octal(headModeShown)} ${octal(indexMode)} ${
+          octal(workMode)
+        } ${headOidShown} ${indexOid} ${shown(path)}${end}`,
+      );}
+  }
+  for (const line of late) context.out(line);
+  for (const path of info.untracked) {
+    context.out(`${format === "v2" ? "?" : color("untracked", "??")} ${shown(path)}${end}`);
+  }
+  for (const path of info.ignored) {
+    context.out(`${format === "v2" ? "!" : color("untracked", "!!")} ${shown(path)}${end}`);
+  }
+}
+
+function printBranchHeader(
+  format: string,
+  branch: boolean,
+  context: Context,
+  headId: string | undefined,
+  end: string,
+  head: string | undefined,
+  repo: Repository,
+  settings: StatusSettings,
+  color: (slot: string, text: ByteString) => ByteString,
+) {
+  if (format === "v2") {
+    if (branch) {
+      context.out(
+        `# branch.oid ${headId ?? "(initial)"}${end}# branch.head ${
+          head === undefined ? "(detached)" : head.replace(/^refs\/heads\//, "")
+        }${end}`,
+      );
+      const short = head?.replace(/^refs\/heads\//, "");
+      const upstream = short === undefined ? undefined : trackingRef(repo, short);
+      if (upstream !== undefined && headId !== undefined) {
+        context.out(`# branch.upstream ${shortenRef(repo, upstream, false)}${end}`);
+        const theirs = repo.refs.id(upstream);
+        if (theirs !== undefined) {
+          if (settings.aheadBehind) {
+            const [a, b] = aheadBehind(context, headId, theirs);
+            context.out(`# branch.ab +${a} -${b}${end}`);
+          } else {context.out(
+              headId === theirs ? `# branch.ab +0 -0${end}` : `# branch.ab +? -?${end}`,
+            );}
+        }
+      } else if (upstream !== undefined) {
+        context.out(`# branch.upstream ${shortenRef(repo, upstream, false)}${end}`);
+      }
+    }
+    if (settings.showStash) {
+      const n = repo.refs.readLog("refs/stash")?.length ?? 0;
+      if (n > 0) context.out(`# stash ${n}${end}`);
+    }
+  } else if (branch) {
+    if (head === undefined) context.out(`## ${color("nobranch", "HEAD (no branch)")}${end}`);
+    else {
+      const short = head.replace(/^refs\/heads\//, "");
+      const upstream = trackingRef(repo, short);
+      let text = `## ${headId === undefined ? "No commits yet on " : ""}${
+        color("localbranch", short)
+      }`;
+      if (upstream !== undefined) {
+        text += `...${color("remotebranch", shortenRef(repo, upstream, false))}`;
+        const theirs = repo.refs.id(upstream);
+        if (theirs === undefined) text += " [gone]";
+        else if (headId !== undefined && theirs !== headId) {
+          if (!settings.aheadBehind) text += " [different]";
+          else {
+            const [a, b] = aheadBehind(context, headId, theirs);
+            const parts = [
+              ...(a > 0 ? [`ahead ${color("localbranch", String(a))}`] : []),
+              ...(b > 0 ? [`behind ${color("remotebranch", String(b))}`] : []),
+            ];
+            if (parts.length > 0) text += ` [${parts.join(", ")}]`;
+          }
+        }
+      }
+      context.out(text + end);
+    }
+  }
+}

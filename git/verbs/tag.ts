@@ -1,0 +1,189 @@
+/**
+ * Creating and deleting tags.
+ *
+ * @module
+ */
+import { type ByteString, fromByteString, toByteString } from "../_bytes.ts";
+import { nativePath, readFileIfAny, writeFile } from "../_files.ts";
+import { type Context, die, Exit } from "./context.ts";
+import { cleanupMessage, commentCharacter } from "./_message.ts";
+import { signText } from "./_signing.ts";
+import { formatDate } from "../date.ts";
+import type { ObjectId } from "../objects/hash_algorithm.ts";
+import { readCommit } from "../objects/object_store.ts";
+import { formatTag, isObjectType, parseSignature } from "../objects/objects.ts";
+import { subjectOf } from "../pretty.ts";
+import { isRefName } from "../ref_name.ts";
+
+/** The options of git-tag, by their long names. One that is left out follows the settings. */
+export interface TagOptions {
+  annotate?: boolean | undefined;
+  cleanup?: ByteString | undefined;
+  createReflog?: boolean | undefined;
+  edit?: boolean | undefined;
+  file?: ByteString | undefined;
+  force?: boolean | undefined;
+  localUser?: ByteString | undefined;
+  message?: readonly ByteString[] | undefined;
+  sign?: boolean | undefined;
+}
+
+/** Deletes tags; returns the exit code. */
+export function deleteTags(context: Context, names: ByteString[]): number {
+  const { repo } = context;
+  let failed = 0;
+  for (const name of names) {
+    const id = repo.refs.id(`refs/tags/${name}`);
+    if (id === undefined) {
+      failed = context.error(`tag '${name}' not found.`);
+      continue;
+    }
+    repo.refs.update({ name: `refs/tags/${name}`, newId: repo.algorithm.zero, noDeref: true });
+    context.out(`Deleted tag '${name}' (was ${context.abbrev(id)})\n`);
+  }
+  return failed;
+}
+
+function reflogMessage(context: Context, id: ObjectId): ByteString {
+  const { objects } = context.repo;
+  const type = objects.describe(id)?.type;
+  const what = (): ByteString => {
+    if (type !== "commit") return `${type === "tag" ? "other tag" : type ?? "unknown"} object`;
+    const commit = readCommit(objects, id);
+    const { time } = parseSignature(commit.committer);
+    return `${subjectOf(commit.message)}, ${formatDate(time, "+0000", { type: "short" })}`;
+  };
+  const action = context.env.get("GIT_REFLOG_ACTION") ?? `tag: tagging ${context.abbrev(id)}`;
+  return `${action} (${what()})`;
+}
+
+/** Tags a revision; returns the exit code. */
+export function makeTag(
+  context: Context,
+  name: ByteString,
+  target: ByteString,
+  options: TagOptions,
+): number {
+  const { repo } = context;
+  const messages = options.message ?? [];
+  const file = options.file;
+  if (messages.length > 0 && file !== undefined) {
+    die("options '-F' and '-m' cannot be used together");
+  }
+  let given: ByteString | undefined;
+  if (messages.length > 0) given = `${messages.join("\n\n")}\n`;
+  else if (file !== undefined) {
+    given = toByteString(
+      file === "-" ? context.readStdin() : readFileIfAny(context.fileArgument(file)) ??
+        die(`could not open or read '${file}': No such file or directory`),
+    );
+  }
+
+  const id = context.tryRevision(target);
+  if (id === undefined) die(`Failed to resolve '${target}' as a valid ref.`);
+  if (name.startsWith("-") || name === "HEAD" || !isRefName(`refs/tags/${name}`)) {
+    die(`'${name}' is not a valid tag name.`);
+  }
+  const full = `refs/tags/${name}`;
+  const before = repo.refs.id(full);
+  if (before !== undefined && !options.force) die(`tag '${name}' already exists`);
+  const cleanup = options.cleanup ?? "strip";
+  if (!/^(strip|verbatim|whitespace)$/.test(cleanup)) die(`Invalid cleanup mode ${cleanup}`);
+  const message = reflogMessage(context, id);
+  let newId = id;
+  const { config } = context;
+  const key = options.localUser;
+  const signs = options.sign ?? (key !== undefined || config.bool("tag.gpgsign", false));
+  if (signs || options.annotate || given !== undefined) {
+    const signing = signs ||
+      (options.sign !== false && !options.annotate && config.bool("tag.forcesignannotated", false));
+    newId = writeTag(context, options, { key, name, target, id, given, before, cleanup, signing });
+  }
+  repo.refs.update({
+    name: full,
+    newId,
+    oldId: before ?? repo.algorithm.zero,
+    createReflog: options.createReflog === true,
+    message,
+  });
+  if (before !== undefined && before !== newId) {
+    context.out(`Updated tag '${name}' (was ${context.abbrev(before)})\n`);
+  }
+  return 0;
+}
+
+function writeTag(
+  context: Context,
+  options: TagOptions,
+  request: {
+    name: ByteString;
+    target: ByteString;
+    id: ObjectId;
+    given: ByteString | undefined;
+    before: ObjectId | undefined;
+    cleanup: string;
+    signing: boolean;
+    key: ByteString | undefined;
+  },
+): ObjectId {
+  const { repo } = context;
+  const { name, target, id, given, before, cleanup, signing, key } = request;
+  const type = repo.objects.describe(id)?.type;
+  if (type === undefined || !isObjectType(type)) die("bad object type.");
+  if (type === "tag" && context.config.bool("advice.nestedtag", true)) {
+    context.err(
+      `hint: You have created a nested tag. The object referred to by your new tag is\nhint: already a tag. If you meant to tag the object that it points to, use:\nhint: \nhint: \tgit tag -f ${name} ${target}^{}\nhint: Disable this message with "git config advice.nestedTag false"\n`,
+    );
+  }
+  const tagger = context.ident("committer");
+  const comment = commentCharacter(context, given ?? "");
+  let message = given ?? "";
+  const editing = given === undefined || options.edit === true;
+  const path = `${repo.paths.gitDir}/TAG_EDITMSG`;
+  if (editing) {
+    const kept = cleanup === "strip"
+      ? `Lines starting with '${comment}' will be ignored.`
+      : `Lines starting with '${comment}' will be kept; you may remove them yourself if you want to.`;
+    const template =
+      `\n${comment}\n${comment} Write a message for tag:\n${comment}   ${name}\n${comment} ${kept}\n`;
+    writeFile(path, given ?? (before === undefined ? template : tagBody(context, before)));
+    try {
+      context.edit(path);
+    } catch (error) {
+      if (!(error instanceof Exit)) throw error;
+      throw new Exit(1, `${error.text}Please supply the message using either -m or -F option.\n`);
+    }
+    message = toByteString(readFileIfAny(path)!);
+  }
+  message = cleanupMessage(message, cleanup, comment);
+  if (given === undefined && message === "") die("no tag message?");
+  let data = formatTag({ object: id, type, tag: name, tagger, message });
+  if (signing) {
+    try {
+      data = fromByteString(toByteString(data) + signText(context, toByteString(data), key));
+    } catch (error) {
+      if (!(error instanceof Exit)) throw error;
+      throw new Exit(
+        128,
+        `${error.text}error: unable to sign the tag\n${
+          editing ? `The tag message has been left in ${path}\n` : ""
+        }`,
+      );
+    }
+  }
+  const written = repo.objects.write("tag", data);
+  if (editing) Deno.removeSync(nativePath(path));
+  return written;
+}
+
+/** The message of an annotated tag without its signature; "" for anything else. */
+function tagBody(context: Context, id: ObjectId): ByteString {
+  const object = context.repo.objects.read(id);
+  if (object?.type !== "tag") return "";
+  const text = toByteString(object.data);
+  const at = text.indexOf("\n\n");
+  if (at < 0) return "";
+  const body = text.slice(at + 2);
+  const signature = body.search(/^-----BEGIN (PGP|SSH|SIGNED) /m);
+  return signature < 0 ? body : body.slice(0, signature);
+}
