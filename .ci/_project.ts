@@ -34,6 +34,16 @@ export function listFiles(folder = ROOT): string[] {
   return files.sort();
 }
 
+/** The files that belong to the package. */
+export function listPublished(): string[] {
+  const { include, exclude } = readConfig()["publish"] as Record<"include" | "exclude", string[]>;
+  return listFiles().filter((path) => {
+    const holds = (name: string) => path.startsWith(name);
+    return include.some(holds) && !exclude.some(holds) &&
+      !/_test\.ts$|\/_test_[^/]*\.ts$|\/testdata\//.test(path);
+  });
+}
+
 /** Runs `deno` in the root, with what it prints passed through; true where it succeeded. */
 export async function deno(args: string[], options: Deno.CommandOptions = {}): Promise<boolean> {
   const { success } = await new Deno.Command(Deno.execPath(), {

@@ -1,12 +1,13 @@
 /**
  * Installs the package as others do, in empty folders: from the tarball of `deno task pack`, from a
  * git URL, and as a clone that Deno imports. Runs an example a module on Deno and on Node.js, and the
- * stack with all its pages.
+ * stack with all its pages. With `--jsr` it installs from a stand-in for JSR instead.
  */
 import { assertStringIncludes } from "@std/assert";
 import { join, toFileUrl } from "@std/path";
 import { checkPages, checkWorkers, EXAMPLES, run, withStack } from "./_installed.ts";
 import { readConfig, ROOT } from "./_project.ts";
+import { serveRegistry } from "./_registry.ts";
 
 const NODE_VERSIONS = ["20", "22"];
 const DENO_RUN = [Deno.execPath(), "run", "-A"];
@@ -54,7 +55,35 @@ async function fromClone(folder: string): Promise<void> {
   if (printed.trim() !== "[ 1, 2 ]") throw new Error(`The clone's parser printed ${printed}`);
 }
 
-const steps: [name: string, run: (folder: string) => Promise<void>][] = [
+async function fromRegistry(folder: string): Promise<void> {
+  await using registry = serveRegistry();
+  const env = {
+    JSR_URL: `http://127.0.0.1:${registry.addr.port}`,
+    DENO_DIR: join(folder, "cache"),
+  };
+  const name = `jsr:${config.name}`;
+  await run(folder, [Deno.execPath(), "add", name], env);
+  await Deno.copyFile(EXAMPLES, join(folder, "examples.mjs"));
+  await run(folder, [...DENO_RUN, "examples.mjs", ...specifiers], env);
+  await withStack(folder, ["--no-config", `${name}/cloud/cli`], async (url) => {
+    await checkPages(url);
+    await checkWorkers(url);
+  }, env);
+  await run(folder, [
+    Deno.execPath(),
+    "install",
+    "-gA",
+    "--root=.",
+    "--name=git",
+    `${name}/git/cli`,
+  ], env);
+  const printed = await run(folder, [join(folder, "bin", `git${suffix}`), "init", "project"], env);
+  assertStringIncludes(printed, "Initialized empty Git repository");
+}
+
+type Step = [name: string, run: (folder: string) => Promise<void>];
+
+const steps: Step[] = Deno.args.includes("--jsr") ? [["from JSR's stand-in", fromRegistry]] : [
   ["from the tarball", fromTarball],
   ["from a git URL", fromGit],
   ["as a clone", fromClone],

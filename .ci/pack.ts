@@ -11,7 +11,7 @@
  */
 import { dirname, join, relative } from "@std/path";
 import ts from "npm:typescript@5.9.3";
-import { deno, listFiles, readConfig, ROOT } from "./_project.ts";
+import { deno, listFiles, listPublished, readConfig, ROOT } from "./_project.ts";
 
 const OUT = join(ROOT, "dist");
 /** Exports that need Deno itself: elsewhere their import says so. */
@@ -20,14 +20,6 @@ const IMPORT_MAP = join(ROOT, ".ci", "std_npm.json");
 const NEEDS_DENO_FILE = "./dist/_npm/needs_deno.js";
 
 const config = readConfig();
-const publish = config["publish"] as { include: string[]; exclude: string[] };
-
-/** Whether a file belongs to the package. */
-function isPublished(path: string): boolean {
-  const included = publish.include.some((name) => name === path || path.startsWith(name));
-  const excluded = publish.exclude.some((name) => path.startsWith(name));
-  return included && !excluded && !/_test\.ts$|(^|\/)_test_[^/]*\.ts$|(^|\/)testdata\//.test(path);
-}
 
 function compiled(path: string): string {
   return `./dist/${path.replace(/^\.\//, "").replace(/\.ts$/, "")}`;
@@ -161,7 +153,7 @@ async function build(std: string[]): Promise<boolean> {
   } catch (error) {
     if (!(error instanceof Deno.errors.NotFound)) throw error;
   }
-  const files = listFiles().filter((path) => isPublished(path.replaceAll("\\", "/")));
+  const files = listPublished();
   const entries = new Set(Object.values(config.exports).map((path) => path.replace(/^\.\//, "")));
   for (const path of files) {
     const source = path.endsWith(".ts") ? Deno.readTextFileSync(join(ROOT, path)) : "";

@@ -6,38 +6,21 @@
  */
 import { dirname, join } from "@std/path";
 import { deno, listFiles, readConfig, ROOT } from "./_project.ts";
+import { facadePackages } from "./_registry.ts";
 
 /** Without the type check, which is a step of its own; slow types are still refused. */
 const DRY_RUN = ["publish", "--dry-run", "--no-check", "--allow-dirty", "--quiet"];
 
 /** Writes one linkable package a facade and returns their folders. */
 function writeFacades(folder: string): string[] {
-  const map: Record<string, string> =
-    JSON.parse(Deno.readTextFileSync(join(ROOT, ".ci", "std_npm.json"))).imports;
-  const packages = new Map<string, Record<string, string>>();
-  for (const [specifier, path] of Object.entries(map)) {
-    const [scope, name, ...rest] = specifier.split("/");
-    const entries = packages.get(`${scope}/${name}`) ?? {};
-    entries[["." as string, ...rest].join("/")] = path.replace("./std/", "./");
-    packages.set(`${scope}/${name}`, entries);
-  }
-  const imports = readConfig().imports;
-  const links: string[] = [];
-  for (const [name, entries] of packages) {
-    const packageFolder = join(folder, name);
-    for (const path of listFiles(join(ROOT, ".ci", "std"))) {
-      const target = join(packageFolder, path.replace(".ci/std/", ""));
-      Deno.mkdirSync(dirname(target), { recursive: true });
-      Deno.copyFileSync(join(ROOT, path), target);
+  return facadePackages().map(({ files, ...description }) => {
+    const packageFolder = join(folder, description.name);
+    for (const [path, text] of new Map(files).set("deno.json", JSON.stringify(description))) {
+      Deno.mkdirSync(dirname(join(packageFolder, path)), { recursive: true });
+      Deno.writeTextFileSync(join(packageFolder, path), text);
     }
-    const version = imports[name]?.split("^")[1] ?? "1.0.0";
-    Deno.writeTextFileSync(
-      join(packageFolder, "deno.json"),
-      JSON.stringify({ name, version, exports: entries }),
-    );
-    links.push(packageFolder);
-  }
-  return links;
+    return packageFolder;
+  });
 }
 
 async function publishCopy(): Promise<boolean> {
