@@ -33,6 +33,7 @@ class SqlService extends ManagedService {
   readonly name = "sql";
   readonly description = "A PostgreSQL-compatible database, with a page for plans and locks.";
   readonly page: ConsolePage = sqlPage(() => this.#open?.view);
+  readonly memoryShare = 1;
   readonly #port: number | undefined;
   #open: { view: EngineView; server: EngineServer; resources: AsyncDisposableStack } | undefined;
 
@@ -42,11 +43,12 @@ class SqlService extends ManagedService {
   }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
-    const { dataDir, log, ports = new PortMemory(dataDir, log) } = context;
+    const { dataDir, log, memoryBytes, ports = new PortMemory(dataDir, log) } = context;
     const secret = context.access?.password;
     const hostname = secret === undefined ? "127.0.0.1" : context.hostname;
+    const limits = memoryBytes === undefined ? {} : { maxDatabaseBytes: memoryBytes };
     await using resources = new AsyncDisposableStack();
-    const engine = resources.use(await Engine.open(resolve(dataDir, this.name)));
+    const engine = resources.use(await Engine.open(resolve(dataDir, this.name), limits));
     const server = resources.use(
       await ports.claim(
         { name: this.name, port: this.#port, defaultPort: DEFAULT_PORT, option: "--sql-port" },

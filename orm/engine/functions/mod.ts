@@ -1,4 +1,17 @@
-/** PostgreSQL's built-in functions, operators, casts and aggregates. */
+/**
+ * PostgreSQL's built-in functions, operators, casts and aggregates. Internal to the engine. Those that
+ * read the catalog are in `../system/`.
+ *
+ * @example
+ * ```ts
+ * import { assertEquals } from "@std/assert";
+ * import { builtins } from "./mod.ts";
+ *
+ * assertEquals(builtins().functions.get("initcap")?.[0]?.result.name, "text");
+ * ```
+ *
+ * @module
+ */
 export { accumulateArrays } from "./array.ts";
 export {
   arrayElement,
