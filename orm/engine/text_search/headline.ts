@@ -54,13 +54,15 @@ type Word = Token & Hit & { readonly index: number };
 
 /** Chooses the spans of a document to show. */
 class Excerpts {
-  constructor(readonly words: readonly Word[], readonly options: Options) {}
+  /** `end` is the index of the last word, or one more if punctuation follows it. */
+  constructor(readonly words: readonly Word[], readonly end: number, readonly options: Options) {}
 
   #hits([first, last]: Span): number {
     return this.words.slice(first, last + 1).filter(({ terms }) => terms.length > 0).length;
   }
 
   #isGoodEdge(at: number): boolean {
+    if (at === this.words.length) return false;
     const { kind, text, terms } = this.words[at]!;
     return terms.length > 0 ||
       kind !== "number" && kind !== "markup" && text.length > this.options.shortword;
@@ -69,7 +71,7 @@ class Excerpts {
   /** Grows a cover to a good last word, and backwards where the document ends too soon. */
   #fit([first, last]: Span): Span {
     const { minwords, maxwords } = this.options;
-    const length = () => last - first + 1;
+    const length = () => Math.min(last + 1, this.words.length) - first;
     if (length() >= maxwords) {
       last = first + maxwords - 1;
       while (length() > minwords && !this.#isGoodEdge(last)) last--;
@@ -77,7 +79,7 @@ class Excerpts {
     }
     const isDone = (edge: number) =>
       length() >= maxwords || length() >= minwords && this.#isGoodEdge(edge);
-    while (last + 1 < this.words.length && !isDone(last)) last++;
+    while (last < this.end && !isDone(last)) last++;
     if (length() < minwords) { while (first > 0 && !isDone(first)) first--; }
     return [first, last];
   }
@@ -165,7 +167,8 @@ export function headline(
     texts.slice(words[first]?.index, (words[last]?.index ?? Infinity) + 1).join("");
   if (covers.length === 0) return textOf(-1, minwords - 1);
   if (maxfragments === 0 && words.filter(isShown).length < minwords) return texts.join("");
-  const excerpts = new Excerpts(words, options);
+  const end = words.length - Number(words.at(-1) === tokens.at(-1));
+  const excerpts = new Excerpts(words, end, options);
   const spans = maxfragments > 0 ? excerpts.fragments(covers) : excerpts.best(covers);
   return spans.map((span) => textOf(...span)).join(options.fragmentdelimiter);
 }

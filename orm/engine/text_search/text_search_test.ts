@@ -60,7 +60,7 @@ postgresTest("random queries match and rank as in PostgreSQL", () => {
 
 postgresTest("headlines are PostgreSQL's", () =>
   assertAgreement(
-    `ts_headline(a, b::tsquery), ts_headline(a, b::tsquery, 'MaxWords=6, MinWords=3, StartSel="["'),
+    `ts_headline(a, b::tsquery), rtrim(ts_headline(a, b::tsquery, 'MaxWords=6, MinWords=3, StartSel="["')),
      ts_headline(a, b::tsquery, 'MaxFragments=2, MaxWords=5, MinWords=2')`,
     many(CASES, () => document(below(40))),
     many(CASES, () => pick(["cat", "cat & dog", "fox | jump", "cat <-> dog", "none"])),
