@@ -30,6 +30,10 @@ export async function runEtcd(
       streams.error(`${new Date().toISOString()} ${level} ${message}`);
     }
   };
+  const file = flags.text("config-file");
+  if (file) {
+    log({ level: "info", message: `configured by ${file}; other flags and variables are ignored` });
+  }
   const options = await serverOptionsOf(flags);
   await using server = await EtcdServer.start({ ...options, log, signal });
   if (await server.member.published) {

@@ -7,7 +7,7 @@ import { RaftError } from "../errors.ts";
 import type { ProposeOptions, RaftNode } from "../node.ts";
 import { etcdError } from "./_errors.ts";
 import { ROOT } from "./_auth_store.ts";
-import { DurableState } from "./_durable_state.ts";
+import { DurableState, MAX_DATABASE_MEMORY_BYTES } from "./_durable_state.ts";
 import { StateFolder } from "./_state_folder.ts";
 import { Lessor } from "./_lessor.ts";
 import { type AnyMessage, NO_SPACE } from "./_messages.ts";
@@ -15,9 +15,6 @@ import { WatchHub } from "./_watch_hub.ts";
 import { type Applied, EtcdState, takesSpace } from "./_state.ts";
 import type { EtcdMemberOptions } from "./member.ts";
 import { DEFAULT_ETCD_LIMITS, type EtcdLimits } from "./member_options.ts";
-
-/** For the caches and memtables of the database; less with a small quota. */
-const MAX_DATABASE_MEMORY_BYTES = 32 * 2 ** 20;
 
 /** Who asks, and until when it matters. */
 export interface Context {

@@ -36,6 +36,7 @@ const BATCH_INTERVAL_MS = 100;
 const BATCH_BYTES = 256 * 1024;
 /** Bytes that wait for the database before writes are refused. */
 const MAX_QUEUED_BYTES = 256 * 2 ** 20;
+export const MAX_DATABASE_MEMORY_BYTES = 32 * 2 ** 20;
 
 export interface DurableStateOptions {
   folder: StateFolder;

@@ -5,6 +5,7 @@ import { readArguments, readNumber, UsageError } from "../../parser/command_line
 import { decodeText } from "../../parser/mod.ts";
 import type { JwtAlgorithm } from "../../web/mod.ts";
 import { defined } from "../_defined.ts";
+import { parseConfigFile } from "./_config_file.ts";
 import { parseUrl } from "./_listeners.ts";
 import { selfSigned } from "./_self_signed.ts";
 import { bootstrap } from "./bootstrap.ts";
@@ -17,6 +18,7 @@ export const ETCD_USAGE = `Usage: raft etcd [flags]
 Runs a member with etcd's flags. ETCD_DATA_DIR and the like stand for flags that are not given.
 
 Member
+  --config-file FILE                     YAML, in place of all other flags and variables
   --name NAME                            [default: default]
   --data-dir FOLDER                      [default: NAME.etcd]
   --listen-client-urls URLS              [default: http://localhost:2379]
@@ -33,6 +35,7 @@ Cluster
   --initial-cluster-state STATE          new or existing [default: new]
   --initial-cluster-token TEXT           [default: etcd-cluster]
   --strict-reconfig-check                refuse changes that cost the quorum [default: true]
+  --force-new-cluster                    go on alone, when the other members are lost for good
   --region NAME                          where this member runs
   --preferred-region NAME                where the leader should run
   --max-staleness DURATION               bound for serializable reads
@@ -103,12 +106,20 @@ export class Flags {
     const names = DECLARED.map(([, name]) => name!);
     const valued = args.map((arg) => switches.includes(arg) ? `${arg}=true` : arg);
     const parsed = readArguments(valued, { text: names, words: [0, 0] });
-    return typeof parsed === "string" ? parsed : new Flags(parsed.text);
+    if (typeof parsed === "string") return parsed;
+    const valueOf = (name: string) =>
+      parsed.text[name] ??
+        (readVariable(`ETCD_${name.toUpperCase().replaceAll("-", "_")}`) || undefined);
+    const path = valueOf("config-file");
+    return new Flags(
+      path
+        ? { ...parseConfigFile(readText(path), path, names), "config-file": path }
+        : Object.fromEntries(names.map((name) => [name, valueOf(name)])),
+    );
   }
 
   text(name: string): string | undefined {
-    return this.#values[name] ??
-      (readVariable(`ETCD_${name.toUpperCase().replaceAll("-", "_")}`) || undefined);
+    return this.#values[name];
   }
 
   /** One of some words; the first is the default. */
@@ -293,6 +304,7 @@ export async function serverOptionsOf(flags: Flags): Promise<EtcdServerOptions> 
       ...shared,
       peerUrls,
       initialCluster,
+      forceNewCluster: flags.isOn("force-new-cluster"),
       isExisting: flags.choice("initial-cluster-state", "new", "existing") === "existing",
       ...defined({ token: flags.text("initial-cluster-token") }),
     }),

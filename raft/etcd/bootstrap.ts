@@ -4,6 +4,7 @@ import { readWalOwner } from "../_wal_reader.ts";
 import { RealDisk } from "../disk.ts";
 import type { MemberId } from "../types.ts";
 import { adoptRestoredDirectory } from "./_adopt.ts";
+import { forceNewCluster } from "./_force_new_cluster.ts";
 import { fetchCluster } from "./_peer_client.ts";
 import { invalidOption } from "./member_options.ts";
 import type { EtcdPeerTls } from "../server.ts";
@@ -22,6 +23,8 @@ export interface BootstrapOptions {
   token?: string;
   /** Whether the cluster runs already, and has added this member. Default: false. */
   isExisting?: boolean;
+  /** Removes all other members from an existing data directory. Only for when they are lost for good. Default: false. */
+  forceNewCluster?: boolean;
   /** TLS for asking the running cluster. */
   peerTls?: EtcdPeerTls;
   /** The secret of the running cluster. */
@@ -83,8 +86,9 @@ export async function bootstrap(options: BootstrapOptions): Promise<MemberIdenti
   if (owner !== undefined) {
     await adoptRestoredDirectory(dataDir);
     const { memberId: id, clusterId } = owner;
+    if (options.forceNewCluster) await forceNewCluster(dataDir, owner);
     // A founder's first start may have been cut short.
-    if (id === fresh.id && clusterId === fresh.clusterId) return fresh;
+    else if (id === fresh.id && clusterId === fresh.clusterId) return fresh;
     return { id, clusterId, members: new Map([[id, address]]), join: true };
   }
   checkInitialCluster(options);

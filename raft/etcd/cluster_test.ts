@@ -182,3 +182,18 @@ Deno.test("LocalCluster restarts a node in its folder after a change of director
     3,
   );
 });
+
+Deno.test("--force-new-cluster lets one member go on with its data, and turns the others away", async () => {
+  await using cluster = await TestCluster.start(() => ({ snapshotEntries: 4 }));
+  const put = ({ member }: EtcdServer) =>
+    eventually(() => member.call("KV", "put", { key: bytes("a") }));
+  const { header: { revision } } = await put(cluster.servers[0]!);
+  await Promise.all(cluster.servers.map((server) => server.close()));
+  await serverOptionsOf(
+    Flags.parse(["--force-new-cluster", "--data-dir", cluster.dataDir(0)]) as Flags,
+  );
+  const alone = await cluster.restart(0);
+  assert((await put(alone)).header.revision > revision);
+  assertEquals(alone.status().members.voters, [1n]);
+  await (await cluster.restart(1)).finished;
+});

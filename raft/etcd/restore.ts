@@ -1,13 +1,11 @@
 import { Buffer } from "node:buffer";
 import { absolutePath } from "../../parser/platform.ts";
 import { etcdApi } from "../_etcd_api.ts";
-import { RealDisk } from "../disk.ts";
 import { RaftError } from "../errors.ts";
-import { DurableLogStore } from "../_log_store.ts";
-import { EMPTY_CONF_STATE, type MemberId, NO_MEMBER } from "../types.ts";
-import { SEGMENT_BYTES } from "../_wal.ts";
+import { EMPTY_CONF_STATE, type MemberId } from "../types.ts";
 import { hashBackup } from "./_backup.ts";
 import { initialMember } from "./_cluster_member.ts";
+import { replaceLog } from "./_replace_log.ts";
 import { EtcdState } from "./_state.ts";
 import { StateFolder } from "./_state_folder.ts";
 
@@ -46,39 +44,14 @@ export async function restoreBackup(backup: Uint8Array, options: RestoreOptions)
   state.forgetCluster();
   state.members = new Map(Array.from(members, ([id, address]) => [id, initialMember(id, address)]));
   const confState = { ...EMPTY_CONF_STATE, voters: [...members.keys()] };
-  await write(options.dataDir, { memberId: id, clusterId }, {
-    ...position,
-    confState,
-    data: await state.snapshot(),
-  });
-}
-
-function write(
-  dataDir: string,
-  metadata: { memberId: MemberId; clusterId: bigint },
-  snapshot: Parameters<DurableLogStore["saveSnapshot"]>[0],
-): Promise<void> {
-  const directory = absolutePath(dataDir);
-  const log = { disk: new RealDisk(), directory, metadata, segmentBytes: SEGMENT_BYTES };
-  return new Promise((resolve, reject) => {
-    DurableLogStore.open(log, (error, store) => {
-      if (store === undefined) return reject(error);
-      const finish = (error?: Error) => {
-        store.close();
-        if (error === undefined) resolve();
-        else reject(error);
-      };
-      if (!store.isNew || new StateFolder(directory).current() !== undefined) {
-        const reason = `Cannot restore into ${directory}: it has the data of a member`;
-        return finish(new RaftError("invalid_argument", reason));
-      }
-      store.saveSnapshot(snapshot, (error) => {
-        if (error !== undefined) return finish(error);
-        store.append({ term: snapshot.term, vote: NO_MEMBER, commit: snapshot.index }, []);
-        store.markSnapshot(snapshot, true);
-        store.write();
-        store.sync(finish);
-      });
-    });
+  const directory = absolutePath(options.dataDir);
+  await replaceLog(directory, { memberId: id, clusterId }, async ({ isNew }) => {
+    if (!isNew || new StateFolder(directory).current() !== undefined) {
+      throw new RaftError(
+        "invalid_argument",
+        `Cannot restore into ${directory}: it has the data of a member`,
+      );
+    }
+    return { ...position, confState, data: await state.snapshot() };
   });
 }

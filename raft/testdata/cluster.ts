@@ -52,13 +52,17 @@ export class TestCluster implements AsyncDisposable {
     return this.#ports.map((port) => `127.0.0.1:${port}`);
   }
 
+  dataDir(i: number): string {
+    return `${this.#folder.path}/${i}`;
+  }
+
   async restart(i: number): Promise<EtcdServer> {
     await this.servers[i]?.close();
     return this.servers[i] = await EtcdServer.start({
       id: BigInt(i + 1),
       port: this.#ports[i]!,
       members: new Map(this.endpoints.map((address, i) => [BigInt(i + 1), address])),
-      dataDir: `${this.#folder.path}/${i}`,
+      dataDir: this.dataDir(i),
       ...this.#options(i),
     });
   }
