@@ -3,7 +3,7 @@
  * that are not known to be on disk yet.
  */
 import { RaftError } from "./errors.ts";
-import { countWithin, entriesBytes, type Storage } from "./storage.ts";
+import { entriesBytes, sliceWithin, type Storage } from "./storage.ts";
 import type { Entry, Snapshot } from "./types.ts";
 
 /** Takes lines for people; see `CoreOptions.log`. */
@@ -183,9 +183,7 @@ export class RaftLog {
     if (from < this.firstIndex()) return undefined;
     if (from >= to) return [];
     if (from >= this.#offset) {
-      const entries = this.#unstable.slice(from - this.#offset, to - this.#offset);
-      entries.length = countWithin(entries, maxBytes);
-      return entries;
+      return sliceWithin(this.#unstable, from - this.#offset, to - this.#offset, maxBytes);
     }
     const cut = Math.min(to, this.#offset);
     const entries = this.#storage.entries(from, cut, maxBytes);
@@ -202,7 +200,7 @@ export class RaftLog {
 
   /** The entries to write that were not handed out yet. */
   nextUnstable(): Entry[] {
-    return this.#unstable.slice(this.#offsetInProgress - this.#offset);
+    return this.hasNextUnstable ? this.#unstable.slice(this.#offsetInProgress - this.#offset) : [];
   }
 
   get hasNextUnstable(): boolean {
@@ -252,7 +250,9 @@ export class RaftLog {
       );
       return;
     }
-    this.#unstable = this.#unstable.slice(index + 1 - this.#offset);
+    this.#unstable = index === this.lastIndex()
+      ? []
+      : this.#unstable.slice(index + 1 - this.#offset);
     this.#offset = index + 1;
     this.#offsetInProgress = Math.max(this.#offsetInProgress, this.#offset);
   }

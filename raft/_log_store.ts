@@ -35,6 +35,8 @@ export interface LogStore {
   restored: Snapshot | undefined;
   /** Whether the member has never begun: a start that was cut short counts for nothing. */
   readonly isNew: boolean;
+  /** Whether something was added that a response may promise, and is not durable yet. */
+  readonly needsSync: boolean;
   /** Adds to what the next {@linkcode write} writes. */
   append(state: HardState | undefined, entries: readonly Entry[]): void;
   /** Throws where the disk takes nothing more; then it can be called again. */
@@ -43,8 +45,10 @@ export interface LogStore {
   sync(done: Synced): void;
   /** Writes a snapshot beside the log, which does not refer to it yet. */
   saveSnapshot(snapshot: Snapshot, done: Synced): void;
-  /** Adds the reference to a saved snapshot; `replacesLog` where it came from a leader. */
-  markSnapshot(snapshot: Snapshot, replacesLog: boolean): void;
+  /** Adds the reference to a saved snapshot of this log. */
+  markSnapshot(snapshot: Snapshot): void;
+  /** Adds the reference to a saved snapshot that takes the place of all entries. */
+  replaceLog(snapshot: Snapshot, state: HardState): void;
   /** Drops from memory the entries up to `index`, and from the disk what no start needs any more. */
   compact(index: number): void;
   close(): void;
@@ -55,6 +59,7 @@ export class VolatileLogStore implements LogStore {
   readonly storage = new PositionStorage();
   restored = undefined;
   readonly isNew = true;
+  readonly needsSync = false;
 
   append(state: HardState | undefined, entries: readonly Entry[]): void {
     if (state !== undefined) this.storage.setHardState(state);
@@ -67,9 +72,12 @@ export class VolatileLogStore implements LogStore {
   saveSnapshot(_snapshot: Snapshot, done: Synced): void {
     done();
   }
-  markSnapshot(snapshot: Snapshot, replacesLog: boolean): void {
-    if (replacesLog) this.storage.applySnapshot(snapshot);
-    else this.storage.setSnapshot(snapshot);
+  markSnapshot(snapshot: Snapshot): void {
+    this.storage.setSnapshot(snapshot);
+  }
+  replaceLog(snapshot: Snapshot, state: HardState): void {
+    this.storage.setHardState(state);
+    this.storage.applySnapshot(snapshot);
   }
   compact(index: number): void {
     this.storage.compact(index);
@@ -140,7 +148,7 @@ export class DurableLogStore implements LogStore {
 
   #load({ hardState, entries, snapshots }: WalContents): void {
     const committed = hardState?.commit ?? 0;
-    const usable = snapshots.filter(({ index }) => index > 0 && index <= committed);
+    const usable = snapshots.filter(({ index }) => index > 0);
     const failures: Error[] = [];
     while (usable.length > 0 && this.restored === undefined) {
       try {
@@ -164,6 +172,10 @@ export class DurableLogStore implements LogStore {
     this.#marks = usable.slice(-2);
   }
 
+  get needsSync(): boolean {
+    return this.#log.needsSync;
+  }
+
   append(state: HardState | undefined, entries: readonly Entry[]): void {
     this.#log.append(state, entries);
     if (state !== undefined) this.storage.setHardState(state);
@@ -182,10 +194,21 @@ export class DurableLogStore implements LogStore {
     this.#files.save(snapshot, done);
   }
 
-  markSnapshot(snapshot: Snapshot, replacesLog: boolean): void {
+  markSnapshot(snapshot: Snapshot): void {
+    this.#mark(snapshot);
+    this.storage.setSnapshot(snapshot);
+  }
+
+  replaceLog(snapshot: Snapshot, state: HardState): void {
+    // The commit index rises only behind the mark, or a torn write would commit the entries that are replaced.
+    this.#log.append({ ...state, commit: this.storage.initialState().hardState?.commit ?? 0 }, []);
+    this.#mark(snapshot);
+    this.storage.setHardState(state);
+    this.storage.applySnapshot(snapshot);
+  }
+
+  #mark(snapshot: Snapshot): void {
     this.#log.markSnapshot(snapshot, snapshot.confState);
-    if (replacesLog) this.storage.applySnapshot(snapshot);
-    else this.storage.setSnapshot(snapshot);
     this.#marks = [...this.#marks.slice(-1), { index: snapshot.index, term: snapshot.term }];
   }
 

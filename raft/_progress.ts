@@ -41,8 +41,7 @@ export class Inflights {
     while (this.#start < this.#lastIndexes.length && this.#lastIndexes[this.#start]! <= index) {
       this.#bytes -= this.#sizes[this.#start++]!;
     }
-    if (this.#start === this.#lastIndexes.length) this.clear();
-    else if (this.#start >= 1024) {
+    if (this.#start >= 1024) {
       this.#lastIndexes.splice(0, this.#start);
       this.#sizes.splice(0, this.#start);
       this.#start = 0;

@@ -47,8 +47,10 @@ export class ProtoWriter {
   varint64(value: bigint): void {
     if (value <= 0x1f_ffff_ffff_ffffn) return this.varint(Number(value));
     const buffer = this.reserve(10);
-    for (; value > 127n; value >>= 7n) buffer[this.length++] = Number(value & 127n) | 128;
-    buffer[this.length++] = Number(value);
+    // Four bytes of the low 28 bits; the rest fits a number.
+    const low = Number(value & 0xfff_ffffn);
+    for (let shift = 0; shift < 28; shift += 7) buffer[this.length++] = low >> shift & 127 | 128;
+    this.varint(Number(value >> 28n));
   }
 
   raw(bytes: Uint8Array): void {
@@ -148,12 +150,17 @@ export class ProtoReader {
 
   uint64(): bigint {
     this.#expect(0);
-    let value = 0n;
-    for (let shift = 0n; shift < 70n; shift += 7n) {
+    // In two numbers, since each operation on a bigint allocates.
+    let low = 0;
+    let high = 0;
+    for (let shift = 0; shift < 70; shift += 7) {
       const byte = this.#bytes[this.#at++];
       if (byte === undefined) this.#fail("the text ends inside a number");
-      value |= BigInt(byte & 127) << shift;
-      if (byte < 128) return BigInt.asUintN(64, value);
+      if (shift < 28) low |= (byte & 127) << shift;
+      else high += (byte & 127) * 2 ** (shift - 28);
+      if (byte < 128) {
+        return high === 0 ? BigInt(low) : BigInt.asUintN(64, BigInt(high) << 28n | BigInt(low));
+      }
     }
     return this.#fail("a number of more than 10 bytes");
   }

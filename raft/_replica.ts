@@ -448,7 +448,7 @@ export class Replica<Result> {
     }
     this.diskError = undefined;
     const promised = (job: Job) => job.kind === "mark" || job.message.responses.length > 0;
-    if (this.#writing.some(promised)) this.#sync();
+    if (this.#store.needsSync && this.#writing.some(promised)) this.#sync();
     else this.#written();
   }
 
@@ -463,7 +463,7 @@ export class Replica<Result> {
       if (job.kind === "append") this.#store.append(hardStateOf(job.message), job.message.entries);
       else if (job.snapshot.index > this.#snapshotIndex) {
         this.#snapshotIndex = job.snapshot.index;
-        this.#store.markSnapshot(job.snapshot, false);
+        this.#store.markSnapshot(job.snapshot);
       }
     }
     return count > 0;
@@ -518,8 +518,7 @@ export class Replica<Result> {
       if (this.#stopped) return;
       if (error !== undefined) return this.#retryWrite(error);
       this.#guard(() => {
-        this.#store.append(hardStateOf(message), []);
-        this.#store.markSnapshot(snapshot, true);
+        this.#store.replaceLog(snapshot, hardStateOf(message)!);
         this.#restore(snapshot);
         // The references are written like any other record.
         this.#writing = [{ kind: "append", message: { ...message, snapshot: undefined } }];

@@ -52,6 +52,8 @@ function segmentName(sequence: number, index: number): string {
 }
 
 export class WriteAheadLog {
+  /** Whether more than the commit index has been added since the last sync. That one can be learnt again. */
+  needsSync = false;
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #metadata: Uint8Array;
@@ -186,20 +188,24 @@ export class WriteAheadLog {
       this.#add(ENTRY, this.#record.view());
     }
     this.#lastIndex = entries.at(-1)?.index ?? this.#lastIndex;
-    if (state !== undefined) this.#addState(state);
+    this.needsSync ||= entries.length > 0;
+    if (state === undefined) return;
+    this.needsSync ||= state.term !== this.#state?.term || state.vote !== this.#state.vote;
+    this.#addState(state);
   }
 
   /** Adds the position of a snapshot whose file is durable. */
   markSnapshot({ index, term }: SnapshotMark, confState: ConfState | undefined): void {
-    // etcd ignores a snapshot that the state before it does not know to be committed.
-    const state = this.#state;
-    if (state !== undefined && state.commit < index) this.#addState({ ...state, commit: index });
     const out = this.#record;
     out.length = 0;
     out.uint(1, index);
     out.uint(2, term);
     if (confState !== undefined) out.message(3, () => writeConfState(out, confState));
     this.#add(SNAPSHOT, out.view());
+    // etcd ignores a snapshot that the last state does not know to be committed.
+    const state = this.#state;
+    if (state !== undefined && state.commit < index) this.#addState({ ...state, commit: index });
+    this.needsSync = true;
     this.#lastIndex = Math.max(this.#lastIndex, index);
   }
 
@@ -221,6 +227,7 @@ export class WriteAheadLog {
 
   /** Makes everything written durable. Nothing may be written until it calls back. */
   sync(done: Synced): void {
+    this.needsSync = false;
     this.#file.sync((error) => {
       if (error !== undefined || this.#position < this.#segmentBytes) done(error);
       else this.#cut(done);

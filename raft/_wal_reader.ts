@@ -4,7 +4,7 @@ import type { Disk } from "./disk.ts";
 import { RaftError } from "./errors.ts";
 import { ProtoReader } from "./_protobuf.ts";
 import { readConfState, readEntry, readHardState } from "./_raftpb.ts";
-import type { Entry, HardState, MemberId } from "./types.ts";
+import { type Entry, type HardState, type MemberId, NO_BYTES } from "./types.ts";
 
 export const METADATA = 1;
 export const ENTRY = 2;
@@ -144,7 +144,7 @@ export class WalReader {
   #read(bytes: Uint8Array): string | undefined {
     let type = 0;
     let checksum = 0;
-    let data = bytes.subarray(0, 0);
+    let data = NO_BYTES;
     try {
       const record = new ProtoReader(bytes);
       for (let field = record.next(); field !== 0; field = record.next()) {
@@ -217,7 +217,7 @@ export class WalReader {
     }
     if (entry.term < (entries[at - 1]?.term ?? 0)) this.#fail("an entry of an earlier term");
     if (at > entries.length) this.#fail(`the entries before ${entry.index} are missing`);
-    entries.length = Math.max(at, 0);
+    if (at < entries.length) entries.length = Math.max(at, 0);
     entries.push(entry);
   }
 

@@ -94,6 +94,8 @@ class Member {
       cluster.join(),
       "--data-dir",
       this.dataDir,
+      // So few that a member which was away often needs a snapshot.
+      "--snapshot-count=50",
     ]);
     this.client = await EtcdClient.connect(this.endpoint, { timeoutMs: 120_000 });
   }

@@ -30,7 +30,8 @@ const USAGE = `Usage: raft COMMAND [options]
 A key-value store that is replicated on several nodes, with etcd's API.
 
   node --id N --cluster HOST:PORT,…   run node N of the cluster
-      --data-dir FOLDER               where its log lies [default: node-N.raft]
+      --data-dir FOLDER               where its data lie [default: node-N.raft]
+      --snapshot-count N              entries between snapshots [default: 10000]
   restore FILE --id N --cluster …     make that folder from a backup, for each node
   etcd [FLAGS]                        run a node with etcd's flags: TLS, quota, compaction; see etcd --help
   set KEY VALUE                       write a value
@@ -66,7 +67,17 @@ export interface RaftStreams {
 }
 
 const OPTIONS = [
-  ...["id", "cluster", "data-dir", "endpoint", "user", "cacert", "cert", "key"] as const,
+  ...[
+    "id",
+    "cluster",
+    "data-dir",
+    "snapshot-count",
+    "endpoint",
+    "user",
+    "cacert",
+    "cert",
+    "key",
+  ] as const,
   ...["seed", "runs", "steps", "faults", "html"] as const,
 ];
 
@@ -159,6 +170,7 @@ class Command {
   async node(): Promise<number> {
     this.#words();
     const { id, members, dataDir } = this.#readNode();
+    const snapshotEntries = readNumber("snapshot-count", this.#options.text["snapshot-count"], 1);
     const addresses = [...members.values()];
     const { output } = this.#streams;
     const { hostname, port } = parseAddress(members.get(id)!);
@@ -172,7 +184,7 @@ class Command {
       members,
       dataDir,
       signal: this.#signal,
-      ...defined({ peerSecret: readVariable("RAFT_PEER_SECRET") }),
+      ...defined({ snapshotEntries, peerSecret: readVariable("RAFT_PEER_SECRET") }),
       onStatus: (status) => lines.show(status),
       log: ({ level, message }) => {
         if (level === "error") this.#streams.error(message);

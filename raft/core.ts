@@ -304,13 +304,11 @@ export class RaftCore {
    */
   step(message: Message): void {
     const { type, from } = message;
-    if (!isLocalTarget(from)) {
-      if (isLocalMessage(type)) {
-        throw new RaftError("local_message", "raft: cannot step raft local message");
-      }
-      if (isResponseMessage(type) && !this.#raft.progress.has(from)) {
-        throw new RaftError("unknown_peer", "raft: cannot step as peer not found");
-      }
+    if (isLocalMessage(type) && !isLocalTarget(from)) {
+      throw new RaftError("local_message", "raft: cannot step raft local message");
+    }
+    if (isResponseMessage(type) && !this.#raft.progress.has(from) && !isLocalTarget(from)) {
+      throw new RaftError("unknown_peer", "raft: cannot step as peer not found");
     }
     if (!this.#raft.step(message)) throw droppedError();
   }

@@ -1,4 +1,5 @@
 import * as fs from "node:fs";
+import { setImmediate } from "node:timers";
 import { RealFileSystem } from "../kv/mod.ts";
 import { RaftError } from "./errors.ts";
 
@@ -39,16 +40,36 @@ export interface Disk {
   lock(path: string): () => void;
 }
 
+/** A small sync on a fast disk takes less than handing it to another thread and back. */
+const SHORT_SYNC_MS = 1;
+const SMALL_SYNC_BYTES = 2048;
+
+/** Like `fs.fdatasync()`, in this thread, after what waits to be sent has left. */
+function syncInThread(fd: number, done: (error: Error | null) => void): void {
+  setImmediate(() => {
+    try {
+      fs.fdatasyncSync(fd);
+    } catch (error) {
+      return done(error as Error);
+    }
+    done(null);
+  });
+}
+
 class RealDiskFile implements DiskFile {
   readonly #fd: number;
   #syncing = 0;
   #closed = false;
+  #unsyncedBytes = 0;
+  /** The time that the last sync took. */
+  #syncMs = Infinity;
 
   constructor(path: string, flags: string) {
     this.#fd = fs.openSync(path, flags, 0o600);
   }
 
   write(bytes: Uint8Array, position: number): void {
+    this.#unsyncedBytes += bytes.length;
     for (let done = 0; done < bytes.length;) {
       done += fs.writeSync(this.#fd, bytes, done, bytes.length - done, position + done);
     }
@@ -60,7 +81,11 @@ class RealDiskFile implements DiskFile {
 
   sync(done: Synced): void {
     this.#syncing++;
-    fs.fdatasync(this.#fd, (error) => {
+    const isShort = this.#syncMs < SHORT_SYNC_MS && this.#unsyncedBytes <= SMALL_SYNC_BYTES;
+    const start = performance.now();
+    this.#unsyncedBytes = 0;
+    (isShort ? syncInThread : fs.fdatasync)(this.#fd, (error) => {
+      this.#syncMs = performance.now() - start;
       this.#syncing--;
       this.#closeWhenIdle();
       done(error ?? undefined);

@@ -19,6 +19,7 @@ import {
   type NodeStatus,
   type RaftNodeOptions,
 } from "./node_options.ts";
+import { Outbox } from "./_outbox.ts";
 import { type Outcome, type Position, Replica, type Settled } from "./_replica.ts";
 import { sleep } from "./_sleep.ts";
 import { exportState, importState, paced } from "./_snapshot_stream.ts";
@@ -130,6 +131,9 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   readonly #options: RaftNodeOptions<Result>;
   readonly #transport: Transport;
   readonly #finish: PromiseWithResolvers<void> = Promise.withResolvers();
+  readonly #outbox = new Outbox((message) =>
+    this.#transport.send(message.to, encodeMessage(message))
+  );
   #replica!: Replica<Result>;
   #timer: ReturnType<typeof setInterval> | undefined;
   #closed = false;
@@ -304,7 +308,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         catchUpEntries: Math.min(CATCH_UP_ENTRIES, snapshotEntries),
         send: (message) => {
           if (message.type === "MsgSnap") this.#sendSnapshot(message);
-          else this.#transport.send(message.to, encodeMessage(message));
+          else this.#outbox.send(message);
         },
         failed: (error) => {
           this.#log("error", `the member has stopped: ${error.message}`);
@@ -634,6 +638,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     };
     this.#replica.propose(entry, (error, position) => {
       if (position === undefined) return fail(error);
+      this.#outbox.expedite(from, position.index);
       const response = new Uint8Array(16);
       const view = new DataView(response.buffer);
       view.setFloat64(0, position.index);
@@ -686,6 +691,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     this.#closing.abort(reason);
     // There is none after a start that failed.
     this.#replica?.stop(reason);
+    this.#outbox.flush();
     await this.#transport.close();
     await this.#importing?.catch(() => {});
     const { stateMachine } = this.#options;

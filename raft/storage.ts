@@ -23,14 +23,19 @@ export function entriesBytes(entries: readonly Entry[]): number {
   return bytes;
 }
 
-/** The number of leading entries that fit into `maxBytes`; the first always does. */
-export function countWithin(entries: readonly Entry[], maxBytes: number): number {
-  let bytes = 0;
-  for (let i = 0; i < entries.length; i++) {
+/** Like `entries.slice(start, end)`, but only as many as fit into `maxBytes`; the first always does. */
+export function sliceWithin(
+  entries: readonly Entry[],
+  start: number,
+  end: number,
+  maxBytes: number,
+): Entry[] {
+  if (end === start + 1) return [entries[start]!];
+  for (let i = start, bytes = 0; i < end; i++) {
     bytes += entryBytes(entries[i]!);
-    if (bytes > maxBytes && i > 0) return i;
+    if (bytes > maxBytes && i > start) return entries.slice(start, i);
   }
-  return entries.length;
+  return entries.slice(start, end);
 }
 
 /** What the core reads of the log that is on disk. It never writes: `Ready` says what to write. */
@@ -73,9 +78,7 @@ export class MemoryStorage implements Storage {
     if (to > this.lastIndex() + 1) {
       throw new RaftError("invariant", `Entries up to ${to} of a log that ends at ${to - 1}`);
     }
-    const entries = this.#entries.slice(from - first, to - first);
-    entries.length = countWithin(entries, maxBytes);
-    return entries;
+    return sliceWithin(this.#entries, from - first, to - first, maxBytes);
   }
 
   /** The term of an entry, the compacted one before the first included. */
@@ -118,7 +121,7 @@ export class MemoryStorage implements Storage {
         }`,
       );
     }
-    this.#entries.length = at;
+    if (at < this.#entries.length) this.#entries.length = at;
     for (let i = skip; i < entries.length; i++) this.#entries.push(entries[i]!);
   }
 

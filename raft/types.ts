@@ -150,8 +150,9 @@ export interface Message {
   responses: readonly Message[];
 }
 
-const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
-const NO_MESSAGES: readonly Message[] = Object.freeze([]);
+// Not frozen: that is another kind of array, which would slow down every loop over these fields.
+const NO_ENTRIES: readonly Entry[] = [];
+const NO_MESSAGES: readonly Message[] = [];
 /** No bytes. */
 export const NO_BYTES: Uint8Array = new Uint8Array(0);
 

@@ -21,8 +21,7 @@ export async function replaceLog(
   using _store = { [Symbol.dispose]: () => store.close() };
   const snapshot = await snapshotOf(store);
   await promisify(store.saveSnapshot.bind(store))(snapshot);
-  store.append({ term: snapshot.term, vote: NO_MEMBER, commit: snapshot.index }, []);
-  store.markSnapshot(snapshot, true);
+  store.replaceLog(snapshot, { term: snapshot.term, vote: NO_MEMBER, commit: snapshot.index });
   store.write();
   await promisify(store.sync.bind(store))();
 }

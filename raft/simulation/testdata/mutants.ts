@@ -94,8 +94,8 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: "responses leave before the disk has what they promise",
     file: "_replica.ts",
-    from: "if (this.#writing.some(promised)) this.#sync();",
-    to: "if (this.#writing.some(promised) && this.#stopped) this.#sync();",
+    from: "this.#writing.some(promised)) this.#sync();",
+    to: "this.#writing.some(promised) && this.#stopped) this.#sync();",
   },
   {
     name: "a failed sync is taken for one that worked",
