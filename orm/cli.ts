@@ -16,6 +16,10 @@ import {
   VERSION,
 } from "../parser/command_line.ts";
 import { homeFolder, isWindows, onStopSignal } from "../parser/platform.ts";
+import { decodeText, Utf8Stream } from "../parser/text_file.ts";
+import { printable } from "./_box.ts";
+import { TypeAhead } from "./_type_ahead.ts";
+import type { EngineServerOptions } from "./engine/mod.ts";
 import {
   adoptDatabase,
   checkSchema,
@@ -75,10 +79,20 @@ Options:
   --resume           go on with a migration that is dirty: it runs without a
                      transaction, and stopped on its way
   --json, --csv      with sql: print only rows, in this format
-  --port N           with sql serve: the port on 127.0.0.1 (default: 5432, or a
-                     free one if that is taken)
-  --password TEXT    with sql serve: the password (default: a random one)
+  --folder FOLDER    with sql and sql serve: let foreign tables and COPY read the
+                     files under it; may be repeated
   --help, --version
+
+Options of sql serve:
+  --port N           the port (default: 5432, or a free one if that is taken)
+  --host ADDRESS     the address to listen on (default: 127.0.0.1)
+  --password TEXT    the password of postgres (default: $POSTGRES_PASSWORD, or a
+                     random one)
+  --socket-dir DIR   also listen on a Unix socket in this folder
+  --tls-cert FILE, --tls-key FILE
+                     require TLS, with this certificate and its key
+  --tls-ca FILE      the authority of clients' certificates
+  --hba FILE         who may log in and how, as in pg_hba.conf
 
 A migration whose first line is "-- no transaction" runs a statement at a time,
 each by itself: for what a transaction refuses, CREATE INDEX CONCURRENTLY for one.
@@ -132,10 +146,20 @@ function readRenames(words: readonly string[]) {
   return { tables, columns };
 }
 
+const SERVER_OPTIONS = [
+  "port",
+  "host",
+  "password",
+  "socket-dir",
+  "tls-cert",
+  "tls-key",
+  "tls-ca",
+  "hba",
+] as const;
 const NAMES = {
-  text: ["database", "models", "dir", "steps", "port", "password"],
+  text: ["database", "models", "dir", "steps", ...SERVER_OPTIONS],
   flags: ["json", "csv", "allow-loss", "dry-run", "resume"],
-  lists: ["rename", "schema", "allow-loss-of"],
+  lists: ["rename", "schema", "allow-loss-of", "folder"],
 } as const;
 
 type Given = Exclude<
@@ -273,13 +297,19 @@ function readHistory(file: string | undefined): string[] {
   }
 }
 
-type Conversation = Pick<Shell, "feed" | "finish" | "forget" | "pending">;
+interface Conversation extends Pick<Shell, "finish" | "forget" | "pending"> {
+  /** `ahead` is the input that has arrived after `text`. */
+  feed(text: string, ahead?: string): ReturnType<Shell["feed"]>;
+  /** Cancels the statement that is running. */
+  cancel?(): void;
+}
 
 /** The shell at a terminal, with history and editing. */
 async function talk(session: Conversation, prompt: string, continuation: string): Promise<number> {
   const file = historyFile();
+  using input = new TypeAhead(process.stdin, () => session.cancel?.());
   const lines = createInterface({
-    input: process.stdin,
+    input,
     output: process.stdout,
     terminal: true,
     history: readHistory(file),
@@ -288,9 +318,7 @@ async function talk(session: Conversation, prompt: string, continuation: string)
   });
   let history: string[] = [];
   lines.on("history", (now: string[]) => history = [...now]);
-  // Lines that are pasted together are run together.
-  const queued: string[] = [];
-  lines.on("line", (line: string) => queued.push(`${line}\n`));
+  lines.on("line", () => input.hold());
   const ask = () => {
     lines.setPrompt(session.pending ? continuation : prompt);
     lines.prompt();
@@ -305,12 +333,12 @@ async function talk(session: Conversation, prompt: string, continuation: string)
   });
   try {
     ask();
-    for await (const _ of lines) {
-      if (queued.length === 0) continue;
-      const { output, left } = await session.feed(queued.splice(0).join(""));
+    for await (const line of lines) {
+      const { output, left } = await session.feed(`${line}\n`, input.waiting);
       if (output !== "") console.log(output.trimEnd());
       if (left) break;
       ask();
+      input.release();
     }
     return 0;
   } finally {
@@ -339,15 +367,14 @@ async function runInput(session: Conversation): Promise<number> {
     failed += result.failed;
   };
   let partial = "";
-  for await (
-    const chunk of Deno.stdin.readable.pipeThrough(new TextDecoderStream("utf-8", { fatal: true }))
-  ) {
+  const bytes: ReadableStream = Deno.stdin.readable.pipeThrough(new Utf8Stream());
+  for await (const chunk of bytes.pipeThrough(new TextDecoderStream("utf-8", { fatal: true }))) {
     const end = chunk.lastIndexOf("\n") + 1;
     if (end === 0) {
       partial += chunk;
       continue;
     }
-    const result = await session.feed(partial + chunk.slice(0, end));
+    const result = await session.feed(partial + chunk.slice(0, end), chunk.slice(end));
     partial = chunk.slice(end);
     print(result);
     if (result.left) return failed === 0 ? 0 : 1;
@@ -357,25 +384,45 @@ async function runInput(session: Conversation): Promise<number> {
   return failed === 0 ? 0 : 1;
 }
 
-async function serveEngine(path: string | undefined, { text }: Given): Promise<number> {
+function serverOptions(text: Given["text"]): Partial<EngineServerOptions> {
+  const read = (path: string) => decodeText(Deno.readFileSync(path), path).text;
+  const {
+    host,
+    hba,
+    "socket-dir": socketDirectory,
+    "tls-cert": cert,
+    "tls-key": key,
+    "tls-ca": ca,
+  } = text;
+  const password = text.password ?? Deno.env.get("POSTGRES_PASSWORD");
+  if ((cert || key || ca) && !(cert && key)) {
+    throw new UsageError("TLS needs both --tls-cert and --tls-key");
+  }
+  return {
+    ...host && { hostname: host },
+    ...password !== undefined && { password },
+    ...socketDirectory && { socketDirectory },
+    ...hba && { hba: read(hba) },
+    ...cert && { tls: { cert: read(cert), key: read(key!), ...ca && { ca: read(ca) } } },
+    log: ({ address, message }) => console.error(printable(`orm: ${address}: ${message}`)),
+  };
+}
+
+async function serveEngine(path: string | undefined, { text, lists }: Given): Promise<number> {
+  const options = serverOptions(text);
   const port = readPort("port", text.port);
   const { Engine, EngineServer } = await import("./engine/mod.ts");
-  await using engine = await Engine.open(path);
-  const start = (port: number) =>
-    EngineServer.start({
-      engine,
-      port,
-      ...text.password !== undefined && { password: text.password },
-    });
+  await using engine = await Engine.open(path, { readableFolders: lists.folder });
+  const start = (port: number) => EngineServer.start({ ...options, engine, port });
   await using server = await start(port ?? 5432).catch((error) => {
-    if (port !== undefined) throw error;
+    if (port !== undefined || error.code !== "EADDRINUSE") throw error;
     console.error("orm: port 5432 is taken; using a free one");
     return start(0);
   });
   const stopped = Promise.withResolvers();
   using _signals = onStopSignal(stopped.resolve);
   console.log(
-    `Listening on ${text.password === undefined ? server.url : server.url.replace(/:[^:]*@/, "@")}`,
+    `Listening on ${options.password ? server.url.replace(/:[^:]*@/, "@") : server.url}`,
   );
   await stopped.promise;
   return 0;
@@ -389,14 +436,14 @@ async function sql(words: readonly string[], given: Given): Promise<number> {
   refuseOthers(
     given,
     serves ? "sql serve" : "sql",
-    serves ? ["port", "password"] : ["json", "csv"],
+    ["folder", ...serves ? SERVER_OPTIONS : ["json", "csv"]],
   );
   if (serves) return await serveEngine(path, given);
   const { json, csv } = given.flags;
   if (json && csv) throw new UsageError("Give either --json or --csv");
   const { Engine } = await import("./engine/mod.ts");
   const { EngineShell } = await import("./engine/shell/engine_shell.ts");
-  await using engine = await Engine.open(path);
+  await using engine = await Engine.open(path, { readableFolders: given.lists.folder });
   await using session = new EngineShell(engine, json ? "json" : csv ? "csv" : "table", console);
   if (!json && !csv) console.log('MiniSQL v1.0\nType "help" for commands, "exit" to quit.\n');
   return await (Deno.stdin.isTerminal() ? talk(session, "> ", "  ") : runInput(session));

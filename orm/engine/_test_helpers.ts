@@ -1,5 +1,6 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { delay } from "@std/async";
+import { Buffer } from "node:buffer";
 import { Engine, SqlError } from "./mod.ts";
 
 export async function engineWith(sql: string): Promise<Engine> {
@@ -35,3 +36,12 @@ export async function untilBlocked(engine: Engine): Promise<void> {
 export function randomIntegers(seed: number): (bound: number) => number {
   return (bound) => (seed = seed * 48271 % 0x7fffffff) % bound;
 }
+
+/** A message of the protocol. The startup message has no type. */
+export function frame(type: string, body = ""): Buffer {
+  const bytes = Buffer.from(`${type}    ${body}`, "latin1");
+  bytes.writeInt32BE(body.length + 4, type.length);
+  return bytes;
+}
+
+export const STARTUP = frame("", "\0\x03\0\0user\0postgres\0\0");

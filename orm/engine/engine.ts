@@ -4,12 +4,14 @@ import type { Duplex } from "node:stream";
 import { turn } from "../../parser/event_loop.ts";
 import { checkOptions } from "../_options.ts";
 import type { EngineSession, QueryOptions, QueryResult, SessionOptions } from "./engine_session.ts";
+import { attach, createFunction } from "./external/attach.ts";
 import { LocalSession } from "./local_session.ts";
 import { dropTemporary } from "./session/backend.ts";
 import { Cluster } from "./session/cluster.ts";
 import { SqlError } from "./sql_error.ts";
 import { STAGES } from "./stages.ts";
 import { Folder } from "./storage/folder.ts";
+import type { AttachOptions, HostFunction, TableSource } from "./table_source.ts";
 import { LocalSocket } from "./wire/local_socket.ts";
 import { serveClient } from "./wire/startup.ts";
 
@@ -28,6 +30,11 @@ export interface EngineOptions {
   maxDatabaseBytes?: number;
   /** The folders whose files foreign tables and `COPY … FROM 'file'` may read; none by default. */
   readableFolders?: readonly string[];
+  /**
+   * Functions by signature, as for {@linkcode Engine.createFunction}. One that a stored index uses must be
+   * given here, because opening rebuilds the indexes.
+   */
+  functions?: Record<string, HostFunction>;
 }
 
 /** The shared state behind each engine, for the server. */
@@ -64,6 +71,7 @@ export class Engine implements AsyncDisposable {
       "maxQueryBytes",
       "maxDatabaseBytes",
       "readableFolders",
+      "functions",
     ]);
     const {
       database: name = "postgres",
@@ -82,11 +90,21 @@ export class Engine implements AsyncDisposable {
       maxDatabaseBytes,
       readableFolders: readableFolders.map((folder) => resolve(folder)),
     });
+    cluster.functions = new Map(Object.entries(options.functions ?? {}));
     if (path !== undefined) {
       cluster.folder = await Folder.open(path, cluster);
       cluster.databases.forEach((database) => dropTemporary(database));
     }
-    return Engine.#of(cluster);
+    const engine = Engine.#of(cluster);
+    try {
+      for (const [signature, body] of cluster.functions) {
+        await engine.createFunction(signature, body);
+      }
+      return engine;
+    } catch (error) {
+      await engine.close();
+      throw error;
+    }
   }
 
   /** Runs a query in the engine's own session; see {@linkcode EngineSession.query}. */
@@ -114,8 +132,27 @@ export class Engine implements AsyncDisposable {
    */
   socket(): Duplex {
     const socket = new LocalSocket();
-    serveClient(socket.peer, this.#cluster.first);
+    serveClient(socket.peer, this.#cluster);
     return socket;
+  }
+
+  /**
+   * Makes data of this process a read-only table of the first database, in place of an earlier one of that
+   * name. Each scan reads the source anew. An iterable that is not an array or a set can be read once.
+   *
+   * @throws {TypeError} If the columns are not given and cannot be inferred.
+   */
+  attach(name: string, source: TableSource, options: AttachOptions = {}): Promise<void> {
+    return attach(this.#cluster, name, source, options);
+  }
+
+  /**
+   * Creates or replaces a function of the first database. `signature` is SQL as in CREATE FUNCTION, such as
+   * `slug(title text) RETURNS text IMMUTABLE STRICT`. What `body` throws fails the statement: a `SqlError`
+   * with its own code, anything else with 38000.
+   */
+  createFunction(signature: string, body: HostFunction): Promise<void> {
+    return createFunction(this.#cluster, signature, body);
   }
 
   /** Returns an independent engine in memory with all that is committed. No row is copied. */

@@ -1,26 +1,19 @@
-import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { assertEquals, assertLess, assertRejects, assertStringIncludes } from "@std/assert";
+import { delay } from "@std/async";
 import { Buffer } from "node:buffer";
 import { connect } from "node:net";
 import type { Duplex } from "node:stream";
 import pg from "npm:pg@8.16.3";
 import postgres from "npm:postgres@3.4.7";
 import { PostgresPool } from "../postgres/mod.ts";
-import { engineWith, randomIntegers, untilBlocked, valuesOf } from "./_test_helpers.ts";
+import { engineWith, frame, STARTUP, untilBlocked, valuesOf } from "./_test_helpers.ts";
 import { Engine, EngineServer } from "./mod.ts";
-
-function message(type: string, body = ""): Buffer {
-  const bytes = Buffer.from(`${type}    ${body}`, "latin1");
-  bytes.writeInt32BE(body.length + 4, type.length);
-  return bytes;
-}
-
-const STARTUP = message("", "\0\x03\0\0user\0postgres\0\0");
 
 function extended(sql: string): Buffer[] {
   return [
-    message("P", `\0${sql}\0\0\0`),
-    message("B", "\0".repeat(8)),
-    message("E", "\0".repeat(5)),
+    frame("P", `\0${sql}\0\0\0`),
+    frame("B", "\0".repeat(8)),
+    frame("E", "\0".repeat(5)),
   ];
 }
 
@@ -93,7 +86,7 @@ Deno.test("EngineServer drops HTTP requests, queries before login and silent cli
   await using engine = await Engine.open();
   await using server = await EngineServer.start({ engine, loginTimeoutMs: 120_000 });
   await using impatient = await EngineServer.start({ engine, loginTimeoutMs: 1 });
-  const create = message("Q", "create table t ()\0");
+  const create = frame("Q", "create table t ()\0");
   assertStringIncludes(
     await exchange(
       connect(server.port, server.hostname),
@@ -114,14 +107,14 @@ Deno.test("after an error the engine skips to Sync and rolls the pipeline back",
   await using engine = await engineWith("create table t (n int)");
   const inserts = (
     ...values: string[]
-  ) => [...values.flatMap((value) => extended(`insert into t values (${value})`)), message("S")];
+  ) => [...values.flatMap((value) => extended(`insert into t values (${value})`)), frame("S")];
   assertStringIncludes(
     await exchange(
       engine.socket(),
       STARTUP,
       ...inserts("1", "1 / 0", "2"),
       ...inserts("3"),
-      message("X"),
+      frame("X"),
     ),
     "22012",
   );
@@ -136,7 +129,7 @@ Deno.test("a client that vanishes while it waits is rolled back", async () => {
   const ended = exchange(
     socket,
     STARTUP,
-    message("Q", "insert into t values (1); select pg_advisory_lock(1)\0"),
+    frame("Q", "insert into t values (1); select pg_advisory_lock(1)\0"),
   );
   await untilBlocked(engine);
   socket.destroy();
@@ -144,20 +137,33 @@ Deno.test("a client that vanishes while it waits is rolled back", async () => {
   assertEquals(await valuesOf(engine, "insert into t values (1); table t"), [1]);
 });
 
-Deno.test("mutated messages never cause an internal error (seed 3)", async () => {
+Deno.test("a false length is refused, and a later protocol version is negotiated down", async () => {
   await using engine = await Engine.open();
-  const random = randomIntegers(3);
   assertStringIncludes(
     await exchange(engine.socket(), STARTUP, Buffer.from("Q\x7f\0\0\0")),
     "invalid message length",
   );
-  for (let round = 0; round < 300; round++) {
-    const parts = [...extended("select 1"), message("D", "P\0"), message("C", "S\0")];
-    const part = parts[random(parts.length)]!;
-    part[random(4) ? 5 + random(part.length - 5) : 0] = random(256);
-    assertEquals(
-      (await exchange(engine.socket(), STARTUP, ...parts, message("X"))).match(/XX000.*/),
-      null,
-    );
+  const later = frame("", "\0\x03\0\x02user\0postgres\0_pq_.x\0y\0\0");
+  assertStringIncludes(
+    await exchange(engine.socket(), later, frame("X")),
+    `${frame("v", "\0\x03\0\0\0\0\0\x01_pq_.x\0")}R`,
+  );
+});
+
+Deno.test("a client that does not read holds up only itself, and is rolled back when it goes", async () => {
+  await using engine = await engineWith("create table t (n int unique); create sequence s");
+  await using server = await EngineServer.start({ engine, hba: "host all all all trust" });
+  const socket = connect(server.port, server.hostname).pause();
+  const queries = new Array(2000).fill(frame("Q", "select nextval('s'), repeat('x', 500000)\0"));
+  socket.write(
+    Buffer.concat([STARTUP, frame("Q", "begin; insert into t values (1)\0"), ...queries]),
+  );
+  let answered = 0;
+  for (let before = -1; answered < 2 || answered > before; await delay(20)) {
+    before = answered;
+    answered = Number(await valuesOf(engine, "select last_value from s"));
   }
+  assertLess(answered, 100);
+  socket.destroy();
+  assertEquals(await valuesOf(engine, "insert into t values (1); table t"), [1]);
 });

@@ -2,8 +2,7 @@
  * A PostgreSQL-compatible database that runs in your process, with concurrent sessions and a private
  * copy for each test. `psql`, `pg` and postgres.js connect to it as they do to PostgreSQL 15.
  *
- * All rows are held in memory, and a running statement does not yield to the event loop. There are no
- * roles, range types, text search or TLS; `docs/orm_engine.md` has the whole list.
+ * All rows are held in memory. `docs/orm_engine.md` lists what is supported and what is not.
  *
  * @example
  * ```ts
@@ -25,3 +24,4 @@ export { Engine, type EngineOptions } from "./engine.ts";
 export * from "./engine_server.ts";
 export * from "./engine_session.ts";
 export { SqlError, type SqlErrorFields } from "./sql_error.ts";
+export * from "./table_source.ts";

@@ -1,4 +1,5 @@
 // The clauses of one SELECT, in the order in which they are evaluated.
+import { refuseForeign } from "../catalog/foreign.ts";
 import { conjuncts, constant, type Expr, sameExpr } from "../planner/expr.ts";
 import {
   filter,
@@ -228,6 +229,7 @@ function lockedEntries(
     }
     if (table?.kind !== "table") throw unsupported(`${clause} of a view or a subquery`);
     requirePrivilege(scope, table, "update");
+    refuseForeign(table, `${clause} of`);
     analysis.locks.push([table, "row share"]);
     analysis.writes ??= `SELECT ${clause}`;
   }

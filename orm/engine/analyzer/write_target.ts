@@ -1,3 +1,4 @@
+import { refuseForeign } from "../catalog/foreign.ts";
 import { FIRST_USER_OID, liveColumns, type Table } from "../catalog/objects.ts";
 import { constant, type Expr, junction, type Slot } from "../planner/expr.ts";
 import { type Action, filter, type Plan } from "../planner/plan.ts";
@@ -15,6 +16,7 @@ import { retarget, type TargetView, viewTarget } from "./view_targets.ts";
 export function targetTable(scope: Scope, name: Name): Table {
   const table = scope.relation(name);
   if (table.oid < FIRST_USER_OID) throw unsupported("changing a system catalog");
+  refuseForeign(table, "changing");
   if (table.kind === "view") throw new SqlError("42809", `cannot copy to view "${table.name}"`);
   if (table.kind !== "table") {
     throw new SqlError("42809", `cannot change ${table.kind} "${table.name}"`);

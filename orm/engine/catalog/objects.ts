@@ -12,6 +12,7 @@ import type {
   TriggerTraits,
 } from "../syntax/statement_ast.ts";
 import type { Acl, AclClass } from "./acl.ts";
+import type { Foreign } from "./foreign.ts";
 import type { PartitionBound, PartitionKey } from "./inheritance.ts";
 
 export const PG_CATALOG = 11;
@@ -78,6 +79,7 @@ export type Table =
   & Optional<{
     query: StoredSql;
     unpopulated: boolean;
+    foreign: Foreign;
     rowSecurity: boolean;
     forceRowSecurity: boolean;
     options: Record<string, string>;

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { BOOTSTRAP_ROLE, granteesOf, initialAcl, ownerOf } from "../catalog/acl.ts";
 import { CATALOG_TREES } from "../catalog/catalog.ts";
 import { dependenciesOf } from "../catalog/dependencies.ts";
+import { checkForeign } from "../catalog/foreign.ts";
 import {
   type CatalogObject,
   type Column,
@@ -125,6 +126,7 @@ export function saveObject<T extends CatalogObject>(
     const error = clash(backend, object, other);
     if (error) throw error;
   }
+  checkForeign(catalog, object);
   if (object.parent) checkChangeable(catalog.get(object.parent));
   for (const { on } of dependenciesOf(catalog, object)) {
     transaction.lock(-on[0], TABLE_LOCKS["access share"]);

@@ -1,5 +1,3 @@
-import { readFileSync, realpathSync, statSync } from "node:fs";
-import { resolve, sep } from "node:path";
 import { NULL, parseValue } from "../analyzer/coercion.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { columnDefault } from "../analyzer/stored.ts";
@@ -10,7 +8,7 @@ import { permissionDenied } from "../catalog/rights.ts";
 import { rowFunction } from "../executor/compiler.ts";
 import { Effects } from "../executor/effects.ts";
 import { rowWriter } from "../executor/hierarchy_writer.ts";
-import type { Backend } from "../session/backend.ts";
+import { AllowedFile } from "../external/allowed_file.ts";
 import { compileQuery, type Result } from "../session/prepared.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -63,33 +61,13 @@ export function copyTarget(
   };
 }
 
-function readAllowedFile(backend: Backend, file: string): string {
-  const isWithin = (path: string, folder: string) =>
-    path.startsWith(folder.endsWith(sep) ? folder : folder + sep);
-  const folder = backend.database.config.readableFolders.find((one) =>
-    isWithin(resolve(file), one)
-  );
-  try {
-    const path = folder && realpathSync(resolve(file));
-    if (!path || !isWithin(path, realpathSync(folder)) || !statSync(path).isFile()) {
-      throw new SqlError("42501", `permission denied to read file "${file}"`, {
-        hint: "Use COPY FROM STDIN, or list the folder in the engine's readableFolders option.",
-      });
-    }
-    backend.checkMemory(statSync(path).size);
-    return decodeText(readFileSync(path));
-  } catch (error) {
-    throw error instanceof SqlError
-      ? error
-      : new SqlError("58P01", `could not open file "${file}" for reading`);
-  }
-}
-
 /** `input` is all that the client sent for COPY FROM STDIN. */
 export function copyFrom(scope: Scope, statement: CopyFrom, input: string | undefined): Result {
   const { backend } = scope;
   const { table, columns, format } = copyTarget(scope, statement);
-  const data = statement.file === undefined ? input : readAllowedFile(backend, statement.file);
+  const data = statement.file === undefined
+    ? input
+    : decodeText(new AllowedFile(backend, statement.file).read());
   if (data === undefined) throw unsupported("COPY FROM STDIN outside the wire protocol");
   const fields = columns.map((i) => backend.catalog.field(table.columns[i]!));
   const defaults = rowFunction(

@@ -13,6 +13,7 @@ import type { Of } from "../syntax/ast.ts";
 import type { Definition, Statement } from "../syntax/statement_ast.ts";
 import { BUILTIN_TYPES } from "../types/mod.ts";
 import { alter, checkSchemaName } from "./alter.ts";
+import { alterSystem } from "./alter_system.ts";
 import {
   changeColumn,
   findObject,
@@ -26,6 +27,7 @@ import {
 import { createIndex } from "./constraints.ts";
 import { alterDatabase, createDatabase, dropDatabase, renameDatabase } from "./databases.ts";
 import { drop, truncate } from "./drop.ts";
+import { createForeignTable } from "./foreign_tables.ts";
 import { alterDefaultPrivileges, grantPrivileges } from "./grants.ts";
 import { handDown } from "./inheritance.ts";
 import { dropOwnedObjects, reassignObjects } from "./ownership.ts";
@@ -151,7 +153,9 @@ function defineAccess(backend: Backend, node: AccessDefinition): void {
 function define(backend: Backend, node: Exclude<Definition, { kind: "createTableAs" }>): void {
   switch (node.kind) {
     case "createTable":
-      return createTable(backend, node);
+      return (node.foreign ? createForeignTable : createTable)(backend, node);
+    case "alterSystem":
+      return alterSystem(backend, node.clause);
     case "createView":
       return createView(backend, node);
     case "createIndex":

@@ -1,5 +1,6 @@
 // DROP and TRUNCATE.
 import { dependentsOf, describePart, type Part } from "../catalog/dependencies.ts";
+import { isForeign, refuseForeign } from "../catalog/foreign.ts";
 import { withDescendants } from "../catalog/inheritance.ts";
 import { type CatalogObject, isOfKind, type Table } from "../catalog/objects.ts";
 import { Effects } from "../executor/effects.ts";
@@ -152,7 +153,11 @@ export function drop(
       () => findObject(backend, reference, reference.kind),
     );
     if (!object) continue;
-    checkDroppable(backend, object, reference.kind);
+    checkDroppable(
+      backend,
+      object,
+      reference.kind === "foreign table" && isForeign(object) ? "table" : reference.kind,
+    );
     roots.push([object.oid]);
   }
   dropObjects(backend, roots, cascade);
@@ -184,6 +189,7 @@ export function truncate(
   const tables = new Set(names.flatMap((name) => {
     const table = findTable(backend, name, "table");
     backend.names.rights.require(table, "truncate");
+    refuseForeign(table, "truncating");
     if (!name.only || !table.partitionKey) {
       return name.only ? table : withDescendants(catalog, table);
     }

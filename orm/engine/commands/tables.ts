@@ -221,7 +221,7 @@ export function createTable(backend: Backend, node: Of<Definition, "createTable"
   );
   appendColumns(
     backend,
-    { kind: "table", ...place, columns: [], onCommit: node.onCommit },
+    { kind: "table", ...place, columns: [], onCommit: node.onCommit, foreign: node.foreign },
     mergeColumns(
       backend,
       node.lineage ?? {},

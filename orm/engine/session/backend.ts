@@ -14,6 +14,7 @@ import type { Lock } from "../storage/locks.ts";
 import { type Forest, NO_WRITES, Snapshot } from "../storage/versions.ts";
 import { ObjectNames } from "../system/object_names.ts";
 import type { CallContext, Type, Value } from "../types/mod.ts";
+import type { Link } from "../wire/link.ts";
 import type { Database } from "./database.ts";
 import type { Prepared } from "./prepared.ts";
 import { Sequences } from "./sequences.ts";
@@ -30,6 +31,7 @@ export interface Notice {
 
 /** The other end of a session. */
 export interface Client {
+  link?: Link;
   notice?(notice: Notice): void;
   notification?(pid: number, channel: string, payload: string): void;
   /** A statement starts to wait, so earlier responses should go out. */
@@ -105,7 +107,7 @@ export class Backend implements CallContext {
     settings: Iterable<[string, string]> = [],
   ) {
     if (database.isClosed) throw new SqlError("57P03", "the database system is shutting down");
-    this.settings = new Settings(settings, this);
+    this.settings = new Settings(settings, this, database.cluster.settings);
     this.pid = database.next.pid++;
     database.backends.set(this.pid, this);
   }

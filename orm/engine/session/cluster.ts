@@ -1,7 +1,9 @@
 import { FIRST_USER_OID } from "../catalog/objects.ts";
+import type { OpenObjects } from "../external/objects.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Stages } from "../stages.ts";
 import type { Folder } from "../storage/folder.ts";
+import type { HostFunction } from "../table_source.ts";
 import { type Backend, dropTemporary } from "./backend.ts";
 import { Database, type DatabaseConfig } from "./database.ts";
 
@@ -18,6 +20,9 @@ export class Cluster {
   storedSettings: ReadonlyMap<string, string> = new Map();
   /** The stored settings as of the last reload, which new sessions start with. */
   settings = this.storedSettings;
+  /** The caller's data and functions, by the names that the catalog has for them. */
+  sources = new Map<string, OpenObjects>();
+  functions = new Map<string, HostFunction>();
   folder: Folder | undefined;
 
   constructor(readonly stages: Stages, readonly config: DatabaseConfig) {
@@ -66,6 +71,8 @@ export class Cluster {
     const copy = new Cluster(this.stages, this.config);
     Object.assign(copy.next, this.next);
     copy.storedSettings = this.storedSettings;
+    copy.sources = new Map(this.sources);
+    copy.functions = new Map(this.functions);
     copy.settings = this.settings;
     for (const [name, database] of this.databases) {
       copyState(database, database === this.first ? copy.first : copy.create(name));

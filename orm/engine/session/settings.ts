@@ -171,7 +171,8 @@ export class Settings {
   readonly #requested: (readonly [string, string])[];
 
   /** A role among the `requested` settings is assumed at login. */
-  constructor(requested: Entries, readonly backend: Backend) {
+  constructor(requested: Entries, readonly backend: Backend, system: Entries = []) {
+    for (const [name, value] of system) if (name !== "ssl") this.set(name, value, false);
     this.#requested = Array.from(requested, ([name, value]) => [name.toLowerCase(), value]);
     for (const [name, value] of this.#requested) {
       if (!ROLE_KEYS.includes(name)) this.set(name, value, false);
@@ -191,7 +192,6 @@ export class Settings {
 
   /** Starts over as a role, with its `defaults` below the settings that the client asked for. */
   restart(role: number, defaults: Entries): void {
-    const system = this.backend.database.cluster.settings;
     this.loginRole = role;
     this.state = { ...this.state };
     this.#isStarting = true;
@@ -204,14 +204,13 @@ export class Settings {
       }
     }
     this.#isStarting = false;
-    for (const [name, value] of this.#requested) {
-      if (system.get(name) !== value) this.set(name, value, false);
-    }
+    for (const [name, value] of this.#requested) this.set(name, value, false);
     this.#initial = this.state.session;
   }
 
   find(name: string): string | undefined {
     const { current } = this.state;
+    if (name === "ssl" && this.backend.client.link?.tls) return "on";
     const initial = DEFINITIONS.get(name)?.[0];
     if (initial === undefined) return this.#roleSetting(name) ?? current.get(name);
     if (current.size === 0) return initial;

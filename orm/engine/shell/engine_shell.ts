@@ -40,6 +40,7 @@ export class EngineShell implements AsyncDisposable {
   /** The rows of consecutive INSERTs, which are reported together. */
   #inserted: number | undefined;
   #failed = 0;
+  #running: AbortController | undefined;
 
   constructor(
     engine: Engine,
@@ -56,7 +57,7 @@ export class EngineShell implements AsyncDisposable {
   }
 
   /** Runs the statements that the lines complete. It prints as it goes, so `output` is empty. */
-  async feed(text: string): Promise<Status> {
+  async feed(text: string, ahead = ""): Promise<Status> {
     this.#failed = 0;
     let left = false;
     for (const line of text.split(/(?<=\n)/)) {
@@ -64,7 +65,8 @@ export class EngineShell implements AsyncDisposable {
       if (left) break;
       await this.#take(line);
     }
-    this.#reportInserts();
+    const insertFollows = ahead !== "" && /^\s*insert\b/i.test(this.#pending + ahead);
+    if (left || !insertFollows) this.#reportInserts();
     return { output: "", failed: this.#failed, left };
   }
 
@@ -74,6 +76,10 @@ export class EngineShell implements AsyncDisposable {
     if (this.pending) await this.#runPending();
     this.#reportInserts();
     return { output: "", failed: this.#failed, left: true };
+  }
+
+  cancel(): void {
+    this.#running?.abort(new SqlError("57014", "canceling statement due to user request"));
   }
 
   forget(): void {
@@ -125,7 +131,8 @@ export class EngineShell implements AsyncDisposable {
       ? sql.replace(/^\s*explain\s+(?![\s(]|analy[sz]e|verbose)/i, "EXPLAIN (FORMAT JSON) ")
       : sql;
     try {
-      const result = await this.#session.query(text, [], { raw: true, copyData });
+      const { signal } = this.#running = new AbortController();
+      const result = await this.#session.query(text, [], { raw: true, copyData, signal });
       if (text !== sql) return this.#print(formatPlan(JSON.parse(result.rows[0]![0]!)[0].Plan));
       if (result.columns.length > 0) return this.#print(FORMATS[this.format](result));
       if (this.format !== "table" || result.command === "") return;

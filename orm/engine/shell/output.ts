@@ -83,7 +83,12 @@ export function formatPlan(root: PlanNode): string {
   return `${tree}\n   Estimated cost: ${countRows(rowsScanned(root))} scanned`;
 }
 
-export function formatError({ code, message, fields: { detail, hint } }: SqlError): string {
-  return [`Error (${code}): ${message}`, detail && `Detail: ${detail}`, hint && `Hint: ${hint}`]
+export function formatError({ code, message, fields: { detail, hint, where } }: SqlError): string {
+  return [
+    `Error (${code}): ${message}`,
+    detail && `Detail: ${detail}`,
+    hint && `Hint: ${hint}`,
+    where && `Context: ${where}`,
+  ]
     .flatMap((line) => line ? printable(line) : []).join("\n");
 }

@@ -15,6 +15,7 @@ import {
 } from "./parser.ts";
 import { partitionBound } from "./partitions.ts";
 import { roleSpec } from "./roles.ts";
+import { settingClause } from "./setting_clauses.ts";
 import { objectReference } from "./signatures.ts";
 import type {
   Alteration,
@@ -148,6 +149,12 @@ function alteration(p: Parser, kind: ObjectKind): Alteration {
 
 export function alter(p: Parser): Tagged {
   if (p.accept("default privileges")) return defaultPrivileges(p);
+  if (p.accept("system")) {
+    return {
+      tag: "ALTER SYSTEM",
+      definition: { kind: "alterSystem", clause: settingClause(p) ?? p.fail() },
+    };
+  }
   const kind = objectKind(p, "ALTER");
   return {
     tag: `ALTER ${kind.toUpperCase()}`,
@@ -155,7 +162,7 @@ export function alter(p: Parser): Tagged {
       kind: "alter",
       ifExists: p.accept("if exists"),
       object: objectReference(p, kind),
-      alterations: p.list(() => alteration(p, kind)),
+      alterations: p.list(() => alteration(p, kind === "foreign table" ? "table" : kind)),
     },
   };
 }

@@ -4,6 +4,7 @@ import { raise } from "../types/errors.ts";
 import { createAggregate } from "./aggregates.ts";
 import { direction } from "./calls.ts";
 import { expression } from "./expressions.ts";
+import { foreignTable } from "./foreign_tables.ts";
 import { parseWhole } from "./grammar.ts";
 import { policy } from "./grants.ts";
 import {
@@ -43,12 +44,13 @@ import { typeName } from "./type_names.ts";
 
 const UNSUPPORTED_OBJECTS = ("access method,cast,collation,conversion," +
   "event trigger,foreign,language,large object,operator,publication," +
-  "rule,server,statistics,subscription,system,tablespace,text search,transform")
+  "rule,server,statistics,subscription,tablespace,text search,transform")
   .split(",");
 
 /** The kind of object after a verb such as CREATE. */
 export function objectKind(p: Parser, verb: string): ObjectKind {
   if (p.accept("aggregate")) return "function";
+  if (p.accept("foreign table")) return "foreign table";
   const refused = p.choose(...UNSUPPORTED_OBJECTS);
   if (refused) throw unsupported(`${verb} ${refused.toUpperCase()}`);
   return p.choose(
@@ -317,6 +319,7 @@ export function create(p: Parser): Tagged {
   });
   const rules: Partial<Record<ObjectKind, (p: Parser) => Definition>> = {
     table: () => table(p, head(), false),
+    "foreign table": () => foreignTable(p, head()),
     "materialized view": () => table(p, head(), true),
     view: () => view(p, head(), replace, recursive),
     sequence: () => ({ kind: "createSequence", ...head(), options: sequenceOptions(p) }),

@@ -1,7 +1,8 @@
 // The syntax tree of definitions and utility statements.
+import type { Foreign } from "../catalog/foreign.ts";
 import type { Table } from "../catalog/objects.ts";
 import type { TableLockMode } from "../storage/locks.ts";
-import type { AccessDefinition, PolicyClauses, RoleSpec } from "./access_ast.ts";
+import type { AccessDefinition, PolicyClauses, RoleSpec, SettingClause } from "./access_ast.ts";
 import type { AggregateParts } from "./aggregates.ts";
 import type {
   Call,
@@ -84,6 +85,7 @@ export type TableElement = ColumnDefinition | ConstraintDefinition | {
 
 export type ObjectKind =
   | "table"
+  | "foreign table"
   | "view"
   | "materialized view"
   | "index"
@@ -175,10 +177,12 @@ export interface Tagged {
 
 export type Definition =
   | AccessDefinition
+  | { kind: "alterSystem"; clause: SettingClause }
   | {
     kind: "createTable";
     elements: TableElement[];
     lineage?: Lineage;
+    foreign?: Foreign;
     onCommit: OnCommit | undefined;
   } & NewRelation
   | { kind: "createTableAs"; query: Sourced<Query>; withData: boolean }

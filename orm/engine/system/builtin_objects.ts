@@ -14,9 +14,11 @@ import { ACCESS_CATALOGS } from "./access_catalogs.ts";
 import { addCatalogFunctions } from "./catalog_functions.ts";
 import { EMPTY_CATALOGS } from "./empty_catalogs.ts";
 import { INFORMATION_VIEWS } from "./information_schema.ts";
+import { addLargeObjectFunctions, LARGE_OBJECT_CATALOGS } from "./large_objects.ts";
 import { CATALOGS } from "./pg_catalog.ts";
 import { SYSTEM_VIEWS } from "./pg_views.ts";
 import { addPrivilegeFunctions } from "./privilege_functions.ts";
+import { addServerFunctions, SERVER_CATALOGS } from "./server_objects.ts";
 import { addSessionFunctions } from "./session_functions.ts";
 import type { SystemTable } from "./system_table.ts";
 
@@ -27,6 +29,8 @@ export const systemFunctions: () => Registry = lazy(() => {
   const library = new Library(new Registry());
   addCatalogFunctions(library);
   addSessionFunctions(library);
+  addServerFunctions(library);
+  addLargeObjectFunctions(library);
   addPrivilegeFunctions(library);
   return library.registry;
 });
@@ -51,7 +55,15 @@ export const systemObjects: () => BuiltinObjects = lazy(() => {
   ];
   const definitions = new Map<number, SystemTable>();
   for (
-    const tables of [CATALOGS, ACCESS_CATALOGS, EMPTY_CATALOGS, SYSTEM_VIEWS, INFORMATION_VIEWS]
+    const tables of [
+      CATALOGS,
+      ACCESS_CATALOGS,
+      EMPTY_CATALOGS,
+      SYSTEM_VIEWS,
+      INFORMATION_VIEWS,
+      SERVER_CATALOGS,
+      LARGE_OBJECT_CATALOGS,
+    ]
   ) {
     for (const [name, table] of Object.entries(tables)) {
       const oid = table.oid ?? FIRST_VIEW_OID + 3 * all.length;

@@ -3,6 +3,7 @@ import { aclClassOf, aclOf, BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
 import { systemTypes } from "../catalog/builtin_types.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { dependenciesOf } from "../catalog/dependencies.ts";
+import { isForeign } from "../catalog/foreign.ts";
 import {
   type CatalogObject,
   type Column,
@@ -33,7 +34,7 @@ import { hierarchyFacts } from "./hierarchy.ts";
 import { ARRAY_IN } from "./object_names.ts";
 import { nodeTree, type SystemRow } from "./system_table.ts";
 
-export const LANGUAGES: Record<string, number> = { sql: 14, plpgsql: 13006 };
+export const LANGUAGES: Record<string, number> = { sql: 14, plpgsql: 13006, typescript: 13022 };
 export const COLLATIONS: Record<string, number> = { default: 100, C: 950, POSIX: 951 };
 export const HEAP_METHOD = 2;
 export const PG_ATTRDEF = 2604;
@@ -114,7 +115,7 @@ export function classRow(backend: Backend, relation: Relation): SystemRow {
   const constraints = catalog.children(oid, "constraint");
   return {
     ...named(backend, relation),
-    kind: RELATION_KINDS[kind],
+    kind: isForeign(relation) ? "f" : RELATION_KINDS[kind],
     type: catalog.typeOwner(oid) && oid + 1,
     filenode: oid,
     persistence: catalog.isTemporary(relation) ? "t" : "p",

@@ -17,25 +17,12 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
     "evt",
     "oid:oid name,event:name owner,foid:oid enabled:char tags:text[]",
   ),
-  pg_foreign_data_wrapper: catalog(
-    2328,
-    "fdw",
-    "oid:oid name:name owner,handler,validator:oid acl,options:text[]",
-  ),
-  pg_foreign_server: catalog(
-    1417,
-    "srv",
-    "oid:oid name:name owner,fdw:oid type,version acl,options:text[]",
-  ),
-  pg_foreign_table: catalog(3118, "ft", "relid,server:oid options:text[]"),
 
   pg_init_privs: catalog(
     3394,
     "",
     "objoid,classoid:oid objsubid:int4 privtype:char initprivs:text[]",
   ),
-  pg_largeobject: catalog(2613, "", "loid:oid pageno:int4 data:bytea"),
-  pg_largeobject_metadata: catalog(2995, "lom", "oid,owner:oid acl:text[]"),
   pg_operator: catalog(
     2617,
     "opr",

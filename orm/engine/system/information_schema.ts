@@ -212,8 +212,10 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
           ? "VIEW"
           : backend.catalog.isTemporary(table)
           ? "LOCAL TEMPORARY"
+          : table.foreign
+          ? "FOREIGN"
           : "BASE TABLE",
-        is_insertable_into: yesOrNo(!table.query),
+        is_insertable_into: yesOrNo(!table.query && !table.foreign),
       })),
   },
   views: {

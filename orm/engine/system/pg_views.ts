@@ -83,7 +83,7 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
     columns:
       "schemaname,tablename,tableowner,tablespace:name hasindexes,hasrules,hastriggers,rowsecurity:bool",
     rows: (backend) =>
-      backend.catalog.ofKind("table").map((table) => {
+      backend.catalog.ofKind("table").filter(({ foreign }) => !foreign).map((table) => {
         const { hasindex, hastriggers, hasrules = false, rowsecurity = false } = classRow(
           backend,
           table,

@@ -77,14 +77,24 @@ export class Channel {
   #buffered = 0;
   #wake: (() => void) | undefined;
 
+  readonly #receive = (chunk: Buffer) => {
+    this.#chunks.push(chunk);
+    if ((this.#buffered += chunk.length) > BUFFER_BYTES) this.stream.pause();
+    this.#wake?.();
+  };
+
   constructor(readonly stream: Duplex) {
-    stream.on("data", (chunk: Buffer) => {
-      this.#chunks.push(chunk);
-      if ((this.#buffered += chunk.length) > BUFFER_BYTES) stream.pause();
-      this.#wake?.();
-    });
+    stream.on("data", this.#receive);
     stream.on("drain", () => this.#wake?.()).on("close", () => this.#wake?.());
     stream.on("error", () => stream.destroy());
+  }
+
+  /** Agrees to a request for TLS, and leaves the stream to the handshake. */
+  yieldToTls(): void {
+    if (this.#buffered > 0) throw protocolViolation("received unencrypted data after SSL request");
+    this.stream.off("data", this.#receive).pause();
+    this.out.text("S");
+    this.flush();
   }
 
   /** The next message. Those of the startup have no type. */

@@ -1,12 +1,18 @@
 // The start and the end of a connection (PostgreSQL 15, section 55.2).
 import { randomInt } from "node:crypto";
+import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
+import type { TLSSocket } from "node:tls";
 import { type Backend, toSqlError } from "../session/backend.ts";
+import type { Cluster } from "../session/cluster.ts";
 import type { Database } from "../session/database.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
-import { Channel, protocolViolation } from "./channel.ts";
+import { findRole, logIn } from "../session/login.ts";
+import { type SqlError, unsupported } from "../sql_error.ts";
+import { authenticate, type LoginPolicy } from "./authentication.ts";
+import { Channel, type Message, protocolViolation } from "./channel.ts";
 import { Connection } from "./connection.ts";
-import { type ScramVerifier, sendAuthentication } from "./scram.ts";
+import { linkOf } from "./link.ts";
+import { sendAuthentication } from "./scram.ts";
 
 const PROTOCOL_3 = 3 << 16, CANCEL = 80877102, SSL = 80877103, GSS = 80877104;
 /** The first four bytes of an HTTP request or a TLS handshake read as a far greater length. */
@@ -14,35 +20,34 @@ const MAX_STARTUP_BYTES = 10_000;
 
 const cancelKeys = new WeakMap<Backend, number>();
 
-/** How a server admits clients. A connection within the process needs no admission. */
-export interface Admission {
-  verifier: ScramVerifier;
+/** How a server admits a client. A connection within the process needs no admission. */
+export interface Admission extends LoginPolicy {
   /** Called after a successful login; may refuse it by throwing. */
-  admit(): void;
+  admit(backend: Backend): void;
+  /** Called with the error that ends the connection. */
+  failed(error: SqlError): void;
 }
 
-/** The client's parameters, or nothing after a cancel request. */
-async function readStartup(
-  channel: Channel,
-  database: Database,
-): Promise<Map<string, string> | undefined> {
-  for (const refusable = new Set([SSL, GSS]);;) {
-    const message = await channel.read(MAX_STARTUP_BYTES, false);
-    const code = message.int32();
-    if (refusable.delete(code)) {
-      channel.out.text("N");
-      continue;
-    }
-    if (code === CANCEL) {
-      const target = database.backends.get(message.int32());
-      if (target && cancelKeys.get(target) === message.int32()) target.cancel();
-      return undefined;
-    }
-    if (code !== PROTOCOL_3) throw unsupported(`frontend protocol ${code >>> 16}.${code & 0xffff}`);
-    const parameters = new Map<string, string>();
-    for (let name; (name = message.string());) parameters.set(name, message.string());
-    return parameters;
+function cancel(cluster: Cluster, pid: number, key: number): void {
+  cluster.backends().find((one) => one.pid === pid && cancelKeys.get(one) === key)?.cancel();
+}
+
+/** A client that asks for a later minor version or for extensions is told to do without. */
+function readParameters(channel: Channel, version: number, message: Message): Map<string, string> {
+  if (version >>> 16 !== 3) {
+    throw unsupported(`frontend protocol ${version >>> 16}.${version & 0xffff}`);
   }
+  const parameters = new Map<string, string>();
+  for (let name; (name = message.string());) parameters.set(name, message.string());
+  const extensions = [...parameters.keys()].filter((name) => name.startsWith("_pq_."));
+  for (const name of extensions) parameters.delete(name);
+  if (version === PROTOCOL_3 && extensions.length === 0) return parameters;
+  channel.send("v", (out) => {
+    out.int32(PROTOCOL_3);
+    out.int32(extensions.length);
+    for (const name of extensions) out.cstring(name);
+  });
+  return parameters;
 }
 
 function settingsOf(parameters: Map<string, string>): [string, string][] {
@@ -60,43 +65,79 @@ function settingsOf(parameters: Map<string, string>): [string, string][] {
   ];
 }
 
-async function logIn(
-  channel: Channel,
-  { config }: Database,
-  parameters: Map<string, string>,
-  admission: Admission,
-): Promise<void> {
-  const user = parameters.get("user") ?? "";
-  if (!await admission.verifier.verify(channel) || user !== config.user) {
-    throw new SqlError("28P01", `password authentication failed for user "${user}"`);
+/**
+ * Drivers that are given no names send that of the system's user for both, so within the process a
+ * missing role or database stands for the first one. Where there are several databases, only that name does.
+ */
+function localTarget(cluster: Cluster, user: string, name: string): [string, Database] {
+  const isDefault = !cluster.databases.has(name) && (name === user || cluster.databases.size === 1);
+  return [
+    findRole(cluster.first, user) ? user : cluster.config.user,
+    isDefault ? cluster.first : cluster.database(name),
+  ];
+}
+
+class Startup {
+  channel: Channel;
+  backend: Backend | undefined;
+
+  constructor(stream: Duplex, readonly cluster: Cluster, readonly admission?: Admission) {
+    this.channel = new Channel(stream);
   }
-  const name = parameters.get("database") || user;
-  if (name !== config.database) throw new SqlError("3D000", `database "${name}" does not exist`);
-  admission.admit();
+
+  /** Returns nothing after a cancel request. */
+  async connect(): Promise<Connection | undefined> {
+    const [code, message] = await this.#negotiateEncryption();
+    const { channel, cluster, admission } = this;
+    if (code === CANCEL) return void cancel(cluster, message.int32(), message.int32());
+    const parameters = readParameters(channel, code, message);
+    const user = parameters.get("user") ?? "";
+    const name = parameters.get("database") || user;
+    if (admission) await authenticate(channel, cluster, admission, user, name);
+    sendAuthentication(channel, 0);
+    const [role, database] = admission
+      ? [user, cluster.database(name)]
+      : localTarget(cluster, user, name);
+    const connection = new Connection(channel, database, settingsOf(parameters));
+    const [backend, key] = [this.backend = connection.backend, randomInt(2 ** 31)];
+    if (admission?.addresses) backend.client.link = linkOf(channel.stream as TLSSocket);
+    logIn(backend, role);
+    admission?.admit(backend);
+    cancelKeys.set(backend, key);
+    channel.send("K", (out) => [backend.pid, key].forEach((number) => out.int32(number)));
+    return connection;
+  }
+
+  /** Returns the first message that is not a request for encryption, after its code. */
+  async #negotiateEncryption(): Promise<[number, Message]> {
+    const tls = this.cluster.settings.get("ssl") !== "off" && this.admission?.tls;
+    for (const requests = new Set([SSL, GSS]);;) {
+      const message = await this.channel.read(MAX_STARTUP_BYTES, false);
+      const code = message.int32();
+      if (!requests.delete(code)) return [code, message];
+      if (code === SSL && tls) {
+        this.channel.yieldToTls();
+        this.channel = new Channel(await tls.accept(this.channel.stream as Socket));
+      } else this.channel.out.text("N");
+    }
+  }
 }
 
 /** Serves one client until it leaves. It never rejects. */
 export async function serveClient(
   stream: Duplex,
-  database: Database,
+  cluster: Cluster,
   admission?: Admission,
 ): Promise<void> {
-  const channel = new Channel(stream);
-  let backend: Backend | undefined;
+  const startup = new Startup(stream, cluster, admission);
   try {
-    const parameters = await readStartup(channel, database);
-    if (!parameters) return;
-    if (admission) await logIn(channel, database, parameters, admission);
-    const connection = new Connection(channel, database, settingsOf(parameters));
-    const [{ pid }, key] = [backend = connection.backend, randomInt(2 ** 31)];
-    cancelKeys.set(backend, key);
-    sendAuthentication(channel, 0);
-    channel.send("K", (out) => [pid, key].forEach((number) => out.int32(number)));
-    await connection.serve();
-  } catch (error) {
-    channel.report("E", "FATAL", toSqlError(error));
+    await (await startup.connect())?.serve();
+  } catch (caught) {
+    const error = toSqlError(caught);
+    startup.channel.report("E", "FATAL", error);
+    admission?.failed(error);
   } finally {
-    channel.close();
-    backend?.close();
+    startup.channel.close();
+    startup.backend?.close();
   }
 }

@@ -1,0 +1,30 @@
+import { unsupported } from "../sql_error.ts";
+import type { Catalog } from "./catalog.ts";
+import type { CatalogObject } from "./objects.ts";
+
+/** Where the rows of a foreign table come from. */
+export interface Foreign {
+  /** `files`, or `host` for what `Engine.attach()` was given. */
+  server: string;
+  options: Record<string, string>;
+}
+
+export function isForeign(object: CatalogObject | undefined): boolean {
+  return object?.kind === "table" && object.foreign !== undefined;
+}
+
+export function refuseForeign(object: CatalogObject | undefined, action: string): void {
+  if (isForeign(object)) throw unsupported(`${action} foreign table "${object!.name}"`);
+}
+
+/** Refuses definitions that rely on control over the rows of a foreign table. */
+export function checkForeign(catalog: Catalog, object: CatalogObject): void {
+  if (object.kind !== "policy") refuseForeign(catalog.find(object.parent), `any ${object.kind} on`);
+  if (object.kind !== "table") return;
+  for (const parent of object.inherits ?? []) {
+    for (const table of [object, catalog.find(parent)]) refuseForeign(table, "inheritance with");
+  }
+  if (object.columns.some((column) => column.notNull || column.default)) {
+    refuseForeign(object, "NOT NULL or a default in");
+  }
+}

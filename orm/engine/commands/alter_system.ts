@@ -1,0 +1,23 @@
+import type { Backend } from "../session/backend.ts";
+import { isOn } from "../session/settings.ts";
+import { SqlError } from "../sql_error.ts";
+import type { SettingClause } from "../syntax/access_ast.ts";
+import { refuseInBlock } from "./transactions.ts";
+
+/** Stores a setting for the sessions that start after `pg_reload_conf()`. */
+export function alterSystem(backend: Backend, clause: SettingClause): void {
+  const { cluster } = backend.database;
+  const { name = "", value = "on" } = clause;
+  backend.names.rights.requireSuperuser("execute ALTER SYSTEM command");
+  refuseInBlock(backend, "ALTER SYSTEM");
+  if (/^(?:role|session_authorization|transaction_.*)$/.test(name)) {
+    throw new SqlError("55P02", `parameter "${name}" cannot be changed`);
+  }
+  const old = Object.fromEntries(cluster.storedSettings);
+  // No session can set `ssl`, so `amend` would refuse it.
+  const changed = name === "ssl"
+    ? { ...old, ssl: isOn(value, name) ? "on" : "off" }
+    : backend.settings.amend(old, clause);
+  cluster.storedSettings = new Map(Object.entries(changed));
+  cluster.folder?.saveCluster();
+}

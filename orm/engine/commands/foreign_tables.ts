@@ -1,0 +1,60 @@
+import { resolve } from "node:path";
+import type { Foreign } from "../catalog/foreign.ts";
+import { AllowedFile } from "../external/allowed_file.ts";
+import { formatOf } from "../external/formats.ts";
+import { quoteIdentifier } from "../functions/mod.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import { parseWhole } from "../syntax/grammar.ts";
+import type { Definition } from "../syntax/statement_ast.ts";
+import { tableElement } from "../syntax/table_elements.ts";
+import { createTable } from "./tables.ts";
+
+const VALID_VALUES: Record<string, RegExp> = {
+  delimiter: /^.$/,
+  quote: /^\S$/,
+  escape: /^\S$/,
+  skip: /^\d{1,4}$/,
+  decimal: /^[.,]$/,
+  dateorder: /^(?:dmy|mdy)$/,
+};
+
+function checkForeignOptions({ server, options }: Foreign): void {
+  if (server !== "files" && server !== "host") {
+    throw new SqlError("42704", `server "${server}" does not exist`, {
+      hint: "Files are read by the built-in server files.",
+    });
+  }
+  const required = server === "files" ? "filename" : "source";
+  if (!options[required]) throw new SqlError("HV002", `option "${required}" is required`);
+  const known = server === "files"
+    ? [required, "format", ...formatOf(options).options]
+    : [required];
+  for (const [name, value] of Object.entries(options)) {
+    if (!known.includes(name)) {
+      throw new SqlError("HV00D", `invalid option "${name}"`, {
+        hint: `Valid options in this context are: ${known.join(", ")}`,
+      });
+    }
+    if (VALID_VALUES[name]?.test(value) === false) {
+      throw new SqlError("HV024", `invalid value for option "${name}": "${value}"`);
+    }
+  }
+}
+
+/** A table over a file that is given no columns gets those of the file. */
+export function createForeignTable(backend: Backend, node: Of<Definition, "createTable">): void {
+  const { server, options: given } = node.foreign!;
+  backend.names.rights.requireSuperuser("create a foreign table");
+  checkForeignOptions(node.foreign!);
+  if (server === "host") return createTable(backend, node);
+  const options = { ...given, filename: resolve(new AllowedFile(backend, given.filename!).name) };
+  const elements = node.elements.length > 0
+    ? node.elements
+    : formatOf(options).describe({ backend, options }).map(([name, type]) =>
+      parseWhole(`${quoteIdentifier(name)} ${type}`, tableElement)
+    );
+  if (elements.length === 0) throw new SqlError("22P04", `file "${given.filename}" has no columns`);
+  createTable(backend, { ...node, elements, foreign: { server, options } });
+}

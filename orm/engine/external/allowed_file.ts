@@ -1,0 +1,71 @@
+import { Buffer } from "node:buffer";
+import {
+  closeSync,
+  fstatSync,
+  openSync,
+  readSync,
+  realpathSync,
+  type Stats,
+  statSync,
+} from "node:fs";
+import { resolve, sep } from "node:path";
+import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+
+function isWithin(path: string, folder: string): boolean {
+  return path.startsWith(folder.endsWith(sep) ? folder : folder + sep);
+}
+
+/** A file under one of the engine's readable folders. It is open only during a read, so nothing closes it. */
+export class AllowedFile {
+  readonly #path: string;
+  readonly #stats: Stats;
+
+  constructor(readonly backend: Backend, readonly name: string) {
+    const folders = backend.database.config.readableFolders.filter((one) =>
+      isWithin(resolve(name), one)
+    );
+    [this.#path, this.#stats] = this.#attempt(() => {
+      const path = folders.length > 0 ? realpathSync(resolve(name)) : "";
+      const stats = folders.some((one) => isWithin(path, realpathSync(one))) && statSync(path);
+      if (stats && stats.isFile()) return [path, stats] as const;
+      throw new SqlError("42501", `permission denied to read file "${name}"`, {
+        hint: "List its folder in the engine's readableFolders option, or with --folder.",
+      });
+    });
+  }
+
+  get size(): number {
+    return this.#stats.size;
+  }
+
+  /** Reads a range, or the part of it that lies within the file. */
+  read(position = 0, length = this.size): Buffer {
+    length = Math.max(0, Math.min(length, this.size - position));
+    this.backend.checkMemory(length);
+    const bytes = Buffer.allocUnsafe(length);
+    const descriptor = this.#attempt(() => openSync(this.#path, "r"));
+    try {
+      for (let done = 0; done < length;) {
+        const count = fstatSync(descriptor).ino === this.#stats.ino &&
+          this.#attempt(() => readSync(descriptor, bytes, done, length - done, position + done));
+        if (!count) throw new SqlError("58030", `file "${this.name}" changed while it was read`);
+        done += count;
+      }
+      return bytes;
+    } finally {
+      closeSync(descriptor);
+    }
+  }
+
+  #attempt<T>(work: () => T): T {
+    try {
+      return work();
+    } catch (error) {
+      if (error instanceof SqlError) throw error;
+      throw new SqlError("58P01", `could not open file "${this.name}" for reading`, {
+        detail: (error as Error).message,
+      });
+    }
+  }
+}

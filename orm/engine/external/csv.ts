@@ -1,0 +1,126 @@
+// CSV files as tables: the delimiter and the header are found, and columns are matched by name.
+import { isOn } from "../session/settings.ts";
+import { commonType, findName, requireName, sampleOf } from "./columns.ts";
+import { CsvReader, type CsvRecord } from "./csv_records.ts";
+import { badFile, linesOf } from "./lines.ts";
+import type { FileFormat, Request, Scan } from "./source.ts";
+import { parseWritten, typeOfWritten } from "./written_values.ts";
+
+/** The comma is last because it also occurs in numbers and in prose. */
+const DELIMITERS = ["\t", ";", "|", ","];
+/** The number of lines in which the delimiter and the header are looked for. */
+const HEAD_LINES = 50;
+
+/** The delimiter that occurs equally often in the most lines. */
+function findDelimiter(lines: string[]): string {
+  const unquoted = lines.join("").replace(/"[^"]*"/g, "").split(/[\r\n]+/).filter(Boolean);
+  const scores = DELIMITERS.map((delimiter) => {
+    const counts = unquoted.map((line) => line.split(delimiter).length);
+    return Math.max(
+      0,
+      ...counts.map((count) => count > 1 ? counts.filter((one) => one === count).length : 0),
+    );
+  });
+  const best = Math.max(...scores);
+  return best * 2 > unquoted.length ? DELIMITERS[scores.indexOf(best)]! : ",";
+}
+
+function isFilled(cell: string | null): boolean {
+  return Boolean(cell?.trim());
+}
+
+function namesOf(cells: CsvRecord["cells"]): string[] {
+  return cells.map((cell, i) => cell?.trim() || `column${i + 1}`);
+}
+
+/** The first record with all declared names, or else the first that is too wide for a title. */
+function findHeader(head: CsvRecord[], declared: string[]): CsvRecord | undefined {
+  const widths = head.map(({ cells }) => cells.filter(isFilled).length);
+  const named = declared.length > 0 &&
+    head.find(({ cells }) => declared.every((name) => findName(namesOf(cells), name).length > 0));
+  return named || head.find((_, i) => widths[i]! * 2 > Math.max(...widths));
+}
+
+class CsvFile {
+  readonly options: Request["options"];
+  readonly names: string[];
+  readonly header: CsvRecord | undefined;
+  readonly #skip: number;
+
+  constructor(readonly request: Pick<Request, "backend" | "options">, declared: string[]) {
+    const { options } = request;
+    const skip = Number(options.skip ?? 0);
+    const lines = sampleOf(linesOf(request), skip + HEAD_LINES).slice(skip);
+    const announced = /^"?sep=(.)"?\s*$/.exec(lines[0] ?? "")?.[1];
+    this.#skip = skip + (announced ? 1 : 0);
+    this.options = { delimiter: announced ?? findDelimiter(lines), ...options };
+    const head = sampleOf(this.#all(), HEAD_LINES);
+    if (isOn(options.header ?? "on", "header")) {
+      this.header = options.skip ? head[0] : findHeader(head, declared);
+    }
+    const unnamed = declared.length > 0 ? declared : head[0]?.cells.map(() => null) ?? [];
+    this.names = namesOf(this.header?.cells ?? unnamed);
+  }
+
+  *records(): Generator<CsvRecord> {
+    const width = this.names.length;
+    for (const record of this.#all()) {
+      const { line, cells } = record;
+      if (line <= (this.header?.line ?? 0) || (width > 1 && !cells.some(isFilled))) continue;
+      if (cells.length < width || cells.findLastIndex(isFilled) >= width) {
+        throw badFile(
+          this.options.filename!,
+          line,
+          `should have ${width} fields, but has ${cells.length}`,
+        );
+      }
+      yield record;
+    }
+  }
+
+  #all(): Generator<CsvRecord> {
+    const { filename = "", delimiter = "", quote = '"', escape = quote } = this.options;
+    const dialect = { filename, delimiter, quote, escape, null: this.options.null ?? "" };
+    return new CsvReader(linesOf(this.request), dialect).records(this.#skip);
+  }
+}
+
+export const csv: FileFormat = {
+  extensions: [".csv", ".tsv"],
+  options: [
+    "encoding",
+    "header",
+    "skip",
+    "delimiter",
+    "quote",
+    "escape",
+    "null",
+    "decimal",
+    "dateorder",
+  ],
+  describe(request) {
+    const file = new CsvFile(request, []);
+    const { header, names, options } = file;
+    if (header && header.line > 1 && !options.skip) {
+      request.backend.notice("NOTICE", "00000", `taking line ${header.line} as the header`);
+    }
+    const sample = sampleOf(file.records());
+    return names.flatMap((name, i) => {
+      const types = sample.map(({ cells }) => typeOfWritten(cells[i] ?? "", options));
+      const isUnused = header && !isFilled(header.cells[i]!) && !types.some(Boolean);
+      return isUnused ? [] : [[name, commonType(types, "text")]];
+    });
+  },
+  scan(request): Scan<CsvRecord> {
+    const { declared, fields } = request;
+    const file = new CsvFile(request, declared.map(({ name }) => name));
+    const all = declared.map(({ name }) => requireName(file.names, name, file.options.filename!));
+    const indexes = fields.map((field) => all[declared.indexOf(field)]!);
+    const settled = { ...request, options: file.options };
+    return {
+      records: file.records(),
+      value: ({ cells }, i) => parseWritten(settled, fields[i]!, cells[indexes[i]!]!),
+      locate: ({ line }) => `line ${line}`,
+    };
+  },
+};

@@ -1,0 +1,67 @@
+// Numbers and dates as people write them. What can be read in two ways needs an option.
+import { parseValue } from "../analyzer/coercion.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Field, Value } from "../types/mod.ts";
+import type { Request } from "./source.ts";
+
+const NUMBERS = {
+  ".": /^[+-]?(?:\d*|[1-9]\d{0,2}(?:[,'’\s]\d{3})+)(?:\.\d+)?(?:e[+-]?\d+)?$/i,
+  ",": /^[+-]?(?:\d*|[1-9]\d{0,2}(?:[.'’\s]\d{3})+)(?:,\d+)?(?:e[+-]?\d+)?$/i,
+};
+const SHORT_DATE = /^(\d\d?)[./-] ?(\d\d?)[./-] ?(\d{4}|\d\d)(?!\d)(.*)$/s;
+const PATTERNS: [string, RegExp][] = [
+  ["boolean", /^(?:true|false)$/i],
+  ["bigint", /^-?(?:0|[1-9]\d{0,17})$/],
+  ["numeric", /^-?(?:0|[1-9]\d*)(?:\.\d+(?:e[+-]?\d{1,3})?|e[+-]\d{1,3})?$/i],
+  ["date", /^\d{4}-\d\d?-\d\d?$/],
+  ["timestamp", /^\d{4}-\d\d?-\d\d?[T ]\d\d?:\d\d(?::\d\d(?:\.\d+)?)?$/],
+  ["timestamptz", /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d(?::?\d\d)?)$/],
+];
+
+function ambiguous(text: string, hint: string): SqlError {
+  return new SqlError("22P02", `"${text}" can be read in more than one way`, { hint });
+}
+
+function plainNumber(written: string, { decimal, delimiter }: Request["options"]): string {
+  const text = written.replace("−", "-");
+  // Semicolons separate fields where the comma is the decimal mark, and a point may group thousands.
+  if (!/[,'’\s]/.test(text) && (!text.includes(".") || (!decimal && delimiter !== ";"))) {
+    return text;
+  }
+  const readings = new Set(
+    Object.entries(NUMBERS).flatMap(([mark, pattern]) =>
+      (decimal ?? mark) === mark && pattern.test(text)
+        ? text.replace(/[.,'’\s]/g, (found) => found === mark ? "." : "")
+        : []
+    ),
+  );
+  if (readings.size > 1) throw ambiguous(text, "Add the option decimal '.' or decimal ','.");
+  return [...readings][0] ?? text;
+}
+
+function plainDate(text: string, { dateorder }: Request["options"]): string {
+  const [, first, second, last, time] = SHORT_DATE.exec(text) ?? [];
+  if (!last) return text;
+  if (!dateorder) throw ambiguous(text, "Add the option dateorder 'dmy' or dateorder 'mdy'.");
+  const year = last.length > 2 ? last : `${last < "70" ? 20 : 19}${last}`;
+  return (dateorder === "dmy" ? [year, second, first] : [year, first, second]).join("-") + time;
+}
+
+/** The narrowest type of a text. Leading zeros make it text, as in a postal code. */
+export function typeOfWritten(text: string, options: Request["options"]): string | undefined {
+  if ((text = text.trim()) === "") return undefined;
+  if (options.dateorder) text = plainDate(text, options);
+  if (options.decimal || options.delimiter === ";") text = plainNumber(text, options);
+  return PATTERNS.find(([, pattern]) => pattern.test(text))?.[0] ?? "text";
+}
+
+export function parseWritten(
+  { backend, options }: Request,
+  { type, typmod }: Field,
+  text: string | null,
+): Value {
+  if (type.category !== "S") text = text?.trim() || null;
+  if (text && type.category === "N") text = plainNumber(text, options);
+  if (text && type.category === "D") text = plainDate(text, options);
+  return parseValue(backend, type, text, typmod);
+}

@@ -1,0 +1,50 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import pg from "npm:pg@8.16.3";
+import { assertFails } from "../_test_helpers.ts";
+import { Engine } from "../mod.ts";
+
+/** Runs each statement in a database, and returns the values of the last. */
+async function run(engine: Engine, database: string, ...statements: string[]): Promise<unknown[]> {
+  const client = new pg.Client({ stream: () => engine.socket(), user: "postgres", database });
+  try {
+    await client.connect();
+    let rows: object[] = [];
+    for (const sql of statements) ({ rows } = await client.query(sql));
+    return rows.flatMap(Object.values);
+  } finally {
+    await client.end();
+  }
+}
+
+Deno.test("databases, roles and ALTER SYSTEM last through reopening, forks and backups", async () => {
+  const folder = await Deno.makeTempDir();
+  const insert = "insert into t default values";
+  {
+    await using engine = await Engine.open(`${folder}/data`);
+    await run(engine, "postgres", "create database seed", "alter system set lock_timeout = '7s'");
+    await run(engine, "seed", "create table t (n serial primary key)", insert, "create role app");
+    await run(
+      engine,
+      "postgres",
+      "create database a template seed",
+      "create database b template seed",
+      "drop database seed",
+      "alter database b rename to c",
+    );
+    await run(engine, "a", insert);
+    await using fork = engine.fork();
+    await engine.backup(`${folder}/backup`);
+    await fork.backup(`${folder}/fork`);
+    await run(fork, "a", "drop table t");
+    await assertFails(fork.backup(folder), "58P02");
+  }
+  for (const name of ["data", "backup", "fork"]) {
+    await using engine = await Engine.open(`${folder}/${name}`);
+    assertEquals(await run(engine, "a", insert, "table t"), [1, 2, 3]);
+    assertEquals(await run(engine, "c", insert, "select n from t where n > 0"), [1, 2]);
+    assertEquals(await run(engine, "postgres", "set role app", "show lock_timeout"), ["7s"]);
+    await assertRejects(() => run(engine, "seed"), Error, "does not exist");
+    assertEquals(await engine.verify(), []);
+  }
+  await Deno.remove(folder, { recursive: true });
+});

@@ -1,0 +1,99 @@
+// The methods by which a client proves who it is (PostgreSQL 15, chapter 21).
+import { Buffer } from "node:buffer";
+import { createHash, randomBytes, timingSafeEqual } from "node:crypto";
+import type { TLSSocket } from "node:tls";
+import type { Cluster } from "../session/cluster.ts";
+import { findRole } from "../session/login.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Channel } from "./channel.ts";
+import type { LoginAttempt, Method, Rule } from "./hba.ts";
+import { challenge, ScramVerifier } from "./scram.ts";
+import { certifiedName, type TlsAcceptor } from "./tls.ts";
+
+const CLEARTEXT = 3, MD5 = 5;
+
+export interface LoginPolicy {
+  rules: readonly Rule[];
+  /** The password of the first role, until it has one of its own. */
+  verifier: ScramVerifier;
+  tls: TlsAcceptor | undefined;
+  addresses: LoginAttempt["addresses"];
+}
+
+/** A string is an MD5 hash. */
+type Secret = ScramVerifier | string;
+
+function md5(text: string, salt: string | Uint8Array): string {
+  return `md5${createHash("md5").update(text).update(salt).digest("hex")}`;
+}
+
+function isSame(given: string, expected: string): boolean {
+  const [a, b] = [Buffer.from(given), Buffer.from(expected)];
+  return a.length === b.length && timingSafeEqual(a, b);
+}
+
+function methodFor(rules: readonly Rule[], attempt: LoginAttempt): Method {
+  const rule = rules.find(({ matches }) => matches(attempt));
+  if (rule && rule.method !== "reject") return rule.method;
+  const { addresses, user, database, encrypted } = attempt;
+  const reason = rule ? "pg_hba.conf rejects connection" : "no pg_hba.conf entry";
+  const client = `host "${addresses?.remote ?? "[local]"}", user "${user}", database "${database}"`;
+  throw new SqlError("28000", `${reason} for ${client}, ${encrypted ? "SSL" : "no"} encryption`);
+}
+
+function secretOf(
+  cluster: Cluster,
+  policy: LoginPolicy,
+  user: string,
+  method: Method,
+): Secret | undefined {
+  const role = findRole(cluster.first, user);
+  if (!role || (role.validUntil ?? Infinity) < Date.now()) return undefined;
+  if (role.password === undefined) {
+    return user === cluster.config.user ? policy.verifier : undefined;
+  }
+  const isMd5 = method !== "scram-sha-256" && role.password.startsWith("md5");
+  return isMd5 ? role.password : ScramVerifier.parse(role.password);
+}
+
+async function verifyCleartext(channel: Channel, secret: Secret, user: string): Promise<boolean> {
+  const password = (await challenge(channel, CLEARTEXT)).string();
+  return typeof secret === "string"
+    ? isSame(md5(password, user), secret)
+    : secret.matches(password);
+}
+
+async function verifyMd5(channel: Channel, secret: string): Promise<boolean> {
+  const salt = randomBytes(4);
+  return isSame((await challenge(channel, MD5, salt)).string(), md5(secret.slice(3), salt));
+}
+
+/** Throws unless the client satisfies the first rule that matches it. */
+export async function authenticate(
+  channel: Channel,
+  cluster: Cluster,
+  policy: LoginPolicy,
+  user: string,
+  database: string,
+): Promise<void> {
+  const socket = channel.stream as TLSSocket;
+  const encrypted = socket.encrypted === true;
+  const method = methodFor(policy.rules, {
+    user,
+    database,
+    encrypted,
+    addresses: policy.addresses,
+  });
+  if (method === "trust") return;
+  if (method === "cert") {
+    if (certifiedName(socket) === user) return;
+    throw new SqlError("28000", `certificate authentication failed for user "${user}"`);
+  }
+  const secret = secretOf(cluster, policy, user, method) ?? ScramVerifier.decoy(user);
+  const isRight = method === "password"
+    ? await verifyCleartext(channel, secret, user)
+    : typeof secret === "string"
+    ? await verifyMd5(channel, secret)
+    : await secret.verify(channel, encrypted ? policy.tls?.certificateHash : undefined);
+  if (!isRight) throw new SqlError("28P01", `password authentication failed for user "${user}"`);
+}
