@@ -5,8 +5,11 @@
  * folder named after the process. A watcher outside the process ends the server and removes the
  * folder once the process is gone, however it ended.
  *
+ * With `GROUNDWORK_POSTGRES=engine` the server is the SQL engine of `orm/engine` instead.
+ *
  * @module
  */
+import { denoRun } from "../testdata/deno_run.ts";
 
 /** A running server that tests may do anything with. */
 export interface TestCluster {
@@ -59,7 +62,11 @@ SET password_encryption = 'md5';
 CREATE ROLE gw_md5 LOGIN PASSWORD 'md5 secret';
 `;
 
+/** The first three rules are for the tests of the npm package `postgres`. */
 const HBA = `
+local   postgres_js_test postgres_js_test                  trust
+host    postgres_js_test postgres_js_test     127.0.0.1/32 trust
+host    postgres_js_test postgres_js_test_md5 127.0.0.1/32 md5
 local   all all                  scram-sha-256
 host    all gw_md5   127.0.0.1/32 md5
 host    all gw_clear 127.0.0.1/32 password
@@ -70,6 +77,9 @@ hostnossl all gw_tls 127.0.0.1/32 reject
 host    all all      127.0.0.1/32 scram-sha-256
 host    replication all 127.0.0.1/32 scram-sha-256
 `;
+
+/** Whether the server is the SQL engine. */
+export const onEngine: boolean = Deno.env.get("GROUNDWORK_POSTGRES") === "engine";
 
 /** Ends the servers when the process with the pid `$1` is gone; `$2` is the folder. */
 const WATCHER = `
@@ -191,9 +201,25 @@ async function startStandby(
   return { port, stop: () => stopped ??= stop() };
 }
 
+/** The engine's process leaves its pid where PostgreSQL does, for the watcher. */
+async function startEngine(folder: string, programs: string): Promise<number> {
+  await makeCertificates(folder, {});
+  await Deno.mkdir(`${folder}/data`);
+  await Deno.writeTextFile(`${folder}/hba`, HBA);
+  const port = freePort();
+  const serve = `sql serve --port ${port} --password postgres --socket-dir . --hba hba ` +
+    "--tls-cert server.crt --tls-key server.key --tls-ca ca.crt";
+  const launch = `"$@" ${serve} </dev/null >log 2>&1 & echo $! >data/postmaster.pid
+    until grep -qs Listening log; do kill -0 $! || { cat log; exit 1; }; sleep 0.1; done`;
+  await run("sh", ["-c", launch, "sh", ...denoRun("../cli.ts", import.meta)], { cwd: folder });
+  await describe(folder, port, programs).psql(SETUP);
+  return port;
+}
+
 async function start(folder: string, programs: string): Promise<number> {
   const identity = await identityOf(folder);
   if (identity.uid !== undefined) await Deno.chown(folder, identity.uid, identity.gid!);
+  if (onEngine) return await startEngine(folder, programs);
   const init = ["-D", "data", "-U", "postgres", "-A", "trust", "--no-sync", "-E", "UTF8"];
   await Promise.all([
     run(`${programs}/initdb`, [...init, "--locale=C.UTF-8"], identity),
@@ -237,7 +263,12 @@ async function startOther(folder: string, programs: string): Promise<SecondServe
   let stopped: Promise<void> | undefined;
   const stop = async () => {
     const quiet = { ...await identityOf(own), stdout: "null", stderr: "null" } as const;
-    await run(`${programs}/pg_ctl`, ["-D", "data", "-w", "-s", "-m", "immediate", "stop"], quiet);
+    if (onEngine) Deno.kill(Number(await Deno.readTextFile(`${own}/data/postmaster.pid`)));
+    else {await run(
+        `${programs}/pg_ctl`,
+        ["-D", "data", "-w", "-s", "-m", "immediate", "stop"],
+        quiet,
+      );}
     await Deno.remove(own, { recursive: true });
   };
   return { port, stop: () => stopped ??= stop() };
@@ -356,9 +387,10 @@ export const unavailable: string | undefined = typeof found === "string" ? found
 export function postgresTest(
   name: string,
   run: (test: Deno.TestContext) => Promise<void>,
-  options: { needsPrivate?: boolean } = {},
+  options: { needsPrivate?: boolean; needsReplication?: boolean } = {},
 ): void {
   const reason = unavailable ??
+    (options.needsReplication && onEngine ? "the engine has no replication" : undefined) ??
     (options.needsPrivate && !cluster.isPrivate ? "needs the private server" : undefined);
   if (reason === undefined) Deno.test(name, run);
   else Deno.test({ name: `${name} (ignored: ${reason})`, ignore: true, fn: run });

@@ -157,7 +157,7 @@ postgresTest(
       await standby.stop();
     }
   },
-  { needsPrivate: true },
+  { needsPrivate: true, needsReplication: true },
 );
 
 Deno.test("`connectToFirst()` asks servers that do not report what they are", async () => {

@@ -5,7 +5,7 @@
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
 import process from "node:process";
-import { cluster, freePort, postgresTest, unavailable } from "./_test_cluster.ts";
+import { cluster, freePort, onEngine, postgresTest, unavailable } from "./_test_cluster.ts";
 
 const SUITE = `${Deno.env.get("GROUNDWORK_SUITES") ?? "../shared/suites"}/porsager_postgres`;
 
@@ -24,13 +24,6 @@ export const t = (name, options, run) => globalThis.groundworkCases.push(
 );
 export const nt = () => {};
 export const ot = t;
-`;
-
-const ROLES = `
-host postgres_js_test postgres_js_test       127.0.0.1/32 trust
-host postgres_js_test postgres_js_test_md5   127.0.0.1/32 md5
-host postgres_js_test postgres_js_test_scram 127.0.0.1/32 scram-sha-256
-local postgres_js_test postgres_js_test trust
 `;
 
 /** Copies the suite, with this driver in the place of its own client, and these servers' ports. */
@@ -72,10 +65,6 @@ const CLEAN = "DROP TABLE IF EXISTS test, tester, x, students; DROP SCHEMA IF EX
   "DROP PUBLICATION IF EXISTS alltables";
 
 async function runSuite(): Promise<void> {
-  const hba = `${cluster.socketDirectory}/data/pg_hba.conf`;
-  const before = await Deno.readTextFile(hba);
-  await Deno.writeTextFile(hba, ROLES + before);
-  await cluster.psql("SELECT pg_reload_conf()");
   const variables = {
     PGHOST: "127.0.0.1",
     PGPORT: String(cluster.port),
@@ -101,15 +90,14 @@ async function runSuite(): Promise<void> {
   } finally {
     console.log = log;
     for (const name of Object.keys(variables)) Deno.env.delete(name);
-    await Deno.writeTextFile(hba, before);
-    await cluster.psql("SELECT pg_reload_conf()");
     await Deno.remove(folder, { recursive: true });
     await other.stop();
   }
   const passed = cases.length - failed.length;
   console.log(`${passed} of ${cases.length} pass`);
-  assertEquals(failed, []);
-  assertEquals(passed, 258);
+  // The engine has no replication.
+  assertEquals(failed.filter((name) => !(onEngine && name.startsWith("subscribe"))), []);
+  assertEquals(passed, onEngine ? 255 : 258);
 }
 
 function isMissing(): boolean {

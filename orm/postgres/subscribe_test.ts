@@ -12,7 +12,7 @@ function subscribeTest(name: string, run: (pool: PostgresPool) => Promise<void>)
       ALTER TABLE t ALTER body SET STORAGE EXTERNAL;
       CREATE PUBLICATION "All 'tables'" FOR ALL TABLES`);
     await run(pool);
-  }, { needsPrivate: true });
+  }, { needsPrivate: true, needsReplication: true });
 }
 
 async function take(changes: AsyncIterable<TableChange>, count: number): Promise<TableChange[]> {
