@@ -9,7 +9,9 @@
  *
  * @module
  */
+import { makeCertificates } from "../testdata/certificates.ts";
 import { denoRun } from "../testdata/deno_run.ts";
+import { run } from "../testdata/run.ts";
 
 /** A running server that tests may do anything with. */
 export interface TestCluster {
@@ -95,26 +97,6 @@ done
 rm -rf "$2"
 `;
 
-async function run(
-  command: string,
-  args: string[],
-  options: Deno.CommandOptions = {},
-): Promise<string> {
-  const output = await new Deno.Command(command, {
-    args,
-    stdout: "piped",
-    stderr: "piped",
-    ...options,
-  }).output();
-  // What is not piped cannot be read.
-  const read = (name: "stdout" | "stderr"): string =>
-    options[name] === "null" ? "" : new TextDecoder().decode(output[name]);
-  if (!output.success) {
-    throw new Error(`${command} failed: ${read("stdout")}${read("stderr")}`);
-  }
-  return read("stdout");
-}
-
 /** Where the server's programs are: `GROUNDWORK_POSTGRES_BIN`, the newest of Debian's folders, or PATH. */
 function findPrograms(): string | undefined {
   const chosen = Deno.env.get("GROUNDWORK_POSTGRES_BIN");
@@ -135,21 +117,6 @@ function findPrograms(): string | undefined {
       return false;
     }
   });
-}
-
-/** Makes an authority, a certificate for `localhost` and 127.0.0.1, and one for a client. */
-async function makeCertificates(folder: string, identity: Deno.CommandOptions): Promise<void> {
-  const openssl = (...args: string[]) => run("openssl", args, { ...identity, cwd: folder });
-  const key = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"];
-  const authority = ["-days", "30", "-subj", "/CN=groundwork test authority"];
-  await openssl("req", "-x509", ...key, ...authority, "-keyout", "ca.key", "-out", "ca.crt");
-  await openssl("req", ...key, "-subj", "/CN=localhost", "-keyout", "server.key", "-out", "s.csr");
-  await Deno.writeTextFile(`${folder}/s.ext`, "subjectAltName=DNS:localhost,IP:127.0.0.1\n");
-  await openssl("req", ...key, "-subj", "/CN=gw_cert", "-keyout", "client.key", "-out", "c.csr");
-  const signed = ["-CA", "ca.crt", "-CAkey", "ca.key", "-CAcreateserial", "-extfile", "s.ext"];
-  await openssl("x509", "-req", "-in", "s.csr", ...signed, "-days", "30", "-out", "server.crt");
-  await openssl("x509", "-req", "-in", "c.csr", ...signed, "-days", "30", "-out", "client.crt");
-  await Deno.chmod(`${folder}/server.key`, 0o600);
 }
 
 /** Whose processes the server's are: it refuses to run as root. */

@@ -1,11 +1,11 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import pg from "npm:pg@8.16.3";
-import { makeCertificates } from "../../../web/testdata/certificates.ts";
+import { newCertificate } from "../../testdata/certificates.ts";
 import { engineWith } from "../_test_helpers.ts";
 import { EngineServer } from "../mod.ts";
 import { parseRules } from "./hba.ts";
 
-const [trusted, foreign] = await Promise.all([makeCertificates(), makeCertificates()]);
+const [trusted, foreign] = await Promise.all([newCertificate(), newCertificate()]);
 const ROLES =
   `create user ada password 'a'; create user bare; create role team password 'a'; create user localhost;
   create user expired password 'a' valid until '2001-01-01';
