@@ -213,7 +213,7 @@ Deno.test("`RedisClient` gives up waiting for a connection: by time, by abort, b
   assertEquals(closed.code, "ERR_REDIS_CLOSED");
 });
 
-Deno.test("`RedisClient` does not storm a server that hangs up on it", async () => {
+Deno.test("`RedisClient` repeats a read only a few times to a server that hangs up on it", async () => {
   let greetings = 0;
   await using server = new ScriptedServer((words) => {
     if (words[0] !== "HELLO") return undefined;
@@ -224,12 +224,8 @@ Deno.test("`RedisClient` does not storm a server that hangs up on it", async () 
     port: server.port,
     reconnect: { baseMs: 20, maxMs: 40 },
   });
-  const read = redis.get("a");
-  read.catch(() => {});
-  await delay(300);
-  // At once, then after 10 to 20, and 20 to 40 ms each: without growing waits there would be hundreds.
-  assert(greetings <= 20, `${greetings} greetings`);
-  await assertRejects(() => read, RedisConnectionError, "was sent and not answered");
+  await assertRejects(() => redis.get("a"), RedisConnectionError, "was sent and not answered");
+  assert(greetings > 1 && greetings <= 5, `${greetings} greetings`);
   await redis.destroy();
 });
 
