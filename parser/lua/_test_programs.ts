@@ -314,6 +314,7 @@ function run(source)
     local ok, message = pcall(chunk)
     out[#out + 1] = ok and "end" or "error " .. text(message, 0)
   else out[#out + 1] = "syntax " .. problem end
-  return (table.concat(out, "|"):gsub("[\n\r]", "~"):gsub("%-nan", "nan"):gsub("0x%x+", "ADDRESS"))
+  local line = table.concat(out, "|"):gsub("[\n\r]", "~"):gsub("%-nan", "nan")
+  return (line:gsub("%x+x0 :", "REVERSED :"):gsub("0x%x+", "ADDRESS"))
 end
 `;
