@@ -5,7 +5,7 @@
  *
  * `--pipeline=64` runs one depth only, `--memory` the memory only, `--commands=set,eval-loop` some commands only.
  * `--aof` gives both an append-only file (everysec, no rewrites). `--cpu` divides by the server's processor time
- * instead of the elapsed time, for a machine that is doing other work.
+ * instead of the elapsed time, for a machine that is doing other work. `--requests=300000` shortens the rounds.
  */
 const ROUNDS = 3;
 /** Until the collector of an idle program has given memory back: it starts after eight seconds of rest. */
@@ -73,7 +73,10 @@ async function measure(
   await cli(port, "flushall");
   const args = ["-p", String(port), "-c", "50", "-P", String(pipeline), "-d", "64", "-r", "100000"];
   const script = SCRIPTS[command];
-  const requests = Math.min(REQUESTS[pipeline]!, script === undefined ? Infinity : 100_000);
+  const requests = Math.min(
+    Number(option("requests") ?? REQUESTS[pipeline]),
+    script === undefined ? Infinity : 100_000,
+  );
   args.push(
     "-n",
     String(requests),

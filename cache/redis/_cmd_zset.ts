@@ -91,6 +91,8 @@ function zadd(client: Client, args: string[]): void {
   let at = 2;
   if (!increment) {
     for (; at < args.length; at++) {
+      // A sign, a point or a digit: the first score.
+      if (args[at]!.charCodeAt(0) <= 57) break;
       const option = args[at]!.toLowerCase();
       if (option === "nx") nx = true;
       else if (option === "xx") xx = true;
@@ -138,14 +140,14 @@ function zadd(client: Client, args: string[]): void {
       }
       processed++;
     } else if (!xx) {
-      if (member.length > engine.config.number("zset-max-listpack-value")) zset.big = true;
+      zset.big ||= member.length > engine.config.number("zset-max-listpack-value");
       zset.setAt(-1, member, score);
       result = score;
       added++;
       processed++;
     }
   }
-  if (zset.size > engine.config.number("zset-max-listpack-entries")) zset.big = true;
+  zset.big ||= zset.size > engine.config.number("zset-max-listpack-entries");
   if (added > 0 || updated > 0) {
     db.touch(key, zset);
     engine.dirty += added + updated - 1;

@@ -5,26 +5,35 @@ import { writeLatin1 } from "./_values.ts";
 const FIRST_BYTES = 16 * 1024;
 /** Largest buffer that is kept once it is empty. */
 const KEPT_BYTES = 4 * 1024 * 1024;
-/** Room for a header such as `$536870912\r\n`, and for the line end behind its string. */
-const FRAME_BYTES = 16;
-/** Strings up to this length are copied faster by a loop than by the encoder. */
-const SHORT_BYTES = 96;
+/** Text that is encoded at once: joining strings and encoding them takes half the time of copying each. */
+const PIECE_BYTES = 16 * 1024;
+/** The line end before a short string, and its header, by its length. */
+const HEADERS = Array.from({ length: 256 }, (_, length) => `\r\n$${length}\r\n`);
 
 /** Commands and transactions as bytes, with a SELECT where the database changes. */
 export class EffectBuffer {
-  /** Bytes in use. */
-  length = 0;
   #bytes = new Uint8Array(FIRST_BYTES);
+  #encoded = 0;
+  /** The contents after the encoded bytes. */
+  #text = "";
   #selected = -1;
+
+  /** Bytes in use. */
+  get length(): number {
+    return this.#encoded + this.#text.length;
+  }
 
   /** The contents; valid until the next change. */
   get contents(): Uint8Array {
+    this.#encode(this.#text);
+    this.#text = "";
     return this.#bytes.subarray(0, this.length);
   }
 
   /** Drops the contents. */
   clear(): void {
-    this.length = 0;
+    this.#encoded = 0;
+    this.#text = "";
     if (this.#bytes.length > KEPT_BYTES) this.#bytes = new Uint8Array(FIRST_BYTES);
   }
 
@@ -46,39 +55,28 @@ export class EffectBuffer {
   }
 
   #command(args: readonly string[]): void {
-    let size = this.length + FRAME_BYTES;
-    for (let i = 0; i < args.length; i++) size += args[i]!.length + FRAME_BYTES;
-    if (size > this.#bytes.length) this.#grow(size);
-    const bytes = this.#bytes;
-    let at = writeHeader(bytes, this.length, 42, args.length); // *
+    let text = this.#text + "*" + args.length;
     for (let i = 0; i < args.length; i++) {
       const arg = args[i]!;
-      const { length } = arg;
-      at = writeHeader(bytes, at, 36, length); // $
-      if (length > SHORT_BYTES) writeLatin1(bytes, arg, at);
-      else for (let k = 0; k < length; k++) bytes[at + k] = arg.charCodeAt(k);
-      at = writeLineEnd(bytes, at + length);
+      text += arg.length < HEADERS.length ? HEADERS[arg.length] : `\r\n$${arg.length}\r\n`;
+      if (text.length + arg.length <= PIECE_BYTES) text += arg;
+      else {
+        this.#encode(text);
+        this.#encode(arg);
+        text = "";
+      }
     }
-    this.length = at;
+    this.#text = text + "\r\n";
   }
 
-  #grow(size: number): void {
-    const grown = new Uint8Array(Math.max(size, this.#bytes.length * 2));
-    grown.set(this.contents);
-    this.#bytes = grown;
+  #encode(text: string): void {
+    const size = this.#encoded + text.length;
+    if (size > this.#bytes.length) {
+      const grown = new Uint8Array(Math.max(size + PIECE_BYTES, this.#bytes.length * 2));
+      grown.set(this.#bytes.subarray(0, this.#encoded));
+      this.#bytes = grown;
+    }
+    writeLatin1(this.#bytes, text, this.#encoded);
+    this.#encoded = size;
   }
-}
-
-function writeHeader(bytes: Uint8Array, at: number, mark: number, count: number): number {
-  bytes[at] = mark;
-  let last = at + 1;
-  for (let limit = 10; limit <= count; limit *= 10) last++;
-  for (let i = last; i > at; i--, count = count / 10 | 0) bytes[i] = 48 + count % 10;
-  return writeLineEnd(bytes, last + 1);
-}
-
-function writeLineEnd(bytes: Uint8Array, at: number): number {
-  bytes[at] = 13;
-  bytes[at + 1] = 10;
-  return at + 2;
 }
