@@ -6,7 +6,7 @@ export interface QueryOptions {
   raw?: boolean;
   /** The input of `COPY … FROM STDIN`. */
   copyData?: string;
-  /** Cancels the query before it starts, or while it waits for a lock or sleeps. */
+  /** Cancels the query. One that has started fails with 57014. */
   signal?: AbortSignal;
 }
 
@@ -51,6 +51,17 @@ export interface EngineSession extends AsyncDisposable {
     params?: readonly unknown[],
     options?: QueryOptions,
   ): Promise<QueryResult<Row>>;
+  /**
+   * Runs a query whose rows are computed as they are read, a thousand at a time. Outside a transaction
+   * block, other queries of the session fail with 55006 until the iteration ends.
+   *
+   * @throws {SqlError} With PostgreSQL's SQLSTATE.
+   */
+  stream<Row = Record<string, unknown>>(
+    sql: string,
+    params?: readonly unknown[],
+    options?: QueryOptions,
+  ): AsyncGenerator<Row, void>;
   /** Ends the session, and rolls back its open transaction. */
   close(): Promise<void>;
 }

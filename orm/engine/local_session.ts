@@ -1,12 +1,14 @@
-import { turnIfDue } from "../../parser/event_loop.ts";
+import { turn, turnIfDue } from "../../parser/event_loop.ts";
 import { checkOptions } from "../_options.ts";
 import type { EngineSession, QueryOptions, QueryResult, SessionOptions } from "./engine_session.ts";
+import { BATCH_ROWS } from "./executor/query_run.ts";
 import type { Row } from "./executor/runtime.ts";
 import { fromJs, toJs } from "./js_values.ts";
 import { baseType } from "./planner/expr.ts";
 import { Backend } from "./session/backend.ts";
 import type { Database } from "./session/database.ts";
 import { Prepared, type Result } from "./session/prepared.ts";
+import type { Task } from "./session/wait.ts";
 import { SqlError } from "./sql_error.ts";
 import { parseStatements } from "./syntax/statements.ts";
 
@@ -15,11 +17,30 @@ const MAX_CACHED_LENGTH = 10_000;
 /** Literals that are read from the clock when a statement is analyzed. */
 const CLOCK_LITERAL = /\b(?:now|today|tomorrow|yesterday)\b(?!\()/i;
 
+interface Request {
+  sql: string;
+  params: readonly unknown[];
+  options: QueryOptions | undefined;
+}
+
+function checked(caller: string, request: Request): Request {
+  if (typeof request.sql !== "string" || !Array.isArray(request.params)) {
+    throw new TypeError(`${caller} takes SQL text and an array of parameters`);
+  }
+  if (request.options) {
+    checkOptions(caller, request.options, ["raw", "signal", "copyData"], ["raw"]);
+  }
+  return request;
+}
+
 /** A session that is called directly, without the wire protocol. */
 export class LocalSession implements EngineSession {
   readonly backend: Backend;
   readonly #plans = new Map<string, Prepared>();
+  /** The last of the requests that are running or queued. */
   #last: Promise<unknown> | undefined;
+  /** Whether a stream is open in a transaction of its own. */
+  #isStreaming = false;
 
   constructor(database: Database, { onNotice, onNotification }: SessionOptions = {}) {
     // The callbacks run outside the engine, where they may query it or throw.
@@ -35,8 +56,32 @@ export class LocalSession implements EngineSession {
     params: readonly unknown[] = [],
     options?: QueryOptions,
   ): Promise<QueryResult<T>> {
-    const start = () => this.#query(sql, params, options) as Promise<QueryResult<T>>;
-    return this.#last = this.#last?.then(start, start) ?? start();
+    try {
+      const task = this.#query(checked("query()", { sql, params, options }));
+      return this.#enqueue(task, options?.signal) as Promise<QueryResult<T>>;
+    } catch (error) {
+      return Promise.reject(error);
+    }
+  }
+
+  async *stream<T>(
+    sql: string,
+    params: readonly unknown[] = [],
+    options?: QueryOptions,
+  ): AsyncGenerator<T, void> {
+    const request = checked("stream()", { sql, params, options });
+    const result = await this.#enqueue(this.#openStream(request), options?.signal);
+    const { more } = result;
+    try {
+      yield* this.#convert(result, options?.raw).rows as T[];
+      while (more && !more.isDone) {
+        result.rows = await this.#enqueue(more.fetch(BATCH_ROWS), options?.signal, true);
+        yield* this.#convert(result, options?.raw).rows as T[];
+      }
+    } finally {
+      more?.close();
+      if (!this.backend.scheduler.ended) await this.#enqueue(this.#closeStream(), undefined, true);
+    }
   }
 
   close(): Promise<void> {
@@ -48,44 +93,83 @@ export class LocalSession implements EngineSession {
     return this.close();
   }
 
-  async #query(
-    sql: string,
-    params: readonly unknown[],
-    options: QueryOptions | undefined,
-  ): Promise<QueryResult<unknown>> {
+  /** Runs a task after the earlier ones; at once if there are none. */
+  #enqueue<T>(task: Task<T>, signal: AbortSignal | undefined, continuesStream = false): Promise<T> {
+    // A function that a query calls may itself query the session.
+    const earlier = this.#last ?? (this.backend.isActive ? turn() : turnIfDue());
+    const start = () => this.#start(task, signal, continuesStream);
+    const outcome = earlier ? earlier.then(start) : start();
+    if (!(outcome instanceof Promise)) return Promise.resolve(outcome);
+    const release = () => this.#last === last && (this.#last = undefined);
+    const last: Promise<unknown> = this.#last = outcome.then(release, release);
+    return outcome;
+  }
+
+  #start<T>(
+    task: Task<T>,
+    signal: AbortSignal | undefined,
+    continuesStream: boolean,
+  ): T | Promise<T> {
     const { backend } = this;
-    if (typeof sql !== "string" || !Array.isArray(params)) {
-      throw new TypeError("query() takes SQL text and an array of parameters");
+    signal?.throwIfAborted();
+    if (backend.isActive || (this.#isStreaming && !continuesStream)) {
+      throw new SqlError("55006", "the session is busy with another query", {
+        hint: "Use another session, or open a stream in a transaction block.",
+      });
     }
-    if (options) checkOptions("query()", options, ["raw", "signal", "copyData"], ["raw"]);
-    const pause = turnIfDue();
-    if (pause) await pause;
+    const outcome = backend.execute(task);
+    if (!signal || !(outcome instanceof Promise)) return outcome;
     const cancel = () => backend.cancel();
-    options?.signal?.throwIfAborted();
-    options?.signal?.addEventListener("abort", cancel);
+    if (signal.aborted) cancel();
+    signal.addEventListener("abort", cancel);
+    return outcome.finally(() => signal.removeEventListener("abort", cancel));
+  }
+
+  *#query(request: Request): Task<QueryResult<unknown>> {
+    const result = yield* this.#runAll(request, Infinity);
+    const converted = this.#convert(result, request.options?.raw);
+    yield* this.backend.finish();
+    return converted;
+  }
+
+  *#openStream(request: Request): Task<Result> {
+    const result = yield* this.#runAll(request, BATCH_ROWS);
+    // Changes are committed before their first row is seen.
+    if (!result.more) yield* this.backend.finish();
+    this.#isStreaming = this.backend.state === "idle";
+    return result;
+  }
+
+  *#closeStream(): Task {
+    this.#isStreaming = false;
+    yield* this.backend.finish();
+  }
+
+  #runAll(request: Request, maxRows: number): Task<Result> {
+    const cached = this.#plans.get(this.backend.query = request.sql);
+    return cached?.isCurrent
+      ? this.#run(cached, request, maxRows)
+      : this.#runScript(request, maxRows);
+  }
+
+  *#runScript(request: Request, maxRows: number): Task<Result> {
+    const { backend } = this;
+    const statements = yield* backend.retrying(() =>
+      this.#prepare(request.sql, request.params.length > 0)
+    );
     try {
-      let statements: Prepared[] | undefined;
-      for (let index = 0;; index++) {
-        const last = await backend.run(() => {
-          statements ??= this.#prepare(sql, params.length > 0);
-          const result = this.#run(statements[index]!, params, options?.copyData);
-          if (index < statements.length - 1) return undefined;
-          const converted = this.#convert(result, options?.raw);
-          backend.autocommit();
-          return converted;
-        });
-        if (last) return last;
+      for (const statement of statements.slice(0, -1)) {
+        yield* this.#run(statement, request, Infinity);
+        yield* backend.nextStatement();
       }
+      return yield* this.#run(statements.at(-1)!, request, maxRows);
     } finally {
       backend.inImplicitBlock = false;
-      options?.signal?.removeEventListener("abort", cancel);
     }
   }
 
   #prepare(sql: string, hasParams: boolean): Prepared[] {
     const { backend } = this;
-    const cached = this.#plans.get(backend.query = sql);
-    if (cached?.isCurrent) return [cached];
     const statements = parseStatements(sql);
     if (statements.length > 1) {
       if (hasParams) {
@@ -101,9 +185,13 @@ export class LocalSession implements EngineSession {
     return [prepared];
   }
 
-  #run(prepared: Prepared, params: readonly unknown[], copyData?: string): Result {
+  #run(
+    prepared: Prepared,
+    { params, options: { copyData } = {} }: Request,
+    maxRows: number,
+  ): Task<Result> {
     if (prepared.statement?.kind === "copyFrom" && copyData !== undefined) {
-      return prepared.run([copyData]);
+      return prepared.execute([copyData]);
     }
     const types = prepared.parameterTypes;
     if (types.length !== params.length) {
@@ -115,7 +203,7 @@ export class LocalSession implements EngineSession {
     if (prepared.statement?.kind === "copyTo") {
       throw new SqlError("0A000", "COPY TO STDOUT outside the wire protocol is not supported");
     }
-    return prepared.run(types.map((type, i) => fromJs(this.backend, type, params[i])));
+    return prepared.execute(types.map((type, i) => fromJs(this.backend, type, params[i])), maxRows);
   }
 
   #convert({ command, count, fields = [], rows }: Result, raw = false): QueryResult<unknown> {

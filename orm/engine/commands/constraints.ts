@@ -259,7 +259,9 @@ export function validateForeignKey(backend: Backend, key: ForeignKey): void {
     });
   });
   const guard = new ForeignKeyGuard(backend, key);
-  if (key.valid) { for (const values of rowsOf(backend, key.parent)) guard.checkParent(values); }
+  if (key.valid) {
+    for (const values of rowsOf(backend, key.parent)) backend.complete(guard.checkParent(values));
+  }
 }
 
 function foreignKey(

@@ -9,7 +9,10 @@ import { rowFunction } from "../executor/compiler.ts";
 import { Effects } from "../executor/effects.ts";
 import { rowWriter } from "../executor/hierarchy_writer.ts";
 import { AllowedFile } from "../external/allowed_file.ts";
+import type { Row } from "../executor/runtime.ts";
+import type { Backend } from "../session/backend.ts";
 import { compileQuery, type Result } from "../session/prepared.ts";
+import type { Task } from "../session/wait.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import { decodeText } from "../syntax/lexer.ts";
@@ -62,7 +65,11 @@ export function copyTarget(
 }
 
 /** `input` is all that the client sent for COPY FROM STDIN. */
-export function copyFrom(scope: Scope, statement: CopyFrom, input: string | undefined): Result {
+export function* copyFrom(
+  scope: Scope,
+  statement: CopyFrom,
+  input: string | undefined,
+): Task<Result> {
   const { backend } = scope;
   const { table, columns, format } = copyTarget(scope, statement);
   const data = statement.file === undefined
@@ -78,11 +85,11 @@ export function copyFrom(scope: Scope, statement: CopyFrom, input: string | unde
   const [writer, effects] = [rowWriter(backend, table), new Effects(backend)];
   let [line, count] = [0, 0];
   backend.transaction.snapshot();
-  writer.triggers.beforeStatement("insert");
+  yield* writer.triggers.beforeStatement("insert");
   try {
     for (const texts of format.read(data)) {
       if (++line === 1 && format.header) continue;
-      backend.tick();
+      if ((backend.scheduler.fuel -= 8) < 0) yield* backend.scheduler.pause();
       if (texts.length > Math.max(1, fields.length)) {
         throw new SqlError("22P04", "extra data after last expected column");
       }
@@ -93,22 +100,22 @@ export function copyFrom(scope: Scope, statement: CopyFrom, input: string | unde
       fields.forEach(({ type, typmod }, i) =>
         values[columns[i]!] = parseValue(backend, type, texts[i]!, typmod)
       );
-      const row = writer.prepareInsert(values);
-      if (row && writer.insert(effects, row)) count++;
+      const row = yield* writer.prepareInsert(values);
+      if (row && (yield* writer.insert(effects, row))) count++;
     }
   } catch (error) {
     if (error instanceof SqlError) error.fields.where ??= `COPY ${table.name}, line ${line}`;
     throw error;
   }
   writer.triggers.afterStatement(effects, "insert");
-  effects.finish();
+  yield* effects.finish();
   return { command: "COPY", count, rows: [] };
 }
 
-export function copyTo(
+export function* copyTo(
   scope: Scope,
   { query, table: name, options }: Of<Statement, "copyTo">,
-): Result {
+): Task<Result> {
   const format = new CopyFormat(options);
   const table = name && scope.relation(name);
   if (table?.kind === "table") {
@@ -122,16 +129,18 @@ export function copyTo(
   }
   const compiled = compileQuery(scope, query);
   const { fields } = compiled;
-  const lines = compiled.run().map((row) =>
+  const line = (row: Row) =>
     format.write(
       row.map((value, i) => value === null ? null : fields[i]!.type.format(value, scope.backend)),
-    )
-  );
-  const header = format.header ? [format.write(fields.map((field) => field.name))] : [];
+    );
+  const header = format.header ? format.write(fields.map((field) => field.name)) : undefined;
+  const more = compiled.open();
+  const rows = yield* more.fetch(compiled.isStreamable ? 1 : Infinity);
   return {
     command: "COPY",
-    count: lines.length,
-    rows: [],
-    copy: { width: fields.length, lines: header.concat(lines) },
+    count: rows.length,
+    rows,
+    more,
+    copy: { width: fields.length, header, line },
   };
 }

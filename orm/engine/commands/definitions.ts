@@ -7,6 +7,7 @@ import type { Row } from "../executor/runtime.ts";
 import { builtins, quoteIdentifier } from "../functions/mod.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Result } from "../session/prepared.ts";
+import type { Task } from "../session/wait.ts";
 import { unsupported } from "../sql_error.ts";
 import type { AccessDefinition } from "../syntax/access_ast.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -150,7 +151,10 @@ function defineAccess(backend: Backend, node: AccessDefinition): void {
   }
 }
 
-function define(backend: Backend, node: Exclude<Definition, { kind: "createTableAs" }>): void {
+function define(
+  backend: Backend,
+  node: Exclude<Definition, { kind: "createTableAs" | "refresh" }>,
+): void {
   switch (node.kind) {
     case "createTable":
       return (node.foreign ? createForeignTable : createTable)(backend, node);
@@ -190,8 +194,6 @@ function define(backend: Backend, node: Exclude<Definition, { kind: "createTable
       return comment(backend, node);
     case "truncate":
       return truncate(backend, node);
-    case "refresh":
-      return refresh(backend, node);
     case "createSequence": {
       const place = placeRelation(backend, node);
       if (place) alterSequence(backend, place, node.options);
@@ -203,14 +205,15 @@ function define(backend: Backend, node: Exclude<Definition, { kind: "createTable
 }
 
 /** Runs a statement that changes the catalog. Only CREATE TABLE AS has a result of its own. */
-export function runDefinition(
+export function* runDefinition(
   scope: Scope,
   { tag, definition }: Of<Statement, "definition">,
   params: Row,
-): Result | undefined {
+): Task<Result | undefined> {
   scope.backend.checkWritable(tag);
-  if (definition.kind === "createTableAs") return createTableAs(scope, definition, params);
-  define(scope.backend, definition);
+  if (definition.kind === "createTableAs") return yield* createTableAs(scope, definition, params);
+  if (definition.kind === "refresh") yield* refresh(scope.backend, definition);
+  else define(scope.backend, definition);
   if (definition.kind === "createIndex" || definition.kind === "createTrigger") {
     handDown(scope.backend, scope.relation(definition.table).oid);
   }

@@ -218,7 +218,7 @@ export function truncate(
   }
   const effects = new Effects(backend);
   const triggers = [...tables].map((table) => new TableTriggers(backend, table));
-  for (const each of triggers) each.beforeStatement("truncate");
+  for (const each of triggers) backend.complete(each.beforeStatement("truncate"));
   for (const table of tables) {
     empty(backend, table);
     if (restart) {
@@ -229,5 +229,5 @@ export function truncate(
     }
   }
   for (const each of triggers) each.afterStatement(effects, "truncate");
-  effects.finish();
+  backend.complete(effects.finish());
 }

@@ -1,6 +1,7 @@
 // Transaction control, SET and LOCK.
 import type { Backend } from "../session/backend.ts";
 import { ALL_CONSTRAINTS } from "../session/transaction.ts";
+import type { Task } from "../session/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import { TABLE_LOCKS } from "../storage/locks.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -69,10 +70,10 @@ function begin(backend: Backend, modes: SettingChanges): void {
   backend.transaction.modes = modes;
 }
 
-function end(
+function* end(
   backend: Backend,
   { kind, chain }: Of<TransactionControl, "commit" | "rollback">,
-): string {
+): Task<string> {
   if (backend.state === "idle") {
     if (chain) throw needsBlock(`${kind.toUpperCase()} AND CHAIN`);
     backend.notice("WARNING", "25P01", "there is no transaction in progress");
@@ -84,14 +85,15 @@ function end(
       name,
     ) => [name, backend.setting(name)]);
   const action = hasFailed ? "rollback" : kind;
+  if (action === "commit") yield* backend.beforeCommit();
   backend[action]();
   if (chain) begin(backend, modes);
   return action.toUpperCase();
 }
 
 /** Returns the command tag. */
-export function controlTransaction(backend: Backend, control: TransactionControl): string {
-  if ("chain" in control) return end(backend, control);
+export function* controlTransaction(backend: Backend, control: TransactionControl): Task<string> {
+  if ("chain" in control) return yield* end(backend, control);
   if (control.kind === "begin") {
     begin(backend, control.modes);
     return control.tag;
@@ -108,10 +110,10 @@ export function controlTransaction(backend: Backend, control: TransactionControl
   return SAVEPOINT_COMMANDS[kind].split(" ")[0]!;
 }
 
-export function setConstraints(
+export function* setConstraints(
   backend: Backend,
   { names, deferred }: Of<Statement, "setConstraints">,
-): void {
+): Task {
   const { transaction, catalog } = backend;
   warnOutsideBlock(backend, "SET CONSTRAINTS");
   const deferrals = new Map(names ? transaction.deferrals : [[ALL_CONSTRAINTS, deferred]]);
@@ -127,7 +129,7 @@ export function setConstraints(
     for (const { oid } of found) deferrals.set(oid, deferred);
   }
   transaction.deferrals = deferrals;
-  transaction.runDeferred(false);
+  yield* transaction.runDeferred(false);
 }
 
 export function lockTables(

@@ -14,6 +14,7 @@ import { runBlock } from "../plpgsql/program.ts";
 import type { Backend } from "../session/backend.ts";
 import { findPrepared, prepare, type Result, storePrepared } from "../session/prepared.ts";
 import { displayName } from "../session/settings.ts";
+import type { Task } from "../session/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Call, Of } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
@@ -23,6 +24,7 @@ import { declareCursor, fetch, findCursor } from "./cursors.ts";
 import { runDefinition } from "./definitions.ts";
 import { dropObjects } from "./drop.ts";
 import { explain, explainFields } from "./explain.ts";
+import { maintain } from "./maintenance.ts";
 import {
   changeSettings,
   controlTransaction,
@@ -45,14 +47,19 @@ export function notify(backend: Backend, channel: string | null, payload: string
   backend.transaction.notifications.push([channel, payload]);
 }
 
-function evaluate(scope: Scope, exprs: Expr[], params: Row): Row {
-  return new CompiledQuery(scope, {
+function* evaluate(scope: Scope, exprs: Expr[], params: Row): Task<Row> {
+  const [row] = yield* new CompiledQuery(scope, {
     plan: SINGLE_ROW,
     columns: exprs.map((expr) => ({ name: "", expr })),
-  }).run(params)[0]!;
+  }).execute(params);
+  return row!;
 }
 
-function execute(scope: Scope, { name, args }: Of<Statement, "execute">, params: Row): Result {
+function* execute(
+  scope: Scope,
+  { name, args }: Of<Statement, "execute">,
+  params: Row,
+): Task<Result> {
   const prepared = findPrepared(scope.backend, name);
   const types = prepared.parameterTypes;
   if (args.length !== types.length) {
@@ -72,7 +79,7 @@ function execute(scope: Scope, { name, args }: Of<Statement, "execute">, params:
       { position: given.pos, hint: "You will need to rewrite or cast the expression." },
     );
   });
-  return prepared.run(evaluate(scope, exprs, params));
+  return yield* prepared.execute(yield* evaluate(scope, exprs, params));
 }
 
 function procedureCall(scope: Scope, node: Call): Expr {
@@ -128,13 +135,13 @@ export function describeUtility(
 }
 
 /** Returns the result, or just the command tag. */
-function dispatch(scope: Scope, statement: Utility, params: Row): Result | string {
+function* dispatch(scope: Scope, statement: Utility, params: Row): Task<Result | string> {
   const { backend, backend: { transaction } } = scope;
   switch (statement.kind) {
     case "definition":
-      return runDefinition(scope, statement, params) ?? statement.tag;
+      return (yield* runDefinition(scope, statement, params)) ?? statement.tag;
     case "transaction":
-      return controlTransaction(backend, statement.control);
+      return yield* controlTransaction(backend, statement.control);
     case "show":
       return {
         command: "SHOW",
@@ -142,17 +149,17 @@ function dispatch(scope: Scope, statement: Utility, params: Row): Result | strin
         rows: [[backend.setting(statement.name)]],
       };
     case "execute":
-      return execute(scope, statement, params);
+      return yield* execute(scope, statement, params);
     case "fetch":
-      return fetch(backend, statement);
+      return yield* fetch(backend, statement);
     case "explain":
-      return explain(scope, statement, params);
+      return yield* explain(scope, statement, params);
     case "copyFrom":
-      return copyFrom(scope, statement, params[0] as string | undefined);
+      return yield* copyFrom(scope, statement, params[0] as string | undefined);
     case "copyTo":
-      return copyTo(scope, statement);
+      return yield* copyTo(scope, statement);
     case "call": {
-      const [row] = evaluate(scope, [procedureCall(scope, statement.call)], params);
+      const [row] = yield* evaluate(scope, [procedureCall(scope, statement.call)], params);
       return row instanceof t.SqlRow
         ? { command: "CALL", fields: row.fields, rows: [row.values] }
         : "CALL";
@@ -168,7 +175,7 @@ function dispatch(scope: Scope, statement: Utility, params: Row): Result | strin
       else changeSettings(backend, [[statement.name, undefined]], false);
       return "RESET";
     case "setConstraints":
-      setConstraints(backend, statement);
+      yield* setConstraints(backend, statement);
       return "SET CONSTRAINTS";
     case "lock":
       lockTables(backend, statement);
@@ -200,24 +207,22 @@ function dispatch(scope: Scope, statement: Utility, params: Row): Result | strin
       else if (findPrepared(backend, statement.name)) backend.prepared.delete(statement.name);
       return statement.name === undefined ? "DEALLOCATE ALL" : "DEALLOCATE";
     case "declare":
-      declareCursor(scope, statement, params);
+      yield* declareCursor(scope, statement, params);
       return "DECLARE CURSOR";
     case "close":
       if (statement.name === undefined) backend.cursors.clear();
       else if (findCursor(backend, statement.name)) backend.cursors.delete(statement.name);
       return "CLOSE CURSOR";
     case "do":
-      runBlock(backend, statement.body);
+      yield* runBlock(backend, statement.body);
       return "DO";
     case "maintain":
-      // Old versions are freed and statistics are sampled continuously, so only the checks remain.
-      if (statement.tag === "VACUUM") refuseInBlock(backend, "VACUUM");
-      for (const name of statement.tables) backend.names.relation(name);
+      maintain(backend, statement);
       return statement.tag;
   }
 }
 
-export function runUtility(scope: Scope, statement: Utility, params: Row): Result {
-  const result = dispatch(scope, statement, params);
+export function* runUtility(scope: Scope, statement: Utility, params: Row): Task<Result> {
+  const result = yield* dispatch(scope, statement, params);
   return typeof result === "string" ? { command: result, rows: [] } : result;
 }

@@ -9,6 +9,7 @@ import { CompiledQuery } from "../executor/query.ts";
 import type { Row } from "../executor/runtime.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Result } from "../session/prepared.ts";
+import type { Task } from "../session/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
@@ -80,16 +81,16 @@ export function createView(backend: Backend, node: Of<Definition, "createView">)
   );
 }
 
-function storedRows(backend: Backend, query: StoredSql): Row[] {
+function storedRows(backend: Backend, query: StoredSql): Task<Row[]> {
   const scope = rootScope(backend);
-  return new CompiledQuery(scope, storedQuery(scope, query)).run();
+  return new CompiledQuery(scope, storedQuery(scope, query)).execute();
 }
 
-export function createTableAs(
+export function* createTableAs(
   outer: Scope,
   node: Of<Definition, "createTableAs">,
   params: Row,
-): Result | undefined {
+): Task<Result | undefined> {
   const { backend } = outer;
   const scope = node.materialized ? recordingScope(backend, node.query.sql, node.query.pos) : outer;
   const relation = analyzeQuery(scope, node.query.node);
@@ -98,8 +99,8 @@ export function createTableAs(
   const rows = !node.withData
     ? []
     : scope.recording
-    ? storedRows(backend, scope.recording)
-    : new CompiledQuery(scope, relation).run(params);
+    ? yield* storedRows(backend, scope.recording)
+    : yield* new CompiledQuery(scope, relation).execute(params);
   const traits = node.materialized
     ? { kind: "materialized view", query: scope.recording, unpopulated: !node.withData } as const
     : { kind: "table", onCommit: node.onCommit } as const;
@@ -111,14 +112,14 @@ export function createTableAs(
   return node.withData ? { command: "SELECT", count: rows.length, rows: [] } : undefined;
 }
 
-export function refresh(backend: Backend, { name, withData }: Of<Definition, "refresh">): void {
+export function* refresh(backend: Backend, { name, withData }: Of<Definition, "refresh">): Task {
   const view = saveObject(backend, {
     ...findOwnTable(backend, name, "materialized view"),
     unpopulated: !withData,
   });
   const leave = backend.settings.enter({ ...view, securityDefiner: true, settings: [] });
   try {
-    replaceRows(backend, view.oid, withData ? storedRows(backend, view.query!) : []);
+    replaceRows(backend, view.oid, withData ? yield* storedRows(backend, view.query!) : []);
   } finally {
     leave();
   }

@@ -1,6 +1,7 @@
 /** Random queries whose results, as sets of rows, do not depend on the plan. */
 import { PostgresConnection, PostgresError } from "../../postgres/mod.ts";
 import { numbers } from "../../testdata/sample_data.ts";
+import { PLANNER_SWITCHES } from "../planner/settings.ts";
 import { describeDifference, type FileResult } from "./suite.ts";
 
 /** Every table and every generated relation has the columns `a` and `b` (integers) and `s` (text). */
@@ -15,12 +16,9 @@ INSERT INTO t2 SELECT nullif(n % 4, 3), nullif(n * n % 5, 0), repeat('a', n % 3)
 INSERT INTO t3 VALUES (1, 1, 'a'), (1, 1, 'a'), (NULL, NULL, NULL), (2, -1, 'B');
 ANALYZE`;
 
-const PLANNER_SETTINGS = [
-  "",
-  "SET LOCAL enable_hashjoin = off;",
-  "SET LOCAL enable_indexscan = off;",
-  "SET LOCAL enable_hashagg = off; SET LOCAL enable_seqscan = off;",
-];
+/** The defaults, each rule or method off, and what forces merge joins. */
+const PLANNER_SETTINGS = [[], ...PLANNER_SWITCHES.map((name) => [name]), ["hashjoin", "nestloop"]]
+  .map((names) => names.map((name) => `SET LOCAL enable_${name} = off;`).join(""));
 
 /** The aliases in scope. */
 type Names = readonly string[];

@@ -1,43 +1,41 @@
+// An input row of an aggregate has the keys, then for each call its filter, arguments and sort keys.
+// A group has the keys, an accumulator for each call, then the index of its grouping set.
 import type { Accumulator } from "../functions/mod.ts";
-import { type AggregateCall, isVolatile, keyExprs, type Plan } from "../planner/plan.ts";
+import { constant, type Expr } from "../planner/expr.ts";
+import { type AggregateCall, keyExprs, type Plan } from "../planner/plan.ts";
+import { rowBytes, valueBytes } from "../storage/sizes.ts";
 import type { Of } from "../syntax/ast.ts";
-import { type Compiler, rowBytes } from "./compiler.ts";
+import type { Value } from "../types/mod.ts";
+import type { Code } from "./code_builder.ts";
+import { followedBy } from "./combinators.ts";
+import type { Compiler, Operator } from "./compiler.ts";
+import { GroupTable, type Reducer, sortedGroups } from "./grouping.ts";
 import {
-  firstOccurrence,
-  generated,
-  load,
-  type Operator,
-  type Registers,
+  ascendingOrder,
+  isRow,
   type Row,
   rowComparator,
   rowHasher,
-  startsRun,
+  type RowStream,
 } from "./runtime.ts";
+import type { Workspace } from "./workspace.ts";
 
-const ACCUMULATOR_BYTES = 200;
+type Aggregate = Of<Plan, "aggregate">;
+type Create = (workspace: Workspace) => Accumulator;
 
-interface Group {
-  key: Row;
-  states: Accumulator[];
-}
+const ACCUMULATOR_BYTES = 80;
 
 /** Wraps an aggregate with DISTINCT or ORDER BY. It is given the arguments followed by the sort keys. */
-function buffered(
-  c: Compiler,
-  { create, args, order, distinct }: AggregateCall,
-): () => Accumulator {
-  const compare = order.length > 0
-    ? rowComparator(order, args.length)
-    : rowComparator(args.map((expr) => ({ expr, descending: false, nullsFirst: false })));
+function buffered({ create, args, order, distinct }: AggregateCall): Create {
+  const compare = order.length > 0 ? rowComparator(order, args.length) : ascendingOrder(args);
   const hash = rowHasher(args);
-  return () => {
+  return (workspace) => {
     const rows: Row[] = [];
-    const isFirst = distinct && firstOccurrence(hash);
-    let bytes = 0;
+    const seen = distinct && new Set();
     return {
       add(...row) {
-        if (isFirst && !isFirst(row)) return;
-        c.backend.checkMemory(bytes += rowBytes(row));
+        if (seen && seen.size === seen.add(hash(row)).size) return;
+        workspace.grow(rowBytes(row));
         rows.push(row);
       },
       result(...direct) {
@@ -49,85 +47,138 @@ function buffered(
   };
 }
 
-function feeder(
-  c: Compiler,
-  { args, order, filter, strict }: AggregateCall,
-): (state: Accumulator, r: Registers, set: number) => void {
-  const inputs = [...args, ...keyExprs(order)];
-  if (!filter && inputs.length === 0) return (state) => state.add();
-  if (!filter && inputs.length === 1 && !isVolatile(inputs[0]!)) {
-    const read = c.expr(inputs[0]!);
-    return (state, r) => {
-      const value = read(r);
-      if (value !== null || !strict) state.add(value);
+function creator(call: AggregateCall): Create {
+  if (call.distinct || call.order.length > 0) return buffered(call);
+  if (!call.name.endsWith("_agg")) return call.create;
+  // These keep all their input.
+  return (workspace) => {
+    const state = call.create();
+    return {
+      add(...row) {
+        for (const value of row) workspace.grow(valueBytes(value));
+        state.add(...row);
+      },
+      result: () => state.result(),
     };
-  }
-  const [test, read] = [c.test(filter), c.row(inputs)];
-  // A row is evaluated once, for the first grouping set.
-  let values: Row | undefined;
-  return (state, r, set) => {
-    if (set === 0) values = test(r) ? read(r) : undefined;
-    if (!values) return;
-    if (!strict || !values.slice(0, args.length).includes(null)) state.add(...values);
   };
 }
 
-export function aggregate(
-  c: Compiler,
-  { inputs, keys, sets, calls, slots, sorted }: Of<Plan, "aggregate">,
-): Operator {
-  const [open, keyOf, hash] = [c.plan(inputs[0]!), c.row(keys), rowHasher(keys)];
-  const creators = calls.map((call) =>
-    call.distinct || call.order.length > 0 ? buffered(c, call) : call.create
-  );
-  const feeders = calls.map((call) => feeder(c, call));
-  const directArgs = calls.map((call) => c.row(call.directArgs));
+/** The filter of a call, if any, and its inputs, which are NULL for a row that fails the filter. */
+export function guardedInputs(c: Compiler, filter: Expr | undefined, inputs: Expr[]): Expr[] {
+  if (!filter) return inputs;
+  const passes = c.scope.newSlot(filter.type);
+  return [
+    { kind: "let", type: filter.type, slot: passes.slot, args: [filter, passes] },
+    ...inputs.map((input): Expr => (
+      { kind: "case", type: input.type, args: [passes, input, constant(input.type, null)] }
+    )),
+  ];
+}
+
+/** Adds the `values` of an input row to the accumulators of `group`. */
+function accumulation({ keys, calls }: Aggregate, values: Code[]): Code {
+  const rest = values.slice(keys.length);
+  return calls.map(({ filter, args, order, strict }, i) => {
+    const tests = rest.splice(0, filter ? 1 : 0);
+    const inputs = rest.splice(0, args.length + order.length);
+    if (strict) tests.push(...args.map((_, at) => `${inputs[at]} !== null`));
+    return `if (${tests.join(" && ") || true}) group[${keys.length + i}].add(${inputs});`;
+  }).join("");
+}
+
+function compileReducer(c: Compiler, plan: Aggregate, inputs: Expr[]): Code {
+  const { keys, calls } = plan;
+  const values = inputs.map((_, i) => `row[${i}]`);
+  const states = calls.map((call) => c.js`${creator(call)}(workspace)`);
+  return c.js`{
+    keys: ${keys}, groupBytes: ${ACCUMULATOR_BYTES * calls.length},
+    start: (row, workspace) => [${[...values.slice(0, keys.length), ...states, 0].join()}],
+    add(group, row) { ${accumulation(plan, values)} },
+  }`;
+}
+
+/** The groups of all grouping sets. `source` is given the table of the first. */
+function* hashedGroups(
+  workspace: Workspace,
+  reducer: Reducer,
+  sets: number[][],
+  source: (table: GroupTable) => RowStream,
+): RowStream {
+  const tables = sets.map(() => new GroupTable(workspace, reducer));
   // A key that is in no set depends on a primary key that is in all of them.
-  const omitted = sets.map((set) => sets.flat().filter((key) => !set.includes(key)));
-  const accumulate = (r: Registers) => {
-    const tables = sets.map(() => new Map<unknown, Group>());
-    let bytes = 0;
-    const groupOf = (set: number, all: Row) => {
-      const key = omitted[set]!.length === 0
-        ? all
-        : all.map((value, i) => omitted[set]!.includes(i) ? null : value);
-      const hashed = hash(key);
-      let group = tables[set]!.get(hashed);
-      if (group) return group;
-      c.backend.checkMemory(bytes += rowBytes(key) + ACCUMULATOR_BYTES * calls.length);
-      tables[set]!.set(hashed, group = { key, states: creators.map((create) => create()) });
-      return group;
-    };
-    sets.forEach((set, i) => set.length === 0 && groupOf(i, keys.map(() => null)));
-    for (const next = open(r); next();) {
-      const key = keyOf(r);
-      for (let set = 0; set < sets.length; set++) {
-        const { states } = groupOf(set, key);
-        for (let i = 0; i < states.length; i++) feeders[i]!(states[i]!, r, set);
-      }
+  const grouped = [...new Set(sets.flat())];
+  const omitted = sets.map((set) => grouped.filter((key) => !set.includes(key)));
+  sets.forEach((set, i) => set.length === 0 && tables[i]!.groupOf(reducer.keys.map(() => null)));
+  for (const item of source(tables[0]!)) {
+    if (!isRow(item)) {
+      yield item;
+      continue;
     }
-    return tables;
-  };
-  function* runs(r: Registers): Iterable<Group> {
-    const isNew = startsRun(hash);
-    let group: Group | undefined;
-    for (const next = open(r); next();) {
-      const [key, previous] = [keyOf(r), group];
-      if (isNew(key)) group = { key, states: creators.map((create) => create()) };
-      group!.states.forEach((state, i) => feeders[i]!(state, r, 0));
-      if (previous && previous !== group) yield previous;
+    workspace.backend.scheduler.fuel -= sets.length;
+    for (let set = 0; set < sets.length; set++) {
+      const row = item.slice();
+      for (const key of omitted[set]!) row[key] = null;
+      if (tables[set]!.reduce(row)) yield* tables[set]!.overflow!.flush();
     }
-    if (group) yield group;
   }
-  return generated(function* (r) {
-    for (const [set, groups] of (sorted ? [{ values: () => runs(r) }] : accumulate(r)).entries()) {
-      for (const { key, states } of groups.values()) {
-        load(r, slots, key);
-        states.forEach((state, i) =>
-          r[slots[key.length + i]!] = state.result(...directArgs[i]!(r))
-        );
-        yield r[slots.at(-1)!] = set;
+  for (const [set, table] of tables.entries()) {
+    for (const groups of [table.groups, table.spilledGroups()]) {
+      for (const item of groups) {
+        if (isRow(item)) (item as Value[])[item.length - 1] = set;
+        yield item;
       }
     }
-  });
+  }
+}
+
+/** Adds rows to the groups that `table` has room for, and yields only the others. */
+function accumulatingLoop(c: Compiler, plan: Aggregate, inputs: Expr[], table: Code): Code {
+  const values = inputs.map(() => c.local());
+  return c.forEach(
+    plan.inputs[0]!,
+    `${inputs.map((input, i) => `${values[i]} = ${c.expr(input)};`).join("")}
+    const id = ${c.findKey(table, plan.keys, values)};
+    const group = id < 0 ? ${table}.groupOf([${
+      values.slice(0, plan.keys.length)
+    }]) : ${table}.groups[id];
+    if (group === undefined) yield [${values}];
+    else { ${accumulation(plan, values)} }`,
+  );
+}
+
+function groupStream(c: Compiler, plan: Aggregate, inputs: Expr[]): Code {
+  const common = `${c.workspace(plan)}, ${compileReducer(c, plan, inputs)}`;
+  if (plan.sorted) return c.js`${sortedGroups}(${common}, ${c.stream(plan.inputs[0]!, inputs)})`;
+  const table = c.scope.analysis.slotCount++;
+  const source = plan.sets.length > 1
+    ? c.stream(plan.inputs[0]!, inputs)
+    : c.call(c.subroutine(() => accumulatingLoop(c, plan, inputs, c.read(table))));
+  return c.js`${hashedGroups}(${common}, ${plan.sets}, (${c.fill(table)}) => ${source})`;
+}
+
+/** Without keys there is one group, and no need for a table. */
+function totalStream(c: Compiler, plan: Aggregate, inputs: Expr[]): Code {
+  return c.call(c.subroutine(() => {
+    const values = inputs.map(() => c.local());
+    const each = inputs.map((input, i) => `${values[i]} = ${c.expr(input)};`).join("");
+    const states = plan.calls.map((call) => c.js`${creator(call)}(workspace)`);
+    return `const workspace = ${c.workspace(plan)}, group = [${[...states, 0]}];
+      ${c.forEach(plan.inputs[0]!, each + accumulation(plan, values))} yield group;`;
+  }));
+}
+
+export function aggregate(c: Compiler, plan: Aggregate): Operator {
+  const { keys, calls, slots, sets } = plan;
+  const states = calls.map(({ slot }) => slot.slot);
+  const finish = c.assign(
+    states,
+    (i) => `${c.read(states[i]!)}.result(${calls[i]!.directArgs.map((arg) => c.expr(arg))})`,
+  );
+  const inputs = keys.concat(
+    calls.flatMap(({ filter, args, order }) =>
+      guardedInputs(c, filter, args.concat(keyExprs(order)))
+    ),
+  );
+  const stream = keys.length === 0 && sets.length === 1 ? totalStream : groupStream;
+  return followedBy(c.reader(stream(c, plan, inputs), slots), finish);
 }

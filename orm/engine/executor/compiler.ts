@@ -1,118 +1,151 @@
 import type { Scope } from "../analyzer/scope.ts";
-import { type Expr, junction, type Slot } from "../planner/expr.ts";
+import type { Expr, Slot } from "../planner/expr.ts";
 import { Optimizer } from "../planner/optimizer.ts";
-import { freeSlots, liveSlots, outputsOf, type Plan } from "../planner/plan.ts";
+import { type Plan, slotsWithin } from "../planner/plan.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Value } from "../types/mod.ts";
-import { compileExpr } from "./expressions.ts";
-import {
-  evaluateAll,
-  type Evaluator,
-  type Execution,
-  load,
-  type Operator,
-  type Registers,
-  type Row,
-  save,
-} from "./runtime.ts";
+import { type Code, CodeBuilder } from "./code_builder.ts";
+import { compileExpr, compileTest } from "./expressions.ts";
+import { isRow, type Row } from "./runtime.ts";
 
-/** The rough sizes by which stored rows count against the memory limit. */
-const ROW_BYTES = 48, VALUE_BYTES = 16;
-
-export function rowBytes(row: Row): number {
-  let bytes = ROW_BYTES;
-  for (const value of row) bytes += VALUE_BYTES + (typeof value === "string" ? value.length : 0);
-  return bytes;
+/** The code of a plan node. Each part is emitted once, so a pipeline of nodes becomes one loop. */
+export interface Operator {
+  /** Statements that start it, or start it again. */
+  open: Code;
+  /** Statements that fill its slots with the next row, or else run `end`, which jumps to a label. */
+  next(end: Code): Code;
 }
 
-/** Compiles the plans and expressions of one statement into closures. */
-export class Compiler {
+/** What a node did, for EXPLAIN ANALYZE. */
+export interface Usage {
+  loops: number;
+  rows: number;
+  peakBytes: number;
+  diskBytes: number;
+}
+
+/** Compiles the plans and expressions of one statement. */
+export class Compiler extends CodeBuilder {
   readonly backend: Backend;
   readonly optimizer: Optimizer;
-  /** Set by EXPLAIN ANALYZE to have the loops and rows of each node counted. */
-  counts: Map<Plan, { loops: number; rows: number }> | undefined;
-  readonly #read: Set<number>;
+  readonly usage = new Map<Plan, Usage>();
+  /** The plan of each subquery, and a function that emits its evaluation. */
+  readonly subqueries = new Map<Expr, { plan: Plan; emit(): Code }>();
+  /** Whether the loops and rows of each node are counted. */
+  counts = false;
+  /** Whether the code is that of a generator. */
+  canPause = true;
+  #memos = 0;
 
-  /** `roots` is everything that will be compiled. */
-  constructor(readonly scope: Scope, roots: readonly (Plan | Expr)[]) {
+  constructor(readonly scope: Scope) {
+    super();
     this.backend = scope.backend;
     this.optimizer = new Optimizer(scope.backend);
-    this.#read = liveSlots(roots);
   }
 
-  isRead(slot: number): boolean {
-    return this.#read.has(slot);
-  }
-
-  /** The slots that a node must keep to reproduce a row of `plan`. */
+  /** The slots of `plan` that the code so far reads. */
   live(plan: Plan): number[] {
-    return outputsOf(plan).filter((slot) => this.isRead(slot));
+    return [...new Set(slotsWithin(plan).filter((slot) => this.isRead(slot)))];
   }
 
-  registers(execution: Execution | null): Registers {
-    const r = new Array<Value>(this.scope.analysis.slotCount).fill(null);
-    r[0] = execution;
-    return r;
+  expr(expr: Expr): Code {
+    return this.withTemporaries(() => compileExpr(this, expr));
   }
 
-  expr(expr: Expr): Evaluator {
-    return compileExpr(this, expr);
-  }
-
-  row(exprs: readonly Expr[]): (r: Registers) => Value[] {
-    const evaluators = exprs.map((expr) => this.expr(expr));
-    return (r) => evaluateAll(evaluators, r);
+  /** An array of the values of expressions and slots. */
+  row(items: readonly (Expr | number)[]): Code {
+    return `[${items.map((item) => typeof item === "number" ? this.read(item) : this.expr(item))}]`;
   }
 
   /** A test that all conditions are true. */
-  test(...conditions: (Expr | undefined)[]): Evaluator {
-    return this.expr(junction("and", conditions.filter((one) => one !== undefined)));
+  test(conditions: readonly (Expr | undefined)[]): Code {
+    return `(${
+      conditions.flatMap((one) => one ? compileTest(this, one) : []).join(" && ") || true
+    })`;
+  }
+
+  /** Counts work, and lets others run when their turn has come. */
+  tick(units: Code | number = 1): Code {
+    const { scheduler } = this.backend;
+    return this.js`if ((${scheduler}.fuel -= ${units}) < 0) yield* ${scheduler}.pause();`;
   }
 
   plan(plan: Plan): Operator {
-    const open = this.backend.stages.compileNode(this, plan);
-    if (!this.counts) return open;
-    const count = { loops: 0, rows: 0 };
-    this.counts.set(plan, count);
-    return (r) => {
-      count.loops++;
-      const next = open(r);
-      return () => next() && ++count.rows > 0;
+    const operator = this.backend.stages.compileNode(this, plan);
+    if (!this.counts) return operator;
+    const usage = this.constant(this.#usageOf(plan));
+    return {
+      open: `${usage}.loops++; ${operator.open}`,
+      next: (end) => `${operator.next(end)} ${usage}.rows++;`,
     };
   }
 
-  /** Returns a function that stores up to `limit` rows of a plan. */
-  collector(
-    plan: Plan,
-    read: (r: Registers) => Value[],
-    limit = Infinity,
-  ): (r: Registers) => Value[][] {
-    const open = this.plan(plan);
-    return (r) => {
-      const rows = [];
-      for (let next = open(r), bytes = 0; rows.length < limit && next();) {
-        const row = read(r);
-        this.backend.checkMemory(bytes += rowBytes(row));
-        rows.push(row);
-      }
-      return rows;
+  /** The empty workspace of a node, or one of its own for anything else. */
+  workspace(plan?: Plan): Code {
+    return this.js`x.workspace(${this.#usageOf(plan)})`;
+  }
+
+  /** Runs `body` for each row of a plan. */
+  forEach(plan: Plan, body: Code): Code {
+    const { open, next } = this.plan(plan);
+    const loop = this.label();
+    return `${open} ${loop}: for (;;) { ${next(`break ${loop};`)} ${body} }`;
+  }
+
+  /** A `RowStream` of `items` for each row of a plan. */
+  stream(plan: Plan, items: readonly (Expr | number)[]): Code {
+    return this.call(this.subroutine(() => this.forEach(plan, `yield ${this.row(items)};`)));
+  }
+
+  /** The operator that reads a `RowStream` into slots, skipping `from` values of each row. */
+  reader(stream: Code, slots: readonly number[], from = 0): Operator {
+    const source = this.local(), row = this.local();
+    const load = this.load(slots, row, from);
+    return {
+      open: `${source} = ${stream};`,
+      next: (end) =>
+        this.js`${this.tick()}
+        while (!${isRow}(${row} = ${source}.next().value)) {
+          if (${row} === undefined) { ${end} }
+          yield ${row};
+        }
+        ${load}`,
     };
   }
 
-  /** Reuses a result within one run for as long as the outer values that `node` reads stay the same. */
-  memoized<T>(node: Plan | Expr, compute: (r: Registers) => T): (r: Registers) => T {
-    const inputs = freeSlots(node);
-    const home = this.scope.analysis.slotCount++;
-    return (r) => {
-      const known = r[home] as { inputs: Row; result: T } | null;
-      if (
-        known &&
-        (inputs.length === 0 || inputs.every((slot, i) => Object.is(r[slot], known.inputs[i])))
-      ) return known.result;
-      const result = compute(r);
-      r[home] = { inputs: save(r, inputs), result };
-      return result;
+  /**
+   * Compiles the body of a function whose result is reused within one run, for as long as the outer
+   * values that it reads stay the same. Returns a function that emits a use of it.
+   */
+  memoized(build: () => Code): () => Code {
+    const routine = this.subroutine(build);
+    const result = `x.memos[${this.#memos++}]`;
+    const kept = routine.inputs.map(() => `x.memos[${this.#memos++}]`);
+    return () => {
+      const inputs = routine.inputs.map((slot) => this.read(slot));
+      const same = inputs.map((input, i) => ` && Object.is(${kept[i]}, ${input})`).join("");
+      const keep = inputs.map((input, i) => `${kept[i]} = ${input}, `).join("");
+      return `(${result} !== undefined${same} ? ${result}
+        : (${keep}${result} = yield* ${this.call(routine)}))`;
     };
+  }
+
+  /** The number of a key in a `KeyTable` with these columns, or -1. */
+  findKey(table: Code, columns: readonly Expr[], values: readonly Code[]): Code {
+    return columns.reduce((prefix, { type: { hashKey } }, i) => {
+      const value = hashKey && this.local();
+      const key = hashKey
+        ? this.js`(${value} = ${values[i]}) === null ? null : ${hashKey}(${value})`
+        : values[i];
+      return `${table}.levels[${i}].find(${prefix}, ${key})`;
+    }, "0");
+  }
+
+  #usageOf(plan: Plan | undefined): Usage {
+    const usage = (plan && this.usage.get(plan)) ??
+      { loops: 0, rows: 0, peakBytes: 0, diskBytes: 0 };
+    if (plan) this.usage.set(plan, usage);
+    return usage;
   }
 }
 
@@ -124,12 +157,11 @@ export function rowFunction(
 ): (row: Row) => Value[] {
   const slots = inputs.map(({ slot }) => slot);
   const picked = exprs.map((expr) => expr.kind === "slot" ? slots.indexOf(expr.slot) : -1);
-  if (!picked.includes(-1)) return (row) => save(row as Registers, picked);
-  const compiler = new Compiler(scope, exprs);
-  const evaluate = compiler.row(exprs);
-  return (row) => {
-    const r = compiler.registers(null);
-    load(r, slots, row);
-    return evaluate(r);
-  };
+  if (!picked.includes(-1)) return (row) => picked.map((index) => row[index]!);
+  const c = new Compiler(scope);
+  c.canPause = false;
+  return c.link(c.subroutine(() => {
+    const result = c.row(exprs);
+    return `${c.assign(slots, (i) => `x[${i}] ?? null`)} return ${result};`;
+  }, "function"));
 }

@@ -1,189 +1,122 @@
-import { accumulateArrays } from "../functions/mod.ts";
-import { hashKeys } from "../planner/conditions.ts";
-import { type Expr, familyOf, isArrayType, unchanged } from "../planner/expr.ts";
-import { freeSlots, isVolatile, type Plan } from "../planner/plan.ts";
-import { SqlError } from "../sql_error.ts";
+import { type Expr, familyOf, unchanged } from "../planner/expr.ts";
+import { evaluate, isConstant } from "../planner/folding.ts";
+import { freeSlots, isVolatile } from "../planner/plan.ts";
+import { taskOf } from "../session/wait.ts";
 import type { Of } from "../syntax/ast.ts";
-import { SqlArray, type Value } from "../types/mod.ts";
+import * as t from "../types/mod.ts";
+import type { Code } from "./code_builder.ts";
 import type { Compiler } from "./compiler.ts";
-import {
-  evaluateAll,
-  type Evaluator,
-  executionOf,
-  load,
-  type Registers,
-  rowHasher,
-  save,
-} from "./runtime.ts";
+import { compileSubquery, membership, ValueSet } from "./subqueries.ts";
 
-export function isConstant(expr: Expr): boolean {
-  return expr.kind === "const" ||
-    (expr.kind === "call" && !expr.volatility && !expr.type.base && expr.args.every(isConstant));
+type Call = Of<Expr, "call">;
+
+/** With more arguments than this, a call does not get a variable for each. */
+const MAX_INLINE_ARGUMENTS = 8;
+const COMPARISONS = new Map(
+  Object.entries({ "=": "===", "<>": "!==", "<": "<", "<=": "<=", ">": ">", ">=": ">=" }),
+);
+/** The families that JavaScript's own operators order correctly. */
+const NATIVELY_ORDERED = new Set<t.Type>([t.int8, t.date, t.timestamp, t.timestamptz]);
+
+/** The call itself, on arguments that have been checked for NULL. */
+function application(c: Compiler, { run, id, args }: Call, values: Code[]): Code {
+  const task = taskOf(run);
+  if (task) {
+    return c.canPause ? c.js`(yield* ${task}(${values.join()}))` : c.js`${run}(${values.join()})`;
+  }
+  const family = args.length === 2 && COMPARISONS.has(id) && familyOf(args[0]!.type);
+  return family && NATIVELY_ORDERED.has(family) && family === familyOf(args[1]!.type)
+    ? `(${values[0]} ${COMPARISONS.get(id)} ${values[1]})`
+    : c.js`${run}(${values.join()})`;
 }
 
-function invocation({ run, strict }: Of<Expr, "call">, args: Evaluator[]): Evaluator {
-  const [first, second] = args as [Evaluator, Evaluator];
-  if (run === unchanged) return first;
-  if (args.length === 1) {
-    return (r) => {
-      const a = first(r);
-      return a === null && strict ? null : run(a);
-    };
+function invocation(c: Compiler, expr: Call): Code {
+  const { args, strict } = expr;
+  if (args.length > MAX_INLINE_ARGUMENTS) {
+    const list = c.temporary();
+    return `(${list} = ${c.row(args)}, ${strict} && ${list}.includes(null) ? null
+      : ${application(c, expr, [`...${list}`])})`;
   }
-  if (args.length === 2) {
-    return (r) => {
-      const a = first(r), b = second(r);
-      return (a === null || b === null) && strict ? null : run(a, b);
-    };
-  }
-  return (r) => {
-    const values = evaluateAll(args, r);
-    return strict && values.includes(null) ? null : run(...values);
-  };
-}
-
-/** The three-valued answer to whether a set of hash keys has `key`. */
-function membership(keys: ReadonlySet<unknown>, key: unknown): boolean | null {
-  if (key === null) return keys.size === 0 ? false : null;
-  return keys.has(key) || (keys.has(null) ? null : false);
+  if (!strict) return application(c, expr, args.map((arg) => c.expr(arg)));
+  let steps = "";
+  const values = args.map((arg) => {
+    const code = c.expr(arg);
+    if (arg.kind === "slot" || arg.kind === "const") return code;
+    const value = c.temporary();
+    steps += `${value} = ${code}, `;
+    return value;
+  });
+  const nullable = values.filter((_, i) => args[i]!.kind !== "const" || args[i]!.value === null);
+  const hasNull = nullable.map((value) => `${value} === null`).join(" || ") || false;
+  return `(${steps}${hasNull} ? null : ${application(c, expr, values)})`;
 }
 
 /** `= ANY` of an array that is the same for all rows. */
-function hashedList(c: Compiler, [left, list]: readonly Expr[]): Evaluator | undefined {
+function hashedList(c: Compiler, [left, list]: readonly Expr[]): Code | undefined {
   if (
-    freeSlots(list!).length > 0 || isVolatile(list!) || !left!.type.compare ||
+    !c.canPause || freeSlots(list!).length > 0 || isVolatile(list!) || !left!.type.compare ||
     familyOf(left!.type) !== familyOf(list!.type.element!)
   ) return undefined;
-  const [probe, array, hash] = [c.row([left!]), c.expr(list!), rowHasher([left!])];
-  const keysOf = c.memoized(list!, (r) => {
-    const value = array(r) as SqlArray | null;
-    return new Set((value?.values ?? [null]).map((one) => hash([one])));
-  });
-  return (r) => membership(keysOf(r), hash(probe(r)));
+  const setOf = (array: t.SqlArray | null) => {
+    const set = new ValueSet([left!]);
+    for (const value of array?.values ?? [null]) set.include(value);
+    return set;
+  };
+  const set = list!.kind === "const"
+    ? c.constant(setOf(list!.value as t.SqlArray))
+    : c.memoized(() => c.js`return ${setOf}(${c.expr(list!)});`)();
+  return membership(c, set, left!);
 }
 
-function compileCall(c: Compiler, expr: Of<Expr, "call">): Evaluator {
-  const evaluate = (expr.id === "= ANY" && hashedList(c, expr.args)) ||
-    invocation(expr, expr.args.map((arg) => c.expr(arg)));
-  if (!isConstant(expr)) return evaluate;
-  // Folded on first use, so that a branch that is never taken cannot fail.
-  let value: Value = null;
-  return (r) => value ??= evaluate(r);
+function compileCall(c: Compiler, expr: Call): Code {
+  if (expr.run === unchanged) return c.expr(expr.args[0]!);
+  if (c.optimizer.enabled("constant_folding") && isConstant(expr)) {
+    // Computed on first use, so that a branch that is never taken cannot fail.
+    const cell = { expr, value: null };
+    return c.js`(${cell}.value ??= ${evaluate}(${cell}.expr))`;
+  }
+  return (expr.id === "= ANY" && hashedList(c, expr.args)) || invocation(c, expr);
 }
 
 /** AND, whose deciding value is `false`, or OR. */
-function logical(args: Evaluator[], deciding: boolean): Evaluator {
-  return (r) => {
-    let result: Value = !deciding;
-    for (let i = 0; i < args.length; i++) {
-      const value = args[i]!(r);
-      if (value === deciding) return value;
-      if (value === null) result = null;
-    }
-    return result;
-  };
+function logical(c: Compiler, args: readonly Expr[], deciding: boolean): Code {
+  const result = c.temporary();
+  const decides = args.map((arg) => `(${c.expr(arg)} ?? (${result} = null)) === ${deciding}`);
+  return `(${result} = ${!deciding}, ${decides.join(" || ") || false} ? ${deciding} : ${result})`;
 }
 
-/** As in PostgreSQL, an uncorrelated subquery runs once even if it is volatile. */
-function reused<T>(c: Compiler, plan: Plan, compute: (r: Registers) => T): (r: Registers) => T {
-  return isVolatile(plan) && freeSlots(plan).length > 0 ? compute : c.memoized(plan, compute);
+/** Whether a condition is true, where NULL need not be told from false. */
+export function compileTest(c: Compiler, expr: Expr): Code {
+  if (expr.kind === "and") return c.test(expr.args);
+  if (expr.kind !== "or") return `${c.expr(expr)} === true`;
+  return `(${expr.args.map((arg) => compileTest(c, arg)).join(" || ") || false})`;
 }
 
-function hashedSubquery(c: Compiler, plan: Plan, test: Expr): Evaluator | undefined {
-  const { keys, probes } = hashKeys([test], c.live(plan));
-  if (keys.length === 0) return undefined;
-  const [collect, probe, hash] = [c.collector(plan, c.row(keys)), c.row(probes), rowHasher(keys)];
-  const keysOf = reused(c, plan, (r) => new Set(collect(r).map(hash)));
-  return (r) => membership(keysOf(r), hash(probe(r)));
-}
-
-function compileSubquery(
-  c: Compiler,
-  { mode, plan: naive, args }: Of<Expr, "subquery">,
-): Evaluator {
-  const plan = c.optimizer.optimize(naive);
-  const hashed = mode === "any" && hashedSubquery(c, plan, args[0]!);
-  if (hashed) return hashed;
-  const slots = c.live(plan);
-  const rowsOf = reused(
-    c,
-    plan,
-    c.collector(
-      plan,
-      (r) => save(r, slots),
-      mode === "exists" ? 1 : mode === "scalar" ? 2 : Infinity,
-    ),
-  );
-  const each = c.expr(args[0]!);
-  const valuesOf = (r: Registers) =>
-    rowsOf(r).map((row) => {
-      c.backend.tick();
-      return load(r, slots, row) && each(r);
-    });
-  if (mode === "exists") return (r) => rowsOf(r).length > 0;
-  if (mode === "array") {
-    return isArrayType(args[0]!.type)
-      ? (r) => accumulateArrays(valuesOf(r) as SqlArray[])
-      : (r) => new SqlArray(valuesOf(r));
-  }
-  return (r) => {
-    const values = valuesOf(r);
-    if (mode !== "scalar") {
-      return values.includes(mode === "any")
-        ? mode === "any"
-        : values.includes(null)
-        ? null
-        : mode === "all";
-    }
-    if (values.length > 1) {
-      throw new SqlError("21000", "more than one row returned by a subquery used as an expression");
-    }
-    return values[0] ?? null;
-  };
-}
-
-function compileControl(
-  expr: Of<Expr, "and" | "or" | "coalesce" | "case" | "let">,
-  args: Evaluator[],
-): Evaluator {
+export function compileExpr(c: Compiler, expr: Expr): Code {
+  const { args } = expr;
   switch (expr.kind) {
-    case "and":
-    case "or":
-      return logical(args, expr.kind === "or");
-    case "coalesce":
-      return args.reduceRight((rest, first) => (r) => first(r) ?? rest(r));
-    case "case":
-      return (r) => {
-        for (let i = 1; i < args.length; i += 2) if (args[i - 1]!(r)) return args[i]!(r);
-        return args[args.length - 1]!(r);
-      };
-    case "let":
-      return (r) => {
-        r[expr.slot] = args[0]!(r);
-        return args[1]!(r);
-      };
-  }
-}
-
-export function compileExpr(c: Compiler, expr: Expr): Evaluator {
-  switch (expr.kind) {
-    case "const": {
-      const { value } = expr;
-      return () => value;
-    }
-    case "slot": {
-      const { slot } = expr;
-      return (r) => r[slot]!;
-    }
-    case "param": {
-      const { index } = expr;
-      return (r) => executionOf(r).params[index]!;
-    }
+    case "const":
+      return c.constant(expr.value);
+    case "slot":
+      return c.read(expr.slot);
+    case "param":
+      return `x.params[${expr.index}]`;
     case "call":
       return compileCall(c, expr);
     case "subquery":
       return compileSubquery(c, expr);
-    default:
-      return compileControl(expr, expr.args.map((arg) => c.expr(arg)));
+    case "and":
+    case "or":
+      return logical(c, args, expr.kind === "or");
+    case "coalesce":
+      return `(${args.map((arg) => c.expr(arg)).join(" ?? ")})`;
+    case "let":
+      return `(${c.fill(expr.slot)} = ${c.expr(args[0]!)}, ${c.expr(args[1]!)})`;
+    case "case": {
+      const branches = args.slice(0, -1).map((arg, i) =>
+        i % 2 === 0 ? `${compileTest(c, arg)} ?` : `${c.expr(arg)} :`
+      );
+      return `(${branches.join(" ")} ${c.expr(args.at(-1)!)})`;
+    }
   }
 }

@@ -3,8 +3,10 @@ import { columnDefault, rootScope } from "../analyzer/stored.ts";
 import type { ForeignKey, Index, Table } from "../catalog/objects.ts";
 import { familyOf, unchanged } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
+import type { Task } from "../session/wait.ts";
 import { collect, find, type Tree } from "../storage/btree.ts";
 import { heapOf, type Tuple } from "../storage/versions.ts";
+import type { RowLockMode } from "../syntax/ast.ts";
 import type { Field, Type, Value } from "../types/mod.ts";
 import { rowFunction } from "./compiler.ts";
 import type { Effects } from "./effects.ts";
@@ -55,7 +57,7 @@ export class ForeignKeyGuard {
   }
 
   /** Checks that a row of the child table has its parent, and locks the parent's key. */
-  checkParent(values: Row): void {
+  *checkParent(values: Row): Task {
     const { transaction } = this.backend;
     const key = this.#childKey(values);
     const message =
@@ -67,23 +69,21 @@ export class ForeignKeyGuard {
       return;
     }
     transaction.lockTable(this.#parent, "row share");
-    const found = find(transaction.visible(this.#index), this.#index.probe(key));
-    if (!found) {
-      this.#fail(
-        message,
-        `${
-          this.#describe(this.#child, this.key.columns, values)
-        } is not present in table "${this.#parent.name}".`,
+    for (let found; (found = find(transaction.visible(this.#index), this.#index.probe(key)));) {
+      const { tuple } = found;
+      // A concurrent change of the parent matters only if it changed the key.
+      const hasKey = () => this.#index.lookUp(key)[0]?.rowId === tuple.rowId;
+      const isLatest = yield* transaction.lockRow(
+        this.#parent,
+        tuple,
+        "key share",
+        undefined,
+        hasKey,
       );
+      if (isLatest || hasKey()) return;
     }
-    // A concurrent change of the parent matters only if it changed the key.
-    transaction.lockRow(
-      this.#parent,
-      found.tuple,
-      "key share",
-      undefined,
-      () => this.#index.lookUp(key)[0]?.rowId === found.tuple.rowId,
-    );
+    const subject = this.#describe(this.#child, this.key.columns, values);
+    this.#fail(message, `${subject} is not present in table "${this.#parent.name}".`);
   }
 
   childChanged(effects: Effects, old: Tuple | undefined, tuple: Tuple): void {
@@ -93,7 +93,7 @@ export class ForeignKeyGuard {
       this.#index.sameKey(this.#childKey(old.values), this.#childKey(tuple.values))
     ) return;
     effects.after(
-      () => transaction.isLatest(this.#child, tuple) && this.checkParent(tuple.values),
+      () => this.#checkIfCurrent(tuple),
       this.key,
     );
   }
@@ -106,31 +106,42 @@ export class ForeignKeyGuard {
     }
     const action = values ? this.key.onUpdate : this.key.onDelete;
     effects.after(
-      () => {
-        if (action !== "no action" && action !== "restrict") {
-          this.#propagate(
-            effects,
-            key,
-            action,
-            values,
-          );
-        }
-        if (action === "cascade" || action === "set null") return;
-        if (
-          (action !== "restrict" && this.#index.lookUp(key).length > 0) ||
-          this.#children(key).length === 0
-        ) return;
-        this.backend.transaction.lockRow(this.#child, this.#children(key)[0]!, "key share");
-        this.#fail(
-          `update or delete on table "${this.#parent.name}" violates foreign key constraint "${this.key.name}" on table "${this.#child.name}"`,
-          `${
-            this.#describe(this.#parent, this.key.targetColumns, old)
-          } is still referenced from table "${this.#child.name}".`,
-        );
-      },
+      () => this.#enforce(effects, action, old, values),
       action === "no action" ? this.key : undefined,
       this.key.target,
     );
+  }
+
+  *#checkIfCurrent(tuple: Tuple): Task {
+    if (this.backend.transaction.isLatest(this.#child, tuple)) {
+      yield* this.checkParent(tuple.values);
+    }
+  }
+
+  *#enforce(effects: Effects, action: string, old: Row, values: Row | undefined): Task {
+    const key = this.#index.keyOf(old)!;
+    if (action !== "no action" && action !== "restrict") {
+      yield* this.#propagate(effects, key, action, values);
+    }
+    if (action === "cascade" || action === "set null") return;
+    if (action !== "restrict" && this.#index.lookUp(key).length > 0) return;
+    if ((yield* this.#lockChildren(key, "key share", 1)).length === 0) return;
+    this.#fail(
+      `update or delete on table "${this.#parent.name}" violates foreign key constraint "${this.key.name}" on table "${this.#child.name}"`,
+      `${
+        this.#describe(this.#parent, this.key.targetColumns, old)
+      } is still referenced from table "${this.#child.name}".`,
+    );
+  }
+
+  /** Looks again if any of them has changed while it waited. */
+  *#lockChildren(key: Row, mode: RowLockMode, limit?: number): Task<Tuple[]> {
+    const children = this.#children(key).slice(0, limit);
+    let changed = 0;
+    for (const tuple of children) {
+      if (!(yield* this.backend.transaction.lockRow(this.#child, tuple, mode))) changed++;
+    }
+    return changed > 0 ? yield* this.#lockChildren(key, mode, limit) : children;
   }
 
   #children(key: Row): Tuple[] {
@@ -165,15 +176,18 @@ export class ForeignKeyGuard {
     );
   }
 
-  #propagate(effects: Effects, key: Row, action: string, parent: Row | undefined): void {
+  *#propagate(effects: Effects, key: Row, action: string, parent: Row | undefined): Task {
     const { columns } = this.key;
     this.backend.transaction.lockTable(this.#child, "row exclusive");
     const writer = this.backend.stages.tableWriter(this.backend, this.#child);
     const event = action === "cascade" && !parent ? "delete" : "update";
-    writer.triggers.beforeStatement(event, columns);
-    for (const tuple of this.#children(key)) {
-      if (event === "delete") writer.delete(effects, tuple);
-      else writer.update(effects, tuple, columns, this.#replacement(action, parent));
+    yield* writer.triggers.beforeStatement(event, columns);
+    for (
+      const tuple of yield* this.#lockChildren(key, event === "delete" ? "update" : "no key update")
+    ) {
+      if (!this.backend.transaction.isLatest(this.#child, tuple)) continue;
+      if (event === "delete") yield* writer.delete(effects, tuple);
+      else yield* writer.update(effects, tuple, columns, this.#replacement(action, parent));
     }
     writer.triggers.afterStatement(effects, event, columns);
   }

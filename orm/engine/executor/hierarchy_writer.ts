@@ -2,6 +2,7 @@ import { childrenOf, columnMap } from "../catalog/inheritance.ts";
 import { type Home, homeOf } from "../catalog/inherited_tuples.ts";
 import type { Table } from "../catalog/objects.ts";
 import type { Backend } from "../session/backend.ts";
+import type { Task } from "../session/wait.ts";
 import type { Tuple } from "../storage/versions.ts";
 import type { Effects } from "./effects.ts";
 import { convertRow, partitionMap } from "./partitions.ts";
@@ -29,7 +30,7 @@ class HierarchyWriter implements RowWriter {
     this.triggers = tableWriter(backend, table).triggers;
   }
 
-  prepareInsert(values: Row): Row | undefined {
+  *prepareInsert(values: Row): Task<Row | undefined> {
     const { backend, table } = this;
     tableWriter(backend, table).checkBounds(values);
     let leaf = table;
@@ -37,7 +38,7 @@ class HierarchyWriter implements RowWriter {
       leaf = partitionMap(backend, leaf).route(convertRow(backend, values, table, leaf));
     }
     const writer = this.#writer(leaf);
-    const stored = writer.prepareInsert(convertRow(backend, values, table, leaf));
+    const stored = yield* writer.prepareInsert(convertRow(backend, values, table, leaf));
     const row = stored && convertRow(backend, stored, leaf, table);
     if (row) this.#destinations.set(row, [writer, stored]);
     return row;
@@ -47,39 +48,43 @@ class HierarchyWriter implements RowWriter {
     return this.#destinations.get(prepared)!;
   }
 
-  insert(effects: Effects, prepared: Row): Tuple {
+  *insert(effects: Effects, prepared: Row): Task<Tuple> {
     const [writer, row] = this.destination(prepared);
-    return this.#expose(writer.table, writer.insert(effects, row))!;
+    return this.#expose(writer.table, yield* writer.insert(effects, row))!;
   }
 
   /** A row that leaves its partition is deleted there and inserted anew. */
-  update(
+  *update(
     effects: Effects,
     old: Tuple,
     columns: readonly number[],
     assigned: Row,
-  ): Tuple | undefined {
+  ): Task<Tuple | undefined> {
     const { table, tuple } = homeOf(this.table, old);
     const map = columnMap(table, this.table);
     return this.#expose(
       table,
-      this.#writer(table).update(
+      yield* this.#writer(table).update(
         effects,
         tuple,
         columns.map((i) => map[i]!),
         assigned,
-        (values) => {
-          const row = this.delete(effects, old) &&
-            this.prepareInsert(convertRow(this.backend, values, table, this.table));
-          return row && this.insert(effects, row);
-        },
+        (values) => this.#move(effects, old, values),
       ),
     );
   }
 
-  delete(effects: Effects, old: Tuple): Tuple | undefined {
+  *delete(effects: Effects, old: Tuple): Task<Tuple | undefined> {
     const { table, tuple } = homeOf(this.table, old);
-    return this.#expose(table, this.#writer(table).delete(effects, tuple));
+    return this.#expose(table, yield* this.#writer(table).delete(effects, tuple));
+  }
+
+  *#move(effects: Effects, old: Tuple, values: Row): Task<Tuple | undefined> {
+    const { table, tuple } = homeOf(this.table, old);
+    yield* this.backend.transaction.lockRow(table, tuple, "update");
+    const row = (yield* this.delete(effects, old)) &&
+      (yield* this.prepareInsert(convertRow(this.backend, values, table, this.table)));
+    return row && (yield* this.insert(effects, row));
   }
 
   #writer(member: Table): TableWriter {

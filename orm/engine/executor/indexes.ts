@@ -1,16 +1,19 @@
 import { tableEntry } from "../analyzer/columns.ts";
 import { indexExprs, rootScope } from "../analyzer/stored.ts";
 import type { Constraint, Index, Table } from "../catalog/objects.ts";
-import { type Expr, familyOf } from "../planner/expr.ts";
+import type { Expr } from "../planner/expr.ts";
 import { printExpr } from "../planner/print.ts";
 import type { Backend } from "../session/backend.ts";
+import type { Task } from "../session/wait.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
 import { collect, type Probe } from "../storage/btree.ts";
 import { ROW_LOCKS } from "../storage/locks.ts";
 import { heapOf, type IndexEntry, type TreeHandle, type Tuple } from "../storage/versions.ts";
 import type { Type } from "../types/mod.ts";
 import { rowFunction } from "./compiler.ts";
-import { type Row, rowComparator, rowHasher } from "./runtime.ts";
+import { ascendingOrder, type Row, rowHasher } from "./runtime.ts";
+
+const ENTRY_BYTES = 120;
 
 /** Values as the detail of an error lists them. */
 export function describeValues(
@@ -42,6 +45,7 @@ export function violation(
 /** An index with its expressions compiled. Entries ascend by key, NULL last, and then by position. */
 export class IndexAccess implements TreeHandle<IndexEntry> {
   readonly id: number;
+  readonly sizeOf = () => ENTRY_BYTES;
   readonly keys: Expr[];
   readonly where: Expr | undefined;
   readonly constraint: Constraint | undefined;
@@ -64,13 +68,11 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
       this.where && rowFunction(scope, slots, [this.where]),
     ];
     this.keyOf = test ? (values) => test(values)[0] ? read(values) : undefined : read;
-    const order = this.keys.map(({ type }) => ({
-      expr: { type: familyOf(type) },
-      descending: false,
-      nullsFirst: false,
-    }));
-    const whole = rowComparator(order);
-    this.#orders = [...order.map((_, length) => rowComparator(order.slice(0, length))), whole];
+    const whole = ascendingOrder(this.keys);
+    this.#orders = [
+      ...this.keys.map((_, length) => ascendingOrder(this.keys.slice(0, length))),
+      whole,
+    ];
     this.compare = (a, b) => whole(a.key, b.key) || a.tuple.position - b.tuple.position;
     this.#hash = rowHasher(this.keys);
     this.constraint = backend.catalog.children(index.parent, "constraint").find((one) =>
@@ -92,8 +94,8 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
   }
 
   /** Waits for any other transaction that has added or removed this key. */
-  lockKey(key: Row): void {
-    this.backend.transaction.lock(`${this.id} ${this.#hash(key)}`, ROW_LOCKS.update);
+  lockKey(key: Row): Task {
+    return this.backend.transaction.acquire(`${this.id} ${this.#hash(key)}`, ROW_LOCKS.update);
   }
 
   /** The rows with a key, as of the latest commit and this transaction's changes. */
@@ -103,8 +105,8 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     );
   }
 
-  checkUnique(key: Row): void {
-    this.lockKey(key);
+  *checkUnique(key: Row): Task {
+    yield* this.lockKey(key);
     if (this.lookUp(key).length <= 1) return;
     this.backend.transaction.checkSerializable();
     throw this.#duplicate("duplicate key value violates unique constraint", key, "already exists");

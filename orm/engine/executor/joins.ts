@@ -1,93 +1,84 @@
-import type { Expr } from "../planner/expr.ts";
 import type { Plan } from "../planner/plan.ts";
 import type { Of } from "../syntax/ast.ts";
-import type { Compiler } from "./compiler.ts";
-import {
-  EMPTY,
-  generated,
-  load,
-  type Operator,
-  type Registers,
-  replay,
-  type Row,
-  rowHasher,
-  save,
-} from "./runtime.ts";
+import type { Code } from "./code_builder.ts";
+import { concatenated, filtered, followedBy, nested, spoolScan } from "./combinators.ts";
+import type { Compiler, Operator } from "./compiler.ts";
+import { HashTable, MergeCursor } from "./join_tables.ts";
+import { Spool } from "./spool.ts";
 
-export function nestedLoop(c: Compiler, { inputs, type }: Of<Plan, "join">): Operator {
-  const { backend } = c;
-  const [openOuter, openInner] = inputs.map((input) => c.plan(input));
-  const nullable = type === "left" ? c.live(inputs[1]!) : undefined;
-  return (r) => {
-    const outer = openOuter!(r);
-    let inner = EMPTY;
-    return () => {
-      backend.tick();
-      if (inner()) return true;
-      while (outer()) {
-        inner = openInner!(r);
-        if (inner()) return true;
-        inner = EMPTY;
-        if (nullable) return load(r, nullable, []);
-      }
-      return false;
-    };
-  };
+function nulls(c: Compiler, plan: Plan): Code {
+  return c.assign(c.live(plan), () => "null");
 }
 
-/** Returns a function that stores the rows of `input` and can look up those that match the probes. */
-function hashTable(c: Compiler, input: Plan, { keys, probes }: { keys: Expr[]; probes: Expr[] }) {
+export function nestedLoop(c: Compiler, { inputs, type }: Of<Plan, "join">): Operator {
+  const padding = type === "left" ? nulls(c, inputs[1]!) : undefined;
+  const inner = c.plan(inputs[1]!), outer = c.plan(inputs[0]!);
+  if (type === "inner" || type === "left") return nested(c, outer, inner, padding);
+  const exists = c.local(), search = c.label();
+  const probe = `${exists} = false; ${inner.open}
+    ${search}: { ${inner.next(`break ${search};`)} ${exists} = true; }`;
+  return filtered(followedBy(outer, probe), `(${exists} === ${type === "semi"})`);
+}
+
+/** The parts of a lookup: `build` sets `table`, and `load` fills the slots from its row `index`. */
+function hashProbe(c: Compiler, plan: Of<Plan, "hash" | "fullJoin">, input: Plan) {
+  const { keys, probes } = plan;
   const slots = c.live(input);
-  const [keyOf, probeOf, hash] = [c.row(keys), c.row(probes), rowHasher(keys)];
-  const collect = c.collector(input, (r) => {
-    const row = save(r, slots);
-    const key = keyOf(r);
-    row.push(key.includes(null) ? null : hash(key));
-    return row;
-  });
-  return c.memoized(input, (r: Registers) => {
-    const rows: Row[] = collect(r);
-    const buckets = new Map<unknown, Row[]>();
-    for (const row of rows) {
-      const key = row[slots.length];
-      if (key !== null && !buckets.get(key)?.push(row)) buckets.set(key, [row]);
-    }
-    return {
-      slots,
-      rows,
-      matches: () => buckets.size > 0 ? buckets.get(hash(probeOf(r))) : undefined,
-    };
-  });
+  const table = c.local(), index = c.local(), following = c.local(), row = c.local();
+  const built = c.memoized(() =>
+    c.js`return yield* new ${HashTable}(${c.workspace(plan)}, ${keys})
+      .build(${c.stream(input, [...keys, ...slots])});`
+  );
+  const load = slots.length === 0
+    ? ""
+    : `${row} = ${table}.rows.at(${index}); ${c.load(slots, row, keys.length)}`;
+  const id = c.findKey(table, keys, probes.map((probe) => c.expr(probe)));
+  const matches: Operator = {
+    open: `${following} = ${table}.size === 0 ? -1 : ${id};
+      if (${following} >= 0) ${following} = ${table}.first[${following}];`,
+    next: (end) =>
+      `if ((${index} = ${following}) < 0) { ${end} }
+      ${following} = ${table}.next[${index}]; ${c.tick()} ${load}`,
+  };
+  return { table, index, load, matches, build: `${table} = ${built()};` };
 }
 
 export function hashLookup(c: Compiler, plan: Of<Plan, "hash">): Operator {
-  const tableOf = hashTable(c, plan.inputs[0]!, plan);
-  return (r) => {
-    const table = tableOf(r);
-    const rows = table.matches();
-    return rows ? replay(r, table.slots, rows) : EMPTY;
+  const input = plan.inputs[0]!;
+  if (plan.keys.length > 0) {
+    const { build, matches } = hashProbe(c, plan, input);
+    return { ...matches, open: build + matches.open };
+  }
+  const slots = c.live(input);
+  const spool = c.memoized(() =>
+    c.js`return new ${Spool}(${c.workspace(plan)}).reading(${c.stream(input, slots)});`
+  );
+  return spoolScan(c, spool(), slots);
+}
+
+export function mergeJoin(c: Compiler, plan: Of<Plan, "mergeJoin">): Operator {
+  const { keys, probes, inputs: [left, right] } = plan;
+  const padding = plan.type === "left" ? nulls(c, right!) : undefined;
+  const test = c.test(plan.conditions), cursor = c.local(), slots = c.live(right!);
+  const matches = spoolScan(c, `yield* ${cursor}.seek(${c.row(probes)})`, slots, keys.length);
+  const { open, next } = nested(c, c.plan(left!), filtered(matches, test), padding);
+  const source = c.stream(right!, [...keys, ...slots]);
+  return {
+    open: c.js`${cursor} = new ${MergeCursor}(${c.workspace(plan)}, ${keys}, ${source}); ${open}`,
+    next,
   };
 }
 
 export function fullJoin(c: Compiler, plan: Of<Plan, "fullJoin">): Operator {
   const [left, right] = plan.inputs as [Plan, Plan];
-  const [open, leftSlots, tableOf, test] = [
-    c.plan(left),
-    c.live(left),
-    hashTable(c, right, plan),
-    c.test(...plan.conditions),
-  ];
-  return generated(function* (r) {
-    const { slots, rows, matches } = tableOf(r);
-    const unmatched = new Set(rows);
-    for (const next = open(r); next();) {
-      const found = matches()?.filter((row) => load(r, slots, row) && test(r));
-      for (const row of found?.length ? found : [[]]) {
-        unmatched.delete(row);
-        yield load(r, slots, row);
-      }
-    }
-    load(r, leftSlots, []);
-    for (const row of unmatched) yield load(r, slots, row);
-  });
+  const withoutLeft = nulls(c, left), withoutRight = nulls(c, right);
+  const test = c.test(plan.conditions), matched = c.local();
+  const { table, index, load, matches, build } = hashProbe(c, plan, right);
+  const marking = followedBy(filtered(matches, test), `${matched}[${index}] = 1;`);
+  const { open, next } = concatenated(c, [nested(c, c.plan(left), marking, withoutRight), {
+    open: `${index} = -1; ${withoutLeft}`,
+    next: (end) =>
+      `if ((${index} = ${matched}.indexOf(0, ${index} + 1)) < 0) { ${end} } ${c.tick()} ${load}`,
+  }]);
+  return { open: `${build} ${matched} = new Uint8Array(${table}.rows.length); ${open}`, next };
 }

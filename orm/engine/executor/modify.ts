@@ -1,138 +1,141 @@
+// INSERT, UPDATE, DELETE and MERGE. In the generated loop, `old` is the row to change, `row` the values
+// to insert, and `affected` the tuple that counts for the result.
 import { NULL } from "../analyzer/coercion.ts";
-import { descendsFrom } from "../catalog/inheritance.ts";
-import { homeOf } from "../catalog/inherited_tuples.ts";
-import type { Action, Conflict, Plan } from "../planner/plan.ts";
+import { evaluate, isConstant } from "../planner/folding.ts";
+import type { Action, Plan } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
-import { find } from "../storage/btree.ts";
-import { heapOf, type Tuple } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
-import type { Compiler } from "./compiler.ts";
-import { isConstant } from "./expressions.ts";
-import { type RowWriter, rowWriter, seenThrough } from "./hierarchy_writer.ts";
-import {
-  executionOf,
-  generated,
-  load,
-  type Operator,
-  type Registers,
-  type Row,
-  save,
-} from "./runtime.ts";
+import type { Code } from "./code_builder.ts";
+import type { Compiler, Operator } from "./compiler.ts";
+import { findConflict } from "./conflicts.ts";
+import { type RowWriter, rowWriter } from "./hierarchy_writer.ts";
+import { compileRecheck, RowLocker } from "./row_locks.ts";
 
 type Modify = Of<Plan, "modify">;
-/** Applies an action to the current row and returns the row that counts as affected. */
-type Perform = (r: Registers, old: Tuple) => Tuple | undefined;
 
-function upsert(
-  c: Compiler,
-  plan: Modify,
-  writer: RowWriter,
-  { arbiters, excluded, update }: Conflict,
-): (r: Registers, row: Row) => Tuple | undefined {
-  const [test, perform] = [c.test(update?.when), update && compileAction(c, plan, writer, update)];
-  return (r, row) => {
-    const { transaction } = c.backend;
-    const { effects, snapshot } = executionOf(r);
-    const [{ table, indexes }, stored] = writer.destination(row);
-    const [existing] = indexes.filter(({ id, index }) =>
-      arbiters ? descendsFrom(c.backend.catalog, id, arbiters) : index.unique
-    ).flatMap((index) => {
-      const key = index.keyOf(stored);
-      if (!key || !index.mustBeUnique(key)) return [];
-      return transaction.probing(() => {
-        index.lockKey(key);
-        return index.lookUp(key);
-      });
-    });
-    if (!existing) return writer.insert(effects, row);
-    transaction.checkVisible(table, existing);
-    if (!perform) return undefined;
-    if (
-      !find(snapshot.tree(heapOf(table.oid)), ({ position }) => position - existing.position)
-    ) {
-      throw new SqlError("21000", "ON CONFLICT DO UPDATE command cannot affect row a second time", {
-        hint:
-          "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.",
-      });
-    }
-    transaction.lockRow(table, existing, "no key update");
-    const old = seenThrough(c.backend, plan.table, { table, tuple: existing });
-    load(r, plan.slots, old.values);
-    load(r, excluded, row);
-    return test(r) ? perform(r, old) : undefined;
-  };
-}
-
-function compileAction(
-  c: Compiler,
-  plan: Modify,
-  writer: RowWriter,
-  { kind, values, check }: Action,
-): Perform {
-  if (kind === "nothing") return () => undefined;
-  const test = c.test(check);
-  const verify = (r: Registers, row: Row | undefined) => {
-    if (!check || !row) return;
-    const old = save(r, plan.slots);
-    load(r, plan.slots, row);
-    test(r);
-    load(r, plan.slots, old);
-  };
-  if (kind === "insert") {
-    // As in PostgreSQL, a bad constant fails before a default uses up a sequence value.
-    c.row([...values.values()].filter(isConstant))([]);
-    const read = c.row(plan.table.columns.map((_, i) => values.get(i) ?? NULL));
-    const resolve = plan.conflict && upsert(c, plan, writer, plan.conflict);
-    return (r) => {
-      const row = writer.prepareInsert(read(r));
-      verify(r, row);
-      return row && (resolve ? resolve(r, row) : writer.insert(executionOf(r).effects, row));
-    };
-  }
-  const [columns, read] = [[...values.keys()], c.row([...values.values()])];
-  return (r, old) => {
-    const home = plan.merge && homeOf(plan.table, old);
-    if (home && !c.backend.transaction.lockRow(home.table, home.tuple, "no key update")) {
-      throw new SqlError("21000", "MERGE command cannot affect row a second time", {
-        hint: "Ensure that not more than one source row matches any one target row.",
-      });
-    }
-    const { effects } = executionOf(r);
-    if (kind === "delete") return writer.delete(effects, old);
-    const updated = writer.update(effects, old, columns, read(r));
-    verify(r, updated?.values);
-    return updated;
-  };
-}
-
-/** INSERT, UPDATE, DELETE and MERGE. It produces the affected rows. */
-export function modify(c: Compiler, plan: Modify): Operator {
-  const writer = rowWriter(c.backend, plan.table);
-  const [open, tupleOf] = [c.plan(plan.inputs[0]!), c.expr(plan.tuple ?? NULL)];
-  const steps = plan.actions.map((action) => ({
-    test: c.test(action.when),
-    perform: compileAction(c, plan, writer, action),
-  }));
-  const actions = plan.actions.concat(plan.conflict?.update ?? []);
-  const events = (["insert", "update", "delete"] as const).filter((event) =>
-    actions.some(({ kind }) => kind === event)
-  );
-  const columns = actions.flatMap(({ kind, values }) =>
-    kind === "update" ? [...values.keys()] : []
-  );
-  const slots = plan.slots.concat(plan.tuple?.kind === "slot" ? plan.tuple.slot : []);
-  return generated(function* (r) {
-    for (const event of events) writer.triggers.beforeStatement(event, columns);
-    for (const next = open(r); next();) {
-      const affected = steps.find(({ test }) => test(r))?.perform(r, tupleOf(r) as Tuple);
-      if (!affected) continue;
-      // A join below may still be on the old row.
-      const old = save(r, slots);
-      yield load(r, slots, [...affected.values, affected]);
-      load(r, slots, old);
-    }
-    for (const event of events.toReversed()) {
-      writer.triggers.afterStatement(executionOf(r).effects, event, columns);
-    }
+function mergedTwice(): SqlError {
+  return new SqlError("21000", "MERGE command cannot affect row a second time", {
+    hint: "Ensure that not more than one source row matches any one target row.",
   });
+}
+
+class ModifyCompiler {
+  readonly #writer: RowWriter;
+
+  constructor(readonly c: Compiler, readonly plan: Modify) {
+    this.#writer = rowWriter(c.backend, plan.table);
+  }
+
+  /** The body of a function that yields `result` for each affected row. */
+  compile(result: Code): Code {
+    const { c, plan } = this;
+    const steps = plan.actions.map((action) =>
+      `if ${c.test([action.when])} { ${this.#action(action)} }`
+    )
+      .join(" else ");
+    const locks = plan.actions.some(({ kind }) => kind === "update" || kind === "delete");
+    const each = `let old, row, affected; ${locks ? this.#retrying(steps) : steps}
+      if (affected) yield ${result}; ${c.tick(8)}`;
+    const loop = c.forEach(plan.inputs[0]!, each);
+    return (locks ? c.js`const locker = new ${RowLocker}(x, ${plan.table});` : "") +
+      this.#withTriggers(loop);
+  }
+
+  #withTriggers(loop: Code): Code {
+    const { c, plan } = this, { triggers } = this.#writer;
+    if (triggers.isEmpty) return loop;
+    const actions = plan.actions.concat(plan.conflict?.update ?? []);
+    const events = ["insert", "update", "delete"].filter((event) =>
+      actions.some(({ kind }) => kind === event)
+    );
+    const columns = actions.flatMap(({ kind, values }) =>
+      kind === "update" ? [...values.keys()] : []
+    );
+    return c
+      .js`for (const event of ${events}) yield* ${triggers}.beforeStatement(event, ${columns});
+      ${loop}
+      for (const event of ${events.toReversed()}) {
+        ${triggers}.afterStatement(x.effects, event, ${columns});
+      }`;
+  }
+
+  /** Chooses the action again when locking finds that the row has changed. For MERGE, one that is gone is unmatched. */
+  #retrying(steps: Code): Code {
+    const { c, plan: { tuple, recheck, merge } } = this;
+    const scanned = c.expr(tuple!);
+    return `for (old = ${scanned};;) {
+      rechecked: ${compileRecheck(c, recheck, "locker", "old", "old = null; break rechecked;")}
+      if (old === null) ${merge ? `${scanned} = null;` : "break;"}
+      ${steps} break;
+    }`;
+  }
+
+  #action(action: Action): Code {
+    const { c } = this;
+    if (action.kind === "nothing") return "";
+    if (action.kind === "insert") return this.#insert(action);
+    const isDelete = action.kind === "delete";
+    return c.js`const newest = yield* locker.lock(old, "${isDelete ? "update" : "no key update"}");
+      if (newest === undefined) ${this.plan.merge ? c.js`throw ${mergedTwice}();` : "break;"}
+      if (newest !== old) { old = newest; continue; }
+      ${
+      isDelete
+        ? c.js`affected = yield* ${this.#writer}.delete(x.effects, old);`
+        : this.#update(action)
+    }`;
+  }
+
+  #update(action: Action): Code {
+    const { c } = this, { values } = action;
+    return c.js`affected = yield* ${this.#writer}
+        .update(x.effects, old, ${[...values.keys()]}, ${c.row([...values.values()])});
+      if (affected) { ${this.#check(action, "affected.values")} }`;
+  }
+
+  #insert(action: Action): Code {
+    const { c, plan } = this;
+    // As in PostgreSQL, a bad constant fails before a default uses up a sequence value.
+    const values = plan.table.columns.map((_, i) => action.values.get(i) ?? NULL)
+      .map((one) => isConstant(one) ? c.constant(evaluate(one)) : c.expr(one));
+    return c.js`if (row = yield* ${this.#writer}.prepareInsert([${values.join()}])) {
+      ${this.#check(action, "row")}
+      ${plan.conflict ? `${this.#conflict()} else` : ""}
+      affected = yield* ${this.#writer}.insert(x.effects, row);
+    }`;
+  }
+
+  #conflict(): Code {
+    const { c, plan } = this, { update, excluded } = plan.conflict!;
+    const resolve = update ? `if ${c.test([update.when])} { ${this.#update(update)} }` : "";
+    return c.js`if (old = yield* ${findConflict}(x, ${plan}, ${this.#writer}, row)) {
+      ${c.load(plan.slots, "old.values")} ${c.load(excluded, "row")} ${resolve}
+    }`;
+  }
+
+  /** Tests a new row in a function of its own, as a join may still need the old row in the slots. */
+  #check({ check }: Action, row: Code): Code {
+    if (!check) return "";
+    const { c, plan: { slots } } = this;
+    const { name, inputs } = c.subroutine(() => `${c.expr(check)};`);
+    const args = inputs.map((slot) =>
+      slots.includes(slot) ? `${row}[${slots.indexOf(slot)}]` : c.read(slot)
+    );
+    return `yield* ${name}(x, ${args});`;
+  }
+}
+
+/** It produces the affected rows, with the rows that they were joined with. */
+export function modify(c: Compiler, plan: Modify): Operator {
+  const tuple = plan.tuple?.kind === "slot" ? [plan.tuple.slot] : [];
+  const slots = [...new Set([...c.live(plan), ...tuple])].filter((slot) => c.isRead(slot));
+  const valueOf = (slot: number) =>
+    plan.slots.includes(slot)
+      ? `affected.values[${plan.slots.indexOf(slot)}]`
+      : tuple.includes(slot)
+      ? "affected"
+      : c.read(slot);
+  const routine = c.subroutine(() =>
+    new ModifyCompiler(c, plan).compile(`[${slots.map(valueOf)}]`)
+  );
+  return c.reader(c.call(routine), slots);
 }

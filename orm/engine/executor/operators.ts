@@ -1,126 +1,109 @@
-import { homeOf } from "../catalog/inherited_tuples.ts";
+import { evaluate, isComputable } from "../planner/folding.ts";
 import { isVolatile, keyExprs, type Plan } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
-import type { Tuple } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
+import type { Value } from "../types/mod.ts";
 import { aggregate } from "./aggregate.ts";
-import type { Compiler } from "./compiler.ts";
-import { fullJoin, hashLookup, nestedLoop } from "./joins.ts";
+import { filtered, followedBy, spoolScan } from "./combinators.ts";
+import type { Compiler, Operator } from "./compiler.ts";
+import { functionScan } from "./function_scan.ts";
+import { distinctRows, keepingFirst, sortedGroups } from "./grouping.ts";
+import { fullJoin, hashLookup, mergeJoin, nestedLoop } from "./joins.ts";
 import { modify } from "./modify.ts";
-import {
-  EMPTY,
-  filtered,
-  load,
-  type Operator,
-  type Registers,
-  replay,
-  type Row,
-  rowComparator,
-  rowHasher,
-  save,
-  startsRun,
-} from "./runtime.ts";
-import { functionScan, tableScan } from "./scans.ts";
-import {
-  commonTableScan,
-  deduplicator,
-  intersectOrExcept,
-  recursiveUnion,
-  union,
-  withTable,
-} from "./set_operations.ts";
-import { sortRows } from "./sorting.ts";
+import { lockRows } from "./row_locks.ts";
+import { rowComparator } from "./runtime.ts";
+import { tableScan } from "./scans.ts";
+import { intersectOrExcept, recursiveUnion, union, withTable } from "./set_operations.ts";
+import { Sorter, sortStream } from "./sorter.ts";
 import { windowAggregate } from "./window.ts";
 
-function values(c: Compiler, plan: Of<Plan, "values">): Operator {
-  const rows = plan.rows.map((row) => c.row(row));
-  return (r) => {
-    let index = 0;
-    return () => index < rows.length && load(r, plan.slots, rows[index++]!(r));
-  };
-}
-
-function filter(c: Compiler, { inputs, conditions }: Of<Plan, "filter">): Operator {
-  const { backend } = c;
-  const open = c.plan(inputs[0]!);
-  const tests = conditions.map((condition) => c.expr(condition));
-  return (r) => {
-    const next = open(r);
-    return () => {
-      while (next()) {
-        let passed = 0;
-        while (passed < tests.length && tests[passed]!(r) === true) passed++;
-        if (passed === tests.length) return true;
-        backend.tick();
-      }
-      return false;
-    };
-  };
-}
-
-function project(c: Compiler, plan: Of<Plan, "project">): Operator {
-  const open = c.plan(plan.inputs[0]!);
-  const items = plan.exprs.flatMap((expr, i) =>
-    c.isRead(plan.slots[i]!) || isVolatile(expr)
-      ? { slot: plan.slots[i]!, evaluate: c.expr(expr) }
-      : []
-  );
-  return (r) => {
-    const next = open(r);
-    return () => {
-      if (!next()) return false;
-      for (const { slot, evaluate } of items) r[slot] = evaluate(r);
-      return true;
-    };
-  };
-}
-
-function sort(c: Compiler, { inputs, keys }: Of<Plan, "sort">): Operator {
-  const slots = c.live(inputs[0]!);
-  const keysOf = c.row(keyExprs(keys));
-  const collect = c.collector(inputs[0]!, (r) => save(r, slots).concat(keysOf(r)));
-  const compare = rowComparator(keys, slots.length);
-  return (r) => replay(r, slots, sortRows(collect(r), compare));
-}
-
-function distinct(c: Compiler, { inputs, keys, sorted }: Of<Plan, "distinct">): Operator {
-  const [open, keyOf] = [c.plan(inputs[0]!), c.row(keys)];
-  return (r) => {
-    const isNew = sorted ? startsRun(rowHasher(keys)) : deduplicator(c, keys);
-    return filtered(open(r), () => isNew(keyOf(r)));
-  };
-}
-
-function limit(c: Compiler, { inputs, count, offset, ties = [] }: Of<Plan, "limit">): Operator {
-  const [open, countOf, offsetOf] = [c.plan(inputs[0]!), c.expr(count), c.expr(offset)];
-  const [keyOf, compare] = [c.row(keyExprs(ties)), rowComparator(ties)];
-  return (r) => {
-    let toSkip = Number(offsetOf(r));
-    let remaining = Number(countOf(r) ?? Infinity);
-    if (toSkip < 0) throw new SqlError("2201X", "OFFSET must not be negative");
-    if (remaining < 0) throw new SqlError("2201W", "LIMIT must not be negative");
-    if (remaining === 0) return EMPTY;
-    const next = filtered(open(r), () => toSkip-- <= 0);
-    let last: Row;
-    return () => {
-      if (remaining === 0) return ties.length > 0 && next() && compare(last, keyOf(r)) === 0;
-      if (!next()) return false;
-      if (--remaining === 0) last = keyOf(r);
-      return true;
-    };
-  };
-}
-
-function lockRows(c: Compiler, { inputs, table, tuple, locking }: Of<Plan, "lock">): Operator {
-  const [open, tupleOf] = [c.plan(inputs[0]!), c.expr(tuple)];
-  return (r: Registers) =>
-    filtered(
-      open(r),
-      () => {
-        const home = homeOf(table, tupleOf(r) as Tuple);
-        return c.backend.transaction.lockRow(home.table, home.tuple, locking.mode, locking.wait);
-      },
+/** Constants and parameters are interpreted, as a long list of them is not worth compiling. */
+function values(c: Compiler, { rows, slots }: Of<Plan, "values">): Operator {
+  const index = c.local();
+  const columns = slots.map((slot, i) => {
+    // The rows that take a column's default share its code.
+    const cases = Map.groupBy(
+      rows.keys(),
+      (at) =>
+        isComputable(rows[at]![i]!, "param")
+          ? c.js`${evaluate}(${rows}[${index}][${i}], x.params)`
+          : c.expr(rows[at]![i]!),
     );
+    if (cases.size === 1) return `${c.fill(slot)} = ${[...cases.keys()]};`;
+    const choices = new Uint32Array(rows.length);
+    const branches = [...cases].map(([code, users], choice) => {
+      for (const at of users) choices[at] = choice;
+      return `case ${choice}: ${c.fill(slot)} = ${code}; break;`;
+    });
+    return c.js`switch (${choices}[${index}]) { ${branches.join("")} }`;
+  });
+  const tick = rows.length > 1 ? c.tick() : "";
+  return {
+    open: `${index} = -1;`,
+    next: (end) => c.js`if (++${index} === ${rows}.length) { ${end} } ${tick} ${columns.join("")}`,
+  };
+}
+
+function filter(c: Compiler, { inputs: [input], conditions }: Of<Plan, "filter">): Operator {
+  if (input!.kind === "scan") return tableScan(c, input!, conditions);
+  const test = c.test(conditions);
+  return filtered(c.plan(input!), test);
+}
+
+function project(c: Compiler, { inputs, slots, exprs }: Of<Plan, "project">): Operator {
+  exprs.forEach((expr, i) => !c.isRead(slots[i]!) && isVolatile(expr) && c.read(slots[i]!));
+  const compute = c.assign(slots, (i) => c.expr(exprs[i]!));
+  return followedBy(c.plan(inputs[0]!), compute);
+}
+
+function sort(c: Compiler, plan: Of<Plan, "sort">): Operator {
+  const { inputs: [input], keys, bound: [count, offset] = [] } = plan;
+  const slots = c.live(input!);
+  const bound = count && `Number(${c.expr(count)} ?? Infinity) + Number(${c.expr(offset!)})`;
+  const sorter = c.js`new ${Sorter}(${c.workspace(plan)}, ${rowComparator(keys)}, ${bound})`;
+  const rows = c.stream(input!, [...keyExprs(keys), ...slots]);
+  return c.reader(
+    c.js`yield* ${sortStream}(${sorter}, ${rows}, ${plan.stable === true})`,
+    slots,
+    keys.length,
+  );
+}
+
+function distinct(c: Compiler, plan: Of<Plan, "distinct">): Operator {
+  const { inputs: [input], keys } = plan;
+  const slots = c.live(input!);
+  const rows = c.stream(input!, [...keys, ...slots]);
+  const firsts = plan.sorted
+    ? c.js`${sortedGroups}(${c.workspace(plan)}, ${keepingFirst(keys)}, ${rows})`
+    : c.js`${distinctRows}(${c.workspace(plan)}, ${keys}, ${rows})`;
+  return c.reader(firsts, slots, keys.length);
+}
+
+function offsetOf(value: Value): number {
+  if (Number(value) < 0) throw new SqlError("2201X", "OFFSET must not be negative");
+  return Number(value);
+}
+
+function countOf(value: Value): number {
+  if (Number(value) < 0) throw new SqlError("2201W", "LIMIT must not be negative");
+  return Number(value ?? Infinity);
+}
+
+function limit(c: Compiler, { inputs, count, offset, ties }: Of<Plan, "limit">): Operator {
+  const toSkip = c.local(), remaining = c.local(), last = c.local();
+  const key = ties && c.row(keyExprs(ties));
+  const { open, next } = filtered(c.plan(inputs[0]!), `(${toSkip}-- <= 0)`);
+  const checkTies = (end: string) =>
+    c.js`if (${remaining} === 0) ${last} = ${key};
+    else if (${last} && ${rowComparator(ties!)}(${last}, ${key}) !== 0) { ${end} }`;
+  return {
+    open: c.js`${toSkip} = ${offsetOf}(${c.expr(offset)}); ${last} = null;
+      if ((${remaining} = ${countOf}(${c.expr(count)})) > 0) { ${open} }`,
+    next: (end) =>
+      `if (--${remaining} < 0 && ${last} === null) { ${end} } ${next(end)} ${
+        ties ? checkTies(end) : ""
+      }`,
+  };
 }
 
 export function compileNode(c: Compiler, plan: Plan): Operator {
@@ -137,6 +120,8 @@ export function compileNode(c: Compiler, plan: Plan): Operator {
       return project(c, plan);
     case "join":
       return nestedLoop(c, plan);
+    case "mergeJoin":
+      return mergeJoin(c, plan);
     case "fullJoin":
       return fullJoin(c, plan);
     case "hash":
@@ -163,7 +148,7 @@ export function compileNode(c: Compiler, plan: Plan): Operator {
     case "with":
       return withTable(c, plan);
     case "cteScan":
-      return commonTableScan(c, plan);
+      return spoolScan(c, c.read(plan.source.slot), plan.slots);
     case "modify":
       return modify(c, plan);
   }

@@ -3,26 +3,27 @@ import { fieldsOf } from "../analyzer/rows.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import type { Names } from "../catalog/names.ts";
 import type { Plan } from "../planner/plan.ts";
-import type { Field, Value } from "../types/mod.ts";
+import type { Task } from "../session/wait.ts";
+import type { Field } from "../types/mod.ts";
 import { Compiler } from "./compiler.ts";
-import { Effects } from "./effects.ts";
-import type { Execution, Registers, Row } from "./runtime.ts";
+import type { Execution } from "./execution.ts";
+import { QueryRun } from "./query_run.ts";
+import type { Row, RowStream } from "./runtime.ts";
 
 /** A column of a result, with the table and column index that it comes from. */
 export interface ResultField extends Field {
   readonly origin?: readonly [number, number] | undefined;
 }
 
-/** The snapshot of the innermost query that each session is running. */
-const snapshots = new WeakMap<object, Execution["snapshot"] | undefined>();
-
 /** An analyzed statement, optimized and compiled for one session. */
 export class CompiledQuery {
   readonly fields: ResultField[];
   readonly plan: Plan;
   readonly compiler: Compiler;
+  /** Whether it neither changes nor locks rows, and so may be left unfinished. */
+  readonly isStreamable: boolean;
   readonly #names: Names;
-  readonly #collect: (r: Registers) => Value[][];
+  readonly #start: (execution: Execution) => RowStream;
 
   constructor(scope: Scope, { plan, columns }: Relation, counted = false) {
     const exprs = columns.map(({ expr }) => expr);
@@ -31,10 +32,11 @@ export class CompiledQuery {
       ...field,
       origin: exprs[i]!.kind === "slot" ? exprs[i]!.origin : undefined,
     }));
-    this.compiler = new Compiler(scope, [plan, ...exprs]);
-    if (counted) this.compiler.counts = new Map();
-    this.plan = this.compiler.optimizer.optimize(plan);
-    this.#collect = this.compiler.collector(this.plan, this.compiler.row(exprs));
+    this.isStreamable = scope.analysis.locks.every(([, mode]) => mode === "access share");
+    const c = this.compiler = new Compiler(scope);
+    c.counts = counted;
+    this.plan = c.optimizer.optimize(plan);
+    this.#start = c.link(c.subroutine(() => c.forEach(this.plan, `yield ${c.row(exprs)};`)));
   }
 
   /** Whether definitions, settings and table sizes are still those that it was planned for. */
@@ -43,30 +45,16 @@ export class CompiledQuery {
       !this.compiler.optimizer.estimates.isStale();
   }
 
-  run(params: Row = []): Value[][] {
-    const { backend, locks, writes, denial } = this.compiler.scope.analysis;
-    const { transaction } = backend;
-    if (writes) backend.checkWritable(writes);
-    if (denial) throw denial;
-    for (const [table, mode] of locks) transaction.lockTable(table, mode);
-    const effects = new Effects(backend);
-    const outer = snapshots.get(backend);
-    // A stable or immutable function sees the database as the query that calls it does.
-    const snapshot = outer && backend.routine && backend.routine.volatility !== "volatile"
-      ? outer
-      : transaction.snapshot();
-    snapshots.set(backend, snapshot);
-    transaction.running.push(locks);
-    try {
-      const rows = this.#collect(
-        this.compiler.registers({ params, effects, snapshot }),
-      );
-      effects.finish();
-      if (transaction.running.length === 1 && locks.length > 0) transaction.checkSerializable();
-      return rows;
-    } finally {
-      transaction.running.pop();
-      snapshots.set(backend, outer);
-    }
+  open(params: Row = []): QueryRun {
+    return new QueryRun(this.compiler.scope.analysis, this.#start, params);
+  }
+
+  execute(params?: Row): Task<Row[]> {
+    return this.open(params).fetch(Infinity);
+  }
+
+  /** For callers that cannot be suspended. */
+  run(params?: Row): Row[] {
+    return this.compiler.backend.complete(this.execute(params));
   }
 }

@@ -6,7 +6,8 @@ import type { Catalog } from "../catalog/catalog.ts";
 import { inputsOf, outputsOf, type Routine } from "../catalog/objects.ts";
 import type { CallSite, SqlFunction } from "../functions/mod.ts";
 import type { Backend } from "../session/backend.ts";
-import { Prepared } from "../session/prepared.ts";
+import { Prepared, type Result } from "../session/prepared.ts";
+import { pausing, type Task } from "../session/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import { parseStatements } from "../syntax/statements.ts";
 import * as t from "../types/mod.ts";
@@ -14,7 +15,7 @@ import type { Row } from "./runtime.ts";
 import { bindAggregate } from "./user_aggregates.ts";
 
 /** Runs a routine. It returns one value unless it returns a set. */
-export type RoutineBody = (args: Row) => t.Value[];
+export type RoutineBody = (args: Row) => Task<t.Value[]>;
 
 function isWholeResult(fields: readonly t.Field[], result: t.Type): boolean {
   return !isRow(result) || (fields.length === 1 && isRow(fields[0]!.type));
@@ -79,8 +80,9 @@ function compileSql(
     new Prepared(backend, statement, parameters)
   );
   if (result !== t.voidType) checkResult(backend, statements.at(-1)?.describe(), result);
-  return (args) => {
-    const last = statements.map((statement) => statement.runNested(args)).at(-1)!;
+  return function* (args) {
+    let last!: Result;
+    for (const statement of statements) last = yield* statement.runNested(args);
     return result === t.voidType
       ? [""]
       : last.rows.map((row) => resultValue(backend, last.fields!, row, result));
@@ -107,10 +109,12 @@ function inputFields(routine: Routine, types: readonly t.Type[]): t.Field[] {
 export function validateSql(backend: Backend, routine: Routine): void {
   const types = inputsOf(routine).map(({ type }) => backend.catalog.type(type));
   const result = types.some(isPolymorphic) ? t.voidType : backend.catalog.type(routine.returns);
-  backend.inRoutine(
-    routine,
-    () => compileSql(backend, routine, inputFields(routine, types), result),
-  );
+  const leave = backend.settings.enter(routine);
+  try {
+    compileSql(backend, routine, inputFields(routine, types), result);
+  } finally {
+    leave();
+  }
 }
 
 function bindRoutine(routine: Routine, { args, result, context }: CallSite): RoutineBody {
@@ -174,7 +178,9 @@ export function routineFunction(
   }
   const binder = <T>(pick: (values: t.Value[]) => T) => (site: CallSite) => {
     const body = bindRoutine(routine, site);
-    return (...args: t.Value[]) => pick(body(args));
+    return pausing(site.context as Backend, function* (...args) {
+      return pick(yield* body(args));
+    });
   };
   return routine.returnsSet
     ? { ...signature, kind: "set", bind: binder((values) => values) }

@@ -1,67 +1,27 @@
 // What compiled plans work with.
-import type { Snapshot } from "../storage/versions.ts";
+import { familyOf } from "../planner/expr.ts";
+import type { Task } from "../session/wait.ts";
 import type { Direction } from "../syntax/ast.ts";
 import type { HashKey, Type, Value } from "../types/mod.ts";
-import type { Effects } from "./effects.ts";
 
-/** One run of a statement. */
-export interface Execution {
-  readonly params: readonly Value[];
-  readonly snapshot: Snapshot;
-  readonly effects: Effects;
-}
-
-/** The slots of one run; the first holds the {@linkcode Execution}. */
-export type Registers = Value[];
-export type Evaluator = (r: Registers) => Value;
-/** Puts the next row into the registers. It is not called again once it has returned `false`. */
-export type Cursor = () => boolean;
-export type Operator = (r: Registers) => Cursor;
 export type Row = readonly Value[];
 
-export const EMPTY: Cursor = () => false;
+/** Yields rows, and between them the promises that its reader must pass on as a {@linkcode Task} does. */
+export type RowStream = Generator<Row | Promise<void>, void, void>;
 
-export function executionOf(r: Registers): Execution {
-  return r[0] as Execution;
+export const isRow = Array.isArray as (item: unknown) => item is Row;
+
+export function* nextRow(stream: RowStream): Task<Row | undefined> {
+  for (let item; (item = stream.next().value);) {
+    if (isRow(item)) return item;
+    yield item;
+  }
 }
 
-export function evaluateAll(evaluators: readonly Evaluator[], r: Registers): Value[] {
-  const values = new Array<Value>(evaluators.length);
-  for (let i = 0; i < values.length; i++) values[i] = evaluators[i]!(r);
-  return values;
-}
-
-export function save(r: Registers, slots: readonly number[]): Value[] {
-  const values = new Array<Value>(slots.length);
-  for (let i = 0; i < values.length; i++) values[i] = r[slots[i]!]!;
-  return values;
-}
-
-/** Fills the slots, with NULL where the row has no value. Returns `true` for a cursor to pass on. */
-export function load(r: Registers, slots: readonly number[], row: Row): true {
-  for (let i = 0; i < slots.length; i++) r[slots[i]!] = row[i] ?? null;
-  return true;
-}
-
-export function replay(r: Registers, slots: readonly number[], rows: readonly Row[]): Cursor {
-  let index = 0;
-  return () => index < rows.length && load(r, slots, rows[index++]!);
-}
-
-/** The rows of a cursor for which `keep` holds. */
-export function filtered(next: Cursor, keep: () => unknown): Cursor {
-  return () => {
-    while (next()) if (keep()) return true;
-    return false;
-  };
-}
-
-/** An operator from a generator that yields once for each row. */
-export function generated(rows: (r: Registers) => Iterator<unknown>): Operator {
-  return (r) => {
-    const iterator = rows(r);
-    return () => !iterator.next().done;
-  };
+/** Whether any of the first `count` values is NULL. */
+export function hasNull(row: Row, count: number): boolean {
+  for (let i = 0; i < count; i++) if (row[i] === null) return true;
+  return false;
 }
 
 /** Returns a function that gives equal rows the same key of a `Map`. NULL equals NULL. */
@@ -78,12 +38,6 @@ export function rowHasher(columns: readonly { type: Type }[]): (row: Row) => Has
     }
     return key;
   };
-}
-
-/** Returns a test that holds for the first of equal rows. */
-export function firstOccurrence(hash: (row: Row) => unknown): (row: Row) => boolean {
-  const seen = new Set();
-  return (row) => seen.size < seen.add(hash(row)).size;
 }
 
 /** Orders rows whose keys start at index `from`. */
@@ -106,9 +60,9 @@ export function rowComparator(
   );
 }
 
-/** Returns a test that holds for a row unless it equals the one before. */
-export function startsRun(hash: (row: Row) => unknown): (row: Row) => boolean {
-  let last: unknown;
-  // `includes` compares as the keys of a `Map` do.
-  return (row) => ![last].includes(last = hash(row));
+/** Orders rows by their first values, NULL last. Other types of the same families can be mixed in. */
+export function ascendingOrder(columns: readonly { type: Type }[]): (a: Row, b: Row) => number {
+  return rowComparator(columns.map(({ type }) => (
+    { expr: { type: familyOf(type) }, descending: false, nullsFirst: false }
+  )));
 }

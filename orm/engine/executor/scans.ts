@@ -1,31 +1,24 @@
-// Operators that produce rows from tables, indexes and functions.
-import { familyOf } from "../planner/expr.ts";
-import type { IndexRange, Plan, SetCall } from "../planner/plan.ts";
+// Scans of tables and indexes.
+import { baseType, type Expr, familyOf } from "../planner/expr.ts";
+import { freeSlots, type IndexRange, type Plan } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
-import { collect, type Probe, scan } from "../storage/btree.ts";
-import { heapOf, type IndexEntry, type Tuple } from "../storage/versions.ts";
+import { type Batch, scanBatches } from "../storage/batches.ts";
+import { Cursor, type Probe } from "../storage/btree.ts";
+import { heapOf, type IndexEntry, type TreeHandle, type Tuple } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
-import type { SqlArray, SqlRow, Value } from "../types/mod.ts";
-import type { Compiler } from "./compiler.ts";
+import { Decimal } from "../types/decimal.ts";
+import { numeric, type SqlArray, type Value } from "../types/mod.ts";
+import type { Code } from "./code_builder.ts";
+import { filtered, spoolScan } from "./combinators.ts";
+import type { Compiler, Operator } from "./compiler.ts";
+import type { Execution } from "./execution.ts";
 import { type IndexAccess, indexAccess } from "./indexes.ts";
-import {
-  executionOf,
-  firstOccurrence,
-  generated,
-  load,
-  type Operator,
-  type Registers,
-  type Row,
-  rowHasher,
-} from "./runtime.ts";
+import type { Row, RowStream } from "./runtime.ts";
+import { Spool } from "./spool.ts";
 import { systemRows } from "./system_rows.ts";
 
-type TupleSource = (r: Registers) => () => Tuple | undefined;
-
-function fromList(tuples: readonly Tuple[]): () => Tuple | undefined {
-  let index = 0;
-  return () => tuples[index++];
-}
+type Scan = Of<Plan, "scan">;
+type Entries = Pick<Cursor<IndexEntry>, "next">;
 
 function boundedProbe(
   access: IndexAccess,
@@ -47,114 +40,126 @@ function boundedProbe(
   };
 }
 
-function indexSource(c: Compiler, range: IndexRange): TupleSource {
-  const access = indexAccess(c.backend, range.index);
-  const prefixOf = c.row(range.equal);
-  const [lowerOf, upperOf, listOf] = [range.lower, range.upper, range.anyOf].map((expr) =>
-    expr && c.expr(expr)
+function rangeEntries(
+  { backend, snapshot }: Execution,
+  access: IndexAccess,
+  prefix: Row,
+  lower?: Value,
+  upper?: Value,
+  backward?: boolean,
+): Entries {
+  if (prefix.includes(null) || lower === null || upper === null) return new Cursor(undefined);
+  const probe = boundedProbe(access, prefix, lower, upper);
+  backend.transaction.footprint?.read(access, probe);
+  return new Cursor(snapshot.tree(access), probe, backward);
+}
+
+/** The entries for each value of a list, in the order of the table. */
+function listEntries(
+  x: Execution,
+  access: IndexAccess,
+  prefix: Row,
+  list: SqlArray | null,
+): Entries {
+  const found = new Set<IndexEntry>();
+  for (const value of new Set(list?.values)) {
+    const cursor = rangeEntries(x, access, [...prefix, value]);
+    for (let entry; (entry = cursor.next());) found.add(entry);
+  }
+  const entries = [...found].sort((a, b) => b.tuple.position - a.tuple.position);
+  return { next: () => entries.pop() };
+}
+
+function indexScan(c: Compiler, { slots }: Scan, range: IndexRange): Operator {
+  const cursor = c.local(), entry = c.local();
+  const load = c.load(slots.slice(0, -1), `${entry}.tuple.values`) +
+    c.assign(slots.slice(-1), () => `${entry}.tuple`);
+  const start = c.js`x, ${indexAccess(c.backend, range.index)}, ${c.row(range.equal)}`;
+  const [lower, upper, list] = [range.lower, range.upper, range.anyOf].map((one) =>
+    one && c.expr(one)
   );
-  const noted = (probe: Probe<IndexEntry>) => {
-    c.backend.transaction.footprint?.read(access, probe);
-    return probe;
-  };
-  return (r) => {
-    const tree = executionOf(r).snapshot.tree(access);
-    const prefix = prefixOf(r), lower = lowerOf?.(r), upper = upperOf?.(r), list = listOf?.(r);
-    if (prefix.includes(null) || lower === null || upper === null || list === null) {
-      return fromList([]);
-    }
-    if (list === undefined) {
-      const next = scan(tree, noted(boundedProbe(access, prefix, lower, upper)), range.backward);
-      return () => next()?.tuple;
-    }
-    const keys = (list as SqlArray).values.filter((value) => value !== null).map((
-      value,
-    ) => [...prefix, value]).filter(
-      firstOccurrence(rowHasher(access.keys.slice(0, prefix.length + 1))),
-    );
-    return fromList(
-      keys.flatMap((key) => collect(tree, noted(access.probe(key)))).map(({ tuple }) => tuple).sort(
-        (a, b) => a.position - b.position,
-      ),
-    );
+  return {
+    open: list
+      ? c.js`${cursor} = ${listEntries}(${start}, ${list});`
+      : c.js`${cursor} = ${rangeEntries}(${start}, ${lower}, ${upper}, ${range.backward});`,
+    next: (end) =>
+      `${c.tick()} if ((${entry} = ${cursor}.next()) === undefined) { ${end} } ${load}`,
   };
 }
 
-function tupleSource(c: Compiler, plan: Of<Plan, "scan">): TupleSource {
+function batchesOf(x: Execution, heap: TreeHandle<Tuple>): () => Batch | undefined {
+  x.backend.transaction.footprint?.read(heap);
+  return scanBatches(x.snapshot.tree(heap));
+}
+
+/** Code that takes a column from a batch, and code for its value in one row. */
+function columnReader(c: Compiler, { table }: Scan, column: number, batch: Code, row: Code) {
+  if (column === table.columns.length) return { take: "", value: `${batch}.tuples[${row}]` };
+  const values = c.local(), nulls = c.local();
+  const scale = baseType(c.backend.catalog.type(table.columns[column]!.type)) === numeric &&
+    c.local();
+  const stored = `${values}[${row}]`;
+  return {
+    take: `({ values: ${values}, nulls: ${nulls}, ${scale ? `scale: ${scale}` : ""} } =
+      ${batch}.column(${column}));`,
+    value: `${nulls} !== null && ${nulls}[${row}] === 1 ? null
+      : ${scale ? c.js`${scale} >= 0 ? new ${Decimal}(${stored}, ${scale}) :` : ""} ${stored}`,
+  };
+}
+
+/** A column is read only for the rows that have passed the conditions before its first use. */
+function sequentialScan(c: Compiler, plan: Scan, conditions: Expr[]): Operator {
+  const source = c.local(),
+    batch = c.local(),
+    row = c.local(),
+    count = c.local(),
+    found = c.label();
+  const unread = new Set(plan.slots);
+  let takes = "";
+  const load = (slots: number[]) => {
+    const own = slots.filter((slot) => c.isRead(slot) && unread.delete(slot));
+    return c.assign(own, (i) => {
+      const { take, value } = columnReader(c, plan, plan.slots.indexOf(own[i]!), batch, row);
+      takes += take;
+      return value;
+    });
+  };
+  const steps = conditions.map((condition) => {
+    const test = c.test([condition]);
+    return `${load(freeSlots(condition))} if (!${test}) continue;`;
+  }).join("") + load(plan.slots);
+  return {
+    open: c.js`${source} = ${batchesOf}(x, ${heapOf(plan.table.oid)}); ${row} = ${count} = 0;`,
+    next: (end) =>
+      `${found}: for (;;) {
+        while (++${row} < ${count}) { ${steps} break ${found}; }
+        ${c.tick(count)}
+        if ((${batch} = ${source}()) === undefined) { ${end} }
+        ${row} = -1; ${count} = ${batch}.tuples.length; ${takes}
+      }`,
+  };
+}
+
+/** A relation that is not stored is computed once for a statement. */
+function computedScan(c: Compiler, plan: Scan, compute: () => Row[]): Operator {
+  const rows = function* (): RowStream {
+    for (const values of compute()) yield [...values, { position: 0, rowId: 0, values }];
+  };
+  const spool = c.memoized(() =>
+    c.js`return new ${Spool}(${c.workspace(plan)}).reading(${rows}());`
+  );
+  return spoolScan(c, spool(), plan.slots);
+}
+
+export function tableScan(c: Compiler, plan: Scan, conditions: Expr[] = []): Operator {
   const { table, range } = plan;
   if (table.unpopulated) {
     throw new SqlError("55000", `materialized view "${table.name}" has not been populated`, {
       hint: "Use the REFRESH MATERIALIZED VIEW command.",
     });
   }
-  if (range) return indexSource(c, range);
   const computed = systemRows(c.backend, table);
-  if (computed) {
-    const tuplesOf = c.memoized(
-      plan,
-      () => computed().map((values) => ({ position: 0, rowId: 0, values })),
-    );
-    return (r) => fromList(tuplesOf(r));
-  }
-  const heap = heapOf(table.oid);
-  return (r) => {
-    c.backend.transaction.footprint?.read(heap);
-    return scan(executionOf(r).snapshot.tree(heap));
-  };
-}
-
-export function tableScan(c: Compiler, plan: Of<Plan, "scan">): Operator {
-  const { backend } = c;
-  const open = tupleSource(c, plan);
-  const columns = [...plan.table.columns.keys()].filter((i) => c.isRead(plan.slots[i]!));
-  const slots = columns.map((i) => plan.slots[i]!);
-  const tupleSlot = plan.slots.at(-1)!;
-  return (r) => {
-    const next = open(r);
-    return () => {
-      const tuple = next();
-      if (!tuple) return false;
-      backend.tick();
-      const { values } = r[tupleSlot] = tuple;
-      for (let i = 0; i < slots.length; i++) r[slots[i]!] = values[columns[i]!]!;
-      return true;
-    };
-  };
-}
-
-function outputRow({ expand }: SetCall, value: Value): Row {
-  if (!expand || value === null) return [value];
-  const { fields, values } = value as SqlRow;
-  if (
-    fields === expand ||
-    (fields.length === expand.length &&
-      fields.every(({ type }, i) => type.oid === expand[i]!.type.oid))
-  ) return values;
-  throw new SqlError("42804", "function return row and query-specified return row do not match");
-}
-
-export function functionScan(
-  c: Compiler,
-  { calls, inputs, slots }: Of<Plan, "functions">,
-): Operator {
-  const open = c.plan(inputs[0]!);
-  const starters = calls.map(({ args, run, strict }) => {
-    const argsOf = c.row(args);
-    return (r: Registers) => {
-      const values = argsOf(r);
-      return (strict && values.includes(null) ? [] : run(...values))[Symbol.iterator]();
-    };
-  });
-  return generated(function* (r) {
-    for (const next = open(r); next();) {
-      const iterators = starters.map((start) => start(r));
-      for (let ordinality = 1;; ordinality++) {
-        const steps = iterators.map((iterator) => iterator.next());
-        if (steps.every(({ done }) => done)) break;
-        c.backend.tick();
-        calls.forEach((call, i) => load(r, call.slots, outputRow(call, steps[i]!.value ?? null)));
-        yield r[slots[0]!] = ordinality;
-      }
-    }
-  });
+  if (!range && !computed) return sequentialScan(c, plan, conditions);
+  const test = c.test(conditions);
+  return filtered(range ? indexScan(c, plan, range) : computedScan(c, plan, computed!), test);
 }

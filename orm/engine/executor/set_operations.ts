@@ -1,126 +1,108 @@
 // UNION, INTERSECT, EXCEPT, and common tables.
-import type { Expr } from "../planner/expr.ts";
+import { constant, type Expr } from "../planner/expr.ts";
 import type { Plan } from "../planner/plan.ts";
+import { rowBytes } from "../storage/sizes.ts";
 import type { Of } from "../syntax/ast.ts";
-import { type Compiler, rowBytes } from "./compiler.ts";
-import {
-  type Cursor,
-  EMPTY,
-  executionOf,
-  firstOccurrence,
-  generated,
-  load,
-  type Operator,
-  type Registers,
-  type Row,
-  rowHasher,
-} from "./runtime.ts";
+import { int4 } from "../types/mod.ts";
+import { concatenated, followedBy } from "./combinators.ts";
+import type { Compiler, Operator } from "./compiler.ts";
+import { distinctRows, GroupTable, type Reducer } from "./grouping.ts";
+import { KeyTable } from "./key_table.ts";
+import { isRow, type RowStream } from "./runtime.ts";
+import { Spool } from "./spool.ts";
+import type { Workspace } from "./workspace.ts";
 
-/** The rows of a common table by index, computed on demand. */
-type RowStore = (index: number) => Row | undefined;
+type SetOperation = Of<Plan, "union" | "intersect" | "except">;
 
-function operands(
-  c: Compiler,
-  { inputs, columns }: { inputs: Plan[]; columns: Expr[][] },
-): ((r: Registers) => Iterable<Row>)[] {
-  return inputs.map((input, i) => {
-    const [open, read] = [c.plan(input), c.row(columns[i]!)];
-    return function* (r) {
-      for (const next = open(r); next();) yield read(r);
-    };
-  });
+function* chain(...sources: Iterable<unknown>[]): RowStream {
+  for (const source of sources) yield* source as RowStream;
 }
 
-/** Returns a test that holds for the first of equal rows, within the memory limit. */
-export function deduplicator(c: Compiler, columns: readonly Expr[]): (row: Row) => boolean {
-  const isFirst = firstOccurrence(rowHasher(columns));
-  let bytes = 0;
-  return (row) => {
-    if (!isFirst(row)) return false;
-    c.backend.checkMemory(bytes += rowBytes(row));
-    return true;
+export function union(c: Compiler, plan: SetOperation): Operator {
+  const { inputs, columns, slots } = plan;
+  if (!plan.all) {
+    const rows = c.js`${chain}(${inputs.map((input, i) => c.stream(input, columns[i]!)).join()})`;
+    return c.reader(c.js`${distinctRows}(${c.workspace(plan)}, ${columns[0]}, ${rows})`, slots);
+  }
+  const operands = inputs.map((input, side) => {
+    const copy = c.assign(slots, (i) => c.expr(columns[side]![i]!));
+    return followedBy(c.plan(input), copy);
+  });
+  return concatenated(c, operands);
+}
+
+/** Counts the rows of each operand, whose number follows the keys. */
+function countingSides(keys: Expr[]): Reducer {
+  return {
+    keys,
+    groupBytes: 0,
+    start: (row) => [...row.slice(0, -1), 0, 0],
+    add: (group, row) => (group[keys.length + (row.at(-1) as number)] as number)++,
   };
 }
 
-export function union(c: Compiler, plan: Of<Plan, "union" | "intersect" | "except">): Operator {
-  const sides = operands(c, plan);
-  return generated(function* (r) {
-    const isNew = deduplicator(c, plan.columns[0]!);
-    for (const side of sides) {
-      for (const row of side(r)) if (plan.all || isNew(row)) yield load(r, plan.slots, row);
+function* combineCounts(workspace: Workspace, plan: SetOperation, source: RowStream): RowStream {
+  const table = new GroupTable(workspace, countingSides(plan.columns[0]!));
+  for (const item of source) {
+    if (!isRow(item)) yield item;
+    else if (table.reduce(item)) yield* table.overflow!.flush();
+  }
+  for (const item of chain(table.groups, table.spilledGroups())) {
+    if (!isRow(item)) {
+      yield item;
+      continue;
     }
-  });
+    const left = Math.min(item.at(-2) as number, plan.all ? Infinity : 1);
+    const right = item.at(-1) as number;
+    for (let n = plan.kind === "except" ? left - right : Math.min(left, right); n > 0; n--) {
+      yield item;
+    }
+  }
 }
 
-export function intersectOrExcept(
-  c: Compiler,
-  plan: Of<Plan, "union" | "intersect" | "except">,
-): Operator {
-  const [left, right] = plan.inputs.map((input, i) => c.collector(input, c.row(plan.columns[i]!)));
-  const hash = rowHasher(plan.columns[0]!);
-  return generated(function* (r) {
-    const counts = new Map<unknown, number>();
-    for (const key of right!(r).map(hash)) counts.set(key, (counts.get(key) ?? 0) + 1);
-    for (const row of plan.all ? left!(r) : left!(r).filter(firstOccurrence(hash))) {
-      const key = hash(row);
-      const count = counts.get(key) ?? 0;
-      if (count > 0) counts.set(key, count - 1);
-      if (count > 0 === (plan.kind === "intersect")) yield load(r, plan.slots, row);
+export function intersectOrExcept(c: Compiler, plan: SetOperation): Operator {
+  const sides = plan.inputs.map((input, i) =>
+    c.stream(input, [...plan.columns[i]!, constant(int4, i)])
+  );
+  const rows = c.js`${combineCounts}(${c.workspace(plan)}, ${plan}, ${chain}(${sides.join()}))`;
+  return c.reader(rows, plan.slots);
+}
+
+function* recurse(
+  workspace: Workspace,
+  { all, columns }: Of<Plan, "recursive">,
+  term: RowStream,
+  step: (workingTable: Spool) => RowStream,
+): RowStream {
+  const seen = new KeyTable(columns[0]!);
+  for (const spaces = [workspace.nested(), workspace.nested()];; spaces.reverse()) {
+    const found = new Spool(spaces[0]!.clear());
+    for (const item of term) {
+      if (isRow(item)) {
+        if (!all && seen.size > seen.add(item)) continue;
+        if (!all) workspace.grow(rowBytes(item));
+        found.push(item);
+      }
+      yield item;
     }
-  });
+    if (found.length === 0) return;
+    term = step(found);
+  }
 }
 
 export function recursiveUnion(c: Compiler, plan: Of<Plan, "recursive">): Operator {
-  const [initial, step] = operands(c, plan);
-  const slots = plan.slots.slice(0, -1);
-  return generated(function* (r) {
-    const isNew = deduplicator(c, plan.columns[0]!);
-    for (let term = initial!;; term = step!) {
-      const rows: Row[] = [];
-      for (const row of term(r)) {
-        if (!plan.all && !isNew(row)) continue;
-        rows.push(row);
-        yield load(r, slots, row);
-      }
-      if (rows.length === 0) return;
-      r[plan.slots.at(-1)!] = ((index) => rows[index]) satisfies RowStore;
-    }
-  });
+  const [initial, term] = plan.inputs.map((input, i) => c.stream(input, plan.columns[i]!));
+  const step = `(${c.fill(plan.slots.at(-1)!)}) => ${term}`;
+  const rows = c.js`${recurse}(${c.workspace(plan)}, ${plan}, ${initial}, ${step})`;
+  return c.reader(rows, plan.slots.slice(0, -1));
 }
 
-export function withTable(
-  c: Compiler,
-  { inputs, columns, slots, writes }: Of<Plan, "with">,
-): Operator {
-  const [body, open] = inputs.map((input) => c.plan(input));
-  const read = c.row(columns);
-  return (r) => {
-    const rows: Row[] = [];
-    let next: Cursor | undefined;
-    let bytes = 0;
-    const store: RowStore = (index) => {
-      next ??= open!(r);
-      while (rows.length <= index && next()) {
-        rows.push(read(r));
-        c.backend.checkMemory(bytes += rowBytes(rows.at(-1)!));
-      }
-      if (rows.length <= index) next = EMPTY;
-      return rows[index];
-    };
-    if (writes) executionOf(r).effects.unfinished.unshift(() => store(Infinity));
-    r[slots[0]!] = store;
-    return body!(r);
-  };
-}
-
-export function commonTableScan(c: Compiler, { source, slots }: Of<Plan, "cteScan">): Operator {
-  return (r) => {
-    const store = r[source.slot] as RowStore;
-    let index = 0;
-    return () => {
-      c.backend.tick();
-      const row = store(index++);
-      return row !== undefined && load(r, slots, row);
-    };
+export function withTable(c: Compiler, plan: Of<Plan, "with">): Operator {
+  const { open, next } = c.plan(plan.inputs[0]!);
+  const spool = c.fill(plan.slots[0]!), rows = c.stream(plan.inputs[1]!, plan.columns);
+  return {
+    open: c.js`${spool} = new ${Spool}(${c.workspace(plan)}).reading(${rows});
+      ${plan.writes ? `x.effects.unfinished.unshift(${spool}.fetch(Infinity));` : ""} ${open}`,
+    next,
   };
 }

@@ -4,6 +4,7 @@ import { rootScope, rowCondition, rowExpr } from "../analyzer/stored.ts";
 import { byName } from "../catalog/catalog.ts";
 import { type Constraint, liveColumns, type Table } from "../catalog/objects.ts";
 import type { Backend } from "../session/backend.ts";
+import type { Task } from "../session/wait.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
 import { heapOf, type TreeHandle, type Tuple } from "../storage/versions.ts";
 import { rowFunction } from "./compiler.ts";
@@ -65,8 +66,8 @@ export class TableWriter {
   }
 
   /** Runs BEFORE triggers and checks. Returns the row to insert, unless a trigger skips it. */
-  prepareInsert(values: Row): Row | undefined {
-    const row = this.triggers.beforeRow("insert", undefined, values);
+  *prepareInsert(values: Row): Task<Row | undefined> {
+    const row = yield* this.triggers.beforeRow("insert", undefined, values);
     return row && this.#complete(row);
   }
 
@@ -85,44 +86,43 @@ export class TableWriter {
     );
   }
 
-  insert(effects: Effects, prepared: Row): Tuple {
-    const tuple = this.#replace(effects, undefined, prepared)!;
+  *insert(effects: Effects, prepared: Row): Task<Tuple> {
+    const tuple = (yield* this.#replace(effects, undefined, prepared))!;
     this.triggers.afterRow(effects, "insert", undefined, prepared);
     return tuple;
   }
 
-  /** Returns the new version, unless the statement has changed the row already or a trigger skips it. */
-  update(
+  /** Replaces a row that is locked and current. Returns the new version, unless a trigger skips it. */
+  *update(
     effects: Effects,
     old: Tuple,
     columns: readonly number[],
     assigned: Row,
-    move?: (row: Row) => Tuple | undefined,
-  ): Tuple | undefined {
+    move?: (row: Row) => Task<Tuple | undefined>,
+  ): Task<Tuple | undefined> {
     const { transaction } = this.backend;
-    if (!transaction.lockRow(this.table, old, "no key update")) return undefined;
     const proposed = old.values.map((value, i) => this.table.columns[i]!.generated ? null : value);
     columns.forEach((column, i) => proposed[column] = assigned[i]!);
-    const row = this.triggers.beforeRow("update", old.values, proposed, columns);
+    const row = yield* this.triggers.beforeRow("update", old.values, proposed, columns);
     if (!row) return undefined;
-    if (move && !isWithinBounds(this.backend, this.table, row)) return move(row);
+    if (move && !isWithinBounds(this.backend, this.table, row)) return yield* move(row);
     const values = this.#complete(row);
     if (
       this.indexes.some((one) =>
         one.index.unique && !one.sameKey(one.keyOf(old.values), one.keyOf(values))
       )
-    ) transaction.lockRow(this.table, old, "update");
-    const tuple = this.#replace(effects, old, values);
+    ) yield* transaction.lockRow(this.table, old, "update");
+    const tuple = yield* this.#replace(effects, old, values);
     this.triggers.afterRow(effects, "update", old.values, values, columns);
     return tuple;
   }
 
-  delete(effects: Effects, old: Tuple): Tuple | undefined {
+  /** Removes a row that is locked and current, unless a trigger skips it. */
+  *delete(effects: Effects, old: Tuple): Task<Tuple | undefined> {
     if (
-      !this.backend.transaction.lockRow(this.table, old, "update") ||
-      !this.triggers.beforeRow("delete", old.values, undefined)
+      !(yield* this.triggers.beforeRow("delete", old.values, undefined))
     ) return undefined;
-    this.#replace(effects, old, undefined);
+    yield* this.#replace(effects, old, undefined);
     this.triggers.afterRow(effects, "delete", old.values, undefined);
     return old;
   }
@@ -200,7 +200,11 @@ export class TableWriter {
     });
   }
 
-  #replace(effects: Effects, old: Tuple | undefined, values: Row | undefined): Tuple | undefined {
+  *#replace(
+    effects: Effects,
+    old: Tuple | undefined,
+    values: Row | undefined,
+  ): Task<Tuple | undefined> {
     const { transaction, isReplica } = this.backend;
     if (old && !this.triggers.isEmpty && !transaction.isLatest(this.table, old)) {
       throw new SqlError(
@@ -212,7 +216,7 @@ export class TableWriter {
     }
     if (old) transaction.writes.remove(this.#heap, old);
     const tuple = values && transaction.addTuple(this.#heap, values, old?.rowId);
-    for (const index of this.indexes) this.#reindex(effects, index, old, tuple);
+    for (const index of this.indexes) yield* this.#reindex(effects, index, old, tuple);
     if (old && !isReplica) {
       for (const guard of this.#incoming) guard.parentChanged(effects, old.values, values);
     }
@@ -222,22 +226,22 @@ export class TableWriter {
     return tuple;
   }
 
-  #reindex(
+  *#reindex(
     effects: Effects,
     index: IndexAccess,
     old: Tuple | undefined,
     tuple: Tuple | undefined,
-  ): void {
+  ): Task {
     const { writes } = this.backend.transaction;
     const oldKey = old && index.keyOf(old.values);
     const key = tuple && index.keyOf(tuple.values);
     if (oldKey) writes.remove(index, { key: oldKey, tuple: old });
     if (key) writes.put(index, { key, tuple });
     if (index.sameKey(oldKey, key)) return;
-    if (oldKey && index.mustBeUnique(oldKey)) index.lockKey(oldKey);
+    if (oldKey && index.mustBeUnique(oldKey)) yield* index.lockKey(oldKey);
     if (!key || !index.mustBeUnique(key)) return;
     if (index.constraint?.deferrable) effects.after(() => index.checkUnique(key), index.constraint);
-    else index.checkUnique(key);
+    else yield* index.checkUnique(key);
   }
 }
 

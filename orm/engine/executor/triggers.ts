@@ -10,6 +10,7 @@ import {
   type Trigger,
 } from "../catalog/objects.ts";
 import type { Backend } from "../session/backend.ts";
+import type { Task } from "../session/wait.ts";
 import type { TriggerEvent } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
 import { rowFunction } from "./compiler.ts";
@@ -55,9 +56,9 @@ export class TableTriggers {
     return this.#all.length === 0;
   }
 
-  beforeStatement(event: TriggerEvent, columns?: readonly number[]): void {
+  *beforeStatement(event: TriggerEvent, columns?: readonly number[]): Task {
     for (const trigger of this.#select("before", false, event, columns)) {
-      if (this.#applies(trigger)) this.#fire(trigger, event);
+      if (this.#applies(trigger)) yield* this.#fire(trigger, event);
     }
   }
 
@@ -66,15 +67,15 @@ export class TableTriggers {
   }
 
   /** The row to go on with, unless a trigger skips it. */
-  beforeRow(
+  *beforeRow(
     event: TriggerEvent,
     old: Row | undefined,
     row: Row | undefined,
     columns?: readonly number[],
-  ): Row | undefined {
+  ): Task<Row | undefined> {
     for (const trigger of this.#select("before", true, event, columns)) {
       if (!this.#applies(trigger, old, row)) continue;
-      const result = this.#fire(trigger, event, old, row);
+      const result = yield* this.#fire(trigger, event, old, row);
       if (!result) return undefined;
       row &&= result;
     }
@@ -123,7 +124,7 @@ export class TableTriggers {
         ])[0] === true;
   }
 
-  #fire(trigger: Trigger, event: TriggerEvent, old?: Row, row?: Row): Row | undefined {
+  *#fire(trigger: Trigger, event: TriggerEvent, old?: Row, row?: Row): Task<Row | undefined> {
     const { backend, backend: { catalog }, table } = this;
     const type = catalog.rowType(table);
     const run = backend.names.cached(trigger, () => {
@@ -137,7 +138,7 @@ export class TableTriggers {
       values ? new t.SqlRow(type.fields!, live.map((i) => values[i]!)) : null
     );
     const { name, timing, forEachRow, args } = trigger;
-    const [result] = run([
+    const [result] = yield* run([
       ...records,
       event.toUpperCase(),
       name,

@@ -4,22 +4,19 @@ import {
   type WindowBound,
   type WindowCall,
   type WindowFrame,
+  type WindowGroup,
 } from "../planner/plan.ts";
+import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
 import { search } from "../storage/btree.ts";
+import { rowBytes } from "../storage/sizes.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Value } from "../types/mod.ts";
-import type { Compiler } from "./compiler.ts";
-import {
-  generated,
-  load,
-  type Operator,
-  type Registers,
-  type Row,
-  rowComparator,
-  save,
-} from "./runtime.ts";
+import { guardedInputs } from "./aggregate.ts";
+import type { Compiler, Operator } from "./compiler.ts";
+import { nextRow, type Row, rowComparator, type RowStream } from "./runtime.ts";
 import { type Partition, type Span, WINDOW_FUNCTIONS } from "./window_functions.ts";
+import type { Workspace } from "./workspace.ts";
 
 interface Peers extends Pick<Partition, "groups" | "groupStarts"> {
   /** The first sort key of each row. */
@@ -84,7 +81,7 @@ function framer(peers: Peers, frame: WindowFrame, offsets: Row): Partition["fram
 
 /** An aggregate over each row's frame. The state is kept while the frame only grows at its end. */
 function movingAggregate(
-  c: Compiler,
+  backend: Backend,
   { create, strict }: WindowCall,
   included: Row,
 ): (partition: Partition, row: number) => Value {
@@ -100,7 +97,7 @@ function movingAggregate(
     covered = only;
     for (const [start, end] of spans) {
       for (let i = start; i < end; i++) {
-        c.backend.tick();
+        backend.tick();
         if (included[i] && !(strict && args[i]!.includes(null))) state.add(...args[i]!);
       }
     }
@@ -108,59 +105,79 @@ function movingAggregate(
   };
 }
 
-function compileCall(
-  c: Compiler,
-  call: WindowCall,
-  slots: number[],
-): (r: Registers, rows: Row[], peers: Peers) => Value[] {
-  const [argsOf, test] = [c.row(call.args), c.test(call.filter)];
-  const offsets = [call.frame.start, call.frame.end].map(({ offset }) =>
-    offset ? c.expr(offset) : () => 0
-  );
-  return (r, rows, peers) => {
-    const included = rows.map((row) => load(r, slots, row) && test(r));
-    const args = rows.map((row, i) => included[i] && load(r, slots, row) ? argsOf(r) : []);
-    const partition = {
-      ...peers,
-      args,
-      frame: framer(peers, call.frame, offsets.map((offset) => offset(r))),
-    };
-    const compute = call.create
-      ? movingAggregate(c, call, included)
-      : WINDOW_FUNCTIONS[call.name]![1];
-    return rows.map((_, row) => compute(partition, row));
+/** Where an input row has the filter and the arguments of a call. It starts with the window's keys. */
+interface Layout {
+  call: WindowCall;
+  filterAt: number | undefined;
+  argsAt: number;
+}
+
+function peersOf({ partition, order }: WindowGroup, rows: Row[]): Peers {
+  const groupStarts = runStarts(rows, rowComparator(order, partition.length));
+  let group = -1;
+  return {
+    groupStarts,
+    groups: rows.map((_, i) => groupStarts[group + 1] === i ? ++group : group),
+    keys: rows.map((row) => row[partition.length]!),
+    nullsFirst: order[0]?.nullsFirst ?? false,
   };
+}
+
+/** Returns a function that computes a call for each row of a partition in turn. */
+function evaluator(
+  backend: Backend,
+  { call, filterAt, argsAt }: Layout,
+  rows: Row[],
+  peers: Peers,
+  offsets: Row,
+): (row: number) => Value {
+  const args = rows.map((row) => row.slice(argsAt, argsAt + call.args.length));
+  const partition = { ...peers, args, frame: framer(peers, call.frame, offsets) };
+  const compute = call.create
+    ? movingAggregate(backend, call, rows.map((row) => filterAt === undefined || row[filterAt]!))
+    : WINDOW_FUNCTIONS[call.name]![1];
+  return (row) => compute(partition, row);
+}
+
+/** Appends the results of the calls to each row. One partition at a time is held in memory. */
+function* windowRows(
+  workspace: Workspace,
+  window: WindowGroup,
+  layouts: Layout[],
+  offsets: Row[],
+  source: RowStream,
+): RowStream {
+  const compare = rowComparator(window.partition);
+  for (let ahead = yield* nextRow(source); ahead; workspace.clear()) {
+    const rows: Row[] = [];
+    do {
+      workspace.grow(rowBytes(ahead));
+      rows.push(ahead);
+    } while ((ahead = yield* nextRow(source)) && compare(rows[0]!, ahead) === 0);
+    const peers = peersOf(window, rows);
+    const calls = layouts.map((one, i) =>
+      evaluator(workspace.backend, one, rows, peers, offsets[i]!)
+    );
+    for (let i = 0; i < rows.length; i++) yield rows[i]!.concat(calls.map((call) => call(i)));
+  }
 }
 
 /** Computes window functions over an input that is sorted by partition and order. */
 export function windowAggregate(c: Compiler, plan: Of<Plan, "window">): Operator {
   const slots = c.live(plan.inputs[0]!);
-  const keysOf = c.row(keyExprs([...plan.partition, ...plan.order]));
-  const collect = c.collector(plan.inputs[0]!, (r) => save(r, slots).concat(keysOf(r)));
-  const orderAt = slots.length + plan.partition.length;
-  const [byPartition, byOrder] = [
-    rowComparator(plan.partition, slots.length),
-    rowComparator(plan.order, orderAt),
-  ];
-  const calls = plan.calls.map((call) => compileCall(c, call, slots));
-  return generated(function* (r) {
-    const all = collect(r);
-    const starts = runStarts(all, byPartition);
-    for (let p = 1; p < starts.length; p++) {
-      const rows = all.slice(starts[p - 1], starts[p]);
-      const groupStarts = runStarts(rows, byOrder);
-      let group = -1;
-      const groups = rows.map((_, i) => groupStarts[group + 1] === i ? ++group : group);
-      const peers = {
-        groups,
-        groupStarts,
-        keys: rows.map((row) => row[orderAt]!),
-        nullsFirst: plan.order[0]?.nullsFirst ?? false,
-      };
-      const results = calls.map((call) => call(r, rows, peers));
-      for (const [i, row] of rows.entries()) {
-        yield load(r, slots, row) && load(r, plan.slots, results.map((values) => values[i]!));
-      }
-    }
-  });
+  const inputs = keyExprs([...plan.partition, ...plan.order]);
+  const layouts = plan.calls.map((call): Layout => ({
+    call,
+    filterAt: call.filter && inputs.length,
+    argsAt: inputs.push(...guardedInputs(c, call.filter, call.args)) - call.args.length,
+  }));
+  const offsets = plan.calls.map(({ frame: { start, end } }) =>
+    `[${[start, end].map(({ offset }) => offset ? c.expr(offset) : 0)}]`
+  );
+  const source = c.stream(plan.inputs[0]!, [...inputs, ...slots]);
+  return c.reader(
+    c.js`${windowRows}(${c.workspace(plan)}, ${plan}, ${layouts}, [${offsets.join()}], ${source})`,
+    [...slots, ...plan.slots],
+    inputs.length,
+  );
 }

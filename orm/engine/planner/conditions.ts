@@ -1,6 +1,13 @@
 // Rules that concern the conditions of filters and joins.
-import { comparisons, conjuncts, type Expr, junction, sameExpr } from "./expr.ts";
-import { freeSlots, isVolatile } from "./plan.ts";
+import {
+  comparisons,
+  conjuncts,
+  type Expr,
+  junction,
+  sameExpr,
+  withoutRelabeling,
+} from "./expr.ts";
+import { freeSlots, isVolatile, outerSlots } from "./plan.ts";
 
 export function partition<T>(items: readonly T[], test: (item: T) => boolean): [T[], T[]] {
   const parts: [T[], T[]] = [[], []];
@@ -13,7 +20,7 @@ export function readsAny(expr: Expr, slots: readonly number[]): boolean {
 }
 
 export function readsOnly(expr: Expr, slots: readonly number[]): boolean {
-  return freeSlots(expr).every((slot) => slots.includes(slot));
+  return outerSlots(expr).every((slot) => slots.includes(slot));
 }
 
 /** `(a AND b) OR (a AND c)` becomes `a` and `b OR c`. */
@@ -27,6 +34,19 @@ export function factor(condition: Expr): Expr[] {
     ...common,
     junction("or", arms.map((arm) => junction("and", arm.filter((expr) => !has(common, expr))))),
   ];
+}
+
+/** From `(a AND x) OR (b AND y)` follows `a OR b`, where those read only `slots`. */
+export function impliedBy(condition: Expr, slots: readonly number[]): Expr[] {
+  if (condition.kind !== "or") return [];
+  // A comparison of plain values cannot fail on the rows that the whole condition never sees.
+  const isSafe = (one: Expr) =>
+    one.kind === "call" && /^[<>=]/.test(one.id) && readsOnly(one, slots) &&
+    one.args.every((arg) => withoutRelabeling(arg).args.length === 0);
+  const arms = condition.args.map((arm) => conjuncts(arm).filter(isSafe));
+  return arms.some((arm) => arm.length === 0)
+    ? []
+    : [junction("or", arms.map((arm) => junction("and", arm)))];
 }
 
 /** Whether an expression is NULL whenever all of `slots` are. */

@@ -1,104 +1,214 @@
+import type { Table } from "../catalog/objects.ts";
 import type { Backend } from "../session/backend.ts";
-import { scan } from "../storage/btree.ts";
 import { heapOf } from "../storage/versions.ts";
-import { comparisons, type Expr } from "./expr.ts";
+import type { Of } from "../syntax/ast.ts";
+import { comparisons, conjuncts, type Expr, withoutRelabeling } from "./expr.ts";
+import { isComputable, isConstant, tryEvaluate } from "./folding.ts";
 import type { Plan } from "./plan.ts";
+import { type ColumnStatistics, hasDrifted } from "./statistics.ts";
 
-const SAMPLE_ROWS = 256;
-/** The guess for functions, common tables and system catalogs. */
+/** The guess for functions, system catalogs and tables that are still empty. */
 const DEFAULT_ROWS = 100;
+const DEFAULT_DISTINCT = 10;
+const DEFAULT_SELECTIVITY = 1 / 3;
+/** Conditions that are cheap enough to try on a sample. */
+const SIMPLE_TEST = /^(?:[<>=]{1,2}(?: ANY| ALL)?|!?~~\*?|IS .*)$/;
 
-/** Row counts for one plan, from the exact sizes of tables and a sample of their rows. */
+/** The column of a table that a slot holds. */
+interface Origin {
+  scan: Of<Plan, "scan">;
+  column: number;
+}
+
+/** The value of LIMIT or OFFSET, if it is known. */
+function amountOf(expr: Expr): number | undefined {
+  return isConstant(expr) ? Math.max(0, Number(tryEvaluate(expr) ?? Infinity)) : undefined;
+}
+
+/** Row counts for the plans of one statement, from the sizes of tables and their statistics. */
 export class Estimates {
   readonly #sizes = new Map<number, number>();
   readonly #known = new Map<Plan, number>();
-  readonly #distinct = new Map<string, number>();
+  readonly #origins = new Map<number, Origin | undefined>();
+  readonly #commonTables = new Map<number, Plan>();
+  readonly #version: number;
+  #checked: { forest: unknown; position: number } | undefined;
 
-  constructor(readonly backend: Backend) {}
+  constructor(readonly backend: Backend) {
+    this.#version = backend.database.statistics.version;
+  }
 
-  /** Whether a table has grown or shrunk so much that the plan should be made again. */
+  /** Whether statistics or sizes have changed so that the plan should be made again. */
   isStale(): boolean {
-    for (const [oid, then] of this.#sizes) {
-      const now = this.#heap(oid)?.size ?? 0;
-      if (Math.max(now, then) > 4 * Math.min(now, then) + 16) return true;
+    const { statistics, forest, next: { position } } = this.backend.database;
+    if (this.#sizes.size === 0) return false;
+    if (statistics.version !== this.#version) return true;
+    if (this.#checked?.position === position && this.#checked.forest === forest?.batch) {
+      return false;
     }
+    for (const [oid, then] of this.#sizes) if (hasDrifted(then, this.#count(oid))) return true;
+    this.#checked = { forest: forest?.batch, position };
     return false;
   }
 
+  /** Notes where the slots of a node come from. Its inputs must be known. */
+  register(plan: Plan): void {
+    if (plan.kind === "with") this.#commonTables.set(plan.slots[0]!, plan.inputs[1]!);
+    if (plan.kind === "scan") {
+      plan.table.columns.forEach((_, i) =>
+        this.#origins.set(plan.slots[i]!, { scan: plan, column: i })
+      );
+    } else if (plan.kind === "project") {
+      plan.exprs.forEach((expr, i) => this.#origins.set(plan.slots[i]!, this.#originOf(expr)));
+    }
+  }
+
+  size({ oid }: Table): number {
+    if (!this.#sizes.has(oid)) this.#sizes.set(oid, this.#count(oid));
+    return this.#sizes.get(oid) || DEFAULT_ROWS;
+  }
+
+  /** The rows of one run of a plan. */
   rows(plan: Plan): number {
-    if (!this.#known.has(plan)) this.#known.set(plan, this.#rows(plan));
+    if (!this.#known.has(plan)) this.#known.set(plan, Math.min(this.#rows(plan), 1e100));
     return this.#known.get(plan)!;
   }
 
-  /** The share of rows that meet all conditions. */
+  /** The share of rows that meet all conditions. Those on one column are judged together. */
   selectivity(conditions: readonly Expr[]): number {
-    return conditions.reduce((share, condition) => {
-      const [found] = comparisons(condition);
-      if (found?.operator !== "=") return share / 3;
-      return share /
-        (Math.max(this.#distinctValues(found.left), this.#distinctValues(found.right)) || 10);
-    }, 1);
+    const pairs: [Expr, Expr][] = [];
+    let share = 1;
+    for (const [origin, group] of Map.groupBy(conditions, (one) => this.#testedColumn(one))) {
+      if (origin) share *= this.#sampled(origin, group);
+      for (const condition of origin ? [] : group) {
+        const [found] = comparisons(condition);
+        if (found?.operator === "=") pairs.push([found.left, found.right]);
+        else share *= this.#guessed(condition);
+      }
+    }
+    return share * this.#equalities(pairs);
   }
 
-  #heap(oid: number) {
-    return this.backend.transaction.latest(heapOf(oid));
+  /** The number of different combinations of `keys` in some rows. */
+  groups(keys: readonly Expr[], rows: number): number {
+    return Math.min(rows, keys.reduce((n, key) => n * (this.#distinct(key) || DEFAULT_ROWS), 1));
+  }
+
+  #count(oid: number): number {
+    return this.backend.transaction.latest(heapOf(oid))?.size ?? 0;
+  }
+
+  #originOf(expr: Expr): Origin | undefined {
+    const bare = withoutRelabeling(expr);
+    return bare.kind === "slot" ? this.#origins.get(bare.slot) : undefined;
+  }
+
+  #statistics({ scan: { table }, column }: Origin): ColumnStatistics {
+    const { backend } = this;
+    const type = backend.catalog.type(table.columns[column]!.type);
+    return backend.database.statistics.of(backend, table).column(column, type);
   }
 
   /** 0 if unknown. */
-  #distinctValues(expr: Expr): number {
-    if (expr.kind !== "slot" || !expr.origin) return 0;
-    const key = expr.origin.join();
-    if (!this.#distinct.has(key)) {
-      const heap = this.#heap(expr.origin[0]);
-      const values = new Set();
-      let sampled = 0;
-      for (let next = scan(heap), tuple; sampled < SAMPLE_ROWS && (tuple = next()); sampled++) {
-        values.add(tuple.values[expr.origin[1]]);
-      }
-      this.#distinct.set(
-        key,
-        values.size * 8 <= sampled ? values.size : values.size / sampled * heap!.size,
-      );
-    }
-    return this.#distinct.get(key)!;
+  #distinct(expr: Expr): number {
+    const origin = this.#originOf(expr);
+    return origin ? this.#statistics(origin).distinct || DEFAULT_ROWS : 0;
   }
 
-  #keyed(rows: number, keys: readonly Expr[]): number {
-    return keys.reduce((left, key) => left / (this.#distinctValues(key) || 10), rows);
+  /** The column that a condition compares with constants, if it has a sample. */
+  #testedColumn(condition: Expr): Origin | undefined {
+    if (condition.kind !== "call" || !SIMPLE_TEST.test(condition.id)) return undefined;
+    const variables = condition.args.filter(({ kind }) => kind !== "const");
+    const origin = variables.length === 1 && this.#originOf(variables[0]!);
+    return origin && isComputable(condition, "slot") && this.#statistics(origin).distinct
+      ? origin
+      : undefined;
+  }
+
+  #sampled(origin: Origin, conditions: Expr[]): number {
+    const { values, distinct } = this.#statistics(origin);
+    const hits = values.filter(({ value }) => conditions.every((one) => tryEvaluate(one, [value])));
+    if (hits.length <= 1 && distinct > 2 * values.length) return 1 / distinct;
+    return hits.reduce((sum, { share }) => sum + share, 0) || 1 / this.size(origin.scan.table);
+  }
+
+  #guessed(condition: Expr): number {
+    const { args } = condition;
+    const without = (arg: Expr) => 1 - this.selectivity(conjuncts(arg));
+    if (condition.kind === "or") return 1 - args.reduce((rest, arg) => rest * without(arg), 1);
+    if (condition.kind !== "call") return DEFAULT_SELECTIVITY;
+    if (condition.id === "not") return without(args[0]!);
+    if (condition.id === "<>") return 1 - 1 / DEFAULT_DISTINCT;
+    if (condition.id !== "= ANY") return DEFAULT_SELECTIVITY;
+    const length = Math.max(args[1]!.args.length, DEFAULT_DISTINCT);
+    return Math.min(DEFAULT_SELECTIVITY, length / this.#distinct(args[0]!));
+  }
+
+  /** Several equalities between two tables are taken to be at most a key of the smaller. */
+  #equalities(pairs: [Expr, Expr][]): number {
+    const scansOf = (pair: Expr[]) => pair.flatMap((side) => this.#originOf(side)?.scan ?? []);
+    const tablesOf = (pair: Expr[]) => scansOf(pair).map(({ slots }) => slots[0]).sort().join();
+    let share = 1;
+    for (const group of Map.groupBy(pairs, tablesOf).values()) {
+      const counts = group.map(([left, right]) =>
+        Math.max(this.#distinct(left), this.#distinct(right)) || DEFAULT_DISTINCT
+      );
+      const sizes = scansOf(group[0]!).map(({ table }) => this.size(table));
+      share /= Math.max(...counts, Math.min(counts.reduce((a, b) => a * b), ...sizes));
+    }
+    return share;
+  }
+
+  /** The rows of `inner` that one probe finds. */
+  #matches({ keys, probes }: { keys: Expr[]; probes: Expr[] }, inner: number): number {
+    return inner * this.#equalities(keys.map((key, i) => [key, probes[i]!]));
+  }
+
+  #joined(plan: Of<Plan, "join" | "mergeJoin">, outer: number, inner: number): number {
+    if (plan.type === "semi" || plan.type === "anti") return outer / 2;
+    const matches = plan.kind === "join" ? inner : this.#matches(plan, inner);
+    return outer *
+      Math.max(plan.type === "left" ? 1 : 0, matches * this.selectivity(plan.conditions));
   }
 
   #rows(plan: Plan): number {
-    const [first = DEFAULT_ROWS, second = 0] = plan.inputs.map((input) => this.rows(input));
+    const counts = plan.inputs.map((input) => this.rows(input));
+    const [first = 0, second = 0] = counts;
     switch (plan.kind) {
-      case "scan": {
-        const size = this.#heap(plan.table.oid)?.size ?? 0;
-        this.#sizes.set(plan.table.oid, size);
-        return plan.range ? size * this.selectivity(plan.range.conditions) : size || DEFAULT_ROWS;
-      }
+      case "scan":
+        return this.size(plan.table) * (plan.range ? this.selectivity(plan.range.conditions) : 1);
       case "values":
         return plan.rows.length;
       case "functions":
       case "recursive":
         return first * DEFAULT_ROWS;
+      case "cteScan": {
+        const source = this.#commonTables.get(plan.source.slot);
+        // Otherwise it is the working table of a recursion.
+        return source ? this.rows(source) : 1;
+      }
       case "filter": {
         const input = plan.inputs[0]!;
-        return first *
-          this.selectivity(
-            plan.conditions.filter((one) =>
-              input.kind !== "scan" || !input.range?.conditions.includes(one)
-            ),
-          );
+        return (input.kind === "scan" ? this.size(input.table) : first) *
+          this.selectivity(plan.conditions);
       }
       case "hash":
-        return this.#keyed(first, plan.keys);
+        return this.#matches(plan, first);
       case "join":
-        return first *
-          Math.max(plan.type === "left" ? 1 : 0, second * this.selectivity(plan.conditions));
+      case "mergeJoin":
+        return this.#joined(plan, first, second);
       case "aggregate":
-        return plan.keys.length === 0 ? 1 : Math.min(first, 1 / this.#keyed(1, plan.keys));
+        return plan.sets.reduce(
+          (sum, set) => sum + Math.max(1, this.groups(set.map((i) => plan.keys[i]!), first)),
+          0,
+        );
+      case "distinct":
+        return this.groups(plan.keys, first);
+      case "limit":
+        return Math.min(first, amountOf(plan.count) ?? DEFAULT_ROWS);
       case "fullJoin":
       case "union":
-        return first + second;
+        return counts.reduce((a, b) => a + b, 0);
       default:
         return first;
     }

@@ -1,7 +1,6 @@
 // The choice of an index. A range may be wider than the conditions, which are checked again.
 import { indexExprs, rootScope } from "../analyzer/stored.ts";
 import type { Index } from "../catalog/objects.ts";
-import type { Backend } from "../session/backend.ts";
 import type { Of } from "../syntax/ast.ts";
 import {
   comparisons,
@@ -11,7 +10,12 @@ import {
   sameExpr,
   withoutRelabeling,
 } from "./expr.ts";
+import { indexCost } from "./costs.ts";
+import type { Optimizer } from "./optimizer.ts";
 import { freeSlots, type IndexRange, isVolatile, type Plan, type SortKey } from "./plan.ts";
+
+/** A smaller table is read by any index that applies, which keeps serializable reads narrow. */
+const MIN_SEQUENTIAL_ROWS = 1000;
 
 type Scan = Of<Plan, "scan">;
 interface Restriction {
@@ -31,26 +35,31 @@ function restrictions(condition: Expr): Restriction[] {
     : [];
 }
 
-function usableIndexes(
-  backend: Backend,
-  { table, slots }: Scan,
-  conditions: Expr[],
-): { index: Index; keys: Expr[] }[] {
-  const { catalog } = backend;
-  if (backend.setting("enable_indexscan") === "off") return [];
-  const columns = table.columns.map((column, i): Expr => ({
-    kind: "slot",
-    slot: slots[i]!,
-    args: [],
-    ...catalog.field(column),
-  }));
-  return catalog.children(table.oid, "index").flatMap((index) => {
+/** The indexes of each scan, by its slots, with their expressions over those. */
+const analyzed = new WeakMap<number[], { index: Index; keys: Expr[]; where: Expr[] }[]>();
+
+function indexesOf(planner: Optimizer, { table, slots }: Scan) {
+  const { backend, backend: { catalog } } = planner;
+  const indexes = catalog.children(table.oid, "index");
+  const columns = indexes.length === 0 ? [] : table.columns.map((column, i): Expr => (
+    { kind: "slot", slot: slots[i]!, args: [], ...catalog.field(column) }
+  ));
+  return indexes.map((index) => {
     const { keys, where } = indexExprs(rootScope(backend), index, table, columns);
-    const applies = conjuncts(where).every((needed) =>
-      conditions.some((known) => sameExpr(known, needed))
-    );
-    return applies ? { index, keys: keys.map(withoutRelabeling) } : [];
+    return {
+      index,
+      keys: keys.map((key) => withoutRelabeling(planner.fold(key))),
+      where: conjuncts(where && planner.fold(where)),
+    };
   });
+}
+
+function usableIndexes(planner: Optimizer, scan: Scan, conditions: Expr[]) {
+  if (!planner.enabled("indexscan")) return [];
+  if (!analyzed.has(scan.slots)) analyzed.set(scan.slots, indexesOf(planner, scan));
+  return analyzed.get(scan.slots)!.filter(({ where }) =>
+    where.every((needed) => conditions.some((known) => sameExpr(known, needed)))
+  );
 }
 
 function rangeOf(index: Index, keys: Expr[], available: Restriction[]): IndexRange {
@@ -73,44 +82,66 @@ function rangeOf(index: Index, keys: Expr[], available: Restriction[]): IndexRan
   return range;
 }
 
-function merit({ index, equal, anyOf, conditions }: IndexRange): number {
-  return (index.unique && equal.length === index.keys.length ? 100 : 0) + 3 * equal.length +
-    (anyOf ? 2 : 0) + conditions.length;
-}
-
+/** The range of an index that has the fewest rows, unless a sequential scan is cheaper. */
 export function bestRange(
-  backend: Backend,
+  planner: Optimizer,
   scan: Scan,
   conditions: Expr[],
 ): IndexRange | undefined {
+  const indexes = conditions.length > 0 ? usableIndexes(planner, scan, conditions) : [];
+  if (indexes.length === 0) return undefined;
   const available = conditions.flatMap(restrictions).filter(({ right }) =>
     !isVolatile(right) && !freeSlots(right).some((slot) => scan.slots.includes(slot))
   );
-  if (available.length === 0) return undefined;
-  const ranges = usableIndexes(backend, scan, conditions).map(({ index, keys }) =>
-    rangeOf(index, keys, available)
+  const ranges = indexes.map(({ index, keys }) => rangeOf(index, keys, available))
+    .filter((range) => range.conditions.length > 0);
+  const unique = ranges.find(({ index, equal }) =>
+    index.unique && equal.length === index.keys.length
   );
-  return ranges.filter((range) => merit(range) > 0).sort((a, b) => merit(b) - merit(a))[0];
+  if (unique || ranges.length === 0) return unique;
+  const { estimates } = planner;
+  const size = estimates.size(scan.table);
+  const { range, rows } = ranges
+    .map((range) => ({ range, rows: size * estimates.selectivity(range.conditions) }))
+    .reduce((best, other) => other.rows < best.rows ? other : best);
+  // Bounds that are not known yet may be narrow, and then a sequential scan would be far worse.
+  const isGuess = [range.lower, range.upper, range.anyOf].some((one) =>
+    one && one.kind !== "const"
+  );
+  return isGuess || size < MIN_SEQUENTIAL_ROWS || indexCost(size, rows) < 2 * size ||
+      !planner.enabled("seqscan")
+    ? range
+    : undefined;
 }
 
 /** The same plan reading an index in the wanted order, if there is one. Indexes ascend with NULL last. */
-export function inIndexOrder(backend: Backend, plan: Plan, order: SortKey[]): Plan | undefined {
-  if (plan.kind === "project" || plan.kind === "filter") {
+export function inIndexOrder(
+  planner: Optimizer,
+  plan: Plan,
+  order: SortKey[],
+  known: Expr[] = [],
+): Plan | undefined {
+  if (plan.kind === "project" || plan.kind === "filter" || plan.kind === "join") {
     const below = order.map(({ expr, ...direction }) => ({
       ...direction,
       expr: (plan.kind === "project" && expr.kind === "slot" &&
         plan.exprs[plan.slots.indexOf(expr.slot)]) || expr,
     }));
-    const input = inIndexOrder(backend, plan.inputs[0]!, below);
-    return input && { ...plan, inputs: [input] };
+    const input = inIndexOrder(
+      planner,
+      plan.inputs[0]!,
+      below,
+      plan.kind === "filter" ? plan.conditions : [],
+    );
+    return input && { ...plan, inputs: plan.inputs.with(0, input) };
   }
-  const backward = order[0]!.descending;
+  const backward = order[0]?.descending;
   if (
     plan.kind !== "scan" || plan.range?.anyOf ||
     order.some((key) => key.descending !== backward || key.nullsFirst !== backward)
   ) return undefined;
   const { range } = plan;
-  const found = usableIndexes(backend, plan, []).find(({ index, keys }) =>
+  const found = usableIndexes(planner, plan, known).find(({ index, keys }) =>
     (!range || range.index === index) &&
     order.every(({ expr }, i) => sameExpr(expr, keys[i + (range?.equal.length ?? 0)]))
   );

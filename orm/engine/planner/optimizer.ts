@@ -1,45 +1,60 @@
-// Turns the analyzer's naive plan into one to execute. Every join is a nested loop whose inner side is
-// a lookup in an index or a hash table where the conditions allow it; so is a correlated subquery.
+// Turns the analyzer's naive plan into one to execute: first the rules that rewrite it, then the choices
+// by cost. A hash join is a nested loop whose inner side is a lookup in a hash table, so a correlated
+// subquery can use one too.
 import type { Backend } from "../session/backend.ts";
 import type { Of } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
+import { Access, type JoinMethod, lookupCost } from "./access.ts";
 import { factor, hashKeys, partition, readsAny, readsOnly, rejectsNulls } from "./conditions.ts";
+import { asSemiJoin, joinLists } from "./decorrelation.ts";
 import { Estimates } from "./estimates.ts";
-import { type Expr, hasSubquery, rewrite } from "./expr.ts";
-import { bestRange, inIndexOrder } from "./indexes.ts";
+import { conjuncts, constant, contains, type Expr, hasSubquery } from "./expr.ts";
+import { fold } from "./folding.ts";
+import { bestRange } from "./indexes.ts";
+import { CORRELATED_RUNS, JoinOrder, type JoinStep } from "./join_order.ts";
+import { ascending, deduplicated, grouped, limited, ordered } from "./ordering.ts";
 import {
   filter,
-  freeReferences,
-  freeSlots,
+  isCorrelated,
   isVolatile,
   join,
+  materialize,
   outputsOf,
   type Plan,
 } from "./plan.ts";
-import { groupBySorting } from "./sorted_grouping.ts";
+import { pushThrough } from "./pushdown.ts";
+import { recheckOf } from "./recheck.ts";
+import type { PlannerSwitch } from "./settings.ts";
 
 type Join = Of<Plan, "join">;
 
-function cheapFirst(conditions: Expr[]): Expr[] {
-  return partition(conditions, (one) => !hasSubquery(one)).flat();
-}
+const ZERO = constant(t.int8, 0);
+const SETTING_NAMES: Partial<Record<PlannerSwitch, string>> = {};
 
-/** Whether a plan reads columns of the rows around it, as opposed to a common table. */
-function isCorrelated(plan: Plan): boolean {
-  return freeReferences(plan).some(({ type }) => type !== t.any);
-}
-
-function isInner(plan: Plan, conditions: Expr[]): boolean {
-  if (plan.kind !== "join") return false;
+function isInner(plan: Join, conditions: Expr[]): boolean {
+  if (plan.type === "inner") return true;
   const right = outputsOf(plan.inputs[1]!);
-  return plan.type === "inner" || conditions.some((one) => rejectsNulls(one, right));
+  return conditions.some((one) => rejectsNulls(one, right));
 }
 
 /** The operands of nested inner joins. Their conditions are added to `conditions`. */
 function flatten(plan: Plan, conditions: Expr[]): Plan[] {
   if (plan.kind !== "join" || !isInner(plan, conditions)) return [plan];
-  conditions.push(...plan.conditions.flatMap(factor));
+  conditions.push(...plan.conditions);
   return plan.inputs.flatMap((input) => flatten(input, conditions));
+}
+
+/** Whether a condition runs a subquery for each row. */
+function isCostly(condition: Expr): boolean {
+  return contains(condition, (part) => part.kind === "subquery" && isCorrelated(part.plan));
+}
+
+/** Whether a condition is an operand's only link to the others, as in `a.id = (SELECT … b.x)`. */
+function isJoinKey(condition: Expr, operands: Plan[], others: Expr[]): boolean {
+  return operands.map(outputsOf).some((slots) =>
+    hashKeys([condition], slots).keys.length > 0 &&
+    !others.some((one) => !isCostly(one) && readsAny(one, slots) && !readsOnly(one, slots))
+  );
 }
 
 export class Optimizer {
@@ -49,152 +64,182 @@ export class Optimizer {
     this.estimates = new Estimates(backend);
   }
 
-  /** A plan for the rows of `plan` that meet the conditions, which are pushed down as far as possible. */
-  optimize(plan: Plan, conditions: Expr[] = []): Plan {
-    if (plan.kind === "union" && plan.all) return this.#project(plan, plan.columns, conditions);
+  enabled(name: PlannerSwitch): boolean {
+    return this.backend.setting(SETTING_NAMES[name] ??= `enable_${name}`) === "on";
+  }
+
+  fold(expr: Expr): Expr {
+    return this.enabled("constant_folding") ? fold(expr, this.backend) : expr;
+  }
+
+  optimize(plan: Plan): Plan {
+    return this.#plan(this.#rewrite(plan), []);
+  }
+
+  #rewrite(naive: Plan): Plan {
+    const plan = { ...naive, inputs: naive.inputs.map((input) => this.#rewrite(input)) };
+    this.estimates.register(plan);
+    if ("conditions" in plan) {
+      plan.conditions = plan.conditions.flatMap((one) => conjuncts(this.fold(one))).flatMap(factor)
+        .filter((one) => one.kind !== "const" || one.value !== true);
+    }
+    if (plan.kind === "lock" || plan.kind === "modify") {
+      plan.recheck = recheckOf(plan.inputs[0]!, plan.tuple);
+    }
+    if (plan.kind !== "filter" || !this.enabled("decorrelation")) return plan;
+    return joinLists(
+      plan,
+      (list, test) =>
+        lookupCost(this, plan.inputs[0]!, [test]) < Infinity ? this.#rewrite(list) : undefined,
+    );
+  }
+
+  /** A plan for the rows of `plan` that meet the conditions. */
+  #plan(plan: Plan, conditions: Expr[]): Plan {
+    if (plan.kind === "scan") {
+      const range = bestRange(this, plan, conditions);
+      return this.#filter(range ? { ...plan, range } : plan, conditions);
+    }
+    if (conditions.length > 0 && !this.enabled("pushdown")) {
+      return this.#filter(this.#plan(plan, []), conditions);
+    }
+    if (plan.kind === "filter") {
+      return this.#restrict(plan.inputs[0]!, [...plan.conditions, ...conditions]);
+    }
+    if (plan.kind === "join") {
+      return isInner(plan, conditions)
+        ? this.#innerJoin(plan, [...conditions])
+        : this.#leftJoin(plan, conditions);
+    }
+    const { kept, pushed } = pushThrough(plan, conditions);
+    return this.#filter(this.#node(plan, pushed), kept);
+  }
+
+  #node(naive: Plan, pushed: Expr[][]): Plan {
+    const [first] = naive.inputs;
+    if (naive.kind === "distinct" && first?.kind === "sort") {
+      return deduplicated(
+        this,
+        { ...naive, inputs: [this.#plan(first.inputs[0]!, [])] },
+        first.keys,
+      );
+    }
+    const inputs = naive.inputs.map((input, i) => this.#plan(input, pushed[i] ?? []));
+    const plan = { ...naive, inputs };
     switch (plan.kind) {
-      case "filter":
-        return this.#access(
-          plan.inputs[0]!,
-          [...plan.conditions.flatMap(factor), ...conditions],
-          false,
-        );
-      case "join":
-        return isInner(plan, conditions)
-          ? this.#innerJoin(plan, [...conditions])
-          : this.#leftJoin(plan, conditions);
-      case "project":
-        return this.#project(plan, [plan.exprs], conditions);
-      case "sort": {
-        const sorted = { ...plan, inputs: [this.optimize(plan.inputs[0]!, conditions)] };
-        return this.backend.setting("enable_seqscan") === "off"
-          ? this.#withoutSort(sorted)
-          : sorted;
+      case "sort":
+        return ordered(this, inputs[0]!, plan.keys);
+      case "limit":
+        return limited(this, plan);
+      case "aggregate":
+        return grouped(this, plan);
+      case "distinct":
+        return deduplicated(this, plan, []);
+      case "fullJoin": {
+        const { keys, probes, rest } = hashKeys(plan.conditions, outputsOf(inputs[1]!));
+        return { ...plan, keys, probes, conditions: rest };
       }
       default:
-        return filter(
-          this.#node({
-            ...plan,
-            inputs: plan.inputs.map((input) => this.optimize(input)),
-          }, conditions),
-          cheapFirst(conditions),
-        );
+        return plan;
     }
   }
 
-  #node(plan: Plan, conditions: Expr[]): Plan {
-    if (this.backend.setting("enable_hashagg") === "off") plan = groupBySorting(plan);
-    if (plan.kind === "limit") return { ...plan, inputs: [this.#withoutSort(plan.inputs[0]!)] };
-    if (plan.kind === "fullJoin") {
-      const { keys, probes, rest } = hashKeys(plan.conditions, outputsOf(plan.inputs[1]!));
-      return { ...plan, keys, probes, conditions: rest };
+  /** Applies conditions to a finished plan, those with subqueries last. */
+  #filter(input: Plan, conditions: Expr[]): Plan {
+    if (conditions.length === 0) return input;
+    if (conditions.some((one) => one.kind === "const" && one.value !== true)) {
+      return {
+        kind: "limit",
+        inputs: [input],
+        slots: [],
+        count: ZERO,
+        offset: ZERO,
+        ties: undefined,
+      };
     }
-    if (plan.kind !== "scan") return plan;
-    const range = bestRange(this.backend, plan, conditions);
-    return range ? { ...plan, range } : plan;
+    const [costly, cheap] = partition(conditions, isCostly);
+    return costly.reduce((plan, condition) => {
+      const semi = this.enabled("decorrelation") && asSemiJoin(condition);
+      return semi ? join(semi.type, plan, this.optimize(semi.inner)) : filter(plan, [condition]);
+    }, filter(input, partition(cheap, (one) => !hasSubquery(one)).flat()));
   }
 
-  #withoutSort(plan: Plan): Plan {
-    if (plan.kind === "lock") return { ...plan, inputs: [this.#withoutSort(plan.inputs[0]!)] };
-    return (plan.kind === "sort" && inIndexOrder(this.backend, plan.inputs[0]!, plan.keys)) || plan;
-  }
-
-  /** For a node that computes its slots by `exprs`, a list for each input. */
-  #project(plan: Plan, exprs: Expr[][], conditions: Expr[]): Plan {
-    const opaque = conditions.length === 0
-      ? []
-      : plan.slots.filter((_, i) =>
-        exprs.some((list) => hasSubquery(list[i]!) || isVolatile(list[i]!))
-      );
-    const [kept, moved] = partition(conditions, (one) => hasSubquery(one) || readsAny(one, opaque));
-    const inlined = (list: Expr[]) =>
-      moved.map((one) =>
-        rewrite(
-          one,
-          (part) => part.kind === "slot" ? list[plan.slots.indexOf(part.slot)] : undefined,
-        )
-      );
-    return filter({
-      ...plan,
-      inputs: plan.inputs.map((input, i) => this.optimize(input, inlined(exprs[i]!))),
-    }, kept);
-  }
-
-  /** Whether the plan can itself look up rows by the correlated conditions. */
-  #looksUp(plan: Plan, conditions: Expr[], keys: Expr[]): boolean {
-    if (plan.kind === "join") {
-      return isInner(plan, conditions) ||
-        keys.some((key) => readsOnly(key, outputsOf(plan.inputs[0]!)));
-    }
-    if (plan.kind !== "scan") return isCorrelated(plan);
-    const range = bestRange(this.backend, plan, conditions);
-    const values = keys.length > 0 ? range?.equal : range?.conditions;
-    return values?.some((value) => !readsOnly(value, plan.slots)) ?? false;
-  }
-
-  /** Like `optimize` for conditions that may read outer rows. `repeated`: it is the inner side of a join. */
-  #access(plan: Plan, all: Expr[], repeated: boolean): Plan {
+  /** Like `#plan` for conditions that may be volatile or read the rows of an outer query. */
+  #restrict(plan: Plan, all: Expr[]): Plan {
     const [volatile, conditions] = partition(all, isVolatile);
     const outputs = outputsOf(plan);
-    const [local, correlated] = partition(conditions, (one) => readsOnly(one, outputs));
-    const mayHash = this.backend.setting("enable_hashjoin") === "on" &&
-      (repeated || correlated.length === 0 || !isVolatile(plan));
-    const { keys, probes, rest } = hashKeys(correlated, mayHash ? outputs : []);
-    if ((keys.length === 0 && !repeated) || this.#looksUp(plan, conditions, keys)) {
-      return filter(this.optimize(plan, conditions), volatile);
+    const mayHash = plan.kind !== "join" && conditions.some((one) => !readsOnly(one, outputs)) &&
+      this.enabled("decorrelation") && this.enabled("hashjoin") && !isVolatile(plan);
+    const access = mayHash && Access.of(this, plan, conditions);
+    return filter(
+      access
+        ? this.#inner(access, access.choose(CORRELATED_RUNS, ["hash"]).method)
+        : this.#plan(plan, conditions),
+      volatile,
+    );
+  }
+
+  /** The inner side of a nested loop. */
+  #inner({ operand, conditions, equalities }: Access, method: JoinMethod): Plan {
+    if (method === "rescan") {
+      return this.#plan(operand.plan, [...operand.conditions, ...conditions]);
     }
-    return filter({ kind: "hash", inputs: [this.optimize(plan, local)], slots: [], keys, probes }, [
-      ...cheapFirst(rest),
-      ...volatile,
-    ]);
+    const stored = materialize(this.#plan(operand.plan, operand.conditions));
+    const { keys, probes, rest } = equalities;
+    return method === "hash"
+      ? this.#filter({ ...stored, keys, probes }, rest)
+      : this.#filter(stored, conditions);
+  }
+
+  #join(type: "inner" | "left", outer: Plan, access: Access, method: JoinMethod): Plan {
+    if (method !== "merge" && method !== "hashOuter") {
+      return join(type, outer, this.#inner(access, method));
+    }
+    const { operand, equalities: { keys, probes, rest } } = access;
+    const inner = this.#plan(operand.plan, operand.conditions);
+    if (method === "hashOuter") {
+      const table = { ...materialize(outer), keys: probes, probes: keys };
+      return join(type, inner, this.#filter(table, rest));
+    }
+    const inputs = [ordered(this, outer, ascending(probes)), ordered(this, inner, ascending(keys))];
+    return { kind: "mergeJoin", type, inputs, slots: [], keys, probes, conditions: rest };
   }
 
   #leftJoin({ inputs: [left, right], conditions: on }: Join, conditions: Expr[]): Plan {
     const nullable = outputsOf(right!);
     const [after, before] = partition(conditions, (one) => readsAny(one, nullable));
-    return filter(
-      join(
-        "left",
-        this.#access(left!, before, false),
-        this.#access(right!, on.flatMap(factor), true),
-      ),
-      cheapFirst(after),
+    const [volatile, stable] = partition(on, isVolatile);
+    const outer = this.#restrict(left!, before), access = Access.of(this, right!, stable);
+    const runs = isCorrelated(outer) ? CORRELATED_RUNS : 1;
+    const { method } = access.choose(
+      Math.max(1, runs * this.estimates.rows(outer)),
+      runs > 1 || volatile.length > 0 ? ["hash", "materialize"] : ["hash", "materialize", "merge"],
     );
+    const joined = this.#join("left", outer, access, method);
+    joined.inputs[1] = filter(joined.inputs[1]!, volatile);
+    return this.#filter(joined, after);
   }
 
-  /** Greedily joins next the relation that multiplies the rows least. */
+  /** A costly condition is tested after the join that leaves the fewest rows. */
   #innerJoin(root: Join, all: Expr[]): Plan {
-    const remaining = new Set(flatten(root, all));
-    const providers = new Map(
-      [...remaining].flatMap((plan) => outputsOf(plan).map((slot) => [slot, plan] as const)),
+    const operands = flatten(root, all);
+    const [volatile, stable] = partition(all, isVolatile);
+    const [costly, cheap] = partition(
+      stable,
+      (one) => isCostly(one) && !isJoinKey(one, operands, stable),
     );
-    const needs = new Map(
-      [...remaining, ...all].map((node) => [
-        node,
-        freeSlots(node).flatMap((slot) => providers.get(slot) ?? []),
-      ]),
-    );
-    const isReady = (node: Plan | Expr, next: Plan) =>
-      needs.get(node)!.every((plan) => plan === next || !remaining.has(plan));
-    let [last, pending] = partition(all, isVolatile);
-    let result: Plan | undefined;
-    while (remaining.size > 0) {
-      this.backend.checkInterrupt();
-      const choices = [...remaining].filter((plan) => isReady(plan, plan)).map((plan) => {
-        const conditions = pending.filter((one) => isReady(one, plan));
-        const rows = this.estimates.rows(plan) * this.estimates.selectivity(conditions);
-        const isProduct = result && rows > 1 &&
-          !conditions.some((one) => needs.get(one)!.some((other) => other !== plan));
-        return { plan, conditions, cost: isProduct ? rows * 1e6 : rows };
-      });
-      const { plan, conditions } = choices.reduce((best, choice) =>
-        choice.cost < best.cost ? choice : best
+    const steps = new JoinOrder(this, operands, cheap).best();
+    const placed = Map.groupBy(costly, (condition) => {
+      const ready = steps.findLastIndex(({ access }) =>
+        readsAny(condition, access.operand.outputs)
       );
-      const next = this.#access(plan, conditions, result !== undefined);
-      result = result ? join("inner", result, next) : next;
-      pending = pending.filter((one) => !conditions.includes(one));
-      remaining.delete(plan);
-    }
-    return filter(result!, last);
+      return steps.slice(Math.max(0, ready)).reduce((a, b) => b.rows < a.rows ? b : a);
+    });
+    const add = (outer: Plan | undefined, step: JoinStep) => {
+      const { access, method } = step;
+      const plan = outer ? this.#join("inner", outer, access, method) : this.#inner(access, method);
+      return this.#filter(plan, placed.get(step) ?? []);
+    };
+    return filter(steps.reduce(add, undefined)!, volatile);
   }
 }

@@ -1,6 +1,6 @@
 import type { Index, Table } from "../catalog/objects.ts";
 import type { Accumulator, Implementation } from "../functions/mod.ts";
-import type { Direction, Frame, Locking, Optional } from "../syntax/ast.ts";
+import type { Direction, Frame, Locking, Of, Optional } from "../syntax/ast.ts";
 import type { Field, Value } from "../types/mod.ts";
 import { contains, type Expr, type Slot } from "./expr.ts";
 
@@ -70,6 +70,14 @@ export interface Conflict {
   update: Action | undefined;
 }
 
+/** How to test a newer version of a scanned row: fill the scan's `slots`, and see if `plan` has a row. */
+export interface Recheck {
+  slots: number[];
+  plan: Plan;
+}
+
+export type JoinType = "inner" | "left" | "semi" | "anti";
+
 /** A node fills its `slots` for each row that it produces. */
 export type Plan =
   & { inputs: Plan[]; slots: number[] }
@@ -82,7 +90,9 @@ export type Plan =
     | { kind: "filter"; conditions: Expr[] }
     | { kind: "project"; exprs: Expr[] }
     // Opens its second input for each row of the first.
-    | { kind: "join"; type: "inner" | "left"; conditions: Expr[] }
+    | { kind: "join"; type: JoinType; conditions: Expr[] }
+    // Its first input ascends by the probes, and its second by the keys.
+    | { kind: "mergeJoin"; type: JoinType; conditions: Expr[]; keys: Expr[]; probes: Expr[] }
     | { kind: "fullJoin"; conditions: Expr[]; keys: Expr[]; probes: Expr[] }
     // Stores its input once and produces the rows whose keys equal the probes.
     | { kind: "hash"; keys: Expr[]; probes: Expr[] }
@@ -95,10 +105,11 @@ export type Plan =
       calls: AggregateCall[];
     }
     | { kind: "window" } & WindowGroup
-    | { kind: "sort"; keys: SortKey[] }
+    // `bound` has the count and the offset of a limit above it.
+    | { kind: "sort"; keys: SortKey[]; bound?: Expr[]; stable?: boolean }
     | { kind: "distinct"; sorted?: boolean; keys: Expr[] }
     | { kind: "limit"; count: Expr; offset: Expr; ties: SortKey[] | undefined }
-    | { kind: "lock"; table: Table; tuple: Expr; locking: Locking }
+    | { kind: "lock"; table: Table; tuple: Expr; locking: Locking; recheck?: Recheck | undefined }
     | { kind: "union" | "intersect" | "except"; all: boolean; columns: Expr[][] }
     // The last slot holds the working table.
     | { kind: "recursive"; all: boolean; columns: Expr[][] }
@@ -107,7 +118,7 @@ export type Plan =
     | { kind: "cteScan"; source: Slot }
     // Its slots have the old row while the actions are evaluated, and then the row for RETURNING.
     | { kind: "modify"; table: Table; actions: Action[]; merge: boolean }
-      & Optional<{ tuple: Expr; conflict: Conflict }>
+      & Optional<{ tuple: Expr; conflict: Conflict; recheck: Recheck }>
   );
 
 export const SINGLE_ROW: Plan = { kind: "values", inputs: [], slots: [], rows: [[]] };
@@ -119,7 +130,7 @@ export function filter(input: Plan, conditions: Expr[]): Plan {
 }
 
 export function join(
-  type: "inner" | "left",
+  type: JoinType,
   left: Plan,
   right: Plan,
   conditions: Expr[] = [],
@@ -129,6 +140,17 @@ export function join(
 
 export function sort(input: Plan, keys: SortKey[]): Plan {
   return keys.length === 0 ? input : { kind: "sort", inputs: [input], slots: [], keys };
+}
+
+/** Stores the rows of a plan, so that it runs only once. */
+export function materialize(input: Plan): Of<Plan, "hash"> {
+  return { kind: "hash", inputs: [input], slots: [], keys: [], probes: [] };
+}
+
+/** Whether it is a limit without a count or an offset, which keeps conditions away from hidden rows. */
+export function isSecurityBarrier(plan: Plan): boolean {
+  return plan.kind === "limit" &&
+    [plan.count, plan.offset].every((one) => one.kind === "const" && one.value === null);
 }
 
 export function keyExprs(keys: readonly SortKey[]): Expr[] {
@@ -150,6 +172,7 @@ function listExpressions(plan: Plan): (Expr | undefined)[] {
       return plan.conditions;
     case "project":
       return plan.exprs;
+    case "mergeJoin":
     case "fullJoin":
       return [...plan.conditions, ...plan.keys, ...plan.probes];
     case "hash":
@@ -205,13 +228,22 @@ export function outputsOf(plan: Plan): number[] {
     : plan.inputs.flatMap(outputsOf).concat(plan.slots);
 }
 
+/** The slots that hold values for the current row of a plan: its outputs, and what they were projected from. */
+export function slotsWithin(plan: Plan): number[] {
+  if (plan.kind === "with") return slotsWithin(plan.inputs[0]!);
+  if (plan.kind !== "project" && REPLACES_ROW.has(plan.kind)) return plan.slots;
+  return plan.inputs.flatMap(slotsWithin).concat(plan.slots);
+}
+
 /** The slots that plans and expressions read and those that they fill, subqueries included. */
 export class SlotUsage {
   readonly read: Slot[] = [];
+  readonly commonTables: number[] = [];
   readonly #filled = new Set<number>();
 
   add(node: Plan | Expr): this {
     if ("inputs" in node) {
+      if (node.kind === "cteScan") this.commonTables.push(node.source.slot);
       for (const slot of node.slots) this.#filled.add(slot);
       for (const input of node.inputs) this.add(input);
       for (const expr of expressionsOf(node)) this.add(expr);
@@ -238,6 +270,17 @@ export function freeSlots(node: Plan | Expr): number[] {
   return [...new Set(freeReferences(node).map(({ slot }) => slot))];
 }
 
+/** The free slots that hold columns, as opposed to common tables. */
+export function outerSlots(node: Plan | Expr): number[] {
+  const usage = new SlotUsage().add(node);
+  return usage.free.map(({ slot }) => slot).filter((slot) => !usage.commonTables.includes(slot));
+}
+
+/** Whether a plan reads columns of the rows around it. */
+export function isCorrelated(plan: Plan): boolean {
+  return outerSlots(plan).length > 0;
+}
+
 export function isVolatile(node: Plan | Expr): boolean {
   if (!("inputs" in node)) {
     return contains(
@@ -250,27 +293,4 @@ export function isVolatile(node: Plan | Expr): boolean {
   }
   if (node.kind === "functions" && node.calls.some((one) => one.volatile)) return true;
   return node.inputs.some(isVolatile) || expressionsOf(node).some(isVolatile);
-}
-
-/** The slots whose values are needed. A computed column that nobody reads needs nothing itself. */
-export function liveSlots(roots: readonly (Plan | Expr)[]): Set<number> {
-  const live = new Set<number>();
-  const unread = new Map<number, Expr>();
-  const pending = new Set(roots);
-  for (const node of pending) {
-    for (const child of "inputs" in node ? node.inputs : node.args) pending.add(child);
-    if (node.kind === "project") {
-      node.exprs.forEach((expr, i) =>
-        live.has(node.slots[i]!) || isVolatile(expr)
-          ? pending.add(expr)
-          : unread.set(node.slots[i]!, expr)
-      );
-    } else if ("inputs" in node) { for (const expr of expressionsOf(node)) pending.add(expr); }
-    else if (node.kind === "subquery") pending.add(node.plan);
-    else if (node.kind === "slot") {
-      live.add(node.slot);
-      if (unread.has(node.slot)) pending.add(unread.get(node.slot)!);
-    }
-  }
-  return live;
 }

@@ -8,6 +8,7 @@ import { constant, type Expr } from "../planner/expr.ts";
 import { SINGLE_ROW } from "../planner/plan.ts";
 import type { Backend } from "../session/backend.ts";
 import { Prepared, type Result } from "../session/prepared.ts";
+import type { Task } from "../session/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import type { ColumnTarget, Indirection } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
@@ -60,10 +61,10 @@ export class Environment {
   }
 
   /** Runs `work`, whose declarations end with it. */
-  scoped<T>(work: () => T): T {
+  *scoped<T>(work: Task<T>): Task<T> {
     const { length } = this.variables;
     try {
-      return work();
+      return yield* work;
     } finally {
       this.variables.length = this.values.length = length;
     }
@@ -117,7 +118,7 @@ export class Environment {
     ]);
   }
 
-  query(statement: Statement): Result {
+  query(statement: Statement): Task<Result> {
     let plan = this.plans.get(statement);
     if (!plan?.variables.every(({ type }, i) => sameType(type, this.variables[i]!.type))) {
       const variables = [...this.variables];
@@ -132,26 +133,36 @@ export class Environment {
     return plan!.prepared.runNested(this.values);
   }
 
-  run(source: Source): Result {
-    if ("statement" in source) return this.query(source.statement);
-    const text = this.evaluateAs(source.text, t.text);
+  *run(source: Source): Task<Result> {
+    if ("statement" in source) return yield* this.query(source.statement);
+    const text = yield* this.evaluateAs(source.text, t.text);
     if (text === null) throw new SqlError("22004", "query string argument of EXECUTE is null");
-    const { fields = [], rows: [params = []] = [] } = source.using ? this.query(source.using) : {};
+    const { fields = [], rows: [params = []] = [] } = source.using
+      ? yield* this.query(source.using)
+      : {};
     const types = fields.map(({ type }) => type);
-    return parseStatements(text).map((statement) =>
-      new Prepared(this.backend, statement, { types }).runNested(params)
-    ).at(-1) ?? { command: "", rows: [] };
+    let result: Result = { command: "", rows: [] };
+    for (const statement of parseStatements(text)) {
+      result = yield* new Prepared(this.backend, statement, { types }).runNested(params);
+    }
+    return result;
   }
 
-  evaluate(expression: Statement): Typed {
-    const { fields = [], rows } = this.query(expression);
+  *evaluate(expression: Statement): Task<Typed> {
+    const { fields = [], rows } = yield* this.query(expression);
     if (fields.length !== 1) throw syntaxError(`query returned ${fields.length} columns`);
     if (rows.length > 1) throw new SqlError("21000", "query returned more than one row");
     return [rows[0]?.[0] ?? null, fields[0]!.type];
   }
 
-  evaluateAs<T extends t.Value>(expression: Statement, type: t.Type<T>, typmod = -1): T | null {
-    return assignValue(this.backend, ...this.evaluate(expression), { type, typmod }) as T | null;
+  *evaluateAs<T extends t.Value>(
+    expression: Statement,
+    type: t.Type<T>,
+    typmod = -1,
+  ): Task<T | null> {
+    return assignValue(this.backend, ...yield* this.evaluate(expression), { type, typmod }) as
+      | T
+      | null;
   }
 
   #parameters(variables: Variable[]): Parameters {

@@ -4,6 +4,7 @@ import { findTable } from "../commands/catalog_changes.ts";
 import { resultValue } from "../executor/routines.ts";
 import type { Row } from "../executor/runtime.ts";
 import type { Result } from "../session/prepared.ts";
+import type { Task } from "../session/wait.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import { syntaxError, toName } from "../syntax/parser.ts";
@@ -29,10 +30,11 @@ export class Interpreter {
     this.#found = env.declare({ name: "found", type: t.bool, typmod: -1 }, false);
   }
 
-  run(steps: Step[]): Jump {
-    this.env.backend.tick();
+  *run(steps: Step[]): Task<Jump> {
+    const { scheduler } = this.env.backend;
+    if ((scheduler.fuel -= 8) < 0) yield* scheduler.pause();
     for (const step of steps) {
-      const jump = this.#step(step);
+      const jump = yield* this.#step(step);
       if (jump) return jump;
     }
   }
@@ -51,8 +53,8 @@ export class Interpreter {
     this.results.push(resultValue(this.env.backend, fields, row, this.resultType));
   }
 
-  #holds(condition: Statement | undefined): boolean {
-    return !condition || this.env.evaluateAs(condition, t.bool) === true;
+  *#holds(condition: Statement | undefined): Task<boolean> {
+    return !condition || (yield* this.env.evaluateAs(condition, t.bool)) === true;
   }
 
   #note(result: Result, setsFound = true): Result {
@@ -61,39 +63,39 @@ export class Interpreter {
     return result;
   }
 
-  #step(step: Step): Jump {
+  *#step(step: Step): Task<Jump> {
     const { env } = this;
     switch (step.kind) {
       case "block":
-        return env.scoped(() => this.#block(step));
+        return yield* env.scoped(this.#block(step));
       case "branch":
-        return env.scoped(() => this.#branch(step));
+        return yield* env.scoped(this.#branch(step));
       case "loop":
-        return env.scoped(() => this.#loop(step));
+        return yield* env.scoped(this.#loop(step));
       case "assign":
-        return env.assign(step.target, env.evaluate(step.value));
+        return env.assign(step.target, yield* env.evaluate(step.value));
       case "exit":
       case "continue":
-        return this.#holds(step.condition) ? step : undefined;
+        return (yield* this.#holds(step.condition)) ? step : undefined;
       case "return":
       case "returnNext":
-        return this.#return(step);
+        return yield* this.#return(step);
       case "raise":
-        return this.#raise(step);
+        return yield* this.#raise(step);
       case "sql":
-        return this.#sql(step);
+        return yield* this.#sql(step);
       case "diagnostics":
         return step.items.forEach(([target, item]) => env.assign(target, this.#diagnostic(item)));
       case "returnQuery": {
-        const { fields, rows } = this.#note(env.run(step.source));
+        const { fields, rows } = this.#note(yield* env.run(step.source));
         for (const row of rows) this.#emit(fields!, row);
       }
     }
   }
 
-  #return({ kind, value: expression }: Of<Step, "return" | "returnNext">): Jump {
+  *#return({ kind, value: expression }: Of<Step, "return" | "returnNext">): Task<Jump> {
     if (expression) {
-      const [value, type] = this.env.evaluate(expression);
+      const [value, type] = yield* this.env.evaluate(expression);
       this.#emit([{ name: "", type: value === null ? this.resultType : type, typmod: -1 }], [
         value,
       ]);
@@ -109,25 +111,27 @@ export class Interpreter {
     return backend.catalog.field(table.columns[columnIndex(table, type.at(-1)!)]!);
   }
 
-  #block(block: Of<Step, "block">): Jump {
+  *#block(block: Of<Step, "block">): Task<Jump> {
     for (const declaration of block.declarations) {
       const { type, typmod } = this.#declaredType(declaration);
       this.env.declare(
         { ...declaration, type, typmod, label: block.label },
-        declaration.initial && this.env.evaluateAs(declaration.initial, type, typmod),
+        declaration.initial && (yield* this.env.evaluateAs(declaration.initial, type, typmod)),
       );
     }
-    const jump = block.handlers.length > 0 ? this.#guarded(block) : this.run(block.body);
+    const jump = block.handlers.length > 0
+      ? yield* this.#guarded(block)
+      : yield* this.run(block.body);
     if (!(jump?.kind === "exit" && block.label && jump.label === block.label)) return jump;
   }
 
-  #guarded({ body, handlers }: Of<Step, "block">): Jump {
+  *#guarded({ body, handlers }: Of<Step, "block">): Task<Jump> {
     const rollback = this.env.backend.transaction.mark();
     const outer = this.#error;
     try {
-      return this.run(body);
+      return yield* this.run(body);
     } catch (error) {
-      if (!(error instanceof SqlError)) throw error;
+      if (!(error instanceof SqlError) || this.env.backend.scheduler.ended) throw error;
       const handler = handlers.find(({ conditions }) =>
         conditions.some((one) => catches(one, error))
       );
@@ -136,35 +140,37 @@ export class Interpreter {
       this.#error = error;
       this.env.declare({ name: "sqlstate", type: t.text, typmod: -1 }, error.code);
       this.env.declare({ name: "sqlerrm", type: t.text, typmod: -1 }, error.message);
-      return this.run(handler.body);
+      return yield* this.run(handler.body);
     } finally {
       this.#error = outer;
     }
   }
 
-  #branch({ subject, conditions, bodies, otherwise }: Of<Step, "branch">): Jump {
+  *#branch({ subject, conditions, bodies, otherwise }: Of<Step, "branch">): Task<Jump> {
     if (subject) {
-      const [value, type] = this.env.evaluate(subject);
+      const [value, type] = yield* this.env.evaluate(subject);
       this.env.declare({ name: CASE_SUBJECT, type, typmod: -1 }, value);
     }
-    const body = bodies.find((_, i) => this.#holds(conditions[i])) ?? otherwise;
+    let index = 0;
+    while (index < bodies.length && !(yield* this.#holds(conditions[index]))) index++;
+    const body = bodies[index] ?? otherwise;
     if (!body) {
       throw new SqlError("20000", "case not found", {
         hint: "CASE statement is missing ELSE part.",
       });
     }
-    return this.run(body);
+    return yield* this.run(body);
   }
 
-  /** Yields before each pass, with the loop's variables set. */
-  *#passes(iteration: Iteration): Generator<unknown> {
+  /** Yields before each pass, with the loop's variables set, and passes on the promises of tasks. */
+  *#passes(iteration: Iteration): Generator<unknown, void, void> {
     const { env } = this;
-    if (iteration.kind === "while") { while (this.#holds(iteration.condition)) yield; }
+    if (iteration.kind === "while") { while (yield* this.#holds(iteration.condition)) yield; }
     else if (iteration.kind === "query") {
-      const { fields, rows } = env.run(iteration.source);
+      const { fields, rows } = yield* env.run(iteration.source);
       for (const row of rows) yield env.assignRow(iteration.targets, fields!, row);
     } else if (iteration.kind === "array") {
-      const [array, { element }] = env.evaluate(iteration.array);
+      const [array, { element }] = yield* env.evaluate(iteration.array);
       if (!(array instanceof t.SqlArray)) {
         throw new SqlError(
           array === null ? "22004" : "42804",
@@ -177,7 +183,8 @@ export class Interpreter {
           : env.assign(iteration.targets[0]!, [value, element!]);
       }
     } else {
-      const bounds = iteration.bounds.map((bound) => env.evaluateAs(bound, t.int4));
+      const bounds = [];
+      for (const bound of iteration.bounds) bounds.push(yield* env.evaluateAs(bound, t.int4));
       if (bounds.includes(null)) throw new SqlError("22004", "bound of FOR loop cannot be null");
       const [from, to, by] = bounds as [number, number, number];
       if (by <= 0) throw new SqlError("22023", "BY value of FOR loop must be greater than zero");
@@ -187,11 +194,15 @@ export class Interpreter {
     }
   }
 
-  #loop({ label, iteration, body }: Of<Step, "loop">): Jump {
+  *#loop({ label, iteration, body }: Of<Step, "loop">): Task<Jump> {
     let hasRun = false;
-    for (const _ of this.#passes(iteration)) {
+    for (const pause of this.#passes(iteration)) {
+      if (pause instanceof Promise) {
+        yield pause;
+        continue;
+      }
       hasRun = true;
-      const jump = this.run(body);
+      const jump = yield* this.run(body);
       if (!jump) continue;
       if (jump.kind === "return" || (jump.label && jump.label !== label)) return jump;
       if (jump.kind === "exit") break;
@@ -199,8 +210,11 @@ export class Interpreter {
     if (iteration.kind !== "while") this.env.values[this.#found] = hasRun;
   }
 
-  #sql({ source, into, strict, discard }: Of<Step, "sql">): void {
-    const { fields, rows, command } = this.#note(this.env.run(source), "statement" in source);
+  *#sql({ source, into, strict, discard }: Of<Step, "sql">): Task {
+    const { fields, rows, command } = this.#note(
+      yield* this.env.run(source),
+      "statement" in source,
+    );
     if (fields && !into && !discard) throw syntaxError("query has no destination for result data");
     if (!into) return;
     if (!fields) throw syntaxError("INTO used with a command that cannot return data");
@@ -211,7 +225,7 @@ export class Interpreter {
     this.env.assignRow(into, fields, rows[0]);
   }
 
-  #raise({ level, condition, format, args, options }: Of<Step, "raise">): void {
+  *#raise({ level, condition, format, args, options }: Of<Step, "raise">): Task {
     const { env, env: { backend } } = this;
     if (!condition && format === undefined && options.length === 0) {
       throw this.#error ??
@@ -220,18 +234,20 @@ export class Interpreter {
           "RAISE without parameters cannot be used outside an exception handler",
         );
     }
-    const given = args && env.query(args);
+    const given = args && (yield* env.query(args));
     const texts = given?.rows[0]?.map((value, i) =>
       value === null ? "<NULL>" : given.fields![i]!.type.format(value, backend)
     );
+    const settings: Record<string, string | undefined> = {};
+    for (const [name, value] of options) {
+      settings[name] = (yield* env.evaluateAs(value, t.text)) ?? undefined;
+    }
     const {
       message = format?.replace(/%%?/g, (mark) => mark === "%" ? texts?.shift() ?? "" : "%"),
       errcode = condition,
       datatype: dataType,
       ...rest
-    } = Object.fromEntries(
-      options.map(([name, value]) => [name, env.evaluateAs(value, t.text) ?? undefined]),
-    );
+    } = settings;
     const code = errcode
       ? conditionCode(errcode)
       : level === "exception"

@@ -1,6 +1,7 @@
 import { inputsOf, outputsOf, type Routine } from "../catalog/objects.ts";
 import type { RoutineBody } from "../executor/routines.ts";
 import type { Backend } from "../session/backend.ts";
+import type { Task } from "../session/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import * as t from "../types/mod.ts";
 import { Environment, type PlanCache } from "./environment.ts";
@@ -16,7 +17,7 @@ export function compileProgram(
   const { root, preferColumns } = parseProgram(routine.body);
   const plans: PlanCache = new Map();
   const label = routine.name;
-  return (args) => {
+  return function* (args) {
     const env = new Environment(backend, plans, preferColumns);
     inputs.forEach((input, i) => env.declare({ ...input, label }, args[i]));
     const outputs = outputsOf(routine).map((output, i, all) =>
@@ -29,7 +30,7 @@ export function compileProgram(
     );
     const call = new Interpreter(env, result, outputs);
     try {
-      const jump = call.run([root]);
+      const jump = yield* call.run([root]);
       if (jump && jump.kind !== "return") {
         throw new SqlError("42601", `${jump.kind.toUpperCase()} has no enclosing loop or label`);
       }
@@ -49,7 +50,7 @@ export function compileProgram(
 }
 
 /** DO. */
-export function runBlock(backend: Backend, body: string): void {
+export function* runBlock(backend: Backend, body: string): Task {
   const routine: Routine = {
     kind: "procedure",
     oid: 0,
@@ -66,5 +67,5 @@ export function runBlock(backend: Backend, body: string): void {
     returns: t.voidType.oid,
     returnsSet: false,
   };
-  backend.inRoutine(routine, () => compileProgram(backend, routine, [], t.voidType)([]));
+  yield* backend.inRoutine(routine, () => compileProgram(backend, routine, [], t.voidType)([]));
 }

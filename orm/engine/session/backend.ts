@@ -1,26 +1,30 @@
+import { turnIfDue } from "../../../parser/event_loop.ts";
 import { constrain } from "../analyzer/coercion.ts";
 import { BY_OID, Catalog } from "../catalog/catalog.ts";
 import { Names } from "../catalog/names.ts";
 import { isTemporarySchema, type Routine } from "../catalog/objects.ts";
 import { Rights } from "../catalog/rights.ts";
 import { SharedObjects } from "../catalog/shared_objects.ts";
-import type { OpenCursor } from "../commands/cursors.ts";
 import { applyOnCommit, dropObjects } from "../commands/drop.ts";
-import { rowBytes } from "../executor/compiler.ts";
 import type { Row } from "../executor/runtime.ts";
+import { PLANNER_SWITCHES } from "../planner/settings.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
 import type { Stages } from "../stages.ts";
 import type { Lock } from "../storage/locks.ts";
+import { rowBytes } from "../storage/sizes.ts";
 import { type Forest, NO_WRITES, Snapshot } from "../storage/versions.ts";
 import { ObjectNames } from "../system/object_names.ts";
 import type { CallContext, Type, Value } from "../types/mod.ts";
 import type { Link } from "../wire/link.ts";
+import { Cursors } from "./cursor.ts";
 import type { Database } from "./database.ts";
+import { MemoryAccount } from "./memory.ts";
 import type { Prepared } from "./prepared.ts";
+import { Scheduler } from "./scheduler.ts";
 import { Sequences } from "./sequences.ts";
 import { MESSAGE_LEVELS, milliseconds, Settings, type SettingsState } from "./settings.ts";
-import { Transaction } from "./transaction.ts";
-import { ReplayLog, Wait } from "./wait.ts";
+import { type Rollback, Transaction } from "./transaction.ts";
+import { cannotRestart, ReplayLog, type Task, Wait } from "./wait.ts";
 
 export interface Notice {
   severity: string;
@@ -39,6 +43,13 @@ export interface Client {
   terminated?(reason: SqlError): void;
 }
 
+/** The state to which a statement returns in order to run again. */
+interface RestartPoint {
+  rollback: Rollback;
+  notices: number;
+  effects: number;
+}
+
 /** The settings that compiled statements depend on. */
 const PLAN_SETTINGS = [
   "search_path",
@@ -46,25 +57,21 @@ const PLAN_SETTINGS = [
   "timezone",
   "datestyle",
   "intervalstyle",
-  "enable_hashjoin",
-  "enable_indexscan",
+  "work_mem",
+  ...PLANNER_SWITCHES.map((name) => `enable_${name}`),
 ];
 const MAX_CACHED_NAMES = 32;
-const MAX_TIMER_MS = 2 ** 31 - 1;
 
 /** Gives the runtime's own limits PostgreSQL's codes. Anything else is a bug in the engine. */
 export function toSqlError(error: unknown): SqlError {
   if (error instanceof SqlError) return error;
+  if (error instanceof Wait) return cannotRestart();
   if (!(error instanceof RangeError)) {
     return Object.assign(new SqlError("XX000", `internal error: ${error}`), { cause: error });
   }
   return error.message.includes("call stack")
     ? new SqlError("54001", "stack depth limit exceeded")
     : new SqlError("54000", `program limit exceeded: ${error.message}`);
-}
-
-function canceled(reason: string, code = "57014"): SqlError {
-  return new SqlError(code, `canceling statement due to ${reason}`);
 }
 
 /** The engine's side of one session. It runs one statement at a time. */
@@ -75,7 +82,9 @@ export class Backend implements CallContext {
   readonly objectNames = new ObjectNames(this);
   readonly replayLog = new ReplayLog();
   readonly prepared = new Map<string, Prepared>();
-  readonly cursors = new Map<string, OpenCursor>();
+  readonly cursors = new Cursors();
+  readonly scheduler = new Scheduler(this);
+  readonly memory = new MemoryAccount(this);
   readonly advisoryLocks: Lock[] = [];
   channels: ReadonlySet<string> = new Set();
   /** Whether a transaction block is open, and whether it has failed. */
@@ -94,12 +103,7 @@ export class Backend implements CallContext {
   /** Routines switch roles and paths back and forth, which must not cost their callers' plans. */
   readonly #namesByKey = new Map<string, Names>();
   #notices: Notice[] = [];
-  #deadline = Infinity;
-  #ticks = 0;
-  #writtenBytes = 0;
-  #interrupt: ((reason: SqlError) => void) | undefined;
   #idleTimer: ReturnType<typeof setTimeout> | undefined;
-  #ended: SqlError | undefined;
 
   constructor(
     readonly database: Database,
@@ -132,6 +136,9 @@ export class Backend implements CallContext {
       known && known.forest === forest && known.change === change && known.settings === settings
     ) return known.names;
     const catalog = Catalog.of(new Snapshot(forest, writes), this.stages.systemObjects());
+    if (known?.names.catalog === catalog && known.settings === settings) {
+      return Object.assign(known, { forest, change }).names;
+    }
     if (known?.names.catalog !== catalog || this.#namesByKey.size > MAX_CACHED_NAMES) {
       this.#namesByKey.clear();
     }
@@ -147,6 +154,17 @@ export class Backend implements CallContext {
     this.#namesByKey.set(key, names);
     this.#resolved = { names, forest, change, settings };
     return names;
+  }
+
+  get uncommittedBytes(): number {
+    const writes = this.#transaction?.writes.current;
+    return writes?.size ? new Snapshot(this.database.forest, writes).growthBytes : 0;
+  }
+
+  /** Resolves when the commits that results may reflect are durable. Nothing is reported before. */
+  get durability(): Promise<unknown> | undefined {
+    const { disk } = this.database;
+    return disk && this.setting("synchronous_commit") === "on" ? disk.flushed : undefined;
   }
 
   get stages(): Stages {
@@ -184,33 +202,31 @@ export class Backend implements CallContext {
     this.#notices.push({ severity, code, message, fields });
   }
 
+  deliverNotices(): void {
+    if (this.#notices.length === 0) return;
+    for (const notice of this.#notices.splice(0)) this.client.notice?.(notice);
+  }
+
   checkDomain(type: Type, value: Value): void {
     constrain(this, type, value);
   }
 
   checkInterrupt(): void {
-    if (this.#deadline < Infinity && Date.now() >= this.#deadline) {
-      throw canceled("statement timeout");
-    }
+    this.scheduler.check();
   }
 
-  /** Counts a unit of work, and now and then checks for a timeout. */
+  /** Counts a unit of work in code that cannot pause, and now and then checks for a timeout. */
   tick(): void {
-    if ((this.#ticks = (this.#ticks + 1) & 1023) === 0) this.checkInterrupt();
+    if ((--this.scheduler.fuel & 1023) === 0) this.checkInterrupt();
   }
 
-  /** Fails if one sort, hash table or result has grown past the limit. */
+  /** Fails if the statement cannot have this much more memory. */
   checkMemory(bytes: number): void {
-    const limit = this.database.config.maxQueryBytes;
-    if (bytes > limit) {
-      throw new SqlError("53200", "out of memory", {
-        detail: `The statement needs more than maxQueryBytes (${limit}).`,
-      });
-    }
+    this.memory.check(bytes);
   }
 
   countWritten(row: Row): void {
-    this.checkMemory(this.#writtenBytes += rowBytes(row));
+    this.memory.write(rowBytes(row));
   }
 
   checkWritable(command: string): void {
@@ -222,37 +238,83 @@ export class Backend implements CallContext {
     }
   }
 
-  inRoutine<T>(routine: Routine, work: () => T): T {
+  *inRoutine<T>(routine: Routine, work: () => Task<T>): Task<T> {
     const outer = this.routine;
     const leave = this.settings.enter(routine);
     try {
       this.routine = routine;
-
-      return work();
+      return yield* work();
     } finally {
       this.routine = outer;
       leave();
     }
   }
 
-  /** Runs one step of the client's request, again after each wait. An error fails the transaction. */
-  async run<T>(work: () => T): Promise<T> {
-    if (this.#ended) throw this.#ended;
+  /** Waits for a promise, unless the statement is interrupted first. */
+  wait<T>(promise: PromiseLike<T>): Task<T> {
+    return this.scheduler.wait(promise);
+  }
+
+  /** Runs a task without suspending it. Where it has to wait, it throws {@linkcode Wait}. */
+  complete<T>(task: Task<T>): T {
+    return this.scheduler.complete(task);
+  }
+
+  /** Runs one step of the client's request, at once if it need not wait. An error fails the transaction. */
+  execute<T>(task: Task<T>): T | Promise<T> {
+    if (this.scheduler.ended) throw this.scheduler.ended;
     this.#startStatement();
+    let step;
     try {
-      let outcome;
-      while ((outcome = this.#attempt(work)) instanceof Wait) await this.#wait(outcome);
-      // Nothing is reported, not even a read, before the commits that it may reflect are durable.
-      if (this.database.disk && this.setting("synchronous_commit") === "on") {
-        await this.database.disk.flushed;
-      }
-      return outcome;
+      step = task.next();
     } catch (error) {
-      this.fail();
-      throw toSqlError(error);
-    } finally {
-      this.#endStatement();
+      throw this.#abortStatement(error);
     }
+    if (!step.done || this.database.disk) return this.#resume(task, step);
+    this.#endStatement();
+    return step.value;
+  }
+
+  /** Separates two statements of one task, each of which has its own timeout and limits. */
+  *nextStatement(): Task {
+    const pause = turnIfDue(8);
+    if (pause) yield pause;
+    this.checkInterrupt();
+    this.#endStatement();
+    this.#startStatement();
+  }
+
+  /** Like `execute()` for work that cannot be suspended, and so runs again after each wait. */
+  async run<T>(work: () => T): Promise<T> {
+    return await this.execute(this.retrying(work));
+  }
+
+  *retrying<T>(work: () => T): Task<T> {
+    for (const point = this.restartPoint();;) {
+      try {
+        return work();
+      } catch (error) {
+        yield* this.restart(point, error);
+      }
+    }
+  }
+
+  restartPoint(): RestartPoint {
+    return {
+      rollback: this.#transaction?.mark() ?? this.transaction.savepoints[0]!.rollback,
+      notices: this.#notices.length,
+      effects: this.replayLog.length,
+    };
+  }
+
+  /** Rethrows anything but a {@linkcode Wait}, for which it returns to an earlier point and waits. */
+  *restart({ rollback, notices, effects }: RestartPoint, thrown: unknown): Task {
+    if (!(thrown instanceof Wait)) throw thrown;
+    rollback(true);
+    this.#notices.splice(notices);
+    this.replayLog.rewind(effects);
+    const { until } = thrown;
+    yield* typeof until === "number" ? this.scheduler.sleep(until) : this.scheduler.acquire(until);
   }
 
   /** Undoes the work since the last savepoint, or ends the transaction if no block is open. */
@@ -263,9 +325,9 @@ export class Backend implements CallContext {
   }
 
   commit(): void {
-    if (this.#ended) throw this.#ended;
+    if (this.scheduler.ended) throw this.scheduler.ended;
     try {
-      this.transaction.runDeferred(true);
+      if (this.transaction.deferred.length > 0) this.complete(this.transaction.runDeferred(true));
       if (this.hasTemporarySchema) applyOnCommit(this);
       this.transaction.publish();
     } catch (error) {
@@ -273,8 +335,32 @@ export class Backend implements CallContext {
       throw error;
     }
     const isDefinition = this.transaction.writes.current.has(BY_OID.id);
-    this.#endTransaction(true);
+    this.#endTransaction();
     if (isDefinition) this.stages.shareObjects(this.database);
+  }
+
+  /** Runs the checks and triggers that were put off until the commit. A failure ends the transaction. */
+  *beforeCommit(): Task {
+    try {
+      yield* this.transaction.runDeferred(true);
+    } catch (error) {
+      if (!(error instanceof Wait)) this.rollback();
+      throw error;
+    }
+  }
+
+  /** Like `autocommit()`, but it can wait. */
+  *finish(): Task {
+    if (this.state !== "idle" || !this.#transaction) return;
+    if (this.#transaction.deferred.length === 0 && !this.hasTemporarySchema) return this.commit();
+    for (const point = this.restartPoint();;) {
+      try {
+        yield* this.beforeCommit();
+        return this.commit();
+      } catch (error) {
+        yield* this.restart(point, error);
+      }
+    }
   }
 
   /** Commits unless a transaction block is open. */
@@ -284,32 +370,33 @@ export class Backend implements CallContext {
 
   rollback(): void {
     this.#transaction?.savepoints[0]?.rollback();
-    this.#endTransaction(false);
+    this.#endTransaction();
   }
 
-  /** Cancels the statement if it is waiting. */
+  /** Cancels the statement that is running. */
   cancel(): void {
-    this.#interrupt?.(canceled("user request"));
+    this.scheduler.interrupt();
   }
 
   /** Ends the session, rolling back and releasing all that it holds. */
   close(
     reason = new SqlError("57P01", "terminating connection due to administrator command"),
   ): void {
-    if (this.#ended) return;
+    if (this.scheduler.ended) return;
     clearTimeout(this.#idleTimer);
-    this.#interrupt?.(reason);
+    this.scheduler.interrupt(reason);
     this.rollback();
-    this.#ended = reason;
+    this.scheduler.ended = reason;
+    this.cursors.clear();
     this.database.locks.release(this.advisoryLocks.splice(0));
     this.database.backends.delete(this.pid);
     if (this.hasTemporarySchema) dropTemporary(this.database);
     this.client.terminated?.(reason);
   }
 
-  #endTransaction(committed: boolean): void {
-    for (const [name, { hold, transaction }] of this.cursors) {
-      if (!hold || (!committed && transaction === this.#transaction?.id)) this.cursors.delete(name);
+  #endTransaction(): void {
+    if (this.cursors.size > 0) {
+      this.cursors.forEach(({ hold }, name) => hold || this.cursors.delete(name));
     }
     this.#transaction?.end();
     this.#transaction = undefined;
@@ -322,15 +409,16 @@ export class Backend implements CallContext {
     if (this.#idleTimer !== undefined) clearTimeout(this.#idleTimer);
     this.isActive = true;
     this.statementMicros = this.database.clock = Math.max(now * 1000, this.database.clock + 1);
-    this.#deadline = now + (milliseconds(this.setting("statement_timeout")) || Infinity);
+    this.scheduler.startStatement(now, milliseconds(this.setting("statement_timeout")));
   }
 
   #endStatement(): void {
     this.isActive = false;
-    this.#deadline = Infinity;
+    this.scheduler.endStatement();
+    this.memory.endStatement();
     this.#transaction?.endStatement();
     this.replayLog.clear();
-    for (const notice of this.#notices.splice(0)) this.client.notice?.(notice);
+    this.deliverNotices();
     const idleMs = this.state === "idle"
       ? 0
       : milliseconds(this.setting("idle_in_transaction_session_timeout"));
@@ -342,50 +430,21 @@ export class Backend implements CallContext {
     }
   }
 
-  #attempt<T>(work: () => T): T | Wait {
-    if (this.#ended) throw this.#ended;
-    const rollback = this.#transaction?.mark() ?? this.transaction.savepoints[0]!.rollback;
-    this.#notices.length = this.#writtenBytes = 0;
-    try {
-      return work();
-    } catch (error) {
-      if (!(error instanceof Wait)) throw error;
-      rollback(true);
-      this.replayLog.rewind();
-      return error;
-    }
+  #abortStatement(error: unknown): SqlError {
+    this.fail();
+    this.#endStatement();
+    return toSqlError(error);
   }
 
-  #wait({ until }: Wait): Promise<void> {
-    const { locks } = this.database;
-    this.client.waiting?.();
-    return new Promise((resolve, reject) => {
-      const timers: ReturnType<typeof setTimeout>[] = [];
-      const finish = this.#interrupt = (reason?: SqlError) => {
-        timers.forEach((timer) => clearTimeout(timer));
-        this.#interrupt = undefined;
-        locks.dequeue(this.pid);
-        if (reason) reject(reason);
-        else resolve();
-      };
-      const after = (ms: number, action: () => void) =>
-        ms <= MAX_TIMER_MS && timers.push(setTimeout(action, Math.max(0, ms)));
-      after(this.#deadline - Date.now(), () => finish(canceled("statement timeout")));
-      if (typeof until === "number") return after(until, () => finish());
-      after(
-        milliseconds(this.setting("lock_timeout")) || Infinity,
-        () => finish(canceled("lock timeout", "55P03")),
-      );
-      const granted = () => {
-        this.transaction.holdForStatement([until]);
-        finish();
-      };
-      const checkDeadlock = () =>
-        locks.isDeadlocked(until) && finish(new SqlError("40P01", "deadlock detected"));
-      if (locks.isUpgradeDeadlock(until)) return checkDeadlock();
-      after(milliseconds(this.setting("deadlock_timeout")), checkDeadlock);
-      locks.enqueue(until, granted);
-    });
+  async #resume<T>(task: Task<T>, step: IteratorResult<Promise<void>, T>): Promise<T> {
+    try {
+      for (; !step.done; step = task.next()) await step.value;
+      await this.durability;
+    } catch (error) {
+      throw this.#abortStatement(error);
+    }
+    this.#endStatement();
+    return step.value;
   }
 }
 

@@ -1,5 +1,6 @@
 import { CATALOG_TREES } from "../catalog/catalog.ts";
 import { PUBLIC } from "../catalog/objects.ts";
+import { Statistics } from "../planner/statistics.ts";
 import type { Stages } from "../stages.ts";
 import type { Disk } from "../storage/disk.ts";
 import { LockManager } from "../storage/locks.ts";
@@ -50,6 +51,7 @@ export class Database {
   clock = 0;
   readonly locks = new LockManager();
   readonly serializable = new SerializableTransactions();
+  readonly statistics = new Statistics();
   readonly backends = new Map<number, Backend>();
 
   constructor(readonly cluster: Cluster, public config: DatabaseConfig) {

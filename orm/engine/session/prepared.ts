@@ -1,12 +1,14 @@
 import { analyzePlannable } from "../analyzer/modifications.ts";
 import { Analysis, type Parameters, Scope } from "../analyzer/scope.ts";
 import { CompiledQuery, type ResultField } from "../executor/query.ts";
+import type { QueryRun } from "../executor/query_run.ts";
 import type { Row } from "../executor/runtime.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Plannable } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import { type Type, unknown } from "../types/mod.ts";
 import type { Backend } from "./backend.ts";
+import type { Task } from "./wait.ts";
 
 /** The outcome of a statement. It has `fields` if it returns rows. */
 export interface Result {
@@ -14,7 +16,10 @@ export interface Result {
   count?: number;
   fields?: readonly ResultField[] | undefined;
   rows: readonly Row[];
-  copy?: { width: number; lines: string[] };
+  /** The source of the rows after `rows`, which `count` does not include. */
+  more?: QueryRun | undefined;
+  /** For COPY TO, how its rows are written. */
+  copy?: { width: number; header: string | undefined; line(row: Row): string };
 }
 
 export function compileQuery(scope: Scope, query: Plannable, counted = false): CompiledQuery {
@@ -82,30 +87,39 @@ export class Prepared {
       : this.#compiled!.fields;
   }
 
-  run(params: Row = []): Result {
-    const { statement } = this;
+  /** A query that only reads may stop after `maxRows`, and then its result has `more`. */
+  *execute(params: Row = [], maxRows = Infinity): Task<Result> {
+    const { statement, backend } = this;
     if (!statement) return { command: "", rows: [] };
-    if (statement.kind !== "plannable") {
-      this.#checkState();
-      return this.backend.stages.runUtility(this.#scope(), statement, params);
+    for (const point = backend.restartPoint();;) {
+      try {
+        if (statement.kind !== "plannable") {
+          this.#checkState();
+          return yield* backend.stages.runUtility(this.#scope(), statement, params);
+        }
+        const fields = this.describe(), compiled = this.#compiled!;
+        const run = compiled.open(params);
+        const rows = yield* run.fetch(compiled.isStreamable ? maxRows : Infinity);
+        return {
+          command: "table" in statement.query ? statement.query.kind.toUpperCase() : "SELECT",
+          count: rows.length,
+          fields,
+          rows: fields ? rows : [],
+          more: run.isDone ? undefined : run,
+        };
+      } catch (error) {
+        yield* backend.restart(point, error);
+      }
     }
-    const fields = this.describe();
-    const rows = this.#compiled!.run(params);
-    return {
-      command: "table" in statement.query ? statement.query.kind.toUpperCase() : "SELECT",
-      count: rows.length,
-      fields,
-      rows: fields ? rows : [],
-    };
   }
 
   /** Runs it within a function, where positions would refer to the wrong text. */
-  runNested(params: Row): Result {
+  *runNested(params: Row): Task<Result> {
     const kind = this.statement?.kind;
     if (kind === "transaction") throw unsupported("transaction control in a routine");
     if (kind === "copyFrom" || kind === "copyTo") throw unsupported("COPY in a routine");
     try {
-      return this.run(params);
+      return yield* this.execute(params);
     } catch (error) {
       if (error instanceof SqlError) error.fields.position = undefined;
       throw error;

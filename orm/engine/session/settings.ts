@@ -1,6 +1,7 @@
 import { BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
 import type { CatalogObject, Routine } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
+import { MEMORY_SETTINGS, PLANNER_SWITCHES } from "../planner/settings.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { SettingClause } from "../syntax/access_ast.ts";
 import { canonicalSetting } from "../types/mod.ts";
@@ -82,10 +83,8 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   default_transaction_isolation: ["read committed", isolation],
   default_transaction_read_only: ["off", flag],
   default_with_oids: ["off", fixed],
-  enable_hashagg: ["on", flag],
-  enable_seqscan: ["on", flag],
-  enable_hashjoin: ["on", flag],
-  enable_indexscan: ["on", flag],
+  ...Object.fromEntries(PLANNER_SWITCHES.map((name) => [`enable_${name}`, ["on", flag]])),
+  ...MEMORY_SETTINGS,
   extra_float_digits: ["1", (value) => /^(?:[0-3]|-\d|-1[0-5])$/.test(value) ? value : undefined],
   idle_in_transaction_session_timeout: ["0", duration],
   in_hot_standby: ["off"],
@@ -121,7 +120,6 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   // Plans and machinery that the engine lacks, and that can therefore only be off.
   enable_bitmapscan: ["off", fixed],
   enable_indexonlyscan: ["off", fixed],
-  enable_mergejoin: ["off", fixed],
   jit: ["off", fixed],
   max_parallel_workers_per_gather: ["0", fixed],
 }));

@@ -1,5 +1,6 @@
 import { BY_OID } from "../catalog/catalog.ts";
 import type { CatalogObject, Constraint, Table, Trigger } from "../catalog/objects.ts";
+import type { QueryRun } from "../executor/query_run.ts";
 import { SqlError } from "../sql_error.ts";
 import { find, type Tree } from "../storage/btree.ts";
 import {
@@ -13,6 +14,7 @@ import {
 import type { Footprint } from "../storage/serializable.ts";
 import {
   type Forest,
+  hasTuple,
   heapOf,
   Snapshot,
   type TreeHandle,
@@ -23,13 +25,13 @@ import {
 import type { Locking, RowLockMode } from "../syntax/ast.ts";
 import type { SettingChanges } from "../syntax/statement_ast.ts";
 import type { Backend } from "./backend.ts";
-import { Wait } from "./wait.ts";
+import { type Task, Wait } from "./wait.ts";
 
 /** A check or a trigger that is put off until the commit. */
 interface Deferred {
   source: Constraint | Trigger;
   table: number;
-  run(): void;
+  run(): Task<unknown>;
 }
 
 /** Returns a transaction to an earlier point. With `keepLocks`, its later locks last until the statement ends. */
@@ -38,10 +40,6 @@ export type Rollback = (keepLocks?: boolean) => void;
 /** The key of `deferrals` for SET CONSTRAINTS ALL. */
 export const ALL_CONSTRAINTS = 0;
 const NO_DEFERRALS: ReadonlyMap<number, boolean> = new Map();
-
-function has(heap: Tree<Tuple>, tuple: Tuple): boolean {
-  return find(heap, ({ position }) => position - tuple.position) !== undefined;
-}
 
 function concurrentUpdate(): SqlError {
   return new SqlError("40001", "could not serialize access due to concurrent update");
@@ -63,6 +61,8 @@ export class Transaction {
   channels: ReadonlySet<string>;
   footprint: Footprint | undefined;
   hasQueried = false;
+  /** The snapshot of the innermost query that is running. */
+  activeSnapshot: Snapshot | undefined;
   /** The modes that BEGIN gave it. */
   modes: SettingChanges = [];
   /** The snapshot of repeatable read and serializable. */
@@ -70,6 +70,8 @@ export class Transaction {
   readonly #locks: Lock[] = [];
   /** Locks that end with the statement unless it requests them again. */
   #provisional: Set<Lock> | undefined;
+  #openQueries: Set<QueryRun> | undefined;
+  #undoActions: (() => unknown)[] | undefined;
 
   constructor(readonly backend: Backend) {
     this.id = backend.database.next.transaction++;
@@ -107,16 +109,16 @@ export class Transaction {
   }
 
   isLatest(table: Table, tuple: Tuple): boolean {
-    return has(this.latest(heapOf(table.oid)), tuple);
+    return hasTuple(this.latest(heapOf(table.oid)), tuple);
   }
 
-  isCommitted(table: Table, tuple: Tuple): boolean {
-    return has(treeOf(this.backend.database.forest, heapOf(table.oid)), tuple);
+  isCommitted(table: Table, tuple: Tuple, forest = this.backend.database.forest): boolean {
+    return hasTuple(treeOf(forest, heapOf(table.oid)), tuple);
   }
 
   /** Fails for a row that was committed after the transaction's snapshot. */
   checkVisible(table: Table, tuple: Tuple): void {
-    if (this.#pinned && !has(this.visible(heapOf(table.oid)), tuple)) throw concurrentUpdate();
+    if (this.#pinned && !hasTuple(this.visible(heapOf(table.oid)), tuple)) throw concurrentUpdate();
   }
 
   checkSerializable(): void {
@@ -142,8 +144,14 @@ export class Transaction {
     return true;
   }
 
+  /** For code that cannot be suspended. */
   lock(resource: Resource, mode: LockMode): void {
     if (!this.tryLock(resource, mode)) throw new Wait({ pid: this.backend.pid, resource, mode });
+  }
+
+  *acquire(resource: Resource, mode: LockMode): Task {
+    const { scheduler, pid } = this.backend;
+    while (!this.tryLock(resource, mode)) yield* scheduler.acquire({ pid, resource, mode });
   }
 
   lockTable({ oid, name }: CatalogObject, mode: TableLockMode): void {
@@ -160,33 +168,43 @@ export class Transaction {
     }
   }
 
-  /** Returns `false` for a row that is skipped or that this transaction has replaced. */
-  lockRow(
+  /** Returns whether this version is still the latest, or `undefined` if the row is skipped. */
+  *lockRow(
     table: Table,
     tuple: Tuple,
     mode: RowLockMode,
     wait?: Locking["wait"],
     toleratesUpdate?: () => boolean,
-  ): boolean {
-    if (!wait) this.lock(tuple.rowId, ROW_LOCKS[mode]);
+  ): Task<boolean | undefined> {
+    if (!wait) yield* this.acquire(tuple.rowId, ROW_LOCKS[mode]);
     else if (!this.tryLock(tuple.rowId, ROW_LOCKS[mode])) {
-      if (wait === "skip locked") return false;
+      if (wait === "skip locked") return undefined;
       throw new SqlError("55P03", `could not obtain lock on row in relation "${table.name}"`);
     }
     const isLatest = this.isLatest(table, tuple);
     if (
-      this.#pinned && isLatest !== has(this.visible(heapOf(table.oid)), tuple) &&
+      this.#pinned && isLatest !== hasTuple(this.visible(heapOf(table.oid)), tuple) &&
       !toleratesUpdate?.()
     ) throw concurrentUpdate();
     return isLatest;
   }
 
-  /** Runs `work`, whose locks serve only to wait for others and end with the statement. */
-  probing<T>(work: () => T): T {
-    const count = this.#locks.length;
-    const result = work();
-    this.holdForStatement(this.#locks.splice(count));
-    return result;
+  get lockCount(): number {
+    return this.#locks.length;
+  }
+
+  /** Releases all locks but the first `count`. */
+  releaseLocks(count: number): void {
+    this.backend.database.locks.release(this.#locks.splice(count));
+  }
+
+  /** The unfinished queries, which end with the transaction. */
+  get openQueries(): Set<QueryRun> {
+    return this.#openQueries ??= new Set();
+  }
+
+  onRollback(undo: () => unknown): void {
+    (this.#undoActions ??= []).push(undo);
   }
 
   holdForStatement(locks: Lock[]): void {
@@ -205,11 +223,12 @@ export class Transaction {
   }
 
   /** Runs the deferred work that is now immediate, or with `all` all of it. */
-  runDeferred(all: boolean): void {
+  *runDeferred(all: boolean): Task {
+    if (this.deferred.length === 0) return;
     const isDue = ({ source }: Deferred) => all || !this.isDeferred(source);
     for (let due; (due = this.deferred.filter(isDue)).length > 0;) {
       this.deferred = this.deferred.filter((one) => !isDue(one));
-      for (const { source, run } of due) if (this.backend.catalog.find(source.oid)) run();
+      for (const { source, run } of due) if (this.backend.catalog.find(source.oid)) yield* run();
     }
   }
 
@@ -219,9 +238,11 @@ export class Transaction {
     const writes = this.writes.freeze();
     const lockCount = this.#locks.length,
       deferredCount = deferred.length,
+      undoCount = this.#undoActions?.length ?? 0,
       notificationCount = this.notifications.length;
     return (keepLocks) => {
       this.writes.restore(writes);
+      this.#undoActions?.splice(undoCount).forEach((undo) => undo());
       Object.assign(this, { deferrals, channels, deferred: deferred.slice(0, deferredCount) });
       this.notifications.length = notificationCount;
       settings.state = state;
@@ -235,6 +256,8 @@ export class Transaction {
   publish(): void {
     const { backend, backend: { database } } = this;
     const writes = this.writes.freeze();
+    const growth = backend.uncommittedBytes;
+    if (growth > 0) backend.memory.checkDatabase(growth);
     if (this.footprint) database.serializable.commit(this.footprint, writes);
     database.disk?.write(backend, writes);
     if (writes.size > 0) database.forest = new Snapshot(database.forest, writes).merged();
@@ -254,6 +277,7 @@ export class Transaction {
 
   end(): void {
     const { locks, serializable } = this.backend.database;
+    this.#openQueries?.forEach((run) => run.close());
     this.endStatement();
     locks.release(this.#locks.splice(0));
     if (this.footprint) serializable.end(this.footprint);

@@ -44,11 +44,15 @@ function createNode<T>(items: T[], children: Node<T>[] | undefined, batch: numbe
   };
 }
 
-function split<T>(parent: Node<T>, index: number): void {
+function split<T>(parent: Node<T>, index: number, added: T | undefined): void {
   const right = parent.children![index]!;
+  // Appending leaves full nodes behind.
+  const count = right.items.at(-1) === added && index === parent.items.length - 1
+    ? MAX_ITEMS
+    : MAX_ITEMS / 2;
   const left = createNode(
-    right.items.splice(0, MAX_ITEMS / 2),
-    right.children?.splice(0, MAX_ITEMS / 2),
+    right.items.splice(0, count),
+    right.children?.splice(0, count),
     right.batch,
   );
   right.size -= left.size;
@@ -75,7 +79,7 @@ function updateNode<T>(old: Node<T>, probe: Probe<T>, item: T | undefined, batch
   const child = children[index] = updateNode(children[index]!, probe, item, batch);
   node.size += child.size;
   items[index] = child.items.at(-1)!;
-  if (child.items.length > MAX_ITEMS) split(node, index);
+  if (child.items.length > MAX_ITEMS) split(node, index, item);
   // As in PostgreSQL, a node is removed when it is empty and never merged.
   if (child.size === 0) {
     items.splice(index, 1);
@@ -95,7 +99,7 @@ export function update<T>(
   if (root.size === 0) return undefined;
   if (root.items.length <= MAX_ITEMS) return root.children?.length === 1 ? root.children[0] : root;
   const parent = createNode([root.items.at(-1)!], [root], batch);
-  split(parent, 0);
+  split(parent, 0, item);
   return parent;
 }
 
@@ -106,38 +110,73 @@ export function find<T>(tree: Tree<T>, probe: Probe<T>): T | undefined {
   return item !== undefined && probe(item) === 0 ? item : undefined;
 }
 
-/** Returns a function that gives the next item of the probe's range, or of the whole tree. */
-export function scan<T>(tree: Tree<T>, probe?: Probe<T>, backward = false): () => T | undefined {
-  const step = backward ? -1 : 1;
-  const first = ({ items, children }: Node<T>) => {
-    if (!probe) return backward ? items.length - 1 : 0;
-    if (!backward) return search(items, probe);
-    const after = search(items, probe, Number.MIN_VALUE);
-    return children && after < items.length ? after : after - 1;
-  };
-  const path: [Tree<T>, number][] = [[undefined, 0]];
-  let node = tree;
-  let index = node ? first(node) : 0;
-  return () => {
-    while (node) {
-      if (index < 0 || index >= node.items.length) [node, index] = path.pop()!;
-      else if (node.children) {
-        path.push([node, index + step]);
-        node = node.children[index]!;
-        index = first(node);
-      } else {
-        const item = node.items[index]!;
-        index += step;
-        if (!probe || probe(item) === 0) return item;
-        node = undefined;
-      }
+/** The item that has `rank` items before it. */
+export function itemAt<T>(tree: Tree<T>, rank: number): T {
+  for (const child of tree!.children ?? []) {
+    if (rank < child.size) return itemAt(child, rank);
+    rank -= child.size;
+  }
+  return tree!.items[rank]!;
+}
+
+/** The items of `tree` that `other`, another version of it, lacks. Shared nodes are skipped. */
+export function difference<T>(tree: Tree<T>, other: Tree<T>, compare: (a: T, b: T) => number): T[] {
+  if (!tree) return [];
+  const at = (sought: T) => (item: T) => compare(item, sought);
+  const probe = at(tree.items[0]!);
+  for (let node = other; node; node = node.children?.[search(node.items, probe)]) {
+    if (node === tree) return [];
+  }
+  return tree.children?.flatMap((child) => difference(child, other, compare)) ??
+    tree.items.filter((item) => find(other, at(item)) !== item);
+}
+
+interface Place<T> {
+  readonly node: Node<T>;
+  index: number;
+  readonly parent: Place<T> | undefined;
+}
+
+/** Steps through the probe's range, or the whole tree. */
+export class Cursor<T> {
+  readonly #probe: Probe<T> | undefined;
+  readonly #step: number;
+  #place: Place<T> | undefined;
+
+  constructor(tree: Tree<T>, probe?: Probe<T>, backward = false) {
+    this.#probe = probe;
+    this.#step = backward ? -1 : 1;
+    this.#place = tree && { node: tree, index: this.#first(tree), parent: undefined };
+  }
+
+  next(): T | undefined {
+    for (let place; (place = this.#place);) {
+      const { node: { items, children }, index } = place;
+      place.index += this.#step;
+      if (index < 0 || index >= items.length) this.#place = place.parent;
+      else if (children) {
+        this.#place = {
+          node: children[index]!,
+          index: this.#first(children[index]!),
+          parent: place,
+        };
+      } else if (!this.#probe || this.#probe(items[index]!) === 0) return items[index];
+      else this.#place = undefined;
     }
-  };
+  }
+
+  #first({ items, children }: Node<T>): number {
+    if (this.#step > 0) return this.#probe ? search(items, this.#probe) : 0;
+    const after = this.#probe ? search(items, this.#probe, Number.MIN_VALUE) : items.length;
+    return children && after < items.length ? after : after - 1;
+  }
 }
 
 /** The items of the probe's range, or of the whole tree. */
 export function collect<T>(tree: Tree<T>, probe?: Probe<T>): T[] {
   const items = [];
-  for (let next = scan(tree, probe), item; (item = next()) !== undefined;) items.push(item);
+  for (let cursor = new Cursor(tree, probe), item; (item = cursor.next()) !== undefined;) {
+    items.push(item);
+  }
   return items;
 }

@@ -1,6 +1,6 @@
 import { assertEquals } from "@std/assert";
 import { randomIntegers } from "../_test_helpers.ts";
-import { collect, newBatch, scan, type Tree, update } from "./btree.ts";
+import { collect, Cursor, newBatch, type Tree, update } from "./btree.ts";
 
 Deno.test("every version of a B-tree keeps matching a sorted set (seed 7)", () => {
   const random = randomIntegers(7);
@@ -23,7 +23,8 @@ Deno.test("every version of a B-tree keeps matching a sorted set (seed 7)", () =
       items.join(),
       range,
     ]);
-    assertEquals(Array.from({ length: range.length + 1 }, scan(tree, probe, true)), [
+    const backward = new Cursor(tree, probe, true);
+    assertEquals(Array.from({ length: range.length + 1 }, () => backward.next()), [
       ...range.reverse(),
       undefined,
     ]);

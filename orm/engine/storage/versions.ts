@@ -2,7 +2,8 @@
 // pointer and the garbage collector frees old versions. A transaction logs its changes for each tree,
 // and sees a tree as that log applied to a committed version of it.
 import type { Value } from "../types/mod.ts";
-import { find, newBatch, type Tree, update } from "./btree.ts";
+import { difference, find, newBatch, type Tree, update } from "./btree.ts";
+import { rowBytes } from "./sizes.ts";
 
 /** One version of a row. */
 export interface Tuple {
@@ -22,13 +23,35 @@ export interface IndexEntry {
 export interface TreeHandle<T> {
   readonly id: number;
   compare(a: T, b: T): number;
+  /** The memory of an item. Only tables and indexes count. */
+  sizeOf?(item: T): number;
+}
+
+const TUPLE_BYTES = 56;
+/** The entry of a forest that has the size of all its trees. */
+const TOTAL = -(2 ** 29);
+/** A longer log is not applied again to a new base; the base's changes are applied to the result. */
+const MAX_REPLAYED_CHANGES = 256;
+
+const byPosition = (a: Tuple, b: Tuple) => a.position - b.position;
+const tupleBytes = ({ values }: Tuple) => TUPLE_BYTES + rowBytes(values);
+
+export function hasTuple(heap: Tree<Tuple>, tuple: Tuple): boolean {
+  return find(heap, (other) => byPosition(other, tuple)) !== undefined;
 }
 
 export function heapOf(oid: number): TreeHandle<Tuple> {
-  return { id: oid, compare: (a, b) => a.position - b.position };
+  return { id: oid, compare: byPosition, sizeOf: tupleBytes };
 }
 
-export type Forest = Tree<{ readonly id: number; readonly tree: Tree<unknown> }>;
+export type Forest = Tree<
+  { readonly id: number; readonly tree: Tree<unknown>; readonly bytes: number }
+>;
+
+/** The estimated memory of a tree, or of all. */
+export function bytesOfForest(forest: Forest, id = TOTAL): number {
+  return find(forest, (entry) => entry.id - id)?.bytes ?? 0;
+}
 
 export function treeOf<T>(forest: Forest, { id }: TreeHandle<T>): Tree<T> {
   return find(forest, (entry) => entry.id - id)?.tree as Tree<T>;
@@ -46,6 +69,9 @@ export interface TreeLog {
   /** Whether the changes start from an empty tree. */
   readonly cleared: boolean;
   last: Change | undefined;
+  length: number;
+  /** The size of the added items less that of the removed ones. */
+  bytes: number;
   /** Earlier results for at most two bases: the snapshot and the latest commit. */
   applied: readonly { base: Tree<unknown>; last: Change | undefined; tree: Tree<unknown> }[];
   /** The write set that may still append to this log. */
@@ -65,12 +91,18 @@ function apply(log: TreeLog, forest: Forest): Tree<unknown> {
   const base = log.cleared ? undefined : treeOf(forest, log.handle);
   const known = log.applied.find((one) => one.base === base);
   if (known && known.last === log.last) return known.tree;
-  let tree = known ? known.tree : base;
+  const { compare, sizeOf } = log.handle;
+  // Locks keep other transactions away from the rows and index entries that the log touches.
+  const start = known ?? (sizeOf && log.length > MAX_REPLAYED_CHANGES ? log.applied[0] : undefined);
+  let tree = start ? start.tree : base;
   const batch = newBatch();
-  const { compare } = log.handle;
-  for (const { item, removed } of changesOf(log, known?.last)) {
+  const change = (item: unknown, removed: boolean) =>
     tree = update(tree, (other) => compare(other, item), removed ? undefined : item, batch);
+  if (start && !known) {
+    for (const item of difference(start.base, base, compare)) change(item, true);
+    for (const item of difference(base, start.base, compare)) change(item, false);
   }
+  for (const { item, removed } of changesOf(log, start?.last)) change(item, removed);
   const result = { base, last: log.last, tree };
   const other = log.applied.find((one) => one !== known);
   log.applied = other ? [result, other] : [result];
@@ -92,9 +124,20 @@ export class Snapshot {
     const batch = newBatch();
     for (const [id, log] of this.writes) {
       const tree = apply(log, this.forest);
-      forest = update(forest, (entry) => entry.id - id, tree && { id, tree }, batch);
+      const bytes = log.bytes + (log.cleared ? 0 : bytesOfForest(forest, id));
+      forest = update(forest, (entry) => entry.id - id, tree && { id, tree, bytes }, batch);
     }
-    return forest;
+    const total = { id: TOTAL, tree: undefined, bytes: bytesOfForest(forest) + this.growthBytes };
+    return update(forest, (entry) => entry.id - TOTAL, total, batch);
+  }
+
+  /** How much larger the changes make the forest. */
+  get growthBytes(): number {
+    let growth = 0;
+    for (const { bytes, cleared, handle } of this.writes.values()) {
+      growth += bytes - (cleared ? bytesOfForest(this.forest, handle.id) : 0);
+    }
+    return growth;
   }
 }
 
@@ -140,6 +183,8 @@ export class Writes {
       handle,
       cleared,
       last: from?.last,
+      length: from?.length ?? 0,
+      bytes: from?.bytes ?? 0,
       applied: from?.applied ?? [],
       generation: this.#generation,
     };
@@ -151,6 +196,8 @@ export class Writes {
     let log = this.current.get(handle.id);
     if (log?.generation !== this.#generation) log = this.#start(handle, log?.cleared ?? false, log);
     log.handle = handle;
+    log.length++;
+    log.bytes += (removed ? -1 : 1) * (handle.sizeOf?.(item) ?? 0);
     log.last = { previous: log.last, item, removed };
   }
 }

@@ -6,7 +6,7 @@ import { notify } from "../commands/utility.ts";
 import { type Library, NULLABLE, STABLE, VOLATILE } from "../functions/library.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Sequences } from "../session/sequences.ts";
-import { Wait } from "../session/wait.ts";
+import { pausing, type Task } from "../session/wait.ts";
 import { type LockMode, TABLE_LOCKS } from "../storage/locks.ts";
 import { SqlArray } from "../types/mod.ts";
 import { definer } from "./catalog_functions.ts";
@@ -24,14 +24,11 @@ function lockForSession(
   backend: Backend,
   resource: string,
   mode: LockMode,
-  wait: boolean,
 ): boolean {
   return backend.replayLog.once(`lock ${mode.bit} ${resource}`, () => {
-    const request = { pid: backend.pid, resource, mode };
-    const lock = { ...request, outlivesTransaction: true };
+    const lock = { pid: backend.pid, resource, mode, outlivesTransaction: true };
     const isAcquired = backend.database.locks.tryAcquire(lock);
     if (isAcquired) backend.advisoryLocks.push(lock);
-    else if (wait) throw new Wait(request);
     return isAcquired;
   });
 }
@@ -51,35 +48,31 @@ function unlock(backend: Backend, resource: string, mode: LockMode): boolean {
   });
 }
 
+function addAdvisoryVariant(library: Library, suffix: string, mode: LockMode): void {
+  const add = (name: string, run: typeof unlock) =>
+    definer(library, VOLATILE)(
+      `${name}${suffix} -> bool`,
+      (backend, ...args) => run(backend, advisoryResource(args), mode),
+    );
+  const acquire = ({ transaction }: Backend, args: number[]) =>
+    transaction.acquire(advisoryResource(args), mode);
+  add("pg_try_advisory_lock", lockForSession);
+  add("pg_advisory_unlock", unlock);
+  add("pg_try_advisory_xact_lock", ({ transaction }, ...lock) => transaction.tryLock(...lock));
+  defineWaiting(library, `pg_advisory_xact_lock${suffix}`, acquire);
+  defineWaiting(library, `pg_advisory_lock${suffix}`, function* (backend, args) {
+    const { lockCount } = backend.transaction;
+    yield* acquire(backend, args);
+    lockForSession(backend, advisoryResource(args), mode);
+    backend.transaction.releaseLocks(lockCount);
+  });
+}
+
 function addAdvisoryLocks(library: Library): void {
-  const add = (
-    name: string,
-    result: string,
-    run: (backend: Backend, resource: string, mode: LockMode) => boolean | void,
-  ) => {
-    for (
-      const [suffix, mode] of Object.entries({
-        "": TABLE_LOCKS.exclusive,
-        _shared: TABLE_LOCKS.share,
-      })
-    ) {
-      for (const keys of ["int8", "int4, int4"]) {
-        definer(library, VOLATILE)(
-          `${name}${suffix}(${keys}) -> ${result}`,
-          (backend, ...args) => run(backend, advisoryResource(args), mode) ?? VOID,
-        );
-      }
-    }
-  };
-  add("pg_advisory_lock", "void", (...args) => void lockForSession(...args, true));
-  add("pg_try_advisory_lock", "bool", (...args) => lockForSession(...args, false));
-  add("pg_advisory_unlock", "bool", unlock);
-  add("pg_advisory_xact_lock", "void", ({ transaction }, ...lock) => transaction.lock(...lock));
-  add(
-    "pg_try_advisory_xact_lock",
-    "bool",
-    ({ transaction }, ...lock) => transaction.tryLock(...lock),
-  );
+  for (const keys of ["(int8)", "(int4, int4)"]) {
+    addAdvisoryVariant(library, keys, TABLE_LOCKS.exclusive);
+    addAdvisoryVariant(library, `_shared${keys}`, TABLE_LOCKS.share);
+  }
   definer(library, VOLATILE)(
     "pg_advisory_unlock_all() -> void",
     ({ database, advisoryLocks, replayLog }) => {
@@ -89,11 +82,26 @@ function addAdvisoryLocks(library: Library): void {
   );
 }
 
-function sleep({ replayLog }: Backend, seconds: number): string {
-  const remainingMs = replayLog.once(sleep, () => performance.now() + seconds * 1000) -
-    performance.now();
-  if (remainingMs > 0) throw new Wait(Math.ceil(remainingMs));
-  return VOID;
+/** Defines a function without a result that may wait. */
+function defineWaiting(
+  library: Library,
+  call: string,
+  run: (backend: Backend, args: number[]) => Task,
+): void {
+  library.generic(
+    `${call} -> void`,
+    ({ context }) =>
+      pausing(context as Backend, function* (...args) {
+        yield* run(context as Backend, args);
+        return VOID;
+      }),
+    VOLATILE,
+  );
+}
+
+function* sleep({ replayLog, scheduler }: Backend, [seconds]: number[]): Task {
+  const end = replayLog.once(sleep, () => performance.now() + seconds! * 1000);
+  while (performance.now() < end) yield* scheduler.sleep(Math.ceil(end - performance.now()));
 }
 
 /** The signal arrives after the calling statement, which may be its target. */
@@ -169,7 +177,7 @@ export function addSessionFunctions(library: Library): void {
     ({ context }) => () => (context as Backend).channels,
     STABLE,
   );
-  volatile("pg_sleep(float8) -> void", sleep);
+  defineWaiting(library, "pg_sleep(float8)", sleep);
   volatile("pg_cancel_backend(int4) -> bool", signaller("cancel"));
   volatile("pg_terminate_backend(int4) -> bool", signaller("close"));
   volatile(

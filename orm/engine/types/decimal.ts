@@ -20,7 +20,14 @@ export function inexactScale(exponent: number, ...inputs: Decimal[]): number {
 
 /** A finite decimal number, `units / 10 ** scale`. The scale is never negative. */
 export class Decimal {
-  constructor(readonly units: exact.Exact, readonly scale: number = 0) {}
+  // Ordinary fields would first be set to `undefined`, which makes every arithmetic step slower.
+  declare readonly units: exact.Exact;
+  declare readonly scale: number;
+
+  constructor(units: exact.Exact, scale = 0) {
+    this.units = units;
+    this.scale = scale;
+  }
 
   /** Reads decimal or scientific notation. */
   static parse(text: string): Decimal | undefined {

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { turnIfDue } from "../../../parser/event_loop.ts";
 import { rootScope } from "../analyzer/stored.ts";
 import { copyTarget } from "../commands/copy.ts";
+import { BATCH_ROWS } from "../executor/query_run.ts";
 import type { Row } from "../executor/runtime.ts";
 import { Backend, toSqlError } from "../session/backend.ts";
 import type { Database } from "../session/database.ts";
@@ -14,6 +15,7 @@ import {
   storePrepared,
 } from "../session/prepared.ts";
 import { displayName, type SettingsState } from "../session/settings.ts";
+import type { Task } from "../session/wait.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { decodeText } from "../syntax/lexer.ts";
 import { parseStatements } from "../syntax/statements.ts";
@@ -44,6 +46,7 @@ interface Portal {
   prepared: Prepared;
   params: Row;
   binary: boolean[];
+  /** How many of the result's `rows` have been sent. */
   sent: number;
   result?: Result;
 }
@@ -110,11 +113,12 @@ export class Connection {
       case "E":
         return this.#execute(this.#portal(message.string()), message.int32());
       case "S":
-        return backend.run(() => backend.autocommit());
+        return backend.execute(backend.finish());
       case "H":
         return channel.drain();
       case "C":
-        (message.character() === "S" ? backend.prepared : this.#portals).delete(message.string());
+        if (message.character() === "S") backend.prepared.delete(message.string());
+        else this.#closePortal(message.string());
         return channel.send("3");
       default:
         throw unsupported("the function call protocol");
@@ -181,9 +185,7 @@ export class Connection {
         binary: [],
         sent: 0,
       };
-      portal.result = await this.#run(portal, statement === statements.at(-1));
-      if (portal.result.fields) sendDescription(channel, portal.result.fields);
-      await this.#execute(portal, 0);
+      await this.#execute(portal, 0, { commits: statement === statements.at(-1) });
     }
   }
 
@@ -226,6 +228,7 @@ export class Connection {
         );
       }
       const flags = binaryFlags(inputCodes, types.length);
+      this.#closePortal(portal);
       this.#portals.set(portal, {
         prepared,
         binary,
@@ -234,6 +237,11 @@ export class Connection {
       });
     });
     this.channel.send("2");
+  }
+
+  #closePortal(name: string): void {
+    this.#portals.get(name)?.result?.more?.close();
+    this.#portals.delete(name);
   }
 
   #portal(name: string): Portal {
@@ -255,41 +263,66 @@ export class Connection {
     sendDescription(this.channel, fields, portal?.binary);
   }
 
-  async #run({ prepared, params }: Portal, commit: boolean): Promise<Result> {
-    const { backend } = this;
-    const { statement } = prepared;
-    if (statement?.kind === "copyFrom" && statement.file === undefined) {
-      prepared.describe();
+  /** `simple` is given in the simple protocol, which describes the rows and may commit. */
+  async #execute(portal: Portal, maxRows: number, simple?: { commits: boolean }): Promise<void> {
+    const { backend, channel } = this;
+    const { statement } = portal.prepared;
+    if (!statement) return channel.send("I");
+    if (statement.kind === "copyFrom" && statement.file === undefined && !portal.result) {
+      portal.prepared.describe();
       this.#startCopy(
         "G",
         await backend.run(() => copyTarget(rootScope(backend), statement).columns.length),
       );
-      params = [await this.#receiveCopy()];
+      portal.params = [await this.#receiveCopy()];
     }
-
-    return await backend.run(() => {
-      const result = prepared.run(params);
-      if (commit) backend.autocommit();
-      return result;
-    });
-  }
-
-  async #execute(portal: Portal, maxRows: number): Promise<void> {
-    const { backend, channel } = this;
-    if (!portal.prepared.statement) return channel.send("I");
-    const { command, count, fields, rows, copy } = portal.result ??= await this.#run(portal, false);
-    const start = portal.sent;
-    const end = maxRows > 0 ? start + maxRows : Infinity;
-    while (portal.sent < Math.min(end, rows.length)) {
-      sendRow(channel, backend, fields!, portal.binary, rows[portal.sent++]!);
-      if (channel.out.length > BUFFER_BYTES) await channel.drain();
-    }
-    if (portal.sent === end) return channel.send("s");
-    if (copy) await this.#sendCopy(copy.width, copy.lines);
+    const limit = maxRows > 0 && statement.kind !== "copyTo" ? maxRows : Infinity;
+    const sent = await backend.execute(this.#run(portal, limit, simple));
+    if (sent === limit) return channel.send("s");
+    const { command, count, fields, copy } = portal.result!;
     const tag = count === undefined
       ? command
-      : `${command}${command === "INSERT" ? " 0" : ""} ${count - start}`;
+      : `${command}${command === "INSERT" ? " 0" : ""} ${fields || copy ? sent : count}`;
     channel.send("C", (out) => out.cstring(tag));
+  }
+
+  /** Returns the number of rows sent. */
+  *#run(portal: Portal, limit: number, simple?: { commits: boolean }): Task<number> {
+    const { backend, channel } = this;
+    const { fields, copy } = portal.result ??= yield* portal.prepared.execute(
+      portal.params,
+      Math.min(limit, BATCH_ROWS),
+    );
+    if (simple && fields) sendDescription(channel, fields);
+    if (copy) this.#startCopy("H", copy.width);
+    if (copy?.header) channel.send("d", (out) => out.text(copy.header!));
+    const sent = yield* this.#sendRows(portal, limit);
+    if (copy) channel.send("c");
+    if (simple?.commits) yield* backend.finish();
+    return sent;
+  }
+
+  /** Rows are computed no faster than the client reads them. */
+  *#sendRows(portal: Portal, limit: number): Task<number> {
+    const { backend, channel } = this;
+    const result = portal.result!, { fields, copy, more } = result;
+    let sent = 0;
+    for (; sent < limit; sent++) {
+      if (more && portal.sent === result.rows.length) {
+        result.rows = yield* more.fetch(Math.min(limit - sent, BATCH_ROWS));
+        portal.sent = 0;
+      }
+      if (portal.sent === 0 && result.rows.length > 0 && backend.durability) {
+        yield* backend.wait(backend.durability);
+      }
+      backend.deliverNotices();
+      if (portal.sent === result.rows.length) break;
+      const row = result.rows[portal.sent++]!;
+      if (copy) channel.send("d", (out) => out.text(copy.line(row)));
+      else sendRow(channel, backend, fields!, portal.binary, row);
+      if (channel.out.length > BUFFER_BYTES) yield* backend.wait(channel.drain());
+    }
+    return sent;
   }
 
   #startCopy(type: "G" | "H", width: number): void {
@@ -298,16 +331,6 @@ export class Connection {
       out.int16(width);
       out.raw(new Uint8Array(2 * width));
     });
-  }
-
-  async #sendCopy(width: number, lines: string[]): Promise<void> {
-    const { channel } = this;
-    this.#startCopy("H", width);
-    for (const line of lines) {
-      channel.send("d", (out) => out.text(line));
-      if (channel.out.length > BUFFER_BYTES) await channel.drain();
-    }
-    channel.send("c");
   }
 
   async #receiveCopy(): Promise<string> {

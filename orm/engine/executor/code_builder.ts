@@ -1,0 +1,134 @@
+// Plans and expressions become JavaScript generator functions, in which a slot is a local variable.
+// The source consists of this folder's templates and generated names only: every value and name from
+// SQL reaches it as a reference to a constant.
+import { memoize } from "../types/memoize.ts";
+
+/** A piece of JavaScript source. */
+export type Code = string;
+
+/** A generated function. It takes the execution `x`, then the slots that it reads and does not fill. */
+export interface Subroutine {
+  name: Code;
+  inputs: number[];
+}
+
+class Frame {
+  readonly read = new Set<number>();
+  readonly filled = new Set<number>();
+  readonly locals: Code[] = [];
+  readonly temporaries: Code[] = [];
+  temporariesInUse = 0;
+}
+
+const MAX_CACHED_SOURCE_LENGTH = 20_000;
+
+const evaluate = (source: Code) => new Function("k", source);
+/** Statements that differ only in tables and constants have the same source. */
+const evaluateCached = memoize(evaluate);
+
+/** Collects the functions and constants of one statement. */
+export class CodeBuilder {
+  readonly #constants: unknown[] = [];
+  readonly #names = new Map<unknown, Code>();
+  readonly #functions: Code[] = [];
+  #frame = new Frame();
+  #labels = 0;
+
+  /** A template in which strings and numbers are code, and anything else is passed as a constant. */
+  js(parts: TemplateStringsArray, ...values: unknown[]): Code {
+    let code = parts[0]!;
+    for (let i = 0; i < values.length; i++) {
+      const value = values[i];
+      const isCode = typeof value === "string" || typeof value === "number";
+      code += (isCode ? value : this.constant(value)) + parts[i + 1]!;
+    }
+    return code;
+  }
+
+  constant(value: unknown): Code {
+    if (value === null || value === undefined || typeof value === "boolean") return `${value}`;
+    const name = this.#names.get(value) ?? `k${this.#constants.push(value) - 1}`;
+    if (value instanceof Object) this.#names.set(value, name);
+    return name;
+  }
+
+  local(): Code {
+    const { locals } = this.#frame;
+    return locals[locals.length] = `v${locals.length}`;
+  }
+
+  label(): Code {
+    return `l${this.#labels++}`;
+  }
+
+  /** A variable that is reserved until the enclosing `withTemporaries()` returns. */
+  temporary(): Code {
+    return this.#frame.temporaries[this.#frame.temporariesInUse++] ??= this.local();
+  }
+
+  withTemporaries(build: () => Code): Code {
+    const { temporariesInUse } = this.#frame;
+    const code = build();
+    this.#frame.temporariesInUse = temporariesInUse;
+    return code;
+  }
+
+  read(slot: number): Code {
+    this.#frame.read.add(slot);
+    return `s${slot}`;
+  }
+
+  /** The variable of a slot, to be assigned. */
+  fill(slot: number): Code {
+    this.#frame.filled.add(slot);
+    return `s${slot}`;
+  }
+
+  /** Whether the current function reads the slot so far. Consumers are compiled before producers. */
+  isRead(slot: number): boolean {
+    return this.#frame.read.has(slot);
+  }
+
+  /** Assigns to those of the slots that are read. */
+  assign(slots: readonly number[], value: (index: number) => Code): Code {
+    let code = "";
+    for (let i = 0; i < slots.length; i++) {
+      if (this.isRead(slots[i]!)) code += `${this.fill(slots[i]!)} = ${value(i)};`;
+    }
+    return code;
+  }
+
+  /** Fills slots from a row, starting at its value `from`. */
+  load(slots: readonly number[], row: Code, from = 0): Code {
+    return this.assign(slots, (i) => `${row}[${from + i}]`);
+  }
+
+  subroutine(build: () => Code, keyword = "function*"): Subroutine {
+    const outer = this.#frame;
+    const { read, filled, locals } = this.#frame = new Frame();
+    const body = build();
+    this.#frame = outer;
+    const name = `f${this.#functions.length}`;
+    const inputs = [...read].filter((slot) => !filled.has(slot));
+    for (const slot of filled) locals.push(`s${slot}`);
+    // The parentheses make V8 compile it at once instead of parsing it twice.
+    this.#functions.push(`const ${name} = (${keyword} (x, ${inputs.map((slot) => `s${slot}`)}) {
+      ${locals.length > 0 ? `var ${locals};` : ""} ${body}
+    });`);
+    return { name, inputs };
+  }
+
+  call({ name, inputs }: Subroutine): Code {
+    return `${name}(x, ${inputs.map((slot) => this.read(slot))})`;
+  }
+
+  /** Evaluates the source, and returns one of its functions. */
+  link<T>({ name, inputs }: Subroutine): T {
+    if (inputs.length > 0) throw new Error(`No plan node fills the slots ${inputs}`);
+    const constants = this.#constants.map((_, i) => `const k${i} = k[${i}];`).join("");
+    const source = `"use strict"; ${constants} ${this.#functions.join("\n")} return ${name};`;
+    return (source.length > MAX_CACHED_SOURCE_LENGTH ? evaluate : evaluateCached)(source)(
+      this.#constants,
+    );
+  }
+}

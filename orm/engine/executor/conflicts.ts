@@ -1,0 +1,55 @@
+// ON CONFLICT.
+import { descendsFrom } from "../catalog/inheritance.ts";
+import type { Plan } from "../planner/plan.ts";
+import type { Task } from "../session/wait.ts";
+import { SqlError } from "../sql_error.ts";
+import { hasTuple, heapOf, type Tuple } from "../storage/versions.ts";
+import type { Of } from "../syntax/ast.ts";
+import type { Execution } from "./execution.ts";
+import { type RowWriter, seenThrough } from "./hierarchy_writer.ts";
+import type { Row } from "./runtime.ts";
+import type { TableWriter } from "./table_writer.ts";
+
+/** The row that has one of the keys of `row`. If there is none, the keys stay locked for the insert. */
+function* findRival(
+  { backend: { catalog, transaction }, indexes }: TableWriter,
+  arbiters: number[] | undefined,
+  row: Row,
+): Task<Tuple | undefined> {
+  const { lockCount } = transaction;
+  for (const index of indexes) {
+    const key = (!arbiters || descendsFrom(catalog, index.id, arbiters)) && index.keyOf(row);
+    if (!key || !index.mustBeUnique(key)) continue;
+    yield* index.lockKey(key);
+    const [rival] = index.lookUp(key);
+    if (!rival) continue;
+    transaction.releaseLocks(lockCount);
+    return rival;
+  }
+}
+
+/** The row that a new one conflicts with, locked if it is to be updated. */
+export function* findConflict(
+  { backend, backend: { transaction }, snapshot }: Execution,
+  plan: Of<Plan, "modify">,
+  writer: RowWriter,
+  row: Row,
+): Task<Tuple | undefined> {
+  const [destination, stored] = writer.destination(row);
+  const { table } = destination;
+  for (let tuple; (tuple = yield* findRival(destination, plan.conflict!.arbiters, stored));) {
+    transaction.checkVisible(table, tuple);
+    if (!plan.conflict!.update) return tuple;
+    if (
+      !transaction.isCommitted(table, tuple) && !hasTuple(snapshot.tree(heapOf(table.oid)), tuple)
+    ) {
+      throw new SqlError("21000", "ON CONFLICT DO UPDATE command cannot affect row a second time", {
+        hint:
+          "Ensure that no rows proposed for insertion within the same command have duplicate constrained values.",
+      });
+    }
+    if (yield* transaction.lockRow(table, tuple, "no key update")) {
+      return seenThrough(backend, plan.table, { table, tuple });
+    }
+  }
+}

@@ -1,0 +1,37 @@
+import type { Backend } from "../session/backend.ts";
+import type { Snapshot } from "../storage/versions.ts";
+import { Effects } from "./effects.ts";
+import type { Row } from "./runtime.ts";
+import { Workspace } from "./workspace.ts";
+
+/** The state of one run of a plan; `x` in generated code. */
+export class Execution {
+  /** Results that are reused, such as hash tables, each followed by the values it was computed for. */
+  readonly memos: unknown[] = [];
+  queued: Effects | undefined;
+  #workspaces: Map<object, Workspace> | undefined;
+  #cleanups: (() => unknown)[] | undefined;
+
+  constructor(readonly backend: Backend, readonly params: Row, readonly snapshot: Snapshot) {}
+
+  get effects(): Effects {
+    return this.queued ??= new Effects(this.backend);
+  }
+
+  /** The empty workspace of a node. What the node kept when it was last opened is freed. */
+  workspace(usage: Workspace["usage"]): Workspace {
+    const all = this.#workspaces ??= new Map<object, Workspace>();
+    if (!all.has(usage)) all.set(usage, new Workspace(this.backend, usage));
+    return all.get(usage)!.clear();
+  }
+
+  onClose(cleanup: () => unknown): void {
+    (this.#cleanups ??= []).push(cleanup);
+  }
+
+  close(): void {
+    if (this.memos.length > 0) this.memos.length = 0;
+    this.#workspaces?.forEach((workspace) => workspace.clear());
+    this.#cleanups?.splice(0).forEach((cleanup) => cleanup());
+  }
+}

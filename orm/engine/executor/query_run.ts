@@ -1,0 +1,77 @@
+import type { Analysis } from "../analyzer/scope.ts";
+import type { Task } from "../session/wait.ts";
+import { SqlError } from "../sql_error.ts";
+import { rowBytes } from "../storage/sizes.ts";
+import { Execution } from "./execution.ts";
+import { isRow, type Row, type RowStream } from "./runtime.ts";
+
+/** How many rows a reader that streams fetches at a time. */
+export const BATCH_ROWS = 1000;
+/** A limited fetch also stops at this size. */
+const MAX_FETCH_BYTES = 1024 * 1024;
+
+/** A query that has its locks and its snapshot, and computes its rows as they are fetched. */
+export class QueryRun {
+  isDone = false;
+  readonly #analysis: Analysis;
+  readonly #execution: Execution;
+  #rows: RowStream | undefined;
+  #listedIn: Set<QueryRun> | undefined;
+
+  constructor(analysis: Analysis, start: (execution: Execution) => RowStream, params: Row) {
+    const { backend, backend: { transaction, routine }, locks, writes, denial } = analysis;
+    if (writes) backend.checkWritable(writes);
+    if (denial) throw denial;
+    for (const lock of locks) transaction.lockTable(lock[0], lock[1]);
+    // A stable or immutable function sees the database as the query that calls it does.
+    const inherited = routine && routine.volatility !== "volatile" && transaction.activeSnapshot;
+    this.#analysis = analysis;
+    this.#execution = new Execution(backend, params, inherited || transaction.snapshot());
+    this.#rows = start(this.#execution);
+  }
+
+  /** The next rows, at most `maxRows` and fewer if they are large. `isDone` says if they are the last. */
+  *fetch(maxRows: number): Task<Row[]> {
+    const { backend: { transaction, memory }, locks } = this.#analysis;
+    const rows: Row[] = [];
+    if (this.isDone) return rows;
+    if (!this.#rows) throw new SqlError("55000", "portal cannot be run");
+    const outer = transaction.activeSnapshot;
+    const maxBytes = maxRows === Infinity ? Infinity : MAX_FETCH_BYTES;
+    let bytes = 0;
+    transaction.activeSnapshot = this.#execution.snapshot;
+    transaction.running.push(locks);
+    try {
+      for (const source = this.#rows; rows.length < maxRows && bytes < maxBytes && !this.isDone;) {
+        const item = source.next().value;
+        if (item === undefined) this.isDone = true;
+        else if (!isRow(item)) yield item;
+        else {
+          const size = rowBytes(item);
+          bytes += size;
+          memory.allocate(size);
+          rows.push(item);
+        }
+      }
+      if (this.isDone && this.#execution.queued) yield* this.#execution.queued.finish();
+      if (transaction.running.length === 1 && locks.length > 0) transaction.checkSerializable();
+      if (this.isDone) this.close();
+      else this.#listedIn = transaction.openQueries.add(this);
+      return rows;
+    } catch (error) {
+      this.close();
+      throw error;
+    } finally {
+      memory.free(bytes);
+      transaction.running.pop();
+      transaction.activeSnapshot = outer;
+    }
+  }
+
+  /** Frees its memory and files. The end of the transaction does that too. */
+  close(): void {
+    this.#rows = undefined;
+    this.#listedIn?.delete(this);
+    this.#execution.close();
+  }
+}

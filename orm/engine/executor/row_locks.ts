@@ -1,0 +1,90 @@
+// At READ COMMITTED, a statement that finds a row changed by a later commit goes on with the newest
+// version, if that still meets its conditions (PostgreSQL 15, section 13.2.1).
+import { homeOf } from "../catalog/inherited_tuples.ts";
+import type { Table } from "../catalog/objects.ts";
+import type { Plan, Recheck } from "../planner/plan.ts";
+import { type Task, Wait } from "../session/wait.ts";
+import { difference, type Tree } from "../storage/btree.ts";
+import { heapOf, treeOf, type Tuple } from "../storage/versions.ts";
+import type { Locking, Of, RowLockMode } from "../syntax/ast.ts";
+import type { Code } from "./code_builder.ts";
+import type { Compiler, Operator } from "./compiler.ts";
+import type { Execution } from "./execution.ts";
+import { seenThrough } from "./hierarchy_writer.ts";
+
+/** Locks the rows of a table for one run of a statement. */
+export class RowLocker {
+  /** The last version that was returned in place of an older one. */
+  substitute: Tuple | undefined;
+  /** For each table, the versions committed between the snapshot and `heap`, by row id. */
+  #newer: Map<number, { heap: Tree<Tuple>; versions: Map<number, Tuple> }> | undefined;
+
+  constructor(readonly execution: Execution, readonly table: Table) {}
+
+  /**
+   * Returns the newest version of a row: `null` if another transaction has deleted it, `undefined` if it
+   * is skipped or this transaction has replaced it.
+   */
+  *lock(seen: Tuple, mode: RowLockMode, wait?: Locking["wait"]): Task<Tuple | null | undefined> {
+    const { backend, backend: { transaction }, snapshot } = this.execution;
+    const { table, tuple } = homeOf(this.table, seen);
+    const isLatest = yield* transaction.lockRow(table, tuple, mode, wait);
+    if (isLatest !== false) return isLatest && seen;
+    if (
+      transaction.isCommitted(table, tuple) ||
+      !transaction.isCommitted(table, tuple, snapshot.forest)
+    ) return undefined;
+    const newest = this.#versionsOf(table).get(tuple.rowId);
+    if (!newest || !transaction.isCommitted(table, newest)) {
+      // It may have moved to another partition, where only a new snapshot finds it.
+      if (this.table.partitionKey) throw new Wait(0);
+      return null;
+    }
+    if (!transaction.isLatest(table, newest)) return undefined;
+    return this.substitute = seenThrough(backend, this.table, { table, tuple: newest });
+  }
+
+  #versionsOf({ oid }: Table): Map<number, Tuple> {
+    const { backend, snapshot } = this.execution;
+    const handle = heapOf(oid), heap = treeOf(backend.database.forest, handle);
+    const { heap: known, versions } = this.#newer?.get(oid) ??
+      { heap: treeOf(snapshot.forest, handle), versions: new Map<number, Tuple>() };
+    for (const tuple of difference(heap, known, handle.compare)) versions.set(tuple.rowId, tuple);
+    (this.#newer ??= new Map()).set(oid, { heap, versions });
+    return versions;
+  }
+}
+
+/**
+ * If `tuple` is the locker's substitute, puts it in place of the scanned row, and runs `reject` unless
+ * it meets the conditions. A join may come back to that row with another match, which is checked too.
+ */
+export function compileRecheck(
+  c: Compiler,
+  recheck: Recheck | undefined,
+  locker: Code,
+  tuple: Code,
+  reject: Code,
+): Code {
+  const isSubstitute = `${tuple} === ${locker}.substitute`;
+  if (!recheck) return c.js`if (${isSubstitute}) throw new ${Wait}(0);`;
+  const { open, next } = c.plan(recheck.plan);
+  return `if (${isSubstitute}) {
+    ${c.load(recheck.slots.slice(0, -1), `${tuple}.values`)}
+    ${c.assign(recheck.slots.slice(-1), () => tuple)} ${open} ${next(reject)}
+  }`;
+}
+
+/** FOR UPDATE and its kin. */
+export function lockRows(c: Compiler, plan: Of<Plan, "lock">): Operator {
+  const { table, locking } = plan;
+  const locker = c.local(), newest = c.local(), search = c.label();
+  const lock = c.js`${locker}.lock(${c.expr(plan.tuple)}, ${locking}.mode, ${locking}.wait)`;
+  const recheck = compileRecheck(c, plan.recheck, locker, newest, `continue ${search};`);
+  const { open, next } = c.plan(plan.inputs[0]!);
+  return {
+    open: c.js`${locker} = new ${RowLocker}(x, ${table}); ${open}`,
+    next: (end) =>
+      `${search}: for (;;) { ${next(end)} if (${newest} = yield* ${lock}) { ${recheck} break; } }`,
+  };
+}

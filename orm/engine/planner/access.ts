@@ -1,0 +1,134 @@
+// The ways to get the rows of a plan that match an outer row, and their costs.
+import { hashKeys, partition, readsOnly } from "./conditions.ts";
+import {
+  DISABLED_COST,
+  hashCost,
+  indexCost,
+  PROBE_COST,
+  ROW_BYTES,
+  sortCost,
+  SPILLED_ROW_COST,
+  STORED_ROW_COST,
+} from "./costs.ts";
+import type { Expr } from "./expr.ts";
+import { bestRange } from "./indexes.ts";
+import type { Optimizer } from "./optimizer.ts";
+import { isCorrelated, isVolatile, outputsOf, type Plan } from "./plan.ts";
+import { pushThrough } from "./pushdown.ts";
+import { type PlannerSwitch, sizeInBytes } from "./settings.ts";
+
+/**
+ * `rescan` runs the inner plan for each outer row, through an index if there is one. `hashOuter` swaps
+ * the sides.
+ */
+export type JoinMethod = "rescan" | "materialize" | "hash" | "hashOuter" | "merge";
+
+/** The cost of one run of a naive plan, if an index can answer some of the conditions. */
+export function lookupCost(planner: Optimizer, plan: Plan, conditions: Expr[]): number {
+  if (conditions.length === 0) return Infinity;
+  if (plan.kind === "scan") {
+    const range = bestRange(planner, plan, conditions);
+    const size = planner.estimates.size(plan.table);
+    return range
+      ? indexCost(size, size * planner.estimates.selectivity(range.conditions))
+      : Infinity;
+  }
+  if (!planner.enabled("pushdown")) return Infinity;
+  if (plan.kind === "filter" || plan.kind === "join") {
+    const inputs = plan.kind === "join" && plan.type === "inner" ? plan.inputs : [plan.inputs[0]!];
+    return plan.inputs.length *
+      Math.min(...inputs.map((one) => lookupCost(planner, one, conditions)));
+  }
+  const { pushed } = pushThrough(plan, conditions);
+  return pushed.reduce((sum, some, i) => sum + lookupCost(planner, plan.inputs[i]!, some), 0) ||
+    Infinity;
+}
+
+/** The cost of reading all that is under a naive plan. */
+function scanCost(planner: Optimizer, plan: Plan): number {
+  return plan.inputs.reduce((sum, input) => sum + scanCost(planner, input), 0) ||
+    planner.estimates.rows(plan);
+}
+
+/** A naive plan with the conditions on its own columns. */
+export class Operand {
+  readonly rows: number;
+  readonly cost: number;
+  readonly outputs: number[];
+  readonly isCorrelated: boolean;
+
+  constructor(readonly planner: Optimizer, readonly plan: Plan, readonly conditions: Expr[]) {
+    this.rows = Math.max(
+      1,
+      planner.estimates.rows(plan) * planner.estimates.selectivity(conditions),
+    );
+    this.cost = Math.min(scanCost(planner, plan), lookupCost(planner, plan, conditions));
+    this.outputs = outputsOf(plan);
+    this.isCorrelated = isCorrelated(plan);
+  }
+}
+
+/** An operand with the conditions that relate it to outer rows. */
+export class Access {
+  /** The rows that match one outer row. */
+  readonly matches: number;
+  readonly equalities: ReturnType<typeof hashKeys>;
+  readonly #rescanCost: number;
+
+  constructor(readonly operand: Operand, readonly conditions: Expr[]) {
+    const { planner, plan } = operand;
+    this.matches = operand.rows * planner.estimates.selectivity(conditions);
+    this.equalities = hashKeys(conditions, operand.outputs);
+    // Only a table is rescanned whole: other plans may be costly or have effects.
+    const lookup = conditions.length === 0 || isVolatile(plan)
+      ? Infinity
+      : lookupCost(planner, plan, [...conditions, ...operand.conditions]);
+    this.#rescanCost = plan.kind === "scan" || operand.isCorrelated
+      ? Math.min(lookup, 10 + operand.cost + (conditions.length > 0 ? hashCost(operand.rows) : 0))
+      : lookup;
+  }
+
+  static of(planner: Optimizer, plan: Plan, conditions: Expr[]): Access {
+    const outputs = outputsOf(plan);
+    const [local, correlated] = partition(conditions, (one) => readsOnly(one, outputs));
+    return new Access(new Operand(planner, plan, local), correlated);
+  }
+
+  /** The cheapest of the methods to find the matches of `outerRows` rows. */
+  choose(outerRows: number, methods: readonly JoinMethod[]): { method: JoinMethod; cost: number } {
+    let best = { method: "rescan" as JoinMethod, cost: this.#cost("rescan", outerRows) };
+    for (const method of this.operand.isCorrelated ? [] : methods) {
+      const cost = this.#cost(method, outerRows);
+      if (cost < best.cost) best = { method, cost };
+    }
+    return best;
+  }
+
+  #penalty(name: PlannerSwitch): number {
+    return this.operand.planner.enabled(name) ? 0 : DISABLED_COST;
+  }
+
+  #hashJoinCost(built: number, probes: number, results: number): number {
+    const spills =
+      built * ROW_BYTES > sizeInBytes(this.operand.planner.backend.setting("work_mem"));
+    return this.#penalty("hashjoin") + hashCost(built) + probes * PROBE_COST +
+      results * (spills ? SPILLED_ROW_COST : STORED_ROW_COST);
+  }
+
+  #cost(method: JoinMethod, outer: number): number {
+    const { rows, cost } = this.operand;
+    if (method === "rescan") return this.#penalty("nestloop") + outer * this.#rescanCost;
+    if (method === "materialize") {
+      return this.#penalty("nestloop") + this.#penalty("material") + cost + hashCost(rows) +
+        outer * (PROBE_COST + (rows + 1) * STORED_ROW_COST);
+    }
+    if (this.equalities.keys.length === 0) return Infinity;
+    if (method === "hash") return cost + this.#hashJoinCost(rows, outer, outer * this.matches);
+    if (method === "hashOuter") return cost + this.#hashJoinCost(outer, rows, outer * this.matches);
+    // Both sides must sort alike.
+    const { keys, probes } = this.equalities;
+    if ([...keys, ...probes].some(({ type }) => type.collation)) return Infinity;
+    return this.#penalty("mergejoin") + this.#penalty("sort") + cost + sortCost(rows) +
+      sortCost(outer) + outer * this.matches * STORED_ROW_COST;
+  }
+}

@@ -1,0 +1,161 @@
+// Plans as EXPLAIN shows them, with PostgreSQL's names for nodes and properties.
+import type { Compiler } from "../executor/compiler.ts";
+import type { Of } from "../syntax/ast.ts";
+import { type Cost, costOf } from "./costs.ts";
+import { type Expr, junction } from "./expr.ts";
+import { expressionsOf, isCorrelated, keyExprs, type Plan } from "./plan.ts";
+import { printExpr } from "./print.ts";
+
+/** A node of `EXPLAIN (FORMAT JSON)`. Rows are those of one loop. */
+export interface PlanNode {
+  "Node Type": string;
+  "Join Type"?: string;
+  Strategy?: string;
+  "Parent Relationship"?: string;
+  "Relation Name"?: string;
+  "Index Name"?: string;
+  "Index Cond"?: string;
+  Filter?: string;
+  Key?: string;
+  "Sort Method"?: string;
+  "Total Cost"?: number;
+  "Plan Rows"?: number;
+  "Rows Scanned"?: number;
+  "Actual Rows"?: number;
+  "Actual Loops"?: number;
+  /** In kilobytes. */
+  "Peak Memory Usage"?: number;
+  "Disk Usage"?: number;
+  Plans?: PlanNode[];
+}
+
+const NODE_TYPES: Record<Plan["kind"], string> = {
+  scan: "Seq Scan",
+  values: "Result",
+  functions: "Function Scan",
+  filter: "Result",
+  project: "Result",
+  join: "Nested Loop",
+  mergeJoin: "Merge Join",
+  fullJoin: "Hash Join",
+  hash: "Hash",
+  aggregate: "Aggregate",
+  window: "WindowAgg",
+  sort: "Sort",
+  distinct: "Unique",
+  limit: "Limit",
+  lock: "LockRows",
+  union: "Append",
+  intersect: "SetOp Intersect",
+  except: "SetOp Except",
+  recursive: "Recursive Union",
+  with: "With",
+  cteScan: "CTE Scan",
+  modify: "ModifyTable",
+};
+const JOIN_TYPES = { inner: "Inner", left: "Left", semi: "Semi", anti: "Anti" };
+
+function subqueriesIn(expr: Expr): Of<Expr, "subquery">[] {
+  return [...expr.kind === "subquery" ? [expr] : [], ...expr.args.flatMap(subqueriesIn)];
+}
+
+export class PlanDescriber {
+  readonly #costs = new Map<Plan, Cost>();
+  readonly #described = new Set<Expr>();
+
+  constructor(readonly compiler: Compiler, readonly withCosts: boolean) {}
+
+  /** Filters and projections are shown as part of the node below them. */
+  describe(plan: Plan): PlanNode {
+    const inputs = plan.inputs.map((input) => this.describe(input));
+    const { Plans = [], ...node } = plan.kind === "project" || plan.kind === "filter"
+      ? inputs[0]!
+      : { ...this.#common(plan), ...this.#specific(plan, inputs), Plans: inputs };
+    if ("conditions" in plan && plan.conditions.length > 0) {
+      node.Filter = [node.Filter ?? [], this.#print(junction("and", plan.conditions))].flat().join(
+        " AND ",
+      );
+    }
+    Plans.push(...expressionsOf(plan).flatMap(subqueriesIn).flatMap((one) => this.#subplan(one)));
+    return {
+      ...node,
+      ...this.#estimated(plan),
+      ...this.#actual(plan),
+      ...Plans.length > 0 && { Plans },
+    };
+  }
+
+  #print(expr: Expr): string {
+    return printExpr(expr, this.compiler.backend);
+  }
+
+  #subplan(expr: Expr): PlanNode[] {
+    const plan = this.compiler.subqueries.get(expr)?.plan;
+    if (!plan || this.#described.has(expr)) return [];
+    this.#described.add(expr);
+    return [{
+      ...this.describe(plan),
+      "Parent Relationship": isCorrelated(plan) ? "SubPlan" : "InitPlan",
+    }];
+  }
+
+  #common(plan: Plan): PlanNode {
+    const keys = plan.kind === "sort" ? keyExprs(plan.keys) : "keys" in plan ? plan.keys : [];
+    return {
+      "Node Type": NODE_TYPES[plan.kind],
+      ..."type" in plan && { "Join Type": JOIN_TYPES[plan.type] },
+      ..."table" in plan && { "Relation Name": plan.table.name },
+      ...keys.length > 0 && { Key: keys.map((key) => this.#print(key)).join(", ") },
+    };
+  }
+
+  #specific(plan: Plan, inputs: PlanNode[]): Partial<PlanNode> | undefined | false {
+    switch (plan.kind) {
+      case "scan":
+        return plan.range && {
+          "Node Type": "Index Scan",
+          "Index Name": plan.range.index.name,
+          ...plan.range.conditions[0] &&
+            { "Index Cond": this.#print(junction("and", plan.range.conditions)) },
+        };
+      case "join":
+        return inputs[1]!["Node Type"] === "Hash" && { "Node Type": "Hash Join" };
+      case "fullJoin":
+        return { "Join Type": "Full" };
+      case "hash":
+        return plan.keys.length === 0 && { "Node Type": "Materialize" };
+      case "aggregate":
+        return { Strategy: plan.sorted ? "Sorted" : plan.keys.length > 0 ? "Hashed" : "Plain" };
+      case "distinct":
+        return !plan.sorted && { "Node Type": "Aggregate", Strategy: "Hashed" };
+      case "sort":
+        return this.compiler.usage.get(plan)?.diskBytes
+          ? { "Sort Method": "external merge" }
+          : plan.bound && { "Sort Method": "top-N" };
+    }
+  }
+
+  #estimated(plan: Plan): Partial<PlanNode> {
+    if (!this.withCosts) return {};
+    const { estimates } = this.compiler.optimizer;
+    const cost = costOf(estimates, plan, plan.inputs.map((input) => this.#costs.get(input)!));
+    const rows = Math.max(1, Math.round(estimates.rows(plan)));
+    this.#costs.set(plan, cost);
+    return {
+      "Total Cost": Math.round(cost.once + cost.perRun),
+      "Plan Rows": rows,
+      ...plan.kind === "scan" && { "Rows Scanned": rows },
+    };
+  }
+
+  #actual(plan: Plan): Partial<PlanNode> {
+    const usage = this.compiler.usage.get(plan);
+    if (!usage || !this.compiler.counts) return {};
+    return {
+      "Actual Rows": Math.round(usage.rows / (usage.loops || 1)),
+      "Actual Loops": usage.loops,
+      ...usage.peakBytes > 0 && { "Peak Memory Usage": Math.ceil(usage.peakBytes / 1024) },
+      ...usage.diskBytes > 0 && { "Disk Usage": Math.ceil(usage.diskBytes / 1024) },
+    };
+  }
+}

@@ -1,0 +1,70 @@
+// The rule that computes constant expressions while planning.
+import { taskOf } from "../session/wait.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import { dayOf, isInfinite, timeOf, type Timestamp } from "../types/calendar.ts";
+import { builtins } from "../functions/mod.ts";
+import * as t from "../types/mod.ts";
+import { constant, type Expr, junction } from "./expr.ts";
+
+/** Whether it consists of immutable built-in functions of constants and of leaves of one more kind. */
+export function isComputable(expr: Expr, leaf: "const" | "param" | "slot"): boolean {
+  if (expr.kind !== "call") return expr.kind === "const" || expr.kind === leaf;
+  return !expr.volatility && !expr.type.base && !taskOf(expr.run) &&
+    expr.args.every((arg) => isComputable(arg, leaf));
+}
+
+export function isConstant(expr: Expr): boolean {
+  return isComputable(expr, "const");
+}
+
+/** Interprets calls of constants and parameters. Any slot stands for the first parameter. */
+export function evaluate(expr: Expr, params: readonly t.Value[] = []): t.Value {
+  if (expr.kind === "const") return expr.value;
+  if (expr.kind !== "call") return params[expr.kind === "param" ? expr.index : 0]!;
+  const values = expr.args.map((arg) => evaluate(arg, params));
+  return expr.strict && values.includes(null) ? null : expr.run(...values);
+}
+
+/** `undefined` if it fails. The error is left to the execution, which may never get there. */
+export function tryEvaluate(expr: Expr, params?: readonly t.Value[]): t.Value | undefined {
+  try {
+    return evaluate(expr, params);
+  } catch (error) {
+    if (!(error instanceof SqlError) || error.code.startsWith("57")) throw error;
+  }
+}
+
+/** Compares a date with a midnight as with a date, which an index can do and which needs no cast. */
+function narrowed(expr: Of<Expr, "call">, context: t.CallContext): Expr {
+  const [left, right] = expr.args;
+  if (
+    left?.type !== t.date || right?.type !== t.timestamp || right.kind !== "const" ||
+    !/^(?:[<>]=?|=)$/.test(expr.id) || taskOf(expr.run)
+  ) return expr;
+  const value = right.value as Timestamp | null;
+  if (value === null || isInfinite(value) || timeOf(value) !== 0) return expr;
+  const { args, result, bind } = builtins().operators.get(expr.id)!.find(({ args }) =>
+    args.every((type) => type === t.date)
+  )!;
+  const run = bind({ args, result, context });
+  return { ...expr, run, args: [left, constant(t.date, dayOf(value))] };
+}
+
+function foldJunction(kind: "and" | "or", args: readonly Expr[]): Expr {
+  const is = (arg: Expr, value: boolean) => arg.kind === "const" && arg.value === value;
+  const rest = args.filter((arg) => !is(arg, kind === "and"));
+  if (rest.length === 0) return constant(t.bool, kind === "and");
+  return rest.find((arg) => is(arg, kind === "or")) ?? junction(kind, rest);
+}
+
+export function fold(expr: Expr, context: t.CallContext): Expr {
+  if (expr.kind === "subquery" || expr.args.length === 0) return expr;
+  const args = expr.args.map((arg) => fold(arg, context));
+  if (expr.kind === "and" || expr.kind === "or") return foldJunction(expr.kind, args);
+  const folded = args.every((arg, i) => arg === expr.args[i]) ? expr : { ...expr, args };
+  if (folded.kind !== "call") return folded;
+  const isKnown = args.every(({ kind }) => kind === "const") && isConstant(folded);
+  const value = isKnown ? tryEvaluate(folded) : undefined;
+  return value === undefined ? narrowed(folded, context) : constant(expr.type, value);
+}

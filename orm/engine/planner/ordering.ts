@@ -1,0 +1,83 @@
+// The choices that concern order: sorting or an index, top-N, and grouping by sorting or by hashing.
+import type { Of } from "../syntax/ast.ts";
+import { indexCost, ROW_BYTES, sortCost } from "./costs.ts";
+import { type Expr, sameExpr } from "./expr.ts";
+import { isComputable } from "./folding.ts";
+import { inIndexOrder } from "./indexes.ts";
+import type { Optimizer } from "./optimizer.ts";
+import { isVolatile, type Plan, sort, type SortKey } from "./plan.ts";
+import { sizeInBytes } from "./settings.ts";
+
+/** Fewer rows are sorted even if an index has their order. */
+const MIN_INDEX_ORDER_ROWS = 1000;
+
+export function ascending(exprs: readonly Expr[]): SortKey[] {
+  return exprs.map((expr) => ({ expr, descending: false, nullsFirst: false }));
+}
+
+/** The rows that the leftmost scan of a plan reads. */
+function scannedRows(planner: Optimizer, plan: Plan): number {
+  return plan.inputs[0] ? scannedRows(planner, plan.inputs[0]) : planner.estimates.rows(plan);
+}
+
+/** The rows of a plan in order, of which only the first `wanted` may be read. */
+export function ordered(planner: Optimizer, input: Plan, keys: SortKey[], wanted = Infinity): Plan {
+  const indexed = inIndexOrder(planner, input, keys);
+  if (!indexed) return sort(input, keys);
+  if (!planner.enabled("sort") || !planner.enabled("seqscan")) return indexed;
+  const rows = planner.estimates.rows(input), scanned = scannedRows(planner, input);
+  const read = scanned * Math.min(1, wanted / rows);
+  return (wanted < Infinity || rows >= MIN_INDEX_ORDER_ROWS) &&
+      indexCost(scanned, read) < scanned + sortCost(rows)
+    ? indexed
+    : sort(input, keys);
+}
+
+/** Tells the sort below a limit how few rows are needed. */
+export function limited(planner: Optimizer, limit: Of<Plan, "limit">): Plan {
+  const amounts = [limit.count, limit.offset];
+  const visit = (plan: Plan, isExact: boolean): Plan => {
+    if (plan.kind === "lock" || plan.kind === "project") {
+      return { ...plan, inputs: [visit(plan.inputs[0]!, isExact && plan.kind === "project")] };
+    }
+    if (plan.kind !== "sort") return plan;
+    const result = ordered(planner, plan.inputs[0]!, plan.keys, planner.estimates.rows(limit));
+    return result.kind === "sort" && isExact ? { ...result, bound: amounts } : result;
+  };
+  const isExact = !limit.ties && amounts.every((one) => isComputable(one, "param"));
+  return { ...limit, inputs: [visit(limit.inputs[0]!, isExact)] };
+}
+
+/** Sorting is better than a hash table that has no room for most of the groups. */
+function prefersHashing(planner: Optimizer, plan: Plan): boolean {
+  const room = sizeInBytes(planner.backend.setting("work_mem"));
+  return planner.enabled("hashagg") &&
+    (!planner.enabled("sort") || planner.estimates.rows(plan) * ROW_BYTES < 2 * room);
+}
+
+export function grouped(planner: Optimizer, plan: Of<Plan, "aggregate">): Plan {
+  const { keys, sets, inputs } = plan;
+  const isSortable = sets.length === 1 && keys.length > 0 &&
+    keys.every((key) => key.type.compare && !isVolatile(key));
+  if (!isSortable || prefersHashing(planner, plan)) return plan;
+  const input = ordered(planner, inputs[0]!, ascending(keys));
+  // An aggregate such as `array_agg` sees its rows in the same order either way.
+  return {
+    ...plan,
+    sorted: true,
+    inputs: [input.kind === "sort" ? { ...input, stable: true } : input],
+  };
+}
+
+/** A hash table that spills loses the order of its input, so `order` is applied after it. */
+export function deduplicated(
+  planner: Optimizer,
+  plan: Of<Plan, "distinct">,
+  order: SortKey[],
+): Plan {
+  const isKey = ({ expr }: SortKey) => plan.keys.some((key) => sameExpr(key, expr));
+  if (order.every(isKey) && prefersHashing(planner, plan)) return sort(plan, order);
+  const rest = plan.keys.filter((key) => !order.some(({ expr }) => sameExpr(key, expr)));
+  const input = ordered(planner, plan.inputs[0]!, [...order, ...ascending(rest)]);
+  return { ...plan, sorted: true, inputs: [input] };
+}

@@ -1,0 +1,53 @@
+// The rule that moves conditions towards the scans.
+import { taskOf } from "../session/wait.ts";
+import { partition, readsAny } from "./conditions.ts";
+import { comparisons, type Expr, hasSubquery, rewrite } from "./expr.ts";
+import { isSecurityBarrier, isVolatile, type Plan } from "./plan.ts";
+
+/** The conditions that stay above a node, and those for each of its inputs. */
+export interface Split {
+  kept: Expr[];
+  pushed: Expr[][];
+}
+
+/** For a node that computes its first slots by `exprs`, a list for each input. */
+function substituting({ slots }: Plan, exprs: Expr[][], conditions: Expr[]): Split {
+  const opaque = slots.filter((_, i) =>
+    exprs.some((list) => !list[i] || hasSubquery(list[i]) || isVolatile(list[i]))
+  );
+  const [kept, moved] = partition(conditions, (one) => hasSubquery(one) || readsAny(one, opaque));
+  const inline = (condition: Expr, list: Expr[]) =>
+    rewrite(condition, (part) => part.kind === "slot" ? list[slots.indexOf(part.slot)] : undefined);
+  return { kept, pushed: exprs.map((list) => moved.map((one) => inline(one, list))) };
+}
+
+/** Whether a condition can reveal nothing about the rows that it is tried on, not even by an error. */
+function isLeakproof(condition: Expr): boolean {
+  const [found] = comparisons(condition);
+  return found !== undefined && condition.kind === "call" && !taskOf(condition.run) &&
+    [found.left, found.right].every(({ kind }) => ["slot", "const", "param"].includes(kind));
+}
+
+/** Splits conditions on the rows of a node that is neither a filter nor a join. */
+export function pushThrough(plan: Plan, conditions: Expr[]): Split {
+  const nothing = { kept: conditions, pushed: [] };
+  if (conditions.length === 0) return nothing;
+  switch (plan.kind) {
+    case "project":
+      return substituting(plan, [plan.exprs], conditions);
+    case "union":
+      return plan.all ? substituting(plan, plan.columns, conditions) : nothing;
+    case "aggregate":
+      return plan.sets.length === 1 && plan.sets[0]!.length > 0
+        ? substituting(plan, [plan.keys], conditions)
+        : nothing;
+    case "sort":
+      return { kept: [], pushed: [conditions] };
+    case "limit": {
+      if (!isSecurityBarrier(plan)) break;
+      const [moved, kept] = partition(conditions, isLeakproof);
+      return { kept, pushed: [moved] };
+    }
+  }
+  return nothing;
+}

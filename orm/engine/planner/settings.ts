@@ -1,0 +1,44 @@
+// The settings of the planner and the executor.
+import { memoize } from "../types/memoize.ts";
+
+/** The methods and rules that a setting `enable_NAME` turns off. The last four are not PostgreSQL's. */
+export const PLANNER_SWITCHES = [
+  "seqscan",
+  "indexscan",
+  "nestloop",
+  "hashjoin",
+  "mergejoin",
+  "hashagg",
+  "sort",
+  "material",
+  "pushdown",
+  "decorrelation",
+  "constant_folding",
+  "join_reordering",
+] as const;
+
+export type PlannerSwitch = typeof PLANNER_SWITCHES[number];
+
+const UNITS = ["B", "kB", "MB", "GB", "TB"];
+
+/** A size such as `64MB`, in kilobytes without a unit; NaN if it is not one. -1 means no limit. */
+export const sizeInBytes: (text: string) => number = memoize((text: string) => {
+  const [, amount, unit = "kB"] = /^(\d+(?:\.\d*)?) *([kMGT]?B)?$/.exec(text.trim()) ?? [];
+  return text === "-1"
+    ? Infinity
+    : Math.round(Number(amount) * 1024 ** (UNITS.indexOf(unit) - 1)) * 1024;
+});
+
+/** The form that SHOW prints, unless the size is invalid. */
+function normalSize(text: string, minBytes: number): string | undefined {
+  const bytes = sizeInBytes(text);
+  if (!(bytes >= minBytes && bytes < 2 ** 41)) return undefined;
+  const power = UNITS.findLastIndex((_, i) => bytes % 1024 ** i === 0);
+  return bytes === 0 ? "0" : bytes / 1024 ** power + UNITS[power]!;
+}
+
+/** Initial values, and the functions that check new ones. */
+export const MEMORY_SETTINGS: Record<string, [string, (text: string) => string | undefined]> = {
+  work_mem: ["64MB", (text) => normalSize(text, 64 * 1024)],
+  temp_file_limit: ["4GB", (text) => text === "-1" ? text : normalSize(text, 0)],
+};

@@ -1,0 +1,85 @@
+import type { Table } from "../catalog/objects.ts";
+import type { Backend } from "../session/backend.ts";
+import { itemAt, type Tree } from "../storage/btree.ts";
+import { heapOf, type Tuple } from "../storage/versions.ts";
+import type { Type, Value } from "../types/mod.ts";
+
+const SAMPLE_ROWS = 3000;
+/** The most values that a condition is tried on. */
+const MAX_TRIED_VALUES = 300;
+
+export interface ColumnStatistics {
+  /** The estimated number of different values in the table. */
+  distinct: number;
+  /** Values from the sample, NULL included, each with the share of rows that it stands for. */
+  values: { value: Value; share: number }[];
+}
+
+/** Draws the same rows each time, so that the same data gets the same plans. */
+function sampleOf(heap: Tree<Tuple>): Tuple[] {
+  const size = heap?.size ?? 0;
+  const ranks = new Set<number>();
+  for (let seed = 1; ranks.size < Math.min(size, SAMPLE_ROWS);) {
+    ranks.add(size <= MAX_TRIED_VALUES ? ranks.size : (seed = seed * 48271 % 0x7fffffff) % size);
+  }
+  return Array.from(ranks, (rank) => itemAt(heap, rank));
+}
+
+/** A random sample of a table, as ANALYZE takes it. */
+export class TableStatistics {
+  readonly rows: number;
+  readonly #sample: Tuple[];
+  readonly #columns: ColumnStatistics[] = [];
+
+  constructor(heap: Tree<Tuple>) {
+    this.rows = heap?.size ?? 0;
+    this.#sample = sampleOf(heap);
+  }
+
+  column(index: number, type: Type): ColumnStatistics {
+    return this.#columns[index] ??= this.#summarize(
+      this.#sample.map(({ values }) => values[index] ?? null),
+      type,
+    );
+  }
+
+  #summarize(all: Value[], { hashKey, compare }: Type): ColumnStatistics {
+    const keyOf = (value: Value) => value !== null && hashKey && compare ? hashKey(value) : value;
+    const groups = [...Map.groupBy(all, keyOf).values()];
+    const n = all.length, once = groups.filter((group) => group.length === 1).length;
+    return {
+      // The estimator Duj1 of Haas and Stokes (1998).
+      distinct: n * groups.length / (n - once + once * n / this.rows),
+      values: groups.length <= MAX_TRIED_VALUES
+        ? groups.map((group) => ({ value: group[0]!, share: group.length / n }))
+        : all.slice(0, MAX_TRIED_VALUES).map((value) => ({ value, share: 1 / MAX_TRIED_VALUES })),
+    };
+  }
+}
+
+/** Whether a table has grown or shrunk too much for what was concluded from its earlier size. */
+export function hasDrifted(then: number, now: number): boolean {
+  return Math.max(now, then) > 2 * Math.min(now, then) + 16;
+}
+
+/** The statistics of a database. Those of a table are taken on first use and when it has drifted. */
+export class Statistics {
+  /** Counts the runs of ANALYZE, each of which invalidates cached plans. */
+  version = 0;
+  readonly #tables = new WeakMap<Table, TableStatistics>();
+
+  of({ transaction }: Backend, table: Table): TableStatistics {
+    const heap = transaction.latest(heapOf(table.oid));
+    const known = this.#tables.get(table);
+    if (!known?.rows || hasDrifted(known.rows, heap?.size ?? 0)) {
+      this.#tables.set(table, new TableStatistics(heap));
+    }
+    return this.#tables.get(table)!;
+  }
+
+  analyze(backend: Backend, table: Table): void {
+    this.version++;
+    this.#tables.delete(table);
+    this.of(backend, table);
+  }
+}

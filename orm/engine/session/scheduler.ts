@@ -1,0 +1,144 @@
+import { turn } from "../../../parser/event_loop.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Lock } from "../storage/locks.ts";
+import type { Backend } from "./backend.ts";
+import { milliseconds } from "./settings.ts";
+import { type Task, Wait } from "./wait.ts";
+
+/** How long a statement runs before timers, sockets and other sessions get a turn. */
+const SLICE_MS = 10;
+/** The units of work, roughly rows, between two looks at the clock. */
+const FUEL = 2048;
+const MAX_TIMER_MS = 2 ** 31 - 1;
+
+function canceled(reason: string, code = "57014"): SqlError {
+  return new SqlError(code, `canceling statement due to ${reason}`);
+}
+
+/** Suspends, resumes and interrupts the statement of one session. */
+export class Scheduler {
+  /** Loops count it down, and call `pause()` once it is negative. */
+  fuel = FUEL;
+  /** Why the session has ended. */
+  ended: SqlError | undefined;
+  #interruption: SqlError | undefined;
+  #deadline = Infinity;
+  #sliceStart = 0;
+  /** The number of callers on the stack that cannot be suspended. */
+  #synchronousCallers = 0;
+  #wake: (() => void) | undefined;
+  readonly #timers: ReturnType<typeof setTimeout>[] = [];
+
+  constructor(readonly backend: Backend) {}
+
+  startStatement(now: number, timeoutMs: number): void {
+    this.#sliceStart = now;
+    this.#deadline = now + (timeoutMs || Infinity);
+  }
+
+  endStatement(): void {
+    this.#interruption = undefined;
+    this.#deadline = Infinity;
+  }
+
+  /** Makes the running statement fail at its next check. */
+  interrupt(reason = canceled("user request")): void {
+    if (this.backend.isActive) this.#interruption ??= reason;
+    this.#wake?.();
+  }
+
+  check(): void {
+    const reason = this.ended ?? this.#interruption;
+    this.#interruption = undefined;
+    if (reason) throw reason;
+    if (this.#deadline < Infinity && Date.now() >= this.#deadline) {
+      throw canceled("statement timeout");
+    }
+  }
+
+  /** Runs a task without suspending it. Where it has to wait, it throws {@linkcode Wait}. */
+  complete<T>(task: Task<T>): T {
+    this.#synchronousCallers++;
+    try {
+      return task.next().value as T;
+    } finally {
+      this.#synchronousCallers--;
+    }
+  }
+
+  /** Lets the event loop turn if the time slice is used up. */
+  *pause(): Task {
+    this.fuel = FUEL;
+    if (this.#synchronousCallers === 0 && Math.abs(Date.now() - this.#sliceStart) >= SLICE_MS) {
+      yield turn();
+      this.#sliceStart = Date.now();
+    }
+    this.check();
+  }
+
+  *wait<T>(promise: PromiseLike<T>): Task<T> {
+    const settled = Promise.allSettled([promise]);
+    if (this.#synchronousCallers > 0) {
+      throw unsupported("an asynchronous function or table in a constraint or a definition");
+    }
+    let outcome!: PromiseSettledResult<T>;
+    yield* this.#suspend((resume) => settled.then((all) => [outcome] = all).then(resume));
+    if (outcome.status === "rejected") throw outcome.reason;
+    return outcome.value;
+  }
+
+  *sleep(ms: number): Task {
+    if (this.#synchronousCallers > 0) throw new Wait(ms);
+    this.#announceWait();
+    yield* this.#suspend((resume) => this.#after(ms, resume));
+  }
+
+  /** Waits for a lock, which the transaction then holds at least until the statement ends. */
+  *acquire(lock: Lock): Task {
+    if (this.#synchronousCallers > 0) throw new Wait(lock);
+    const { backend, backend: { transaction, database: { locks } } } = this;
+    const checkDeadlock = () => {
+      if (locks.isDeadlocked(lock)) this.interrupt(new SqlError("40P01", "deadlock detected"));
+    };
+    this.#announceWait();
+    yield* this.#suspend((resume) => {
+      if (locks.isUpgradeDeadlock(lock)) return checkDeadlock();
+      this.#after(
+        milliseconds(backend.setting("lock_timeout")) || Infinity,
+        () => this.interrupt(canceled("lock timeout", "55P03")),
+      );
+      this.#after(milliseconds(backend.setting("deadlock_timeout")), checkDeadlock);
+      locks.enqueue(lock, () => {
+        transaction.holdForStatement([lock]);
+        resume();
+      });
+    });
+  }
+
+  #announceWait(): void {
+    this.backend.deliverNotices();
+    this.backend.client.waiting?.();
+  }
+
+  #after(ms: number, action: () => void): void {
+    if (ms <= MAX_TIMER_MS) this.#timers.push(setTimeout(action, Math.max(0, ms)));
+  }
+
+  *#suspend(start: (resume: () => void) => unknown): Task {
+    const { backend } = this;
+    this.check();
+    yield new Promise<void>((resolve) => {
+      const resume = this.#wake = () => {
+        if (this.#wake !== resume) return;
+        this.#wake = undefined;
+        for (const timer of this.#timers.splice(0)) clearTimeout(timer);
+        backend.database.locks.dequeue(backend.pid);
+        resolve();
+      };
+      this.#after(this.#deadline - Date.now(), () => this.interrupt(canceled("statement timeout")));
+      start(resume);
+    });
+    // A promise that was already settled has not let the event loop turn.
+    yield* this.pause();
+  }
+}

@@ -1,0 +1,44 @@
+// The estimated sizes by which values count against the memory limits.
+import { Decimal } from "../types/decimal.ts";
+import { SqlRow, type Value } from "../types/type.ts";
+
+const OBJECT_BYTES = 40, POINTER_BYTES = 8;
+
+function objectBytes(root: object): number {
+  let bytes = 0;
+  for (const pending = [root]; pending.length > 0;) {
+    const value = pending.pop()!;
+    bytes += OBJECT_BYTES;
+    if (value instanceof Uint8Array) bytes += value.length;
+    else if (!isShared(value)) {
+      for (const part of partsOf(value)) {
+        if (typeof part === "object" && part !== null) pending.push(part);
+        else bytes += valueBytes(part);
+      }
+    }
+  }
+  return bytes;
+}
+
+function partsOf(value: object): Iterable<Value> {
+  if (Array.isArray(value) || value instanceof Map) return value;
+  return value instanceof SqlRow ? value.values : Object.values(value);
+}
+
+/** Whether it is a stored tuple, a type or a catalog object, to which a row only refers. */
+export function isShared(value: object): boolean {
+  return "rowId" in value || "oid" in value;
+}
+
+export function valueBytes(value: Value): number {
+  if (typeof value === "string") return 3 * POINTER_BYTES + value.length;
+  if (typeof value === "bigint") return 3 * POINTER_BYTES + (value.toString(16).length >> 1);
+  if (typeof value !== "object" || value === null) return POINTER_BYTES;
+  return value instanceof Decimal ? OBJECT_BYTES + valueBytes(value.units) : objectBytes(value);
+}
+
+export function rowBytes(row: readonly Value[]): number {
+  let bytes = OBJECT_BYTES + 2 * POINTER_BYTES;
+  for (let i = 0; i < row.length; i++) bytes += valueBytes(row[i]!);
+  return bytes;
+}
