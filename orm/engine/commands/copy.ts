@@ -10,7 +10,6 @@ import { Effects } from "../executor/effects.ts";
 import { rowWriter } from "../executor/hierarchy_writer.ts";
 import { AllowedFile } from "../external/allowed_file.ts";
 import type { Row } from "../executor/runtime.ts";
-import type { Backend } from "../session/backend.ts";
 import { compileQuery, type Result } from "../session/prepared.ts";
 import type { Task } from "../session/wait.ts";
 import { SqlError, unsupported } from "../sql_error.ts";

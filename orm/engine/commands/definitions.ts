@@ -74,7 +74,13 @@ function createSchema(
     settings: [["search_path", path]],
   });
   for (const definition of elements) {
-    runDefinition(rootScope(backend), { kind: "definition", tag: "CREATE SCHEMA", definition }, []);
+    backend.complete(
+      runDefinition(
+        rootScope(backend),
+        { kind: "definition", tag: "CREATE SCHEMA", definition },
+        [],
+      ),
+    );
   }
   leave();
 }

@@ -2,7 +2,6 @@ import type { Scope } from "../analyzer/scope.ts";
 import { BATCH_ROWS } from "../executor/query_run.ts";
 import type { Row } from "../executor/runtime.ts";
 import { PlanDescriber, type PlanNode } from "../planner/description.ts";
-import type { Plan } from "../planner/plan.ts";
 import { compileQuery, type Result } from "../session/prepared.ts";
 import { isOn } from "../session/settings.ts";
 import type { Task } from "../session/wait.ts";

@@ -35,6 +35,8 @@ export class Compiler extends CodeBuilder {
   counts = false;
   /** Whether the code is that of a generator. */
   canPause = true;
+  /** Whether the code may run more than once in an execution. */
+  isRepeated = false;
   #memos = 0;
 
   constructor(readonly scope: Scope) {
@@ -78,6 +80,14 @@ export class Compiler extends CodeBuilder {
       open: `${usage}.loops++; ${operator.open}`,
       next: (end) => `${operator.next(end)} ${usage}.rows++;`,
     };
+  }
+
+  repeated<T>(compile: () => T): T {
+    const { isRepeated } = this;
+    this.isRepeated = true;
+    const result = compile();
+    this.isRepeated = isRepeated;
+    return result;
   }
 
   /** The empty workspace of a node, or one of its own for anything else. */

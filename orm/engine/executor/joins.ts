@@ -12,7 +12,7 @@ function nulls(c: Compiler, plan: Plan): Code {
 
 export function nestedLoop(c: Compiler, { inputs, type }: Of<Plan, "join">): Operator {
   const padding = type === "left" ? nulls(c, inputs[1]!) : undefined;
-  const inner = c.plan(inputs[1]!), outer = c.plan(inputs[0]!);
+  const inner = c.repeated(() => c.plan(inputs[1]!)), outer = c.plan(inputs[0]!);
   if (type === "inner" || type === "left") return nested(c, outer, inner, padding);
   const exists = c.local(), search = c.label();
   const probe = `${exists} = false; ${inner.open}

@@ -12,6 +12,7 @@ import type { Code } from "./code_builder.ts";
 import { filtered, spoolScan } from "./combinators.ts";
 import type { Compiler, Operator } from "./compiler.ts";
 import type { Execution } from "./execution.ts";
+import { foreignStream, withTuple } from "./foreign_scan.ts";
 import { type IndexAccess, indexAccess } from "./indexes.ts";
 import type { Row, RowStream } from "./runtime.ts";
 import { Spool } from "./spool.ts";
@@ -140,13 +141,15 @@ function sequentialScan(c: Compiler, plan: Scan, conditions: Expr[]): Operator {
   };
 }
 
-/** A relation that is not stored is computed once for a statement. */
-function computedScan(c: Compiler, plan: Scan, compute: () => Row[]): Operator {
-  const rows = function* (): RowStream {
-    for (const values of compute()) yield [...values, { position: 0, rowId: 0, values }];
-  };
+function* computedRows(compute: () => Row[]): RowStream {
+  for (const values of compute()) yield withTuple(values);
+}
+
+/** A relation that is not stored is read once, however often the scan starts. */
+function streamScan(c: Compiler, plan: Scan, stream: () => Code): Operator {
+  if (!c.isRepeated) return c.reader(stream(), plan.slots);
   const spool = c.memoized(() =>
-    c.js`return new ${Spool}(${c.workspace(plan)}).reading(${rows}());`
+    c.js`return new ${Spool}(${c.workspace(plan)}).reading(${stream()});`
   );
   return spoolScan(c, spool(), plan.slots);
 }
@@ -159,7 +162,9 @@ export function tableScan(c: Compiler, plan: Scan, conditions: Expr[] = []): Ope
     });
   }
   const computed = systemRows(c.backend, table);
-  if (!range && !computed) return sequentialScan(c, plan, conditions);
-  const test = c.test(conditions);
-  return filtered(range ? indexScan(c, plan, range) : computedScan(c, plan, computed!), test);
+  if (!range && !computed && !table.foreign) return sequentialScan(c, plan, conditions);
+  const test = c.test(conditions), read = c.live(plan);
+  const stream = () =>
+    computed ? c.js`${computedRows}(${computed})` : foreignStream(c, plan, read, conditions);
+  return filtered(range ? indexScan(c, plan, range) : streamScan(c, plan, stream), test);
 }

@@ -91,7 +91,9 @@ function* recurse(
 }
 
 export function recursiveUnion(c: Compiler, plan: Of<Plan, "recursive">): Operator {
-  const [initial, term] = plan.inputs.map((input, i) => c.stream(input, plan.columns[i]!));
+  const [initial, term] = c.repeated(() =>
+    plan.inputs.map((input, i) => c.stream(input, plan.columns[i]!))
+  );
   const step = `(${c.fill(plan.slots.at(-1)!)}) => ${term}`;
   const rows = c.js`${recurse}(${c.workspace(plan)}, ${plan}, ${initial}, ${step})`;
   return c.reader(rows, plan.slots.slice(0, -1));

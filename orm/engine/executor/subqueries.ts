@@ -87,7 +87,7 @@ function emitter(c: Compiler, expr: Subquery, plan: Plan): () => Code {
 export function compileSubquery(c: Compiler, expr: Subquery): Code {
   if (!c.subqueries.has(expr)) {
     const plan = c.optimizer.optimize(expr.plan);
-    c.subqueries.set(expr, { plan, emit: emitter(c, expr, plan) });
+    c.subqueries.set(expr, { plan, emit: c.repeated(() => emitter(c, expr, plan)) });
   }
   return c.subqueries.get(expr)!.emit();
 }

@@ -9,6 +9,8 @@ import { type ColumnStatistics, hasDrifted } from "./statistics.ts";
 
 /** The guess for functions, system catalogs and tables that are still empty. */
 const DEFAULT_ROWS = 100;
+/** Large, so that a file is streamed past a hash table of the other side rather than stored in one. */
+const FOREIGN_ROWS = 100_000;
 const DEFAULT_DISTINCT = 10;
 const DEFAULT_SELECTIVITY = 1 / 3;
 /** Conditions that are cheap enough to try on a sample. */
@@ -63,7 +65,8 @@ export class Estimates {
     }
   }
 
-  size({ oid }: Table): number {
+  size({ oid, foreign }: Table): number {
+    if (foreign) return FOREIGN_ROWS;
     if (!this.#sizes.has(oid)) this.#sizes.set(oid, this.#count(oid));
     return this.#sizes.get(oid) || DEFAULT_ROWS;
   }

@@ -41,6 +41,8 @@ export class ReplayLog {
   readonly #past: { key: unknown; result: unknown }[] = [];
   /** The results that a rerun will get, for each key last first. */
   readonly #undone = new Map<unknown, unknown[]>();
+  /** No rerun may start before this length. */
+  #floor = 0;
 
   get length(): number {
     return this.#past.length;
@@ -54,16 +56,22 @@ export class ReplayLog {
     return result;
   }
 
+  /** For an effect whose result is not kept, such as reading a stream. */
+  noteUnrepeatable(): void {
+    this.once(this, () => {});
+    this.#floor = this.length;
+  }
+
   /** Prepares a rerun from the point at which the log had this length. */
   rewind(length: number): void {
-    if (this.#past.length === MAX_LOGGED_EFFECTS) throw cannotRestart();
+    if (this.#past.length === MAX_LOGGED_EFFECTS || length < this.#floor) throw cannotRestart();
     for (const { key, result } of this.#past.splice(length).reverse()) {
       if (!this.#undone.get(key)?.push(result)) this.#undone.set(key, [result]);
     }
   }
 
   clear(): void {
-    if (this.#past.length > 0) this.#past.length = 0;
+    if (this.#past.length > 0) this.#floor = this.#past.length = 0;
     if (this.#undone.size > 0) this.#undone.clear();
   }
 }

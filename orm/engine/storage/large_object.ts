@@ -3,7 +3,7 @@
 import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Value } from "../types/mod.ts";
-import { collect, find, type Probe, scan, type Tree } from "./btree.ts";
+import { collect, Cursor, find, type Probe, type Tree } from "./btree.ts";
 import { TABLE_LOCKS } from "./locks.ts";
 import { heapOf, type TreeHandle, type Tuple } from "./versions.ts";
 
@@ -49,7 +49,7 @@ export class LargeObject {
   }
 
   get size(): number {
-    const last = scan(this.#tree(PAGES), this.#range(0), true)();
+    const last = new Cursor(this.#tree(PAGES), this.#range(0), true).next();
     return last ? pageOf(last).start + pageOf(last).data.length : 0;
   }
 
