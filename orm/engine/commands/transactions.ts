@@ -6,6 +6,7 @@ import { SqlError } from "../sql_error.ts";
 import { TABLE_LOCKS } from "../storage/locks.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { SettingChanges, Statement, TransactionControl } from "../syntax/statement_ast.ts";
+import { finishPrepared, prepareTransaction } from "./two_phase.ts";
 
 const SAVEPOINT_COMMANDS = {
   savepoint: "SAVEPOINT",
@@ -91,9 +92,20 @@ function* end(
   return action.toUpperCase();
 }
 
+function* twoPhase(backend: Backend, kind: string, identifier: string): Task<string> {
+  const tag = kind.toUpperCase();
+  if (kind !== "prepare transaction") {
+    refuseInBlock(backend, tag);
+    finishPrepared(backend, identifier, kind === "commit prepared");
+  } else if (backend.state === "block") yield* prepareTransaction(backend, identifier);
+  else return yield* end(backend, { kind: "rollback", chain: false });
+  return tag;
+}
+
 /** Returns the command tag. */
 export function* controlTransaction(backend: Backend, control: TransactionControl): Task<string> {
   if ("chain" in control) return yield* end(backend, control);
+  if ("identifier" in control) return yield* twoPhase(backend, control.kind, control.identifier);
   if (control.kind === "begin") {
     begin(backend, control.modes);
     return control.tag;

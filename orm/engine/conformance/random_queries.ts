@@ -5,7 +5,7 @@ import { PLANNER_SWITCHES } from "../planner/settings.ts";
 import { describeDifference, type FileResult } from "./suite.ts";
 
 /** Every table and every generated relation has the columns `a` and `b` (integers) and `s` (text). */
-const SCHEMA = `
+export const SCHEMA = `
 CREATE TABLE t0 (a int, b int, s text);
 CREATE TABLE t1 (a int PRIMARY KEY, b bigint, s text);
 CREATE TABLE t2 (a smallint, b int, s varchar(5));
@@ -23,7 +23,7 @@ const PLANNER_SETTINGS = [[], ...PLANNER_SWITCHES.map((name) => [name]), ["hashj
 /** The aliases in scope. */
 type Names = readonly string[];
 
-class QueryGenerator {
+export class QueryGenerator {
   readonly #below: (bound: number) => number;
   #aliases = 0;
   /** How many more subqueries there may be. */

@@ -1,5 +1,6 @@
 import { CATALOG_TREES } from "../catalog/catalog.ts";
 import { PUBLIC } from "../catalog/objects.ts";
+import type { PreparedTransaction } from "../commands/two_phase.ts";
 import { Statistics } from "../planner/statistics.ts";
 import type { Stages } from "../stages.ts";
 import type { Disk } from "../storage/disk.ts";
@@ -52,6 +53,7 @@ export class Database {
   readonly locks = new LockManager();
   readonly serializable = new SerializableTransactions();
   readonly statistics = new Statistics();
+  readonly preparedTransactions = new Map<string, PreparedTransaction>();
   readonly backends = new Map<number, Backend>();
 
   constructor(readonly cluster: Cluster, public config: DatabaseConfig) {

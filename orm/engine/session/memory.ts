@@ -50,7 +50,8 @@ export class MemoryAccount {
 
   /** Fails if the stored rows would not fit with `bytes` more. */
   checkDatabase(bytes: number): void {
-    const { forest, config: { maxDatabaseBytes } } = this.backend.database;
+    const { forest, preparedTransactions, config: { maxDatabaseBytes } } = this.backend.database;
+    for (const { growthBytes } of preparedTransactions.values()) bytes += growthBytes;
     if (bytesOfForest(forest) + bytes > maxDatabaseBytes) {
       throw outOfMemory("database", "maxDatabaseBytes", maxDatabaseBytes);
     }

@@ -138,7 +138,7 @@ export class Prepared {
     if (this.backend.state !== "failed" || !statement) return;
     if (
       statement.kind === "transaction" &&
-      ["commit", "rollback", "rollbackTo"].includes(statement.control.kind)
+      ["commit", "rollback", "rollbackTo", "prepare transaction"].includes(statement.control.kind)
     ) return;
     throw new SqlError(
       "25P02",

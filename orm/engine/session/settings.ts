@@ -99,6 +99,7 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   lc_time: ["C", fixed],
   lock_timeout: ["0", duration],
   max_identifier_length: ["63"],
+  max_prepared_transactions: ["100"],
   max_index_keys: ["32"],
   password_encryption: ["scram-sha-256", oneOf("scram-sha-256", "md5")],
   row_security: ["on", flag],

@@ -13,6 +13,7 @@ import {
 } from "../storage/locks.ts";
 import type { Footprint } from "../storage/serializable.ts";
 import {
+  changesOf,
   type Forest,
   hasTuple,
   heapOf,
@@ -196,6 +197,20 @@ export class Transaction {
   /** Releases all locks but the first `count`. */
   releaseLocks(count: number): void {
     this.backend.database.locks.release(this.#locks.splice(count));
+  }
+
+  /** Gives its locks to another holder. */
+  handOverLocks(pid: number): Lock[] {
+    return this.#locks.splice(0).map((lock) => Object.assign(lock, { pid }));
+  }
+
+  /** The OIDs of the objects that it has locked, created or changed. */
+  touchedObjects(): number[] {
+    const log = this.writes.current.get(BY_OID.id);
+    return this.#locks.flatMap(({ resource }) =>
+      typeof resource === "number" && resource < 0 ? -resource : []
+    )
+      .concat(log ? changesOf(log).map(({ item }) => (item as CatalogObject).oid) : []);
   }
 
   /** The unfinished queries, which end with the transaction. */

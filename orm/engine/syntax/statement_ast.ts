@@ -252,6 +252,7 @@ export type SettingChanges = [string, string | undefined][];
 export type TransactionControl =
   | { kind: "begin"; tag: string; modes: SettingChanges }
   | { kind: "commit" | "rollback"; chain: boolean }
+  | { kind: "prepare transaction" | "commit prepared" | "rollback prepared"; identifier: string }
   | { kind: "savepoint" | "release" | "rollbackTo"; name: string };
 
 export type Statement =

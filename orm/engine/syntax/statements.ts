@@ -339,10 +339,10 @@ export function statement(p: Parser): Statement {
     "import",
     "security label",
     "show all",
-    "prepare transaction",
-    "commit prepared",
-    "rollback prepared",
   );
+  for (const kind of ["prepare transaction", "commit prepared", "rollback prepared"] as const) {
+    if (p.accept(kind)) return { kind: "transaction", control: { kind, identifier: p.string() } };
+  }
   const verb = p.keyword();
   const rule = RULES.get(verb);
   if (rule) return p.required(verb, rule);

@@ -169,6 +169,17 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
         parameter_types: one.parameterTypes.map(({ oid }) => oid),
       })),
   },
+  pg_prepared_xacts: {
+    columns: "transaction:xid gid prepared:timestamptz owner,database:name",
+    rows: ({ database, names }) =>
+      [...database.preparedTransactions].map(([gid, { id, owner, preparedMicros }]) => ({
+        transaction: id,
+        gid,
+        prepared: preparedMicros + UNIX_EPOCH,
+        owner: names.shared.roleName(owner),
+        database: database.config.database,
+      })),
+  },
   pg_cursors: {
     columns: "name is_holdable,is_scrollable:bool",
     rows: ({ cursors }) =>
