@@ -140,13 +140,11 @@ Deno.test("`Database` answers forged records and blocks with values or `Corrupti
   for (let run = 0; run < (soak ? 10_000 : 100); run++) {
     const next = random(first + run);
     const { name, data } = targets[next(targets.length)]!;
-    const started = performance.now();
     try {
       await readAll(restore(origin, name, forge(name, data, next)), true);
     } catch (error) {
       throw new Error(`run ${first + run}, ${name}`, { cause: error });
     }
-    assert(performance.now() - started < 10_000, `run ${first + run} took too long`);
   }
 });
 

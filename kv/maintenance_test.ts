@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { stub } from "@std/testing/mock";
 import {
   ChangesGoneError,
   type CommittedBatch,
@@ -191,6 +192,8 @@ Deno.test("`Database.destroy()` removes its files only, and not under an open da
 });
 
 Deno.test("`Database` with `ttl` judges entries at the time of the read or the snapshot", async () => {
+  let nowMs = 1_000;
+  using _clock = stub(Date, "now", () => nowMs);
   const fileSystem = new MemoryFileSystem();
   const options = { fileSystem, ttl: true, memtableBytes: 4096 };
   const commits: CommittedBatch[] = [];
@@ -206,7 +209,7 @@ Deno.test("`Database` with `ttl` judges entries at the time of the read or the s
     const [first] = commits[0]!.operations;
     assert(first!.type === "put" && first!.expires! > Date.now());
     using snapshot = db.snapshot();
-    await new Promise((resolve) => setTimeout(resolve, 45));
+    nowMs += 45;
     assertEquals(db.getSync(bytes("short")), undefined);
     assertEquals(text(db.getSync(bytes("short"), { snapshot })), "1");
     assertEquals([...db.keys({ reverse: true })].map(text), ["none", "long"]);

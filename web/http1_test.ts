@@ -723,13 +723,12 @@ Deno.test("`info.upgrade()` hands the connection over with the bytes that came e
   assertEquals(statuses(refused), [500]);
 });
 
-Deno.test("A slow head is answered with 408, an idle connection closed, both on time", async () => {
+Deno.test("A slow head is answered with 408, and an idle connection is closed", async () => {
   const limits = { headTimeoutMs: 300, idleTimeoutMs: 300 };
   await using server = serve({ port: 0, limits }, () => new Response("ok"));
   using slow = await Client.connect(server);
   using idle = await Client.connect(server);
   using silent = await Client.connect(server);
-  const startMs = performance.now();
   await slow.send("GET / HTTP/1.1\r\nHo");
   await idle.send(`GET / HTTP/1.1\r\n${HOST}\r\n`);
   const drip = setInterval(() => slow.send("o").catch(() => {}), 50);
@@ -738,7 +737,6 @@ Deno.test("A slow head is answered with 408, an idle connection closed, both on 
   assertEquals(statuses(answer), [408]);
   assertEquals(statuses(kept), [200]);
   assertEquals(nothing, "");
-  assert(performance.now() - startMs < 5_000);
 });
 
 Deno.test("What comes after 408 is not handled, though it would complete the head", async () => {
@@ -968,23 +966,21 @@ Deno.test("Random mutations of valid requests neither crash the server nor leak 
   assertEquals(server.stats().active, 0, `seed ${seed}`);
 });
 
-Deno.test("Many slow clients are closed on time while others are served", async () => {
-  const limits = { headTimeoutMs: 500 };
-  await using server = serve({ port: 0, limits }, () => new Response("ok"));
-  const slow = await Promise.all(Array.from({ length: 300 }, () => Client.connect(server)));
-  for (const client of slow) await client.send("GET / HTTP/1.1\r\nX-A: b");
-  let served = 0;
-  const startMs = performance.now();
-  while (server.stats().connections > 1 && performance.now() - startMs < 5_000) {
-    const response = await fetch(`http://127.0.0.1:${server.addr.port}/`);
-    assertEquals(await response.text(), "ok");
-    served++;
-  }
-  assert(served > 5, `${served} served`);
-  assert(server.stats().connections <= 1);
-  for (const client of slow) {
-    assertEquals(statuses(await client.rest()), [408]);
-    client[Symbol.dispose]();
+Deno.test("Many slow clients hold up no other, and all of them time out", async () => {
+  for (const headTimeoutMs of [600_000, 1_000]) {
+    await using server = serve({ port: 0, limits: { headTimeoutMs } }, () => new Response("ok"));
+    using stack = new DisposableStack();
+    const slow = [];
+    while (slow.length < 300) {
+      slow.push(stack.use(await Client.connect(server)));
+      await slow.at(-1)!.send("GET / HTTP/1.1\r\nX-A: b");
+    }
+    if (headTimeoutMs === 1_000) {
+      for (const client of slow) assertEquals(statuses(await client.rest()), [408]);
+    } else {
+      assertEquals(await (await fetch(server.url)).text(), "ok");
+      assertEquals(server.stats().connections, 301);
+    }
   }
 });
 

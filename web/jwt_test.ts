@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { stub } from "@std/testing/mock";
 import { App } from "./app.ts";
 import {
   type JwtAlgorithm,
@@ -110,6 +111,8 @@ Deno.test("`remoteKeySet()` keeps keys, and asks again for one that it does not 
   let keys = [await jwk(first.publicKey, "1")];
   let asked = 0;
   let isDown = false;
+  let nowMs = Date.now();
+  using _clock = stub(Date, "now", () => nowMs);
   const key = remoteKeySet("http://login.test/keys", {
     ttlMs: 300,
     fetch: () => {
@@ -124,11 +127,11 @@ Deno.test("`remoteKeySet()` keeps keys, and asks again for one that it does not 
   await Promise.all([1, 2, 3].map(() => verifyJwt(token, options)));
   assertEquals(asked, 1);
   keys = [await jwk(second.publicKey, "2")];
-  await new Promise((resolve) => setTimeout(resolve, 350));
+  nowMs += 350;
   await verifyJwt(await sign(second, "2"), options);
   assertEquals(await codeOf(await sign(first, "1"), options), "unknown_key");
   isDown = true;
-  await new Promise((resolve) => setTimeout(resolve, 350));
+  nowMs += 350;
   await verifyJwt(await sign(second, "2"), options);
 });
 
