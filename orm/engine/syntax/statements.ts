@@ -341,7 +341,9 @@ export function statement(p: Parser): Statement {
     "show all",
   );
   for (const kind of ["prepare transaction", "commit prepared", "rollback prepared"] as const) {
-    if (p.accept(kind)) return { kind: "transaction", control: { kind, identifier: p.string() } };
+    if (p.accept(kind)) {
+      return { kind: "transaction", control: { kind, identifier: stringLiteral(p) } };
+    }
   }
   const verb = p.keyword();
   const rule = RULES.get(verb);
