@@ -5,6 +5,7 @@ import { describeUtility, runUtility } from "./commands/utility.ts";
 import { domainCheck } from "./executor/domains.ts";
 import { compileNode } from "./executor/operators.ts";
 import { routineFunction } from "./executor/routines.ts";
+import { runInTurn } from "./executor/rule_steps.ts";
 import { tableWriter } from "./executor/table_writer.ts";
 import { compileProgram } from "./plpgsql/program.ts";
 import { shareObjects } from "./session/sharing.ts";
@@ -26,6 +27,7 @@ export const STAGES = {
   describeUtility,
   runUtility,
   shareObjects,
+  runInTurn,
   systemFunctions,
   systemObjects,
 };

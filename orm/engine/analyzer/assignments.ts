@@ -1,10 +1,10 @@
 // The new values of columns in INSERT and UPDATE.
-import { columnIndex } from "../catalog/names.ts";
 import { liveColumns } from "../catalog/objects.ts";
 import { baseType, constant, type Expr } from "../planner/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Assignment, ColumnTarget, Expression, Insertion } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
+import { targetColumn } from "./columns.ts";
 import { assignPart, expandFields } from "./constructors.ts";
 import { analyzeList, subquery } from "./expressions.ts";
 import { rowOf } from "./rows.ts";
@@ -18,9 +18,11 @@ type Destination = Pick<TargetView, "table" | "authorize">;
 type Given = Expr | undefined;
 
 export function valuesOrDefaults(scope: Scope, nodes: Expression[]): Given[] {
-  return nodes.flatMap((node): Given[] =>
+  const given = nodes.flatMap((node): Given[] =>
     node.kind === "default" ? [undefined] : analyzeList(scope, [node])
   );
+  scope.trace?.rows.set(nodes, given);
+  return given;
 }
 
 function refusePartialDefault({ path, pos }: ColumnTarget): void {
@@ -57,7 +59,7 @@ export function rowBuilder(
   const { catalog } = scope.backend;
   const live = liveColumns(table);
   const targets = columns ?? live.map((i) => ({ name: table.columns[i]!.name, pos: 0, path: [] }));
-  const indexes = targets.map(({ name, pos }) => columnIndex(table, name, pos));
+  const indexes = columns?.map((target) => targetColumn(scope, table, target)) ?? live;
   const repeated = targets.find(({ path }, i) =>
     path.length === 0 && indexes.indexOf(indexes[i]!) < i
   );
@@ -85,6 +87,7 @@ export function rowBuilder(
     row.forEach((value, i) => {
       const index = indexes[i]!;
       const column = table.columns[index]!;
+      scope.recording?.uses.push([table.oid, index]);
       if (!value) return refusePartialDefault(targets[i]!);
       if (column.generated || (column.identity === "always" && !overriding)) {
         throw generatedError(
@@ -142,8 +145,8 @@ export function analyzeSet(
       throw syntaxError("number of columns does not match number of values", assignment.value.pos);
     }
     assignment.targets.forEach((target, i) => {
-      const { name, path, pos } = target;
-      const index = columnIndex(table, name, pos);
+      const { name, path } = target;
+      const index = targetColumn(scope, table, target);
       const column = table.columns[index]!;
       const value = given[i];
       if (path.length === 0 && values.has(index)) {

@@ -1,16 +1,12 @@
 // Calls of scalar, set-returning and aggregate functions.
-import {
-  type AggregateFunction,
-  type CallSite,
-  type Implementation,
-  quoteIdentifier,
-} from "../functions/mod.ts";
+import type { AggregateFunction, CallSite, Implementation } from "../functions/mod.ts";
 import { call, type Expr, sameExpr, sameExprs } from "../planner/expr.ts";
 import { type AggregateCall, freeReferences, keyExprs, type SetCall } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import { type Call, nameText } from "../syntax/ast.ts";
 import type * as t from "../types/mod.ts";
 import { checkAllowed, sameKeys, sortKeys } from "./call_clauses.ts";
+import { callText } from "./call_text.ts";
 import { coerce, comparable, condition } from "./coercion.ts";
 import { castByName, describeCall, type ResolvedCall, resolveFunction } from "./functions.ts";
 import { resolveHypothetical } from "./hypothetical.ts";
@@ -86,6 +82,7 @@ export function resolveCall(scope: Scope, node: Call): ResolvedCall {
   const given = nodes.map((arg) => scope.analyzeExpr(arg));
   const resolved = resolveHypothetical(scope, node, given) ?? resolveFunction(scope, node, given);
   checkDecorations(node, resolved);
+  scope.trace?.calls.set(node, resolved);
   return resolved;
 }
 
@@ -223,15 +220,7 @@ export function buildCall(scope: Scope, node: Call, resolved: ResolvedCall): Exp
   if (node.over || fn.kind === "window") return windowCall(scope, node, resolved);
   if (fn.kind === "aggregate") return aggregateCall(scope, node, fn, resolved);
   if (fn.kind === "set") return setCallInTargets(scope, node, resolved);
-  const print = (texts: string[]) => {
-    const { names, catalog } = scope.backend;
-    const owner = fn.routine ??
-      catalog.ofKind("extension").find(({ name }) => name === fn.extension);
-    if (node.variadic) texts.push(`VARIADIC ${texts.pop()}`);
-    return `${owner ? names.print({ ...owner, name: fn.name }) : quoteIdentifier(fn.name)}(${
-      texts.join(", ")
-    })`;
-  };
+  const print = (texts: string[]) => callText(scope.backend, node, fn, texts);
   // pg_typeof is the one function that sees a domain as such.
   const run = bind(
     fn,

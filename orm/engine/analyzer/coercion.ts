@@ -150,7 +150,8 @@ function castNode(
   conversion: Conversion,
 ): Expr {
   const cast = context === "explicit" ? context : "implicit";
-  const print = ([text]: string[]) => `${text}::${scope.backend.names.printType(type, typmod)}`;
+  const print = ([text]: string[]) =>
+    `${text}::${scope.backend.names.printCastTarget(type, typmod)}`;
   return {
     ...call(type, [arg], { id: `cast ${typmod}`, cast, strict: !type.base, print, ...conversion }),
     typmod,

@@ -1,14 +1,16 @@
 // Column references.
 import { levenshteinDistance } from "@std/text";
 import { homeOf } from "../catalog/inherited_tuples.ts";
-import { FIRST_USER_OID, type Table } from "../catalog/objects.ts";
+import { columnIndex } from "../catalog/names.ts";
+import { FIRST_USER_OID, liveColumns, type Table } from "../catalog/objects.ts";
 import { call, constant, type Expr, type Slot } from "../planner/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
+import type { ColumnTarget } from "../syntax/ast.ts";
 import { syntaxError, words } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
 import { expandFields, selectField } from "./constructors.ts";
 import { isTest } from "./operators.ts";
-import type { Watched } from "./privileges.ts";
+import { requirePrivilege, type Watched } from "./privileges.ts";
 import { rowOf } from "./rows.ts";
 import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
 
@@ -25,6 +27,13 @@ export function visibleNames(scope: Scope, table: Table): string[] {
   );
   if (scope.recording) scope.recording.columns[table.oid] = names;
   return names;
+}
+
+/** The index of a column that is assigned to. */
+export function targetColumn(scope: Scope, table: Table, { name, pos }: ColumnTarget): number {
+  const index = scope.stored?.columns[table.oid]?.indexOf(name) ?? columnIndex(table, name, pos);
+  scope.recording?.uses.push([table.oid, index]);
+  return index;
 }
 
 /** Allocates a slot for each column of a table, dropped ones included. */
@@ -48,7 +57,7 @@ export function tableEntry(
   const columns = visibleNames(scope, table).map((name, i) => ({ name, expr: slots[i]! })).filter((
     { name },
   ) => name !== "");
-  return { entry: { name, table, columns }, slots };
+  return { entry: { name, table, columns, row: slots }, slots };
 }
 
 /** A use of a column at a position. */
@@ -168,12 +177,21 @@ function missingColumn(scope: Scope, names: string[], position: number): SqlErro
   );
 }
 
-function wholeRow(scope: Scope, { columns, table, presence, scalar, nullable }: RangeEntry): Expr {
+function wholeRow(scope: Scope, entry: RangeEntry): Expr {
+  const { table, presence, scalar, nullable } = entry;
+  let { columns } = entry;
   if (scalar) return columns[0]!.expr;
   for (const { expr } of columns) (expr as Watched).onRead?.();
   const type = table && table.oid >= FIRST_USER_OID
     ? scope.backend.catalog.rowType(table)
     : undefined;
+  if (table && entry.row && columns.length < liveColumns(table).length) {
+    requirePrivilege(scope, table, "select", liveColumns(table));
+    columns = liveColumns(table).map((i) => ({
+      name: table.columns[i]!.name,
+      expr: entry.row![i]!,
+    }));
+  }
   const row = rowOf(
     columns,
     type?.fields?.length === columns.length ? type : undefined,
@@ -189,7 +207,7 @@ function wholeRow(scope: Scope, { columns, table, presence, scalar, nullable }: 
 
 function variable(scope: Scope, names: string[]): Expr | undefined {
   const { parameters } = scope.analysis;
-  if (scope.stored || !parameters.variable) return undefined;
+  if (scope.stored !== parameters.stored || !parameters.variable) return undefined;
   const labelled = names.length > 1 ? parameters.variable(names[1]!, names[0]) : undefined;
   const found = labelled ?? parameters.variable(names[0]!);
   const field = names[labelled ? 2 : 1];

@@ -25,7 +25,8 @@ export function arrayTypeOf(element: t.Type): t.Type {
   throw new SqlError("42704", `could not find array type for data type ${element.sqlName}`);
 }
 
-export function arrayFrom(items: readonly Expr[], itemType: t.Type): Expr {
+/** An empty array needs a scope, which names its type. */
+export function arrayFrom(items: readonly Expr[], itemType: t.Type, scope?: Scope): Expr {
   const isNested = isArrayType(itemType);
   const type = isNested ? itemType : arrayTypeOf(itemType);
   if (items.length > CHUNK_LENGTH && !isNested) {
@@ -46,7 +47,10 @@ export function arrayFrom(items: readonly Expr[], itemType: t.Type): Expr {
     id: "array",
     strict: false,
     run,
-    print: (texts) => texts.length > 0 ? `ARRAY[${texts.join(", ")}]` : `ARRAY[]::${type.sqlName}`,
+    print: (texts) =>
+      texts.length > 0
+        ? `ARRAY[${texts.join(", ")}]`
+        : `ARRAY[]::${scope?.backend.names.printType(type)}`,
   });
 }
 
@@ -66,7 +70,7 @@ export function analyzeArray(
     const type = items.some((item) => item.type.element && !item.type.base)
       ? target
       : target.element;
-    return arrayFrom(items.map((item) => coerce(scope, item, type, "explicit")), type);
+    return arrayFrom(items.map((item) => coerce(scope, item, type, "explicit")), type, scope);
   }
   if (items.length === 0) {
     throw new SqlError("42P18", "cannot determine type of empty array", {

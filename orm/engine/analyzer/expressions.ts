@@ -329,7 +329,16 @@ export function analyzeExpr(scope: Scope, node: Expression): Expr {
   scope.backend.tick();
   const expr = analyzeNode(scope, node);
   const pos = startOf(node);
-  return expr.pos === pos ? expr : { ...expr, pos };
+  if (!scope.analysis.isDefinition) return expr.pos === pos ? expr : { ...expr, pos };
+  const marked = { ...withSyntax(expr, node), pos };
+  scope.trace?.exprs.set(node, marked);
+  return marked;
+}
+
+function withSyntax(expr: Expr, syntax: Expression): Expr {
+  return expr.kind === "let"
+    ? { ...expr, args: [expr.args[0]!, withSyntax(expr.args[1]!, syntax)] }
+    : { syntax, ...expr };
 }
 
 function queryName(query: Query): string | undefined {
@@ -369,7 +378,13 @@ export function columnName(node: Expression, lastResort = true): string | undefi
   }
 }
 
-export function analyzeTarget(scope: Scope, { expr: node, alias }: Target): NamedExpr[] {
+export function analyzeTarget(scope: Scope, target: Target): NamedExpr[] {
+  const columns = targetColumns(scope, target);
+  scope.trace?.targets.set(target, columns.map((column) => ({ ...column })));
+  return columns;
+}
+
+function targetColumns(scope: Scope, { expr: node, alias }: Target): NamedExpr[] {
   if (node.kind === "column" && node.star) return expandStar(scope, node.names, node.pos);
   const expr = analyzeExpr(scope, node);
   if (node.kind === "expand") return expandFields(expr);
@@ -382,5 +397,7 @@ export function analyzeTarget(scope: Scope, { expr: node, alias }: Target): Name
 
 /** A list of expressions in which `name.*` is expanded. */
 export function analyzeList(scope: Scope, nodes: Expression[]): Expr[] {
-  return nodes.flatMap((expr) => analyzeTarget(scope, { expr })).map(({ expr }) => expr);
+  const exprs = nodes.flatMap((expr) => targetColumns(scope, { expr })).map(({ expr }) => expr);
+  scope.trace?.rows.set(nodes, exprs);
+  return exprs;
 }

@@ -17,7 +17,7 @@ import { syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
 import { buildCall, resolveCall, setCall } from "./calls.ts";
 import { condition, NULL, resolveUnknown, unify } from "./coercion.ts";
-import { reference, tableEntry, visibleNames } from "./columns.ts";
+import { reference, tableEntry } from "./columns.ts";
 import { columnName } from "./expressions.ts";
 import { castByName } from "./functions.ts";
 import { applyOperator } from "./operators.ts";
@@ -93,6 +93,18 @@ export function scanTable(
   alias?: Alias,
 ): Source & { slots: Slot[] } {
   const { entry, slots } = tableEntry(scope, table, alias?.name ?? name);
+  if (table.kind === "view" && table.query) {
+    const { plan, columns } = viewScope(scope, table).analyzeQuery(storedTree(table.query));
+    const input = hasOption(table, "security_barrier") ? securityBarrier(plan) : plan;
+    const presence = scope.newSlot(t.bool);
+    const projected: Plan = {
+      kind: "project",
+      inputs: [input],
+      slots: slotNumbers([...slots, presence]),
+      exprs: [...columns.map(({ expr }) => expr), TRUE],
+    };
+    return { ...named(scope, projected, { ...entry, presence }, alias), slots };
+  }
   const presence = scope.newSlot(t.any);
   const numbers = slotNumbers([...slots, presence]);
   const plan: Plan = only
@@ -135,9 +147,7 @@ function tableItem(scope: Scope, { name, alias }: Of<FromItem, "table">): Source
   }
   scope.analysis.locks.push([table, "access share"]);
   requirePrivilege(scope, table, "select");
-  if (table.kind === "view" && table.query) {
-    return guarded(scope, table, viewItem(scope, table, name, alias));
-  }
+
   const { plan, entries, slots } = scanTable(scope, table, name, alias);
   const commands: PolicyCommand[] = scope.level.locks(entries[0]!.name)
     ? ["update", "select"]
@@ -154,16 +164,6 @@ function guarded(scope: Scope, table: Table, source: Source): Source {
     column.expr = guardColumn(scope, table, column.expr, (column.expr as Slot).origin![1]);
   }
   return source;
-}
-
-export function viewItem(scope: Scope, table: Table, name: Name, alias?: Alias): Source {
-  const view = viewScope(scope, table).analyzeQuery(storedTree(table.query!));
-  const plan = hasOption(table, "security_barrier") ? securityBarrier(view.plan) : view.plan;
-  const columns = visibleNames(scope, table).map((name, i) => ({
-    name,
-    expr: { ...view.columns[i]!.expr, origin: [table.oid, i] as const },
-  })).filter(({ name }) => name !== "");
-  return derivedTable(scope, { plan, columns }, { name: name.name, table }, alias);
 }
 
 function tableFunction(
@@ -340,6 +340,7 @@ function joinItem(scope: Scope, item: Of<FromItem, "join">): Source {
   );
   const both = combineEntries(left.entries, right.entries);
   const { conditions, merged, columns } = joinColumns(scope, item, [left, right]);
+  scope.trace?.merged.set(item, merged);
   const on = item.on &&
     condition(scope.with({ entries: both }).in("JOIN conditions"), item.on, "JOIN/ON");
   const plan = joinPlan(item, left.plan, right.plan, on ? conjuncts(on) : conditions);
@@ -359,6 +360,12 @@ function joinItem(scope: Scope, item: Of<FromItem, "join">): Source {
 
 /** The entries of `scope` are those that a lateral item can see. */
 export function analyzeFromItem(scope: Scope, item: FromItem): Source {
+  const source = sourceOf(scope, item);
+  scope.trace?.entries.set(item, source.entries.at(-1)!);
+  return source;
+}
+
+function sourceOf(scope: Scope, item: FromItem): Source {
   switch (item.kind) {
     case "table":
       return tableItem(scope, item);

@@ -127,7 +127,6 @@ export function resolveFunction(scope: Scope, node: Call, given: Expr[]): Resolv
     fn.extension
       ? scope.backend.catalog.named(fn.extension).find(({ kind }) => kind === "extension")
       : fn.routine,
-    node.pos,
   );
   const ordered = Array.from(
     { length: Math.max(fn.args.length, given.length) },

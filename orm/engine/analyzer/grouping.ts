@@ -19,7 +19,7 @@ export function groupingCall(scope: Scope, args: Expr[], position: number): Expr
     id: "grouping",
     strict: true,
     run: unchanged,
-    print: () => "GROUPING",
+    print: (texts) => `GROUPING(${texts.join(", ")})`,
   });
 }
 

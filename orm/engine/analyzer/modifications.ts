@@ -1,5 +1,5 @@
-import type { Index, Table } from "../catalog/objects.ts";
-import { conjuncts, type Expr, junction, sameExpr, type Slot } from "../planner/expr.ts";
+import { type Index, liveColumns, type Table } from "../catalog/objects.ts";
+import { conjuncts, constant, type Expr, junction, sameExpr, type Slot } from "../planner/expr.ts";
 import {
   type Action,
   type Conflict,
@@ -20,7 +20,8 @@ import { analyzeTarget } from "./expressions.ts";
 import { analyzeFrom, analyzeFromItem, combineEntries, scanTable } from "./from.ts";
 import { isTest } from "./operators.ts";
 import { project, type Relation, slotNumbers } from "./relations.ts";
-import type { RangeEntry, Scope } from "./scope.ts";
+import { applyRules, type Change, rulesOn } from "./rules.ts";
+import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
 import { expandSets } from "./select.ts";
 import { indexExprs } from "./stored.ts";
 import { WriteTarget } from "./write_target.ts";
@@ -123,6 +124,7 @@ function onConflict(
   }
   const excluded = tableEntry(scope, table, "excluded");
   excluded.entry = target.entry(excluded.slots, undefined, "excluded");
+  scope.trace?.entries.set(node, excluded.entry);
   if (node.set) scope.level.entries.push(excluded.entry);
   const inner = scope.with({ entries: [...scope.entries, excluded.entry] });
   const update: Action | undefined = node.set &&
@@ -226,40 +228,67 @@ function merge(outer: Scope, target: WriteTarget, node: Of<Modification, "merge"
   return { input, slots, entries, tuple, actions };
 }
 
+function returningList(
+  scope: Scope,
+  { returning }: Modification,
+  entries: readonly RangeEntry[],
+): NamedExpr[] | undefined {
+  return returning?.flatMap((item) => analyzeTarget(scope.with({ entries }).in("RETURNING"), item))
+    .map(({ name, expr }) => ({ name, expr: resolveUnknown(scope, expr) }));
+}
+
+function analyzeChange(scope: Scope, node: Modification): Change {
+  const target = new WriteTarget(scope, node);
+  const { table, statement } = target;
+  if (!scope.backend.catalog.isTemporary(table)) scope.analysis.writes = node.kind.toUpperCase();
+  const { input, slots, entries, ...parts } = statement.kind === "insert"
+    ? insert(scope, target, statement)
+    : statement.kind === "merge"
+    ? merge(scope, target, statement)
+    : updateOrDelete(scope, target, statement);
+  scope.trace?.entries.set(node, entries[0]!);
+  const returned = returningList(scope, node, entries);
+  for (const action of parts.actions.concat(parts.conflict?.update ?? [])) {
+    target.secure(action, slots);
+  }
+  const finish = (plan: Plan, columns?: NamedExpr[]) =>
+    columns ? project(scope, plan, columns) : { plan, columns: [] };
+  return {
+    node,
+    table,
+    input: scope.driven(node, input()),
+    rows: { old: slots, new: slots.map((slot, i) => parts.actions[0]!.values.get(i) ?? slot) },
+    perform: (rows) =>
+      finish({
+        kind: "modify",
+        table,
+        inputs: [rows],
+        slots: slotNumbers(slots),
+        merge: node.kind === "merge",
+        ...parts,
+      }, returned),
+    returning({ plan, columns }) {
+      const live = liveColumns(table);
+      const row = slots.map(({ type }, i) =>
+        columns[live.indexOf(i)]?.expr ?? constant(type, null)
+      );
+      return finish(plan, returningList(scope, node, [target.entry(row)]));
+    },
+  };
+}
+
 export function analyzePlannable(outer: Scope, node: Plannable): Relation {
   if (!("table" in node)) return outer.analyzeQuery(node);
+  if (node.kind === "merge" && node.with?.recursive) {
+    throw syntaxError("WITH RECURSIVE is not supported for MERGE statement");
+  }
   return withCommonTables(outer.nested(), node.with, (scope) => {
-    const target = new WriteTarget(scope, node);
-    const { table, statement: change } = target;
-    if (!scope.backend.catalog.isTemporary(table)) scope.analysis.writes = node.kind.toUpperCase();
-    const { input, slots, entries, ...parts } = change.kind === "insert"
-      ? insert(scope, target, change)
-      : change.kind === "merge"
-      ? merge(scope, target, change)
-      : updateOrDelete(scope, target, change);
-    const returned = node.returning?.flatMap((item) =>
-      analyzeTarget(scope.with({ entries }).in("RETURNING"), item)
-    );
-    for (const action of parts.actions.concat(parts.conflict?.update ?? [])) {
-      if (action.kind !== "insert" && action.kind !== "update") {
-        target.authorize(action.kind === "delete" ? "delete" : "select", []);
-      }
-      target.secure(action, slots);
-    }
-    const plan: Plan = {
-      kind: "modify",
-      table,
-      inputs: [input()],
-      slots: slotNumbers(slots),
-      merge: node.kind === "merge",
-      ...parts,
-    };
-    if (!returned) return { plan, columns: [] };
-
-    return project(
+    const change = analyzeChange(scope, node);
+    const rules = rulesOn(
       scope,
-      plan,
-      returned.map(({ name, expr }) => ({ name, expr: resolveUnknown(scope, expr) })),
+      change.table,
+      node.kind === "insert" && node.onConflict?.set ? "upsert" : node.kind,
     );
+    return rules.length > 0 ? applyRules(scope, change, rules) : change.perform(change.input);
   });
 }

@@ -49,12 +49,14 @@ function setOperation(scope: Scope, node: Of<Query, "setOperation">): Relation {
 
 /** With `keepUnknown`, untyped literals among the columns do not become text. */
 export function analyzeQuery(outer: Scope, node: Query, keepUnknown = false): Relation {
-  return withCommonTables(outer.nested(), node.with, (scope) => {
+  const result = withCommonTables(outer.nested(), node.with, (scope) => {
     if (node.kind === "select") {
       scope.level.locking = node.locking;
-      return analyzeSelect(scope, node, analyzeFrom(scope, node.from), keepUnknown);
+      const { plan, entries } = analyzeFrom(scope, node.from);
+      return analyzeSelect(scope, node, { plan: scope.driven(node, plan), entries }, keepUnknown);
     }
     const relation = node.kind === "values" ? values(scope, node) : setOperation(scope, node);
+    relation.plan = scope.driven(node, relation.plan);
     if (!node.order && !node.limit && !node.offset) return relation;
     const select: Query = {
       ...node,
@@ -64,4 +66,6 @@ export function analyzeQuery(outer: Scope, node: Query, keepUnknown = false): Re
     };
     return analyzeSelect(scope, select, derivedTable(scope, relation, { name: undefined }), false);
   });
+  outer.trace?.results.set(node, result.columns);
+  return result;
 }

@@ -54,10 +54,11 @@ export function unifyRows(scope: Scope, rows: Expr[][], names: string[], constru
 
 export function combine(
   scope: Scope,
-  { operator, all }: Of<Query, "setOperation">,
+  node: Of<Query, "setOperation">,
   left: Relation,
   right: Relation,
 ): Relation & { plan: Of<Plan, "union" | "intersect" | "except"> } {
+  const { operator, all } = node;
   const construct = operator.toUpperCase();
   if (left.columns.length !== right.columns.length) {
     throw syntaxError(
@@ -71,6 +72,7 @@ export function combine(
     left.columns.map(({ name }) => name),
     construct,
   );
+  scope.trace?.results.set(node, columns);
   if (!all || operator !== "union") {
     for (const { expr } of columns) comparable(scope, expr, "equality");
   }

@@ -1,7 +1,13 @@
 import type { CatalogObject, StoredSql, Table } from "../catalog/objects.ts";
 import type { Rights } from "../catalog/rights.ts";
 import type { Expr, Slot } from "../planner/expr.ts";
-import type { AggregateCall, SetCall, WindowGroup } from "../planner/plan.ts";
+import {
+  type AggregateCall,
+  join,
+  type Plan,
+  type SetCall,
+  type WindowGroup,
+} from "../planner/plan.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
 import type { TableLockMode } from "../storage/locks.ts";
@@ -11,12 +17,14 @@ import {
   type Name,
   nameText,
   type Optional,
+  type Plannable,
   type Query,
   type TypeName,
   type Window,
 } from "../syntax/ast.ts";
 import type * as t from "../types/mod.ts";
 import type { Relation } from "./relations.ts";
+import type { Trace } from "./trace.ts";
 
 /** The parameters of a statement, or the variables of a function. */
 export interface Parameters {
@@ -25,6 +33,8 @@ export interface Parameters {
   readonly open?: boolean;
   /** Whether a name that is both a column and a variable is an error; otherwise the column wins. */
   readonly strictNames?: boolean;
+  /** The meanings of the names in a body that was bound when it was created. */
+  readonly stored?: StoredSql | undefined;
   /** The variable of this name, with or without the label of its block. */
   variable?(name: string, label?: string): Expr | undefined;
 }
@@ -57,6 +67,8 @@ export type RangeEntry =
     /** Its columns need its name, as a join has taken them over. */
     qualifiedOnly: boolean;
     table: Table;
+    /** All columns of the table, including those that are newer than stored SQL. */
+    row: readonly Expr[];
     /** NULL exactly where an outer join found no row. For a table it is the tuple. */
     presence: Expr;
     /** It is a function that returns a scalar, which its name stands for. */
@@ -117,8 +129,9 @@ export class Scope {
   barrier: string | undefined;
   /** Collects the meaning of names, for SQL that the catalog will keep. */
   recording: StoredSql | undefined;
-  /** Where that SQL starts in the statement. */
-  recordingOffset = 0;
+  trace: Trace | undefined;
+  /** In the action of a rule, the rows of the original statement and the node that joins them. */
+  driver: { node: Plannable; plan: Plan; hasWith: boolean } | undefined;
   /** Supplies the meaning of names, for SQL that the catalog has kept. */
   stored: StoredSql | undefined;
   /** The owner of the view or rule that this place is in. */
@@ -128,7 +141,9 @@ export class Scope {
   /** Whether columns are only handed on by a view that is written to, which does not read them. */
   passesColumns = false;
 
-  constructor(readonly analysis: Analysis) {}
+  constructor(readonly analysis: Analysis) {
+    this.stored = analysis.parameters.stored;
+  }
 
   get backend(): Backend {
     return this.analysis.backend;
@@ -182,12 +197,13 @@ export class Scope {
     return oid;
   }
 
-  use(object: CatalogObject | undefined, pos?: number): void {
-    if (!object || !this.recording) return;
-    this.recording.uses.push([object.oid]);
-    if (pos && object.kind !== "extension") {
-      this.recording.mentions[pos - this.recordingOffset] = object.oid;
-    }
+  use(object: CatalogObject | undefined): void {
+    if (object) this.recording?.uses.push([object.oid]);
+  }
+
+  /** The input of a statement, for each row that drives it. */
+  driven(node: Plannable, input: Plan): Plan {
+    return this.driver?.node === node ? join("inner", this.driver.plan, input) : input;
   }
 
   relation(name: Name): CatalogObject {
@@ -195,7 +211,7 @@ export class Scope {
     const relation = names.catalog.get(
       this.bind(`relation ${nameText(name)}`, () => names.relation(name).oid),
     );
-    this.use(relation, name.pos);
+    this.use(relation);
     return relation;
   }
 
@@ -204,7 +220,7 @@ export class Scope {
     const type = catalog.type(
       this.bind(`${name.array ? "array" : "type"} ${nameText(name)}`, () => names.type(name).oid),
     );
-    if (this.recording) this.use(catalog.typeOwner(type.oid), name.pos);
+    if (this.recording) this.use(catalog.typeOwner(type.oid));
     if (name.modifiers.length === 0) return { type, typmod: -1 };
     if (!type.modifier) {
       throw new SqlError("42601", `type modifier is not allowed for type "${name.name}"`, {

@@ -78,6 +78,7 @@ class TargetList {
   /** The index of an item of ORDER BY or DISTINCT ON. */
   key(node: Expression, clause: string): number {
     const found = this.find(node, clause);
+    if (found) this.scope.trace?.exprs.set(node, found.expr);
     const index = found ? this.items.indexOf(found) : this.add(this.scope.analyzeExpr(node));
     this.items[index]!.expr = comparable(this.scope, this.items[index]!.expr, "ordering");
     return index;
@@ -88,6 +89,7 @@ function groupKey(targets: TargetList, node: Expression): Expr {
   const scope = targets.scope.in("GROUP BY", "set-returning");
   const target = targets.find(node, "GROUP BY");
   if (!target) return comparable(scope, scope.analyzeExpr(node), "equality");
+  scope.trace?.exprs.set(node, target.expr);
   for (const { slot, pos } of freeReferences(target.expr)) {
     if (scope.level.aggregates.some((one) => one.slot.slot === slot)) {
       checkAllowed(scope, "aggregate", pos!);

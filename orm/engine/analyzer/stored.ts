@@ -7,11 +7,12 @@ import { expression } from "../syntax/expressions.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import type { Parser } from "../syntax/parser.ts";
 import { query } from "../syntax/queries.ts";
+import { type RuleAction, ruleAction } from "../syntax/rules.ts";
 import * as t from "../types/mod.ts";
 import { coerce, coerceToColumn, NULL } from "./coercion.ts";
 import { visibleNames } from "./columns.ts";
 import type { Relation } from "./relations.ts";
-import { Analysis, type RangeEntry, Scope } from "./scope.ts";
+import { Analysis, type Parameters, type RangeEntry, Scope } from "./scope.ts";
 
 const trees = new WeakMap<StoredSql, unknown>();
 
@@ -24,8 +25,8 @@ export function rootScope(backend: Backend): Scope {
   return new Scope(new Analysis(backend));
 }
 
-export function definitionScope(backend: Backend): Scope {
-  const scope = rootScope(backend);
+export function definitionScope(backend: Backend, parameters?: Parameters): Scope {
+  const scope = new Scope(new Analysis(backend, parameters));
   scope.analysis.isDefinition = true;
   return scope;
 }
@@ -34,16 +35,19 @@ export function definitionScope(backend: Backend): Scope {
 export function recordingScope(
   backend: Backend,
   sql: string,
-  pos = 1,
+  parameters?: Parameters,
 ): Scope & { recording: StoredSql } {
-  return Object.assign(definitionScope(backend), {
-    recordingOffset: pos - 1,
-    recording: { sql, names: {}, columns: {}, uses: [], mentions: {}, literals: {} },
+  return Object.assign(definitionScope(backend, parameters), {
+    recording: { sql, names: {}, columns: {}, uses: [], literals: {} },
   });
 }
 
 export function storedTree(stored: StoredSql): Query {
   return parsed(stored, query);
+}
+
+export function storedAction(stored: StoredSql): RuleAction {
+  return parsed(stored, ruleAction);
 }
 
 export function storedQuery({ analysis }: Scope, stored: StoredSql): Relation {
@@ -69,6 +73,7 @@ export function rowEntry(
   return {
     name,
     table,
+    row: slots,
     columns: visibleNames(scope, table).flatMap((name, i) => name ? { name, expr: slots[i]! } : []),
   };
 }

@@ -5,7 +5,7 @@ import { conjuncts, type Expr } from "../planner/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Assignment, ColumnTarget, Modification, Name, Of, Query } from "../syntax/ast.ts";
 import { condition, resolveUnknown } from "./coercion.ts";
-import { tableEntry } from "./columns.ts";
+import { tableEntry, visibleNames } from "./columns.ts";
 import { analyzeTarget } from "./expressions.ts";
 import { guardColumn, requirePrivilege, viewScope } from "./privileges.ts";
 import type { Scope } from "./scope.ts";
@@ -55,7 +55,12 @@ export function viewTarget(
       `cannot ${
         { insert: "insert into", delete: "delete from" }[kind] ?? kind
       } view "${view.name}"`,
-      { detail: `Views ${which} are not automatically updatable.` },
+      {
+        detail: `Views ${which} are not automatically updatable.`,
+        hint: `To enable ${
+          { insert: "inserting into", delete: "deleting from" }[kind] ?? "updating"
+        } the view, provide an INSTEAD OF ${kind.toUpperCase()} trigger or an unconditional ON ${kind.toUpperCase()} DO INSTEAD rule.`,
+      },
     );
   const node = storedTree(view.query!) as Of<Query, "select">;
   const obstacle = obstacleOf(node);
@@ -120,13 +125,14 @@ export function retarget(
   { table, over }: TargetView,
 ): Modification {
   const { columns } = over(tableEntry(scope, table).slots);
+  const [own, below] = [visibleNames(scope, view), visibleNames(scope, table)];
   const sources = new Map(
     columns.map((
       expr,
       i,
     ) => [
-      view.columns[i]!.name,
-      expr.kind === "slot" && expr.origin && table.columns[expr.origin[1]]!.name,
+      own[i]!,
+      expr.kind === "slot" && expr.origin && below[expr.origin[1]],
     ]),
   );
   const rename = (target: ColumnTarget): ColumnTarget => {
@@ -163,7 +169,7 @@ export function retarget(
       ? source.rows[0]!.length
       : scope.analyzeQuery(source, true).columns.length;
   const targets = node.columns ??
-    view.columns.slice(0, width()).map(({ name }) => ({ name, pos: 0, path: [] }));
+    own.slice(0, width()).map((name) => ({ name, pos: 0, path: [] }));
   return {
     ...node,
     columns: targets.map(rename),

@@ -8,6 +8,7 @@ import type { Modification, Name } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import { guardColumn, hasOption, requirePrivilege, watch } from "./privileges.ts";
 import { assertion, RowSecurity, securityBarrier } from "./row_security.ts";
+import { replacesStatement, rulesOn } from "./rules.ts";
 import type { RangeEntry, Scope } from "./scope.ts";
 import { rowEntry } from "./stored.ts";
 import { retarget, type TargetView, viewTarget } from "./view_targets.ts";
@@ -25,13 +26,27 @@ export function targetTable(scope: Scope, name: Name): Table {
   return table;
 }
 
+/** Whether a rule or a trigger of a view says what a change means. */
+function handlesChanges(scope: Scope, view: Table, kind: string): boolean {
+  const rules = rulesOn(scope, view, kind);
+  const hasTrigger = scope.backend.catalog.children(view.oid, "trigger").some((
+    { timing, events },
+  ) => timing === "instead of" && events.some((event) => event === kind));
+  if (scope.analysis.isDefinition || hasTrigger || rules.some(replacesStatement)) return true;
+  if (rules.length > 0) {
+    throw unsupported("changing a view whose rules do not replace the statement");
+  }
+  return false;
+}
+
 function targetView(scope: Scope, name: Name, kind: string): TargetView {
   const view = scope.relation(name);
-  if (view.kind === "view" && view.oid >= FIRST_USER_OID) {
-    scope.analysis.locks.push([view, "row exclusive"]);
+  const isView = view.kind === "view" && view.oid >= FIRST_USER_OID;
+  if (isView) scope.analysis.locks.push([view, "row exclusive"]);
+  if (isView && !handlesChanges(scope, view, kind)) {
     return viewTarget(scope, view, kind, (inner, base) => targetView(inner, base, kind));
   }
-  const table = targetTable(scope, name);
+  const table = isView ? view : targetTable(scope, name);
   return {
     table,
     scope,
@@ -80,7 +95,7 @@ export class WriteTarget {
   }
 
   /** The names that the statement has for a row of the table. */
-  entry(slots: Slot[], presence?: Expr, name = this.name.name): RangeEntry {
+  entry(slots: readonly Expr[], presence?: Expr, name = this.name.name): RangeEntry {
     const watched = this.table.rowSecurity
       ? slots.map((slot) => watch(slot, () => this.#isRead = true))
       : slots;
@@ -106,7 +121,8 @@ export class WriteTarget {
   /** Adds the checks of policies and views to an action, once the statement has been analyzed in full. */
   secure(action: Action, slots: Slot[]): void {
     const { kind } = action;
-    if (kind === "nothing") return;
+    if (kind === "nothing") return this.authorize("select", []);
+    if (kind === "delete") this.authorize(kind, []);
     const policies = this.#policies(slots);
     if (policies && kind !== "insert" && kind !== this.statement.kind) {
       action.when = allOf([

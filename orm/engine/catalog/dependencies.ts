@@ -28,12 +28,13 @@ export function storedSqlOf(object: CatalogObject): StoredSql[] {
   const found = isTable(object)
     ? [object.query, ...object.columns.map((column) => column.default)]
     : isRoutine(object)
-    ? object.parameters.map((parameter) => parameter.default)
+    ? [object.boundBody, ...object.parameters.map((parameter) => parameter.default)]
     : object.kind === "index"
     ? [object.where, ...object.keys.map(({ source }) => source)]
     : [
       "expr" in object && object.expr,
       "when" in object && object.when,
+      ...object.kind === "rule" ? object.actions : [],
       ...object.kind === "policy" ? [object.using, object.check] : [],
       "value" in object && object.value.default,
     ];

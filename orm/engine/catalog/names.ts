@@ -151,6 +151,15 @@ export class Names {
     }.${name}`;
   }
 
+  /** In a cast, `character` and `bit` alone would mean a length of one. */
+  printCastTarget(type: t.Type, typmod = -1): string {
+    const { oid, name } = type.element ?? type;
+    if (typmod >= 0 || (oid !== t.bpchar.oid && oid !== t.bit.oid)) {
+      return this.printType(type, typmod);
+    }
+    return quoteIdentifier(name) + (type.element ? "[]" : "");
+  }
+
   /** A type's name as `format_type` prints it. */
   printType(type: t.Type, typmod = -1): string {
     if (type.element?.arrayOid === type.oid) return `${this.printType(type.element, typmod)}[]`;

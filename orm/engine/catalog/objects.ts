@@ -1,6 +1,7 @@
 // The objects of the catalog. They are immutable plain data, stored on disk as JSON.
 import type { PolicyCommand, RoleFlag } from "../syntax/access_ast.ts";
 import type { Direction, Optional } from "../syntax/ast.ts";
+import type { RuleEvent } from "../syntax/rules.ts";
 import type {
   Deferral,
   ForeignKeyRules,
@@ -31,11 +32,10 @@ export interface StoredSql {
   /** The column names of each relation at the time; "" for a dropped column. */
   readonly columns: Record<number, string[]>;
   readonly uses: Address[];
-  /** The OIDs of the objects that are named, by position in `sql`. */
-  readonly mentions: Record<number, number>;
+
   /** Date, time and enum literals by type OID and text, in their current, unambiguous form. */
   readonly literals: Record<string, string>;
-  /** For an expression over a row, the name of its table at the time. */
+  /** For an expression over a row, the name of its table at the time; for a body, that of its routine. */
   readonly table?: string;
 }
 
@@ -131,12 +131,23 @@ export type Routine = Base<"function" | "procedure"> & RoutineTraits & {
   parameters: Parameter[];
   returns: number;
   returnsSet: boolean;
+  /** For BEGIN ATOMIC and RETURN, the body with the meanings of its names. */
+  boundBody?: StoredSql | undefined;
 };
 export type Trigger = Base<"trigger"> & TriggerTraits & {
   routine: number;
   columns: number[];
   when: StoredSql | undefined;
-  enabled: boolean;
+  enabled: Firing;
+};
+/** Whether a trigger or a rule fires: usually, never, only on a replica, or in any case. */
+export type Firing = boolean | "replica" | "always";
+export type Rule = Base<"rule"> & {
+  event: RuleEvent;
+  instead: boolean;
+  when: StoredSql | undefined;
+  actions: StoredSql[];
+  enabled: Firing;
 };
 
 /** The array of an enum or a domain has the next OID. */
@@ -170,6 +181,7 @@ export type CatalogObject =
   | Role
   | DatabaseEntry
   | Policy
+  | Rule
   | Base<"default privileges"> & { on: AclClass }
   | Base<"schema">
   | Base<"extension">;
@@ -215,4 +227,8 @@ export function outputsOf(routine: Pick<Routine, "parameters">): Parameter[] {
 export function isOfKind(object: CatalogObject, kind: ObjectKind): boolean {
   if (kind === "type") return ["enum", "domain", "composite"].includes(object.kind);
   return kind === "routine" ? isRoutine(object) : object.kind === kind;
+}
+
+export function fires({ enabled }: Trigger | Rule, isReplica: boolean): boolean {
+  return enabled === "always" || enabled === (isReplica ? "replica" : true);
 }

@@ -44,6 +44,7 @@ import {
   setSessionDefault,
 } from "./roles.ts";
 import { createRoutine, createTrigger } from "./routines.ts";
+import { createRule } from "./rules.ts";
 import { alterSequence } from "./sequences.ts";
 import { appendColumns, createTable } from "./tables.ts";
 import { createDomain, saveEnum } from "./types.ts";
@@ -190,6 +191,8 @@ function define(
       return createDomain(backend, node);
     case "createRoutine":
       return createRoutine(backend, node);
+    case "createRule":
+      return createRule(backend, node);
     case "createTrigger":
       return createTrigger(backend, node);
     case "alter":

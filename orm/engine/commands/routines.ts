@@ -1,6 +1,6 @@
 // CREATE FUNCTION, PROCEDURE and TRIGGER.
-import { condition } from "../analyzer/coercion.ts";
-import { tableEntry } from "../analyzer/columns.ts";
+import { isPolymorphic } from "../analyzer/overloads.ts";
+import { analyzeBoundBody, routineParameters } from "../analyzer/routine_bodies.ts";
 import { recordingScope } from "../analyzer/stored.ts";
 import { columnIndex } from "../catalog/names.ts";
 import {
@@ -28,6 +28,7 @@ import {
   sameInputs,
   saveObject,
 } from "./catalog_changes.ts";
+import { storeRowCondition } from "./rules.ts";
 import { storeDefault } from "./tables.ts";
 
 function invalid(message: string): SqlError {
@@ -71,10 +72,22 @@ function resultType(
   return declared;
 }
 
-function validateBody(backend: Backend, routine: Routine): void {
+function bindBody(backend: Backend, routine: Routine): StoredSql {
+  if (routine.language !== "sql") {
+    throw invalid("inline SQL function body only valid for language SQL");
+  }
+  if (inputsOf(routine).some(({ type }) => isPolymorphic(backend.catalog.type(type)))) {
+    throw invalid("SQL function with unquoted function body cannot have polymorphic arguments");
+  }
+  const scope = recordingScope(backend, routine.body, routineParameters(backend, routine));
+  analyzeBoundBody(scope, routine);
+  return { ...scope.recording, table: routine.name };
+}
+
+/** Makes the position of an error in a routine's body refer to the whole statement. */
+function inBody<T>(backend: Backend, routine: Routine, work: () => T): T {
   try {
-    if (routine.language === "sql") validateSql(backend, routine);
-    else parseProgram(routine.body);
+    return work();
   } catch (error) {
     const offset = backend.query.indexOf(routine.body);
     if (error instanceof SqlError) {
@@ -118,9 +131,15 @@ export function createRoutine(backend: Backend, node: Of<Definition, "createRout
   if (old && shape(old) !== shape(routine)) {
     throw invalid("cannot change return type of existing function");
   }
+  routine.boundBody = traits.standardBody &&
+    inBody(backend, routine, () => bindBody(backend, routine));
   const saved = saveObject(backend, old ? { ...old, ...routine, oid: old.oid } : routine);
   if (!traits.aggregate && backend.setting("check_function_bodies") === "on") {
-    validateBody(backend, saved);
+    inBody(
+      backend,
+      saved,
+      () => saved.language === "sql" ? validateSql(backend, saved) : parseProgram(saved.body),
+    );
   }
 }
 
@@ -130,19 +149,11 @@ function storeWhen(
   { when, traits: { events, forEachRow } }: Of<Definition, "createTrigger">,
 ): StoredSql | undefined {
   if (!when) return undefined;
-  const root = recordingScope(backend, when.sql);
+
   const rows = ["old", "new"].filter((name) =>
     forEachRow && !events.includes(name === "old" ? "insert" : "delete")
   );
-  condition(
-    root.with({
-      entries: rows.map((name) => tableEntry(root, table, name).entry),
-      standalone: "trigger WHEN condition",
-    }),
-    when.node,
-    "WHEN",
-  );
-  return root.recording;
+  return storeRowCondition(backend, table, rows, when, "trigger WHEN condition");
 }
 
 export function createTrigger(backend: Backend, node: Of<Definition, "createTrigger">): void {

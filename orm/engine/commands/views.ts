@@ -60,7 +60,7 @@ function checkReplacement({ names, catalog }: Backend, old: Table, columns: Colu
 }
 
 export function createView(backend: Backend, node: Of<Definition, "createView">): void {
-  const scope = recordingScope(backend, node.query.sql, node.query.pos);
+  const scope = recordingScope(backend, node.query.sql);
   const columns = columnsOf(analyzeQuery(scope, node.query.node), node.columns);
   if (node.query.node.with?.tables.some(({ query }) => "table" in query)) {
     throw new SqlError("0A000", "views must not contain data-modifying statements in WITH");
@@ -92,7 +92,7 @@ export function* createTableAs(
   params: Row,
 ): Task<Result | undefined> {
   const { backend } = outer;
-  const scope = node.materialized ? recordingScope(backend, node.query.sql, node.query.pos) : outer;
+  const scope = node.materialized ? recordingScope(backend, node.query.sql) : outer;
   const relation = analyzeQuery(scope, node.query.node);
   const place = placeRelation(backend, node);
   if (!place) return undefined;

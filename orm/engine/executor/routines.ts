@@ -1,7 +1,7 @@
 // Calls of user-defined functions and procedures.
 import { assignValue, findConversion, isRow } from "../analyzer/coercion.ts";
 import { isPolymorphic } from "../analyzer/overloads.ts";
-import type { Parameters } from "../analyzer/scope.ts";
+import { routineParameters } from "../analyzer/routine_bodies.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { inputsOf, outputsOf, type Routine } from "../catalog/objects.ts";
 import type { CallSite, SqlFunction } from "../functions/mod.ts";
@@ -69,13 +69,7 @@ function compileSql(
   inputs: readonly t.Field[],
   result: t.Type,
 ): RoutineBody {
-  const parameters: Parameters = {
-    types: inputs.map(({ type }) => type),
-    variable(name, label = routine.name) {
-      const index = label === routine.name ? inputs.findIndex((input) => input.name === name) : -1;
-      return index < 0 ? undefined : { kind: "param", index, type: inputs[index]!.type, args: [] };
-    },
-  };
+  const parameters = routineParameters(backend, routine, inputs);
   const statements = parseStatements(routine.body).map((statement) =>
     new Prepared(backend, statement, parameters)
   );

@@ -1,8 +1,8 @@
 // Typed expressions. Every column of every plan node has a slot, unique in its statement, in one array
 // of registers. A correlated reference is therefore just a slot that another node fills.
-import { baseOf as baseType } from "../types/identity.ts";
 import type { Implementation } from "../functions/mod.ts";
-import type { Of, Optional, Query } from "../syntax/ast.ts";
+import type { Expression, Of, Optional, Query } from "../syntax/ast.ts";
+import { baseOf as baseType } from "../types/identity.ts";
 import * as t from "../types/mod.ts";
 import type { Plan } from "./plan.ts";
 
@@ -22,7 +22,14 @@ export type Operation =
 
 export type Expr =
   & { type: t.Type; args: readonly Expr[] }
-  & Optional<{ typmod: number; pos: number }>
+  & Optional<
+    {
+      typmod: number;
+      pos: number;
+      /** The node that it was written as, where it is analyzed to be printed. */
+      syntax: Expression;
+    }
+  >
   & (
     | { kind: "const"; value: t.Value }
     | { kind: "slot"; slot: number; name: string }

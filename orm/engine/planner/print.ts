@@ -1,72 +1,158 @@
+// Typed expressions as SQL, laid out as PostgreSQL's `pg_get_expr` does it.
 import { quoteIdentifier } from "../functions/mod.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Of } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import type { Expr } from "./expr.ts";
 
-function printConstant({ type, value }: Of<Expr, "const">, backend: Backend): string {
-  const cast = type === t.unknown
-    ? ""
-    : `::${type === t.bpchar ? "bpchar" : backend.names.printType(type)}`;
-  if (value === null) return `NULL${cast}`;
-  if (type === t.bool) return String(value);
-  const text = type.format(value, backend);
-  const isBare = type === t.int4 ? text[0] !== "-" : type === t.numeric && /^\d+\./.test(text);
-  return isBare ? text : `'${text.replaceAll("'", "''")}'${cast}`;
+/** Marks a line break of the layout. No SQL text can contain it. */
+export const BREAK = "\0";
+const CASE_INDENT = 4;
+
+/** The classes of expressions whose operands may need parentheses. */
+type Form = "or" | "and" | "not" | "sum" | "product" | "operator" | "quantified" | "cast" | "atom";
+
+function formOf(expr: Expr): Form {
+  if (expr.kind === "let") return formOf(expr.args[1]!);
+  if (expr.kind === "slot" && expr.boundTo) return formOf(expr.boundTo);
+  if (expr.kind !== "call") return expr.kind === "or" || expr.kind === "and" ? expr.kind : "atom";
+  const { id, args } = expr;
+  if (id === "not") return id;
+  if (expr.cast) return "cast";
+  if (/ (?:ANY|ALL)$/.test(id)) return "quantified";
+  if (args.length === 2 && /^[-+*/%]$/.test(id)) return /[-+]/.test(id) ? "sum" : "product";
+  return expr.operator || /^(?:IS|COLLATE|operator) /.test(id) ? "operator" : "atom";
 }
 
-/** How tightly an expression that prints in parentheses binds; 0 if it prints without them. */
-function precedence(expr: Expr): number {
-  if (expr.kind !== "call") return expr.kind === "or" ? 1 : expr.kind === "and" ? 2 : 0;
-  if (expr.id === "not") return 3;
-  if (expr.operator === undefined) return expr.id.startsWith("IS ") ? 4 : 0;
-  return "*/%".includes(expr.operator) ? 6 : "+-".includes(expr.operator) ? 5 : 4;
+function needsParentheses(child: Expr, outer: Form, index: number): boolean {
+  const inner = child.kind === "subquery" ? "operator" : formOf(child);
+  if (inner === "atom" || inner === "cast" || outer === "atom") return false;
+  if (inner === "quantified") return true;
+  if (inner === "or") return outer !== "or";
+  if (outer === "and" || outer === "or") return false;
+  if (outer === "not") return inner === "and" || inner === "not";
+  if (outer === "sum" && inner === "product") return false;
+  return inner !== outer || inner === "operator" || index > 0;
 }
 
-function needsParentheses(parent: Expr, index: number): boolean {
-  const outer = precedence(parent);
-  const inner = precedence(parent.args[index]!);
-  if (outer === 0) return parent.kind === "call" && !parent.id.startsWith("function");
-  return outer === 4 || inner < outer || (inner === outer && index > 0);
+export function withoutImplicitCasts(expr: Expr): Expr {
+  return expr.kind === "call" && expr.cast === "implicit"
+    ? withoutImplicitCasts(expr.args[0]!)
+    : expr;
 }
 
-function print(expr: Expr, backend: Backend, pretty: boolean, bare: boolean): string {
-  if (bare && precedence(expr) > 0) return print(expr, backend, pretty, false).slice(1, -1);
-  const args = expr.args.map((arg, i) =>
-    print(arg, backend, pretty, pretty && !needsParentheses(expr, i))
+/** Turns the marks of line breaks into real ones. */
+export function layOut(text: string): string {
+  return text.split(BREAK).map((line, i, all) => i < all.length - 1 ? line.trimEnd() : line).join(
+    "\n",
   );
-  switch (expr.kind) {
-    case "const":
-      return printConstant(expr, backend);
-    case "slot":
-      if (expr.boundTo) return print(expr.boundTo, backend, pretty, bare);
-      return expr.relation === "" ? expr.name.toUpperCase() : quoteIdentifier(expr.name);
-    case "param":
-      return `$${expr.index + 1}`;
-    case "call":
-      return expr.print(
-        expr.cast && !pretty && !args[0]!.startsWith("'") ? [`(${args[0]})`] : args,
+}
+
+/** Prints expressions. `pretty` leaves out needless parentheses. */
+export class ExprPrinter {
+  protected indent = 0;
+
+  constructor(readonly backend: Backend, readonly pretty: boolean) {}
+
+  expr(expr: Expr): string {
+    const form = formOf(expr);
+    const isInfix = expr.kind === "call" && expr.id === "function timezone";
+    const isStandard = expr.syntax?.kind === "call" && expr.syntax.standard &&
+      expr.syntax.name.name !== "like_escape";
+    const operands = () =>
+      expr.args.map((arg, i) =>
+        this.operand(isStandard ? withoutImplicitCasts(arg) : arg, isInfix ? "cast" : form, i)
       );
-    case "and":
-    case "or":
-      return `(${args.join(` ${expr.kind.toUpperCase()} `)})`;
-    case "coalesce":
-      return `COALESCE(${args.join(", ")})`;
-    case "case":
-      return `\nCASE${
-        args.map((arg, i) =>
-          i % 2 ? ` THEN ${arg}` : `\n    ${i < args.length - 1 ? "WHEN" : "ELSE"} ${arg}`
-        ).join("")
-      }\nEND`;
-    case "let":
-      return args[1]!;
-    case "subquery":
-      return "(SubPlan)";
+    switch (expr.kind) {
+      case "const":
+        return this.#constant(expr);
+      case "slot":
+        if (expr.boundTo) return this.expr(expr.boundTo);
+        return expr.relation === "" ? expr.name.toUpperCase() : quoteIdentifier(expr.name);
+      case "param":
+        return `$${expr.index + 1}`;
+      case "call":
+        if (form === "cast") return this.#cast(expr);
+        return form !== "atom" && this.pretty
+          ? expr.print(operands()).slice(1, -1)
+          : expr.print(operands());
+      case "and":
+      case "or":
+        return this.enclose(operands().join(` ${expr.kind.toUpperCase()} `));
+      case "coalesce":
+        return `COALESCE(${operands().join(", ")})`;
+      case "case":
+        return this.#case(expr);
+      case "let":
+        return this.expr(expr.args[1]!);
+      case "subquery":
+        return "(SubPlan)";
+    }
+  }
+
+  operand(expr: Expr, outer: Form, index = 0): string {
+    return this.pretty && needsParentheses(expr, outer, index)
+      ? `(${this.expr(expr)})`
+      : this.expr(expr);
+  }
+
+  /** Adds parentheses that only the plain form has. */
+  enclose(text: string): string {
+    return this.pretty ? text : `(${text})`;
+  }
+
+  newline(offset = 0): string {
+    return BREAK + " ".repeat(Math.max(0, this.indent + offset));
+  }
+
+  indented<T>(amount: number, print: () => T): T {
+    this.indent += amount;
+    const result = print();
+    this.indent -= amount;
+    return result;
+  }
+
+  #constant({ type, value }: Of<Expr, "const">, labelled = type !== t.unknown): string {
+    const label = labelled ? `::${this.backend.names.printCastTarget(type)}` : "";
+    if (value === null) return `NULL${label}`;
+    if (type === t.bool) return String(value);
+    const text = type.format(value, this.backend);
+    const isBare = type === t.int4 ? text[0] !== "-" : type === t.numeric && /^\d+\./.test(text);
+    return isBare ? text : `'${text.replaceAll("'", "''")}'${label}`;
+  }
+
+  /** A change of type and the modifier that follows it print as one cast. */
+  #cast({ args, type, print }: Of<Expr, "call">): string {
+    let arg = args[0]!;
+    if (arg.kind === "const" && arg.type.oid === type.oid) {
+      return print([this.#constant(arg, false)]);
+    }
+    if (arg.kind === "call" && arg.id === "row") return print([this.expr(arg)]);
+    if (type.base) arg = withoutImplicitCasts(arg);
+    else if (formOf(arg) === "cast" && arg.type.oid === type.oid && arg.typmod === -1) {
+      arg = arg.args[0]!;
+    }
+    return print([this.enclose(this.operand(arg, "cast"))]);
+  }
+
+  #case({ args, syntax }: Expr): string {
+    const tests = args.slice(0, -1).filter((_, i) => i % 2 === 0);
+    const hasSubject = syntax?.kind === "case" && syntax.subject &&
+      tests.every(({ kind }) => kind === "call");
+    const body = this.indented(CASE_INDENT, () =>
+      [
+        hasSubject ? `CASE ${this.expr(withoutImplicitCasts(tests[0]!.args[0]!))}` : "CASE",
+        ...tests.map((test, i) =>
+          `WHEN ${this.expr(hasSubject ? withoutImplicitCasts(test.args[1]!) : test)} THEN ${
+            this.expr(args[2 * i + 1]!)
+          }`
+        ),
+        `ELSE ${this.expr(args.at(-1)!)}`,
+      ].join(this.newline()));
+    return `${this.newline()}${body}${this.newline()}END`;
   }
 }
 
-/** An expression as `pg_get_expr` prints it; `pretty` leaves out needless parentheses. */
 export function printExpr(expr: Expr, backend: Backend, pretty = false): string {
-  while (expr.kind === "call" && expr.cast === "implicit") expr = expr.args[0]!;
-  return print(expr, backend, pretty, pretty);
+  return layOut(new ExprPrinter(backend, pretty).expr(withoutImplicitCasts(expr)));
 }

@@ -54,6 +54,7 @@ interface RestartPoint {
 const PLAN_SETTINGS = [
   "search_path",
   "row_security",
+  "session_replication_role",
   "timezone",
   "datestyle",
   "intervalstyle",

@@ -24,6 +24,8 @@ export type Call =
   & { kind: "call"; pos: number; name: Name; args: Expression[] }
   & Optional<{
     argNames: (string | undefined)[];
+    /** Whether it is written with the standard's keywords. */
+    standard: boolean;
     star: boolean;
     distinct: boolean;
     variadic: boolean;
@@ -120,6 +122,7 @@ export interface CommonTable {
   name: string;
   pos: number;
   columns: string[] | undefined;
+  materialized?: "materialized" | "not materialized" | undefined;
   query: Plannable;
   search: Tracking & { depthFirst: boolean } | undefined;
   /** `marks` is the SQL of the values for a cycle and for none. */

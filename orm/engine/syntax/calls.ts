@@ -37,7 +37,7 @@ const TRIMS = { both: "btrim", leading: "ltrim", trailing: "rtrim" };
 const WINDOW_CLAUSES = words("partition rows range groups");
 
 export function builtinCall(name: string, args: Expression[], pos: number): Call {
-  return { kind: "call", pos, name: { schema: "pg_catalog", name }, args };
+  return { kind: "call", pos, name: { schema: "pg_catalog", name }, args, standard: true };
 }
 
 export function stringConstant(text: string, pos: number): Expression {

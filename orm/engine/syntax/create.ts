@@ -7,6 +7,7 @@ import { expression } from "./expressions.ts";
 import { foreignTable } from "./foreign_tables.ts";
 import { parseWhole } from "./grammar.ts";
 import { policy } from "./grants.ts";
+import { plannable } from "./modifications.ts";
 import {
   identifier,
   label,
@@ -18,8 +19,9 @@ import {
   stringLiteral,
 } from "./parser.ts";
 import { lineage } from "./partitions.ts";
-import { query, tableName } from "./queries.ts";
+import { atQuery, query, tableName } from "./queries.ts";
 import { roleSpec } from "./roles.ts";
+import { rule } from "./rules.ts";
 import { settingAssignment } from "./setting_clauses.ts";
 import { parameter } from "./signatures.ts";
 import type {
@@ -44,7 +46,7 @@ import { typeName } from "./type_names.ts";
 
 const UNSUPPORTED_OBJECTS = ("access method,cast,collation,conversion," +
   "event trigger,foreign,language,large object,operator,publication," +
-  "rule,server,statistics,subscription,tablespace,text search,transform")
+  "server,statistics,subscription,tablespace,text search,transform")
   .split(",");
 
 /** The kind of object after a verb such as CREATE. */
@@ -68,6 +70,7 @@ export function objectKind(p: Parser, verb: string): ObjectKind {
     "trigger",
     "constraint",
     "policy",
+    "rule",
     "routine",
     "role",
     "database",
@@ -194,6 +197,23 @@ function type(p: Parser): Definition {
   };
 }
 
+function atomicBody(p: Parser): string {
+  const statements = [];
+  while (!p.accept("end")) {
+    if (p.accept(";")) continue;
+    if (!atQuery(p) && !["(", "insert", "update", "delete", "return"].includes(p.keyword())) {
+      throw p.peek().kind === "word"
+        ? unsupported(`${p.keyword().toUpperCase()} in BEGIN ATOMIC`, p.pos)
+        : p.fail();
+    }
+    statements.push(
+      p.accept("return") ? `SELECT ${sourcedExpression(p).sql}` : sourced(p, plannable).sql,
+    );
+    p.expect(";");
+  }
+  return statements.join(";\n");
+}
+
 function routineTraits(p: Parser): RoutineTraits {
   const traits: RoutineTraits = {
     language: "",
@@ -204,10 +224,15 @@ function routineTraits(p: Parser): RoutineTraits {
     settings: [],
   };
   while (!p.atStatementEnd()) {
-    p.refuse("begin atomic", "window", "support", "transform");
+    p.refuse("window", "support", "transform");
     if (p.accept("language")) traits.language = optionValue(p).toLowerCase();
     else if (p.accept("as")) traits.body = p.list(stringLiteral)[0]!;
-    else if (p.accept("return")) {
+    else if (p.accept("begin atomic")) {
+      traits.body = atomicBody(p);
+      traits.standardBody = "atomic";
+      traits.language ||= "sql";
+    } else if (p.accept("return")) {
+      traits.standardBody = "return";
       traits.body = `SELECT ${sourced(p, expression).sql}`;
       traits.language ||= "sql";
     } else if (p.choose("strict", "returns null on null input")) traits.strict = true;
@@ -334,6 +359,7 @@ export function create(p: Parser): Tagged {
     function: () => routine(p, replace, false),
     procedure: () => routine(p, replace, true),
     trigger: () => trigger(p, replace),
+    rule: () => rule(p, replace),
     policy,
     type,
     domain,

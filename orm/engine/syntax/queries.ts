@@ -45,7 +45,7 @@ export function atQueryTail(p: Parser): boolean {
 function commonTable(p: Parser): CommonTable {
   const head = { pos: p.pos, name: identifier(p), columns: optionalColumns(p) };
   p.expect("as");
-  p.choose("materialized", "not materialized");
+  const materialized = p.choose("materialized", "not materialized");
   const query = p.parenthesized(plannable);
   const tracking = (pos: number) => ({
     pos,
@@ -65,7 +65,7 @@ function commonTable(p: Parser): CommonTable {
       path: p.required("using", identifier),
     }),
   );
-  return { ...head, query, search, cycle };
+  return { ...head, materialized, query, search, cycle };
 }
 
 export function withClause(p: Parser): With | undefined {
@@ -110,6 +110,9 @@ function fetchFirst(p: Parser, result: Query): void {
     : expression(p);
   if (!p.choose("row", "rows")) p.fail();
   result.withTies = (p.choose("only", "with ties") ?? p.fail()) === "with ties";
+  if (result.withTies && result.limit.kind === "literal" && result.limit.type === "null") {
+    throw new SqlError("2201W", "row count cannot be null in FETCH FIRST ... WITH TIES clause");
+  }
   if (result.withTies && !result.order) {
     throw syntaxError("WITH TIES cannot be specified without ORDER BY clause");
   }
@@ -121,13 +124,17 @@ export function queryTail(p: Parser, first: Query): Query {
   result.order ??= orderBy(p);
   while (true) {
     if (!result.limit && p.accept("limit")) {
-      result.limit = p.accept("all") ? undefined : expression(p);
+      result.limit = p.accept("all")
+        ? { kind: "literal", pos: p.pos, type: "null", text: "null" }
+        : expression(p);
     } else if (!result.limit && p.choose("fetch first", "fetch next")) fetchFirst(p, result);
     else if (!result.offset && p.accept("offset")) {
       result.offset = expression(p);
       p.choose("row", "rows");
     } else if (!p.accept("for read only") && p.accept("for")) {
       (result.locking ??= []).push(locking(p));
+    } else if (result.withTies && result.locking?.some(({ wait }) => wait === "skip locked")) {
+      throw syntaxError("SKIP LOCKED and WITH TIES options cannot be used together");
     } else return result;
   }
 }

@@ -22,7 +22,7 @@ export function parameter(p: Parser): ParameterDefinition {
 
 export function objectReference(p: Parser, kind: ObjectKind): ObjectReference {
   const name = { ...tableName(p), pos: undefined };
-  if (["trigger", "constraint", "policy"].includes(kind)) {
+  if (["trigger", "constraint", "policy", "rule"].includes(kind)) {
     return { kind, name, table: p.required("on", qualifiedName) };
   }
   if (!p.at("(") || !["function", "procedure", "routine"].includes(kind)) return { kind, name };

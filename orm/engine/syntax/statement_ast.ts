@@ -16,6 +16,7 @@ import type {
   TypeName,
 } from "./ast.ts";
 import type { Lineage } from "./partitions.ts";
+import type { RuleAction, RuleEvent } from "./rules.ts";
 
 export type ReferentialAction = "no action" | "restrict" | "cascade" | "set null" | "set default";
 export interface Deferral {
@@ -99,6 +100,7 @@ export type ObjectKind =
   | "trigger"
   | "constraint"
   | "policy"
+  | "rule"
   | "routine"
   | "role"
   | "database";
@@ -148,6 +150,7 @@ export interface RoutineTraits {
   strict: boolean;
   volatility: "immutable" | "stable" | "volatile";
   securityDefiner: boolean;
+  standardBody?: "atomic" | "return" | undefined;
   aggregate?: AggregateParts;
   settings: [string, string][];
 }
@@ -178,6 +181,16 @@ export interface Tagged {
 export type Definition =
   | AccessDefinition
   | { kind: "alterSystem"; clause: SettingClause }
+  | {
+    kind: "createRule";
+    name: string;
+    replace: boolean;
+    event: RuleEvent;
+    table: Name;
+    when: Sourced<Expression> | undefined;
+    instead: boolean;
+    actions: Sourced<RuleAction>[];
+  }
   | {
     kind: "createTable";
     elements: TableElement[];

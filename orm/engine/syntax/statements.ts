@@ -19,6 +19,7 @@ import {
 } from "./parser.ts";
 import { query, tableName, tableQuery } from "./queries.ts";
 import { sharedDefinition } from "./roles.ts";
+import { notification } from "./rules.ts";
 import { settingAssignment, settingName } from "./setting_clauses.ts";
 import type { SettingChanges, Statement, TransactionControl } from "./statement_ast.ts";
 import { typeName } from "./type_names.ts";
@@ -280,11 +281,7 @@ const RULES = new Map(Object.entries<(p: Parser) => Statement>({
   }),
   listen: (p) => ({ kind: "listen", name: identifier(p) }),
   unlisten: (p) => ({ kind: "unlisten", name: nameOrAll(p) }),
-  notify: (p) => ({
-    kind: "notify",
-    name: identifier(p),
-    payload: p.optional(",", stringLiteral) ?? "",
-  }),
+  notify: notification,
   prepare: (p) => ({
     kind: "prepare",
     name: identifier(p),

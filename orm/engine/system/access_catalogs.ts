@@ -3,10 +3,10 @@ import { ACL_CLASSES, BOOTSTRAP_ROLE, ownerOf, privilegeLetter } from "../catalo
 import type { Policy } from "../catalog/objects.ts";
 import { isShared } from "../catalog/shared_objects.ts";
 import { expiryOf } from "../commands/roles.ts";
+import { rowDefinition } from "../deparser/stored.ts";
 import type { Backend } from "../session/backend.ts";
 import { aclTexts } from "./acl_text.ts";
 import { descriptionRows, named } from "./catalog_rows.ts";
-import { rowDefinition } from "./definitions.ts";
 import { located } from "./pg_views.ts";
 import { nodeTree, optionTexts, type SystemTable } from "./system_table.ts";
 

@@ -1,6 +1,7 @@
 // PostgreSQL 15, section 9.26.
 import { columnIndex } from "../catalog/names.ts";
 import { type CatalogObject, isRoutine, isTable, isTemporarySchema } from "../catalog/objects.ts";
+import { bodyDefinition, ruleDefinition, viewDefinition } from "../deparser/stored.ts";
 import { type Library, STABLE, STABLE_NULLABLE } from "../functions/library.ts";
 import { builtins, type Implementation } from "../functions/mod.ts";
 import type { Backend } from "../session/backend.ts";
@@ -15,7 +16,6 @@ import {
   routineDefinition,
   routineResult,
   triggerDefinition,
-  viewDefinition,
 } from "./definitions.ts";
 import { partitionAncestors, partitionConstraint, partitionKeyDefinition } from "./hierarchy.ts";
 
@@ -101,12 +101,20 @@ function addDefinitions(library: Library): void {
   for (const type of ["oid", "text"]) {
     about(
       `pg_get_viewdef(${type} [, bool])`,
-      (backend, one) => isTable(one) && viewDefinition(backend, one),
+      (backend, one, pretty) => isTable(one) && viewDefinition(backend, one, pretty),
     );
   }
   about(
     "pg_get_functiondef(oid)",
     (backend, one) => isRoutine(one) && routineDefinition(backend, one),
+  );
+  about(
+    "pg_get_function_sqlbody(oid)",
+    (backend, one) => isRoutine(one) && bodyDefinition(backend, one),
+  );
+  about(
+    "pg_get_ruledef(oid [, bool])",
+    (backend, one, pretty) => one.kind === "rule" && ruleDefinition(backend, one, pretty),
   );
   about("pg_get_function_arguments(oid)", argumentList(true));
   about("pg_get_function_identity_arguments(oid)", argumentList(false));
@@ -136,8 +144,7 @@ function addDefinitions(library: Library): void {
   for (
     const name of [
       "get_statisticsobjdef_columns",
-      "get_function_sqlbody",
-      "get_ruledef",
+
       "tablespace_location",
     ]
   ) about(`pg_${name}(oid [, bool])`, () => undefined);
@@ -162,8 +169,8 @@ export function addCatalogFunctions(library: Library): void {
   library.generic("pg_typeof(any) -> regtype", ({ args }) => () => args[0]!.oid, STABLE_NULLABLE);
   define("format_type(oid, int4) -> text", ({ names, catalog }, oid, typmod) => {
     if (oid === null || !catalog.findType(oid)) return oid === 0 ? "-" : oid && "???";
-    return oid === t.bpchar.oid && typmod === -1
-      ? "bpchar"
+    return typmod === -1
+      ? names.printCastTarget(catalog.type(oid))
       : names.printType(catalog.type(oid), typmod ?? -1);
   }, STABLE_NULLABLE);
   define(

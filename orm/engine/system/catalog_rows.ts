@@ -38,6 +38,7 @@ export const LANGUAGES: Record<string, number> = { sql: 14, plpgsql: 13006, type
 export const COLLATIONS: Record<string, number> = { default: 100, C: 950, POSIX: 951 };
 export const HEAP_METHOD = 2;
 export const PG_ATTRDEF = 2604;
+export const PG_REWRITE = 2618;
 const RELATION_KINDS = {
   table: "r",
   view: "v",
@@ -53,6 +54,13 @@ const ACTIONS = {
   "set null": "n",
   "set default": "d",
 };
+const CATALOG_NAMES: Record<string, string> = {
+  schema: "namespace",
+  role: "authid",
+  "default privileges": "default_acl",
+  rule: "rewrite",
+};
+export const FIRING_CODES = { true: "O", false: "D", replica: "R", always: "A" };
 const EVENT_BITS = { insert: 4, delete: 8, update: 16, truncate: 32 };
 
 export function allObjects({ catalog }: Backend): CatalogObject[] {
@@ -84,13 +92,7 @@ export function addressOf(catalog: Catalog, object: CatalogObject): [catalog: nu
     ? "class"
     : isRoutine(object)
     ? "proc"
-    : object.kind === "schema"
-    ? "namespace"
-    : object.kind === "role"
-    ? "authid"
-    : object.kind === "default privileges"
-    ? "default_acl"
-    : object.kind;
+    : CATALOG_NAMES[object.kind] ?? object.kind;
   return [
     catalog.builtins.byName.get(`pg_${name}`)![0]!.oid,
     asType ? typeOidOf(object) : object.oid,
@@ -129,6 +131,7 @@ export function classRow(backend: Backend, relation: Relation): SystemRow {
     hasindex: catalog.children(oid, "index").length > 0,
     checks: constraints.filter(({ type }) => type === "check").length,
     ispopulated: !(isTable(relation) && relation.unpopulated),
+    hasrules: kind.endsWith("view") || catalog.children(oid, "rule").length > 0,
     replident: "d",
     ...isTable(relation) &&
       { rowsecurity: relation.rowSecurity, forcerowsecurity: relation.forceRowSecurity },
@@ -335,7 +338,8 @@ export function routineRow(backend: Backend, routine: Routine): SystemRow {
     nargdefaults: inputs.filter((input) => input.default).length,
     rettype: routine.returns,
     argtypes: inputs.map(({ type }) => type),
-    src: routine.body,
+    src: routine.boundBody ? "" : routine.body,
+    sqlbody: routine.boundBody?.sql,
     ...(parameters.some(({ mode }) => mode !== "in") &&
       {
         allargtypes: parameters.map(({ type }) => type),
@@ -357,7 +361,7 @@ export function triggerRow(backend: Backend, one: Trigger): SystemRow {
     type,
     relid: one.parent,
     foid: one.routine,
-    enabled: one.enabled ? "O" : "D",
+    enabled: FIRING_CODES[`${one.enabled}`],
     deferrable: one.deferrable,
     initdeferred: one.deferred,
     nargs: one.args.length,
@@ -383,6 +387,8 @@ export function dependencyRows({ catalog }: Backend, object: CatalogObject): Sys
     return {
       ...(part[2]
         ? { classid: PG_ATTRDEF, objid: memberOid(objid, part[1]!) }
+        : isTable(object) && object.query && target.kind !== "schema"
+        ? { classid: PG_REWRITE, objid: memberOid(objid, -1) }
         : { classid, objid, objsubid: (part[1] ?? -1) + 1 }),
       refclassid,
       refobjid,
@@ -397,4 +403,28 @@ export function descriptionRows(catalog: Catalog, object: CatalogObject): System
   return [object, ...isTable(object) ? object.columns : []].flatMap(({ comment }, objsubid) =>
     comment ? { classoid, objoid, objsubid, description: comment } : []
   );
+}
+
+/** The query of a view counts as its rule for SELECT. */
+export function ruleRows(object: CatalogObject): SystemRow[] {
+  const { oid } = object;
+  if (isTable(object) && object.query) {
+    return [{
+      oid: memberOid(oid, -1),
+      rulename: "_RETURN",
+      ev_class: oid,
+      ev_type: "1",
+      ev_enabled: "O",
+      is_instead: true,
+    }];
+  }
+  if (object.kind !== "rule") return [];
+  return [{
+    oid,
+    rulename: object.name,
+    ev_class: object.parent,
+    ev_type: { update: "2", insert: "3", delete: "4" }[object.event],
+    ev_enabled: FIRING_CODES[`${object.enabled}`],
+    is_instead: object.instead,
+  }];
 }

@@ -1,14 +1,8 @@
 // Objects as SQL, in the form of the `pg_get_…def` functions.
 import { coerceToColumn } from "../analyzer/coercion.ts";
 import { tableEntry } from "../analyzer/columns.ts";
-import {
-  definitionScope,
-  domainEntry,
-  rootScope,
-  rowExpr,
-  storedExpr,
-  storedQuery,
-} from "../analyzer/stored.ts";
+import { RULE_ROWS } from "../analyzer/rules.ts";
+import { definitionScope, domainEntry, rowExpr, storedExpr } from "../analyzer/stored.ts";
 import type {
   Constraint,
   Domain,
@@ -16,21 +10,16 @@ import type {
   Index,
   Parameter,
   Routine,
-  StoredSql,
   Table,
   Trigger,
 } from "../catalog/objects.ts";
+import { printerFor } from "../deparser/statements.ts";
+import { bodyDefinition, rowDefinition } from "../deparser/stored.ts";
+import { clauses, directionText } from "../deparser/text.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { quoteIdentifier, quoteLiteral } from "../functions/mod.ts";
-import { printExpr } from "../planner/print.ts";
+import { layOut, printExpr } from "../planner/print.ts";
 import type { Backend } from "../session/backend.ts";
-import { GRAMMAR } from "../syntax/grammar.ts";
-import { Parser, qualifiedName } from "../syntax/parser.ts";
-
-/** Joins the clauses that are present. */
-function clauses(...parts: unknown[]): string {
-  return parts.filter(Boolean).join(" ");
-}
 
 function columnList({ catalog }: Backend, table: number, columns: number[]): string {
   return columns.map((i) => quoteIdentifier(catalog.get(table).columns[i]!.name)).join(", ");
@@ -48,7 +37,7 @@ export function defaultDefinition(
 ): string | undefined {
   const column = owner.kind === "domain" ? owner.value : owner.columns[index]!;
   if (!column.default) return undefined;
-  const scope = rootScope(backend).with({ stored: column.default });
+  const scope = definitionScope(backend).with({ stored: column.default });
   const expr = owner.kind === "domain"
     ? storedExpr(scope, column.default)
     : rowExpr(scope, column.default, owner, tableEntry(scope, owner).slots);
@@ -60,7 +49,7 @@ export function checkExpression(
   { parent, expr }: Constraint & { type: "check" },
   pretty = false,
 ): string {
-  const [owner, scope] = [backend.catalog.get<Table | Domain>(parent), rootScope(backend)];
+  const [owner, scope] = [backend.catalog.get<Table | Domain>(parent), definitionScope(backend)];
   return printExpr(
     owner.kind === "domain"
       ? storedExpr(scope, expr, () => [domainEntry(scope, owner).entry])
@@ -125,14 +114,7 @@ export function indexColumns(backend: Backend, index: Index, pretty: boolean): s
 export function indexDefinition(backend: Backend, index: Index, pretty = false): string {
   const { where } = indexAccess(backend, index);
   const texts = indexColumns(backend, index, pretty);
-  const keys = index.keys.map(({ operatorClass, descending, nullsFirst }, i) =>
-    clauses(
-      texts[i],
-      operatorClass,
-      descending && "DESC",
-      nullsFirst !== descending && `NULLS ${nullsFirst ? "FIRST" : "LAST"}`,
-    )
-  );
+  const keys = index.keys.map((key, i) => clauses(texts[i], key.operatorClass, directionText(key)));
   return clauses(
     "CREATE",
     index.unique && "UNIQUE",
@@ -167,7 +149,10 @@ export function triggerDefinition(backend: Backend, trigger: Trigger, pretty = f
     `ON ${tableName(backend, parent, pretty)}`,
     deferrable && `DEFERRABLE INITIALLY ${trigger.deferred ? "DEFERRED" : "IMMEDIATE"}`,
     `FOR EACH ${trigger.forEachRow ? "ROW" : "STATEMENT"}`,
-    trigger.when && `WHEN (${trigger.when.sql})`,
+    trigger.when &&
+      `WHEN (${
+        rowDefinition(backend, trigger.when, backend.catalog.get(parent), pretty, RULE_ROWS.update)
+      })`,
     "EXECUTE FUNCTION",
     `${backend.names.print(backend.catalog.get(trigger.routine))}(${
       trigger.args.map((arg) => quoteLiteral(arg)).join(", ")
@@ -175,37 +160,26 @@ export function triggerDefinition(backend: Backend, trigger: Trigger, pretty = f
   );
 }
 
-/** The query as it was written, with the current names of the relations, types and functions in it. */
-export function viewDefinition(backend: Backend, { query, columns }: Table): string | undefined {
-  if (!query) return undefined;
-  const p = new Parser(query.sql, GRAMMAR);
-  let [text, copied] = ["", 0];
-  while (p.peek().kind !== "end") {
-    const object = backend.catalog.find(query.mentions[p.pos] ?? 0);
-    if (!object) p.next();
-    else {
-      text += query.sql.slice(copied, qualifiedName(p).pos! - 1) + backend.names.print(object);
-      copied = p.peek(-1).end;
-    }
-  }
-  text += query.sql.slice(copied);
-  const [own, wanted] = [storedQuery(rootScope(backend), query).columns, columns].map((list) =>
-    list.map(({ name }) => quoteIdentifier(name)).join(", ")
-  );
-  return own === wanted ? ` ${text};` : ` SELECT ${wanted} FROM (${text}) v(${wanted});`;
-}
-
 export function parameterList(
-  { names, catalog }: Backend,
+  backend: Backend,
   parameters: Parameter[],
   withDefaults = false,
 ): string {
+  const { names, catalog } = backend;
   return parameters.map(({ mode, name, type, default: given }) =>
     clauses(
       mode !== "in" && mode !== "table" && mode.toUpperCase(),
       name && quoteIdentifier(name),
       names.printType(catalog.type(type)),
-      withDefaults && given && `DEFAULT ${given.sql}`,
+      withDefaults && given &&
+        `DEFAULT ${
+          layOut(
+            printerFor(backend, given, false).value(
+              storedExpr(definitionScope(backend), given),
+              catalog.type(type),
+            ),
+          )
+        }`,
     )
   ).join(", ");
 }
@@ -243,15 +217,7 @@ export function routineDefinition(backend: Backend, routine: Routine): string {
       `SET ${name} TO ${name === "search_path" ? value.replace(/^""$/, "''") : quoteLiteral(value)}`
     ),
   ];
-  return `${head.filter(Boolean).join("\n ")}\nAS ${tag}$${body}${tag}$\n`;
-}
-
-export function rowDefinition(
-  backend: Backend,
-  sql: StoredSql,
-  table: Table,
-  pretty: boolean,
-): string {
-  const scope = definitionScope(backend);
-  return printExpr(rowExpr(scope, sql, table, tableEntry(scope, table).slots), backend, pretty);
+  return `${head.filter(Boolean).join("\n ")}\n${
+    bodyDefinition(backend, routine) ?? `AS ${tag}$${body}${tag}$`
+  }\n`;
 }

@@ -43,11 +43,7 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
   pg_publication_namespace: catalog(6237, "pn", "oid,pubid,nspid:oid"),
   pg_publication_rel: catalog(6106, "pr", "oid,pubid,relid:oid qual attrs:int2vector"),
   pg_range: catalog(3541, "rng", "typid,subtype,multitypid,collation,subopc:oid"),
-  pg_rewrite: catalog(
-    2618,
-    "",
-    "oid:oid rulename:name ev_class:oid ev_type,ev_enabled:char is_instead:bool",
-  ),
+
   pg_seclabel: catalog(3596, "", "objoid,classoid:oid objsubid:int4 provider,label"),
 
   pg_statistic_ext: catalog(

@@ -9,13 +9,14 @@ import {
   liveColumns,
   type Table,
 } from "../catalog/objects.ts";
+import { viewDefinition } from "../deparser/stored.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { baseType } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
 import * as t from "../types/mod.ts";
 import { explodeAcl } from "./acl_text.ts";
 import { allObjects } from "./catalog_rows.ts";
-import { checkExpression, defaultDefinition, viewDefinition } from "./definitions.ts";
+import { checkExpression, defaultDefinition } from "./definitions.ts";
 import type { SystemRow, SystemTable } from "./system_table.ts";
 
 const CONSTRAINT_TYPES = {

@@ -164,6 +164,11 @@ export const CATALOGS: Record<string, SystemTable> = {
     rows: (backend) =>
       backend.catalog.ofKind("trigger").map((one) => rows.triggerRow(backend, one)),
   },
+  pg_rewrite: {
+    oid: rows.PG_REWRITE,
+    columns: "oid:oid rulename:name ev_class:oid ev_type,ev_enabled:char is_instead:bool",
+    rows: ({ catalog }) => catalog.objects.flatMap(rows.ruleRows),
+  },
   pg_depend: {
     oid: 2608,
     columns:

@@ -3,13 +3,14 @@ import { ownerOf } from "../catalog/acl.ts";
 import type { Names } from "../catalog/names.ts";
 import type { CatalogObject } from "../catalog/objects.ts";
 import { PREDEFINED_ROLES } from "../catalog/shared_objects.ts";
+import { ruleDefinition, viewDefinition } from "../deparser/stored.ts";
 import type { Backend } from "../session/backend.ts";
 import { int8Value } from "../session/sequences.ts";
 import { displayName, SETTING_NAMES } from "../session/settings.ts";
 import { type Lock, ROW_LOCKS, TABLE_LOCKS } from "../storage/locks.ts";
 import { UNIX_EPOCH } from "../types/calendar.ts";
 import { classRow } from "./catalog_rows.ts";
-import { indexDefinition, viewDefinition } from "./definitions.ts";
+import { indexDefinition } from "./definitions.ts";
 import { sequenceRow } from "./pg_catalog.ts";
 import type { SystemRow, SystemTable } from "./system_table.ts";
 
@@ -103,6 +104,15 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       backend.catalog.ofKind("view").map((view) => ({
         ...located(backend, view, "view"),
         definition: viewDefinition(backend, view),
+      })),
+  },
+  pg_rules: {
+    columns: "schemaname,tablename,rulename:name definition",
+    rows: (backend) =>
+      backend.catalog.ofKind("rule").map((rule) => ({
+        ...located(backend, backend.catalog.get(rule.parent), "table"),
+        rulename: rule.name,
+        definition: ruleDefinition(backend, rule),
       })),
   },
   pg_matviews: {

@@ -1,0 +1,57 @@
+// Calls as SQL.
+import { quoteIdentifier } from "../functions/mod.ts";
+import type { Backend } from "../session/backend.ts";
+import type { Call } from "../syntax/ast.ts";
+import type { Callable } from "./functions.ts";
+
+function trimmed(side: string) {
+  return ([text, characters]: string[]) =>
+    `TRIM(${side} ${characters ? `${characters} ` : ""}FROM ${text})`;
+}
+
+function keyed(name: string, ...keywords: string[]) {
+  return (args: string[]) =>
+    `${name}(${args.map((arg, i) => i > 0 ? ` ${keywords[i - 1]} ${arg}` : arg).join("")})`;
+}
+
+/** The standard's forms of the functions that have one. */
+const STANDARD_FORMS = new Map(Object.entries<(args: string[]) => string>({
+  extract: ([field, source]) =>
+    `EXTRACT(${field!.replace(/^'(\w+)'::text$|::text$/, "$1")} FROM ${source})`,
+  position: ([text, part]) => `POSITION((${part}) IN (${text}))`,
+  timezone: ([zone, value]) => `(${value} AT TIME ZONE ${zone})`,
+  overlaps: ([a, b, c, d]) => `((${a}, ${b}) OVERLAPS (${c}, ${d}))`,
+  substring: keyed("SUBSTRING", "FROM", "FOR"),
+  overlay: keyed("OVERLAY", "PLACING", "FROM", "FOR"),
+  btrim: trimmed("BOTH"),
+  ltrim: trimmed("LEADING"),
+  rtrim: trimmed("TRAILING"),
+}));
+
+export function functionName(
+  { names, catalog }: Backend,
+  { routine, extension, name }: Callable,
+): string {
+  const owner = routine ?? catalog.ofKind("extension").find((one) => one.name === extension);
+  return owner ? names.print({ ...owner, name }) : quoteIdentifier(name);
+}
+
+/** The arguments that the call gives, from the texts of all parameters. */
+export function argumentList(
+  { args, argNames, variadic }: Call,
+  fn: Callable,
+  texts: string[],
+): string {
+  return args.map((_, i) => {
+    const name = argNames?.[i];
+    const text = name
+      ? `${quoteIdentifier(name)} => ${texts[fn.argNames!.indexOf(name)]}`
+      : texts[i];
+    return variadic && i === args.length - 1 ? `VARIADIC ${text}` : text;
+  }).join(", ");
+}
+
+export function callText(backend: Backend, node: Call, fn: Callable, texts: string[]): string {
+  return node.standard && STANDARD_FORMS.get(fn.name)?.(texts) ||
+    `${functionName(backend, fn)}(${argumentList(node, fn, texts)})`;
+}

@@ -1,0 +1,87 @@
+// CREATE RULE.
+import { condition } from "../analyzer/coercion.ts";
+import { tableEntry } from "../analyzer/columns.ts";
+import { analyzePlannable } from "../analyzer/modifications.ts";
+import { actionScope, RULE_ROWS } from "../analyzer/rules.ts";
+import type { NamedExpr } from "../analyzer/scope.ts";
+import { recordingScope } from "../analyzer/stored.ts";
+import type { StoredSql, Table } from "../catalog/objects.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Expression, Of, Sourced } from "../syntax/ast.ts";
+import type { Definition } from "../syntax/statement_ast.ts";
+import { claimTable, findOwnTable, newPlace, saveObject } from "./catalog_changes.ts";
+
+function checkReturning(
+  table: Table,
+  { when, instead }: Of<Definition, "createRule">,
+  columns: NamedExpr[],
+): void {
+  if (when || !instead) {
+    throw new SqlError(
+      "0A000",
+      `RETURNING lists are not supported in ${when ? "conditional" : "non-INSTEAD"} rules`,
+    );
+  }
+  const wanted = table.columns.filter(({ dropped }) => !dropped);
+  if (columns.length !== wanted.length) {
+    throw new SqlError(
+      "42P17",
+      `RETURNING list has too ${columns.length > wanted.length ? "many" : "few"} entries`,
+    );
+  }
+  const odd = wanted.findIndex(({ type }, i) => type !== columns[i]!.expr.type.oid);
+  if (odd >= 0) {
+    throw new SqlError(
+      "42P17",
+      `RETURNING list's entry ${odd + 1} has different type from column "${wanted[odd]!.name}"`,
+    );
+  }
+}
+
+/** A condition over OLD and NEW, or one of them. */
+export function storeRowCondition(
+  backend: Backend,
+  table: Table,
+  rows: string[],
+  { sql, node }: Sourced<Expression>,
+  standalone?: string,
+): StoredSql {
+  const root = recordingScope(backend, sql);
+  condition(
+    root.with({ entries: rows.map((name) => tableEntry(root, table, name).entry), standalone }),
+    node,
+    standalone ? "WHEN" : "WHERE",
+  );
+  return root.recording;
+}
+
+export function createRule(backend: Backend, node: Of<Definition, "createRule">): void {
+  const { name, event, instead, when } = node;
+  const table = findOwnTable(backend, node.table, "table", "view");
+  claimTable(backend, table, "CREATE RULE");
+  const actions = node.actions.map(({ sql, node: action }) => {
+    const root = recordingScope(backend, sql);
+    if (action.kind !== "notify") {
+      const { columns } = analyzePlannable(actionScope(root, table, event), action);
+      if ("table" in action && action.returning) checkReturning(table, node, columns);
+    } else if (when) {
+      throw new SqlError(
+        "42P17",
+        "rules with WHERE conditions can only have SELECT, INSERT, UPDATE, or DELETE actions",
+      );
+    }
+    return root.recording;
+  });
+  const old = node.replace &&
+    backend.catalog.children(table.oid, "rule").find((one) => one.name === name);
+  saveObject(backend, {
+    enabled: true,
+    ...old || newPlace(backend, name, 0, table.oid),
+    kind: "rule",
+    event,
+    instead,
+    actions,
+    when: when && storeRowCondition(backend, table, RULE_ROWS[event], when),
+  });
+}

@@ -1,0 +1,233 @@
+import { argumentList, callText, functionName } from "../analyzer/call_text.ts";
+import { coerce } from "../analyzer/coercion.ts";
+import { SYSTEM_COLUMNS, visibleNames } from "../analyzer/columns.ts";
+import type { RangeEntry, Scope } from "../analyzer/scope.ts";
+import { Trace } from "../analyzer/trace.ts";
+import { type Column, inputsOf, type Routine, type Table } from "../catalog/objects.ts";
+import { quoteIdentifier } from "../functions/mod.ts";
+import { baseType, type Expr, unchanged } from "../planner/expr.ts";
+import { BREAK, ExprPrinter } from "../planner/print.ts";
+import type {
+  Call,
+  Expression,
+  FrameBound,
+  Of,
+  Plannable,
+  SortItem,
+  Window,
+} from "../syntax/ast.ts";
+import * as t from "../types/mod.ts";
+import { truncateName } from "../types/text.ts";
+import { clauses, directionText, operatorText } from "./text.ts";
+
+/** How far each query is indented within the one around it. */
+export const QUERY_INDENT = 8;
+
+/** A slot, or the operands of a column that a join has merged. */
+type ColumnKey = number | readonly Expr[];
+
+export function columnKey(expr: Expr): ColumnKey {
+  return expr.kind === "slot" ? expr.slot : expr.args;
+}
+
+export function identifiers(names: readonly string[]): string {
+  return names.map((name) => quoteIdentifier(name)).join(", ");
+}
+
+/** `name`, or the first of `name_1`, `name_2`… that is not taken. It is taken afterwards. */
+export function claimName(taken: Set<string>, name: string): string {
+  let unique = name;
+  for (let i = 1; taken.has(unique); i++) {
+    unique = `${truncateName(`_${i}${name}`).slice(`_${i}`.length)}_${i}`;
+  }
+  taken.add(unique);
+  return unique;
+}
+
+/** Prints the expressions of stored SQL under the names that its objects have now. */
+export class Printer extends ExprPrinter {
+  readonly trace = new Trace();
+  /** The scope in which the SQL must be analyzed before it is printed. */
+  readonly scope: Scope;
+  /** The names of the FROM items, and of the common tables, that are in scope. */
+  relations = new Set<string>();
+  commonTables = new Set<string>();
+  /** Whether columns are printed with their relations. */
+  qualifies = false;
+  routine: Routine | undefined;
+  readonly #labels = new Map<ColumnKey, { relation: string; name: string }>();
+
+  constructor(
+    scope: Scope,
+    pretty: boolean,
+    readonly printStatement: (p: Printer, node: Plannable, anonymous: boolean) => string,
+  ) {
+    super(scope.backend, pretty);
+    this.scope = scope.with({ trace: this.trace });
+  }
+
+  label(expr: Expr | undefined, relation: string, name: string): void {
+    if (expr) this.#labels.set(columnKey(expr), { relation, name });
+  }
+
+  nameOf(expr: Expr): string | undefined {
+    return this.#labels.get(columnKey(expr))?.name;
+  }
+
+  /** Brings a row of a table into scope. Returns the name that it gets. */
+  declare({ table, columns, presence }: RangeEntry, name: string): string {
+    const relation = claimName(this.relations, name);
+    for (const column of columns) {
+      this.label(column.expr, relation, this.column(table!, column.name).name);
+    }
+    this.label(presence, relation, "");
+    return relation;
+  }
+
+  /** The column that had a name when the SQL was stored. */
+  column(table: Table, name: string): Column {
+    return table.columns[visibleNames(this.scope, table).indexOf(name)]!;
+  }
+
+  /** Prints something whose names end with it. */
+  nested(print: () => string): string {
+    const { relations, commonTables, qualifies } = this;
+    Object.assign(this, {
+      relations: new Set(relations),
+      commonTables: new Set(commonTables),
+      qualifies: true,
+    });
+    const text = print();
+    Object.assign(this, { relations, commonTables, qualifies });
+    return text;
+  }
+
+  /** With `anonymous`, nothing refers to the names of its columns. */
+  statement(node: Plannable, anonymous = false): string {
+    return this.printStatement(this, node, anonymous);
+  }
+
+  /** A clause on a line of its own, if there is anything to print. */
+  clause(keyword: string, body: string | undefined | false): string {
+    return body ? `${this.newline(-QUERY_INDENT)}${keyword} ${body}` : "";
+  }
+
+  /** One item on each line. */
+  lines(items: string[]): string {
+    return items.map((item, i) =>
+      i === 0 || item[0] === BREAK ? item : this.newline(-QUERY_INDENT / 2) + item
+    ).join(",");
+  }
+
+  /** An untyped literal is printed with `type`. */
+  value(expr: Expr, type?: t.Type): string {
+    const typed = type && expr.type === t.unknown ? coerce(this.scope, expr, baseType(type)) : expr;
+    const text = this.expr(typed);
+    // In a list, a bare `name.*` would be expanded.
+    return text.endsWith(".*") && typed.syntax?.kind === "column"
+      ? `${text}::${this.backend.names.printType(typed.type)}`
+      : text;
+  }
+
+  node(node: Expression, type?: t.Type): string {
+    return this.value(this.trace.exprs.get(node)!, type);
+  }
+
+  /** A key of sorting or grouping, where a bare number would mean a column. */
+  key(node: Expression): string {
+    const expr = this.trace.exprs.get(node)!;
+    const text = this.value(expr, t.text);
+    if (expr.kind === "const") return text.includes("::") ? text : `${text}::${expr.type.sqlName}`;
+    return this.nameOf(expr) === undefined &&
+        (this.pretty || expr.syntax?.kind === "call" ||
+          (expr.kind === "call" && expr.cast && expr.run !== unchanged))
+      ? `(${text})`
+      : text;
+  }
+
+  order(items: SortItem[], key = (node: Expression) => this.key(node)): string {
+    return items.map((item) => clauses(key(item.expr), directionText(item))).join(", ");
+  }
+
+  window({ base, partition, order, frame }: Window): string {
+    const bound = ({ side, offset }: FrameBound) =>
+      side === 0
+        ? "CURRENT ROW"
+        : `${offset ? this.node(offset) : "UNBOUNDED"} ${side < 0 ? "PRECEDING" : "FOLLOWING"}`;
+    return `(${
+      clauses(
+        base && quoteIdentifier(base),
+        partition[0] && `PARTITION BY ${partition.map((one) => this.key(one)).join(", ")}`,
+        order[0] && `ORDER BY ${this.order(order)}`,
+        frame &&
+          `${frame.unit.toUpperCase()} BETWEEN ${bound(frame.start)} AND ${bound(frame.end)}`,
+        frame && frame.exclude !== "no others" && `EXCLUDE ${frame.exclude.toUpperCase()}`,
+      )
+    })`;
+  }
+
+  call(node: Call): string {
+    const { fn, args } = this.trace.calls.get(node)!;
+    const { over, filter, withinGroup } = node;
+    const texts = args.map((arg) => this.expr(arg));
+    if (node.standard) return callText(this.backend, node, fn, texts);
+    const order = node.order && `ORDER BY ${this.order(node.order)}`;
+    const inner = clauses(
+      node.star && "*",
+      node.distinct && "DISTINCT",
+      argumentList(node, fn, texts),
+      !withinGroup && order,
+    );
+    return clauses(
+      `${functionName(this.backend, fn)}(${inner})`,
+      withinGroup && `WITHIN GROUP (${order})`,
+      filter && `FILTER (WHERE ${this.node(filter)})`,
+      over && `OVER ${typeof over === "string" ? quoteIdentifier(over) : this.window(over)}`,
+    );
+  }
+
+  override expr(expr: Expr): string {
+    const { syntax } = expr;
+    const label = this.#labels.get(columnKey(expr));
+    if (label) return this.#qualified(label.relation, label.name);
+    if (expr.kind === "slot" && syntax?.kind === "call") return this.call(syntax);
+    if (expr.kind === "subquery") return this.#subquery(expr);
+    if (expr.kind === "call" && expr.id === "row") {
+      return expr.print(expr.args.map((arg) => this.value(arg)));
+    }
+    if (expr.kind === "param" && this.routine) {
+      const { name } = inputsOf(this.routine)[expr.index]!;
+      if (name) return this.#qualified(this.routine.name, name, this.relations.size > 0);
+    }
+    return syntax?.kind === "column" && this.#specialColumn(expr) || super.expr(expr);
+  }
+
+  #qualified(relation: string, name: string, qualifies = this.qualifies): string {
+    return (qualifies ? `${quoteIdentifier(relation)}.` : "") + quoteIdentifier(name);
+  }
+
+  /** A whole row or a system column. */
+  #specialColumn(given: Expr): string | undefined {
+    const expr = given.kind === "case" ? given.args[1]! : given;
+    const relation = expr.args[0] && this.#labels.get(columnKey(expr.args[0]))?.relation;
+    if (!relation || expr.kind !== "call") return undefined;
+    if (SYSTEM_COLUMNS.has(expr.id)) return this.#qualified(relation, expr.id);
+    return expr.id === "whole row" ? `${quoteIdentifier(relation)}.*` : undefined;
+  }
+
+  #subquery({ mode, source, syntax, args: [test] }: Of<Expr, "subquery">): string {
+    const body = `(${this.statement(source, true)})`;
+    if (syntax?.kind !== "anyQuery" && syntax?.kind !== "operator") {
+      return mode === "exists" ? `(EXISTS ${body})` : mode === "array" ? `ARRAY${body}` : body;
+    }
+    const node = syntax.kind === "anyQuery" ? syntax.arg : syntax.args[0]!;
+    const left = node.kind === "row"
+      ? this.node(node).slice(node.args.length > 1 ? "ROW".length : 0)
+      : this.operand(test!.args[0]!, "operator");
+    const operator = clauses(
+      operatorText(syntax.operator),
+      mode !== "scalar" && mode.toUpperCase(),
+    );
+    return `(${left} ${operator === "= ANY" ? "IN" : operator} ${body})`;
+  }
+}

@@ -1,0 +1,20 @@
+import type { Relation } from "../analyzer/relations.ts";
+import type { Scope } from "../analyzer/scope.ts";
+import { lazy } from "../catalog/lazy.ts";
+import type { Implementation } from "../functions/mod.ts";
+import * as t from "../types/mod.ts";
+import { CompiledQuery } from "./query.ts";
+
+/** A set-returning function of a statement's parameters. It runs all `steps` and returns the rows of one. */
+export function runInTurn(
+  scope: Scope,
+  steps: Relation[],
+  primary: Relation | undefined,
+): Implementation<Iterable<t.Value>> {
+  const compiled = lazy(() => steps.map((step) => new CompiledQuery(scope, step)));
+  return (...params) =>
+    compiled().flatMap((query, i) => {
+      const rows = query.run(params);
+      return steps[i] === primary ? rows.map((row) => new t.SqlRow(query.fields, row)) : [];
+    });
+}
