@@ -54,13 +54,17 @@ function insertSource(
   const inner = source.rows.length === 1 ? scope.in("VALUES", "set-returning") : scope.in("VALUES");
   const rows = source.rows.map((row) => build(valuesOrDefaults(inner, row)));
   if (rows.length === 1) return [expandSets(scope, SINGLE_ROW, scope.level.setCalls), rows[0]!];
-  const slots = new Map([...rows[0]!].map(([index, { type }]) => [index, scope.newSlot(type)]));
+  // A default that all rows take is computed only for those that are inserted.
+  const varying = [...rows[0]!].filter(([index, expr]) =>
+    rows.some((row) => row.get(index) !== expr)
+  );
+  const slots = new Map(varying.map(([index, { type }]) => [index, scope.newSlot(type)]));
   return [{
     kind: "values",
     inputs: [],
     slots: slotNumbers([...slots.values()]),
-    rows: rows.map((row) => [...row.values()]),
-  }, slots];
+    rows: rows.map((row) => varying.map(([index]) => row.get(index)!)),
+  }, new Map([...rows[0]!, ...slots])];
 }
 
 function arbiters(scope: Scope, table: Table, slots: Slot[], node: OnConflict): Index[] {
