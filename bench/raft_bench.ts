@@ -1,13 +1,18 @@
 /**
  * `raft` against etcd 3.4: three processes with their logs on disk, values of 256 bytes, the same client for
  * both. One iteration is 1,000 operations, by 1 client one after another or by 200 at once. Then the core
- * alone: messages and proposals of three members in memory. Last, a start from a log of 10^6 puts.
+ * alone: messages and proposals of three members in memory. Then the checker, and last a start with 10^6 puts.
  *
  * Without `etcd` in the usual folders only ours takes part.
  */
+import { promisify } from "node:util";
+import { etcdApi } from "../raft/_etcd_api.ts";
+import { DurableLogStore } from "../raft/_log_store.ts";
+import { SEGMENT_BYTES } from "../raft/_wal.ts";
 import { EtcdClient } from "../raft/client.ts";
-import { MemoryStorage, type Message, RaftCore } from "../raft/mod.ts";
-import { EtcdMember } from "../raft/etcd/mod.ts";
+import { type Entry, MemoryStorage, type Message, RaftCore, RealDisk } from "../raft/mod.ts";
+import { EtcdMember, type EtcdOptions } from "../raft/etcd/mod.ts";
+import { judgeHistories, SUITE } from "../raft/simulation/testdata/porcupine.ts";
 import { RAFT_COMMAND, spawn } from "../raft/testdata/processes.ts";
 import { etcdPath, freePort } from "../raft/testdata/real_etcd.ts";
 
@@ -58,14 +63,14 @@ const WORKLOADS: Record<string, (client: EtcdClient, i: number) => Promise<unkno
 };
 
 for (const [workload, run] of Object.entries(WORKLOADS)) {
-  for (const clients of [1, 200]) {
+  for (const clients of [200, 1]) {
     for (const { name, client } of clusters) {
       Deno.bench({
         name,
         group: `${OPERATIONS} times ${workload}, ${clients} client${clients === 1 ? "" : "s"}`,
         baseline: name === "groundwork",
-        n: 10,
-        warmup: 2,
+        n: 5,
+        warmup: 3,
         async fn() {
           let next = 0;
           await Promise.all(Array.from({ length: clients }, async () => {
@@ -88,35 +93,34 @@ function coreGroup(): () => void {
     learnersNext: [],
     autoLeave: false,
   };
-  const members = new Map(ids.map((id) => {
+  const members = ids.map((id) => {
     const storage = new MemoryStorage();
     storage.applySnapshot({ index: 1, term: 1, confState, data: new Uint8Array() });
-    return [id, {
+    return {
       storage,
       core: new RaftCore({ id, storage, random: () => Number(id), applied: 1 }),
-    }];
-  }));
+    };
+  });
   const work = () => {
-    for (let messages: Message[] = [], idle = false; !idle;) {
-      idle = true;
-      const next: Message[] = [];
-      for (const { core, storage } of members.values()) {
+    for (let isIdle = false; !isIdle;) {
+      const messages: Message[] = [];
+      for (const { core, storage } of members) {
         while (core.hasReady) {
-          idle = false;
           const ready = core.ready();
           if (ready.hardState !== undefined) storage.setHardState(ready.hardState);
           storage.append(ready.entries);
-          next.push(...ready.messages);
+          for (const message of ready.messages) messages.push(message);
           core.advance();
         }
       }
-      messages = next;
       events += messages.length;
-      for (const message of messages) members.get(message.to)!.core.step(message);
-      idle &&= messages.length === 0;
+      for (const message of messages) {
+        members.find(({ core }) => core.id === message.to)!.core.step(message);
+      }
+      isIdle = messages.length === 0;
     }
   };
-  const leader = members.get(1n)!.core;
+  const leader = members[0]!.core;
   leader.campaign();
   work();
   return () => {
@@ -124,34 +128,83 @@ function coreGroup(): () => void {
       leader.propose(VALUE);
       work();
     }
-    for (const { core, storage } of members.values()) storage.compact(core.committed);
+    for (const { core, storage } of members) storage.compact(core.committed);
   };
 }
 
 // An event is a proposal or a message, with the `ready()` and `advance()` that follow it.
 Deno.bench({ name: "groundwork core", group: `${CORE_EVENTS} events`, fn: coreGroup() });
 
-const LOG_ONLY = { dataDir: `${folder}/recovery`, snapshotEntries: 2 * RECOVERED_ENTRIES };
+Deno.bench({
+  name: "groundwork checker",
+  group: "55 of Porcupine's histories",
+  ignore: SUITE === undefined,
+  fn: () => void judgeHistories(),
+});
+
+const NO_SNAPSHOTS = { dataDir: `${folder}/recovery`, snapshotEntries: 2 * RECOVERED_ENTRIES };
 let written: Promise<void> | undefined;
 
+/** Appends committed puts to the log of a new member. Proposing them would take longer than all the rest. */
 async function writeLog(): Promise<void> {
-  await using member = await EtcdMember.start(LOG_ONLY);
-  const keys = Array.from({ length: 1000 }, (_, i) => new TextEncoder().encode(`key${i}`));
-  for (let count = 0; count < RECOVERED_ENTRIES; count += keys.length) {
-    await Promise.all(keys.map((key) => member.call("KV", "put", { key, value: VALUE })));
+  await (await EtcdMember.start(NO_SNAPSHOTS)).close();
+  const { InternalRaftRequest } = await etcdApi();
+  const puts = Array.from(
+    { length: 1000 },
+    (_, i) =>
+      InternalRaftRequest.encode({
+        put: { key: new TextEncoder().encode(`key${i}`), value: VALUE },
+      }),
+  );
+  const store = (await promisify(DurableLogStore.open)({
+    disk: new RealDisk(),
+    directory: NO_SNAPSHOTS.dataDir,
+    metadata: { memberId: 1n, clusterId: 1n },
+    segmentBytes: SEGMENT_BYTES,
+  }))!;
+  const { term, vote } = store.storage.initialState().hardState!;
+  for (
+    let count = 0, index = store.storage.lastIndex();
+    count < RECOVERED_ENTRIES;
+    count += puts.length
+  ) {
+    const entries = puts.map((data): Entry => ({
+      term,
+      index: ++index,
+      type: "EntryNormal",
+      data,
+    }));
+    store.append({ term, vote, commit: index }, entries);
+    store.write();
+    await promisify(store.sync.bind(store))();
   }
+  store.close();
 }
 
-Deno.bench({
-  name: "groundwork recovery",
-  group: `${RECOVERED_ENTRIES} entries without a snapshot`,
-  n: 1,
-  warmup: 0,
-  async fn(timer) {
+async function recover(timer: Deno.BenchContext, options: EtcdOptions): Promise<void> {
+  timer.start();
+  await using member = await EtcdMember.start(options);
+  await member.published;
+  timer.end();
+  if (member.stats().revision !== RECOVERED_ENTRIES + 1) throw new Error("Entries are missing");
+}
+
+const RECOVERY = { name: "groundwork recovery", n: 1, warmup: 0 };
+
+Deno.bench(
+  { ...RECOVERY, group: `${RECOVERED_ENTRIES} entries in the log alone` },
+  async (timer) => {
     await (written ??= writeLog());
-    timer.start();
-    await using member = await EtcdMember.start(LOG_ONLY);
-    timer.end();
-    if (member.stats().revision !== RECOVERED_ENTRIES + 1) throw new Error("Entries are missing");
+    Deno.removeSync(`${NO_SNAPSHOTS.dataDir}/member/state`, { recursive: true });
+    await recover(timer, NO_SNAPSHOTS);
   },
-});
+);
+
+// Each start takes snapshots, so that after the warm-up only the last segment of the log is left, as in normal use.
+Deno.bench(
+  { ...RECOVERY, group: `${RECOVERED_ENTRIES} entries in the database` },
+  async (timer) => {
+    await (written ??= writeLog());
+    await recover(timer, { ...NO_SNAPSHOTS, snapshotEntries: 1 });
+  },
+);

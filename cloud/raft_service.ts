@@ -28,7 +28,7 @@ const DEFAULT_PORT = 2_379;
 const TIMING = { heartbeatMs: 200, electionMs: 600 };
 /** Without compaction, the history of a few busy keys would fill the quota. */
 const KEPT_REVISIONS = 10_000;
-/** Memory for each byte of the quota: three copies, each with its index and its log. */
+/** Memory for each byte of the quota: three copies, each with its index, its caches and its log. */
 const MEMORY_FACTOR = 6;
 /** Paths on which the store asks for the password itself, in the way that etcd's clients expect. */
 const GATEWAY_PATHS = ["/v3/*", "/v3beta/*", "/v3alpha/*", "/version"];

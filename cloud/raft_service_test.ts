@@ -52,7 +52,7 @@ Deno.test("The Raft service serves with any two nodes, and is unhealthy with one
 Deno.test("The Raft service asks for the stack's password, and refuses other sites", () =>
   withStack({ password: "open sesame" }, async ({ url, page }) => {
     const connect = (password: string) =>
-      EtcdClient.connect(url, { user: { name: "ada", password } });
+      EtcdClient.connect(url, { user: { name: "ada", password }, timeoutMs: 60_000 });
     await assertRejects(() => EtcdClient.connect(url), GrpcError, "user name is empty");
     await assertRejects(() => connect("wrong"), GrpcError, "authentication failed");
     await using client = await connect("open sesame");
@@ -74,13 +74,13 @@ Deno.test("The Raft service asks for the stack's password, and refuses other sit
 
 Deno.test("The Raft service starts from its backup with the same keys and revisions", () =>
   withStack({}, async ({ raft, url }) => {
-    await using client = await EtcdClient.connect(url);
+    await using client = await EtcdClient.connect(url, { timeoutMs: 60_000 });
     for (const key of ["a", "b", "a"]) await client.put(key, key);
     const dataDir = await Deno.makeTempDir();
     await raft.backup!(`${dataDir}/raft`);
     await withStack({ dataDir }, async (restored) => {
       await restored.raft.verify!();
-      await using other = await EtcdClient.connect(restored.url);
+      await using other = await EtcdClient.connect(restored.url, { timeoutMs: 60_000 });
       assertEquals(await other.list({ prefix: "" }), await client.list({ prefix: "" }));
       assertEquals(await other.put("c", ""), 5n);
     });

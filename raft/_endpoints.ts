@@ -49,10 +49,43 @@ export function isLost(error: unknown): boolean {
   return error instanceof GrpcError && codes.includes(error.code);
 }
 
+const CONNECT_TIMEOUT_MS = 2000;
+
 interface Server {
   readonly target: string;
   readonly channel: GrpcChannel;
   readonly services: Map<string, AnyMessage>;
+  /** The connection on which the server has responded to a ping. */
+  proven?: unknown;
+  pinging?: Promise<unknown> | undefined;
+}
+
+/**
+ * A proxy accepts connections for a server that is down, and so does the kernel for one that is frozen. A write that
+ * was sent there could not be repeated elsewhere.
+ */
+async function prove(
+  server: Server,
+  end: number,
+  signal: AbortSignal | undefined,
+): Promise<boolean> {
+  const connection = server.channel.pick();
+  if (connection === undefined) return false;
+  server.pinging ??= connection.ping().then(() => server.proven = connection).finally(() =>
+    server.pinging = undefined
+  );
+  const done = new AbortController();
+  const late = sleep(
+    Math.min(CONNECT_TIMEOUT_MS, end - performance.now()),
+    AbortSignal.any(signal ? [signal, done.signal] : [done.signal]),
+  );
+  await Promise.race([server.pinging.catch(() => {}), late]);
+  done.abort();
+  return isProven(server);
+}
+
+function isProven({ proven, channel }: Server): boolean {
+  return proven !== undefined && proven === channel.pick();
 }
 
 export class Endpoints {
@@ -74,7 +107,7 @@ export class Endpoints {
   ) {
     this.#targets = targets;
     this.#options = {
-      connectTimeoutMs: 2000,
+      connectTimeoutMs: CONNECT_TIMEOUT_MS,
       ...options,
       http2Limits: { ...KEEPALIVE, ...options.http2Limits },
     };
@@ -190,6 +223,15 @@ export class Endpoints {
       service !== "Election";
     for (let mayRenew = method !== "authenticate";;) {
       const server = await this.#connect(end, signal);
+      if (!isRead && !isProven(server) && !await prove(server, end, signal)) {
+        signal?.throwIfAborted();
+        this.#leave(server.target);
+        if (performance.now() + PAUSE_MS >= end) {
+          throw new RaftError("no_leader", `No server answers at ${this.#targets.join(", ")}`);
+        }
+        await sleep(PAUSE_MS, this.closed);
+        continue;
+      }
       const leftMs = Math.max(
         1,
         Math.min(end - performance.now(), maySplit ? timeoutMs / 2 : Infinity),

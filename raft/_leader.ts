@@ -32,7 +32,7 @@ export function stepLeader(raft: Raft, m: Message): boolean {
     case "MsgForgetLeader":
       return true;
   }
-  const progress = raft.progress.get(m.from);
+  const progress = raft.progressOf(m.from);
   if (progress === undefined) {
     raft.line?.("debug", `${hex(raft.id)} no progress available for ${hex(m.from)}`);
     return true;
@@ -83,7 +83,7 @@ function checkQuorum(raft: Raft): void {
 }
 
 function propose(raft: Raft, m: Message): boolean {
-  if (!raft.progress.has(raft.id)) return false; // removed while it led
+  if (!raft.progressOf(raft.id)) return false; // removed while it led
   if (raft.transferee !== NO_MEMBER) {
     raft.line?.(
       "debug",

@@ -150,6 +150,11 @@ export class Raft {
     return this.membership.progress;
   }
 
+  /** Groups are small, and hashing a bigint costs more than comparing a few. */
+  progressOf(id: MemberId): Progress | undefined {
+    return this.peers.find((peer) => peer.id === id)?.progress;
+  }
+
   /** The highest entry that a majority (of both halves) has on disk. */
   majorityMatch(): number {
     const matches = (members: Progress[]) => committedIndex(members.map((one) => one.match));

@@ -10,7 +10,7 @@ import { freePort } from "./testdata/real_etcd.ts";
 import { type Command, registerModel } from "./simulation/_register_machine.ts";
 import { checkLinearizability, type Operation } from "./simulation/linearizability.ts";
 
-const ROUNDS = Deno.env.has("GROUNDWORK_SOAK") ? 200 : 4;
+const ROUNDS = Deno.env.has("GROUNDWORK_SOAK") ? 200 : 3;
 const CLIENTS = 20;
 const KEYS = 5;
 

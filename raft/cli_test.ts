@@ -47,18 +47,21 @@ Deno.test("raft node, set, get, status and lock, as in the manual", async () => 
   await eventually(() => leads() >= 0);
   await prints("OK (committed to 3/3 nodes)", "set", "name", "Alice");
   await prints("Alice", "get", "name");
-  const status = (await run("status", ...at)).output;
+  const status = await eventually(async () => {
+    const { output } = await run("status", ...at);
+    return output.some((line) => / {2}Node \d: LEADER {4}\(log: \d+ entries\) \*/.test(line))
+      ? output
+      : undefined;
+  });
   assertEquals([status[0], status.length], ["Cluster Status:", 6]);
-  assert(
-    status.some((line) => / {2}Node \d: LEADER {4}\(log: \d+ entries\) \*/.test(line)),
-    `${status}`,
-  );
   stops[0]!.abort();
   assertEquals(await nodes[0], 0);
   await prints("Alice (from node 2)", "get", "name");
   await prints("OK (committed to 2/3 nodes)", "set", "name", "Bob");
   assertEquals((await run("get", "nobody", ...at)).code, 1);
-  assertEquals((await run("lock", "door", ...at, "--", "sh", "-c", "exit 7")).code, 7);
+  await eventually(async () =>
+    (await run("lock", "door", ...at, "--", "sh", "-c", "exit 7")).code === 7
+  );
   stops[0] = new AbortController();
   printed[0] = [];
   nodes[0] = start(0);

@@ -2,6 +2,7 @@ import { assert, assertEquals, assertRejects } from "@std/assert";
 import { GrpcError } from "../rpc/grpc/mod.ts";
 import { EtcdClient, type WatchEvent } from "./client.ts";
 import { RaftError } from "./errors.ts";
+import { eventually, pause } from "./testdata/processes.ts";
 import { etcdPath, RealEtcd } from "./testdata/real_etcd.ts";
 
 const note = etcdPath === undefined ? " (ignored: no etcd)" : "";
@@ -12,8 +13,11 @@ function test(name: string, fn: (client: EtcdClient, etcd: RealEtcd) => Promise<
     ignore: etcdPath === undefined,
     async fn() {
       await using etcd = await RealEtcd.start();
-      // The first of the servers is not there.
-      await using client = await EtcdClient.connect(["127.0.0.1:1", etcd.endpoint]);
+      // The first of the servers hangs up on everybody.
+      using broken = Deno.listen({ port: 0, hostname: "127.0.0.1" });
+      Array.fromAsync(broken, (connection) => connection.close());
+      const endpoints = [`127.0.0.1:${broken.addr.port}`, etcd.endpoint];
+      await using client = await EtcdClient.connect(endpoints, { timeoutMs: 60_000 });
       await fn(client, etcd);
     },
   });
@@ -58,23 +62,18 @@ test("EtcdClient reads, writes, lists, deletes and compares", async (client) => 
 
 test("EtcdClient.watch() misses nothing when the server restarts", async (client, etcd) => {
   const seen: string[] = [];
-  const abort = new AbortController();
+  const start = await client.put("other", "");
   const watching = (async () => {
-    const options = { signal: abort.signal, previous: true };
+    const options = { revision: start, previous: true };
     for await (const { type, kv, previous } of client.watch({ prefix: "w/" }, options)) {
       seen.push(`${type} ${kv.name} ${kv.text()} ${previous?.text() ?? "-"}`);
       if (seen.length === 4) return;
     }
   })();
-  await until(async () => {
-    await client.put("w/ready", "");
-    return seen.length > 0;
-  });
-  seen.length = 0;
   const revision = await client.put("w/a", "1");
-  await until(() => seen.length === 1);
+  await eventually(() => seen.length === 1);
   await etcd.stop();
-  const writing = client.put("w/a", "2", { timeoutMs: 20_000 });
+  const writing = client.put("w/a", "2");
   await etcd.restart();
   await writing;
   await client.delete("w/a");
@@ -91,8 +90,8 @@ test("EtcdClient.watch() misses nothing when the server restarts", async (client
 
 test("EtcdClient.lock() gives fencing tokens that rise, and refuses who lost it", async (client) => {
   const order: string[] = [];
-  const first = await client.lock("door", { ttlMs: 2000 });
-  const second = client.lock("door").then((lock) => {
+  const first = await client.lock("door", { ttlMs: 600_000 });
+  const second = client.lock("door", { ttlMs: 600_000 }).then((lock) => {
     order.push("second");
     return lock;
   });
@@ -113,22 +112,21 @@ test("EtcdClient.lock() gives fencing tokens that rise, and refuses who lost it"
 
 test("EtcdClient.campaign() and leases", async (client) => {
   {
-    await using leadership = await client.campaign("boss", "me");
+    await using leadership = await client.campaign("boss", "me", { ttlMs: 600_000 });
     assertEquals((await client.leader("boss"))!.text(), "me");
     await leadership.proclaim("still me");
     assertEquals((await client.leader("boss"))!.text(), "still me");
   }
   assertEquals(await client.leader("boss"), undefined);
-  const lease = await client.lease({ ttlMs: 1000 });
-  await client.put("alive", "yes", { lease: lease.id });
-  await new Promise((resolve) => setTimeout(resolve, 2500));
-  assertEquals((await client.get("alive"))!.lease, lease.id); // it was kept alive
-  await client.call("Lease", "leaseRevoke", { ID: lease.id });
-  await until(() => lease.lost.aborted);
+  // It outlives its TTL. A pause of the machine can cost a lease, and then the next has to.
+  const lease = await eventually(async () => {
+    const lease = await client.lease({ ttlMs: 1000 });
+    await client.put("alive", "yes", { lease: lease.id });
+    await pause(3000);
+    return (await client.get("alive"))?.lease === lease.id ? lease : undefined;
+  });
+  await client.call("Lease", "leaseRevoke", { ID: lease.id }).catch(() => {});
+  await eventually(() => lease.lost.aborted);
   assertEquals(await client.get("alive"), undefined);
   await lease.close();
 });
-
-async function until(isDone: () => boolean | Promise<boolean>): Promise<void> {
-  while (!await isDone()) await new Promise((resolve) => setTimeout(resolve, 20));
-}

@@ -307,7 +307,7 @@ export class RaftCore {
     if (isLocalMessage(type) && !isLocalTarget(from)) {
       throw new RaftError("local_message", "raft: cannot step raft local message");
     }
-    if (isResponseMessage(type) && !this.#raft.progress.has(from) && !isLocalTarget(from)) {
+    if (isResponseMessage(type) && !this.#raft.progressOf(from) && !isLocalTarget(from)) {
       throw new RaftError("unknown_peer", "raft: cannot step as peer not found");
     }
     if (!this.#raft.step(message)) throw droppedError();

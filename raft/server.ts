@@ -132,7 +132,7 @@ function refuseBrowsers(
  *
  * @example
  * ```ts
- * import { EtcdServer } from "@groundwork/std/raft/etcd";
+ * import { EtcdServer } from "@groundwork/std/raft/server";
  * import { EtcdClient } from "@groundwork/std/raft/client";
  * import { assertEquals } from "@std/assert";
  *

@@ -1,3 +1,5 @@
+import { once } from "node:events";
+import { connect as connectHttp2 } from "node:http2";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { GrpcError } from "../rpc/grpc/mod.ts";
 import { EtcdClient } from "./client.ts";
@@ -15,6 +17,48 @@ Deno.test("EtcdServer decides nested conditions before any write", () =>
       success: [{ requestPut: { key } }, { requestTxn }],
     });
     assertEquals(responses[1].responseTxn.succeeded, true);
+  }));
+
+Deno.test("EtcdServer runs or refuses a transaction of any depth, and stays up", () =>
+  withServer({}, async (client, server) => {
+    const outcomes = new Set<boolean>();
+    let request: Record<string, unknown> = { success: [{ requestPut: { key: "YQ==" } }] };
+    for (let depth = 0; depth < 55; depth++, request = { success: [{ requestTxn: request }] }) {
+      const response = await fetch(`http://127.0.0.1:${server.port}/v3/kv/txn`, {
+        method: "POST",
+        body: JSON.stringify(request),
+      });
+      const text = await response.text();
+      assert(response.status < 500, `depth ${depth}: ${text}`);
+      outcomes.add(response.ok);
+    }
+    assertEquals([...outcomes], [true, false]);
+    await client.put("still", "here");
+  }));
+
+Deno.test("EtcdServer refuses gRPC messages that are cut, malformed or too long", () =>
+  withServer({}, async (client, server) => {
+    const session = connectHttp2(`http://127.0.0.1:${server.port}`);
+    for (
+      const body of [[], [0, 0, 0, 0, 9, 10], [0, 0, 0, 0, 3, 10, 100, 97], [0, 127, 0, 0, 0], [
+        1,
+        0,
+        0,
+        0,
+        1,
+        0,
+      ]]
+    ) {
+      const call = session.request({
+        ":method": "POST",
+        ":path": "/etcdserverpb.KV/Put",
+        "content-type": "application/grpc",
+      });
+      const [headers] = await once(call.end(Uint8Array.from(body)).resume(), "response");
+      assert(Number(headers["grpc-status"]) > 0, `${body}`);
+    }
+    await new Promise<void>((resolve) => session.close(resolve));
+    assertEquals(await client.put("first", ""), 2n);
   }));
 
 Deno.test("EtcdServer takes a caller that gave up out of a lock's queue", () =>
@@ -99,18 +143,21 @@ Deno.test("EtcdServer.watch gives past and present changes once and in order", (
 
 Deno.test("EtcdServer ends leases that nobody renews, and their keys", () =>
   withServer({}, async (client) => {
-    const { ID } = await client.call("Lease", "leaseGrant", { TTL: 3n });
-    await client.put("mortal", "", { lease: ID });
-    const { grantedTTL, keys } = await client.call("Lease", "leaseTimeToLive", { ID, keys: true });
-    assertEquals([grantedTTL, keys.length], [3n, 1]);
-    while (await client.get("mortal") !== undefined) await new Promise((r) => setTimeout(r, 50));
+    const { ID, grantedTTL } = await eventually(async () => {
+      const { ID } = await client.call("Lease", "leaseGrant", { TTL: 1n });
+      await client.put("mortal", "", { lease: ID });
+      const lease = await client.call("Lease", "leaseTimeToLive", { ID, keys: true });
+      return lease.keys.length === 1 && lease;
+    });
+    assertEquals(grantedTTL, 1n);
+    await eventually(async () => await client.get("mortal") === undefined);
     assertEquals((await client.call("Lease", "leaseTimeToLive", { ID })).TTL, -1n);
   }));
 
 Deno.test("EtcdServer gives locks in turn, with fencing tokens that rise", () =>
   withServer({}, async (client) => {
-    const first = await client.lock("door");
-    const waiting = client.lock("door");
+    const first = await client.lock("door", { ttlMs: 600_000 });
+    const waiting = client.lock("door", { ttlMs: 600_000 });
     await first.put("state", "first");
     await first.close();
     const second = await waiting;
@@ -139,19 +186,18 @@ Deno.test("EtcdServer checks users and what their roles allow", () =>
     await client.put("open/a", "1");
     await call("authEnable", {});
     await assertRejects(() => client.get("open/a"), GrpcError, "user name is empty");
-    const endpoint = `127.0.0.1:${server.port}`;
     const wrong = { user: { name: "ada", password: "x" } };
     await assertRejects(
-      () => EtcdClient.connect(endpoint, wrong),
+      () => connect(server, wrong),
       GrpcError,
       "authentication failed",
     );
-    await using ada = await EtcdClient.connect(endpoint, { user: { name: "ada", password: "a" } });
+    await using ada = await connect(server, { user: { name: "ada", password: "a" } });
     assertEquals((await ada.get("open/a"))!.text(), "1");
     await assertRejects(() => ada.get("closed"), GrpcError, "permission denied");
     await assertRejects(() => ada.put("open/a", "2"), GrpcError, "permission denied");
     await assertRejects(() => ada.call("Auth", "authDisable", {}), GrpcError, "permission denied");
-    await using root = await EtcdClient.connect(endpoint, {
+    await using root = await connect(server, {
       user: { name: "root", password: "r" },
     });
     await root.call("Auth", "authDisable", {});
@@ -227,7 +273,7 @@ Deno.test("three EtcdServers go on without one, and take it back", async () => {
   const [leader] = await cluster.byRole();
   await leader.close();
   assertEquals((await client.get("a"))!.text(), "1");
-  for (let i = 0; i < 50; i++) await client.put(`k${i}`, String(i));
+  for (let i = 0; i < 50; i++) await eventually(() => client.put(`k${i}`, String(i)));
   await using back = await connect(await cluster.restart(cluster.servers.indexOf(leader)));
   assertEquals(await back.list({ prefix: "" }), await client.list({ prefix: "" }));
   await lease.close();
@@ -247,7 +293,7 @@ Deno.test({
       const folder = await Deno.makeTempDir();
       const run = async (endpoint: string, ...args: string[]) => {
         const { code, stdout, stderr } = await new Deno.Command(etcdctl!, {
-          args: ["--dial-timeout=60s", "--endpoints", endpoint, ...args],
+          args: ["--dial-timeout=60s", "--command-timeout=60s", "--endpoints", endpoint, ...args],
           env: { ETCDCTL_API: "3" },
         }).output();
         assertEquals(code, 0, new TextDecoder().decode(stderr));

@@ -48,9 +48,12 @@ export interface ValueStorage {
 
 /** Bytes that a version counts for, besides key and value. */
 const VERSION_BYTES = 100;
+/** Up to here, a call into the runtime costs more than the conversion. */
+const SHORT_BYTES = 32;
 
 /** Keys are compared as texts of one character a byte, whose order is that of the bytes. */
 export function toText(bytes: Uint8Array): string {
+  if (bytes.length <= SHORT_BYTES) return Reflect.apply(String.fromCharCode, undefined, bytes);
   return Buffer.prototype.latin1Slice.call(bytes, 0, bytes.length);
 }
 
@@ -60,7 +63,9 @@ function plain({ buffer, byteOffset, length }: Buffer): Uint8Array {
 }
 
 export function fromText(text: string): Uint8Array {
-  return plain(Buffer.from(text, "latin1"));
+  const bytes = new Uint8Array(text.length);
+  for (let i = 0; i < bytes.length; i++) bytes[i] = text.charCodeAt(i);
+  return bytes;
 }
 
 /** The end of a range: undefined for a single key, `null` where there is none. */

@@ -5,6 +5,8 @@ import type { AnyMessage, Compare, KeyValue, RequestOp, TxnRequest } from "./_me
 import { endOf, isInRange, type MvccStore, toText } from "./_mvcc_store.ts";
 
 const TARGETS = ["version", "createRevision", "modRevision", "value", "lease"] as const;
+/** A request and its response must stay within the 100 levels that protobuf allows. */
+const MAX_DEPTH = 40;
 
 function holds(kv: KeyValue | undefined, compare: Compare): boolean {
   const target = TARGETS[compare.target] ?? "version";
@@ -99,17 +101,17 @@ export function someStep(
 }
 
 /** Refuses transactions that etcd refuses, before they get into the log. */
-export function checkTxn(request: TxnRequest, maxOperations: number): void {
+export function checkTxn(request: TxnRequest, maxOperations: number, depth = 0): void {
   const { compare, success, failure } = request;
   const count = Math.max(compare.length, success.length, failure.length);
-  if (count > maxOperations) {
+  if (count > maxOperations || depth > MAX_DEPTH) {
     throw etcdError("too many operations in txn request");
   }
   for (const { key } of compare) if (key.length === 0) throw etcdError("key is not provided");
   for (const steps of [success, failure]) {
     for (const step of steps) {
       const { requestTxn, requestPut, requestRange, requestDeleteRange } = step;
-      if (requestTxn) checkTxn(requestTxn, maxOperations - count);
+      if (requestTxn) checkTxn(requestTxn, maxOperations - count, depth + 1);
       const one = requestPut ?? requestRange ?? requestDeleteRange;
       if (!one && !requestTxn) throw etcdError("key not found");
       if (one?.key.length === 0) throw etcdError("key is not provided");

@@ -1,3 +1,4 @@
+import { cpSync } from "node:fs";
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
 import { type DiskFile, RealDisk } from "../disk.ts";
@@ -196,4 +197,26 @@ Deno.test("--force-new-cluster lets one member go on with its data, and turns th
   assert((await put(alone)).header.revision > revision);
   assertEquals(alone.status().members.voters, [1n]);
   await (await cluster.restart(1)).finished;
+});
+
+Deno.test("a member whose database is ahead of its log applies no entry twice", async () => {
+  using folder = temporaryFolder();
+  const put = ({ serving }: LocalCluster) =>
+    eventually(() => serving!.call("KV", "put", { key: bytes("a") }));
+  {
+    await using cluster = await LocalCluster.start({ dataDir: folder.path });
+    await Promise.all(cluster.nodes.map(({ member }) => member!.published));
+    await cluster.stop(3n);
+    for (let i = 0; i < 5; i++) await put(cluster);
+  }
+  // As after a crash between storing a leader's snapshot and recording it in the log.
+  const stateOf = (id: number) => `${folder.path}/node-${id}/member/state`;
+  Deno.removeSync(stateOf(3), { recursive: true });
+  cpSync(stateOf(1), stateOf(3), { recursive: true });
+  await using cluster = await LocalCluster.start({ dataDir: folder.path });
+  const { header: { revision } } = await put(cluster);
+  const { kvs } = await eventually(() =>
+    cluster.nodes[2]!.member!.call("KV", "range", { key: bytes("a") })
+  );
+  assertEquals([kvs[0].modRevision, kvs[0].version], [revision, revision - 1n]);
 });

@@ -1,5 +1,6 @@
 /** The tests of microsoft/etcd3, over TLS with its certificates. The suite is that repository, built. */
 import { assertEquals } from "@std/assert";
+import { temporaryFolder } from "../testdata/cluster.ts";
 import { findProgram } from "../testdata/real_etcd.ts";
 import { findSuite } from "../testdata/suites.ts";
 import { EtcdServer } from "../server.ts";
@@ -17,7 +18,8 @@ Deno.test(
       cert: read("certs/etcd0.localhost.crt"),
       key: read("private/etcd0.localhost.key"),
     };
-    await using server = await EtcdServer.start({ port: 0, tls });
+    using folder = temporaryFolder();
+    await using server = await EtcdServer.start({ port: 0, tls, dataDir: folder.path });
     const { stdout } = await new Deno.Command("node", {
       args: ["node_modules/mocha/bin/mocha.js", "--reporter", "json"],
       cwd: suite!,

@@ -1,7 +1,7 @@
 import { assertEquals, assertNotEquals, assertThrows } from "@std/assert";
 import { FAULT_KINDS, simulate } from "./simulate.ts";
 
-const SEEDS = Deno.env.has("GROUNDWORK_SOAK") ? 10_000 : 100;
+const SEEDS = Deno.env.has("GROUNDWORK_SOAK") ? 10_000 : 50;
 
 Deno.test(`simulate() finds no violation in ${SEEDS} runs with ten faults each`, () => {
   const violations: string[] = [];

@@ -17,7 +17,7 @@ export async function withServer(
   options: EtcdServerOptions,
   run: (client: EtcdClient, server: EtcdServer) => Promise<void>,
 ): Promise<void> {
-  await using server = await EtcdServer.start({ port: 0, ...options });
+  await using server = await EtcdServer.start({ port: 0, auth: { bcryptCost: 4 }, ...options });
   await using client = await connect(server);
   await run(client, server);
 }
@@ -44,6 +44,7 @@ export class TestCluster implements AsyncDisposable {
     const cluster = new TestCluster();
     cluster.#options = options;
     await Promise.all([0, 1, 2].map((i) => cluster.restart(i)));
+    cluster.servers[0]!.member.node.campaign();
     await Promise.all(cluster.servers.map(({ member }) => member.published));
     return cluster;
   }
@@ -63,6 +64,8 @@ export class TestCluster implements AsyncDisposable {
       port: this.#ports[i]!,
       members: new Map(this.endpoints.map((address, i) => [BigInt(i + 1), address])),
       dataDir: this.dataDir(i),
+      // A busy machine must not cost the leader.
+      electionMs: 500,
       ...this.#options(i),
     });
   }

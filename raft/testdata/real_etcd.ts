@@ -19,9 +19,14 @@ export function findProgram(program: string): string | undefined {
 
 export const etcdPath = findProgram("etcd");
 
+const givenPorts = new Set<number>();
+
 export function freePort(): number {
   using listener = Deno.listen({ port: 0, hostname: "127.0.0.1" });
-  return (listener.addr as Deno.NetAddr).port;
+  const { port } = listener.addr;
+  if (givenPorts.has(port)) return freePort();
+  givenPorts.add(port);
+  return port;
 }
 
 /** A server of its own, with its data in a temporary folder. */
