@@ -120,6 +120,16 @@ export class Engine implements AsyncDisposable {
     }
   }
 
+  /** Streams the rows of a query in a session of its own; see {@linkcode EngineSession.stream}. */
+  async *stream<Row = Record<string, unknown>>(
+    sql: string,
+    params?: readonly unknown[],
+    options?: QueryOptions,
+  ): AsyncGenerator<Row, void> {
+    await using session = this.session();
+    yield* session.stream<Row>(sql, params, options);
+  }
+
   /** Starts a session, which runs concurrently with all others. */
   session(options: SessionOptions = {}): EngineSession {
     checkOptions("session()", options, ["onNotice", "onNotification"]);

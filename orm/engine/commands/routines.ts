@@ -99,7 +99,10 @@ function inBody<T>(backend: Backend, routine: Routine, work: () => T): T {
 
 export function createRoutine(backend: Backend, node: Of<Definition, "createRoutine">): void {
   const { traits, returnsSet } = node;
-  if (!traits.aggregate && traits.language !== "sql" && traits.language !== "plpgsql") {
+  if (traits.language === "typescript") {
+    backend.names.rights.requireSuperuser("create a TypeScript function");
+    if (node.returns?.name === "trigger") throw unsupported("a trigger function in TypeScript");
+  } else if (!traits.aggregate && traits.language !== "sql" && traits.language !== "plpgsql") {
     throw unsupported(`language "${traits.language}"`);
   }
   const parameters = node.parameters.map((parameter) => parameterOf(backend, parameter));
@@ -134,7 +137,10 @@ export function createRoutine(backend: Backend, node: Of<Definition, "createRout
   routine.boundBody = traits.standardBody &&
     inBody(backend, routine, () => bindBody(backend, routine));
   const saved = saveObject(backend, old ? { ...old, ...routine, oid: old.oid } : routine);
-  if (!traits.aggregate && backend.setting("check_function_bodies") === "on") {
+  if (
+    !traits.aggregate && traits.language !== "typescript" &&
+    backend.setting("check_function_bodies") === "on"
+  ) {
     inBody(
       backend,
       saved,

@@ -4,6 +4,7 @@ import { isPolymorphic } from "../analyzer/overloads.ts";
 import { routineParameters } from "../analyzer/routine_bodies.ts";
 import type { Catalog } from "../catalog/catalog.ts";
 import { inputsOf, outputsOf, type Routine } from "../catalog/objects.ts";
+import { compileHostFunction } from "../external/host_functions.ts";
 import type { CallSite, SqlFunction } from "../functions/mod.ts";
 import type { Backend } from "../session/backend.ts";
 import { Prepared, type Result } from "../session/prepared.ts";
@@ -90,7 +91,11 @@ export function compileRoutine(
   result: t.Type,
 ): RoutineBody {
   let body: RoutineBody | undefined;
-  const compile = routine.language === "sql" ? compileSql : backend.stages.compileProgram;
+  const compile = routine.language === "sql"
+    ? compileSql
+    : routine.language === "typescript"
+    ? compileHostFunction
+    : backend.stages.compileProgram;
   return (args) =>
     backend.inRoutine(routine, () => (body ??= compile(backend, routine, inputs, result))(args));
 }

@@ -1,0 +1,128 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { assertFails, valuesOf } from "../_test_helpers.ts";
+import { SqlError } from "../mod.ts";
+import { engineWithFiles } from "./_test_files.ts";
+
+const CSV =
+  'zip,name,price,sold\n01067,"Café, ""A""",1234.5,2024-02-01\n20095,5" nail,,2024-12-31\n';
+const ROWS = [
+  { zip: "01067", name: 'Café, "A"', price: "1234.5", sold: "2024-02-01" },
+  { zip: "20095", name: '5" nail', price: null, sold: "2024-12-31" },
+];
+const COLUMNS = "zip text, name text, price numeric, sold date";
+const GERMAN = 'zip;name;price;sold\n01067;"Café, ""A""";1.234,5;1.2.2024\n20095;5" nail;;31.12.24';
+
+Deno.test("a CSV file reads the same however it was saved", async () => {
+  await using files = await engineWithFiles();
+  const saved: [content: string | Uint8Array, options?: string][] = [
+    [CSV],
+    [`\ufeff${CSV.replaceAll("\n", "\r\n")}`],
+    [CSV.replaceAll("\n", "\r")],
+    [CSV.replaceAll("\n", ",\n")],
+    [`Sales,,,\n\n${CSV},,,\n\n`],
+    [Buffer.from(`\ufeff${CSV.replace(/,(?! )/g, "\t")}`, "utf16le")],
+    [Buffer.from(CSV, "latin1"), "encoding 'WIN1252'"],
+    [CSV.replace(",,", ",NA,").replace('""A""', '\\"A\\"'), "null 'NA', escape '\\'"],
+    [`sep=;\n${GERMAN}`, "dateorder 'dmy'"],
+  ];
+  for (const [content, options] of saved) {
+    for (const columns of ["", COLUMNS]) {
+      const db = await files.load("a.csv", content, columns, options);
+      const { rows } = await db.query("select * from t where sold + 1 > '2000-01-01'");
+      assertEquals(rows, ROWS, String(content));
+    }
+  }
+});
+
+Deno.test("CSV columns are matched by name, and a field may span lines and reads", async () => {
+  await using files = await engineWithFiles();
+  const long = "é\r\n".repeat(70_000);
+  const db = await files.load(
+    "a.csv",
+    `Note,x,Unit Price\n"${long}",,1\n"",,2`,
+    "unit_price int, note text",
+  );
+  assertEquals(await valuesOf(db, "table t"), [1, long, 2, ""]);
+  await files.load("a.csv", "1,a\n2,b", "", "header 'false'");
+  assertEquals(await valuesOf(db, "select column2 from t where column1 = 1"), ["a"]);
+});
+
+Deno.test("a file that is ambiguous or malformed is refused with the cause", async () => {
+  await using files = await engineWithFiles();
+  const refused: [content: string | Uint8Array, message: string, options?: string][] = [
+    [GERMAN, '"1.2.2024" can be read in more than one way'],
+    [GERMAN.replace(",5", ""), '"1.234" can be read in more than one way'],
+    [Buffer.from(CSV, "latin1"), "is not text in utf-8"],
+    [`${CSV}Total,1\n`, "should have 4 fields, but has 2"],
+    [`${CSV}"open`, "unterminated quoted field"],
+    [CSV.replace("price", "cost"), 'no column "price"'],
+    [CSV, 'invalid option "heder"', "heder 'on'"],
+    [CSV, 'invalid value for option "delimiter"', "delimiter ''"],
+    [CSV, "is not a JSON object", "format 'jsonl'"],
+  ];
+  for (const [content, message, options] of refused) {
+    await assertRejects(
+      async () => (await files.load("a.csv", content, COLUMNS, options)).query("table t"),
+      SqlError,
+      message,
+    );
+  }
+});
+
+Deno.test("JSON lines keep exact numbers, nested values and missing keys", async () => {
+  await using files = await engineWithFiles();
+  const lines = '\ufeff{"id": 9007199254740993, "tags": ["a"]}\r\n\r\n{"id": 2, "unitPrice": 0.10}';
+  assertEquals((await (await files.load("a.jsonl", lines)).query("table t")).rows, [
+    { id: 9007199254740993n, tags: ["a"], unitPrice: null },
+    { id: 2, tags: null, unitPrice: "0.10" },
+  ]);
+  const db = await files.load("a.jsonl", lines, "tags text[], unit_price float8");
+  assertEquals(await valuesOf(db, "select tags[1], unit_price from t"), ["a", null, null, 0.1]);
+});
+
+Deno.test("a foreign table reaches only the readable folders, and only a superuser creates one", async () => {
+  await using files = await engineWithFiles();
+  await using other = await engineWithFiles();
+  await other.load("a.csv", CSV);
+  await Deno.symlink(other.folder, `${files.folder}/link`);
+  const create = (folder: string) =>
+    files.db.query(
+      `create foreign table u (zip text) server files options (filename '${folder}/a.csv')`,
+    );
+  for (
+    const folder of [
+      other.folder,
+      `${files.folder}/link`,
+      `${files.folder}/../${other.folder.split("/").pop()}`,
+    ]
+  ) {
+    await assertFails(create(folder), "42501");
+  }
+  await assertFails(create(files.folder), "58P01");
+  await files.load("a.csv", CSV);
+  await files.db.query("create role app; grant all on schema public to app; set role app");
+  await assertFails(create(files.folder), "42501");
+  await assertFails(files.db.query("table t"), "42501");
+});
+
+Deno.test("a foreign table is read-only", async () => {
+  await using files = await engineWithFiles();
+  const db = await files.load("a.csv", CSV);
+  for (
+    const sql of [
+      "insert into t default values",
+      "delete from t",
+      "update t set zip = ''",
+      "truncate t",
+      "create index on t (zip)",
+      "alter table t add primary key (zip)",
+      "alter table t alter zip set not null",
+      "alter table t add check (false)",
+      "create table u () inherits (t)",
+      "select from t for update",
+    ]
+  ) {
+    await assertRejects(() => db.query(sql), SqlError, "foreign table", sql);
+  }
+});
