@@ -108,7 +108,7 @@ export function constrain(backend: Backend, type: t.Type, value: t.Value): t.Val
   return value;
 }
 
-function applyModifier(type: t.Type, value: t.Value, typmod: number): t.Value {
+export function applyModifier(type: t.Type, value: t.Value, typmod: number): t.Value {
   return value !== null && typmod >= 0 && type.modifier
     ? type.modifier.apply(value, typmod, false)
     : value;

@@ -94,8 +94,11 @@ function indexKey(
   const expr = analyzeExpr(scope, node);
   requireImmutable(expr, "functions in index expression must be marked IMMUTABLE");
   const family = rest.operatorClass?.replace(/(?:_pattern|_path)?_ops$/, "");
+  const isTrigram = /^(?:gin|gist)_trgm$/.test(family ?? "") &&
+    backend.catalog.provides({ extension: "pg_trgm" });
   if (
-    family && family !== "array" && family !== "enum" && !backend.names.findType({ name: family })
+    family && !isTrigram && family !== "array" && family !== "enum" &&
+    !backend.names.findType({ name: family })
   ) throw unsupported(`operator class "${rest.operatorClass}"`);
   return { ...rest, source: expr.kind === "slot" ? expr.origin![1] : stored };
 }

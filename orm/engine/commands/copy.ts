@@ -1,3 +1,4 @@
+import { Buffer } from "node:buffer";
 import { NULL, parseValue } from "../analyzer/coercion.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { columnDefault } from "../analyzer/stored.ts";
@@ -10,13 +11,15 @@ import { Effects } from "../executor/effects.ts";
 import { rowWriter } from "../executor/hierarchy_writer.ts";
 import { AllowedFile } from "../external/allowed_file.ts";
 import type { Row } from "../executor/runtime.ts";
+import type { Backend } from "../session/backend.ts";
+import { decodeClientText, decodeValue } from "../session/client_values.ts";
 import { compileQuery, type Result } from "../session/prepared.ts";
 import type { Task } from "../session/wait.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
-import { decodeText } from "../syntax/lexer.ts";
 import { tableQuery } from "../syntax/queries.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
+import { readBinary } from "./copy_binary.ts";
 import { CopyFormat } from "./copy_format.ts";
 
 type CopyFrom = Of<Statement, "copyFrom">;
@@ -63,17 +66,26 @@ export function copyTarget(
   };
 }
 
+function readRecords(
+  backend: Backend,
+  format: CopyFormat,
+  data: string | Buffer,
+): Iterable<(string | Uint8Array | null)[]> {
+  if (format.binary) return readBinary(typeof data === "string" ? Buffer.from(data) : data);
+  return format.read(typeof data === "string" ? data : decodeClientText(backend, data));
+}
+
 /** `input` is all that the client sent for COPY FROM STDIN. */
 export function* copyFrom(
   scope: Scope,
   statement: CopyFrom,
-  input: string | undefined,
+  input: string | Buffer | undefined,
 ): Task<Result> {
   const { backend } = scope;
   const { table, columns, format } = copyTarget(scope, statement);
   const data = statement.file === undefined
     ? input
-    : decodeText(new AllowedFile(backend, statement.file).read());
+    : new AllowedFile(backend, statement.file).read();
   if (data === undefined) throw unsupported("COPY FROM STDIN outside the wire protocol");
   const fields = columns.map((i) => backend.catalog.field(table.columns[i]!));
   const defaults = rowFunction(
@@ -86,7 +98,7 @@ export function* copyFrom(
   backend.transaction.snapshot();
   yield* writer.triggers.beforeStatement("insert");
   try {
-    for (const texts of format.read(data)) {
+    for (const texts of readRecords(backend, format, data)) {
       if (++line === 1 && format.header) continue;
       if ((backend.scheduler.fuel -= 8) < 0) yield* backend.scheduler.pause();
       if (texts.length > Math.max(1, fields.length)) {
@@ -97,7 +109,9 @@ export function* copyFrom(
       }
       const values = defaults([]);
       fields.forEach(({ type, typmod }, i) =>
-        values[columns[i]!] = parseValue(backend, type, texts[i]!, typmod)
+        values[columns[i]!] = typeof texts[i] === "string"
+          ? parseValue(backend, type, texts[i], typmod)
+          : decodeValue(backend, type, texts[i]!, true, typmod)
       );
       const row = yield* writer.prepareInsert(values);
       if (row && (yield* writer.insert(effects, row))) count++;
@@ -140,6 +154,6 @@ export function* copyTo(
     count: rows.length,
     rows,
     more,
-    copy: { width: fields.length, header, line },
+    copy: { fields, binary: format.binary, header, line },
   };
 }

@@ -13,6 +13,7 @@ const END_MARKER = /\\\.\r?(?:\n|$)/y;
 
 export class CopyFormat {
   readonly header: boolean;
+  readonly binary: boolean;
   readonly #csv: boolean;
   readonly #delimiter: string;
   readonly #null: string;
@@ -24,7 +25,15 @@ export class CopyFormat {
       if (!OPTIONS.includes(name)) throw unsupported(`COPY option "${name}"`);
     }
     const format = options.get("format") ?? "text";
-    if (format !== "text" && format !== "csv") throw unsupported(`COPY format "${format}"`);
+    if (!["text", "csv", "binary"].includes(format)) {
+      throw new SqlError("22023", `COPY format "${format}" not recognized`);
+    }
+    this.binary = format === "binary";
+    const textual = this.binary &&
+      [...options.keys()].find((name) => name !== "format" && name !== "freeze");
+    if (textual) {
+      throw new SqlError("42601", `cannot specify ${textual.toUpperCase()} in BINARY mode`);
+    }
     const character = (name: string, otherwise: string) => {
       const value = options.get(name) ?? otherwise;
       if (!/^[^\r\n\x80-\uffff]$/.test(value)) {

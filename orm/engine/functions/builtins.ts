@@ -34,6 +34,7 @@ import { defineTextSearch } from "../text_search/functions.ts";
 import { defineGeometryFunctions } from "./geometry.ts";
 import { defineMoneyFunctions } from "./money.ts";
 import { defineRangeFunctions } from "./range.ts";
+import { defineTrigrams } from "./trigram.ts";
 import { defineUtilities } from "./utilities.ts";
 import { defineUuidFunctions } from "./uuid.ts";
 
@@ -48,6 +49,7 @@ export function builtins(): Registry {
   defineBitFunctions(library);
   defineByteaFunctions(library);
   defineCitext(library);
+  defineTrigrams(library);
   defineComparisonFunctions(library);
   defineDateTimeFunctions(library);
   defineDateTimeCasts(library);

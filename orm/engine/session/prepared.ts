@@ -19,7 +19,12 @@ export interface Result {
   /** The source of the rows after `rows`, which `count` does not include. */
   more?: QueryRun | undefined;
   /** For COPY TO, how its rows are written. */
-  copy?: { width: number; header: string | undefined; line(row: Row): string };
+  copy?: {
+    fields: readonly ResultField[];
+    binary: boolean;
+    header: string | undefined;
+    line(row: Row): string;
+  };
 }
 
 export function compileQuery(scope: Scope, query: Plannable, counted = false): CompiledQuery {

@@ -4,6 +4,7 @@ import { insufficientPrivilege } from "../catalog/rights.ts";
 import { MEMORY_SETTINGS, PLANNER_SWITCHES } from "../planner/settings.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { SettingClause } from "../syntax/access_ast.ts";
+import { encodingName } from "../types/encodings.ts";
 import { canonicalSetting } from "../types/mod.ts";
 import type { Backend } from "./backend.ts";
 
@@ -60,9 +61,7 @@ const duration: Normalize = (value) => {
 
 /** For a setting of which the engine implements one value. */
 const fixed: Normalize = (value, name, current) => {
-  const given = current === "on" || current === "off"
-    ? flag(value, name, current)!
-    : value.replace(/['-]/g, "").replace(/^unicode$/i, "utf8");
+  const given = current === "on" || current === "off" ? flag(value, name, current)! : value;
   if (given.toLowerCase() !== current.toLowerCase()) throw unsupported(`${name} = ${value}`);
   return current;
 };
@@ -72,7 +71,7 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   application_name: ["", anything],
   bytea_output: ["hex", oneOf("hex", "escape")],
   check_function_bodies: ["on", flag],
-  client_encoding: ["UTF8", fixed],
+  client_encoding: ["UTF8", encodingName],
   client_min_messages: ["notice", oneOf(...MESSAGE_LEVELS)],
   datestyle: ["ISO, MDY", calendar],
   deadlock_timeout: ["1s", duration],
@@ -102,6 +101,11 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   max_prepared_transactions: ["100"],
   max_index_keys: ["32"],
   password_encryption: ["scram-sha-256", oneOf("scram-sha-256", "md5")],
+  "pg_trgm.similarity_threshold": [
+    "0.3",
+    (value) => +value >= 0 && +value <= 1 ? value : undefined,
+  ],
+  port: ["5432"],
   row_security: ["on", flag],
   search_path: ['"$user", public', anything],
   server_encoding: ["UTF8"],
@@ -210,6 +214,9 @@ export class Settings {
   find(name: string): string | undefined {
     const { current } = this.state;
     if (name === "ssl" && this.backend.client.link?.tls) return "on";
+    if (name === "port" && this.backend.client.link) {
+      return String(this.backend.client.link.server.port);
+    }
     const initial = DEFINITIONS.get(name)?.[0];
     if (initial === undefined) return this.#roleSetting(name) ?? current.get(name);
     if (current.size === 0) return initial;
@@ -330,7 +337,7 @@ export class Settings {
   /** Returns the form in which a value is kept. */
   #check(name: string, value: string | undefined): string {
     if (name === "role" || name === "session_authorization") return this.#checkRole(name, value);
-    if (name.includes(".")) return value ?? this.#resetValue(name);
+    if (name.includes(".") && !DEFINITIONS.has(name)) return value ?? this.#resetValue(name);
     if (!DEFINITIONS.has(name) && name !== "is_superuser") throw unknownSetting(name);
     const normalize = DEFINITIONS.get(name)?.[1];
     if (!normalize) throw new SqlError("55P02", `parameter "${name}" cannot be changed`);
@@ -350,7 +357,7 @@ export class Settings {
     const { session, current } = this.state;
     const lasting = !local && !name.startsWith("transaction_")
       ? value
-      : name.includes(".")
+      : name.includes(".") && !DEFINITIONS.has(name)
       ? session.get(name) ?? ""
       : undefined;
     this.state = {

@@ -37,6 +37,7 @@ import { nodeTree, type SystemRow } from "./system_table.ts";
 export const LANGUAGES: Record<string, number> = { sql: 14, plpgsql: 13006, typescript: 13022 };
 export const COLLATIONS: Record<string, number> = { default: 100, C: 950, POSIX: 951 };
 export const HEAP_METHOD = 2;
+const PG_TYPE = 1247;
 export const PG_ATTRDEF = 2604;
 export const PG_REWRITE = 2618;
 const RELATION_KINDS = {
@@ -371,7 +372,7 @@ export function triggerRow(backend: Backend, one: Trigger): SystemRow {
 
 export function dependencyRows({ catalog }: Backend, object: CatalogObject): SystemRow[] {
   const [classid, objid] = addressOf(catalog, object);
-  return dependenciesOf(catalog, object).flatMap(({ part, on, automatic }) => {
+  const rows = dependenciesOf(catalog, object).flatMap(({ part, on, automatic }) => {
     const target = catalog.find(on[0]);
     const isOwned = object.kind === "sequence" && automatic;
     if (
@@ -396,6 +397,21 @@ export function dependencyRows({ catalog }: Backend, object: CatalogObject): Sys
       deptype,
     };
   });
+  return [...rows, ...internalDependencies(catalog, object)];
+}
+
+/** The parts that exist only through an object: the index of a key, the row type of a table, a partition's trigger. */
+function internalDependencies(catalog: Catalog, object: CatalogObject): SystemRow[] {
+  const link = ([classid, objid]: readonly number[], owner = object, deptype = "i") => {
+    const [refclassid, refobjid] = addressOf(catalog, owner);
+    return [{ classid, objid, refclassid, refobjid, deptype }];
+  };
+  if (object.kind === "constraint" && "index" in object && object.type !== "foreign") {
+    return link(addressOf(catalog, catalog.get(object.index)));
+  }
+  if (isTable(object) && object.kind !== "composite") return link([PG_TYPE, typeOidOf(object)]);
+  const original = object.kind === "trigger" && catalog.find(object.copyOf ?? 0);
+  return original ? link(addressOf(catalog, object), original, "P") : [];
 }
 
 export function descriptionRows(catalog: Catalog, object: CatalogObject): SystemRow[] {

@@ -170,6 +170,14 @@ export function addSessionFunctions(library: Library): void {
   );
   stable("pg_backend_pid() -> int4", ({ pid }) => pid);
   stable("pg_is_in_recovery() -> bool", () => false);
+  for (
+    const signature of [
+      "txid_current_if_assigned() -> int8",
+      "pg_current_xact_id_if_assigned() -> xid8",
+    ]
+  ) {
+    stable(signature, ({ transaction: { id, writes } }) => writes.current.size > 0 ? id : null);
+  }
   stable("txid_current() -> int8", ({ transaction }) => transaction.id);
   stable("pg_current_xact_id() -> xid8", ({ transaction }) => transaction.id);
   library.set(

@@ -4,6 +4,7 @@ import { MessageWriter } from "../../postgres/_writer.ts";
 import type { Notice } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
 import { decodeText } from "../syntax/lexer.ts";
+import type { SingleByteEncoding } from "../types/encodings.ts";
 
 const FIELD_CODES = {
   detail: "D",
@@ -28,7 +29,11 @@ export function protocolViolation(message: string): SqlError {
 export class Message {
   #at = 0;
 
-  constructor(readonly type: string, readonly body: Buffer) {}
+  constructor(
+    readonly type: string,
+    readonly body: Buffer,
+    readonly encoding?: SingleByteEncoding,
+  ) {}
 
   #take(count: number): number {
     if (count < 0 || this.#at + count > this.body.length) {
@@ -59,7 +64,9 @@ export class Message {
     const end = this.body.indexOf(0, this.#at);
     if (end < 0) throw protocolViolation("invalid string in message");
     const start = this.#take(end + 1 - this.#at);
-    return start === end ? "" : decodeText(this.body.subarray(start, end));
+    if (start === end) return "";
+    const bytes = this.body.subarray(start, end);
+    return this.encoding?.toText(bytes) ?? decodeText(bytes);
   }
 
   /** Items after their number. */
@@ -70,22 +77,33 @@ export class Message {
   }
 }
 
+class EncodingWriter extends MessageWriter {
+  /** The client's encoding, unless it is UTF-8. */
+  encoding: SingleByteEncoding | undefined;
+
+  override text(value: string): void {
+    if (this.encoding) this.raw(this.encoding.toBytes(value));
+    else super.text(value);
+  }
+}
+
 /** Frames the messages of one connection, with back pressure in both directions. */
 export class Channel {
-  readonly out = new MessageWriter();
+  readonly out = new EncodingWriter();
   #chunks: Buffer[] = [];
   #buffered = 0;
-  #wake: (() => void) | undefined;
+  /** A wait that was cancelled may still be among those that this wakes. */
+  #change: PromiseWithResolvers<void> | undefined;
 
   readonly #receive = (chunk: Buffer) => {
     this.#chunks.push(chunk);
     if ((this.#buffered += chunk.length) > BUFFER_BYTES) this.stream.pause();
-    this.#wake?.();
+    this.#wake();
   };
 
   constructor(readonly stream: Duplex) {
     stream.on("data", this.#receive);
-    stream.on("drain", () => this.#wake?.()).on("close", () => this.#wake?.());
+    stream.on("drain", () => this.#wake()).on("close", () => this.#wake());
     stream.on("error", () => stream.destroy());
   }
 
@@ -99,20 +117,26 @@ export class Channel {
 
   /** The next message. Those of the startup have no type. */
   async read(maxBytes: number, typed = true): Promise<Message> {
-    const start = typed ? 1 : 0;
-    if ((this.#chunks[0]?.length ?? 0) < start + 4) await this.#fill(start + 4);
-    const length = this.#chunks[0]!.readInt32BE(start);
-    if (length < 4 || length > maxBytes) {
-      throw protocolViolation(
-        typed ? "invalid message length" : "invalid length of startup packet",
-      );
-    }
-    const end = start + length;
-    if (this.#chunks[0]!.length < end) await this.#fill(end);
+    if (this.#awaited(maxBytes, typed) > 0) await this.receive(maxBytes, typed);
+    return this.take(typed);
+  }
+
+  /** Waits until the next message is complete. */
+  async receive(maxBytes: number, typed = true): Promise<void> {
+    for (let count; (count = this.#awaited(maxBytes, typed)) > 0;) await this.#fill(count);
+  }
+
+  /** Removes a complete message. */
+  take(typed = true): Message {
     const bytes = this.#chunks.shift()!;
+    const start = typed ? 1 : 0, end = start + bytes.readInt32BE(start);
     if (bytes.length > end) this.#chunks.unshift(bytes.subarray(end));
     this.#buffered -= end;
-    return new Message(typed ? String.fromCharCode(bytes[0]!) : "", bytes.subarray(start + 4, end));
+    return new Message(
+      typed ? String.fromCharCode(bytes[0]!) : "",
+      bytes.subarray(start + 4, end),
+      this.out.encoding,
+    );
   }
 
   send(type: string, write?: (out: MessageWriter) => void): void {
@@ -138,7 +162,11 @@ export class Channel {
     this.send(type, (out) => {
       for (
         const field of [`S${severity}`, `V${severity}`, `C${code}`, `M${message}`, ...optional, ""]
-      ) out.cstring(field.replaceAll("\0", "").toWellFormed());
+      ) {
+        out.cstring(
+          (this.out.encoding?.approximate(field) ?? field).replaceAll("\0", "").toWellFormed(),
+        );
+      }
     });
   }
 
@@ -162,18 +190,35 @@ export class Channel {
     while (this.stream.writableNeedDrain) await this.#event();
   }
 
-  #event(): Promise<void> {
-    if (this.stream.destroyed) throw new SqlError("08006", "connection to client lost");
-    return new Promise((resolve) => this.#wake = resolve);
+  /** The size that the first chunk must reach, or 0 if it holds a whole message. */
+  #awaited(maxBytes: number, typed: boolean): number {
+    const [chunk] = this.#chunks, start = typed ? 1 : 0;
+    if (!chunk || chunk.length < start + 4) return start + 4;
+    const length = chunk.readInt32BE(start);
+    if (length < 4 || length > maxBytes) {
+      throw protocolViolation(
+        typed ? "invalid message length" : "invalid length of startup packet",
+      );
+    }
+    return chunk.length < start + length ? start + length : 0;
   }
 
-  /** Waits until the first chunk has `count` bytes. */
+  #event(): Promise<void> {
+    if (this.stream.destroyed) throw new SqlError("08006", "connection to client lost");
+    return (this.#change ??= Promise.withResolvers()).promise;
+  }
+
+  #wake(): void {
+    this.#change?.resolve();
+    this.#change = undefined;
+  }
+
+  /** Joins the chunks if they have `count` bytes, or else waits for more. */
   async #fill(count: number): Promise<void> {
-    await this.drain();
-    while (this.#buffered < count) {
-      if (this.stream.isPaused()) this.stream.resume();
-      await this.#event();
-    }
-    if (this.#chunks[0]!.length < count) this.#chunks = [Buffer.concat(this.#chunks)];
+    this.flush();
+    if (this.stream.writableNeedDrain) return await this.#event();
+    if (this.#buffered >= count) return void (this.#chunks = [Buffer.concat(this.#chunks)]);
+    if (this.stream.isPaused()) this.stream.resume();
+    await this.#event();
   }
 }

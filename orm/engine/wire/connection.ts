@@ -3,9 +3,11 @@ import { Buffer } from "node:buffer";
 import { turnIfDue } from "../../../parser/event_loop.ts";
 import { rootScope } from "../analyzer/stored.ts";
 import { copyTarget } from "../commands/copy.ts";
+import { BINARY_HEADER } from "../commands/copy_binary.ts";
 import { BATCH_ROWS } from "../executor/query_run.ts";
 import type { Row } from "../executor/runtime.ts";
 import { Backend, toSqlError } from "../session/backend.ts";
+import { clientEncoding, decodeValue } from "../session/client_values.ts";
 import type { Database } from "../session/database.ts";
 import {
   findPrepared,
@@ -17,10 +19,9 @@ import {
 import { displayName, type SettingsState } from "../session/settings.ts";
 import type { Task } from "../session/wait.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
-import { decodeText } from "../syntax/lexer.ts";
 import { parseStatements } from "../syntax/statements.ts";
 import { BUFFER_BYTES, type Channel, type Message, protocolViolation } from "./channel.ts";
-import { binaryFlags, decodeParameter, sendDescription, sendRow } from "./rows.ts";
+import { binaryFlags, sendDescription, sendRow } from "./rows.ts";
 
 const MAX_MESSAGE_BYTES = 64 * 1024 * 1024;
 /** A listener that falls this far behind is disconnected. */
@@ -38,6 +39,7 @@ const REPORTED = [
   "is_superuser",
   "server_encoding",
   "server_version",
+  "session_authorization",
   "standard_conforming_strings",
   "timezone",
 ];
@@ -135,10 +137,17 @@ export class Connection {
 
   #ready(): void {
     const { backend, channel } = this;
+    channel.out.encoding = clientEncoding(backend);
     for (const name of backend.settings.state === this.#reportedState ? [] : REPORTED) {
       const value = backend.setting(name);
       if (this.#reported.get(name) !== value) {
-        channel.send("S", (out) => [displayName(name), value].forEach((text) => out.cstring(text)));
+        channel.send(
+          "S",
+          (out) =>
+            [displayName(name), channel.out.encoding?.approximate(value) ?? value].forEach((text) =>
+              out.cstring(text)
+            ),
+        );
       }
       this.#reported.set(name, value);
     }
@@ -168,7 +177,7 @@ export class Connection {
     for (const [pid, ...texts] of this.#notifications.splice(0)) {
       this.channel.send("A", (out) => {
         out.int32(pid);
-        for (const text of texts) out.cstring(text);
+        for (const text of texts) out.cstring(this.channel.out.encoding?.approximate(text) ?? text);
       });
     }
   }
@@ -223,8 +232,10 @@ export class Connection {
       const binary = binaryFlags(outputCodes, prepared.describe()?.length ?? outputCodes.length);
       const types = prepared.parameterTypes;
       if (values.length !== types.length) {
-        throw protocolViolation(
+        throw new SqlError(
+          "08P01",
           `bind message supplies ${values.length} parameters, but prepared statement "${name}" requires ${types.length}`,
+          { routine: "exec_bind_message" },
         );
       }
       const flags = binaryFlags(inputCodes, types.length);
@@ -233,7 +244,7 @@ export class Connection {
         prepared,
         binary,
         sent: 0,
-        params: values.map((bytes, i) => decodeParameter(backend, types[i]!, bytes, flags[i])),
+        params: values.map((bytes, i) => decodeValue(backend, types[i]!, bytes, flags[i])),
       });
     });
     this.channel.send("2");
@@ -270,11 +281,11 @@ export class Connection {
     if (!statement) return channel.send("I");
     if (statement.kind === "copyFrom" && statement.file === undefined && !portal.result) {
       portal.prepared.describe();
-      this.#startCopy(
-        "G",
-        await backend.run(() => copyTarget(rootScope(backend), statement).columns.length),
+      const { columns, format } = await backend.run(() =>
+        copyTarget(rootScope(backend), statement)
       );
-      portal.params = [await this.#receiveCopy()];
+      this.#startCopy("G", columns.length, format.binary);
+      portal.params = [await backend.execute(this.#receiveCopy())];
     }
     const limit = maxRows > 0 && statement.kind !== "copyTo" ? maxRows : Infinity;
     const sent = await backend.execute(this.#run(portal, limit, simple));
@@ -293,10 +304,16 @@ export class Connection {
       portal.params,
       Math.min(limit, BATCH_ROWS),
     );
+    channel.out.encoding = clientEncoding(backend);
     if (simple && fields) sendDescription(channel, fields);
-    if (copy) this.#startCopy("H", copy.width);
+    if (copy) this.#startCopy("H", copy.fields.length, copy.binary);
+    if (copy?.binary) {
+      portal.binary = copy.fields.map(() => true);
+      channel.send("d", (out) => out.raw(BINARY_HEADER));
+    }
     if (copy?.header) channel.send("d", (out) => out.text(copy.header!));
     const sent = yield* this.#sendRows(portal, limit);
+    if (copy?.binary) channel.send("d", (out) => out.int16(-1));
     if (copy) channel.send("c");
     if (simple?.commits) yield* backend.finish();
     return sent;
@@ -318,26 +335,29 @@ export class Connection {
       backend.deliverNotices();
       if (portal.sent === result.rows.length) break;
       const row = result.rows[portal.sent++]!;
-      if (copy) channel.send("d", (out) => out.text(copy.line(row)));
+      if (copy?.binary) sendRow(channel, backend, copy.fields, portal.binary, row, "d");
+      else if (copy) channel.send("d", (out) => out.text(copy.line(row)));
       else sendRow(channel, backend, fields!, portal.binary, row);
       if (channel.out.length > BUFFER_BYTES) yield* backend.wait(channel.drain());
     }
     return sent;
   }
 
-  #startCopy(type: "G" | "H", width: number): void {
+  #startCopy(type: "G" | "H", width: number, binary: boolean): void {
     this.channel.send(type, (out) => {
-      out.uint8(0);
+      out.uint8(Number(binary));
       out.int16(width);
-      out.raw(new Uint8Array(2 * width));
+      for (let i = 0; i < width; i++) out.int16(Number(binary));
     });
   }
 
-  async #receiveCopy(): Promise<string> {
+  *#receiveCopy(): Task<Buffer> {
     const chunks = [];
     for (let bytes = 0;;) {
-      const message = await this.channel.read(MAX_MESSAGE_BYTES);
-      if (message.type === "c") return decodeText(Buffer.concat(chunks));
+      // The message stays in the channel until it is complete, so that a cancellation loses nothing.
+      yield* this.backend.wait(this.channel.receive(MAX_MESSAGE_BYTES));
+      const message = this.channel.take();
+      if (message.type === "c") return Buffer.concat(chunks);
       if (message.type === "f") {
         throw new SqlError("57014", `COPY from stdin failed: ${message.string()}`);
       }

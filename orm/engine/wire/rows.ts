@@ -1,12 +1,10 @@
 // Values and row descriptions in the text and binary formats.
-import { constrain, parseValue } from "../analyzer/coercion.ts";
 import type { ResultField } from "../executor/query.ts";
 import type { Row } from "../executor/runtime.ts";
 import { baseType } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
-import { decodeText } from "../syntax/lexer.ts";
-import type { Type, Value } from "../types/mod.ts";
+import { checkBinary } from "../session/client_values.ts";
+import { SqlError } from "../sql_error.ts";
 import { type Channel, protocolViolation } from "./channel.ts";
 
 /** For each of `count` values, whether it is binary. No code means text, and one applies to all. */
@@ -17,17 +15,6 @@ export function binaryFlags(codes: number[], count: number): boolean[] {
   const odd = codes.find((code) => code > 1);
   if (odd) throw new SqlError("22023", `unsupported format code: ${odd}`);
   return codes.length === 1 ? new Array(count).fill(codes[0] === 1) : codes.map(Boolean);
-}
-
-export function decodeParameter(
-  backend: Backend,
-  type: Type,
-  bytes: Uint8Array | null,
-  binary?: boolean,
-): Value {
-  if (!binary || !bytes) return parseValue(backend, type, bytes && decodeText(bytes));
-  if (!type.receive) throw unsupported(`binary input of type ${type.sqlName}`);
-  return constrain(backend, type, type.receive(new Uint8Array(bytes), backend));
 }
 
 export function sendDescription(
@@ -56,15 +43,18 @@ export function sendRow(
   fields: readonly ResultField[],
   binary: boolean[],
   row: Row,
+  type: "D" | "d" = "D",
 ): void {
-  channel.send("D", (out) => {
+  channel.send(type, (out) => {
     out.int16(row.length);
     row.forEach((value, i) => {
       const { type } = fields[i]!;
       if (value === null) out.int32(-1);
       else if (!binary[i]) out.sizedText(type.format(value, backend));
-      else if (type.send) out.sizedBytes(type.send(value, backend));
-      else throw unsupported(`binary output of type ${type.sqlName}`);
+      else {
+        checkBinary(backend, type);
+        out.sizedBytes(type.send!(value, backend));
+      }
     });
   });
 }
