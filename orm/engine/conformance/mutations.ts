@@ -53,7 +53,9 @@ function readScripts(): string[][] {
 /** Half of the changes keep the syntax intact, so that they reach the analyzer and the executor. */
 function mutateTokens(random: Random, tokens: string[], words: string[]): string[] {
   const [at, from] = [random(tokens.length), random(words.length)];
-  const values = tokens.flatMap((token, i) => /^(?:['\d]|[\w.]{1,3}$)/.test(token) ? i : []);
+  const values = tokens.flatMap((token, i) =>
+    /^(?:['\d]|[a-z]\d?$|\w+\.\w+$|id$)/.test(token) ? i : []
+  );
   const value = pick(random, values) ?? at;
   return pick(random, [
     () => tokens.toSpliced(at, 1 + random(2)),
@@ -155,8 +157,8 @@ async function converse(engine: Engine, bytes: Buffer): Promise<string> {
   const closed = once(socket, "close");
   let received = "";
   socket.on("data", (chunk) => received += chunk).write(bytes);
-  for (let heard; heard !== received && !socket.destroyed;) {
-    heard = received;
+  for (let heard = -1; heard < received.length && !socket.destroyed;) {
+    heard = received.length;
     await setImmediate();
   }
   socket.destroy();
