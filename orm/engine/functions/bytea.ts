@@ -1,8 +1,9 @@
 /** Binary string functions (PostgreSQL 15, section 9.5). */
 import { createHash } from "node:crypto";
-import { SqlError, unsupported } from "../sql_error.ts";
+import { SqlError } from "../sql_error.ts";
 import { bufferOf, bytesOf, concatBytes, decodeUtf8, encodeUtf8 } from "../types/binary.ts";
 import { decodeEscapes, decodeHex, encodeEscapes, encodeHex } from "../types/bytes.ts";
+import { encodingName, singleByteEncoding } from "../types/encodings.ts";
 import { invalidParameter, raise } from "../types/errors.ts";
 import type { Exact } from "../types/exact.ts";
 import { characterCount } from "../types/text.ts";
@@ -43,28 +44,8 @@ function formatNamed(name: string): Codec {
     raise(invalidParameter(`unrecognized encoding: "${name}"`));
 }
 
-const LATIN1: Codec = {
-  toText(bytes) {
-    if (!bytes.includes(0)) return bufferOf(bytes).toString("latin1");
-    throw new SqlError("22021", 'invalid byte sequence for encoding "LATIN1": 0x00');
-  },
-  toBytes(text) {
-    const bad = /[^\0-\xff]/u.exec(text);
-    if (bad === null) return bytesOf(text, "latin1");
-    const shown = encodeHex(encodeUtf8(bad[0])).replace(/../g, " 0x$&");
-    throw new SqlError(
-      "22P05",
-      `character with byte sequence${shown} in encoding "UTF8" has no equivalent in encoding "LATIN1"`,
-    );
-  },
-};
-
 function encodingNamed(name: string): Codec {
-  const key = name.toLowerCase().replace(/[^a-z\d]/g, "");
-  if (["utf8", "unicode", "sqlascii"].includes(key)) {
-    return { toText: decodeUtf8, toBytes: encodeUtf8 };
-  }
-  return key === "latin1" || key === "iso88591" ? LATIN1 : raise(unsupported(`encoding "${name}"`));
+  return singleByteEncoding(encodingName(name)) ?? { toText: decodeUtf8, toBytes: encodeUtf8 };
 }
 
 function checkIndex(index: Exact, count: number): number {

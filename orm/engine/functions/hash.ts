@@ -4,26 +4,37 @@ import type { Library } from "./library.ts";
 
 const rotate = (word: number, bits: number) => word << bits | word >>> 32 - bits;
 
+function mix(state: Int32Array): void {
+  [4, 6, 8, 16, 19, 4].forEach((bits, round) => {
+    const previous = state[(round + 2) % 3]!;
+    state[round % 3] = state[round % 3]! - previous ^ rotate(previous, bits);
+    state[(round + 2) % 3]! += state[(round + 1) % 3]!;
+  });
+}
+
 /** Bob Jenkins's lookup3 with PostgreSQL's seed. The last word of the tail is shifted by a byte. */
-function hashBytes(bytes: Uint8Array): number {
+export function hashBytes64(bytes: Uint8Array, seed: bigint): bigint {
   const state = new Int32Array(3).fill(0x9e3779b9 + 3923095 + bytes.length);
+  if (seed !== 0n) {
+    state[0]! += Number(seed >> 32n);
+    state[1]! += Number(seed & 0xffffffffn);
+    mix(state);
+  }
   const tail = bytes.length - bytes.length % 12;
   bytes.forEach((byte, at) => {
     state[at % 12 >> 2]! += byte << 8 * (at % 4 + Number(at >= tail + 8));
-    if (at % 12 !== 11) return;
-    [4, 6, 8, 16, 19, 4].forEach((bits, round) => {
-      const previous = state[(round + 2) % 3]!;
-      state[round % 3] = state[round % 3]! - previous ^ rotate(previous, bits);
-      state[(round + 2) % 3]! += state[(round + 1) % 3]!;
-    });
+    if (at % 12 === 11) mix(state);
   });
   [14, 11, 25, 16, 4, 14, 24].forEach((bits, round) => {
     const previous = state[(round + 1) % 3]!;
     state[(round + 2) % 3] = (state[(round + 2) % 3]! ^ previous) - rotate(previous, bits);
   });
-  return state[2]!;
+  return BigInt(state[1]! >>> 0) << 32n | BigInt(state[2]! >>> 0);
 }
 
 export function defineHashFunctions(library: Library): void {
-  library.scalar("hashtext(text) -> int4", (text) => hashBytes(encodeUtf8(text)));
+  library.scalar(
+    "hashtext(text) -> int4",
+    (text) => Number(BigInt.asIntN(32, hashBytes64(encodeUtf8(text), 0n))),
+  );
 }
