@@ -120,3 +120,80 @@ sessionsTest("notifications are sent once, at commit", async (a, _, db) => {
   await a.query("commit");
   assertEquals(heard, ["x"]);
 });
+
+/** The rows of `second`, which has to wait until `first` is committed. */
+async function afterWaiting(db: Engine, first: string, second: string): Promise<unknown[]> {
+  await using holder = db.session();
+  await using waiter = db.session();
+  await holder.query(`begin; ${first}`);
+  const result = valuesOf(waiter, second);
+  await untilBlocked(db);
+  await holder.query("commit");
+  return await result;
+}
+
+Deno.test("a statement that has waited goes on with its snapshot and the newest version of each row", async () => {
+  await using seed = await engineWith(`create table t (id int primary key, n int);
+    insert into t values (1, 1), (2, 2), (3, 3), (4, 4)`);
+  const change = `update t set n = 7 where id = 2; update t set n = 99 where id = 3;
+    delete from t where id = 4; insert into t values (5, 5)`;
+  const cases = {
+    "update t set n = n + 1 where n < 10 returning n": [2, 8],
+    "delete from t using t o where t.id = o.id and t.n < 10 returning t.n + o.n": [2, 9],
+    "select n * 2 from t where n < 10 order by n desc for update": [14, 2],
+    "insert into t values (2, 0), (4, 0), (5, 0) on conflict (id) do update set n = -t.n returning n":
+      [-7, 0, -5],
+    [
+      `merge into t using generate_series(2, 4) g on id = g when matched and n > 10 then delete
+      when matched then update set n = -n when not matched then insert values (g, 0);
+      select n from t order by id`
+    ]: [1, -7, 0, 5],
+  };
+  for (const [sql, expected] of Object.entries(cases)) {
+    await using db = seed.fork();
+    assertEquals(await afterWaiting(db, change, sql), expected, sql);
+  }
+});
+
+Deno.test("a routine that waits for a row or a table repeats nothing", async () => {
+  await using db = await engineWith(`create table t as select 1 n; create sequence s;
+    create function f() returns text language plpgsql as $$
+    declare seen int := (select n from other); drawn int := nextval('s');
+    begin update t set n = nextval('s'); return seen || ' ' || currval('s') - drawn; end $$;
+    create table other as select 0 n`);
+  for (const [i, blocker] of ["update t set n = 0", "lock t"].entries()) {
+    assertEquals(await afterWaiting(db, `update other set n = n + 1; ${blocker}`, "select f()"), [
+      `${i} 1`,
+    ]);
+  }
+  assertEquals(await valuesOf(db, "table t"), [4]);
+});
+
+Deno.test("a long update loses none of the commits that happen while it runs", async () => {
+  await using db = await engineWith(`create table t (id int primary key, n int);
+    insert into t select generate_series(1, 900), 0`);
+  const slow = "update t set n = n + 1 where id <> 600 or pg_advisory_xact_lock(1) is not null";
+  await afterWaiting(
+    db,
+    "select pg_advisory_xact_lock(1); update t set n = 10 where id > 700; delete from t where id > 800",
+    slow,
+  );
+  assertEquals(await valuesOf(db, "select count(*), sum(n) from t"), [800, 1800]);
+  assertEquals(await valuesOf(db, "select count(*), sum(n) from t where id > 0"), [800, 1800]);
+});
+
+Deno.test("a prepared transaction keeps its locks and outlives its session", async () => {
+  await using db = await engineWith("create table t as select 1 n");
+  for (const [end, expected] of [["rollback", 1], ["commit", 2]]) {
+    const session = db.session();
+    await session.query("begin; update t set n = n + 1; prepare transaction 'x'");
+    await session.close();
+    await assertFails(db.query("begin; prepare transaction 'x'"), "42710");
+    await assertFails(db.query("table t for update nowait"), "55P03");
+    assertEquals(await valuesOf(db, "select gid, n from pg_prepared_xacts, t"), ["x", 1]);
+    await db.query(`${end} prepared 'x'`);
+    assertEquals(await valuesOf(db, "table t for update nowait"), [expected]);
+  }
+  await assertFails(db.query("commit prepared 'x'"), "42704");
+  await assertFails(db.query("begin; create temp table v (); prepare transaction 'y'"), "0A000");
+});

@@ -82,8 +82,10 @@ export class CopyFormat {
   #readText(data: string, start: number): [string, number] {
     let end = start;
     while (!this.#endsField(data[end])) end += data[end] === "\\" ? 2 : 1;
+    const field = data.slice(start, end);
+    if (!field.includes("\\")) return [field, end];
     return [
-      data.slice(start, end).replace(
+      field.replace(
         ESCAPE,
         (_, bytes, other) =>
           bytes ? decodeByteEscapes(bytes) : CONTROLS[LETTERS.indexOf(other)] ?? other,

@@ -1,11 +1,17 @@
 /** Random queries whose results, as sets of rows, do not depend on the plan. */
 import { PostgresConnection, PostgresError } from "../../postgres/mod.ts";
 import { numbers } from "../../testdata/sample_data.ts";
-import { PLANNER_SWITCHES } from "../planner/settings.ts";
-import { describeDifference, type FileResult } from "./suite.ts";
+import type { LocalSession } from "../local_session.ts";
+import { Engine } from "../mod.ts";
+import { PLANNER_METHODS, PLANNER_RULES } from "../planner/settings.ts";
+import type { Backend } from "../session/backend.ts";
+import { Prepared } from "../session/prepared.ts";
+import type { Statement } from "../syntax/statement_ast.ts";
+import { parseStatements } from "../syntax/statements.ts";
+import { describeDifference } from "./suite.ts";
 
 /** Every table and every generated relation has the columns `a` and `b` (integers) and `s` (text). */
-export const SCHEMA = `
+const SCHEMA = `
 CREATE TABLE t0 (a int, b int, s text);
 CREATE TABLE t1 (a int PRIMARY KEY, b bigint, s text);
 CREATE TABLE t2 (a smallint, b int, s varchar(5));
@@ -16,21 +22,24 @@ INSERT INTO t2 SELECT nullif(n % 4, 3), nullif(n * n % 5, 0), repeat('a', n % 3)
 INSERT INTO t3 VALUES (1, 1, 'a'), (1, 1, 'a'), (NULL, NULL, NULL), (2, -1, 'B');
 ANALYZE`;
 
-/** The defaults, each rule or method off, and what forces merge joins. */
-const PLANNER_SETTINGS = [[], ...PLANNER_SWITCHES.map((name) => [name]), ["hashjoin", "nestloop"]]
-  .map((names) => names.map((name) => `SET LOCAL enable_${name} = off;`).join(""));
+/** The methods that are turned off, one entry for each query. */
+const IN_TURN = [...PLANNER_METHODS.map((name) => [name]), ["hashjoin", "nestloop"]];
+const BATCH_QUERIES = 60;
+/** How many SELECTs a query may have, in turn. */
+const SIZES = [4, 1, 2, 1, 2, 1, 2, 1, 2, 1];
 
 /** The aliases in scope. */
 type Names = readonly string[];
 
-export class QueryGenerator {
+class QueryGenerator {
   readonly #below: (bound: number) => number;
   #aliases = 0;
   /** How many more subqueries there may be. */
-  #budget = 4;
+  #budget: number;
 
   constructor(seed: number) {
     this.#below = numbers(seed);
+    this.#budget = SIZES[seed % SIZES.length]!;
   }
 
   #pick(...choices: string[]): string {
@@ -101,6 +110,9 @@ export class QueryGenerator {
             "NOT $p",
             "$p IS NOT TRUE",
             "EXISTS $q",
+            "NOT EXISTS (SELECT FROM t$n y WHERE y.a = $c AND y.b $o $n)",
+            "$c IN (SELECT y.b FROM t$n y)",
+            "$c $o $n + $n",
             "$i $o ANY (SELECT a FROM $q z)",
             "$i $o ALL (SELECT b FROM $q z)",
             "($c, $r.s) NOT IN (SELECT a, s FROM $q z)",
@@ -185,51 +197,84 @@ export class QueryGenerator {
   }
 }
 
-/** The types of the columns and the sorted rows, or the error. */
-async function outcome(connection: PostgresConnection, sql: string): Promise<string[]> {
+function summary(types: number[], rows: readonly (readonly unknown[])[]): string[] {
+  return [types.join(), ...rows.map((row) => row.map(String).join("|")).sort()];
+}
+
+/** The types of the columns and the sorted rows, unless PostgreSQL refuses the query. */
+async function expectation(
+  reference: PostgresConnection,
+  sql: string,
+): Promise<string[] | undefined> {
   try {
-    const { fields, rows } = (await connection.script(sql, { asArray: true, integers: "number" }))
-      .at(-1)!;
-    return [
-      fields.map(({ type }) => type).join(),
-      ...rows.map((row) => JSON.stringify(row)).sort(),
-    ];
+    const { fields, rows } = (await reference.script(sql, { asArray: true }))[0]!;
+    return summary(fields.map(({ type }) => type), rows as unknown as unknown[][]);
   } catch (error) {
     if (!(error instanceof PostgresError)) throw error;
-    return [`error: ${error.message}`];
+  }
+}
+
+/** A session with some switches off, which notes the settings that a query reads. */
+class Variant {
+  readonly consulted = new Set<string>();
+  readonly #backend: Backend;
+
+  constructor(engine: Engine, readonly off: string[]) {
+    const { settings } = this.#backend = (engine.session() as LocalSession).backend;
+    for (const name of off) settings.set(`enable_${name}`, "off", false);
+    this.#backend.setting = (name) => (this.consulted.add(name), settings.get(name));
+  }
+
+  async outcome(statement: Statement): Promise<string[]> {
+    this.consulted.clear();
+    try {
+      const { fields, rows } = await this.#backend.execute(
+        new Prepared(this.#backend, statement).execute(),
+      );
+      return summary(fields!.map(({ type }) => type.oid), rows);
+    } catch (error) {
+      return [String(error)];
+    }
   }
 }
 
 /**
- * Runs the queries of `count` seeds on two empty databases, the first under each planner setting.
- * Those that the reference refuses to plan are not counted.
+ * Yields the differences of each query that the empty database at `url` accepts, from a seed on. A query
+ * runs with the defaults and with each rule off, except where the planner never read the rule's switch:
+ * that would be the same run again.
  */
-export async function compareRandomQueries(
-  url: string,
-  referenceUrl: string,
-  count: number,
-): Promise<FileResult> {
-  await using ours = await PostgresConnection.connect(url);
-  await using reference = await PostgresConnection.connect(referenceUrl);
-  await Promise.all([ours.script(SCHEMA), reference.script(`${SCHEMA}; SET jit = off`)]);
-  const failures: string[] = [];
-  let total = 0;
-  for (let seed = 1; seed <= count; seed++) {
-    const sql = new QueryGenerator(seed).query();
-    const [expected, ...actual] = await Promise.all([
-      outcome(reference, sql),
-      ...PLANNER_SETTINGS.map((setting) => outcome(ours, setting + sql)),
-    ]);
-    if (expected[0]!.startsWith("error")) continue;
-    total++;
-    const wrong = actual.findIndex((lines) => lines.join() !== expected.join());
-    if (wrong >= 0) {
-      failures.push(
-        `seed ${seed}: ${PLANNER_SETTINGS[wrong]}${sql}\n${
-          describeDifference(expected, actual[wrong]!)
-        }`,
-      );
+export async function* compareRandomQueries(url: string, firstSeed = 1): AsyncIterable<string[]> {
+  await using engine = await Engine.open();
+  await using reference = await PostgresConnection.connect(url);
+  await Promise.all([engine.query(SCHEMA), reference.script(`${SCHEMA}; SET jit = off`)]);
+  const usual = new Variant(engine, []);
+  const rules = PLANNER_RULES.map((name) => new Variant(engine, [name]));
+  const methods = IN_TURN.map((off) => new Variant(engine, off));
+  for (let seed = firstSeed;;) {
+    const batch = Array.from(
+      { length: BATCH_QUERIES },
+      (_, i) => new QueryGenerator(seed + i).query(),
+    );
+    for (
+      const [i, expected] of (await Promise.all(batch.map((sql) => expectation(reference, sql))))
+        .entries()
+    ) {
+      const [statement] = parseStatements(batch[i]!);
+      const differences = [];
+      for (const variant of expected ? [usual, ...rules, methods[seed % methods.length]!] : []) {
+        if (
+          variant !== usual && !variant.off.some((name) => usual.consulted.has(`enable_${name}`))
+        ) continue;
+        const actual = await variant.outcome(statement!);
+        if (actual.join() === expected!.join()) continue;
+        differences.push(
+          `seed ${seed} without [${variant.off}]: ${batch[i]}\n${
+            describeDifference(expected!, actual)
+          }`,
+        );
+      }
+      seed++;
+      if (expected) yield differences;
     }
   }
-  return { name: "random", total, failures };
 }

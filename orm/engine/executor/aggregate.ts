@@ -10,6 +10,7 @@ import type { Code } from "./code_builder.ts";
 import { followedBy } from "./combinators.ts";
 import type { Compiler, Operator } from "./compiler.ts";
 import { GroupTable, type Reducer, sortedGroups } from "./grouping.ts";
+import { findKey } from "./key_table.ts";
 import {
   ascendingOrder,
   isRow,
@@ -133,14 +134,12 @@ function* hashedGroups(
 
 /** Adds rows to the groups that `table` has room for, and yields only the others. */
 function accumulatingLoop(c: Compiler, plan: Aggregate, inputs: Expr[], table: Code): Code {
-  const values = inputs.map(() => c.local());
+  const values = inputs.map(() => c.local()), key = values.slice(0, plan.keys.length);
   return c.forEach(
     plan.inputs[0]!,
     `${inputs.map((input, i) => `${values[i]} = ${c.expr(input)};`).join("")}
-    const id = ${c.findKey(table, plan.keys, values)};
-    const group = id < 0 ? ${table}.groupOf([${
-      values.slice(0, plan.keys.length)
-    }]) : ${table}.groups[id];
+    const id = ${findKey(table, key)};
+    const group = id < 0 ? ${table}.groupOf([${key}]) : ${table}.groups[id];
     if (group === undefined) yield [${values}];
     else { ${accumulation(plan, values)} }`,
   );

@@ -140,17 +140,6 @@ export class Compiler extends CodeBuilder {
     };
   }
 
-  /** The number of a key in a `KeyTable` with these columns, or -1. */
-  findKey(table: Code, columns: readonly Expr[], values: readonly Code[]): Code {
-    return columns.reduce((prefix, { type: { hashKey } }, i) => {
-      const value = hashKey && this.local();
-      const key = hashKey
-        ? this.js`(${value} = ${values[i]}) === null ? null : ${hashKey}(${value})`
-        : values[i];
-      return `${table}.levels[${i}].find(${prefix}, ${key})`;
-    }, "0");
-  }
-
   #usageOf(plan: Plan | undefined): Usage {
     const usage = (plan && this.usage.get(plan)) ??
       { loops: 0, rows: 0, peakBytes: 0, diskBytes: 0 };

@@ -1,4 +1,4 @@
-import { type Expr, familyOf, unchanged } from "../planner/expr.ts";
+import { type Expr, familyOf, isNativelyOrdered, unchanged } from "../planner/expr.ts";
 import { evaluate, isConstant } from "../planner/folding.ts";
 import { freeSlots, isVolatile } from "../planner/plan.ts";
 import { taskOf } from "../session/wait.ts";
@@ -15,19 +15,30 @@ const MAX_INLINE_ARGUMENTS = 8;
 const COMPARISONS = new Map(
   Object.entries({ "=": "===", "<>": "!==", "<": "<", "<=": "<=", ">": ">", ">=": ">=" }),
 );
-/** The families that JavaScript's own operators order correctly. */
-const NATIVELY_ORDERED = new Set<t.Type>([t.int8, t.date, t.timestamp, t.timestamptz]);
+
+/** A comparison written out, for the commonest types. V8 cannot inline the code that all types share. */
+function comparison(c: Compiler, { id, args, run }: Call, [a, b]: Code[]): Code | undefined {
+  const symbol = args.length === 2 && COMPARISONS.get(id);
+  const family = symbol && familyOf(args[0]!.type);
+  if (!family || family !== familyOf(args[1]!.type)) return undefined;
+  const isEquality = id === "=" || id === "<>";
+  if (isNativelyOrdered(family) || (family === t.text && isEquality)) {
+    return `(${a} ${symbol} ${b})`;
+  }
+  if (family === t.numeric) return c.js`(${family.compare}(${a}, ${b}) ${symbol} 0)`;
+  if (family !== t.bpchar || !isEquality) return undefined;
+  // Padding matters only between strings of different lengths.
+  const [{ typmod = 0 }, right] = args as [Expr, Expr];
+  if (right.kind === "const") b = c.constant((right.value as string | null)?.padEnd(typmod - 4));
+  return c.js`(${a}.length === ${b}.length ? ${a} ${symbol} ${b} : ${run}(${a}, ${b}))`;
+}
 
 /** The call itself, on arguments that have been checked for NULL. */
-function application(c: Compiler, { run, id, args }: Call, values: Code[]): Code {
-  const task = taskOf(run);
-  if (task) {
-    return c.canPause ? c.js`(yield* ${task}(${values.join()}))` : c.js`${run}(${values.join()})`;
-  }
-  const family = args.length === 2 && COMPARISONS.has(id) && familyOf(args[0]!.type);
-  return family && NATIVELY_ORDERED.has(family) && family === familyOf(args[1]!.type)
-    ? `(${values[0]} ${COMPARISONS.get(id)} ${values[1]})`
-    : c.js`${run}(${values.join()})`;
+function application(c: Compiler, expr: Call, values: Code[]): Code {
+  const task = taskOf(expr.run);
+  if (task && c.canPause) return c.js`(yield* ${task}(${values.join()}))`;
+  return (!task && expr.strict && comparison(c, expr, values)) ||
+    c.js`${expr.run}(${values.join()})`;
 }
 
 function invocation(c: Compiler, expr: Call): Code {
@@ -70,7 +81,7 @@ function hashedList(c: Compiler, [left, list]: readonly Expr[]): Code | undefine
 
 function compileCall(c: Compiler, expr: Call): Code {
   if (expr.run === unchanged) return c.expr(expr.args[0]!);
-  if (c.optimizer.enabled("constant_folding") && isConstant(expr)) {
+  if (isConstant(expr) && c.optimizer.enabled("constant_folding")) {
     // Computed on first use, so that a branch that is never taken cannot fail.
     const cell = { expr, value: null };
     return c.js`(${cell}.value ??= ${evaluate}(${cell}.expr))`;

@@ -1,7 +1,7 @@
 import { tableEntry } from "../analyzer/columns.ts";
 import { indexExprs, rootScope } from "../analyzer/stored.ts";
 import type { Constraint, Index, Table } from "../catalog/objects.ts";
-import type { Expr } from "../planner/expr.ts";
+import { type Expr, isNativelyOrdered } from "../planner/expr.ts";
 import { printExpr } from "../planner/print.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Task } from "../session/wait.ts";
@@ -14,6 +14,7 @@ import { rowFunction } from "./compiler.ts";
 import { ascendingOrder, type Row, rowHasher } from "./runtime.ts";
 
 const ENTRY_BYTES = 120;
+const MAX_RANK = 2 ** 30 - 1;
 
 /** Values as the detail of an error lists them. */
 export function describeValues(
@@ -53,6 +54,7 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
   /** The key of a row, unless a partial index leaves the row out. */
   readonly keyOf: (values: Row) => Row | undefined;
   readonly #table: Table;
+  readonly #isRanked: boolean;
   /** The order by the first n keys. */
   readonly #orders: ((a: Row, b: Row) => number)[];
   readonly #hash: (key: Row) => unknown;
@@ -73,16 +75,25 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
       ...this.keys.map((_, length) => ascendingOrder(this.keys.slice(0, length))),
       whole,
     ];
-    this.compare = (a, b) => whole(a.key, b.key) || a.tuple.position - b.tuple.position;
+    this.compare = (a, b) =>
+      a.rank - b.rank || whole(a.key, b.key) || a.tuple.position - b.tuple.position;
+    this.#isRanked = isNativelyOrdered(this.keys[0]!.type);
     this.#hash = rowHasher(this.keys);
     this.constraint = backend.catalog.children(index.parent, "constraint").find((one) =>
       (one.type === "primary" || one.type === "unique") && one.index === index.oid
     );
   }
 
+  entry(key: Row, tuple: Tuple): IndexEntry {
+    return { rank: this.#rankOf(key), key, tuple };
+  }
+
   probe(prefix: Row): Probe<IndexEntry> {
     const compare = this.#orders[prefix.length]!;
-    return (entry) => compare(entry.key, prefix);
+    if (prefix.length === 0) return () => 0;
+    const rank = this.#rankOf(prefix),
+      isExact = prefix.length === 1 && this.#isRanked && Math.abs(rank) < MAX_RANK;
+    return (entry) => entry.rank - rank || (isExact ? 0 : compare(entry.key, prefix));
   }
 
   sameKey(a: Row | undefined, b: Row | undefined): boolean {
@@ -123,14 +134,23 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
       );
     }
     transaction.writes.clear(this.id);
+    const entries = [];
     for (const tuple of collect(transaction.latest(heapOf(this.index.parent)))) {
       const key = this.keyOf(tuple.values);
-      if (key) transaction.writes.put(this, { key, tuple });
+      if (key) entries.push(this.entry(key, tuple));
+      this.backend.tick();
     }
-    const twin = collect(transaction.latest(this)).find(({ key }, i, all) =>
+    for (const entry of entries.sort(this.compare)) transaction.writes.put(this, entry);
+    const twin = entries.find(({ key }, i, all) =>
       this.mustBeUnique(key) && this.sameKey(key, all[i + 1]?.key)
     );
     if (twin) throw this.#duplicate("could not create unique index", twin.key, "is duplicated");
+  }
+
+  #rankOf(key: Row): number {
+    return this.#isRanked
+      ? Math.max(-MAX_RANK, Math.min(MAX_RANK, Number(key[0] ?? MAX_RANK))) | 0
+      : 0;
   }
 
   #duplicate(message: string, key: Row, state: string): SqlError {

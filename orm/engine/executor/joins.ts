@@ -4,6 +4,7 @@ import type { Code } from "./code_builder.ts";
 import { concatenated, filtered, followedBy, nested, spoolScan } from "./combinators.ts";
 import type { Compiler, Operator } from "./compiler.ts";
 import { HashTable, MergeCursor } from "./join_tables.ts";
+import { findKey } from "./key_table.ts";
 import { Spool } from "./spool.ts";
 
 function nulls(c: Compiler, plan: Plan): Code {
@@ -32,7 +33,7 @@ function hashProbe(c: Compiler, plan: Of<Plan, "hash" | "fullJoin">, input: Plan
   const load = slots.length === 0
     ? ""
     : `${row} = ${table}.rows.at(${index}); ${c.load(slots, row, keys.length)}`;
-  const id = c.findKey(table, keys, probes.map((probe) => c.expr(probe)));
+  const id = findKey(table, probes.map((probe) => c.expr(probe)));
   const matches: Operator = {
     open: `${following} = ${table}.size === 0 ? -1 : ${id};
       if (${following} >= 0) ${following} = ${table}.first[${following}];`,

@@ -1,8 +1,10 @@
 import type { HashKey, Type, Value } from "../types/mod.ts";
+import type { Code } from "./code_builder.ts";
 import type { Row } from "./runtime.ts";
 
 /** What one column of one key takes in a {@linkcode KeyTable}. */
 export const KEY_BYTES = 32;
+const MAX_RECENT_KEYS = 256;
 /** Odd and unpredictable, so that no chosen set of keys collides. */
 const MULTIPLIER = 0x9e3779b1 ^ (Math.random() * 0x10000) << 1;
 
@@ -14,24 +16,45 @@ class Level {
   #shift = 30;
   /** Stand-ins for the values that are not 32-bit integers. Their prefixes are complemented. */
   #codes: Map<unknown, number> | undefined;
+  readonly #hashKey: Type["hashKey"];
+  /** The hash keys of some strings, whose hashes V8 then computes only once. */
+  #recent: Map<string, HashKey> | undefined;
 
-  /** -1 if the pair is new or the prefix is -1. */
-  find(prefix: number, value: HashKey | null): number {
-    if (prefix < 0) return -1;
-    if (typeof value === "number" && (value | 0) === value) {
-      return this.#cells[this.#locate(prefix, value | 0) + 2]! - 1;
-    }
-    const code = this.#codes?.get(value);
-    return code === undefined ? -1 : this.#cells[this.#locate(~prefix, code) + 2]! - 1;
+  constructor({ hashKey }: Type) {
+    this.#hashKey = hashKey;
   }
 
-  add(prefix: number, value: HashKey | null): number {
+  /** -1 if the pair is new or the prefix is -1. */
+  find(prefix: number, value: Value): number {
+    if (prefix < 0) return -1;
+    const key = this.#hashKey === undefined ? value : this.#keyOf(value);
+    const isSmall = typeof key === "number" && (key | 0) === key;
+    const code = isSmall ? key | 0 : this.#codeOf(key);
+    return code === undefined
+      ? -1
+      : this.#cells[this.#locate(isSmall ? prefix : ~prefix, code) + 2]! - 1;
+  }
+
+  add(prefix: number, value: Value): number {
     if (this.size * 6 >= this.#cells.length) this.#grow();
-    if (typeof value === "number" && (value | 0) === value) return this.#add(prefix, value | 0);
-    const codes = this.#codes ??= new Map<unknown, number>();
-    let code = codes.get(value);
-    if (code === undefined) codes.set(value, code = codes.size);
+    const key = this.#hashKey === undefined ? value : this.#keyOf(value);
+    if (typeof key === "number" && (key | 0) === key) return this.#add(prefix, key | 0);
+    let code = this.#codeOf(key);
+    if (code === undefined) (this.#codes ??= new Map()).set(key, code = this.#codes.size);
     return this.#add(~prefix, code);
+  }
+
+  #keyOf(value: Value): HashKey | null {
+    if (typeof value !== "string" || value.length < 2) {
+      return value === null ? null : this.#hashKey!(value);
+    }
+    const recent = this.#recent ??= new Map<string, HashKey>();
+    if (recent.size === MAX_RECENT_KEYS) return this.#hashKey!(value);
+    return recent.get(value) ?? recent.set(value, this.#hashKey!(value)).get(value)!;
+  }
+
+  #codeOf(key: Value): number | undefined {
+    return typeof key === "string" && key.length === 1 ? ~key.charCodeAt(0) : this.#codes?.get(key);
   }
 
   #add(prefix: number, code: number, number?: number): number {
@@ -66,18 +89,16 @@ export class KeyTable {
   size = 0;
   /** One for each column. Generated code looks keys up in them without building a row. */
   readonly levels: Level[];
-  readonly #hashKeys: Type["hashKey"][];
 
   constructor(columns: readonly { type: Type }[]) {
-    this.levels = columns.map(() => new Level());
-    this.#hashKeys = columns.map(({ type }) => type.hashKey);
+    this.levels = columns.map(({ type }) => new Level(type));
   }
 
   /** -1 if the key is new. */
   find(row: Row): number {
     let id = this.size > 0 ? 0 : -1;
     for (let i = 0; i < this.levels.length; i++) {
-      id = this.levels[i]!.find(id, this.#key(i, row[i]!));
+      id = this.levels[i]!.find(id, row[i]!);
     }
     return id;
   }
@@ -85,14 +106,17 @@ export class KeyTable {
   add(row: Row): number {
     let id = 0;
     for (let i = 0; i < this.levels.length; i++) {
-      id = this.levels[i]!.add(id, this.#key(i, row[i]!));
+      id = this.levels[i]!.add(id, row[i]!);
     }
     if (id === this.size) this.size++;
     return id;
   }
+}
 
-  #key(column: number, value: Value): HashKey | null {
-    const hashKey = this.#hashKeys[column];
-    return hashKey && value !== null ? hashKey(value) : value as HashKey | null;
-  }
+/** Code for the number of a key in a {@linkcode KeyTable}, or -1. */
+export function findKey(table: Code, values: readonly Code[]): Code {
+  return values.reduce(
+    (prefix, value, i) => `${table}.levels[${i}].find(${prefix}, ${value})`,
+    "0",
+  );
 }

@@ -1,5 +1,5 @@
 // What compiled plans work with.
-import { familyOf } from "../planner/expr.ts";
+import { familyOf, isNativelyOrdered } from "../planner/expr.ts";
 import type { Task } from "../session/wait.ts";
 import type { Direction } from "../syntax/ast.ts";
 import type { HashKey, Type, Value } from "../types/mod.ts";
@@ -45,19 +45,20 @@ export function rowComparator(
   keys: readonly (Direction & { expr: { type: Type } })[],
   from = 0,
 ): (a: Row, b: Row) => number {
-  return keys.reduceRight<(a: Row, b: Row) => number>(
-    (rest, { expr, descending, nullsFirst }, i) => {
-      const compare = expr.type.compare!;
-      const index = from + i;
-      return (a, b) => {
-        const x = a[index] as Value, y = b[index] as Value;
-        if (x === y) return rest(a, b);
-        if (x === null || y === null) return (x === null) === nullsFirst ? -1 : 1;
-        return (descending ? compare(y, x) : compare(x, y)) || rest(a, b);
-      };
-    },
-    () => 0,
-  );
+  const columns = keys.map(({ expr: { type }, descending, nullsFirst }) => (
+    { compare: type.compare!, isNative: isNativelyOrdered(type), descending, nullsFirst }
+  ));
+  return (a, b) => {
+    for (let i = 0; i < columns.length; i++) {
+      const x = a[from + i] as Value, y = b[from + i] as Value;
+      if (x === y) continue;
+      const { compare, isNative, descending, nullsFirst } = columns[i]!;
+      if (x === null || y === null) return (x === null) === nullsFirst ? -1 : 1;
+      const order = isNative ? x < y ? -1 : 1 : compare(x, y);
+      if (order !== 0) return descending ? -order : order;
+    }
+    return 0;
+  };
 }
 
 /** Orders rows by their first values, NULL last. Other types of the same families can be mixed in. */

@@ -9,7 +9,7 @@ import type { Of } from "../syntax/ast.ts";
 import { SqlArray, type Value } from "../types/mod.ts";
 import type { Code } from "./code_builder.ts";
 import type { Compiler } from "./compiler.ts";
-import { KEY_BYTES, KeyTable } from "./key_table.ts";
+import { findKey, KEY_BYTES, KeyTable } from "./key_table.ts";
 import type { Workspace } from "./workspace.ts";
 
 type Subquery = Of<Expr, "subquery">;
@@ -29,7 +29,7 @@ export class ValueSet extends KeyTable {
 export function membership(c: Compiler, source: Code, probe: Expr): Code {
   const set = c.temporary(), value = c.temporary();
   return `((${set} = ${source}).size > 0 && ((${value} = ${c.expr(probe)}) === null ? null
-    : ${c.findKey(set, [probe], [value])} >= 0 || ${set}.otherwise))`;
+    : ${findKey(set, [value])} >= 0 || ${set}.otherwise))`;
 }
 
 function hashed(c: Compiler, plan: Plan, test: Expr): (() => Code) | undefined {

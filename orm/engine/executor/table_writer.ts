@@ -235,8 +235,8 @@ export class TableWriter {
     const { writes } = this.backend.transaction;
     const oldKey = old && index.keyOf(old.values);
     const key = tuple && index.keyOf(tuple.values);
-    if (oldKey) writes.remove(index, { key: oldKey, tuple: old });
-    if (key) writes.put(index, { key, tuple });
+    if (oldKey) writes.remove(index, index.entry(oldKey, old));
+    if (key) writes.put(index, index.entry(key, tuple));
     if (index.sameKey(oldKey, key)) return;
     if (oldKey && index.mustBeUnique(oldKey)) yield* index.lockKey(oldKey);
     if (!key || !index.mustBeUnique(key)) return;

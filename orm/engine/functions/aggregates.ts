@@ -30,7 +30,7 @@ class Count implements Accumulator {
 
 /** Adds small values of one scale in a float, which is emptied before it could lose a digit. */
 class NumericSum implements Accumulator {
-  #total: Numeric = new Decimal(0);
+  #total: Numeric | undefined;
   #units = 0;
   #scale = 0;
   #count = 0;
@@ -38,7 +38,7 @@ class NumericSum implements Accumulator {
   constructor(readonly average: boolean) {}
 
   add(value: Numeric): void {
-    this.#count++;
+    if (this.#count++ === 0 && typeof value !== "number") this.#scale = value.scale;
     if (
       typeof value !== "number" && value.scale === this.#scale && typeof value.units === "number"
     ) {
@@ -48,18 +48,35 @@ class NumericSum implements Accumulator {
         return;
       }
     }
+    this.#carry(value);
+  }
+
+  #carry(value: Numeric): void {
     this.#total = addNumerics(this.#sum(), value);
     this.#units = 0;
     if (typeof value !== "number") this.#scale = value.scale;
   }
 
   #sum(): Numeric {
-    return addNumerics(this.#total, new Decimal(this.#units, this.#scale));
+    const recent = new Decimal(this.#units, this.#scale);
+    return this.#total === undefined ? recent : addNumerics(this.#total, recent);
   }
 
   result(): Value {
     if (this.#count === 0) return null;
     return this.average ? divideNumerics(this.#sum(), new Decimal(this.#count)) : this.#sum();
+  }
+}
+
+class IntegerSum implements Accumulator {
+  #total: exact.Exact | null = null;
+
+  add(value: number): void {
+    this.#total = exact.add(this.#total ?? 0, value);
+  }
+
+  result(): Value {
+    return this.#total;
   }
 }
 
@@ -79,7 +96,7 @@ class StringAggregate implements Accumulator {
 
 function defineSums(library: Library): void {
   for (const type of ["int2", "int4"]) {
-    library.aggregate(`sum(${type}) -> int8`, () => folding(exact.add));
+    library.aggregate(`sum(${type}) -> int8`, () => () => new IntegerSum());
   }
   library.aggregate("sum(int8) -> numeric", () => folding(exact.add, (sum) => new Decimal(sum)));
   library.aggregate("sum(numeric) -> numeric", () => () => new NumericSum(false));

@@ -33,6 +33,7 @@ export class Estimates {
   readonly #known = new Map<Plan, number>();
   readonly #origins = new Map<number, Origin | undefined>();
   readonly #commonTables = new Map<number, Plan>();
+  readonly #implied = new Map<Expr, number>();
   readonly #version: number;
   #checked: { forest: unknown; position: number } | undefined;
 
@@ -65,6 +66,14 @@ export class Estimates {
     }
   }
 
+  /** Notes that a condition will only see rows that have passed one of its consequences. */
+  noteImplied(condition: Expr, consequence: Expr): void {
+    this.#implied.set(
+      condition,
+      (this.#implied.get(condition) ?? 1) * this.selectivity([consequence]) || 1,
+    );
+  }
+
   size({ oid, foreign }: Table): number {
     if (foreign) return FOREIGN_ROWS;
     if (!this.#sizes.has(oid)) this.#sizes.set(oid, this.#count(oid));
@@ -79,6 +88,7 @@ export class Estimates {
 
   /** The share of rows that meet all conditions. Those on one column are judged together. */
   selectivity(conditions: readonly Expr[]): number {
+    if (conditions.length === 0) return 1;
     const pairs: [Expr, Expr][] = [];
     let share = 1;
     for (const [origin, group] of Map.groupBy(conditions, (one) => this.#testedColumn(one))) {
@@ -86,7 +96,7 @@ export class Estimates {
       for (const condition of origin ? [] : group) {
         const [found] = comparisons(condition);
         if (found?.operator === "=") pairs.push([found.left, found.right]);
-        else share *= this.#guessed(condition);
+        else share *= Math.min(1, this.#guessed(condition) / (this.#implied.get(condition) ?? 1));
       }
     }
     return share * this.#equalities(pairs);

@@ -150,6 +150,13 @@ export function familyOf(type: t.Type): t.Type {
   return base === t.varchar || base === t.name ? t.text : base;
 }
 
+const NATIVELY_ORDERED = new Set<t.Type>([t.int8, t.date, t.timestamp, t.timestamptz]);
+
+/** Whether JavaScript's own operators compare the values of a type correctly. */
+export function isNativelyOrdered(type: t.Type): boolean {
+  return NATIVELY_ORDERED.has(familyOf(type));
+}
+
 /** Removes casts that change neither a value nor its order. */
 export function withoutRelabeling(expr: Expr): Expr {
   const isRelabeling = expr.kind === "call" && expr.run === unchanged &&

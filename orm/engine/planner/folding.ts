@@ -61,7 +61,9 @@ function foldJunction(kind: "and" | "or", args: readonly Expr[]): Expr {
 export function fold(expr: Expr, context: t.CallContext): Expr {
   if (expr.kind === "subquery" || expr.args.length === 0) return expr;
   const args = expr.args.map((arg) => fold(arg, context));
-  if (expr.kind === "and" || expr.kind === "or") return foldJunction(expr.kind, args);
+  if ((expr.kind === "and" || expr.kind === "or") && args.some(({ kind }) => kind === "const")) {
+    return foldJunction(expr.kind, args);
+  }
   const folded = args.every((arg, i) => arg === expr.args[i]) ? expr : { ...expr, args };
   if (folded.kind !== "call") return folded;
   const isKnown = args.every(({ kind }) => kind === "const") && isConstant(folded);

@@ -46,7 +46,10 @@ export class JoinOrder {
         if (sources.every((source) => source === i)) local[i]!.push(condition);
         else {
           edges[i]!.push({ condition, needs });
-          local[i]!.push(...impliedBy(condition, outputsOf(plans[i]!)));
+          for (const implied of impliedBy(condition, outputsOf(plans[i]!))) {
+            local[i]!.push(implied);
+            planner.estimates.noteImplied(condition, implied);
+          }
         }
       }
     }

@@ -69,7 +69,8 @@ export class Optimizer {
   }
 
   fold(expr: Expr): Expr {
-    return this.enabled("constant_folding") ? fold(expr, this.backend) : expr;
+    const folded = fold(expr, this.backend);
+    return folded === expr || this.enabled("constant_folding") ? folded : expr;
   }
 
   optimize(plan: Plan): Plan {
@@ -86,11 +87,13 @@ export class Optimizer {
     if (plan.kind === "lock" || plan.kind === "modify") {
       plan.recheck = recheckOf(plan.inputs[0]!, plan.tuple);
     }
-    if (plan.kind !== "filter" || !this.enabled("decorrelation")) return plan;
+    if (plan.kind !== "filter") return plan;
     return joinLists(
       plan,
       (list, test) =>
-        lookupCost(this, plan.inputs[0]!, [test]) < Infinity ? this.#rewrite(list) : undefined,
+        lookupCost(this, plan.inputs[0]!, [test]) < Infinity && this.enabled("decorrelation")
+          ? this.#rewrite(list)
+          : undefined,
     );
   }
 
@@ -159,8 +162,10 @@ export class Optimizer {
     }
     const [costly, cheap] = partition(conditions, isCostly);
     return costly.reduce((plan, condition) => {
-      const semi = this.enabled("decorrelation") && asSemiJoin(condition);
-      return semi ? join(semi.type, plan, this.optimize(semi.inner)) : filter(plan, [condition]);
+      const semi = asSemiJoin(condition);
+      return semi && this.enabled("decorrelation")
+        ? join(semi.type, plan, this.optimize(semi.inner))
+        : filter(plan, [condition]);
     }, filter(input, partition(cheap, (one) => !hasSubquery(one)).flat()));
   }
 

@@ -1,8 +1,8 @@
 // The settings of the planner and the executor.
 import { memoize } from "../types/memoize.ts";
 
-/** The methods and rules that a setting `enable_NAME` turns off. The last four are not PostgreSQL's. */
-export const PLANNER_SWITCHES = [
+/** The methods that PostgreSQL's settings `enable_NAME` discourage. */
+export const PLANNER_METHODS = [
   "seqscan",
   "indexscan",
   "nestloop",
@@ -11,11 +11,15 @@ export const PLANNER_SWITCHES = [
   "hashagg",
   "sort",
   "material",
+] as const;
+/** The rules that the engine's own settings `enable_NAME` turn off. */
+export const PLANNER_RULES = [
   "pushdown",
   "decorrelation",
   "constant_folding",
   "join_reordering",
 ] as const;
+export const PLANNER_SWITCHES = [...PLANNER_METHODS, ...PLANNER_RULES];
 
 export type PlannerSwitch = typeof PLANNER_SWITCHES[number];
 

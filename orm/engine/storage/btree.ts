@@ -65,7 +65,10 @@ function updateNode<T>(old: Node<T>, probe: Probe<T>, item: T | undefined, batch
     ? old
     : { items: old.items.slice(), children: old.children?.slice(), batch, size: old.size };
   const { items, children } = node;
-  let index = search(items, probe);
+  // Most changes append.
+  let index = items.length > 0 && probe(items[items.length - 1]!) < 0
+    ? items.length
+    : search(items, probe);
   if (!children) {
     const found = index < items.length && probe(items[index]!) === 0 ? 1 : 0;
     if (item === undefined) items.splice(index, found);

@@ -15,6 +15,8 @@ export interface Tuple {
 }
 
 export interface IndexEntry {
+  /** Orders entries as their keys do, but may tie. Comparing it spares reading the key from memory. */
+  readonly rank: number;
   readonly key: readonly Value[];
   readonly tuple: Tuple;
 }

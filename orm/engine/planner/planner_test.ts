@@ -1,0 +1,70 @@
+import { assertEquals, assertMatch, assertNotMatch } from "@std/assert";
+import { engineWith, valuesOf } from "../_test_helpers.ts";
+import type { Engine } from "../mod.ts";
+import type { PlanNode } from "./description.ts";
+
+const SEED = `create table t (id int primary key, kind int, n int); create index on t (kind);
+  insert into t select i, greatest(0, i - 1990), i % 50 from generate_series(1, 2000) i;
+  create table u as select generate_series(1, 40) m`;
+
+async function planOf(db: Engine, sql: string, settings = ""): Promise<string> {
+  return (await valuesOf(db, `${settings} explain (costs off) ${sql}`)).join();
+}
+
+Deno.test("each planner switch changes the plan and not the result", async () => {
+  await using db = await engineWith(SEED);
+  const join = "select sum(id) from t join u on n = m";
+  const cases: [off: string, sql: string, lost: RegExp][] = [
+    ["seqscan", "select count(*) from t where kind = 0", /Seq Scan/],
+    ["indexscan", "select id from t where kind = 3", /Index Scan/],
+    ["hashjoin", join, /Hash Join/],
+    ["nestloop", "select n from t join u on id = m where m = 3", /Nested Loop/],
+    ["hashagg", "select n, count(*) from t group by n order by n", /HashAggregate/],
+    ["sort", "select id from t where n = 1 order by id", /Sort/],
+    ["material", "select count(*) from u, u v where u.m < v.m", /Materialize/],
+    [
+      "pushdown",
+      "select * from (select id, sum(n) from t group by id) g where id = 7",
+      /Index Scan/,
+    ],
+    [
+      "decorrelation",
+      "select m from u where not exists (select from t where kind = m)",
+      /Anti Join/,
+    ],
+    ["decorrelation", "select n from t where id in (select max(m) from u)", /Index Scan/],
+    ["constant_folding", "select m from u where m = 1 + 2", /m = 3/],
+    ["join_reordering", "select n from t join u on id = m where m = 3", /on u.*Index Scan/],
+  ];
+  for (const [name, sql, lost] of cases) {
+    const off = `set local enable_${name} = off;`;
+    assertMatch(await planOf(db, sql), lost);
+    assertNotMatch(await planOf(db, sql, off), lost);
+    assertEquals(await valuesOf(db, off + sql), await valuesOf(db, sql));
+  }
+  await db.query("set enable_hashjoin = off");
+  assertMatch(await planOf(db, join), /Merge Join/);
+  assertMatch(await planOf(db, join, "set enable_mergejoin = off;"), /Nested Loop/);
+  assertMatch(await planOf(db, "table t order by n limit 3"), /top-N/);
+});
+
+Deno.test("EXPLAIN ANALYZE has estimated and real rows, and ANALYZE renews estimates and cached plans", async () => {
+  await using db = await engineWith(SEED);
+  const rows = async () => {
+    const [result] = await valuesOf(
+      db,
+      "explain (analyze, format json) select from t where kind = 0",
+    );
+    const [{ Plan: root }] = result as [{ Plan: PlanNode }];
+    return [root["Node Type"], root["Plan Rows"], root["Actual Rows"]];
+  };
+  // The order of the rows shows whether the cached plan reads the index.
+  const cached = () => valuesOf(db, "select id from t where kind <= 0 limit 2");
+  assertEquals([await rows(), await cached()], [["Seq Scan", 1990, 1990], [1, 2]]);
+  await db.query("update t set kind = case when id < 3 then 1 - id else 1 end");
+  assertEquals([await rows(), await cached()], [["Seq Scan", 1990, 1], [1, 2]]);
+  await db.query("analyze t");
+  assertEquals([await rows(), await cached()], [["Index Scan", 1, 1], [2, 1]]);
+  await db.query("drop index t_kind_idx");
+  assertEquals(await cached(), [1, 2]);
+});
