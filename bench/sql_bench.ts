@@ -1,49 +1,59 @@
-/** The SQL engine beside `node:sqlite`, both in memory, with the same tables and prepared statements. */
-import { DatabaseSync } from "node:sqlite";
-import { assertEquals } from "@std/assert";
-import { Engine } from "../orm/engine/mod.ts";
+/**
+ * The SQL engine beside `node:sqlite`, PGlite, pg-mem, alasql and PostgreSQL, each in a process of its own.
+ * `deno task script bench/sql_bench.ts [basics] [socket] [tpch] [PEER…]` runs only some of it.
+ */
+import { denoRun } from "../orm/testdata/deno_run.ts";
+import type { Figure } from "./sql/measure.ts";
+import { SYSTEMS } from "./sql/systems.ts";
 
-const ROWS = 10_000;
-const SEED = `
-  CREATE TABLE users (id integer PRIMARY KEY, name text, age integer);
-  CREATE TABLE orders (user_id integer, amount integer);
-  WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i + 1 < ${ROWS})
-  INSERT INTO users SELECT i, 'user ' || i, i % 90 FROM n;
-  INSERT INTO orders SELECT id * 7 % ${ROWS}, id % 100 FROM users`;
-const QUERIES = {
-  "point read": "SELECT name, age FROM users WHERE id = $1",
-  "point update": "UPDATE users SET age = 89 - age WHERE id = $1 RETURNING age",
-  "scan and sum": "SELECT sum(amount) AS total FROM orders WHERE user_id <> $1",
-  "join and group": `SELECT age, sum(amount) AS total FROM users JOIN orders ON user_id = id
-    WHERE id <> $1 GROUP BY age ORDER BY age`,
-};
+/** A system is stopped after this long, and what it has not answered by then is left out. */
+const TIMEOUT_MS = Number(Deno.env.get("GROUNDWORK_TIMEOUT_MS") ?? 180_000);
 
-const engine = await Engine.open();
-await engine.query(SEED);
-const sqlite = new DatabaseSync(":memory:");
-sqlite.exec(SEED);
+function selected(names: string[]): string[] {
+  const named = names.filter((name) => Deno.args.includes(name));
+  return named.length > 0 ? named : names;
+}
 
-Deno.bench("groundwork", { group: "new database to first result", baseline: true }, async () => {
-  await using db = await Engine.open();
-  await db.query("SELECT 1 + 1");
-});
+function print(group: string, unit: string, ours: number, peer: string, peerValue: number): void {
+  console.log(JSON.stringify({ group, unit, ours, peer, peerValue, ratio: peerValue / ours }));
+}
 
-Deno.bench("node:sqlite", { group: "new database to first result" }, () => {
-  const db = new DatabaseSync(":memory:");
-  db.prepare("SELECT 1 + 1").all();
-  db.close();
-});
+async function measure(system: string, part: string): Promise<Figure[]> {
+  const [program, ...args] = denoRun("./sql/measure.ts", import.meta);
+  const { stdout, success } = await new Deno.Command(program!, {
+    args: [...args, system, part],
+    stdout: "piped",
+    signal: AbortSignal.timeout(TIMEOUT_MS),
+  }).spawn().output();
+  const lines = new TextDecoder().decode(stdout).match(/^\{.*/gm) ?? [];
+  const figures: Figure[] = lines.map((line) => JSON.parse(line));
+  if (!success) console.error(`${system} did not finish ${part}; last: ${figures.at(-1)?.group}`);
+  const queries = figures.filter(({ group, value }) => group.startsWith("TPC-H Q") && value);
+  const value = queries.reduce((sum, query) => sum + query.value!, 0);
+  return queries.length === 22
+    ? [...figures, { group: "TPC-H, all 22", unit: "ms", value }]
+    : figures;
+}
 
-Deno.bench("groundwork", { group: "fork" }, () => engine.fork().close());
+function compare(ours: Figure, peer: string, { group, value, error, checksum = 0 }: Figure): void {
+  const differs = Math.abs(checksum - (ours.checksum ?? 0)) > 1e-9 * Math.abs(checksum);
+  const problem = ours.error ?? error ?? (differs && "the results differ");
+  if (problem) console.error(`${group} beside ${peer}: ${problem}`);
+  else print(group, ours.unit!, ours.value!, peer, value!);
+}
 
-for (const [group, sql] of Object.entries(QUERIES)) {
-  const statement = sqlite.prepare(sql.replace("$1", "?"));
-  assertEquals((await engine.query(sql, [1])).rows, statement.all(1).map((row) => ({ ...row })));
-  let id = 0;
-  Deno.bench(
-    "groundwork",
-    { group, baseline: true },
-    async () => void await engine.query(sql, [id++ % ROWS]),
-  );
-  Deno.bench("node:sqlite", { group }, () => void statement.all(id++ % ROWS));
+for (const part of selected(["basics", "socket", "tpch"])) {
+  if (part === "socket") {
+    const { socketReads } = await import("./sql/sockets.ts");
+    for await (const { clients, times: [ours, theirs] } of socketReads()) {
+      print(`point read over TCP, clients: ${clients}`, "ms", ours!, "PostgreSQL", theirs!);
+    }
+    continue;
+  }
+  const own = await measure("groundwork", part);
+  for (const peer of selected(Object.keys(SYSTEMS).slice(1))) {
+    for (const figure of await measure(peer, part)) {
+      compare(own.find(({ group }) => group === figure.group)!, peer, figure);
+    }
+  }
 }
