@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
-import { NULL, parseValue } from "../analyzer/coercion.ts";
+import { condition, NULL, parseValue } from "../analyzer/coercion.ts";
+import { tableEntry } from "../analyzer/columns.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { columnDefault } from "../analyzer/stored.ts";
 import { targetTable } from "../analyzer/write_target.ts";
@@ -62,8 +63,21 @@ export function copyTarget(
   return {
     table,
     columns: columns ?? storedColumns(table),
-    format: new CopyFormat(statement.options),
+    format: new CopyFormat(
+      statement.options,
+      statement.columns ?? storedColumns(table).map((i) => table.columns[i]!.name),
+      "FROM",
+    ),
   };
+}
+
+function rowFilter(scope: Scope, table: Table, { where }: CopyFrom): (row: Row) => boolean {
+  if (!where) return () => true;
+  const { entry, slots } = tableEntry(scope, table);
+  const kind = "COPY FROM WHERE condition";
+  const inner = scope.with({ entries: [entry], standalone: kind, clause: `${kind}s` });
+  const evaluate = rowFunction(scope, slots, [condition(inner, where, "WHERE")]);
+  return (row) => evaluate(row)[0] === true;
 }
 
 function readRecords(
@@ -94,12 +108,16 @@ export function* copyFrom(
     table.columns.map((_, i) => columns.includes(i) ? NULL : columnDefault(scope, table, i)),
   );
   const [writer, effects] = [rowWriter(backend, table), new Effects(backend)];
+  const isWanted = rowFilter(scope, table, statement);
   let [line, count] = [0, 0];
   backend.transaction.snapshot();
   yield* writer.triggers.beforeStatement("insert");
   try {
     for (const texts of readRecords(backend, format, data)) {
-      if (++line === 1 && format.header) continue;
+      if (++line === 1 && format.header) {
+        format.checkHeader(texts);
+        continue;
+      }
       if ((backend.scheduler.fuel -= 8) < 0) yield* backend.scheduler.pause();
       if (texts.length > Math.max(1, fields.length)) {
         throw new SqlError("22P04", "extra data after last expected column");
@@ -113,6 +131,7 @@ export function* copyFrom(
           ? parseValue(backend, type, texts[i], typmod)
           : decodeValue(backend, type, texts[i]!, true, typmod)
       );
+      if (!isWanted(values)) continue;
       const row = yield* writer.prepareInsert(values);
       if (row && (yield* writer.insert(effects, row))) count++;
     }
@@ -129,7 +148,6 @@ export function* copyTo(
   scope: Scope,
   { query, table: name, options }: Of<Statement, "copyTo">,
 ): Task<Result> {
-  const format = new CopyFormat(options);
   const table = name && scope.relation(name);
   if (table?.kind === "table") {
     query = tableQuery(
@@ -142,11 +160,13 @@ export function* copyTo(
   }
   const compiled = compileQuery(scope, query);
   const { fields } = compiled;
+  const names = fields.map((field) => field.name);
+  const format = new CopyFormat(options, names, "TO");
   const line = (row: Row) =>
     format.write(
       row.map((value, i) => value === null ? null : fields[i]!.type.format(value, scope.backend)),
     );
-  const header = format.header ? format.write(fields.map((field) => field.name)) : undefined;
+  const header = format.header ? format.write(names, []) : undefined;
   const more = compiled.open();
   const rows = yield* more.fetch(compiled.isStreamable ? 1 : Infinity);
   return {

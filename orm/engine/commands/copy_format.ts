@@ -3,13 +3,48 @@ import { isOn } from "../session/settings.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { decodeByteEscapes } from "../syntax/lexer.ts";
 
+type Direction = "FROM" | "TO";
 type Fields = (string | null)[];
 
-const OPTIONS = ["format", "delimiter", "null", "header", "quote", "escape", "freeze"];
+const OPTIONS = [
+  "format",
+  "delimiter",
+  "null",
+  "header",
+  "quote",
+  "escape",
+  "freeze",
+  "force_quote",
+  "force_null",
+  "force_not_null",
+];
 const LETTERS = "bfnrtv";
 const CONTROLS = "\b\f\n\r\t\v";
 const ESCAPE = /((?:\\[0-7]{1,3}|\\x[\da-fA-F]{1,2})+)|\\([^])/g;
 const END_MARKER = /\\\.\r?(?:\n|$)/y;
+
+/** For each column, whether one of the FORCE options names it. */
+function forcedColumns(
+  options: ReadonlyMap<string, string>,
+  option: string,
+  columns: readonly string[],
+  direction: Direction,
+): boolean[] {
+  if (!options.has(option)) return [];
+  const words = `COPY ${option.replaceAll("_", " ")}`;
+  const only = option === "force_quote" ? "TO" : "FROM";
+  if (options.get("format") !== "csv") {
+    throw new SqlError("0A000", `${words} available only in CSV mode`);
+  }
+  if (direction !== only) throw new SqlError("0A000", `${words} only available using COPY ${only}`);
+  const given = JSON.parse(options.get(option)!);
+  const names: readonly string[] = given === true ? columns : given;
+  const stray = names.find((name) => !columns.includes(name));
+  if (stray) {
+    throw new SqlError("42P10", `${option.toUpperCase()} column "${stray}" not referenced by COPY`);
+  }
+  return columns.map((name) => names.includes(name));
+}
 
 export class CopyFormat {
   readonly header: boolean;
@@ -19,8 +54,16 @@ export class CopyFormat {
   readonly #null: string;
   readonly #quote: string;
   readonly #escape: string;
+  readonly #matchesHeader: boolean;
+  readonly #forceQuote: boolean[];
+  readonly #forceNull: boolean[];
+  readonly #forceNotNull: boolean[];
 
-  constructor(options: ReadonlyMap<string, string>) {
+  constructor(
+    options: ReadonlyMap<string, string>,
+    readonly columns: readonly string[],
+    direction: Direction,
+  ) {
     for (const name of options.keys()) {
       if (!OPTIONS.includes(name)) throw unsupported(`COPY option "${name}"`);
     }
@@ -45,17 +88,41 @@ export class CopyFormat {
       return value;
     };
     this.#csv = format === "csv";
-    this.header = isOn(options.get("header") ?? "off", "header");
+    this.#matchesHeader = direction === "FROM" && options.get("header") === "match";
+    this.header = this.#matchesHeader || isOn(options.get("header") ?? "off", "header");
     this.#null = options.get("null") ?? (this.#csv ? "" : "\\N");
     this.#delimiter = character("delimiter", this.#csv ? "," : "\t");
     this.#quote = character("quote", '"');
     this.#escape = character("escape", this.#quote);
+    this.#forceQuote = forcedColumns(options, "force_quote", columns, direction);
+    this.#forceNull = forcedColumns(options, "force_null", columns, direction);
+    this.#forceNotNull = forcedColumns(options, "force_not_null", columns, direction);
+  }
+
+  checkHeader(names: readonly unknown[]): void {
+    const { columns } = this;
+    if (!this.#matchesHeader) return;
+    if (names.length !== columns.length) {
+      throw new SqlError(
+        "22P04",
+        `wrong number of fields in header line: got ${names.length}, expected ${columns.length}`,
+      );
+    }
+    const i = columns.findIndex((name, i) => name !== names[i]);
+    if (i >= 0) {
+      throw new SqlError(
+        "22P04",
+        `column name mismatch in header line field ${i + 1}: got "${names[i]}", expected "${
+          columns[i]
+        }"`,
+      );
+    }
   }
 
   /** One line, with its line feed. */
-  write(fields: Fields): string {
-    return fields.map((text) =>
-      text === null ? this.#null : this.#csv ? this.#quoted(text) : this.#escaped(text)
+  write(fields: Fields, forced = this.#forceQuote): string {
+    return fields.map((text, i) =>
+      text === null ? this.#null : this.#csv ? this.#quoted(text, forced[i]) : this.#escaped(text)
     ).join(this.#delimiter) + "\n";
   }
 
@@ -63,10 +130,13 @@ export class CopyFormat {
     for (let at = 0; at < data.length;) {
       END_MARKER.lastIndex = at;
       if (END_MARKER.test(data)) return;
-      const fields = [];
+      const fields: Fields = [];
       do {
         const [text, end] = this.#csv ? this.#readCsv(data, at) : this.#readText(data, at);
-        fields.push(data.slice(at, end) === this.#null ? null : text);
+        const isNull = data.slice(at, end) === this.#null
+          ? !this.#forceNotNull[fields.length]
+          : text === this.#null && this.#forceNull[fields.length];
+        fields.push(isNull ? null : text);
         at = end;
       } while (data[at++] === this.#delimiter);
       if (data.startsWith("\r\n", at - 1)) at++;
@@ -116,10 +186,10 @@ export class CopyFormat {
     return escaped.replaceAll(this.#delimiter, "\\$&");
   }
 
-  #quoted(text: string): string {
+  #quoted(text: string, isForced = false): string {
     const characters = [...text];
     if (
-      text !== this.#null && text !== "\\." &&
+      !isForced && text !== this.#null && text !== "\\." &&
       !characters.some((one) => one === this.#quote || this.#endsField(one))
     ) return text;
     return this.#quote +

@@ -67,16 +67,16 @@ function mutateTokens(random: Random, tokens: string[], words: string[]): string
   ])();
 }
 
-async function tryStatement(engine: Engine, sql: string, report: Report): Promise<void> {
-  await using copy = engine.fork();
-  await copy.query("set statement_timeout = 200");
-  const code = await copy.query(sql).then(() => "00000", (error) => {
+/** Returns whether the statement succeeds. */
+async function tryStatement(engine: Engine, sql: string, report: Report): Promise<boolean> {
+  const code = await engine.query(sql).then(() => "00000", (error) => {
     if (error instanceof SqlError && (error.code !== "XX000" || !error.cause)) return error.code;
     report.faults.set(String((error.cause ?? error).stack).split("\n", 3).join("\n"), sql);
     return "XX000";
   });
   report.codes.set(code, (report.codes.get(code) ?? 0) + 1);
   if (report.statements++ % 64 === 0) report.measure();
+  return code === "00000";
 }
 
 /** Each mutation runs on a fork of the state that its script has reached. */
@@ -88,8 +88,14 @@ async function mutateStatements(count: number, random: Random, report: Report): 
     await using engine = await Engine.open(undefined, LIMITS);
     for (const sql of script) {
       const tokens = sql.match(TOKEN)!;
-      for (let rounds = Math.ceil((count - report.statements) / left--); rounds > 0; rounds--) {
-        await tryStatement(engine, mutateTokens(random, tokens, words).join(" "), report);
+      const end = report.statements + (count - report.statements) / left--;
+      while (report.statements < end) {
+        await using copy = engine.fork();
+        await copy.query("set statement_timeout = 200");
+        // A statement that fails leaves nothing behind, so the fork serves until one succeeds.
+        for (let changed = false; !changed && report.statements < end;) {
+          changed = await tryStatement(copy, mutateTokens(random, tokens, words).join(" "), report);
+        }
       }
       // The scripts contain statements that are meant to fail.
       await engine.query(sql).catch(() => {});

@@ -293,6 +293,7 @@ export type Statement =
     table: Name;
     columns: string[] | undefined;
     file: string | undefined;
+    where: Expression | undefined;
     options: Map<string, string>;
   }
   | { kind: "copyTo"; query: Plannable; table?: Name; options: Map<string, string> }

@@ -91,10 +91,13 @@ function set(p: Parser): Statement {
   return { ...head, changes: [[name, value]] };
 }
 
+/** A list of columns is given as JSON, with `true` for `*`. */
 function optionList(p: Parser): Map<string, string> {
   if (!p.at("(") || p.at("( select")) return new Map();
   return new Map(p.tuple(() => {
-    p.refuse("force_quote", "force_null", "force_not_null");
+    const forced = p.choose("force_quote", "force_null", "force_not_null");
+    if (forced) return [forced, JSON.stringify(p.accept("*") || p.tuple(identifier))];
+    if (p.peek().kind !== "word") p.fail();
     return [label(p), p.at(",") || p.at(")") ? "true" : optionValue(p)];
   }));
 }
@@ -102,8 +105,12 @@ function optionList(p: Parser): Map<string, string> {
 function copyOptions(p: Parser): Map<string, string> {
   p.accept("with");
   const options = optionList(p);
-  while (!p.atStatementEnd()) {
-    p.refuse("force", "where");
+  while (!p.atStatementEnd() && !p.at("where")) {
+    const forced = p.choose("force quote", "force null", "force not null");
+    if (forced) {
+      options.set(forced.replaceAll(" ", "_"), JSON.stringify(p.accept("*") || p.list(identifier)));
+      continue;
+    }
     const name = label(p);
     p.accept("as");
     if (name === "csv" || name === "binary") options.set("format", name);
@@ -123,6 +130,7 @@ function copy(p: Parser): Statement {
       columns,
       file: p.choose("stdin", "stdout") ? undefined : stringLiteral(p),
       options: copyOptions(p),
+      where: p.optional("where", expression),
     };
   }
   const source = table ? tableQuery(table, columns) : p.parenthesized(plannable);
