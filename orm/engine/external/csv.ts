@@ -57,6 +57,9 @@ class CsvFile {
     const head = sampleOf(this.#all(), HEAD_LINES);
     if (isOn(options.header ?? "on", "header")) {
       this.header = options.skip ? head[0] : findHeader(head, declared);
+      if (!this.header) {
+        throw badFile(options.filename!, this.#skip + 1, "should be a header, but is empty");
+      }
     }
     const unnamed = declared.length > 0 ? declared : head[0]?.cells.map(() => null) ?? [];
     this.names = namesOf(this.header?.cells ?? unnamed);
@@ -116,10 +119,14 @@ export const csv: FileFormat = {
     const file = new CsvFile(request, declared.map(({ name }) => name));
     const all = declared.map(({ name }) => requireName(file.names, name, file.options.filename!));
     const indexes = fields.map((field) => all[declared.indexOf(field)]!);
+    // Blanks are data, unless the header shows that one follows each delimiter.
+    const isSpaced = file.header?.cells.slice(1).every((cell) => cell?.startsWith(" "));
+    const text = (cells: CsvRecord["cells"], at: number) =>
+      isSpaced && at > 0 ? cells[at]?.replace(/^ /, "") || null : cells[at]!;
     const settled = { ...request, options: file.options };
     return {
       records: file.records(),
-      value: ({ cells }, i) => parseWritten(settled, fields[i]!, cells[indexes[i]!]!),
+      value: ({ cells }, i) => parseWritten(settled, fields[i]!, text(cells, indexes[i]!)),
       locate: ({ line }) => `line ${line}`,
     };
   },

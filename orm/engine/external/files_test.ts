@@ -17,6 +17,7 @@ Deno.test("a CSV file reads the same however it was saved", async () => {
   await using files = await engineWithFiles();
   const saved: [content: string | Uint8Array, options?: string][] = [
     [CSV],
+    [CSV.replace(/,(?! )/g, ", ")],
     [`\ufeff${CSV.replaceAll("\n", "\r\n")}`],
     [CSV.replaceAll("\n", "\r")],
     [CSV.replaceAll("\n", ",\n")],
@@ -40,7 +41,7 @@ Deno.test("CSV columns are matched by name, and a field may span lines and reads
   const long = "é\r\n".repeat(70_000);
   const db = await files.load(
     "a.csv",
-    `Note,x,Unit Price\n"${long}",,1\n"",,2`,
+    `Note,x,Unit Price\n"${long}",,1\n"",,2.0`,
     "unit_price int, note text",
   );
   assertEquals(await valuesOf(db, "table t"), [1, long, 2, ""]);
@@ -59,6 +60,7 @@ Deno.test("a file that is ambiguous or malformed is refused with the cause", asy
     [CSV.replace("price", "cost"), 'no column "price"'],
     [CSV, 'invalid option "heder"', "heder 'on'"],
     [CSV, 'invalid value for option "delimiter"', "delimiter ''"],
+    ["", "should be a header"],
     [CSV, "is not a JSON object", "format 'jsonl'"],
   ];
   for (const [content, message, options] of refused) {

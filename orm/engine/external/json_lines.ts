@@ -61,9 +61,13 @@ function valueOf(request: Request, field: t.Field, json: Json | undefined): t.Va
     const element = { ...field, type: type.element };
     return new t.SqlArray(json.items.map((item) => valueOf(request, element, item)));
   }
-  return json.text === undefined || baseType(type) === t.json || baseType(type) === t.jsonb
+  return baseType(type) === t.json || baseType(type) === t.jsonb
     ? parseValue(request.backend, type, json.source, typmod)
-    : parseWritten(request, field, json.text);
+    : parseWritten(
+      json.text === undefined ? { ...request, options: {} } : request,
+      field,
+      json.text ?? json.source,
+    );
 }
 
 /** A key that is spelled differently counts, unless it has a column of its own. */

@@ -1,8 +1,8 @@
 // Numbers and dates as people write them. What can be read in two ways needs an option.
 import { parseValue } from "../analyzer/coercion.ts";
 import { SqlError } from "../sql_error.ts";
-import type { Field, Value } from "../types/mod.ts";
-import type { Request } from "./source.ts";
+import { type Field, int8, type Value } from "../types/mod.ts";
+import { ordersAlike, type Request } from "./source.ts";
 
 const NUMBERS = {
   ".": /^[+-]?(?:\d*|[1-9]\d{0,2}(?:[,'’\s]\d{3})+)(?:\.\d+)?(?:e[+-]?\d+)?$/i,
@@ -62,6 +62,7 @@ export function parseWritten(
 ): Value {
   if (type.category !== "S") text = text?.trim() || null;
   if (text && type.category === "N") text = plainNumber(text, options);
+  if (text && ordersAlike(type, int8)) text = text.replace(/\.0+$/, "");
   if (text && type.category === "D") text = plainDate(text, options);
   return parseValue(backend, type, text, typmod);
 }

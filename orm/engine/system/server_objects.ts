@@ -46,6 +46,9 @@ export const SERVER_CATALOGS: Record<string, SystemTable> = {
         options: Object.entries(options).map((pair) => pair.join("=")),
       })),
   },
+  pg_user_mappings: {
+    columns: "umid,srvid:oid srvname:name umuser:oid usename:name umoptions:text[]",
+  },
   pg_stat_ssl: {
     columns: "pid:int4 ssl:bool version,cipher",
     rows: ({ database }) =>

@@ -1,5 +1,6 @@
 // Builds the values of a column from the levels of its leaves (Melnik et al., "Dremel", 2010).
 import type { Backend } from "../../session/backend.ts";
+import { Decimal } from "../../types/decimal.ts";
 import { formatJsonb, JSON_NULL, type Jsonb, jsonbObject, parseJsonb } from "../../types/json.ts";
 import * as t from "../../types/mod.ts";
 import type { ColumnChunk } from "./column_chunk.ts";
@@ -11,6 +12,8 @@ type Read = () => t.Value;
 
 function toJsonb(backend: Backend, type: t.Type, value: t.Value): t.Value {
   if (value === null || type === t.bool || type === t.jsonb) return value;
+  if (type === t.text) return value;
+  if (type === t.int4 || type === t.int8) return new Decimal(value as number);
   const text = backend.settings.withDefaults(() => type.format(value, backend));
   return type.category === "N" && /\d$/.test(text) ? parseJsonb(text) : text;
 }
