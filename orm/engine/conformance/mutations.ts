@@ -31,6 +31,17 @@ export class Report {
   readonly faults = new Map<string, string>();
   peakBytes = 0;
 
+  toString(): string {
+    const { statements, messages, codes, faults, peakBytes } = this;
+    const [succeeded, malformed] = [codes.get("00000"), codes.get("42601")];
+    return [
+      ...Array.from(faults, ([fault, input]) => `${input}\n${fault}\n`),
+      `${statements} statements (${succeeded} succeed, ${malformed} syntax errors, ${codes.size} codes)`,
+      `${messages} messages`,
+      `${faults.size} internal errors, at most ${Math.ceil(peakBytes / 1e6)} MB resident`,
+    ].join("\n");
+  }
+
   measure(): void {
     this.peakBytes = Math.max(this.peakBytes, Deno.memoryUsage().rss);
   }
@@ -196,14 +207,7 @@ export async function runMutations(count: number, seed: number): Promise<Report>
 
 if (import.meta.main) {
   const [count = 1_000_000, seed = 1] = Deno.args.map(Number);
-  const { statements, messages, codes, faults, peakBytes } = await runMutations(count, seed);
-  for (const [fault, input] of faults) console.log(`${input}\n${fault}\n`);
-  console.log(
-    `${statements} statements: ${codes.get("00000")} succeed, ${
-      codes.get("42601")
-    } are syntax errors, ${codes.size - 2} other codes`,
-  );
-  console.log(`${messages} messages`);
-  console.log(`${faults.size} internal errors, at most ${Math.ceil(peakBytes / 1e6)} MB resident`);
-  Deno.exitCode = faults.size === 0 && peakBytes < MAX_RESIDENT_BYTES ? 0 : 1;
+  const report = await runMutations(count, seed);
+  console.log(String(report));
+  Deno.exitCode = report.faults.size === 0 && report.peakBytes < MAX_RESIDENT_BYTES ? 0 : 1;
 }
