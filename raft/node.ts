@@ -39,8 +39,8 @@ import { SEGMENT_BYTES } from "./_wal.ts";
 const TICKS_PER_HEARTBEAT = 5;
 /** Entries kept behind a snapshot for followers that are a little late, as in etcd. */
 const CATCH_UP_ENTRIES = 5000;
-/** Bytes of entries on their way to one follower: half of what the transport queues. */
-const MAX_INFLIGHT_BYTES = 32 * 2 ** 20;
+/** Bytes of entries on their way to one follower. It may have to write them all in one turn of its event loop. */
+const MAX_INFLIGHT_BYTES = 8 * 2 ** 20;
 
 /** The core says this of every write that the disk confirms twice, as it does under load. */
 const ROUTINE = /missing from unstable log/;

@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto";
 import { absolutePath } from "../../parser/platform.ts";
 import type { EtcdApi } from "../_etcd_api.ts";
 import { defined } from "../_defined.ts";
+import { sleep } from "../_sleep.ts";
 import { RaftError } from "../errors.ts";
 import type { ProposeOptions, RaftNode } from "../node.ts";
 import { etcdError } from "./_errors.ts";
@@ -15,6 +16,8 @@ import { WatchHub } from "./_watch_hub.ts";
 import { type Applied, EtcdState, takesSpace } from "./_state.ts";
 import type { EtcdMemberOptions } from "./member.ts";
 import { DEFAULT_ETCD_LIMITS, type EtcdLimits } from "./member_options.ts";
+
+const BACKLOG_PAUSE_MS = 10;
 
 /** Who asks, and until when it matters. */
 export interface Context {
@@ -148,12 +151,14 @@ export class Backend {
     username: string | undefined,
     options: ProposeOptions,
   ): Promise<AnyMessage> {
-    const { node, state, limits } = this;
+    const { node, state, limits, closing } = this;
     const header = username === undefined ? undefined : { username };
     const data = this.api.InternalRaftRequest.encode({ header, [kind]: body }, { shared: true });
     if (data.length > limits.maxRequestBytes) throw etcdError("request is too large");
+    while (this.durable?.isBacklogged && takesSpace(kind, body) && !closing.signal.aborted) {
+      await sleep(BACKLOG_PAUSE_MS, closing.signal);
+    }
     if (node.diskError !== undefined) throw etcdError("mvcc: database space exceeded");
-    if (this.durable?.isBacklogged) throw etcdError("too many requests");
     if (state.store.sizeBytes + data.length > limits.quotaBytes && takesSpace(kind, body)) {
       const alarm = { action: "ACTIVATE", memberID: node.id, alarm: NO_SPACE };
       if (!state.isFull) await this.propose("alarm", alarm, INTERNAL);

@@ -34,8 +34,8 @@ import type { StateFolder } from "./_state_folder.ts";
 const BATCH_INTERVAL_MS = 100;
 /** About as much as is encoded or stored in a few milliseconds. */
 const BATCH_BYTES = 256 * 1024;
-/** Bytes that wait for the database before writes are refused. */
-const MAX_QUEUED_BYTES = 256 * 2 ** 20;
+/** Bytes that wait for the database before new writes wait too. */
+const MAX_QUEUED_BYTES = 16 * 2 ** 20;
 export const MAX_DATABASE_MEMORY_BYTES = 32 * 2 ** 20;
 
 export interface DurableStateOptions {
@@ -97,9 +97,10 @@ export class DurableState implements DurableStateMachine<Applied> {
     return this.#database?.diskError;
   }
 
-  /** Whether the database is too far behind for more writes. */
+  /** Whether the database is far behind, and able to catch up. */
   get isBacklogged(): boolean {
-    return this.#database!.queuedBytes > MAX_QUEUED_BYTES;
+    const { queuedBytes, diskError, failure } = this.#database!;
+    return queuedBytes > MAX_QUEUED_BYTES && !diskError && !failure;
   }
 
   async open(
