@@ -6,6 +6,7 @@ import { domainCheck } from "./executor/domains.ts";
 import { compileNode } from "./executor/operators.ts";
 import { routineFunction } from "./executor/routines.ts";
 import { runInTurn } from "./executor/rule_steps.ts";
+import { sealExpr } from "./executor/sealed.ts";
 import { tableWriter } from "./executor/table_writer.ts";
 import { compileProgram } from "./plpgsql/program.ts";
 import { shareObjects } from "./session/sharing.ts";
@@ -28,6 +29,7 @@ export const STAGES = {
   runUtility,
   shareObjects,
   runInTurn,
+  sealExpr,
   systemFunctions,
   systemObjects,
 };

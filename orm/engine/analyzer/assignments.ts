@@ -9,10 +9,9 @@ import { assignPart, expandFields } from "./constructors.ts";
 import { analyzeList, subquery } from "./expressions.ts";
 import { rowOf } from "./rows.ts";
 import type { Scope } from "./scope.ts";
-import { columnDefault } from "./stored.ts";
 import type { TargetView } from "./view_targets.ts";
 
-type Destination = Pick<TargetView, "table" | "authorize">;
+type Destination = Pick<TargetView, "table" | "authorize" | "defaultOf">;
 
 /** A value, or `undefined` for DEFAULT. */
 type Given = Expr | undefined;
@@ -53,7 +52,7 @@ function generatedError(
 /** Returns a function from the values of one inserted row to those of all columns. */
 export function rowBuilder(
   scope: Scope,
-  { table, authorize }: Destination,
+  { table, authorize, defaultOf }: Destination,
   { columns, overriding }: Insertion,
 ): (row: Given[]) => Map<number, Expr> {
   const { catalog } = scope.backend;
@@ -110,7 +109,7 @@ export function rowBuilder(
     return new Map(
       live.map((
         index,
-      ) => [index, values[index] ?? (defaults[index] ??= columnDefault(scope, table, index))]),
+      ) => [index, values[index] ?? (defaults[index] ??= defaultOf(index))]),
     );
   };
 }
@@ -133,7 +132,7 @@ function assignedValues(scope: Scope, { multiple, value }: Assignment): Given[] 
 /** A SET clause. `old` has the current value of each column. */
 export function analyzeSet(
   outer: Scope,
-  { table, authorize }: Destination,
+  { table, authorize, defaultOf }: Destination,
   old: readonly Expr[],
   assignments: Assignment[],
 ): Map<number, Expr> {
@@ -170,7 +169,7 @@ export function analyzeSet(
             path,
             value,
           )
-          : columnDefault(scope, table, index),
+          : defaultOf(index),
       );
     });
   }

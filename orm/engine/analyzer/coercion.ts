@@ -1,6 +1,6 @@
 // Casts and the choice of a common type (PostgreSQL 15, chapter 10).
-import type { Domain } from "../catalog/objects.ts";
-import { builtins, type Cast } from "../functions/mod.ts";
+import type { Domain, Routine, UserCast } from "../catalog/objects.ts";
+import { builtins, type Cast, type ScalarFunction } from "../functions/mod.ts";
 import { baseType, call, constant, type Expr, unchanged } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
@@ -13,7 +13,7 @@ type Context = Cast["context"];
 type Convert = (value: t.Value) => t.Value;
 interface Conversion {
   run: Convert;
-  volatility?: "stable" | undefined;
+  volatility?: "stable" | "volatile" | undefined;
 }
 
 const RANKS = { implicit: 0, assignment: 1, explicit: 2 };
@@ -69,6 +69,21 @@ function throughText(backend: Backend, source: t.Type, target: t.Type): Conversi
   };
 }
 
+function definedConversion(
+  backend: Backend,
+  cast: UserCast,
+  source: t.Type,
+  target: t.Type,
+): Conversion {
+  if (!cast.routine) return throughText(backend, source, target);
+  const { catalog, stages } = backend;
+  const { bind, volatility } = stages.routineFunction(
+    catalog,
+    catalog.get<Routine>(cast.routine),
+  ) as ScalarFunction;
+  return { run: bind({ args: [source], result: target, context: backend }), volatility };
+}
+
 /** The conversion between the base types of two types, if the context allows one. */
 export function findConversion(
   backend: Backend,
@@ -85,6 +100,12 @@ export function findConversion(
     if (RANKS[cast.context] > RANKS[context]) return undefined;
     const { convert, volatility } = cast;
     return convert ? { run: (value) => convert(value, backend), volatility } : RELABEL;
+  }
+  const defined = backend.catalog.findCast(source, target);
+  if (defined) {
+    return RANKS[defined.context] > RANKS[context]
+      ? undefined
+      : definedConversion(backend, defined, source, target);
   }
   if (source.oid === t.record.oid && target.fields) return { run: rowConversion(backend, target) };
   if (source.element && target.element?.arrayOid === target.oid) {
@@ -227,6 +248,7 @@ function convertType(
     }));
     return castNode(scope, rowOf(columns, type), type, -1, context, RELABEL);
   }
+  if (scope.recording) scope.use(scope.backend.catalog.findCast(expr.type, type));
   const conversion = findConversion(scope.backend, expr.type, type, context);
   return conversion && castNode(scope, expr, type, -1, context, conversion);
 }

@@ -1,6 +1,6 @@
 // Column references.
 import { levenshteinDistance } from "@std/text";
-import { homeOf } from "../catalog/inherited_tuples.ts";
+import { type Home, homeOf } from "../catalog/inherited_tuples.ts";
 import { columnIndex } from "../catalog/names.ts";
 import { FIRST_USER_OID, liveColumns, type Table } from "../catalog/objects.ts";
 import { call, constant, type Expr, type Slot } from "../planner/expr.ts";
@@ -68,18 +68,31 @@ export function reference(scope: Scope, expr: Watched, pos?: number): Expr {
 }
 
 function systemColumn(
-  { table, presence }: RangeEntry,
+  { backend }: Scope,
+  { table, presence, inserted }: RangeEntry,
   name: string,
   position: number,
 ): Expr | undefined {
   if (table?.kind !== "table" || !SYSTEM_COLUMNS.has(name)) return undefined;
-  if (name !== "tableoid") throw unsupported(`system column "${name}"`, position);
-  return call(t.oid, presence ? [presence] : [], {
-    id: name,
-    strict: true,
-    run: (tuple) => (tuple ? homeOf(table, tuple).table : table).oid,
-    print: () => name,
-  });
+  const column = (type: t.Type, read: (home: Home) => number) =>
+    call(type, presence ? [presence] : [], {
+      id: name,
+      strict: true,
+      run: (tuple = {}) => read(homeOf(table, tuple)),
+      print: () => name,
+    });
+  if (name === "tableoid") return column(t.oid, (home) => home.table.oid);
+  if (name === "ctid" && presence && !table.foreign && table.oid >= FIRST_USER_OID) {
+    return column(t.tid, ({ tuple }) => tuple.position);
+  }
+  // ON CONFLICT leaves its lock on a row that it has updated.
+  if (name === "xmax" && inserted) {
+    return column(
+      t.xid,
+      ({ tuple }) => tuple.rowId === tuple.position ? 0 : backend.transaction.id,
+    );
+  }
+  throw unsupported(`system column "${name}"`, position);
 }
 
 function findColumn(
@@ -102,7 +115,7 @@ function findColumn(
   }
   return found
     ? reference(scope, found, position)
-    : entries[0] && systemColumn(entries[0], name, position);
+    : entries[0] && systemColumn(scope, entries[0], name, position);
 }
 
 /** A column of the scope's own FROM clause. */

@@ -11,6 +11,7 @@ import {
 } from "../planner/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import { type Expression, type Of, type Query, startOf, type Target } from "../syntax/ast.ts";
+import { MAX_NESTING, Trampoline } from "../syntax/nesting.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import { builtinType } from "../syntax/type_names.ts";
 import * as t from "../types/mod.ts";
@@ -326,6 +327,14 @@ function analyzeNode(scope: Scope, node: Expression): Expr {
 }
 
 export function analyzeExpr(scope: Scope, node: Expression): Expr {
+  scope.level.nesting ??= new Trampoline(
+    MAX_NESTING,
+    (expr) => scope.backend.stages.sealExpr(scope, expr),
+  );
+  return scope.level.nesting.call(node, () => locatedExpr(scope, node));
+}
+
+function locatedExpr(scope: Scope, node: Expression): Expr {
   scope.backend.tick();
   const expr = analyzeNode(scope, node);
   const pos = startOf(node);

@@ -1,4 +1,5 @@
 import { columnMap, withDescendants } from "../catalog/inheritance.ts";
+import { viewTuple } from "../catalog/inherited_tuples.ts";
 import { isTable, type Table } from "../catalog/objects.ts";
 import { leavesOf } from "../executor/partitions.ts";
 import { call, conjuncts, type Expr, type Slot, TRUE } from "../planner/expr.ts";
@@ -12,7 +13,7 @@ import {
 } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import type { PolicyCommand } from "../syntax/access_ast.ts";
-import type { Alias, Expression, FromItem, Name, Of } from "../syntax/ast.ts";
+import type { Alias, Expression, FromItem, Name, Of, Query } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
 import { buildCall, resolveCall, setCall } from "./calls.ts";
@@ -86,24 +87,98 @@ function hierarchyScan(scope: Scope, table: Table, slots: number[]): Plan {
   return { kind: "union", all: true, inputs, slots, columns };
 }
 
+/** The query of a FROM item, with the locking clause that applies to the item. */
+function withLocking({ level }: Scope, name: string | undefined, query: Query): Query {
+  const locking = level.locks(name);
+  return locking && query.kind !== "values"
+    ? {
+      ...query,
+      locking: [...query.locking ?? [], { ...locking, tables: undefined, inherited: true }],
+    }
+    : query;
+}
+
+/** Computes `exprs` into `slots`, and passes on the tuples that are to be locked. */
+function fill(
+  scope: Scope,
+  input: Relation,
+  slots: number[],
+  exprs: Expr[],
+): Omit<Relation, "columns"> {
+  const below = input.tuples ?? [];
+  const tuples = below.map(({ table }) => ({ table, expr: scope.newSlot(t.any) }));
+  return {
+    tuples,
+    plan: {
+      kind: "project",
+      inputs: [input.plan],
+      slots: [...slots, ...tuples.map(({ expr }) => expr.slot)],
+      exprs: [...exprs, ...below.map(({ expr }) => expr)],
+    },
+  };
+}
+
+/** The target of a change also yields its rows as tuples, for triggers. */
+function viewScan(scope: Scope, view: Table, name: string, slots: Slot[], isTarget: boolean) {
+  const inner = viewScope(scope, view).analyzeQuery(
+    withLocking(scope, name, storedTree(view.query!)),
+  );
+  if (hasOption(view, "security_barrier")) inner.plan = securityBarrier(inner.plan);
+  const exprs = inner.columns.map(({ expr }) => expr);
+  const row = isTarget
+    ? call(t.any, exprs, {
+      id: "tuple",
+      strict: false,
+      volatility: "volatile",
+      run: (...values) => viewTuple(values),
+      print: () => name,
+    })
+    : TRUE;
+  const presence = scope.newSlot(row.type);
+  return { presence, ...fill(scope, inner, slotNumbers([...slots, presence]), [...exprs, row]) };
+}
+
+function transitionItem(
+  scope: Scope,
+  { name: { schema, name }, alias }: Of<FromItem, "table">,
+): Source | undefined {
+  const found = schema || scope.stored || scope.recording
+    ? undefined
+    : scope.backend.routine?.transitions?.get(name);
+  if (!found) return undefined;
+  const expand = scope.backend.catalog.rowType(found.table).fields!;
+  const [slots, presence] = [
+    expand.map((one) => scope.newSlot(one.type, one.name, one.typmod)),
+    scope.newSlot(t.int8),
+  ];
+  const plan = functionsPlan(SINGLE_ROW, [{
+    name,
+    run: found.rows,
+    strict: false,
+    volatile: false,
+    args: [],
+    slots: slotNumbers(slots),
+    expand,
+  }], presence);
+  return named(scope, plan, {
+    name,
+    presence,
+    computed: true,
+    columns: slots.map((expr) => ({ name: expr.name, expr })),
+  }, alias);
+}
+
 export function scanTable(
   scope: Scope,
   table: Table,
   { name, only }: Name,
   alias?: Alias,
+  isTarget = false,
 ): Source & { slots: Slot[] } {
   const { entry, slots } = tableEntry(scope, table, alias?.name ?? name);
   if (table.kind === "view" && table.query) {
-    const { plan, columns } = viewScope(scope, table).analyzeQuery(storedTree(table.query));
-    const input = hasOption(table, "security_barrier") ? securityBarrier(plan) : plan;
-    const presence = scope.newSlot(t.bool);
-    const projected: Plan = {
-      kind: "project",
-      inputs: [input],
-      slots: slotNumbers([...slots, presence]),
-      exprs: [...columns.map(({ expr }) => expr), TRUE],
-    };
-    return { ...named(scope, projected, { ...entry, presence }, alias), slots };
+    const { plan, ...row } = viewScan(scope, table, entry.name!, slots, isTarget);
+    return { ...named(scope, plan, { ...entry, ...row }, alias), slots };
   }
   const presence = scope.newSlot(t.any);
   const numbers = slotNumbers([...slots, presence]);
@@ -116,13 +191,15 @@ export function scanTable(
 /** Makes the result of a query an item of a FROM clause. */
 export function derivedTable(
   scope: Scope,
-  { plan, columns }: Relation,
+  relation: Relation,
   entry: Omit<RangeEntry, "columns">,
   alias?: Alias,
 ): Source {
-  const marked = project(scope, plan, [...columns, { name: "", expr: TRUE }]);
+  const items = [...relation.columns, { name: "", expr: TRUE }];
+  const marked = project(scope, relation.plan, items);
+  const { plan, tuples } = fill(scope, relation, marked.plan.slots, items.map(({ expr }) => expr));
   const presence = marked.columns.pop()!.expr;
-  return named(scope, marked.plan, { ...entry, columns: marked.columns, presence }, alias);
+  return named(scope, plan, { ...entry, tuples, columns: marked.columns, presence }, alias);
 }
 
 function tableItem(scope: Scope, { name, alias }: Of<FromItem, "table">): Source {
@@ -368,7 +445,7 @@ export function analyzeFromItem(scope: Scope, item: FromItem): Source {
 function sourceOf(scope: Scope, item: FromItem): Source {
   switch (item.kind) {
     case "table":
-      return tableItem(scope, item);
+      return transitionItem(scope, item) ?? tableItem(scope, item);
     case "functions":
       return functionsItem(scope, item);
     case "join":
@@ -377,7 +454,9 @@ function sourceOf(scope: Scope, item: FromItem): Source {
       const outer = scope.in("FROM clause of their own query level");
       return derivedTable(
         scope,
-        (item.lateral ? outer : outer.with({ entries: [] })).analyzeQuery(item.query),
+        (item.lateral ? outer : outer.with({ entries: [] })).analyzeQuery(
+          withLocking(scope, item.alias?.name, item.query),
+        ),
         { name: undefined },
         item.alias,
       );

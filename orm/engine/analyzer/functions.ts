@@ -1,4 +1,5 @@
 // Finds the function that a call means and arranges its arguments.
+import { refuseMissingFunction } from "../catalog/missing.ts";
 import { inputsOf, isRoutine, type Routine } from "../catalog/objects.ts";
 import { WINDOW_SIGNATURES, type WindowSignature } from "../executor/window_functions.ts";
 import { builtins, type CallSite, type SqlFunction } from "../functions/mod.ts";
@@ -111,6 +112,7 @@ function choose(scope: Scope, node: Call, given: Expr[]): Overload {
       hint: `Could not choose a best candidate function. ${advice}`,
     });
   }
+  if (overloadsNamed(scope, node).length === 0) refuseMissingFunction(node.name);
   throw new SqlError("42883", `function ${describeCall(node, given)} does not exist`, {
     position,
     hint: `No function matches the given name and argument types. ${advice}`,

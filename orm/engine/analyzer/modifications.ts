@@ -1,4 +1,4 @@
-import { type Index, liveColumns, type Table } from "../catalog/objects.ts";
+import { type Index, liveColumns, ownsIndex, type Table } from "../catalog/objects.ts";
 import { conjuncts, constant, type Expr, junction, sameExpr, type Slot } from "../planner/expr.ts";
 import {
   type Action,
@@ -8,7 +8,7 @@ import {
   type Plan,
   SINGLE_ROW,
 } from "../planner/plan.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import type { MergeClause, Modification, Of, OnConflict, Plannable } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import { any as anyType } from "../types/mod.ts";
@@ -79,12 +79,17 @@ function arbiters(scope: Scope, table: Table, slots: Slot[], node: OnConflict): 
         `constraint "${node.constraint}" for table "${table.name}" does not exist`,
       );
     }
-    if (constraint.type === "primary" || constraint.type === "unique") {
+    if (constraint.type === "exclusion" && node.set) {
+      throw new SqlError("42809", "ON CONFLICT DO UPDATE not supported with exclusion constraints");
+    }
+    if (ownsIndex(constraint)) {
       return [catalog.get<Index>(constraint.index)];
     }
     throw new SqlError("42809", "constraint in ON CONFLICT clause has no associated index");
   }
-  const unique = catalog.children(table.oid, "index").filter((index) => index.unique);
+  const unique = catalog.children(table.oid, "index").filter((index) =>
+    index.unique && !index.incomplete
+  );
   if (!node.keys && !node.set) return unique;
   if (!node.keys) {
     throw new SqlError(
@@ -117,7 +122,7 @@ function onConflict(
   const oids = arbiters(scope, table, slots, node).map(({ oid }) => oid);
   if (
     scope.backend.catalog.children(table.oid, "constraint").some((one) =>
-      one.deferrable && (one.type === "primary" || one.type === "unique") &&
+      one.deferrable && ownsIndex(one) &&
       oids.includes(one.index)
     )
   ) {
@@ -156,7 +161,7 @@ function insert(scope: Scope, target: WriteTarget, node: Of<Modification, "inser
     input: () => input,
     slots,
     tuple,
-    entries: [{ ...entry, presence: tuple }],
+    entries: [{ ...entry, presence: tuple, inserted: true }],
     actions: [{ kind: "insert", values }],
     conflict: node.onConflict &&
       onConflict(scope.with({ entries }), target, slots, node.onConflict),
@@ -164,7 +169,7 @@ function insert(scope: Scope, target: WriteTarget, node: Of<Modification, "inser
 }
 
 function scanTarget(scope: Scope, target: WriteTarget) {
-  const { plan, slots, entries } = scanTable(scope, target.table, target.name);
+  const { plan, slots, entries } = scanTable(scope, target.table, target.name, undefined, true);
   return {
     slots,
     plan: () => target.restrict(plan, slots),
@@ -208,6 +213,7 @@ function mergeValues(
 }
 
 function merge(outer: Scope, target: WriteTarget, node: Of<Modification, "merge">): Parts {
+  if (target.table.kind === "view") throw unsupported("MERGE into a view");
   const { plan, slots, entries } = scanTarget(outer, target);
   const source = analyzeFromItem(outer, node.source);
   const both = outer.with({ entries: combineEntries(entries, source.entries) });

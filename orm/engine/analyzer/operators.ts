@@ -1,27 +1,60 @@
+import { isOperator, type Routine, type UserOperator } from "../catalog/objects.ts";
+import { operatorText } from "../deparser/text.ts";
 import { builtins, type ScalarFunction } from "../functions/mod.ts";
 import { baseType, call, constant, type Expr, junction } from "../planner/expr.ts";
-import { SqlError } from "../sql_error.ts";
-import type { Of } from "../syntax/ast.ts";
-import { syntaxError } from "../syntax/parser.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Of, Optional } from "../syntax/ast.ts";
+import { parseWhole } from "../syntax/grammar.ts";
+import { operatorReference, syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
 import { coerce, coerceArgument, commonType, isRow } from "./coercion.ts";
 import { arrayFrom, arrayTypeOf } from "./constructors.ts";
 import { bestMatches, exactMatch, instantiate } from "./overloads.ts";
+import { requireExecute } from "./privileges.ts";
 import type { Scope } from "./scope.ts";
 
+type Overload = ScalarFunction & Optional<{ definition: UserOperator; routine: Routine }>;
+
+/** `operator` may have a schema. */
+function overloadsOf({ backend, stored }: Scope, operator: string): Overload[] {
+  const { names, catalog } = backend;
+  const name = operator.includes(".")
+    ? parseWhole(operator, operatorReference)
+    : { name: operator };
+  const bound = stored?.names[`operator ${operator}`];
+  const defined = bound
+    ? catalog.named(name.name).filter(isOperator).filter(({ schema }) =>
+      schema === catalog.get(bound).schema
+    )
+    : stored
+    ? []
+    : names.lookUp(name, isOperator);
+  const provided = builtins().operators.get(name.name) ?? [];
+  if (defined.length === 0 && !name.schema) return provided;
+  return [
+    ...provided.filter((one) => names.reaches(name.schema, one)),
+    ...defined.map((definition) => ({
+      ...backend.stages.routineFunction(
+        catalog,
+        catalog.get<Routine>(definition.routine),
+      ) as ScalarFunction,
+      definition,
+    })),
+  ];
+}
+
 function findOperator(
-  { backend }: Scope,
+  scope: Scope,
   operator: string,
   types: t.Type[],
   position?: number,
-): ScalarFunction {
-  const overloads = builtins().operators.get(operator) ?? [];
+): Overload {
+  const { backend } = scope;
+  const overloads = overloadsOf(scope, operator);
   const known = types.find((type) => type !== t.unknown) ?? t.unknown;
-  const exact = exactMatch(
-    overloads,
-    types.map((type) => baseType(type === t.unknown ? known : type)),
-  );
-  if (exact) return exact;
+  const assumed = types.map((type) => type === t.unknown ? known : type);
+  const exact = exactMatch(overloads, assumed) ?? exactMatch(overloads, assumed.map(baseType));
+  if (exact && backend.catalog.provides(exact)) return exact;
   const matches = bestMatches(
     backend,
     overloads.filter((one) => one.args.length === types.length && backend.catalog.provides(one)),
@@ -36,6 +69,9 @@ function findOperator(
         "Could not choose a best candidate operator. You might need to add explicit type casts.",
     });
   }
+  if (types.some(({ category }) => category === "G")) {
+    throw unsupported(`operator ${text}`, position);
+  }
   const advice = types.length > 1
     ? "types. You might need to add explicit type casts."
     : "type. You might need to add an explicit type cast.";
@@ -43,6 +79,18 @@ function findOperator(
     position,
     hint: `No operator matches the given name and argument ${advice}`,
   });
+}
+
+function printOperator(
+  { backend: { names, catalog } }: Scope,
+  { name, definition, extension }: Overload,
+): string {
+  const owner = definition ?? catalog.ofKind("extension").find((one) => one.name === extension);
+  return owner
+    ? operatorText(
+      names.print({ ...owner, kind: "operator", name: definition?.name ?? name } as UserOperator),
+    )
+    : name;
 }
 
 export function applyOperator(
@@ -54,14 +102,21 @@ export function applyOperator(
   const found = findOperator(scope, operator, operands.map(({ type }) => type), position);
   const { args, resolve } = instantiate(scope, found.args, operands);
   const result = resolve(found.result);
+  const { definition, routine } = found;
+  if (definition) {
+    scope.bind(`operator ${operator}`, () => definition.oid);
+    scope.use(definition);
+    requireExecute(scope, routine!);
+  }
   const run = found.bind({
-    args: args.map(({ type }) => baseType(type)),
+    args: args.map(({ type }) => routine ? type : baseType(type)),
     result,
     context: scope.backend,
   });
   return call(result, args, {
-    id: operator,
-    operator,
+    id: definition ? `operator ${definition.oid}` : found.name,
+    // The planner knows what only the built-in ones mean.
+    operator: definition ? undefined : found.name,
     run,
     strict: found.strict ?? true,
     // Concatenation is only as mutable as the text forms of its operands.
@@ -70,7 +125,7 @@ export function applyOperator(
       )
       ? undefined
       : found.volatility,
-    print: (texts) => `(${texts.toSpliced(-1, 0, operator).join(" ")})`,
+    print: (texts) => `(${texts.toSpliced(-1, 0, printOperator(scope, found)).join(" ")})`,
   });
 }
 
@@ -199,10 +254,15 @@ export function quantify(
   if (!element) {
     throw new SqlError("42809", "op ANY/ALL (array) requires array on right side", { position });
   }
-  const { run: test, args, type, volatility } = applyOperator(scope, operator, [
-    left,
-    constant(element, null),
-  ], position);
+  const { run: test, args, type, volatility, print, operator: builtin } = applyOperator(
+    scope,
+    operator,
+    [
+      left,
+      constant(element, null),
+    ],
+    position,
+  );
   if (type !== t.bool) {
     throw new SqlError("42809", "op ANY/ALL (array) requires operator to yield boolean", {
       position,
@@ -221,11 +281,11 @@ export function quantify(
   const id = `${operator} ${all ? "ALL" : "ANY"}`;
   return call(t.bool, [args[0]!, coerce(scope, array, arrayTypeOf(args[1]!.type))], {
     id,
-    operator: id,
+    operator: builtin && id,
     run,
     volatility,
     strict: false,
-    print: ([a, b]) => `(${a} ${id} (${b}))`,
+    print: ([a, b]) => print([a!, `${all ? "ALL" : "ANY"} (${b})`]),
   });
 }
 

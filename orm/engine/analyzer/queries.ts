@@ -1,6 +1,9 @@
+import type { Plan } from "../planner/plan.ts";
 import { SqlError } from "../sql_error.ts";
-import { type Of, type Query, startOf } from "../syntax/ast.ts";
+import { hasClauses, type Of, type Query, startOf } from "../syntax/ast.ts";
+import { MAX_NESTING } from "../syntax/nesting.ts";
 import { syntaxError } from "../syntax/parser.ts";
+import { tooDeep } from "../types/errors.ts";
 import { withCommonTables } from "./common_tables.ts";
 import { analyzeList } from "./expressions.ts";
 import { analyzeFrom, derivedTable } from "./from.ts";
@@ -22,6 +25,23 @@ function values(scope: Scope, node: Of<Query, "values">): Relation {
   return { plan: { kind: "values", inputs: [], slots, rows }, columns };
 }
 
+/** Makes one union of a union of a union, if the inner one's columns pass unchanged. */
+function flattened({ plan, columns }: ReturnType<typeof combine>): Relation {
+  const [inner, last] = plan.inputs as [Plan, Plan];
+  if (
+    plan.kind !== "union" || inner.kind !== "union" || (plan.all && !inner.all) ||
+    plan.columns[0]!.some(({ kind }) => kind !== "slot")
+  ) return { plan, columns };
+  return {
+    columns,
+    plan: {
+      ...plan,
+      inputs: [...inner.inputs, last],
+      columns: [...inner.columns, plan.columns[1]!],
+    },
+  };
+}
+
 function setOperation(scope: Scope, node: Of<Query, "setOperation">): Relation {
   if (node.locking) {
     throw new SqlError(
@@ -38,13 +58,20 @@ function setOperation(scope: Scope, node: Of<Query, "setOperation">): Relation {
       detail: "Only result column names can be used, not expressions or functions.",
     });
   }
-  const rightScope = node.operator === "except" ? scope.with({ barrier: "EXCEPT" }) : scope;
-  return combine(
-    scope,
-    node,
-    analyzeQuery(scope, node.left, true),
-    analyzeQuery(rightScope, node.right, true),
-  );
+  // A chain of operations leans to the left, and may be longer than the stack is deep.
+  const chain = [node];
+  for (let { left } = node; left.kind === "setOperation" && !hasClauses(left); { left } = left) {
+    chain.push(left);
+  }
+  if (chain.length > MAX_NESTING) throw tooDeep();
+  return chain.reduceRight((left, step) => {
+    const right = analyzeQuery(
+      step.operator === "except" ? scope.with({ barrier: "EXCEPT" }) : scope,
+      step.right,
+      true,
+    );
+    return flattened(combine(scope, step, left, right));
+  }, analyzeQuery(scope, chain.at(-1)!.left, true));
 }
 
 /** With `keepUnknown`, untyped literals among the columns do not become text. */

@@ -4,12 +4,13 @@ import type { Of, Query } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
 import { comparable, unify } from "./coercion.ts";
-import type { NamedExpr, Scope } from "./scope.ts";
+import type { LockedTuple, NamedExpr, Scope } from "./scope.ts";
 
 /** A plan and the columns of its result. */
 export interface Relation {
   plan: Plan;
   columns: NamedExpr[];
+  tuples?: LockedTuple[] | undefined;
 }
 
 export function slotNumbers(slots: readonly Slot[]): number[] {

@@ -22,6 +22,7 @@ import {
   type TypeName,
   type Window,
 } from "../syntax/ast.ts";
+import type { Trampoline } from "../syntax/nesting.ts";
 import type * as t from "../types/mod.ts";
 import type { Relation } from "./relations.ts";
 import type { Trace } from "./trace.ts";
@@ -60,6 +61,11 @@ export interface NamedExpr {
   expr: Expr;
 }
 
+export interface LockedTuple {
+  table: Table;
+  expr: Expr;
+}
+
 /** An item of a FROM clause as names see it. */
 export type RangeEntry =
   & { name: string | undefined; columns: NamedExpr[] }
@@ -77,6 +83,10 @@ export type RangeEntry =
     computed: boolean;
     /** It is on the nullable side of an outer join. */
     nullable: boolean;
+    /** It is the row that an INSERT returns. */
+    inserted: boolean;
+    /** For a view or a subquery under a locking clause, the tuples behind it. */
+    tuples: LockedTuple[];
   }>;
 
 /** The calls in one SELECT that plan nodes evaluate. */
@@ -88,6 +98,7 @@ export class QueryLevel {
   /** All FROM items so far, visible or not. */
   readonly entries: RangeEntry[] = [];
   hasGrouping = false;
+  nesting: Trampoline<Expression, Expr> | undefined;
   locking: readonly Locking[] | undefined;
 
   /** The locking clause that applies to an item of the FROM clause. */

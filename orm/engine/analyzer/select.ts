@@ -23,7 +23,7 @@ import { functionsPlan, type Source } from "./from.ts";
 import { Grouping } from "./grouping.ts";
 import { requirePrivilege } from "./privileges.ts";
 import { project, type Relation } from "./relations.ts";
-import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
+import type { LockedTuple, NamedExpr, Scope } from "./scope.ts";
 import { defineWindow, rowIndependent } from "./windows.ts";
 
 type Select = Of<Query, "select">;
@@ -193,11 +193,11 @@ function distinctKeys(
   return keys;
 }
 
-function lockedEntries(
+function lockedTuples(
   scope: Scope,
   node: Select,
   { mode, tables }: Locking,
-): RangeEntry[] {
+): LockedTuple[] {
   const { level, entries, analysis } = scope;
   const clause = `FOR ${mode.toUpperCase()}`;
   const obstacle = node.distinct
@@ -218,24 +218,29 @@ function lockedEntries(
       { position: missing.pos },
     );
   }
+  if (
+    entries.some(({ name, table, tuples, presence, qualifiedOnly }) =>
+      name && !table && !tuples && !presence && !qualifiedOnly
+    )
+  ) throw unsupported(`${clause} of a join with an alias`);
   const locked = entries.filter((entry) =>
     entry.name !== undefined && !entry.computed &&
     (tables?.some(({ name }) => name === entry.name) ?? true)
   );
-  for (const { table, nullable } of locked) {
+  return locked.flatMap(({ table, nullable, presence, tuples }) => {
     if (nullable) {
       throw new SqlError(
         "0A000",
         `${clause} cannot be applied to the nullable side of an outer join`,
       );
     }
-    if (table?.kind !== "table") throw unsupported(`${clause} of a view or a subquery`);
-    requirePrivilege(scope, table, "update");
+    if (table) requirePrivilege(scope, table, "update");
+    if (table?.kind !== "table") return tuples ?? [];
     refuseForeign(table, `${clause} of`);
     analysis.locks.push([table, "row share"]);
     analysis.writes ??= `SELECT ${clause}`;
-  }
-  return locked;
+    return { table, expr: presence! };
+  });
 }
 
 function limit(scope: Scope, node: Select, input: Plan, order: SortKey[]): Plan {
@@ -276,10 +281,10 @@ export function analyzeSelect(
   const distinct = distinctKeys(targets, node, order);
   plan = expandSets(scope, applyWindows(scope, group(targets, node, plan)), scope.level.setCalls);
   const locks = node.locking?.flatMap((locking) =>
-    lockedEntries(scope, node, locking).map(({ table, presence }) => ({
+    lockedTuples(scope, node, locking).map(({ table, expr }) => ({
       locking,
-      table: table!,
-      index: targets.add(presence!),
+      table,
+      index: targets.add(expr),
     }))
   );
   if (!keepUnknown) {
@@ -312,8 +317,16 @@ export function analyzeSelect(
       keys: distinct.map((index) => columns[index]!.expr),
     };
   }
+  const tuples: LockedTuple[] = [];
   for (const { index, ...lock } of locks ?? []) {
-    plan = { kind: "lock", inputs: [plan], slots: [], tuple: columns[index]!.expr, ...lock };
+    if (lock.locking.inherited) tuples.push({ table: lock.table, expr: columns[index]!.expr });
+    else {
+      plan = { kind: "lock", inputs: [plan], slots: [], tuple: columns[index]!.expr, ...lock };
+    }
   }
-  return { plan: limit(scope, node, plan, keys), columns: columns.slice(0, targets.visible) };
+  return {
+    plan: limit(scope, node, plan, keys),
+    columns: columns.slice(0, targets.visible),
+    tuples,
+  };
 }

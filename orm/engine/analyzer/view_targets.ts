@@ -1,5 +1,6 @@
 // Changing rows through a simple view (PostgreSQL 15, CREATE VIEW, "Updatable Views").
 import type { Privilege } from "../catalog/acl.ts";
+import { lazy } from "../catalog/lazy.ts";
 import { isTable, type Table } from "../catalog/objects.ts";
 import { conjuncts, type Expr } from "../planner/expr.ts";
 import { SqlError } from "../sql_error.ts";
@@ -9,7 +10,7 @@ import { tableEntry, visibleNames } from "./columns.ts";
 import { analyzeTarget } from "./expressions.ts";
 import { guardColumn, requirePrivilege, viewScope } from "./privileges.ts";
 import type { Scope } from "./scope.ts";
-import { rowEntry, storedTree } from "./stored.ts";
+import { columnDefault, rowEntry, storedTree } from "./stored.ts";
 
 /** The table behind the target of a statement. */
 export interface TargetView {
@@ -19,6 +20,8 @@ export interface TargetView {
   scope: Scope;
   /** The target's columns and row conditions, given the columns of the table. */
   over(slots: readonly Expr[]): TargetRows;
+  /** The value of a column of the table when none is given. A view's default comes first. */
+  defaultOf(column: number): Expr;
   /** Requires a privilege on the table and on each view above it, for some of the table's columns. */
   authorize(privilege: Privilege, columns: readonly number[]): void;
 }
@@ -104,13 +107,20 @@ export function viewTarget(
       ],
     };
   };
+  const sources = lazy(() =>
+    over(tableEntry(outer, base.table).slots).columns.map((expr) =>
+      expr.kind === "slot" ? expr.origin?.[1] ?? -1 : -1
+    )
+  );
   return {
     ...base,
     over,
+    defaultOf(column) {
+      const own = sources().indexOf(column);
+      return view.columns[own]?.default ? columnDefault(outer, view, own) : base.defaultOf(column);
+    },
     authorize(privilege, columns) {
-      const own = over(tableEntry(outer, base.table).slots).columns.flatMap((expr, i) =>
-        expr.kind === "slot" && columns.includes(expr.origin?.[1] ?? -1) ? i : []
-      );
+      const own = sources().flatMap((source, i) => columns.includes(source) ? i : []);
       requirePrivilege(outer, view, privilege, own);
       base.authorize(privilege, columns);
     },

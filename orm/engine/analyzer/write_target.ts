@@ -10,7 +10,7 @@ import { guardColumn, hasOption, requirePrivilege, watch } from "./privileges.ts
 import { assertion, RowSecurity, securityBarrier } from "./row_security.ts";
 import { replacesStatement, rulesOn } from "./rules.ts";
 import type { RangeEntry, Scope } from "./scope.ts";
-import { rowEntry } from "./stored.ts";
+import { columnDefault, rowEntry } from "./stored.ts";
 import { retarget, type TargetView, viewTarget } from "./view_targets.ts";
 
 /** The table that a statement changes. */
@@ -39,7 +39,7 @@ function handlesChanges(scope: Scope, view: Table, kind: string): boolean {
   return false;
 }
 
-function targetView(scope: Scope, name: Name, kind: string): TargetView {
+export function targetView(scope: Scope, name: Name, kind: string): TargetView {
   const view = scope.relation(name);
   const isView = view.kind === "view" && view.oid >= FIRST_USER_OID;
   if (isView) scope.analysis.locks.push([view, "row exclusive"]);
@@ -51,6 +51,7 @@ function targetView(scope: Scope, name: Name, kind: string): TargetView {
     table,
     scope,
     only: name.only,
+    defaultOf: (column) => columnDefault(scope, table, column),
     over: (slots) => ({
       columns: slots.map((slot, i) => guardColumn(scope, table, slot, i)),
       layers: [],
@@ -78,6 +79,7 @@ export class WriteTarget {
   /** The statement with the table's names for the columns that it assigns. */
   readonly statement: Modification;
   readonly authorize: TargetView["authorize"];
+  readonly defaultOf: TargetView["defaultOf"];
   readonly #named: Table;
   readonly #path: TargetView;
   /** Whether the statement reads the table's columns, which brings in the policies for SELECT. */
@@ -88,6 +90,7 @@ export class WriteTarget {
     this.#named = scope.relation(node.table) as Table;
     this.table = this.#path.table;
     this.authorize = this.#path.authorize;
+    this.defaultOf = this.#path.defaultOf;
     this.name = { name: node.alias ?? node.table.name, only: this.#path.only };
     this.statement = this.#named === this.table
       ? node

@@ -17,6 +17,7 @@ import {
   PUBLIC,
   type Table,
   typeOidOf,
+  type UserCast,
 } from "./objects.ts";
 
 function compareNames(a: string, b: string): number {
@@ -108,6 +109,10 @@ export class Catalog {
     return collect(this.#byParent, (object) => object.parent - parent).filter((
       object,
     ): object is Of<CatalogObject, K> => object.kind === kind);
+  }
+
+  findCast(source: t.Type, target: t.Type): UserCast | undefined {
+    return this.named(`${source.oid},${target.oid}`).find((one) => one.kind === "cast");
   }
 
   /** The foreign keys that point to a table. */

@@ -6,6 +6,8 @@ import {
   inputsOf,
   isRoutine,
   isTable,
+  ownsIndex,
+  type Relation,
   type StoredSql,
 } from "./objects.ts";
 
@@ -60,13 +62,16 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
       return columns([object.column]);
     case "trigger":
       return [[object.routine], ...columns(object.columns)];
+    case "operator":
+    case "cast":
+      return [[object.routine ?? 0], ...object.types.flatMap((oid) => typeAddress(catalog, oid))];
     case "domain":
       return typeAddress(catalog, object.value.type);
     case "function":
     case "procedure":
       return [object.returns, ...object.parameters.map(({ type }) => type)].flatMap((oid) =>
         typeAddress(catalog, oid)
-      );
+      ).concat(object.aggregate?.uses ?? []);
     case "constraint":
       return [
         ...columns(object.columns),
@@ -82,7 +87,7 @@ export function dependenciesOf(catalog: Catalog, object: CatalogObject): Depende
   const { oid, parent } = object;
   const found: Dependency[] = [];
   const isKey = object.kind === "constraint" &&
-    (object.type === "primary" || object.type === "unique");
+    ownsIndex(object);
   const add = (part: Part, addresses: readonly Address[] = []) => {
     for (const on of addresses) {
       if (on[0] !== 0) {
@@ -154,6 +159,12 @@ export function describePart(names: Names, [oid, column, isDefault]: Part): stri
       inputsOf(object).map(({ type }) => names.printType(catalog.type(type)))
     })`;
   }
+  if ("types" in object) {
+    const types = object.types.map((type) => names.printType(catalog.type(type)));
+    return object.kind === "cast"
+      ? `cast from ${types.join(" to ")}`
+      : `operator ${names.print(object)}(${["NONE", ...types].slice(-2)})`;
+  }
   if (object.kind === "default privileges") {
     return `default privileges on new ${
       object.on === "table" ? "relation" : object.on
@@ -167,4 +178,20 @@ export function describePart(names: Names, [oid, column, isDefault]: Part): stri
   return `${["enum", "domain", "composite"].includes(object.kind) ? "type" : object.kind} ${
     names.print(object)
   }`;
+}
+
+/** Whether a table is at either end of a foreign key. */
+export function hasForeignKeys(catalog: Catalog, oid: number): boolean {
+  return catalog.children(oid, "constraint").some(({ type }) => type === "foreign") ||
+    catalog.referencesTo(oid).length > 0;
+}
+
+export function persistenceOf(
+  catalog: Catalog,
+  relation: Relation,
+): "temporary" | "unlogged" | "permanent" {
+  if (catalog.isTemporary(relation)) return "temporary";
+  return (relation.kind === "index" ? catalog.get(relation.parent) : relation).unlogged
+    ? "unlogged"
+    : "permanent";
 }

@@ -3,7 +3,7 @@ import type { Catalog } from "./catalog.ts";
 import type { StoredSql, Table } from "./objects.ts";
 
 export interface PartitionKey {
-  strategy: "list" | "range";
+  strategy: "list" | "range" | "hash";
   keys: StoredSql[];
 }
 
@@ -11,6 +11,10 @@ export interface PartitionKey {
 export type BoundValue = string | null | number;
 
 export type PartitionBound<Value = BoundValue> = { kind: "default" } | {
+  kind: "hash";
+  modulus: number;
+  remainder: number;
+} | {
   kind: "list";
   values: Value[];
 } | { kind: "range"; from: Value[]; to: Value[] };

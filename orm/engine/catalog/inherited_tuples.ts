@@ -1,3 +1,4 @@
+import type { Row } from "../executor/runtime.ts";
 import type { Tuple } from "../storage/versions.ts";
 import type { Table } from "./objects.ts";
 
@@ -10,4 +11,9 @@ export function homeOf(table: Table, tuple: Tuple & { home?: Home }): Home {
 export interface Home {
   table: Table;
   tuple: Tuple;
+}
+
+/** A row of a view, which is stored nowhere. */
+export function viewTuple(values: Row): Tuple {
+  return { position: 0, rowId: 0, values };
 }

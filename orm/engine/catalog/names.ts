@@ -4,8 +4,10 @@ import { type Name, nameText, type TypeName } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import { systemTypes } from "./builtin_types.ts";
 import type { Catalog } from "./catalog.ts";
+import { isMissing } from "./missing.ts";
 import {
   type CatalogObject,
+  isOperator,
   isRelation,
   isType,
   PG_CATALOG,
@@ -15,10 +17,6 @@ import {
 } from "./objects.ts";
 import { permissionDenied, type Rights } from "./rights.ts";
 import type { SharedObjects } from "./shared_objects.ts";
-
-/** Types of PostgreSQL that may be absent here. */
-const MISSING_TYPES =
-  /^(?:ts(?:vector|query)|(?:int[48]|num|ts|tstz|date)(?:multi)?range|xml|money|inet|cidr|macaddr8?|line|lseg|polygon|circle|tid|refcursor)$/;
 
 /** The index of a table's column. */
 export function columnIndex(table: Table, name: string, position?: number): number {
@@ -100,6 +98,10 @@ export class Names {
   relation(name: Name): Relation {
     const [found] = this.lookUp(name, isRelation);
     if (found) return found;
+    const { schema = "pg_catalog" } = name;
+    if (
+      (schema === "pg_catalog" || schema === "information_schema") && isMissing(schema, name.name)
+    ) throw unsupported(`system relation "${name.name}"`, name.pos);
     throw new SqlError("42P01", `relation "${nameText(name)}" does not exist`, {
       position: name.pos,
     });
@@ -126,7 +128,7 @@ export class Names {
   type(name: TypeName): t.Type {
     const type = this.findType(name);
     if (type && (!name.array || type.arrayOid)) return name.array ? t.arrayOf(type) : type;
-    if (MISSING_TYPES.test(name.name)) throw unsupported(`type "${name.name}"`, name.pos);
+    if (isMissing("type", name.name)) throw unsupported(`type "${name.name}"`, name.pos);
     throw new SqlError(
       "42704",
       `type "${nameText(name)}${name.array ? "[]" : ""}" does not exist`,
@@ -142,7 +144,7 @@ export class Names {
 
   /** An object's quoted name, with its schema if it needs one. */
   print(object: CatalogObject, qualified = !this.isVisible(object)): string {
-    const name = quoteIdentifier(object.name);
+    const name = isOperator(object) ? object.name : quoteIdentifier(object.name);
     if (!qualified) return name;
     return `${
       this.catalog.isTemporary(object)

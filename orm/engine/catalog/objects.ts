@@ -12,6 +12,7 @@ import type {
   RoutineTraits,
   TriggerTraits,
 } from "../syntax/statement_ast.ts";
+import type * as t from "../types/mod.ts";
 import type { Acl, AclClass } from "./acl.ts";
 import type { Foreign } from "./foreign.ts";
 import type { PartitionBound, PartitionKey } from "./inheritance.ts";
@@ -66,6 +67,10 @@ export type Column =
     collation: string;
     comment: string;
     identity: Identity;
+    statistics: number;
+    storage: "plain" | "external" | "extended" | "main";
+    compression: string;
+    options: Record<string, string>;
     acl: Acl;
     /** The default, or the expression of a generated column. */
     default: StoredSql;
@@ -79,6 +84,12 @@ export type Table =
   & Optional<{
     query: StoredSql;
     unpopulated: boolean;
+    unlogged: boolean;
+    /** A number is the OID of an index, as is `clusteredOn`. */
+    replicaIdentity: "full" | "nothing" | number;
+    clusteredOn: number;
+    /** Whether DISABLE TRIGGER ALL has switched off its side of all foreign keys. */
+    skipsForeignKeys: boolean;
     foreign: Foreign;
     rowSecurity: boolean;
     forceRowSecurity: boolean;
@@ -102,13 +113,24 @@ export type Index = Base<"index"> & {
   unique: boolean;
   nullsNotDistinct: boolean;
   where?: StoredSql | undefined;
+  options?: Record<string, string> | undefined;
+  /** Whether it was made ON ONLY a partitioned table, and partitions have yet to attach theirs. */
+  incomplete?: boolean | undefined;
+  /** For an exclusion constraint, the operator of each key. */
+  exclusion?: string[] | undefined;
 };
 
 /** Its numbers are decimal strings. `counter` identifies its state, which is not transactional. */
 export type Sequence =
   & Base<"sequence">
   & Record<"start" | "increment" | "min" | "max" | "cache", string>
-  & { type: number; cycle: boolean; counter: number; column?: number | undefined };
+  & {
+    type: number;
+    cycle: boolean;
+    counter: number;
+    unlogged?: boolean | undefined;
+    column?: number | undefined;
+  };
 
 export type Constraint =
   & Base<"constraint">
@@ -116,7 +138,7 @@ export type Constraint =
   & { columns: number[]; valid: boolean }
   & (
     | { type: "check"; expr: StoredSql; noInherit?: boolean | undefined }
-    | { type: "primary" | "unique"; index: number }
+    | { type: "primary" | "unique" | "exclusion"; index: number }
     | { type: "foreign"; index: number; target: number; targetColumns: number[] } & ForeignKeyRules
   );
 export type ForeignKey = Constraint & { type: "foreign" };
@@ -131,6 +153,8 @@ export type Routine = Base<"function" | "procedure"> & RoutineTraits & {
   parameters: Parameter[];
   returns: number;
   returnsSet: boolean;
+  /** While it runs as a trigger, the transition tables by name. This is never stored. */
+  transitions?: Map<string, { table: Table; rows(): t.SqlRow[] }>;
   /** For BEGIN ATOMIC and RETURN, the body with the meanings of its names. */
   boundBody?: StoredSql | undefined;
 };
@@ -170,6 +194,18 @@ export type Policy = Base<"policy"> & {
   roles: number[];
 } & Optional<{ using: StoredSql; check: StoredSql }>;
 
+export type UserOperator = Base<"operator"> & {
+  types: number[];
+  routine: number;
+  hints: Record<string, string>;
+};
+/** Its name is its two `types`. Without a routine it goes through text. */
+export type UserCast = Base<"cast"> & {
+  types: number[];
+  routine: number | undefined;
+  context: "implicit" | "assignment" | "explicit";
+};
+
 export type Relation = Table | Index | Sequence;
 export type CatalogObject =
   | Relation
@@ -181,6 +217,8 @@ export type CatalogObject =
   | Role
   | DatabaseEntry
   | Policy
+  | UserOperator
+  | UserCast
   | Rule
   | Base<"default privileges"> & { on: AclClass }
   | Base<"schema">
@@ -225,10 +263,22 @@ export function outputsOf(routine: Pick<Routine, "parameters">): Parameter[] {
 
 /** Whether a statement about a kind of object can be about this one. */
 export function isOfKind(object: CatalogObject, kind: ObjectKind): boolean {
+  if (kind === "foreign table") return object.kind === "table" && object.foreign !== undefined;
   if (kind === "type") return ["enum", "domain", "composite"].includes(object.kind);
   return kind === "routine" ? isRoutine(object) : object.kind === kind;
 }
 
 export function fires({ enabled }: Trigger | Rule, isReplica: boolean): boolean {
   return enabled === "always" || enabled === (isReplica ? "replica" : true);
+}
+
+export function isOperator(object: CatalogObject): object is UserOperator {
+  return object.kind === "operator";
+}
+
+/** Whether a constraint has an index of its own. */
+export function ownsIndex(
+  one: Constraint,
+): one is Constraint & { type: "primary" | "unique" | "exclusion" } {
+  return one.type !== "check" && one.type !== "foreign";
 }

@@ -1,10 +1,14 @@
+import { hasForeignKeys } from "../catalog/dependencies.ts";
 import { childrenOf, withDescendants } from "../catalog/inheritance.ts";
 import { columnIndex } from "../catalog/names.ts";
 import {
   type CatalogObject,
-  type Constraint,
+  type Index,
+  isOfKind,
+  isRelation,
   isTable,
   type Policy,
+  type Routine,
   type Table,
 } from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
@@ -17,6 +21,7 @@ import { addColumn, alterColumn, duplicateColumn } from "./alter_columns.ts";
 import {
   changeColumn,
   claimTable,
+  findConstraint,
   findObject,
   placeFor,
   rowsOf,
@@ -25,14 +30,26 @@ import {
   wrongKind,
 } from "./catalog_changes.ts";
 import { addConstraints, validateForeignKey } from "./constraints.ts";
+import { alterDomain } from "./domains.ts";
 import { dropObjects } from "./drop.ts";
-import { changeForChild, changeLineage, checkColumnChange, handDown } from "./inheritance.ts";
+import {
+  attachIndex,
+  changeForChild,
+  changeLineage,
+  checkColumnChange,
+  handDown,
+  keepNewIndexes,
+} from "./inheritance.ts";
+import { changedOptions } from "./options.ts";
 import { changeOwner } from "./ownership.ts";
 import { savePolicy } from "./policies.ts";
 import { roleOf } from "./roles.ts";
+import { withRoutineClauses } from "./routines.ts";
 import { alterSequence } from "./sequences.ts";
+import { setClusterIndex, setLogging, setReplicaIndex } from "./table_storage.ts";
 import { checkColumns } from "./tables.ts";
 import { addLabel, renameLabel } from "./types.ts";
+import { checkViewOptions } from "./views.ts";
 
 export function checkSchemaName(name: string): void {
   if (name.startsWith("pg_")) {
@@ -40,14 +57,6 @@ export function checkSchemaName(name: string): void {
       detail: 'The prefix "pg_" is reserved for system schemas.',
     });
   }
-}
-
-function findConstraint({ catalog }: Backend, table: Table, name: string): Constraint {
-  const found = catalog.children(table.oid, "constraint").find((one) => one.name === name);
-  if (!found) {
-    throw new SqlError("42704", `constraint "${name}" of relation "${table.name}" does not exist`);
-  }
-  return found;
 }
 
 /** A key constraint and its index share their name. */
@@ -80,6 +89,51 @@ function moveToSchema(backend: Backend, object: CatalogObject, name: string): vo
   ) saveObject(backend, { ...each, schema });
 }
 
+function setFiring(
+  backend: Backend,
+  table: Table,
+  { what, name, all, enabled }: Of<Alteration, "enable">,
+): void {
+  const { catalog, rights } = backend.names;
+  const found = catalog.children(table.oid, what).filter((one) => one.name === (name ?? one.name));
+  if (name && !found[0]) {
+    throw new SqlError("42704", `${what} "${name}" for table "${table.name}" does not exist`);
+  }
+  for (const object of found) saveObject(backend, { ...object, enabled });
+  if (!all || !hasForeignKeys(catalog, table.oid) && !table.skipsForeignKeys) return;
+  rights.requireSuperuser("enable or disable system triggers");
+  saveObject(backend, { ...table, skipsForeignKeys: !enabled });
+}
+
+/** Whether a change of tables also applies to a relation of another kind. */
+function appliesTo({ kind }: Table, change: Alteration): boolean {
+  const inner = change.kind === "alterColumn" ? change.change.kind : change.kind;
+  return kind === "table" ||
+    {
+      composite: ["addColumn", "dropColumn", "type"],
+      view: ["default"],
+      "materialized view": ["hints", "options", "clusterOn"],
+    }[kind].includes(inner);
+}
+
+function alterStorage(
+  backend: Backend,
+  object: CatalogObject,
+  change: Of<Alteration, "options" | "logging">,
+): void {
+  if (change.kind === "logging" && (object.kind === "table" || object.kind === "sequence")) {
+    return setLogging(backend, object, change.unlogged);
+  }
+  if (change.kind === "logging" || !isRelation(object) || object.kind === "sequence") {
+    throw wrongKind(object, "table");
+  }
+  const saved = saveObject(backend, {
+    ...object,
+    options: changedOptions(object.kind, change.options, object.options),
+  });
+  if (saved.kind === "view") checkViewOptions(backend, saved);
+}
+
 function alterTable(backend: Backend, table: Table, change: Alteration): void {
   switch (change.kind) {
     case "addColumn":
@@ -95,20 +149,15 @@ function alterTable(backend: Backend, table: Table, change: Alteration): void {
       return addConstraints(backend, table.oid, [change.constraint]);
     case "alterColumn":
       return alterColumn(backend, table, columnIndex(table, change.name), change.change);
-    case "renameConstraint":
-      return rename(backend, findConstraint(backend, table, change.name), change.to);
+    case "clusterOn":
+      return void setClusterIndex(backend, table, change.name);
+    case "replicaIndex":
+      return setReplicaIndex(backend, table, change.name);
     case "dropColumn":
       return unlessMissing(
         backend,
         change.ifExists,
         () => dropObjects(backend, [[table.oid, columnIndex(table, change.name)]], change.cascade),
-      );
-    case "dropConstraint":
-      return unlessMissing(
-        backend,
-        change.ifExists,
-        () =>
-          dropObjects(backend, [[findConstraint(backend, table, change.name).oid]], change.cascade),
       );
     case "validate": {
       const constraint = saveObject(backend, {
@@ -122,18 +171,8 @@ function alterTable(backend: Backend, table: Table, change: Alteration): void {
       if (constraint.type !== "foreign") throw wrongKind(constraint, "foreign key constraint");
       return void saveObject(backend, { ...constraint, ...change.deferral });
     }
-    case "enableTrigger": {
-      const triggers = backend.catalog.children(table.oid, "trigger").filter(({ name }) =>
-        name === (change.name ?? name)
-      );
-      if (change.name && triggers.length === 0) {
-        throw new SqlError(
-          "42704",
-          `trigger "${change.name}" for table "${table.name}" does not exist`,
-        );
-      }
-      for (const trigger of triggers) saveObject(backend, { ...trigger, enabled: change.enabled });
-    }
+    case "enable":
+      return setFiring(backend, table, change);
   }
 }
 
@@ -145,6 +184,26 @@ function alterObject(backend: Backend, object: CatalogObject, change: Alteration
       return moveToSchema(backend, object, change.name);
     case "owner":
       return changeOwner(backend, object, roleOf(backend, change.role));
+    case "options":
+    case "logging":
+      return alterStorage(backend, object, change);
+    case "routine":
+      return void saveObject(backend, withRoutineClauses(backend, object as Routine, change));
+    case "attachIndex":
+      return attachIndex(backend, object as Index, change.other);
+    case "renameConstraint":
+      return rename(backend, findConstraint(backend, object, change.name), change.to);
+    case "dropConstraint":
+      return unlessMissing(
+        backend,
+        change.ifExists,
+        () =>
+          dropObjects(
+            backend,
+            [[findConstraint(backend, object, change.name).oid]],
+            change.cascade,
+          ),
+      );
     case "policy":
       return savePolicy(backend, object as Policy, change);
     case "sequence":
@@ -173,7 +232,8 @@ function alterObject(backend: Backend, object: CatalogObject, change: Alteration
       );
     }
     default:
-      if (object.kind !== "table") throw wrongKind(object, "table");
+      if (object.kind === "domain") return alterDomain(backend, object, change);
+      if (!isTable(object) || !appliesTo(object, change)) throw wrongKind(object, "table");
       alterTable(backend, object, change);
   }
 }
@@ -218,14 +278,22 @@ export function alter(
   const object = unlessMissing(backend, ifExists, () => findObject(backend, reference));
   if (!object) return;
   backend.names.rights.requireOwner(object);
+  if (
+    reference.kind === "table" ? object.kind === "composite" : !isOfKind(object, reference.kind)
+  ) throw wrongKind(object, reference.kind);
   claimTable(backend, object, "ALTER TABLE");
+  const firstNewOid = backend.database.next.oid;
   for (const change of alterations.toSorted((a, b) => pass(a) - pass(b))) {
     alterHierarchy(backend, object.oid, change, reference.name.only);
   }
   if (object.kind !== "table") return;
+  if (reference.name.only) keepNewIndexes(backend, object.oid, firstNewOid);
   handDown(backend, object.oid);
   for (const table of withDescendants(backend.catalog, backend.catalog.get(object.oid))) {
     claimTable(backend, table, "ALTER TABLE");
+    if (
+      !alterations.some(({ kind }) => /^(?:add|alterColumn|validate|attach|inherit)/.test(kind))
+    ) continue;
     const writer = tableWriter(backend, table);
     for (const values of rowsOf(backend, table.oid)) writer.revalidate(values);
   }

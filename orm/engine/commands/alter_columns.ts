@@ -3,7 +3,7 @@ import { tableEntry } from "../analyzer/columns.ts";
 import { analyzeExpr, checkCollation } from "../analyzer/expressions.ts";
 import { columnDefault, rootScope, storedExpr } from "../analyzer/stored.ts";
 import { dependentsOf, describePart } from "../catalog/dependencies.ts";
-import type { Column, Sequence, Table } from "../catalog/objects.ts";
+import { type Column, isRoutine, type Sequence, type Table } from "../catalog/objects.ts";
 import { rowFunction } from "../executor/compiler.ts";
 import { tableWriter } from "../executor/table_writer.ts";
 import { quoteIdentifier } from "../functions/mod.ts";
@@ -16,13 +16,15 @@ import * as t from "../types/mod.ts";
 import { changeColumn, skipping } from "./catalog_changes.ts";
 import { addConstraints, primaryKeyOf, validateForeignKey } from "./constraints.ts";
 import { dropObjects } from "./drop.ts";
+import { changedOptions } from "./options.ts";
 import { alterSequence } from "./sequences.ts";
 import {
   addOwnedSequence,
   appendColumns,
   checkColumns,
+  checkToastable,
   rewriteRows,
-  storeDefault,
+  storeColumnDefault,
 } from "./tables.ts";
 
 export function duplicateColumn(table: Table, name: string): SqlError | undefined {
@@ -54,7 +56,9 @@ function identitySequence({ catalog }: Backend, table: Table, index: number): Se
 function checkRetypable({ catalog, names }: Backend, table: Table, index: number): void {
   for (const { part } of dependentsOf(catalog, [table.oid, index])) {
     const { kind } = catalog.find(part[0])!;
-    const use = kind.endsWith("view")
+    const use = isRoutine(catalog.get(part[0]))
+      ? "by a function or procedure"
+      : kind === "rule" || kind.endsWith("view")
       ? "by a view or rule"
       : kind === "trigger" || kind === "policy"
       ? `in a ${kind} definition`
@@ -123,6 +127,8 @@ function changeType(
       type: type.oid,
       typmod,
       collation: change.collation,
+      storage: undefined,
+      compression: undefined,
     }),
   );
   if (column.identity) {
@@ -155,7 +161,12 @@ function changedAttributes(
       if (column.identity || column.generated) {
         refuse(`is ${column.identity ? "an identity" : "a generated"} column`, "42601");
       }
-      return { default: change.expr && storeDefault(backend, column, change.expr) };
+      return { default: change.expr && storeColumnDefault(backend, column, change.expr) };
+    case "options":
+      return { options: changedOptions("column", change.options, column.options) };
+    case "hints":
+      checkToastable(backend.catalog.type(column.type), change.hints);
+      return change.hints;
     case "notNull":
       if (!change.notNull && column.identity) refuse("is an identity column", "42601");
       if (!change.notNull && primaryKeyOf(backend, table)?.columns.includes(index)) {

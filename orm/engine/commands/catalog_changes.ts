@@ -7,10 +7,13 @@ import { checkForeign } from "../catalog/foreign.ts";
 import {
   type CatalogObject,
   type Column,
+  type Constraint,
   FIRST_USER_OID,
   inputsOf,
+  isOperator,
   isRelation,
   isRoutine,
+  isTemporarySchema,
   isType,
   PUBLIC,
   type Routine,
@@ -55,6 +58,11 @@ function clash(
   if (isRoutine(object) && isRoutine(other)) {
     return sameInputs(object, other)
       ? new SqlError("42723", `function "${name}" already exists with same argument types`)
+      : undefined;
+  }
+  if (isOperator(object) && isOperator(other)) {
+    return object.types.join() === other.types.join()
+      ? new SqlError("42723", `operator ${name} already exists`)
       : undefined;
   }
   if (kind !== other.kind || object.parent !== other.parent) return undefined;
@@ -193,9 +201,14 @@ export function skipping(backend: Backend, code: string, reason: string): undefi
 /** The identity of a new relation, unless IF NOT EXISTS finds one. */
 export function placeRelation(
   backend: Backend,
-  { name, temporary, ifNotExists }: NewRelation,
+  { name, temporary, ifNotExists, unlogged, onCommit }:
+    & Omit<NewRelation, "options">
+    & Pick<Table, "onCommit">,
 ): Place | undefined {
-  const place = placeFor(backend, name, temporary);
+  const place = { ...placeFor(backend, name, temporary), ...unlogged && { unlogged } };
+  if (onCommit && !isTemporarySchema(backend.catalog.find(place.schema))) {
+    throw new SqlError("42P16", "ON COMMIT can only be used on temporary tables");
+  }
   return ifNotExists && relationAt(backend, place)
     ? skipping(backend, "42P07", `relation "${place.name}" already exists`)
     : place;
@@ -281,6 +294,26 @@ function findRoutine({ names }: Backend, { kind, name, args }: ObjectReference):
   return found[0];
 }
 
+function findByTypes(
+  { names, catalog }: Backend,
+  { kind, name, args }: ObjectReference,
+): CatalogObject {
+  const types = args!.map((arg) => names.type(arg));
+  const found = kind === "cast"
+    ? catalog.findCast(types[0]!, types[1]!)
+    : names.lookUp(name, isOperator).find((one) =>
+      one.types.join() === types.map(({ oid }) => oid).join()
+    );
+  if (found) return found;
+  const texts = types.map(({ sqlName }) => sqlName);
+  throw kind === "cast"
+    ? new SqlError("42704", `cast from type ${texts.join(" to type ")} does not exist`)
+    : new SqlError(
+      "42883",
+      `operator does not exist: ${texts.toSpliced(-1, 0, nameText(name)).join(" ")}`,
+    );
+}
+
 /** For any kind of relation it finds any relation; `noun` is what the error calls a missing one. */
 export function findObject(
   backend: Backend,
@@ -293,8 +326,12 @@ export function findObject(
   if (kind === "function" || kind === "procedure" || kind === "routine") {
     return findRoutine(backend, reference);
   }
+  if (kind === "operator" || kind === "cast") return findByTypes(backend, reference);
   if (kind === "schema") return catalog.get(names.schema(name.name));
-  const table = reference.table && names.relation({ ...reference.table, pos: undefined });
+  const table = reference.table &&
+    (reference.ofDomain
+      ? findObject(backend, { kind: "domain", name: reference.table })
+      : names.relation({ ...reference.table, pos: undefined }));
   const [found, word] = table || kind === "extension"
     ? [
       catalog.named(name.name).find((one) => one.kind === kind && one.parent === (table?.oid ?? 0)),
@@ -339,4 +376,21 @@ export function changeColumn(
 
 export function rowsOf({ transaction }: Backend, oid: number): Row[] {
   return collect(transaction.latest(heapOf(oid))).map(({ values }) => values);
+}
+
+export function findConstraint(
+  { catalog }: Backend,
+  table: CatalogObject,
+  name: string,
+): Constraint {
+  const found = catalog.children(table.oid, "constraint").find((one) => one.name === name);
+  if (!found) {
+    throw new SqlError(
+      "42704",
+      `constraint "${name}" of ${
+        table.kind === "domain" ? "domain" : "relation"
+      } "${table.name}" does not exist`,
+    );
+  }
+  return found;
 }

@@ -4,6 +4,8 @@ import { tableEntry } from "../analyzer/columns.ts";
 import { analyzeExpr, columnName } from "../analyzer/expressions.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { recordingScope } from "../analyzer/stored.ts";
+import { persistenceOf } from "../catalog/dependencies.ts";
+import { childrenOf } from "../catalog/inheritance.ts";
 import type {
   Constraint,
   ForeignKey,
@@ -13,6 +15,7 @@ import type {
   Table,
 } from "../catalog/objects.ts";
 import { permissionDenied } from "../catalog/rights.ts";
+import { exclusionGuard } from "../executor/exclusion.ts";
 import { ForeignKeyGuard, keyConversion } from "../executor/foreign_keys.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { contains, type Expr } from "../planner/expr.ts";
@@ -36,13 +39,13 @@ import {
   saveObject,
   skipping,
 } from "./catalog_changes.ts";
+import { changedOptions } from "./options.ts";
 import { refuseInBlock } from "./transactions.ts";
 
 /** All are kept as B-trees, which serve equality and order. */
-export const INDEX_METHODS = new Map([["btree", 403], ["hash", 405], ["gin", 2742], [
-  "brin",
-  3580,
-]]);
+export const INDEX_METHODS = new Map(
+  Object.entries({ btree: 403, hash: 405, gist: 783, gin: 2742, brin: 3580, spgist: 4000 }),
+);
 const MAX_INDEX_KEYS = 32;
 
 /** The scope of a stored expression over one row of a table. `kind` names it in messages. */
@@ -76,12 +79,42 @@ function keyColumns(table: Table, names: string[], role: string): number[] {
   });
 }
 
+/** Refuses what PostgreSQL's index of this method could not hold. */
+function checkMethod(backend: Backend, index: Index): void {
+  const { method, keys } = index;
+  if (method !== "btree" && keys.some((key) => key.descending || key.nullsFirst)) {
+    throw new SqlError("0A000", `access method "${method}" does not support ASC/DESC options`);
+  }
+  if (
+    (method !== "gist" && method !== "gin") ||
+    backend.catalog.provides({ extension: `btree_${method}` })
+  ) return;
+  const scalar = indexAccess(backend, index).keys.find(({ type }, i) =>
+    "BDENST".includes(type.category) && !keys[i]!.operatorClass
+  );
+  if (scalar) {
+    throw new SqlError(
+      "42704",
+      `data type ${scalar.type.sqlName} has no default operator class for access method "${method}"`,
+      {
+        hint:
+          "You must specify an operator class for the index or define a default operator class for the data type.",
+      },
+    );
+  }
+}
+
 export function addIndex(backend: Backend, index: Index): Index {
   if (index.keys.length > MAX_INDEX_KEYS) {
     throw new SqlError("54011", `cannot use more than ${MAX_INDEX_KEYS} columns in an index`);
   }
-  saveObject(backend, { ...backend.catalog.get(index.parent), layout: index.oid }, "share");
+  saveObject(
+    backend,
+    { ...backend.catalog.get(index.parent), layout: backend.database.newOid() },
+    "share",
+  );
   indexAccess(backend, saveObject(backend, index)).build();
+  checkMethod(backend, index);
   return index;
 }
 
@@ -97,13 +130,16 @@ function indexKey(
   const isTrigram = /^(?:gin|gist)_trgm$/.test(family ?? "") &&
     backend.catalog.provides({ extension: "pg_trgm" });
   if (
-    family && !isTrigram && family !== "array" && family !== "enum" &&
+    family && !isTrigram && family !== "range" && family !== "array" && family !== "enum" &&
     !backend.names.findType({ name: family })
   ) throw unsupported(`operator class "${rest.operatorClass}"`);
   return { ...rest, source: expr.kind === "slot" ? expr.origin![1] : stored };
 }
 
-export function createIndex(backend: Backend, node: Of<Definition, "createIndex">): void {
+export function createIndex(
+  backend: Backend,
+  node: Of<Definition, "createIndex">,
+): Index | undefined {
   const { method, unique, nullsNotDistinct } = node;
   if (node.concurrently) refuseInBlock(backend, "CREATE INDEX CONCURRENTLY");
   if (!INDEX_METHODS.has(method)) throw unsupported(`access method "${method}"`);
@@ -130,13 +166,16 @@ export function createIndex(backend: Backend, node: Of<Definition, "createIndex"
       "functions in index predicate must be marked IMMUTABLE",
     );
   }
-  addIndex(backend, {
+  return addIndex(backend, {
     kind: "index",
     ...place,
     method,
     unique,
     nullsNotDistinct,
     where,
+    options: changedOptions("index", node.options),
+    incomplete: node.table.only && table.partitionKey &&
+      childrenOf(backend.catalog, table).length > 0,
     keys: node.keys.map((key) => indexKey(backend, table, key)),
     include: keyColumns(table, node.include, "named in key"),
   });
@@ -189,7 +228,7 @@ function check(
 }
 
 /** The columns of a unique index that a constraint can rest on; none for any other index. */
-function uniqueColumns({ unique, where, keys }: Index): number[] {
+export function uniqueColumns({ unique, where, keys }: Index): number[] {
   const sources = keys.map(({ source }) => source);
   return unique && !where && sources.every((source) => typeof source === "number") ? sources : [];
 }
@@ -219,6 +258,7 @@ function keyIndex(
     kind: "index",
     ...newPlace(backend, name, table.schema, table.oid),
     method: "btree",
+    options: changedOptions("index", node.options),
     unique: true,
     nullsNotDistinct: node.nullsNotDistinct,
     keys,
@@ -249,6 +289,43 @@ function key(backend: Backend, table: Table, node: Of<ConstraintDefinition, "key
   return { ...head, type: node.primary ? "primary" : "unique", columns, index: index.oid };
 }
 
+function exclusion(
+  backend: Backend,
+  table: Table,
+  node: Of<ConstraintDefinition, "exclusion">,
+): Constraint {
+  if (table.partitionKey) {
+    throw new SqlError("0A000", "exclusion constraints are not supported on partitioned tables");
+  }
+  const odd = node.operators.find((one) => !["=", "<>", "&&", "-|-", "~="].includes(one));
+  if (odd) throw new SqlError("42809", `operator ${odd} is not commutative`);
+  const head = common(
+    backend,
+    table,
+    node,
+    node.keys.map(({ expr }) => columnName(expr.node) ?? "expr"),
+    "excl",
+  );
+  const plain = createIndex(backend, {
+    ...node,
+    kind: "createIndex",
+    name: head.name,
+    table: { name: table.name, schema: backend.catalog.get(table.schema).name },
+    unique: false,
+    concurrently: false,
+    ifNotExists: false,
+    nullsNotDistinct: false,
+  })!;
+  const index = saveObject(backend, { ...plain, exclusion: node.operators });
+  exclusionGuard(indexAccess(backend, index))!.validate();
+  return {
+    ...head,
+    type: "exclusion",
+    index: index.oid,
+    columns: index.keys.map(({ source }) => source).filter((source) => typeof source === "number"),
+  };
+}
+
 /** Checks the types of a foreign key and, unless it is NOT VALID, the existing rows. */
 export function validateForeignKey(backend: Backend, key: ForeignKey): void {
   const { catalog } = backend;
@@ -267,6 +344,18 @@ export function validateForeignKey(backend: Backend, key: ForeignKey): void {
   }
 }
 
+/** A table cannot reference one that may lose its rows sooner. */
+export function checkPersistence({ catalog }: Backend, table: Table, target: Table): void {
+  const [own, other] = [table, target].map((one) => persistenceOf(catalog, one));
+  if (own === other || (own === "unlogged" && other === "permanent")) return;
+  throw new SqlError(
+    "42P16",
+    `constraints on ${own} tables may reference only ${
+      own === "unlogged" ? "permanent or " : ""
+    }${own} tables`,
+  );
+}
+
 function foreignKey(
   backend: Backend,
   table: Table,
@@ -276,13 +365,7 @@ function foreignKey(
   const target = findTable(backend, node.target, "table");
   if (target.partitionKey) throw unsupported("a foreign key that references a partitioned table");
   backend.transaction.lockTable(target, "share row exclusive");
-  const persistence = catalog.isTemporary(table) ? "temporary" : "permanent";
-  if (catalog.isTemporary(table) !== catalog.isTemporary(target)) {
-    throw new SqlError(
-      "42P16",
-      `constraints on ${persistence} tables may reference only ${persistence} tables`,
-    );
-  }
+  checkPersistence(backend, table, target);
   const role = "referenced in foreign key constraint";
   const columns = keyColumns(table, node.columns, role);
   const targetColumns = node.targetColumns
@@ -302,7 +385,7 @@ function foreignKey(
   }
   const index = catalog.children(target.oid, "index").find((one) =>
     uniqueColumns(one).sort().join() === targetColumns.toSorted().join() &&
-    !indexAccess(backend, one).constraint?.deferrable
+    !indexAccess(backend, one).constraint?.deferrable && !one.incomplete
   );
   if (!index) {
     throw new SqlError(
@@ -336,7 +419,13 @@ function foreignKey(
 /** Adds constraints, the primary key first and foreign keys last. The caller checks existing rows for CHECK and NOT NULL. */
 export function addConstraints(backend: Backend, oid: number, nodes: ConstraintDefinition[]): void {
   const rank = (node: ConstraintDefinition) =>
-    node.kind === "check" ? 0 : node.kind === "foreign" ? 3 : node.primary ? 1 : 2;
+    node.kind === "check"
+      ? 0
+      : node.kind === "foreign"
+      ? 3
+      : node.kind === "key" && node.primary
+      ? 1
+      : 2;
   const keys = new Set<string>();
   for (const node of nodes.toSorted((a, b) => rank(a) - rank(b))) {
     const table = backend.catalog.get(oid);
@@ -356,6 +445,8 @@ export function addConstraints(backend: Backend, oid: number, nodes: ConstraintD
         ? check(backend, table, node)
         : node.kind === "key"
         ? key(backend, table, node)
+        : node.kind === "exclusion"
+        ? exclusion(backend, table, node)
         : foreignKey(backend, table, node),
     );
   }

@@ -1,10 +1,11 @@
 import type { Scope } from "../analyzer/scope.ts";
 import { rootScope } from "../analyzer/stored.ts";
+import { EXTENSIONS } from "../catalog/builtin_types.ts";
 import { columnIndex } from "../catalog/names.ts";
-import { isTable } from "../catalog/objects.ts";
+import { isOfKind, isTable } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
 import type { Row } from "../executor/runtime.ts";
-import { builtins, quoteIdentifier } from "../functions/mod.ts";
+import { quoteIdentifier } from "../functions/mod.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Result } from "../session/prepared.ts";
 import type { Task } from "../session/wait.ts";
@@ -12,7 +13,6 @@ import { unsupported } from "../sql_error.ts";
 import type { AccessDefinition } from "../syntax/access_ast.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Definition, Statement } from "../syntax/statement_ast.ts";
-import { BUILTIN_TYPES } from "../types/mod.ts";
 import { alter, checkSchemaName } from "./alter.ts";
 import { alterSystem } from "./alter_system.ts";
 import {
@@ -27,10 +27,12 @@ import {
 } from "./catalog_changes.ts";
 import { createIndex } from "./constraints.ts";
 import { alterDatabase, createDatabase, dropDatabase, renameDatabase } from "./databases.ts";
+import { createDomain } from "./domains.ts";
 import { drop, truncate } from "./drop.ts";
 import { createForeignTable } from "./foreign_tables.ts";
 import { alterDefaultPrivileges, grantPrivileges } from "./grants.ts";
 import { handDown } from "./inheritance.ts";
+import { defineCast, defineOperator } from "./operators.ts";
 import { dropOwnedObjects, reassignObjects } from "./ownership.ts";
 import { createPolicy } from "./policies.ts";
 import {
@@ -43,11 +45,13 @@ import {
   roleOf,
   setSessionDefault,
 } from "./roles.ts";
-import { createRoutine, createTrigger } from "./routines.ts";
+import { createRoutine } from "./routines.ts";
 import { createRule } from "./rules.ts";
 import { alterSequence } from "./sequences.ts";
+import { clusterTables, reindex } from "./table_storage.ts";
 import { appendColumns, createTable } from "./tables.ts";
-import { createDomain, saveEnum } from "./types.ts";
+import { createTrigger } from "./triggers.ts";
+import { saveEnum } from "./types.ts";
 import { createTableAs, createView, refresh } from "./views.ts";
 
 function createSchema(
@@ -94,12 +98,7 @@ function createExtension(
   if (ifNotExists && isInstalled) {
     return skipping(backend, "42710", `extension "${name}" already exists`);
   }
-  if (
-    !isInstalled &&
-    ![...builtins().functions.values(), BUILTIN_TYPES].flat().some(({ extension }) =>
-      extension === name
-    )
-  ) throw unsupported(`extension "${name}"`);
+  if (!isInstalled && !EXTENSIONS.has(name)) throw unsupported(`extension "${name}"`);
   const { rights, shared } = backend.names;
   if (!rights.has(shared.currentDatabase, "create")) {
     throw insufficientPrivilege(`permission denied to create extension "${name}"`, {
@@ -114,6 +113,9 @@ function comment(
   { object: reference, column, text }: Of<Definition, "comment">,
 ): void {
   const object = findObject(backend, reference);
+  if (column === undefined && !isOfKind(object, reference.kind)) {
+    throw wrongKind(object, reference.kind);
+  }
   if (object.kind === "role") checkRoleChange(backend, object, false);
   else backend.names.rights.requireOwner(object);
   if (column === undefined) {
@@ -170,7 +172,7 @@ function define(
     case "createView":
       return createView(backend, node);
     case "createIndex":
-      return createIndex(backend, node);
+      return void createIndex(backend, node);
     case "createSchema":
       return createSchema(backend, node);
     case "createExtension":
@@ -193,6 +195,14 @@ function define(
       return createRoutine(backend, node);
     case "createRule":
       return createRule(backend, node);
+    case "createOperator":
+      return defineOperator(backend, node);
+    case "createCast":
+      return defineCast(backend, node);
+    case "cluster":
+      return clusterTables(backend, node);
+    case "reindex":
+      return reindex(backend, node);
     case "createTrigger":
       return createTrigger(backend, node);
     case "alter":

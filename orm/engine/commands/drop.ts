@@ -1,6 +1,6 @@
 // DROP and TRUNCATE.
 import { dependentsOf, describePart, type Part } from "../catalog/dependencies.ts";
-import { isForeign, refuseForeign } from "../catalog/foreign.ts";
+import { refuseForeign } from "../catalog/foreign.ts";
 import { withDescendants } from "../catalog/inheritance.ts";
 import { type CatalogObject, isOfKind, type Table } from "../catalog/objects.ts";
 import { Effects } from "../executor/effects.ts";
@@ -22,6 +22,7 @@ import {
 } from "./catalog_changes.ts";
 import { alterSequence } from "./sequences.ts";
 import { rewriteRows } from "./tables.ts";
+import { refuseInBlock } from "./transactions.ts";
 
 /** A part to drop. `cause` is what it depends on, if it goes only by CASCADE. */
 interface Doomed {
@@ -143,8 +144,9 @@ function checkDroppable(
 
 export function drop(
   backend: Backend,
-  { objects, ifExists, cascade }: Of<Definition, "drop">,
+  { objects, ifExists, cascade, concurrently }: Of<Definition, "drop">,
 ): void {
+  if (concurrently) refuseInBlock(backend, "DROP INDEX CONCURRENTLY");
   const roots: Part[] = [];
   for (const reference of objects) {
     const object = unlessMissing(
@@ -156,7 +158,7 @@ export function drop(
     checkDroppable(
       backend,
       object,
-      reference.kind === "foreign table" && isForeign(object) ? "table" : reference.kind,
+      reference.kind,
     );
     roots.push([object.oid]);
   }

@@ -5,11 +5,13 @@ import {
   type Constraint,
   type Index,
   liveColumns,
+  ownsIndex,
   type Table,
 } from "../catalog/objects.ts";
+import { indexAccess } from "../executor/indexes.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
-import type { Of } from "../syntax/ast.ts";
+import type { Name, Of } from "../syntax/ast.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import type { Lineage } from "../syntax/partitions.ts";
 import type { Alteration, ColumnDefinition } from "../syntax/statement_ast.ts";
@@ -21,6 +23,7 @@ import {
   findTable,
   removeObject,
   saveObject,
+  wrongKind,
 } from "./catalog_changes.ts";
 import { addConstraints } from "./constraints.ts";
 import { copyColumn, copyIndex } from "./like.ts";
@@ -28,7 +31,12 @@ import { checkUniqueKeys, storeBound, storeKey, validateBounds } from "./partiti
 
 export function inheritedColumn(backend: Backend, parent: Table, index: number): ColumnDefinition {
   return {
-    ...copyColumn(backend, parent, index, new Set(["defaults", "generated"])),
+    ...copyColumn(
+      backend,
+      parent,
+      index,
+      new Set(["defaults", "generated", "storage", "compression"]),
+    ),
     inherited: true,
   };
 }
@@ -46,6 +54,18 @@ export function mergeColumns(
   for (const column of [...inherited, ...own]) {
     const at = merged.findIndex((other) => other.inherited && other.name === column.name);
     const old = merged[at];
+    if (column.isOption) {
+      if (!old) throw new SqlError("42703", `column "${column.name}" does not exist`);
+      if (column.identity || column.generated || old.generated) {
+        throw unsupported("an identity or a generated column in a partition");
+      }
+      merged[at] = {
+        ...old,
+        default: column.default ?? old.default,
+        notNull: old.notNull || column.notNull,
+      };
+      continue;
+    }
     if (!old) {
       merged.push(column);
       continue;
@@ -209,12 +229,16 @@ export function changeLineage(
   else unlink(backend, parent, child);
 }
 
+/** A definition without the names of the object and its table. */
+function shapeOf(backend: Backend, one: Constraint | Index): string {
+  return one.kind === "index"
+    ? indexDefinition(backend, one).replace(/INDEX .*? USING/s, "")
+    : constraintDefinition(backend, one);
+}
+
 /** The child's own constraint or index with the same definition, or else a new one. */
 function counterpart(backend: Backend, original: Constraint | Index, child: Table): CatalogObject {
-  const define = (one: Constraint | Index) =>
-    one.kind === "index"
-      ? indexDefinition(backend, one).replace(/INDEX .*? USING/s, "")
-      : constraintDefinition(backend, one);
+  const define = (one: Constraint | Index) => shapeOf(backend, one);
   const candidates = () => backend.catalog.children(child.oid, original.kind);
   const name =
     original.kind === "constraint" && (original.type === "check" || original.type === "foreign")
@@ -232,6 +256,46 @@ function counterpart(backend: Backend, original: Constraint | Index, child: Tabl
   return candidates().at(-1)!;
 }
 
+function isIncomplete({ catalog }: Backend, one: Constraint | Index): boolean | undefined {
+  return one.kind === "index"
+    ? one.incomplete
+    : ownsIndex(one) && catalog.get<Index>(one.index).incomplete;
+}
+
+/** Keeps the keys that ALTER TABLE ONLY has just added from being handed down. */
+export function keepNewIndexes(backend: Backend, oid: number, firstNewOid: number): void {
+  const { catalog } = backend;
+  if (!childrenOf(catalog, catalog.get(oid))[0]?.bound) return;
+  for (const index of catalog.children(oid, "index")) {
+    if (index.oid >= firstNewOid) saveObject(backend, { ...index, incomplete: true });
+  }
+}
+
+export function attachIndex(backend: Backend, parent: Index, name: Name): void {
+  const { catalog, names } = backend;
+  const index = names.relation(name);
+  if (index.kind !== "index") throw wrongKind(index, "index");
+  names.rights.requireOwner(index);
+  if (index.copyOf === parent.oid) return;
+  const partitions = childrenOf(catalog, catalog.get(parent.parent)).filter(({ bound }) => bound);
+  const missing = partitions.filter(({ oid }) =>
+    !catalog.children(oid, "index").some(({ copyOf }) => copyOf === parent.oid)
+  );
+  const [key, own] = [parent, index].map((one) => indexAccess(backend, one).constraint);
+  if (
+    index.copyOf || !missing.some(({ oid }) => oid === index.parent) ||
+    shapeOf(backend, index) !== shapeOf(backend, parent) || (key && !own)
+  ) {
+    throw new SqlError(
+      "55000",
+      `cannot attach index "${index.name}" as a partition of index "${parent.name}"`,
+    );
+  }
+  saveObject(backend, { ...index, copyOf: parent.oid });
+  if (key) saveObject(backend, { ...own!, copyOf: key.oid });
+  saveObject(backend, { ...parent, incomplete: missing.length > 1 });
+}
+
 /** Gives the tables below a table its checks, and partitions also its keys, indexes and row triggers. */
 export function handDown(backend: Backend, oid: number): void {
   const parent = backend.catalog.get(oid);
@@ -244,7 +308,7 @@ export function handDown(backend: Backend, oid: number): void {
       ) continue;
       const copy = belongings(backend, child.oid).find(({ copyOf }) => copyOf === original.oid);
       if (original.kind !== "trigger") {
-        if (!copy) {
+        if (!copy && !isIncomplete(backend, original)) {
           saveObject(backend, { ...counterpart(backend, original, child), copyOf: original.oid });
         }
       } else if (original.forEachRow) {
@@ -334,5 +398,7 @@ export function changeForChild(
       return change.change.kind.endsWith("Identity") ? undefined : change;
     case "renameColumn":
       return change;
+    case "enable":
+      return child.bound && change.all ? change : undefined;
   }
 }

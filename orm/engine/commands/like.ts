@@ -43,6 +43,8 @@ export function copyColumn(
   const sql = including.has(generated ? "generated" : "defaults") &&
     defaultDefinition(backend, table, index);
   if (sql) column[generated ? "generated" : "default"] = parseWhole(sql, sourcedExpression);
+  if (including.has("storage")) column.storage = table.columns[index]!.storage;
+  if (including.has("compression")) column.compression = table.columns[index]!.compression;
   if (including.has("comments")) column.comment = comment;
   if (!identity || !including.has("identity")) return column;
   const { start, increment, min, max, cache, cycle } = catalog.children(table.oid, "sequence").find(

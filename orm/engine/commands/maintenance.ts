@@ -1,12 +1,22 @@
+import { columnIndex } from "../catalog/names.ts";
 import { isTable } from "../catalog/objects.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
+import { findTable } from "./catalog_changes.ts";
 import { refuseInBlock } from "./transactions.ts";
 
 /** ANALYZE and VACUUM take new statistics. Old row versions are freed as soon as no snapshot has them. */
 export function maintain(backend: Backend, { tag, tables }: Of<Statement, "maintain">): void {
   if (tag === "VACUUM") refuseInBlock(backend, tag);
+  if (tag === "CHECKPOINT") {
+    return backend.names.rights.requirePredefined("pg_checkpoint", "do CHECKPOINT");
+  }
+  for (const name of tables) {
+    name.columns?.forEach((column) =>
+      columnIndex(findTable(backend, name, "table", "materialized view"), column)
+    );
+  }
   const relations = tables.length > 0
     ? tables.map((name) => backend.names.relation(name))
     : backend.catalog.objects;

@@ -1,6 +1,7 @@
 // The keys and the bounds of partitions.
 import { coerceToColumn, comparable } from "../analyzer/coercion.ts";
 import { analyzeExpr } from "../analyzer/expressions.ts";
+import { located } from "../analyzer/scope.ts";
 import { rootScope } from "../analyzer/stored.ts";
 import {
   type BoundValue,
@@ -10,6 +11,7 @@ import {
 } from "../catalog/inheritance.ts";
 import type { Table } from "../catalog/objects.ts";
 import { rowFunction } from "../executor/compiler.ts";
+import { hashedBytes } from "../executor/partition_hash.ts";
 import { isWithinBounds, leavesOf, partitionMap } from "../executor/partitions.ts";
 import type { Expr } from "../planner/expr.ts";
 import { freeReferences } from "../planner/plan.ts";
@@ -36,6 +38,7 @@ export function storeKey(
       const expr = comparable(scope, analyzeExpr(scope, node), "ordering");
       // Bounds are kept as text, which renaming a label would invalidate.
       if (expr.type.labels) throw unsupported("an enum as a partition key");
+      if (strategy === "hash") hashedBytes(backend, expr.type);
       requireImmutable(expr, "functions in partition key expression must be marked IMMUTABLE");
       const generated = freeReferences(expr).find(({ origin }) =>
         table.columns[origin![1]]!.generated
@@ -96,15 +99,26 @@ export function storeBound(
   backend: Backend,
   parent: Table,
   name: string,
-  node: PartitionBound<Expression>,
+  { pos, ...node }: NonNullable<Lineage["bound"]>,
 ): PartitionBound {
   const strategy = parent.partitionKey?.strategy;
   if (!strategy) throw new SqlError("42P17", `"${parent.name}" is not partitioned`);
+  if (node.kind === "default" && strategy === "hash") {
+    throw new SqlError("42P16", "a hash-partitioned table may not have a default partition");
+  }
+  if (node.kind === "hash" && node.remainder >= node.modulus) {
+    throw new SqlError(
+      "42P16",
+      node.modulus
+        ? "remainder for hash partition must be less than modulus"
+        : "modulus for hash partition must be an integer value greater than zero",
+    );
+  }
   if (node.kind !== "default" && node.kind !== strategy) {
     throw new SqlError("42P16", `invalid bound specification for a ${strategy} partition`);
   }
   const map = partitionMap(backend, parent);
-  const bound = node.kind === "default"
+  const bound = node.kind === "default" || node.kind === "hash"
     ? node
     : node.kind === "list"
     ? { ...node, values: node.values.map((value) => boundValue(backend, map.keys[0]!, value)) }
@@ -113,7 +127,10 @@ export function storeBound(
       from: rangeEnd(backend, map.keys, node.from, "FROM"),
       to: rangeEnd(backend, map.keys, node.to, "TO"),
     };
-  map.checkBound(name, bound);
+  located(
+    node.kind === "list" ? node.values[0]!.pos : node.kind === "range" ? node.from[0]!.pos : pos,
+    () => map.checkBound(name, bound),
+  );
   return bound;
 }
 

@@ -1,34 +1,29 @@
-// CREATE FUNCTION, PROCEDURE and TRIGGER.
+// CREATE FUNCTION, PROCEDURE and AGGREGATE.
 import { isPolymorphic } from "../analyzer/overloads.ts";
 import { analyzeBoundBody, routineParameters } from "../analyzer/routine_bodies.ts";
 import { recordingScope } from "../analyzer/stored.ts";
-import { columnIndex } from "../catalog/names.ts";
 import {
+  type Address,
+  type CatalogObject,
   inputsOf,
   isRoutine,
+  isType,
   outputsOf,
   type Parameter,
   type Routine,
   type StoredSql,
-  type Table,
 } from "../catalog/objects.ts";
+import { insufficientPrivilege } from "../catalog/rights.ts";
 import { validateSql } from "../executor/routines.ts";
 import { aggregateResult } from "../executor/user_aggregates.ts";
 import { parseProgram } from "../plpgsql/parser.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
-import type { Of } from "../syntax/ast.ts";
-import type { Definition, ParameterDefinition } from "../syntax/statement_ast.ts";
+import type { AggregateParts } from "../syntax/aggregates.ts";
+import type { Name, Of } from "../syntax/ast.ts";
+import type { Alteration, Definition, ParameterDefinition } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
-import {
-  findObject,
-  findTable,
-  newPlace,
-  placeFor,
-  sameInputs,
-  saveObject,
-} from "./catalog_changes.ts";
-import { storeRowCondition } from "./rules.ts";
+import { placeFor, sameInputs, saveObject } from "./catalog_changes.ts";
 import { storeDefault } from "./tables.ts";
 
 function invalid(message: string): SqlError {
@@ -55,9 +50,6 @@ function resultType(
   { procedure, returns }: Of<Definition, "createRoutine">,
   outputs: Parameter[],
 ): number {
-  if (procedure && outputs.some(({ mode }) => mode === "out")) {
-    throw unsupported("an OUT parameter of a procedure");
-  }
   if (procedure) return (outputs.length > 0 ? t.record : t.voidType).oid;
   const implied = outputs.length > 1 ? t.record.oid : outputs[0]?.type;
   const declared = returns ? backend.names.type(returns).oid : implied;
@@ -97,6 +89,53 @@ function inBody<T>(backend: Backend, routine: Routine, work: () => T): T {
   }
 }
 
+export function withRoutineClauses(
+  backend: Backend,
+  routine: Routine,
+  { traits, settings = [] }: Of<Definition, "createRoutine"> | Of<Alteration, "routine">,
+): Routine {
+  if (traits.leakproof && !backend.names.rights.role.superuser) {
+    throw insufficientPrivilege("only superuser can define a leakproof function");
+  }
+  if (traits.rows && !routine.returnsSet) {
+    throw new SqlError("22023", "ROWS is not applicable when function does not return a set");
+  }
+  const amended = settings.reduce(
+    (old, clause) => backend.settings.amend(old, clause),
+    Object.fromEntries(routine.settings),
+  );
+  return {
+    ...routine,
+    ...traits,
+    ...routine.aggregate && { aggregate: routine.aggregate },
+    settings: Object.entries(amended),
+  };
+}
+
+/** Gives the names in an aggregate their schemas, so that they mean the same on any search path. */
+function qualifyParts({ names, catalog }: Backend, parts: AggregateParts): AggregateParts {
+  const uses: Address[] = [];
+  const qualify = <T extends Name>(name: T): T => {
+    const [object, overload] = names.lookUp<CatalogObject>(
+      name,
+      "array" in name ? isType : isRoutine,
+    );
+    if (object && !overload) uses.push([object.oid]);
+    return object ? { ...name, schema: catalog.get(object.schema).name } : name;
+  };
+  return {
+    ...parts,
+    uses,
+    state: qualify(parts.state),
+    transition: qualify(parts.transition),
+    final: parts.final && qualify(parts.final),
+    movingState: parts.movingState && qualify(parts.movingState),
+    functions: Object.fromEntries(
+      Object.entries(parts.functions ?? {}).map(([role, name]) => [role, qualify(name)]),
+    ),
+  };
+}
+
 export function createRoutine(backend: Backend, node: Of<Definition, "createRoutine">): void {
   const { traits, returnsSet } = node;
   if (traits.language === "typescript") {
@@ -109,11 +148,12 @@ export function createRoutine(backend: Backend, node: Of<Definition, "createRout
   if (inputsOf({ parameters }).some((input, i, all) => !input.default && all[i - 1]?.default)) {
     throw invalid("input parameters after one with a default value must also have defaults");
   }
-  const routine: Routine = {
+  const routine = withRoutineClauses(backend, {
     kind: node.procedure ? "procedure" : "function",
     ...placeFor(backend, node.name),
     ...traits,
     parameters,
+    ...traits.aggregate && { aggregate: qualifyParts(backend, traits.aggregate) },
     returnsSet,
     returns: traits.aggregate
       ? aggregateResult(
@@ -122,13 +162,13 @@ export function createRoutine(backend: Backend, node: Of<Definition, "createRout
         parameters.map(({ type }) => backend.catalog.type(type)),
       ).oid
       : resultType(backend, node, outputsOf({ parameters })),
-  };
+  }, node);
   const old = node.replace &&
     backend.catalog.named(routine.name).filter(isRoutine).find((other) =>
       other.schema === routine.schema && sameInputs(other, routine)
     );
   if (old) backend.names.rights.requireOwner(old);
-  for (const [name, value] of traits.settings) backend.settings.amend({}, { name, value });
+
   const shape = (one: Routine) =>
     [one.kind, one.returns, one.returnsSet, outputsOf(one).map(({ type }) => type)].join();
   if (old && shape(old) !== shape(routine)) {
@@ -136,7 +176,12 @@ export function createRoutine(backend: Backend, node: Of<Definition, "createRout
   }
   routine.boundBody = traits.standardBody &&
     inBody(backend, routine, () => bindBody(backend, routine));
-  const saved = saveObject(backend, old ? { ...old, ...routine, oid: old.oid } : routine);
+  const saved = saveObject(
+    backend,
+    old
+      ? { ...routine, oid: old.oid, owner: old.owner, acl: old.acl, comment: old.comment }
+      : routine,
+  );
   if (
     !traits.aggregate && traits.language !== "typescript" &&
     backend.setting("check_function_bodies") === "on"
@@ -147,50 +192,4 @@ export function createRoutine(backend: Backend, node: Of<Definition, "createRout
       () => saved.language === "sql" ? validateSql(backend, saved) : parseProgram(saved.body),
     );
   }
-}
-
-function storeWhen(
-  backend: Backend,
-  table: Table,
-  { when, traits: { events, forEachRow } }: Of<Definition, "createTrigger">,
-): StoredSql | undefined {
-  if (!when) return undefined;
-
-  const rows = ["old", "new"].filter((name) =>
-    forEachRow && !events.includes(name === "old" ? "insert" : "delete")
-  );
-  return storeRowCondition(backend, table, rows, when, "trigger WHEN condition");
-}
-
-export function createTrigger(backend: Backend, node: Of<Definition, "createTrigger">): void {
-  const { name, traits } = node;
-  const table = findTable(backend, node.table, "table", "view");
-  if (table.kind === "view" || traits.timing === "instead of") {
-    throw unsupported("a trigger on a view");
-  }
-  if (traits.forEachRow && traits.events.includes("truncate")) {
-    throw unsupported("TRUNCATE FOR EACH ROW");
-  }
-  backend.names.rights.require(table, "trigger");
-  backend.transaction.lockTable(table, "share row exclusive");
-  const routine = findObject(backend, {
-    kind: "function",
-    name: node.routine,
-    args: [],
-  }) as Routine;
-  backend.names.rights.require(routine, "execute");
-  if (routine.returns !== t.trigger.oid) {
-    throw new SqlError("42P17", `function ${routine.name} must return type trigger`);
-  }
-  const old = node.replace &&
-    backend.catalog.children(table.oid, "trigger").find((other) => other.name === name);
-  saveObject(backend, {
-    ...old || newPlace(backend, name, 0, table.oid),
-    kind: "trigger",
-    ...traits,
-    routine: routine.oid,
-    enabled: true,
-    columns: node.columns.map((column) => columnIndex(table, column)),
-    when: storeWhen(backend, table, node),
-  });
 }

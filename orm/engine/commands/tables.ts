@@ -2,10 +2,11 @@
 import { coerceToColumn } from "../analyzer/coercion.ts";
 import { SYSTEM_COLUMNS } from "../analyzer/columns.ts";
 import { analyzeExpr, checkCollation } from "../analyzer/expressions.ts";
-import { recordingScope, rootScope } from "../analyzer/stored.ts";
+import { definitionScope, recordingScope, rootScope, storedExpr } from "../analyzer/stored.ts";
 import { aclClassOf } from "../catalog/acl.ts";
 import { dependentsOf } from "../catalog/dependencies.ts";
 import type { Column, Sequence, StoredSql, Table } from "../catalog/objects.ts";
+import { exclusionGuard } from "../executor/exclusion.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import type { Row } from "../executor/runtime.ts";
 import { quoteLiteral } from "../functions/mod.ts";
@@ -18,10 +19,12 @@ import { parseWhole } from "../syntax/grammar.ts";
 import type { ColumnDefinition, Definition, SequenceOptions } from "../syntax/statement_ast.ts";
 import { sourcedExpression } from "../syntax/table_elements.ts";
 import { builtinType } from "../syntax/type_names.ts";
+import type * as t from "../types/mod.ts";
 import { generateName, newPlace, placeRelation, rowsOf, saveObject } from "./catalog_changes.ts";
 import { addConstraints, requireImmutable, rowScope } from "./constraints.ts";
 import { applyLineage, handDown, mergeColumns } from "./inheritance.ts";
 import { copyIndexes, expandLike } from "./like.ts";
+import { changedOptions } from "./options.ts";
 import { alterSequence, INTEGER_TYPES } from "./sequences.ts";
 
 const MAX_COLUMNS = 1600;
@@ -43,7 +46,10 @@ export function replaceRows(backend: Backend, oid: number, rows: readonly Row[])
   transaction.writes.clear(oid);
   const heap = heapOf(oid);
   for (const values of rows) transaction.addTuple(heap, values);
-  for (const index of backend.catalog.children(oid, "index")) indexAccess(backend, index).build();
+  for (const index of backend.catalog.children(oid, "index")) {
+    indexAccess(backend, index).build();
+    exclusionGuard(indexAccess(backend, index))?.validate();
+  }
 }
 
 /** Brings the rows of a table into the shape of its changed columns. */
@@ -78,10 +84,23 @@ export function checkColumns(backend: Backend, table: Table): Table {
   return table;
 }
 
+export function checkToastable(
+  { length, sqlName }: t.Type,
+  { storage = "plain", compression }: Partial<Column>,
+): void {
+  if (length < 0 || (storage === "plain" && !compression)) return;
+  throw new SqlError(
+    "0A000",
+    `column data type ${sqlName} ${
+      compression ? "does not support compression" : "can only have storage PLAIN"
+    }`,
+  );
+}
+
 /** A column without its default, which may need the table to exist. */
 export function bareColumn(
   backend: Backend,
-  { name, type: written, notNull, collation, identity }: ColumnDefinition,
+  { name, type: written, notNull, collation, identity, storage, compression }: ColumnDefinition,
 ): Column {
   const serial = written.array ? undefined : SERIALS.get(written.name);
   const { type, typmod } = rootScope(backend).type(serial ? builtinType(serial) : written);
@@ -90,9 +109,12 @@ export function bareColumn(
   if (definition && aclClassOf(definition) === "type") {
     backend.names.rights.require(definition, "usage");
   }
+  checkToastable(type, { compression });
   return {
     name,
     type: type.oid,
+    storage,
+    compression,
     typmod,
     collation,
     notNull: notNull || serial !== undefined || identity !== undefined,
@@ -113,6 +135,18 @@ export function storeDefault(
     "default expression",
   );
   return root.recording;
+}
+
+/** A plain NULL is no default, unless it overrides that of a domain. */
+export function storeColumnDefault(
+  backend: Backend,
+  column: Column,
+  given: Sourced<Expression>,
+): StoredSql | undefined {
+  const stored = storeDefault(backend, column, given);
+  const scope = definitionScope(backend).with({ stored });
+  const expr = coerceToColumn(scope, storedExpr(scope, stored), backend.catalog.field(column));
+  return expr.kind === "const" && expr.value === null ? undefined : stored;
 }
 
 function storeGeneration(
@@ -158,6 +192,7 @@ export function addOwnedSequence(
     ),
     type,
     column,
+    unlogged: table.unlogged,
   }, options);
 }
 
@@ -183,7 +218,7 @@ function valueSource(
       sourcedExpression,
     );
   }
-  return given && { default: storeDefault(backend, table.columns[index]!, given) };
+  return given && { default: storeColumnDefault(backend, table.columns[index]!, given) };
 }
 
 /** Saves a table with more columns, without their constraints. */
@@ -211,9 +246,6 @@ export function appendColumns(backend: Backend, old: Table, nodes: ColumnDefinit
 }
 
 export function createTable(backend: Backend, node: Of<Definition, "createTable">): void {
-  if (node.onCommit && !node.temporary) {
-    throw new SqlError("42P16", "ON COMMIT can only be used on temporary tables");
-  }
   const place = placeRelation(backend, node);
   if (!place) return;
   const elements = node.elements.flatMap((element) =>
@@ -221,7 +253,14 @@ export function createTable(backend: Backend, node: Of<Definition, "createTable"
   );
   appendColumns(
     backend,
-    { kind: "table", ...place, columns: [], onCommit: node.onCommit, foreign: node.foreign },
+    {
+      kind: "table",
+      ...place,
+      columns: [],
+      onCommit: node.onCommit,
+      options: changedOptions("table", node.options),
+      foreign: node.foreign,
+    },
     mergeColumns(
       backend,
       node.lineage ?? {},
@@ -232,7 +271,9 @@ export function createTable(backend: Backend, node: Of<Definition, "createTable"
   addConstraints(
     backend,
     place.oid,
-    elements.flatMap((element) => element.kind === "column" ? element.constraints : element),
+    elements.flatMap((element) =>
+      element.kind === "column" ? element.constraints : { ...element, notValid: false }
+    ),
   );
   for (const element of node.elements) {
     if (element.kind === "like") copyIndexes(backend, element, place.oid);

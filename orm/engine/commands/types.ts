@@ -1,24 +1,14 @@
-// Enums and domains.
-import { condition } from "../analyzer/coercion.ts";
-import { domainEntry, recordingScope } from "../analyzer/stored.ts";
+// Enums.
 import { storedSqlOf } from "../catalog/dependencies.ts";
-import { type Domain, type Enum, isTable, type Table } from "../catalog/objects.ts";
+import { type Enum, isTable, type Table } from "../catalog/objects.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import { truncateName } from "../syntax/lexer.ts";
-import { syntaxError } from "../syntax/parser.ts";
-import type { Alteration, Definition } from "../syntax/statement_ast.ts";
+import type { Alteration } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
-import {
-  generateName,
-  newPlace,
-  placeFor,
-  rowsOf,
-  saveObject,
-  skipping,
-} from "./catalog_changes.ts";
-import { bareColumn, replaceRows, storeDefault } from "./tables.ts";
+import { rowsOf, saveObject, skipping } from "./catalog_changes.ts";
+import { replaceRows } from "./tables.ts";
 
 export function saveEnum(backend: Backend, object: Enum): void {
   object.labels.forEach((label, i) => {
@@ -41,15 +31,15 @@ function labelIndex({ labels }: Enum, label: string): number {
   return labels.indexOf(label);
 }
 
-function holds(type: t.Type | undefined, oid: number): boolean {
+export function holdsType(type: t.Type | undefined, oid: number): boolean {
   return type !== undefined &&
-    (type.oid === oid || holds(type.base ?? type.element, oid) ||
-      (type.fields ?? []).some((field) => holds(field.type, oid)));
+    (type.oid === oid || holdsType(type.base ?? type.element, oid) ||
+      (type.fields ?? []).some((field) => holdsType(field.type, oid)));
 }
 
-function tablesHolding({ catalog }: Backend, oid: number): Table[] {
+export function tablesHolding({ catalog }: Backend, oid: number): Table[] {
   return catalog.objects.filter(isTable).filter((table) =>
-    table.kind !== "view" && holds(catalog.rowType(table), oid)
+    table.kind !== "view" && holdsType(catalog.rowType(table), oid)
   );
 }
 
@@ -108,7 +98,7 @@ export function renameLabel(backend: Backend, object: Enum, from: string, to: st
     for (const { literals } of storedSqlOf(user)) {
       for (const [key, text] of Object.entries(literals)) {
         const type = catalog.findType(parseInt(key));
-        if (type && holds(type, object.oid)) {
+        if (type && holdsType(type, object.oid)) {
           literals[key] = type.format(
             relabel(type.parse(text, backend), type, object.oid, from, to),
             backend,
@@ -119,44 +109,4 @@ export function renameLabel(backend: Backend, object: Enum, from: string, to: st
     if (JSON.stringify(user) !== JSON.stringify(catalog.find(user.oid))) saveObject(backend, user);
   }
   changeLabels(backend, object, labels, from, to);
-}
-
-export function createDomain(
-  backend: Backend,
-  { name, definition }: Of<Definition, "createDomain">,
-): void {
-  const value = bareColumn(backend, definition);
-  if ("PX".includes(backend.catalog.type(value.type).category)) {
-    throw new SqlError("42804", `"${definition.type.name}" is not a valid base type for a domain`);
-  }
-  if (definition.generated || definition.identity) {
-    throw syntaxError("GENERATED is not possible for domains");
-  }
-  value.default = definition.default && storeDefault(backend, value, definition.default);
-  const domain = saveObject<Domain>(backend, { kind: "domain", ...placeFor(backend, name), value });
-  for (const node of definition.constraints) {
-    if (node.kind !== "check") throw syntaxError("key constraints not possible for domains");
-    const root = recordingScope(backend, node.expr.sql);
-    condition(
-      root.with({ entries: [domainEntry(root, domain).entry], standalone: "check constraint" }),
-      node.expr.node,
-      "CHECK",
-    );
-    const place = newPlace(
-      backend,
-      node.name ?? generateName(backend, domain, [], "check"),
-      0,
-      domain.oid,
-    );
-    saveObject(backend, {
-      kind: "constraint",
-      ...place,
-      type: "check",
-      expr: root.recording,
-      columns: [],
-      valid: true,
-      deferrable: false,
-      deferred: false,
-    });
-  }
 }

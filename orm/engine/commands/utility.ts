@@ -5,7 +5,8 @@ import { tryCoerce } from "../analyzer/coercion.ts";
 import { analyzeExpr } from "../analyzer/expressions.ts";
 import { describeCall, resolveFunction } from "../analyzer/functions.ts";
 import { analyzePlannable } from "../analyzer/modifications.ts";
-import type { Scope } from "../analyzer/scope.ts";
+import { Analysis, Scope } from "../analyzer/scope.ts";
+import { isRoutine } from "../catalog/objects.ts";
 import { CompiledQuery, type ResultField } from "../executor/query.ts";
 import type { Row } from "../executor/runtime.ts";
 import type { Expr } from "../planner/expr.ts";
@@ -13,10 +14,10 @@ import { SINGLE_ROW } from "../planner/plan.ts";
 import { runBlock } from "../plpgsql/program.ts";
 import type { Backend } from "../session/backend.ts";
 import { findPrepared, prepare, type Result, storePrepared } from "../session/prepared.ts";
-import { displayName } from "../session/settings.ts";
+import { displayName, SETTING_NAMES } from "../session/settings.ts";
 import type { Task } from "../session/wait.ts";
 import { SqlError } from "../sql_error.ts";
-import type { Call, Of } from "../syntax/ast.ts";
+import type { Call, Of, Plannable } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
 import { copyFrom, copyTo } from "./copy.ts";
@@ -55,11 +56,11 @@ function* evaluate(scope: Scope, exprs: Expr[], params: Row): Task<Row> {
   return row!;
 }
 
-function* execute(
+function* bindArguments(
   scope: Scope,
   { name, args }: Of<Statement, "execute">,
   params: Row,
-): Task<Result> {
+): Task<Row> {
   const prepared = findPrepared(scope.backend, name);
   const types = prepared.parameterTypes;
   if (args.length !== types.length) {
@@ -79,10 +80,59 @@ function* execute(
       { position: given.pos, hint: "You will need to rewrite or cast the expression." },
     );
   });
-  return yield* prepared.execute(yield* evaluate(scope, exprs, params));
+  return yield* evaluate(scope, exprs, params);
 }
 
-function procedureCall(scope: Scope, node: Call): Expr {
+/** A prepared query, and the scope with its parameters. */
+function preparedQuery({ backend }: Scope, name: string): [Scope, Plannable] {
+  const { statement, parameterTypes: types } = findPrepared(backend, name);
+  if (statement?.kind !== "plannable") {
+    throw new SqlError("42809", "prepared statement is not a query");
+  }
+  return [new Scope(new Analysis(backend, { types })), statement.query];
+}
+
+function* execute(scope: Scope, node: Of<Statement, "execute">, params: Row): Task<Result> {
+  const args = yield* bindArguments(scope, node, params);
+  if (!node.explain) return yield* findPrepared(scope.backend, node.name).execute(args);
+  const [inner, query] = preparedQuery(scope, node.name);
+  return yield* explain(inner, { kind: "explain", options: node.explain, query }, args);
+}
+
+function* define(
+  scope: Scope,
+  statement: Of<Statement, "definition">,
+  params: Row,
+): Task<Result | undefined> {
+  const { definition } = statement;
+  if (definition.kind !== "createTableAs" || !definition.execution) {
+    return yield* runDefinition(scope, statement, params);
+  }
+  const [inner, node] = preparedQuery(scope, definition.execution.name);
+  if ("table" in node) throw new SqlError("42809", "prepared statement is not a SELECT");
+  return yield* runDefinition(inner, {
+    ...statement,
+    definition: { ...definition, query: { ...definition.query, node } },
+  }, yield* bindArguments(scope, definition.execution, params));
+}
+
+/** The arguments for OUT parameters only hold their places. */
+function withoutOutputs({ backend }: Scope, node: Call): Call {
+  const { parameters = [] } =
+    backend.names.lookUp(node.name, isRoutine).find((one) =>
+      one.kind === "procedure" && one.parameters.length === node.args.length
+    ) ?? {};
+  const isInput = (_: unknown, i: number) =>
+    (parameters.find(({ name }) => name === node.argNames?.[i]) ?? parameters[i])?.mode !== "out";
+  return {
+    ...node,
+    args: node.args.filter(isInput),
+    argNames: node.argNames && [...node.argNames].filter(isInput),
+  };
+}
+
+function procedureCall(scope: Scope, written: Call): Expr {
+  const node = withoutOutputs(scope, written);
   const resolved = resolveFunction(scope, node, node.args.map((arg) => analyzeExpr(scope, arg)));
   if (resolved.fn.routine?.kind === "procedure") return buildCall(scope, node, resolved);
   throw new SqlError("42809", `${describeCall(node, resolved.args)} is not a procedure`, {
@@ -117,15 +167,27 @@ export function describeUtility(
   if (statement.kind === "explain" || statement.kind === "declare") {
     analyzePlannable(scope, statement.query);
   }
-  if (statement.kind === "definition" && statement.definition.kind === "createTableAs") {
+  if (
+    statement.kind === "definition" && statement.definition.kind === "createTableAs" &&
+    !statement.definition.execution
+  ) {
     analyzePlannable(scope, statement.definition.query.node);
   }
   switch (statement.kind) {
     case "show":
-      return [{ name: displayName(statement.name), type: t.text, typmod: -1 }];
+      return (statement.name === "all"
+        ? ["name", "setting", "description"]
+        : [displayName(statement.name)]).map((name) => ({ name, type: t.text, typmod: -1 }));
     case "explain":
       return explainFields(statement);
     case "execute":
+      if (statement.explain) {
+        return explainFields({
+          kind: "explain",
+          options: statement.explain,
+          query: preparedQuery(scope, statement.name)[1],
+        });
+      }
       return findPrepared(backend, statement.name).describe();
     case "fetch":
       return statement.move ? undefined : backend.cursors.get(statement.name)?.fields;
@@ -139,14 +201,16 @@ function* dispatch(scope: Scope, statement: Utility, params: Row): Task<Result |
   const { backend, backend: { transaction } } = scope;
   switch (statement.kind) {
     case "definition":
-      return (yield* runDefinition(scope, statement, params)) ?? statement.tag;
+      return (yield* define(scope, statement, params)) ?? statement.tag;
     case "transaction":
       return yield* controlTransaction(backend, statement.control);
     case "show":
       return {
         command: "SHOW",
         fields: describeUtility(scope, statement),
-        rows: [[backend.setting(statement.name)]],
+        rows: statement.name === "all"
+          ? SETTING_NAMES.map((name) => [displayName(name), backend.setting(name), ""])
+          : [[backend.setting(statement.name)]],
       };
     case "execute":
       return yield* execute(scope, statement, params);

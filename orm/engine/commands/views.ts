@@ -1,9 +1,12 @@
 // Relations that a query defines.
+import { tableEntry } from "../analyzer/columns.ts";
 import { analyzeQuery } from "../analyzer/queries.ts";
 import type { Relation } from "../analyzer/relations.ts";
 import { fieldsOf } from "../analyzer/rows.ts";
 import type { Scope } from "../analyzer/scope.ts";
-import { recordingScope, rootScope, storedQuery } from "../analyzer/stored.ts";
+import { definitionScope, recordingScope, rootScope, storedQuery } from "../analyzer/stored.ts";
+import { viewTarget } from "../analyzer/view_targets.ts";
+import { targetView } from "../analyzer/write_target.ts";
 import type { Column, StoredSql, Table } from "../catalog/objects.ts";
 import { CompiledQuery } from "../executor/query.ts";
 import type { Row } from "../executor/runtime.ts";
@@ -21,6 +24,8 @@ import {
   saveObject,
   wrongKind,
 } from "./catalog_changes.ts";
+import { uniqueColumns } from "./constraints.ts";
+import { changedOptions } from "./options.ts";
 import { checkColumns, replaceRows } from "./tables.ts";
 
 function columnsOf({ columns }: Relation, names: string[] = []): Column[] {
@@ -59,6 +64,53 @@ function checkReplacement({ names, catalog }: Backend, old: Table, columns: Colu
   });
 }
 
+/** Why a view is not automatically updatable, if it is not. */
+export function updateObstacle(backend: Backend, view: Table): string | undefined {
+  const scope = definitionScope(backend);
+  try {
+    const { table, over } = viewTarget(
+      scope,
+      view,
+      "update",
+      (inner, name) => targetView(inner, name, "update"),
+    );
+    over(tableEntry(scope, table).slots);
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error;
+    return error.fields.detail ?? error.message;
+  }
+}
+
+export function checkViewOptions(backend: Backend, view: Table): void {
+  const hint = view.options?.check_option && updateObstacle(backend, view);
+  if (hint) {
+    throw new SqlError(
+      "0A000",
+      "WITH CHECK OPTION is supported only on automatically updatable views",
+      { hint },
+    );
+  }
+}
+
+function checkConcurrentRefresh({ names, catalog }: Backend, view: Table, withData: boolean): void {
+  if (view.unpopulated) {
+    throw new SqlError(
+      "0A000",
+      "CONCURRENTLY cannot be used when the materialized view is not populated",
+    );
+  }
+  if (!withData) throw syntaxError("CONCURRENTLY and WITH NO DATA options cannot be used together");
+  if (catalog.children(view.oid, "index").some((index) => uniqueColumns(index).length > 0)) return;
+  throw new SqlError(
+    "55000",
+    `cannot refresh materialized view "${names.print(view, true)}" concurrently`,
+    {
+      hint:
+        "Create a unique index with no WHERE clause on one or more columns of the materialized view.",
+    },
+  );
+}
+
 export function createView(backend: Backend, node: Of<Definition, "createView">): void {
   const scope = recordingScope(backend, node.query.sql);
   const columns = columnsOf(analyzeQuery(scope, node.query.node), node.columns);
@@ -75,9 +127,19 @@ export function createView(backend: Backend, node: Of<Definition, "createView">)
   const old = node.replace ? relationAt(backend, place) : undefined;
   if (old && old.kind !== "view") throw wrongKind(old, "view");
   if (old) checkReplacement(backend, old, columns);
-  saveObject(
+  const kept = columns.map((column, i) => ({ ...old?.columns[i], ...column }));
+  checkViewOptions(
     backend,
-    checkColumns(backend, { ...old ?? place, kind: "view", columns, query: scope.recording }),
+    saveObject(
+      backend,
+      checkColumns(backend, {
+        ...old ?? place,
+        kind: "view",
+        columns: kept,
+        query: scope.recording,
+        options: changedOptions("view", node.options),
+      }),
+    ),
   );
 }
 
@@ -106,17 +168,24 @@ export function* createTableAs(
     : { kind: "table", onCommit: node.onCommit } as const;
   saveObject(
     backend,
-    checkColumns(backend, { ...place, ...traits, columns: columnsOf(relation, node.columns) }),
+    checkColumns(backend, {
+      ...place,
+      ...traits,
+      options: changedOptions("table", node.options),
+      columns: columnsOf(relation, node.columns),
+    }),
   );
   replaceRows(backend, place.oid, rows);
   return node.withData ? { command: "SELECT", count: rows.length, rows: [] } : undefined;
 }
 
-export function* refresh(backend: Backend, { name, withData }: Of<Definition, "refresh">): Task {
-  const view = saveObject(backend, {
-    ...findOwnTable(backend, name, "materialized view"),
-    unpopulated: !withData,
-  });
+export function* refresh(
+  backend: Backend,
+  { name, withData, concurrently }: Of<Definition, "refresh">,
+): Task {
+  const view = findOwnTable(backend, name, "materialized view");
+  if (concurrently) checkConcurrentRefresh(backend, view, withData);
+  else saveObject(backend, { ...view, unpopulated: !withData });
   const leave = backend.settings.enter({ ...view, securityDefiner: true, settings: [] });
   try {
     replaceRows(backend, view.oid, withData ? yield* storedRows(backend, view.query!) : []);

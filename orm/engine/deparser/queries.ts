@@ -1,6 +1,15 @@
 // Queries in the layout of `pg_get_viewdef`.
 import { quoteIdentifier } from "../functions/mod.ts";
-import type { CommonTable, Expression, Of, Optional, Query, Target, With } from "../syntax/ast.ts";
+import {
+  type CommonTable,
+  type Expression,
+  hasClauses,
+  type Of,
+  type Optional,
+  type Query,
+  type Target,
+  type With,
+} from "../syntax/ast.ts";
 import { expression } from "../syntax/expressions.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import * as t from "../types/mod.ts";
@@ -131,8 +140,6 @@ function setOperationText(
   { left, right, operator, all }: Of<Query, "setOperation">,
   shape: Shape,
 ): string {
-  const hasClauses = (side: Query) =>
-    side.with ?? side.order ?? side.limit ?? side.offset ?? side.locking;
   const print = (side: Query) =>
     printQuery(p, side, { ...shape, anonymous: shape.anonymous || side === right });
   const plain = (side: Query) => hasClauses(side) ? `(${print(side)})` : print(side);

@@ -5,6 +5,7 @@ import type { Task } from "../session/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import { hasTuple, heapOf, type Tuple } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
+import { exclusionGuard } from "./exclusion.ts";
 import type { Execution } from "./execution.ts";
 import { type RowWriter, seenThrough } from "./hierarchy_writer.ts";
 import type { Row } from "./runtime.ts";
@@ -19,6 +20,8 @@ function* findRival(
   const { lockCount } = transaction;
   for (const index of indexes) {
     const key = (!arbiters || descendsFrom(catalog, index.id, arbiters)) && index.keyOf(row);
+    const excluded = key && index.index.exclusion && (yield* exclusionGuard(index)!.findRival(key));
+    if (excluded) return excluded.tuple;
     if (!key || !index.mustBeUnique(key)) continue;
     yield* index.lockKey(key);
     const [rival] = index.lookUp(key);

@@ -3,11 +3,13 @@ import { type Home, homeOf } from "../catalog/inherited_tuples.ts";
 import type { Table } from "../catalog/objects.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Task } from "../session/wait.ts";
+import { unsupported } from "../sql_error.ts";
 import type { Tuple } from "../storage/versions.ts";
 import type { Effects } from "./effects.ts";
 import { convertRow, partitionMap } from "./partitions.ts";
 import type { Row } from "./runtime.ts";
 import { TableWriter, tableWriter } from "./table_writer.ts";
+import { ViewWriter } from "./view_writer.ts";
 
 /** A stored tuple as it appears through a table above its own. */
 export function seenThrough(backend: Backend, table: Table, home: Home): Tuple & { home?: Home } {
@@ -28,6 +30,9 @@ class HierarchyWriter implements RowWriter {
 
   constructor(readonly backend: Backend, readonly table: Table) {
     this.triggers = tableWriter(backend, table).triggers;
+    if (this.triggers.hasTransitions) {
+      throw unsupported("a transition table of a table with children");
+    }
   }
 
   *prepareInsert(values: Row): Task<Row | undefined> {
@@ -103,6 +108,7 @@ class HierarchyWriter implements RowWriter {
 
 /** The writer for the target of a statement. */
 export function rowWriter(backend: Backend, table: Table): RowWriter {
+  if (table.kind === "view") return new ViewWriter(backend, table);
   return table.partitionKey || childrenOf(backend.catalog, table).length > 0
     ? new HierarchyWriter(backend, table)
     : tableWriter(backend, table);

@@ -1,6 +1,6 @@
 import { tableEntry } from "../analyzer/columns.ts";
 import { indexExprs, rootScope } from "../analyzer/stored.ts";
-import type { Constraint, Index, Table } from "../catalog/objects.ts";
+import { type Constraint, type Index, ownsIndex, type Table } from "../catalog/objects.ts";
 import { type Expr, isNativelyOrdered } from "../planner/expr.ts";
 import { printExpr } from "../planner/print.ts";
 import type { Backend } from "../session/backend.ts";
@@ -70,9 +70,13 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
       this.where && rowFunction(scope, slots, [this.where]),
     ];
     this.keyOf = test ? (values) => test(values)[0] ? read(values) : undefined : read;
-    const whole = ascendingOrder(this.keys);
+    // Keys without an order, which GiST can have, count as equal.
+    const keys = this.keys.map((key) =>
+      key.type.compare ? key : { ...key, type: { ...key.type, compare: () => 0 } }
+    );
+    const whole = ascendingOrder(keys);
     this.#orders = [
-      ...this.keys.map((_, length) => ascendingOrder(this.keys.slice(0, length))),
+      ...this.keys.map((_, length) => ascendingOrder(keys.slice(0, length))),
       whole,
     ];
     this.compare = (a, b) =>
@@ -80,7 +84,7 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     this.#isRanked = isNativelyOrdered(this.keys[0]!.type);
     this.#hash = rowHasher(this.keys);
     this.constraint = backend.catalog.children(index.parent, "constraint").find((one) =>
-      (one.type === "primary" || one.type === "unique") && one.index === index.oid
+      ownsIndex(one) && one.index === index.oid
     );
   }
 
@@ -127,7 +131,7 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
   build(): void {
     const { transaction } = this.backend;
     const unordered = this.keys.find(({ type }) => !type.compare);
-    if (unordered) {
+    if (unordered && !(unordered.type.category === "G" && this.index.method.endsWith("gist"))) {
       throw new SqlError(
         "42704",
         `data type ${unordered.type.sqlName} has no default operator class for access method "${this.index.method}"`,
@@ -153,11 +157,16 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
       : 0;
   }
 
+  describe(key: Row): string {
+    const { backend, keys } = this;
+    return `(${keys.map((expr) => printExpr(expr, backend, true)).join(", ")})=(${
+      describeValues(backend, keys, key).join(", ")
+    })`;
+  }
+
   #duplicate(message: string, key: Row, state: string): SqlError {
     const { backend, index: { name } } = this;
-    const detail = `Key (${this.keys.map((expr) => printExpr(expr, backend, true)).join(", ")})=(${
-      describeValues(backend, this.keys, key).join(", ")
-    }) ${state}.`;
+    const detail = `Key ${this.describe(key)} ${state}.`;
     return violation(backend, this.#table, "23505", `${message} "${name}"`, {
       detail,
       constraint: name,

@@ -13,9 +13,11 @@ import type { Expr } from "../planner/expr.ts";
 import { printExpr } from "../planner/print.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
 import { compareMembers } from "../types/array.ts";
 import type { Value } from "../types/mod.ts";
 import { rowFunction } from "./compiler.ts";
+import { partitionHash } from "./partition_hash.ts";
 import type { Row } from "./runtime.ts";
 
 /** A key or a bound. Where `side` is not 0, it lies beyond all values. */
@@ -28,6 +30,15 @@ export function convertRow({ names }: Backend, row: Row, from: Table, to: Table)
     : names.cached(`columns ${from.oid} ${to.oid}`, () => columnMap(from, to)).map((i) =>
       row[i] ?? null
     );
+}
+
+function hashesOverlap(a: Of<PartitionBound, "hash">, b: Of<PartitionBound, "hash">): boolean {
+  if (a.modulus > b.modulus) return hashesOverlap(b, a);
+  if (b.modulus % a.modulus === 0) return b.remainder % a.modulus === a.remainder;
+  throw new SqlError(
+    "42P17",
+    "every hash partition modulus must be a factor of the next larger modulus",
+  );
 }
 
 /** The partitions of one table, in the order of their bounds. */
@@ -49,6 +60,12 @@ export class PartitionMap {
   }
 
   find(row: Row): Table | undefined {
+    if (this.table.partitionKey!.strategy === "hash") {
+      const hash = partitionHash(this.backend, this.keys.map(({ type }) => type), this.#keyOf(row));
+      return this.partitions.find(({ table: { bound } }) =>
+        bound?.kind === "hash" && Number(hash % BigInt(bound.modulus)) === bound.remainder
+      )?.table;
+    }
     const key = this.#keyOf(row).map((value) => ({ side: 0, value }));
     return this.partitions.find(({ points }) => points.length === 0 || this.#holds(points, key))
       ?.table;
@@ -74,7 +91,8 @@ export class PartitionMap {
     if (bound.kind === "range" && this.#compare(own[0]!, own[1]!) >= 0) {
       throw new SqlError("42P17", `empty range bound specified for partition "${name}"`);
     }
-    const rival = this.partitions.find(({ points }) => {
+    const rival = this.partitions.find(({ points, table: { bound: other } }) => {
+      if (bound.kind === "hash" && other?.kind === "hash") return hashesOverlap(bound, other);
       if (own.length === 0 || points.length === 0) return own.length === points.length;
       return bound.kind === "list"
         ? own.some((point) => this.#holds(points, point))
@@ -98,6 +116,8 @@ export class PartitionMap {
           }
           : { side: value ?? 0, value: null }
       );
+    // Hash bounds are ordered by modulus and remainder.
+    if (bound.kind === "hash") return [point([bound.modulus + bound.remainder / bound.modulus])];
     if (bound.kind === "range") return [point(bound.from), point(bound.to)];
     return bound.kind === "list"
       ? bound.values.map((value) => point([value])).sort((a, b) => this.#compare(a, b))

@@ -27,6 +27,7 @@ export class RowLocker {
    */
   *lock(seen: Tuple, mode: RowLockMode, wait?: Locking["wait"]): Task<Tuple | null | undefined> {
     const { backend, backend: { transaction }, snapshot } = this.execution;
+    if (this.table.kind === "view") return seen;
     const { table, tuple } = homeOf(this.table, seen);
     const isLatest = yield* transaction.lockRow(table, tuple, mode, wait);
     if (isLatest !== false) return isLatest && seen;

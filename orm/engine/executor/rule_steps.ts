@@ -2,6 +2,7 @@ import type { Relation } from "../analyzer/relations.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { lazy } from "../catalog/lazy.ts";
 import type { Implementation } from "../functions/mod.ts";
+import { pausing } from "../session/wait.ts";
 import * as t from "../types/mod.ts";
 import { CompiledQuery } from "./query.ts";
 
@@ -12,9 +13,12 @@ export function runInTurn(
   primary: Relation | undefined,
 ): Implementation<Iterable<t.Value>> {
   const compiled = lazy(() => steps.map((step) => new CompiledQuery(scope, step)));
-  return (...params) =>
-    compiled().flatMap((query, i) => {
-      const rows = query.run(params);
-      return steps[i] === primary ? rows.map((row) => new t.SqlRow(query.fields, row)) : [];
-    });
+  return pausing(scope.backend, function* (...params) {
+    let result: t.Value[] = [];
+    for (const [i, query] of compiled().entries()) {
+      const rows = yield* query.execute(params);
+      if (steps[i] === primary) result = rows.map((row) => new t.SqlRow(query.fields, row));
+    }
+    return result;
+  });
 }

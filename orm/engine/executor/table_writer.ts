@@ -9,6 +9,7 @@ import { SqlError, type SqlErrorFields } from "../sql_error.ts";
 import { heapOf, type TreeHandle, type Tuple } from "../storage/versions.ts";
 import { rowFunction } from "./compiler.ts";
 import type { Effects } from "./effects.ts";
+import { exclusionGuard } from "./exclusion.ts";
 import { ForeignKeyGuard } from "./foreign_keys.ts";
 import { describeValues, type IndexAccess, indexAccess, violation } from "./indexes.ts";
 import { convertRow, isWithinBounds } from "./partitions.ts";
@@ -205,7 +206,8 @@ export class TableWriter {
     old: Tuple | undefined,
     values: Row | undefined,
   ): Task<Tuple | undefined> {
-    const { transaction, isReplica } = this.backend;
+    const { transaction } = this.backend;
+    const checksKeys = !this.backend.isReplica && !this.table.skipsForeignKeys;
     if (old && !this.triggers.isEmpty && !transaction.isLatest(this.table, old)) {
       throw new SqlError(
         "27000",
@@ -217,10 +219,10 @@ export class TableWriter {
     if (old) transaction.writes.remove(this.#heap, old);
     const tuple = values && transaction.addTuple(this.#heap, values, old?.rowId);
     for (const index of this.indexes) yield* this.#reindex(effects, index, old, tuple);
-    if (old && !isReplica) {
+    if (old && checksKeys) {
       for (const guard of this.#incoming) guard.parentChanged(effects, old.values, values);
     }
-    if (tuple && !isReplica) {
+    if (tuple && checksKeys) {
       for (const guard of this.#outgoing) guard.childChanged(effects, old, tuple);
     }
     return tuple;
@@ -235,6 +237,13 @@ export class TableWriter {
     const { writes } = this.backend.transaction;
     const oldKey = old && index.keyOf(old.values);
     const key = tuple && index.keyOf(tuple.values);
+    const guard = exclusionGuard(index);
+    guard?.announce();
+    if (guard && key) {
+      if (index.constraint?.deferrable) {
+        effects.after(() => guard.check(key, tuple), index.constraint);
+      } else yield* guard.check(key, tuple);
+    }
     if (oldKey) writes.remove(index, index.entry(oldKey, old));
     if (key) writes.put(index, index.entry(key, tuple));
     if (index.sameKey(oldKey, key)) return;

@@ -3,6 +3,7 @@ import { tableEntry } from "../analyzer/columns.ts";
 import { rootScope, rowEntry, storedExpr } from "../analyzer/stored.ts";
 import { byName } from "../catalog/catalog.ts";
 import {
+  fires,
   liveColumns,
   type Routine,
   type StoredSql,
@@ -15,7 +16,7 @@ import type { TriggerEvent } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
 import { rowFunction } from "./compiler.ts";
 import type { Effects } from "./effects.ts";
-import { compileRoutine } from "./routines.ts";
+import { compileRoutine, type RoutineBody } from "./routines.ts";
 import type { Row } from "./runtime.ts";
 
 /** The variables of a trigger function after NEW and OLD. */
@@ -43,13 +44,23 @@ function compileWhen(backend: Backend, table: Table, when: StoredSql): (row: Row
   return rowFunction(scope, rows.flat(), [coerce(scope, expr, t.bool)]);
 }
 
+/** The rows that one statement has changed. */
+type Transition = Record<"old" | "new", Row[]>;
+
 /** The enabled triggers of a table. `columns` are those that an UPDATE assigns. */
 export class TableTriggers {
+  readonly hasTransitions: boolean;
   readonly #all: Trigger[];
+  readonly #collected = new WeakMap<Effects, Map<TriggerEvent, Transition>>();
+  /** Those of the triggers that are running, innermost last. */
+  readonly #active: (Transition | undefined)[] = [];
+  readonly #bodies = new Map<Trigger, RoutineBody>();
 
   constructor(readonly backend: Backend, readonly table: Table) {
-    this.#all = backend.catalog.children(table.oid, "trigger").filter(({ enabled }) => enabled)
-      .sort(byName);
+    this.#all = backend.catalog.children(table.oid, "trigger").filter((one) =>
+      fires(one, backend.isReplica)
+    ).sort(byName);
+    this.hasTransitions = this.#all.some(({ transitions }) => transitions);
   }
 
   get isEmpty(): boolean {
@@ -64,6 +75,7 @@ export class TableTriggers {
 
   afterStatement(effects: Effects, event: TriggerEvent, columns?: readonly number[]): void {
     this.afterRow(effects, event, undefined, undefined, columns);
+    this.#collected.get(effects)?.delete(event);
   }
 
   /** The row to go on with, unless a trigger skips it. */
@@ -73,7 +85,14 @@ export class TableTriggers {
     row: Row | undefined,
     columns?: readonly number[],
   ): Task<Row | undefined> {
-    for (const trigger of this.#select("before", true, event, columns)) {
+    for (
+      const trigger of this.#select(
+        this.table.kind === "view" ? "instead of" : "before",
+        true,
+        event,
+        columns,
+      )
+    ) {
       if (!this.#applies(trigger, old, row)) continue;
       const result = yield* this.#fire(trigger, event, old, row);
       if (!result) return undefined;
@@ -89,9 +108,10 @@ export class TableTriggers {
     row: Row | undefined,
     columns?: readonly number[],
   ): void {
+    const transition = this.hasTransitions ? this.#collect(effects, event, old, row) : undefined;
     for (const trigger of this.#select("after", (old ?? row) !== undefined, event, columns)) {
       if (this.#applies(trigger, old, row)) {
-        effects.after(() => this.#fire(trigger, event, old, row), trigger);
+        effects.after(() => this.#fire(trigger, event, old, row, transition), trigger);
       }
     }
   }
@@ -102,7 +122,7 @@ export class TableTriggers {
     event: TriggerEvent,
     columns: readonly number[] = [],
   ): Trigger[] {
-    if (this.isEmpty || this.backend.isReplica) return [];
+    if (this.isEmpty) return [];
     return this.#all.filter((one) =>
       one.timing === timing && one.forEachRow === forEachRow && one.events.includes(event) &&
       (event !== "update" || one.columns.length === 0 ||
@@ -124,21 +144,66 @@ export class TableTriggers {
         ])[0] === true;
   }
 
-  *#fire(trigger: Trigger, event: TriggerEvent, old?: Row, row?: Row): Task<Row | undefined> {
+  #collect(effects: Effects, event: TriggerEvent, old?: Row, row?: Row): Transition {
+    const byEvent = this.#collected.get(effects) ?? new Map<TriggerEvent, Transition>();
+    const transition = byEvent.get(event) ?? { old: [], new: [] };
+    this.#collected.set(effects, byEvent.set(event, transition));
+    if (old) transition.old.push(old);
+    if (row) transition.new.push(row);
+    return transition;
+  }
+
+  #record(values: Row): t.SqlRow {
+    return new t.SqlRow(
+      this.backend.catalog.rowType(this.table).fields!,
+      liveColumns(this.table).map((i) => values[i]!),
+    );
+  }
+
+  #compile(trigger: Trigger): RoutineBody {
     const { backend, backend: { catalog }, table } = this;
     const type = catalog.rowType(table);
-    const run = backend.names.cached(trigger, () => {
-      const inputs = [["new", type] as const, ["old", type] as const, ...VARIABLES].map((
-        [name, type],
-      ) => ({ name, type, typmod: -1 }));
-      return compileRoutine(backend, catalog.get<Routine>(trigger.routine), inputs, type);
-    });
-    const live = liveColumns(table);
-    const records = [row, old].map((values) =>
-      values ? new t.SqlRow(type.fields!, live.map((i) => values[i]!)) : null
+    const inputs = [["new", type] as const, ["old", type] as const, ...VARIABLES].map((
+      [name, type],
+    ) => ({ name, type, typmod: -1 }));
+    const transitions = new Map(
+      Object.entries(trigger.transitions ?? {}).map(([side, name]) => [name, {
+        table,
+        rows: () => this.#active.at(-1)![side as keyof Transition].map((row) => this.#record(row)),
+      }]),
     );
+    return compileRoutine(
+      backend,
+      { ...catalog.get<Routine>(trigger.routine), transitions },
+      inputs,
+      type,
+    );
+  }
+
+  *#call(trigger: Trigger, transition: Transition | undefined, args: Row): Task<t.Value[]> {
+    if (!this.#bodies.has(trigger)) this.#bodies.set(trigger, this.#compile(trigger));
+    this.#active.push(transition);
+    this.backend.triggerDepth++;
+    try {
+      return yield* this.#bodies.get(trigger)!(args);
+    } finally {
+      this.#active.pop();
+      this.backend.triggerDepth--;
+    }
+  }
+
+  *#fire(
+    trigger: Trigger,
+    event: TriggerEvent,
+    old?: Row,
+    row?: Row,
+    transition?: Transition,
+  ): Task<Row | undefined> {
+    const { backend: { catalog }, table } = this;
+    const live = liveColumns(table);
+    const records = [row, old].map((values) => values ? this.#record(values) : null);
     const { name, timing, forEachRow, args } = trigger;
-    const [result] = yield* run([
+    const [result] = yield* this.#call(trigger, transition, [
       ...records,
       event.toUpperCase(),
       name,

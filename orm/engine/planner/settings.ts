@@ -34,7 +34,7 @@ export const sizeInBytes: (text: string) => number = memoize((text: string) => {
 });
 
 /** The form that SHOW prints, unless the size is invalid. */
-function normalSize(text: string, minBytes: number): string | undefined {
+export function normalSize(text: string, minBytes: number): string | undefined {
   const bytes = sizeInBytes(text);
   if (!(bytes >= minBytes && bytes < 2 ** 41)) return undefined;
   const power = UNITS.findLastIndex((_, i) => bytes % 1024 ** i === 0);

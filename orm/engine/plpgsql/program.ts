@@ -24,7 +24,7 @@ export function compileProgram(
       output.mode === "inout" ? inputsOf(routine).indexOf(output) : env.declare({
         name: output.name,
         label,
-        type: all.length > 1 ? result.fields![i]!.type : result,
+        type: all.length > 1 || routine.kind === "procedure" ? result.fields![i]!.type : result,
         typmod: -1,
       })
     );

@@ -97,6 +97,7 @@ export class Backend implements CallContext {
   query = "";
   isActive = false;
   hasTemporarySchema = false;
+  triggerDepth = 0;
   /** The innermost routine that is running. */
   routine: Routine | undefined;
   #transaction: Transaction | undefined;
@@ -165,7 +166,7 @@ export class Backend implements CallContext {
   /** Resolves when the commits that results may reflect are durable. Nothing is reported before. */
   get durability(): Promise<unknown> | undefined {
     const { disk } = this.database;
-    return disk && this.setting("synchronous_commit") === "on" ? disk.flushed : undefined;
+    return disk && this.setting("synchronous_commit") !== "off" ? disk.flushed : undefined;
   }
 
   get stages(): Stages {

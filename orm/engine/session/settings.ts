@@ -1,7 +1,8 @@
 import { BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
+import { isMissing } from "../catalog/missing.ts";
 import type { CatalogObject, Routine } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
-import { MEMORY_SETTINGS, PLANNER_SWITCHES } from "../planner/settings.ts";
+import { MEMORY_SETTINGS, normalSize, PLANNER_SWITCHES } from "../planner/settings.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { SettingClause } from "../syntax/access_ast.ts";
 import { encodingName } from "../types/encodings.ts";
@@ -66,6 +67,21 @@ const fixed: Normalize = (value, name, current) => {
   return current;
 };
 
+const number = (min: number, max: number): Normalize => (value) =>
+  Number(value) >= min && Number(value) <= max && value ? String(Number(value)) : undefined;
+/** A size, in pages of 8 kB without a unit. */
+const pages: Normalize = (value) =>
+  normalSize(/^\d+$/.test(value) ? String(8 * Number(value)) : value, 0);
+
+function hints(
+  normalize: Normalize,
+  initial: Record<string, string>,
+): Record<string, [string, Normalize]> {
+  return Object.fromEntries(
+    Object.entries(initial).map(([name, value]) => [name, [value, normalize]]),
+  );
+}
+
 /** Initial values. A setting without a function cannot be changed. */
 const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   application_name: ["", anything],
@@ -101,10 +117,7 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   max_prepared_transactions: ["100"],
   max_index_keys: ["32"],
   password_encryption: ["scram-sha-256", oneOf("scram-sha-256", "md5")],
-  "pg_trgm.similarity_threshold": [
-    "0.3",
-    (value) => +value >= 0 && +value <= 1 ? value : undefined,
-  ],
+
   port: ["5432"],
   row_security: ["on", flag],
   search_path: ['"$user", public', anything],
@@ -116,22 +129,71 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   standard_conforming_strings: ["on", fixed],
   statement_timeout: ["0", duration],
   synchronize_seqscans: ["off", fixed],
-  synchronous_commit: ["on", flag],
+  synchronous_commit: [
+    "on",
+    (...args) => oneOf("local", "remote_write", "remote_apply")(...args) ?? flag(...args),
+  ],
   timezone: ["UTC", calendar],
   transaction_deferrable: ["off", fixed],
   transaction_isolation: ["read committed", isolation],
   transaction_read_only: ["off", flag],
   xmloption: ["content", fixed],
-  // Plans and machinery that the engine lacks, and that can therefore only be off.
-  enable_bitmapscan: ["off", fixed],
-  enable_indexonlyscan: ["off", fixed],
-  jit: ["off", fixed],
-  max_parallel_workers_per_gather: ["0", fixed],
+  "pg_trgm.similarity_threshold": ["0.3", number(0, 1)],
+  // Hints about plans and machinery that the engine does not have. No result depends on them.
+  ...hints(
+    flag,
+    Object.fromEntries(
+      "async_append bitmapscan gathermerge incremental_sort indexonlyscan memoize parallel_append parallel_hash partition_pruning tidscan"
+        .split(" ").map((name) => [`enable_${name}`, "on"]),
+    ),
+  ),
+  ...hints(flag, {
+    enable_partitionwise_aggregate: "off",
+    enable_partitionwise_join: "off",
+    force_parallel_mode: "off",
+    geqo: "on",
+    jit: "off",
+    parallel_leader_participation: "on",
+  }),
+  ...hints(number(0, Infinity), {
+    seq_page_cost: "1",
+    random_page_cost: "4",
+    cpu_tuple_cost: "0.01",
+    cpu_index_tuple_cost: "0.005",
+    cpu_operator_cost: "0.0025",
+    parallel_setup_cost: "1000",
+    parallel_tuple_cost: "0.1",
+  }),
+  ...hints(number(-1, Infinity), {
+    jit_above_cost: "100000",
+    jit_inline_above_cost: "500000",
+    jit_optimize_above_cost: "500000",
+  }),
+  ...hints(number(0, 1024), {
+    max_parallel_workers: "0",
+    max_parallel_workers_per_gather: "0",
+    max_parallel_maintenance_workers: "0",
+    effective_io_concurrency: "1",
+  }),
+  ...hints(number(1, 2 ** 31 - 1), {
+    from_collapse_limit: "8",
+    join_collapse_limit: "8",
+    geqo_threshold: "12",
+    default_statistics_target: "100",
+    hash_mem_multiplier: "2",
+  }),
+  ...hints(pages, {
+    effective_cache_size: "4GB",
+    temp_buffers: "8MB",
+    min_parallel_table_scan_size: "8MB",
+    min_parallel_index_scan_size: "512kB",
+  }),
+  maintenance_work_mem: ["64MB", (value) => normalSize(value, 2 ** 20)],
+  plan_cache_mode: ["auto", oneOf("auto", "force_generic_plan", "force_custom_plan")],
+  constraint_exclusion: ["partition", oneOf("partition", "on", "off")],
 }));
-const UNSUPPORTED =
-  /^(?:enable_\w+|\w+_(?:cost|mem|limit|timeout|buffers)|\w*parallel\w*|geqo\w*|log_\w+|plan_cache_mode)$/;
 
-export const SETTING_NAMES = [...DEFINITIONS.keys()];
+export const SETTING_NAMES = [...DEFINITIONS.keys()].sort();
 
 /** The name as PostgreSQL spells it. */
 export function displayName(name: string): string {
@@ -143,7 +205,7 @@ const SUPERUSER_SETTINGS =
   /^(?:session_replication_role|deadlock_timeout|lc_messages|temp_file_limit|log_\w+)$/;
 
 function unknownSetting(name: string): SqlError {
-  return UNSUPPORTED.test(name)
+  return isMissing("setting", name)
     ? unsupported(`configuration parameter "${name}"`)
     : new SqlError("42704", `unrecognized configuration parameter "${name}"`);
 }

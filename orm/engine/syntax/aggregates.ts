@@ -1,4 +1,5 @@
 // CREATE AGGREGATE.
+import type { Address } from "../catalog/objects.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Name, TypeName } from "./ast.ts";
 import { label, optionValue, type Parser, qualifiedName } from "./parser.ts";
@@ -12,11 +13,15 @@ export interface AggregateParts {
   transition: Name;
   final: Name | undefined;
   initial: string | undefined;
+  /** The options that only offer a faster way to the same result, which are kept but not used. */
+  functions?: Record<string, Name>;
+  hints?: Record<string, string>;
+  movingState?: TypeName | undefined;
+  /** The user-defined functions and types among the parts. */
+  uses?: Address[];
 }
 
-/** Options that only offer a faster way to the same result. */
-const OPTIMIZATIONS =
-  /^(?:parallel|m?sspace|m?finalfunc_modify|(?:combine|(?:de)?serial|ms|minv|mfinal)func|mstype|minitcond)$/;
+const HINTS = /^(?:parallel|m?sspace|m?finalfunc_modify|minitcond)$/;
 
 function missing(option: string): never {
   throw new SqlError("42P13", `aggregate ${option} must be specified`);
@@ -26,6 +31,8 @@ export function createAggregate(p: Parser, replace: boolean): Definition {
   const name = qualifiedName(p);
   const parameters = p.at("=", 2) || p.accept("( * )") ? [] : p.tuple(parameter);
   const parts: Partial<AggregateParts> = {};
+  const functions: Record<string, Name> = {};
+  const hints: Record<string, string> = {};
   const functionName = () =>
     p.peek().kind === "string" ? { name: optionValue(p) } : { ...qualifiedName(p), pos: undefined };
   p.tuple(() => {
@@ -36,7 +43,9 @@ export function createAggregate(p: Parser, replace: boolean): Definition {
     else if (option === "sfunc") parts.transition = functionName();
     else if (option === "finalfunc") parts.final = functionName();
     else if (option === "initcond") parts.initial = optionValue(p);
-    else if (OPTIMIZATIONS.test(option)) (option === "mstype" ? typeName : optionValue)(p);
+    else if (option === "mstype") parts.movingState = typeName(p);
+    else if (/^(?:combine|ms|minv|mfinal)func$/.test(option)) functions[option] = functionName();
+    else if (HINTS.test(option)) hints[option] = optionValue(p);
     else throw unsupported(`aggregate attribute "${option}"`);
     if (p.at("(")) p.tuple(typeName);
   });
@@ -56,7 +65,8 @@ export function createAggregate(p: Parser, replace: boolean): Definition {
       volatility: "immutable",
       securityDefiner: false,
       settings: [],
-      aggregate: { state, transition, final, initial },
+      parallel: (["safe", "restricted"] as const).find((one) => one === hints.parallel),
+      aggregate: { ...parts, functions, hints, state, transition, final, initial },
     },
   };
 }

@@ -1,5 +1,6 @@
 // Statements about existing objects: ALTER, DROP and COMMENT.
-import { unsupported } from "../sql_error.ts";
+import type { Column, Firing, Table } from "../catalog/objects.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import { objectKind } from "./create.ts";
 import { expression } from "./expressions.ts";
 import { defaultPrivileges, dropOwned, policyClauses } from "./grants.ts";
@@ -9,12 +10,14 @@ import {
   identifier,
   type Parser,
   qualifiedName,
+  signedNumber,
   stringLiteral,
   syntaxError,
   toName,
 } from "./parser.ts";
 import { partitionBound } from "./partitions.ts";
 import { roleSpec } from "./roles.ts";
+import { routineClauses } from "./routines.ts";
 import { settingClause } from "./setting_clauses.ts";
 import { objectReference } from "./signatures.ts";
 import type {
@@ -25,7 +28,9 @@ import type {
   ObjectReference,
   Tagged,
 } from "./statement_ast.ts";
+import { compression, optionChanges, tableMethod, tablespace } from "./storage_clauses.ts";
 import {
+  attributeDefinition,
   columnDefinition,
   deferral,
   identityKind,
@@ -36,6 +41,73 @@ import {
   tableConstraint,
 } from "./table_elements.ts";
 import { typeName } from "./type_names.ts";
+
+const MAX_STATISTICS_TARGET = 10_000;
+const FIRINGS: [string, Firing][] = [["enable always", "always"], ["enable replica", "replica"], [
+  "enable",
+  true,
+], ["disable", false]];
+const TABLE_TRAITS: Record<string, Partial<Table>> = {
+  "enable row level security": { rowSecurity: true },
+  "disable row level security": { rowSecurity: false },
+  "force row level security": { forceRowSecurity: true },
+  "no force row level security": { forceRowSecurity: false },
+  "replica identity default": { replicaIdentity: undefined },
+  "replica identity full": { replicaIdentity: "full" },
+  "replica identity nothing": { replicaIdentity: "nothing" },
+  "set without cluster": { clusteredOn: undefined },
+  "set without oids": {},
+};
+
+function columnHints(p: Parser): Partial<Column> | undefined {
+  if (p.accept("set storage")) {
+    return { storage: p.choose("plain", "external", "extended", "main") ?? p.fail() };
+  }
+  if (p.accept("set compression")) return { compression: compression(p) };
+  if (!p.accept("set statistics")) return undefined;
+  const target = Math.trunc(Number(signedNumber(p)));
+  if (target < -1) throw new SqlError("22023", `statistics target ${target} is too low`);
+  return { statistics: Math.min(target, MAX_STATISTICS_TARGET) };
+}
+
+function renaming(p: Parser) {
+  return { name: identifier(p), to: p.required("to", identifier) };
+}
+
+function dropping(p: Parser) {
+  return { ifExists: p.accept("if exists"), name: identifier(p), cascade: cascade(p) };
+}
+
+/** The changes that tables, indexes and sequences share. */
+function storageAlteration(p: Parser): Alteration | undefined {
+  const logging = p.choose("set logged", "set unlogged");
+  if (logging) return { kind: "logging", unlogged: logging === "set unlogged" };
+  const options =
+    p.optional("set tablespace", tablespace) ?? p.optional("set access method", tableMethod)
+      ? {}
+      : optionChanges(p);
+  return options && { kind: "options", options };
+}
+
+function switchAlteration(p: Parser): Alteration | undefined {
+  const traits = TABLE_TRAITS[p.choose(...Object.keys(TABLE_TRAITS)) ?? ""];
+  if (traits) return { kind: "tableTraits", traits };
+  if (p.accept("cluster on")) return { kind: "clusterOn", name: identifier(p) };
+  if (p.accept("replica identity using index")) {
+    return { kind: "replicaIndex", name: identifier(p) };
+  }
+  const firing = FIRINGS.find(([phrase]) => p.accept(phrase));
+  if (!firing) return undefined;
+  const what = p.choose("trigger", "rule") ?? p.fail();
+  const group = what === "trigger" && typeof firing[1] === "boolean" && p.choose("user", "all");
+  return {
+    kind: "enable",
+    what,
+    enabled: firing[1],
+    all: group === "all",
+    name: group ? undefined : identifier(p),
+  };
+}
 
 function columnChange(p: Parser): ColumnChange {
   if (p.accept("set default")) return { kind: "default", expr: sourcedExpression(p) };
@@ -57,7 +129,10 @@ function columnChange(p: Parser): ColumnChange {
   if (p.accept("drop expression")) {
     return { kind: "dropExpression", ifExists: p.accept("if exists") };
   }
-  p.refuse("set statistics", "set storage", "set compression", "set (", "reset");
+  const hints = columnHints(p);
+  if (hints) return { kind: "hints", hints };
+  const options = optionChanges(p);
+  if (options) return { kind: "options", options };
   const change: ColumnChange = { kind: "setIdentity", identity: undefined, options: {} };
   do {
     if (!p.at("restart")) p.expect("set");
@@ -68,6 +143,18 @@ function columnChange(p: Parser): ColumnChange {
 }
 
 function typeAlteration(p: Parser): Alteration {
+  if (p.accept("add attribute")) {
+    return { kind: "addColumn", ifNotExists: false, column: attributeDefinition(p) };
+  }
+  if (p.accept("drop attribute")) return { kind: "dropColumn", ...dropping(p) };
+  if (p.accept("rename attribute")) return { kind: "renameColumn", ...renaming(p) };
+  if (p.accept("alter attribute")) {
+    return {
+      kind: "alterColumn",
+      name: identifier(p),
+      change: p.at("type") || p.at("set data") ? columnChange(p) : p.fail(),
+    };
+  }
   if (p.accept("rename value")) {
     return { kind: "renameValue", name: stringLiteral(p), to: p.required("to", stringLiteral) };
   }
@@ -83,16 +170,10 @@ function typeAlteration(p: Parser): Alteration {
 }
 
 function tableAlteration(p: Parser): Alteration {
-  const renaming = () => ({ name: identifier(p), to: p.required("to", identifier) });
-  const dropping = () => ({
-    ifExists: p.accept("if exists"),
-    name: identifier(p),
-    cascade: cascade(p),
-  });
-  if (p.accept("rename constraint")) return { kind: "renameConstraint", ...renaming() };
-  if (p.choose("rename column", "rename")) return { kind: "renameColumn", ...renaming() };
-  if (p.accept("drop constraint")) return { kind: "dropConstraint", ...dropping() };
-  if (p.choose("drop column", "drop")) return { kind: "dropColumn", ...dropping() };
+  if (p.accept("rename constraint")) return { kind: "renameConstraint", ...renaming(p) };
+  if (p.choose("rename column", "rename")) return { kind: "renameColumn", ...renaming(p) };
+  if (p.accept("drop constraint")) return { kind: "dropConstraint", ...dropping(p) };
+  if (p.choose("drop column", "drop")) return { kind: "dropColumn", ...dropping(p) };
   if (p.accept("validate constraint")) return { kind: "validate", name: identifier(p) };
   if (p.accept("alter constraint")) {
     return { kind: "alterConstraint", name: identifier(p), deferral: deferral(p) };
@@ -106,44 +187,45 @@ function tableAlteration(p: Parser): Alteration {
       ? { kind: "addConstraint", constraint }
       : { kind: "addColumn", ifNotExists: p.accept("if not exists"), column: columnDefinition(p) };
   }
-  p.refuse(
-    "disable trigger all",
-  );
-  for (const verb of ["enable", "disable", "force", "no force"]) {
-    if (!p.accept(`${verb} row level security`)) continue;
-    return {
-      kind: "tableTraits",
-      traits: verb.endsWith("force")
-        ? { forceRowSecurity: verb === "force" }
-        : { rowSecurity: verb === "enable" },
-    };
-  }
   if (p.accept("attach partition")) {
     return { kind: "attach", other: qualifiedName(p), bound: partitionBound(p) };
   }
-  if (p.accept("detach partition")) return { kind: "detach", other: qualifiedName(p) };
+  if (p.accept("detach partition")) {
+    const other = qualifiedName(p);
+    p.refuse("concurrently", "finalize");
+    return { kind: "detach", other };
+  }
   if (p.accept("inherit")) return { kind: "inherit", other: qualifiedName(p) };
   if (p.accept("no inherit")) return { kind: "disinherit", other: qualifiedName(p) };
-  const toggle = p.choose("enable trigger", "disable trigger");
-  if (toggle) {
-    return {
-      kind: "enableTrigger",
-      enabled: toggle === "enable trigger",
-      name: p.choose("user", "all") ? undefined : identifier(p),
-    };
-  }
   if (p.peek().kind !== "word") p.fail();
   throw unsupported(`ALTER TABLE ... ${p.keyword().toUpperCase()}`, p.pos);
 }
 
 function alteration(p: Parser, kind: ObjectKind): Alteration {
+  if (
+    p.atStatementEnd() || kind === "cast" || kind === "constraint" ||
+    (p.at("rename") && (kind === "operator" || kind === "extension"))
+  ) p.fail();
   if (p.accept("rename to")) return { kind: "rename", name: identifier(p) };
   if (p.accept("set schema")) return { kind: "setSchema", name: identifier(p) };
   if (p.accept("owner to")) return { kind: "owner", role: roleSpec(p) };
   if (kind === "policy") return { kind, ...policyClauses(p) };
+  if (["function", "procedure", "routine"].includes(kind)) {
+    return { kind: "routine", ...routineClauses(p) };
+  }
+  if (kind === "domain") {
+    return p.at("add") || p.at("constraint", 1)
+      ? tableAlteration(p)
+      : { kind: "alterColumn", name: "value", change: columnChange(p) };
+  }
+  if (kind === "index" && p.accept("attach partition")) {
+    return { kind: "attachIndex", other: qualifiedName(p) };
+  }
+  const storage = storageAlteration(p);
+  if (storage) return storage;
   if (kind === "sequence" && !p.at("set")) return { kind, options: sequenceOptions(p) };
   if (kind === "type") return typeAlteration(p);
-  if (kind === "table" || kind.endsWith("view")) return tableAlteration(p);
+  if (kind === "table" || kind.endsWith("view")) return switchAlteration(p) ?? tableAlteration(p);
   throw unsupported(`this form of ALTER ${kind.toUpperCase()}`, p.pos);
 }
 
@@ -155,9 +237,10 @@ export function alter(p: Parser): Tagged {
       definition: { kind: "alterSystem", clause: settingClause(p) ?? p.fail() },
     };
   }
+  const isAggregate = p.at("aggregate");
   const kind = objectKind(p, "ALTER");
   return {
-    tag: `ALTER ${kind.toUpperCase()}`,
+    tag: `ALTER ${isAggregate ? "AGGREGATE" : kind.toUpperCase()}`,
     definition: {
       kind: "alter",
       ifExists: p.accept("if exists"),
@@ -169,12 +252,14 @@ export function alter(p: Parser): Tagged {
 
 export function drop(p: Parser): Tagged {
   if (p.accept("owned by")) return dropOwned(p);
+  const isAggregate = p.at("aggregate");
   const kind = objectKind(p, "DROP");
-  if (kind === "index") p.accept("concurrently");
+
   return {
-    tag: `DROP ${kind.toUpperCase()}`,
+    tag: `DROP ${isAggregate ? "AGGREGATE" : kind.toUpperCase()}`,
     definition: {
       kind: "drop",
+      concurrently: kind === "index" && p.accept("concurrently"),
       ifExists: p.accept("if exists"),
       objects: p.list(() => objectReference(p, kind)),
       cascade: cascade(p),

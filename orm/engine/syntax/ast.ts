@@ -137,6 +137,8 @@ export interface Locking {
   mode: RowLockMode;
   tables: Name[] | undefined;
   wait: "nowait" | "skip locked" | undefined;
+  /** Whether it is the clause of the query above, which locks only the rows that it keeps. */
+  inherited?: boolean;
 }
 
 export type Query =
@@ -224,8 +226,13 @@ export function nameText({ schema, name }: Name): string {
   return schema === undefined ? name : `${schema}.${name}`;
 }
 
-/** The position of an expression's first token; `pos` is that of its operator. */
-export function startOf(expr: Expression): number {
+/** The position of an expression's first token, within `depth` levels; `pos` is that of its operator. */
+export function startOf(expr: Expression, depth = 32): number {
   const first = "arg" in expr ? expr.arg : "args" in expr ? expr.args[0] : undefined;
-  return first ? Math.min(expr.pos, startOf(first)) : expr.pos;
+  return first && first.pos <= expr.pos && depth > 0 ? startOf(first, depth - 1) : expr.pos;
+}
+
+/** Whether a query needs parentheses as an operand of a set operation. */
+export function hasClauses(query: Query): boolean {
+  return (query.with ?? query.order ?? query.limit ?? query.offset ?? query.locking) !== undefined;
 }

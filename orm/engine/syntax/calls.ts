@@ -90,6 +90,7 @@ export function specialFunction(p: Parser): Expression | undefined {
     text: p.textFrom(pos).toUpperCase(),
     value,
   });
+  p.refuse("collation for");
   const clock = CLOCK_TYPES.get(name);
   if (clock && p.accept(name)) {
     return keyword({
@@ -103,6 +104,16 @@ export function specialFunction(p: Parser): Expression | undefined {
     const target = SESSION_FUNCTIONS.get(name);
     return target && p.accept(name) ? keyword(builtinCall(target, [], pos)) : undefined;
   }
+  p.refuse(
+    "xmlelement",
+    "xmlexists",
+    "xmlforest",
+    "xmlparse",
+    "xmlpi",
+    "xmlroot",
+    "xmlserialize",
+    "xmltable",
+  );
   if (p.accept("trim")) return p.parenthesized(() => trim(p, pos));
   const args = SPECIAL_ARGUMENTS.get(name);
   return args && p.accept(name) ? builtinCall(name, p.parenthesized(args), pos) : undefined;

@@ -1,40 +1,43 @@
 import { quoteIdentifier } from "../functions/mod.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
-import { raise } from "../types/errors.ts";
+import { unsupported } from "../sql_error.ts";
 import { createAggregate } from "./aggregates.ts";
-import { direction } from "./calls.ts";
+import type { Of } from "./ast.ts";
 import { expression } from "./expressions.ts";
 import { foreignTable } from "./foreign_tables.ts";
 import { parseWhole } from "./grammar.ts";
 import { policy } from "./grants.ts";
-import { plannable } from "./modifications.ts";
+import { createCast, createOperator } from "./operators.ts";
 import {
+  distinctOptions,
   identifier,
-  label,
   optionalColumns,
   optionValue,
   type Parser,
   qualifiedName,
-  signedNumber,
   stringLiteral,
+  syntaxError,
+  words,
 } from "./parser.ts";
 import { lineage } from "./partitions.ts";
-import { atQuery, query, tableName } from "./queries.ts";
+import { persistence, query, tableName, tableQuery } from "./queries.ts";
 import { roleSpec } from "./roles.ts";
+import { routine } from "./routines.ts";
 import { rule } from "./rules.ts";
-import { settingAssignment } from "./setting_clauses.ts";
-import { parameter } from "./signatures.ts";
 import type {
   Definition,
   NewRelation,
   ObjectKind,
   OnCommit,
-  RoutineTraits,
+  Statement,
   Tagged,
 } from "./statement_ast.ts";
+import { type Options, tableMethod, tablespace, withOptions } from "./storage_clauses.ts";
 import {
+  attributeDefinition,
   columnDefinition,
+  columnOptions,
   deferral,
+  indexElement,
   nullsNotDistinct,
   sequenceOptions,
   sourced,
@@ -42,12 +45,15 @@ import {
   tableConstraint,
   tableElement,
 } from "./table_elements.ts";
-import { typeName } from "./type_names.ts";
 
-const UNSUPPORTED_OBJECTS = ("access method,cast,collation,conversion," +
-  "event trigger,foreign,language,large object,operator,publication," +
+const UNSUPPORTED_OBJECTS = ("access method,collation,conversion," +
+  "event trigger,foreign,language,large object,operator class,operator family,publication," +
   "server,statistics,subscription,tablespace,text search,transform")
   .split(",");
+
+const REPLACEABLE = words(
+  "view recursive function procedure aggregate trigger rule language transform",
+);
 
 /** The kind of object after a verb such as CREATE. */
 export function objectKind(p: Parser, verb: string): ObjectKind {
@@ -70,6 +76,8 @@ export function objectKind(p: Parser, verb: string): ObjectKind {
     "trigger",
     "constraint",
     "policy",
+    "operator",
+    "cast",
     "rule",
     "routine",
     "role",
@@ -77,26 +85,16 @@ export function objectKind(p: Parser, verb: string): ObjectKind {
   ) ?? p.fail();
 }
 
-/** Accepts the storage parameters that tune pages and vacuuming, neither of which a query can observe. */
-function storageParameters(p: Parser): void {
-  if (p.accept("with")) {
-    p.tuple(() => {
-      const name = label(p);
-      if (!/^(?:fillfactor|autovacuum_\w+)$/.test(name)) throw unsupported(`parameter "${name}"`);
-      p.optional("=", optionValue);
-    });
-  }
-  p.refuse("tablespace");
-}
-
-function tableOptions(p: Parser): OnCommit | undefined {
-  p.refuse("using");
+function tableOptions(p: Parser): { options: Options | undefined; onCommit: OnCommit | undefined } {
+  p.optional("using", tableMethod);
   p.accept("without oids");
-  storageParameters(p);
-  return p.optional(
+  const options = withOptions(p);
+  const onCommit = p.optional(
     "on commit",
     () => p.choose("drop", "delete rows", "preserve rows") ?? p.fail(),
   );
+  p.optional("tablespace", tablespace);
+  return { options, onCommit };
 }
 
 export function withData(p: Parser): boolean {
@@ -107,17 +105,13 @@ function table(p: Parser, head: NewRelation, materialized: boolean): Definition 
   p.refuse("of");
   const parent = p.optional("partition of", qualifiedName);
   if (parent) {
-    const elements = p.at("(")
-      ? p.tuple(() =>
-        tableConstraint(p) ?? raise(unsupported("a column option of a partition", p.pos))
-      )
-      : [];
+    const elements = p.at("(") ? p.tuple(() => tableConstraint(p) ?? columnOptions(p)) : [];
     return {
       kind: "createTable",
       ...head,
       elements,
       lineage: lineage(p, parent),
-      onCommit: tableOptions(p),
+      ...tableOptions(p),
     };
   }
   if (!materialized && p.at("(") && !p.at(",", 2) && !p.at(")", 2)) {
@@ -126,27 +120,29 @@ function table(p: Parser, head: NewRelation, materialized: boolean): Definition 
       ...head,
       elements: p.tupleOrEmpty(tableElement),
       lineage: lineage(p),
-      onCommit: tableOptions(p),
+      ...tableOptions(p),
     };
   }
   const columns = optionalColumns(p);
-  const onCommit = tableOptions(p);
-  p.refuse("as execute");
+  const storage = tableOptions(p);
   p.expect("as");
+  const execution = materialized ? undefined : p.optional("execute", execute);
   return {
     kind: "createTableAs",
     ...head,
     materialized,
     columns,
-    onCommit,
-    query: sourced(p, query),
+    ...storage,
+    execution,
+    query: sourced(p, execution ? () => tableQuery(head.name) : query),
     withData: withData(p),
   };
 }
 
 function view(p: Parser, head: NewRelation, replace: boolean, recursive: boolean): Definition {
   const columns = optionalColumns(p);
-  if (p.at("with")) throw unsupported("a view option", p.pos);
+  if (head.ifNotExists) throw syntaxError("CREATE VIEW has no IF NOT EXISTS");
+  const options = withOptions(p) ?? {};
   p.expect("as");
   let body = sourced(p, query);
   if (recursive) {
@@ -156,8 +152,11 @@ function view(p: Parser, head: NewRelation, replace: boolean, recursive: boolean
     }) AS (${body.sql}) TABLE ${name}`;
     body = { ...body, sql, node: parseWhole(sql, query) };
   }
-  p.refuse("with check option", "with local check option", "with cascaded check option");
-  return { kind: "createView", ...head, replace, columns, query: body };
+  if (p.accept("with")) {
+    options.check_option = p.choose("local", "cascaded") ?? "cascaded";
+    p.expect("check option");
+  }
+  return { kind: "createView", ...head, replace, columns, query: body, options };
 }
 
 function index(p: Parser, unique: boolean): Definition {
@@ -167,15 +166,12 @@ function index(p: Parser, unique: boolean): Definition {
     name: p.at("on") ? undefined : identifier(p),
     table: p.required("on", tableName),
     method: p.optional("using", identifier) ?? "btree",
-    keys: p.tuple(() => ({
-      expr: sourcedExpression(p),
-      operatorClass: p.atIdentifier() && !p.at("nulls") ? qualifiedName(p).name : undefined,
-      ...direction(p),
-    })),
+    keys: p.tuple(indexElement),
     include: p.accept("include") ? p.tuple(identifier) : [],
     nullsNotDistinct: nullsNotDistinct(p),
+    options: withOptions(p),
   };
-  storageParameters(p);
+  p.optional("tablespace", tablespace);
   return { kind: "createIndex", unique, ...head, where: p.optional("where", sourcedExpression) };
 }
 
@@ -188,104 +184,32 @@ function type(p: Parser): Definition {
   return {
     kind: "createComposite",
     name,
-    columns: p.tupleOrEmpty(() => ({
-      kind: "column",
-      name: identifier(p),
-      type: typeName(p),
-      constraints: [],
-    })),
+    columns: p.tupleOrEmpty(attributeDefinition),
   };
 }
 
-function atomicBody(p: Parser): string {
-  const statements = [];
-  while (!p.accept("end")) {
-    if (p.accept(";")) continue;
-    if (!atQuery(p) && !["(", "insert", "update", "delete", "return"].includes(p.keyword())) {
-      throw p.peek().kind === "word"
-        ? unsupported(`${p.keyword().toUpperCase()} in BEGIN ATOMIC`, p.pos)
-        : p.fail();
-    }
-    statements.push(
-      p.accept("return") ? `SELECT ${sourcedExpression(p).sql}` : sourced(p, plannable).sql,
-    );
-    p.expect(";");
-  }
-  return statements.join(";\n");
-}
-
-function routineTraits(p: Parser): RoutineTraits {
-  const traits: RoutineTraits = {
-    language: "",
-    body: "",
-    strict: false,
-    volatility: "volatile",
-    securityDefiner: false,
-    settings: [],
-  };
-  while (!p.atStatementEnd()) {
-    p.refuse("window", "support", "transform");
-    if (p.accept("language")) traits.language = optionValue(p).toLowerCase();
-    else if (p.accept("as")) traits.body = p.list(stringLiteral)[0]!;
-    else if (p.accept("begin atomic")) {
-      traits.body = atomicBody(p);
-      traits.standardBody = "atomic";
-      traits.language ||= "sql";
-    } else if (p.accept("return")) {
-      traits.standardBody = "return";
-      traits.body = `SELECT ${sourced(p, expression).sql}`;
-      traits.language ||= "sql";
-    } else if (p.choose("strict", "returns null on null input")) traits.strict = true;
-    else if (p.accept("security definer")) traits.securityDefiner = true;
-    else if (p.accept("set")) {
-      const { name, value } = settingAssignment(p);
-      traits.settings.push([name, value ?? p.fail()]);
-    } else if (p.choose("cost", "rows")) signedNumber(p);
-    else if (p.accept("parallel")) label(p);
-    else if (!p.choose("called on null input", "security invoker", "leakproof", "not leakproof")) {
-      traits.volatility = p.choose("immutable", "stable", "volatile") ?? p.fail();
-    }
-  }
-  if (traits.language === "") throw new SqlError("42P13", "no language specified");
-  return traits;
-}
-
-function routine(p: Parser, replace: boolean, procedure: boolean): Definition {
-  const name = qualifiedName(p);
-  const parameters = p.tupleOrEmpty(parameter);
-  const form = p.at("returns null")
-    ? undefined
-    : p.choose("returns table", "returns setof", "returns");
-  if (form === "returns table") {
-    p.tuple(() => parameters.push({ name: label(p), mode: "table", type: typeName(p) }));
-  }
-  const returns = form && form !== "returns table" ? typeName(p) : undefined;
-  return {
-    kind: "createRoutine",
-    name,
-    replace,
-    procedure,
-    parameters,
-    returns,
-    returnsSet: form !== undefined && form !== "returns",
-    traits: routineTraits(p),
-  };
-}
-
-function trigger(p: Parser, replace: boolean): Definition {
+function trigger(p: Parser, replace: boolean, isConstraint: boolean): Definition {
   const name = identifier(p);
   const timing = p.choose("before", "after", "instead of") ?? p.fail();
   const events: ("insert" | "update" | "delete" | "truncate")[] = [];
   const columns = [];
   do {
     events.push(p.choose("insert", "update", "delete", "truncate") ?? p.fail());
-    if (p.accept("of")) columns.push(...p.list(identifier));
+    if (events.at(-1) === "update" && p.accept("of")) columns.push(...p.list(identifier));
   } while (p.accept("or"));
   const table = p.required("on", qualifiedName);
-  const timingOfCheck = deferral(p);
-  p.refuse("referencing", "from");
+  const timingOfCheck = isConstraint ? deferral(p) : { deferrable: false, deferred: false };
+  p.refuse("from");
+  const transitions = p.optional("referencing", () =>
+    distinctOptions(p, () => {
+      const side = p.choose("old", "new");
+      return side && { [side]: p.choose("table as", "table") ? identifier(p) : p.fail() };
+    }));
   const forEachRow = p.choose("for each", "for") !== undefined &&
     (p.choose("row", "statement") ?? p.fail()) === "row";
+  if (isConstraint && (timing !== "after" || !forEachRow)) {
+    throw syntaxError("a constraint trigger must be AFTER and FOR EACH ROW");
+  }
   const when = p.optional("when", () => p.parenthesized(sourcedExpression));
   const routine = p.choose("execute function", "execute procedure") ? qualifiedName(p) : p.fail();
   const traits = {
@@ -293,6 +217,8 @@ function trigger(p: Parser, replace: boolean): Definition {
     events,
     forEachRow,
     ...timingOfCheck,
+    transitions,
+    isConstraint,
     args: p.tupleOrEmpty(optionValue),
   };
   return { kind: "createTrigger", name, replace, table, columns, when, routine, traits };
@@ -328,16 +254,23 @@ function domain(p: Parser): Definition {
 /** The rest of a CREATE statement, with its command tag. */
 export function create(p: Parser): Tagged {
   const replace = p.accept("or replace");
-  p.choose("global", "local", "unlogged", "constraint");
-  const temporary = p.choose("temp", "temporary") !== undefined;
+  const isConstraint = p.at("constraint trigger") && p.accept("constraint");
+  const { temporary, unlogged } = persistence(p);
+  if (unlogged && p.at("view")) {
+    throw syntaxError("views cannot be unlogged because they do not have storage");
+  }
+  if (
+    (temporary || unlogged) && !["table", "sequence", "view", "recursive"].includes(p.keyword())
+  ) p.fail();
   const unique = p.at("unique index") && p.accept("unique");
-  if (replace && p.at("table")) p.fail();
+  if (replace && !REPLACEABLE.has(p.keyword())) p.fail();
   if (p.accept("aggregate")) {
     return { tag: "CREATE AGGREGATE", definition: createAggregate(p, replace) };
   }
   const recursive = p.at("recursive view") && p.accept("recursive");
   const kind = objectKind(p, "CREATE");
   const head = () => ({
+    unlogged,
     temporary,
     ifNotExists: p.accept("if not exists"),
     name: qualifiedName(p),
@@ -358,12 +291,18 @@ export function create(p: Parser): Tagged {
     index: () => index(p, unique),
     function: () => routine(p, replace, false),
     procedure: () => routine(p, replace, true),
-    trigger: () => trigger(p, replace),
+    trigger: () => trigger(p, replace, isConstraint),
     rule: () => rule(p, replace),
     policy,
     type,
+    operator: createOperator,
+    cast: createCast,
     domain,
     extension,
   };
   return { tag: `CREATE ${kind.toUpperCase()}`, definition: rules[kind]?.(p) ?? p.fail() };
+}
+
+export function execute(p: Parser): Of<Statement, "execute"> {
+  return { kind: "execute", name: identifier(p), args: p.at("(") ? p.tuple(expression) : [] };
 }

@@ -1,8 +1,10 @@
+import { quoteIdentifier } from "../functions/mod.ts";
 import type { Expression, Indirection, Query, Subscript } from "./ast.ts";
 import { builtinCall, functionCall, specialFunction, stringConstant } from "./calls.ts";
 import {
   dottedNames,
   label,
+  operatorReference,
   type Parser,
   qualifiedName,
   syntaxError,
@@ -52,6 +54,16 @@ function infixPower(p: Parser): number {
 
 /** An expression whose operators bind more tightly than `minimum`. */
 export function expression(p: Parser, minimum = 0): Expression {
+  const start = p.index;
+  const [node, end] = p.nesting.call(start, () => {
+    p.index = start;
+    return [operations(p, minimum), p.index];
+  });
+  p.index = end;
+  return node;
+}
+
+function operations(p: Parser, minimum: number): Expression {
   let left = prefix(p);
   for (let power; (power = infixPower(p)) > minimum;) {
     left = power === IS
@@ -71,10 +83,8 @@ export function operand(p: Parser): Expression {
 
 function operatorName(p: Parser): string {
   if (!p.accept("operator")) return p.next().text;
-  return p.parenthesized(() => {
-    p.accept("pg_catalog .");
-    return p.next().text;
-  });
+  const { schema, name } = p.parenthesized(operatorReference);
+  return schema && schema !== "pg_catalog" ? `${quoteIdentifier(schema)}.${name}` : name;
 }
 
 function prefix(p: Parser): Expression {
@@ -94,7 +104,8 @@ function infix(p: Parser, arg: Expression, power: number): Expression {
   const { pos } = p;
   const kind = p.choose("and", "or");
   if (kind) {
-    const args = [arg];
+    // BETWEEN, whose parts all have one position, stays a unit.
+    const args = arg.kind === kind && arg.pos !== arg.args[0]!.pos ? [...arg.args] : [arg];
     do args.push(expression(p, power)); while (p.accept(kind));
     return { kind, pos, args };
   }

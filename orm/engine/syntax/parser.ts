@@ -1,6 +1,7 @@
 import { SqlError, unsupported } from "../sql_error.ts";
-import type { Name } from "./ast.ts";
+import type { Expression, Name } from "./ast.ts";
 import { type Token, tokenize } from "./lexer.ts";
+import { MAX_NESTING, tooDeep, Trampoline } from "./nesting.ts";
 import type { Grammar } from "./recursion.ts";
 
 /** The set of the blank-separated words of `text`. */
@@ -28,9 +29,17 @@ export class Parser {
   readonly #tokens: Token[];
   /** The index of the next token. */
   index = 0;
+  /** Expressions with their ends, by their starts. An operand in parentheses counts as two levels. */
+  readonly nesting = new Trampoline<number, [Expression, number]>(2 * MAX_NESTING);
 
   constructor(readonly source: string, readonly grammar: Grammar) {
     this.#tokens = tokenize(source);
+    let depth = 0;
+    for (const { kind, text } of this.#tokens) {
+      if (
+        kind === "punctuation" && (depth += text === "(" ? 1 : text === ")" ? -1 : 0) > MAX_NESTING
+      ) throw tooDeep();
+    }
   }
 
   /** The position of the next token, counted from 1. */
@@ -220,4 +229,11 @@ export function distinctOptions<T extends object>(
     Object.assign(options, option);
   }
   return options;
+}
+
+/** An operator's symbol, perhaps after a schema. */
+export function operatorReference(p: Parser): Name {
+  const schema = p.at(".", 1) ? identifier(p) : undefined;
+  if (schema) p.next();
+  return { schema, name: p.peek().kind === "operator" ? p.next().text : p.fail() };
 }

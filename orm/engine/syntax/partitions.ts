@@ -2,26 +2,52 @@ import type { PartitionBound } from "../catalog/inheritance.ts";
 import { unsupported } from "../sql_error.ts";
 import type { Expression, Name, Optional, Sourced } from "./ast.ts";
 import { expression } from "./expressions.ts";
-import { type Parser, qualifiedName } from "./parser.ts";
+import { type Parser, qualifiedName, syntaxError } from "./parser.ts";
 import { sourcedExpression } from "./table_elements.ts";
 
 /** The place of a new table in a hierarchy. */
 export type Lineage = Optional<
   {
     parents: Name[];
-    bound: PartitionBound<Expression>;
-    partitionKey: { strategy: "list" | "range"; keys: Sourced<Expression>[] };
+    bound: PartitionBound<Expression> & { pos: number };
+    partitionKey: { strategy: "list" | "range" | "hash"; keys: Sourced<Expression>[] };
   }
 >;
 
-export function partitionBound(p: Parser): PartitionBound<Expression> {
+export function partitionBound(p: Parser): PartitionBound<Expression> & { pos: number } {
+  const pos = p.peek(p.at("default") ? 0 : 2).start + 1;
+  return { ...boundValues(p), pos };
+}
+
+function boundValues(p: Parser): PartitionBound<Expression> {
   if (p.accept("default")) return { kind: "default" };
   p.expect("for values");
-  if (p.at("with")) throw unsupported("hash partitioning");
+  if (p.accept("with")) {
+    const { modulus, remainder } = Object.fromEntries(
+      p.tuple(
+        () => [
+          p.choose("modulus", "remainder") ?? p.fail(),
+          /^\d{1,9}$/.test(p.peek().text) ? Number(p.next().text) : p.fail(),
+        ],
+      ),
+    );
+    if (modulus !== undefined && remainder !== undefined) {
+      return { kind: "hash", modulus, remainder };
+    }
+    throw syntaxError(
+      `${modulus === undefined ? "modulus" : "remainder"} for hash partition must be specified`,
+    );
+  }
   const values = () => p.tuple(expression);
   return p.accept("in")
     ? { kind: "list", values: values() }
     : { kind: "range", from: p.required("from", values), to: p.required("to", values) };
+}
+
+function partitionKey(p: Parser): Sourced<Expression> {
+  const key = sourcedExpression(p);
+  if (p.atIdentifier()) throw unsupported("an operator class in a partition key", p.pos);
+  return key;
 }
 
 /** The clauses after the columns. `parent` is the table after PARTITION OF. */
@@ -29,12 +55,15 @@ export function lineage(p: Parser, parent?: Name): Lineage {
   const place = parent
     ? { parents: [parent], bound: partitionBound(p) }
     : { parents: p.optional("inherits", () => p.tuple(qualifiedName)) };
-  if (p.at("partition by hash")) throw unsupported("hash partitioning");
+
   return {
     ...place,
     partitionKey: p.optional(
       "partition by",
-      () => ({ strategy: p.choose("list", "range") ?? p.fail(), keys: p.tuple(sourcedExpression) }),
+      () => ({
+        strategy: p.choose("list", "range", "hash") ?? p.fail(),
+        keys: p.tuple(partitionKey),
+      }),
     ),
   };
 }

@@ -166,10 +166,16 @@ export function target(p: Parser): Target {
   return { expr, alias: hasAlias ? label(p) : undefined };
 }
 
+export function persistence(p: Parser): { temporary: boolean; unlogged: boolean } {
+  if (p.at("temp", 1) || p.at("temporary", 1)) p.choose("global", "local");
+  const word = p.choose("temp", "temporary", "unlogged");
+  return { temporary: word === "temp" || word === "temporary", unlogged: word === "unlogged" };
+}
+
 function into(p: Parser): { name: Name; temporary: boolean } {
-  const temporary = p.choose("temp", "temporary") !== undefined;
+  const kind = persistence(p);
   p.accept("table");
-  return { temporary, name: qualifiedName(p) };
+  return { ...kind, name: qualifiedName(p) };
 }
 
 function select(p: Parser): Query {

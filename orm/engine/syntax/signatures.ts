@@ -1,5 +1,5 @@
 // Parameters of routines, and references to objects, which may list them.
-import { label, type Parser, qualifiedName } from "./parser.ts";
+import { label, operatorReference, type Parser, qualifiedName } from "./parser.ts";
 import { tableName } from "./queries.ts";
 import type { ObjectKind, ObjectReference, ParameterDefinition } from "./statement_ast.ts";
 import { sourcedExpression } from "./table_elements.ts";
@@ -21,7 +21,24 @@ export function parameter(p: Parser): ParameterDefinition {
 }
 
 export function objectReference(p: Parser, kind: ObjectKind): ObjectReference {
+  if (kind === "cast") {
+    return {
+      kind,
+      name: { name: "" },
+      args: p.parenthesized(() => [typeName(p), p.required("as", typeName)]),
+    };
+  }
+  if (kind === "operator") {
+    return {
+      kind,
+      name: operatorReference(p),
+      args: p.tuple(() => p.accept("none") ? [] : typeName(p)).flat(),
+    };
+  }
   const name = { ...tableName(p), pos: undefined };
+  if (kind === "constraint" && !p.at("is", 2) && p.accept("on domain")) {
+    return { kind, name, table: qualifiedName(p), ofDomain: true };
+  }
   if (["trigger", "constraint", "policy", "rule"].includes(kind)) {
     return { kind, name, table: p.required("on", qualifiedName) };
   }
@@ -29,6 +46,8 @@ export function objectReference(p: Parser, kind: ObjectKind): ObjectReference {
   return {
     kind,
     name,
-    args: p.tupleOrEmpty(parameter).filter(({ mode }) => mode !== "out").map(({ type }) => type),
+    args: p.accept("( * )")
+      ? []
+      : p.tupleOrEmpty(parameter).filter(({ mode }) => mode !== "out").map(({ type }) => type),
   };
 }

@@ -1,6 +1,6 @@
 // The syntax tree of definitions and utility statements.
 import type { Foreign } from "../catalog/foreign.ts";
-import type { Table } from "../catalog/objects.ts";
+import type { Column, Firing, Table, UserCast } from "../catalog/objects.ts";
 import type { TableLockMode } from "../storage/locks.ts";
 import type { AccessDefinition, PolicyClauses, RoleSpec, SettingClause } from "./access_ast.ts";
 import type { AggregateParts } from "./aggregates.ts";
@@ -9,6 +9,7 @@ import type {
   Direction,
   Expression,
   Name,
+  Of,
   Optional,
   Plannable,
   Query,
@@ -17,6 +18,7 @@ import type {
 } from "./ast.ts";
 import type { Lineage } from "./partitions.ts";
 import type { RuleAction, RuleEvent } from "./rules.ts";
+import type { Options } from "./storage_clauses.ts";
 
 export type ReferentialAction = "no action" | "restrict" | "cascade" | "set null" | "set default";
 export interface Deferral {
@@ -30,6 +32,15 @@ export interface ForeignKeyRules {
 }
 
 export type ConstraintBody =
+  | {
+    kind: "exclusion";
+    method: string;
+    keys: IndexKeyDefinition[];
+    operators: string[];
+    include: string[];
+    options: Options | undefined;
+    where: Sourced<Expression> | undefined;
+  }
   | { kind: "check"; expr: Sourced<Expression>; noInherit?: boolean }
   | {
     kind: "key";
@@ -38,6 +49,7 @@ export type ConstraintBody =
     include: string[];
     nullsNotDistinct: boolean;
     index?: string;
+    options?: Options | undefined;
   }
   | {
     kind: "foreign";
@@ -72,6 +84,10 @@ export type ColumnDefinition =
     inherited: boolean;
     notNull: boolean;
     comment: string;
+    compression: string;
+    storage: Column["storage"];
+    /** It only adds to a column of the partitioned table, and has no type. */
+    isOption: boolean;
     collation: string;
     default: Sourced<Expression>;
     generated: Sourced<Expression>;
@@ -100,16 +116,20 @@ export type ObjectKind =
   | "trigger"
   | "constraint"
   | "policy"
+  | "operator"
+  | "cast"
   | "rule"
   | "routine"
   | "role"
   | "database";
 export type ObjectReference =
   & { kind: ObjectKind; name: Name }
-  & Optional<{ table: Name; args: TypeName[] }>;
+  & Optional<{ table: Name; args: TypeName[]; ofDomain: boolean }>;
 
 export type ColumnChange =
   | { kind: "default"; expr: Sourced<Expression> | undefined }
+  | { kind: "hints"; hints: Partial<Column> }
+  | { kind: "options"; options: Options }
   | { kind: "notNull"; notNull: boolean }
   | { kind: "type"; type: TypeName; collation: string | undefined; using: Expression | undefined }
   | { kind: "addIdentity"; identity: Identity; options: SequenceOptions }
@@ -117,7 +137,7 @@ export type ColumnChange =
   | { kind: "dropIdentity" | "dropExpression"; ifExists: boolean };
 
 export type Alteration =
-  | { kind: "rename" | "setSchema" | "validate"; name: string }
+  | { kind: "rename" | "setSchema" | "validate" | "clusterOn" | "replicaIndex"; name: string }
   | { kind: "owner"; role: RoleSpec }
   | { kind: "policy" } & PolicyClauses
   | { kind: "tableTraits"; traits: Partial<Table> }
@@ -128,7 +148,17 @@ export type Alteration =
   | { kind: "alterConstraint"; name: string; deferral: Deferral }
   | { kind: "dropColumn" | "dropConstraint"; name: string; ifExists: boolean; cascade: boolean }
   | { kind: "alterColumn"; name: string; change: ColumnChange }
-  | { kind: "enableTrigger"; name: string | undefined; enabled: boolean }
+  | {
+    kind: "enable";
+    what: "trigger" | "rule";
+    name: string | undefined;
+    all: boolean;
+    enabled: Firing;
+  }
+  | { kind: "options"; options: Options }
+  | { kind: "logging"; unlogged: boolean }
+  | { kind: "attachIndex"; other: Name }
+  | { kind: "routine"; traits: Partial<RoutineTraits>; settings: SettingClause[] }
   | {
     kind: "addValue";
     name: string;
@@ -150,6 +180,10 @@ export interface RoutineTraits {
   strict: boolean;
   volatility: "immutable" | "stable" | "volatile";
   securityDefiner: boolean;
+  leakproof?: boolean;
+  parallel?: "safe" | "restricted" | undefined;
+  cost?: number;
+  rows?: number;
   standardBody?: "atomic" | "return" | undefined;
   aggregate?: AggregateParts;
   settings: [string, string][];
@@ -159,6 +193,9 @@ export interface TriggerTraits extends Deferral {
   timing: "before" | "after" | "instead of";
   events: TriggerEvent[];
   forEachRow: boolean;
+  isConstraint?: boolean;
+  /** The names of the tables of all old and new rows. */
+  transitions?: { old?: string; new?: string } | undefined;
   args: string[];
 }
 export interface IndexKeyDefinition extends Direction {
@@ -169,6 +206,8 @@ export interface NewRelation {
   name: Name;
   temporary: boolean;
   ifNotExists: boolean;
+  unlogged?: boolean;
+  options?: Options | undefined;
 }
 export type OnCommit = "drop" | "delete rows" | "preserve rows";
 
@@ -180,6 +219,16 @@ export interface Tagged {
 
 export type Definition =
   | AccessDefinition
+  | { kind: "createOperator"; name: Name; hints: Record<string, string> }
+    & Optional<{ left: TypeName; right: TypeName; routine: Name }>
+  | {
+    kind: "createCast";
+    types: TypeName[];
+    routine: ObjectReference | undefined;
+    context: UserCast["context"];
+  }
+  | { kind: "cluster"; table: Name | undefined; index: string | undefined }
+  | { kind: "reindex"; object: ObjectReference; concurrently: boolean }
   | { kind: "alterSystem"; clause: SettingClause }
   | {
     kind: "createRule";
@@ -200,10 +249,18 @@ export type Definition =
   } & NewRelation
   | { kind: "createTableAs"; query: Sourced<Query>; withData: boolean }
     & NewRelation
-    & Optional<{ columns: string[]; materialized: boolean; onCommit: OnCommit }>
+    & Optional<
+      {
+        columns: string[];
+        materialized: boolean;
+        /** For AS EXECUTE, where the prepared query takes the place of `query`. */
+        execution: Of<Statement, "execute">;
+        onCommit: OnCommit;
+      }
+    >
   | { kind: "createView"; replace: boolean; columns: string[] | undefined; query: Sourced<Query> }
     & NewRelation
-  | { kind: "createSequence"; options: SequenceOptions } & NewRelation
+  | { kind: "createSequence"; options: SequenceOptions } & Omit<NewRelation, "options">
   | {
     kind: "createIndex";
     name: string | undefined;
@@ -212,6 +269,7 @@ export type Definition =
     concurrently: boolean;
     ifNotExists: boolean;
     method: string;
+    options?: Options | undefined;
     keys: IndexKeyDefinition[];
     include: string[];
     nullsNotDistinct: boolean;
@@ -237,6 +295,7 @@ export type Definition =
     returns: TypeName | undefined;
     returnsSet: boolean;
     traits: RoutineTraits;
+    settings?: SettingClause[];
   }
   | {
     kind: "createTrigger";
@@ -249,7 +308,13 @@ export type Definition =
     traits: TriggerTraits;
   }
   | { kind: "alter"; object: ObjectReference; ifExists: boolean; alterations: Alteration[] }
-  | { kind: "drop"; objects: ObjectReference[]; ifExists: boolean; cascade: boolean }
+  | {
+    kind: "drop";
+    objects: ObjectReference[];
+    ifExists: boolean;
+    concurrently?: boolean;
+    cascade: boolean;
+  }
   | {
     kind: "comment";
     object: ObjectReference;
@@ -257,7 +322,7 @@ export type Definition =
     text: string | undefined;
   }
   | { kind: "truncate"; tables: Name[]; restart: boolean; cascade: boolean }
-  | { kind: "refresh"; name: Name; withData: boolean };
+  | { kind: "refresh"; name: Name; withData: boolean; concurrently: boolean };
 
 /** Names and values of settings; `undefined` resets one. */
 export type SettingChanges = [string, string | undefined][];
@@ -278,7 +343,13 @@ export type Statement =
   | { kind: "reset" | "unlisten" | "deallocate" | "close"; name: string | undefined }
   | { kind: "notify"; name: string; payload: string }
   | { kind: "prepare"; name: string; types: TypeName[]; query: Plannable; sql: string }
-  | { kind: "execute"; name: string; args: Expression[] }
+  | {
+    kind: "execute";
+    name: string;
+    args: Expression[];
+    /** The options of an EXPLAIN before it. */
+    explain?: Map<string, string>;
+  }
   | { kind: "declare"; name: string; hold: boolean; scroll: boolean; query: Query }
   | {
     kind: "fetch";
@@ -298,6 +369,6 @@ export type Statement =
   }
   | { kind: "copyTo"; query: Plannable; table?: Name; options: Map<string, string> }
   | { kind: "lock"; tables: Name[]; mode: TableLockMode; nowait: boolean }
-  | { kind: "maintain"; tag: string; tables: Name[] }
+  | { kind: "maintain"; tag: string; tables: (Name & { columns: string[] | undefined })[] }
   | { kind: "do"; body: string }
   | { kind: "call"; call: Call };

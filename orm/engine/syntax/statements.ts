@@ -1,7 +1,7 @@
 import { SqlError, unsupported } from "../sql_error.ts";
 import { alter, comment, drop } from "./alter.ts";
 import { functionCall } from "./calls.ts";
-import { create, withData } from "./create.ts";
+import { create, execute, withData } from "./create.ts";
 import { expression } from "./expressions.ts";
 import { GRAMMAR } from "./grammar.ts";
 import { grant, reassignOwned } from "./grants.ts";
@@ -16,11 +16,14 @@ import {
   qualifiedName,
   signedNumber,
   stringLiteral,
+  syntaxError,
+  words,
 } from "./parser.ts";
 import { query, tableName, tableQuery } from "./queries.ts";
 import { sharedDefinition } from "./roles.ts";
 import { notification } from "./rules.ts";
 import { settingAssignment, settingName } from "./setting_clauses.ts";
+import { objectReference } from "./signatures.ts";
 import type { SettingChanges, Statement, TransactionControl } from "./statement_ast.ts";
 import { typeName } from "./type_names.ts";
 
@@ -192,11 +195,12 @@ function explain(p: Parser): Statement {
   for (const name of ["analyze", "verbose"]) if (p.accept(name)) options.set(name, "true");
   if (!options.has("analyze") && p.accept("create")) {
     const { definition } = create(p);
-    return definition.kind === "createTableAs"
+    return definition.kind === "createTableAs" && !definition.execution
       ? { kind: "explain", options, query: definition.query.node }
       : p.fail();
   }
-  p.refuse("execute", "create", "declare");
+  if (p.accept("execute")) return { ...execute(p), explain: options };
+  p.refuse("create", "declare");
   return { kind: "explain", options, query: plannable(p) };
 }
 
@@ -221,14 +225,24 @@ function lock(p: Parser): Statement {
   return { kind: "lock", tables, mode: mode ?? "access exclusive", nowait: p.accept("nowait") };
 }
 
+/** They choose how to reach a state that the engine is always in. */
+const VACUUM_OPTIONS = words(
+  "full freeze analyze disable_page_skipping index_cleanup process_toast truncate parallel",
+);
+
 function maintain(p: Parser, tag: string): Statement {
-  optionList(p);
-  for (const word of ["full", "freeze", "verbose", "analyze"]) p.accept(word);
-  const table = () => {
-    const name = qualifiedName(p);
-    optionalColumns(p);
-    return name;
-  };
+  const { pos } = p;
+  const options = optionList(p);
+  for (const word of ["full", "freeze", "verbose", "analyze"]) {
+    if (p.accept(word)) options.set(word, "true");
+  }
+  for (const name of options.keys()) {
+    if (name === "verbose") throw unsupported(`${tag} VERBOSE`);
+    if (name !== "skip_locked" && !(tag === "VACUUM" && VACUUM_OPTIONS.has(name))) {
+      throw syntaxError(`unrecognized ${tag} option "${name}"`, pos + 1);
+    }
+  }
+  const table = () => ({ ...qualifiedName(p), pos: undefined, columns: optionalColumns(p) });
   return { kind: "maintain", tag, tables: p.atStatementEnd() ? [] : p.list(table) };
 }
 
@@ -253,11 +267,43 @@ function truncate(p: Parser): Statement {
 
 function refresh(p: Parser): Statement {
   p.expect("materialized view");
-  p.accept("concurrently");
+
   return {
     kind: "definition",
     tag: "REFRESH MATERIALIZED VIEW",
-    definition: { kind: "refresh", name: qualifiedName(p), withData: withData(p) },
+    definition: {
+      kind: "refresh",
+      concurrently: p.accept("concurrently"),
+      name: qualifiedName(p),
+      withData: withData(p),
+    },
+  };
+}
+
+function cluster(p: Parser): Statement {
+  p.refuse("verbose");
+  return {
+    kind: "definition",
+    tag: "CLUSTER",
+    definition: {
+      kind: "cluster",
+      table: p.atStatementEnd() ? undefined : qualifiedName(p),
+      index: p.optional("using", identifier),
+    },
+  };
+}
+
+function reindex(p: Parser): Statement {
+  if (p.at("(") || p.at("system")) throw unsupported("this form of REINDEX", p.pos);
+  const kind = p.choose("index", "table", "schema", "database") ?? p.fail();
+  return {
+    kind: "definition",
+    tag: "REINDEX",
+    definition: {
+      kind: "reindex",
+      concurrently: p.accept("concurrently"),
+      object: objectReference(p, kind),
+    },
   };
 }
 
@@ -274,6 +320,8 @@ const RULES = new Map(Object.entries<(p: Parser) => Statement>({
   truncate,
   refresh,
   do: doBlock,
+  cluster,
+  reindex,
   create: (p) => ({ kind: "definition", ...sharedDefinition(p, "create") ?? create(p) }),
   alter: (p) => ({ kind: "definition", ...sharedDefinition(p, "alter") ?? alter(p) }),
   drop: (p) => ({ kind: "definition", ...sharedDefinition(p, "drop") ?? drop(p) }),
@@ -281,7 +329,7 @@ const RULES = new Map(Object.entries<(p: Parser) => Statement>({
   revoke: (p) => ({ kind: "definition", ...grant(p, true) }),
   reassign: (p) => ({ kind: "definition", ...reassignOwned(p) }),
   comment: (p) => ({ kind: "definition", tag: "COMMENT", definition: comment(p) }),
-  show: (p) => ({ kind: "show", name: settingName(p) }),
+  show: (p) => ({ kind: "show", name: p.choose("all") ?? settingName(p) }),
   reset: (p) => ({ kind: "reset", name: p.accept("all") ? undefined : settingName(p) }),
   discard: (p) => ({
     kind: "discard",
@@ -297,11 +345,7 @@ const RULES = new Map(Object.entries<(p: Parser) => Statement>({
     query: p.required("as", plannable),
     sql: p.source,
   }),
-  execute: (p) => ({
-    kind: "execute",
-    name: identifier(p),
-    args: p.at("(") ? p.tuple(expression) : [],
-  }),
+  execute,
   deallocate(p) {
     p.accept("prepare");
     return { kind: "deallocate", name: nameOrAll(p) };
@@ -338,12 +382,9 @@ function queryStatement(p: Parser): Statement {
 
 export function statement(p: Parser): Statement {
   p.refuse(
-    "cluster",
-    "reindex",
     "load",
     "import",
     "security label",
-    "show all",
   );
   for (const kind of ["prepare transaction", "commit prepared", "rollback prepared"] as const) {
     if (p.accept(kind)) {

@@ -1,10 +1,12 @@
 // Columns, constraints and sequence options, as CREATE and ALTER share them.
-import { unsupported } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import type { Expression, Sourced } from "./ast.ts";
+import { direction } from "./calls.ts";
 import {
   distinctOptions,
   dottedNames,
   identifier,
+  operatorReference,
   optionalColumns,
   type Parser,
   qualifiedName,
@@ -19,10 +21,12 @@ import type {
   Deferral,
   ForeignKeyRules,
   Identity,
+  IndexKeyDefinition,
   SequenceOptions,
   TableElement,
 } from "./statement_ast.ts";
-import { typeName } from "./type_names.ts";
+import { compression, type Options, tablespace, withOptions } from "./storage_clauses.ts";
+import { builtinType, typeName } from "./type_names.ts";
 
 const LIKE_OPTIONS = [
   "comments",
@@ -108,8 +112,39 @@ export function nullsNotDistinct(p: Parser): boolean {
   return p.choose("nulls distinct", "nulls not distinct") === "nulls not distinct";
 }
 
+export function indexElement(p: Parser): IndexKeyDefinition {
+  const expr = sourcedExpression(p);
+  const operatorClass = p.atIdentifier() && !p.at("nulls") ? qualifiedName(p).name : undefined;
+  if (p.at("(")) throw unsupported("an option of an operator class", p.pos);
+  return { expr, operatorClass, ...direction(p) };
+}
+
+function indexParameters(p: Parser): { include: string[]; options: Options | undefined } {
+  const parameters = {
+    include: p.accept("include") ? p.tuple(identifier) : [],
+    options: withOptions(p),
+  };
+  p.optional("using index tablespace", tablespace);
+  return parameters;
+}
+
+function exclusion(p: Parser): ConstraintBody {
+  const method = p.optional("using", identifier) ?? "btree";
+  const pairs = p.tuple(() =>
+    [indexElement(p), p.required("with", operatorReference).name] as const
+  );
+  return {
+    kind: "exclusion",
+    method,
+    keys: pairs.map(([key]) => key),
+    operators: pairs.map(([, operator]) => operator),
+    ...indexParameters(p),
+    where: p.optional("where", () => p.parenthesized(sourcedExpression)),
+  };
+}
+
 function constraintBody(p: Parser, column?: string): ConstraintBody | undefined {
-  p.refuse("exclude");
+  if (column === undefined && p.accept("exclude")) return exclusion(p);
   if (p.accept("check")) {
     return {
       kind: "check",
@@ -128,8 +163,10 @@ function constraintBody(p: Parser, column?: string): ConstraintBody | undefined 
     primary: word !== "unique",
     nullsNotDistinct: nullsNotDistinct(p),
   } as const;
-  if (p.accept("using index")) return { ...key, columns: [], include: [], index: identifier(p) };
-  return { ...key, columns: columns(), include: p.accept("include") ? p.tuple(identifier) : [] };
+  if (column === undefined && p.accept("using index")) {
+    return { ...key, columns: [], include: [], index: identifier(p) };
+  }
+  return { ...key, columns: columns(), ...indexParameters(p) };
 }
 
 function constraint(
@@ -138,8 +175,22 @@ function constraint(
   column?: string,
 ): ConstraintDefinition | undefined {
   const body = constraintBody(p, column);
-  p.refuse("no inherit", "with", "using index tablespace");
-  return body && { ...body, name, ...deferral(p), notValid: p.accept("not valid") };
+  if (!body) return undefined;
+  const node = {
+    ...body,
+    name,
+    ...deferral(p),
+    notValid: column === undefined && p.accept("not valid"),
+  };
+  if ("include" in node && node.notValid) {
+    throw new SqlError(
+      "0A000",
+      `${
+        node.kind === "exclusion" ? "EXCLUDE" : node.primary ? "PRIMARY KEY" : "UNIQUE"
+      } constraints cannot be marked NOT VALID`,
+    );
+  }
+  return node;
 }
 
 export function tableConstraint(p: Parser): ConstraintDefinition | undefined {
@@ -159,6 +210,7 @@ export function identityOptions(p: Parser): SequenceOptions {
 
 function columnAttribute(p: Parser): Partial<ColumnDefinition> | undefined {
   if (p.accept("not null")) return { notNull: true };
+  if (p.accept("compression")) return { compression: compression(p) };
   if (p.accept("null")) return { notNull: false };
   if (p.accept("collate")) return { collation: qualifiedName(p).name };
   if (p.accept("default")) return { default: sourcedExpression(p) };
@@ -173,8 +225,12 @@ function columnAttribute(p: Parser): Partial<ColumnDefinition> | undefined {
   );
 }
 
-export function columnDefinition(p: Parser, name = identifier(p)): ColumnDefinition {
-  const column: ColumnDefinition = { kind: "column", name, type: typeName(p), constraints: [] };
+export function columnDefinition(
+  p: Parser,
+  name = identifier(p),
+  type = typeName(p),
+): ColumnDefinition {
+  const column: ColumnDefinition = { kind: "column", name, type, constraints: [] };
   while (true) {
     const { pos } = p;
     const found = constraint(p, p.optional("constraint", identifier), name);
@@ -203,4 +259,22 @@ export function tableElement(p: Parser): TableElement {
     for (const option of options) including[verb === "including" ? "add" : "delete"](option);
   }
   return { kind: "like", source, including };
+}
+
+/** What a partition adds to a column of its table. */
+export function columnOptions(p: Parser): ColumnDefinition {
+  const name = identifier(p);
+  p.accept("with options");
+  return { ...columnDefinition(p, name, builtinType("unknown")), isOption: true };
+}
+
+/** A field of a composite type. */
+export function attributeDefinition(p: Parser): ColumnDefinition {
+  return {
+    kind: "column",
+    name: identifier(p),
+    type: typeName(p),
+    collation: p.optional("collate", qualifiedName)?.name,
+    constraints: [],
+  };
 }

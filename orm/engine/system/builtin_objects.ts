@@ -11,10 +11,13 @@ import {
 import { Library } from "../functions/library.ts";
 import { Registry } from "../functions/mod.ts";
 import { ACCESS_CATALOGS } from "./access_catalogs.ts";
+import { BUILTIN_TRIGGERS } from "./builtin_triggers.ts";
 import { addCatalogFunctions } from "./catalog_functions.ts";
 import { EMPTY_CATALOGS } from "./empty_catalogs.ts";
 import { INFORMATION_VIEWS } from "./information_schema.ts";
+import { addInspectionFunctions } from "./inspection_functions.ts";
 import { addLargeObjectFunctions, LARGE_OBJECT_CATALOGS } from "./large_objects.ts";
+import { OPERATOR_CATALOGS } from "./operator_catalogs.ts";
 import { CATALOGS } from "./pg_catalog.ts";
 import { SYSTEM_VIEWS } from "./pg_views.ts";
 import { addPrivilegeFunctions } from "./privilege_functions.ts";
@@ -29,6 +32,7 @@ export const systemFunctions: () => Registry = lazy(() => {
   const library = new Library(new Registry());
   addCatalogFunctions(library);
   addSessionFunctions(library);
+  addInspectionFunctions(library);
   addServerFunctions(library);
   addLargeObjectFunctions(library);
   addPrivilegeFunctions(library);
@@ -49,6 +53,7 @@ function columnsOf({ columns, prefix = "" }: SystemTable): Table["columns"] {
 
 export const systemObjects: () => BuiltinObjects = lazy(() => {
   const all: CatalogObject[] = [
+    ...BUILTIN_TRIGGERS,
     { kind: "schema", oid: PG_CATALOG, name: "pg_catalog", schema: 0, parent: 0 },
     { kind: "schema", oid: INFORMATION_SCHEMA, name: "information_schema", schema: 0, parent: 0 },
     { kind: "extension", oid: PLPGSQL_EXTENSION, name: "plpgsql", schema: PG_CATALOG, parent: 0 },
@@ -57,6 +62,7 @@ export const systemObjects: () => BuiltinObjects = lazy(() => {
   for (
     const tables of [
       CATALOGS,
+      OPERATOR_CATALOGS,
       ACCESS_CATALOGS,
       EMPTY_CATALOGS,
       SYSTEM_VIEWS,

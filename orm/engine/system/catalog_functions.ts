@@ -17,7 +17,12 @@ import {
   routineResult,
   triggerDefinition,
 } from "./definitions.ts";
-import { partitionAncestors, partitionConstraint, partitionKeyDefinition } from "./hierarchy.ts";
+import {
+  partitionAncestors,
+  partitionConstraint,
+  partitionKeyDefinition,
+  partitionTree,
+} from "./hierarchy.ts";
 
 type Arguments = Parameters<Implementation>;
 
@@ -43,6 +48,8 @@ function addObjectIds(library: Library): void {
       t.regproc,
       t.regprocedure,
       t.regoperator,
+      t.regoper,
+      t.regcollation,
       t.regnamespace,
       t.regrole,
     ]
@@ -60,6 +67,8 @@ function addObjectIds(library: Library): void {
       }
     });
   }
+  library.cast("regproc -> regprocedure", "implicit");
+  library.cast("regprocedure -> regproc", "implicit");
   library.cast("text varchar -> regclass", "implicit", t.regclass.parse);
 }
 
@@ -80,7 +89,12 @@ function addDefinitions(library: Library): void {
     });
   const argumentList = (withDefaults: boolean) => (backend: Backend, one: CatalogObject) =>
     isRoutine(one) &&
-    parameterList(backend, one.parameters.filter(({ mode }) => mode !== "table"), withDefaults);
+    parameterList(
+      backend,
+      one.parameters.filter(({ mode }) => mode !== "table"),
+      withDefaults,
+      one.kind,
+    );
   about(
     "pg_get_constraintdef(oid [, bool])",
     (backend, one, pretty) =>
@@ -152,6 +166,16 @@ function addDefinitions(library: Library): void {
     "pg_partition_ancestors(regclass) -> (relid regclass)",
     ({ context }) => (oid) => partitionAncestors(context as Backend, oid),
   );
+  library.set(
+    "pg_partition_tree(regclass) -> (relid regclass, parentrelid regclass, isleaf bool, level int4)",
+    ({ context, result }) => (oid) =>
+      partitionTree(context as Backend, oid).map((row) => new t.SqlRow(result.fields!, row)),
+    STABLE,
+  );
+  definer(library)(
+    "pg_partition_root(regclass) -> regclass",
+    (backend, oid) => [...partitionAncestors(backend, oid)].at(-1),
+  );
   library.scalar("pg_get_expr(text, oid [, bool]) -> text", (tree, _, pretty) => {
     try {
       return String(JSON.parse(tree)[pretty ? 1 : 0]);
@@ -174,7 +198,7 @@ export function addCatalogFunctions(library: Library): void {
       : names.printType(catalog.type(oid), typmod ?? -1);
   }, STABLE_NULLABLE);
   define(
-    "pg_table_is_visible|pg_function_is_visible(oid) -> bool",
+    "pg_table_is_visible|pg_function_is_visible|pg_operator_is_visible(oid) -> bool",
     ({ names, catalog }, oid) => catalog.find(oid) && names.isVisible(catalog.get(oid)),
   );
   define(

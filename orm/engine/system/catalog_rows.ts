@@ -2,8 +2,9 @@
 import { aclClassOf, aclOf, BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
 import { systemTypes } from "../catalog/builtin_types.ts";
 import type { Catalog } from "../catalog/catalog.ts";
-import { dependenciesOf } from "../catalog/dependencies.ts";
+import { dependenciesOf, hasForeignKeys, persistenceOf } from "../catalog/dependencies.ts";
 import { isForeign } from "../catalog/foreign.ts";
+import { parentsOf } from "../catalog/inheritance.ts";
 import {
   type CatalogObject,
   type Column,
@@ -31,10 +32,14 @@ import * as t from "../types/mod.ts";
 import { aclTexts } from "./acl_text.ts";
 import { checkExpression, defaultDefinition } from "./definitions.ts";
 import { hierarchyFacts } from "./hierarchy.ts";
-import { ARRAY_IN } from "./object_names.ts";
-import { nodeTree, type SystemRow } from "./system_table.ts";
+import { nodeTree, optionTexts, type SystemRow } from "./system_table.ts";
 
-export const LANGUAGES: Record<string, number> = { sql: 14, plpgsql: 13006, typescript: 13022 };
+export const LANGUAGES: Record<string, number> = {
+  internal: 12,
+  sql: 14,
+  plpgsql: 13006,
+  typescript: 13022,
+};
 export const COLLATIONS: Record<string, number> = { default: 100, C: 950, POSIX: 951 };
 export const HEAP_METHOD = 2;
 const PG_TYPE = 1247;
@@ -121,7 +126,8 @@ export function classRow(backend: Backend, relation: Relation): SystemRow {
     kind: isForeign(relation) ? "f" : RELATION_KINDS[kind],
     type: catalog.typeOwner(oid) && oid + 1,
     filenode: oid,
-    persistence: catalog.isTemporary(relation) ? "t" : "p",
+    persistence: persistenceOf(catalog, relation)[0],
+    options: "options" in relation ? optionTexts(relation.options) : null,
     am: kind === "index"
       ? INDEX_METHODS.get(relation.method)
       : "rm".includes(RELATION_KINDS[kind])
@@ -133,11 +139,14 @@ export function classRow(backend: Backend, relation: Relation): SystemRow {
     checks: constraints.filter(({ type }) => type === "check").length,
     ispopulated: !(isTable(relation) && relation.unpopulated),
     hasrules: kind.endsWith("view") || catalog.children(oid, "rule").length > 0,
-    replident: "d",
+    replident: kind !== "table" && kind !== "materialized view"
+      ? "n"
+      : typeof relation.replicaIdentity === "number"
+      ? "i"
+      : relation.replicaIdentity?.[0] ?? "d",
     ...isTable(relation) &&
       { rowsecurity: relation.rowSecurity, forcerowsecurity: relation.forceRowSecurity },
-    hastriggers: constraints.some(({ type }) => type === "foreign") ||
-      catalog.children(oid, "trigger").length + catalog.referencesTo(oid).length > 0,
+    hastriggers: hasForeignKeys(catalog, oid) || catalog.children(oid, "trigger").length > 0,
     ...hierarchyFacts(backend, relation),
   };
 }
@@ -174,7 +183,10 @@ export function attributeRows(backend: Backend, relation: Relation): SystemRow[]
       typid: column.dropped ? 0 : column.type,
       num: i + 1,
       typmod: column.typmod,
-      stattarget: -1,
+      stattarget: column.statistics ?? -1,
+      compression: column.compression?.[0],
+      options: optionTexts(column.options),
+      ...column.storage && { storage: column.storage === "extended" ? "x" : column.storage[0] },
       cacheoff: -1,
       ndims: type.element && 1,
       notnull: column.notNull,
@@ -183,7 +195,12 @@ export function attributeRows(backend: Backend, relation: Relation): SystemRow[]
       generated: column.generated ? "s" : "",
       acl: column.acl?.[0] && aclTexts(backend, column.acl),
       isdropped: column.dropped,
-      islocal: !column.inherited,
+      islocal: !column.inherited && !(isTable(relation) && relation.bound),
+      inhcount: isTable(relation)
+        ? parentsOf(backend.catalog, relation).filter(({ columns }) =>
+          columns.some(({ name }) => name === column.name)
+        ).length
+        : 0,
       ...(column.collation && { collation: collations(backend)[column.collation] }),
     };
   });
@@ -217,6 +234,8 @@ export function typeRows(backend: Backend): SystemRow[] {
         ? "c"
         : type.labels
         ? "e"
+        : type.category === "R"
+        ? type.name.includes("multi") ? "m" : "r"
         : "PX".includes(type.category)
         ? "p"
         : "b",
@@ -242,11 +261,12 @@ export function constraintRow(backend: Backend, one: Constraint): SystemRow {
   return {
     ...named(backend, one),
     namespace: owner.schema,
-    type: one.type[0],
+    type: one.type === "exclusion" ? "x" : one.type[0],
     deferrable: one.deferrable,
     deferred: one.deferred,
     validated: one.valid,
     islocal: !one.copyOf,
+    inhcount: one.copyOf && 1,
     parentid: one.type === "check" ? 0 : one.copyOf,
     noinherit: one.type !== "check" || one.noInherit,
     [owner.kind === "domain" ? "typid" : "relid"]: owner.oid,
@@ -296,11 +316,14 @@ export function indexRow(backend: Backend, index: Index): SystemRow {
     relid: index.parent,
     natts: keys.length + index.include.length,
     nkeyatts: keys.length,
+    isexclusion: index.exclusion !== undefined,
     isunique: index.unique,
     nullsnotdistinct: index.nullsNotDistinct,
     isprimary: constraint?.type === "primary",
     immediate: !constraint?.deferrable,
-    isvalid: true,
+    isvalid: !index.incomplete,
+    isclustered: backend.catalog.get(index.parent).clusteredOn === index.oid,
+    isreplident: backend.catalog.get(index.parent).replicaIdentity === index.oid,
     isready: true,
     islive: true,
     key: numbered([
@@ -327,14 +350,15 @@ export function routineRow(backend: Backend, routine: Routine): SystemRow {
   return {
     ...named(backend, routine),
     lang: LANGUAGES[routine.language],
-    cost: 100,
-    rows: routine.returnsSet ? 1000 : 0,
+    cost: routine.cost ?? 100,
+    rows: routine.returnsSet ? routine.rows ?? 1000 : 0,
+    leakproof: routine.leakproof,
     kind: routine.aggregate ? "a" : routine.kind[0],
     secdef: routine.securityDefiner,
     isstrict: routine.strict,
     retset: routine.returnsSet,
     volatile: routine.volatility[0],
-    parallel: "u",
+    parallel: routine.parallel?.[0] ?? "u",
     nargs: inputs.length,
     nargdefaults: inputs.filter((input) => input.default).length,
     rettype: routine.returns,
@@ -347,14 +371,14 @@ export function routineRow(backend: Backend, routine: Routine): SystemRow {
         argmodes: parameters.map(({ mode }) => mode === "inout" ? "b" : mode[0]),
       }),
     ...(parameters.some(({ name }) => name) && { argnames: parameters.map(({ name }) => name) }),
-    ...(settings.length > 0 && { config: settings.map((pair) => pair.join("=")) }),
+    config: optionTexts(Object.fromEntries(settings)),
   };
 }
 
 export function triggerRow(backend: Backend, one: Trigger): SystemRow {
   const type = one.events.reduce(
     (bits, event) => bits | EVENT_BITS[event],
-    Number(one.forEachRow) + (one.timing === "before" ? 2 : 0),
+    Number(one.forEachRow) + { before: 2, after: 0, "instead of": 64 }[one.timing],
   );
   return {
     parentid: one.copyOf,
@@ -377,10 +401,13 @@ export function dependencyRows({ catalog }: Backend, object: CatalogObject): Sys
     const isOwned = object.kind === "sequence" && automatic;
     if (
       !target || target === object ||
-      (isOwned && on[1] === undefined) || (target.kind === "index" && automatic)
+      (isOwned && on[1] === undefined) ||
+      (target.kind === "index" && automatic && object.kind !== "index")
     ) return [];
     const [refclassid, refobjid] = addressOf(catalog, target);
-    const deptype = isOwned && catalog.get(on[0]).columns[on[1]!]!.identity
+    const deptype = object.copyOf === target.oid
+      ? "P"
+      : isOwned && catalog.get(on[0]).columns[on[1]!]!.identity
       ? "i"
       : automatic
       ? "a"
@@ -444,3 +471,6 @@ export function ruleRows(object: CatalogObject): SystemRow[] {
     is_instead: object.instead,
   }];
 }
+
+/** The input function by which tools recognize array types. */
+export const ARRAY_IN = 750;

@@ -20,6 +20,7 @@ import { indexAccess } from "../executor/indexes.ts";
 import { quoteIdentifier, quoteLiteral } from "../functions/mod.ts";
 import { layOut, printExpr } from "../planner/print.ts";
 import type { Backend } from "../session/backend.ts";
+import { optionTexts } from "./system_table.ts";
 
 function columnList({ catalog }: Backend, table: number, columns: number[]): string {
   return columns.map((i) => quoteIdentifier(catalog.get(table).columns[i]!.name)).join(", ");
@@ -91,6 +92,7 @@ export function constraintDefinition(backend: Backend, one: Constraint, pretty =
   }
   if (one.type === "foreign") return clauses(foreignKeyDefinition(backend, one), tail);
   const index = backend.catalog.get<Index>(one.index);
+  if (index.exclusion) return clauses(exclusionDefinition(backend, index, pretty), tail);
   return clauses(
     one.type === "primary" ? "PRIMARY KEY" : "UNIQUE",
     index.nullsNotDistinct && "NULLS NOT DISTINCT",
@@ -111,25 +113,52 @@ export function indexColumns(backend: Backend, index: Index, pretty: boolean): s
   }).concat(index.include.map((column) => columnList(backend, index.parent, [column])));
 }
 
+function indexKeys(backend: Backend, index: Index, pretty: boolean): string[] {
+  const texts = indexColumns(backend, index, pretty);
+  const trigrams = backend.catalog.ofKind("extension").find(({ name }) => name === "pg_trgm");
+  const classText = (name?: string) =>
+    trigrams && name?.includes("_trgm") ? backend.names.print({ ...trigrams, name }) : name;
+  return index.keys.map((key, i) =>
+    clauses(texts[i], classText(key.operatorClass), directionText(key))
+  );
+}
+
+function exclusionDefinition(backend: Backend, index: Index, pretty: boolean): string {
+  const { where } = indexAccess(backend, index);
+  const pairs = indexKeys(backend, index, pretty).map((key, i) =>
+    `${key} WITH ${index.exclusion![i]}`
+  );
+  return clauses(
+    `EXCLUDE USING ${index.method} (${pairs.join(", ")})`,
+    includeClause(backend, index),
+    where && `WHERE (${printExpr(where, backend, pretty)})`,
+  );
+}
+
 export function indexDefinition(backend: Backend, index: Index, pretty = false): string {
   const { where } = indexAccess(backend, index);
-  const texts = indexColumns(backend, index, pretty);
-  const keys = index.keys.map((key, i) => clauses(texts[i], key.operatorClass, directionText(key)));
+
   return clauses(
     "CREATE",
     index.unique && "UNIQUE",
     `INDEX ${quoteIdentifier(index.name)} ON ${
       backend.catalog.get(index.parent).partitionKey ? "ONLY " : ""
     }${tableName(backend, index.parent, pretty)}`,
-    `USING ${index.method} (${keys.join(", ")})`,
+    `USING ${index.method} (${indexKeys(backend, index, pretty).join(", ")})`,
     includeClause(backend, index),
     index.nullsNotDistinct && "NULLS NOT DISTINCT",
+    optionTexts(index.options) &&
+      `WITH (${
+        Object.entries(index.options!).map(([name, value]) =>
+          `${name}=${quoteIdentifier(value) === value ? value : quoteLiteral(value)}`
+        ).join(", ")
+      })`,
     where && `WHERE ${printExpr(where, backend, pretty)}`,
   );
 }
 
 export function triggerDefinition(backend: Backend, trigger: Trigger, pretty = false): string {
-  const { parent, columns, deferrable } = trigger;
+  const { parent, columns, deferrable, isConstraint = deferrable } = trigger;
   const events = (["insert", "delete", "update", "truncate"] as const).filter((event) =>
     trigger.events.includes(event)
   )
@@ -141,13 +170,23 @@ export function triggerDefinition(backend: Backend, trigger: Trigger, pretty = f
     );
   return clauses(
     "CREATE",
-    deferrable && "CONSTRAINT",
+    isConstraint && "CONSTRAINT",
     "TRIGGER",
     quoteIdentifier(trigger.name),
     trigger.timing.toUpperCase(),
     events.join(" OR "),
     `ON ${tableName(backend, parent, pretty)}`,
-    deferrable && `DEFERRABLE INITIALLY ${trigger.deferred ? "DEFERRED" : "IMMEDIATE"}`,
+    isConstraint &&
+      `${deferrable ? "" : "NOT "}DEFERRABLE INITIALLY ${
+        trigger.deferred ? "DEFERRED" : "IMMEDIATE"
+      }`,
+    trigger.transitions &&
+      clauses(
+        "REFERENCING",
+        ...Object.entries(trigger.transitions).sort().reverse().map(([side, name]) =>
+          `${side.toUpperCase()} TABLE AS ${quoteIdentifier(name)}`
+        ),
+      ),
     `FOR EACH ${trigger.forEachRow ? "ROW" : "STATEMENT"}`,
     trigger.when &&
       `WHEN (${
@@ -164,11 +203,12 @@ export function parameterList(
   backend: Backend,
   parameters: Parameter[],
   withDefaults = false,
+  kind = "function",
 ): string {
   const { names, catalog } = backend;
   return parameters.map(({ mode, name, type, default: given }) =>
     clauses(
-      mode !== "in" && mode !== "table" && mode.toUpperCase(),
+      (mode !== "in" || kind === "procedure") && mode !== "table" && mode.toUpperCase(),
       name && quoteIdentifier(name),
       names.printType(catalog.type(type)),
       withDefaults && given &&
@@ -201,6 +241,7 @@ export function routineDefinition(backend: Backend, routine: Routine): string {
     backend,
     routine.parameters.filter(({ mode }) => mode !== "table"),
     true,
+    kind,
   );
   let tag = `$${kind}`;
   while (body.includes(tag)) tag += "x";
@@ -210,8 +251,12 @@ export function routineDefinition(backend: Backend, routine: Routine): string {
     `LANGUAGE ${routine.language}`,
     clauses(
       volatility !== "volatile" && volatility.toUpperCase(),
+      routine.parallel && `PARALLEL ${routine.parallel.toUpperCase()}`,
       routine.strict && "STRICT",
       routine.securityDefiner && "SECURITY DEFINER",
+      routine.leakproof && "LEAKPROOF",
+      (routine.cost ?? 100) !== 100 && `COST ${routine.cost}`,
+      (routine.rows ?? 1000) !== 1000 && `ROWS ${routine.rows}`,
     ),
     ...routine.settings.map(([name, value]) =>
       `SET ${name} TO ${name === "search_path" ? value.replace(/^""$/, "''") : quoteLiteral(value)}`

@@ -9,7 +9,6 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
   pg_amop: catalog(2602, "amop", "oid,family,lefttype,righttype:oid strategy:int2 opr:oid"),
   pg_amproc: catalog(2603, "amproc", "oid,family,lefttype,righttype:oid num:int2"),
 
-  pg_cast: catalog(2605, "cast", "oid,source,target,func:oid context,method:char"),
   pg_conversion: catalog(2607, "con", "oid:oid name:name namespace,owner:oid"),
 
   pg_event_trigger: catalog(
@@ -23,17 +22,8 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
     "",
     "objoid,classoid:oid objsubid:int4 privtype:char initprivs:text[]",
   ),
-  pg_operator: catalog(
-    2617,
-    "opr",
-    "oid:oid name:name namespace,owner:oid kind:char left,right,result:oid code:regproc",
-  ),
+
   pg_opfamily: catalog(2753, "opf", "oid,method:oid name:name namespace,owner:oid"),
-  pg_partitioned_table: catalog(
-    3350,
-    "part",
-    "relid:oid strat:char natts:int2 attrs:int2vector class:oidvector",
-  ),
 
   pg_publication: catalog(
     6104,
@@ -42,7 +32,6 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
   ),
   pg_publication_namespace: catalog(6237, "pn", "oid,pubid,nspid:oid"),
   pg_publication_rel: catalog(6106, "pr", "oid,pubid,relid:oid qual attrs:int2vector"),
-  pg_range: catalog(3541, "rng", "typid,subtype,multitypid,collation,subopc:oid"),
 
   pg_seclabel: catalog(3596, "", "objoid,classoid:oid objsubid:int4 provider,label"),
 
@@ -68,5 +57,7 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
   ),
   pg_ts_template: catalog(3764, "tmpl", "oid:oid name:name namespace:oid init,lexize:regproc"),
 
+  pg_shseclabel: catalog(3592, "", "objoid,classoid:oid provider,label"),
+  pg_parameter_acl: catalog(6243, "par", "oid:oid name acl:text[]"),
   pg_seclabels: { columns: "objoid,classoid:oid objsubid:int4 provider,label" },
 };

@@ -1,10 +1,11 @@
 // Inheritance and partitions as the system catalogs show them.
-import { type BoundValue, childrenOf, parentsOf } from "../catalog/inheritance.ts";
+import { type BoundValue, childrenOf, parentsOf, withDescendants } from "../catalog/inheritance.ts";
 import type { CatalogObject, Relation, Table } from "../catalog/objects.ts";
 import { partitionMap } from "../executor/partitions.ts";
 import { quoteLiteral } from "../functions/mod.ts";
 import { printExpr } from "../planner/print.ts";
 import type { Backend } from "../session/backend.ts";
+import type * as t from "../types/mod.ts";
 import { int4 } from "../types/mod.ts";
 import { nodeTree, type SystemRow } from "./system_table.ts";
 
@@ -19,6 +20,9 @@ export function partitionKeyDefinition(backend: Backend, table: Table): string |
 function boundDefinition(backend: Backend, table: Table): string | undefined {
   const { bound } = table;
   if (!bound || bound.kind === "default") return bound && "DEFAULT";
+  if (bound.kind === "hash") {
+    return `FOR VALUES WITH (modulus ${bound.modulus}, remainder ${bound.remainder})`;
+  }
   const { keys } = partitionMap(backend, parentsOf(backend.catalog, table)[0]!);
   const list = (values: BoundValue[]) =>
     values.map((value, i) => {
@@ -76,6 +80,11 @@ export function* partitionAncestors({ catalog }: Backend, oid: number): Iterable
 function boundCondition(backend: Backend, parent: Table, { bound }: Table): string {
   const { keys, partitions } = partitionMap(backend, parent);
   const names = keys.map((key) => printExpr(key, backend));
+  if (bound?.kind === "hash") {
+    return `satisfies_hash_partition('${parent.oid}'::oid, ${bound.modulus}, ${bound.remainder}, ${
+      names.join(", ")
+    })`;
+  }
   if (bound?.kind === "list") {
     return bound.values.map((value) =>
       `(${names} IS NOT DISTINCT FROM ${quoteLiteral(value as string | null)})`
@@ -106,4 +115,27 @@ export function partitionConstraint(backend: Backend, table: Table): string | un
   return table.bound &&
     [partitionConstraint(backend, parent!) ?? [], `(${boundCondition(backend, parent!, table)})`]
       .flat().join(" AND ");
+}
+
+export function partitionedRows(backend: Backend): SystemRow[] {
+  return backend.catalog.ofKind("table").filter(({ partitionKey }) => partitionKey).map((table) => {
+    const { keys, partitions } = partitionMap(backend, table);
+    return {
+      relid: table.oid,
+      strat: table.partitionKey!.strategy[0],
+      natts: keys.length,
+      defid: partitions.find(({ points }) => points.length === 0)?.table.oid,
+      attrs: keys.map((key) => key.kind === "slot" ? key.origin![1] + 1 : 0),
+      class: keys.map(() => 0),
+    };
+  });
+}
+
+/** The rows of `pg_partition_tree`. */
+export function partitionTree(backend: Backend, oid: number): t.Value[][] {
+  const depth = (table: number) => [...partitionAncestors(backend, table)].length;
+  if (depth(oid) === 0) return [];
+  return withDescendants(backend.catalog, backend.catalog.get(oid)).map((
+    one,
+  ) => [one.oid, one.inherits?.[0] ?? null, !one.partitionKey, depth(one.oid) - depth(oid)]);
 }

@@ -9,6 +9,7 @@ import {
   liveColumns,
   type Table,
 } from "../catalog/objects.ts";
+import { updateObstacle } from "../commands/views.ts";
 import { viewDefinition } from "../deparser/stored.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { baseType } from "../planner/expr.ts";
@@ -19,7 +20,7 @@ import { allObjects } from "./catalog_rows.ts";
 import { checkExpression, defaultDefinition } from "./definitions.ts";
 import type { SystemRow, SystemTable } from "./system_table.ts";
 
-const CONSTRAINT_TYPES = {
+const CONSTRAINT_TYPES: Record<string, string> = {
   check: "CHECK",
   primary: "PRIMARY KEY",
   unique: "UNIQUE",
@@ -114,6 +115,10 @@ function grantsView(noun: "table" | "routine", ofColumns = false): SystemTable {
   };
 }
 
+function isUpdatable(backend: Backend, table: Table): boolean {
+  return table.query ? !updateObstacle(backend, table) : !table.foreign;
+}
+
 function typeFacts(backend: Backend, oid: number, typmod = -1): SystemRow {
   const type = baseType(backend.catalog.type(oid));
   const owner = backend.catalog.typeOwner(type.oid);
@@ -175,13 +180,14 @@ function constraintView(
     columns: `${path("constraint")} ${columns}`,
     rows: (backend) =>
       backend.catalog.ofKind("table").flatMap((table) =>
-        backend.catalog.children(table.oid, "constraint").flatMap((one) =>
-          rows(one, table, backend).map((row) => ({
-            ...identify(backend, "constraint", one),
-            ...identify(backend, "table", table),
-            ...row,
-          }))
-        )
+        backend.catalog.children(table.oid, "constraint").filter(({ type }) => type !== "exclusion")
+          .flatMap((one) =>
+            rows(one, table, backend).map((row) => ({
+              ...identify(backend, "constraint", one),
+              ...identify(backend, "table", table),
+              ...row,
+            }))
+          )
       ),
   };
 }
@@ -193,6 +199,57 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
   role_column_grants: grantsView("table", true),
   routine_privileges: grantsView("routine"),
   role_routine_grants: grantsView("routine"),
+  enabled_roles: {
+    columns: "role_name:name",
+    rows: ({ names: { shared, rights } }) =>
+      shared.roles.filter(({ oid }) => rights.hasPrivilegesOf(oid)).map(({ name }) => ({
+        role_name: name,
+      })),
+  },
+  domains: {
+    columns: `${
+      path("domain")
+    } data_type:varchar character_maximum_length,numeric_precision,numeric_scale:int4 domain_default:varchar ${
+      path("udt")
+    }`,
+    rows: (backend) =>
+      backend.catalog.ofKind("domain").map((one) => ({
+        ...typeFacts(backend, one.oid, one.value.typmod),
+        domain_default: defaultDefinition(backend, one),
+      })),
+  },
+  parameters: {
+    columns: `${
+      path("specific")
+    } ordinal_position:int4 parameter_mode:varchar parameter_name:name data_type:varchar ${
+      path("udt")
+    }`,
+    rows: (backend) =>
+      backend.catalog.objects.filter(isRoutine).flatMap((one) =>
+        one.parameters.map(({ name, mode, type }, i) => ({
+          ...identify(backend, "specific", one, `${one.name}_${one.oid}`),
+          ...typeFacts(backend, type),
+          ordinal_position: i + 1,
+          parameter_mode: mode === "variadic"
+            ? "IN"
+            : mode === "table"
+            ? "OUT"
+            : mode.toUpperCase(),
+          parameter_name: name || null,
+        }))
+      ),
+  },
+  view_table_usage: {
+    columns: `${path("view")} ${path("table")}`,
+    rows: (backend) =>
+      backend.catalog.ofKind("view").flatMap((view) =>
+        tablesAndViews(backend).filter(({ oid }) => view.query!.uses.some(([used]) => used === oid))
+          .map((table) => ({
+            ...identify(backend, "view", view),
+            ...identify(backend, "table", table),
+          }))
+      ),
+  },
   schemata: {
     columns: "catalog_name,schema_name,schema_owner:name",
     rows: (backend) =>
@@ -216,7 +273,7 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
           : table.foreign
           ? "FOREIGN"
           : "BASE TABLE",
-        is_insertable_into: yesOrNo(!table.query && !table.foreign),
+        is_insertable_into: yesOrNo(isUpdatable(backend, table)),
       })),
   },
   views: {
@@ -225,8 +282,8 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       backend.catalog.ofKind("view").map((view) => ({
         ...identify(backend, "table", view),
         view_definition: viewDefinition(backend, view),
-        check_option: "NONE",
-        is_updatable: "NO",
+        check_option: view.options?.check_option?.toUpperCase() ?? "NONE",
+        is_updatable: yesOrNo(isUpdatable(backend, view)),
       })),
   },
   columns: {
@@ -318,13 +375,14 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
       )),
   },
   routines: {
-    columns: `${
+    columns: `${path("specific")} ${
       path("routine")
     } routine_type,data_type,routine_definition,external_language:varchar`,
     rows: (backend) =>
       backend.catalog.objects.filter(isRoutine).map((one) => ({
         ...identify(backend, "routine", one),
         ...typeFacts(backend, one.returns),
+        ...identify(backend, "specific", one, `${one.name}_${one.oid}`),
         routine_type: one.kind.toUpperCase(),
         routine_definition: one.body,
         external_language: one.language.toUpperCase(),

@@ -1,15 +1,40 @@
 import { describePart } from "../catalog/dependencies.ts";
+import { lazy } from "../catalog/lazy.ts";
+import { isOperator, isRoutine } from "../catalog/objects.ts";
 import { findObject } from "../commands/catalog_changes.ts";
-import { quoteIdentifier } from "../functions/mod.ts";
+import { hashBytes64 } from "../functions/hash.ts";
+import { builtins, quoteIdentifier } from "../functions/mod.ts";
 import type { Backend } from "../session/backend.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
+import { SqlError } from "../sql_error.ts";
 import { parseWhole } from "../syntax/grammar.ts";
-import { label, type Parser, toName } from "../syntax/parser.ts";
+import { label, operatorReference, type Parser, toName } from "../syntax/parser.ts";
 import { objectReference } from "../syntax/signatures.ts";
 import { typeName } from "../syntax/type_names.ts";
+import { encodeUtf8 } from "../types/binary.ts";
+import { parseAclItem } from "./acl_text.ts";
+import { ARRAY_IN, collations } from "./catalog_rows.ts";
 
-/** The input function by which tools recognize array types. */
-export const ARRAY_IN = 750;
+const FIRST_BUILTIN_OID = 2 ** 31;
+
+/** Built-in functions and operators are in no catalog. Their OIDs derive from their names, and so never change. */
+function oidOfName(text: string): number {
+  return FIRST_BUILTIN_OID + Number(BigInt.asUintN(31, hashBytes64(encodeUtf8(text), 0n)));
+}
+
+const builtinNames = lazy(() =>
+  new Map(
+    [...builtins().functions.values(), ...builtins().operators.values()].flat().flatMap((
+      { name, args },
+    ) => [name, `${name}(${args.map(({ sqlName }) => sqlName)})`]).map((
+      text,
+    ) => [oidOfName(text), text]),
+  )
+);
+
+function builtinOid(kind: string, text: string): number {
+  if (builtinNames().get(oidOfName(text)) === text) return oidOfName(text);
+  throw new SqlError("42883", `${kind} "${text}" does not exist`);
+}
 
 function anyName(p: Parser) {
   const names = [label(p)];
@@ -37,16 +62,24 @@ export class ObjectNames {
     }
     if (type === "regtype") return catalog.findType(oid) && names.printType(catalog.type(oid));
     if (type === "regproc" && oid === ARRAY_IN) return "array_in";
+    if (type === "regcollation") {
+      return Object.entries(collations(this.backend)).flatMap(([name, own]) =>
+        own === oid ? quoteIdentifier(name) : []
+      )[0];
+    }
+    if (oid >= FIRST_BUILTIN_OID) return builtinNames().get(oid);
     const object = catalog.find(oid);
     return object &&
-      (type === "regprocedure"
-        ? describePart(names, [oid]).replace("function ", "")
+      (type === "regprocedure" || type === "regoperator"
+        ? describePart(names, [oid]).replace(/^\w+ /, "")
         : names.print(object));
   }
 
   #find(type: string, text: string): number {
     const { backend, backend: { names } } = this;
     switch (type) {
+      case "aclitem":
+        return parseAclItem(backend, text).grantee;
       case "regclass":
         return names.relation(parseWhole(text, anyName)).oid;
       case "regtype":
@@ -54,13 +87,29 @@ export class ObjectNames {
       case "regnamespace":
         return names.schema(parseWhole(text, label));
       case "regoperator":
-        throw unsupported("looking up an operator by name");
+        return findObject(backend, parseWhole(text, (p) => objectReference(p, "operator"))).oid;
+      case "regoper": {
+        const name = parseWhole(text, operatorReference);
+        return names.lookUp(name, isOperator)[0]?.oid ?? builtinOid("operator", name.name);
+      }
+      case "regcollation": {
+        const oid = new Map(Object.entries(collations(backend))).get(
+          parseWhole(text, anyName).name,
+        );
+        if (oid) return oid;
+        throw new SqlError("42704", `collation "${text}" does not exist`);
+      }
       case "regrole":
         return names.shared.role(parseWhole(text, label)).oid;
-      default:
-        return /^(?:pg_catalog\.)?array_in$/.test(text)
-          ? ARRAY_IN
-          : findObject(backend, parseWhole(text, (p) => objectReference(p, "function"))).oid;
+      default: {
+        if (/^(?:pg_catalog\.)?array_in$/.test(text)) return ARRAY_IN;
+        const reference = parseWhole(text, (p) => objectReference(p, "function"));
+        if (names.lookUp(reference.name, isRoutine)[0]) return findObject(backend, reference).oid;
+        const args = reference.args
+          ? `(${reference.args.map((arg) => names.type(arg).sqlName)})`
+          : "";
+        return builtinOid("function", reference.name.name + args);
+      }
     }
   }
 }

@@ -1,12 +1,13 @@
 import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
-import { isRelation, isRoutine, PG_CATALOG, type Sequence } from "../catalog/objects.ts";
+import { EXTENSIONS, systemTypes } from "../catalog/builtin_types.ts";
+import { isRelation, isRoutine, isTable, PG_CATALOG, type Sequence } from "../catalog/objects.ts";
 import { isShared } from "../catalog/shared_objects.ts";
 import { INDEX_METHODS } from "../commands/constraints.ts";
 import { int8Value } from "../session/sequences.ts";
-import { nameText } from "../syntax/ast.ts";
+import * as t from "../types/mod.ts";
 import * as rows from "./catalog_rows.ts";
 import { defaultDefinition } from "./definitions.ts";
-import { inheritsRows } from "./hierarchy.ts";
+import { inheritsRows, partitionedRows } from "./hierarchy.ts";
 import { nodeTree, type SystemRow, type SystemTable } from "./system_table.ts";
 
 export function sequenceRow(one: Sequence): SystemRow {
@@ -52,7 +53,7 @@ export const CATALOGS: Record<string, SystemTable> = {
     prefix: "ad",
     columns: "oid,relid:oid num:int2 bin",
     rows: (backend) =>
-      backend.catalog.ofKind("table").flatMap((table) =>
+      backend.catalog.objects.filter(isTable).flatMap((table) =>
         table.columns.map((_, i) => ({
           oid: rows.memberOid(table.oid, i),
           relid: table.oid,
@@ -138,21 +139,24 @@ export const CATALOGS: Record<string, SystemTable> = {
     rows: (backend) =>
       backend.catalog.objects.filter(isRoutine).map((one) => rows.routineRow(backend, one)),
   },
-  pg_aggregate: {
-    oid: 2600,
-    prefix: "agg",
-    // The functions are text, since built-in ones have no OID.
-    columns: "fnoid:oid transfn,finalfn transtype:oid initval",
-    rows: ({ catalog, names }) =>
-      catalog.objects.filter(isRoutine).flatMap(({ oid, aggregate }) =>
-        aggregate
-          ? [{
-            fnoid: oid,
-            transfn: nameText(aggregate.transition),
-            finalfn: aggregate.final ? nameText(aggregate.final) : "-",
-            transtype: names.findType(aggregate.state) && names.type(aggregate.state).oid,
-            initval: aggregate.initial,
-          }]
+  pg_partitioned_table: {
+    oid: 3350,
+    prefix: "part",
+    columns: "relid:oid strat:char natts:int2 defid:oid attrs:int2vector class:oidvector",
+    rows: partitionedRows,
+  },
+  pg_range: {
+    oid: 3541,
+    prefix: "rng",
+    columns: "typid,subtype,multitypid,collation,subopc:oid",
+    rows: () =>
+      t.BUILTIN_TYPES.flatMap(({ oid, name, subtype }) =>
+        subtype && !name.includes("multi")
+          ? {
+            typid: oid,
+            subtype: subtype.oid,
+            multitypid: systemTypes().byName.get(name.replace("range", "multirange"))?.oid,
+          }
           : []
       ),
   },
@@ -191,7 +195,7 @@ export const CATALOGS: Record<string, SystemTable> = {
     rows: (backend) =>
       rows.allObjects(backend).filter(({ kind }) => kind === "extension").map((one) => ({
         ...rows.named(backend, one),
-        version: "1.0",
+        version: EXTENSIONS.get(one.name),
       })),
   },
   pg_am: {
@@ -213,7 +217,7 @@ export const CATALOGS: Record<string, SystemTable> = {
         oid,
         name,
         owner: BOOTSTRAP_ROLE,
-        ispl: name !== "sql",
+        ispl: name === "plpgsql",
         pltrusted: true,
       })),
   },

@@ -1,5 +1,6 @@
 // PostgreSQL 15, chapter 54.
 import { ownerOf } from "../catalog/acl.ts";
+import { EXTENSIONS } from "../catalog/builtin_types.ts";
 import type { Names } from "../catalog/names.ts";
 import type { CatalogObject } from "../catalog/objects.ts";
 import { PREDEFINED_ROLES } from "../catalog/shared_objects.ts";
@@ -8,6 +9,7 @@ import type { Backend } from "../session/backend.ts";
 import { int8Value } from "../session/sequences.ts";
 import { displayName, SETTING_NAMES } from "../session/settings.ts";
 import { type Lock, ROW_LOCKS, TABLE_LOCKS } from "../storage/locks.ts";
+import { heapOf } from "../storage/versions.ts";
 import { UNIX_EPOCH } from "../types/calendar.ts";
 import { classRow } from "./catalog_rows.ts";
 import { indexDefinition } from "./definitions.ts";
@@ -141,6 +143,25 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
         relid: index.parent,
         indexrelid: index.oid,
         relname: backend.catalog.get(index.parent).name,
+      })),
+  },
+  pg_stat_user_tables: {
+    columns: "relid:oid schemaname,relname:name n_live_tup,n_dead_tup:int8",
+    rows: (backend) =>
+      backend.catalog.ofKind("table").map((table) => ({
+        ...located(backend, table, "rel"),
+        relid: table.oid,
+        n_live_tup: backend.transaction.latest(heapOf(table.oid))?.size ?? 0,
+        n_dead_tup: 0,
+      })),
+  },
+  pg_available_extensions: {
+    columns: "name:name default_version,installed_version,comment",
+    rows: ({ catalog }) =>
+      [...EXTENSIONS].map(([name, version]) => ({
+        name,
+        default_version: version,
+        installed_version: catalog.provides({ extension: name }) ? version : null,
       })),
   },
   pg_sequences: {

@@ -6,6 +6,7 @@ import {
   defaultAcl,
   privilegeLetter,
 } from "../catalog/acl.ts";
+import { aclitem } from "../catalog/builtin_types.ts";
 import { columnIndex } from "../catalog/names.ts";
 import { type CatalogObject, isTable, liveColumns, PG_CATALOG } from "../catalog/objects.ts";
 import type { Rights } from "../catalog/rights.ts";
@@ -110,6 +111,7 @@ function addInquiry(library: Library, name: string, targets: string[], inquire: 
 }
 
 export function addPrivilegeFunctions(library: Library): void {
+  library.registry.addCast({ source: aclitem, target: t.text, context: "implicit" });
   const keys = ["text", "oid"];
   for (const kind of ["table", "sequence", "function", "type", "schema", "database"] as const) {
     addInquiry(library, `has_${kind}_privilege`, keys, inquiry(kind));

@@ -1,0 +1,56 @@
+import { assertEquals } from "@std/assert";
+import { open, sql } from "../../mod.ts";
+import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
+import { assertFails } from "../_test_helpers.ts";
+import { Engine } from "../engine.ts";
+import { builtins } from "../functions/mod.ts";
+import { SETTING_NAMES } from "../session/settings.ts";
+import { systemFunctions, systemObjects } from "../system/builtin_objects.ts";
+import { systemTypes } from "./builtin_types.ts";
+import { isMissing, type MISSING_NAMES } from "./missing.ts";
+
+postgresTest(
+  "every name that PostgreSQL has built in is either there or listed as missing",
+  async () => {
+    await using db = open(await cluster.createDatabase());
+    const names = await db.query<{ kind: keyof typeof MISSING_NAMES; name: string }>(sql`
+    SELECT 'function' AS kind, proname::text AS name FROM pg_proc
+      WHERE pronamespace = 11 AND prokind <> 'w'
+        AND NOT (proargtypes::regtype[] || prorettype::regtype) && '{internal,cstring}'
+    UNION SELECT 'setting', lower(name) FROM pg_settings
+    UNION SELECT 'type', typname FROM pg_type WHERE typnamespace = 11 AND typtype <> 'c'
+    UNION SELECT relnamespace::regnamespace::text, relname FROM pg_class WHERE relkind IN ('r', 'v')`);
+    const present = new Set([
+      ...[
+        ...builtins().functions.values(),
+        ...systemFunctions().functions.values(),
+        systemObjects().all,
+      ].flat().map(({ name }) => name),
+      ...SETTING_NAMES,
+      ...systemTypes().byName.keys(),
+    ]);
+    assertEquals(
+      names.filter(({ kind, name }) =>
+        name[0] !== "_" && !present.has(name) && !isMissing(kind, name)
+      ),
+      [],
+    );
+  },
+);
+
+Deno.test("a missing built-in fails with 0A000, and an unknown name as in PostgreSQL", async () => {
+  await using db = await Engine.open();
+  for (
+    const [text, code] of Object.entries({
+      "select pg_switch_wal()": "0A000",
+      "select pg_nothing()": "42883",
+      "table pg_replication_origin": "0A000",
+      "table pg_stat_statements": "42P01",
+      "table information_schema.sql_parts": "0A000",
+      "set wal_compression = on": "0A000",
+      "set nothing = on": "42704",
+      "select null::gtsvector": "0A000",
+      "select xmlelement(name a)": "0A000",
+    })
+  ) await assertFails(db.query(text), code);
+});

@@ -1,0 +1,68 @@
+// Options of relations and columns. Those of views take effect; the others tune pages, vacuuming and
+// parallel scans, and are checked, stored and shown.
+import { isOn } from "../session/settings.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Options } from "../syntax/storage_clauses.ts";
+
+/** The range of a number, or the pattern of a word. */
+type Values = readonly [min: number, max: number] | RegExp;
+
+const FLAG = /^(?:on|off|t|f|true|false|yes|no|[01])$/i;
+const NUMBER = [-1, 2 ** 31 - 1] as const;
+const FILL = [10, 100] as const;
+
+const TABLE_OPTIONS: [RegExp, Values][] = [
+  [/^fillfactor$/, FILL],
+  [/^parallel_workers$/, [0, 1024]],
+  [/^toast_tuple_target$/, [128, 8160]],
+  [/^(?:autovacuum_enabled|vacuum_truncate|user_catalog_table)$/, FLAG],
+  [/^vacuum_index_cleanup$/, /^(?:auto|on|off|true|false)$/i],
+  [/^autovacuum_(?:vacuum|vacuum_insert|analyze)_(?:threshold|scale_factor)$/, NUMBER],
+  [/^autovacuum_(?:multixact_)?freeze_(?:min|max|table)_age$/, NUMBER],
+  [/^(?:autovacuum_vacuum_cost_(?:delay|limit)|log_autovacuum_min_duration)$/, NUMBER],
+];
+
+const OPTIONS: Record<string, [RegExp, Values][]> = {
+  table: TABLE_OPTIONS,
+  "materialized view": TABLE_OPTIONS,
+  view: [[/^security_(?:barrier|invoker)$/, FLAG], [/^check_option$/, /^(?:local|cascaded)$/]],
+  index: [[/^fillfactor$/, FILL], [/^(?:deduplicate_items|fastupdate|autosummarize)$/, FLAG], [
+    /^(?:gin_pending_list_limit|pages_per_range)$/,
+    NUMBER,
+  ], [/^buffering$/, /^(?:on|off|auto)$/]],
+  column: [[/^n_distinct(?:_inherited)?$/, NUMBER]],
+};
+
+function checkOption(kind: string, name: string, value: string): void {
+  if (name === "oids" || name.startsWith("toast.")) throw unsupported(`parameter "${name}"`);
+  const values = OPTIONS[kind]?.find(([names]) => names.test(name))?.[1];
+  if (!values) throw new SqlError("22023", `unrecognized parameter "${name}"`);
+  if (values instanceof RegExp) {
+    if (!values.test(value)) {
+      throw new SqlError(
+        "22023",
+        `invalid value for ${values === FLAG ? "boolean" : "enum"} option "${name}": ${value}`,
+      );
+    }
+  } else if (!(Number(value) >= values[0] && Number(value) <= values[1])) {
+    throw new SqlError("22023", `value ${value} out of bounds for option "${name}"`, {
+      detail: `Valid values are between "${values[0]}" and "${values[1]}".`,
+    });
+  }
+}
+
+export function changedOptions(
+  kind: string,
+  changes: Options | undefined,
+  old?: Record<string, string>,
+): Record<string, string> | undefined {
+  if (!changes) return old;
+  const options = { ...old };
+  for (const [name, value] of Object.entries(changes)) {
+    delete options[name];
+    if (value === undefined || (name === "oids" && !isOn(value, name))) continue;
+    checkOption(kind, name, value);
+    options[name] = value;
+  }
+  return options;
+}

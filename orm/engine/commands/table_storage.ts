@@ -1,0 +1,119 @@
+// Persistence, replica identity, CLUSTER and REINDEX.
+import { type Index, isRelation, isTable, type Sequence, type Table } from "../catalog/objects.ts";
+import { indexAccess } from "../executor/indexes.ts";
+import { rowComparator } from "../executor/runtime.ts";
+import type { Backend } from "../session/backend.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import type { Definition } from "../syntax/statement_ast.ts";
+import {
+  claimTable,
+  findObject,
+  findOwnTable,
+  rowsOf,
+  saveObject,
+  wrongKind,
+} from "./catalog_changes.ts";
+import { addIndex, checkPersistence } from "./constraints.ts";
+import { replaceRows } from "./tables.ts";
+import { refuseInBlock } from "./transactions.ts";
+
+function ownIndex({ catalog }: Backend, table: Table, name: string): Index {
+  const index = catalog.children(table.oid, "index").find((one) => one.name === name);
+  if (!index) {
+    throw new SqlError("42704", `index "${name}" for table "${table.name}" does not exist`);
+  }
+  return index;
+}
+
+export function setLogging(backend: Backend, object: Table | Sequence, unlogged: boolean): void {
+  const { catalog } = backend;
+  if (catalog.isTemporary(object)) {
+    throw new SqlError(
+      "42P16",
+      `cannot change logged status of table "${object.name}" because it is temporary`,
+    );
+  }
+  for (const each of [object, ...catalog.children(object.oid, "sequence")]) {
+    saveObject(backend, { ...each, unlogged });
+  }
+  for (const key of catalog.ofKind("constraint")) {
+    if (key.type === "foreign") {
+      checkPersistence(backend, backend.catalog.get(key.parent), backend.catalog.get(key.target));
+    }
+  }
+}
+
+export function setReplicaIndex(backend: Backend, table: Table, name: string): void {
+  const { oid, unique, where, keys } = ownIndex(backend, table, name);
+  if (
+    !unique || where ||
+    !keys.every(({ source }) => typeof source === "number" && table.columns[source]!.notNull)
+  ) {
+    throw new SqlError("42809", `index "${name}" cannot be used as replica identity`);
+  }
+  saveObject(backend, { ...table, replicaIdentity: oid });
+}
+
+export function setClusterIndex(backend: Backend, table: Table, name: string): Table {
+  const { oid, where, method } = ownIndex(backend, table, name);
+  if (where) throw new SqlError("0A000", `cannot cluster on partial index "${name}"`);
+  if (method !== "btree" || table.partitionKey) throw unsupported(`clustering on index "${name}"`);
+  return saveObject(backend, { ...table, clusteredOn: oid });
+}
+
+function sortRows(backend: Backend, table: Table): void {
+  const index = backend.catalog.find(table.clusteredOn ?? 0);
+  if (index?.kind !== "index") {
+    throw new SqlError("42704", `there is no previously clustered index for table "${table.name}"`);
+  }
+  claimTable(backend, table, "CLUSTER");
+  const { keys, keyOf } = indexAccess(backend, index);
+  const compare = rowComparator(keys.map((expr, i) => ({ ...index.keys[i]!, expr })));
+  replaceRows(
+    backend,
+    table.oid,
+    rowsOf(backend, table.oid).sort((a, b) => compare(keyOf(a)!, keyOf(b)!)),
+  );
+}
+
+export function clusterTables(
+  backend: Backend,
+  { table: name, index }: Of<Definition, "cluster">,
+): void {
+  const { catalog, rights } = backend.names;
+  if (!name) refuseInBlock(backend, "CLUSTER");
+  const tables = name
+    ? [findOwnTable(backend, name, "table", "materialized view")]
+    : catalog.objects.filter(isTable).filter((one) =>
+      catalog.find(one.clusteredOn ?? 0) && rights.owns(one)
+    );
+  for (const table of tables) {
+    sortRows(backend, index ? setClusterIndex(backend, table, index) : table);
+  }
+}
+
+export function reindex(
+  backend: Backend,
+  { object: reference, concurrently }: Of<Definition, "reindex">,
+): void {
+  const { catalog, rights } = backend.names;
+  const object = findObject(backend, reference);
+  rights.requireOwner(object);
+  if (concurrently || !isRelation(object)) {
+    refuseInBlock(backend, `REINDEX ${concurrently ? "CONCURRENTLY" : object.kind.toUpperCase()}`);
+  }
+  if (object.kind.replace("materialized view", "table") !== reference.kind) {
+    throw wrongKind(object, reference.kind);
+  }
+  if (object.kind === "database" && object.name !== backend.database.config.database) {
+    throw new SqlError("0A000", "can only reindex the currently open database");
+  }
+  for (const index of catalog.ofKind("index")) {
+    if (
+      object.kind !== "database" && ![index.oid, index.parent, index.schema].includes(object.oid)
+    ) continue;
+    claimTable(backend, catalog.get(index.parent), "REINDEX", "share");
+    addIndex(backend, index);
+  }
+}

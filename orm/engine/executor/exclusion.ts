@@ -1,0 +1,133 @@
+// Exclusion constraints. A new key is compared with all that share its leading `=` columns.
+import { coerce } from "../analyzer/coercion.ts";
+import { applyOperator } from "../analyzer/operators.ts";
+import { rootScope } from "../analyzer/stored.ts";
+import type { Table } from "../catalog/objects.ts";
+import type { Backend } from "../session/backend.ts";
+import type { Database } from "../session/database.ts";
+import type { Transaction } from "../session/transaction.ts";
+import type { Task } from "../session/wait.ts";
+import type { SqlError } from "../sql_error.ts";
+import { collect, type Tree } from "../storage/btree.ts";
+import { TABLE_LOCKS } from "../storage/locks.ts";
+import { type IndexEntry, treeOf, type Tuple } from "../storage/versions.ts";
+import * as t from "../types/mod.ts";
+import { rowFunction } from "./compiler.ts";
+import { type IndexAccess, violation } from "./indexes.ts";
+import type { Row } from "./runtime.ts";
+
+/** The transactions that have changed such an index. Each holds a lock of its own until it ends. */
+const writers = new WeakMap<Database, Set<Transaction>>();
+
+function resourceOf({ id }: Transaction): string {
+  return `exclusion ${id}`;
+}
+
+export class ExclusionGuard {
+  readonly #compare: (pair: Row) => Row;
+  readonly #prefixLength: number;
+  readonly #writers: Set<Transaction>;
+
+  constructor(readonly backend: Backend, readonly access: IndexAccess) {
+    const [scope, operators] = [rootScope(backend), access.index.exclusion!];
+    const [left, right] = [0, 1].map(() => access.keys.map(({ type }) => scope.newSlot(type)));
+    this.#compare = rowFunction(
+      scope,
+      [...left!, ...right!],
+      operators.map((operator, i) =>
+        coerce(scope, applyOperator(scope, operator, [left![i]!, right![i]!]), t.bool)
+      ),
+    );
+    this.#prefixLength = [...operators, ""].findIndex((operator) => operator !== "=");
+    this.#writers = writers.get(backend.database) ?? new Set();
+    writers.set(backend.database, this.#writers);
+  }
+
+  /** Lets others see, and wait for, this transaction's changes of the index. */
+  announce(): void {
+    const { transaction } = this.backend;
+    transaction.lock(resourceOf(transaction), TABLE_LOCKS.exclusive);
+    this.#writers.add(transaction);
+  }
+
+  /** An entry that conflicts with a key, once no open transaction can change the answer. */
+  *findRival(key: Row, own?: Tuple): Task<IndexEntry | undefined> {
+    const { transaction } = this.backend;
+    for (let other; (other = this.#openWriters().find((one) => this.#affects(one, key)));) {
+      const { lockCount } = transaction;
+      yield* transaction.acquire(resourceOf(other), TABLE_LOCKS.share);
+      transaction.releaseLocks(lockCount);
+    }
+    return this.#rivals(transaction.latest(this.access), key).find(({ tuple }) =>
+      tuple.rowId !== own?.rowId
+    );
+  }
+
+  *check(key: Row, tuple: Tuple): Task {
+    if (!this.backend.transaction.isLatest(this.#table, tuple)) return;
+    const rival = yield* this.findRival(key, tuple);
+    if (rival) {
+      throw this.#violation("conflicting key value violates", key, "existing key", rival.key);
+    }
+  }
+
+  /** Checks the rows of a table that nobody else is changing. */
+  validate(): void {
+    const tree = this.backend.transaction.latest(this.access);
+    for (const entry of collect(tree)) {
+      const rival = this.#rivals(tree, entry.key).find((one) => one !== entry);
+      if (rival) throw this.#violation("could not create", entry.key, "key", rival.key);
+    }
+  }
+
+  get #table(): Table {
+    return this.backend.catalog.get(this.access.index.parent);
+  }
+
+  #openWriters(): Transaction[] {
+    const { database: { locks }, pid, transaction } = this.backend;
+    const others = [...this.#writers].filter((one) => one !== transaction);
+    for (const other of others) {
+      const probe = { pid, resource: resourceOf(other), mode: TABLE_LOCKS.share };
+      if (!locks.tryAcquire(probe)) continue;
+      locks.release([probe]);
+      this.#writers.delete(other);
+    }
+    return others.filter((one) => this.#writers.has(one));
+  }
+
+  #affects(other: Transaction, key: Row): boolean {
+    if (!other.writes.current.has(this.access.id)) return false;
+    const [before, after] = [
+      treeOf(this.backend.database.forest, this.access),
+      other.latest(this.access),
+    ].map((tree) => this.#rivals(tree, key).map(({ tuple }) => tuple.position).join());
+    return before !== after;
+  }
+
+  #rivals(tree: Tree<IndexEntry>, key: Row): IndexEntry[] {
+    return collect(tree, this.access.probe(key.slice(0, this.#prefixLength))).filter((entry) => {
+      this.backend.tick();
+      return this.#compare([...key, ...entry.key]).every(Boolean);
+    });
+  }
+
+  #violation(message: string, key: Row, noun: string, rival: Row): SqlError {
+    const { access, access: { index: { name } } } = this;
+    return violation(
+      this.backend,
+      this.#table,
+      "23P01",
+      `${message} exclusion constraint "${name}"`,
+      {
+        constraint: name,
+        detail: `Key ${access.describe(key)} conflicts with ${noun} ${access.describe(rival)}.`,
+      },
+    );
+  }
+}
+
+export function exclusionGuard(access: IndexAccess): ExclusionGuard | undefined {
+  const { backend, index: { exclusion } } = access;
+  return exclusion && backend.names.cached(exclusion, () => new ExclusionGuard(backend, access));
+}

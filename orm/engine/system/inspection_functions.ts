@@ -1,0 +1,82 @@
+// Sizes and descriptions of objects. A size is the estimate of the memory that rows and keys take.
+import { type CatalogObject, type Index, isTable } from "../catalog/objects.ts";
+import { rowsOf } from "../commands/catalog_changes.ts";
+import { indexAccess } from "../executor/indexes.ts";
+import { type Library, VOLATILE } from "../functions/library.ts";
+import { Backend } from "../session/backend.ts";
+import { int8Value } from "../session/sequences.ts";
+import { SqlError } from "../sql_error.ts";
+import { collect } from "../storage/btree.ts";
+import { rowBytes } from "../storage/sizes.ts";
+import { definer } from "./catalog_functions.ts";
+import { collations } from "./catalog_rows.ts";
+
+function relationBytes(backend: Backend, object: CatalogObject): number {
+  const rows = object.kind === "index"
+    ? collect(backend.transaction.latest(indexAccess(backend, object))).map(({ key }) => key)
+    : isTable(object)
+    ? rowsOf(backend, object.oid)
+    : [];
+  return rows.reduce((sum, row) => sum + rowBytes(row), 0);
+}
+
+function totalBytes(backend: Backend, objects: readonly CatalogObject[]): number {
+  return objects.reduce((sum, object) => sum + relationBytes(backend, object), 0);
+}
+
+function addSizes(library: Library): void {
+  const define = definer(library, VOLATILE);
+  const size = (names: string, parts: (own: CatalogObject, indexes: Index[]) => CatalogObject[]) =>
+    define(
+      `${names}(regclass) -> int8`,
+      (backend, oid) =>
+        backend.catalog.find(oid) &&
+        totalBytes(
+          backend,
+          parts(backend.catalog.get(oid), backend.catalog.children(oid, "index")),
+        ),
+    );
+  size("pg_relation_size|pg_table_size", (own) => [own]);
+  size("pg_indexes_size", (_, indexes) => indexes);
+  size("pg_total_relation_size", (own, indexes) => [own, ...indexes]);
+  for (const type of ["name", "oid"]) {
+    define(`pg_database_size(${type}) -> int8`, ({ names: { shared, rights }, database }, key) => {
+      const entry = shared.findDatabase(key) ?? shared.database(String(key));
+      rights.require(entry, "connect");
+      const other = database.cluster.databases.get(entry.name);
+      if (!other) return 0;
+      const reader = new Backend(other);
+      try {
+        return totalBytes(reader, reader.catalog.objects);
+      } finally {
+        reader.close();
+      }
+    });
+  }
+}
+
+export function addInspectionFunctions(library: Library): void {
+  const define = definer(library);
+  addSizes(library);
+  define("pg_trigger_depth() -> int4", ({ triggerDepth }) => triggerDepth);
+  define("pg_client_encoding() -> name", (backend) => backend.setting("client_encoding"));
+  define("getdatabaseencoding() -> name", (backend) => backend.setting("server_encoding"));
+  define(
+    "pg_collation_is_visible(oid) -> bool",
+    (backend, oid) => Object.values(collations(backend)).includes(oid) || null,
+  );
+  define(
+    "oidvectortypes(oidvector) -> text",
+    ({ objectNames }, { values }) =>
+      values.map((oid: number) => objectNames.format("regtype", oid) ?? "???").join(", "),
+  );
+  define("pg_sequence_last_value(regclass) -> int8", ({ catalog, names, sequences }, oid) => {
+    const sequence = catalog.find(oid);
+    if (sequence?.kind !== "sequence") {
+      throw new SqlError("42809", `"${sequence?.name ?? oid}" is not a sequence`);
+    }
+    names.rights.require(sequence, "select", "usage");
+    const { last, called } = sequences.counter(sequence);
+    return called ? int8Value(last) : null;
+  }, VOLATILE);
+}

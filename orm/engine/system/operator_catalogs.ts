@@ -1,0 +1,94 @@
+// The catalogs of what users have built on functions. A function that may be built in is given by name.
+import { isRoutine, type Routine, type UserOperator } from "../catalog/objects.ts";
+import type { Backend } from "../session/backend.ts";
+import type { Name, TypeName } from "../syntax/ast.ts";
+import { named } from "./catalog_rows.ts";
+import type { SystemRow, SystemTable } from "./system_table.ts";
+
+function aggregateRow({ names }: Backend, { oid, aggregate }: Routine): SystemRow[] {
+  if (!aggregate) return [];
+  const nameOf = (name: Name | undefined) => {
+    const [routine] = name ? names.lookUp(name, isRoutine) : [];
+    return routine ? names.print(routine) : name?.name ?? "-";
+  };
+  const typeOf = (name?: TypeName) => name && names.findType(name) && names.type(name).oid;
+  const { functions = {}, hints = {} } = aggregate;
+  return [{
+    fnoid: oid,
+    kind: "n",
+    transfn: nameOf(aggregate.transition),
+    finalfn: nameOf(aggregate.final),
+    combinefn: nameOf(functions.combinefunc),
+    serialfn: "-",
+    deserialfn: "-",
+    mtransfn: nameOf(functions.msfunc),
+    minvtransfn: nameOf(functions.minvfunc),
+    mfinalfn: nameOf(functions.mfinalfunc),
+    finalmodify: MODIFY_CODES[hints.finalfunc_modify ?? "read_only"],
+    mfinalmodify: MODIFY_CODES[hints.mfinalfunc_modify ?? "read_only"],
+    transtype: typeOf(aggregate.state),
+    transspace: Number(hints.sspace) | 0,
+    mtranstype: typeOf(aggregate.movingState),
+    mtransspace: Number(hints.msspace) | 0,
+    initval: aggregate.initial,
+    minitval: hints.minitcond,
+  }];
+}
+
+const MODIFY_CODES: Record<string, string> = { read_only: "r", shareable: "s", read_write: "w" };
+
+function operatorRow(backend: Backend, operator: UserOperator): SystemRow {
+  const { types, hints, routine } = operator;
+  const sibling = (name: string | undefined, operands: number[]) =>
+    backend.catalog.ofKind("operator").find((one) =>
+      one.name === name && one.types.join() === operands.join()
+    )?.oid;
+  return {
+    ...named(backend, operator),
+    kind: types.length > 1 ? "b" : "l",
+    canmerge: "merges" in hints,
+    canhash: "hashes" in hints,
+    left: types.at(-2),
+    right: types.at(-1),
+    result: backend.catalog.get<Routine>(routine).returns,
+    com: sibling(hints.commutator, types.toReversed()),
+    negate: sibling(hints.negator, types),
+    code: routine,
+    rest: hints.restrict ?? "-",
+    join: hints.join ?? "-",
+  };
+}
+
+export const OPERATOR_CATALOGS: Record<string, SystemTable> = {
+  pg_aggregate: {
+    oid: 2600,
+    prefix: "agg",
+    columns:
+      `fnoid:regproc kind:char numdirectargs:int2 transfn,finalfn,combinefn,serialfn,deserialfn,
+      mtransfn,minvtransfn,mfinalfn finalextra,mfinalextra:bool finalmodify,mfinalmodify:char
+      sortop,transtype:oid transspace:int4 mtranstype:oid mtransspace:int4 initval,minitval`,
+    rows: (backend) =>
+      backend.catalog.objects.filter(isRoutine).flatMap((one) => aggregateRow(backend, one)),
+  },
+  pg_operator: {
+    oid: 2617,
+    prefix: "opr",
+    columns: `oid:oid name:name namespace,owner:oid kind:char canmerge,canhash:bool
+      left,right,result,com,negate:oid code:regproc rest,join`,
+    rows: (backend) => backend.catalog.ofKind("operator").map((one) => operatorRow(backend, one)),
+  },
+  pg_cast: {
+    oid: 2605,
+    prefix: "cast",
+    columns: "oid,source,target,func:oid context,method:char",
+    rows: ({ catalog }) =>
+      catalog.ofKind("cast").map(({ oid, types: [source, target], routine, context }) => ({
+        oid,
+        source,
+        target,
+        func: routine,
+        context: context[0],
+        method: routine ? "f" : "i",
+      })),
+  },
+};
