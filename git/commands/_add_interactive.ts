@@ -15,6 +15,7 @@ import { findUnstaged } from "../verbs/_stage.ts";
 import { resetPaths } from "../verbs/reset.ts";
 import type { Cli } from "./_cli.ts";
 import { parseDiffOptions } from "./_diff_arguments.ts";
+import { positionsOf, select } from "./_menu.ts";
 import { applyChosenHunks } from "./_patch_mode.ts";
 
 const MENU = {
@@ -70,28 +71,13 @@ function table(rows: readonly Row[], chosen: ReadonlySet<number> = new Set()): B
     );
 }
 
-/** The positions that a number, a range, `*` or the start of one name stands for. */
-function positionsOf(word: ByteString, names: readonly ByteString[]): number[] {
-  const all = [...names.keys()];
-  const [, from, to = from] = /^(\d+)(?:-(\d*))?$/.exec(word === "*" ? "1-" : word) ?? [];
-  if (from !== undefined) {
-    return all.slice(Math.max(0, Number(from) - 1), to ? Number(to) : undefined);
-  }
-  const named = all.filter((i) => names[i]!.startsWith(word));
-  return named.length === 1 ? named : [];
-}
-
 /** Lets the user choose rows; returns their pathspecs. */
 function choose(cli: Cli, prompt: string, rows: readonly Row[]): ByteString[] {
   const chosen = new Set<number>();
   while (rows.length > 0) {
     const answer = cli.ask(`${table(rows, chosen)}${prompt}>> `);
     if (!answer) break;
-    for (const word of answer.split(/[\s,]+/)) {
-      const positions = positionsOf(word.replace(/^-/, ""), rows.map(({ path }) => path));
-      if (positions.length === 0) cli.err(`Huh (${word})?\n`);
-      for (const at of positions) chosen[word[0] === "-" ? "delete" : "add"](at);
-    }
+    cli.err(select(answer, rows.map(({ path }) => path), chosen));
     if (answer === "*" || prompt === "Review diff") break;
   }
   return Array.from(chosen, (at) => `:(top,literal)${rows[at]!.path}`);

@@ -127,6 +127,8 @@ export interface ParseSettings {
   keepDashes?: boolean;
   /** A number such as `-5` sets this key. */
   numberKey?: string;
+  /** Replaces the usage and the list of options; `asked` is the option that asked for them. */
+  help?: (asked?: "-h" | "--help-all") => string;
 }
 
 /** Fails when more than one of some options is on. */
@@ -135,7 +137,8 @@ export function refuseTogether(o: Options, ...names: string[]): void {
   if (second !== undefined) die(`options '${first}' and '${second}' cannot be used together`);
 }
 
-function optionName(key: string): string {
+/** An option's name with its dashes. */
+export function optionName(key: string): string {
   return key.length === 1 ? `-${key}` : `--${key}`;
 }
 
@@ -174,8 +177,8 @@ export function parseOptions(
   settings: ParseSettings = {},
 ): Options {
   const specs = parseSpecs(specText);
-  const unknown = (text: string): Exit =>
-    new Exit(129, `${text}\nusage: ${usage}\n${optionList(specs)}`);
+  const help = settings.help ?? (() => `usage: ${usage}\n${optionList(specs)}`);
+  const unknown = (text: string): Exit => new Exit(129, `${text}\n${help()}`);
   const out = new Options();
   const set = (spec: Spec, value: ByteString | boolean, shown: string): void => {
     if (value !== false && !/^(no|false|never)$/.test(String(value))) {
@@ -217,12 +220,10 @@ export function parseOptions(
       out.rest.push(argument);
       continue;
     }
-    if (argument === "-h" && args.length === 1) {
-      cli.out(`usage: ${usage}\n${optionList(specs)}`);
-      throw new Exit(129);
-    }
-    if (argument === "--help-all") {
-      cli.out(`usage: ${usage}\n${optionList(specs)}`);
+    if (
+      (argument === "-h" && args.length === 1) || argument === "--help-all" || argument === "--help"
+    ) {
+      cli.out(help(argument === "--help" ? "-h" : argument));
       throw new Exit(129);
     }
     if (argument.startsWith("--")) {
@@ -268,7 +269,7 @@ export function parseOptions(
           break;
         }
         if (letter === "h") {
-          cli.out(`usage: ${usage}\n${optionList(specs)}`);
+          cli.out(help("-h"));
           throw new Exit(129);
         }
         throw unknown(`error: unknown switch \`${letter}'`);

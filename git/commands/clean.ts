@@ -14,6 +14,7 @@ import { readGitFile } from "../repository.ts";
 import { ignoreRulesOf, listUntracked } from "../status.ts";
 import { makePathspec } from "../verbs/_revisions.ts";
 import { die } from "../verbs/context.ts";
+import { confirmRemoval } from "./_clean_interactive.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions } from "./_options.ts";
 
@@ -22,13 +23,16 @@ export function run(cli: Cli, args: ByteString[]): number {
   const o = parseOptions(
     cli,
     args,
-    "q,quiet n,dry-run f,force+ ^i,interactive d e,exclude* x X",
+    "q,quiet n,dry-run f,force+ i,interactive d e,exclude* x X",
     "git clean [-d] [-f] [-i] [-n] [-q] [-e <pattern>] [-x | -X] [--] [<pathspec>...]",
   );
 
   cli.needWorkTree();
   const { repo } = cli;
-  if (o.count("force") === 0 && !o.flag("dry-run") && cli.config.bool("clean.requireforce", true)) {
+  if (
+    o.count("force") === 0 && !o.flag("dry-run") && !o.flag("interactive") &&
+    cli.config.bool("clean.requireforce", true)
+  ) {
     die("clean.requireForce defaults to true and neither -i, -n, nor -f given; refusing to clean");
   }
   if (o.flag("x") && o.flag("X")) die("options '-x' and '-X' cannot be used together");
@@ -62,9 +66,9 @@ export function run(cli: Cli, args: ByteString[]): number {
     shown: (path) => quotePath(relativeToPrefix(path, cli.prefix), quoteHigh),
     failed: 0,
   };
-  for (const path of chosen) {
+  const paths = chosen.filter((path) => !path.endsWith("/") || o.flag("d") || o.rest.length > 0);
+  for (const path of o.flag("interactive") ? confirmRemoval(cli, paths, run.shown) : paths) {
     if (path.endsWith("/")) {
-      if (!o.flag("d") && o.rest.length === 0) continue;
       if (removeDirectory(run, path)) say(run, path);
     } else if (removeOne(run, path, false)) say(run, path);
   }

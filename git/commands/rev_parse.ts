@@ -27,6 +27,7 @@ import { hasWildcard } from "../wildmatch.ts";
 import type { Cli } from "./_cli.ts";
 import { optionTable } from "./_option_table.ts";
 import { timeArgument } from "./_revision_arguments.ts";
+import { parseScriptOptions } from "./_script_options.ts";
 
 /** Where the Git directory is, as seen from where the command started. */
 function shownGitDir(cli: Cli): ByteString {
@@ -287,7 +288,7 @@ export function run(cli: Cli, [...args]: ByteString[]): number {
     cli.out(`${args.slice(1).map((word) => ` ${shellQuote(word)}`).join("")}\n`);
     return 0;
   }
-  if (args[0] === "--parseopt") die("--parseopt is not supported by this Git; use getopts");
+  if (args[0] === "--parseopt") return parseScriptOptions(cli, args.slice(1));
   if (args[0] !== "--local-env-vars" && args[0] !== "--resolve-git-dir") void cli.repo;
   const p = new Printer(cli);
   const notSingle = () => p.quiet ? 1 : die("Needed a single revision");
