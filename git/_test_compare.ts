@@ -15,12 +15,18 @@ import { formatHunks } from "./diff/diff_format.ts";
 /**
  * A command line without `git`, with `<<< text` for its input; or `sh …` for the shell, in which
  * `git` is the real one. After `> /dev/null` only its effects count.
- * It runs in the directory `r` unless `in` says otherwise.
+ * It runs in the directory `r` unless `in` says otherwise. `code` is the exit code that both must
+ * have, where it is not enough that they agree.
  */
-export type Step = string | { in: string; run: string };
+export type Step = string | {
+  run: string;
+  in?: string;
+  env?: Record<string, string>;
+  code?: number;
+};
 
 async function runStep(root: string, step: Step, ours: boolean): Promise<Ran> {
-  const { run, in: at } = typeof step === "string" ? { run: step, in: "r" } : step;
+  const { run, in: at = "r", env: extra } = typeof step === "string" ? { run: step } : step;
   const env = {
     ...ENV,
     PATH: Deno.env.get("PATH") ?? "",
@@ -32,6 +38,7 @@ async function runStep(root: string, step: Step, ours: boolean): Promise<Ran> {
     EDITOR: ":",
     LC_ALL: "C",
     FILTER_BRANCH_SQUELCH_WARNING: "1",
+    ...extra,
   };
   const [line, input = ""] = encodeText(run).replace(/ > \/dev\/null$/, "").split(" <<< ");
   const args = [...line!.matchAll(/'([^']*)'|(\S+)/g)].map((match) => match[1] ?? match[2]!);
@@ -70,6 +77,9 @@ export function compare(
       for (const step of steps) {
         const expected = await runStep(realPath(real.path), step, false);
         const actual = await runStep(realPath(ours.path), step, true);
+        if (typeof step !== "string" && expected.code !== (step.code ?? expected.code)) {
+          differences.push(`git itself ends ${JSON.stringify(step)} with ${expected.code}\n`);
+        }
         if (String(step).endsWith(" > /dev/null")) continue;
         for (const key of ["code", "out", "err"] as const) {
           if (

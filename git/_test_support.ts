@@ -18,6 +18,7 @@ export const HAVE_GIT: boolean = (() => {
 
 /** The environment in which both run. */
 export const ENV: Readonly<Record<string, string>> = {
+  DENO_UNSTABLE_LAZY_DYNAMIC_IMPORTS: "1",
   GIT_AUTHOR_NAME: "A U Thor",
   GIT_AUTHOR_EMAIL: "author@example.com",
   GIT_AUTHOR_DATE: "1112911993 -0700",

@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, decodeText, encodeText } from "../_bytes.ts";
-import { CommandCredentials } from "../verbs/_credentials.ts";
+import { CommandCredentials, percentDecoded } from "../verbs/_credentials.ts";
 import { die } from "../verbs/context.ts";
 import type { Cli } from "./_cli.ts";
 import { parseOptions, usageError } from "./_options.ts";
@@ -33,20 +33,14 @@ export function readAttributes(cli: Cli): Attributes {
 export function readUrl(out: Attributes, text: string): void {
   const match = /^([^:/?#]+):\/\/(?:([^:@/]*)(?::([^@/]*))?@)?([^/]*)(?:\/(.*))?$/s.exec(text);
   if (match === null) die(`credential url cannot be parsed: ${encodeText(text)}`);
-  const decode = (part: string): string => {
-    try {
-      return decodeURIComponent(part);
-    } catch {
-      return part;
-    }
-  };
+
   for (const key of ["protocol", "host", "path", "username", "password"]) out.delete(key);
   const [, protocol, username, password, host, path] = match;
   out.set("protocol", protocol!);
-  out.set("host", decode(host!));
-  if (username !== undefined) out.set("username", decode(username));
-  if (password !== undefined) out.set("password", decode(password));
-  if (path !== undefined && path !== "") out.set("path", decode(path).replace(/\/+$/, ""));
+  out.set("host", percentDecoded(host!));
+  if (username !== undefined) out.set("username", percentDecoded(username));
+  if (password !== undefined) out.set("password", percentDecoded(password));
+  if (path !== undefined && path !== "") out.set("path", percentDecoded(path).replace(/\/+$/, ""));
   if ([...out.values()].some((value) => /[\n\0]/.test(value))) {
     die("credential url contains a newline");
   }
@@ -58,8 +52,12 @@ function urlOf(attributes: Attributes): URL {
     die("refusing to work with credential missing protocol field");
   }
   if (host === undefined) die("refusing to work with credential missing host field");
+  // A URL would drop them without a word, and so name another host.
+  if (/[\t\r]/.test(protocol + host)) die("credential value for host contains a control character");
   try {
-    return new URL(`${protocol}://${host}/${attributes.get("path") ?? ""}`);
+    return new URL(
+      `${protocol}://${host}/${encodeURI(attributes.get("path") ?? "")}`,
+    );
   } catch {
     die(`not an address: ${encodeText(`${protocol}://${host}`)}`);
   }

@@ -1,4 +1,5 @@
 import { assertEquals } from "@std/assert";
+import { compare, FORKED } from "../_test_compare.ts";
 import { HAVE_GIT } from "../_test_support.ts";
 
 const suffix = HAVE_GIT ? "" : " (ignored: git is not installed)";
@@ -72,3 +73,27 @@ Deno.test({
     }
   },
 });
+
+const FOREIGN = { GIT_TEST_ASSUME_DIFFERENT_OWNER: "1" };
+
+compare("`safe.directory` covers a repository that is listed or cloned", [
+  FORKED,
+  ...[
+    "ls-remote r",
+    "clone -q r copy",
+    "clone -q --no-local r copy",
+    "upload-pack --advertise-refs r",
+  ].map((run) => ({ run, in: ".", env: FOREIGN, code: 128 })),
+  "sh ls ..",
+], { err: false });
+
+compare("a carriage return in a URL does not reach a credential helper", [
+  "sh git init -q; git config credential.useHttpPath true; git config credential.helper '!cat >>asked; echo username=u; echo password=p; :'",
+  ...["a%0db@127.0.0.1/x", "a%0ab@127.0.0.1/x", "127.0.0.1/x%0dy", "127.0.0.1%0d/x"].map((url) => ({
+    run: `credential fill <<< url=https://${url}\n`,
+    code: 128,
+  })),
+  "sh cat asked | tr -dc '\\r'",
+  { run: "credential fill <<< url=https://127.0.0.1/x%20y\n", code: 0 },
+  "sh grep y$ asked",
+], { err: false });

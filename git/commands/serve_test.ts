@@ -1,4 +1,5 @@
-import { assertEquals, assertMatch } from "@std/assert";
+import { Buffer } from "node:buffer";
+import { assertEquals, assertMatch, assertRejects, assertStringIncludes } from "@std/assert";
 import { fromFileUrl, join } from "@std/path";
 
 async function git(cwd: string, ...args: string[]): Promise<string> {
@@ -28,6 +29,11 @@ Deno.test({
   ignore,
   async fn() {
     const folder = await Deno.makeTempDir();
+    // As PowerShell writes it: UTF-16 with a byte order mark.
+    await Deno.writeFile(
+      join(folder, "access"),
+      Buffer.from("\ufeffada s3cret write *\r\n* - read team/*\r\n", "utf16le"),
+    );
     const map = fromFileUrl(new URL("../../.ci/std_npm.json", import.meta.url));
     const server = new Deno.Command(Deno.execPath(), {
       args: [
@@ -41,6 +47,8 @@ Deno.test({
         join(folder, "repositories"),
         "--port",
         "0",
+        "--auth",
+        join(folder, "access"),
       ],
       stdin: "null",
       stdout: "piped",
@@ -59,8 +67,17 @@ Deno.test({
         await git(one, "add", name);
         await git(one, ...author, "commit", "-qm", name);
       }
-      await git(one, "push", "-q", `${url}/team/one.git`, "HEAD:refs/heads/master");
-      await git(folder, "clone", "-q", `${url}/team/one.git`, "two");
+      const remote = `${url}/team/my%20project.git`;
+      const push = (to: string) => git(one, "push", "-q", to, "HEAD:refs/heads/main");
+      await assertRejects(() => push(remote), Error, "could not read Username");
+      await assertRejects(
+        () => push(remote.replace("//", "//ada:wrong@")),
+        Error,
+        "Authentication failed",
+      );
+      await push(remote.replace("//", "//ada:s3cret@"));
+      assertStringIncludes(await (await fetch(url)).text(), "team/my project.git");
+      await git(folder, "clone", "-q", remote, "two");
       const two = join(folder, "two");
       assertEquals(await git(two, "log", "--format=%s"), "second\nfirst\n");
       assertEquals(await git(two, "fsck", "--strict"), "");

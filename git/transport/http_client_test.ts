@@ -1,17 +1,20 @@
-import { assertEquals, assertStringIncludes } from "@std/assert";
-import { readTextIfAny, temporaryDirectory } from "../_files.ts";
+import { assertEquals } from "@std/assert";
+import { readTextIfAny, temporaryDirectory, writeFile } from "../_files.ts";
 import { runChild, shellCommand } from "../_program.ts";
 import { isInstalled } from "../_test_compare.ts";
 import { ENV } from "../_test_support.ts";
 import { runCommand } from "../commands/main.ts";
 import { Repository } from "../repository.ts";
+import { accessRules } from "./access_rules.ts";
 import { createGitHost } from "./host.ts";
 
+const ignore = !isInstalled("openssl") || !isInstalled("git");
+
 Deno.test({
-  name: `a certificate is checked unless a setting or variable says otherwise${
-    isInstalled("openssl") ? "" : " (ignored: openssl is not installed)"
+  name: `certificates and \`.netrc\` count as in git${
+    ignore ? " (ignored: git or openssl is not installed)" : ""
   }`,
-  ignore: !isInstalled("openssl"),
+  ignore,
   async fn() {
     using root = temporaryDirectory();
     const request = "openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256";
@@ -28,15 +31,28 @@ Deno.test({
       onListen() {},
       cert: readTextIfAny(`${root.path}/cert`)!,
       key: readTextIfAny(`${root.path}/key`)!,
-    }, createGitHost({ root: root.path }));
-    const list = async (env: Record<string, string>, ...args: string[]) =>
-      (await runCommand([...args, "ls-remote", `https://127.0.0.1:${server.addr.port}/r`], {
+    }, createGitHost({ root: root.path, authorize: accessRules("ada s3cret read *") }));
+    writeFile(`${root.path}/.netrc`, "machine 127.0.0.1 login ada password s3cret\n");
+    const cases: [env: Record<string, string>, options: string[], code: number][] = [
+      [{ GIT_SSL_NO_VERIFY: "1" }, [], 0],
+      [{}, ["-c", "http.sslVerify=false"], 0],
+      [{ GIT_SSL_CAINFO: "ca" }, [], 0],
+      [{ GIT_SSL_CAINFO: "ca", HOME: `${root.path}/r` }, [], 128],
+      [{}, [], 128],
+    ];
+    for (const [variables, options, code] of cases) {
+      const args = [...options, "ls-remote", `https://127.0.0.1:${server.addr.port}/r`];
+      const settings = {
         cwd: root.path,
-        env: { ...ENV, ...env },
-      })).err;
-    assertEquals(await list({ GIT_SSL_NO_VERIFY: "1" }), "");
-    assertEquals(await list({}, "-c", "http.sslVerify=false"), "");
-    assertEquals(await list({ GIT_SSL_CAINFO: "ca" }), "");
-    assertStringIncludes(await list({}), "unable to access");
+        env: { ...ENV, PATH: Deno.env.get("PATH")!, HOME: root.path, ...variables },
+      };
+      const real = await new Deno.Command("git", { ...settings, args, clearEnv: true }).output();
+      const ours = await runCommand(args, settings);
+      assertEquals(
+        [real.code, ours.code],
+        [code, code],
+        `${JSON.stringify(variables)} ${ours.err}`,
+      );
+    }
   },
 });

@@ -52,7 +52,7 @@ export class CommandCredentials implements CredentialSource {
     const lines = [
       `protocol=${url.protocol.slice(0, -1)}`,
       `host=${url.host}`,
-      ...(usePath ? [`path=${url.pathname.replace(/^\/+/, "")}`] : []),
+      ...(usePath ? [`path=${percentDecoded(url.pathname.replace(/^\/+/, ""))}`] : []),
       ...(credential.username === undefined ? [] : [`username=${credential.username}`]),
       ...(credential.password === undefined ? [] : [`password=${credential.password}`]),
     ];
@@ -154,4 +154,13 @@ function netrcCredential(
     entries.find(({ machine, login }) => machine === host && (!user || !login || login === user)) ??
       {};
   return login === undefined || password === undefined ? undefined : { username: login, password };
+}
+
+/** A part of a URL without its escapes; as it is where they are malformed. */
+export function percentDecoded(part: string): string {
+  try {
+    return decodeURIComponent(part);
+  } catch {
+    return part;
+  }
 }
