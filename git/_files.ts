@@ -42,6 +42,18 @@ export function readFileIfAny(path: ByteString): Uint8Array | undefined {
   }
 }
 
+/** Reads at most the first `length` bytes of a file; `undefined` when there is none. */
+export function readStartIfAny(path: ByteString, length: number): Uint8Array | undefined {
+  try {
+    using file = Deno.openSync(nativePath(path));
+    const start = new Uint8Array(length);
+    return start.subarray(0, readAt(file, start, 0));
+  } catch (error) {
+    if (isMissing(error)) return undefined;
+    throw error;
+  }
+}
+
 /** Reads a whole file as a byte string. */
 export function readTextIfAny(path: ByteString): ByteString | undefined {
   const data = readFileIfAny(path);

@@ -5,6 +5,7 @@
  */
 import { readU32, toByteString } from "./_bytes.ts";
 import { corrupt } from "./errors.ts";
+import type { FileObjectStore } from "./objects/file_object_store.ts";
 import type { HashAlgorithm, ObjectId } from "./objects/hash_algorithm.ts";
 import { type ObjectStore, peelTo, readTyped } from "./objects/object_store.ts";
 import { isHex } from "./objects/objects.ts";
@@ -283,4 +284,19 @@ export function isFastForward(store: ObjectStore, from: ObjectId, to: ObjectId):
     store.has(id) ? peelTo(store, id, "commit") : undefined
   );
   return before !== undefined && after !== undefined && isAncestor(store, before, after);
+}
+
+/** Ignores `refs/replace` until the result is disposed of: what is sent, checked or kept is the real history. */
+export function realHistory(
+  store: ObjectStore & Partial<Pick<FileObjectStore, "suspendReplacements">>,
+): Disposable | undefined {
+  const suspension = store.suspendReplacements?.();
+  if (suspension === undefined) return undefined;
+  cache.delete(store);
+  return {
+    [Symbol.dispose]() {
+      suspension[Symbol.dispose]();
+      cache.delete(store);
+    },
+  };
 }

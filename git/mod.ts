@@ -156,7 +156,7 @@ export {
 } from "./porcelain.ts";
 export { type SwitchConflicts, SwitchError } from "./worktree.ts";
 export { resolveRevision, type RevisionOptions } from "./revision.ts";
-export { type ObjectStream, openObjectStream } from "./objects/object_stream.ts";
+export { type BigObject, type ObjectStream, openObjectStream } from "./objects/object_stream.ts";
 export { type CommitLinks, isAncestor, mergeBases } from "./merge_base.ts";
 export {
   type ObjectFilter,

@@ -33,6 +33,7 @@ import {
   expandHome,
   type IncludeContext,
   isRemoteUrlKey,
+  parseInt64,
   readConfigText,
   updateConfigFile,
 } from "./config.ts";
@@ -499,6 +500,7 @@ export class Repository {
         .filter((path) => path !== ""),
       compression: this.config.int("core.loosecompression") ??
         this.config.int("core.compression") ?? -1,
+      bigFileThreshold: parseInt64(this.config.entry("core.bigfilethreshold")?.value ?? ""),
     };
     this.objects = new FileObjectStore(
       this.environment.get("GIT_OBJECT_DIRECTORY") ?? `${paths.commonDir}/objects`,

@@ -377,6 +377,10 @@ function worktreeFile(
     id: repository.algorithm.zero,
     idKnown: false,
     load: () => readWorktreeFile(repository, entry.path, mode),
+    openBig: () =>
+      isBigFile(repository, entry.path, info)
+        ? { type: "blob", size: info.size, pieces: readPieces(repository.worktreePath(entry.path)) }
+        : undefined,
   };
 }
 

@@ -38,7 +38,13 @@ import {
   worktreeMode,
   writeIndexTree,
 } from "./status.ts";
-import { isBigFile, isOwnLfsPath, prepareCheckout, smudgeContent } from "./worktree_content.ts";
+import {
+  bigBlobPieces,
+  isBigFile,
+  isOwnLfsPath,
+  prepareCheckout,
+  smudgeContent,
+} from "./worktree_content.ts";
 
 /** Makes the directories above a path; a file or link in the way is removed when `force`. */
 function prepareParents(repository: Repository, path: ByteString, force: boolean): void {
@@ -157,12 +163,14 @@ export function writeBlobTo(
 ): boolean {
   if (Deno.build.os === "windows" && NOT_ON_WINDOWS.test(path)) return false;
   // The content comes first: if a filter fails, the old file stays.
-  const data = readBlob(repository.objects, id);
-  const pointer = isLinkMode(mode) || isRawName(full) ? undefined : parsePointer(data);
+  const plain = !isLinkMode(mode) && !isRawName(full);
+  const big = plain ? bigBlobPieces(repository, path, id) : undefined;
+  const data = big ? new Uint8Array() : readBlob(repository.objects, id);
+  const pointer = plain && !big ? parsePointer(data) : undefined;
   const { commonDir } = repository.paths;
   const pieces = pointer && isOwnLfsPath(repository, path) && hasLfsObject(commonDir, pointer)
     ? readPieces(lfsObjectPath(commonDir, pointer.oid))
-    : [isLinkMode(mode) ? data : smudgeContent(repository, path, data)];
+    : big ?? [isLinkMode(mode) ? data : smudgeContent(repository, path, data)];
   const link = isLinkMode(mode) && repository.config.bool("core.symlinks", true);
   removeTree(full);
   if (isRawName(full)) {

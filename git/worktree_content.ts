@@ -27,6 +27,7 @@ import {
 } from "./lfs/pointer.ts";
 import { hashObject, type ObjectId } from "./objects/hash_algorithm.ts";
 import { readBlob } from "./objects/object_store.ts";
+import { STREAMED_SIZE } from "./objects/object_stream.ts";
 import { isFileMode, isGitlinkMode } from "./objects/objects.ts";
 import type { Repository } from "./repository.ts";
 import { FLUSH, MAX_PAYLOAD, packet, PacketReader } from "./transport/pkt_line.ts";
@@ -133,14 +134,31 @@ export function isOwnLfsPath(repository: Repository, path: ByteString): boolean 
 
 /** Whether a file is large and equals its blob, so that it is read in pieces. */
 export function isBigFile(repository: Repository, path: ByteString, info: Deno.FileInfo): boolean {
-  if (
-    !info.isFile || info.size <= repository.config.int("core.bigfilethreshold", 32 << 20) ||
-    isRawName(path)
-  ) return false;
+  return info.isFile && info.size > STREAMED_SIZE &&
+    isUnconverted(repository, path, readPieces(repository.worktreePath(path)));
+}
+
+/** The pieces of a blob that is large and goes into the worktree as it is. */
+export function bigBlobPieces(
+  repository: Repository,
+  path: ByteString,
+  id: ObjectId,
+): Iterable<Uint8Array> | undefined {
+  const probe = repository.objects.openBig(id);
+  if (probe?.type !== "blob" || !isUnconverted(repository, path, probe.pieces)) return undefined;
+  return repository.objects.openBig(id)?.pieces;
+}
+
+function isUnconverted(
+  repository: Repository,
+  path: ByteString,
+  pieces: Iterable<Uint8Array>,
+): boolean {
+  if (isRawName(path)) return false;
   const { text, filter, ident, encoding } = conversion(repository, path);
   if (filter !== undefined || ident || encoding !== undefined || text === "text") return false;
   if (text === "none") return true;
-  const [start] = readPieces(repository.worktreePath(path));
+  const [start] = pieces;
   return start?.includes(0) ?? false;
 }
 

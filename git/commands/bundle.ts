@@ -313,6 +313,7 @@ function take(
 
 /** `git bundle` */
 export function run(cli: Cli, args: ByteString[]): number {
+  cli.findRepository()?.objects.setReplacements(undefined);
   const [word, ...rest] = args;
   switch (word) {
     case "create":

@@ -243,3 +243,39 @@ compare("settings that are not ASCII", [
   "config --blob :c a.b",
   "config -f - a.b <<< [a] b = €",
 ]);
+
+compare(
+  "`rev-parse --parseopt`",
+  [
+    "-- -h",
+    "-- --help-all",
+    "-- -b 1 --zed=3 -q --no-bar x --x -- y",
+    "-- --no-foo",
+    "-- --bar",
+    "--stuck-long -- -b1 -q3 -z",
+    "--keep-dashdash -- --fo -- -z",
+    "--stop-at-non-option -- -z x -z",
+  ].map((args) =>
+    `rev-parse --parseopt ${args} <<< cmd a\ncmd b\n\nmore\n--\nh,help show\nfoo! f\nb,bar=name  b\nq? q\nz,zed? z\nhid* h\n Group\nvery-long-option-name=a|b x\nno-x y\n`
+  ),
+);
+
+compare("the options and message of a merge that `pull` makes", [
+  FORKED,
+  "sh git clone -q . ../other; git -C ../other commit -q --allow-empty -m theirs; git tag -m note v1 side^",
+  "config branch.main.mergeOptions '--no-ff --signoff'",
+  "pull -q --no-rebase ../other",
+  "config merge.suppressDest x*",
+  "pull -q --no-rebase --no-signoff . v1",
+  "sh git log -2 --first-parent --format=%B",
+]);
+
+compare("replaced commits are kept and sent as they are", [
+  FORKED,
+  "sh git replace side main^; rm -r .git/logs; git init -q --bare ../hub",
+  "prune",
+  "push -q ../hub side",
+  "bundle create -q ../bundle side",
+  "clone -q --no-local . ../copy",
+  "sh git clone -qb side ../bundle ../unbundled; for r in r hub copy unbundled; do git -C ../$r fsck && echo $r; done",
+]);

@@ -21,6 +21,7 @@ function limitOf(cli: Cli, text: ByteString): number {
 
 /** `git prune`: removes loose objects that nothing leads to. */
 export function run(cli: Cli, args: ByteString[]): number {
+  cli.findRepository()?.objects.setReplacements(undefined);
   const usage = "git prune [-n] [-v] [--progress] [--expire <time>] [--] [<head>...]";
   const o = parseOptions(
     cli,

@@ -119,10 +119,16 @@ if (Deno.build.os === "linux") {
 compare("large files and many files", [
   FORKED,
   "sh (seq 9; head -c 4200000 /dev/zero; seq 9) >big; for i in $(seq 120); do echo $i >n$i; done",
-  "-c core.bigFileThreshold=1k add .",
-  "-c core.bigFileThreshold=1k status -s",
+  "add .",
+  "status -s",
   STATE,
-  "sh git fsck 2>&1",
+  "commit -m big",
+  "sh echo more >>big",
+  "diff --stat -p",
+  "checkout big",
+  "gc -q",
+  "clone -q --no-local . ../copy",
+  "sh cmp big ../copy/big && git fsck 2>&1 && git verify-pack ../copy/.git/objects/pack/*.idx",
 ]);
 
 compare("`rerere`", [
@@ -210,4 +216,26 @@ compare("submodules that a repository may not ask for", [
   "sh rmdir lib; mkdir ../elsewhere; ln -s ../elsewhere lib",
   "submodule update --init > /dev/null",
   "sh ls -A ../elsewhere",
+], { err: false });
+
+compare("`clean -i`", [
+  "sh git init -q; mkdir d; touch a.o b.o c d/x e f",
+  "clean -i",
+  "clean -i a.o <<< q\n",
+  "clean -i <<< 2\n*\n",
+  "clean -id <<< zz\n2\n*.x\na*\n\n3\n1-2\n-1\nd\n9\n\n4\nn\nyes\n",
+  "clean -i <<< s\n4-\n\nc\n",
+  "sh ls",
+]);
+
+compare("local changes that a rebase puts away", [
+  FORKED,
+  "sh echo changed >d/x",
+  "rebase --autostash side > /dev/null",
+  "rebase --quit",
+  "reset -q --hard",
+  "stash pop -q",
+  "-c 'sequence.editor=sed -i.old 1s/pick/squash/' rebase -i --autostash HEAD^ > /dev/null",
+  "rebase --abort > /dev/null",
+  "sh cat d/x",
 ], { err: false });

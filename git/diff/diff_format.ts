@@ -5,12 +5,14 @@
  */
 import { zlib } from "../_builtins.ts";
 import { type ByteString, ByteWriter, decodeText, equalBytes, toByteString } from "../_bytes.ts";
-import { quotePath } from "../quote.ts";
+import { hashBigFile } from "../objects/big_file.ts";
 import { hashObject, type ObjectId } from "../objects/hash_algorithm.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
+import { bigFileThreshold } from "../objects/object_stream.ts";
 import { isFileMode, isGitlinkMode, isLinkMode } from "../objects/objects.ts";
 import { PosixRegex } from "../posix_regex.ts";
 import { displayWidth } from "../pretty.ts";
+import { quotePath } from "../quote.ts";
 import {
   type Hunk,
   hunkHeader,
@@ -33,7 +35,7 @@ import {
   type WordDiffStyle,
 } from "./patch_painter.ts";
 import { changedBytes } from "./rename.ts";
-import { type DiffFile, type DiffPair, fileContent, MAX_SCORE } from "./tree_diff.ts";
+import { bigContent, type DiffFile, type DiffPair, fileContent, MAX_SCORE } from "./tree_diff.ts";
 import { blankAtEnd, type WhitespaceRule } from "./whitespace.ts";
 import { diffWords } from "./word_diff.ts";
 
@@ -136,6 +138,19 @@ function isBinaryFile(file: DiffFile, data: Uint8Array, options: DiffFormatOptio
   return driver?.binary ?? looksBinary(data);
 }
 
+/** Whether a file is large and binary, which its start tells. */
+function isBigBinary(store: ObjectStore, file: DiffFile, options: DiffFormatOptions): boolean {
+  const big = options.text ? undefined : bigContent(store, file);
+  if (big === undefined) return false;
+  const [start] = big.pieces;
+  return options.driver?.(file.path)?.binary ??
+    (big.size > bigFileThreshold(store) || looksBinary(start!));
+}
+
+function sizeOf(store: ObjectStore, file: DiffFile): number {
+  return bigContent(store, file)?.size ?? fileContent(store, file).length;
+}
+
 function octal(mode: number): string {
   return mode.toString(8).padStart(6, "0");
 }
@@ -144,7 +159,10 @@ function octal(mode: number): string {
 export function idOf(store: ObjectStore, file: DiffFile): ObjectId {
   if (file.mode === 0) return store.algorithm.zero;
   if (file.idKnown || isGitlinkMode(file.mode)) return file.id;
-  return hashObject(store.algorithm, "blob", fileContent(store, file));
+  const big = bigContent(store, file);
+  return big
+    ? hashBigFile(store.algorithm, file.path, big.size, big.pieces)
+    : hashObject(store.algorithm, "blob", fileContent(store, file));
 }
 
 function prefixed(options: DiffFormatOptions, prefix: ByteString, path: ByteString): ByteString {
@@ -280,8 +298,12 @@ export class PatchWriter {
     const driverB = isFileMode(b.mode) ? options.driver?.(b.path) : undefined;
     const convertA = options.textconv ? driverA?.textconv : undefined;
     const convertB = options.textconv ? driverB?.textconv : undefined;
-    let before = fileContent(store, a), after = fileContent(store, b);
-    const binary = (file: DiffFile, data: Uint8Array): boolean => isBinaryFile(file, data, options);
+    const unread = !options.binary && !convertA && !convertB &&
+      (isBigBinary(store, a, options) || isBigBinary(store, b, options));
+    const content = (file: DiffFile) => unread ? new Uint8Array() : fileContent(store, file);
+    let before = content(a), after = content(b);
+    const binary = (file: DiffFile, data: Uint8Array): boolean =>
+      unread || isBinaryFile(file, data, options);
     const binaryA = binary(a, before), binaryB = binary(b, after);
     head += indexLine(options.binary === true && (binaryA || binaryB));
     if (
@@ -302,7 +324,7 @@ export class PatchWriter {
       !options.text &&
       ((convertA === undefined && binaryA) || (convertB === undefined && binaryB))
     ) {
-      if (idA === idB || equalBytes(before, after)) {
+      if (idA === idB || (!unread && equalBytes(before, after))) {
         if (must) painter.header(head);
         return;
       }
@@ -607,6 +629,13 @@ export function diffStats(
       continue;
     }
     const sameId = pair.old.idKnown && pair.new.idKnown && pair.old.id === pair.new.id;
+    if (isBigBinary(store, pair.old, options) || isBigBinary(store, pair.new, options)) {
+      const [deleted = 0, added = 0] = sameId
+        ? []
+        : [sizeOf(store, pair.old), sizeOf(store, pair.new)];
+      out.push({ pair, added, deleted, binary: true, unmerged: false });
+      continue;
+    }
     if (sameId && pair.old.mode !== 0 && pair.new.mode !== 0) {
       const binary = isFileMode(pair.new.mode) && !options.text &&
         isBinaryFile(pair.new, fileContent(store, pair.new), options);

@@ -7,7 +7,14 @@ import { type ByteString, toByteString, toHex } from "../_bytes.ts";
 import { corrupt } from "../errors.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { checkTreeDepth, type ObjectStore, readBlob, readTyped } from "../objects/object_store.ts";
-import { compareTreeNames, isGitlinkMode, isTreeMode, type TreeEntry } from "../objects/objects.ts";
+import { type BigObject, openBigObject } from "../objects/object_stream.ts";
+import {
+  compareTreeNames,
+  isFileMode,
+  isGitlinkMode,
+  isTreeMode,
+  type TreeEntry,
+} from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 
 /** One side of a difference. */
@@ -22,6 +29,8 @@ export interface DiffFile {
   idKnown: boolean;
   /** Reads the content of a file in the worktree. */
   load?: () => Uint8Array;
+  /** Opens the same content in pieces, if it is large. */
+  openBig?: () => BigObject | undefined;
   /** A submodule whose worktree has changes. */
   dirty?: boolean;
   /** What is changed in the worktree of a submodule. */
@@ -249,4 +258,10 @@ export function fileContent(store: ObjectStore, file: DiffFile): Uint8Array {
     return new TextEncoder().encode(`Subproject commit ${file.id}${file.dirty ? "-dirty" : ""}\n`);
   }
   return readBlob(store, file.id);
+}
+
+/** One side of a difference in pieces, if it is large. */
+export function bigContent(store: ObjectStore, file: DiffFile): BigObject | undefined {
+  if (!isFileMode(file.mode)) return undefined;
+  return file.load === undefined ? openBigObject(store, file.id) : file.openBig?.();
 }

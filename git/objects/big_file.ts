@@ -18,11 +18,16 @@ import { deflatePieces } from "./_deflate.ts";
 import type { FileObjectStore } from "./file_object_store.ts";
 import type { HashAlgorithm, Hasher, ObjectId } from "./hash_algorithm.ts";
 
-function* blobPieces(path: ByteString, size: number, hasher: Hasher): Generator<Uint8Array> {
+function* blobPieces(
+  path: ByteString,
+  size: number,
+  hasher: Hasher,
+  pieces: Iterable<Uint8Array> = readPieces(path),
+): Generator<Uint8Array> {
   const header = fromByteString(`blob ${size}\0`);
   hasher.update(header);
   yield header;
-  for (const piece of readPieces(path)) {
+  for (const piece of pieces) {
     size -= piece.length;
     hasher.update(piece);
     yield piece;
@@ -31,9 +36,14 @@ function* blobPieces(path: ByteString, size: number, hasher: Hasher): Generator<
 }
 
 /** The id that a file would have as a blob. */
-export function hashBigFile(algorithm: HashAlgorithm, path: ByteString, size: number): ObjectId {
+export function hashBigFile(
+  algorithm: HashAlgorithm,
+  path: ByteString,
+  size: number,
+  pieces?: Iterable<Uint8Array>,
+): ObjectId {
   const hasher = algorithm.create(size);
-  for (const _ of blobPieces(path, size, hasher));
+  for (const _ of blobPieces(path, size, hasher, pieces));
   return toHex(hasher.digest());
 }
 

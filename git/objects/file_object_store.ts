@@ -16,6 +16,7 @@ import {
   makeDirectories,
   nativePath,
   readFileIfAny,
+  readStartIfAny,
   readTextIfAny,
   removeFile,
   stat,
@@ -35,7 +36,15 @@ import {
 } from "./hash_algorithm.ts";
 import { MultiPackIndex } from "./multi_pack_index.ts";
 import type { ObjectStore } from "./object_store.ts";
-import { inflatePieces, type ObjectStream, PIECE_SIZE, slices, verified } from "./object_stream.ts";
+import {
+  type BigObject,
+  inflatePieces,
+  type ObjectStream,
+  PIECE_SIZE,
+  slices,
+  STREAMED_SIZE,
+  verified,
+} from "./object_stream.ts";
 import { type GitObject, isObjectType } from "./objects.ts";
 import {
   type BaseResolver,
@@ -115,6 +124,8 @@ export interface FileObjectStoreOptions {
   fsync?: boolean;
   /** Zlib level for loose objects, -1 to 9. Default -1. */
   compression?: number;
+  /** `core.bigFileThreshold` (bytes): larger blobs are not made into deltas. Default 512 MiB. */
+  bigFileThreshold?: number | undefined;
   /** More object directories to read from. */
   alternates?: readonly ByteString[];
   /** Called with the id of an object that is nowhere; true means "look again". */
@@ -165,6 +176,11 @@ export class FileObjectStore implements ObjectStore {
     this.directory = directory;
     this.algorithm = algorithm;
     this.#options = options;
+  }
+
+  /** The option of that name. */
+  get bigFileThreshold(): number | undefined {
+    return this.#options.bigFileThreshold;
   }
 
   /** This directory and its alternates, in search order. */
@@ -364,10 +380,20 @@ export class FileObjectStore implements ObjectStore {
     this.#replacements = source;
   }
 
+  #suspensions = 0;
+
+  /** Reads objects as they are stored until the result is disposed of; `undefined` if none is replaced. */
+  suspendReplacements(): Disposable | undefined {
+    this.#replaced(this.algorithm.zero);
+    if (this.#replacements === undefined) return undefined;
+    this.#suspensions++;
+    return { [Symbol.dispose]: () => void this.#suspensions-- };
+  }
+
   /** The object that is read for an id. Replacements of replacements are followed a little way. */
   #replaced(id: ObjectId): ObjectId {
     const source = this.#replacements;
-    if (source === undefined) return id;
+    if (source === undefined || this.#suspensions > 0) return id;
     // Looking the replacements up must not look for replacements.
     this.#replacements = undefined;
     const map = source();
@@ -445,42 +471,31 @@ export class FileObjectStore implements ObjectStore {
    * {@linkcode openObjectStream}.
    */
   openStream(id: ObjectId): ObjectStream | undefined {
-    const at = this.#replaced(id);
-    const { algorithm } = this;
-    const packed = this.#findPacked(at);
-    if (packed !== undefined) {
-      const { file } = packed.pack;
-      const header = file.header(packed.offset);
-      const type = PACK_TYPES[header.type];
-      if (type !== undefined && header.size > PIECE_SIZE) {
-        const end = file.size - algorithm.rawSize;
-        const pieces = inflatePieces(file.source, header.dataAt, end, 0, header.size);
-        const { size } = header;
-        return { type, size, pieces: verified(pieces, type, size, at, algorithm) };
-      }
-    } else {
-      const path = this.loosePath(at);
-      if (path !== undefined && stat(path)!.size > PIECE_SIZE) return this.#looseStream(path, at);
-    }
+    const big = this.openBig(id, PIECE_SIZE);
+    if (big !== undefined) return { ...big, pieces: slices(big.pieces) };
     const object = this.read(id);
-    return object &&
-      { type: object.type, size: object.data.length, pieces: slices(object.data) };
+    return object && { type: object.type, size: object.data.length, pieces: slices([object.data]) };
   }
 
-  #looseStream(path: ByteString, id: ObjectId): ObjectStream {
+  /** Opens an object above a size, by default 4 MiB; `undefined` for a smaller one, a delta or none. */
+  openBig(id: ObjectId, aboveBytes: number = STREAMED_SIZE): BigObject | undefined {
+    id = this.#replaced(id);
     const { algorithm } = this;
-    const open = new WindowedFile(path);
-    let head: { type: ByteString; size: number; at: number };
-    try {
-      head = looseHead(open.read(0, 4096), id);
-    } finally {
-      open.close();
+    const packed = this.#findPacked(id);
+    if (packed !== undefined) {
+      const { file } = packed.pack;
+      const { type: number, size, dataAt } = file.header(packed.offset);
+      const type = PACK_TYPES[number];
+      if (type === undefined || size <= aboveBytes) return undefined;
+      const pieces = inflatePieces(file.source, dataAt, file.size - algorithm.rawSize, 0, size);
+      return { type, size, pieces: verified(pieces, type, size, id, algorithm) };
     }
+    const head = this.#looseHead(id);
+    if (head === undefined || head.size <= aboveBytes) return undefined;
     const { type, size } = head;
-    if (!isObjectType(type)) throw corrupt(`object ${id} has an unknown type`);
-    const pieces = async function* (): AsyncGenerator<Uint8Array> {
+    const pieces = function* (): Generator<Uint8Array> {
       // Opened by whoever reads: a stream that nobody takes from holds nothing.
-      const file = new WindowedFile(path);
+      const file = new WindowedFile(head.path);
       try {
         yield* inflatePieces(file, 0, file.size, head.at, size);
       } finally {
@@ -488,6 +503,20 @@ export class FileObjectStore implements ObjectStore {
       }
     };
     return { type, size, pieces: verified(pieces(), type, size, id, algorithm) };
+  }
+
+  #looseHead(
+    id: ObjectId,
+  ): { path: ByteString; type: ObjectType; size: number; at: number } | undefined {
+    for (const directory of this.directories()) {
+      const path = `${directory}/${id.slice(0, 2)}/${id.slice(2)}`;
+      const start = readStartIfAny(path, 4096);
+      if (start === undefined) continue;
+      const { type, size, at } = looseHead(start, id);
+      if (!isObjectType(type)) throw corrupt(`object ${id} has an unknown type`);
+      return { path, type, size, at };
+    }
+    return undefined;
   }
 
   /**
@@ -568,12 +597,8 @@ export class FileObjectStore implements ObjectStore {
       if (packed !== undefined) {
         return packed.pack.file.describe(packed.offset, this.#resolver(packed.pack));
       }
-      const data = this.#readLooseFile(id);
-      if (data !== undefined) {
-        const head = looseHead(data, id);
-        if (!isObjectType(head.type)) throw corrupt(`object ${id} has an unknown type`);
-        return { type: head.type, size: head.size };
-      }
+      const head = this.#looseHead(id);
+      if (head !== undefined) return { type: head.type, size: head.size };
       if (!this.refresh()) break;
     }
     if (this.#options.onMissing !== undefined || this.#promisor !== undefined) {

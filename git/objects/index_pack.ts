@@ -4,11 +4,10 @@
  *
  * @module
  */
-import { equalBytes, toHex } from "../_bytes.ts";
 import { nodeCrypto, zlib } from "../_builtins.ts";
-
-import { applyDelta } from "./delta.ts";
+import { equalBytes, fromByteString, toHex } from "../_bytes.ts";
 import { corrupt, GitError } from "../errors.ts";
+import { applyDelta } from "./delta.ts";
 import { type FsckProblem, ObjectChecker } from "./fsck.ts";
 import {
   type HashAlgorithm,
@@ -17,6 +16,7 @@ import {
   type ObjectType,
 } from "./hash_algorithm.ts";
 import { mustRead, type ObjectStore } from "./object_store.ts";
+import { blocksOf, inflatePieces, STREAMED_SIZE } from "./object_stream.ts";
 import type { GitObject } from "./objects.ts";
 import {
   type ByteSource,
@@ -43,7 +43,7 @@ export interface IndexPackOptions {
   progress?: (done: number, total: number) => void;
   /** Stops the work. */
   signal?: AbortSignal;
-  /** Largest object (bytes); a larger one is an error of code "limit". Default about 2 GiB. */
+  /** Largest object (bytes); a larger one is an error of code "limit". Default about 2 GiB, but none for a blob that is not a delta. */
   maxObjectSize?: number;
   /** Cache for objects that deltas may need (bytes). Default 192 MiB. */
   cacheSize?: number;
@@ -164,6 +164,10 @@ class RecentObjects {
   }
 }
 
+function refuseLarger({ size }: PackEntryHeader, maxBytes: number): void {
+  if (size > maxBytes) throw new GitError("limit", `object of ${size} bytes is too large`);
+}
+
 /** Throws for the first problem that is an error. */
 function refuse(problems: readonly FsckProblem[]): void {
   const problem = problems.find(({ severity }) => severity === "error");
@@ -269,9 +273,7 @@ class PackIndexer {
 
   #header(at: number): PackEntryHeader {
     const header = this.#pack.header(at);
-    if (header.size > this.#maxSize) {
-      throw new GitError("limit", `object of ${header.size} bytes is too large`);
-    }
+    refuseLarger(header, this.#maxSize);
     return header;
   }
 
@@ -294,8 +296,15 @@ class PackIndexer {
     let at = 12;
     for (let i = 0; i < this.#count; i++) {
       if ((i & 31) === 0 && this.#mayPause()) yield;
-      const header = this.#header(at);
+      const header = this.#pack.header(at);
       this.#offsets[i] = at;
+      if (
+        header.size > STREAMED_SIZE && PACK_TYPES[header.type] === "blob" && !this.#options.inspect
+      ) {
+        at = yield* this.#readBigBlob(i, header, end);
+        continue;
+      }
+      refuseLarger(header, this.#maxSize);
       const data = this.#pack.inflate(header, stop);
       this.#crcs[i] = crc32(this.#source.read(at, stop.at - at));
       at = stop.at;
@@ -329,6 +338,28 @@ class PackIndexer {
       this.#recent.add(i, made);
     }
     if (at !== end) throw corrupt("pack has junk at the end");
+  }
+
+  /** Hashes a blob piece by piece; returns where its entry ends. */
+  *#readBigBlob(i: number, header: PackEntryHeader, end: number): Generator<void, number> {
+    const { size, dataAt } = header;
+    refuseLarger(header, this.#options.maxObjectSize ?? Infinity);
+    const hasher = this.#algorithm.create(size, this.#options.detectCollisions ?? true);
+    hasher.update(fromByteString(`blob ${size}\0`));
+    const pieces = inflatePieces(this.#source, dataAt, end, 0, size);
+    let next = pieces.next();
+    for (; !next.done; next = pieces.next()) {
+      hasher.update(next.value);
+      if (this.#mayPause()) yield;
+    }
+    for (const block of blocksOf(this.#source, this.#offsets[i]!, next.value)) {
+      this.#crcs[i] = zlib().crc32(block, this.#crcs[i]);
+      if (this.#mayPause()) yield;
+    }
+    this.#rawIds.set(hasher.digest(), i * this.#algorithm.rawSize);
+    this.#types[i] = header.type;
+    this.#done++;
+    return next.value;
   }
 
   #finish(i: number, type: number, data: Uint8Array): void {

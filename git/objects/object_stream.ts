@@ -3,10 +3,9 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
 import { zlib } from "../_builtins.ts";
 import { fromByteString, toHex } from "../_bytes.ts";
-import { corrupt, GitError } from "../errors.ts";
+import { corrupt } from "../errors.ts";
 import type { HashAlgorithm, ObjectId, ObjectType } from "./hash_algorithm.ts";
 import type { ObjectStore } from "./object_store.ts";
 import type { ByteSource } from "./pack_file.ts";
@@ -27,84 +26,113 @@ export interface ObjectStream {
 /** A store that can read an object without making the whole of it. */
 interface StreamingStore {
   openStream?(id: ObjectId): ObjectStream | undefined;
+  openBig?(id: ObjectId): BigObject | undefined;
+  bigFileThreshold?: number | undefined;
 }
 
 /** The longest piece that a stream gives (bytes). */
 export const PIECE_SIZE = 65536;
 
-/** Pieces of bytes that are in memory. */
-export async function* slices(data: Uint8Array): AsyncGenerator<Uint8Array> {
-  for (let at = 0; at < data.length; at += PIECE_SIZE) yield data.subarray(at, at + PIECE_SIZE);
+/** Objects above this size (bytes) are read in pieces wherever their content is only passed on. */
+export const STREAMED_SIZE = 4 << 20;
+
+/** The longest piece that is read or inflated at a time (bytes). */
+const BLOCK_SIZE = 1 << 20;
+
+/** An object that is read synchronously, piece by piece. */
+export interface BigObject {
+  /** The kind. */
+  readonly type: ObjectType;
+  /** All pieces together, in bytes. */
+  readonly size: number;
+  /** The content, once. A piece is valid until the next is taken. */
+  readonly pieces: Iterable<Uint8Array>;
+}
+
+/** Cuts blocks into the pieces of a stream. Other work has a turn between two blocks. */
+export async function* slices(blocks: Iterable<Uint8Array>): AsyncGenerator<Uint8Array> {
+  for (const block of blocks) {
+    for (let at = 0; at < block.length; at += PIECE_SIZE) {
+      yield new Uint8Array(block.subarray(at, at + PIECE_SIZE));
+    }
+    if (block.length > BLOCK_SIZE / 2) await new Promise((resolve) => setTimeout(resolve));
+  }
+}
+
+/** A range of a source, in blocks. */
+export function* blocksOf(source: ByteSource, at: number, end: number): Generator<Uint8Array> {
+  for (; at < end; at += BLOCK_SIZE) yield source.read(at, Math.min(BLOCK_SIZE, end - at));
+}
+
+/** The part of a zlib stream that works synchronously, for which `node:zlib` has no public call. */
+interface InflateEngine {
+  _handle: {
+    onerror: (message: string) => void;
+    writeSync(
+      flush: number,
+      input: Uint8Array,
+      inputAt: number,
+      inputLength: number,
+      output: Uint8Array,
+      outputAt: number,
+      outputLength: number,
+    ): void;
+  };
+  /** The bytes that the last call left unused. */
+  _writeState: [output: number, input: number];
 }
 
 /**
  * Inflates a zlib stream that begins at `at`, of which `size` bytes are wanted; `skip` bytes before
- * them are dropped. Memory: a few pieces, whatever the size.
+ * them are dropped. Returns where the stream ends. Memory: a few pieces, whatever the size.
  */
-export async function* inflatePieces(
+export function* inflatePieces(
   source: ByteSource,
   at: number,
   end: number,
   skip: number,
   size: number,
-): AsyncGenerator<Uint8Array> {
-  const inflater = zlib().createInflate({ chunkSize: PIECE_SIZE });
-  let failure: unknown;
-  inflater.on("error", (error: unknown) => failure = error);
-  let wanted = size, dropped = skip;
-  const feed = (): void => {
-    // As much as the inflater takes before it wants to be read.
-    try {
-      while (at < end) {
-        const length = Math.min(PIECE_SIZE, end - at);
-        const piece = Buffer.from(source.read(at, length));
-        at += length;
-        if (!inflater.write(piece)) {
-          inflater.once("drain", feed);
-          return;
-        }
-      }
-      inflater.end();
-    } catch (error) {
-      inflater.destroy(error as Error);
-    }
-  };
-  feed();
+): Generator<Uint8Array, number> {
+  const { constants, createInflate } = zlib();
+  const inflater = createInflate();
+  const engine = inflater as unknown as InflateEngine;
+  let problem: string | undefined;
+  engine._handle.onerror = (message) => problem = message;
+  const output = new Uint8Array(BLOCK_SIZE);
+  let input: Uint8Array = new Uint8Array(0), made = 0;
   try {
-    for await (const piece of inflater) {
-      let bytes: Uint8Array = new Uint8Array(piece.buffer, piece.byteOffset, piece.length);
-      if (dropped > 0) {
-        const cut = Math.min(dropped, bytes.length);
-        dropped -= cut;
-        bytes = bytes.subarray(cut);
-      }
-      if (bytes.length > wanted) throw corrupt("object is longer than it says");
-      wanted -= bytes.length;
-      if (bytes.length > 0) yield bytes;
-      // What follows in a pack is not of this object.
-      if (wanted === 0 && dropped === 0) break;
+    for (let ended = false; !ended;) {
+      if (input.length === 0) input = source.read(at, Math.min(BLOCK_SIZE, end - at));
+      const flush = at + input.length >= end ? constants.Z_FINISH : constants.Z_NO_FLUSH;
+      engine._handle.writeSync(flush, input, 0, input.length, output, 0, output.length);
+      if (problem !== undefined) throw corrupt(`inflate: ${problem}`);
+      const [room, unread] = engine._writeState;
+      at += input.length - unread;
+      input = input.subarray(input.length - unread);
+      ended = room > 0 && (unread > 0 || at >= end);
+      const piece = output.subarray(Math.max(0, skip - made), output.length - room);
+      made += output.length - room;
+      if (made > skip + size) throw corrupt("object is longer than it says");
+      if (piece.length > 0) yield piece;
     }
-  } catch (error) {
-    const cause = failure ?? error;
-    if (cause instanceof GitError) throw cause;
-    throw corrupt(`inflate: ${cause instanceof Error ? cause.message : "damaged stream"}`);
   } finally {
     inflater.destroy();
   }
-  if (wanted > 0) throw corrupt("object is shorter than it says");
+  if (made < skip + size) throw corrupt("object is shorter than it says");
+  return at;
 }
 
 /** Gives the pieces on, and checks at the end that they are the object that was asked for. */
-export async function* verified(
-  pieces: AsyncIterable<Uint8Array>,
+export function* verified(
+  pieces: Iterable<Uint8Array>,
   type: string,
   size: number,
   id: ObjectId,
   algorithm: HashAlgorithm,
-): AsyncGenerator<Uint8Array> {
+): Generator<Uint8Array> {
   const hasher = algorithm.create(size);
   hasher.update(fromByteString(`${type} ${size}\0`));
-  for await (const piece of pieces) {
+  for (const piece of pieces) {
     hasher.update(piece);
     yield piece;
   }
@@ -135,5 +163,18 @@ export function openObjectStream(store: ObjectStore, id: ObjectId): ObjectStream
   if (streaming !== undefined) return streaming.call(store, id);
   const object = store.read(id);
   return object &&
-    { type: object.type, size: object.data.length, pieces: slices(object.data) };
+    { type: object.type, size: object.data.length, pieces: slices([object.data]) };
+}
+
+/** Opens an object that is large and not a delta; `undefined` for others, which are read whole. */
+export function openBigObject(
+  store: ObjectStore & StreamingStore,
+  id: ObjectId,
+): BigObject | undefined {
+  return store.openBig?.(id);
+}
+
+/** The size (bytes) above which a blob is not made into a delta and counts as binary. */
+export function bigFileThreshold(store: ObjectStore & StreamingStore): number {
+  return store.bigFileThreshold ?? 512 << 20;
 }

@@ -1,14 +1,15 @@
-import { assertEquals, assertRejects } from "@std/assert";
+import { assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { deflateSync } from "node:zlib";
+import { zlib } from "../_builtins.ts";
+import { concatBytes, fromByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
 import { FileObjectStore } from "./file_object_store.ts";
 import { hashObject, SHA1 } from "./hash_algorithm.ts";
-import { openObjectStream, PIECE_SIZE } from "./object_stream.ts";
-import { formatPackIndex } from "./pack_index.ts";
 import { indexPack } from "./index_pack.ts";
+import { inflatePieces, openObjectStream, PIECE_SIZE } from "./object_stream.ts";
 import { MemorySource } from "./pack_file.ts";
+import { formatPackIndex } from "./pack_index.ts";
 import { writePack } from "./pack_writer.ts";
-import { concatBytes, fromByteString } from "../_bytes.ts";
 
 /** Pieces of a blob that nobody has as a whole. */
 function* made(size: number): Generator<Uint8Array> {
@@ -142,4 +143,31 @@ Deno.test({
       assertEquals(most - before < 256 * 1024 * 1024, true, `${most - before} bytes more`);
     });
   },
+});
+
+Deno.test("`inflatePieces()` finds the end of a stream, and any damage", () => {
+  const size = 3 << 20;
+  const read = (data: Uint8Array, length = size) => {
+    const pieces = inflatePieces(new MemorySource(data), 0, data.length, 0, length);
+    for (let next = pieces.next();; next = pieces.next()) if (next.done) return next.value;
+  };
+  for (const level of [0, 1]) {
+    const packed = new Uint8Array(zlib().deflateSync(new Uint8Array(size), { level }));
+    assertEquals([read(packed), read(concatBytes([packed, packed]))], [
+      packed.length,
+      packed.length,
+    ]);
+    assertThrows(() => read(packed, size - 1), GitError, "longer");
+    assertThrows(() => read(packed, size + 1), GitError, "shorter");
+    for (
+      const damaged of [
+        packed.subarray(0, -1),
+        packed.subarray(0, 99),
+        packed.with(-1, 7),
+        packed.with(2, 7),
+      ]
+    ) {
+      assertThrows(() => read(damaged), GitError);
+    }
+  }
 });

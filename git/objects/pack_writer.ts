@@ -8,8 +8,8 @@
  *
  * @module
  */
-import { type ByteString, fromHex, readU32, toHex, writeU32 } from "../_bytes.ts";
 import { zlib } from "../_builtins.ts";
+import { type ByteString, fromHex, readU32, toHex, writeU32 } from "../_bytes.ts";
 import {
   directoryName,
   nativePath,
@@ -20,12 +20,20 @@ import {
   writeAll,
   writeFileAtomically,
 } from "../_files.ts";
-import { DeltaIndex } from "./delta.ts";
 import { corrupt, GitError } from "../errors.ts";
+import { deflatePieces } from "./_deflate.ts";
+import { DeltaIndex } from "./delta.ts";
 import { FileObjectStore, type Pack } from "./file_object_store.ts";
 import type { HashAlgorithm, Hasher, ObjectId } from "./hash_algorithm.ts";
 import { packEntryHeader } from "./index_pack.ts";
 import { type ObjectStore, peelTo, readTree } from "./object_store.ts";
+import {
+  bigFileThreshold,
+  type BigObject,
+  blocksOf,
+  openBigObject,
+  STREAMED_SIZE,
+} from "./object_stream.ts";
 import { isGitlinkMode, isTreeMode } from "./objects.ts";
 import { OFS_DELTA, PACK_TYPES, packTypeNumber, REF_DELTA } from "./pack_file.ts";
 import { formatPackIndex, formatPackIndexV1, type PackIndexEntry } from "./pack_index.ts";
@@ -44,6 +52,8 @@ export interface PackWriterOptions {
   window?: number;
   /** Most memory (bytes) that the objects of the window take. Default 256 MiB. */
   windowMemory?: number;
+  /** Larger objects (bytes) are not made into deltas. Default: the store's setting, or 512 MiB. */
+  bigFileThreshold?: number;
   /** Longest delta chain. Default 50. */
   depth?: number;
   /** Name delta bases by offset. Default true. */
@@ -85,8 +95,7 @@ const CHUNK_SIZE = 65536;
 const NOTHING = new Uint8Array(0);
 /** How long the search goes on before it lets others work (milliseconds). */
 const SLICE_MS = 20;
-/** Objects from this size on are not made into deltas. */
-const BIG_OBJECT_SIZE = 512 * 1024 * 1024;
+
 const SMALLEST_DELTA_TARGET = 50;
 /** New deltas that are kept until they are written (bytes). */
 const WAITING_LIMIT = 256 * 1024 * 1024;
@@ -403,10 +412,11 @@ function* findDeltas(
   const windowMemory = options.windowMemory ?? 256 * 1024 * 1024;
   const level = options.compression ?? -1;
   const rawSize = store.algorithm.rawSize;
+  const largest = options.bigFileThreshold ?? bigFileThreshold(store);
   const sorted: number[] = [];
   for (let i = 0; i < plan.total; i++) {
     if (plan.isCopiedDelta[i] === 1 || sizes[i]! < SMALLEST_DELTA_TARGET) continue;
-    if (sizes[i]! < BIG_OBJECT_SIZE) sorted.push(i);
+    if (sizes[i]! <= largest) sorted.push(i);
   }
   sorted.sort((a, b) =>
     types[b]! - types[a]! || names[b]! - names[a]! ||
@@ -422,7 +432,7 @@ function* findDeltas(
   let held = 0;
   let pause = performance.now() + SLICE_MS;
   for (let done = 0; done < sorted.length; done++) {
-    if ((done & 15) === 0) {
+    if ((done & 15) === 0 || sizes[sorted[done]!]! > CHUNK_SIZE) {
       options.signal?.throwIfAborted();
       if (performance.now() > pause) {
         options.progress?.(done, sorted.length, "compress");
@@ -512,7 +522,7 @@ class ChunkBuffer {
     if (this.#used + data.length > CHUNK_SIZE) this.flush();
     if (data.length >= CHUNK_SIZE) {
       this.#hasher.update(data);
-      this.#ready.push(data.slice());
+      this.#ready.push(new Uint8Array(data));
       return;
     }
     this.#chunk.set(data, this.#used);
@@ -553,12 +563,43 @@ function distanceBytes(distance: number): Uint8Array {
   return Uint8Array.from(bytes);
 }
 
+/** The entry of a large object in blocks: copied from where it is stored, or compressed anew. */
+function* bigEntry(
+  object: BigObject,
+  level: number,
+  layout: PackLayout | undefined,
+  at: number,
+): Generator<Uint8Array> {
+  if (layout !== undefined) return yield* blocksOf(layout.pack.file.source, at, layout.end(at));
+  yield packEntryHeader(packTypeNumber(object.type), object.size);
+  yield* deflatePieces(object.pieces, level);
+}
+
+/** {@linkcode packChunks} after all entries of a stored pack, which has none of `objects`. */
+export function packChunksAfter(
+  first: Pack,
+  store: ObjectStore,
+  objects: Iterable<PackCandidate>,
+  options: PackWriterOptions,
+): Generator<Uint8Array, PackSummary> {
+  const receiverHas = (id: ObjectId) => first.find(id) >= 0;
+  return packChunksWithEntries(
+    store,
+    objects,
+    { ...options, receiverHas },
+    undefined,
+    Infinity,
+    first,
+  );
+}
+
 function* packChunksWithEntries(
   store: ObjectStore,
   objects: Iterable<PackCandidate>,
   options: PackWriterOptions,
   onEntry: ((entry: PackIndexEntry) => void) | undefined,
   sizeLimit = Infinity,
+  first?: Pack,
 ): Generator<Uint8Array, PackSummary> {
   const plan = new PackPlan(store, objects, options);
   yield* plan.locate(store, options);
@@ -571,8 +612,21 @@ function* packChunksWithEntries(
   const head = new Uint8Array(12);
   writeU32(head, 0, 0x5041434b);
   writeU32(head, 4, 2);
-  writeU32(head, 8, count);
+  writeU32(head, 8, count + (first?.index.count ?? 0));
   out.add(head);
+  if (first !== undefined) {
+    for (
+      const block of blocksOf(
+        first.file.source,
+        head.length,
+        first.file.size - store.algorithm.rawSize,
+      )
+    ) {
+      options.signal?.throwIfAborted();
+      out.add(block);
+      yield* out.take();
+    }
+  }
   const offsets = new Float64Array(count);
   let written = 0, deltas = 0, reused = 0, reusedDeltas = 0;
   const read = (i: number): Uint8Array => {
@@ -653,12 +707,36 @@ function* packChunksWithEntries(
     written++;
     return true;
   };
+  const putBig = function* (i: number, object: BigObject): Generator<Uint8Array, boolean> {
+    if (written > 0 && out.offset + object.size >= sizeLimit) return false;
+    const layout = options.reuseObjects === false ? undefined : plan.layouts[plan.packs[i]!];
+    offsets[i] = out.offset;
+    let crc = 0;
+    for (const block of bigEntry(object, level, layout, plan.storedAt[i]!)) {
+      options.signal?.throwIfAborted();
+      crc = crc32(block, crc);
+      out.add(block);
+      yield* out.isReady ? out.take() : [NOTHING];
+    }
+    if (crc !== (layout?.crc(plan.storedAt[i]!) ?? crc)) {
+      throw corrupt(`packed object ${ids[i]} is corrupt`);
+    }
+    onEntry?.({ id: ids[i]!, offset: offsets[i]!, crc });
+    if (layout !== undefined) reused++;
+    written++;
+    return true;
+  };
   const chain: number[] = [];
   let isFull = false;
   for (let i = 0; i < count && !isFull; i++) {
     // Bases go first.
     for (let at = i; at >= 0 && at < count && offsets[at] === 0; at = bases[at]!) chain.push(at);
-    while (chain.length > 0 && !isFull) isFull = !put(chain.pop()!);
+    while (chain.length > 0 && !isFull) {
+      const next = chain.pop()!;
+      const big = bases[next] === NO_BASE && sizes[next]! > STREAMED_SIZE &&
+        openBigObject(store, ids[next]!);
+      isFull = !(big ? yield* putBig(next, big) : put(next));
+    }
     if (out.isReady) {
       options.signal?.throwIfAborted();
       options.progress?.(written, count, "write");

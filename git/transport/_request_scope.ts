@@ -15,6 +15,8 @@ export interface RequestLimits {
 
 /** One request from its start until its answer is read or given up. */
 export class RequestScope {
+  /** When its current slice of work is over, by `performance.now()`. */
+  sliceEnd = 0;
   readonly #controller = new AbortController();
   readonly #idleTimeoutMs: number;
   readonly #timer: ReturnType<typeof setTimeout>;

@@ -4,18 +4,18 @@
  * @module
  */
 import { type ByteString, concatBytes, toByteString } from "../_bytes.ts";
-import { findUnconnected } from "./connectivity.ts";
 import { GitError } from "../errors.ts";
+import { realHistory, setShallow } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { setShallow } from "../merge_base.ts";
-import { makeNegotiator, type NegotiationAlgorithm, type Negotiator } from "./negotiator.ts";
-import { isHex } from "../objects/objects.ts";
 import { peelTo } from "../objects/object_store.ts";
+import { isHex } from "../objects/objects.ts";
+import type { Repository } from "../repository.ts";
+import { readShallow, writeShallow } from "../shallow.ts";
+import { findUnconnected } from "./connectivity.ts";
+import { makeNegotiator, type NegotiationAlgorithm, type Negotiator } from "./negotiator.ts";
 import { PackReceiver, type ReceivedPack } from "./pack_receiver.ts";
 import type { PacketStream } from "./packet_stream.ts";
 import { DELIMITER, FLUSH, packet } from "./pkt_line.ts";
-import type { Repository } from "../repository.ts";
-import { readShallow, writeShallow } from "../shallow.ts";
 import type { Transport } from "./transport.ts";
 import { AGENT } from "./upload_pack.ts";
 
@@ -772,6 +772,7 @@ export function isConnected(
   const store = repository.objects;
   if (!tips.every((id) => store.has(id))) return false;
   if (options.promised) return true;
+  using _real = realHistory(store);
   const known = repository.refs.list().filter((ref) => !ref.broken && store.has(ref.id))
     .map((ref) => ref.id);
   const has = (id: ObjectId): boolean => store.hasLocally(id);

@@ -184,8 +184,12 @@ async function gather(parts: Parts, scope: RequestScope): Promise<Uint8Array | u
   const pieces: Uint8Array[] = [];
   let size = 0;
   let slices = 0;
-  let started = performance.now();
   while (size < CHUNK_SIZE) {
+    // Also between chunks: a client that reads fast never makes the stream wait.
+    if (performance.now() >= scope.sliceEnd) {
+      await pause();
+      scope.sliceEnd = performance.now() + SLICE_MS;
+    }
     scope.signal.throwIfAborted();
     const given = parts.next();
     const next = given instanceof Promise ? await given : given;
@@ -194,11 +198,9 @@ async function gather(parts: Parts, scope: RequestScope): Promise<Uint8Array | u
       pieces.push(next.value);
       size += next.value.length;
     }
-    if (performance.now() - started < SLICE_MS) continue;
+    if (performance.now() < scope.sliceEnd) continue;
     // What there is goes out before the next slice of work.
     if (size > 0 || ++slices >= MAX_SLICES) break;
-    await pause();
-    started = performance.now();
   }
   return joined(pieces);
 }

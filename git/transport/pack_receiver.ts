@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { type ByteString, concatBytes, readU32, toHex, writeU32 } from "../_bytes.ts";
 import { zlib } from "../_builtins.ts";
+import { type ByteString, concatBytes, readU32, toHex, writeU32 } from "../_bytes.ts";
 import {
   makeDirectories,
   nativePath,
@@ -26,6 +26,7 @@ import {
   packEntryHeader,
 } from "../objects/index_pack.ts";
 import type { ObjectStore } from "../objects/object_store.ts";
+import { STREAMED_SIZE } from "../objects/object_stream.ts";
 import { PackFile, packTypeNumber, WindowedFile } from "../objects/pack_file.ts";
 import { formatPackIndex } from "../objects/pack_index.ts";
 
@@ -155,8 +156,9 @@ export class PackReceiver {
         ...(options.signal === undefined ? {} : { signal: options.signal }),
       });
       options.accept?.();
-      if (unpack) {
-        this.#unpack(new PackFile(source, algorithm), indexed);
+      const pack = new PackFile(source, algorithm);
+      if (unpack && indexed.offsets.every((at) => pack.header(at).size <= STREAMED_SIZE)) {
+        this.#unpack(pack, indexed);
         return received(undefined, count, indexed);
       }
       const { checksum, index } = indexed.appended.length === 0

@@ -14,7 +14,7 @@ import {
 } from "../_files.ts";
 import { GitError } from "../errors.ts";
 import { reason } from "../lock_file.ts";
-import { isAncestor, setShallow, shallowCommits } from "../merge_base.ts";
+import { isAncestor, realHistory, setShallow, shallowCommits } from "../merge_base.ts";
 import { FileObjectStore } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isHex } from "../objects/objects.ts";
@@ -110,6 +110,7 @@ export async function* receivePack(
   body: Uint8Array | AsyncIterable<Uint8Array>,
   options: ReceivePackOptions = {},
 ): AsyncGenerator<Uint8Array> {
+  using _real = realHistory(repository.objects);
   const { algorithm, config } = repository;
   const hex = algorithm.hexSize;
   const zero = algorithm.zero;

@@ -6,14 +6,15 @@
 import { type ByteString, concatBytes, decodeText, toByteString } from "../_bytes.ts";
 import { writeAll } from "../_files.ts";
 import { GitError } from "../errors.ts";
-import { readAdvertisement, type RemoteRef } from "./fetch_pack.ts";
+import { realHistory } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { writePack } from "../objects/pack_writer.ts";
-import { PacketStream } from "./packet_stream.ts";
-import { FLUSH, packet } from "./pkt_line.ts";
 import type { Repository } from "../repository.ts";
 import { walkObjects } from "../rev_list.ts";
 import { readShallow } from "../shallow.ts";
+import { readAdvertisement, type RemoteRef } from "./fetch_pack.ts";
+import { PacketStream } from "./packet_stream.ts";
+import { FLUSH, packet } from "./pkt_line.ts";
 import { thinBases } from "./thin_bases.ts";
 import type { RequestBody, Transport } from "./transport.ts";
 import { AGENT } from "./upload_pack.ts";
@@ -141,6 +142,7 @@ export class PushSession {
     updates: readonly PushUpdate[],
     options: PushOptions = {},
   ): Promise<PushReport> {
+    using _real = realHistory(repository.objects);
     const { capabilities } = this;
     const { algorithm } = repository;
     const zero = algorithm.zero;

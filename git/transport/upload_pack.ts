@@ -6,15 +6,18 @@
  */
 import { type ByteString, concatBytes, fromByteString } from "../_bytes.ts";
 import { GitError } from "../errors.ts";
+import { commitLinks, realHistory, setShallow, shallowCommits } from "../merge_base.ts";
+import { FileObjectStore } from "../objects/file_object_store.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
-import { commitLinks, setShallow, shallowCommits } from "../merge_base.ts";
-import { isHex } from "../objects/objects.ts";
 import { type ObjectStore, peelTo, readCommit } from "../objects/object_store.ts";
-import { packChunks } from "../objects/pack_writer.ts";
-import { DELIMITER, FLUSH, packet, PacketReader, type PacketSource, sideBand } from "./pkt_line.ts";
+import { bigFileThreshold } from "../objects/object_stream.ts";
+import { isHex } from "../objects/objects.ts";
+import { packChunks, packChunksAfter } from "../objects/pack_writer.ts";
 import type { FileRefStore } from "../ref_store.ts";
-import { thinBases } from "./thin_bases.ts";
 import { type ObjectFilter, parseFilter, walkObjects } from "../rev_list.ts";
+import { cloneObjects, listObjects } from "./_clone_cache.ts";
+import { DELIMITER, FLUSH, packet, PacketReader, type PacketSource, sideBand } from "./pkt_line.ts";
+import { thinBases } from "./thin_bases.ts";
 
 /** What is served. */
 export interface UploadPackSource {
@@ -359,8 +362,8 @@ function shallowBoundary(source: UploadPackSource, request: FetchRequest): Bound
 }
 
 const NOTHING = new Uint8Array(0);
-/** The list of objects is made in steps of this many, so that whoever waits can do other work. */
-const STEP = 256;
+/** Larger objects are sent as they are stored, without a search for a new delta. */
+const MAX_DELTA_BYTES = 8 << 20;
 
 /** The pack that a request asks for; texts are for the user. An empty chunk says that work goes on. */
 function* answerPack(
@@ -388,47 +391,59 @@ function* answerPack(
     ]),
   );
   try {
-    const list: { id: ObjectId; path: ByteString }[] = [];
-    const commits: ObjectId[] = [];
-    for (
-      const object of walkObjects(store, {
-        include: [...request.wants, ...below].map((id) => ({ id })),
-        exclude: [...common, ...(boundary?.unshallow ?? []).filter((id) => store.has(id))],
-        filter: request.filter,
-        ...signal,
-      })
-    ) {
-      if (object.type === "commit") commits.push(object.id);
-      list.push({ id: object.id, path: object.path });
-      if (list.length % STEP === 0) yield NOTHING;
-    }
-    const chosen = new Set(list.map((object) => object.id));
+    const offsetDeltas = request.capabilities.has("ofs-delta");
+    const isFullClone = common.length === 0 && boundary === undefined &&
+      shallowCommits(store).size === 0 && request.filter === undefined;
+    const { pack, rest } = isFullClone && offsetDeltas && store instanceof FileObjectStore
+      ? yield* cloneObjects(store, request.wants)
+      : {
+        pack: undefined,
+        rest: yield* listObjects(store, {
+          include: [...request.wants, ...below].map((id) => ({ id })),
+          exclude: [...common, ...(boundary?.unshallow ?? []).filter((id) => store.has(id))],
+          filter: request.filter,
+          ...signal,
+        }),
+      };
+    const list: { id: ObjectId; path: ByteString }[] = [...rest];
+    const commits = rest.filter(({ type }) => type === "commit").map(({ id }) => id);
+    const chosen = new Set<ObjectId>();
+    for (const { id } of rest) if (chosen.add(id).size % 4096 === 0) yield NOTHING;
+    const isSent = (id: ObjectId) => chosen.has(id) || (pack !== undefined && pack.find(id) >= 0);
+    const copied = pack?.index.count ?? 0;
     // What was asked for by id comes whatever the filter says.
     if (request.filter !== undefined) {
       for (const id of request.wants) if (!chosen.has(id)) list.push({ id, path: "" });
     }
     if (request.capabilities.has("include-tag")) {
       for (const ref of source.refs.list("refs/tags/")) {
-        if (ref.broken || chosen.has(ref.id) || options.hideRef?.(ref.name)) continue;
+        if (ref.broken || isSent(ref.id) || options.hideRef?.(ref.name)) continue;
         const peeled = ref.peeled ?? peelTo(store, ref.id, "any");
-        if (peeled !== undefined && peeled !== ref.id && chosen.has(peeled)) {
+        if (peeled !== undefined && peeled !== ref.id && isSent(peeled)) {
           list.push({ id: ref.id, path: "" });
         }
       }
     }
-    if (talks) yield `Enumerating objects: ${list.length}, done.\n`;
+    if (talks) yield `Enumerating objects: ${copied + list.length}, done.\n`;
     const thin = request.capabilities.has("thin-pack") && common.length > 0
       ? thinBases(store, commits, chosen, list)
       : undefined;
-    const summary = yield* packChunks(store, list, {
-      offsetDeltas: request.capabilities.has("ofs-delta"),
+    const settings = {
+      offsetDeltas,
+      // The search for one delta cannot pause.
+      bigFileThreshold: Math.min(bigFileThreshold(store), MAX_DELTA_BYTES),
       ...(thin === undefined
         ? {}
         : { receiverHas: (id: ObjectId) => thin.has(id), boundary: thin.boundary }),
       ...signal,
-    });
+    };
+    const summary = yield* pack
+      ? packChunksAfter(pack, store, list, settings)
+      : packChunks(store, list, settings);
     if (talks) {
-      yield `Total ${summary.count} (delta ${summary.deltas}), reused ${summary.reused} (delta ${summary.reusedDeltas}), pack-reused 0\n`;
+      yield `Total ${
+        copied + summary.count
+      } (delta ${summary.deltas}), reused ${summary.reused} (delta ${summary.reusedDeltas}), pack-reused ${copied}\n`;
     }
   } finally {
     setShallow(store, own);
@@ -522,6 +537,7 @@ export function* serveV2(
   input: Uint8Array | PacketSource,
   options: UploadPackOptions = {},
 ): Generator<Uint8Array> {
+  using _real = realHistory(source.objects);
   const reader = input instanceof Uint8Array ? new PacketReader(input) : input;
   const hex = source.objects.algorithm.hexSize;
   let command = "";
@@ -663,6 +679,7 @@ export function* serveV0(
   input: Uint8Array | PacketSource,
   options: UploadPackOptions = {},
 ): Generator<Uint8Array> {
+  using _real = realHistory(source.objects);
   const reader = input instanceof Uint8Array ? new PacketReader(input) : input;
   const hex = source.objects.algorithm.hexSize;
   const request = emptyRequest();
