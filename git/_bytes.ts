@@ -5,23 +5,45 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
+import type * as NodeBuffer from "node:buffer";
 import { corrupt } from "./errors.ts";
 
 /** A string whose code units are bytes, 0 to 255. */
 export type ByteString = string;
 
 const encoder = new TextEncoder();
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true });
+
+/** Plain loops convert this many bytes first: loading `Buffer` is a sixth of a short command. */
+let plainBytesLeft = 1 << 15;
+let bufferClass: typeof NodeBuffer.Buffer | undefined;
+
+/** `Buffer`, once there has been enough work to pay for it. */
+function bufferFor(bytes: number): typeof bufferClass {
+  if (bufferClass === undefined && (plainBytesLeft -= bytes) < 0) {
+    bufferClass = (globalThis as unknown as typeof NodeBuffer).Buffer;
+  }
+  return bufferClass;
+}
+
+function plainView({ buffer, byteOffset, length }: Uint8Array): Uint8Array {
+  return new Uint8Array(buffer, byteOffset, length);
+}
 
 /** The bytes of `data` as a byte string. Throws `GitError` ("corrupt") when `data` ends before `end`. */
 export function toByteString(data: Uint8Array, start = 0, end: number = data.length): ByteString {
   if (end > data.length) throw corrupt("data ends early");
-  return Buffer.prototype.latin1Slice.call(data, start, end);
+  return bufferFor(end - start)?.prototype.latin1Slice.call(data, start, end) ??
+    Reflect.apply(String.fromCharCode, undefined, data.subarray(start, end));
 }
 
 /** The bytes that a byte string stands for. */
 export function fromByteString(text: ByteString): Uint8Array {
-  return Buffer.from(text, "latin1");
+  const buffer = bufferFor(text.length)?.from(text, "latin1");
+  if (buffer !== undefined) return plainView(buffer);
+  const out = new Uint8Array(text.length);
+  for (let i = 0; i < out.length; i++) out[i] = text.charCodeAt(i);
+  return out;
 }
 
 // deno-lint-ignore no-control-regex
@@ -34,7 +56,7 @@ export function encodeText(text: string): ByteString {
 
 /** Decodes a byte string as UTF-8; bytes that are not UTF-8 become U+FFFD. */
 export function decodeText(text: ByteString): string {
-  return NON_ASCII.test(text) ? Buffer.from(text, "latin1").toString("utf8") : text;
+  return NON_ASCII.test(text) ? decoder.decode(fromByteString(text)) : text;
 }
 
 /** What Git takes for white space. Others that JavaScript knows, such as 0xa0, are parts of characters. */
@@ -77,12 +99,14 @@ export function concatBytes(parts: readonly Uint8Array[]): Uint8Array {
 /** Lower-case hexadecimal of `data[start..end)`. Throws `GitError` ("corrupt") as above. */
 export function toHex(data: Uint8Array, start = 0, end: number = data.length): string {
   if (end > data.length) throw corrupt("data ends early");
-  return Buffer.prototype.hexSlice.call(data, start, end);
+  return bufferFor(end - start)?.prototype.hexSlice.call(data, start, end) ??
+    data.subarray(start, end).reduce((hex, byte) => hex + byte.toString(16).padStart(2, "0"), "");
 }
 
-/** The bytes that hexadecimal text stands for. */
+/** The bytes that hexadecimal text stands for, up to the first pair that is not hexadecimal. */
 export function fromHex(text: string): Uint8Array {
-  return Buffer.from(text, "hex");
+  const out = new Uint8Array(text.length >> 1);
+  return hexInto(text, out) ? out : fromHex(/^(?:[\da-f]{2})*/i.exec(text)![0]);
 }
 
 const HEX_DIGITS = new Int8Array(256).fill(-1);
@@ -125,7 +149,9 @@ export function writeU32(data: Uint8Array, at: number, value: number): void {
 
 /** Whether two byte arrays hold the same bytes. */
 export function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && Buffer.compare(a, b) === 0;
+  if (a.length !== b.length) return false;
+  const buffer = bufferFor(a.length);
+  return buffer ? buffer.compare(a, b) === 0 : a.every((byte, i) => byte === b[i]);
 }
 
 /** Order of two byte strings, as `memcmp` gives it. */

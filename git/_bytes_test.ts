@@ -42,3 +42,19 @@ Deno.test("reading past the end and paths with NUL are typed errors", () => {
   }
   assertEquals(assertThrows(() => nativePath("a\0b"), GitError).code, "invalid");
 });
+
+Deno.test("conversions give the same before and after `Buffer` takes over", async () => {
+  const fresh = await import(new URL("./_bytes.ts?fresh", import.meta.url).href);
+  const data = Uint8Array.of(0xef, 0xbb, 0xbf, 0, 0x80);
+  for (let round = 0; round < 2; round++) {
+    assertEquals(fresh.toByteString(data, 2), "\xbf\0\x80");
+    assertEquals(fresh.fromByteString("\xef\xbb\xbf\0\x80"), data);
+    assertEquals(fresh.decodeText("\xef\xbb\xbf\0\x80"), "\ufeff\0\ufffd");
+    assertEquals([fresh.toHex(data, 2), fresh.fromHex("efBBbf0080z")], ["bf0080", data]);
+    assertEquals([fresh.equalBytes(data, data), fresh.equalBytes(data, data.toReversed())], [
+      true,
+      false,
+    ]);
+    assertEquals(fresh.toByteString(new Uint8Array(1 << 20)).length, 1 << 20);
+  }
+});

@@ -116,17 +116,16 @@ export interface DirectoryEntry {
 /** Names in a directory, unsorted; empty when there is none. */
 export function listDirectory(path: ByteString): DirectoryEntry[] {
   if (isRawName(path)) return listRawNames(path) ?? [];
-  const out = [];
+  const out: DirectoryEntry[] = [];
   let garbled = false;
   try {
     for (const entry of Deno.readDirSync(nativePath(path))) {
-      garbled ||= entry.name.includes("\ufffd");
-      out.push({
-        name: encodeText(entry.name),
-        isDirectory: entry.isDirectory,
-        isSymlink: entry.isSymlink,
-        isFile: entry.isFile,
-      });
+      const name = encodeText(entry.name);
+      if (name === entry.name) out.push(entry);
+      else {
+        garbled ||= entry.name.includes("\ufffd");
+        out.push({ ...entry, name });
+      }
     }
   } catch (error) {
     if (!isMissing(error)) throw error;

@@ -39,7 +39,7 @@ const SKIP = 1;
 const DONE = 2;
 
 /** Trees below this size (bytes) are not worth comparing. */
-const LARGE_TREE = 1024;
+const LARGE_TREE = 256;
 /** Trees kept for comparison, at most (bytes). */
 const MAX_KEPT = 64 * 1024 * 1024;
 

@@ -42,6 +42,7 @@ async function killAgainAndAgain(
       const script = new URL("./testdata/crash_writer.ts", import.meta.url).href;
       const child = new Deno.Command(Deno.execPath(), {
         args: ["run", "-A", "--no-check", "--quiet", script, cwd, String(next), mode],
+        env: { DENO_UNSTABLE_LAZY_DYNAMIC_IMPORTS: "1" },
         stdout: "piped",
         stderr: "piped",
       }).spawn();

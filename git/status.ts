@@ -392,6 +392,22 @@ export function flattenTree(
   return tree === undefined ? new Map() : flattenObjects(repository.objects, tree);
 }
 
+/** The files of a tree and of the index, without the directories that the index knows to be equal. */
+function withoutEqualTrees(
+  repository: Repository,
+  tree: ObjectId,
+  index: GitIndex,
+): [ReturnType<typeof flattenTree>, IndexEntry[]] {
+  const equal = new Uint8Array(index.entries.length);
+  const files = flattenObjects(repository.objects, tree, (path, id) => {
+    const known = path.split("/").reduce((node, name) => node?.children.get(name), index.cacheTree);
+    if (known?.id !== id || known.count < 0) return false;
+    equal.fill(1, ...index.range(`${path}/`));
+    return true;
+  });
+  return [files, index.entries.filter((_, at) => equal[at] === 0)];
+}
+
 /** Differences between a tree and the index (`cached`) or the worktree seen through the index. */
 export function diffTreeIndex(
   repository: Repository,
@@ -412,10 +428,12 @@ export function diffTreeIndex(
     options.cached && known !== undefined && known.count >= 0 && known.id === tree &&
     !options.unchanged
   ) return out;
-  const before = flattenTree(repository, tree);
+  const [before, entries] = options.cached && !options.unchanged && tree !== undefined
+    ? withoutEqualTrees(repository, tree, index)
+    : [flattenTree(repository, tree), index.entries];
   const comparer = options.cached ? undefined : new WorktreeComparer(repository, index);
   const seen = new Set<ByteString>();
-  for (const entry of index.entries) {
+  for (const entry of entries) {
     if (spec !== undefined && !spec.matches(entry.path, isGitlinkMode(entry.mode))) continue;
     const old = before.get(entry.path);
     if (entry.stage !== 0) {

@@ -256,6 +256,7 @@ let scratch: Uint8Array | undefined;
 
 /** Above this size (bytes) a call into zlib is cheaper than decoding here. */
 const LONG = 2048;
+const reused = new Uint8Array(LONG);
 
 /**
  * Inflates the zlib stream at `data[start..end)` into `out`.
@@ -552,11 +553,17 @@ export const inflated = { end: 0 };
 
 /**
  * Inflates the zlib stream at `data[start..end)` that makes exactly `size` bytes; where it stopped is
- * in {@linkcode inflated}. Throws `GitError` ("corrupt").
+ * in {@linkcode inflated}. A `transient` result is valid until the next call. Throws `GitError` ("corrupt").
  */
-export function inflate(data: Uint8Array, start: number, end: number, size: number): Uint8Array {
+export function inflate(
+  data: Uint8Array,
+  start: number,
+  end: number,
+  size: number,
+  transient = false,
+): Uint8Array {
   if (size <= LONG || longFailures >= MAX_LONG_FAILURES) {
-    const out = new Uint8Array(size);
+    const out = transient && size <= LONG ? reused.subarray(0, size) : new Uint8Array(size);
     inflated.end = inflateInto(data, start, end, out);
     return out;
   }

@@ -150,6 +150,8 @@ export function checkTreeDepth(depth: number): void {
 export function flattenTree(
   store: ObjectStore,
   tree: ObjectId,
+  /** Whether a directory is left out. */
+  skip?: (path: ByteString, id: ObjectId) => boolean,
 ): Map<ByteString, { mode: number; id: ObjectId }> {
   const out = new Map<ByteString, { mode: number; id: ObjectId }>();
   const stack = [{ id: tree, base: "", depth: 0 }];
@@ -162,6 +164,7 @@ export function flattenTree(
         throw new GitError("limit", `tree has more than ${MAX_TREE_FILES} entries`);
       }
       if (isTreeMode(entry.mode)) {
+        if (skip?.(base + entry.name, entry.id)) continue;
         stack.push({ id: entry.id, base: `${base}${entry.name}/`, depth: depth + 1 });
       } else out.set(base + entry.name, { mode: entry.mode, id: entry.id });
     }

@@ -307,6 +307,14 @@ export class PackFile {
 
   /** Inflates the stream of an entry; `end`, when given, receives where it stopped. */
   inflate(header: PackEntryHeader, end?: { at: number }): Uint8Array {
+    return this.#inflate(header, end, false);
+  }
+
+  #inflate(
+    header: PackEntryHeader,
+    end: { at: number } | undefined,
+    transient: boolean,
+  ): Uint8Array {
     const { size, dataAt } = header;
     if (size > MAX_OBJECT_SIZE) throw new GitError("limit", `object of ${size} bytes is too large`);
     const limit = this.size - this.#algorithm.rawSize;
@@ -321,7 +329,7 @@ export class PackFile {
       // A little more than is needed: the decoder looks ahead.
       const input = this.#source.read(dataAt, guess + 8);
       try {
-        const out = inflate(input, 0, Math.min(guess, input.length), size);
+        const out = inflate(input, 0, Math.min(guess, input.length), size, transient);
         if (end !== undefined) end.at = dataAt + inflated.end;
         return out;
       } catch (error) {
@@ -396,7 +404,7 @@ export class PackFile {
     let data = object.data;
     for (let i = chain.length - 1; i >= 0; i--) {
       const { at, header } = chain[i]!;
-      data = applyDelta(data, this.inflate(header), MAX_OBJECT_SIZE);
+      data = applyDelta(data, this.#inflate(header, undefined, true), MAX_OBJECT_SIZE);
       object = { type: object.type, data };
       baseCache.set(this.#cached, at, object);
     }

@@ -489,12 +489,12 @@ function enoughInCommon(
   return true;
 }
 
-function authorise(
+function* authorise(
   source: UploadPackSource,
   request: FetchRequest,
   options: UploadPackOptions,
   version: number,
-): void {
+): Generator<Uint8Array, void> {
   for (const id of request.wants) {
     if (!source.objects.has(id)) throw new GitError("protocol", `upload-pack: not our ref ${id}`);
   }
@@ -513,6 +513,7 @@ function authorise(
     const include = refs.map(({ id }) => ({ id }));
     for (const object of walkObjects(source.objects, { include, ...signal })) {
       if (missing.delete(object.id) && missing.size === 0) return;
+      if (object.type !== "blob") yield NOTHING;
     }
   }
   throw new GitError("protocol", `upload-pack: not our ref ${rest[0]}`);
@@ -610,7 +611,7 @@ export function* serveV2(
       request.wantedRefs.push({ name, id });
     } else takeLine(request, line, hex, options);
   }
-  authorise(source, request, options, 2);
+  yield* authorise(source, request, options, 2);
   const common = request.haves.filter((id) => source.objects.has(id));
   if (!request.done) {
     if (request.haves.length > 0 || request.wants.length > 0) {
@@ -688,7 +689,7 @@ export function* serveV0(
   }
   if (request.wants.length === 0) return;
   if (request.capabilities.has("deepen-relative")) request.relative = true;
-  authorise(source, request, options, 0);
+  yield* authorise(source, request, options, 0);
   const asked = request.depth > 0 || request.deepenSince !== undefined ||
     request.deepenNot.length > 0;
   const boundary = asked ? shallowBoundary(source, request) : undefined;

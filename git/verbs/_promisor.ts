@@ -42,6 +42,7 @@ function fetchPromised(
   ];
   const program = [...ownCommand().map(encodeText), "-c", "fetch.negotiationAlgorithm=noop"];
   const env = {
+    DENO_UNSTABLE_LAZY_DYNAMIC_IMPORTS: "1",
     GIT_NO_LAZY_FETCH: "1",
     GIT_DIR: decodeText(context.repo.paths.gitDir),
     GIT_REFLOG_ACTION: "fetch",
