@@ -13,6 +13,7 @@ import { die, Exit } from "../verbs/context.ts";
 import {
   dropStash,
   findStash,
+  type NamedStash,
   popStash,
   pushStash,
   sortedFiles,
@@ -68,13 +69,7 @@ async function show(cli: Cli, args: ByteString[]): Promise<number> {
     else if (word.startsWith("-")) options.push(word);
     else names.push(word);
   }
-  if (names.length > 1) {
-    throw new Exit(
-      1,
-      `Too many revisions specified:${names.map((name) => ` '${name}'`).join("")}\n`,
-    );
-  }
-  const stash = findStash(cli, names[0]);
+  const stash = oneStash(cli, names);
   const { parents } = readCommit(repo.objects, stash.id);
   if (options.length === 0) {
     if (cli.config.bool("stash.showstat", true)) options.push("--stat");
@@ -120,26 +115,20 @@ export async function run(cli: Cli, args: ByteString[]): Promise<number> {
       return 0;
     case "drop": {
       const o = parseOptions(cli, rest, "q,quiet", USAGE);
-      return dropStash(cli, findStash(cli, o.rest[0]), o.flag("quiet"));
+      return dropStash(cli, oneStash(cli, o.rest), o.flag("quiet"));
     }
     case "apply":
     case "pop": {
       const o = parseOptions(cli, rest, "index q,quiet", USAGE);
-      if (o.rest.length > 1) {
-        throw new Exit(
-          1,
-          `Too many revisions specified:${o.rest.map((name) => ` '${name}'`).join("")}\n`,
-        );
-      }
-      const stash = findStash(cli, o.rest[0]);
+      const stash = oneStash(cli, o.rest);
       const options = { index: o.flag("index"), quiet: o.flag("quiet") };
       if (word === "pop") return popStash(cli, stash, options);
       return unstash(cli, stash, options) === "applied" ? 0 : 1;
     }
     case "branch": {
-      const [branch, name] = rest;
+      const [branch, ...names] = rest;
       if (branch === undefined) throw new Exit(1, "No branch name specified\n");
-      const stash = findStash(cli, name);
+      const stash = oneStash(cli, names);
       const base = readCommit(repo.objects, stash.id).parents[0]!;
       const code = await switchBranch(cli, base, { create: branch });
       if (code !== 0) return code;
@@ -229,4 +218,14 @@ function stashOptions(o: Options): StashOptions {
     quiet: o.toggle("quiet"),
     keepIndex: o.toggle("keep-index") ?? o.flag("patch"),
   };
+}
+
+function oneStash(cli: Cli, names: readonly ByteString[]): NamedStash {
+  if (names.length > 1) {
+    throw new Exit(
+      1,
+      `Too many revisions specified:${names.map((name) => ` '${name}'`).join("")}\n`,
+    );
+  }
+  return findStash(cli, names[0]);
 }

@@ -239,3 +239,26 @@ compare("local changes that a rebase puts away", [
   "rebase --abort > /dev/null",
   "sh cat d/x",
 ], { err: false });
+
+compare("`stash` keeps a file that was removed from the index only", [
+  FORKED,
+  "sh git rm -q --cached f; echo precious >f",
+  "stash -q",
+  "stash drop 0 0",
+  "stash pop -q",
+  "sh cat f; git reset -q --hard; git rm -rq o; echo file >o",
+  "stash -qu",
+  "stash pop -q --index",
+  "sh cat o",
+]);
+
+compare("`pull` from this repository and into an empty one, `push` to a linked worktree", [
+  FORKED,
+  "sh git checkout -qb behind side^; git branch -qu side; echo changed >d/x; git init -qb main ../empty",
+  "-c rebase.autostash pull -q --rebase > /dev/null",
+  STATE,
+  "-C ../empty pull -q ../r main:main",
+  "sh ls ../empty; git worktree add -q ../linked side",
+  { run: "-C ../empty push -f ../r main:side", code: 1 },
+  { run: "-C ../empty push ../r :side", code: 1 },
+], { err: false });

@@ -6,6 +6,7 @@
  */
 import { type ByteString, concatBytes, decodeText, fromByteString } from "../_bytes.ts";
 import {
+  exists,
   listDirectory,
   makeDirectories,
   nativePath,
@@ -20,6 +21,7 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { isHex } from "../objects/objects.ts";
 import { isRefName } from "../ref_name.ts";
 import type { Repository } from "../repository.ts";
+import { checkedOutAt, listWorktrees } from "../worktree_list.ts";
 import { findUnconnected } from "./connectivity.ts";
 import { PackReceiver } from "./pack_receiver.ts";
 import { PacketStream } from "./packet_stream.ts";
@@ -437,10 +439,13 @@ function policy(
     );
     return "funny refname";
   }
-  if (newId !== zero && isCheckedOut(repository, name)) {
+  const isLinked = !isCheckedOut(repository, name) &&
+    exists(`${repository.paths.commonDir}/worktrees`) &&
+    checkedOutAt(listWorktrees(repository), name) !== undefined;
+  if (newId !== zero && (isLinked || isCheckedOut(repository, name))) {
     const mode = denyCurrent(repository);
     if (mode === "warn") context.say("warning: updating the current branch\n");
-    else if (mode !== "ignore" && mode !== "updateinstead") {
+    else if (mode !== "ignore" && (mode !== "updateinstead" || isLinked)) {
       context.say(
         `error: refusing to update checked out branch: ${name}\n` +
           "error: its index and work tree would no longer match HEAD;\n" +
@@ -455,7 +460,7 @@ function policy(
       context.say(`error: denying ref deletion for ${name}\n`);
       return "deletion prohibited";
     }
-    if (repository.headBranch() === name) {
+    if (isLinked || repository.headBranch() === name) {
       const mode = config.entry("receive.denydeletecurrent")?.value?.toLowerCase() ?? "refuse";
       if (mode === "warn") context.say("warning: deleting the current branch\n");
       else if (mode !== "ignore" && mode !== "false") {

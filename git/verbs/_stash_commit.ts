@@ -5,6 +5,7 @@
  */
 import { type ByteString, trimSpaceEnd } from "../_bytes.ts";
 import { mergeTrees } from "../diff/merge_trees.ts";
+import { diffTrees } from "../diff/tree_diff.ts";
 import { GitError } from "../errors.ts";
 import { GitIndex } from "../index_file.ts";
 import { commitLinks } from "../merge_base.ts";
@@ -14,16 +15,16 @@ import { formatCommit } from "../objects/objects.ts";
 import type { Pathspec } from "../pathspec.ts";
 import { subjectOf } from "../pretty.ts";
 import type { Repository } from "../repository.ts";
-import { diffIndexWorktree, diffTreeIndex, flattenTree, writeIndexTree } from "../status.ts";
+import { diffIndexWorktree, diffTreeIndex, WorktreeComparer, writeIndexTree } from "../status.ts";
 import { SwitchError, switchTree } from "../worktree.ts";
 import { addPath } from "./_add_path.ts";
 import { applyMerge, showMerge } from "./_apply_merge.ts";
-import { type Context, die, Exit } from "./context.ts";
 import { headTree } from "./_head_tree.ts";
 import { mergeSettings } from "./_merge_settings.ts";
 import { rerere } from "./_rerere.ts";
 import { stageFiles } from "./_stage.ts";
 import { switchMessage } from "./_switch_messages.ts";
+import { type Context, die, Exit } from "./context.ts";
 
 /** A stash: the commit, its parents and what it says. */
 export interface MadeStash {
@@ -106,7 +107,17 @@ export function makeStash(
       if (pair.new.mode === 0) index.filter((entry) => entry.path !== path);
       else addPath(context, index, path);
     }
-    // What is only staged but removed from the worktree is in the index already.
+    // A file that was removed from the index only is about to be overwritten by that of `HEAD`.
+    const saved = new Set(untracked), comparer = new WorktreeComparer(repo, index);
+    for (
+      const { status, old: { path } } of diffTrees(store, context.treeOf(head), indexTree, {
+        pathspec: options.spec,
+      })
+    ) {
+      if (status === "D" && !saved.has(path) && comparer.info(path)?.isDirectory === false) {
+        addPath(context, index, path);
+      }
+    }
     index.cacheTree = undefined;
     tree = writeIndexTree(repo, index);
   }
@@ -191,11 +202,6 @@ export function applyStash(
   } finally {
     lock.rollback();
   }
-}
-
-/** The files of a tree, by path. */
-export function treePaths(repository: Repository, tree: ObjectId): ByteString[] {
-  return [...flattenTree(repository, tree).keys()].sort();
 }
 
 /** Fails with `code` when the index or the worktree has changes, which `action` would mix with its own. */

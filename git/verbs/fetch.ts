@@ -163,7 +163,7 @@ async function fetchWith(
   if (rest.length === 0) {
     const name = defaultRemoteName(repo);
     // Without any remote there is nothing to fetch, and that is no error.
-    if (!readRemote(repo, name).configured && !/[/:]/.test(name)) {
+    if (!readRemote(repo, name).configured && !/[/:]|^\.\.?$/.test(name)) {
       return await fetchSeveral(context, options, [], action);
     }
     return await fetchOne(context, options, name, [], action, options.append === true);

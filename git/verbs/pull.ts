@@ -191,6 +191,10 @@ async function fetchAndIntegrate(
   for (const id of commits) await prefetchLfs(context, remoteName, id);
   if (before === undefined) {
     if (commits.length > 1) die("Cannot merge multiple branches into empty head.");
+    // The fetch itself may have created the branch.
+    if (current !== undefined) {
+      repo.updateIndex((index) => switchTree(repo, index, undefined, context.treeOf(current)));
+    }
     return mergeRevisions(context, ["FETCH_HEAD"], {
       quiet: merge.quiet,
       verifySignatures: merge.verifySignatures,
@@ -240,5 +244,9 @@ async function fetchAndIntegrate(
       },
     );
   }
-  return mergeRevisions(context, ["FETCH_HEAD"], { ...merge, fastForward: doRebase ? "only" : ff });
+  return mergeRevisions(context, ["FETCH_HEAD"], {
+    ...merge,
+    ...rebasing && { autostash },
+    fastForward: doRebase ? "only" : ff,
+  });
 }

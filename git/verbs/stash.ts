@@ -4,17 +4,7 @@
  * @module
  */
 import type { ByteString } from "../_bytes.ts";
-import { lstat } from "../_files.ts";
-import {
-  applyStash,
-  hasLocalChanges,
-  makeStash,
-  type StashOutcome,
-  storeStash,
-  treePaths,
-} from "./_stash_commit.ts";
-import { type Context, Exit } from "./context.ts";
-import { resetPaths } from "./reset.ts";
+import { exists, lstat } from "../_files.ts";
 import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
@@ -22,6 +12,15 @@ import type { Pathspec } from "../pathspec.ts";
 import { flattenTree, listUntracked } from "../status.ts";
 import { checkoutFile, removeWorktreeFile, switchTree } from "../worktree.ts";
 import { makePathspec } from "./_revisions.ts";
+import {
+  applyStash,
+  hasLocalChanges,
+  makeStash,
+  type StashOutcome,
+  storeStash,
+} from "./_stash_commit.ts";
+import { type Context, Exit } from "./context.ts";
+import { resetPaths } from "./reset.ts";
 import { showStatus } from "./status.ts";
 
 /** The options of git-stash, by their long names. One that is left out follows the settings. */
@@ -38,7 +37,8 @@ export interface StashOptions {
 /** The ref whose reflog is the list of stashes. */
 export const STASH_REF = "refs/stash";
 
-interface NamedStash {
+/** A stash, with its place in the list. */
+export interface NamedStash {
   readonly id: ObjectId;
   /** What it was called. */
   readonly name: ByteString;
@@ -201,27 +201,21 @@ export function unstash(
   const { repo } = context;
   context.needWorkTree();
   const untracked = commitLinks(repo.objects, stash.id).parents[2];
-  if (untracked !== undefined) {
-    const list = treePaths(repo, commitLinks(repo.objects, untracked).tree);
-    const there = list.filter((path) => lstat(repo.worktreePath(path)) !== undefined);
-    if (there.length > 0) {
-      context.err(
-        `${
-          there.map((path) => `${path} already exists, no checkout\n`).join("")
-        }error: could not restore untracked files from stash\n`,
-      );
-      return "refused";
-    }
+  const files = untracked === undefined ? [] : sortedFiles(context, context.treeOf(untracked));
+  const isBlocked = (paths: ByteString[]): boolean => {
+    const there = paths.filter((path) => exists(repo.worktreePath(path)));
+    for (const path of there) context.err(`${path} already exists, no checkout\n`);
+    if (there.length > 0) context.error("could not restore untracked files from stash");
+    return there.length > 0;
+  };
+  const paths = files.map(([path]) => path), tracked = repo.readIndex();
+  // The stash itself may remove a tracked file that is in the way.
+  if (isBlocked(paths.filter((path) => !tracked.hasPath(path) && !tracked.hasDirectory(path)))) {
+    return "refused";
   }
   const outcome = applyStash(context, stash.id, { index, quiet });
-  if (outcome === "refused") return outcome;
-  if (untracked !== undefined) {
-    for (
-      const [path, { mode, id }] of sortedFiles(context, commitLinks(repo.objects, untracked).tree)
-    ) {
-      checkoutFile(repo, path, mode, id);
-    }
-  }
+  if (outcome === "refused" || isBlocked(paths)) return "refused";
+  for (const [path, { mode, id }] of files) checkoutFile(repo, path, mode, id);
   if (!quiet) {
     context.reopen();
     showStatus(context);
