@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { syncFolderWith } from "../parser/platform_rules.ts";
 import {
   type ByteString,
   decodeText,
@@ -162,18 +163,10 @@ export function removeEmptyDirectory(path: ByteString): boolean {
 
 /** Flushes a directory's entries to disk. */
 export function syncDirectory(path: ByteString): void {
-  // As `syncFolder()` of `parser/platform.ts`, which would load `node:fs` at every start.
-  if (Deno.build.os === "windows") return;
-  const directory = Deno.openSync(nativePath(path), { read: true });
-  try {
+  syncFolderWith(() => {
+    using directory = Deno.openSync(nativePath(path));
     directory.syncSync();
-  } catch (error) {
-    if (!/^E(INVAL|NOTSUP|OPNOTSUPP|NOSYS)$/.test((error as { code?: string }).code ?? "")) {
-      throw error;
-    }
-  } finally {
-    directory.close();
-  }
+  });
 }
 
 /** Writes all of `data` to an open file. */

@@ -7,12 +7,9 @@
 import * as fs from "node:fs";
 import process from "node:process";
 import { resolve } from "@std/path";
+import { isWindows, syncFolderWith } from "./platform_rules.ts";
 
-/** Whether this is Windows. */
-export function isWindows(): boolean {
-  const deno = (globalThis as { Deno?: { build?: { os?: string } } }).Deno;
-  return (deno?.build?.os ?? process.platform).startsWith("win");
-}
+export { isWindows };
 
 /**
  * The absolute path of a file, with `/` between its parts on every system: `C:/data/x` on Windows.
@@ -30,22 +27,19 @@ function fileOf(url: URL): string {
   return url.host === "" ? path.replace(/^\/(?=[A-Za-z]:)/, "") : `//${url.host}${path}`;
 }
 
-const CANNOT_SYNC = new Set(["EINVAL", "ENOTSUP", "EOPNOTSUPP", "ENOSYS"]);
-
 /**
  * Makes creations, renames and removals in a folder durable. Windows has no such call, as NTFS
  * keeps a journal of them, and some network volumes refuse it; both count as done.
  */
 export function syncFolder(path: string): void {
-  if (isWindows()) return;
-  const folder = fs.openSync(path, "r");
-  try {
-    fs.fsyncSync(folder);
-  } catch (error) {
-    if (!CANNOT_SYNC.has((error as { code?: string }).code ?? "")) throw error;
-  } finally {
-    fs.closeSync(folder);
-  }
+  syncFolderWith(() => {
+    const folder = fs.openSync(path, "r");
+    try {
+      fs.fsyncSync(folder);
+    } finally {
+      fs.closeSync(folder);
+    }
+  });
 }
 
 const HELD = new Set(["EPERM", "EACCES", "EBUSY"]);
