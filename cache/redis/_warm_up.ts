@@ -2,6 +2,7 @@
  * V8 compiles the Lua compiler and its libraries when they are first used, which takes some 50 ms. A lock that the
  * first script sets would lose that much of its time, so a throwaway engine runs one before clients come.
  */
+import { turn } from "../../parser/event_loop.ts";
 import { Client } from "./_client.ts";
 import { registerCommands } from "./_commands.ts";
 import { Config } from "./_config.ts";
@@ -10,7 +11,7 @@ import { Engine } from "./_engine.ts";
 const SCRIPT = `
   local count = 0
   for _, key in ipairs(KEYS) do
-    if redis.call("exists", key) == 0 then count = count + 1 end
+    if redis.pcall("get", key) ~= ARGV[1] then count = count + 1 else return 0 end
     redis.call("set", key, "n:" .. count, "px", ARGV[1])
   end
   return { count, #KEYS }`;
@@ -18,10 +19,12 @@ const SCRIPT = `
 let isWarm = false;
 
 /** Runs a script, once in a process. */
-export function warmUpScripts(): void {
+export async function warmUpScripts(): Promise<void> {
   if (isWarm) return;
   isWarm = true;
   const engine = new Engine(new Config());
   registerCommands(engine);
   engine.dispatcher.execute(new Client(engine, null), ["eval", SCRIPT, "1", "key", "1000"]);
+  // The first scripts are slow enough for their connection to give way, which loads parts of the runtime.
+  await turn();
 }

@@ -271,7 +271,7 @@ export class RedisServer implements AsyncDisposable {
     for (const notice of config.notices) engine.log("verbose", `redis.conf: ${notice}`);
     registerCommands(engine);
     configuring(() => loadUsers(engine));
-    warmUpScripts();
+    await warmUpScripts();
     const persistence = new Persistence(engine, onDisk);
     const listeners = await listen(config, options);
     try {
