@@ -197,3 +197,20 @@ Deno.test("a prepared transaction keeps its locks and outlives its session", asy
   await assertFails(db.query("commit prepared 'x'"), "42704");
   await assertFails(db.query("begin; create temp table v (); prepare transaction 'y'"), "0A000");
 });
+
+Deno.test("a DEFERRABLE transaction takes its snapshot once no serializable writer is running", async () => {
+  await using db = await engineWith("create table t as select 1 n");
+  await db.query("begin isolation level serializable; update t set n = 2");
+  await using reader = db.session();
+  await reader.query("begin isolation level serializable read only deferrable");
+  const read = valuesOf(reader, "table t");
+  await db.query("commit");
+  assertEquals(await read, [2]);
+});
+
+Deno.test("an update fails on a row that its own function has changed, and skips one that it has", async () => {
+  await using db = await engineWith(`create table t as values (1), (2);
+    create function f() returns int language sql as 'delete from t where column1 = 2 returning 0'`);
+  await assertFails(db.query("update t set column1 = f()"), "27000");
+  assertEquals((await db.query("update t set column1 = 0 from t other")).rowCount, 2);
+});

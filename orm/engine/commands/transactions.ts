@@ -82,7 +82,7 @@ function* end(
   const hasFailed = backend.state === "failed";
   const modes: SettingChanges = hasFailed
     ? backend.transaction.modes
-    : ["transaction_isolation", "transaction_read_only"].map((
+    : ["transaction_isolation", "transaction_read_only", "transaction_deferrable"].map((
       name,
     ) => [name, backend.setting(name)]);
   const action = hasFailed ? "rollback" : kind;

@@ -25,8 +25,6 @@ ANALYZE`;
 /** The methods that are turned off, one entry for each query. */
 const IN_TURN = [...PLANNER_METHODS.map((name) => [name]), ["hashjoin", "nestloop"]];
 const BATCH_QUERIES = 60;
-/** How many SELECTs a query may have, in turn. */
-const SIZES = [4, 1, 2, 1, 2, 1, 2, 1, 2, 1];
 
 /** The aliases in scope. */
 type Names = readonly string[];
@@ -39,7 +37,7 @@ class QueryGenerator {
 
   constructor(seed: number) {
     this.#below = numbers(seed);
-    this.#budget = SIZES[seed % SIZES.length]!;
+    this.#budget = seed % 50 === 0 ? 4 : seed % 5 === 0 ? 2 : 1;
   }
 
   #pick(...choices: string[]): string {

@@ -20,9 +20,11 @@ class Frame {
   temporariesInUse = 0;
 }
 
+/** These are parameters, which V8 folds into optimized code. The rest is read from an array. */
+const MAX_NAMED_CONSTANTS = 1000;
 const MAX_CACHED_SOURCE_LENGTH = 20_000;
 
-const evaluate = (source: Code) => new Function("k", source);
+const evaluate = (source: Code) => new Function(source)();
 /** Statements that differ only in tables and constants have the same source. */
 const evaluateCached = memoize(evaluate);
 
@@ -47,7 +49,9 @@ export class CodeBuilder {
 
   constant(value: unknown): Code {
     if (value === null || value === undefined || typeof value === "boolean") return `${value}`;
-    const name = this.#names.get(value) ?? `k${this.#constants.push(value) - 1}`;
+    if (this.#names.has(value)) return this.#names.get(value)!;
+    const index = this.#constants.push(value) - 1;
+    const name = index < MAX_NAMED_CONSTANTS ? `k${index}` : `k[${index}]`;
     if (value instanceof Object) this.#names.set(value, name);
     return name;
   }
@@ -125,10 +129,13 @@ export class CodeBuilder {
   /** Evaluates the source, and returns one of its functions. */
   link<T>({ name, inputs }: Subroutine): T {
     if (inputs.length > 0) throw new Error(`No plan node fills the slots ${inputs}`);
-    const constants = this.#constants.map((_, i) => `const k${i} = k[${i}];`).join("");
-    const source = `"use strict"; ${constants} ${this.#functions.join("\n")} return ${name};`;
-    return (source.length > MAX_CACHED_SOURCE_LENGTH ? evaluate : evaluateCached)(source)(
-      this.#constants,
-    );
+    const named = this.#constants.slice(0, MAX_NAMED_CONSTANTS);
+    const source = `"use strict"; return (function (k, ${named.map((_, i) => `k${i}`)}) {
+      ${this.#functions.join("\n")} return ${name};
+    });`;
+    const make = source.length > MAX_CACHED_SOURCE_LENGTH
+      ? evaluate(source)
+      : evaluateCached(source);
+    return make(this.#constants, ...named);
   }
 }

@@ -33,7 +33,7 @@ function* findRival(
 
 /** The row that a new one conflicts with, locked if it is to be updated. */
 export function* findConflict(
-  { backend, backend: { transaction }, snapshot }: Execution,
+  { backend, backend: { transaction }, snapshot, changedRows }: Execution,
   plan: Of<Plan, "modify">,
   writer: RowWriter,
   row: Row,
@@ -52,6 +52,7 @@ export function* findConflict(
       });
     }
     if (yield* transaction.lockRow(table, tuple, "no key update")) {
+      changedRows.add(tuple.rowId);
       return seenThrough(backend, plan.table, { table, tuple });
     }
   }

@@ -10,12 +10,18 @@ export class Execution {
   readonly memos: unknown[] = [];
   queued: Effects | undefined;
   #workspaces: Map<object, Workspace> | undefined;
+  #changedRows: Set<number> | undefined;
   #cleanups: (() => unknown)[] | undefined;
 
   constructor(readonly backend: Backend, readonly params: Row, readonly snapshot: Snapshot) {}
 
   get effects(): Effects {
     return this.queued ??= new Effects(this.backend);
+  }
+
+  /** The ids of the rows that the statement itself has updated or deleted. */
+  get changedRows(): Set<number> {
+    return this.#changedRows ??= new Set();
   }
 
   /** The empty workspace of a node. What the node kept when it was last opened is freed. */

@@ -75,7 +75,7 @@ class ModifyCompiler {
     if (action.kind === "nothing") return "";
     if (action.kind === "insert") return this.#insert(action);
     const isDelete = action.kind === "delete";
-    return c.js`const newest = yield* locker.lock(old, "${isDelete ? "update" : "no key update"}");
+    return c.js`const newest = yield* locker.claim(old, "${isDelete ? "update" : "no key update"}");
       if (newest === undefined) ${this.plan.merge ? c.js`throw ${mergedTwice}();` : "break;"}
       if (newest !== old) { old = newest; continue; }
       ${

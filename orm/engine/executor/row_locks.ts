@@ -11,6 +11,7 @@ import type { Code } from "./code_builder.ts";
 import type { Compiler, Operator } from "./compiler.ts";
 import type { Execution } from "./execution.ts";
 import { seenThrough } from "./hierarchy_writer.ts";
+import { alreadyModified } from "./table_writer.ts";
 
 /** Locks the rows of a table for one run of a statement. */
 export class RowLocker {
@@ -29,12 +30,14 @@ export class RowLocker {
     const { backend, backend: { transaction }, snapshot } = this.execution;
     if (this.table.kind === "view") return seen;
     const { table, tuple } = homeOf(this.table, seen);
-    const isLatest = yield* transaction.lockRow(table, tuple, mode, wait);
+    const isUnaffected = () => mode === "key share" && this.#keepsKeys(table, tuple);
+    const isLatest = yield* transaction.lockRow(table, tuple, mode, wait, isUnaffected);
     if (isLatest !== false) return isLatest && seen;
     if (
       transaction.isCommitted(table, tuple) ||
       !transaction.isCommitted(table, tuple, snapshot.forest)
     ) return undefined;
+    if (isUnaffected()) return seen;
     const newest = this.#versionsOf(table).get(tuple.rowId);
     if (!newest || !transaction.isCommitted(table, newest)) {
       // It may have moved to another partition, where only a new snapshot finds it.
@@ -43,6 +46,22 @@ export class RowLocker {
     }
     if (!transaction.isLatest(table, newest)) return undefined;
     return this.substitute = seenThrough(backend, this.table, { table, tuple: newest });
+  }
+
+  /** Like `lock()` for a row to update or delete, which a routine of this statement must not have changed. */
+  *claim(seen: Tuple, mode: RowLockMode): Task<Tuple | null | undefined> {
+    const newest = yield* this.lock(seen, mode);
+    const { rowId } = homeOf(this.table, seen).tuple, { changedRows } = this.execution;
+    if (newest === seen) changedRows.add(rowId);
+    if (newest !== undefined || changedRows.has(rowId)) return newest;
+    throw alreadyModified(mode === "update" ? "deleted" : "updated");
+  }
+
+  #keepsKeys(table: Table, old: Tuple): boolean {
+    const { backend } = this.execution;
+    const newest = this.#versionsOf(table).get(old.rowId);
+    return newest !== undefined && backend.transaction.isCommitted(table, newest) &&
+      !backend.stages.tableWriter(backend, table).changesKey(old.values, newest.values);
   }
 
   #versionsOf({ oid }: Table): Map<number, Tuple> {

@@ -18,6 +18,17 @@ import { TableTriggers } from "./triggers.ts";
 
 const MAX_DESCRIBED_LENGTH = 64;
 
+export function alreadyModified(action: "updated" | "deleted"): SqlError {
+  return new SqlError(
+    "27000",
+    `tuple to be ${action} was already modified by an operation triggered by the current command`,
+    {
+      hint:
+        "Consider using an AFTER trigger instead of a BEFORE trigger to propagate changes to other rows.",
+    },
+  );
+}
+
 /** Changes rows of a table, with its indexes, constraints and triggers. */
 export class TableWriter {
   readonly triggers: TableTriggers;
@@ -77,6 +88,12 @@ export class TableWriter {
     return [this, prepared];
   }
 
+  changesKey(old: Row, values: Row): boolean {
+    return this.indexes.some((one) =>
+      one.index.unique && !one.sameKey(one.keyOf(old), one.keyOf(values))
+    );
+  }
+
   checkBounds(values: Row): void {
     if (isWithinBounds(this.backend, this.table, values)) return;
     this.#reject(
@@ -109,9 +126,7 @@ export class TableWriter {
     if (move && !isWithinBounds(this.backend, this.table, row)) return yield* move(row);
     const values = this.#complete(row);
     if (
-      this.indexes.some((one) =>
-        one.index.unique && !one.sameKey(one.keyOf(old.values), one.keyOf(values))
-      )
+      this.changesKey(old.values, values)
     ) yield* transaction.lockRow(this.table, old, "update");
     const tuple = yield* this.#replace(effects, old, values);
     this.triggers.afterRow(effects, "update", old.values, values, columns);
@@ -209,12 +224,7 @@ export class TableWriter {
     const { transaction } = this.backend;
     const checksKeys = !this.backend.isReplica && !this.table.skipsForeignKeys;
     if (old && !this.triggers.isEmpty && !transaction.isLatest(this.table, old)) {
-      throw new SqlError(
-        "27000",
-        `tuple to be ${
-          values ? "updated" : "deleted"
-        } was already modified by an operation triggered by the current command`,
-      );
+      throw alreadyModified(values ? "updated" : "deleted");
     }
     if (old) transaction.writes.remove(this.#heap, old);
     const tuple = values && transaction.addTuple(this.#heap, values, old?.rowId);

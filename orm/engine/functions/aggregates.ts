@@ -124,7 +124,9 @@ export function defineExtremes(library: Library, type: string): void {
   for (const [name, sign] of [["min", -1], ["max", 1]] as const) {
     library.aggregate(`${name}(${type}) -> ${type}`, ({ result }) => {
       const compare = orderOf(result);
-      return folding((best, value) => compare(best, value) * sign > 0 ? best : value);
+      // Of equal values, `bpchar` keeps the first and the other types the last.
+      const tie = type === "bpchar" ? 1 : 0;
+      return folding((best, value) => (compare(best, value) * sign || tie) > 0 ? best : value);
     });
   }
 }

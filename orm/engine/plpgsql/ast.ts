@@ -12,12 +12,22 @@ export interface Declaration {
   type: TypeName | string[];
   notNull: boolean;
   initial: Statement | undefined;
+  cursor?: BoundCursor;
+  /** The name or the number of the variable for which it is only another name. */
+  aliasFor?: string | number;
+}
+
+export interface BoundCursor {
+  parameters: { name: string; type: TypeName }[];
+  query: Statement;
+  scroll: boolean;
 }
 
 export type Iteration =
   | { kind: "while"; condition: Statement | undefined }
   | { kind: "range"; name: string; reverse: boolean; bounds: Statement[] }
   | { kind: "query"; targets: ColumnTarget[]; source: Source }
+  | { kind: "cursor"; targets: ColumnTarget[]; name: string; args: Statement | undefined }
   | { kind: "array"; targets: ColumnTarget[]; array: Statement };
 
 export type Step =
@@ -44,6 +54,8 @@ export type Step =
     & Optional<{ condition: string; format: string; args: Statement }>
   | { kind: "sql"; source: Source }
     & Optional<{ into: ColumnTarget[]; strict: boolean; discard: boolean }>
+  | { kind: "open"; name: string; scroll: boolean } & Optional<{ source: Source; args: Statement }>
+  | { kind: "commit" | "rollback" }
   | { kind: "diagnostics"; items: [ColumnTarget, string][] };
 
 /** The variable that holds the subject of a simple CASE. */

@@ -15,13 +15,16 @@ import { syntaxError } from "../syntax/parser.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import { parseStatements } from "../syntax/statements.ts";
 import * as t from "../types/mod.ts";
-import type { Source } from "./ast.ts";
+import type { BoundCursor, Source } from "./ast.ts";
 
 /** A variable. One of type `record` takes on the fields of what is assigned to it. */
 export interface Variable extends t.Field {
   label?: string | undefined;
   constant?: boolean;
   notNull?: boolean;
+  cursor?: BoundCursor;
+  /** For an alias, the index of the variable that it stands for. */
+  target?: number;
 }
 
 export type Typed = [value: t.Value, type: t.Type];
@@ -38,9 +41,10 @@ function sameType(a: t.Type, b: t.Type): boolean {
 }
 
 function lookUp(variables: readonly Variable[], name: string, label?: string): number {
-  return variables.findLastIndex((one) =>
+  const index = variables.findLastIndex((one) =>
     one.name === name && (label === undefined || one.label === label)
   );
+  return variables[index]?.target ?? index;
 }
 
 /** The variables of one call, innermost last. SQL sees them as its parameters. */
@@ -58,6 +62,14 @@ export class Environment {
     this.variables.push(variable);
     this.store(this.variables.length - 1, [value, variable.type], true);
     return this.variables.length - 1;
+  }
+
+  alias(name: string, original: string | number): void {
+    const target = typeof original === "string" ? this.indexOf(original) : original - 1;
+    if (!this.variables[target]) {
+      throw new SqlError("42704", `variable "$${original}" does not exist`);
+    }
+    this.declare({ name, type: t.text, typmod: -1, target });
   }
 
   /** Runs `work`, whose declarations end with it. */
@@ -133,8 +145,15 @@ export class Environment {
     return plan!.prepared.runNested(this.values);
   }
 
-  *run(source: Source): Task<Result> {
-    if ("statement" in source) return yield* this.query(source.statement);
+  /** With `wrap`, it runs what that makes of the statement. */
+  *run(source: Source, wrap?: (statement: Statement) => Statement): Task<Result> {
+    if ("statement" in source) {
+      if (!wrap) return yield* this.query(source.statement);
+      const parameters = this.#parameters(this.variables);
+      return yield* new Prepared(this.backend, wrap(source.statement), parameters).runNested(
+        this.values,
+      );
+    }
     const text = yield* this.evaluateAs(source.text, t.text);
     if (text === null) throw new SqlError("22004", "query string argument of EXECUTE is null");
     const { fields = [], rows: [params = []] = [] } = source.using
@@ -143,7 +162,8 @@ export class Environment {
     const types = fields.map(({ type }) => type);
     let result: Result = { command: "", rows: [] };
     for (const statement of parseStatements(text)) {
-      result = yield* new Prepared(this.backend, statement, { types }).runNested(params);
+      result = yield* new Prepared(this.backend, wrap?.(statement) ?? statement, { types })
+        .runNested(params);
     }
     return result;
   }

@@ -12,6 +12,7 @@ import type { Statement } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
 import { CASE_SUBJECT, type Declaration, type Iteration, type Step } from "./ast.ts";
 import { catches, conditionCode } from "./conditions.ts";
+import { openCursor, useCursor } from "./cursors.ts";
 import type { Environment, Typed } from "./environment.ts";
 
 /** A transfer of control that is on its way out to its target. */
@@ -84,6 +85,11 @@ export class Interpreter {
         return yield* this.#raise(step);
       case "sql":
         return yield* this.#sql(step);
+      case "open":
+        return yield* openCursor(env, step);
+      case "commit":
+      case "rollback":
+        return yield* env.backend.endTransactionInRoutine(step.kind);
       case "diagnostics":
         return step.items.forEach(([target, item]) => env.assign(target, this.#diagnostic(item)));
       case "returnQuery": {
@@ -113,10 +119,16 @@ export class Interpreter {
 
   *#block(block: Of<Step, "block">): Task<Jump> {
     for (const declaration of block.declarations) {
+      if (declaration.aliasFor !== undefined) {
+        this.env.alias(declaration.name, declaration.aliasFor);
+        continue;
+      }
       const { type, typmod } = this.#declaredType(declaration);
       this.env.declare(
         { ...declaration, type, typmod, label: block.label },
-        declaration.initial && (yield* this.env.evaluateAs(declaration.initial, type, typmod)),
+        declaration.cursor
+          ? declaration.name
+          : declaration.initial && (yield* this.env.evaluateAs(declaration.initial, type, typmod)),
       );
     }
     const jump = block.handlers.length > 0
@@ -129,7 +141,7 @@ export class Interpreter {
     const rollback = this.env.backend.transaction.mark();
     const outer = this.#error;
     try {
-      return yield* this.run(body);
+      return yield* this.env.backend.atomically(this.run(body));
     } catch (error) {
       if (!(error instanceof SqlError) || this.env.backend.scheduler.ended) throw error;
       const handler = handlers.find(({ conditions }) =>
@@ -169,6 +181,19 @@ export class Interpreter {
     else if (iteration.kind === "query") {
       const { fields, rows } = yield* env.run(iteration.source);
       for (const row of rows) yield env.assignRow(iteration.targets, fields!, row);
+    } else if (iteration.kind === "cursor") {
+      const { name, targets } = iteration;
+      yield* openCursor(env, { ...iteration, kind: "open", scroll: false });
+      const { fields, rows } = yield* useCursor(env, {
+        kind: "fetch",
+        name,
+        move: false,
+        mode: "scan",
+        count: Infinity,
+      });
+      yield* useCursor(env, { kind: "close", name });
+      env.declare({ name: targets[0]!.name, type: t.record, typmod: -1 });
+      for (const row of rows) yield env.assignRow(targets, fields!, row);
     } else if (iteration.kind === "array") {
       const [array, { element }] = yield* env.evaluate(iteration.array);
       if (!(array instanceof t.SqlArray)) {
@@ -211,8 +236,12 @@ export class Interpreter {
   }
 
   *#sql({ source, into, strict, discard }: Of<Step, "sql">): Task {
+    const given = "statement" in source ? source.statement : undefined;
+    const task = given?.kind === "fetch" || given?.kind === "close"
+      ? useCursor(this.env, given)
+      : this.env.run(source);
     const { fields, rows, command } = this.#note(
-      yield* this.env.run(source),
+      yield* task,
       "statement" in source,
     );
     if (fields && !into && !discard) throw syntaxError("query has no destination for result data");

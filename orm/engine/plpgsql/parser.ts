@@ -12,8 +12,15 @@ import {
 } from "../syntax/parser.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import { statement } from "../syntax/statements.ts";
-import { typeName } from "../syntax/type_names.ts";
-import { CASE_SUBJECT, type Declaration, type Iteration, type Source, type Step } from "./ast.ts";
+import { builtinType, typeName } from "../syntax/type_names.ts";
+import {
+  type BoundCursor,
+  CASE_SUBJECT,
+  type Declaration,
+  type Iteration,
+  type Source,
+  type Step,
+} from "./ast.ts";
 import { conditionCode } from "./conditions.ts";
 
 const LIST_ENDS = ["end", "else", "elsif", "elseif", "when", "exception"];
@@ -50,9 +57,42 @@ function into(p: Parser) {
   return p.optional("into", () => ({ strict: p.accept("strict"), into: p.list(columnTarget) }));
 }
 
+function canScroll(p: Parser): boolean {
+  return p.choose("scroll", "no scroll") !== "no scroll";
+}
+
+function boundCursor(p: Parser): BoundCursor {
+  const scroll = canScroll(p);
+  p.expect("cursor");
+  const parameters = p.accept("(")
+    ? p.list(() => ({ name: identifier(p), type: typeName(p) }))
+    : [];
+  if (parameters.length > 0) p.expect(")");
+  if (!p.accept("is")) p.expect("for");
+  return { scroll, parameters, query: parseWhole(textUntil(p), statement) };
+}
+
+function cursorCall(p: Parser): { name: string; args: Statement | undefined } {
+  const name = identifier(p), args = p.optional("(", () => value(p, ")"));
+  if (args) p.expect(")");
+  return { name, args };
+}
+
 function declaration(p: Parser): Declaration {
   const head = { name: identifier(p), constant: p.accept("constant") };
-  p.refuse("alias for", "cursor", "refcursor", "scroll", "no scroll");
+  if (p.accept("alias for")) {
+    const aliasFor = p.atIdentifier() ? identifier(p) : Number(p.next().text.replace("$", ""));
+    return { ...head, type: [], notNull: false, initial: undefined, aliasFor };
+  }
+  if (p.at("cursor") || p.at("scroll") || p.at("no scroll")) {
+    return {
+      ...head,
+      type: builtinType("refcursor"),
+      notNull: false,
+      initial: undefined,
+      cursor: boundCursor(p),
+    };
+  }
   const type = p.attempt(() => {
     const names = dottedNames(p);
     return p.accept("% type") ? names : undefined;
@@ -136,6 +176,12 @@ function iteration(p: Parser): Iteration {
     const text = textUntil(p, "..", "loop");
     return p.accept("..") ? text : undefined;
   });
+  if (
+    first === undefined && p.atIdentifier() && !p.at("values") && !p.at("execute") &&
+    ["(", "loop"].includes(p.keyword(1))
+  ) {
+    return { kind: "cursor", targets, ...cursorCall(p) };
+  }
   if (first === undefined) return { kind: "query", targets, source: source(p) };
   return {
     kind: "range",
@@ -247,7 +293,16 @@ function step(p: Parser): Step {
       value: p.choose(":=", "=") ? value(p) : p.fail(),
     };
   }
-  if (p.choose("open", "fetch", "move", "close")) throw unsupported("a cursor in PL/pgSQL");
+  if (p.accept("open")) {
+    return {
+      kind: "open",
+      ...cursorCall(p),
+      scroll: canScroll(p),
+      source: p.optional("for", source),
+    };
+  }
+  const end = p.at(";", 1) && p.choose("commit", "rollback");
+  if (end) return { kind: end };
   const word = p.choose(
     "if",
     "case",

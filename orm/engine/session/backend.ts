@@ -105,6 +105,7 @@ export class Backend implements CallContext {
   /** Routines switch roles and paths back and forth, which must not cost their callers' plans. */
   readonly #namesByKey = new Map<string, Names>();
   #notices: Notice[] = [];
+  #atomicCallers = 0;
   #idleTimer: ReturnType<typeof setTimeout> | undefined;
 
   constructor(
@@ -245,11 +246,35 @@ export class Backend implements CallContext {
     const leave = this.settings.enter(routine);
     try {
       this.routine = routine;
-      return yield* work();
+      const mayCommit = routine.kind === "procedure" && routine.language === "plpgsql" &&
+        !routine.securityDefiner && routine.settings.length === 0;
+      return yield* mayCommit ? work() : this.atomically(work());
     } finally {
       this.routine = outer;
       leave();
     }
+  }
+
+  /** Runs a task within which no procedure may end the transaction. */
+  *atomically<T>(task: Task<T>): Task<T> {
+    this.#atomicCallers++;
+    try {
+      return yield* task;
+    } finally {
+      this.#atomicCallers--;
+    }
+  }
+
+  *endTransactionInRoutine(action: "commit" | "rollback"): Task {
+    if (this.#atomicCallers > 0 || this.state !== "idle" || this.inImplicitBlock) {
+      throw new SqlError("2D000", "invalid transaction termination");
+    }
+    if (action === "commit") yield* this.finish();
+    else this.rollback();
+    if (this.durability) yield* this.wait(this.durability);
+    this.replayLog.noteUnrepeatable();
+    this.memory.endStatement();
+    this.transaction.startMicros = Math.max(Date.now() * 1000, this.statementMicros);
   }
 
   /** Waits for a promise, unless the statement is interrupted first. */
@@ -312,9 +337,9 @@ export class Backend implements CallContext {
   /** Rethrows anything but a {@linkcode Wait}, for which it returns to an earlier point and waits. */
   *restart({ rollback, notices, effects }: RestartPoint, thrown: unknown): Task {
     if (!(thrown instanceof Wait)) throw thrown;
+    this.replayLog.rewind(effects);
     rollback(true);
     this.#notices.splice(notices);
-    this.replayLog.rewind(effects);
     const { until } = thrown;
     yield* typeof until === "number" ? this.scheduler.sleep(until) : this.scheduler.acquire(until);
   }

@@ -62,6 +62,12 @@ export class OpenCursor {
 
 /** The cursors of a session by name. Removing one closes it. */
 export class Cursors extends Map<string, OpenCursor> {
+  #unnamed = 0;
+
+  newName(): string {
+    return `<unnamed portal ${++this.#unnamed}>`;
+  }
+
   override delete(name: string): boolean {
     this.get(name)?.close();
     return super.delete(name);

@@ -99,6 +99,7 @@ export class Scheduler {
     const { backend, backend: { transaction, database: { locks } } } = this;
     const checkDeadlock = () => {
       if (locks.isDeadlocked(lock)) this.interrupt(new SqlError("40P01", "deadlock detected"));
+      else locks.reorderQueues();
     };
     this.#announceWait();
     yield* this.#suspend((resume) => {

@@ -40,6 +40,7 @@ export type Rollback = (keepLocks?: boolean) => void;
 
 /** The key of `deferrals` for SET CONSTRAINTS ALL. */
 export const ALL_CONSTRAINTS = 0;
+const DEFERRAL_POLL_MS = 10;
 const NO_DEFERRALS: ReadonlyMap<number, boolean> = new Map();
 
 function concurrentUpdate(): SqlError {
@@ -49,7 +50,7 @@ function concurrentUpdate(): SqlError {
 /** The snapshot, changes and locks of one transaction. */
 export class Transaction {
   readonly id: number;
-  readonly startMicros: number;
+  startMicros: number;
   readonly writes = new Writes();
   /** The first has no name and stands for the start. */
   readonly savepoints: { name?: string; rollback: Rollback }[];
@@ -85,8 +86,9 @@ export class Transaction {
   snapshot(): Snapshot {
     const { database } = this.backend;
     if (!this.hasQueried) {
-      this.hasQueried = true;
       const isolation = this.backend.setting("transaction_isolation");
+      if (isolation === "serializable" && this.#mustDefer()) throw new Wait(DEFERRAL_POLL_MS);
+      this.hasQueried = true;
       if (!isolation.startsWith("read")) this.#pinned = database.forest;
       if (isolation === "serializable") {
         this.footprint = database.serializable.begin(
@@ -95,6 +97,14 @@ export class Transaction {
       }
     }
     return new Snapshot(this.#pinned ?? database.forest, this.writes.freeze());
+  }
+
+  /** A READ ONLY DEFERRABLE transaction waits for a snapshot on which it cannot fail. */
+  #mustDefer(): boolean {
+    return ["read_only", "deferrable"].every((mode) =>
+      this.backend.setting(`transaction_${mode}`) === "on"
+    ) &&
+      this.backend.database.serializable.hasWriters;
   }
 
   /** A tree as of the transaction's snapshot, with its changes up to now. */
@@ -272,7 +282,8 @@ export class Transaction {
     const { backend, backend: { database } } = this;
     const writes = this.writes.freeze();
     const growth = backend.uncommittedBytes;
-    if (growth > 0) backend.memory.checkDatabase(growth);
+    // Loading a folder replaces the catalog, and must succeed whatever the limit.
+    if (growth > 0 && !writes.get(BY_OID.id)?.cleared) backend.memory.checkDatabase(growth);
     if (this.footprint) database.serializable.commit(this.footprint, writes);
     database.disk?.write(backend, writes);
     if (writes.size > 0) database.forest = new Snapshot(database.forest, writes).merged();

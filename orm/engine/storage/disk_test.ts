@@ -53,6 +53,35 @@ folderTest("a store with other data or a newer format is refused", async (path) 
   }
 });
 
+folderTest(
+  "the keys and values that the first version of format 1 wrote open whole",
+  async (path) => {
+    const store = await Database.open(path);
+    const dump = await Deno.readTextFile(new URL("../testdata/format_1.tsv", import.meta.url));
+    for (const [key, value] of dump.trim().split("\n").map((line) => line.split("\t"))) {
+      await store.put(Uint8Array.fromHex(key!), new TextEncoder().encode(value));
+    }
+    await store.close();
+    await using db = await Engine.open(path);
+    assertEquals(
+      await valuesOf(db, "insert into t default values; select v::text from v order by id"),
+      [
+        '(1,ok,1.50,"{""k"": 1}","(1,x)",2)',
+        "(2,ok,,,,4)",
+      ],
+    );
+    await assertFails(db.query(`insert into t (p, j) values (2, '{"k": 1}')`), "23505");
+    await assertFails(db.query("update t set p = 0"), "23514");
+    assertEquals(
+      await valuesOf(
+        db,
+        "delete from t where id = 1; table mv union all select total(id) from log",
+      ),
+      [1, 2],
+    );
+  },
+);
+
 folderTest("kill -9 loses no acknowledged commit and leaves no partial one", async (path) => {
   await reopened(
     path,

@@ -46,6 +46,7 @@ export interface Lock {
 export class LockManager {
   readonly #held = new Map<Resource, Lock[]>();
   readonly #waiting = new Map<number, { lock: Lock; granted(): void }>();
+  readonly #overtaking = new WeakSet<Lock>();
 
   /** The lock that already satisfies a request. */
   findHeld({ pid, resource, mode }: Lock): Lock | undefined {
@@ -73,6 +74,15 @@ export class LockManager {
 
   isDeadlocked(request: Lock): boolean {
     return this.#reaches(this.#holders(request), request.pid);
+  }
+
+  /** Breaks the cycles that are due only to the order of a queue, in favor of the longest waiter. */
+  reorderQueues(): void {
+    for (const { lock } of this.#waiting.values()) {
+      if (!this.#reaches(this.#queueAhead(lock), lock.pid, true)) continue;
+      this.#overtaking.add(lock);
+      this.#grant();
+    }
   }
 
   enqueue(lock: Lock, granted: () => void): void {
@@ -126,7 +136,9 @@ export class LockManager {
   /** A request overtakes the waiters that in turn wait for its session. */
   #blockers(request: Lock): number[] {
     return this.#holders(request).concat(
-      this.#queueAhead(request).filter((pid) => !this.#reaches([pid], request.pid, true)),
+      this.#queueAhead(request).filter((pid) =>
+        !this.#reaches([pid], request.pid, this.#overtaking.has(request))
+      ),
     );
   }
 

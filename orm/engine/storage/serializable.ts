@@ -52,6 +52,11 @@ export class SerializableTransactions {
   #all: Footprint[] = [];
   #clock = 0;
 
+  /** Whether any that is running may write. */
+  get hasWriters(): boolean {
+    return this.#all.some((one) => !one.isReadOnly && one.committedAt === Infinity);
+  }
+
   begin(isReadOnly: boolean): Footprint {
     const footprint = new Footprint(++this.#clock, isReadOnly);
     this.#all.push(footprint);

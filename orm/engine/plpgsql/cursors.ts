@@ -1,0 +1,69 @@
+// A cursor variable holds the name of an SQL cursor (PostgreSQL 15, section 43.7).
+import { rootScope } from "../analyzer/stored.ts";
+import type { Result } from "../session/prepared.ts";
+import type { Task } from "../session/wait.ts";
+import { SqlError } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import { syntaxError } from "../syntax/parser.ts";
+import type { Statement } from "../syntax/statement_ast.ts";
+import { refcursor } from "../types/handles.ts";
+import type { Step } from "./ast.ts";
+import { Environment } from "./environment.ts";
+
+/** The variables that the query of a bound cursor sees: those declared before it, and its arguments. */
+function* boundEnvironment(
+  env: Environment,
+  index: number,
+  args: Statement | undefined,
+): Task<Environment> {
+  const { name, cursor } = env.variables[index]!;
+  const { fields = [], rows: [values = []] = [] } = args ? yield* env.query(args) : {};
+  if (values.length !== cursor!.parameters.length) {
+    throw syntaxError(`wrong number of arguments for cursor "${name}"`);
+  }
+  const inner = new Environment(env.backend, env.plans, env.preferColumns);
+  inner.variables.push(...env.variables.slice(0, index));
+  inner.values.push(...env.values.slice(0, index));
+  cursor!.parameters.forEach(({ name, type }, i) => {
+    const parameter = inner.declare({ name, ...rootScope(env.backend).type(type) });
+    inner.store(parameter, [values[i]!, fields[i]!.type]);
+  });
+  return inner;
+}
+
+function cursorVariable(env: Environment, name: string): number {
+  const index = env.indexOf(name);
+  if (env.variables[index]!.type === refcursor) return index;
+  throw new SqlError("42804", `variable "${name}" must be of type cursor or refcursor`);
+}
+
+export function* openCursor(env: Environment, step: Of<Step, "open">): Task {
+  const index = cursorVariable(env, step.name);
+  const { cursor } = env.variables[index]!;
+  if (!cursor === !step.source) throw syntaxError(`cursor "${step.name}" needs exactly one query`);
+  const name = (env.values[index] ??= env.backend.cursors.newName()) as string;
+  const declaring = (statement: Statement): Statement => {
+    if (statement.kind !== "plannable" || "table" in statement.query) {
+      throw new SqlError("42P11", "cannot open this statement as a cursor");
+    }
+    return {
+      kind: "declare",
+      name,
+      hold: false,
+      scroll: (cursor ?? step).scroll,
+      query: statement.query,
+    };
+  };
+  const scope = cursor ? yield* boundEnvironment(env, index, step.args) : env;
+  yield* scope.run(step.source ?? { statement: cursor!.query }, declaring);
+}
+
+/** Runs FETCH, MOVE or CLOSE on the cursor that a variable names. */
+export function useCursor(
+  env: Environment,
+  statement: Statement & { name?: string | undefined },
+): Task<Result> {
+  const name = env.values[cursorVariable(env, statement.name ?? "all")] as string | null;
+  if (name === null) throw new SqlError("22004", `cursor variable "${statement.name}" is null`);
+  return env.run({ statement }, () => ({ ...statement, name }));
+}
