@@ -1,8 +1,10 @@
 // Casts and the choice of a common type (PostgreSQL 15, chapter 10).
-import type { Domain, Routine, UserCast } from "../catalog/objects.ts";
+import type { Catalog } from "../catalog/catalog.ts";
+import type { Domain, Enum, Routine, UserCast } from "../catalog/objects.ts";
 import { builtins, type Cast, type ScalarFunction } from "../functions/mod.ts";
 import { baseType, call, constant, type Expr, unchanged } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
+import { committedCatalog } from "../session/login.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Expression } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
@@ -179,10 +181,24 @@ function castNode(
   };
 }
 
+function checkCommitted(
+  { catalog, database }: Backend,
+  { oid, sqlName }: t.Type,
+  label: string,
+): void {
+  const isAdded = (version: Catalog) =>
+    (version.find(oid) as Enum | undefined)?.added?.includes(label);
+  if (!isAdded(catalog) || isAdded(committedCatalog(database))) return;
+  throw new SqlError("55P04", `unsafe use of new value "${label}" of enum type ${sqlName}`, {
+    hint: "New enum values must be committed before they can be used.",
+  });
+}
+
 function typeLiteral(scope: Scope, text: string, type: t.Type, typmod: number): t.Value {
   const { backend } = scope;
   const parse = () => constrain(backend, type, type.parse(text, backend, typmod));
   if ("DE".includes((type.element ?? type).category) && !type.element?.base) {
+    if (type.labels) checkCommitted(backend, type, text);
     const key = `${type.oid} ${text}`;
     const value = type.parse(scope.stored?.literals[key] ?? text, backend, typmod);
     if (scope.recording) {

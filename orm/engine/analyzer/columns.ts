@@ -125,12 +125,15 @@ export function localColumn(scope: Scope, name: string, position: number): Expr 
 
 function findEntry(scope: Scope, path: string[], position: number): RangeEntry | undefined {
   const name = path.at(-1);
+  const key = `row ${path.join(".")}`;
+  const isMeant = ({ table }: RangeEntry) =>
+    scope.stored
+      ? (scope.stored.names[key] ?? table?.oid) === table?.oid
+      : table?.name === name && table?.schema === scope.backend.names.findSchema(path.at(-2)!);
   const found = scope.entries.filter((entry) =>
-    entry.name === name &&
-    (path.length === 1 || scope.stored ||
-      entry.table?.name === name &&
-        entry.table?.schema === scope.backend.names.findSchema(path.at(-2)!))
+    entry.name === name && (path.length === 1 || isMeant(entry))
   );
+  if (found[0]?.table && path.length > 1) scope.bind(key, () => found[0]!.table!.oid);
   if (found.length > 1) {
     throw new SqlError("42P09", `table reference "${name}" is ambiguous`, { position });
   }

@@ -1,6 +1,6 @@
 import { columnMap, withDescendants } from "../catalog/inheritance.ts";
 import { viewTuple } from "../catalog/inherited_tuples.ts";
-import { isTable, type Table } from "../catalog/objects.ts";
+import { isTable, liveColumns, type Table } from "../catalog/objects.ts";
 import { leavesOf } from "../executor/partitions.ts";
 import { call, conjuncts, type Expr, type Slot, TRUE } from "../planner/expr.ts";
 import {
@@ -18,7 +18,7 @@ import { syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
 import { buildCall, resolveCall, setCall } from "./calls.ts";
 import { condition, NULL, resolveUnknown, unify } from "./coercion.ts";
-import { reference, tableEntry } from "./columns.ts";
+import { reference, tableEntry, visibleNames } from "./columns.ts";
 import { columnName } from "./expressions.ts";
 import { castByName } from "./functions.ts";
 import { applyOperator } from "./operators.ts";
@@ -41,7 +41,9 @@ function named(scope: Scope, plan: Plan, unaliased: RangeEntry, alias?: Alias): 
   if (alias && alias.columns.length > unaliased.columns.length) {
     throw new SqlError(
       "42P10",
-      `table "${name}" has ${unaliased.columns.length} columns available but ${alias.columns.length} columns specified`,
+      `${
+        unaliased.presence ? "table" : "join expression"
+      } "${name}" has ${unaliased.columns.length} columns available but ${alias.columns.length} columns specified`,
     );
   }
   const own = (expr: Expr, column: string): Expr =>
@@ -288,6 +290,19 @@ export function functionsPlan(input: Plan, calls: SetCall[], ordinality: Slot): 
   };
 }
 
+/** The fields of a named row type are the columns of its table, which stored SQL depends on by number. */
+function asColumnsOf(scope: Scope, type: t.Type, slots: Slot[]): Slot[] {
+  const table = type.fields && (scope.stored ?? scope.recording) &&
+    scope.backend.catalog.typeOwner(type.oid);
+  if (!table || !isTable(table)) return slots;
+  const names = visibleNames(scope, table);
+  return liveColumns(table).map((column, i): Slot => ({
+    ...slots[i]!,
+    name: names[column]!,
+    origin: [table.oid, column],
+  })).filter(({ name }) => name);
+}
+
 function functionsItem(scope: Scope, item: Of<FromItem, "functions">): Source {
   const nodes = item.calls.flatMap((node): Expression[] =>
     node.kind === "call" && node.name.name === "unnest" && node.args.length > 1
@@ -303,7 +318,7 @@ function functionsItem(scope: Scope, item: Of<FromItem, "functions">): Source {
     const fields = type.fields ??
       [{ name: output || (nodes.length === 1 && item.alias?.name) || call.name, type, typmod: -1 }];
     const slots = fields.map((field) => scope.newSlot(field.type, field.name, field.typmod));
-    outputs.push(...slots);
+    outputs.push(...asColumnsOf(scope, type, slots));
     return { ...call, slots: slotNumbers(slots), expand: type.fields };
   });
   const presence = scope.newSlot(t.int8, "ordinality");
@@ -367,9 +382,13 @@ function joinColumns(scope: Scope, item: Of<FromItem, "join">, sides: Source[]) 
     conditions.push(applyOperator(scope, "=", pair));
     return {
       name,
-      expr: item.type === "full"
-        ? { kind: "coalesce", ...unified }
-        : unified.args[item.type === "right" ? 1 : 0]!,
+      expr: item.type === "full" ? { kind: "coalesce", ...unified } : unified
+        .args[
+          item.type === "right" ||
+            (item.type === "inner" && unified.args[0] !== pair[0] && unified.args[1] === pair[1])
+            ? 1
+            : 0
+        ]!,
     };
   });
   return {

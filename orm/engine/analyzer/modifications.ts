@@ -1,3 +1,4 @@
+import { lazy } from "../catalog/lazy.ts";
 import { type Index, liveColumns, ownsIndex, type Table } from "../catalog/objects.ts";
 import { conjuncts, constant, type Expr, junction, sameExpr, type Slot } from "../planner/expr.ts";
 import {
@@ -13,7 +14,7 @@ import type { MergeClause, Modification, Of, OnConflict, Plannable } from "../sy
 import { syntaxError } from "../syntax/parser.ts";
 import { any as anyType } from "../types/mod.ts";
 import { analyzeSet, rowBuilder, valuesOrDefaults } from "./assignments.ts";
-import { condition, resolveUnknown } from "./coercion.ts";
+import { coerceToColumn, condition, resolveUnknown } from "./coercion.ts";
 import { tableEntry } from "./columns.ts";
 import { withCommonTables } from "./common_tables.ts";
 import { analyzeTarget } from "./expressions.ts";
@@ -23,7 +24,7 @@ import { project, type Relation, slotNumbers } from "./relations.ts";
 import { applyRules, type Change, rulesOn } from "./rules.ts";
 import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
 import { expandSets } from "./select.ts";
-import { indexExprs } from "./stored.ts";
+import { indexExprs, rowExpr } from "./stored.ts";
 import { WriteTarget } from "./write_target.ts";
 
 /** The parts of a `modify` node that differ among the statements, and the names for RETURNING. */
@@ -267,7 +268,21 @@ function analyzeChange(scope: Scope, node: Modification): Change {
     node,
     table,
     input: scope.driven(node, input()),
-    rows: { old: slots, new: slots.map((slot, i) => parts.actions[0]!.values.get(i) ?? slot) },
+    rows: lazy(() => {
+      const given = slots.map((slot, i) => parts.actions[0]!.values.get(i) ?? slot);
+      return {
+        old: slots,
+        new: table.columns.map((column, i) =>
+          column.generated
+            ? coerceToColumn(
+              scope,
+              rowExpr(scope, column.default!, table, given),
+              scope.backend.catalog.field(column),
+            )
+            : given[i]!
+        ),
+      };
+    }),
     perform: (rows) =>
       finish({
         kind: "modify",

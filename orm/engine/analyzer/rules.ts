@@ -32,7 +32,7 @@ export interface Change {
   /** Produces the rows that are to be changed. */
   input: Plan;
   /** OLD and NEW. */
-  rows: Record<string, readonly Expr[]>;
+  rows(): Record<string, readonly Expr[]>;
   /** The statement itself, for some of its input. */
   perform(input: Plan): Relation;
   /** Its RETURNING list over a row that something else has produced. */
@@ -61,7 +61,7 @@ function ruleEntries(
   rows?: Change["rows"],
 ): RangeEntry[] {
   return RULE_ROWS[event].map((name) =>
-    rowEntry(scope, table, rows?.[name] ?? tableEntry(scope, table, name).slots, name)
+    rowEntry(scope, table, rows?.()[name] ?? tableEntry(scope, table, name).slots, name)
   );
 }
 

@@ -6,6 +6,7 @@ import {
   type WindowCall,
   type WindowFrame,
 } from "../planner/plan.ts";
+import { withoutImplicitCasts } from "../planner/print.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Call, Expression, Frame, FrameBound, Window } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
@@ -133,7 +134,9 @@ function analyzeFrame(
         pos,
       );
     }
-    return rangeBound(scope, side, expr, order[0]!);
+    const range = rangeBound(scope, side, expr, order[0]!);
+    scope.trace?.exprs.set(offset, withoutImplicitCasts(range.offset!));
+    return range;
   };
   return { ...frame, start: bound(frame.start), end: bound(frame.end) };
 }

@@ -175,7 +175,11 @@ export type Rule = Base<"rule"> & {
 };
 
 /** The array of an enum or a domain has the next OID. */
-export type Enum = Base<"enum"> & { labels: string[] };
+export type Enum = Base<"enum"> & {
+  labels: string[];
+  /** The labels that ADD VALUE has given it, which cannot be used before they are committed. */
+  added?: string[];
+};
 export type Domain = Base<"domain"> & { value: Column };
 
 /** The keys of `settings` are the OIDs of the databases that they are for, or 0 for any. */

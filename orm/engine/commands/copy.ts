@@ -10,8 +10,9 @@ import { permissionDenied } from "../catalog/rights.ts";
 import { rowFunction } from "../executor/compiler.ts";
 import { Effects } from "../executor/effects.ts";
 import { rowWriter } from "../executor/hierarchy_writer.ts";
-import { AllowedFile } from "../external/allowed_file.ts";
 import type { Row } from "../executor/runtime.ts";
+import { AllowedFile } from "../external/allowed_file.ts";
+import { freeReferences } from "../planner/plan.ts";
 import type { Backend } from "../session/backend.ts";
 import { decodeClientText, decodeValue } from "../session/client_values.ts";
 import { compileQuery, type Result } from "../session/prepared.ts";
@@ -25,19 +26,8 @@ import { CopyFormat } from "./copy_format.ts";
 
 type CopyFrom = Of<Statement, "copyFrom">;
 
-function storedColumns(table: Table): number[] {
-  return liveColumns(table).filter((i) => !table.columns[i]!.generated);
-}
-
-/** Checks a COPY FROM before any data is read. */
-export function copyTarget(
-  scope: Scope,
-  statement: CopyFrom,
-): { table: Table; columns: number[]; format: CopyFormat } {
-  const table = targetTable(scope, statement.table);
-  if (!scope.backend.catalog.isTemporary(table)) scope.backend.checkWritable("COPY FROM");
-  scope.backend.transaction.lockTable(table, "row exclusive");
-  const columns = statement.columns?.map((name, i, all) => {
+function copiedColumns(table: Table, names: string[] | undefined): number[] {
+  return names?.map((name, i, all) => {
     const index = columnIndex(table, name);
     if (all.indexOf(name) < i) {
       throw new SqlError("42701", `column "${name}" specified more than once`);
@@ -48,11 +38,23 @@ export function copyTarget(
       });
     }
     return index;
-  });
+  }) ?? liveColumns(table).filter((i) => !table.columns[i]!.generated);
+}
+
+/** Checks a COPY FROM before any data is read. */
+export function copyTarget(
+  scope: Scope,
+  statement: CopyFrom,
+): { table: Table; columns: number[]; format: CopyFormat } {
+  const table = targetTable(scope, statement.table);
+  if (!scope.backend.catalog.isTemporary(table)) scope.backend.checkWritable("COPY FROM");
+  scope.backend.transaction.lockTable(table, "row exclusive");
+  const columns = copiedColumns(table, statement.columns);
+  rowFilter(scope, table, statement);
   if (statement.file !== undefined) {
     scope.rights.requirePredefined("pg_read_server_files", "COPY from a file");
   }
-  if (!scope.rights.hasOnColumns(table, "insert", columns ?? storedColumns(table))) {
+  if (!scope.rights.hasOnColumns(table, "insert", columns)) {
     throw permissionDenied(table);
   }
   if (scope.rights.isRestricted(table)) {
@@ -62,10 +64,10 @@ export function copyTarget(
   }
   return {
     table,
-    columns: columns ?? storedColumns(table),
+    columns,
     format: new CopyFormat(
       statement.options,
-      statement.columns ?? storedColumns(table).map((i) => table.columns[i]!.name),
+      columns.map((i) => table.columns[i]!.name),
       "FROM",
     ),
   };
@@ -76,7 +78,16 @@ function rowFilter(scope: Scope, table: Table, { where }: CopyFrom): (row: Row) 
   const { entry, slots } = tableEntry(scope, table);
   const kind = "COPY FROM WHERE condition";
   const inner = scope.with({ entries: [entry], standalone: kind, clause: `${kind}s` });
-  const evaluate = rowFunction(scope, slots, [condition(inner, where, "WHERE")]);
+  const test = condition(inner, where, "WHERE");
+  const generated = freeReferences(test).find(({ origin }) => table.columns[origin![1]]!.generated);
+  if (generated) {
+    throw new SqlError(
+      "42P10",
+      "generated columns are not supported in COPY FROM WHERE conditions",
+      { detail: `Column "${generated.name}" is a generated column.` },
+    );
+  }
+  const evaluate = rowFunction(scope, slots, [test]);
   return (row) => evaluate(row)[0] === true;
 }
 
@@ -146,13 +157,13 @@ export function* copyFrom(
 
 export function* copyTo(
   scope: Scope,
-  { query, table: name, options }: Of<Statement, "copyTo">,
+  { query, table: name, columns, options }: Of<Statement, "copyTo">,
 ): Task<Result> {
   const table = name && scope.relation(name);
   if (table?.kind === "table") {
     query = tableQuery(
       { ...name!, only: !table.partitionKey },
-      storedColumns(table).map((i) => table.columns[i]!.name),
+      copiedColumns(table, columns).map((i) => table.columns[i]!.name),
     );
   }
   if ("table" in query && !query.returning) {

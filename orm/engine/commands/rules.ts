@@ -6,11 +6,23 @@ import { actionScope, RULE_ROWS } from "../analyzer/rules.ts";
 import type { NamedExpr } from "../analyzer/scope.ts";
 import { recordingScope } from "../analyzer/stored.ts";
 import type { StoredSql, Table } from "../catalog/objects.ts";
+import { freeReferences, type Plan } from "../planner/plan.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Expression, Of, Sourced } from "../syntax/ast.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
 import { claimTable, findOwnTable, newPlace, saveObject } from "./catalog_changes.ts";
+
+function checkCommonTables(plan: Plan): void {
+  const row = plan.kind === "with" &&
+    freeReferences(plan.inputs[1]!).find(({ relation }) =>
+      relation === "old" || relation === "new"
+    );
+  if (row) {
+    throw new SqlError("0A000", `cannot refer to ${row.relation!.toUpperCase()} within WITH query`);
+  }
+  plan.inputs.forEach(checkCommonTables);
+}
 
 function checkReturning(
   table: Table,
@@ -63,7 +75,8 @@ export function createRule(backend: Backend, node: Of<Definition, "createRule">)
   const actions = node.actions.map(({ sql, node: action }) => {
     const root = recordingScope(backend, sql);
     if (action.kind !== "notify") {
-      const { columns } = analyzePlannable(actionScope(root, table, event), action);
+      const { plan, columns } = analyzePlannable(actionScope(root, table, event), action);
+      checkCommonTables(plan);
       if ("table" in action && action.returning) checkReturning(table, node, columns);
     } else if (when) {
       throw new SqlError(

@@ -88,7 +88,11 @@ export function addLabel(
   const index = neighbor === undefined
     ? object.labels.length
     : labelIndex(object, neighbor) + (before ? 0 : 1);
-  changeLabels(backend, object, object.labels.toSpliced(index, 0, name));
+  changeLabels(
+    backend,
+    { ...object, added: [...object.added ?? [], name] },
+    object.labels.toSpliced(index, 0, name),
+  );
 }
 
 export function renameLabel(backend: Backend, object: Enum, from: string, to: string): void {

@@ -52,6 +52,14 @@ function checkReplacement({ names, catalog }: Backend, old: Table, columns: Colu
         { hint: "Use ALTER VIEW ... RENAME COLUMN ... to change name of view column instead." },
       );
     }
+    if (before.type === after.type && before.collation !== after.collation) {
+      throw new SqlError(
+        "42P16",
+        `cannot change collation of view column "${before.name}" from "${
+          before.collation ?? "default"
+        }" to "${after.collation ?? "default"}"`,
+      );
+    }
     const [from, to] = [before, after].map(({ type, typmod }) =>
       names.printType(catalog.type(type), typmod)
     );

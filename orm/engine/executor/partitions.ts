@@ -80,7 +80,9 @@ export class PartitionMap {
       value === null ? "null" : keys[i]!.type.format(value, backend)
     ).join(", ");
     throw new SqlError("23514", `no partition of relation "${table.name}" found for row`, {
-      detail: `Partition key of the failing row contains (${names}) = (${values}).`,
+      detail: backend.names.rights.seesAllOf(table)
+        ? `Partition key of the failing row contains (${names}) = (${values}).`
+        : undefined,
       table: table.name,
     });
   }

@@ -50,6 +50,7 @@ export class Sequences {
     if (!this.#current.has(this.#lastUsed) || !this.backend.catalog.find(this.#lastUsed)) {
       throw new SqlError("55000", "lastval is not yet defined in this session");
     }
+    this.backend.names.rights.require(this.backend.catalog.get(this.#lastUsed), "usage", "select");
     return this.current(this.#lastUsed);
   }
 

@@ -100,6 +100,8 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   default_with_oids: ["off", fixed],
   ...Object.fromEntries(PLANNER_SWITCHES.map((name) => [`enable_${name}`, ["on", flag]])),
   ...MEMORY_SETTINGS,
+  // It applies only where standard_conforming_strings is off.
+  escape_string_warning: ["on", flag],
   extra_float_digits: ["1", (value) => /^(?:[0-3]|-\d|-1[0-5])$/.test(value) ? value : undefined],
   idle_in_transaction_session_timeout: ["0", duration],
   in_hot_standby: ["off"],

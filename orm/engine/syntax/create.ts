@@ -300,7 +300,13 @@ export function create(p: Parser): Tagged {
     domain,
     extension,
   };
-  return { tag: `CREATE ${kind.toUpperCase()}`, definition: rules[kind]?.(p) ?? p.fail() };
+  const definition = rules[kind]?.(p) ?? p.fail();
+  return {
+    tag: `CREATE ${kind.toUpperCase()}${
+      kind === "table" && definition.kind === "createTableAs" ? " AS" : ""
+    }`,
+    definition,
+  };
 }
 
 export function execute(p: Parser): Of<Statement, "execute"> {

@@ -367,7 +367,13 @@ export type Statement =
     where: Expression | undefined;
     options: Map<string, string>;
   }
-  | { kind: "copyTo"; query: Plannable; table?: Name; options: Map<string, string> }
+  | {
+    kind: "copyTo";
+    query: Plannable;
+    table: Name | undefined;
+    columns: string[] | undefined;
+    options: Map<string, string>;
+  }
   | { kind: "lock"; tables: Name[]; mode: TableLockMode; nowait: boolean }
   | { kind: "maintain"; tag: string; tables: (Name & { columns: string[] | undefined })[] }
   | { kind: "do"; body: string }

@@ -143,7 +143,8 @@ function copy(p: Parser): Statement {
     kind: "copyTo",
     query: source,
     options: copyOptions(p),
-    ...(table && !columns && { table }),
+    table,
+    columns,
   };
 }
 

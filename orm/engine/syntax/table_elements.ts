@@ -221,7 +221,7 @@ function columnAttribute(p: Parser): Partial<ColumnDefinition> | undefined {
   }
   return p.optional(
     "generated",
-    () => ({ identity: identityKind(p), sequence: identityOptions(p) }),
+    () => ({ notNull: true, identity: identityKind(p), sequence: identityOptions(p) }),
   );
 }
 
