@@ -166,11 +166,6 @@ export function* createTableAs(
   const relation = analyzeQuery(scope, node.query.node);
   const place = placeRelation(backend, node);
   if (!place) return undefined;
-  const rows = !node.withData
-    ? []
-    : scope.recording
-    ? yield* storedRows(backend, scope.recording)
-    : yield* new CompiledQuery(scope, relation).execute(params);
   const traits = node.materialized
     ? { kind: "materialized view", query: scope.recording, unpopulated: !node.withData } as const
     : { kind: "table", onCommit: node.onCommit } as const;
@@ -183,6 +178,12 @@ export function* createTableAs(
       columns: columnsOf(relation, node.columns),
     }),
   );
+  // Other sessions run during the query, so the table must hold its schema and types by now.
+  const rows = !node.withData
+    ? []
+    : scope.recording
+    ? yield* storedRows(backend, scope.recording)
+    : yield* new CompiledQuery(scope, relation).execute(params);
   replaceRows(backend, place.oid, rows);
   return node.withData ? { command: "SELECT", count: rows.length, rows: [] } : undefined;
 }

@@ -2,7 +2,7 @@
 // A group has the keys, an accumulator for each call, then the index of its grouping set.
 import type { Accumulator } from "../functions/mod.ts";
 import { constant, type Expr } from "../planner/expr.ts";
-import { type AggregateCall, keyExprs, type Plan } from "../planner/plan.ts";
+import { type AggregateCall, groupingKeys, keyExprs, type Plan } from "../planner/plan.ts";
 import { rowBytes, valueBytes } from "../storage/sizes.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Value } from "../types/mod.ts";
@@ -92,7 +92,7 @@ function compileReducer(c: Compiler, plan: Aggregate, inputs: Expr[]): Code {
   const values = inputs.map((_, i) => `row[${i}]`);
   const states = calls.map((call) => c.js`${creator(call)}(workspace)`);
   return c.js`{
-    keys: ${keys}, groupBytes: ${ACCUMULATOR_BYTES * calls.length},
+    keys: ${groupingKeys(plan)}, groupBytes: ${ACCUMULATOR_BYTES * calls.length},
     start: (row, workspace) => [${[...values.slice(0, keys.length), ...states, 0].join()}],
     add(group, row) { ${accumulation(plan, values)} },
   }`;
@@ -106,9 +106,7 @@ function* hashedGroups(
   source: (table: GroupTable) => RowStream,
 ): RowStream {
   const tables = sets.map(() => new GroupTable(workspace, reducer));
-  // A key that is in no set depends on a primary key that is in all of them.
-  const grouped = [...new Set(sets.flat())];
-  const omitted = sets.map((set) => grouped.filter((key) => !set.includes(key)));
+  const omitted = sets.map((set) => [...reducer.keys.keys()].filter((key) => !set.includes(key)));
   sets.forEach((set, i) => set.length === 0 && tables[i]!.groupOf(reducer.keys.map(() => null)));
   for (const item of source(tables[0]!)) {
     if (!isRow(item)) {
@@ -138,7 +136,7 @@ function accumulatingLoop(c: Compiler, plan: Aggregate, inputs: Expr[], table: C
   return c.forEach(
     plan.inputs[0]!,
     `${inputs.map((input, i) => `${values[i]} = ${c.expr(input)};`).join("")}
-    const id = ${findKey(table, key)};
+    const id = ${findKey(table, key.slice(0, groupingKeys(plan).length))};
     const group = id < 0 ? ${table}.groupOf([${key}]) : ${table}.groups[id];
     if (group === undefined) yield [${values}];
     else { ${accumulation(plan, values)} }`,

@@ -61,7 +61,7 @@ Deno.test("streams and cursors compute only the rows that are read, from their s
 Deno.test("what passes work_mem goes to disk, and the results stay the same", async () => {
   await using db = await engineWith(`create table t as
     select n, nullif(n * 7 % 601, 5) k, md5(n::text) s
-    from generate_series(1, 1200) n`);
+    from generate_series(1, 1200) n; alter table t add primary key (n), add p point default '(1,2)'`);
   const values =
     `row(n / 7.0, 2::int8 << 60, '-0'::float8, 'NaN'::numeric, '\\x00ff'::bytea, '[2:3]={1,null}'::int[],
     '{"a": [1.0, null]}'::jsonb, interval '1 day', 'infinity'::date, '::1'::inet, 'é😀')`;
@@ -74,6 +74,7 @@ Deno.test("what passes work_mem goes to disk, and the results stay the same", as
       "select sum(k) from (select k, s from t except all select k, s from t where n % 3 = 0) u",
       "select count(a.s), max(b.s) from t a full join t b on a.n = b.k",
       "select count(a.s), max(b.s) from t a left join t b on a.k = b.k",
+      "select t.n, t.p, count(*) from t, generate_series(1, 2) group by t.n order by 1",
       "with w as (table t) select max(s), (select min(s) from w) from w",
     ]
   ) {

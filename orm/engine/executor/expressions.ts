@@ -96,6 +96,15 @@ function logical(c: Compiler, args: readonly Expr[], deciding: boolean): Code {
   return `(${result} = ${!deciding}, ${decides.join(" || ") || false} ? ${deciding} : ${result})`;
 }
 
+/** CASE as a flat chain, which may be far longer than V8 can nest. */
+function conditional(c: Compiler, args: readonly Expr[]): Code {
+  const result = c.temporary();
+  const branches = args.slice(0, -1).map((arg, i) =>
+    i % 2 === 0 ? `${compileTest(c, arg)} &&` : `(${result} = ${c.expr(arg)}, true) ||`
+  );
+  return `(${branches.join(" ")} (${result} = ${c.expr(args.at(-1)!)}), ${result})`;
+}
+
 /** Whether a condition is true, where NULL need not be told from false. */
 export function compileTest(c: Compiler, expr: Expr): Code {
   if (expr.kind === "and") return c.test(expr.args);
@@ -123,11 +132,7 @@ export function compileExpr(c: Compiler, expr: Expr): Code {
       return `(${args.map((arg) => c.expr(arg)).join(" ?? ")})`;
     case "let":
       return `(${c.fill(expr.slot)} = ${c.expr(args[0]!)}, ${c.expr(args[1]!)})`;
-    case "case": {
-      const branches = args.slice(0, -1).map((arg, i) =>
-        i % 2 === 0 ? `${compileTest(c, arg)} ?` : `${c.expr(arg)} :`
-      );
-      return `(${branches.join(" ")} ${c.expr(args.at(-1)!)})`;
-    }
+    case "case":
+      return conditional(c, args);
   }
 }

@@ -1,5 +1,7 @@
-import { evaluate, isComputable } from "../planner/folding.ts";
+import type { Expr } from "../planner/expr.ts";
+import { evaluate } from "../planner/folding.ts";
 import { isVolatile, keyExprs, type Plan } from "../planner/plan.ts";
+import { taskOf } from "../session/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Value } from "../types/mod.ts";
@@ -11,36 +13,35 @@ import { distinctRows, keepingFirst, sortedGroups } from "./grouping.ts";
 import { fullJoin, hashLookup, mergeJoin, nestedLoop } from "./joins.ts";
 import { modify } from "./modify.ts";
 import { lockRows } from "./row_locks.ts";
-import { rowComparator } from "./runtime.ts";
+import { type Row, rowComparator } from "./runtime.ts";
 import { tableScan } from "./scans.ts";
 import { intersectOrExcept, recursiveUnion, union, withTable } from "./set_operations.ts";
 import { Sorter, sortStream } from "./sorter.ts";
 import { windowAggregate } from "./window.ts";
 
-/** Constants and parameters are interpreted, as a long list of them is not worth compiling. */
+function isInterpretable(expr: Expr): boolean {
+  return expr.kind === "const" || expr.kind === "param" ||
+    (expr.kind === "call" && !taskOf(expr.run) && expr.args.every(isInterpretable));
+}
+
+function evaluateRow(row: Expr[], params: Row): Row {
+  return row.map((expr) => evaluate(expr, params));
+}
+
+/** Plain rows are interpreted, as a long list of them is not worth compiling. */
 function values(c: Compiler, { rows, slots }: Of<Plan, "values">): Operator {
-  const index = c.local();
-  const columns = slots.map((slot, i) => {
-    // The rows that take a column's default share its code.
-    const cases = Map.groupBy(
-      rows.keys(),
-      (at) =>
-        isComputable(rows[at]![i]!, "param")
-          ? c.js`${evaluate}(${rows}[${index}][${i}], x.params)`
-          : c.expr(rows[at]![i]!),
-    );
-    if (cases.size === 1) return `${c.fill(slot)} = ${[...cases.keys()]};`;
-    const choices = new Uint32Array(rows.length);
-    const branches = [...cases].map(([code, users], choice) => {
-      for (const at of users) choices[at] = choice;
-      return `case ${choice}: ${c.fill(slot)} = ${code}; break;`;
-    });
-    return c.js`switch (${choices}[${index}]) { ${branches.join("")} }`;
-  });
-  const tick = rows.length > 1 ? c.tick() : "";
+  const index = c.local(), row = c.local();
+  const cases = rows.map((exprs, i) =>
+    exprs.every(isInterpretable) ? "" : `case ${i}: ${row} = ${c.row(exprs)}; break;`
+  );
+  const load = slots.length === 0 ? "" : c.js`${c.tick()}
+    switch (${index}) { ${
+    cases.join("")
+  } default: ${row} = ${evaluateRow}(${rows}[${index}], x.params); }
+    ${c.load(slots, row)}`;
   return {
     open: `${index} = -1;`,
-    next: (end) => c.js`if (++${index} === ${rows}.length) { ${end} } ${tick} ${columns.join("")}`,
+    next: (end) => `if (++${index} === ${c.constant(rows.length)}) { ${end} } ${load}`,
   };
 }
 

@@ -133,6 +133,8 @@ export class Estimates {
     if (condition.kind !== "call" || !SIMPLE_TEST.test(condition.id)) return undefined;
     const variables = condition.args.filter(({ kind }) => kind !== "const");
     const origin = variables.length === 1 && this.#originOf(variables[0]!);
+    // An estimate would give away values that the role may not read.
+    if (origin && !this.backend.names.rights.seesAllOf(origin.scan.table)) return undefined;
     return origin && isComputable(condition, "slot") && this.#statistics(origin).distinct
       ? origin
       : undefined;

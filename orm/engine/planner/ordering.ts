@@ -5,7 +5,7 @@ import { type Expr, sameExpr } from "./expr.ts";
 import { isComputable } from "./folding.ts";
 import { inIndexOrder } from "./indexes.ts";
 import type { Optimizer } from "./optimizer.ts";
-import { isVolatile, type Plan, sort, type SortKey } from "./plan.ts";
+import { groupingKeys, isVolatile, type Plan, sort, type SortKey } from "./plan.ts";
 import { sizeInBytes } from "./settings.ts";
 
 /** Fewer rows are sorted even if an index has their order. */
@@ -56,9 +56,9 @@ function prefersHashing(planner: Optimizer, plan: Plan): boolean {
 }
 
 export function grouped(planner: Optimizer, plan: Of<Plan, "aggregate">): Plan {
-  const { keys, sets, inputs } = plan;
+  const { sets, inputs } = plan, keys = groupingKeys(plan);
   const isSortable = sets.length === 1 && keys.length > 0 &&
-    keys.every((key) => key.type.compare && !isVolatile(key));
+    !keys.some(isVolatile);
   if (!isSortable || prefersHashing(planner, plan)) return plan;
   const input = ordered(planner, inputs[0]!, ascending(keys));
   // An aggregate such as `array_agg` sees its rows in the same order either way.

@@ -153,6 +153,11 @@ export function isSecurityBarrier(plan: Plan): boolean {
     [plan.count, plan.offset].every((one) => one.kind === "const" && one.value === null);
 }
 
+/** The keys that tell groups apart. The rest, which follow them, depend on a primary key. */
+export function groupingKeys({ keys, sets }: Of<Plan, "aggregate">): Expr[] {
+  return keys.slice(0, new Set(sets.flat()).size);
+}
+
 export function keyExprs(keys: readonly SortKey[]): Expr[] {
   return keys.map(({ expr }) => expr);
 }

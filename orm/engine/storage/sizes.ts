@@ -3,10 +3,12 @@ import { Decimal } from "../types/decimal.ts";
 import { SqlRow, type Value } from "../types/type.ts";
 
 const OBJECT_BYTES = 40, POINTER_BYTES = 8;
+/** A value that contains the same parts many times over could take forever to count. */
+const MAX_COUNTED_BYTES = 2 ** 29;
 
 function objectBytes(root: object): number {
   let bytes = 0;
-  for (const pending = [root]; pending.length > 0;) {
+  for (const pending = [root]; pending.length > 0 && bytes < MAX_COUNTED_BYTES;) {
     const value = pending.pop()!;
     bytes += OBJECT_BYTES;
     if (value instanceof Uint8Array) bytes += value.length;
