@@ -43,6 +43,7 @@ function overloadsNamed(scope: Scope, { name, pos }: Call): Callable[] {
     builtins().functions,
     scope.backend.stages.systemFunctions().functions,
     WINDOW_SIGNATURES,
+    ...catalog.rangeRegistries.map(({ functions }) => functions),
   ].flatMap((
     byName,
   ): Callable[] => byName.get(name.name) ?? []);

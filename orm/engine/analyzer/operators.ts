@@ -29,7 +29,10 @@ function overloadsOf({ backend, stored }: Scope, operator: string): Overload[] {
     : stored
     ? []
     : names.lookUp(name, isOperator);
-  const provided = builtins().operators.get(name.name) ?? [];
+  const provided = catalog.rangeRegistries.reduce(
+    (all, { operators }) => all.concat(operators.get(name.name) ?? []),
+    builtins().operators.get(name.name) ?? [],
+  );
   if (defined.length === 0 && !name.schema) return provided;
   return [
     ...provided.filter((one) => names.reaches(name.schema, one)),

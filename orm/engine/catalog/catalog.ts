@@ -1,9 +1,12 @@
-import { quoteIdentifier } from "../functions/mod.ts";
+import { quoteIdentifier, type Registry } from "../functions/mod.ts";
+import { rangeRegistry } from "../functions/range.ts";
 import { collect, find, type Tree } from "../storage/btree.ts";
 import type { Snapshot, TreeHandle } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { SystemTable } from "../system/system_table.ts";
+import type { TypeNames } from "../types/identity.ts";
 import * as t from "../types/mod.ts";
+import { RangeFamily } from "../types/range.ts";
 import { systemTypes } from "./builtin_types.ts";
 import {
   type CatalogObject,
@@ -15,6 +18,7 @@ import {
   isType,
   PG_CATALOG,
   PUBLIC,
+  type RangeType,
   type Table,
   typeOidOf,
   type UserCast,
@@ -55,6 +59,8 @@ export class Catalog {
   readonly #byName: Tree<CatalogObject>;
   readonly #byParent: Tree<CatalogObject>;
   readonly #types = new Map<number, t.Type>();
+  readonly #families = new Map<number, RangeFamily>();
+  #rangeRegistries: Registry[] | undefined;
   #all: CatalogObject[] | undefined;
 
   private constructor(snapshot: Snapshot, readonly builtins: BuiltinObjects) {
@@ -74,6 +80,18 @@ export class Catalog {
   /** The objects that are not built in, oldest first. */
   get objects(): readonly CatalogObject[] {
     return this.#all ??= collect(this.#byOid);
+  }
+
+  /** The user-defined range types, without their multiranges. */
+  get ranges(): RangeType[] {
+    return this.ofKind("range").filter(({ oid, family }) => oid === family[0]);
+  }
+
+  /** The functions and operators of each of them. */
+  get rangeRegistries(): readonly Registry[] {
+    return this.#rangeRegistries ??= this.ranges.map((range) =>
+      rangeRegistry(this.#family(range), range.constructors)
+    );
   }
 
   find(oid: number): CatalogObject | undefined {
@@ -151,21 +169,39 @@ export class Catalog {
     return { name, type: this.type(type), typmod };
   }
 
+  #typeNames(object: CatalogObject, oid = object.oid): TypeNames {
+    const isVisible = object.schema === PUBLIC || object.schema === PG_CATALOG ||
+      this.isTemporary(object);
+    const path = isVisible ? [object.name] : [this.get(object.schema).name, object.name];
+    return {
+      oid,
+      arrayOid: oid + 1,
+      name: object.name,
+      sqlName: path.map((part) => quoteIdentifier(part)).join("."),
+    };
+  }
+
+  #family({ family: [range, multirange], subtype }: RangeType): RangeFamily {
+    const names = [
+      this.#typeNames(this.get(range)),
+      this.#typeNames(this.get(multirange)),
+    ] as const;
+    if (!this.#families.has(range)) {
+      this.#families.set(range, new RangeFamily(names, this.type(subtype)));
+    }
+    return this.#families.get(range)!;
+  }
+
   #buildType(oid: number): t.Type | undefined {
     const object = this.typeOwner(oid);
     if (!object || !isType(object)) return undefined;
     if (oid !== typeOidOf(object)) {
       return oid === typeOidOf(object) + 1 ? t.arrayOf(this.type(oid - 1)) : undefined;
     }
-    const isVisible = object.schema === PUBLIC || object.schema === PG_CATALOG ||
-      this.isTemporary(object);
-    const path = isVisible ? [object.name] : [this.get(object.schema).name, object.name];
-    const identity = {
-      oid,
-      arrayOid: oid + 1,
-      name: object.name,
-      sqlName: path.map((part) => quoteIdentifier(part)).join("."),
-    };
+    if (object.kind === "range") {
+      return this.#family(object)[oid === object.family[0] ? "range" : "multirange"];
+    }
+    const identity = this.#typeNames(object, oid);
     if (isTable(object)) {
       return t.compositeType(
         identity,

@@ -113,6 +113,9 @@ export function dependenciesOf(catalog: Catalog, object: CatalogObject): Depende
     [oid],
     isTable(object) ? object.query?.uses : storedSqlOf(object).flatMap(({ uses }) => uses),
   );
+  for (const other of object.kind === "range" ? object.family : []) {
+    if (other !== oid) found.push({ part: [oid], on: [other], automatic: true });
+  }
   if (object.copyOf) found.push({ part: [oid], on: [object.copyOf], automatic: true });
   if (isTable(object)) {
     for (const base of object.inherits ?? []) {
@@ -175,9 +178,9 @@ export function describePart(names: Names, [oid, column, isDefault]: Part): stri
   if (object.parent && !object.schema) {
     return `${object.kind} ${object.name} on ${describePart(names, [object.parent])}`;
   }
-  return `${["enum", "domain", "composite"].includes(object.kind) ? "type" : object.kind} ${
-    names.print(object)
-  }`;
+  return `${
+    ["enum", "domain", "composite", "range"].includes(object.kind) ? "type" : object.kind
+  } ${names.print(object)}`;
 }
 
 /** Whether a table is at either end of a foreign key. */

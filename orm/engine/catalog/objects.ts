@@ -180,6 +180,12 @@ export type Enum = Base<"enum"> & {
   /** The labels that ADD VALUE has given it, which cannot be used before they are committed. */
   added?: string[];
 };
+/** A range or a multirange type. Both lists name the range first. */
+export type RangeType = Base<"range"> & {
+  subtype: number;
+  family: [number, number];
+  constructors: string[];
+};
 export type Domain = Base<"domain"> & { value: Column };
 
 /** The keys of `settings` are the OIDs of the databases that they are for, or 0 for any. */
@@ -218,6 +224,7 @@ export type CatalogObject =
   | Trigger
   | Enum
   | Domain
+  | RangeType
   | Role
   | DatabaseEntry
   | Policy
@@ -236,8 +243,8 @@ export function isRelation(object: CatalogObject): object is Relation {
   return isTable(object) || object.kind === "index" || object.kind === "sequence";
 }
 
-export function isType(object: CatalogObject): object is Table | Enum | Domain {
-  return isTable(object) || object.kind === "enum" || object.kind === "domain";
+export function isType(object: CatalogObject): object is Table | Enum | Domain | RangeType {
+  return isTable(object) || ["enum", "domain", "range"].includes(object.kind);
 }
 
 export function isRoutine(object: CatalogObject): object is Routine {
@@ -248,7 +255,7 @@ export function isTemporarySchema(object: CatalogObject | undefined): boolean {
   return object?.kind === "schema" && object.name.startsWith("pg_temp_");
 }
 
-export function typeOidOf(object: Table | Enum | Domain): number {
+export function typeOidOf(object: Table | Enum | Domain | RangeType): number {
   return isTable(object) ? object.oid + 1 : object.oid;
 }
 
@@ -268,7 +275,7 @@ export function outputsOf(routine: Pick<Routine, "parameters">): Parameter[] {
 /** Whether a statement about a kind of object can be about this one. */
 export function isOfKind(object: CatalogObject, kind: ObjectKind): boolean {
   if (kind === "foreign table") return object.kind === "table" && object.foreign !== undefined;
-  if (kind === "type") return ["enum", "domain", "composite"].includes(object.kind);
+  if (kind === "type") return ["enum", "domain", "composite", "range"].includes(object.kind);
   return kind === "routine" ? isRoutine(object) : object.kind === kind;
 }
 

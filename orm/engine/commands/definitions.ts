@@ -35,6 +35,7 @@ import { handDown } from "./inheritance.ts";
 import { defineCast, defineOperator } from "./operators.ts";
 import { dropOwnedObjects, reassignObjects } from "./ownership.ts";
 import { createPolicy } from "./policies.ts";
+import { createRange } from "./range_types.ts";
 import {
   alterRole,
   checkRoleChange,
@@ -177,6 +178,8 @@ function define(
       return createSchema(backend, node);
     case "createExtension":
       return createExtension(backend, node);
+    case "createRange":
+      return createRange(backend, node);
     case "createEnum":
       return saveEnum(backend, {
         kind: "enum",

@@ -118,7 +118,7 @@ function checkDroppable(
   object: CatalogObject,
   kind: ObjectKind,
 ): void {
-  const actual = object.kind === "enum" || object.kind === "composite" ? "type" : object.kind;
+  const actual = ["enum", "composite", "range"].includes(object.kind) ? "type" : object.kind;
   if (!isOfKind(object, kind)) {
     throw wrongKind(object, kind, `Use DROP ${actual.toUpperCase()} to remove a ${actual}.`);
   }

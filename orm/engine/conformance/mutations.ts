@@ -206,6 +206,8 @@ export async function runMutations(count: number, seed: number): Promise<Report>
 }
 
 if (import.meta.main) {
+  // Collecting whole stacks would take a tenth of the time.
+  Error.stackTraceLimit = 2;
   const [count = 1_000_000, seed = 1] = Deno.args.map(Number);
   const report = await runMutations(count, seed);
   console.log(String(report));

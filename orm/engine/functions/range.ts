@@ -9,9 +9,10 @@ import {
   type Span,
   type Spans,
 } from "../types/range.ts";
-import type { Value } from "../types/type.ts";
+import type { Type, Value } from "../types/type.ts";
 import { collecting, folding } from "./accumulators.ts";
-import { type Library, NULLABLE } from "./library.ts";
+import { Library, NULLABLE } from "./library.ts";
+import { Registry, type SqlFunction } from "./registry.ts";
 
 /** The smallest range around all spans. */
 function hull(spans: Spans): Spans {
@@ -25,8 +26,8 @@ const PROPERTIES: Record<string, (span: Span) => boolean> = {
   upper_inf: ([, upper]) => upper.value === null,
 };
 
-function defineTests(library: Library, family: RangeFamily): void {
-  const [names, element] = [[family.range.name, family.multirange.name], family.subtype.name];
+function defineTests(library: Library, family: RangeFamily, written = family): void {
+  const [names, element] = [[written.range.name, written.multirange.name], written.subtype.name];
   const contains = (a: Spans, b: Spans) => family.difference(b, a).length === 0;
   const holds = (spans: Spans, value: Value) => {
     const cut = { value, isAbove: false };
@@ -74,11 +75,11 @@ function checkBounds(bounds: string | null): string {
   });
 }
 
-function defineConstructors(library: Library, family: RangeFamily): void {
+function defineConstructors(library: Library, family: RangeFamily, written = family): void {
   const [range, multirange, element] = [
-    family.range.name,
-    family.multirange.name,
-    family.subtype.name,
+    written.range.name,
+    written.multirange.name,
+    written.subtype.name,
   ];
   const union = (...lists: Spans[]) => family.merge(lists.flat());
   const intersection = family.intersection.bind(family);
@@ -121,4 +122,28 @@ export function defineRangeFunctions(library: Library): void {
     defineTests(library, family);
     defineConstructors(library, family);
   }
+}
+
+/**
+ * The functions and operators of a user-defined family, whose two constructors have the given names.
+ * Signatures can name only built-in types, so a built-in family stands in while they are parsed.
+ */
+export function rangeRegistry(family: RangeFamily, constructors: readonly string[]): Registry {
+  const [library, written] = [new Library(new Registry()), RANGE_FAMILIES[0]!];
+  defineTests(library, family, written);
+  defineConstructors(library, family, written);
+  const parts = ["range", "multirange", "subtype"] as const;
+  const actual = (type: Type) => family[parts.find((part) => written[part] === type)!] ?? type;
+  const { functions, operators } = library.registry;
+  const standIns = [written.range.name, written.multirange.name];
+  const retyped = <T extends SqlFunction>(fn: T): T => ({
+    ...fn,
+    name: constructors[standIns.indexOf(fn.name)] ?? fn.name,
+    args: fn.args.map(actual),
+    result: actual(fn.result),
+  });
+  const registry = new Registry();
+  for (const fn of [...functions.values()].flat()) registry.addFunction(retyped(fn));
+  for (const fn of [...operators.values()].flat()) registry.addOperator(retyped(fn));
+  return registry;
 }

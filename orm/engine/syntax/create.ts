@@ -20,6 +20,7 @@ import {
 } from "./parser.ts";
 import { lineage } from "./partitions.ts";
 import { persistence, query, tableName, tableQuery } from "./queries.ts";
+import { rangeType } from "./range_types.ts";
 import { roleSpec } from "./roles.ts";
 import { routine } from "./routines.ts";
 import { rule } from "./rules.ts";
@@ -180,7 +181,8 @@ function type(p: Parser): Definition {
   if (p.accept("as enum")) {
     return { kind: "createEnum", name, labels: p.tupleOrEmpty(stringLiteral) };
   }
-  if (!p.accept("as") || p.at("range")) throw unsupported("CREATE TYPE for a base or range type");
+  if (p.accept("as range")) return rangeType(p, name);
+  if (!p.accept("as")) throw unsupported("CREATE TYPE for a base type");
   return {
     kind: "createComposite",
     name,

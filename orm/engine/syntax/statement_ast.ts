@@ -283,6 +283,7 @@ export type Definition =
     owner: RoleSpec | undefined;
   }
   | { kind: "createExtension"; name: string; ifNotExists: boolean; schema: string | undefined }
+  | { kind: "createRange"; name: Name; subtype: TypeName; multirange: Name | undefined }
   | { kind: "createEnum"; name: Name; labels: string[] }
   | { kind: "createComposite"; name: Name; columns: ColumnDefinition[] }
   | { kind: "createDomain"; name: Name; definition: ColumnDefinition }

@@ -235,7 +235,9 @@ export function typeRows(backend: Backend): SystemRow[] {
         : type.labels
         ? "e"
         : type.category === "R"
-        ? type.name.includes("multi") ? "m" : "r"
+        ? (owner?.kind === "range" ? owner.family[1] === type.oid : type.name.includes("multi"))
+          ? "m"
+          : "r"
         : "PX".includes(type.category)
         ? "p"
         : "b",
@@ -303,7 +305,12 @@ export function operatorClasses(backend: Backend): string[] {
     operatorClasses,
     () => [
       ...new Set(
-        backend.catalog.ofKind("index").flatMap((index) => operatorClassesOf(backend, index)),
+        backend.catalog.ofKind("index").flatMap((index) => operatorClassesOf(backend, index))
+          .concat(
+            backend.catalog.ranges.map(({ subtype }) =>
+              `${backend.catalog.type(subtype).name}_ops`
+            ),
+          ),
       ),
     ],
   );
@@ -400,7 +407,7 @@ export function dependencyRows({ catalog }: Backend, object: CatalogObject): Sys
     const target = catalog.find(on[0]);
     const isOwned = object.kind === "sequence" && automatic;
     if (
-      !target || target === object ||
+      !target || target === object || (object.kind === "range" && target.kind === "range") ||
       (isOwned && on[1] === undefined) ||
       (target.kind === "index" && automatic && object.kind !== "index")
     ) return [];
@@ -437,6 +444,9 @@ function internalDependencies(catalog: Catalog, object: CatalogObject): SystemRo
     return link(addressOf(catalog, catalog.get(object.index)));
   }
   if (isTable(object) && object.kind !== "composite") return link([PG_TYPE, typeOidOf(object)]);
+  if (object.kind === "range" && object.oid === object.family[0]) {
+    return link([PG_TYPE, object.family[1]]);
+  }
   const original = object.kind === "trigger" && catalog.find(object.copyOf ?? 0);
   return original ? link(addressOf(catalog, object), original, "P") : [];
 }

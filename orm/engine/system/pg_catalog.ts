@@ -4,7 +4,7 @@ import { isRelation, isRoutine, isTable, PG_CATALOG, type Sequence } from "../ca
 import { isShared } from "../catalog/shared_objects.ts";
 import { INDEX_METHODS } from "../commands/constraints.ts";
 import { int8Value } from "../session/sequences.ts";
-import * as t from "../types/mod.ts";
+import { RANGE_FAMILIES } from "../types/range.ts";
 import * as rows from "./catalog_rows.ts";
 import { defaultDefinition } from "./definitions.ts";
 import { inheritsRows, partitionedRows } from "./hierarchy.ts";
@@ -119,7 +119,7 @@ export const CATALOGS: Record<string, SystemTable> = {
         method: INDEX_METHODS.get("btree"),
         namespace: PG_CATALOG,
         owner: BOOTSTRAP_ROLE,
-        default: !/_pat/.test(name),
+        default: !/_pat|_trgm/.test(name),
       })),
   },
   pg_sequence: {
@@ -148,17 +148,20 @@ export const CATALOGS: Record<string, SystemTable> = {
   pg_range: {
     oid: 3541,
     prefix: "rng",
-    columns: "typid,subtype,multitypid,collation,subopc:oid",
-    rows: () =>
-      t.BUILTIN_TYPES.flatMap(({ oid, name, subtype }) =>
-        subtype && !name.includes("multi")
-          ? {
-            typid: oid,
-            subtype: subtype.oid,
-            multitypid: systemTypes().byName.get(name.replace("range", "multirange"))?.oid,
-          }
-          : []
-      ),
+    columns: "typid,subtype,multitypid,collation,subopc:oid canonical,subdiff:regproc",
+    rows: (backend) =>
+      [
+        ...RANGE_FAMILIES.map((
+          { range, multirange, subtype },
+        ) => [range.oid, multirange.oid, subtype.oid]),
+        ...backend.catalog.ranges.map(({ family, subtype }) => [...family, subtype]),
+      ].map(([typid, multitypid, subtype]) => ({
+        typid,
+        multitypid,
+        subtype,
+        subopc:
+          rows.operatorClasses(backend).indexOf(`${backend.catalog.type(subtype!).name}_ops`) + 1,
+      })),
   },
   pg_trigger: {
     oid: 2620,

@@ -4,7 +4,7 @@ import { binaryForm, invalidBinary, type Reader, type Writer } from "./binary.ts
 import { checkDate, date, timestamp, timestamptz } from "./datetime.ts";
 import { outOfRange, raise } from "./errors.ts";
 import * as exact from "./exact.ts";
-import { identity, memberKey } from "./identity.ts";
+import { identity, memberKey, type TypeNames } from "./identity.ts";
 import { int4, int8 } from "./integer.ts";
 import { numeric } from "./numeric.ts";
 import { scanField } from "./row.ts";
@@ -27,6 +27,10 @@ const [EMPTY, LOWER_INCLUSIVE, UPPER_INCLUSIVE, NO_LOWER, NO_UPPER] = [1, 2, 4, 
 export const includesLower = ([lower]: Span): boolean => lower.value !== null && !lower.isAbove;
 export const includesUpper = ([, upper]: Span): boolean => upper.value !== null && upper.isAbove;
 
+function quoteBound(text: string): string {
+  return /^$|[ \t-\r"\\()[\],]/.test(text) ? `"${text.replace(/["\\]/g, "$&$&")}"` : text;
+}
+
 /** The range type and the multirange type over one subtype. */
 export class RangeFamily {
   readonly range: Type<Spans>;
@@ -34,26 +38,27 @@ export class RangeFamily {
 
   /** `check` validates the successor of a value, and is given where the subtype is discrete. */
   constructor(
-    prefix: string,
-    [oid, ...multirangeOids]: [number, number, number],
+    [rangeNames, multirangeNames]: readonly [TypeNames, TypeNames],
     readonly subtype: Type,
     readonly check?: (value: exact.Exact) => Value,
   ) {
     const shared = {
+      category: "R",
+      length: -1,
       subtype,
       compare: (a: Spans, b: Spans) => this.#compareSpans(a, b),
       hashKey: (spans: Spans) =>
         spans.flat().map(({ value, isAbove }) => +isAbove + memberKey(subtype, value)).join(),
     };
     this.range = {
-      ...identity(`${prefix}range`, [oid, oid + 1], "R", -1),
+      ...rangeNames,
       ...shared,
       parse: (text, context) => this.#parse(text, "range", context),
       format: ([span], context) => span ? this.#format(span, context) : "empty",
       ...binaryForm<Spans>(this.#read.bind(this), this.#write.bind(this)),
     };
     this.multirange = {
-      ...identity(`${prefix}multirange`, multirangeOids, "R", -1),
+      ...multirangeNames,
       ...shared,
       parse: (text, context) => this.#parse(text, "multirange", context),
       format: (spans, context) => `{${spans.map((span) => this.#format(span, context))}}`,
@@ -157,9 +162,8 @@ export class RangeFamily {
 
   #format(span: Span, context: CallContext): string {
     const bounds = span.map(({ value }) =>
-      value === null ? "" : this.subtype.format(value, context)
-    )
-      .map((text) => text.includes(" ") ? `"${text}"` : text);
+      value === null ? "" : quoteBound(this.subtype.format(value, context))
+    );
     return `${includesLower(span) ? "[" : "("}${bounds}${includesUpper(span) ? "]" : ")"}`;
   }
 
@@ -181,14 +185,20 @@ export class RangeFamily {
   }
 }
 
+const named = (prefix: string, oid: number, ...multirangeOids: [number, number]) =>
+  [
+    identity(`${prefix}range`, [oid, oid + 1], "R", -1),
+    identity(`${prefix}multirange`, multirangeOids, "R", -1),
+  ] as const;
+
 const within = (fits: typeof exact.fitsInt64, name: string) => (value: exact.Exact) =>
   fits(value) ? value : raise(outOfRange(name));
 
 export const RANGE_FAMILIES: readonly RangeFamily[] = [
-  new RangeFamily("int4", [3904, 4451, 6150], int4, within(exact.fitsInt32, "integer")),
-  new RangeFamily("int8", [3926, 4536, 6157], int8, within(exact.fitsInt64, "bigint")),
-  new RangeFamily("num", [3906, 4532, 6151], numeric),
-  new RangeFamily("ts", [3908, 4533, 6152], timestamp),
-  new RangeFamily("tstz", [3910, 4534, 6153], timestamptz),
-  new RangeFamily("date", [3912, 4535, 6155], date, (days) => checkDate(Number(days))),
+  new RangeFamily(named("int4", 3904, 4451, 6150), int4, within(exact.fitsInt32, "integer")),
+  new RangeFamily(named("int8", 3926, 4536, 6157), int8, within(exact.fitsInt64, "bigint")),
+  new RangeFamily(named("num", 3906, 4532, 6151), numeric),
+  new RangeFamily(named("ts", 3908, 4533, 6152), timestamp),
+  new RangeFamily(named("tstz", 3910, 4534, 6153), timestamptz),
+  new RangeFamily(named("date", 3912, 4535, 6155), date, (days) => checkDate(Number(days))),
 ];

@@ -1,0 +1,30 @@
+import type { Backend } from "../session/backend.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import { truncateName } from "../syntax/lexer.ts";
+import type { Definition } from "../syntax/statement_ast.ts";
+import { placeFor, saveObject } from "./catalog_changes.ts";
+
+/** Creates a range type and its multirange type. */
+export function createRange(backend: Backend, node: Of<Definition, "createRange">): void {
+  const { schema, name } = node.name;
+  const subtype = backend.names.type(node.subtype);
+  if (backend.catalog.typeOwner(subtype.oid)) throw unsupported("a range of a user-defined type");
+  if (!subtype.compare || "PX".includes(subtype.category)) {
+    throw new SqlError("42804", `range subtype cannot be ${subtype.sqlName}`);
+  }
+  const derived = name.includes("range")
+    ? name.replace("range", "multirange")
+    : `${name}_multirange`;
+  const range = placeFor(backend, node.name);
+  const multirange = placeFor(backend, node.multirange ?? { schema, name: truncateName(derived) });
+  for (const place of [range, multirange]) {
+    saveObject(backend, {
+      kind: "range",
+      ...place,
+      subtype: subtype.oid,
+      family: [range.oid, multirange.oid],
+      constructors: [range.name, multirange.name],
+    });
+  }
+}

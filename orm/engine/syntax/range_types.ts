@@ -1,0 +1,16 @@
+import type { Name, TypeName } from "./ast.ts";
+import { type Parser, qualifiedName, syntaxError } from "./parser.ts";
+import type { Definition } from "./statement_ast.ts";
+import { typeName } from "./type_names.ts";
+
+/** The attributes after CREATE TYPE … AS RANGE. */
+export function rangeType(p: Parser, name: Name): Definition {
+  let subtype: TypeName | undefined, multirange: Name | undefined;
+  p.tuple(() => {
+    p.refuse("subtype_opclass", "subtype_diff", "collation", "canonical");
+    if (p.accept("subtype =")) subtype = typeName(p);
+    else multirange = p.required("multirange_type_name =", qualifiedName);
+  });
+  if (!subtype) throw syntaxError('type attribute "subtype" is required');
+  return { kind: "createRange", name, subtype, multirange };
+}

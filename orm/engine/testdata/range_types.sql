@@ -1,0 +1,13 @@
+create type timerange as range (subtype = time);
+create type words as range (subtype = text, multirange_type_name = chapters);
+create table shifts (during timerange, exclude using gist (during with &&));
+insert into shifts values (timerange('09:00', '12:00')), ('[12:00,17:00]');
+insert into shifts values ('[11:00,11:30)');
+select during @> time '12:00', upper(during), during * '[10:00,13:00)' from shifts order by during desc;
+select range_agg(during), pg_typeof(range_agg(during)), array_agg(during) from shifts;
+alter type words rename to span;
+select words('', 'a,"b"', '(]'), chapters('[a,c)', '[b,d)') - '{[b,c)}', lower('ABC');
+select typname, typtype from pg_type where typname in ('span', 'chapters') order by 1;
+drop type timerange;
+drop type span;
+select null::chapters;
