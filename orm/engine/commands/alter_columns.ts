@@ -45,7 +45,12 @@ export function addColumn(
   const [table, scope] = [backend.catalog.get(old.oid), rootScope(backend)];
   const initial = rowFunction(scope, [], [columnDefault(scope, table, old.columns.length)]);
   const { generate } = tableWriter(backend, table);
-  rewriteRows(backend, table.oid, (values) => generate([...values, ...initial([])]));
+  rewriteRows(
+    backend,
+    table.oid,
+    (values) => generate([...values, ...initial([])]),
+    column.default ? undefined : (fields) => [...fields, null],
+  );
   addConstraints(backend, table.oid, column.constraints);
 }
 

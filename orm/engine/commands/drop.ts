@@ -4,6 +4,7 @@ import { refuseForeign } from "../catalog/foreign.ts";
 import { withDescendants } from "../catalog/inheritance.ts";
 import { type CatalogObject, isOfKind, type Table } from "../catalog/objects.ts";
 import { Effects } from "../executor/effects.ts";
+import type { Row } from "../executor/runtime.ts";
 import { TableTriggers } from "../executor/triggers.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
@@ -106,10 +107,15 @@ export function dropObjects(backend: Backend, roots: Part[], cascade: boolean | 
       }
     }
   }
-  for (const { part: [oid, column, isDefault] } of doomed) {
-    if (column !== undefined && !isDefault) {
-      rewriteRows(backend, oid, (values) => values.with(column, null));
-    }
+  const columns = doomed.filter(({ part: [, column, isDefault] }) =>
+    column !== undefined && !isDefault
+  );
+  for (const { part: [oid, column] } of columns) {
+    const field = catalog.get(oid).columns.slice(0, column).filter(({ dropped }) =>
+      !dropped
+    ).length;
+    const reshape = columns.length === 1 ? (fields: Row) => fields.toSpliced(field, 1) : undefined;
+    rewriteRows(backend, oid, (values) => values.with(column!, null), reshape);
   }
 }
 

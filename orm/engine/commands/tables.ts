@@ -5,7 +5,13 @@ import { analyzeExpr, checkCollation } from "../analyzer/expressions.ts";
 import { definitionScope, recordingScope, rootScope, storedExpr } from "../analyzer/stored.ts";
 import { aclClassOf } from "../catalog/acl.ts";
 import { dependentsOf } from "../catalog/dependencies.ts";
-import type { Column, Sequence, StoredSql, Table } from "../catalog/objects.ts";
+import {
+  type Column,
+  type Sequence,
+  type StoredSql,
+  type Table,
+  typeOidOf,
+} from "../catalog/objects.ts";
 import { exclusionGuard } from "../executor/exclusion.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import type { Row } from "../executor/runtime.ts";
@@ -19,9 +25,10 @@ import { parseWhole } from "../syntax/grammar.ts";
 import type { ColumnDefinition, Definition, SequenceOptions } from "../syntax/statement_ast.ts";
 import { sourcedExpression } from "../syntax/table_elements.ts";
 import { builtinType } from "../syntax/type_names.ts";
-import type * as t from "../types/mod.ts";
+import * as t from "../types/mod.ts";
 import { generateName, newPlace, placeRelation, rowsOf, saveObject } from "./catalog_changes.ts";
 import { addConstraints, requireImmutable, rowScope } from "./constraints.ts";
+import { changeParts, tablesHolding } from "./held_types.ts";
 import { applyLineage, handDown, mergeColumns } from "./inheritance.ts";
 import { copyIndexes, expandLike } from "./like.ts";
 import { changedOptions } from "./options.ts";
@@ -52,13 +59,42 @@ export function replaceRows(backend: Backend, oid: number, rows: readonly Row[])
   }
 }
 
-/** Brings the rows of a table into the shape of its changed columns. */
-export function rewriteRows(backend: Backend, oid: number, convert: (values: Row) => Row): void {
+/** Changes every value of a type that a column holds. */
+export function rewriteValues(
+  backend: Backend,
+  type: number,
+  change: (value: t.Value) => t.Value,
+): void {
+  for (const table of tablesHolding(backend, type)) {
+    if (typeOidOf(table) === type) continue;
+    const types = table.columns.map((column) => backend.catalog.type(column.type));
+    const convert = (row: Row) =>
+      row.map((value, i) => changeParts(value, types[i]!, type, change));
+    replaceRows(backend, table.oid, rowsOf(backend, table.oid).map(convert));
+  }
+}
+
+/** Brings the rows of a table into the shape of its changed columns, and with `reshape` the values of its row type. */
+export function rewriteRows(
+  backend: Backend,
+  oid: number,
+  convert: (values: Row) => Row,
+  reshape?: (fields: Row) => Row,
+): void {
   const isStored = dependentsOf(backend.catalog, [oid]).some((
     { part: [user, column, isDefault] },
   ) => user !== oid && column !== undefined && !isDefault);
-  if (isStored) throw unsupported("changing the columns of a row type that a column uses");
+  if (isStored && !reshape) {
+    throw unsupported("changing the columns of a row type that a column uses");
+  }
   replaceRows(backend, oid, rowsOf(backend, oid).map(convert));
+  if (!isStored) return;
+  const type = backend.catalog.rowType(backend.catalog.get(oid));
+  rewriteValues(
+    backend,
+    type.oid,
+    (row) => new t.SqlRow(type.fields!, reshape!((row as t.SqlRow).values)),
+  );
 }
 
 export function checkColumns(backend: Backend, table: Table): Table {

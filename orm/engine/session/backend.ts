@@ -36,6 +36,8 @@ export interface Notice {
 /** The other end of a session. */
 export interface Client {
   link?: Link;
+  /** Whether it has yet to read what was sent. */
+  isBehind?(): boolean;
   notice?(notice: Notice): void;
   notification?(pid: number, channel: string, payload: string): void;
   /** A statement starts to wait, so earlier responses should go out. */

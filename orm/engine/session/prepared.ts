@@ -170,7 +170,9 @@ export function prepare(
   types: (Type | undefined)[] = [],
 ): Prepared {
   if (statements.length > 1) {
-    throw new SqlError("42601", "cannot insert multiple commands into a prepared statement");
+    throw new SqlError("42601", "cannot insert multiple commands into a prepared statement", {
+      routine: "exec_parse_message",
+    });
   }
   const prepared = new Prepared(backend, statements[0], {
     types: types.map((type) => type === unknown ? undefined : type),

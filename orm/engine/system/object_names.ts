@@ -86,8 +86,15 @@ export class ObjectNames {
         return names.type(parseWhole(text, typeName)).oid;
       case "regnamespace":
         return names.schema(parseWhole(text, label));
-      case "regoperator":
-        return findObject(backend, parseWhole(text, (p) => objectReference(p, "operator"))).oid;
+      case "regoperator": {
+        const reference = parseWhole(text, (p) => objectReference(p, "operator"));
+        const signature = `${reference.name.name}(${
+          reference.args!.map((arg) => names.type(arg).sqlName)
+        })`;
+        return builtinNames().has(oidOfName(signature))
+          ? builtinOid("operator", signature)
+          : findObject(backend, reference).oid;
+      }
       case "regoper": {
         const name = parseWhole(text, operatorReference);
         return names.lookUp(name, isOperator)[0]?.oid ?? builtinOid("operator", name.name);

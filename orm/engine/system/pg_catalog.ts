@@ -1,5 +1,5 @@
 import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
-import { EXTENSIONS, systemTypes } from "../catalog/builtin_types.ts";
+import { EXTENSIONS } from "../catalog/builtin_types.ts";
 import { isRelation, isRoutine, isTable, PG_CATALOG, type Sequence } from "../catalog/objects.ts";
 import { isShared } from "../catalog/shared_objects.ts";
 import { INDEX_METHODS } from "../commands/constraints.ts";

@@ -11,6 +11,7 @@ import { displayName, SETTING_NAMES } from "../session/settings.ts";
 import { type Lock, ROW_LOCKS, TABLE_LOCKS } from "../storage/locks.ts";
 import { heapOf } from "../storage/versions.ts";
 import { UNIX_EPOCH } from "../types/calendar.ts";
+import { inet } from "../types/network.ts";
 import { classRow } from "./catalog_rows.ts";
 import { indexDefinition } from "./definitions.ts";
 import { sequenceRow } from "./pg_catalog.ts";
@@ -70,12 +71,15 @@ function activityRow({ rights, shared }: Names, one: Backend): SystemRow {
   if (
     ![loginRole, PREDEFINED_ROLES.pg_read_all_stats].some((role) => rights.hasPrivilegesOf(role))
   ) return { ...identity, query: "<insufficient privilege>" };
+  const event = one.client.isBehind?.() ? "ClientWrite" : one.isActive ? null : "ClientRead";
   return {
     ...identity,
     query,
     query_start: one.statementMicros + UNIX_EPOCH,
     xact_start: one.isActive || one.state !== "idle" ? one.transactionMicros + UNIX_EPOCH : null,
-    wait_event_type: locks.blockersOf(pid).length > 0 ? "Lock" : null,
+    client_addr: one.client.link && inet.parse(one.client.link.client.address, one),
+    wait_event_type: locks.blockersOf(pid).length > 0 ? "Lock" : event && "Client",
+    wait_event: event,
     state: one.isActive ? "active" : STATES[one.state],
     backend_type: "client backend",
   };
@@ -233,7 +237,7 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
   },
   pg_stat_activity: {
     columns: `datid:oid datname:name pid:int4 usesysid:oid usename:name
-      application_name client_addr:inet xact_start,query_start:timestamptz wait_event_type,state,query,backend_type`,
+      application_name client_addr:inet xact_start,query_start:timestamptz wait_event_type,wait_event,state,query,backend_type`,
     rows: (backend) =>
       backend.database.cluster.backends().map((one) => activityRow(backend.names, one)),
   },

@@ -67,6 +67,7 @@ export class Connection {
     this.backend = new Backend(database, {
       notice: (notice) => channel.report("N", notice.severity, notice),
       notification: (...notification) => this.#notify(notification),
+      isBehind: () => channel.stream.writableNeedDrain,
       waiting: () => channel.flush(),
       terminated(reason) {
         channel.report("E", "FATAL", reason);

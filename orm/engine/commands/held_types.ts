@@ -1,0 +1,39 @@
+// Where the values of a type are stored, also within arrays, domains and rows.
+import { isTable, type Table } from "../catalog/objects.ts";
+import type { Backend } from "../session/backend.ts";
+import * as t from "../types/mod.ts";
+
+export function holdsType(type: t.Type | undefined, oid: number): boolean {
+  return type !== undefined &&
+    (type.oid === oid || holdsType(type.base ?? type.element, oid) ||
+      (type.fields ?? []).some((field) => holdsType(field.type, oid)));
+}
+
+export function tablesHolding({ catalog }: Backend, oid: number): Table[] {
+  return catalog.objects.filter(isTable).filter((table) =>
+    table.kind !== "view" && holdsType(catalog.rowType(table), oid)
+  );
+}
+
+/** A value whose parts of the type `oid` are changed, with the current field types in its rows. */
+export function changeParts(
+  given: t.Value,
+  type: t.Type,
+  oid: number,
+  change: (part: t.Value) => t.Value,
+): t.Value {
+  if (type.base) return changeParts(given, type.base, oid, change);
+  const value = type.oid === oid && given !== null ? change(given) : given;
+  if (value instanceof t.SqlArray) {
+    return new t.SqlArray(
+      value.values.map((one) => changeParts(one, type.element!, oid, change)),
+      value.lengths,
+      value.lowerBounds,
+    );
+  }
+  if (!(value instanceof t.SqlRow)) return value;
+  return new t.SqlRow(
+    type.fields!,
+    value.values.map((one, i) => changeParts(one, type.fields![i]!.type, oid, change)),
+  );
+}
