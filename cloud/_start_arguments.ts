@@ -20,6 +20,7 @@ export interface StartArguments {
   grpcPort?: number;
   /** Port of the replicated store, if asked for. */
   etcdPort?: number;
+  /** Port of the SQL engine. */
   sqlPort?: number;
   /** Address to listen on. */
   hostname: string;
