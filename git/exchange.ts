@@ -60,6 +60,8 @@ export async function fetchRemote(
     {
       ...exchangeOf(options),
       keep: true,
+      missingOk: true,
+      updateHeadOk: true,
       prune: false,
       quiet: true,
       tags: false,

@@ -70,3 +70,21 @@ Deno.test("`stage()` puts many files into one pack", () => {
     "77",
   );
 });
+
+Deno.test("`fetchRemote()` moves the current branch if told to, and skips a ref that is missing", async () => {
+  using root = temporaryDirectory();
+  const options = { fsync: false, initialBranch: "main" };
+  using source = Repository.init(`${root.path}/a`, options);
+  using copy = Repository.init(`${root.path}/b`, {
+    ...options,
+    overrides: [
+      ["remote.origin.url", `${root.path}/a`],
+      ["remote.origin.fetch", "refs/heads/main:refs/heads/main"],
+      ["remote.origin.fetch", "refs/heads/gone:refs/heads/gone"],
+    ],
+  });
+  for (const message of ["first", "second"]) {
+    const id = save(source, message);
+    assertEquals(await fetchRemote(copy), [{ name: "refs/heads/main", id }]);
+  }
+});

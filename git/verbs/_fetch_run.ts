@@ -141,7 +141,7 @@ export class FetchRun {
       else {
         found = findAbbreviated(refs, name);
         if (found?.id === undefined) {
-          if (missingOk) return [];
+          if (missingOk || this.options.missingOk) return [];
           die(`couldn't find remote ref ${name}`);
         }
       }

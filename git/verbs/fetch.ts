@@ -40,6 +40,8 @@ export interface FetchOptions extends Exchange {
   shallowSince?: ByteString | undefined;
   showForcedUpdates?: boolean | undefined;
   tags?: boolean | undefined;
+  /** Skips a refspec whose source the remote lacks. */
+  missingOk?: boolean | undefined;
   unshallow?: boolean | undefined;
   updateHeadOk?: boolean | undefined;
   updateShallow?: boolean | undefined;
