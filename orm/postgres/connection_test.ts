@@ -461,16 +461,19 @@ postgresTest("a slow reader of COPY keeps the server waiting, not our memory fil
   );
   const reader = stream.getReader();
   const first = (await reader.read()).value!.length;
-  await delay(100);
   await using other = await connect();
-  const { rows } = await other.query<{ w: string }>(
-    "SELECT wait_event AS w FROM pg_stat_activity WHERE pid = $1",
-    [connection.processId],
-  );
-  assertEquals(rows[0]!.w, "ClientWrite");
+  let event;
+  for (let tries = 0; tries < 1000 && event !== "ClientWrite"; tries++) {
+    await delay(50);
+    const { rows } = await other.query<{ w: string }>(
+      "SELECT wait_event AS w FROM pg_stat_activity WHERE pid = $1",
+      [connection.processId],
+    );
+    event = rows[0]!.w;
+  }
   let total = first;
   for (let part; (part = await reader.read()), !part.done;) total += part.value.length;
-  assertEquals(total, 200_000 * 1001);
+  assertEquals([event, total], ["ClientWrite", 200_000 * 1001]);
 });
 
 postgresTest("a signal ends a query that waits or runs, and no other", async () => {

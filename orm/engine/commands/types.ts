@@ -7,7 +7,7 @@ import type { Of } from "../syntax/ast.ts";
 import { truncateName } from "../syntax/lexer.ts";
 import type { Alteration } from "../syntax/statement_ast.ts";
 import { saveObject, skipping } from "./catalog_changes.ts";
-import { holdsType } from "./held_types.ts";
+import { changeParts, holdsType } from "./held_types.ts";
 import { rewriteValues } from "./tables.ts";
 
 export function saveEnum(backend: Backend, object: Enum): void {
@@ -64,7 +64,12 @@ export function renameLabel(backend: Backend, object: Enum, from: string, to: st
         const type = catalog.findType(parseInt(key));
         if (type && holdsType(type, object.oid)) {
           literals[key] = type.format(
-            relabel(type.parse(text, backend), type, object.oid, from, to),
+            changeParts(
+              type.parse(text, backend),
+              type,
+              object.oid,
+              (label) => label === from ? to : label,
+            ),
             backend,
           );
         }

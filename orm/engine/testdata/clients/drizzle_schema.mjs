@@ -1,6 +1,9 @@
+import { createRequire } from "node:module";
 import process from "node:process";
-import { sql } from "drizzle-orm";
-import * as p from "drizzle-orm/pg-core";
+
+const load = createRequire(`${process.cwd()}/`);
+const { sql } = load("drizzle-orm");
+const p = load("drizzle-orm/pg-core");
 
 export const role = p.pgEnum("role", ["reader", "editor"]);
 

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
+import { createRequire } from "node:module";
 import process from "node:process";
-import { Kysely, Migrator, NO_MIGRATIONS, PostgresDialect } from "kysely";
-import pg from "pg";
+
+const require = createRequire(import.meta.url);
+const { Kysely, Migrator, NO_MIGRATIONS, PostgresDialect } = require("kysely");
+const pg = require("pg");
 
 const pool = new pg.Pool({ connectionString: process.env.DATABASE_URL });
 const db = new Kysely({ dialect: new PostgresDialect({ pool }) });
