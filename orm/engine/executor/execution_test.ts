@@ -130,6 +130,16 @@ Deno.test("scans and hash keys keep every value apart that SQL does, and no othe
   ]);
 });
 
+Deno.test("arithmetic on columns with a scale is as exact as on those without", async () => {
+  await using db = await engineWith(`create table t (a numeric(30, 2), b numeric(30, 0));
+    with v(x) as (values (0), (-1.25), (null), ('NaN'), (949062.67), (90071992547409.91), (1e20))
+    insert into t select v.x, w.x from v, v w;
+    create table u (a numeric, b numeric); insert into u table t`);
+  const select =
+    "select a * a, a - b, a * (1 - b) * (0.5 + a), a * a - a * b, sum(a) over (rows 2 preceding) from";
+  assertEquals(await valuesOf(db, `${select} t`), await valuesOf(db, `${select} u`));
+});
+
 Deno.test("names and values from SQL never become code", async () => {
   const hostile = "`${x}`); throw 1; /* \\";
   await using db = await engineWith(

@@ -6,6 +6,7 @@ import type { Of } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import type { Code } from "./code_builder.ts";
 import type { Compiler } from "./compiler.ts";
+import { withDecimalArithmetic } from "./decimal_arithmetic.ts";
 import { compileSubquery, membership, ValueSet } from "./subqueries.ts";
 
 type Call = Of<Expr, "call">;
@@ -86,6 +87,7 @@ function compileCall(c: Compiler, expr: Call): Code {
     const cell = { expr, value: null };
     return c.js`(${cell}.value ??= ${evaluate}(${cell}.expr))`;
   }
+  if (expr.type === t.numeric) return withDecimalArithmetic(c, expr, invocation(c, expr));
   return (expr.id === "= ANY" && hashedList(c, expr.args)) || invocation(c, expr);
 }
 

@@ -59,7 +59,7 @@ function write(writer: Writer, value: Numeric): void {
 }
 
 const precisionOf = (typmod: number) => typmod - 4 >> 16;
-const scaleOf = (typmod: number) => typmod - 4 << 21 >> 21;
+export const scaleOf = (typmod: number): number => typmod - 4 << 21 >> 21;
 
 function fieldOverflow(typmod: number, reason: string): SqlError {
   return new SqlError("22003", "numeric field overflow", {
