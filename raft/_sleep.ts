@@ -9,7 +9,7 @@ export function sleep(ms: number, signal: AbortSignal): Promise<void> {
       signal.removeEventListener("abort", end);
       resolve();
     };
-    const timer = setTimeout(end, ms);
+    const timer = setTimeout(end, Math.max(ms, 0));
     signal.addEventListener("abort", end, { once: true });
   });
 }
