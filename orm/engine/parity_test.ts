@@ -36,6 +36,28 @@ for (const { name } of Deno.readDirSync(FOLDER)) {
   });
 }
 
+postgresTest(
+  "pg_dump prints the same for the engine, its reloaded dump and PostgreSQL",
+  async () => {
+    await using engine = await Engine.open();
+    await using server = await EngineServer.start({ engine });
+    const dump = async (url: string) =>
+      (await client(["pg_dump", "--no-comments", "--no-owner", url])).replace(
+        /^(?:--|\\(?:un)?restrict).*/gm,
+        "",
+      );
+    const script = await Deno.readTextFile(new URL("hierarchies.sql", FOLDER));
+    const reference = await cluster.createDatabase();
+    for (const url of [reference, server.url]) await psql(url, script);
+    const expected = await dump(reference);
+    assertEquals(await dump(server.url), expected);
+    await engine.query("create database copy");
+    const copy = Object.assign(new URL(server.url), { pathname: "/copy" }).href;
+    await psql(copy, expected);
+    assertEquals(await dump(copy), expected);
+  },
+);
+
 postgresTest("a pg_dump of the engine loads into PostgreSQL and into another engine", async () => {
   await using engine = await Engine.open();
   await using empty = engine.fork();

@@ -1,4 +1,5 @@
 // Calls of scalar, set-returning and aggregate functions.
+import type { Routine } from "../catalog/objects.ts";
 import type { AggregateFunction, CallSite, Implementation } from "../functions/mod.ts";
 import { call, type Expr, sameExpr, sameExprs } from "../planner/expr.ts";
 import { type AggregateCall, freeReferences, keyExprs, type SetCall } from "../planner/plan.ts";
@@ -15,7 +16,12 @@ import { windowCall } from "./windows.ts";
 
 /** Binds a function. With `VARIADIC array`, the number of arguments is known only at run time. */
 function bind<R>(
-  fn: { variadic?: boolean; name: string; bind(site: CallSite): Implementation<R> },
+  fn: {
+    variadic?: boolean;
+    routine?: Routine;
+    name: string;
+    bind(site: CallSite): Implementation<R>;
+  },
   site: CallSite,
   node: Call,
   none: R,
@@ -31,7 +37,10 @@ function bind<R>(
     const array: t.SqlArray | null = values.pop();
     if (!array && fn.name !== "format") return none;
     const rest = array?.values ?? [];
-    return fn.bind({ ...site, args: [...site.args.slice(0, -1), ...rest.map(() => element)] })(
+    return fn.bind({
+      ...site,
+      args: [...site.args.slice(0, -1), ...fn.routine ? [element] : rest.map(() => element)],
+    })(
       ...values,
       ...rest,
     );

@@ -5,7 +5,7 @@ import { builtins, type Cast, type ScalarFunction } from "../functions/mod.ts";
 import { baseType, call, constant, type Expr, unchanged } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
 import { committedCatalog } from "../session/login.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import type { Expression } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import { rowOf } from "./rows.ts";
@@ -277,6 +277,9 @@ export function tryCoerce(
   typmod = -1,
 ): Expr | undefined {
   const converted = convertType(scope, expr, type, context, typmod);
+  if (converted === expr && context === "explicit" && typmod < 0 && (expr.typmod ?? -1) >= 0) {
+    return castNode(scope, expr, type, typmod, context, RELABEL);
+  }
   const { modifier } = type;
   if (!converted || typmod < 0 || !modifier || converted.typmod === typmod) return converted;
   return castNode(scope, converted, type, typmod, context, {
@@ -294,6 +297,9 @@ export function coerce(
 ): Expr {
   const result = tryCoerce(scope, expr, type, context, typmod);
   if (result) return result;
+  if ([expr.type, type].every((one) => one.category === "G" || one.name.startsWith("macaddr"))) {
+    throw unsupported(`a cast from ${expr.type.sqlName} to ${type.sqlName}`, position);
+  }
   throw new SqlError("42846", `cannot cast type ${expr.type.sqlName} to ${type.sqlName}`, {
     position,
   });

@@ -1,8 +1,16 @@
 // Column references.
 import { levenshteinDistance } from "@std/text";
 import { type Home, homeOf } from "../catalog/inherited_tuples.ts";
+import { isMissingColumn } from "../catalog/missing.ts";
 import { columnIndex } from "../catalog/names.ts";
-import { FIRST_USER_OID, liveColumns, type Table } from "../catalog/objects.ts";
+import {
+  FIRST_USER_OID,
+  inputsOf,
+  isRoutine,
+  liveColumns,
+  type Routine,
+  type Table,
+} from "../catalog/objects.ts";
 import { call, constant, type Expr, type Slot } from "../planner/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { ColumnTarget } from "../syntax/ast.ts";
@@ -12,22 +20,12 @@ import { expandFields, selectField } from "./constructors.ts";
 import { isTest } from "./operators.ts";
 import { requirePrivilege, type Watched } from "./privileges.ts";
 import { rowOf } from "./rows.ts";
-import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
+import { type NamedExpr, type RangeEntry, type Scope, visibleNames } from "./scope.ts";
 
 /** The prefix of a column that `*` leaves out. No name in SQL can have it. */
 export const HIDDEN = "\0";
 
 export const SYSTEM_COLUMNS = words("tableoid ctid xmin xmax cmin cmax");
-
-/** The names that a table's columns have in this scope; "" for those that it cannot see. */
-export function visibleNames(scope: Scope, table: Table): string[] {
-  const stored = scope.stored?.columns[table.oid];
-  const names = table.columns.map(({ name, dropped }, i) =>
-    dropped ? "" : stored ? stored[i] ?? "" : name
-  );
-  if (scope.recording) scope.recording.columns[table.oid] = names;
-  return names;
-}
 
 /** The index of a column that is assigned to. */
 export function targetColumn(scope: Scope, table: Table, { name, pos }: ColumnTarget): number {
@@ -185,6 +183,11 @@ function columnHint(
 
 function missingColumn(scope: Scope, names: string[], position: number): SqlError {
   const name = names.at(-1)!;
+  if (
+    allEntries(scope).some(({ table }) =>
+      table && table.oid < FIRST_USER_OID && isMissingColumn(table.name, name)
+    )
+  ) return unsupported(`catalog column "${name}"`, position);
   const hint = columnHint(allEntries(scope), name, names.at(-2));
   return new SqlError(
     "42703",
@@ -258,6 +261,17 @@ export function resolveColumn(scope: Scope, names: string[], position: number): 
   const found = column ?? parameter;
   if (found) return found;
   const path = names.slice(0, -1);
+  const name = { name: names.at(-1)! };
+  const takesRow = (one: Routine) =>
+    inputsOf(one)[0]?.type === (findEntry(scope, path, position)?.table?.oid ?? NaN) + 1;
+  if (path.length > 0 && scope.overloads(`function ${name.name}`, name, isRoutine).some(takesRow)) {
+    return scope.analyzeExpr({
+      kind: "call",
+      pos: position,
+      name,
+      args: [{ kind: "column", pos: position, names: path, star: true }],
+    });
+  }
   if (path.length === 0 || findEntry(scope, path, position)) {
     throw missingColumn(scope, names, position);
   }

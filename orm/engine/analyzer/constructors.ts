@@ -1,4 +1,5 @@
 // Building rows and arrays, and reading and replacing their parts.
+import { isTable } from "../catalog/objects.ts";
 import {
   arrayElement,
   arraySlice,
@@ -11,11 +12,11 @@ import {
   stackArrays,
 } from "../functions/mod.ts";
 import { baseType, call, type Expr, isArrayType } from "../planner/expr.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import type { Expression, Indirection, Subscript } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import { coerce, coerceToColumn, isRow, resolveUnknown, tryCoerce, unify } from "./coercion.ts";
-import type { NamedExpr, Scope } from "./scope.ts";
+import { type NamedExpr, type Scope, visibleNames } from "./scope.ts";
 
 /** Values are passed as arguments of a JavaScript call, so long lists are built in chunks. */
 const CHUNK_LENGTH = 4096;
@@ -163,6 +164,7 @@ function jsonbAccess(scope: Scope, subscripts: Subscript[]): Access {
 function access(scope: Scope, container: Expr, subscripts: Subscript[]): Access {
   const type = baseType(container.type);
   if (type === t.jsonb) return jsonbAccess(scope, subscripts);
+  if (type.category === "G") throw unsupported(`subscripting type ${type.sqlName}`, container.pos);
   if (!type.element) {
     throw new SqlError(
       "42804",
@@ -206,8 +208,28 @@ function charactersOf(name: Expr): Expr {
   });
 }
 
+/** The name that a field has now. Stored SQL depends on the fields of named types by number. */
+function currentField(scope: Scope, { type }: Expr, name: string): string {
+  const table = type.fields && (scope.stored ?? scope.recording) &&
+    scope.backend.catalog.typeOwner(baseType(type).oid);
+  if (!table || !isTable(table)) return name;
+  const index = visibleNames(scope, table).indexOf(name);
+  if (index >= 0) scope.recording?.uses.push([table.oid, index]);
+  return table.columns[index]?.name ?? name;
+}
+
+/** `(row).*`, without the fields that are newer than stored SQL. */
+export function expandKnownFields(scope: Scope, row: Expr): NamedExpr[] {
+  const table = row.type.fields && scope.backend.catalog.typeOwner(baseType(row.type).oid);
+  if (!table || !isTable(table)) return expandFields(row);
+  return visibleNames(scope, table).filter(Boolean).map((name) => ({
+    name,
+    expr: selectPart(scope, row, name),
+  }));
+}
+
 export function selectPart(scope: Scope, container: Expr, step: Indirection): Expr {
-  if (typeof step === "string") return selectField(container, step);
+  if (typeof step === "string") return selectField(container, currentField(scope, container, step));
   if (container.type === t.name) return selectPart(scope, charactersOf(container), step);
   const { type, keys, read } = access(scope, container, step);
   const id = step.map(({ slice, lower, upper }) =>
@@ -258,7 +280,7 @@ export function assignPart(
     );
   if (typeof step === "string") {
     const fields = old.type.fields!;
-    const index = fieldIndex(old, step);
+    const index = fieldIndex(old, currentField(scope, old, step));
     return build(
       [],
       (row, field) =>

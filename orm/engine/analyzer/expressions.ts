@@ -26,7 +26,7 @@ import {
   unify,
 } from "./coercion.ts";
 import { expandStar, resolveColumn, resolveRow } from "./columns.ts";
-import { analyzeArray, arrayTypeOf, expandFields, selectPart } from "./constructors.ts";
+import { analyzeArray, arrayTypeOf, expandKnownFields, selectPart } from "./constructors.ts";
 import { groupingCall } from "./grouping.ts";
 import {
   applyOperator,
@@ -396,7 +396,7 @@ export function analyzeTarget(scope: Scope, target: Target): NamedExpr[] {
 function targetColumns(scope: Scope, { expr: node, alias }: Target): NamedExpr[] {
   if (node.kind === "column" && node.star) return expandStar(scope, node.names, node.pos);
   const expr = analyzeExpr(scope, node);
-  if (node.kind === "expand") return expandFields(expr);
+  if (node.kind === "expand") return expandKnownFields(scope, expr);
   const inner = node.kind === "subquery" && node.mode === "scalar" ? expr.args[0] : undefined;
   return [{
     name: alias ?? (inner?.kind === "slot" ? inner.name : columnName(node)) ?? "?column?",

@@ -18,7 +18,7 @@ import { syntaxError } from "../syntax/parser.ts";
 import * as t from "../types/mod.ts";
 import { buildCall, resolveCall, setCall } from "./calls.ts";
 import { condition, NULL, resolveUnknown, unify } from "./coercion.ts";
-import { reference, tableEntry, visibleNames } from "./columns.ts";
+import { reference, tableEntry } from "./columns.ts";
 import { columnName } from "./expressions.ts";
 import { castByName } from "./functions.ts";
 import { applyOperator } from "./operators.ts";
@@ -26,7 +26,7 @@ import { guardColumn, hasOption, requirePrivilege, viewScope } from "./privilege
 import { project, type Relation, slotNumbers } from "./relations.ts";
 import { RowSecurity, securityBarrier } from "./row_security.ts";
 import { recordOf } from "./rows.ts";
-import type { NamedExpr, RangeEntry, Scope } from "./scope.ts";
+import { type NamedExpr, type RangeEntry, type Scope, visibleNames } from "./scope.ts";
 import { storedTree } from "./stored.ts";
 
 /** A plan with the names that it brings into scope. */

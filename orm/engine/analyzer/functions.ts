@@ -1,14 +1,21 @@
 // Finds the function that a call means and arranges its arguments.
-import { refuseMissingFunction } from "../catalog/missing.ts";
+import { systemTypes } from "../catalog/builtin_types.ts";
+import { mayLackOverload, refuseMissingFunction } from "../catalog/missing.ts";
 import { inputsOf, isRoutine, type Routine } from "../catalog/objects.ts";
 import { WINDOW_SIGNATURES, type WindowSignature } from "../executor/window_functions.ts";
 import { builtins, type CallSite, type SqlFunction } from "../functions/mod.ts";
 import { baseType, constant, type Expr } from "../planner/expr.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import { type Call, nameText } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import { coerce } from "./coercion.ts";
-import { bestMatches, type Candidate, exactMatch, instantiate } from "./overloads.ts";
+import {
+  bestMatches,
+  type Candidate,
+  exactMatch,
+  instantiate,
+  isPolymorphic,
+} from "./overloads.ts";
 import { requireExecute } from "./privileges.ts";
 import { recordOf } from "./rows.ts";
 import type { Scope } from "./scope.ts";
@@ -31,13 +38,8 @@ interface Overload extends Candidate {
 
 function overloadsNamed(scope: Scope, { name, pos }: Call): Callable[] {
   const { names, catalog } = scope.backend;
-  const bound = scope.stored?.names[`function ${nameText(name)}`];
-  const routines = bound
-    ? catalog.named(catalog.get(bound).name).filter(isRoutine).filter(({ schema }) =>
-      schema === catalog.get(bound).schema
-    )
-    : names.lookUp(name, isRoutine);
-  if (name.schema !== undefined && !bound) names.schema(name.schema, pos);
+  const routines = scope.overloads(`function ${nameText(name)}`, name, isRoutine);
+  if (name.schema !== undefined && !scope.stored) names.schema(name.schema, pos);
   const schema = name.schema === "information_schema" ? undefined : name.schema;
   const provided = [
     builtins().functions,
@@ -80,7 +82,13 @@ function arrange(fn: Callable, node: Call, count: number): Overload | undefined 
 function defaultArgument(scope: Scope, fn: Callable, place: number): Expr {
   const stored = fn.routine && inputsOf(fn.routine)[place]!.default;
   if (stored) {
-    return coerce(scope.with({ stored }), storedExpr(scope, stored), fn.args[place]!, "assignment");
+    if (isPolymorphic(fn.args[place]!)) return storedExpr(scope, stored);
+    return coerce(
+      scope.with({ stored }),
+      storedExpr(scope, stored),
+      declaredType(fn, place),
+      "assignment",
+    );
   }
   return constant(t.unknown, fn.defaults!.at(place - fn.args.length)!);
 }
@@ -90,6 +98,12 @@ export function describeCall(node: Call, args: readonly Expr[]): string {
     (node.argNames?.[i] ? `${node.argNames[i]} => ` : "") + type.sqlName
   );
   return `${nameText(node.name)}(${types.join(", ")})`;
+}
+
+/** Whether two routines of one schema take the same arguments once their defaults are left out. */
+function areIndistinct(a: Overload, b: Overload): boolean {
+  return a.fn.routine !== undefined && a.fn.routine.schema === b.fn.routine?.schema &&
+    a.fn.variadic === b.fn.variadic && a.args.every(({ oid }, i) => oid === b.args[i]!.oid);
 }
 
 function choose(scope: Scope, node: Call, given: Expr[]): Overload {
@@ -105,15 +119,22 @@ function choose(scope: Scope, node: Call, given: Expr[]): Overload {
   const matches = exact
     ? [exact]
     : bestMatches(scope.backend, all.filter((one) => exactMatch(all, one.args) === one), types);
-  if (matches.length === 1) return matches[0]!;
+  const rivals = matches.length === 1 ? all.filter((one) => areIndistinct(one, matches[0]!)) : [];
+  if (matches.length === 1 && rivals.length <= 1) return matches[0]!;
   const advice = "You might need to add explicit type casts.";
-  if (matches.length > 1) {
+  if (matches.length > 0) {
     throw new SqlError("42725", `function ${describeCall(node, given)} is not unique`, {
       position,
       hint: `Could not choose a best candidate function. ${advice}`,
     });
   }
   if (overloadsNamed(scope, node).length === 0) refuseMissingFunction(node.name);
+  if (
+    (overloadsNamed(scope, node).some((fn) => !fn.routine) ||
+      systemTypes().byName.has(node.name.name)) && mayLackOverload(node.name.name, types)
+  ) {
+    throw unsupported(`function ${describeCall(node, given)}`, position);
+  }
   throw new SqlError("42883", `function ${describeCall(node, given)} does not exist`, {
     position,
     hint: `No function matches the given name and argument types. ${advice}`,
@@ -123,7 +144,7 @@ function choose(scope: Scope, node: Call, given: Expr[]): Overload {
 export function resolveFunction(scope: Scope, node: Call, given: Expr[]): ResolvedCall {
   const { fn, places } = choose(scope, node, given);
   if (fn.routine) {
-    scope.bind(`function ${nameText(node.name)}`, () => fn.routine!.oid);
+    scope.bindOverload(`function ${nameText(node.name)}`, fn.routine);
     requireExecute(scope, fn.routine);
   }
   scope.use(
@@ -156,8 +177,14 @@ export function resolveFunction(scope: Scope, node: Call, given: Expr[]): Resolv
 
 /** Whether a name with one argument is a cast, as in `int4(x)`, and to which type. */
 export function castByName(scope: Scope, node: Call): t.Type | undefined {
-  const type = node.args.length === 1 ? scope.backend.names.findType(node.name) : undefined;
-  return type && !type.fields && !overloadsNamed(scope, node).some((fn) => arrange(fn, node, 1))
-    ? type
-    : undefined;
+  if (node.args.length !== 1) return undefined;
+  const { names, catalog } = scope.backend;
+  const bound = scope.stored?.names[`type ${nameText(node.name)}`];
+  const type = bound
+    ? catalog.type(bound)
+    : names.findType(scope.stored ? { ...node.name, schema: undefined } : node.name);
+  if (!type || type.fields || overloadsNamed(scope, node).some((fn) => arrange(fn, node, 1))) {
+    return undefined;
+  }
+  return scope.type({ ...node.name, modifiers: [], array: false }).type;
 }

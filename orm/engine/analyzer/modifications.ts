@@ -104,7 +104,12 @@ function arbiters(scope: Scope, table: Table, slots: Slot[], node: OnConflict): 
   const covers = (all: Expr[], some: Expr[]) => some.every((a) => all.some((b) => sameExpr(a, b)));
   const found = unique.filter((index) => {
     const { keys, where } = indexExprs(scope, index, table, slots);
-    return covers(keys, wanted) && covers(wanted, keys) && covers(known, conjuncts(where));
+    const plain = keys.map((key) =>
+      key.kind === "call" && key.id.startsWith("COLLATE") && !covers(wanted, [key])
+        ? key.args[0]!
+        : key
+    );
+    return covers(plain, wanted) && covers(wanted, plain) && covers(known, conjuncts(where));
   });
   if (found.length > 0) return found;
   throw new SqlError(

@@ -1,3 +1,4 @@
+import { mayLackOverload } from "../catalog/missing.ts";
 import { isOperator, type Routine, type UserOperator } from "../catalog/objects.ts";
 import { operatorText } from "../deparser/text.ts";
 import { builtins, type ScalarFunction } from "../functions/mod.ts";
@@ -16,19 +17,12 @@ import type { Scope } from "./scope.ts";
 type Overload = ScalarFunction & Optional<{ definition: UserOperator; routine: Routine }>;
 
 /** `operator` may have a schema. */
-function overloadsOf({ backend, stored }: Scope, operator: string): Overload[] {
-  const { names, catalog } = backend;
+function overloadsOf(scope: Scope, operator: string): Overload[] {
+  const { backend, backend: { names, catalog } } = scope;
   const name = operator.includes(".")
     ? parseWhole(operator, operatorReference)
     : { name: operator };
-  const bound = stored?.names[`operator ${operator}`];
-  const defined = bound
-    ? catalog.named(name.name).filter(isOperator).filter(({ schema }) =>
-      schema === catalog.get(bound).schema
-    )
-    : stored
-    ? []
-    : names.lookUp(name, isOperator);
+  const defined = scope.overloads(`operator ${operator}`, name, isOperator);
   const provided = catalog.rangeRegistries.reduce(
     (all, { operators }) => all.concat(operators.get(name.name) ?? []),
     builtins().operators.get(name.name) ?? [],
@@ -72,7 +66,9 @@ function findOperator(
         "Could not choose a best candidate operator. You might need to add explicit type casts.",
     });
   }
-  if (types.some(({ category }) => category === "G")) {
+  if (
+    mayLackOverload(operator, types)
+  ) {
     throw unsupported(`operator ${text}`, position);
   }
   const advice = types.length > 1
@@ -107,7 +103,7 @@ export function applyOperator(
   const result = resolve(found.result);
   const { definition, routine } = found;
   if (definition) {
-    scope.bind(`operator ${operator}`, () => definition.oid);
+    scope.bindOverload(`operator ${operator}`, definition);
     scope.use(definition);
     requireExecute(scope, routine!);
   }

@@ -217,6 +217,33 @@ export class Scope {
     return this.driver?.node === node ? join("inner", this.driver.plan, input) : input;
   }
 
+  /** The routines or operators that a name can mean. Stored SQL sees only those that it was written for. */
+  overloads<T extends CatalogObject>(
+    key: string,
+    name: Name,
+    test: (object: CatalogObject) => object is T,
+  ): T[] {
+    const { stored, backend: { names, catalog } } = this;
+    // A temporary one must not take the place of one that a caller with more rights relies on.
+    if (!stored) {
+      return names.lookUp(name, test).filter((one) => name.schema || !catalog.isTemporary(one));
+    }
+    const keys = Object.keys(stored.names).filter((one) =>
+      one === key || one.startsWith(`${key}\0`)
+    );
+    const bound = keys.map((one) => catalog.get<T>(stored.names[one]!));
+    // Older folders record just one overload of each name.
+    return keys[0] !== key
+      ? bound
+      : catalog.named(bound[0]!.name).filter(test).filter(({ oid }) =>
+        stored.uses.some(([used]) => used === oid)
+      );
+  }
+
+  bindOverload(key: string, { oid }: CatalogObject): void {
+    if (this.recording) this.recording.names[`${key}\0${oid}`] = oid;
+  }
+
   relation(name: Name): CatalogObject {
     const { names } = this.backend;
     const relation = names.catalog.get(
@@ -243,4 +270,14 @@ export class Scope {
       typmod: located(name.pos, () => type.modifier!.encode(name.modifiers, this.backend)),
     };
   }
+}
+
+/** The names that a table's columns have in this scope; "" for those that it cannot see. */
+export function visibleNames(scope: Scope, table: Table): string[] {
+  const stored = scope.stored?.columns[table.oid];
+  const names = table.columns.map(({ name, dropped }, i) =>
+    dropped ? "" : stored ? stored[i] ?? "" : name
+  );
+  if (scope.recording) scope.recording.columns[table.oid] = names;
+  return names;
 }

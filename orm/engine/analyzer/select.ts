@@ -234,6 +234,9 @@ function lockedTuples(
         `${clause} cannot be applied to the nullable side of an outer join`,
       );
     }
+    if (table?.kind === "materialized view") {
+      throw new SqlError("42809", `cannot lock rows in materialized view "${table.name}"`);
+    }
     if (table) requirePrivilege(scope, table, "update");
     if (table?.kind !== "table") return tuples ?? [];
     refuseForeign(table, `${clause} of`);

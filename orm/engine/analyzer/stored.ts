@@ -10,9 +10,8 @@ import { query } from "../syntax/queries.ts";
 import { type RuleAction, ruleAction } from "../syntax/rules.ts";
 import * as t from "../types/mod.ts";
 import { coerce, coerceToColumn, NULL } from "./coercion.ts";
-import { visibleNames } from "./columns.ts";
 import type { Relation } from "./relations.ts";
-import { Analysis, type Parameters, type RangeEntry, Scope } from "./scope.ts";
+import { Analysis, type Parameters, type RangeEntry, Scope, visibleNames } from "./scope.ts";
 
 const trees = new WeakMap<StoredSql, unknown>();
 

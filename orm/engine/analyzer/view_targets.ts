@@ -6,10 +6,10 @@ import { conjuncts, type Expr } from "../planner/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Assignment, ColumnTarget, Modification, Name, Of, Query } from "../syntax/ast.ts";
 import { condition, resolveUnknown } from "./coercion.ts";
-import { tableEntry, visibleNames } from "./columns.ts";
+import { tableEntry } from "./columns.ts";
 import { analyzeTarget } from "./expressions.ts";
 import { guardColumn, requirePrivilege, viewScope } from "./privileges.ts";
-import type { Scope } from "./scope.ts";
+import { type Scope, visibleNames } from "./scope.ts";
 import { columnDefault, rowEntry, storedTree } from "./stored.ts";
 
 /** The table behind the target of a statement. */

@@ -1,8 +1,10 @@
 import type { Catalog } from "./catalog.ts";
+import { indexCopies } from "./inheritance.ts";
 import type { Names } from "./names.ts";
 import {
   type Address,
   type CatalogObject,
+  type Index,
   inputsOf,
   isRoutine,
   isTable,
@@ -76,6 +78,9 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
       return [
         ...columns(object.columns),
         ...object.type === "foreign" ? columns(object.targetColumns, object.target) : [],
+        ...object.type === "foreign"
+          ? indexCopies(catalog, catalog.get<Index>(object.index)).map(({ oid }): Address => [oid])
+          : [],
         ..."index" in object ? [[object.index] as const] : [],
       ];
     default:

@@ -1,6 +1,6 @@
 // The hierarchy of tables that inheritance and partitioning make. Columns correspond by name.
 import type { Catalog } from "./catalog.ts";
-import type { StoredSql, Table } from "./objects.ts";
+import type { ForeignKey, Index, StoredSql, Table } from "./objects.ts";
 
 export interface PartitionKey {
   strategy: "list" | "range" | "hash";
@@ -55,4 +55,18 @@ export function descendsFrom(
 ): boolean {
   return oid !== undefined &&
     (oids.includes(oid) || descendsFrom(catalog, catalog.get(oid).copyOf, oids));
+}
+
+/** The foreign keys that point to a table, or to a partitioned table above it. */
+export function referencesInto(catalog: Catalog, table: Table): ForeignKey[] {
+  return catalog.referencesTo(table.oid).concat(
+    table.bound ? referencesInto(catalog, parentsOf(catalog, table)[0]!) : [],
+  );
+}
+
+/** For an index of a partitioned table, its copies on all partitions at any depth. */
+export function indexCopies(catalog: Catalog, index: Index): Index[] {
+  return catalog.get(index.parent).partitionKey
+    ? catalog.ofKind("index").filter(({ copyOf }) => descendsFrom(catalog, copyOf, [index.oid]))
+    : [];
 }

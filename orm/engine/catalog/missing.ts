@@ -2,15 +2,16 @@
 // a misspelling. `missing_test.ts` compares the lists with PostgreSQL's catalogs.
 import { unsupported } from "../sql_error.ts";
 import type { Name } from "../syntax/ast.ts";
+import type { Type } from "../types/mod.ts";
 
 export const MISSING_NAMES = {
   function: `
-    RI_FKey_cascade_del RI_FKey_cascade_upd RI_FKey_check_ins RI_FKey_check_upd RI_FKey_noaction_del
-    RI_FKey_noaction_upd RI_FKey_restrict_del RI_FKey_restrict_upd RI_FKey_setdefault_del
-    RI_FKey_setdefault_upd RI_FKey_setnull_del RI_FKey_setnull_upd abbrev aclcontains aclinsert
-    aclitemeq aclremove amvalidate anyarray_send anycompatiblearray_send anytextcat area array_eq
-    array_ge array_gt array_larger array_le array_lt array_ne array_send array_smaller
-    arraycontained arraycontains arrayoverlap binary_upgrade_create_empty_extension
+    RI_FKey_cascade_del RI_FKey_cascade_upd RI_FKey_check_ins RI_FKey_check_upd
+    RI_FKey_noaction_del RI_FKey_noaction_upd RI_FKey_restrict_del RI_FKey_restrict_upd
+    RI_FKey_setdefault_del RI_FKey_setdefault_upd RI_FKey_setnull_del RI_FKey_setnull_upd abbrev
+    aclcontains aclinsert aclitemeq aclremove amvalidate anyarray_send anycompatiblearray_send
+    anytextcat area array_eq array_ge array_gt array_larger array_le array_lt array_ne array_send
+    array_smaller arraycontained arraycontains arrayoverlap binary_upgrade_create_empty_extension
     binary_upgrade_set_missing_value binary_upgrade_set_next_array_pg_type_oid
     binary_upgrade_set_next_heap_pg_class_oid binary_upgrade_set_next_heap_relfilenode
     binary_upgrade_set_next_index_pg_class_oid binary_upgrade_set_next_index_relfilenode
@@ -21,66 +22,67 @@ export const MISSING_NAMES = {
     binary_upgrade_set_next_toast_relfilenode binary_upgrade_set_record_init_privs bit_send bitand
     bitcat bitcmp biteq bitge bitgt bitle bitlt bitne bitnot bitor bitshiftleft bitshiftright
     bittypmodin bitxor bound_box box_above box_above_eq box_add box_below box_below_eq box_center
-    box_contain box_contain_pt box_contained box_distance box_div box_eq box_ge box_gt box_intersect
-    box_le box_left box_lt box_mul box_overabove box_overbelow box_overlap box_overleft
-    box_overright box_right box_same box_send box_sub bpchar_larger bpchar_pattern_ge
+    box_contain box_contain_pt box_contained box_distance box_div box_eq box_ge box_gt
+    box_intersect box_le box_left box_lt box_mul box_overabove box_overbelow box_overlap
+    box_overleft box_overright box_right box_same box_send box_sub bpchar_larger bpchar_pattern_ge
     bpchar_pattern_gt bpchar_pattern_le bpchar_pattern_lt bpchar_smaller bpcharcmp bpchariclike
-    bpcharicnlike bpcharicregexeq bpcharicregexne bpcharlike bpcharnlike bpcharregexeq bpcharregexne
-    bpcharsend bpchartypmodin brin_bloom_summary_send brin_desummarize_range
+    bpcharicnlike bpcharicregexeq bpcharicregexne bpcharlike bpcharnlike bpcharregexeq
+    bpcharregexne bpcharsend bpchartypmodin brin_bloom_summary_send brin_desummarize_range
     brin_minmax_multi_summary_send brin_summarize_new_values brin_summarize_range btarraycmp
     btboolcmp btbpchar_pattern_cmp btcharcmp btequalimage btfloat48cmp btfloat4cmp btfloat84cmp
     btfloat8cmp btint24cmp btint28cmp btint2cmp btint42cmp btint48cmp btint4cmp btint82cmp
     btint84cmp btint8cmp btnamecmp btnametextcmp btoidcmp btoidvectorcmp btrecordcmp
-    btrecordimagecmp bttext_pattern_cmp bttextcmp bttextnamecmp bttidcmp btvarstrequalimage byteacat
-    byteacmp byteaeq byteage byteagt byteale bytealike bytealt byteane byteanlike byteasend cash_cmp
-    cash_div_cash cash_div_flt4 cash_div_flt8 cash_div_int2 cash_div_int4 cash_div_int8 cash_eq
-    cash_ge cash_gt cash_le cash_lt cash_mi cash_mul_flt4 cash_mul_flt8 cash_mul_int2 cash_mul_int4
-    cash_mul_int8 cash_ne cash_pl cash_send cash_words cashlarger cashsmaller center chareq charge
-    chargt charle charlt charne charsend cideq cidr_send cidsend circle_above circle_add_pt
-    circle_below circle_center circle_contain circle_contain_pt circle_contained circle_distance
-    circle_div_pt circle_eq circle_ge circle_gt circle_le circle_left circle_lt circle_mul_pt
-    circle_ne circle_overabove circle_overbelow circle_overlap circle_overleft circle_overright
-    circle_right circle_same circle_send circle_sub_pt close_ls close_lseg close_pb close_pl
-    close_ps close_sb cume_dist currtid2 cursor_to_xml cursor_to_xmlschema database_to_xml
-    database_to_xml_and_xmlschema database_to_xmlschema date_cmp date_cmp_timestamp
-    date_cmp_timestamptz date_eq date_eq_timestamp date_eq_timestamptz date_ge date_ge_timestamp
-    date_ge_timestamptz date_gt date_gt_timestamp date_gt_timestamptz date_larger date_le
-    date_le_timestamp date_le_timestamptz date_lt date_lt_timestamp date_lt_timestamptz date_mi
-    date_mi_interval date_mii date_ne date_ne_timestamp date_ne_timestamptz date_pl_interval
-    date_pli date_send date_smaller daterange_canonical daterange_subdiff datetime_pl datetimetz_pl
-    dcbrt dense_rank dexp diagonal diameter dist_bp dist_bs dist_cpoint dist_cpoly dist_lp dist_ls
-    dist_pathp dist_pb dist_pc dist_pl dist_polyc dist_polyp dist_ppath dist_ppoly dist_ps dist_sb
-    dist_sl dist_sp dlog1 dlog10 dpow dround dsqrt dtrunc elem_contained_by_multirange
-    elem_contained_by_range enum_cmp enum_eq enum_ge enum_gt enum_larger enum_le enum_lt enum_ne
-    enum_send enum_smaller float48div float48eq float48ge float48gt float48le float48lt float48mi
-    float48mul float48ne float48pl float4_accum float4abs float4larger float4smaller float4um
-    float4up float84div float84eq float84ge float84gt float84le float84lt float84mi float84mul
-    float84ne float84pl float8_accum float8_avg float8_combine float8_corr float8_covar_pop
-    float8_covar_samp float8_regr_accum float8_regr_avgx float8_regr_avgy float8_regr_combine
-    float8_regr_intercept float8_regr_r2 float8_regr_slope float8_regr_sxx float8_regr_sxy
-    float8_regr_syy float8_stddev_pop float8_stddev_samp float8_var_pop float8_var_samp float8abs
-    float8larger float8smaller float8um float8up flt4_mul_cash flt8_mul_cash fmgr_c_validator
-    fmgr_internal_validator fmgr_sql_validator getdatabaseencoding getpgusername
-    gin_clean_pending_list gin_cmp_tslexeme gin_compare_jsonb has_foreign_data_wrapper_privilege
-    has_language_privilege has_parameter_privilege has_server_privilege has_tablespace_privilege
-    hash_aclitem hash_aclitem_extended hash_array hash_array_extended hash_multirange
-    hash_multirange_extended hash_numeric hash_numeric_extended hash_range hash_range_extended
-    hash_record hash_record_extended hashbpchar hashbpcharextended hashchar hashcharextended
-    hashenum hashenumextended hashfloat4 hashfloat4extended hashfloat8 hashfloat8extended hashinet
-    hashinetextended hashint2 hashint2extended hashint4 hashint4extended hashint8 hashint8extended
-    hashmacaddr hashmacaddr8 hashmacaddr8extended hashmacaddrextended hashname hashnameextended
-    hashoid hashoidextended hashoidvector hashoidvectorextended hashtextextended hashtid
-    hashtidextended height in_range inet_merge inet_same_family inet_send inetand inetmi inetmi_int8
-    inetnot inetor inetpl int24div int24eq int24ge int24gt int24le int24lt int24mi int24mul int24ne
-    int24pl int28div int28eq int28ge int28gt int28le int28lt int28mi int28mul int28ne int28pl
-    int2_avg_accum int2_avg_accum_inv int2_mul_cash int2_sum int2abs int2int4_sum int2mod int2not
-    int2shl int2shr int2up int2vectorsend int42div int42eq int42ge int42gt int42le int42lt int42mi
-    int42mul int42ne int42pl int48div int48eq int48ge int48gt int48le int48lt int48mi int48mul
-    int48ne int48pl int4_avg_accum int4_avg_accum_inv int4_avg_combine int4_mul_cash int4_sum
-    int4abs int4mod int4not int4range_canonical int4range_subdiff int4shl int4shr int4up int82div
-    int82eq int82ge int82gt int82le int82lt int82mi int82mul int82ne int82pl int84div int84eq
-    int84ge int84gt int84le int84lt int84mi int84mul int84ne int84pl int8_avg int8_mul_cash int8_sum
-    int8abs int8dec int8dec_any int8inc_any int8inc_float8_float8 int8mod int8not int8pl_inet
+    btrecordimagecmp bttext_pattern_cmp bttextcmp bttextnamecmp bttidcmp btvarstrequalimage
+    byteacat byteacmp byteaeq byteage byteagt byteale bytealike bytealt byteane byteanlike
+    byteasend cash_cmp cash_div_cash cash_div_flt4 cash_div_flt8 cash_div_int2 cash_div_int4
+    cash_div_int8 cash_eq cash_ge cash_gt cash_le cash_lt cash_mi cash_mul_flt4 cash_mul_flt8
+    cash_mul_int2 cash_mul_int4 cash_mul_int8 cash_ne cash_pl cash_send cash_words cashlarger
+    cashsmaller center chareq charge chargt charle charlt charne charsend cideq cidr_send cidsend
+    circle_above circle_add_pt circle_below circle_center circle_contain circle_contain_pt
+    circle_contained circle_distance circle_div_pt circle_eq circle_ge circle_gt circle_le
+    circle_left circle_lt circle_mul_pt circle_ne circle_overabove circle_overbelow circle_overlap
+    circle_overleft circle_overright circle_right circle_same circle_send circle_sub_pt close_ls
+    close_lseg close_pb close_pl close_ps close_sb cume_dist currtid2 cursor_to_xml
+    cursor_to_xmlschema database_to_xml database_to_xml_and_xmlschema database_to_xmlschema
+    date_cmp date_cmp_timestamp date_cmp_timestamptz date_eq date_eq_timestamp date_eq_timestamptz
+    date_ge date_ge_timestamp date_ge_timestamptz date_gt date_gt_timestamp date_gt_timestamptz
+    date_larger date_le date_le_timestamp date_le_timestamptz date_lt date_lt_timestamp
+    date_lt_timestamptz date_mi date_mi_interval date_mii date_ne date_ne_timestamp
+    date_ne_timestamptz date_pl_interval date_pli date_send date_smaller daterange_canonical
+    daterange_subdiff datetime_pl datetimetz_pl dcbrt dense_rank dexp diagonal diameter dist_bp
+    dist_bs dist_cpoint dist_cpoly dist_lp dist_ls dist_pathp dist_pb dist_pc dist_pl dist_polyc
+    dist_polyp dist_ppath dist_ppoly dist_ps dist_sb dist_sl dist_sp dlog1 dlog10 dpow dround dsqrt
+    dtrunc elem_contained_by_multirange elem_contained_by_range enum_cmp enum_eq enum_ge enum_gt
+    enum_larger enum_le enum_lt enum_ne enum_send enum_smaller float48div float48eq float48ge
+    float48gt float48le float48lt float48mi float48mul float48ne float48pl float4_accum float4abs
+    float4larger float4smaller float4um float4up float84div float84eq float84ge float84gt float84le
+    float84lt float84mi float84mul float84ne float84pl float8_accum float8_avg float8_combine
+    float8_corr float8_covar_pop float8_covar_samp float8_regr_accum float8_regr_avgx
+    float8_regr_avgy float8_regr_combine float8_regr_intercept float8_regr_r2 float8_regr_slope
+    float8_regr_sxx float8_regr_sxy float8_regr_syy float8_stddev_pop float8_stddev_samp
+    float8_var_pop float8_var_samp float8abs float8larger float8smaller float8um float8up
+    flt4_mul_cash flt8_mul_cash fmgr_c_validator fmgr_internal_validator fmgr_sql_validator
+    getpgusername gin_clean_pending_list gin_cmp_tslexeme gin_compare_jsonb
+    has_foreign_data_wrapper_privilege has_language_privilege has_parameter_privilege
+    has_server_privilege has_tablespace_privilege hash_aclitem hash_aclitem_extended hash_array
+    hash_array_extended hash_multirange hash_multirange_extended hash_numeric hash_numeric_extended
+    hash_range hash_range_extended hash_record hash_record_extended hashbpchar hashbpcharextended
+    hashchar hashcharextended hashenum hashenumextended hashfloat4 hashfloat4extended hashfloat8
+    hashfloat8extended hashinet hashinetextended hashint2 hashint2extended hashint4
+    hashint4extended hashint8 hashint8extended hashmacaddr hashmacaddr8 hashmacaddr8extended
+    hashmacaddrextended hashname hashnameextended hashoid hashoidextended hashoidvector
+    hashoidvectorextended hashtextextended hashtid hashtidextended height in_range inet_merge
+    inet_same_family inet_send inetand inetmi inetmi_int8 inetnot inetor inetpl int24div int24eq
+    int24ge int24gt int24le int24lt int24mi int24mul int24ne int24pl int28div int28eq int28ge
+    int28gt int28le int28lt int28mi int28mul int28ne int28pl int2_avg_accum int2_avg_accum_inv
+    int2_mul_cash int2_sum int2abs int2int4_sum int2mod int2not int2shl int2shr int2up
+    int2vectorsend int42div int42eq int42ge int42gt int42le int42lt int42mi int42mul int42ne
+    int42pl int48div int48eq int48ge int48gt int48le int48lt int48mi int48mul int48ne int48pl
+    int4_avg_accum int4_avg_accum_inv int4_avg_combine int4_mul_cash int4_sum int4abs int4mod
+    int4not int4range_canonical int4range_subdiff int4shl int4shr int4up int82div int82eq int82ge
+    int82gt int82le int82lt int82mi int82mul int82ne int82pl int84div int84eq int84ge int84gt
+    int84le int84lt int84mi int84mul int84ne int84pl int8_avg int8_mul_cash int8_sum int8abs
+    int8dec int8dec_any int8inc_any int8inc_float8_float8 int8mod int8not int8pl_inet
     int8range_canonical int8range_subdiff int8shl int8shr int8up integer_pl_date inter_lb inter_sb
     inter_sl interval_accum interval_accum_inv interval_avg interval_cmp interval_combine
     interval_div interval_eq interval_ge interval_gt interval_hash interval_hash_extended
@@ -92,41 +94,39 @@ export const MISSING_NAMES = {
     jsonb_path_match_opr jsonb_send jsonpath_send like line_distance line_eq line_horizontal
     line_interpt line_intersect line_parallel line_perp line_send line_vertical lo_export lo_import
     lseg_center lseg_distance lseg_eq lseg_ge lseg_gt lseg_horizontal lseg_interpt lseg_intersect
-    lseg_le lseg_length lseg_lt lseg_ne lseg_parallel lseg_perp lseg_send lseg_vertical macaddr8_and
-    macaddr8_cmp macaddr8_eq macaddr8_ge macaddr8_gt macaddr8_le macaddr8_lt macaddr8_ne
-    macaddr8_not macaddr8_or macaddr8_send macaddr8_set7bit macaddr_and macaddr_cmp macaddr_eq
-    macaddr_ge macaddr_gt macaddr_le macaddr_lt macaddr_ne macaddr_not macaddr_or macaddr_send
-    makeaclitem mul_d_interval multirange_adjacent_multirange multirange_adjacent_range
-    multirange_after_multirange multirange_after_range multirange_before_multirange
-    multirange_before_range multirange_cmp multirange_contained_by_multirange
-    multirange_contained_by_range multirange_contains_elem multirange_contains_multirange
-    multirange_contains_range multirange_eq multirange_ge multirange_gt multirange_intersect
-    multirange_intersect_agg_transfn multirange_le multirange_lt multirange_minus multirange_ne
-    multirange_overlaps_multirange multirange_overlaps_range multirange_overleft_multirange
-    multirange_overleft_range multirange_overright_multirange multirange_overright_range
-    multirange_send multirange_union mxid_age nameconcatoid nameeqtext namegetext namegttext
-    nameiclike nameicnlike nameicregexeq nameicregexne nameletext namelike namelttext namenetext
-    namenlike nameregexeq nameregexne namesend network_cmp network_eq network_ge network_gt
-    network_larger network_le network_lt network_ne network_overlap network_smaller network_sub
-    network_subeq network_sup network_supeq notlike npoints numeric_abs numeric_cmp
-    numeric_div_trunc numeric_eq numeric_exp numeric_ge numeric_gt numeric_larger numeric_le
-    numeric_ln numeric_log numeric_lt numeric_mod numeric_ne numeric_pl_pg_lsn numeric_power
-    numeric_smaller numeric_sqrt numeric_uminus numeric_uplus numerictypmodin numrange_subdiff
-    oidlarger oidsend oidsmaller oidvectoreq oidvectorge oidvectorgt oidvectorle oidvectorlt
-    oidvectorne oidvectorsend oidvectortypes on_pb on_pl on_ppath on_ps on_sb on_sl path_add
+    lseg_le lseg_length lseg_lt lseg_ne lseg_parallel lseg_perp lseg_send lseg_vertical
+    macaddr8_and macaddr8_cmp macaddr8_eq macaddr8_ge macaddr8_gt macaddr8_le macaddr8_lt
+    macaddr8_ne macaddr8_not macaddr8_or macaddr8_send macaddr8_set7bit macaddr_and macaddr_cmp
+    macaddr_eq macaddr_ge macaddr_gt macaddr_le macaddr_lt macaddr_ne macaddr_not macaddr_or
+    macaddr_send makeaclitem mul_d_interval multirange_adjacent_multirange
+    multirange_adjacent_range multirange_after_multirange multirange_after_range
+    multirange_before_multirange multirange_before_range multirange_cmp
+    multirange_contained_by_multirange multirange_contained_by_range multirange_contains_elem
+    multirange_contains_multirange multirange_contains_range multirange_eq multirange_ge
+    multirange_gt multirange_intersect multirange_intersect_agg_transfn multirange_le multirange_lt
+    multirange_minus multirange_ne multirange_overlaps_multirange multirange_overlaps_range
+    multirange_overleft_multirange multirange_overleft_range multirange_overright_multirange
+    multirange_overright_range multirange_send multirange_union mxid_age nameconcatoid nameeqtext
+    namegetext namegttext nameiclike nameicnlike nameicregexeq nameicregexne nameletext namelike
+    namelttext namenetext namenlike nameregexeq nameregexne namesend network_cmp network_eq
+    network_ge network_gt network_larger network_le network_lt network_ne network_overlap
+    network_smaller network_sub network_subeq network_sup network_supeq notlike npoints numeric_abs
+    numeric_cmp numeric_div_trunc numeric_eq numeric_exp numeric_ge numeric_gt numeric_larger
+    numeric_le numeric_ln numeric_log numeric_lt numeric_mod numeric_ne numeric_pl_pg_lsn
+    numeric_power numeric_smaller numeric_sqrt numeric_uminus numeric_uplus numerictypmodin
+    numrange_subdiff oidlarger oidsend oidsmaller oidvectoreq oidvectorge oidvectorgt oidvectorle
+    oidvectorlt oidvectorne oidvectorsend on_pb on_pl on_ppath on_ps on_sb on_sl path_add
     path_add_pt path_contain_pt path_distance path_div_pt path_inter path_length path_mul_pt
     path_n_eq path_n_ge path_n_gt path_n_le path_n_lt path_npoints path_send path_sub_pt pclose
-    percent_rank pg_available_extension_versions pg_available_extensions pg_backup_start
-    pg_backup_stop pg_char_to_encoding pg_client_encoding pg_collation_actual_version
-    pg_collation_for pg_collation_is_visible pg_column_compression pg_column_is_updatable
+    percent_rank pg_available_extension_versions pg_backup_start pg_backup_stop pg_char_to_encoding
+    pg_collation_actual_version pg_collation_for pg_column_compression pg_column_is_updatable
     pg_column_size pg_conf_load_time pg_config pg_control_checkpoint pg_control_init
-    pg_control_recovery pg_conversion_is_visible pg_copy_logical_replication_slot
-    pg_copy_physical_replication_slot pg_create_logical_replication_slot
-    pg_create_physical_replication_slot pg_create_restore_point pg_current_logfile
-    pg_current_snapshot pg_current_wal_flush_lsn pg_current_wal_insert_lsn pg_current_wal_lsn
-    pg_current_xact_id_if_assigned pg_cursor pg_database_collation_actual_version pg_database_size
-    pg_ddl_command_send pg_dependencies_send pg_describe_object pg_drop_replication_slot
-    pg_encoding_max_length pg_event_trigger_ddl_commands pg_event_trigger_dropped_objects
+    pg_control_recovery pg_copy_logical_replication_slot pg_copy_physical_replication_slot
+    pg_create_logical_replication_slot pg_create_physical_replication_slot pg_create_restore_point
+    pg_current_logfile pg_current_snapshot pg_current_wal_flush_lsn pg_current_wal_insert_lsn
+    pg_current_wal_lsn pg_cursor pg_database_collation_actual_version pg_ddl_command_send
+    pg_dependencies_send pg_describe_object pg_drop_replication_slot pg_encoding_max_length
+    pg_event_trigger_ddl_commands pg_event_trigger_dropped_objects
     pg_event_trigger_table_rewrite_oid pg_event_trigger_table_rewrite_reason pg_export_snapshot
     pg_extension_config_dump pg_extension_update_paths pg_filenode_relation
     pg_get_backend_memory_contexts pg_get_catalog_foreign_keys pg_get_function_arg_default
@@ -135,25 +135,25 @@ export const MISSING_NAMES = {
     pg_get_statisticsobjdef pg_get_statisticsobjdef_expressions pg_get_wal_replay_pause_state
     pg_get_wal_resource_managers pg_hba_file_rules pg_ident_file_mappings pg_identify_object
     pg_identify_object_as_address pg_import_system_collations pg_index_column_has_property
-    pg_index_has_property pg_indexam_has_property pg_indexam_progress_phasename pg_indexes_size
+    pg_index_has_property pg_indexam_has_property pg_indexam_progress_phasename
     pg_is_wal_replay_paused pg_jit_available pg_last_committed_xact pg_last_wal_receive_lsn
     pg_last_wal_replay_lsn pg_last_xact_replay_timestamp pg_lock_status
     pg_log_backend_memory_contexts pg_logical_emit_message pg_logical_slot_get_binary_changes
     pg_logical_slot_get_changes pg_logical_slot_peek_binary_changes pg_logical_slot_peek_changes
     pg_ls_archive_statusdir pg_ls_dir pg_ls_logdir pg_ls_logicalmapdir pg_ls_logicalsnapdir
-    pg_ls_replslotdir pg_ls_tmpdir pg_ls_waldir pg_lsn_cmp pg_lsn_eq pg_lsn_ge pg_lsn_gt pg_lsn_hash
-    pg_lsn_hash_extended pg_lsn_larger pg_lsn_le pg_lsn_lt pg_lsn_mi pg_lsn_mii pg_lsn_ne pg_lsn_pli
-    pg_lsn_send pg_lsn_smaller pg_mcv_list_items pg_mcv_list_send pg_ndistinct_send pg_nextoid
-    pg_node_tree_send pg_notification_queue_usage pg_opclass_is_visible pg_opfamily_is_visible
+    pg_ls_replslotdir pg_ls_tmpdir pg_ls_waldir pg_lsn_cmp pg_lsn_eq pg_lsn_ge pg_lsn_gt
+    pg_lsn_hash pg_lsn_hash_extended pg_lsn_larger pg_lsn_le pg_lsn_lt pg_lsn_mi pg_lsn_mii
+    pg_lsn_ne pg_lsn_pli pg_lsn_send pg_lsn_smaller pg_mcv_list_items pg_mcv_list_send
+    pg_ndistinct_send pg_nextoid pg_node_tree_send pg_notification_queue_usage
     pg_postmaster_start_time pg_prepared_statement pg_prepared_xact pg_promote pg_read_binary_file
-    pg_read_file pg_read_file_old pg_relation_filenode pg_relation_filepath pg_relation_is_updatable
-    pg_relation_size pg_replication_origin_advance pg_replication_origin_create
+    pg_read_file pg_read_file_old pg_relation_filenode pg_relation_filepath
+    pg_relation_is_updatable pg_replication_origin_advance pg_replication_origin_create
     pg_replication_origin_drop pg_replication_origin_oid pg_replication_origin_progress
     pg_replication_origin_session_is_setup pg_replication_origin_session_progress
     pg_replication_origin_session_reset pg_replication_origin_session_setup
     pg_replication_origin_xact_reset pg_replication_origin_xact_setup pg_replication_slot_advance
-    pg_rotate_logfile pg_rotate_logfile_old pg_safe_snapshot_blocking_pids pg_sequence_last_value
-    pg_sequence_parameters pg_settings_get_flags pg_show_all_file_settings pg_show_all_settings
+    pg_rotate_logfile pg_rotate_logfile_old pg_safe_snapshot_blocking_pids pg_sequence_parameters
+    pg_settings_get_flags pg_show_all_file_settings pg_show_all_settings
     pg_show_replication_origin_status pg_sleep_for pg_sleep_until pg_snapshot_send pg_snapshot_xip
     pg_snapshot_xmax pg_snapshot_xmin pg_stat_clear_snapshot pg_stat_file pg_stat_force_next_flush
     pg_stat_get_activity pg_stat_get_analyze_count pg_stat_get_archiver
@@ -195,34 +195,32 @@ export const MISSING_NAMES = {
     pg_stat_get_xact_tuples_returned pg_stat_get_xact_tuples_updated pg_stat_have_stats
     pg_stat_reset pg_stat_reset_replication_slot pg_stat_reset_shared
     pg_stat_reset_single_function_counters pg_stat_reset_single_table_counters pg_stat_reset_slru
-    pg_stat_reset_subscription_stats pg_statistics_obj_is_visible pg_stop_making_pinned_objects
-    pg_switch_wal pg_table_size pg_tablespace_databases pg_tablespace_size pg_timezone_abbrevs
-    pg_timezone_names pg_total_relation_size pg_trigger_depth pg_ts_config_is_visible
-    pg_ts_dict_is_visible pg_ts_parser_is_visible pg_ts_template_is_visible pg_visible_in_snapshot
-    pg_wal_replay_pause pg_wal_replay_resume pg_walfile_name pg_walfile_name_offset
-    pg_xact_commit_timestamp pg_xact_commit_timestamp_origin pg_xact_status plpgsql_call_handler
-    plpgsql_validator point_above point_add point_below point_distance point_div point_eq
-    point_horiz point_left point_mul point_ne point_right point_send point_sub point_vert poly_above
-    poly_below poly_center poly_contain poly_contain_pt poly_contained poly_distance poly_left
-    poly_npoints poly_overabove poly_overbelow poly_overlap poly_overleft poly_overright poly_right
-    poly_same poly_send popen postgresql_fdw_validator pt_contained_circle pt_contained_poly
-    query_to_xml query_to_xml_and_xmlschema query_to_xmlschema querytree radius range_adjacent
-    range_adjacent_multirange range_after range_after_multirange range_before
-    range_before_multirange range_cmp range_contained_by range_contained_by_multirange
-    range_contains range_contains_elem range_contains_multirange range_eq range_ge range_gt
-    range_intersect range_intersect_agg_transfn range_le range_lt range_minus range_ne
-    range_overlaps range_overlaps_multirange range_overleft range_overleft_multirange
-    range_overright range_overright_multirange range_send range_union rank record_eq record_ge
-    record_gt record_image_eq record_image_ge record_image_gt record_image_le record_image_lt
-    record_image_ne record_le record_lt record_ne record_send regclasssend regcollationsend
-    regconfigsend regdictionarysend regnamespacesend regoperatorsend regopersend regproceduresend
-    regprocsend regrolesend regtypesend satisfies_hash_partition schema_to_xml
-    schema_to_xml_and_xmlschema schema_to_xmlschema similar_escape slope spg_poly_quad_compress
-    suppress_redundant_updates_trigger table_to_xml table_to_xml_and_xmlschema table_to_xmlschema
-    text_larger text_pattern_ge text_pattern_gt text_pattern_le text_pattern_lt text_smaller
-    textanycat texteqname textgename textgtname texticlike texticnlike texticregexeq texticregexne
-    textlen textlename textlike textltname textnename textnlike textregexeq textregexne tideq tidge
-    tidgt tidlarger tidle tidlt tidne tidsend tidsmaller time_cmp time_eq time_ge time_gt time_hash
+    pg_stat_reset_subscription_stats pg_stop_making_pinned_objects pg_switch_wal
+    pg_tablespace_databases pg_tablespace_size pg_timezone_abbrevs pg_timezone_names
+    pg_visible_in_snapshot pg_wal_replay_pause pg_wal_replay_resume pg_walfile_name
+    pg_walfile_name_offset pg_xact_commit_timestamp pg_xact_commit_timestamp_origin pg_xact_status
+    plpgsql_call_handler plpgsql_validator point_above point_add point_below point_distance
+    point_div point_eq point_horiz point_left point_mul point_ne point_right point_send point_sub
+    point_vert poly_above poly_below poly_center poly_contain poly_contain_pt poly_contained
+    poly_distance poly_left poly_npoints poly_overabove poly_overbelow poly_overlap poly_overleft
+    poly_overright poly_right poly_same poly_send popen postgresql_fdw_validator
+    pt_contained_circle pt_contained_poly query_to_xml query_to_xml_and_xmlschema
+    query_to_xmlschema querytree radius range_adjacent range_adjacent_multirange range_after
+    range_after_multirange range_before range_before_multirange range_cmp range_contained_by
+    range_contained_by_multirange range_contains range_contains_elem range_contains_multirange
+    range_eq range_ge range_gt range_intersect range_intersect_agg_transfn range_le range_lt
+    range_minus range_ne range_overlaps range_overlaps_multirange range_overleft
+    range_overleft_multirange range_overright range_overright_multirange range_send range_union
+    rank record_eq record_ge record_gt record_image_eq record_image_ge record_image_gt
+    record_image_le record_image_lt record_image_ne record_le record_lt record_ne record_send
+    regclasssend regcollationsend regconfigsend regdictionarysend regnamespacesend regoperatorsend
+    regopersend regproceduresend regprocsend regrolesend regtypesend satisfies_hash_partition
+    schema_to_xml schema_to_xml_and_xmlschema schema_to_xmlschema similar_escape slope
+    spg_poly_quad_compress table_to_xml table_to_xml_and_xmlschema table_to_xmlschema text_larger
+    text_pattern_ge text_pattern_gt text_pattern_le text_pattern_lt text_smaller textanycat
+    texteqname textgename textgtname texticlike texticnlike texticregexeq texticregexne textlen
+    textlename textlike textltname textnename textnlike textregexeq textregexne tideq tidge tidgt
+    tidlarger tidle tidlt tidne tidsend tidsmaller time_cmp time_eq time_ge time_gt time_hash
     time_hash_extended time_larger time_le time_lt time_mi_interval time_mi_time time_ne
     time_pl_interval time_send time_smaller timedate_pl timestamp_cmp timestamp_cmp_date
     timestamp_cmp_timestamptz timestamp_eq timestamp_eq_date timestamp_eq_timestamptz timestamp_ge
@@ -243,15 +241,14 @@ export const MISSING_NAMES = {
     ts_lexize ts_match_tq ts_match_tt ts_parse ts_rewrite ts_stat ts_token_type tsq_mcontained
     tsq_mcontains tsquery_cmp tsquery_eq tsquery_ge tsquery_gt tsquery_le tsquery_lt tsquery_ne
     tsquerysend tsrange_subdiff tstzrange_subdiff tsvector_cmp tsvector_eq tsvector_ge tsvector_gt
-    tsvector_le tsvector_lt tsvector_ne tsvector_update_trigger tsvector_update_trigger_column
-    tsvectorsend txid_current_if_assigned txid_current_snapshot txid_snapshot_send txid_snapshot_xip
-    txid_snapshot_xmax txid_snapshot_xmin txid_status txid_visible_in_snapshot unique_key_recheck
-    unknownsend uuid_cmp uuid_eq uuid_ge uuid_gt uuid_hash uuid_hash_extended uuid_le uuid_lt
-    uuid_ne varbit_send varbitcmp varbiteq varbitge varbitgt varbitle varbitlt varbitne
-    varbittypmodin varcharsend varchartypmodin void_send width xid8_larger xid8_smaller xid8cmp
-    xid8eq xid8ge xid8gt xid8le xid8lt xid8ne xid8send xideq xideqint4 xidneq xidneqint4 xidsend
-    xml_is_well_formed xml_is_well_formed_content xml_is_well_formed_document xml_send xmlagg
-    xmlcomment xmlconcat2 xmlexists xmlvalidate xpath xpath_exists`,
+    tsvector_le tsvector_lt tsvector_ne tsvectorsend txid_current_snapshot txid_snapshot_send
+    txid_snapshot_xip txid_snapshot_xmax txid_snapshot_xmin txid_status txid_visible_in_snapshot
+    unique_key_recheck unknownsend uuid_cmp uuid_eq uuid_ge uuid_gt uuid_hash uuid_hash_extended
+    uuid_le uuid_lt uuid_ne varbit_send varbitcmp varbiteq varbitge varbitgt varbitle varbitlt
+    varbitne varbittypmodin varcharsend varchartypmodin void_send width xid8_larger xid8_smaller
+    xid8cmp xid8eq xid8ge xid8gt xid8le xid8lt xid8ne xid8send xideq xideqint4 xidneq xidneqint4
+    xidsend xml_is_well_formed xml_is_well_formed_content xml_is_well_formed_document xml_send
+    xmlagg xmlcomment xmlconcat2 xmlexists xmlvalidate xpath xpath_exists`,
   setting: `
     allow_in_place_tablespaces allow_system_table_mods archive_cleanup_command archive_command
     archive_library archive_mode archive_timeout array_nulls authentication_timeout autovacuum
@@ -266,9 +263,9 @@ export const MISSING_NAMES = {
     compute_query_id config_file cursor_tuple_fraction data_checksums data_directory
     data_directory_mode data_sync_retry db_user_namespace debug_assertions debug_discard_caches
     debug_pretty_print debug_print_parse debug_print_plan debug_print_rewritten
-    default_toast_compression dynamic_library_path dynamic_shared_memory_type escape_string_warning
-    event_source exit_on_error extension_destdir external_pid_file fsync full_page_writes
-    geqo_effort geqo_generations geqo_pool_size geqo_seed geqo_selection_bias gin_fuzzy_search_limit
+    default_toast_compression dynamic_library_path dynamic_shared_memory_type event_source
+    exit_on_error extension_destdir external_pid_file fsync full_page_writes geqo_effort
+    geqo_generations geqo_pool_size geqo_seed geqo_selection_bias gin_fuzzy_search_limit
     gin_pending_list_limit hba_file hot_standby hot_standby_feedback huge_page_size huge_pages
     ident_file idle_session_timeout ignore_checksum_failure ignore_invalid_pages
     ignore_system_indexes jit_debugging_support jit_dump_bitcode jit_expressions
@@ -287,7 +284,7 @@ export const MISSING_NAMES = {
     max_pred_locks_per_transaction max_replication_slots max_slot_wal_keep_size max_stack_depth
     max_standby_archive_delay max_standby_streaming_delay max_sync_workers_per_subscription
     max_wal_senders max_wal_size max_worker_processes min_dynamic_shared_memory min_wal_size
-    old_snapshot_threshold port post_auth_delay pre_auth_delay primary_conninfo primary_slot_name
+    old_snapshot_threshold post_auth_delay pre_auth_delay primary_conninfo primary_slot_name
     promote_trigger_file quote_all_identifiers recovery_end_command recovery_init_sync_method
     recovery_min_apply_delay recovery_prefetch recovery_target recovery_target_action
     recovery_target_inclusive recovery_target_lsn recovery_target_name recovery_target_time
@@ -295,11 +292,11 @@ export const MISSING_NAMES = {
     remove_temp_files_after_crash restart_after_crash restore_command
     restrict_nonsystem_relation_kind segment_size session_preload_libraries shared_buffers
     shared_memory_size shared_memory_size_in_huge_pages shared_memory_type shared_preload_libraries
-    ssl_ca_file ssl_cert_file ssl_ciphers ssl_crl_dir ssl_crl_file ssl_dh_params_file ssl_ecdh_curve
-    ssl_key_file ssl_library ssl_max_protocol_version ssl_min_protocol_version
+    ssl_ca_file ssl_cert_file ssl_ciphers ssl_crl_dir ssl_crl_file ssl_dh_params_file
+    ssl_ecdh_curve ssl_key_file ssl_library ssl_max_protocol_version ssl_min_protocol_version
     ssl_passphrase_command ssl_passphrase_command_supports_reload ssl_prefer_server_ciphers
-    stats_fetch_consistency superuser_reserved_connections synchronous_standby_names syslog_facility
-    syslog_ident syslog_sequence_numbers syslog_split_messages tcp_keepalives_count
+    stats_fetch_consistency superuser_reserved_connections synchronous_standby_names
+    syslog_facility syslog_ident syslog_sequence_numbers syslog_split_messages tcp_keepalives_count
     tcp_keepalives_idle tcp_keepalives_interval tcp_user_timeout temp_tablespaces
     timezone_abbreviations trace_notify trace_recovery_messages trace_sort track_activities
     track_activity_query_size track_commit_timestamp track_counts track_functions track_io_timing
@@ -310,42 +307,119 @@ export const MISSING_NAMES = {
     vacuum_multixact_freeze_min_age vacuum_multixact_freeze_table_age wal_block_size wal_buffers
     wal_compression wal_consistency_checking wal_decode_buffer_size wal_init_zero wal_keep_size
     wal_level wal_log_hints wal_receiver_create_temp_slot wal_receiver_status_interval
-    wal_receiver_timeout wal_recycle wal_retrieve_retry_interval wal_segment_size wal_sender_timeout
-    wal_skip_threshold wal_sync_method wal_writer_delay wal_writer_flush_after xmlbinary
-    zero_damaged_pages`,
+    wal_receiver_timeout wal_recycle wal_retrieve_retry_interval wal_segment_size
+    wal_sender_timeout wal_skip_threshold wal_sync_method wal_writer_delay wal_writer_flush_after
+    xmlbinary zero_damaged_pages`,
   pg_catalog: `
-    pg_available_extension_versions pg_available_extensions pg_backend_memory_contexts pg_config
-    pg_file_settings pg_group pg_hba_file_rules pg_ident_file_mappings pg_parameter_acl
-    pg_publication_tables pg_replication_origin pg_replication_origin_status pg_replication_slots
-    pg_shdepend pg_shmem_allocations pg_shseclabel pg_stat_all_indexes pg_stat_all_tables
-    pg_stat_archiver pg_stat_bgwriter pg_stat_database pg_stat_database_conflicts pg_stat_gssapi
-    pg_stat_progress_analyze pg_stat_progress_basebackup pg_stat_progress_cluster
-    pg_stat_progress_copy pg_stat_progress_create_index pg_stat_progress_vacuum
-    pg_stat_recovery_prefetch pg_stat_replication pg_stat_replication_slots pg_stat_slru
-    pg_stat_subscription pg_stat_subscription_stats pg_stat_sys_indexes pg_stat_sys_tables
-    pg_stat_user_functions pg_stat_user_tables pg_stat_wal pg_stat_wal_receiver
+    pg_available_extension_versions pg_backend_memory_contexts pg_config pg_file_settings pg_group
+    pg_hba_file_rules pg_ident_file_mappings pg_publication_tables pg_replication_origin
+    pg_replication_origin_status pg_replication_slots pg_shdepend pg_shmem_allocations
+    pg_stat_all_indexes pg_stat_all_tables pg_stat_archiver pg_stat_bgwriter pg_stat_database
+    pg_stat_database_conflicts pg_stat_gssapi pg_stat_progress_analyze pg_stat_progress_basebackup
+    pg_stat_progress_cluster pg_stat_progress_copy pg_stat_progress_create_index
+    pg_stat_progress_vacuum pg_stat_recovery_prefetch pg_stat_replication pg_stat_replication_slots
+    pg_stat_slru pg_stat_subscription pg_stat_subscription_stats pg_stat_sys_indexes
+    pg_stat_sys_tables pg_stat_user_functions pg_stat_wal pg_stat_wal_receiver
     pg_stat_xact_all_tables pg_stat_xact_sys_tables pg_stat_xact_user_functions
     pg_stat_xact_user_tables pg_statio_all_indexes pg_statio_all_sequences pg_statio_all_tables
     pg_statio_sys_indexes pg_statio_sys_sequences pg_statio_sys_tables pg_statio_user_indexes
     pg_statio_user_sequences pg_statio_user_tables pg_statistic pg_statistic_ext_data pg_stats
     pg_stats_ext pg_stats_ext_exprs pg_subscription_rel pg_timezone_abbrevs pg_timezone_names
-    pg_ts_config_map pg_user_mapping pg_user_mappings`,
+    pg_ts_config_map pg_user_mapping`,
   information_schema: `
     administrable_role_authorizations applicable_roles attributes character_sets
     check_constraint_routine_usage collation_character_set_applicability collations
     column_column_usage column_domain_usage column_options column_udt_usage constraint_table_usage
-    data_type_privileges domain_constraints domain_udt_usage domains element_types enabled_roles
+    data_type_privileges domain_constraints domain_udt_usage element_types
     foreign_data_wrapper_options foreign_data_wrappers foreign_server_options foreign_servers
-    foreign_table_options foreign_tables information_schema_catalog_name parameters role_udt_grants
+    foreign_table_options foreign_tables information_schema_catalog_name role_udt_grants
     role_usage_grants routine_column_usage routine_routine_usage routine_sequence_usage
     routine_table_usage sql_features sql_implementation_info sql_parts sql_sizing transforms
-    triggered_update_columns udt_privileges usage_privileges user_defined_types user_mapping_options
-    user_mappings view_column_usage view_routine_usage view_table_usage`,
+    triggered_update_columns udt_privileges usage_privileges user_defined_types
+    user_mapping_options user_mappings view_column_usage view_routine_usage`,
   type: `
     anycompatiblemultirange anycompatiblerange anymultirange anyrange event_trigger fdw_handler
     gtsvector index_am_handler internal language_handler pg_brin_bloom_summary
     pg_brin_minmax_multi_summary pg_ddl_command pg_dependencies pg_mcv_list pg_ndistinct
     pg_node_tree table_am_handler tsm_handler`,
+};
+
+const MISSING_COLUMNS: Record<string, string> = {
+  columns: `
+    character_octet_length character_set_catalog character_set_schema collation_catalog
+    collation_schema interval_precision interval_type is_self_referencing maximum_cardinality
+    scope_catalog scope_name scope_schema`,
+  domains: `
+    character_octet_length character_set_catalog character_set_name character_set_schema
+    collation_catalog collation_name collation_schema datetime_precision dtd_identifier
+    interval_precision interval_type maximum_cardinality numeric_precision_radix scope_catalog
+    scope_name scope_schema`,
+  parameters: `
+    as_locator character_maximum_length character_octet_length character_set_catalog
+    character_set_name character_set_schema collation_catalog collation_name collation_schema
+    datetime_precision dtd_identifier interval_precision interval_type is_result
+    maximum_cardinality numeric_precision numeric_precision_radix numeric_scale parameter_default
+    scope_catalog scope_name scope_schema`,
+  pg_amop: "amopmethod amoppurpose amopsortfamily",
+  pg_amproc: "amproc",
+  pg_collation: "collversion",
+  pg_cursors: "creation_time is_binary statement",
+  pg_locks: `
+    fastpath page transactionid tuple virtualtransaction virtualxid waitstart`,
+  pg_matviews: "hasindexes",
+  pg_partitioned_table: "partcollation partexprs",
+  pg_prepared_statements: "custom_plans from_sql generic_plans prepare_time",
+  pg_rewrite: "ev_action ev_qual",
+  pg_seclabels: "objname objnamespace objtype",
+  pg_settings: `
+    category enumvals extra_desc max_val min_val pending_restart reset_val short_desc source
+    sourcefile sourceline`,
+  pg_stat_activity: `
+    backend_start backend_xid backend_xmin client_hostname client_port leader_pid query_id
+    state_change`,
+  pg_stat_ssl: "bits client_dn client_serial issuer_dn",
+  pg_stat_user_indexes: "idx_scan idx_tup_fetch idx_tup_read",
+  pg_stat_user_tables: `
+    analyze_count autoanalyze_count autovacuum_count idx_scan idx_tup_fetch last_analyze
+    last_autoanalyze last_autovacuum last_vacuum n_ins_since_vacuum n_mod_since_analyze n_tup_del
+    n_tup_hot_upd n_tup_ins n_tup_upd seq_scan seq_tup_read vacuum_count`,
+  pg_statistic_ext: "stxexprs stxkeys",
+  pg_subscription: "subskiplsn",
+  role_routine_grants: "specific_catalog specific_name specific_schema",
+  role_table_grants: "with_hierarchy",
+  routine_privileges: "specific_catalog specific_name specific_schema",
+  routines: `
+    as_locator character_maximum_length character_octet_length character_set_catalog
+    character_set_name character_set_schema collation_catalog collation_name collation_schema
+    created datetime_precision dtd_identifier external_name interval_precision interval_type
+    is_deterministic is_implicitly_invocable is_null_call is_udt_dependent is_user_defined_cast
+    last_altered max_dynamic_result_sets maximum_cardinality module_catalog module_name
+    module_schema new_savepoint_level numeric_precision numeric_precision_radix numeric_scale
+    parameter_style result_cast_as_locator result_cast_char_max_length
+    result_cast_char_octet_length result_cast_char_set_catalog result_cast_char_set_name
+    result_cast_char_set_schema result_cast_collation_catalog result_cast_collation_name
+    result_cast_collation_schema result_cast_datetime_precision result_cast_dtd_identifier
+    result_cast_from_data_type result_cast_interval_precision result_cast_interval_type
+    result_cast_maximum_cardinality result_cast_numeric_precision
+    result_cast_numeric_precision_radix result_cast_numeric_scale result_cast_scope_catalog
+    result_cast_scope_name result_cast_scope_schema result_cast_type_udt_catalog
+    result_cast_type_udt_name result_cast_type_udt_schema routine_body schema_level_routine
+    scope_catalog scope_name scope_schema security_type sql_data_access sql_path
+    to_sql_specific_catalog to_sql_specific_name to_sql_specific_schema type_udt_catalog
+    type_udt_name type_udt_schema udt_catalog udt_name udt_schema`,
+  schemata: `
+    default_character_set_catalog default_character_set_name default_character_set_schema sql_path`,
+  table_constraints: "enforced nulls_distinct",
+  table_privileges: "with_hierarchy",
+  tables: `
+    commit_action is_typed reference_generation self_referencing_column_name
+    user_defined_type_catalog user_defined_type_name user_defined_type_schema`,
+  triggers: `
+    action_condition action_order action_reference_new_row action_reference_new_table
+    action_reference_old_row action_reference_old_table action_statement created
+    event_object_catalog`,
+  views: `
+    is_insertable_into is_trigger_deletable is_trigger_insertable_into is_trigger_updatable`,
 };
 
 /** Functions of the grammar and of extensions, which a new database does not list. */
@@ -361,4 +435,22 @@ export function refuseMissingFunction({ schema = "pg_catalog", name, pos }: Name
   if (schema === "pg_catalog" && isMissing("function", name)) {
     throw unsupported(`function ${name}`, pos);
   }
+}
+
+/** Built-in functions and operators that lack some of their forms, and the argument types of those. */
+const INCOMPLETE: [RegExp, RegExp][] = [
+  [/./, /^(?:point|box|circle|line|lseg|path|polygon)$/],
+  [/^(?:[-+&|~]|trunc|min|max|age)$/, /^(?:inet|cidr|macaddr8?|pg_lsn|tid|xid|_aclitem)$/],
+  [/^(?:@@@|\*[<=>]+|ts_headline|pg_(?:get_viewdef|relation_size|terminate_backend))$/, /./],
+  [/^(?:(?:var)?bit|interval|numeric|time(?:stamp)?(?:tz)?|varchar|bpchar)$/, /^(?:int4|date)$/],
+];
+
+export function mayLackOverload(name: string, types: readonly Type[]): boolean {
+  return INCOMPLETE.some(([names, args]) =>
+    names.test(name) && types.some((type) => args.test(type.name))
+  );
+}
+
+export function isMissingColumn(relation: string, column: string): boolean {
+  return MISSING_COLUMNS[relation]?.split(/\s+/).includes(column) ?? false;
 }

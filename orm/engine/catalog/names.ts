@@ -9,6 +9,7 @@ import {
   type CatalogObject,
   isOperator,
   isRelation,
+  isTable,
   isType,
   PG_CATALOG,
   type Relation,
@@ -126,9 +127,17 @@ export class Names {
   }
 
   type(name: TypeName): t.Type {
+    if (name.column) {
+      const table = this.relation(name);
+      if (isTable(table)) {
+        return this.catalog.type(table.columns[columnIndex(table, name.column)]!.type);
+      }
+    }
     const type = this.findType(name);
     if (type && (!name.array || type.arrayOid)) return name.array ? t.arrayOf(type) : type;
-    if (isMissing("type", name.name)) throw unsupported(`type "${name.name}"`, name.pos);
+    if (isMissing("type", name.name) || name.schema === "information_schema") {
+      throw unsupported(`type "${name.name}"`, name.pos);
+    }
     throw new SqlError(
       "42704",
       `type "${nameText(name)}${name.array ? "[]" : ""}" does not exist`,

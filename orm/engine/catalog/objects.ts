@@ -139,7 +139,14 @@ export type Constraint =
   & (
     | { type: "check"; expr: StoredSql; noInherit?: boolean | undefined }
     | { type: "primary" | "unique" | "exclusion"; index: number }
-    | { type: "foreign"; index: number; target: number; targetColumns: number[] } & ForeignKeyRules
+    | {
+      type: "foreign";
+      index: number;
+      target: number;
+      targetColumns: number[];
+      /** The columns of ON DELETE SET NULL or SET DEFAULT, if not all. */
+      resetColumns?: number[] | undefined;
+    } & ForeignKeyRules
   );
 export type ForeignKey = Constraint & { type: "foreign" };
 

@@ -14,7 +14,7 @@ import {
 import { indexAccess } from "../executor/indexes.ts";
 import { tableWriter } from "../executor/table_writer.ts";
 import type { Backend } from "../session/backend.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Alteration, Definition } from "../syntax/statement_ast.ts";
 import { addColumn, alterColumn, duplicateColumn } from "./alter_columns.ts";
@@ -47,7 +47,7 @@ import { roleOf } from "./roles.ts";
 import { withRoutineClauses } from "./routines.ts";
 import { alterSequence } from "./sequences.ts";
 import { setClusterIndex, setLogging, setReplicaIndex } from "./table_storage.ts";
-import { checkColumns } from "./tables.ts";
+import { checkColumns, reshapeStored } from "./tables.ts";
 import { addLabel, renameLabel } from "./types.ts";
 import { checkViewOptions } from "./views.ts";
 
@@ -56,6 +56,14 @@ export function checkSchemaName(name: string): void {
     throw new SqlError("42939", `unacceptable schema name "${name}"`, {
       detail: 'The prefix "pg_" is reserved for system schemas.',
     });
+  }
+}
+
+/** An aggregate finds its parts by name. */
+function checkNotInAggregate({ catalog }: Backend, { oid, name }: CatalogObject): void {
+  const parts = catalog.ofKind("function").flatMap(({ aggregate }) => aggregate?.uses ?? []);
+  if (parts.some(([part]) => part === oid || catalog.get(part).schema === oid)) {
+    throw unsupported(`renaming "${name}" while an aggregate uses it`);
   }
 }
 
@@ -68,6 +76,7 @@ function rename(backend: Backend, object: CatalogObject, name: string): void {
   } else if (object.schema && !catalog.isTemporary(object)) {
     rights.require(catalog.get(object.schema), "create");
   }
+  checkNotInAggregate(backend, object);
   const twin = object.kind === "index"
     ? indexAccess(backend, object).constraint
     : "index" in object && object.type !== "foreign" && backend.catalog.find(object.index);
@@ -79,6 +88,7 @@ function moveToSchema(backend: Backend, object: CatalogObject, name: string): vo
   if (object.parent || !object.schema || catalog.isTemporary(object) || name === "pg_temp") {
     throw new SqlError("0A000", `cannot change schema of ${object.kind} "${object.name}"`);
   }
+  checkNotInAggregate(backend, object);
   const { schema } = placeFor(backend, { schema: name, name: object.name });
   for (
     const each of [
@@ -168,6 +178,12 @@ function alterTable(backend: Backend, table: Table, change: Alteration): void {
     }
     case "alterConstraint": {
       const constraint = findConstraint(backend, table, change.name);
+      if (constraint.copyOf) {
+        throw new SqlError(
+          "55000",
+          `cannot alter constraint "${constraint.name}" on relation "${table.name}"`,
+        );
+      }
       if (constraint.type !== "foreign") throw wrongKind(constraint, "foreign key constraint");
       return void saveObject(backend, { ...constraint, ...change.deferral });
     }
@@ -224,12 +240,13 @@ function alterObject(backend: Backend, object: CatalogObject, change: Alteration
         ? duplicateColumn(object, change.to)
         : wrongKind(object, "table");
       if (error) throw error;
-      return void checkColumns(
+      checkColumns(
         backend,
         changeColumn(backend, object.oid, columnIndex(object as Table, change.name), {
           name: change.to,
         }),
       );
+      return reshapeStored(backend, object as Table);
     }
     default:
       if (object.kind === "domain") return alterDomain(backend, object, change);
@@ -257,8 +274,15 @@ function alterHierarchy(
       backend.catalog.get(child.oid),
       change,
     );
-    if (next && !only) alterHierarchy(backend, child.oid, next, false, false);
-    else if (next && (next.kind !== "alterColumn" || next.change.kind === "type")) {
+    if (next?.kind === "dropColumn" && only && !child.bound) {
+      changeColumn(backend, child.oid, columnIndex(child, next.name), { inherited: false });
+    } else if (next && !only) alterHierarchy(backend, child.oid, next, false, false);
+    else if (
+      next &&
+      (next.kind !== "alterColumn" || next.change.kind === "type" ||
+        (next.change.kind === "notNull" && child.bound &&
+          !child.columns[columnIndex(child, next.name)]!.notNull === next.change.notNull))
+    ) {
       throw new SqlError("42P16", "column must be changed in child tables too");
     }
   }
@@ -286,6 +310,7 @@ export function alter(
   for (const change of alterations.toSorted((a, b) => pass(a) - pass(b))) {
     alterHierarchy(backend, object.oid, change, reference.name.only);
   }
+  if (object.kind === "trigger") handDown(backend, object.parent);
   if (object.kind !== "table") return;
   if (reference.name.only) keepNewIndexes(backend, object.oid, firstNewOid);
   handDown(backend, object.oid);

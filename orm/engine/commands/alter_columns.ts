@@ -1,4 +1,4 @@
-import { tryCoerce } from "../analyzer/coercion.ts";
+import { NULL, tryCoerce } from "../analyzer/coercion.ts";
 import { tableEntry } from "../analyzer/columns.ts";
 import { analyzeExpr, checkCollation } from "../analyzer/expressions.ts";
 import { columnDefault, rootScope, storedExpr } from "../analyzer/stored.ts";
@@ -16,6 +16,7 @@ import * as t from "../types/mod.ts";
 import { changeColumn, skipping } from "./catalog_changes.ts";
 import { addConstraints, primaryKeyOf, validateForeignKey } from "./constraints.ts";
 import { dropObjects } from "./drop.ts";
+import { refuseIfStored } from "./held_types.ts";
 import { changedOptions } from "./options.ts";
 import { alterSequence } from "./sequences.ts";
 import {
@@ -23,6 +24,7 @@ import {
   appendColumns,
   checkColumns,
   checkToastable,
+  reshapeStored,
   rewriteRows,
   storeColumnDefault,
 } from "./tables.ts";
@@ -41,7 +43,9 @@ export function addColumn(
   const error = duplicateColumn(old, column.name);
   if (error && ifNotExists) return skipping(backend, error.code, error.message);
   if (error) throw error;
+  if (column.default || column.generated || column.identity) refuseIfStored(backend, old);
   appendColumns(backend, old, [column]);
+  reshapeStored(backend, old);
   const [table, scope] = [backend.catalog.get(old.oid), rootScope(backend)];
   const initial = rowFunction(scope, [], [columnDefault(scope, table, old.columns.length)]);
   const { generate } = tableWriter(backend, table);
@@ -49,7 +53,6 @@ export function addColumn(
     backend,
     table.oid,
     (values) => generate([...values, ...initial([])]),
-    column.default ? undefined : (fields) => [...fields, null],
   );
   addConstraints(backend, table.oid, column.constraints);
 }
@@ -67,7 +70,9 @@ function checkRetypable({ catalog, names }: Backend, table: Table, index: number
       ? "by a view or rule"
       : kind === "trigger" || kind === "policy"
       ? `in a ${kind} definition`
-      : kind === "table" && "by a generated column";
+      : kind === "table"
+      ? "by a generated column"
+      : table.kind === "composite" && "in an expression";
     if (use) {
       throw new SqlError("0A000", `cannot alter type of a column used ${use}`, {
         detail: `${kind.endsWith("view") ? "rule _RETURN on " : ""}${
@@ -97,7 +102,11 @@ function changeType(
   const problem = `column "${column.name}" cannot be cast automatically to type ${type.sqlName}`;
   const value = tryCoerce(
     scope,
-    change.using ? analyzeExpr(scope, change.using) : slots[index]!,
+    change.using
+      ? analyzeExpr(scope, change.using)
+      : table.kind === "composite"
+      ? NULL
+      : slots[index]!,
     type,
     "assignment",
     typmod,
@@ -125,6 +134,12 @@ function changeType(
     )
   ) throw new SqlError("42804", `default for ${problem}`);
   checkRetypable(backend, table, index);
+  refuseIfStored(backend, table);
+  if (column.generated && change.using) {
+    throw new SqlError("42611", "cannot specify USING when altering type of generated column", {
+      detail: `Column "${column.name}" is a generated column.`,
+    });
+  }
   const convert = rowFunction(scope, slots, slots.map((slot, i) => i === index ? value : slot));
   checkColumns(
     backend,

@@ -6,6 +6,7 @@ import type { Scope } from "../analyzer/scope.ts";
 import { recordingScope } from "../analyzer/stored.ts";
 import { persistenceOf } from "../catalog/dependencies.ts";
 import { childrenOf } from "../catalog/inheritance.ts";
+import { columnIndex } from "../catalog/names.ts";
 import type {
   Constraint,
   ForeignKey,
@@ -18,6 +19,7 @@ import { permissionDenied } from "../catalog/rights.ts";
 import { exclusionGuard } from "../executor/exclusion.ts";
 import { ForeignKeyGuard, keyConversion } from "../executor/foreign_keys.ts";
 import { indexAccess } from "../executor/indexes.ts";
+import { leavesOf } from "../executor/partitions.ts";
 import { contains, type Expr } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
@@ -27,6 +29,7 @@ import type {
   Definition,
   IndexKeyDefinition,
 } from "../syntax/statement_ast.ts";
+import { constraintDefinition } from "../system/definitions.ts";
 import {
   changeColumn,
   claimTable,
@@ -70,7 +73,7 @@ export function requireImmutable(expr: Expr, message: string): void {
 
 function keyColumns(table: Table, names: string[], role: string): number[] {
   return names.map((name, i) => {
-    const index = table.columns.findIndex((column) => column.name === name);
+    const index = table.columns.findIndex((column) => column.name === name && !column.dropped);
     if (index < 0) throw new SqlError("42703", `column "${name}" ${role} does not exist`);
     if (names.indexOf(name) < i) {
       throw new SqlError("42701", `column "${name}" appears twice in a key`);
@@ -133,6 +136,13 @@ function indexKey(
     family && !isTrigram && family !== "range" && family !== "array" && family !== "enum" &&
     !backend.names.findType({ name: family })
   ) throw unsupported(`operator class "${rest.operatorClass}"`);
+  const accepted = family && backend.names.findType({ name: family });
+  if (accepted && accepted.category !== expr.type.category) {
+    throw new SqlError(
+      "42804",
+      `operator class "${rest.operatorClass}" does not accept data type ${expr.type.sqlName}`,
+    );
+  }
   return { ...rest, source: expr.kind === "slot" ? expr.origin![1] : stored };
 }
 
@@ -209,6 +219,12 @@ function check(
   node: Of<ConstraintDefinition, "check">,
 ): Constraint {
   if (node.deferrable) throw new SqlError("0A000", "CHECK constraints cannot be marked DEFERRABLE");
+  if (node.noInherit && table.partitionKey) {
+    throw new SqlError(
+      "42P16",
+      `cannot add NO INHERIT constraint to partitioned table "${table.name}"`,
+    );
+  }
   const [scope, expr] = rowScope(backend, table, node.expr.sql, "check constraint");
   condition(scope, node.expr.node, "CHECK");
   const columns = [...new Set(expr.uses.flatMap(([, column]) => column ?? []))];
@@ -363,8 +379,15 @@ function foreignKey(
 ): Constraint {
   const { catalog } = backend;
   const target = findTable(backend, node.target, "table");
-  if (target.partitionKey) throw unsupported("a foreign key that references a partitioned table");
-  backend.transaction.lockTable(target, "share row exclusive");
+  if (table.partitionKey && node.notValid) {
+    throw new SqlError(
+      "42809",
+      `cannot add NOT VALID foreign key on partitioned table "${table.name}" referencing relation "${target.name}"`,
+    );
+  }
+  for (const each of [target, ...leavesOf(backend, target)]) {
+    backend.transaction.lockTable(each, "share row exclusive");
+  }
   checkPersistence(backend, table, target);
   const role = "referenced in foreign key constraint";
   const columns = keyColumns(table, node.columns, role);
@@ -411,9 +434,33 @@ function foreignKey(
     targetColumns,
     index: index.oid,
     ...node.rules,
+    resetColumns: node.resetColumns?.map((name) => {
+      if (node.columns.includes(name)) return columnIndex(table, name);
+      throw new SqlError(
+        "42P10",
+        `column "${name}" referenced in ON DELETE SET action must be part of foreign key`,
+      );
+    }),
   };
   validateForeignKey(backend, key);
   return key;
+}
+
+function mergesWithInherited(
+  backend: Backend,
+  table: Table,
+  node: Of<ConstraintDefinition, "check">,
+): boolean {
+  const old = backend.catalog.children(table.oid, "constraint").find(({ name, copyOf }) =>
+    copyOf && name === node.name
+  );
+  if (
+    !old ||
+    constraintDefinition(backend, old) !==
+      constraintDefinition(backend, check(backend, table, node))
+  ) return false;
+  backend.notice("NOTICE", "00000", `merging constraint "${old.name}" with inherited definition`);
+  return true;
 }
 
 /** Adds constraints, the primary key first and foreign keys last. The caller checks existing rows for CHECK and NOT NULL. */
@@ -429,6 +476,7 @@ export function addConstraints(backend: Backend, oid: number, nodes: ConstraintD
   const keys = new Set<string>();
   for (const node of nodes.toSorted((a, b) => rank(a) - rank(b))) {
     const table = backend.catalog.get(oid);
+    if (node.kind === "check" && mergesWithInherited(backend, table, node)) continue;
     if (node.kind === "key") {
       const signature = JSON.stringify([
         node.columns,

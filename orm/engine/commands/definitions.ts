@@ -93,13 +93,16 @@ function createSchema(
 
 function createExtension(
   backend: Backend,
-  { name, ifNotExists, schema }: Of<Definition, "createExtension">,
+  { name, ifNotExists, schema, version }: Of<Definition, "createExtension">,
 ): void {
   const isInstalled = backend.catalog.provides({ extension: name });
   if (ifNotExists && isInstalled) {
     return skipping(backend, "42710", `extension "${name}" already exists`);
   }
   if (!isInstalled && !EXTENSIONS.has(name)) throw unsupported(`extension "${name}"`);
+  if (version && version !== EXTENSIONS.get(name)) {
+    throw unsupported(`version ${version} of extension "${name}"`);
+  }
   const { rights, shared } = backend.names;
   if (!rights.has(shared.currentDatabase, "create")) {
     throw insufficientPrivilege(`permission denied to create extension "${name}"`, {

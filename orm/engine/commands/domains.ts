@@ -18,8 +18,8 @@ import {
   saveObject,
   wrongKind,
 } from "./catalog_changes.ts";
-import { bareColumn, storeDefault } from "./tables.ts";
 import { holdsType, tablesHolding } from "./held_types.ts";
+import { bareColumn, storeDefault } from "./tables.ts";
 
 function addCheck(backend: Backend, domain: Domain, node: ConstraintDefinition): void {
   if (node.kind !== "check") throw syntaxError("key constraints not possible for domains");

@@ -1,10 +1,9 @@
 // DROP and TRUNCATE.
 import { dependentsOf, describePart, type Part } from "../catalog/dependencies.ts";
 import { refuseForeign } from "../catalog/foreign.ts";
-import { withDescendants } from "../catalog/inheritance.ts";
+import { referencesInto, withDescendants } from "../catalog/inheritance.ts";
 import { type CatalogObject, isOfKind, type Table } from "../catalog/objects.ts";
 import { Effects } from "../executor/effects.ts";
-import type { Row } from "../executor/runtime.ts";
 import { TableTriggers } from "../executor/triggers.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
@@ -22,7 +21,7 @@ import {
   wrongKind,
 } from "./catalog_changes.ts";
 import { alterSequence } from "./sequences.ts";
-import { rewriteRows } from "./tables.ts";
+import { reshapeStored, rewriteRows } from "./tables.ts";
 import { refuseInBlock } from "./transactions.ts";
 
 /** A part to drop. `cause` is what it depends on, if it goes only by CASCADE. */
@@ -107,16 +106,17 @@ export function dropObjects(backend: Backend, roots: Part[], cascade: boolean | 
       }
     }
   }
-  const columns = doomed.filter(({ part: [, column, isDefault] }) =>
+  const columns = doomed.map(({ part }) => part).filter(([, column, isDefault]) =>
     column !== undefined && !isDefault
   );
-  for (const { part: [oid, column] } of columns) {
-    const field = catalog.get(oid).columns.slice(0, column).filter(({ dropped }) =>
-      !dropped
-    ).length;
-    const reshape = columns.length === 1 ? (fields: Row) => fields.toSpliced(field, 1) : undefined;
-    rewriteRows(backend, oid, (values) => values.with(column!, null), reshape);
+  for (const [oid, parts] of Map.groupBy(columns, ([oid]) => oid)) {
+    rewriteRows(
+      backend,
+      oid,
+      (values) => parts.reduce((row, [, column]) => row.with(column!, null), values),
+    );
   }
+  for (const oid of new Set(columns.map(([oid]) => oid))) reshapeStored(backend, catalog.get(oid));
 }
 
 function checkDroppable(
@@ -207,7 +207,7 @@ export function truncate(
   }));
   for (const table of tables) {
     claimTable(backend, table, "TRUNCATE");
-    for (const child of catalog.referencesTo(table.oid).map(({ parent }) => catalog.get(parent))) {
+    for (const child of referencesInto(catalog, table).map(({ parent }) => catalog.get(parent))) {
       if (tables.has(child)) continue;
       if (!cascade) {
         throw new SqlError(

@@ -1,6 +1,7 @@
 // Where the values of a type are stored, also within arrays, domains and rows.
-import { isTable, type Table } from "../catalog/objects.ts";
+import { FIRST_USER_OID, isTable, type Table, typeOidOf } from "../catalog/objects.ts";
 import type { Backend } from "../session/backend.ts";
+import { SqlError } from "../sql_error.ts";
 import * as t from "../types/mod.ts";
 
 export function holdsType(type: t.Type | undefined, oid: number): boolean {
@@ -11,8 +12,28 @@ export function holdsType(type: t.Type | undefined, oid: number): boolean {
 
 export function tablesHolding({ catalog }: Backend, oid: number): Table[] {
   return catalog.objects.filter(isTable).filter((table) =>
-    table.kind !== "view" && holdsType(catalog.rowType(table), oid)
+    table.kind !== "view" && table.kind !== "composite" &&
+    table.columns.some(({ type }) =>
+      type >= FIRST_USER_OID && holdsType(catalog.findType(type), oid)
+    )
   );
+}
+
+/** For changes that would have to compute new values within other tables. */
+export function refuseIfStored(backend: Backend, table: Table): void {
+  const [user] = tablesHolding(backend, typeOidOf(table));
+  const column = user?.columns.find(({ type }) =>
+    holdsType(backend.catalog.type(type), typeOidOf(table))
+  );
+  const [noun, object] = table.kind === "composite" ? ["type", "it"] : ["table", "its row type"];
+  if (column) {
+    throw new SqlError(
+      "0A000",
+      `cannot alter ${noun} "${table.name}" because column "${
+        user!.name
+      }.${column.name}" uses ${object}`,
+    );
+  }
 }
 
 /** A value whose parts of the type `oid` are changed, with the current field types in its rows. */

@@ -1,5 +1,13 @@
 // Linking tables into a hierarchy, and keeping children in step with their parents.
-import { childrenOf, columnMap, parentsOf, withDescendants } from "../catalog/inheritance.ts";
+import { RULE_ROWS } from "../analyzer/rules.ts";
+import {
+  childrenOf,
+  columnMap,
+  descendsFrom,
+  parentsOf,
+  referencesInto,
+  withDescendants,
+} from "../catalog/inheritance.ts";
 import {
   type CatalogObject,
   type Constraint,
@@ -7,15 +15,18 @@ import {
   liveColumns,
   ownsIndex,
   type Table,
+  type Trigger,
 } from "../catalog/objects.ts";
+import { rowDefinition } from "../deparser/stored.ts";
 import { indexAccess } from "../executor/indexes.ts";
+import { sameStructure } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Name, Of } from "../syntax/ast.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import type { Lineage } from "../syntax/partitions.ts";
 import type { Alteration, ColumnDefinition } from "../syntax/statement_ast.ts";
-import { tableConstraint } from "../syntax/table_elements.ts";
+import { sourcedExpression, tableConstraint } from "../syntax/table_elements.ts";
 import { constraintDefinition, indexDefinition } from "../system/definitions.ts";
 import {
   claimTable,
@@ -25,9 +36,10 @@ import {
   saveObject,
   wrongKind,
 } from "./catalog_changes.ts";
-import { addConstraints } from "./constraints.ts";
+import { addConstraints, validateForeignKey } from "./constraints.ts";
 import { copyColumn, copyIndex } from "./like.ts";
 import { checkUniqueKeys, storeBound, storeKey, validateBounds } from "./partitions.ts";
+import { storeRowCondition } from "./rules.ts";
 
 export function inheritedColumn(backend: Backend, parent: Table, index: number): ColumnDefinition {
   return {
@@ -199,8 +211,13 @@ function unlink(backend: Backend, parent: Table, child: Table): void {
       copyOf && backend.catalog.get(copyOf).parent === parent.oid
     )
   ) {
-    if (object.kind === "trigger") removeObject(backend, object);
-    else saveObject(backend, { ...object, copyOf: undefined });
+    if (object.kind !== "trigger") saveObject(backend, { ...object, copyOf: undefined });
+    else {
+      const { catalog } = backend;
+      for (const one of catalog.ofKind("trigger")) {
+        if (descendsFrom(catalog, one.oid, [object.oid])) removeObject(backend, one);
+      }
+    }
   }
 }
 
@@ -225,15 +242,30 @@ export function changeLineage(
 ): void {
   const other = findOwnTable(backend, name, "table");
   const [parent, child] = kind === "attach" || kind === "detach" ? [table, other] : [other, table];
-  if (kind === "attach" || kind === "inherit") link(backend, parent, child, bound);
-  else unlink(backend, parent, child);
+  if (kind === "detach" || kind === "disinherit") {
+    const keys = referencesInto(backend.catalog, parent);
+    unlink(backend, parent, child);
+    for (const key of keys) {
+      backend.transaction.lockTable(backend.catalog.get(key.parent), "share");
+      validateForeignKey(backend, key);
+    }
+    return;
+  }
+  const [needed, own] = [parent, child].map(({ oid }) =>
+    backend.catalog.children(oid, "constraint")
+  );
+  const missing = needed!.find((one) =>
+    one.type === "check" && !one.noInherit && !own!.some(({ name }) => name === one.name)
+  );
+  if (missing) throw new SqlError("42804", `child table is missing constraint "${missing.name}"`);
+  link(backend, parent, child, bound);
 }
 
 /** A definition without the names of the object and its table. */
 function shapeOf(backend: Backend, one: Constraint | Index): string {
   return one.kind === "index"
     ? indexDefinition(backend, one).replace(/INDEX .*? USING/s, "")
-    : constraintDefinition(backend, one);
+    : constraintDefinition(backend, { ...one, valid: true });
 }
 
 /** The child's own constraint or index with the same definition, or else a new one. */
@@ -251,6 +283,7 @@ function counterpart(backend: Backend, original: Constraint | Index, child: Tabl
   if (original.kind === "index") copyIndex(backend, original, child.oid);
   else {addConstraints(backend, child.oid, [{
       ...parseWhole(define(original), tableConstraint)!,
+      notValid: !original.valid,
       name,
     }]);}
   return candidates().at(-1)!;
@@ -296,6 +329,50 @@ export function attachIndex(backend: Backend, parent: Index, name: Name): void {
   saveObject(backend, { ...parent, incomplete: missing.length > 1 });
 }
 
+function copyTrigger(
+  backend: Backend,
+  original: Trigger,
+  child: Table,
+  old: Trigger | undefined,
+): void {
+  const parent = backend.catalog.get(original.parent);
+  const map = columnMap(child, parent);
+  const when = original.when &&
+    storeRowCondition(
+      backend,
+      child,
+      RULE_ROWS.update,
+      parseWhole(
+        rowDefinition(backend, original.when, parent, false, RULE_ROWS.update),
+        sourcedExpression,
+      ),
+    );
+  saveObject(backend, {
+    ...original,
+    oid: old?.oid ?? backend.database.newOid(),
+    parent: child.oid,
+    columns: original.columns.map((i) => map[i]!),
+    when,
+    enabled: (old ?? original).enabled,
+    copyOf: original.oid,
+  });
+}
+
+function handDownTo(backend: Backend, original: Constraint | Index | Trigger, child: Table): void {
+  const copy = belongings(backend, child.oid).find(({ copyOf }) => copyOf === original.oid);
+  if (original.kind === "trigger") {
+    if (original.forEachRow) copyTrigger(backend, original, child, copy as Trigger | undefined);
+  } else if (!copy) {
+    if (!isIncomplete(backend, original)) {
+      saveObject(backend, { ...counterpart(backend, original, child), copyOf: original.oid });
+    }
+  } else if (original.kind === "constraint" && copy.kind === "constraint" && !ownsIndex(original)) {
+    const { name, deferrable, deferred } = original;
+    const changed = { ...copy, name, deferrable, deferred, valid: copy.valid || original.valid };
+    if (!sameStructure(changed, copy)) saveObject(backend, changed);
+  }
+}
+
 /** Gives the tables below a table its checks, and partitions also its keys, indexes and row triggers. */
 export function handDown(backend: Backend, oid: number): void {
   const parent = backend.catalog.get(oid);
@@ -303,24 +380,9 @@ export function handDown(backend: Backend, oid: number): void {
   for (const child of childrenOf(backend.catalog, parent)) {
     for (const original of belongings(backend, oid)) {
       if (
-        !child.bound &&
-        (original.kind !== "constraint" || original.type !== "check" || original.noInherit)
-      ) continue;
-      const copy = belongings(backend, child.oid).find(({ copyOf }) => copyOf === original.oid);
-      if (original.kind !== "trigger") {
-        if (!copy && !isIncomplete(backend, original)) {
-          saveObject(backend, { ...counterpart(backend, original, child), copyOf: original.oid });
-        }
-      } else if (original.forEachRow) {
-        const columns = original.columns.map((i) => columnMap(child, parent)[i]!);
-        saveObject(backend, {
-          ...original,
-          oid: copy?.oid ?? backend.database.newOid(),
-          parent: child.oid,
-          columns,
-          copyOf: original.oid,
-        });
-      }
+        child.bound ||
+        (original.kind === "constraint" && original.type === "check" && !original.noInherit)
+      ) handDownTo(backend, original, child);
     }
     handDown(backend, child.oid);
   }
@@ -336,6 +398,13 @@ export function checkColumnChange(
   if (change.kind === "addColumn" && table.bound && isTarget) {
     throw new SqlError("42809", "cannot add column to a partition");
   }
+  if (
+    change.kind === "alterColumn" && change.change.kind === "notNull" && !change.change.notNull &&
+    table.bound &&
+    parentsOf(catalog, table)[0]!.columns.some(({ name, notNull }) =>
+      notNull && name === change.name
+    )
+  ) throw new SqlError("42P16", `column "${change.name}" is marked NOT NULL in parent table`);
   const verb = change.kind === "dropColumn"
     ? "drop"
     : change.kind === "renameColumn"
@@ -375,6 +444,14 @@ export function changeForChild(
           "cannot recursively add identity column to table that has child tables",
         );
       }
+      if (child.columns.some(({ name }) => name === change.column.name)) {
+        checkColumnsMatch(parent, child, false);
+        return void backend.notice(
+          "NOTICE",
+          "00000",
+          `merging definition of column "${change.column.name}" for child "${child.name}"`,
+        );
+      }
       return {
         ...change,
         column: inheritedColumn(
@@ -399,6 +476,10 @@ export function changeForChild(
     case "renameColumn":
       return change;
     case "enable":
-      return child.bound && change.all ? change : undefined;
+      return child.bound && change.what === "trigger" &&
+          (!change.name ||
+            backend.catalog.children(child.oid, "trigger").some(({ name }) => name === change.name))
+        ? change
+        : undefined;
   }
 }

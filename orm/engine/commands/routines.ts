@@ -2,6 +2,7 @@
 import { isPolymorphic } from "../analyzer/overloads.ts";
 import { analyzeBoundBody, routineParameters } from "../analyzer/routine_bodies.ts";
 import { recordingScope } from "../analyzer/stored.ts";
+import { describePart } from "../catalog/dependencies.ts";
 import {
   type Address,
   type CatalogObject,
@@ -36,6 +37,10 @@ function parameterOf(backend: Backend, node: ParameterDefinition): Parameter {
   if (mode === "variadic" && !type.element && !type.name.endsWith("array")) {
     throw invalid("VARIADIC parameter must be an array");
   }
+  if (node.default && mode === "out") {
+    throw invalid("only input parameters can have default values");
+  }
+  if (node.default && mode === "variadic") throw unsupported("a default of a VARIADIC parameter");
   return {
     name,
     mode,
@@ -43,6 +48,47 @@ function parameterOf(backend: Backend, node: ParameterDefinition): Parameter {
     default: node.default &&
       storeDefault(backend, { name, type: type.oid, typmod: -1 }, node.default),
   };
+}
+
+function checkParameters(parameters: Parameter[]): void {
+  const inputs = inputsOf({ parameters });
+  if (inputs.some((input, i) => !input.default && inputs[i - 1]?.default)) {
+    throw invalid("input parameters after one with a default value must also have defaults");
+  }
+  if (inputs.slice(0, -1).some(({ mode }) => mode === "variadic")) {
+    throw invalid("VARIADIC parameter must be the last input parameter");
+  }
+  for (const side of [inputs, outputsOf({ parameters })]) {
+    const twin = side.find(({ name }, i) => name && side.findIndex((one) => one.name === name) < i);
+    if (twin) throw invalid(`parameter name "${twin.name}" used more than once`);
+  }
+}
+
+function checkReplacement({ names }: Backend, old: Routine, routine: Routine): void {
+  names.rights.requireOwner(old);
+  const shape = (one: Routine) =>
+    [
+      one.kind,
+      !one.aggregate,
+      one.returns,
+      one.returnsSet,
+      outputsOf(one).map(({ name, type }, _, all) => all.length > 1 ? name + type : "").join(""),
+    ].join();
+  const inputs = inputsOf(routine);
+  const renamed = inputsOf(old).find(({ name }, i) => name && name !== inputs[i]!.name);
+  const problem = shape(old) !== shape(routine)
+    ? "change return type of existing function"
+    : renamed
+    ? `change name of input parameter "${renamed.name}"`
+    : inputsOf(old).some((one, i) => one.default && !inputs[i]!.default) &&
+      "remove parameter defaults from existing function";
+  if (problem) {
+    throw new SqlError("42P13", `cannot ${problem}`, {
+      hint: `Use DROP ${
+        describePart(names, [old.oid]).replace(/\w+/, old.kind.toUpperCase())
+      } first.`,
+    });
+  }
 }
 
 function resultType(
@@ -97,6 +143,11 @@ export function withRoutineClauses(
   if (traits.leakproof && !backend.names.rights.role.superuser) {
     throw insufficientPrivilege("only superuser can define a leakproof function");
   }
+  if (
+    routine.kind === "procedure" &&
+    (traits.strict || traits.cost || traits.parallel || traits.leakproof ||
+      (traits.volatility ?? "volatile") !== "volatile")
+  ) throw invalid("invalid attribute in procedure definition");
   if (traits.rows && !routine.returnsSet) {
     throw new SqlError("22023", "ROWS is not applicable when function does not return a set");
   }
@@ -145,9 +196,7 @@ export function createRoutine(backend: Backend, node: Of<Definition, "createRout
     throw unsupported(`language "${traits.language}"`);
   }
   const parameters = node.parameters.map((parameter) => parameterOf(backend, parameter));
-  if (inputsOf({ parameters }).some((input, i, all) => !input.default && all[i - 1]?.default)) {
-    throw invalid("input parameters after one with a default value must also have defaults");
-  }
+  checkParameters(parameters);
   const routine = withRoutineClauses(backend, {
     kind: node.procedure ? "procedure" : "function",
     ...placeFor(backend, node.name),
@@ -167,13 +216,12 @@ export function createRoutine(backend: Backend, node: Of<Definition, "createRout
     backend.catalog.named(routine.name).filter(isRoutine).find((other) =>
       other.schema === routine.schema && sameInputs(other, routine)
     );
-  if (old) backend.names.rights.requireOwner(old);
-
-  const shape = (one: Routine) =>
-    [one.kind, one.returns, one.returnsSet, outputsOf(one).map(({ type }) => type)].join();
-  if (old && shape(old) !== shape(routine)) {
-    throw invalid("cannot change return type of existing function");
-  }
+  if (old) checkReplacement(backend, old, routine);
+  const isGeneric = (oid: number) => isPolymorphic(backend.catalog.type(oid));
+  if (
+    [routine.returns, ...parameters.map(({ type }) => type)].some(isGeneric) &&
+    !inputsOf(routine).some(({ type }) => isGeneric(type))
+  ) throw invalid("cannot determine result data type");
   routine.boundBody = traits.standardBody &&
     inBody(backend, routine, () => bindBody(backend, routine));
   const saved = saveObject(

@@ -2,11 +2,12 @@
 import { coerceToColumn } from "../analyzer/coercion.ts";
 import { SYSTEM_COLUMNS } from "../analyzer/columns.ts";
 import { analyzeExpr, checkCollation } from "../analyzer/expressions.ts";
+import { isPolymorphic } from "../analyzer/overloads.ts";
 import { definitionScope, recordingScope, rootScope, storedExpr } from "../analyzer/stored.ts";
 import { aclClassOf } from "../catalog/acl.ts";
-import { dependentsOf } from "../catalog/dependencies.ts";
 import {
   type Column,
+  liveColumns,
   type Sequence,
   type StoredSql,
   type Table,
@@ -18,7 +19,7 @@ import type { Row } from "../executor/runtime.ts";
 import { quoteLiteral } from "../functions/mod.ts";
 import { freeReferences } from "../planner/plan.ts";
 import type { Backend } from "../session/backend.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
+import { SqlError } from "../sql_error.ts";
 import { heapOf } from "../storage/versions.ts";
 import type { Expression, Of, Sourced } from "../syntax/ast.ts";
 import { parseWhole } from "../syntax/grammar.ts";
@@ -28,7 +29,7 @@ import { builtinType } from "../syntax/type_names.ts";
 import * as t from "../types/mod.ts";
 import { generateName, newPlace, placeRelation, rowsOf, saveObject } from "./catalog_changes.ts";
 import { addConstraints, requireImmutable, rowScope } from "./constraints.ts";
-import { changeParts, tablesHolding } from "./held_types.ts";
+import { changeParts, holdsType, tablesHolding } from "./held_types.ts";
 import { applyLineage, handDown, mergeColumns } from "./inheritance.ts";
 import { copyIndexes, expandLike } from "./like.ts";
 import { changedOptions } from "./options.ts";
@@ -66,7 +67,6 @@ export function rewriteValues(
   change: (value: t.Value) => t.Value,
 ): void {
   for (const table of tablesHolding(backend, type)) {
-    if (typeOidOf(table) === type) continue;
     const types = table.columns.map((column) => backend.catalog.type(column.type));
     const convert = (row: Row) =>
       row.map((value, i) => changeParts(value, types[i]!, type, change));
@@ -74,27 +74,9 @@ export function rewriteValues(
   }
 }
 
-/** Brings the rows of a table into the shape of its changed columns, and with `reshape` the values of its row type. */
-export function rewriteRows(
-  backend: Backend,
-  oid: number,
-  convert: (values: Row) => Row,
-  reshape?: (fields: Row) => Row,
-): void {
-  const isStored = dependentsOf(backend.catalog, [oid]).some((
-    { part: [user, column, isDefault] },
-  ) => user !== oid && column !== undefined && !isDefault);
-  if (isStored && !reshape) {
-    throw unsupported("changing the columns of a row type that a column uses");
-  }
+/** Brings the rows of a table into the shape of its changed columns. */
+export function rewriteRows(backend: Backend, oid: number, convert: (values: Row) => Row): void {
   replaceRows(backend, oid, rowsOf(backend, oid).map(convert));
-  if (!isStored) return;
-  const type = backend.catalog.rowType(backend.catalog.get(oid));
-  rewriteValues(
-    backend,
-    type.oid,
-    (row) => new t.SqlRow(type.fields!, reshape!((row as t.SqlRow).values)),
-  );
 }
 
 export function checkColumns(backend: Backend, table: Table): Table {
@@ -113,7 +95,7 @@ export function checkColumns(backend: Backend, table: Table): Table {
     if ("PX".includes((type.element ?? type).category)) {
       throw new SqlError("42P16", `column "${name}" has pseudo-type ${type.sqlName}`);
     }
-    if (backend.catalog.typeOwner(oid)?.oid === table.oid) {
+    if (holdsType(type, typeOidOf(table))) {
       throw new SqlError("42P16", `composite type ${table.name} cannot be made a member of itself`);
     }
   });
@@ -164,12 +146,8 @@ export function storeDefault(
 ): StoredSql {
   const root = recordingScope(backend, sql);
   const scope = root.with({ standalone: "DEFAULT expression", clause: "DEFAULT expressions" });
-  coerceToColumn(
-    scope,
-    analyzeExpr(scope, node),
-    backend.catalog.field(column),
-    "default expression",
-  );
+  const [expr, field] = [analyzeExpr(scope, node), backend.catalog.field(column)];
+  if (!isPolymorphic(field.type)) coerceToColumn(scope, expr, field, "default expression");
   return root.recording;
 }
 
@@ -315,4 +293,20 @@ export function createTable(backend: Backend, node: Of<Definition, "createTable"
     if (element.kind === "like") copyIndexes(backend, element, place.oid);
   }
   if (node.lineage?.partitionKey) handDown(backend, place.oid);
+}
+
+/** Gives the stored values of a row type the fields that it has now. */
+export function reshapeStored(backend: Backend, old: Table): void {
+  const table = backend.catalog.get(old.oid);
+  const [before, after, { oid, fields }] = [
+    liveColumns(old),
+    liveColumns(table),
+    backend.catalog.rowType(table),
+  ];
+  rewriteValues(
+    backend,
+    oid,
+    (row) =>
+      new t.SqlRow(fields!, after.map((i) => (row as t.SqlRow).values[before.indexOf(i)] ?? null)),
+  );
 }

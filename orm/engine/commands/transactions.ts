@@ -1,9 +1,13 @@
 // Transaction control, SET and LOCK.
+import { hasOption } from "../analyzer/privileges.ts";
+import type { Privilege } from "../catalog/acl.ts";
+import { childrenOf } from "../catalog/inheritance.ts";
+import type { CatalogObject } from "../catalog/objects.ts";
 import type { Backend } from "../session/backend.ts";
 import { ALL_CONSTRAINTS } from "../session/transaction.ts";
 import type { Task } from "../session/wait.ts";
 import { SqlError } from "../sql_error.ts";
-import { TABLE_LOCKS } from "../storage/locks.ts";
+import { TABLE_LOCKS, type TableLockMode } from "../storage/locks.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { SettingChanges, Statement, TransactionControl } from "../syntax/statement_ast.ts";
 import { finishPrepared, prepareTransaction } from "./two_phase.ts";
@@ -113,10 +117,20 @@ export function* controlTransaction(backend: Backend, control: TransactionContro
   const { kind, name } = control;
   if (backend.state === "idle") throw needsBlock(SAVEPOINT_COMMANDS[kind]);
   const { savepoints } = backend.transaction;
-  if (kind === "savepoint") savepoints.push({ name, rollback: backend.transaction.mark() });
+  if (kind === "savepoint") {
+    savepoints.push({
+      name,
+      readOnly: backend.setting("transaction_read_only"),
+      rollback: backend.transaction.mark(),
+    });
+  }
   const index = savepoints.findLastIndex((savepoint) => savepoint.name === name);
   if (index < 0) throw new SqlError("3B001", `savepoint "${name}" does not exist`);
   if (kind === "rollbackTo") savepoints[index]!.rollback();
+  const { readOnly } = savepoints[index]!;
+  if (readOnly !== backend.setting("transaction_read_only")) {
+    backend.settings.set("transaction_read_only", readOnly, true);
+  }
   savepoints.length = kind === "release" ? index : index + 1;
   backend.state = "block";
   return SAVEPOINT_COMMANDS[kind].split(" ")[0]!;
@@ -144,22 +158,48 @@ export function* setConstraints(
   yield* transaction.runDeferred(false);
 }
 
+function lockPrivileges(mode: TableLockMode): Privilege[] {
+  return [
+    "update",
+    "delete",
+    "truncate",
+    mode === "access share" ? "select" : mode === "row exclusive" ? "insert" : "update",
+  ];
+}
+
+/** A relation with its descendants, and for a view those that it reads. */
+function relationsBehind(
+  { catalog, names }: Backend,
+  relation: CatalogObject,
+  mode: TableLockMode,
+): Set<CatalogObject> {
+  const found = new Set([relation]);
+  for (const one of found) {
+    if (one.kind === "table") { for (const child of childrenOf(catalog, one)) found.add(child); }
+    if (one.kind !== "view" || !one.query) continue;
+    const rights = hasOption(one, "security_invoker") ? names.rights : names.rights.ofOwner(one);
+    for (const used of one.query.uses.map(([oid]) => catalog.get(oid))) {
+      if (used.kind !== "table" && used.kind !== "view") continue;
+      rights.require(used, ...lockPrivileges(mode));
+      found.add(used);
+    }
+  }
+  return found;
+}
+
 export function lockTables(
   backend: Backend,
   { tables, mode, nowait }: Of<Statement, "lock">,
 ): void {
   if (!backend.inBlock) throw needsBlock("LOCK TABLE");
-  for (const table of tables.map((name) => backend.names.relation(name))) {
-    backend.names.rights.require(
-      table,
-      "update",
-      "delete",
-      "truncate",
-      mode === "access share" ? "select" : mode === "row exclusive" ? "insert" : "update",
-    );
-    if (nowait && !backend.transaction.tryLock(-table.oid, TABLE_LOCKS[mode])) {
-      throw new SqlError("55P03", `could not obtain lock on relation "${table.name}"`);
+  for (const name of tables) {
+    const named = backend.names.relation(name);
+    backend.names.rights.require(named, ...lockPrivileges(mode));
+    for (const table of name.only ? [named] : relationsBehind(backend, named, mode)) {
+      if (nowait && !backend.transaction.tryLock(-table.oid, TABLE_LOCKS[mode])) {
+        throw new SqlError("55P03", `could not obtain lock on relation "${table.name}"`);
+      }
+      backend.transaction.lockTable(table, mode);
     }
-    backend.transaction.lockTable(table, mode);
   }
 }

@@ -120,7 +120,9 @@ function* define(
 function withoutOutputs({ backend }: Scope, node: Call): Call {
   const { parameters = [] } =
     backend.names.lookUp(node.name, isRoutine).find((one) =>
-      one.kind === "procedure" && one.parameters.length === node.args.length
+      one.kind === "procedure" &&
+      (one.parameters.length === node.args.length ||
+        one.parameters.some((last) => last.default || last.mode === "variadic"))
     ) ?? {};
   const isInput = (_: unknown, i: number) =>
     (parameters.find(({ name }) => name === node.argNames?.[i]) ?? parameters[i])?.mode !== "out";

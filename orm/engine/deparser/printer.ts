@@ -1,7 +1,7 @@
 import { argumentList, callText, functionName } from "../analyzer/call_text.ts";
 import { coerce } from "../analyzer/coercion.ts";
-import { SYSTEM_COLUMNS, visibleNames } from "../analyzer/columns.ts";
-import type { RangeEntry, Scope } from "../analyzer/scope.ts";
+import { SYSTEM_COLUMNS } from "../analyzer/columns.ts";
+import { type RangeEntry, type Scope, visibleNames } from "../analyzer/scope.ts";
 import { Trace } from "../analyzer/trace.ts";
 import { type Column, inputsOf, type Routine, type Table } from "../catalog/objects.ts";
 import { quoteIdentifier } from "../functions/mod.ts";

@@ -1,5 +1,6 @@
 import { assignValue, findConversion } from "../analyzer/coercion.ts";
 import { columnDefault, rootScope } from "../analyzer/stored.ts";
+import { indexCopies } from "../catalog/inheritance.ts";
 import type { ForeignKey, Index, Table } from "../catalog/objects.ts";
 import { familyOf, unchanged } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
@@ -11,6 +12,7 @@ import type { Field, Type, Value } from "../types/mod.ts";
 import { rowFunction } from "./compiler.ts";
 import type { Effects } from "./effects.ts";
 import { describeValues, type IndexAccess, indexAccess, violation } from "./indexes.ts";
+import { convertRow } from "./partitions.ts";
 import { type Row, rowHasher } from "./runtime.ts";
 
 /** The conversion of a referencing value for comparison with the referenced ones, if there is one. */
@@ -29,6 +31,8 @@ export class ForeignKeyGuard {
   readonly #child: Table;
   readonly #parent: Table;
   readonly #index: IndexAccess;
+  /** The referenced index and its copies on partitions. */
+  readonly #indexes: IndexAccess[];
   readonly #childIndex: IndexAccess | undefined;
   readonly #childKey: (values: Row) => Row;
   /** Without an index: the rows of a version of the child table by key. */
@@ -39,6 +43,10 @@ export class ForeignKeyGuard {
     this.#child = catalog.get(key.parent);
     this.#parent = catalog.get(key.target);
     this.#index = indexAccess(backend, catalog.get<Index>(key.index));
+    this.#indexes = [
+      this.#index,
+      ...indexCopies(catalog, this.#index.index).map((one) => indexAccess(backend, one)),
+    ];
     const columns = this.#index.index.keys.map(({ source }) =>
       key.columns[key.targetColumns.indexOf(source as number)]!
     );
@@ -58,7 +66,6 @@ export class ForeignKeyGuard {
 
   /** Checks that a row of the child table has its parent, and locks the parent's key. */
   *checkParent(values: Row): Task {
-    const { transaction } = this.backend;
     const key = this.#childKey(values);
     const message =
       `insert or update on table "${this.#child.name}" violates foreign key constraint "${this.key.name}"`;
@@ -68,20 +75,7 @@ export class ForeignKeyGuard {
       }
       return;
     }
-    transaction.lockTable(this.#parent, "row share");
-    for (let found; (found = find(transaction.visible(this.#index), this.#index.probe(key)));) {
-      const { tuple } = found;
-      // A concurrent change of the parent matters only if it changed the key.
-      const hasKey = () => this.#index.lookUp(key)[0]?.rowId === tuple.rowId;
-      const isLatest = yield* transaction.lockRow(
-        this.#parent,
-        tuple,
-        "key share",
-        undefined,
-        hasKey,
-      );
-      if (isLatest || hasKey()) return;
-    }
+    for (const index of this.#indexes) if (yield* this.#lockParent(index, key)) return;
     const subject = this.#describe(this.#child, this.key.columns, values);
     this.#fail(message, `${subject} is not present in table "${this.#parent.name}".`);
   }
@@ -99,7 +93,9 @@ export class ForeignKeyGuard {
   }
 
   /** A row of the parent table was updated, or without `values` deleted. */
-  parentChanged(effects: Effects, old: Row, values: Row | undefined): void {
+  parentChanged(effects: Effects, home: Table, old: Row, values: Row | undefined): void {
+    old = convertRow(this.backend, old, home, this.#parent);
+    values &&= convertRow(this.backend, values, home, this.#parent);
     const key = this.#index.keyOf(old)!;
     if (key.includes(null) || (values && this.#index.sameKey(key, this.#index.keyOf(values)))) {
       return;
@@ -110,6 +106,22 @@ export class ForeignKeyGuard {
       action === "no action" ? this.key : undefined,
       this.key.target,
     );
+  }
+
+  /** Returns whether an index has the key. */
+  *#lockParent(index: IndexAccess, key: Row): Task<boolean> {
+    const { transaction, catalog } = this.backend;
+    const table = index === this.#index ? this.#parent : catalog.get(index.index.parent);
+    transaction.lockTable(table, "row share");
+    for (let found; (found = find(transaction.visible(index), index.probe(key)));) {
+      const { tuple } = found;
+      // A concurrent change of the parent matters only if it changed the key.
+      const hasKey = () => index.lookUp(key)[0]?.rowId === tuple.rowId;
+      if ((yield* transaction.lockRow(table, tuple, "key share", undefined, hasKey)) || hasKey()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   *#checkIfCurrent(tuple: Tuple): Task {
@@ -124,7 +136,9 @@ export class ForeignKeyGuard {
       yield* this.#propagate(effects, key, action, values);
     }
     if (action === "cascade" || action === "set null") return;
-    if (action !== "restrict" && this.#index.lookUp(key).length > 0) return;
+    if (action !== "restrict" && this.#indexes.some((index) => index.lookUp(key).length > 0)) {
+      return;
+    }
     if ((yield* this.#lockChildren(key, "key share", 1)).length === 0) return;
     this.#fail(
       `update or delete on table "${this.#parent.name}" violates foreign key constraint "${this.key.name}" on table "${this.#child.name}"`,
@@ -159,8 +173,8 @@ export class ForeignKeyGuard {
     return this.#hashed.get(heap)!.get(hash(key)) ?? [];
   }
 
-  #replacement(action: string, parent: Row | undefined): Row {
-    const { backend, key: { columns, targetColumns } } = this;
+  #replacement(action: string, columns: number[], parent: Row | undefined): Row {
+    const { backend, key: { targetColumns } } = this;
     if (action === "set null") return columns.map(() => null);
     const scope = rootScope(backend);
     if (action === "set default") {
@@ -177,7 +191,7 @@ export class ForeignKeyGuard {
   }
 
   *#propagate(effects: Effects, key: Row, action: string, parent: Row | undefined): Task {
-    const { columns } = this.key;
+    const columns = !parent && this.key.resetColumns || this.key.columns;
     this.backend.transaction.lockTable(this.#child, "row exclusive");
     const writer = this.backend.stages.tableWriter(this.backend, this.#child);
     const event = action === "cascade" && !parent ? "delete" : "update";
@@ -187,7 +201,12 @@ export class ForeignKeyGuard {
     ) {
       if (!this.backend.transaction.isLatest(this.#child, tuple)) continue;
       if (event === "delete") yield* writer.delete(effects, tuple);
-      else yield* writer.update(effects, tuple, columns, this.#replacement(action, parent));
+      else {yield* writer.update(
+          effects,
+          tuple,
+          columns,
+          this.#replacement(action, columns, parent),
+        );}
     }
     writer.triggers.afterStatement(effects, event, columns);
   }

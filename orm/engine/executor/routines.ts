@@ -69,11 +69,15 @@ function compileSql(
   routine: Routine,
   inputs: readonly t.Field[],
   result: t.Type,
+  isValidation = false,
 ): RoutineBody {
   const parameters = routineParameters(backend, routine, inputs);
   const statements = parseStatements(routine.body).map((statement) =>
     new Prepared(backend, statement, parameters)
   );
+  if (isValidation) {
+    for (const one of statements) if (one.statement?.kind === "plannable") one.describe();
+  }
   if (result !== t.voidType) checkResult(backend, statements.at(-1)?.describe(), result);
   return function* (args) {
     let last!: Result;
@@ -110,7 +114,7 @@ export function validateSql(backend: Backend, routine: Routine): void {
   const result = types.some(isPolymorphic) ? t.voidType : backend.catalog.type(routine.returns);
   const leave = backend.settings.enter(routine);
   try {
-    compileSql(backend, routine, inputFields(routine, types), result);
+    compileSql(backend, routine, inputFields(routine, types), result, !types.some(isPolymorphic));
   } finally {
     leave();
   }

@@ -2,10 +2,11 @@ import { coerceToColumn } from "../analyzer/coercion.ts";
 import { tableEntry } from "../analyzer/columns.ts";
 import { rootScope, rowCondition, rowExpr } from "../analyzer/stored.ts";
 import { byName } from "../catalog/catalog.ts";
+import { referencesInto } from "../catalog/inheritance.ts";
 import { type Constraint, liveColumns, type Table } from "../catalog/objects.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Task } from "../session/wait.ts";
-import { SqlError, type SqlErrorFields } from "../sql_error.ts";
+import { SqlError, type SqlErrorFields, unsupported } from "../sql_error.ts";
 import { heapOf, type TreeHandle, type Tuple } from "../storage/versions.ts";
 import { rowFunction } from "./compiler.ts";
 import type { Effects } from "./effects.ts";
@@ -72,9 +73,7 @@ export class TableWriter {
     this.#outgoing = constraints.filter((one) => one.type === "foreign").map((key) =>
       new ForeignKeyGuard(backend, key)
     );
-    this.#incoming = catalog.referencesTo(table.oid).map((key) =>
-      new ForeignKeyGuard(backend, key)
-    );
+    this.#incoming = referencesInto(catalog, table).map((key) => new ForeignKeyGuard(backend, key));
   }
 
   /** Runs BEFORE triggers and checks. Returns the row to insert, unless a trigger skips it. */
@@ -123,7 +122,18 @@ export class TableWriter {
     columns.forEach((column, i) => proposed[column] = assigned[i]!);
     const row = yield* this.triggers.beforeRow("update", old.values, proposed, columns);
     if (!row) return undefined;
-    if (move && !isWithinBounds(this.backend, this.table, row)) return yield* move(row);
+    if (move && !isWithinBounds(this.backend, this.table, row)) {
+      if (
+        this.#incoming.some(({ key }) =>
+          key.onDelete !== "no action" || key.onUpdate !== "no action"
+        )
+      ) {
+        throw unsupported(
+          "moving a row to another partition while a foreign key with actions references it",
+        );
+      }
+      return yield* move(row);
+    }
     const values = this.#complete(row);
     if (
       this.changesKey(old.values, values)
@@ -230,7 +240,9 @@ export class TableWriter {
     const tuple = values && transaction.addTuple(this.#heap, values, old?.rowId);
     for (const index of this.indexes) yield* this.#reindex(effects, index, old, tuple);
     if (old && checksKeys) {
-      for (const guard of this.#incoming) guard.parentChanged(effects, old.values, values);
+      for (const guard of this.#incoming) {
+        guard.parentChanged(effects, this.table, old.values, values);
+      }
     }
     if (tuple && checksKeys) {
       for (const guard of this.#outgoing) guard.childChanged(effects, old, tuple);

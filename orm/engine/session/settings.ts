@@ -2,7 +2,7 @@ import { BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
 import { isMissing } from "../catalog/missing.ts";
 import type { CatalogObject, Routine } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
-import { MEMORY_SETTINGS, normalSize, PLANNER_SWITCHES } from "../planner/settings.ts";
+import { MEMORY_SETTINGS, normalSize, PLANNER_SWITCHES, sizeInBytes } from "../planner/settings.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { SettingClause } from "../syntax/access_ast.ts";
 import { encodingName } from "../types/encodings.ts";
@@ -205,6 +205,38 @@ export function displayName(name: string): string {
 
 const SUPERUSER_SETTINGS =
   /^(?:session_replication_role|deadlock_timeout|lc_messages|temp_file_limit|log_\w+)$/;
+
+/** A row of `pg_settings`, where amounts are in their base unit. */
+export function settingRow(name: string, value: string): Record<string, string | undefined> {
+  const [initial, normalize] = DEFINITIONS.get(name)!;
+  const unit = normalize === duration
+    ? "ms"
+    : normalize === pages
+    ? "8kB"
+    : /^\d+[kMG]B$/.test(initial)
+    ? "kB"
+    : undefined;
+  const plain = (text: string) =>
+    !unit || text === "-1" ? text : String(
+      unit === "ms"
+        ? milliseconds(text)
+        : sizeInBytes(text) / sizeInBytes(unit === "kB" ? "1kB" : unit),
+    );
+  return {
+    name: displayName(name),
+    setting: plain(value),
+    boot_val: plain(initial),
+    unit,
+    context: !normalize ? "internal" : SUPERUSER_SETTINGS.test(name) ? "superuser" : "user",
+    vartype: /^(?:on|off)$/.test(initial)
+      ? "bool"
+      : name.endsWith("_cost")
+      ? "real"
+      : /^\d+$/.test(plain(initial))
+      ? "integer"
+      : "string",
+  };
+}
 
 function unknownSetting(name: string): SqlError {
   return isMissing("setting", name)

@@ -53,7 +53,7 @@ export class Transaction {
   startMicros: number;
   readonly writes = new Writes();
   /** The first has no name and stands for the start. */
-  readonly savepoints: { name?: string; rollback: Rollback }[];
+  readonly savepoints: { name?: string; readOnly?: string; rollback: Rollback }[];
   /** The relations of the statements that are running, outermost first. */
   readonly running: (readonly [Table, unknown][])[] = [];
   readonly notifications: [channel: string, payload: string][] = [];

@@ -224,7 +224,12 @@ function alteration(p: Parser, kind: ObjectKind): Alteration {
   const storage = storageAlteration(p);
   if (storage) return storage;
   if (kind === "sequence" && !p.at("set")) return { kind, options: sequenceOptions(p) };
-  if (kind === "type") return typeAlteration(p);
+  if (kind === "type") {
+    const change = typeAlteration(p);
+    // It concerns typed tables, of which there are none.
+    if (change.kind.endsWith("Column")) cascade(p);
+    return change;
+  }
   if (kind === "table" || kind.endsWith("view")) return switchAlteration(p) ?? tableAlteration(p);
   throw unsupported(`this form of ALTER ${kind.toUpperCase()}`, p.pos);
 }
@@ -239,6 +244,7 @@ export function alter(p: Parser): Tagged {
   }
   const isAggregate = p.at("aggregate");
   const kind = objectKind(p, "ALTER");
+  p.refuse("all in tablespace");
   return {
     tag: `ALTER ${isAggregate ? "AGGREGATE" : kind.toUpperCase()}`,
     definition: {

@@ -7,7 +7,8 @@ export type Optional<T> = { [K in keyof T]?: T[K] | undefined };
 export type Of<T extends { kind: string }, K extends T["kind"]> = T & { kind: K };
 
 export type Name = { name: string } & Optional<{ schema: string; pos: number; only: boolean }>;
-export type TypeName = Name & { modifiers: number[]; array: boolean };
+/** With `column`, it is the type of that column of the named table. */
+export type TypeName = Name & { modifiers: number[]; array: boolean; column?: string | undefined };
 
 /** A node with its text, for definitions that the catalog keeps. */
 export interface Sourced<T> {

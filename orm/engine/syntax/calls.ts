@@ -105,6 +105,7 @@ export function specialFunction(p: Parser): Expression | undefined {
     return target && p.accept(name) ? keyword(builtinCall(target, [], pos)) : undefined;
   }
   p.refuse(
+    "treat",
     "xmlelement",
     "xmlexists",
     "xmlforest",

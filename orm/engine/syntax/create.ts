@@ -5,7 +5,7 @@ import type { Of } from "./ast.ts";
 import { expression } from "./expressions.ts";
 import { foreignTable } from "./foreign_tables.ts";
 import { parseWhole } from "./grammar.ts";
-import { policy } from "./grants.ts";
+import { grant, policy } from "./grants.ts";
 import { createCast, createOperator } from "./operators.ts";
 import {
   distinctOptions,
@@ -47,10 +47,11 @@ import {
   tableElement,
 } from "./table_elements.ts";
 
-const UNSUPPORTED_OBJECTS = ("access method,collation,conversion," +
-  "event trigger,foreign,language,large object,operator class,operator family,publication," +
-  "server,statistics,subscription,tablespace,text search,transform")
-  .split(",");
+const UNSUPPORTED_OBJECTS =
+  ("access method,collation,default conversion,procedural,trusted,conversion," +
+    "event trigger,foreign,language,large object,operator class,operator family,publication," +
+    "server,statistics,subscription,tablespace,text search,transform")
+    .split(",");
 
 const REPLACEABLE = words(
   "view recursive function procedure aggregate trigger rule language transform",
@@ -229,17 +230,21 @@ function trigger(p: Parser, replace: boolean, isConstraint: boolean): Definition
 function extension(p: Parser): Definition {
   const head = { ifNotExists: p.accept("if not exists"), name: identifier(p) };
   p.accept("with");
-  const schema = p.optional("schema", identifier);
-  p.refuse("version");
-  p.accept("cascade");
-  return { kind: "createExtension", ...head, schema };
+  // No extension needs another, so CASCADE has nothing to add.
+  const { schema, version } = distinctOptions<Record<string, string>>(p, () => {
+    const name = p.choose("schema", "version", "cascade");
+    return name && { [name]: name === "cascade" ? "" : optionValue(p) };
+  });
+  return { kind: "createExtension", ...head, schema, version };
 }
 
 function schemaElements(p: Parser): Definition[] {
   const elements = [];
-  while (p.accept("create")) {
+  for (let verb; (verb = p.choose("create", "grant"));) {
     elements.push(
-      ["table", "view", "index", "unique", "sequence", "trigger"].includes(p.keyword())
+      verb === "grant"
+        ? grant(p, false).definition
+        : ["table", "view", "index", "unique", "sequence", "trigger"].includes(p.keyword())
         ? create(p).definition
         : p.fail(),
     );

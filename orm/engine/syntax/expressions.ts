@@ -48,6 +48,10 @@ const PATTERN_OPERATORS = { like: "~~", ilike: "~~*", "similar to": "~" };
 function infixPower(p: Parser): number {
   if (p.at("similar to") || (p.at("not") && NEGATABLE.has(p.keyword(1)))) return PATTERN;
   if (p.at("at time zone")) return 11;
+  // A keyword that ends an item of a select list is its name.
+  if (
+    p.peek().kind === "word" && !p.keyword().endsWith("null") && (p.at(",", 1) || p.at("from", 1))
+  ) return 0;
   return POWERS.get(p.keyword()) ??
     (p.peek().kind === "operator" || p.at("operator (") ? OTHER : 0);
 }
@@ -152,6 +156,7 @@ function isTest(p: Parser, arg: Expression): Expression {
   if (p.accept("distinct from")) {
     return negate(negated, { kind: "distinct", pos, args: [arg, expression(p, IS)] });
   }
+  p.refuse("document");
   const form = p.choose("nfc", "nfd", "nfkc", "nfkd") ?? "nfc";
   p.expect("normalized");
   return negate(

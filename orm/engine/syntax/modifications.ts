@@ -1,7 +1,9 @@
 // INSERT, UPDATE, DELETE and MERGE.
+import { unsupported } from "../sql_error.ts";
 import type {
   Assignment,
   ColumnTarget,
+  Expression,
   Insertion,
   MergeClause,
   Modification,
@@ -41,11 +43,17 @@ function insertion(p: Parser): Insertion {
   };
 }
 
+function conflictKey(p: Parser): Expression {
+  const key = expression(p);
+  if (p.atIdentifier()) throw unsupported("an operator class in ON CONFLICT", p.pos);
+  return key;
+}
+
 function onConflict(p: Parser): OnConflict | undefined {
   const { pos } = p;
   if (!p.accept("on conflict")) return undefined;
   const arbiter = p.at("(")
-    ? { keys: p.tuple(expression), predicate: p.optional("where", expression) }
+    ? { keys: p.tuple(conflictKey), predicate: p.optional("where", expression) }
     : { constraint: p.optional("on constraint", identifier) };
   if (p.accept("do nothing")) return { pos, ...arbiter };
   return {

@@ -1,4 +1,4 @@
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import type {
   Alias,
   CommonTable,
@@ -260,6 +260,12 @@ function parenthesizedItem(p: Parser, lateral: boolean): FromItem {
   return item.kind === "join" ? item : p.fail();
 }
 
+function rowsFromItem(p: Parser): Expression {
+  const call = primary(p);
+  if (p.at("as (")) throw unsupported("a column definition list within ROWS FROM", p.pos);
+  return call;
+}
+
 function tablePrimary(p: Parser, nested = false): FromItem {
   const lateral = p.accept("lateral");
   const position = p.pos;
@@ -273,7 +279,7 @@ function tablePrimary(p: Parser, nested = false): FromItem {
   }
   const isCall = !p.at("only") && p.at("(", p.at(".", 1) ? 3 : 1);
   const call = isCall ? primary(p) : specialFunction(p);
-  const calls = call ? [call] : p.optional("rows from", () => p.tuple(primary));
+  const calls = call ? [call] : p.optional("rows from", () => p.tuple(rowsFromItem));
   if (calls) {
     return { kind: "functions", calls, ordinality: p.accept("with ordinality"), alias: alias(p) };
   }

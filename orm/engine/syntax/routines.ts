@@ -16,7 +16,7 @@ import { settingClause } from "./setting_clauses.ts";
 import { parameter } from "./signatures.ts";
 import type { Definition, RoutineTraits } from "./statement_ast.ts";
 import { sourced, sourcedExpression } from "./table_elements.ts";
-import { typeName } from "./type_names.ts";
+import { routineType } from "./type_names.ts";
 
 const TRAIT_PHRASES: Record<string, Partial<RoutineTraits>> = {
   strict: { strict: true },
@@ -114,9 +114,9 @@ export function routine(p: Parser, replace: boolean, procedure: boolean): Defini
     ? undefined
     : p.choose("returns table", "returns setof", "returns");
   if (form === "returns table") {
-    p.tuple(() => parameters.push({ name: label(p), mode: "table", type: typeName(p) }));
+    p.tuple(() => parameters.push({ name: label(p), mode: "table", type: routineType(p) }));
   }
-  const returns = form && form !== "returns table" ? typeName(p) : undefined;
+  const returns = form && form !== "returns table" ? routineType(p) : undefined;
   return {
     kind: "createRoutine",
     name,

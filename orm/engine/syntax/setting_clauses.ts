@@ -1,7 +1,8 @@
 // The names and values of settings, in SET and in the statements that store them.
 import { quoteIdentifier } from "../functions/mod.ts";
+import { unsupported } from "../sql_error.ts";
 import type { SettingClause } from "./access_ast.ts";
-import { dottedNames, optionValue, type Parser, stringLiteral } from "./parser.ts";
+import { dottedNames, label, optionValue, type Parser, stringLiteral } from "./parser.ts";
 
 export function settingClause(p: Parser): SettingClause | undefined {
   if (p.accept("reset")) return p.accept("all") ? {} : { name: settingName(p) };
@@ -11,7 +12,13 @@ export function settingClause(p: Parser): SettingClause | undefined {
 /** All that follows SET. */
 export function settingAssignment(p: Parser): SettingClause & { name: string } {
   if (p.accept("time zone")) return { name: "timezone", value: timeZone(p) };
-  if (p.accept("names")) return { name: "client_encoding", value: optionValue(p) };
+  if (p.accept("xml option")) return { name: "xmloption", value: label(p) };
+  if (p.accept("names")) {
+    return {
+      name: "client_encoding",
+      value: p.atStatementEnd() || p.accept("default") ? undefined : optionValue(p),
+    };
+  }
   if (p.accept("schema")) return { name: "search_path", value: quoteIdentifier(stringLiteral(p)) };
   const name = settingName(p);
   if (p.accept("from current")) return { name, fromCurrent: true };
@@ -32,8 +39,11 @@ export function settingName(p: Parser): string {
 function timeZone(p: Parser): string | undefined {
   if (p.choose("local", "default")) return undefined;
   if (!p.accept("interval")) return optionValue(p);
-  const [, sign, hours, minutes] = /^([+-]?)(\d+):(\d+)$/.exec(stringLiteral(p)) ?? p.fail();
-  p.accept("hour to minute");
+  const [, sign, hours, minutes = 0] = /^([+-]?)(\d+)(?::(\d+))?$/.exec(stringLiteral(p)) ?? [];
+  if (!(p.choose("hour to minute", "hour") ?? minutes) || !hours) {
+    throw unsupported("this interval as a time zone");
+  }
+
   return `${sign}${Number(hours) + Number(minutes) / 60}`;
 }
 

@@ -3,19 +3,19 @@ import { label, operatorReference, type Parser, qualifiedName } from "./parser.t
 import { tableName } from "./queries.ts";
 import type { ObjectKind, ObjectReference, ParameterDefinition } from "./statement_ast.ts";
 import { sourcedExpression } from "./table_elements.ts";
-import { typeName } from "./type_names.ts";
+import { routineType, typeName } from "./type_names.ts";
 
 export function parameter(p: Parser): ParameterDefinition {
   const chooseMode = () => p.choose("inout", "in", "out", "variadic");
   const leadingMode = chooseMode();
   const unnamed = p.attempt(() => {
-    const type = typeName(p);
+    const type = routineType(p);
     return [",", ")", "default", "="].includes(p.keyword()) ? type : undefined;
   });
   return {
     name: unnamed ? "" : label(p),
     mode: leadingMode ?? chooseMode() ?? "in",
-    type: unnamed ?? typeName(p),
+    type: unnamed ?? routineType(p),
     default: p.choose("default", "=") && sourcedExpression(p),
   };
 }

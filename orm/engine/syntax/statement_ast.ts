@@ -57,6 +57,7 @@ export type ConstraintBody =
     target: Name;
     targetColumns: string[] | undefined;
     rules: ForeignKeyRules;
+    resetColumns?: string[] | undefined;
   };
 export type ConstraintDefinition = ConstraintBody & Deferral & {
   name: string | undefined;
@@ -282,7 +283,13 @@ export type Definition =
     ifNotExists: boolean;
     owner: RoleSpec | undefined;
   }
-  | { kind: "createExtension"; name: string; ifNotExists: boolean; schema: string | undefined }
+  | {
+    kind: "createExtension";
+    version: string | undefined;
+    name: string;
+    ifNotExists: boolean;
+    schema: string | undefined;
+  }
   | { kind: "createRange"; name: Name; subtype: TypeName; multirange: Name | undefined }
   | { kind: "createEnum"; name: Name; labels: string[] }
   | { kind: "createComposite"; name: Name; columns: ColumnDefinition[] }

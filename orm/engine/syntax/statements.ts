@@ -1,5 +1,6 @@
 import { SqlError, unsupported } from "../sql_error.ts";
 import { alter, comment, drop } from "./alter.ts";
+import type { Query } from "./ast.ts";
 import { functionCall } from "./calls.ts";
 import { create, execute, withData } from "./create.ts";
 import { expression } from "./expressions.ts";
@@ -356,6 +357,7 @@ const RULES = new Map(Object.entries<(p: Parser) => Statement>({
   move: (p) => fetch(p, true),
   checkpoint: () => ({ kind: "maintain", tag: "CHECKPOINT", tables: [] }),
   vacuum: (p) => maintain(p, "VACUUM"),
+  analyse: (p) => maintain(p, "ANALYZE"),
   analyze: (p) => maintain(p, "ANALYZE"),
   call(p) {
     const { pos } = p;
@@ -366,14 +368,18 @@ const RULES = new Map(Object.entries<(p: Parser) => Statement>({
 function queryStatement(p: Parser): Statement {
   const { pos } = p;
   const query = plannable(p);
-  if (query.kind !== "select" || !query.into) return { kind: "plannable", query };
-  const source = { node: { ...query, into: undefined }, pos, sql: p.textFrom(pos) };
+  let first = query;
+  while (first.kind === "setOperation") first = first.left;
+  if (first.kind !== "select" || !first.into) return { kind: "plannable", query };
+  const { into } = first;
+  first.into = undefined;
+  const source = { node: query as Query, pos, sql: p.textFrom(pos) };
   return {
     kind: "definition",
     tag: "SELECT INTO",
     definition: {
       kind: "createTableAs",
-      ...query.into,
+      ...into,
       ifNotExists: false,
       withData: true,
       query: source,

@@ -100,12 +100,15 @@ function references(p: Parser, columns: string[]): ConstraintBody {
     onDelete: "no action",
     onUpdate: "no action",
   };
+  let resetColumns;
   for (let event; (event = p.choose("on delete", "on update"));) {
     rules[event === "on delete" ? "onDelete" : "onUpdate"] =
       p.choose("no action", "restrict", "cascade", "set null", "set default") ?? p.fail();
-    if (p.at("(")) throw unsupported("a column list in a referential action", p.pos);
+    if (event === "on delete" && rules.onDelete.startsWith("set")) {
+      resetColumns = optionalColumns(p);
+    }
   }
-  return { kind: "foreign", columns, target, targetColumns, rules };
+  return { kind: "foreign", columns, target, targetColumns, rules, resetColumns };
 }
 
 export function nullsNotDistinct(p: Parser): boolean {
@@ -182,6 +185,7 @@ function constraint(
     ...deferral(p),
     notValid: column === undefined && p.accept("not valid"),
   };
+  if (node.kind === "check") node.noInherit ||= p.accept("no inherit");
   if ("include" in node && node.notValid) {
     throw new SqlError(
       "0A000",
@@ -208,12 +212,23 @@ export function identityOptions(p: Parser): SequenceOptions {
   return p.at("(") ? p.parenthesized(sequenceOptions) : {};
 }
 
+/** A COLLATE after the expression is that of the column. */
+function defaultClause(p: Parser): Partial<ColumnDefinition> {
+  const given = sourcedExpression(p);
+  const { node, pos } = given;
+  if (node.kind !== "collate" || p.at(")", -1)) return { default: given };
+  return {
+    default: { node: node.arg, pos, sql: given.sql.slice(0, node.pos - pos) },
+    collation: node.collation,
+  };
+}
+
 function columnAttribute(p: Parser): Partial<ColumnDefinition> | undefined {
   if (p.accept("not null")) return { notNull: true };
   if (p.accept("compression")) return { compression: compression(p) };
   if (p.accept("null")) return { notNull: false };
   if (p.accept("collate")) return { collation: qualifiedName(p).name };
-  if (p.accept("default")) return { default: sourcedExpression(p) };
+  if (p.accept("default")) return defaultClause(p);
   if (p.accept("generated always as (")) {
     const generated = sourcedExpression(p);
     p.expect(") stored");

@@ -1,6 +1,6 @@
 import { SqlError } from "../sql_error.ts";
 import type { TypeName } from "./ast.ts";
-import { type Parser, qualifiedName, signedNumber } from "./parser.ts";
+import { dottedNames, type Parser, qualifiedName, signedNumber, toName } from "./parser.ts";
 
 /** The standard's names of types, longer phrases before their prefixes. */
 const STANDARD_NAMES: Record<string, string> = {
@@ -18,6 +18,11 @@ const STANDARD_NAMES: Record<string, string> = {
   varchar: "varchar",
   "character varying": "varchar",
   "char varying": "varchar",
+  "nchar varying": "varchar",
+  "national character varying": "varchar",
+  "national char varying": "varchar",
+  "national character": "bpchar",
+  "national char": "bpchar",
   character: "bpchar",
   char: "bpchar",
   nchar: "bpchar",
@@ -37,7 +42,7 @@ export function builtinType(name: string, modifiers: number[] = []): TypeName {
 }
 
 export function atStandardType(p: Parser): boolean {
-  return Object.hasOwn(STANDARD_NAMES, p.keyword()) || p.at("double precision");
+  return Object.hasOwn(STANDARD_NAMES, p.keyword()) || p.at("double precision") || p.at("national");
 }
 
 export function typeModifiers(p: Parser): number[] {
@@ -93,4 +98,14 @@ export function typeName(p: Parser): TypeName {
     type.array = true;
   }
   return type;
+}
+
+/** The type of a parameter or a result, which may be `table.column%TYPE`. */
+export function routineType(p: Parser): TypeName {
+  if (!p.at(".", 1) || !(p.at("% type", 3) || (p.at(".", 3) && p.at("% type", 5)))) {
+    return typeName(p);
+  }
+  const names = dottedNames(p);
+  p.expect("% type");
+  return { column: names.pop(), ...toName(names), modifiers: [], array: false };
 }

@@ -28,6 +28,7 @@ import { baseType } from "../planner/expr.ts";
 import { printExpr } from "../planner/print.ts";
 import type { Backend } from "../session/backend.ts";
 import { heapOf } from "../storage/versions.ts";
+import { encodeUtf8 } from "../types/binary.ts";
 import * as t from "../types/mod.ts";
 import { aclTexts } from "./acl_text.ts";
 import { checkExpression, defaultDefinition } from "./definitions.ts";
@@ -281,6 +282,7 @@ export function constraintRow(backend: Backend, one: Constraint): SystemRow {
       : { indid: one.index }),
     ...(one.type === "foreign" &&
       {
+        fdelsetcols: one.resetColumns && numbered(one.resetColumns),
         frelid: one.target,
         fkey: numbered(one.targetColumns),
         fupdtype: ACTIONS[one.onUpdate],
@@ -397,6 +399,10 @@ export function triggerRow(backend: Backend, one: Trigger): SystemRow {
     deferrable: one.deferrable,
     initdeferred: one.deferred,
     nargs: one.args.length,
+    args: encodeUtf8(one.args.map((arg) => `${arg}\0`).join("")),
+    qual: one.when?.sql,
+    oldtable: one.transitions?.old,
+    newtable: one.transitions?.new,
     attr: numbered(one.columns),
   };
 }

@@ -62,7 +62,8 @@ export function checkExpression(
 
 function foreignKeyDefinition(
   backend: Backend,
-  { parent, columns, target, targetColumns, matchFull, onUpdate, onDelete }: ForeignKey,
+  { parent, columns, target, targetColumns, matchFull, onUpdate, onDelete, resetColumns }:
+    ForeignKey,
 ): string {
   return clauses(
     `FOREIGN KEY (${columnList(backend, parent, columns)}) REFERENCES`,
@@ -70,6 +71,7 @@ function foreignKeyDefinition(
     matchFull && "MATCH FULL",
     onUpdate !== "no action" && `ON UPDATE ${onUpdate.toUpperCase()}`,
     onDelete !== "no action" && `ON DELETE ${onDelete.toUpperCase()}`,
+    resetColumns && `(${columnList(backend, parent, resetColumns)})`,
   );
 }
 

@@ -9,7 +9,11 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
   pg_amop: catalog(2602, "amop", "oid,family,lefttype,righttype:oid strategy:int2 opr:oid"),
   pg_amproc: catalog(2603, "amproc", "oid,family,lefttype,righttype:oid num:int2"),
 
-  pg_conversion: catalog(2607, "con", "oid:oid name:name namespace,owner:oid"),
+  pg_conversion: catalog(
+    2607,
+    "con",
+    "oid:oid name:name namespace,owner:oid forencoding,toencoding:int4 proc:regproc default:bool",
+  ),
 
   pg_event_trigger: catalog(
     3466,

@@ -58,6 +58,19 @@ function addSizes(library: Library): void {
 export function addInspectionFunctions(library: Library): void {
   const define = definer(library);
   addSizes(library);
+  // Users cannot create these, and the built-in ones are in pg_catalog.
+  for (
+    const kind of [
+      "conversion",
+      "opclass",
+      "opfamily",
+      "statistics_obj",
+      "ts_config",
+      "ts_dict",
+      "ts_parser",
+      "ts_template",
+    ]
+  ) define(`pg_${kind}_is_visible(oid) -> bool`, () => true);
   define("pg_trigger_depth() -> int4", ({ triggerDepth }) => triggerDepth);
   define("pg_client_encoding() -> name", (backend) => backend.setting("client_encoding"));
   define("getdatabaseencoding() -> name", (backend) => backend.setting("server_encoding"));

@@ -167,7 +167,8 @@ export const CATALOGS: Record<string, SystemTable> = {
     oid: 2620,
     prefix: "tg",
     columns: `oid,relid,parentid:oid name:name foid:oid type:int2 enabled:char isinternal:bool
-      constrrelid,constrindid,constraint:oid deferrable,initdeferred:bool nargs:int2 attr:int2vector`,
+      constrrelid,constrindid,constraint:oid deferrable,initdeferred:bool nargs:int2 attr:int2vector
+      args:bytea qual oldtable,newtable:name`,
     rows: (backend) =>
       backend.catalog.ofKind("trigger").map((one) => rows.triggerRow(backend, one)),
   },
@@ -228,7 +229,7 @@ export const CATALOGS: Record<string, SystemTable> = {
     oid: 3456,
     prefix: "coll",
     columns:
-      "oid:oid name:name namespace,owner:oid provider:char isdeterministic:bool encoding:int4",
+      "oid:oid name:name namespace,owner:oid provider:char isdeterministic:bool encoding:int4 collate,ctype,iculocale",
     rows: (backend) =>
       Object.entries(rows.collations(backend)).map(([name, oid]) => ({
         oid,
@@ -238,6 +239,9 @@ export const CATALOGS: Record<string, SystemTable> = {
         provider: name.endsWith("icu") ? "i" : "c",
         isdeterministic: true,
         encoding: -1,
+        ...name.endsWith("icu")
+          ? { iculocale: name.replace("-x-icu", "") }
+          : name !== "default" && { collate: name, ctype: name },
       })),
   },
 };

@@ -7,7 +7,7 @@ import { PREDEFINED_ROLES } from "../catalog/shared_objects.ts";
 import { ruleDefinition, viewDefinition } from "../deparser/stored.ts";
 import type { Backend } from "../session/backend.ts";
 import { int8Value } from "../session/sequences.ts";
-import { displayName, SETTING_NAMES } from "../session/settings.ts";
+import { SETTING_NAMES, settingRow } from "../session/settings.ts";
 import { type Lock, ROW_LOCKS, TABLE_LOCKS } from "../storage/locks.ts";
 import { heapOf } from "../storage/versions.ts";
 import { UNIX_EPOCH } from "../types/calendar.ts";
@@ -191,9 +191,8 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       }),
   },
   pg_settings: {
-    columns: "name,setting",
-    rows: (backend) =>
-      SETTING_NAMES.map((name) => ({ name: displayName(name), setting: backend.setting(name) })),
+    columns: "name,setting,unit,context,vartype,boot_val",
+    rows: (backend) => SETTING_NAMES.map((name) => settingRow(name, backend.setting(name))),
   },
   pg_prepared_statements: {
     columns: "name,statement parameter_types:regtype[]",

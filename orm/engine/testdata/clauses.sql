@@ -46,3 +46,9 @@ create trigger v before insert or update on docs for each row execute function t
 create trigger z before update on docs for each row execute function suppress_redundant_updates_trigger();
 insert into docs values ('The cats of', 'running', null, '0,0,2,2') returning v; update docs set a = a; insert into docs (area) values ('1,1,3,3');
 \d docs
+
+create table late (s national character varying(3) default 'a' collate "C"); select 1 as n into both_rows union select 2;
+\d late
+begin; lock close, h; select relation::regclass::text from pg_locks where mode = 'AccessExclusiveLock' and pid = pg_backend_pid() order by 1; rollback;
+set client_min_messages = warning; create function same(late.s%type) returns late.s%type return $1; select pg_typeof(same('a'));
+set lock_timeout = '2s'; select setting, unit, vartype from pg_settings where name = 'lock_timeout';

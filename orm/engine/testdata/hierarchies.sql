@@ -1,0 +1,22 @@
+\set VERBOSITY sqlstate
+create table base (n int constraint positive check (n > 0), gone int); create table heir (note text, constraint positive check (n > 0)) inherits (base);
+insert into base values (1); insert into heir values (9); alter table base add note text; alter table base drop gone;
+alter table base add constraint low check (n < 5) not valid; alter table base validate constraint low; alter table base drop constraint low;
+create table stranger (like base); alter table stranger inherit base; copy base (n) to stdout;
+drop table heir; create table heir () inherits (base); insert into heir values (9);
+create table p (tenant int, id int, s text, primary key (tenant, id)) partition by hash (id);
+create table p0 partition of p for values with (modulus 2, remainder 0);
+create table p1 (s text, id int not null, tenant int not null); alter table p attach partition p1 for values with (modulus 2, remainder 1);
+create index on p (lower(s)); alter table p1 alter id drop not null;
+create function shout() returns trigger language plpgsql as 'begin new.s := upper(new.s); return new; end';
+create trigger shout before insert on p for each row when (new.id % 2 = 1) execute function shout();
+insert into p select 1, n, 'x' from generate_series(1, 6) n returning tableoid::regclass, *;
+create table r (tenant int, id int, foreign key (tenant, id) references p on delete set null (id));
+insert into r values (1, 1), (1, 3), (1, 4); insert into r values (1, 7); delete from p where id = 3; update p set tenant = 2; table r order by id;
+alter table p detach partition p0; truncate p1; drop table p1;
+create type pair as (a int, b text); create table pairs (one pair check ((one).a > 0), many pair[]); insert into pairs values ('(1,x)', '{"(2,y)"}');
+create view firsts as select (one).a from pairs;
+alter type pair rename attribute a to n; alter type pair drop attribute b, add attribute c date; alter type pair drop attribute n; alter type pair add attribute self pairs;
+select to_json(pairs), firsts.* from pairs, firsts;
+create rule quiet as on delete to pairs do instead nothing;
+create policy mine on r using (exists (select from p where p.id = r.id)); grant select (id) on r to public;
