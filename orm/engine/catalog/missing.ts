@@ -346,9 +346,9 @@ export const MISSING_NAMES = {
 
 const MISSING_COLUMNS: Record<string, string> = {
   columns: `
-    character_octet_length character_set_catalog character_set_schema collation_catalog
-    collation_schema interval_precision interval_type is_self_referencing maximum_cardinality
-    scope_catalog scope_name scope_schema`,
+    character_set_catalog character_set_schema collation_catalog collation_schema
+    interval_precision interval_type is_self_referencing maximum_cardinality scope_catalog
+    scope_name scope_schema`,
   domains: `
     character_octet_length character_set_catalog character_set_name character_set_schema
     collation_catalog collation_name collation_schema datetime_precision dtd_identifier
@@ -392,19 +392,18 @@ const MISSING_COLUMNS: Record<string, string> = {
     as_locator character_maximum_length character_octet_length character_set_catalog
     character_set_name character_set_schema collation_catalog collation_name collation_schema
     created datetime_precision dtd_identifier external_name interval_precision interval_type
-    is_deterministic is_implicitly_invocable is_null_call is_udt_dependent is_user_defined_cast
-    last_altered max_dynamic_result_sets maximum_cardinality module_catalog module_name
-    module_schema new_savepoint_level numeric_precision numeric_precision_radix numeric_scale
-    parameter_style result_cast_as_locator result_cast_char_max_length
-    result_cast_char_octet_length result_cast_char_set_catalog result_cast_char_set_name
-    result_cast_char_set_schema result_cast_collation_catalog result_cast_collation_name
-    result_cast_collation_schema result_cast_datetime_precision result_cast_dtd_identifier
-    result_cast_from_data_type result_cast_interval_precision result_cast_interval_type
-    result_cast_maximum_cardinality result_cast_numeric_precision
-    result_cast_numeric_precision_radix result_cast_numeric_scale result_cast_scope_catalog
-    result_cast_scope_name result_cast_scope_schema result_cast_type_udt_catalog
-    result_cast_type_udt_name result_cast_type_udt_schema routine_body schema_level_routine
-    scope_catalog scope_name scope_schema security_type sql_data_access sql_path
+    is_implicitly_invocable is_null_call is_udt_dependent is_user_defined_cast last_altered
+    max_dynamic_result_sets maximum_cardinality module_catalog module_name module_schema
+    new_savepoint_level numeric_precision numeric_precision_radix numeric_scale parameter_style
+    result_cast_as_locator result_cast_char_max_length result_cast_char_octet_length
+    result_cast_char_set_catalog result_cast_char_set_name result_cast_char_set_schema
+    result_cast_collation_catalog result_cast_collation_name result_cast_collation_schema
+    result_cast_datetime_precision result_cast_dtd_identifier result_cast_from_data_type
+    result_cast_interval_precision result_cast_interval_type result_cast_maximum_cardinality
+    result_cast_numeric_precision result_cast_numeric_precision_radix result_cast_numeric_scale
+    result_cast_scope_catalog result_cast_scope_name result_cast_scope_schema
+    result_cast_type_udt_catalog result_cast_type_udt_name result_cast_type_udt_schema routine_body
+    schema_level_routine scope_catalog scope_name scope_schema sql_data_access sql_path
     to_sql_specific_catalog to_sql_specific_name to_sql_specific_schema type_udt_catalog
     type_udt_name type_udt_schema udt_catalog udt_name udt_schema`,
   schemata: `
@@ -416,8 +415,7 @@ const MISSING_COLUMNS: Record<string, string> = {
     user_defined_type_catalog user_defined_type_name user_defined_type_schema`,
   triggers: `
     action_condition action_order action_reference_new_row action_reference_new_table
-    action_reference_old_row action_reference_old_table action_statement created
-    event_object_catalog`,
+    action_reference_old_row action_reference_old_table created`,
   views: `
     is_insertable_into is_trigger_deletable is_trigger_insertable_into is_trigger_updatable`,
 };

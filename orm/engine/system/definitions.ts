@@ -194,10 +194,7 @@ export function triggerDefinition(backend: Backend, trigger: Trigger, pretty = f
       `WHEN (${
         rowDefinition(backend, trigger.when, backend.catalog.get(parent), pretty, RULE_ROWS.update)
       })`,
-    "EXECUTE FUNCTION",
-    `${backend.names.print(backend.catalog.get(trigger.routine))}(${
-      trigger.args.map((arg) => quoteLiteral(arg)).join(", ")
-    })`,
+    triggerAction(backend, trigger),
   );
 }
 
@@ -267,4 +264,10 @@ export function routineDefinition(backend: Backend, routine: Routine): string {
   return `${head.filter(Boolean).join("\n ")}\n${
     bodyDefinition(backend, routine) ?? `AS ${tag}$${body}${tag}$`
   }\n`;
+}
+
+export function triggerAction(backend: Backend, trigger: Trigger): string {
+  return `EXECUTE FUNCTION ${backend.names.print(backend.catalog.get(trigger.routine))}(${
+    trigger.args.map((arg) => quoteLiteral(arg)).join(", ")
+  })`;
 }

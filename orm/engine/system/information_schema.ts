@@ -17,7 +17,7 @@ import type { Backend } from "../session/backend.ts";
 import * as t from "../types/mod.ts";
 import { explodeAcl } from "./acl_text.ts";
 import { allObjects } from "./catalog_rows.ts";
-import { checkExpression, defaultDefinition } from "./definitions.ts";
+import { checkExpression, defaultDefinition, triggerAction } from "./definitions.ts";
 import type { SystemRow, SystemTable } from "./system_table.ts";
 
 const CONSTRAINT_TYPES: Record<string, string> = {
@@ -130,6 +130,8 @@ function typeFacts(backend: Backend, oid: number, typmod = -1): SystemRow {
     data_type: type.element ? "ARRAY" : owner || type.extension ? "USER-DEFINED" : type.sqlName,
     ...(type.oid !== oid && identify(backend, "domain", backend.catalog.find(oid))),
     ...("SV".includes(type.category) && { character_maximum_length: first }),
+    ...(type.category === "S" && type !== t.name &&
+      { character_octet_length: first ? 4 * first : 2 ** 30 }),
     ...("DT".includes(type.category) && { datetime_precision: type === t.date ? 0 : first ?? 6 }),
     ...(type === t.numeric &&
       { numeric_precision: first, numeric_precision_radix: 10, numeric_scale: second }),
@@ -290,7 +292,7 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
     columns: [
       path("table"),
       `column_name:name ordinal_position:int4 column_default,is_nullable,data_type:varchar
-      character_maximum_length,numeric_precision,numeric_precision_radix,numeric_scale,
+      character_maximum_length,character_octet_length,numeric_precision,numeric_precision_radix,numeric_scale,
       datetime_precision:int4 character_set_name,collation_name:name`,
       path("domain"),
       path("udt"),
@@ -377,22 +379,24 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
   routines: {
     columns: `${path("specific")} ${
       path("routine")
-    } routine_type,data_type,routine_definition,external_language:varchar`,
+    } routine_type,data_type,routine_definition,external_language,is_deterministic,security_type:varchar`,
     rows: (backend) =>
       backend.catalog.objects.filter(isRoutine).map((one) => ({
         ...identify(backend, "routine", one),
         ...typeFacts(backend, one.returns),
         ...identify(backend, "specific", one, `${one.name}_${one.oid}`),
         routine_type: one.kind.toUpperCase(),
-        routine_definition: one.body,
+        routine_definition: backend.names.rights.owns(one) ? one.body : null,
+        is_deterministic: yesOrNo(one.volatility === "immutable"),
+        security_type: one.securityDefiner ? "DEFINER" : "INVOKER",
         external_language: one.language.toUpperCase(),
       })),
   },
   triggers: {
     columns: `${
       path("trigger")
-    } event_manipulation:varchar event_object_schema,event_object_table:name
-      action_orientation,action_timing:varchar`,
+    } event_manipulation:varchar event_object_catalog,event_object_schema,event_object_table:name
+      action_statement,action_orientation,action_timing:varchar`,
     rows: (backend) =>
       backend.catalog.ofKind("trigger").flatMap((one) =>
         one.events.map((event) => ({
@@ -401,6 +405,7 @@ export const INFORMATION_VIEWS: Record<string, SystemTable> = {
           event_manipulation: event.toUpperCase(),
           event_object_table: backend.catalog.get(one.parent).name,
           action_orientation: one.forEachRow ? "ROW" : "STATEMENT",
+          action_statement: triggerAction(backend, one),
           action_timing: one.timing.toUpperCase(),
         }))
       ),

@@ -48,3 +48,5 @@ create function pg_temp.upper(varchar) returns text return 'other'; select upper
 create type mood as enum ('ok'); begin; alter type mood add value 'new'; select 'new'::mood; rollback; alter type mood add value 'new'; select 'new'::mood;
 create function f(a int) returns int return 1; create or replace function f(b int) returns int return 1; create function f(a int, b int default 1) returns int return 2; select f(1);
 begin; savepoint s; set transaction read only; release s; show transaction_read_only; rollback;
+
+create view calm as select 'ok'::mood; alter type mood rename value 'ok' to 'fine'; table calm;
