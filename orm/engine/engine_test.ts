@@ -96,6 +96,16 @@ Deno.test("COPY reads files only within readableFolders", async () => {
   }
 });
 
+Deno.test("Engine.stream() leaves the engine's own session free, and ends its session", async () => {
+  await using db = await Engine.open();
+  const sessions = () => valuesOf(db, "select count(*) from pg_stat_activity");
+  for await (const row of db.stream("select generate_series(1, $1::int) n", [1e9])) {
+    assertEquals([row, await sessions()], [{ n: 1 }, [2]]);
+    break;
+  }
+  assertEquals(await sessions(), [1]);
+});
+
 Deno.test("open() takes engine: URLs", async () => {
   const users = table("users", { id: integer().primaryKey(), name: text().notNull() });
   const path = await Deno.makeTempDir();

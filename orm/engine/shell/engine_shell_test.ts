@@ -48,6 +48,19 @@ Query Plan:
   );
 });
 
+Deno.test("`EngineShell` reports pasted INSERTs after the last of them", async () => {
+  const out: string[] = [];
+  await using engine = await Engine.open();
+  await engine.query("CREATE TABLE t ()");
+  await using shell = new EngineShell(engine, "table", {
+    ...console,
+    log: (text) => out.push(text),
+  });
+  const insert = "INSERT INTO t DEFAULT VALUES;\n";
+  for (const ahead of [insert, "TABLE t;", ""]) await shell.feed(insert, ahead);
+  assertEquals(out, ["Inserted 2 rows.\n", "Inserted 1 row.\n"]);
+});
+
 Deno.test("`EngineShell` prints only rows as JSON and CSV, and errors apart", async () => {
   const script =
     'CREATE TABLE t (n int8, s text);\nCOPY t FROM stdin;\n9007199254740993\ta,";\n\\N\t\n\\.\nSELECT 1/0;\nTABLE t';

@@ -150,6 +150,7 @@ function readToken(source: string, start: number): Token {
     start,
     end: start + raw.length,
   });
+  if ("(),".includes(source[start]!)) return token("punctuation", source[start]!);
   let raw;
   if ((raw = match(OPENING_QUOTE, source, start))) {
     return readQuoted(source, start, raw.toLowerCase());
