@@ -57,7 +57,7 @@ async function measureQuery(db: Database, group: string, sql: string): Promise<v
   const rows = await run();
   const checksum = rows.flatMap(Object.values)
     .reduce((sum, value) => sum + (value instanceof Date ? 0 : Number(value) || 0), rows.length);
-  report({ group, unit: "ms", value: await timeMs(run, run === query ? 400 : 1000), checksum });
+  report({ group, unit: "ms", value: await timeMs(run, run === query ? 400 : 2500), checksum });
 }
 
 async function basics(open: () => Database | Promise<Database>): Promise<void> {

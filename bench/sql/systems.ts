@@ -15,6 +15,9 @@ export interface Database {
 
 type Open = () => Database | Promise<Database>;
 
+/** The specifier is computed, so that checking the project does not download the peers. */
+const peer = (name: string) => import(`npm:${name}`);
+
 const copyText = (rows: Row[]) => rows.map((row) => row.join("\t")).join("\n") + "\n";
 
 function toObjects(columns: string[], rows: Row[]): object[] {
@@ -75,13 +78,14 @@ async function sqlite(): Promise<Open> {
 }
 
 async function pglite(): Promise<Open> {
-  const { PGlite } = await import("npm:@electric-sql/pglite@0.6.4");
+  const { PGlite } = await peer("@electric-sql/pglite@0.6.4");
   return async () => {
     const db = await PGlite.create();
     await db.exec("set work_mem = '64MB'");
     return {
       exec: (sql) => db.exec(sql),
-      prepare: (sql) => (...params) => db.query<object>(sql, params).then(({ rows }) => rows),
+      prepare: (sql) => (...params) =>
+        db.query(sql, params).then(({ rows }: { rows: Rows }) => rows),
       load: (table, rows) =>
         db.query(`copy ${table} from '/dev/blob'`, [], { blob: new Blob([copyText(rows)]) }),
       fork: async () => await (await db.clone()).close(),
@@ -91,19 +95,20 @@ async function pglite(): Promise<Open> {
 }
 
 async function pgMem(): Promise<Open> {
-  const { newDb } = await import("npm:pg-mem@3.0.14");
+  const { newDb } = await peer("pg-mem@3.0.14");
   return () => {
     const db = newDb({ noAstCoverageCheck: true });
     return {
       exec: (sql) =>
         sql === "analyze" || db.public.none(portable(sql).replaceAll(" date ", " text ")),
+      // Its prepared statements fail on an indexed column, so the value is inlined, as its `pg` adapter does.
       prepare(sql) {
-        const statement = db.public.prepare(portable(sql));
-        return (...params) => statement.bind(params).executeAll().rows;
+        const text = portable(sql);
+        return (value) => db.public.many(text.replace("$1", `${value}`));
       },
       load(name, rows) {
         const table = db.public.getTable(name);
-        const columns = Array.from(table.getColumns(), ({ name }) => name);
+        const columns = Array.from(table.getColumns(), ({ name }: { name: string }) => name);
         for (const row of toObjects(columns, rows)) table.insert(row);
       },
     };
@@ -111,8 +116,7 @@ async function pgMem(): Promise<Open> {
 }
 
 async function alasql(): Promise<Open> {
-  // deno-lint-ignore no-explicit-any -- Its declarations lack `Database` and `compile`.
-  const library: any = (await import("npm:alasql@4.19.1")).default;
+  const library = (await peer("alasql@4.19.1")).default;
   return () => {
     const db = new library.Database();
     return {

@@ -253,7 +253,7 @@ export function quantify(
   if (!element) {
     throw new SqlError("42809", "op ANY/ALL (array) requires array on right side", { position });
   }
-  const { run: test, args, type, volatility, print, operator: builtin } = applyOperator(
+  const { run: test, args, type, volatility, print, id: each, operator: builtin } = applyOperator(
     scope,
     operator,
     [
@@ -277,7 +277,7 @@ export function quantify(
     }
     return result;
   };
-  const id = `${operator} ${all ? "ALL" : "ANY"}`;
+  const id = `${each} ${all ? "ALL" : "ANY"}`;
   return call(t.bool, [args[0]!, coerce(scope, array, arrayTypeOf(args[1]!.type))], {
     id,
     operator: builtin && id,

@@ -21,6 +21,7 @@ import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import { tableQuery } from "../syntax/queries.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
+import type { Field, Value } from "../types/mod.ts";
 import { readBinary } from "./copy_binary.ts";
 import { CopyFormat } from "./copy_format.ts";
 
@@ -100,6 +101,19 @@ function readRecords(
   return format.read(typeof data === "string" ? data : decodeClientText(backend, data));
 }
 
+const MAX_SHARED_VALUES = 3000;
+
+/** While a column has few different values, each is parsed once, and the rows share it. */
+function columnParser(backend: Backend, { type, typmod }: Field): (text: string) => Value {
+  const known = new Map<string, Value>();
+  return (text) => {
+    if (type.base || known.size === MAX_SHARED_VALUES) {
+      return parseValue(backend, type, text, typmod);
+    }
+    return known.get(text) ?? known.set(text, parseValue(backend, type, text, typmod)).get(text)!;
+  };
+}
+
 /** `input` is all that the client sent for COPY FROM STDIN. */
 export function* copyFrom(
   scope: Scope,
@@ -121,6 +135,7 @@ export function* copyFrom(
   const [writer, effects] = [rowWriter(backend, table), new Effects(backend)];
   const isWanted = rowFilter(scope, table, statement);
   let [line, count] = [0, 0];
+  const parsers = fields.map((field) => columnParser(backend, field));
   backend.transaction.snapshot();
   yield* writer.triggers.beforeStatement("insert");
   try {
@@ -139,7 +154,7 @@ export function* copyFrom(
       const values = defaults([]);
       fields.forEach(({ type, typmod }, i) =>
         values[columns[i]!] = typeof texts[i] === "string"
-          ? parseValue(backend, type, texts[i], typmod)
+          ? parsers[i]!(texts[i])
           : decodeValue(backend, type, texts[i]!, true, typmod)
       );
       if (!isWanted(values)) continue;

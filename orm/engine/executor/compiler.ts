@@ -69,7 +69,9 @@ export class Compiler extends CodeBuilder {
   /** Counts work, and lets others run when their turn has come. */
   tick(units: Code | number = 1): Code {
     const { scheduler } = this.backend;
-    return this.js`if ((${scheduler}.fuel -= ${units}) < 0) yield* ${scheduler}.pause();`;
+    // `yield*` would take V8 several times as long to compile.
+    return this
+      .js`if ((${scheduler}.fuel -= ${units}) < 0 && ${scheduler}.isDue()) { yield ${scheduler}.turn(); ${scheduler}.isDue(); }`;
   }
 
   plan(plan: Plan): Operator {
@@ -102,9 +104,13 @@ export class Compiler extends CodeBuilder {
     return `${open} ${loop}: for (;;) { ${next(`break ${loop};`)} ${body} }`;
   }
 
+  yieldEach(plan: Plan, items: readonly (Expr | number)[]): Code {
+    return this.forEach(plan, `yield ${this.row(items)};`);
+  }
+
   /** A `RowStream` of `items` for each row of a plan. */
   stream(plan: Plan, items: readonly (Expr | number)[]): Code {
-    return this.call(this.subroutine(() => this.forEach(plan, `yield ${this.row(items)};`)));
+    return this.call(this.subroutine(() => this.yieldEach(plan, items)));
   }
 
   /** The operator that reads a `RowStream` into slots, skipping `from` values of each row. */
@@ -125,9 +131,10 @@ export class Compiler extends CodeBuilder {
 
   /**
    * Compiles the body of a function whose result is reused within one run, for as long as the outer
-   * values that it reads stay the same. Returns a function that emits a use of it.
+   * values that it reads stay the same. `finish` makes the result from its generator. Returns a function
+   * that emits a use of it.
    */
-  memoized(build: () => Code): () => Code {
+  memoized(build: () => Code, finish = (call: Code) => `yield* ${call}`): () => Code {
     const routine = this.subroutine(build);
     const result = `x.memos[${this.#memos++}]`;
     const kept = routine.inputs.map(() => `x.memos[${this.#memos++}]`);
@@ -136,7 +143,7 @@ export class Compiler extends CodeBuilder {
       const same = inputs.map((input, i) => ` && Object.is(${kept[i]}, ${input})`).join("");
       const keep = inputs.map((input, i) => `${kept[i]} = ${input}, `).join("");
       return `(${result} !== undefined${same} ? ${result}
-        : (${keep}${result} = yield* ${this.call(routine)}))`;
+        : (${keep}${result} = ${finish(this.call(routine))}))`;
     };
   }
 

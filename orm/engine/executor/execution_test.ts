@@ -140,6 +140,23 @@ Deno.test("arithmetic on columns with a scale is as exact as on those without", 
   assertEquals(await valuesOf(db, `${select} t`), await valuesOf(db, `${select} u`));
 });
 
+Deno.test("a user's operator and a collation are not taken for the built-in comparison", async () => {
+  await using db = await engineWith(`create table t (n int primary key, s text collate "en-x-icu");
+    insert into t values (1, 'a'), (3, 'B');
+    create function same_parity(int, int) returns bool immutable strict language sql as 'select ($1 + $2) % 2 < 1';
+    create operator = (leftarg = int, rightarg = int, function = same_parity);
+    create operator > (leftarg = int, rightarg = int, function = same_parity)`);
+  assertEquals(await valuesOf(db, "select count(*) from t, t u where t.n operator(public.=) u.n"), [
+    4,
+  ]);
+  assertEquals(await valuesOf(db, "select n from t where n operator(public.=) any (array[5])"), [
+    1,
+    3,
+  ]);
+  assertEquals(await valuesOf(db, "select n from t where n operator(public.>) 3"), [1, 3]);
+  assertEquals(await valuesOf(db, "select s from t where s < 'B'"), ["a"]);
+});
+
 Deno.test("names and values from SQL never become code", async () => {
   const hostile = "`${x}`); throw 1; /* \\";
   await using db = await engineWith(

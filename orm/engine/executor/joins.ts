@@ -26,9 +26,9 @@ function hashProbe(c: Compiler, plan: Of<Plan, "hash" | "fullJoin">, input: Plan
   const { keys, probes } = plan;
   const slots = c.live(input);
   const table = c.local(), index = c.local(), following = c.local(), row = c.local();
-  const built = c.memoized(() =>
-    c.js`return yield* new ${HashTable}(${c.workspace(plan)}, ${keys})
-      .build(${c.stream(input, [...keys, ...slots])});`
+  const built = c.memoized(
+    () => c.yieldEach(input, [...keys, ...slots]),
+    (rows) => c.js`yield* new ${HashTable}(${c.workspace(plan)}, ${keys}).build(${rows})`,
   );
   const load = slots.length === 0
     ? ""
@@ -51,8 +51,9 @@ export function hashLookup(c: Compiler, plan: Of<Plan, "hash">): Operator {
     return { ...matches, open: build + matches.open };
   }
   const slots = c.live(input);
-  const spool = c.memoized(() =>
-    c.js`return new ${Spool}(${c.workspace(plan)}).reading(${c.stream(input, slots)});`
+  const spool = c.memoized(
+    () => c.yieldEach(input, slots),
+    (rows) => c.js`new ${Spool}(${c.workspace(plan)}).reading(${rows})`,
   );
   return spoolScan(c, spool(), slots);
 }

@@ -36,7 +36,7 @@ export class CompiledQuery {
     const c = this.compiler = new Compiler(scope);
     c.counts = counted;
     this.plan = c.optimizer.optimize(plan);
-    this.#start = c.link(c.subroutine(() => c.forEach(this.plan, `yield ${c.row(exprs)};`)));
+    this.#start = c.link(c.subroutine(() => c.yieldEach(this.plan, exprs)));
   }
 
   /** Whether definitions, settings and table sizes are still those that it was planned for. */

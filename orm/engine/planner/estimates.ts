@@ -3,7 +3,7 @@ import type { Backend } from "../session/backend.ts";
 import { heapOf } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import { comparisons, conjuncts, type Expr, withoutRelabeling } from "./expr.ts";
-import { isComputable, isConstant, tryEvaluate } from "./folding.ts";
+import { attempt, isComputable, isConstant, tryEvaluate } from "./folding.ts";
 import type { Plan } from "./plan.ts";
 import { type ColumnStatistics, hasDrifted } from "./statistics.ts";
 
@@ -34,6 +34,8 @@ export class Estimates {
   readonly #origins = new Map<number, Origin | undefined>();
   readonly #commonTables = new Map<number, Plan>();
   readonly #implied = new Map<Expr, number>();
+  /** The last selectivity that was computed for a list, by its first condition. */
+  readonly #shares = new Map<Expr, { conditions: Expr[]; share: number }>();
   readonly #version: number;
   #checked: { forest: unknown; position: number } | undefined;
 
@@ -68,6 +70,7 @@ export class Estimates {
 
   /** Notes that a condition will only see rows that have passed one of its consequences. */
   noteImplied(condition: Expr, consequence: Expr): void {
+    this.#shares.delete(condition);
     this.#implied.set(
       condition,
       (this.#implied.get(condition) ?? 1) * this.selectivity([consequence]) || 1,
@@ -89,6 +92,11 @@ export class Estimates {
   /** The share of rows that meet all conditions. Those on one column are judged together. */
   selectivity(conditions: readonly Expr[]): number {
     if (conditions.length === 0) return 1;
+    const known = this.#shares.get(conditions[0]!);
+    if (
+      known?.conditions.length === conditions.length &&
+      known.conditions.every((one, i) => one === conditions[i])
+    ) return known.share;
     const pairs: [Expr, Expr][] = [];
     let share = 1;
     for (const [origin, group] of Map.groupBy(conditions, (one) => this.#testedColumn(one))) {
@@ -99,7 +107,9 @@ export class Estimates {
         else share *= Math.min(1, this.#guessed(condition) / (this.#implied.get(condition) ?? 1));
       }
     }
-    return share * this.#equalities(pairs);
+    if (pairs.length > 0) share *= this.#equalities(pairs);
+    this.#shares.set(conditions[0]!, { conditions: [...conditions], share });
+    return share;
   }
 
   /** The number of different combinations of `keys` in some rows. */
@@ -142,7 +152,17 @@ export class Estimates {
 
   #sampled(origin: Origin, conditions: Expr[]): number {
     const { values, distinct } = this.#statistics(origin);
-    const hits = values.filter(({ value }) => conditions.every((one) => tryEvaluate(one, [value])));
+    const hits = conditions.reduce((left, condition) => {
+      const { args, run, strict } = condition as Of<Expr, "call">;
+      const inputs = args.map((arg) => arg.kind === "const" ? arg.value : null);
+      const at = args.findIndex(({ kind }) => kind !== "const");
+      return attempt(() =>
+        left.filter(({ value }) => {
+          inputs[at] = value;
+          return !(strict && inputs.includes(null)) && run(...inputs);
+        })
+      ) ?? left;
+    }, values);
     if (hits.length <= 1 && distinct > 2 * values.length) return 1 / distinct;
     return hits.reduce((sum, { share }) => sum + share, 0) || 1 / this.size(origin.scan.table);
   }

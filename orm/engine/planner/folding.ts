@@ -18,21 +18,25 @@ export function isConstant(expr: Expr): boolean {
   return isComputable(expr, "const");
 }
 
-/** Interprets calls of constants and parameters. Any slot stands for the first parameter. */
+/** Interprets calls of constants and parameters. */
 export function evaluate(expr: Expr, params: readonly t.Value[] = []): t.Value {
   if (expr.kind === "const") return expr.value;
-  if (expr.kind !== "call") return params[expr.kind === "param" ? expr.index : 0]!;
+  if (expr.kind !== "call") return params[(expr as Of<Expr, "param">).index]!;
   const values = expr.args.map((arg) => evaluate(arg, params));
   return expr.strict && values.includes(null) ? null : expr.run(...values);
 }
 
 /** `undefined` if it fails. The error is left to the execution, which may never get there. */
-export function tryEvaluate(expr: Expr, params?: readonly t.Value[]): t.Value | undefined {
+export function attempt<T>(compute: () => T): T | undefined {
   try {
-    return evaluate(expr, params);
+    return compute();
   } catch (error) {
     if (!(error instanceof SqlError) || error.code.startsWith("57")) throw error;
   }
+}
+
+export function tryEvaluate(expr: Expr): t.Value | undefined {
+  return attempt(() => evaluate(expr));
 }
 
 /** Compares a date with a midnight as with a date, which an index can do and which needs no cast. */

@@ -5,8 +5,9 @@ import type { Expr } from "./expr.ts";
 import type { Optimizer } from "./optimizer.ts";
 import { outerSlots, outputsOf, type Plan } from "./plan.ts";
 
-/** With more operands, only the smallest is tried as the start. */
-const MAX_STARTS = 10;
+/** Between these numbers of operands, starts other than the smallest are tried if that may pay off. */
+const MIN_STARTS = 3, MAX_STARTS = 10;
+const SEARCH_COST = 20_000;
 /** What a row is assumed to cost in the joins that follow. */
 const CARRIED_ROW_COST = 40;
 const METHODS: readonly JoinMethod[] = ["hash", "materialize", "hashOuter", "merge"];
@@ -65,7 +66,10 @@ export class JoinOrder {
     if (!this.planner.enabled("join_reordering")) return this.#from(0);
     const rowsOf = (i: number) => this.#vertices[i]!.operand.rows;
     const starts = [...this.#vertices.keys()].filter((i) => this.#vertices[i]!.needs.length === 0);
-    if (starts.length > MAX_STARTS) starts.sort((a, b) => rowsOf(a) - rowsOf(b)).length = 1;
+    if (starts.length > MIN_STARTS) {
+      const quick = this.#from(starts.reduce((a, b) => rowsOf(b) < rowsOf(a) ? b : a));
+      if (starts.length > MAX_STARTS || quick.at(-1)!.cost < SEARCH_COST) return quick;
+    }
     return starts.map((start) => this.#from(start)).reduce((best, steps) =>
       steps.at(-1)!.cost < 0.99 * best.at(-1)!.cost ? steps : best
     );

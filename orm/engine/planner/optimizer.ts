@@ -29,7 +29,6 @@ import type { PlannerSwitch } from "./settings.ts";
 type Join = Of<Plan, "join">;
 
 const ZERO = constant(t.int8, 0);
-const SETTING_NAMES: Partial<Record<PlannerSwitch, string>> = {};
 
 function isInner(plan: Join, conditions: Expr[]): boolean {
   if (plan.type === "inner") return true;
@@ -59,13 +58,17 @@ function isJoinKey(condition: Expr, operands: Plan[], others: Expr[]): boolean {
 
 export class Optimizer {
   readonly estimates: Estimates;
+  readonly #switches = new Map<PlannerSwitch, boolean>();
 
   constructor(readonly backend: Backend) {
     this.estimates = new Estimates(backend);
   }
 
   enabled(name: PlannerSwitch): boolean {
-    return this.backend.setting(SETTING_NAMES[name] ??= `enable_${name}`) === "on";
+    if (!this.#switches.has(name)) {
+      this.#switches.set(name, this.backend.setting(`enable_${name}`) === "on");
+    }
+    return this.#switches.get(name)!;
   }
 
   fold(expr: Expr): Expr {

@@ -24,6 +24,7 @@ export class Scheduler {
   #interruption: SqlError | undefined;
   #deadline = Infinity;
   #sliceStart = 0;
+  #hasTurned = false;
   /** The number of callers on the stack that cannot be suspended. */
   #synchronousCallers = 0;
   #wake: (() => void) | undefined;
@@ -66,14 +67,27 @@ export class Scheduler {
     }
   }
 
+  /** Checks for interruptions, and whether the time slice is used up. If not, it refills the fuel. */
+  isDue(): boolean {
+    this.check();
+    if (
+      this.#synchronousCallers === 0 && Math.abs(Date.now() - this.#sliceStart) >= SLICE_MS &&
+      !this.#hasTurned
+    ) return true;
+    if (this.#hasTurned) this.#sliceStart = Date.now();
+    this.#hasTurned = false;
+    this.fuel = FUEL;
+    return false;
+  }
+
+  turn(): Promise<void> {
+    this.#hasTurned = true;
+    return turn();
+  }
+
   /** Lets the event loop turn if the time slice is used up. */
   *pause(): Task {
-    this.fuel = FUEL;
-    if (this.#synchronousCallers === 0 && Math.abs(Date.now() - this.#sliceStart) >= SLICE_MS) {
-      yield turn();
-      this.#sliceStart = Date.now();
-    }
-    this.check();
+    while (this.isDue()) yield this.turn();
   }
 
   *wait<T>(promise: PromiseLike<T>): Task<T> {
