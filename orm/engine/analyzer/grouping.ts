@@ -1,11 +1,14 @@
 import { call, type Expr, rewrite, sameExpr, type Slot, unchanged } from "../planner/expr.ts";
 import { freeReferences, type Plan, SINGLE_ROW } from "../planner/plan.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import * as t from "../types/mod.ts";
 import type { Scope } from "./scope.ts";
 
 /** A placeholder for `GROUPING(…)`, which {@linkcode Grouping.apply} replaces. */
 export function groupingCall(scope: Scope, args: Expr[], position: number): Expr {
+  if (args.flatMap(freeReferences).some(({ level }) => level && level !== scope.level)) {
+    throw unsupported("GROUPING of an outer query's columns", position);
+  }
   if (!scope.allowed.includes("aggregate")) {
     throw new SqlError("42803", `grouping operations are not allowed in ${scope.clause}`, {
       position,

@@ -210,6 +210,7 @@ function common(
     deferrable: node.deferrable,
     deferred: node.deferred,
     valid: !node.notValid,
+    comment: node.comment,
   } as const;
 }
 

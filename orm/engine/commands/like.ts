@@ -14,7 +14,7 @@ import type {
 import { sourcedExpression, tableConstraint } from "../syntax/table_elements.ts";
 import { typeName } from "../syntax/type_names.ts";
 import { constraintDefinition, defaultDefinition, indexDefinition } from "../system/definitions.ts";
-import { findTable } from "./catalog_changes.ts";
+import { findTable, saveObject } from "./catalog_changes.ts";
 import { createIndex } from "./constraints.ts";
 
 type Like = Of<TableElement, "like">;
@@ -67,26 +67,29 @@ export function expandLike(
     ...constraints.map((one) => ({
       ...parseWhole(constraintDefinition(backend, one), tableConstraint)!,
       name: one.type === "check" ? one.name : undefined,
+      comment: one.type === "check" && like.including.has("comments") ? one.comment : undefined,
     })),
   ];
 }
 
-export function copyIndex(backend: Backend, index: Index, oid: number): void {
+export function copyIndex(backend: Backend, index: Index, oid: number): Index {
   const { name, schema } = backend.catalog.get(oid);
   const { definition } = parseWhole(
     indexDefinition(backend, index),
     (p) => p.required("create", create),
   );
-  createIndex(backend, {
+  return createIndex(backend, {
     ...definition as Of<Definition, "createIndex">,
     name: undefined,
     table: { name, schema: backend.catalog.get(schema).name },
-  });
+  })!;
 }
 
 export function copyIndexes(backend: Backend, like: Like, oid: number): void {
   if (!like.including.has("indexes")) return;
   for (const index of backend.catalog.children(sourceOf(backend, like).oid, "index")) {
-    if (!indexAccess(backend, index).constraint) copyIndex(backend, index, oid);
+    if (indexAccess(backend, index).constraint) continue;
+    const copy = copyIndex(backend, index, oid);
+    if (like.including.has("comments")) saveObject(backend, { ...copy, comment: index.comment });
   }
 }

@@ -40,6 +40,12 @@ export function storeKey(
       if (expr.type.labels) throw unsupported("an enum as a partition key");
       if (strategy === "hash") hashedBytes(backend, expr.type);
       requireImmutable(expr, "functions in partition key expression must be marked IMMUTABLE");
+      if (freeReferences(expr).length === 0) {
+        throw new SqlError("42P17", "cannot use constant expression as partition key");
+      }
+      if (expr.type.category === "P") {
+        throw new SqlError("42P16", `partition key has pseudo-type ${expr.type.sqlName}`);
+      }
       const generated = freeReferences(expr).find(({ origin }) =>
         table.columns[origin![1]]!.generated
       );

@@ -37,11 +37,14 @@ function checkTiming(
 
 function checkTransitions(
   table: Table,
-  { traits: { transitions, timing, events }, columns }: Node,
+  { traits: { transitions, timing, events, forEachRow }, columns }: Node,
 ): void {
   if (!transitions) return;
-  if (table.kind === "view" || table.partitionKey || events.includes("truncate")) {
-    throw unsupported("a transition table of a view, a partitioned table or TRUNCATE");
+  if (
+    table.kind === "view" || table.partitionKey || (table.inherits?.length && forEachRow) ||
+    events.includes("truncate")
+  ) {
+    throw unsupported("a transition table of a view, a hierarchy or TRUNCATE");
   }
   if (timing !== "after") {
     throw new SqlError("42P17", "transition table name can only be specified for an AFTER trigger");
@@ -94,6 +97,12 @@ export function createTrigger(backend: Backend, node: Node): void {
   }
   const old = node.replace &&
     backend.catalog.children(table.oid, "trigger").find((other) => other.name === name);
+  if (old && old.copyOf) {
+    throw new SqlError(
+      "42710",
+      `trigger "${name}" for relation "${table.name}" is an internal or a child trigger`,
+    );
+  }
   saveObject(backend, {
     ...old || newPlace(backend, name, 0, table.oid),
     kind: "trigger",

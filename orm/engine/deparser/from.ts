@@ -158,6 +158,10 @@ export class FromPrinter {
       ? `ON ${p.enclose(p.node(item.on))}`
       : item.type !== "inner" && "ON TRUE";
     const type = item.type !== "inner" ? `${item.type.toUpperCase()} ` : condition ? "" : "CROSS ";
+    const alias = item.usingAlias && claimName(p.relations, item.usingAlias);
+    if (alias) {
+      p.usingAliases.push({ written: item.usingAlias!, name: alias, first: merged[0]!.expr });
+    }
     const isBare = p.pretty && item.right.kind === "join" && !item.right.alias;
     const text = left.text +
       p.clause(
@@ -165,7 +169,7 @@ export class FromPrinter {
         clauses(
           isBare ? `(${right.text})` : right.text,
           condition,
-          item.usingAlias && `AS ${quoteIdentifier(claimName(p.relations, item.usingAlias))}`,
+          alias && `AS ${quoteIdentifier(alias)}`,
         ),
       );
     return {

@@ -5,7 +5,7 @@ import { type RangeEntry, type Scope, visibleNames } from "../analyzer/scope.ts"
 import { Trace } from "../analyzer/trace.ts";
 import { type Column, inputsOf, type Routine, type Table } from "../catalog/objects.ts";
 import { quoteIdentifier } from "../functions/mod.ts";
-import { baseType, type Expr, unchanged } from "../planner/expr.ts";
+import { baseType, type Expr, sameStructure, unchanged } from "../planner/expr.ts";
 import { BREAK, ExprPrinter } from "../planner/print.ts";
 import type {
   Call,
@@ -55,6 +55,8 @@ export class Printer extends ExprPrinter {
   /** Whether columns are printed with their relations. */
   qualifies = false;
   routine: Routine | undefined;
+  /** The aliases of USING clauses, each with the first of its columns. */
+  readonly usingAliases: { written: string; name: string; first: Expr }[] = [];
   readonly #labels = new Map<ColumnKey, { relation: string; name: string }>();
 
   constructor(
@@ -171,7 +173,11 @@ export class Printer extends ExprPrinter {
     const { over, filter, withinGroup } = node;
     const texts = args.map((arg) => this.expr(arg));
     if (node.standard) return callText(this.backend, node, fn, texts);
-    const order = node.order && `ORDER BY ${this.order(node.order)}`;
+    // With DISTINCT, a key must be spelled like its argument, casts included.
+    const key = (one: Expression) =>
+      texts[node.distinct ? node.args.findIndex((arg) => sameStructure(arg, one)) : -1] ??
+        this.key(one);
+    const order = node.order && `ORDER BY ${this.order(node.order, key)}`;
     const inner = clauses(
       node.star && "*",
       node.distinct && "DISTINCT",
@@ -209,6 +215,11 @@ export class Printer extends ExprPrinter {
   /** A whole row or a system column. */
   #specialColumn(given: Expr): string | undefined {
     const expr = given.kind === "case" ? given.args[1]! : given;
+    const written = (given.syntax as Of<Expression, "column">).names.at(-1);
+    const alias = this.usingAliases.find((one) =>
+      one.written === written && one.first === expr.args[0]
+    );
+    if (alias) return `${quoteIdentifier(alias.name)}.*`;
     const relation = expr.args[0] && this.#labels.get(columnKey(expr.args[0]))?.relation;
     if (!relation || expr.kind !== "call") return undefined;
     if (SYSTEM_COLUMNS.has(expr.id)) return this.#qualified(relation, expr.id);

@@ -12,6 +12,7 @@ import type {
   With,
 } from "./ast.ts";
 import { orderBy, specialFunction, windowDefinition } from "./calls.ts";
+import { operand } from "./expressions.ts";
 import {
   identifier,
   label,
@@ -52,7 +53,7 @@ function commonTable(p: Parser): CommonTable {
     columns: p.list(identifier),
     set: p.required("set", identifier),
   });
-  const mark = () => sourced(p, primary).sql;
+  const mark = () => sourced(p, operand).sql;
   const searchAt = p.pos;
   const order = p.choose("search depth first by", "search breadth first by");
   const search = order && { depthFirst: order.includes("depth"), ...tracking(searchAt) };

@@ -62,6 +62,7 @@ export type ConstraintBody =
 export type ConstraintDefinition = ConstraintBody & Deferral & {
   name: string | undefined;
   notValid: boolean;
+  comment?: string | undefined;
 };
 
 /** `null` stands for NO MINVALUE, NO MAXVALUE and RESTART without a value. */
