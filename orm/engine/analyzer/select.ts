@@ -6,6 +6,7 @@ import {
   freeReferences,
   freeSlots,
   isVolatile,
+  keyExprs,
   type Plan,
   type SetCall,
   sort,
@@ -282,7 +283,9 @@ export function analyzeSelect(
   let plan = where(scope, from.plan, node.where);
   const order = node.order?.map(({ expr }) => targets.key(expr, "ORDER BY")) ?? [];
   const distinct = distinctKeys(targets, node, order);
-  plan = expandSets(scope, applyWindows(scope, group(targets, node, plan)), scope.level.setCalls);
+  const { setCalls } = scope.level;
+  const rows = applyWindows(scope, group(targets, node, plan));
+  plan = expandSets(scope, rows, setCalls);
   const locks = node.locking?.flatMap((locking) =>
     lockedTuples(scope, node, locking).map(({ table, expr }) => ({
       locking,
@@ -306,12 +309,20 @@ export function analyzeSelect(
     ...node.order?.[i],
     expr: columns[index]!.expr,
   }));
-  // Volatile columns are computed after sorting, and so only for the rows that are taken.
+  // Volatile columns and sets are computed after sorting, and so only for the rows that are taken.
   const early = keys.map((key, i) => ({ ...key, expr: targets.items[sorted[i]!]!.expr }));
+  const sortsSets = setCalls.some(({ slots }) =>
+    keyExprs(early).flatMap(freeSlots).some((slot) => slots.includes(slot))
+  );
   const postpones = keys.length > 0 && !distinct &&
-    targets.items.some(({ expr }) => isVolatile(expr)) &&
+    ((setCalls.length > 0 && !sortsSets) || targets.items.some(({ expr }) => isVolatile(expr))) &&
     !early.some(({ expr }) => isVolatile(expr));
-  plan = postpones ? { ...projected, inputs: [sort(plan, early)] } : sort(projected, keys);
+  plan = postpones
+    ? {
+      ...projected,
+      inputs: [sortsSets ? sort(plan, early) : expandSets(scope, sort(rows, early), setCalls)],
+    }
+    : sort(projected, keys);
   if (distinct) {
     plan = {
       kind: "distinct",

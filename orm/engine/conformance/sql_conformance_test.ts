@@ -14,7 +14,7 @@ const PARTS: [string, Runner, string[]][] = [
   ["TPC-H", runTpch, []],
   ["SQLite", runSqlite, ["select1"]],
   ["DuckDB", runDuckdb, ["setops", "returning"]],
-  ["PostgreSQL", runRegression, ["boolean", "int4", "int8", "date", "select_having"]],
+  ["PostgreSQL", runRegression, ["boolean", "int4", "int8", "date", "select_having", "returning"]],
 ];
 
 for (const [suite, runner, names] of PARTS) {

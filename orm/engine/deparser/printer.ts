@@ -136,8 +136,7 @@ export class Printer extends ExprPrinter {
   }
 
   /** A key of sorting or grouping, where a bare number would mean a column. */
-  key(node: Expression): string {
-    const expr = this.trace.exprs.get(node)!;
+  key(node: Expression, expr = this.trace.exprs.get(node)!): string {
     const text = this.value(expr, t.text);
     if (expr.kind === "const") return text.includes("::") ? text : `${text}::${expr.type.sqlName}`;
     return this.nameOf(expr) === undefined &&
@@ -175,8 +174,10 @@ export class Printer extends ExprPrinter {
     if (node.standard) return callText(this.backend, node, fn, texts);
     // With DISTINCT, a key must be spelled like its argument, casts included.
     const key = (one: Expression) =>
-      texts[node.distinct ? node.args.findIndex((arg) => sameStructure(arg, one)) : -1] ??
-        this.key(one);
+      this.key(
+        one,
+        args[node.distinct ? node.args.findIndex((arg) => sameStructure(arg, one)) : -1],
+      );
     const order = node.order && `ORDER BY ${this.order(node.order, key)}`;
     const inner = clauses(
       node.star && "*",

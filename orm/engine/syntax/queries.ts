@@ -12,7 +12,7 @@ import type {
   With,
 } from "./ast.ts";
 import { orderBy, specialFunction, windowDefinition } from "./calls.ts";
-import { operand } from "./expressions.ts";
+
 import {
   identifier,
   label,
@@ -22,7 +22,7 @@ import {
   syntaxError,
   words,
 } from "./parser.ts";
-import { expression, plannable, primary } from "./recursion.ts";
+import { expression, operand, plannable, primary } from "./recursion.ts";
 import { sourced } from "./table_elements.ts";
 import { typeName } from "./type_names.ts";
 

@@ -50,3 +50,6 @@ create function f(a int) returns int return 1; create or replace function f(b in
 begin; savepoint s; set transaction read only; release s; show transaction_read_only; rollback;
 
 create view calm as select 'ok'::mood; alter type mood rename value 'ok' to 'fine'; table calm;
+
+-- The elements of a set keep their order under ORDER BY and LIMIT
+select id, generate_series(1, 9) from t order by -id limit 7;

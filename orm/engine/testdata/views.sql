@@ -8,7 +8,7 @@ create view v4 as select distinct on (id) a, row_to_json(s)::text, (select max(i
 create view v5 as select * from a join b using (id);
 create view v6 as select j.* from (a natural full join b) j;
 create view v7 (p, q) as values (1, 'a'), (2, 'b');
-create view v8 as select string_agg(distinct name, ',' order by name), json_agg(u), max(name::varchar) from a join b using (id) as u;
+create view v8 as select string_agg(distinct name, ',' order by name), max(u::text) as m, max(name::varchar) from a join b using (id) as u;
 create function touch(n int) returns bigint begin atomic insert into a values (n, 'new') on conflict (id) do update set name = excluded.name || a.id; update b set amount = default, doc = '{}' from a where a.id = n; delete from b where id = $1 returning id; select count(*) from a; end;
 alter table a rename id to key; alter table a add amount int; alter table b rename to bills; alter function twice rename to double;
 select pg_get_viewdef(oid) from pg_class where relname ~ '^v[1-57]$' order by relname \g (format=unaligned)
