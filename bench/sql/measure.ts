@@ -36,7 +36,7 @@ function report(figure: Figure): void {
 /** The median time of a run in the later half of slices of about 20 ms. */
 async function timeMs(run: () => unknown, budgetMs: number): Promise<number> {
   const times = [];
-  for (let runs = 1, end = nowMs() + budgetMs; nowMs() < end;) {
+  for (let runs = 1, end = nowMs() + budgetMs; nowMs() < end || times.length < 3;) {
     const start = nowMs();
     for (let i = 0; i < runs; i++) {
       const pending = run();

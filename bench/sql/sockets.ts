@@ -5,12 +5,12 @@ import { PostgresConnection } from "../../orm/postgres/mod.ts";
 
 const SEED = `create table users (id int primary key, name text, age int);
   insert into users select i, 'user ' || i, i % 90 from generate_series(0, 9999) i; analyze`;
-const SCRIPT = "\\set id random(0, 9999)\nselect name, age from users where id = :id";
-const ROUNDS = 3;
+const SCRIPT = "\\set id random(0, 9999)\nselect name, age from users where id = :id;\n";
+const ROUNDS = 3, READS = 8000;
 
 async function readsPerSecond(url: string, clients: number): Promise<number> {
   const child = new Deno.Command("pgbench", {
-    args: ["-n", "-M", "prepared", "-T", "1", "-c", `${clients}`, "-f", "-", url],
+    args: ["-n", "-M", "prepared", "-t", `${READS / clients}`, "-c", `${clients}`, "-f", "-", url],
     stdin: "piped",
     stdout: "piped",
   }).spawn();
