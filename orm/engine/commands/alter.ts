@@ -280,6 +280,7 @@ function alterHierarchy(
     else if (
       next &&
       (next.kind !== "alterColumn" || next.change.kind === "type" ||
+        next.change.kind === "dropExpression" ||
         (next.change.kind === "notNull" && child.bound &&
           !child.columns[columnIndex(child, next.name)]!.notNull === next.change.notNull))
     ) {

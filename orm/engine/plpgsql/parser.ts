@@ -177,7 +177,8 @@ function iteration(p: Parser): Iteration {
     return p.accept("..") ? text : undefined;
   });
   if (
-    first === undefined && p.atIdentifier() && !p.at("values") && !p.at("execute") &&
+    first === undefined && p.atIdentifier() &&
+    !["values", "execute", "explain"].includes(p.keyword()) &&
     ["(", "loop"].includes(p.keyword(1))
   ) {
     return { kind: "cursor", targets, ...cursorCall(p) };

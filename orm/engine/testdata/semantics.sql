@@ -53,3 +53,5 @@ create view calm as select 'ok'::mood; alter type mood rename value 'ok' to 'fin
 
 -- The elements of a set keep their order under ORDER BY and LIMIT
 select id, generate_series(1, 9) from t order by -id limit 7;
+
+do $$ declare line text; begin for line in explain (costs off) select 1 loop raise notice 'a line'; exit; end loop; end $$;
