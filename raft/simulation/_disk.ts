@@ -104,6 +104,7 @@ export class SimulatedDisk implements Disk {
   hasRotted = false;
   /** Called once, when the next sync begins. */
   onSync: (() => void) | undefined;
+  onRemoved: ((path: string) => void) | undefined;
   readonly #random: Random;
   readonly #later: (delayMs: number, run: () => void) => void;
   #names = new Map<string, SimulatedFile>();
@@ -181,6 +182,7 @@ export class SimulatedDisk implements Disk {
 
   remove(path: string): void {
     this.#rename({ from: path, to: undefined, file: this.#file(path) });
+    this.onRemoved?.(path);
   }
 
   #rename(rename: Rename): void {

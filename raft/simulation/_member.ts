@@ -50,6 +50,21 @@ export class SimulatedMember {
     this.#around = around;
     this.machine = this.#newMachine();
     this.disk = new SimulatedDisk(around.random, (delay, run) => this.later(delay, run));
+    this.disk.onRemoved = (path) => path.endsWith(".wal") && this.#checkLogReach();
+  }
+
+  /** A start falls back on the snapshot before the last when that is damaged, so the log must reach both. */
+  #checkLogReach(): void {
+    const indexes = (kind: string) =>
+      this.disk.list(`data/member/${kind}`).filter((name) => name.endsWith(kind)).sort()
+        .map((name) => Number.parseInt(name.split("-")[1]!, 16));
+    const [first] = indexes("wal");
+    if (indexes("snap").filter((index) => index + 1 >= first!).length < 2) {
+      throw new RaftError(
+        "invariant",
+        `Member ${this.id} removed the log before entry ${first} too early`,
+      );
+    }
   }
 
   #newMachine(): RegisterMachine {
