@@ -12,7 +12,7 @@ const SEARCH_COST = 20_000;
 const CARRIED_ROW_COST = 40;
 const METHODS: readonly JoinMethod[] = ["hash", "materialize", "hashOuter", "merge"];
 /** A plan that runs for each row of an outer query keeps to what its runs can share. */
-export const REUSABLE_METHODS: readonly JoinMethod[] = METHODS.slice(0, 2);
+const REUSABLE_METHODS: readonly JoinMethod[] = METHODS.slice(0, 2);
 /** The guess for the number of those runs. */
 export const CORRELATED_RUNS = 100;
 

@@ -378,7 +378,7 @@ export class Backend implements CallContext {
     }
   }
 
-  /** Like `autocommit()`, but it can wait. */
+  /** Commits unless a transaction block is open. */
   *finish(): Task {
     if (this.state !== "idle" || !this.#transaction) return;
     if (this.#transaction.deferred.length === 0 && !this.hasTemporarySchema) return this.commit();
@@ -390,11 +390,6 @@ export class Backend implements CallContext {
         yield* this.restart(point, error);
       }
     }
-  }
-
-  /** Commits unless a transaction block is open. */
-  autocommit(): void {
-    if (this.state === "idle" && this.#transaction) this.commit();
   }
 
   rollback(): void {
