@@ -74,6 +74,7 @@ Deno.test("limits and missing features have PostgreSQL's codes, and the session 
     const sql of [
       "create extension postgis",
       "create publication p",
+      "select sum(1) over (order by 1::regclass range 1 preceding)",
     ]
   ) await assertFails(db.query(sql), "0A000");
   assertEquals(await valuesOf(db, "select 1"), [1]);

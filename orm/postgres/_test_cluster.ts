@@ -176,8 +176,10 @@ async function startEngine(folder: string, programs: string): Promise<number> {
   const port = freePort();
   const serve = `sql serve --port ${port} --password postgres --socket-dir . --hba hba ` +
     "--tls-cert server.crt --tls-key server.key --tls-ca ca.crt";
-  const launch = `"$@" ${serve} </dev/null >log 2>&1 & echo $! >data/postmaster.pid
-    until grep -qs Listening log; do kill -0 $! || { cat log; exit 1; }; sleep 0.1; done`;
+  // A job started with `&` would ignore the watcher's SIGINT.
+  const launch =
+    `setsid -f sh -c 'echo $$ >data/postmaster.pid; exec "$@"' sh "$@" ${serve} </dev/null >log 2>&1
+    until grep -qE 'Listening|orm:|error' log; do sleep 0.1; done; cat log; grep -q Listening log`;
   await run("sh", ["-c", launch, "sh", ...denoRun("../cli.ts", import.meta)], { cwd: folder });
   await describe(folder, port, programs).psql(SETUP);
   return port;

@@ -17,9 +17,11 @@ type Destination = Pick<TargetView, "table" | "authorize" | "defaultOf">;
 type Given = Expr | undefined;
 
 export function valuesOrDefaults(scope: Scope, nodes: Expression[]): Given[] {
-  const given = nodes.flatMap((node): Given[] =>
-    node.kind === "default" ? [undefined] : analyzeList(scope, [node])
-  );
+  const given: Given[] = [];
+  for (const node of nodes) {
+    if (node.kind === "default") given.push(undefined);
+    else given.push(...analyzeList(scope, [node]));
+  }
   scope.trace?.rows.set(nodes, given);
   return given;
 }

@@ -406,7 +406,10 @@ function targetColumns(scope: Scope, { expr: node, alias }: Target): NamedExpr[]
 
 /** A list of expressions in which `name.*` is expanded. */
 export function analyzeList(scope: Scope, nodes: Expression[]): Expr[] {
-  const exprs = nodes.flatMap((expr) => targetColumns(scope, { expr })).map(({ expr }) => expr);
+  const exprs: Expr[] = [];
+  for (const expr of nodes) {
+    for (const column of targetColumns(scope, { expr })) exprs.push(column.expr);
+  }
   scope.trace?.rows.set(nodes, exprs);
   return exprs;
 }

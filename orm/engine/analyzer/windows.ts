@@ -86,7 +86,8 @@ function rangeBound(scope: Scope, side: number, given: Expr, key: SortKey): Wind
   const refusal =
     `RANGE with offset PRECEDING/FOLLOWING is not supported for column type ${key.expr.type.sqlName}`;
   const [wide, offsetType] = rangeTypes(baseType(key.expr.type)) ?? [];
-  if (!wide || !offsetType) throw new SqlError("0A000", refusal, { position: given.pos });
+  const widen = wide && findConversion(backend, key.expr.type, wide, "explicit")?.run;
+  if (!widen || !offsetType) throw new SqlError("0A000", refusal, { position: given.pos });
   const typed = tryCoerce(scope, given, offsetType, "implicit");
   if (!typed) {
     throw new SqlError("0A000", `${refusal} and offset type ${given.type.sqlName}`, {
@@ -99,7 +100,6 @@ function rangeBound(scope: Scope, side: number, given: Expr, key: SortKey): Wind
     constant(wide, null),
     typed,
   ]);
-  const widen = findConversion(backend, key.expr.type, wide, "explicit")!.run;
   const nan = wide.category === "N" ? wide.parse("NaN", backend) : null;
   const isNan = (value: t.Value) => nan !== null && wide.compare!(value, nan) === 0;
   const zero = offset!.type.parse("0", backend);

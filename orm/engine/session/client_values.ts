@@ -12,6 +12,10 @@ export function clientEncoding(backend: Backend): SingleByteEncoding | undefined
 }
 
 export function decodeClientText(backend: Backend, bytes: Uint8Array): string {
+  // For a few ASCII characters, a decoder costs far more than the work.
+  if (bytes.length <= 16 && bytes.every((byte) => byte > 0 && byte < 0x80)) {
+    return Reflect.apply(String.fromCharCode, undefined, bytes);
+  }
   return clientEncoding(backend)?.toText(bytes) ?? decodeText(bytes);
 }
 
