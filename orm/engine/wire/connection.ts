@@ -203,7 +203,8 @@ export class Connection {
     const { backend } = this;
     if (name === "") backend.prepared.delete(name);
     const types = oids.map((oid) => {
-      if (oid !== 0 && !backend.typeByOid(oid)) {
+      if (oid === 0) return undefined;
+      if (!backend.typeByOid(oid)) {
         throw new SqlError("42704", `type with OID ${oid} does not exist`);
       }
       return backend.typeByOid(oid);
