@@ -45,6 +45,7 @@ interface Case {
 }
 
 const SETUP = `CREATE EXTENSION citext; CREATE EXTENSION pgcrypto; CREATE EXTENSION "uuid-ossp";
+CREATE EXTENSION pg_trgm;
 CREATE FUNCTION outcome(query text) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE result text;
 BEGIN
