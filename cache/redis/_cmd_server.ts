@@ -147,10 +147,11 @@ function info(client: Client, args: string[]): void {
   const sections = client.engine.host!.info();
   const parts: string[] = [];
   for (const name of [...ALL_SECTIONS, "debug"]) {
-    const fields = sections[name];
-    if (!wanted.has(name) || fields === undefined) continue;
+    const fields = wanted.has(name) ? sections[name] : undefined;
+    if (fields === undefined) continue;
     const title = TITLES[name] ?? name[0]!.toUpperCase() + name.slice(1);
-    const lines = Object.entries(fields).map(([field, value]) => `${field}:${value}\r\n`).join("");
+    let lines = "";
+    for (const field in fields) lines += `${field}:${fields[field]}\r\n`;
     parts.push(`# ${title}\r\n${lines}`);
   }
   client.verbatim(parts.join("\r\n"));

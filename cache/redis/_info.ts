@@ -30,6 +30,38 @@ function human(bytes: number): string {
   return `${value.toFixed(2)}${units[unit]}`;
 }
 
+function commandStats(engine: Engine): Record<string, string> {
+  const used = engine.commands.everything().filter(({ calls, rejected }) => calls + rejected > 0);
+  return Object.fromEntries(used.map(({ fullName, calls, usec, rejected, failed }) => [
+    `cmdstat_${fullName}`,
+    `calls=${calls},usec=${Math.round(usec)},usec_per_call=${(calls && usec / calls).toFixed(2)},` +
+    `rejected_calls=${rejected},failed_calls=${failed}`,
+  ]));
+}
+
+function latencyStats({ commands, config }: Engine): Record<string, string> {
+  if (!config.yes("latency-tracking")) return {};
+  const wanted = config.text("latency-tracking-info-percentiles").split(" ").filter(Boolean).map(
+    Number,
+  );
+  const used = commands.everything().filter(({ calls }) => calls > 0);
+  return Object.fromEntries(
+    used.map((one) => [`latency_percentiles_usec_${one.fullName}`, percentiles(one, wanted)]),
+  );
+}
+
+/** Like Redis, INFO reports the memory of the process as of the last tenth of a second. */
+const SAMPLE_MS = 100;
+let sample: { takenAt: number; usage: Deno.MemoryUsage } | undefined;
+let systemBytes: number | undefined;
+
+function processMemory(now: number): Deno.MemoryUsage {
+  if (sample === undefined || Math.abs(now - sample.takenAt) > SAMPLE_MS) {
+    sample = { takenAt: now, usage: Deno.memoryUsage() };
+  }
+  return sample.usage;
+}
+
 /** Every section: fields in order. */
 export function infoSections(
   engine: Engine,
@@ -38,7 +70,7 @@ export function infoSections(
   const { stats, config } = engine;
   const uptime = Math.floor((engine.now - engine.started) / 1000);
   const used = engine.memory.used();
-  const process = Deno.memoryUsage();
+  const process = processMemory(engine.now);
   const { user, system } = cpuUsage();
   const dataset = engine.dbs.reduce((sum, db) => sum + db.bytes, 0);
   const maxMemory = config.number("maxmemory");
@@ -61,22 +93,6 @@ export function infoSections(
     keyspace[`db${db.index}`] = `keys=${db.size},expires=${db.expires.size},avg_ttl=${
       Math.round(db.averageTtl)
     }`;
-  }
-  const commands: Record<string, string> = {};
-  const latencies: Record<string, string> = {};
-  const wanted = config.text("latency-tracking-info-percentiles").split(" ").filter((text) =>
-    text !== ""
-  ).map(Number);
-  for (const command of engine.commands.everything()) {
-    if (command.calls === 0 && command.rejected === 0) continue;
-    const usec = Math.round(command.usec);
-    const perCall = command.calls === 0 ? 0 : command.usec / command.calls;
-    commands[`cmdstat_${command.fullName}`] = `calls=${command.calls},usec=${usec},usec_per_call=${
-      perCall.toFixed(2)
-    },rejected_calls=${command.rejected},failed_calls=${command.failed}`;
-    if (command.calls > 0 && config.yes("latency-tracking")) {
-      latencies[`latency_percentiles_usec_${command.fullName}`] = percentiles(command, wanted);
-    }
   }
   const errors: Record<string, string> = {};
   for (const [code, count] of engine.stats.errorCounts) {
@@ -168,8 +184,8 @@ export function infoSections(
       allocator_rss_bytes: process.rss - process.heapTotal,
       rss_overhead_ratio: "1.00",
       rss_overhead_bytes: 0,
-      total_system_memory: totalmem(),
-      total_system_memory_human: human(totalmem()),
+      total_system_memory: systemBytes ??= totalmem(),
+      total_system_memory_human: human(systemBytes ??= totalmem()),
       active_defrag_running: 0,
       lazyfree_pending_objects: 0,
       lazyfreed_objects: 0,
@@ -260,9 +276,14 @@ export function infoSections(
       used_cpu_user_main_thread: (user / 1e6).toFixed(6),
     },
     modules: {},
-    commandstats: commands,
+    // Clients send a plain INFO on each connection, which has neither of these two.
+    get commandstats() {
+      return commandStats(engine);
+    },
+    get latencystats() {
+      return latencyStats(engine);
+    },
     errorstats: errors,
-    latencystats: latencies,
     debug: {
       eventloop_duration_aof_sum: Math.round(stats.cycles.aofUsec),
       eventloop_duration_cron_sum: Math.round(stats.cycles.cronUsec),
