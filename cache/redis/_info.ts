@@ -55,6 +55,15 @@ const SAMPLE_MS = 100;
 let sample: { takenAt: number; usage: Deno.MemoryUsage } | undefined;
 let systemBytes: number | undefined;
 
+/** 0 where the server may not ask: it needs no `--allow-sys`. */
+function systemMemory(): number {
+  const permission = globalThis.Deno?.permissions.querySync({
+    name: "sys",
+    kind: "systemMemoryInfo",
+  });
+  return permission && permission.state !== "granted" ? 0 : systemBytes ??= totalmem();
+}
+
 function processMemory(now: number): Deno.MemoryUsage {
   if (sample === undefined || Math.abs(now - sample.takenAt) > SAMPLE_MS) {
     sample = { takenAt: now, usage: Deno.memoryUsage() };
@@ -184,8 +193,8 @@ export function infoSections(
       allocator_rss_bytes: process.rss - process.heapTotal,
       rss_overhead_ratio: "1.00",
       rss_overhead_bytes: 0,
-      total_system_memory: systemBytes ??= totalmem(),
-      total_system_memory_human: human(systemBytes ??= totalmem()),
+      total_system_memory: systemMemory(),
+      total_system_memory_human: human(systemMemory()),
       active_defrag_running: 0,
       lazyfree_pending_objects: 0,
       lazyfreed_objects: 0,
