@@ -1,6 +1,7 @@
 import * as fs from "node:fs";
 import { setImmediate } from "node:timers";
 import { RealFileSystem } from "../kv/mod.ts";
+import { isWindows } from "../parser/platform.ts";
 import { RaftError } from "./errors.ts";
 
 /** Called when something is durable, or with the error that prevented it. */
@@ -38,6 +39,8 @@ export interface Disk {
   syncDirectory(path: string, done: Synced): void;
   /** Takes a lock file, and gives a function that lets go of it. Throws a `RaftError` (`locked`). */
   lock(path: string): () => void;
+  /** Resolves when no sync is under way. */
+  idle?(): Promise<void>;
 }
 
 /** A small sync on a fast disk takes less than handing it to another thread and back. */
@@ -56,6 +59,27 @@ function syncInThread(fd: number, done: (error: Error | null) => void): void {
   });
 }
 
+/** Counts the syncs that are under way, including those that the callback of another starts. */
+class PendingSyncs {
+  #count = 0;
+  readonly #waiting: (() => void)[] = [];
+
+  track(done: Synced): Synced {
+    this.#count++;
+    return (error) => {
+      try {
+        done(error);
+      } finally {
+        if (--this.#count === 0) this.#waiting.splice(0).forEach((wake) => wake());
+      }
+    };
+  }
+
+  async idle(): Promise<void> {
+    if (this.#count > 0) await new Promise<void>((resolve) => this.#waiting.push(resolve));
+  }
+}
+
 class RealDiskFile implements DiskFile {
   readonly #fd: number;
   #syncing = 0;
@@ -64,7 +88,7 @@ class RealDiskFile implements DiskFile {
   /** The time that the last sync took. */
   #syncMs = Infinity;
 
-  constructor(path: string, flags: string) {
+  constructor(path: string, flags: string, readonly pending: PendingSyncs) {
     this.#fd = fs.openSync(path, flags, 0o600);
   }
 
@@ -80,6 +104,7 @@ class RealDiskFile implements DiskFile {
   }
 
   sync(done: Synced): void {
+    done = this.pending.track(done);
     this.#syncing++;
     const isShort = this.#syncMs < SHORT_SYNC_MS && this.#unsyncedBytes <= SMALL_SYNC_BYTES;
     const start = performance.now();
@@ -106,6 +131,7 @@ class RealDiskFile implements DiskFile {
 /** The machine's file system. Needs `--allow-read` and `--allow-write` for the data directory. */
 export class RealDisk implements Disk {
   readonly #files = new RealFileSystem();
+  readonly #pending = new PendingSyncs();
 
   /** Creates a directory and its parents, durably. */
   makeDirectory(path: string): void {
@@ -121,11 +147,11 @@ export class RealDisk implements Disk {
   }
   /** Creates an empty file, in place of one that exists. */
   create(path: string): DiskFile {
-    return new RealDiskFile(path, "w");
+    return new RealDiskFile(path, "w", this.#pending);
   }
   /** Opens a file that exists. */
   open(path: string): DiskFile {
-    return new RealDiskFile(path, "r+");
+    return new RealDiskFile(path, "r+", this.#pending);
   }
   /** Renames over a file that may exist. */
   rename(from: string, to: string): void {
@@ -137,11 +163,17 @@ export class RealDisk implements Disk {
   }
   /** Calls back once creations, renames and removals in a directory are durable. */
   syncDirectory(path: string, done: Synced): void {
+    if (isWindows()) return queueMicrotask(this.#pending.track(done));
     const fd = fs.openSync(path, "r");
+    done = this.#pending.track(done);
     fs.fsync(fd, (error) => {
       fs.closeSync(fd);
       done(error ?? undefined);
     });
+  }
+  /** Resolves when no sync is under way. */
+  idle(): Promise<void> {
+    return this.#pending.idle();
   }
   /** Takes a lock file with `flock`, which ends with the process. */
   lock(path: string): () => void {

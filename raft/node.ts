@@ -2,7 +2,7 @@ import { setImmediate } from "node:timers";
 import { absolutePath } from "../parser/platform.ts";
 import { encodeConfChange, encodeConfChangeV1 } from "./conf_change.ts";
 import { Deadline, type LateCode, type OperationOptions } from "./_deadline.ts";
-import { RealDisk } from "./disk.ts";
+import { type Disk, RealDisk } from "./disk.ts";
 import { RaftError } from "./errors.ts";
 import {
   decodeFrame,
@@ -136,6 +136,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   );
   #replica!: Replica<Result>;
   #timer: ReturnType<typeof setInterval> | undefined;
+  #disk: Disk | undefined;
   #closed = false;
   readonly #closing = new AbortController();
   #failure: Error | undefined;
@@ -276,7 +277,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   #open(): Promise<void> {
     const { id, members, join, dataDir, stateMachine, snapshotEntries = 10_000 } = this.#options;
-    const { disk = new RealDisk(), leaseReads = false, electionMs = 150, log } = this.#options;
+    const disk = this.#disk = this.#options.disk ?? new RealDisk();
+    const { leaseReads = false, electionMs = 150, log } = this.#options;
     const { maxUncommittedBytes = 256 * 2 ** 20, memberContext = etcdMember } = this.#options;
     return new Promise((resolve, reject) => {
       Replica.open({
@@ -698,6 +700,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     if ("open" in stateMachine) {
       await stateMachine.close().catch((error) => this.#failure ??= error);
     }
+    await this.#disk?.idle?.();
     if (this.#failure === undefined) this.#finish.resolve();
     else this.#finish.reject(this.#failure);
   }
