@@ -1,7 +1,7 @@
 import { turn, turnIfDue } from "../../parser/event_loop.ts";
 import { checkOptions } from "../_options.ts";
 import type { EngineSession, QueryOptions, QueryResult, SessionOptions } from "./engine_session.ts";
-import { BATCH_ROWS } from "./executor/query_run.ts";
+import { BATCH_ROWS, type QueryRun } from "./executor/query_run.ts";
 import type { Row } from "./executor/runtime.ts";
 import { fromJs, toJs } from "./js_values.ts";
 import { baseType } from "./planner/expr.ts";
@@ -31,6 +31,12 @@ function checked(caller: string, request: Request): Request {
     checkOptions(caller, request.options, ["raw", "signal", "copyData"], ["raw"]);
   }
   return request;
+}
+
+function* nextBatch(run: QueryRun): Task<Row[]> {
+  const rows = yield* run.fetch(BATCH_ROWS);
+  run.checkFailure();
+  return rows;
 }
 
 /** A session that is called directly, without the wire protocol. */
@@ -75,7 +81,7 @@ export class LocalSession implements EngineSession {
     try {
       yield* this.#convert(result, options?.raw).rows as T[];
       while (more && !more.isDone) {
-        result.rows = await this.#enqueue(more.fetch(BATCH_ROWS), options?.signal, true);
+        result.rows = await this.#enqueue(nextBatch(more), options?.signal, true);
         yield* this.#convert(result, options?.raw).rows as T[];
       }
     } finally {
@@ -134,6 +140,7 @@ export class LocalSession implements EngineSession {
 
   *#openStream(request: Request): Task<Result> {
     const result = yield* this.#runAll(request, BATCH_ROWS);
+    result.more?.checkFailure();
     // Changes are committed before their first row is seen.
     if (!result.more) yield* this.backend.finish();
     this.#isStreaming = this.backend.state === "idle";

@@ -18,7 +18,11 @@ export interface SqlErrorFields {
   dataType?: string | undefined;
   /** The violated constraint. */
   constraint?: string | undefined;
-  /** The name of the PostgreSQL routine that reports this error, where drivers depend on it. */
+  /** The engine's source file that reports it. */
+  file?: string | undefined;
+  /** The line in that file. */
+  line?: number | undefined;
+  /** The function that reports it, under PostgreSQL's name where drivers depend on that. */
   routine?: string | undefined;
 }
 

@@ -62,7 +62,7 @@ async function runCase({ run, timeoutMs }: Case): Promise<boolean> {
 }
 
 const CLEAN = "DROP TABLE IF EXISTS test, tester, x, students; DROP SCHEMA IF EXISTS a CASCADE; " +
-  "DROP PUBLICATION IF EXISTS alltables";
+  (onEngine ? "" : "DROP PUBLICATION IF EXISTS alltables");
 
 async function runSuite(): Promise<void> {
   const variables = {

@@ -2,6 +2,8 @@ import type { Relation } from "../analyzer/relations.ts";
 import { fieldsOf } from "../analyzer/rows.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import type { Names } from "../catalog/names.ts";
+import type { Expr } from "../planner/expr.ts";
+import { evaluate, isConstant } from "../planner/folding.ts";
 import type { Plan } from "../planner/plan.ts";
 import type { Task } from "../session/wait.ts";
 import type { Field } from "../types/mod.ts";
@@ -23,6 +25,7 @@ export class CompiledQuery {
   /** Whether it neither changes nor locks rows, and so may be left unfinished. */
   readonly isStreamable: boolean;
   readonly #names: Names;
+  readonly #unfolded: Expr[] = [];
   readonly #start: (execution: Execution) => RowStream;
 
   constructor(scope: Scope, { plan, columns }: Relation, counted = false) {
@@ -36,6 +39,10 @@ export class CompiledQuery {
     const c = this.compiler = new Compiler(scope);
     c.counts = counted;
     this.plan = c.optimizer.optimize(plan);
+    if (this.plan.kind === "project") {
+      this.plan.exprs = this.plan.exprs.map((expr) => c.optimizer.fold(expr));
+      this.#unfolded = this.plan.exprs.filter((expr) => expr.kind === "call" && isConstant(expr));
+    }
     this.#start = c.link(c.subroutine(() => c.yieldEach(this.plan, exprs)));
   }
 
@@ -43,6 +50,11 @@ export class CompiledQuery {
   get isCurrent(): boolean {
     return this.#names === this.compiler.backend.names &&
       !this.compiler.optimizer.estimates.isStale();
+  }
+
+  /** Throws the error of a constant column such as `1 / 0`, which PostgreSQL reports before execution. */
+  checkConstants(): void {
+    for (const expr of this.#unfolded) evaluate(expr);
   }
 
   open(params: Row = []): QueryRun {

@@ -17,6 +17,8 @@ export class QueryRun {
   readonly #execution: Execution;
   #rows: RowStream | undefined;
   #listedIn: Set<QueryRun> | undefined;
+  /** The error after the rows of the last fetch. */
+  #failure: SqlError | undefined;
 
   constructor(analysis: Analysis, start: (execution: Execution) => RowStream, params: Row) {
     const { backend, backend: { transaction, routine }, locks, writes, denial } = analysis;
@@ -30,12 +32,15 @@ export class QueryRun {
     this.#rows = start(this.#execution);
   }
 
-  /** The next rows, at most `maxRows` and fewer if they are large. `isDone` says if they are the last. */
+  /**
+   * The next rows, at most `maxRows` and fewer if they are large. `isDone` says if they are the last. A limited
+   * fetch returns the rows before an error, and the next one throws it.
+   */
   *fetch(maxRows: number): Task<Row[]> {
     const { backend: { transaction, memory }, locks } = this.#analysis;
     const rows: Row[] = [];
     if (this.isDone) return rows;
-    if (!this.#rows) throw new SqlError("55000", "portal cannot be run");
+    if (!this.#rows) throw this.#takeFailure();
     const outer = transaction.activeSnapshot;
     const maxBytes = maxRows === Infinity ? Infinity : MAX_FETCH_BYTES;
     let bytes = 0;
@@ -60,12 +65,29 @@ export class QueryRun {
       return rows;
     } catch (error) {
       this.close();
-      throw error;
+      if (
+        !(error instanceof SqlError) || maxRows === Infinity || rows.length === 0 || this.isDone
+      ) {
+        throw error;
+      }
+      this.#failure = error;
+      return rows;
     } finally {
       memory.free(bytes);
       transaction.running.pop();
       transaction.activeSnapshot = outer;
     }
+  }
+
+  /** Throws the error that the next fetch would, for a reader that may stop early. */
+  checkFailure(): void {
+    if (this.#failure) throw this.#takeFailure();
+  }
+
+  #takeFailure(): SqlError {
+    const failure = this.#failure ?? new SqlError("55000", "portal cannot be run");
+    this.#failure = undefined;
+    return failure;
   }
 
   /** Frees its memory and files. The end of the transaction does that too. */

@@ -19,6 +19,7 @@ import type { Link } from "../wire/link.ts";
 import { Cursors } from "./cursor.ts";
 import type { Database } from "./database.ts";
 import { MemoryAccount } from "./memory.ts";
+import { originOf } from "./origin.ts";
 import type { Prepared } from "./prepared.ts";
 import { Scheduler } from "./scheduler.ts";
 import { Sequences } from "./sequences.ts";
@@ -204,7 +205,12 @@ export class Backend implements CallContext {
         MESSAGE_LEVELS.indexOf(this.setting("client_min_messages"))
     ) return;
     this.countWritten([message]);
-    this.#notices.push({ severity, code, message, fields });
+    this.#notices.push({
+      severity,
+      code,
+      message,
+      fields: { ...originOf(new Error(), 1), ...fields },
+    });
   }
 
   deliverNotices(): void {

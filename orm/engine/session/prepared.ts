@@ -92,6 +92,11 @@ export class Prepared {
       : this.#compiled!.fields;
   }
 
+  /** Throws what PostgreSQL would when it plans the statement, once it has been described. */
+  checkPlan(): void {
+    this.#compiled?.checkConstants();
+  }
+
   /** A query that only reads may stop after `maxRows`, and then its result has `more`. */
   *execute(params: Row = [], maxRows = Infinity): Task<Result> {
     const { statement, backend } = this;

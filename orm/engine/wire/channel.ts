@@ -2,6 +2,7 @@ import { Buffer } from "node:buffer";
 import type { Duplex } from "node:stream";
 import { MessageWriter } from "../../postgres/_writer.ts";
 import type { Notice } from "../session/backend.ts";
+import { originOf } from "../session/origin.ts";
 import { SqlError } from "../sql_error.ts";
 import { decodeText } from "../syntax/lexer.ts";
 import type { SingleByteEncoding } from "../types/encodings.ts";
@@ -16,6 +17,8 @@ const FIELD_CODES = {
   column: "c",
   dataType: "d",
   constraint: "n",
+  file: "F",
+  line: "L",
   routine: "R",
 };
 /** How much is read ahead of the current message, and written before waiting for the client. */
@@ -154,11 +157,14 @@ export class Channel {
   report(
     type: "E" | "N",
     severity: string,
-    { code, message, fields }: Omit<Notice, "severity">,
+    report: Omit<Notice, "severity">,
   ): void {
-    const optional = Object.entries(fields).flatMap(([name, value]) =>
-      value ? FIELD_CODES[name as keyof typeof fields] + value : []
-    );
+    const { code, message } = report;
+    const fields = { ...report instanceof Error && originOf(report), ...report.fields };
+    const optional = Object.entries(FIELD_CODES).flatMap(([name, letter]) => {
+      const value = fields[name as keyof typeof FIELD_CODES];
+      return value ? letter + value : [];
+    });
     this.send(type, (out) => {
       for (
         const field of [`S${severity}`, `V${severity}`, `C${code}`, `M${message}`, ...optional, ""]

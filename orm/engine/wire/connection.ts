@@ -113,8 +113,10 @@ export class Connection {
         return this.#bind(message);
       case "D":
         return this.#describe(message.character(), message.string());
-      case "E":
-        return this.#execute(this.#portal(message.string()), message.int32());
+      case "E": {
+        const name = message.string(), maxRows = message.int32();
+        return this.#execute(this.#portal(name, maxRows), maxRows);
+      }
       case "S":
         return backend.execute(backend.finish());
       case "H":
@@ -226,7 +228,7 @@ export class Connection {
       codes(),
     ];
     const prepared = findPrepared(backend, name);
-    if (portal !== "" && this.#portals.has(portal)) {
+    if (portal !== "" && (this.#portals.has(portal) || backend.cursors.has(portal))) {
       throw new SqlError("42P03", `cursor "${portal}" already exists`);
     }
     backend.query = prepared.sql;
@@ -240,6 +242,7 @@ export class Connection {
           { routine: "exec_bind_message" },
         );
       }
+      prepared.checkPlan();
       const flags = binaryFlags(inputCodes, types.length);
       this.#closePortal(portal);
       this.#portals.set(portal, {
@@ -255,12 +258,23 @@ export class Connection {
   #closePortal(name: string): void {
     this.#portals.get(name)?.result?.more?.close();
     this.#portals.delete(name);
+    this.backend.cursors.delete(name);
   }
 
-  #portal(name: string): Portal {
-    const portal = this.#portals.get(name);
-    if (!portal) throw new SqlError("34000", `portal "${name}" does not exist`);
-    return portal;
+  /** A cursor of DECLARE is a portal too, which fetches its next `maxRows` rows. */
+  #portal(name: string, maxRows = 0): Portal {
+    const { backend } = this, portal = this.#portals.get(name);
+    if (portal) return portal;
+    if (!backend.cursors.has(name)) throw new SqlError("34000", `portal "${name}" does not exist`);
+    const count = maxRows > 0 ? maxRows : Infinity;
+    const prepared = new Prepared(backend, {
+      kind: "fetch",
+      name,
+      mode: "scan",
+      count,
+      move: false,
+    });
+    return { prepared, params: [], binary: [], sent: 0 };
   }
 
   #describe(kind: string, name: string): void {
