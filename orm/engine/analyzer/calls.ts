@@ -242,6 +242,7 @@ export function buildCall(scope: Scope, node: Call, resolved: ResolvedCall): Exp
     run,
     strict: fn.strict ?? true,
     volatility: fn.volatility,
+    routine: fn.routine?.oid,
     print,
   });
 }

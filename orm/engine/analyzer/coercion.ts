@@ -1,5 +1,6 @@
 // Casts and the choice of a common type (PostgreSQL 15, chapter 10).
 import type { Catalog } from "../catalog/catalog.ts";
+import { withDescendants } from "../catalog/inheritance.ts";
 import type { Domain, Enum, Routine, UserCast } from "../catalog/objects.ts";
 import { builtins, type Cast, type ScalarFunction } from "../functions/mod.ts";
 import { baseType, call, constant, type Expr, unchanged } from "../planner/expr.ts";
@@ -34,6 +35,24 @@ function rowConversion(backend: Backend, target: t.Type): Convert {
       fields,
       fields.map((field, i) => assignValue(backend, row.values[i]!, row.fields[i]!.type, field)),
     );
+  };
+}
+
+/** A row of a table is also one of the tables above it. */
+function parentConversion(
+  { catalog }: Backend,
+  source: t.Type,
+  target: t.Type,
+): Conversion | undefined {
+  const [child, parent] = [source, target].map(({ oid }) => catalog.typeOwner(oid));
+  if (parent?.kind !== "table" || !withDescendants(catalog, parent).some((one) => one === child)) {
+    return undefined;
+  }
+  const map = target.fields!.map(({ name }) =>
+    source.fields!.findIndex((one) => one.name === name)
+  );
+  return {
+    run: (row) => new t.SqlRow(target.fields!, map.map((i) => (row as t.SqlRow).values[i]!)),
   };
 }
 
@@ -110,6 +129,8 @@ export function findConversion(
       : definedConversion(backend, defined, source, target);
   }
   if (source.oid === t.record.oid && target.fields) return { run: rowConversion(backend, target) };
+  const inherited = source.fields && target.fields && parentConversion(backend, source, target);
+  if (inherited) return inherited;
   if (source.element && target.element?.arrayOid === target.oid) {
     return arrayConversion(backend, source.element, target.element, context);
   }

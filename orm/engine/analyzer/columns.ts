@@ -80,8 +80,9 @@ function systemColumn(
       print: () => name,
     });
   if (name === "tableoid") return column(t.oid, (home) => home.table.oid);
-  if (name === "ctid" && presence && !table.foreign && table.oid >= FIRST_USER_OID) {
-    return column(t.tid, ({ tuple }) => tuple.position);
+  if (presence && !table.foreign && table.oid >= FIRST_USER_OID) {
+    if (name === "ctid") return column(t.tid, ({ tuple }) => tuple.position);
+    if (name === "xmin") return column(t.xid, ({ tuple }) => tuple.xmin % 2 ** 32);
   }
   // ON CONFLICT leaves its lock on a row that it has updated.
   if (name === "xmax" && inserted) {
@@ -250,9 +251,10 @@ function tableColumn(scope: Scope, names: string[], position: number): Expr | un
 }
 
 export function resolveColumn(scope: Scope, names: string[], position: number): Expr {
+  const { conflict } = scope.analysis.parameters, parameter = variable(scope, names);
+  if (parameter && conflict === "use_variable") return parameter;
   const column = tableColumn(scope, names, position);
-  const parameter = variable(scope, names);
-  if (column && parameter && scope.analysis.parameters.strictNames) {
+  if (column && parameter && conflict === "error") {
     throw new SqlError("42702", `column reference "${names.join(".")}" is ambiguous`, {
       position,
       detail: "It could refer to either a PL/pgSQL variable or a table column.",

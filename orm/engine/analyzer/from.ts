@@ -4,6 +4,7 @@ import { isTable, liveColumns, type Table } from "../catalog/objects.ts";
 import { leavesOf } from "../executor/partitions.ts";
 import { call, conjuncts, type Expr, type Slot, TRUE } from "../planner/expr.ts";
 import {
+  filter,
   freeReferences,
   join,
   outputsOf,
@@ -28,6 +29,7 @@ import { RowSecurity, securityBarrier } from "./row_security.ts";
 import { recordOf } from "./rows.ts";
 import { type NamedExpr, type RangeEntry, type Scope, visibleNames } from "./scope.ts";
 import { storedTree } from "./stored.ts";
+import { sampleCondition } from "./table_sample.ts";
 
 /** A plan with the names that it brings into scope. */
 export interface Source {
@@ -463,8 +465,11 @@ export function analyzeFromItem(scope: Scope, item: FromItem): Source {
 
 function sourceOf(scope: Scope, item: FromItem): Source {
   switch (item.kind) {
-    case "table":
-      return transitionItem(scope, item) ?? tableItem(scope, item);
+    case "table": {
+      const { plan, entries } = transitionItem(scope, item) ?? tableItem(scope, item);
+      const conditions = conjuncts(item.sample && sampleCondition(scope, entries[0]!, item.sample));
+      return { entries, plan: filter(plan, conditions) };
+    }
     case "functions":
       return functionsItem(scope, item);
     case "join":

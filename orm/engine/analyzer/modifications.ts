@@ -17,6 +17,7 @@ import { analyzeSet, rowBuilder, valuesOrDefaults } from "./assignments.ts";
 import { coerceToColumn, condition, resolveUnknown } from "./coercion.ts";
 import { tableEntry } from "./columns.ts";
 import { withCommonTables } from "./common_tables.ts";
+import { currentOf } from "./current_of.ts";
 import { analyzeTarget } from "./expressions.ts";
 import { analyzeFrom, analyzeFromItem, combineEntries, scanTable } from "./from.ts";
 import { isTest } from "./operators.ts";
@@ -192,6 +193,7 @@ function updateOrDelete(
   const from = analyzeFrom(outer, node.from);
   const scope = outer.with({ entries: combineEntries(entries, from.entries) });
   const conditions = conjuncts(node.where && condition(scope.in("WHERE"), node.where));
+  if (node.currentOf) conditions.push(currentOf(scope, entries[0]!, node.currentOf));
   return {
     input: () =>
       filter(from.plan === SINGLE_ROW ? plan() : join("inner", plan(), from.plan), conditions),

@@ -11,6 +11,8 @@ export interface Relation {
   plan: Plan;
   columns: NamedExpr[];
   tuples?: LockedTuple[] | undefined;
+  /** For a cursor, the id of the row of each table. */
+  rowIds?: LockedTuple[];
 }
 
 export function slotNumbers(slots: readonly Slot[]): number[] {

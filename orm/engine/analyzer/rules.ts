@@ -139,7 +139,7 @@ function actionStep(outer: Scope, change: Change, rule: Rule, stored: StoredSql)
       statement,
     );
   let isPerRow = rule.when !== undefined || outer.driver !== undefined || !("from" in node) ||
-    node.where !== undefined || node.from.length > 0;
+    (node.where ?? node.currentOf) !== undefined || node.from.length > 0;
   // An action that refers to no row of a statement without conditions runs only once.
   isPerRow ||= tokenize(stored.sql).some(({ kind, text }) =>
     kind !== "string" && RULE_ROWS.update.includes(text)

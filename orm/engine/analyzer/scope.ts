@@ -27,13 +27,16 @@ import type * as t from "../types/mod.ts";
 import type { Relation } from "./relations.ts";
 import type { Trace } from "./trace.ts";
 
+/** The meaning of a name that is both a column and a variable. */
+export type VariableConflict = "error" | "use_variable" | "use_column";
+
 /** The parameters of a statement, or the variables of a function. */
 export interface Parameters {
   readonly types: (t.Type | undefined)[];
   /** Whether the statement may have more parameters, whose types are inferred. */
   readonly open?: boolean;
-  /** Whether a name that is both a column and a variable is an error; otherwise the column wins. */
-  readonly strictNames?: boolean;
+  /** `use_column` if absent. */
+  readonly conflict?: VariableConflict;
   /** The meanings of the names in a body that was bound when it was created. */
   readonly stored?: StoredSql | undefined;
   /** The variable of this name, with or without the label of its block. */

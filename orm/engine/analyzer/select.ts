@@ -1,6 +1,6 @@
 // The clauses of one SELECT, in the order in which they are evaluated.
 import { refuseForeign } from "../catalog/foreign.ts";
-import { conjuncts, constant, type Expr, sameExpr } from "../planner/expr.ts";
+import { call, conjuncts, constant, type Expr, sameExpr, unchanged } from "../planner/expr.ts";
 import {
   filter,
   freeReferences,
@@ -19,6 +19,7 @@ import * as t from "../types/mod.ts";
 import { checkAllowed } from "./call_clauses.ts";
 import { coerceArgument, comparable, condition, resolveUnknown } from "./coercion.ts";
 import { localColumn } from "./columns.ts";
+import { rowIdOf } from "./current_of.ts";
 import { analyzeTarget } from "./expressions.ts";
 import { functionsPlan, type Source } from "./from.ts";
 import { Grouping } from "./grouping.ts";
@@ -35,6 +36,8 @@ const MAX_TARGETS = 1664;
 class TargetList {
   readonly items: NamedExpr[];
   readonly visible: number;
+  /** The items that GROUP BY has named. */
+  readonly grouped = new Set<NamedExpr>();
 
   constructor(readonly scope: Scope, node: Select) {
     this.items = node.targets.flatMap((target) => analyzeTarget(scope, target));
@@ -99,7 +102,19 @@ function groupKey(targets: TargetList, node: Expression): Expr {
       checkAllowed(scope, "window", pos!);
     }
   }
-  return target.expr = comparable(scope, target.expr, "equality");
+  const expr = comparable(scope, target.expr, "equality");
+  // Two columns with the same expression are two keys, of which a grouping set may have just one.
+  const hasTwin = [...targets.grouped].some((other) =>
+    other !== target && sameExpr(other.expr, expr)
+  );
+  const id = `column ${targets.items.indexOf(target)}`;
+  targets.grouped.add(target);
+  return target.expr = hasTwin
+    ? {
+      ...call(expr.type, [expr], { id, strict: true, run: unchanged, print: String }),
+      typmod: expr.typmod,
+    }
+    : expr;
 }
 
 /** Evaluates set-returning calls side by side, after those that their arguments contain. */
@@ -194,14 +209,9 @@ function distinctKeys(
   return keys;
 }
 
-function lockedTuples(
-  scope: Scope,
-  node: Select,
-  { mode, tables }: Locking,
-): LockedTuple[] {
-  const { level, entries, analysis } = scope;
-  const clause = `FOR ${mode.toUpperCase()}`;
-  const obstacle = node.distinct
+/** The part of a query that keeps its rows from being those of its tables. */
+function mergingClause({ level }: Scope, node: Select): string | false {
+  return node.distinct
     ? "DISTINCT clause"
     : node.groupingSets
     ? "GROUP BY clause"
@@ -210,6 +220,16 @@ function lockedTuples(
     : level.aggregates.length > 0
     ? "aggregate functions"
     : level.windows.length > 0 && "window functions";
+}
+
+function lockedTuples(
+  scope: Scope,
+  node: Select,
+  { mode, tables }: Locking,
+): LockedTuple[] {
+  const { entries, analysis } = scope;
+  const clause = `FOR ${mode.toUpperCase()}`;
+  const obstacle = mergingClause(scope, node);
   if (obstacle) throw new SqlError("0A000", `${clause} is not allowed with ${obstacle}`);
   const missing = tables?.find(({ name }) => !entries.some((entry) => entry.name === name));
   if (missing) {
@@ -293,6 +313,15 @@ export function analyzeSelect(
       index: targets.add(expr),
     }))
   );
+  const tracked =
+    (node.tracksRows && !scope.level.hasGrouping && !mergingClause(scope, node)
+      ? scope.entries
+      : [])
+      .flatMap(({ table, presence }) =>
+        table?.kind === "table" && presence
+          ? { table, index: targets.add(rowIdOf({ table, expr: presence })) }
+          : []
+      );
   if (!keepUnknown) {
     for (const item of targets.items) {
       item.expr = resolveUnknown(scope, item.expr);
@@ -314,23 +343,17 @@ export function analyzeSelect(
   const sortsSets = setCalls.some(({ slots }) =>
     keyExprs(early).flatMap(freeSlots).some((slot) => slots.includes(slot))
   );
-  const postpones = keys.length > 0 && !distinct &&
+  const postpones = order.length > 0 && node.distinct !== true &&
     ((setCalls.length > 0 && !sortsSets) || targets.items.some(({ expr }) => isVolatile(expr))) &&
     !early.some(({ expr }) => isVolatile(expr));
-  plan = postpones
-    ? {
-      ...projected,
-      inputs: [sortsSets ? sort(plan, early) : expandSets(scope, sort(rows, early), setCalls)],
-    }
-    : sort(projected, keys);
-  if (distinct) {
-    plan = {
-      kind: "distinct",
-      inputs: [plan],
-      slots: [],
-      keys: distinct.map((index) => columns[index]!.expr),
-    };
-  }
+  const unique = (input: Plan, items: NamedExpr[]): Plan =>
+    distinct
+      ? { kind: "distinct", inputs: [input], slots: [], keys: distinct.map((i) => items[i]!.expr) }
+      : input;
+  if (postpones) {
+    const taken = unique(sort(sortsSets ? plan : rows, early), targets.items);
+    plan = { ...projected, inputs: [sortsSets ? taken : expandSets(scope, taken, setCalls)] };
+  } else plan = unique(sort(projected, keys), columns);
   const tuples: LockedTuple[] = [];
   for (const { index, ...lock } of locks ?? []) {
     if (lock.locking.inherited) tuples.push({ table: lock.table, expr: columns[index]!.expr });
@@ -342,5 +365,6 @@ export function analyzeSelect(
     plan: limit(scope, node, plan, keys),
     columns: columns.slice(0, targets.visible),
     tuples,
+    rowIds: tracked.map(({ table, index }) => ({ table, expr: columns[index]!.expr })),
   };
 }

@@ -62,6 +62,8 @@ export class Catalog {
   readonly #families = new Map<number, RangeFamily>();
   #rangeRegistries: Registry[] | undefined;
   #all: CatalogObject[] | undefined;
+  #byKind: Map<string, CatalogObject[]> | undefined;
+  #byTarget: Map<number, ForeignKey[]> | undefined;
 
   private constructor(snapshot: Snapshot, readonly builtins: BuiltinObjects) {
     [this.#byOid, this.#byName, this.#byParent] = CATALOG_TREES.map((handle) =>
@@ -119,8 +121,9 @@ export class Catalog {
       this.named(extension).some(({ kind }) => kind === "extension");
   }
 
-  ofKind<K extends CatalogObject["kind"]>(kind: K): Of<CatalogObject, K>[] {
-    return this.objects.filter((object): object is Of<CatalogObject, K> => object.kind === kind);
+  ofKind<K extends CatalogObject["kind"]>(kind: K): readonly Of<CatalogObject, K>[] {
+    this.#byKind ??= Map.groupBy(this.objects, (object) => object.kind);
+    return (this.#byKind.get(kind) ?? []) as Of<CatalogObject, K>[];
   }
 
   children<K extends CatalogObject["kind"]>(parent: number, kind: K): Of<CatalogObject, K>[] {
@@ -134,10 +137,12 @@ export class Catalog {
   }
 
   /** The foreign keys that point to a table. */
-  referencesTo(table: number): ForeignKey[] {
-    return this.ofKind("constraint").filter((one) => one.type === "foreign").filter((key) =>
-      key.target === table
+  referencesTo(table: number): readonly ForeignKey[] {
+    this.#byTarget ??= Map.groupBy(
+      this.ofKind("constraint").filter((one) => one.type === "foreign"),
+      ({ target }) => target,
     );
+    return this.#byTarget.get(table) ?? [];
   }
 
   isTemporary(object: CatalogObject): boolean {

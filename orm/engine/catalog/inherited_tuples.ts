@@ -15,5 +15,5 @@ export interface Home {
 
 /** A row of a view, which is stored nowhere. */
 export function viewTuple(values: Row): Tuple {
-  return { position: 0, rowId: 0, values };
+  return { position: 0, rowId: 0, xmin: 0, values };
 }

@@ -55,6 +55,8 @@ type Base<Kind extends string> = {
   acl?: Acl | undefined;
   /** For a constraint, an index or a trigger, that of the parent table which it was copied from. */
   copyOf?: number | undefined;
+  /** Whether such a copy was also defined on its own table. */
+  local?: boolean;
 };
 
 export type Column =

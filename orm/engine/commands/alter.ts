@@ -15,9 +15,10 @@ import { indexAccess } from "../executor/indexes.ts";
 import { tableWriter } from "../executor/table_writer.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
+import { Snapshot } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Alteration, Definition } from "../syntax/statement_ast.ts";
-import { addColumn, alterColumn, duplicateColumn } from "./alter_columns.ts";
+import { addColumn, alterColumn, duplicateColumn, type TypeChange } from "./alter_columns.ts";
 import {
   changeColumn,
   claimTable,
@@ -39,6 +40,7 @@ import {
   checkColumnChange,
   handDown,
   keepNewIndexes,
+  releaseChecks,
 } from "./inheritance.ts";
 import { changedOptions } from "./options.ts";
 import { changeOwner } from "./ownership.ts";
@@ -260,12 +262,15 @@ function alterHierarchy(
   oid: number,
   change: Alteration,
   only = false,
-  isTarget = true,
+  visited = new Set<number>(),
 ): void {
+  if (visited.has(oid)) return;
+  const [target] = visited.add(oid);
   const object = backend.catalog.get(oid);
   const children = childrenOf(backend.catalog, object);
   backend.names.rights.requireOwner(object);
-  checkColumnChange(backend, object, change, isTarget);
+  checkColumnChange(backend, object, change, backend.catalog.get(target!));
+  if (change.kind === "dropConstraint") releaseChecks(backend, object, change.name, only);
   alterObject(backend, object, change);
   for (const child of children) {
     const next = changeForChild(
@@ -276,9 +281,9 @@ function alterHierarchy(
     );
     if (next?.kind === "dropColumn" && only && !child.bound) {
       changeColumn(backend, child.oid, columnIndex(child, next.name), { inherited: false });
-    } else if (next && !only) alterHierarchy(backend, child.oid, next, false, false);
+    } else if (next && !only) alterHierarchy(backend, child.oid, next, false, visited);
     else if (
-      next &&
+      next && next.kind !== "enable" &&
       (next.kind !== "alterColumn" || next.change.kind === "type" ||
         next.change.kind === "dropExpression" ||
         (next.change.kind === "notNull" && child.bound &&
@@ -296,6 +301,15 @@ function pass(change: Alteration): number {
   return inner.kind === "type" ? 1 : inner.kind === "addColumn" ? 2 : 3;
 }
 
+function withOriginal(alteration: Alteration, original: Snapshot): Alteration {
+  if (
+    alteration.kind !== "alterColumn" || alteration.change.kind !== "type" ||
+    !alteration.change.using
+  ) return alteration;
+  const change: TypeChange = { ...alteration.change, original };
+  return { ...alteration, change };
+}
+
 export function alter(
   backend: Backend,
   { object: reference, ifExists, alterations }: Of<Definition, "alter">,
@@ -308,8 +322,9 @@ export function alter(
   ) throw wrongKind(object, reference.kind);
   claimTable(backend, object, "ALTER TABLE");
   const firstNewOid = backend.database.next.oid;
+  const original = new Snapshot(backend.database.forest, backend.transaction.writes.freeze());
   for (const change of alterations.toSorted((a, b) => pass(a) - pass(b))) {
-    alterHierarchy(backend, object.oid, change, reference.name.only);
+    alterHierarchy(backend, object.oid, withOriginal(change, original), reference.name.only);
   }
   if (object.kind === "trigger") handDown(backend, object.parent);
   if (object.kind !== "table") return;

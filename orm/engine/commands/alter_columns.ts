@@ -2,6 +2,7 @@ import { NULL, tryCoerce } from "../analyzer/coercion.ts";
 import { tableEntry } from "../analyzer/columns.ts";
 import { analyzeExpr, checkCollation } from "../analyzer/expressions.ts";
 import { columnDefault, rootScope, storedExpr } from "../analyzer/stored.ts";
+import { Catalog } from "../catalog/catalog.ts";
 import { dependentsOf, describePart } from "../catalog/dependencies.ts";
 import { type Column, isRoutine, type Sequence, type Table } from "../catalog/objects.ts";
 import { rowFunction } from "../executor/compiler.ts";
@@ -10,6 +11,8 @@ import { quoteIdentifier } from "../functions/mod.ts";
 import { constant } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError } from "../sql_error.ts";
+import { collect } from "../storage/btree.ts";
+import { heapOf, type Snapshot } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Alteration, ColumnChange } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
@@ -83,15 +86,15 @@ function checkRetypable({ catalog, names }: Backend, table: Table, index: number
   }
 }
 
-function changeType(
-  backend: Backend,
-  table: Table,
-  index: number,
-  change: Of<ColumnChange, "type">,
-): void {
+/** USING sees the columns and rows of `original`, before the other parts of its statement. */
+export type TypeChange = Of<ColumnChange, "type"> & { original?: Snapshot };
+
+function changeType(backend: Backend, table: Table, index: number, change: TypeChange): void {
+  const { original } = change;
+  const before = original && Catalog.of(original, backend.catalog.builtins).get(table.oid);
   const column = table.columns[index]!;
   const root = rootScope(backend);
-  const { entry, slots } = tableEntry(root, table);
+  const { entry, slots } = tableEntry(root, before ?? table);
   const scope = root.with({
     entries: [entry],
     standalone: "transform expression",
@@ -140,7 +143,8 @@ function changeType(
       detail: `Column "${column.name}" is a generated column.`,
     });
   }
-  const convert = rowFunction(scope, slots, slots.map((slot, i) => i === index ? value : slot));
+  const convert = rowFunction(scope, slots, [value]);
+  const tuples = original && collect(original.tree(heapOf(table.oid)));
   checkColumns(
     backend,
     changeColumn(backend, table.oid, index, {
@@ -154,7 +158,11 @@ function changeType(
   if (column.identity) {
     alterSequence(backend, identitySequence(backend, table, index), { type: change.type });
   }
-  rewriteRows(backend, table.oid, convert);
+  rewriteRows(
+    backend,
+    table.oid,
+    (row, i) => row.with(index, convert(tuples?.[i]?.values ?? row)[0]!),
+  );
   for (const { part } of dependentsOf(backend.catalog, [table.oid, index])) {
     const object = backend.catalog.find(part[0])!;
     if (object.kind === "constraint" && object.type === "foreign") {

@@ -2,6 +2,7 @@
 import { condition } from "../analyzer/coercion.ts";
 import { tableEntry } from "../analyzer/columns.ts";
 import { analyzeExpr, columnName } from "../analyzer/expressions.ts";
+import { requireImmutable } from "../analyzer/immutability.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { recordingScope } from "../analyzer/stored.ts";
 import { persistenceOf } from "../catalog/dependencies.ts";
@@ -20,7 +21,6 @@ import { exclusionGuard } from "../executor/exclusion.ts";
 import { ForeignKeyGuard, keyConversion } from "../executor/foreign_keys.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { leavesOf } from "../executor/partitions.ts";
-import { contains, type Expr } from "../planner/expr.ts";
 import type { Backend } from "../session/backend.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -63,12 +63,6 @@ export function rowScope(
     root.with({ entries: [tableEntry(root, table).entry], standalone: kind, clause: `${kind}s` }),
     { ...root.recording, table: table.name },
   ];
-}
-
-export function requireImmutable(expr: Expr, message: string): void {
-  if (contains(expr, (part) => part.kind === "call" && part.volatility !== undefined)) {
-    throw new SqlError("42P17", message);
-  }
 }
 
 function keyColumns(table: Table, names: string[], role: string): number[] {
@@ -128,7 +122,7 @@ function indexKey(
 ): IndexKey {
   const [scope, stored] = rowScope(backend, table, sql, "index expression");
   const expr = analyzeExpr(scope, node);
-  requireImmutable(expr, "functions in index expression must be marked IMMUTABLE");
+  requireImmutable(backend, expr, "functions in index expression must be marked IMMUTABLE");
   const family = rest.operatorClass?.replace(/(?:_pattern|_path)?_ops$/, "");
   const isTrigram = /^(?:gin|gist)_trgm$/.test(family ?? "") &&
     backend.catalog.provides({ extension: "pg_trgm" });
@@ -172,6 +166,7 @@ export function createIndex(
     : [];
   if (scope) {
     requireImmutable(
+      backend,
       condition(scope, node.where!.node, "WHERE"),
       "functions in index predicate must be marked IMMUTABLE",
     );

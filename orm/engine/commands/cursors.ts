@@ -1,19 +1,14 @@
 import type { Scope } from "../analyzer/scope.ts";
+import { CompiledQuery } from "../executor/query.ts";
 import type { Row } from "../executor/runtime.ts";
 import type { Backend } from "../session/backend.ts";
 import { OpenCursor } from "../session/cursor.ts";
-import { compileQuery, type Result } from "../session/prepared.ts";
+import type { Result } from "../session/prepared.ts";
 import type { Task } from "../session/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import { needsBlock } from "./transactions.ts";
-
-export function findCursor(backend: Backend, name: string): OpenCursor {
-  const cursor = backend.cursors.get(name);
-  if (!cursor) throw new SqlError("34000", `cursor "${name}" does not exist`);
-  return cursor;
-}
 
 export function* declareCursor(
   scope: Scope,
@@ -23,8 +18,21 @@ export function* declareCursor(
   const { backend } = scope;
   if (!hold && !backend.inBlock) throw needsBlock("DECLARE CURSOR");
   if (backend.cursors.has(name)) throw new SqlError("42P03", `cursor "${name}" already exists`);
-  const compiled = compileQuery(scope, query);
-  const cursor = new OpenCursor(backend, compiled.fields, compiled.open([...params]), hold, scroll);
+  const { plan, columns, rowIds = [] } = scope.analyzeQuery(
+    query.kind === "select" && !hold ? { ...query, tracksRows: true } : query,
+  );
+  const compiled = new CompiledQuery(scope, {
+    plan,
+    columns: [...columns, ...rowIds.map(({ expr }) => ({ name: "", expr }))],
+  });
+  const cursor = new OpenCursor(
+    backend,
+    compiled.fields.slice(0, columns.length),
+    rowIds.map(({ table }) => table.oid),
+    compiled.open([...params]),
+    hold,
+    scroll,
+  );
   backend.cursors.set(name, cursor);
   backend.transaction.onRollback(() =>
     backend.cursors.get(name) === cursor && backend.cursors.delete(name)
@@ -36,7 +44,7 @@ export function* fetch(
   backend: Backend,
   { name, mode, count, move }: Of<Statement, "fetch">,
 ): Task<Result> {
-  const cursor = findCursor(backend, name);
+  const cursor = backend.cursors.require(name);
   const { position: from, fields } = cursor;
   const origin = mode !== "absolute"
     ? from
@@ -45,7 +53,10 @@ export function* fetch(
     : 0;
   const known = yield* cursor.readUpTo(origin + count);
   const to = Math.max(0, Math.min(known + 1, origin + count));
-  if (to < from && !cursor.scroll) {
+  if (
+    (to < from || to === from && mode !== "scan" && !move && from > 0 && from <= known) &&
+    !cursor.scroll
+  ) {
     throw new SqlError("55000", "cursor can only scan forward", {
       hint: "Declare it with SCROLL option to enable backward scan.",
     });

@@ -44,8 +44,9 @@ function closure({ catalog }: Backend, roots: Part[]): Doomed[] {
     ) visit(next.part, next.automatic ? undefined : part);
   };
   for (const root of roots) visit(root);
-  return [...doomed.values()].filter(({ part: [oid, column] }) =>
-    column === undefined || !doomed.has(String(oid))
+  return [...doomed.values()].filter(({ part: [oid, column, isDefault] }) =>
+    column === undefined ||
+    !(doomed.has(String(oid)) || isDefault && doomed.has(`${oid} ${column}`))
   );
 }
 

@@ -12,6 +12,8 @@ import * as t from "../types/mod.ts";
 
 export type { PlanNode };
 
+/** There are no buffers and no WAL records, and PostgreSQL too prints only counts above zero. */
+const OPTIONS = ["format", "analyze", "costs", "summary", "buffers", "wal"];
 const AGGREGATES: Record<string, string> = { Sorted: "GroupAggregate", Hashed: "HashAggregate" };
 
 function title(
@@ -47,7 +49,7 @@ export function explainFields({ options }: Of<Statement, "explain">): t.Field[] 
   const format = options.get("format")?.toLowerCase() ?? "text";
   if (format !== "text" && format !== "json") throw unsupported(`EXPLAIN format "${format}"`);
   for (const [name, value] of options) {
-    if (!["format", "analyze", "costs", "summary"].includes(name) && isOn(value, name)) {
+    if (!OPTIONS.includes(name) && isOn(value, name)) {
       throw unsupported(`EXPLAIN option "${name}"`);
     }
   }

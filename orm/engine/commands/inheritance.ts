@@ -276,15 +276,16 @@ function counterpart(backend: Backend, original: Constraint | Index, child: Tabl
     original.kind === "constraint" && (original.type === "check" || original.type === "foreign")
       ? original.name
       : undefined;
+  const isCheck = original.kind === "constraint" && original.type === "check";
   const known = candidates().find((one) =>
-    (name ? one.name === name : !one.copyOf) && define(one) === define(original)
+    (isCheck ? one.name === name : !one.copyOf) && define(one) === define(original)
   );
-  if (known) return known;
+  if (known) return isCheck && !known.copyOf ? { ...known, local: true } : known;
   if (original.kind === "index") copyIndex(backend, original, child.oid);
   else {addConstraints(backend, child.oid, [{
       ...parseWhole(define(original), tableConstraint)!,
       notValid: !original.valid,
-      name,
+      name: isCheck || !candidates().some((one) => one.name === name) ? name : undefined,
     }]);}
   return candidates().at(-1)!;
 }
@@ -367,7 +368,8 @@ function handDownTo(backend: Backend, original: Constraint | Index | Trigger, ch
       saveObject(backend, { ...counterpart(backend, original, child), copyOf: original.oid });
     }
   } else if (original.kind === "constraint" && copy.kind === "constraint" && !ownsIndex(original)) {
-    const { name, deferrable, deferred } = original;
+    const { deferrable, deferred } = original,
+      { name } = original.type === "check" ? original : copy;
     const changed = { ...copy, name, deferrable, deferred, valid: copy.valid || original.valid };
     if (!sameStructure(changed, copy)) saveObject(backend, changed);
   }
@@ -388,14 +390,26 @@ export function handDown(backend: Backend, oid: number): void {
   }
 }
 
+/** Before a check is dropped, frees the copies that stay: those that a child also defined, or with ONLY all. */
+export function releaseChecks(backend: Backend, table: Table, name: string, only: boolean): void {
+  const { catalog } = backend;
+  for (const child of childrenOf(catalog, table).filter(({ bound }) => !bound)) {
+    const copy = catalog.children(child.oid, "constraint").find((one) =>
+      one.name === name && one.copyOf && catalog.get(one.copyOf).parent === table.oid
+    );
+    if (copy && (only || copy.local)) saveObject(backend, { ...copy, copyOf: undefined });
+    else if (copy) releaseChecks(backend, child, name, false);
+  }
+}
+
 /** Refuses a change of a column that would break the hierarchy. */
 export function checkColumnChange(
   { catalog }: Backend,
   table: Table,
   change: Alteration,
-  isTarget: boolean,
+  target: Table,
 ): void {
-  if (change.kind === "addColumn" && table.bound && isTarget) {
+  if (change.kind === "addColumn" && table.bound && table === target) {
     throw new SqlError("42809", "cannot add column to a partition");
   }
   if (
@@ -412,9 +426,10 @@ export function checkColumnChange(
     : change.kind === "alterColumn" && change.change.kind === "type" && "alter";
   if (!verb || !("name" in change)) return;
   if (
-    parentsOf(catalog, table).filter(({ columns }) =>
-      columns.some(({ name }) => name === change.name)
-    ).length > (isTarget ? 0 : 1)
+    parentsOf(catalog, table).some((parent) =>
+      parent.columns.some(({ name }) => name === change.name) &&
+      !withDescendants(catalog, target).includes(parent)
+    )
   ) {
     throw new SqlError("42P16", `cannot ${verb} inherited column "${change.name}"`);
   }

@@ -1,6 +1,7 @@
 // The keys and the bounds of partitions.
 import { coerceToColumn, comparable } from "../analyzer/coercion.ts";
 import { analyzeExpr } from "../analyzer/expressions.ts";
+import { requireImmutable } from "../analyzer/immutability.ts";
 import { located } from "../analyzer/scope.ts";
 import { rootScope } from "../analyzer/stored.ts";
 import {
@@ -21,7 +22,7 @@ import { SqlError, unsupported } from "../sql_error.ts";
 import type { Expression } from "../syntax/ast.ts";
 import type { Lineage } from "../syntax/partitions.ts";
 import { rowsOf } from "./catalog_changes.ts";
-import { requireImmutable, rowScope } from "./constraints.ts";
+import { rowScope } from "./constraints.ts";
 
 export function storeKey(
   backend: Backend,
@@ -39,7 +40,11 @@ export function storeKey(
       // Bounds are kept as text, which renaming a label would invalidate.
       if (expr.type.labels) throw unsupported("an enum as a partition key");
       if (strategy === "hash") hashedBytes(backend, expr.type);
-      requireImmutable(expr, "functions in partition key expression must be marked IMMUTABLE");
+      requireImmutable(
+        backend,
+        expr,
+        "functions in partition key expression must be marked IMMUTABLE",
+      );
       if (freeReferences(expr).length === 0) {
         throw new SqlError("42P17", "cannot use constant expression as partition key");
       }

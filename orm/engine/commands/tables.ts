@@ -2,6 +2,7 @@
 import { coerceToColumn } from "../analyzer/coercion.ts";
 import { SYSTEM_COLUMNS } from "../analyzer/columns.ts";
 import { analyzeExpr, checkCollation } from "../analyzer/expressions.ts";
+import { requireImmutable } from "../analyzer/immutability.ts";
 import { isPolymorphic } from "../analyzer/overloads.ts";
 import { definitionScope, recordingScope, rootScope, storedExpr } from "../analyzer/stored.ts";
 import { aclClassOf } from "../catalog/acl.ts";
@@ -28,7 +29,7 @@ import { sourcedExpression } from "../syntax/table_elements.ts";
 import { builtinType } from "../syntax/type_names.ts";
 import * as t from "../types/mod.ts";
 import { generateName, newPlace, placeRelation, rowsOf, saveObject } from "./catalog_changes.ts";
-import { addConstraints, requireImmutable, rowScope } from "./constraints.ts";
+import { addConstraints, rowScope } from "./constraints.ts";
 import { changeParts, holdsType, tablesHolding } from "./held_types.ts";
 import { applyLineage, handDown, mergeColumns } from "./inheritance.ts";
 import { copyIndexes, expandLike } from "./like.ts";
@@ -53,7 +54,9 @@ export function replaceRows(backend: Backend, oid: number, rows: readonly Row[])
   saveObject(backend, { ...backend.catalog.get(oid), layout: backend.database.newOid() });
   transaction.writes.clear(oid);
   const heap = heapOf(oid);
-  for (const values of rows) transaction.addTuple(heap, values);
+  // Under an id of their own, the rows are known to have no pending checks.
+  const xmin = backend.database.next.transaction++;
+  for (const values of rows) transaction.addTuple(heap, values, undefined, xmin);
   for (const index of backend.catalog.children(oid, "index")) {
     indexAccess(backend, index).build();
     exclusionGuard(indexAccess(backend, index))?.validate();
@@ -75,7 +78,11 @@ export function rewriteValues(
 }
 
 /** Brings the rows of a table into the shape of its changed columns. */
-export function rewriteRows(backend: Backend, oid: number, convert: (values: Row) => Row): void {
+export function rewriteRows(
+  backend: Backend,
+  oid: number,
+  convert: (values: Row, index: number) => Row,
+): void {
   replaceRows(backend, oid, rowsOf(backend, oid).map(convert));
 }
 
@@ -182,7 +189,7 @@ function storeGeneration(
       },
     );
   }
-  requireImmutable(expr, "generation expression is not immutable");
+  requireImmutable(backend, expr, "generation expression is not immutable");
   coerceToColumn(scope, expr, backend.catalog.field(table.columns[index]!), "default expression");
   return stored;
 }

@@ -6,7 +6,7 @@ import { analyzeExpr } from "../analyzer/expressions.ts";
 import { describeCall, resolveFunction } from "../analyzer/functions.ts";
 import { analyzePlannable } from "../analyzer/modifications.ts";
 import { Analysis, Scope } from "../analyzer/scope.ts";
-import { isRoutine } from "../catalog/objects.ts";
+import { isRoutine, outputsOf, type Routine } from "../catalog/objects.ts";
 import { CompiledQuery, type ResultField } from "../executor/query.ts";
 import type { Row } from "../executor/runtime.ts";
 import type { Expr } from "../planner/expr.ts";
@@ -21,7 +21,7 @@ import type { Call, Of, Plannable } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
 import { copyFrom, copyTo } from "./copy.ts";
-import { declareCursor, fetch, findCursor } from "./cursors.ts";
+import { declareCursor, fetch } from "./cursors.ts";
 import { runDefinition } from "./definitions.ts";
 import { dropObjects } from "./drop.ts";
 import { explain, explainFields } from "./explain.ts";
@@ -133,14 +133,27 @@ function withoutOutputs({ backend }: Scope, node: Call): Call {
   };
 }
 
-function procedureCall(scope: Scope, written: Call): Expr {
+function procedureCall(scope: Scope, written: Call): { expr: Expr; routine: Routine } {
   const node = withoutOutputs(scope, written);
   const resolved = resolveFunction(scope, node, node.args.map((arg) => analyzeExpr(scope, arg)));
-  if (resolved.fn.routine?.kind === "procedure") return buildCall(scope, node, resolved);
+  const { routine } = resolved.fn;
+  if (routine?.kind === "procedure") return { expr: buildCall(scope, node, resolved), routine };
   throw new SqlError("42809", `${describeCall(node, resolved.args)} is not a procedure`, {
     position: node.pos,
     hint: "To call a function, use SELECT.",
   });
+}
+
+function* callProcedure(scope: Scope, node: Call, params: Row): Task<Result> {
+  const { expr, routine } = procedureCall(scope, node);
+  const [row] = yield* evaluate(scope, [expr], params);
+  if (!(row instanceof t.SqlRow)) return { command: "CALL", rows: [] };
+  const outputs = outputsOf(routine).map((output) =>
+    node.args.find((_, i) =>
+      node.argNames?.[i] ? node.argNames[i] === output.name : routine.parameters[i] === output
+    )
+  );
+  return { command: "CALL", fields: row.fields, rows: [row.values], outputs };
 }
 
 function discard(backend: Backend, what: string): void {
@@ -194,7 +207,7 @@ export function describeUtility(
     case "fetch":
       return statement.move ? undefined : backend.cursors.get(statement.name)?.fields;
     case "call":
-      return procedureCall(scope, statement.call).type.fields;
+      return procedureCall(scope, statement.call).expr.type.fields;
   }
 }
 
@@ -224,12 +237,8 @@ function* dispatch(scope: Scope, statement: Utility, params: Row): Task<Result |
       return yield* copyFrom(scope, statement, params[0] as string | undefined);
     case "copyTo":
       return yield* copyTo(scope, statement);
-    case "call": {
-      const [row] = yield* evaluate(scope, [procedureCall(scope, statement.call)], params);
-      return row instanceof t.SqlRow
-        ? { command: "CALL", fields: row.fields, rows: [row.values] }
-        : "CALL";
-    }
+    case "call":
+      return yield* callProcedure(scope, statement.call, params);
     case "set":
       if (statement.local) {
         warnOutsideBlock(backend, statement.tag === "SET" ? "SET LOCAL" : statement.tag);
@@ -277,7 +286,7 @@ function* dispatch(scope: Scope, statement: Utility, params: Row): Task<Result |
       return "DECLARE CURSOR";
     case "close":
       if (statement.name === undefined) backend.cursors.clear();
-      else if (findCursor(backend, statement.name)) backend.cursors.delete(statement.name);
+      else if (backend.cursors.require(statement.name)) backend.cursors.delete(statement.name);
       return "CLOSE CURSOR";
     case "do":
       yield* runBlock(backend, statement.body);

@@ -6,7 +6,7 @@ import { liveColumns } from "../catalog/objects.ts";
 import { quoteIdentifier } from "../functions/mod.ts";
 import type { Expr, Slot } from "../planner/expr.ts";
 import { freeSlots } from "../planner/plan.ts";
-import type { Call, FromItem, Locking, Of } from "../syntax/ast.ts";
+import type { Call, FromItem, Locking, Of, TableSample } from "../syntax/ast.ts";
 import { claimName, columnKey, identifiers, type Printer } from "./printer.ts";
 import { clauses } from "./text.ts";
 
@@ -91,8 +91,16 @@ export class FromPrinter {
       text: clauses(
         text,
         needsAlias && quoteIdentifier(relation) + (isRenamed ? `(${list.join(", ")})` : ""),
+        item.kind === "table" && item.sample && this.#sample(item.sample),
       ),
     };
+  }
+
+  #sample({ method, percent, seed }: TableSample): string {
+    return clauses(
+      `TABLESAMPLE ${method} (${this.p.node(percent)})`,
+      seed && `REPEATABLE (${this.p.node(seed)})`,
+    );
   }
 
   #source(item: FromItem): Printed {

@@ -81,11 +81,13 @@ export class ForeignKeyGuard {
   }
 
   childChanged(effects: Effects, old: Tuple | undefined, tuple: Tuple): void {
-    const { transaction } = this.backend;
-    if (
-      old && transaction.isCommitted(this.#child, old) &&
-      this.#index.sameKey(this.#childKey(old.values), this.#childKey(tuple.values))
-    ) return;
+    if (old) {
+      const key = this.#childKey(tuple.values);
+      if (key.every((value) => value === null)) return;
+      // The check of a version that this transaction wrote may be pending, and will find it replaced.
+      const isChecked = old.xmin !== this.backend.transaction.id;
+      if (isChecked && this.#index.sameKey(this.#childKey(old.values), key)) return;
+    }
     effects.after(
       () => this.#checkIfCurrent(tuple),
       this.key,

@@ -10,7 +10,7 @@ import type { Row, RowStream } from "./runtime.ts";
 
 /** The work that a batch counts for, even if no row of it has passed the filters. */
 const BATCH_FUEL = 512;
-const NO_TUPLE = { position: 0, rowId: 0, values: [] };
+const NO_TUPLE = { position: 0, rowId: 0, xmin: 0, values: [] };
 
 /** A row that is not stored, followed by a stand-in for its tuple. */
 export function withTuple(values: Row): Row {

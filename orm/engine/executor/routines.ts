@@ -1,5 +1,5 @@
 // Calls of user-defined functions and procedures.
-import { assignValue, findConversion, isRow } from "../analyzer/coercion.ts";
+import { assignValue, constrain, findConversion, isRow } from "../analyzer/coercion.ts";
 import { isPolymorphic } from "../analyzer/overloads.ts";
 import { routineParameters } from "../analyzer/routine_bodies.ts";
 import type { Catalog } from "../catalog/catalog.ts";
@@ -52,6 +52,7 @@ export function resultValue(
   if (!(value instanceof t.SqlRow) || !isRow(type)) {
     return assignValue(backend, value, fields[0]!.type, { type, typmod: -1 });
   }
+  if (type.base) return constrain(backend, type, resultValue(backend, fields, row, type.base));
   if (!type.fields || type.fields === value.fields) return value;
   if (type.fields.length !== value.fields.length) {
     throw new SqlError("42804", "structure of query does not match function result type");
@@ -82,9 +83,8 @@ function compileSql(
   return function* (args) {
     let last!: Result;
     for (const statement of statements) last = yield* statement.runNested(args);
-    return result === t.voidType
-      ? [""]
-      : last.rows.map((row) => resultValue(backend, last.fields!, row, result));
+    if (result === t.voidType) return routine.returnsSet ? [] : [""];
+    return last.rows.map((row) => resultValue(backend, last.fields!, row, result));
   };
 }
 

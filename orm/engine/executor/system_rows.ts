@@ -33,8 +33,17 @@ export function systemRows(backend: Backend, table: Table): (() => Row[]) | unde
     key: name === "oid" ? name : name.slice(definition.prefix?.length),
     type: backend.catalog.type(type),
   }));
-  return () =>
+  const compute = () =>
     definition.rows?.(backend).map((row) =>
       columns.map(({ key, type }) => toValue(row[key], type, table.kind === "table"))
     ) ?? [];
+  if (!definition.cachedBy) return compute;
+  return () => {
+    const { names, database, transaction } = backend;
+    const versions = names.cached(definition, () => new WeakMap<object, Row[]>());
+    if (definition.cachedBy === "data" && transaction.writes.current.size > 0) return compute();
+    const version = definition.cachedBy === "data" ? database.forest! : definition;
+    if (!versions.has(version)) versions.set(version, compute());
+    return versions.get(version)!;
+  };
 }

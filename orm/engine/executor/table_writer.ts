@@ -233,7 +233,7 @@ export class TableWriter {
   ): Task<Tuple | undefined> {
     const { transaction } = this.backend;
     const checksKeys = !this.backend.isReplica && !this.table.skipsForeignKeys;
-    if (old && !this.triggers.isEmpty && !transaction.isLatest(this.table, old)) {
+    if (old && !transaction.isLatest(this.table, old)) {
       throw alreadyModified(values ? "updated" : "deleted");
     }
     if (old) transaction.writes.remove(this.#heap, old);

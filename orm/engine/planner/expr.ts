@@ -17,7 +17,13 @@ export type Operation =
     print(args: string[]): string;
   }
   & Optional<
-    { volatility: "stable" | "volatile"; operator: string; cast: "implicit" | "explicit" }
+    {
+      volatility: "stable" | "volatile";
+      operator: string;
+      cast: "implicit" | "explicit";
+      /** The OID of a user-defined function. */
+      routine: number;
+    }
   >;
 
 export type Expr =

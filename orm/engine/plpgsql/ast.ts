@@ -23,12 +23,17 @@ export interface BoundCursor {
   scroll: boolean;
 }
 
+export interface CursorArgument {
+  name: string | undefined;
+  value: Statement;
+}
+
 export type Iteration =
   | { kind: "while"; condition: Statement | undefined }
   | { kind: "range"; name: string; reverse: boolean; bounds: Statement[] }
   | { kind: "query"; targets: ColumnTarget[]; source: Source }
-  | { kind: "cursor"; targets: ColumnTarget[]; name: string; args: Statement | undefined }
-  | { kind: "array"; targets: ColumnTarget[]; array: Statement };
+  | { kind: "cursor"; targets: ColumnTarget[]; name: string; args: CursorArgument[] }
+  | { kind: "array"; targets: ColumnTarget[]; array: Statement; slice: number };
 
 export type Step =
   | {
@@ -53,8 +58,10 @@ export type Step =
   | { kind: "raise"; level: string; options: [string, Statement][] }
     & Optional<{ condition: string; format: string; args: Statement }>
   | { kind: "sql"; source: Source }
-    & Optional<{ into: ColumnTarget[]; strict: boolean; discard: boolean }>
-  | { kind: "open"; name: string; scroll: boolean } & Optional<{ source: Source; args: Statement }>
+    & Optional<{ into: ColumnTarget[]; strict: boolean; discard: boolean; count: Statement }>
+  | { kind: "open"; name: string; scroll: boolean; args: CursorArgument[] }
+    & Optional<{ source: Source }>
+  | { kind: "assert"; check: Step }
   | { kind: "commit" | "rollback" }
   | { kind: "diagnostics"; items: [ColumnTarget, string][] };
 

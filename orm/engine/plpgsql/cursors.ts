@@ -7,27 +7,29 @@ import type { Of } from "../syntax/ast.ts";
 import { syntaxError } from "../syntax/parser.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import { refcursor } from "../types/handles.ts";
-import type { Step } from "./ast.ts";
+import { int4 } from "../types/mod.ts";
+import type { CursorArgument, Step } from "./ast.ts";
 import { Environment } from "./environment.ts";
 
 /** The variables that the query of a bound cursor sees: those declared before it, and its arguments. */
 function* boundEnvironment(
   env: Environment,
   index: number,
-  args: Statement | undefined,
+  args: CursorArgument[],
 ): Task<Environment> {
   const { name, cursor } = env.variables[index]!;
-  const { fields = [], rows: [values = []] = [] } = args ? yield* env.query(args) : {};
-  if (values.length !== cursor!.parameters.length) {
+  if (args.length !== cursor!.parameters.length) {
     throw syntaxError(`wrong number of arguments for cursor "${name}"`);
   }
-  const inner = new Environment(env.backend, env.plans, env.preferColumns);
+  const inner = new Environment(env.backend, env.plans, env.conflict);
   inner.variables.push(...env.variables.slice(0, index));
   inner.values.push(...env.values.slice(0, index));
-  cursor!.parameters.forEach(({ name, type }, i) => {
+  for (const [i, { name, type }] of cursor!.parameters.entries()) {
+    const given = args.find((arg, at) => arg.name === undefined ? at === i : arg.name === name);
+    if (!given) throw syntaxError(`no value for cursor parameter "${name}"`);
     const parameter = inner.declare({ name, ...rootScope(env.backend).type(type) });
-    inner.store(parameter, [values[i]!, fields[i]!.type]);
-  });
+    inner.store(parameter, yield* env.evaluate(given.value));
+  }
   return inner;
 }
 
@@ -37,7 +39,8 @@ function cursorVariable(env: Environment, name: string): number {
   throw new SqlError("42804", `variable "${name}" must be of type cursor or refcursor`);
 }
 
-export function* openCursor(env: Environment, step: Of<Step, "open">): Task {
+/** Returns the name of the SQL cursor. */
+export function* openCursor(env: Environment, step: Of<Step, "open">): Task<string> {
   const index = cursorVariable(env, step.name);
   const { cursor } = env.variables[index]!;
   if (!cursor === !step.source) throw syntaxError(`cursor "${step.name}" needs exactly one query`);
@@ -56,14 +59,24 @@ export function* openCursor(env: Environment, step: Of<Step, "open">): Task {
   };
   const scope = cursor ? yield* boundEnvironment(env, index, step.args) : env;
   yield* scope.run(step.source ?? { statement: cursor!.query }, declaring);
+  return name;
 }
 
 /** Runs FETCH, MOVE or CLOSE on the cursor that a variable names. */
-export function useCursor(
+export function* useCursor(
   env: Environment,
   statement: Statement & { name?: string | undefined },
+  count?: Statement,
 ): Task<Result> {
+  if (count && statement.kind === "fetch") {
+    const amount = yield* env.evaluateAs(count, int4);
+    if (amount === null) {
+      throw new SqlError("22004", "relative or absolute cursor position is null");
+    }
+    const mode = amount === 0 && statement.mode === "scan" ? "relative" : statement.mode;
+    statement = { ...statement, mode, count: statement.count * amount };
+  }
   const name = env.values[cursorVariable(env, statement.name ?? "all")] as string | null;
   if (name === null) throw new SqlError("22004", `cursor variable "${statement.name}" is null`);
-  return env.run({ statement }, () => ({ ...statement, name }));
+  return yield* env.run({ statement }, () => ({ ...statement, name }));
 }

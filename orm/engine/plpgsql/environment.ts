@@ -1,7 +1,7 @@
 import { assignValue, isRow } from "../analyzer/coercion.ts";
 import { assignPart, selectPart } from "../analyzer/constructors.ts";
 import { recordOf } from "../analyzer/rows.ts";
-import { Analysis, type Parameters, Scope } from "../analyzer/scope.ts";
+import { Analysis, type Parameters, Scope, type VariableConflict } from "../analyzer/scope.ts";
 import { CompiledQuery } from "../executor/query.ts";
 import type { Row } from "../executor/runtime.ts";
 import { constant, type Expr } from "../planner/expr.ts";
@@ -55,7 +55,7 @@ export class Environment {
   constructor(
     readonly backend: Backend,
     readonly plans: PlanCache,
-    readonly preferColumns: boolean,
+    readonly conflict: VariableConflict,
   ) {}
 
   declare(variable: Variable, value: t.Value = null): number {
@@ -83,8 +83,8 @@ export class Environment {
   }
 
   indexOf(name: string): number {
-    const index = lookUp(this.variables, name);
-    if (index < 0) throw syntaxError(`"${name}" is not a known variable`);
+    const index = /^\$\d+$/.test(name) ? Number(name.slice(1)) - 1 : lookUp(this.variables, name);
+    if (!this.variables[index]) throw syntaxError(`"${name}" is not a known variable`);
     return index;
   }
 
@@ -108,8 +108,8 @@ export class Environment {
     }
   }
 
-  assign({ name, path }: ColumnTarget, typed: Typed): void {
-    const index = this.indexOf(name);
+  assign(target: ColumnTarget, typed: Typed): void {
+    const [index, path] = this.#locate(target);
     this.store(
       index,
       path.length === 0 ? typed : [this.#withPart(index, path, typed), this.variables[index]!.type],
@@ -119,8 +119,8 @@ export class Environment {
   /** Assigns a row to one row variable, or its values to a list of variables. */
   assignRow(targets: ColumnTarget[], fields: readonly t.Field[], row: Row = []): void {
     const at = (i: number): Typed => [row[i] ?? null, fields[i]?.type ?? t.text];
-    const { type } = this.variables[this.indexOf(targets[0]!.name)]!;
-    if (targets.length > 1 || targets[0]!.path.length > 0 || !isRow(type)) {
+    const [index, path] = this.#locate(targets[0]!), { type } = this.variables[index]!;
+    if (targets.length > 1 || path.length > 0 || !isRow(type)) {
       return targets.forEach((target, i) => this.assign(target, at(i)));
     }
     const wanted = type.oid === t.record.oid ? fields : type.fields!;
@@ -185,10 +185,20 @@ export class Environment {
       | null;
   }
 
+  *holds(condition: Statement | undefined): Task<boolean> {
+    return !condition || (yield* this.evaluateAs(condition, t.bool)) === true;
+  }
+
+  /** The variable of a target, which may start with the label of its block, and the path within it. */
+  #locate({ name, path }: ColumnTarget): [number, Indirection[]] {
+    const index = typeof path[0] === "string" ? lookUp(this.variables, path[0], name) : -1;
+    return index < 0 ? [this.indexOf(name), path] : [index, path.slice(1)];
+  }
+
   #parameters(variables: Variable[]): Parameters {
     return {
       types: variables.map(({ type }) => type),
-      strictNames: !this.preferColumns,
+      conflict: this.conflict,
       variable(name, label) {
         const index = lookUp(variables, name, label);
         return index < 0

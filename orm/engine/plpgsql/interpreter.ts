@@ -8,12 +8,12 @@ import type { Task } from "../session/wait.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import { syntaxError, toName } from "../syntax/parser.ts";
-import type { Statement } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
-import { CASE_SUBJECT, type Declaration, type Iteration, type Step } from "./ast.ts";
+import { CASE_SUBJECT, type Declaration, type Step } from "./ast.ts";
 import { catches, conditionCode } from "./conditions.ts";
 import { openCursor, useCursor } from "./cursors.ts";
 import type { Environment, Typed } from "./environment.ts";
+import { passesOf } from "./loops.ts";
 
 /** A transfer of control that is on its way out to its target. */
 type Jump = { kind: "exit" | "continue" | "return"; label?: string | undefined } | void;
@@ -54,10 +54,6 @@ export class Interpreter {
     this.results.push(resultValue(this.env.backend, fields, row, this.resultType));
   }
 
-  *#holds(condition: Statement | undefined): Task<boolean> {
-    return !condition || (yield* this.env.evaluateAs(condition, t.bool)) === true;
-  }
-
   #note(result: Result, setsFound = true): Result {
     this.#rowCount = result.count ?? 0;
     if (setsFound && result.count !== undefined) this.env.values[this.#found] = result.count > 0;
@@ -77,7 +73,7 @@ export class Interpreter {
         return env.assign(step.target, yield* env.evaluate(step.value));
       case "exit":
       case "continue":
-        return (yield* this.#holds(step.condition)) ? step : undefined;
+        return (yield* env.holds(step.condition)) ? step : undefined;
       case "return":
       case "returnNext":
         return yield* this.#return(step);
@@ -86,7 +82,10 @@ export class Interpreter {
       case "sql":
         return yield* this.#sql(step);
       case "open":
-        return yield* openCursor(env, step);
+        return void (yield* openCursor(env, step));
+      case "assert":
+        if (env.backend.setting("plpgsql.check_asserts") === "off") return;
+        return yield* this.#step(step.check);
       case "commit":
       case "rollback":
         return yield* env.backend.endTransactionInRoutine(step.kind);
@@ -124,6 +123,7 @@ export class Interpreter {
         continue;
       }
       const { type, typmod } = this.#declaredType(declaration);
+      if (!declaration.initial) this.env.backend.checkDomain(type, null);
       this.env.declare(
         { ...declaration, type, typmod, label: block.label },
         declaration.cursor
@@ -164,7 +164,7 @@ export class Interpreter {
       this.env.declare({ name: CASE_SUBJECT, type, typmod: -1 }, value);
     }
     let index = 0;
-    while (index < bodies.length && !(yield* this.#holds(conditions[index]))) index++;
+    while (index < bodies.length && !(yield* this.env.holds(conditions[index]))) index++;
     const body = bodies[index] ?? otherwise;
     if (!body) {
       throw new SqlError("20000", "case not found", {
@@ -174,54 +174,9 @@ export class Interpreter {
     return yield* this.run(body);
   }
 
-  /** Yields before each pass, with the loop's variables set, and passes on the promises of tasks. */
-  *#passes(iteration: Iteration): Generator<unknown, void, void> {
-    const { env } = this;
-    if (iteration.kind === "while") { while (yield* this.#holds(iteration.condition)) yield; }
-    else if (iteration.kind === "query") {
-      const { fields, rows } = yield* env.run(iteration.source);
-      for (const row of rows) yield env.assignRow(iteration.targets, fields!, row);
-    } else if (iteration.kind === "cursor") {
-      const { name, targets } = iteration;
-      yield* openCursor(env, { ...iteration, kind: "open", scroll: false });
-      const { fields, rows } = yield* useCursor(env, {
-        kind: "fetch",
-        name,
-        move: false,
-        mode: "scan",
-        count: Infinity,
-      });
-      yield* useCursor(env, { kind: "close", name });
-      env.declare({ name: targets[0]!.name, type: t.record, typmod: -1 });
-      for (const row of rows) yield env.assignRow(targets, fields!, row);
-    } else if (iteration.kind === "array") {
-      const [array, { element }] = yield* env.evaluate(iteration.array);
-      if (!(array instanceof t.SqlArray)) {
-        throw new SqlError(
-          array === null ? "22004" : "42804",
-          "FOREACH expression must yield an array",
-        );
-      }
-      for (const value of array.values) {
-        yield value instanceof t.SqlRow
-          ? env.assignRow(iteration.targets, value.fields, value.values)
-          : env.assign(iteration.targets[0]!, [value, element!]);
-      }
-    } else {
-      const bounds = [];
-      for (const bound of iteration.bounds) bounds.push(yield* env.evaluateAs(bound, t.int4));
-      if (bounds.includes(null)) throw new SqlError("22004", "bound of FOR loop cannot be null");
-      const [from, to, by] = bounds as [number, number, number];
-      if (by <= 0) throw new SqlError("22023", "BY value of FOR loop must be greater than zero");
-      const index = env.declare({ name: iteration.name, type: t.int4, typmod: -1 });
-      const sign = iteration.reverse ? -1 : 1;
-      for (let i = from; sign * i <= sign * to; i += sign * by) yield env.values[index] = i;
-    }
-  }
-
   *#loop({ label, iteration, body }: Of<Step, "loop">): Task<Jump> {
     let hasRun = false;
-    for (const pause of this.#passes(iteration)) {
+    for (const pause of passesOf(this.env, iteration)) {
       if (pause instanceof Promise) {
         yield pause;
         continue;
@@ -235,15 +190,16 @@ export class Interpreter {
     if (iteration.kind !== "while") this.env.values[this.#found] = hasRun;
   }
 
-  *#sql({ source, into, strict, discard }: Of<Step, "sql">): Task {
+  *#sql({ source, into, strict, discard, count }: Of<Step, "sql">): Task {
     const given = "statement" in source ? source.statement : undefined;
     const task = given?.kind === "fetch" || given?.kind === "close"
-      ? useCursor(this.env, given)
+      ? useCursor(this.env, given, count)
       : this.env.run(source);
-    const { fields, rows, command } = this.#note(
+    const { fields, rows, command, outputs } = this.#note(
       yield* task,
       "statement" in source,
     );
+    if (outputs && given && !into) return this.#assignOutputs(outputs, fields!, rows[0]!);
     if (fields && !into && !discard) throw syntaxError("query has no destination for result data");
     if (!into) return;
     if (!fields) throw syntaxError("INTO used with a command that cannot return data");
@@ -252,6 +208,20 @@ export class Interpreter {
       throw new SqlError("P0003", "query returned more than one row");
     }
     this.env.assignRow(into, fields, rows[0]);
+  }
+
+  #assignOutputs(args: NonNullable<Result["outputs"]>, fields: readonly t.Field[], row: Row): void {
+    args.forEach((arg, i) => {
+      if (arg?.kind !== "column") {
+        throw syntaxError(
+          `procedure parameter "${
+            fields[i]!.name
+          }" is an output parameter but corresponding argument is not writable`,
+        );
+      }
+      const [name, ...path] = arg.names;
+      this.env.assign({ name: name!, pos: arg.pos, path }, [row[i]!, fields[i]!.type]);
+    });
   }
 
   *#raise({ level, condition, format, args, options }: Of<Step, "raise">): Task {

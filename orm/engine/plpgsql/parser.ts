@@ -1,5 +1,7 @@
 // PostgreSQL 15, chapter 43.
 import { unsupported } from "../sql_error.ts";
+import type { VariableConflict } from "../analyzer/scope.ts";
+import type { ColumnTarget } from "../syntax/ast.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import { columnTarget } from "../syntax/modifications.ts";
 import {
@@ -7,6 +9,7 @@ import {
   identifier,
   label,
   type Parser,
+  signedNumber,
   stringLiteral,
   syntaxError,
 } from "../syntax/parser.ts";
@@ -16,6 +19,7 @@ import { builtinType, typeName } from "../syntax/type_names.ts";
 import {
   type BoundCursor,
   CASE_SUBJECT,
+  type CursorArgument,
   type Declaration,
   type Iteration,
   type Source,
@@ -53,8 +57,14 @@ function source(p: Parser): Source {
   return { text: value(p, "using", "loop"), using: p.optional("using", () => value(p, "loop")) };
 }
 
+/** A variable, a part of one, or a parameter by its number. */
+function target(p: Parser): ColumnTarget {
+  if (p.peek().kind !== "param") return columnTarget(p);
+  return { pos: p.pos, name: `$${p.next().text}`, path: [] };
+}
+
 function into(p: Parser) {
-  return p.optional("into", () => ({ strict: p.accept("strict"), into: p.list(columnTarget) }));
+  return p.optional("into", () => ({ strict: p.accept("strict"), into: p.list(target) }));
 }
 
 function canScroll(p: Parser): boolean {
@@ -72,14 +82,18 @@ function boundCursor(p: Parser): BoundCursor {
   return { scroll, parameters, query: parseWhole(textUntil(p), statement) };
 }
 
-function cursorCall(p: Parser): { name: string; args: Statement | undefined } {
-  const name = identifier(p), args = p.optional("(", () => value(p, ")"));
-  if (args) p.expect(")");
-  return { name, args };
+function cursorArgument(p: Parser): CursorArgument {
+  const name = p.at(":=", 1) ? label(p) : undefined;
+  p.accept(":=");
+  return { name, value: value(p, ",", ")") };
+}
+
+function cursorCall(p: Parser): { name: string; args: CursorArgument[] } {
+  return { name: identifier(p), args: p.at("(") ? p.tuple(cursorArgument) : [] };
 }
 
 function declaration(p: Parser): Declaration {
-  const head = { name: identifier(p), constant: p.accept("constant") };
+  const head = { name: label(p), constant: p.accept("constant") };
   if (p.accept("alias for")) {
     const aliasFor = p.atIdentifier() ? identifier(p) : Number(p.next().text.replace("$", ""));
     return { ...head, type: [], notNull: false, initial: undefined, aliasFor };
@@ -161,12 +175,13 @@ function branch(p: Parser, word: "if" | "case"): Step {
 function iteration(p: Parser): Iteration {
   const word = p.choose("for", "foreach");
   if (!word) return { kind: "while", condition: p.optional("while", () => value(p, "loop")) };
-  const targets = p.list(columnTarget);
-  p.refuse("slice");
+  const targets = p.list(target);
+  const slice = Number(p.optional("slice", signedNumber) ?? 0);
   p.expect("in");
   if (word === "foreach") {
     return {
       kind: "array",
+      slice,
       targets,
       array: p.required("array", () => value(p, "loop")),
     };
@@ -244,31 +259,44 @@ function assertion(p: Parser): Step {
     condition: "assert_failure",
     options: [["message", p.optional(",", value) ?? select("'assertion failed'")]],
   };
-  return { kind: "branch", conditions, bodies: [[]], otherwise: [failure] };
+  return {
+    kind: "assert",
+    check: { kind: "branch", conditions, bodies: [[]], otherwise: [failure] },
+  };
+}
+
+/** FETCH or MOVE whose count is an expression. The statement has 1 in its place. */
+function countedFetch(p: Parser): Step | undefined {
+  const verb = p.choose("fetch", "move");
+  const direction = verb && p.choose("absolute", "relative", "forward", "backward");
+  if (!direction || p.at("all")) return undefined;
+  const count = value(p, "from", "in");
+  const sql = `${verb} ${direction} 1 ${textUntil(p, "into")}`;
+  return { kind: "sql", source: { statement: parseWhole(sql, statement) }, count, ...into(p) };
 }
 
 function sqlStep(p: Parser): Step {
   if (p.accept("perform")) return { kind: "sql", source: { statement: value(p) }, discard: true };
   const isDynamic = p.accept("execute");
   const before = isDynamic ? textUntil(p, "into", "using") : textUntil(p, "into");
-  const target = into(p);
+  const targets = into(p);
   if (!isDynamic) {
     return {
       kind: "sql",
       source: { statement: parseWhole(`${before} ${textUntil(p)}`, statement) },
-      ...target,
+      ...targets,
     };
   }
   return {
     kind: "sql",
     source: { text: select(before), using: p.optional("using", () => value(p, "into")) },
     discard: true,
-    ...target ?? into(p),
+    ...targets ?? into(p),
   };
 }
 
 function blockLabel(p: Parser): string | undefined {
-  const name = p.optional("<<", identifier);
+  const name = p.optional("<<", label);
   if (name) p.expect(">>");
   return name;
 }
@@ -290,7 +318,7 @@ function step(p: Parser): Step {
   if ([":=", "=", ".", "["].includes(p.keyword(1))) {
     return {
       kind: "assign",
-      target: columnTarget(p),
+      target: target(p),
       value: p.choose(":=", "=") ? value(p) : p.fail(),
     };
   }
@@ -324,7 +352,7 @@ function step(p: Parser): Step {
     case "continue":
       return {
         kind: word,
-        label: p.atIdentifier() ? identifier(p) : undefined,
+        label: p.at(";") || p.at("when") ? undefined : label(p),
         condition: p.optional("when", value),
       };
     case "return query":
@@ -344,19 +372,21 @@ function step(p: Parser): Step {
       p.expect("diagnostics");
       return {
         kind: "diagnostics",
-        items: p.list(() => [columnTarget(p), p.choose("=", ":=") ? label(p) : p.fail()]),
+        items: p.list(() => [target(p), p.choose("=", ":=") ? label(p) : p.fail()]),
       };
     default:
-      return sqlStep(p);
+      return p.attempt(countedFetch) ?? sqlStep(p);
   }
 }
 
-export function parseProgram(body: string): { root: Step; preferColumns: boolean } {
+export function parseProgram(body: string): { root: Step; conflict: VariableConflict } {
   return parseWhole(body, (p) => {
-    const preferColumns = p.accept("# variable_conflict use_column");
+    const conflict = p.accept("# variable_conflict")
+      ? p.choose("error", "use_variable", "use_column") ?? p.fail()
+      : "error";
     if (p.at("#")) throw unsupported("this PL/pgSQL compiler option");
     const root = block(p, blockLabel(p));
     p.accept(";");
-    return { root, preferColumns };
+    return { root, conflict };
   });
 }

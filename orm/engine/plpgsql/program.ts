@@ -1,12 +1,31 @@
-import { inputsOf, outputsOf, type Routine } from "../catalog/objects.ts";
+import { outputsOf, type Routine } from "../catalog/objects.ts";
 import type { RoutineBody } from "../executor/routines.ts";
 import type { Backend } from "../session/backend.ts";
 import type { Task } from "../session/wait.ts";
 import { SqlError } from "../sql_error.ts";
 import * as t from "../types/mod.ts";
-import { Environment, type PlanCache } from "./environment.ts";
+import { Environment, type PlanCache, type Variable } from "./environment.ts";
 import { Interpreter } from "./interpreter.ts";
 import { parseProgram } from "./parser.ts";
+
+/** The parameters in the order in which `$n` counts them. A trigger has inputs but no parameters. */
+function parametersOf(
+  routine: Routine,
+  inputs: readonly t.Field[],
+  result: t.Type,
+): { variable: Variable; argument: number }[] {
+  const label = routine.name, outputs = outputsOf(routine);
+  const all = inputs.map((input, argument) => ({ variable: { ...input, label }, argument }));
+  outputs.forEach((output, i) => {
+    if (output.mode === "inout") return;
+    const type = outputs.length > 1 || routine.kind === "procedure"
+      ? result.fields![i]!.type
+      : result;
+    const variable = { name: output.name, label, type, typmod: -1 };
+    all.splice(routine.parameters.indexOf(output), 0, { variable, argument: -1 });
+  });
+  return all;
+}
 
 export function compileProgram(
   backend: Backend,
@@ -14,27 +33,21 @@ export function compileProgram(
   inputs: readonly t.Field[],
   result: t.Type,
 ): RoutineBody {
-  const { root, preferColumns } = parseProgram(routine.body);
+  const { root, conflict } = parseProgram(routine.body);
   const plans: PlanCache = new Map();
   const label = routine.name;
+  const parameters = parametersOf(routine, inputs, result);
+  const outputs = outputsOf(routine).map((output) => routine.parameters.indexOf(output));
   return function* (args) {
-    const env = new Environment(backend, plans, preferColumns);
-    inputs.forEach((input, i) => env.declare({ ...input, label }, args[i]));
-    const outputs = outputsOf(routine).map((output, i, all) =>
-      output.mode === "inout" ? inputsOf(routine).indexOf(output) : env.declare({
-        name: output.name,
-        label,
-        type: all.length > 1 || routine.kind === "procedure" ? result.fields![i]!.type : result,
-        typmod: -1,
-      })
-    );
+    const env = new Environment(backend, plans, conflict);
+    for (const { variable, argument } of parameters) env.declare(variable, args[argument]);
     const call = new Interpreter(env, result, outputs);
     try {
       const jump = yield* call.run([root]);
       if (jump && jump.kind !== "return") {
         throw new SqlError("42601", `${jump.kind.toUpperCase()} has no enclosing loop or label`);
       }
-      if (result === t.voidType) return [""];
+      if (result === t.voidType && !routine.returnsSet) return [""];
       if (!routine.returnsSet && call.results.length === 0) call.emitOutputs();
       return call.results;
     } catch (error) {

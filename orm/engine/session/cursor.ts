@@ -1,14 +1,19 @@
+import type { Table } from "../catalog/objects.ts";
 import type { ResultField } from "../executor/query.ts";
 import { BATCH_ROWS, type QueryRun } from "../executor/query_run.ts";
 import type { Row } from "../executor/runtime.ts";
 import { RowStore, Workspace } from "../executor/workspace.ts";
+import { SqlError } from "../sql_error.ts";
 import { rowBytes } from "../storage/sizes.ts";
+import type { Value } from "../types/mod.ts";
 import type { Backend } from "./backend.ts";
 import type { Task } from "./wait.ts";
 
 /** A cursor computes its rows on demand, and keeps them if it may go back. They are numbered from 1. */
 export class OpenCursor {
   position = 0;
+  /** Whether a loop reads it, which nothing in its body can close. */
+  isPinned = false;
   #store: RowStore;
   /** The number of rows before those in the store. */
   #forgotten = 0;
@@ -16,6 +21,8 @@ export class OpenCursor {
   constructor(
     readonly backend: Backend,
     readonly fields: ResultField[],
+    /** The OIDs of the tables whose row ids follow the fields. */
+    readonly tables: number[],
     readonly run: QueryRun,
     readonly hold: boolean,
     readonly scroll: boolean,
@@ -36,21 +43,46 @@ export class OpenCursor {
     return this.#known;
   }
 
+  /** Computes all rows, as the transaction may end before they are read. */
+  *pin(): Task {
+    yield* this.readUpTo(Infinity);
+    this.isPinned = true;
+  }
+
   rows(first: number, length: number): Row[] {
     let bytes = 0;
     return Array.from({ length }, (_, i) => {
-      const row = this.#store.at(first + i - 1 - this.#forgotten)!;
+      const row = this.#at(first + i).slice(0, this.fields.length);
       this.backend.checkMemory(bytes += rowBytes(row));
       return row;
     });
   }
 
+  /** For WHERE CURRENT OF; NULL where an outer join found no row. */
+  currentRowId(name: string, table: Table): Value {
+    const index = this.tables.indexOf(table.oid);
+    if (index < 0 || index !== this.tables.lastIndexOf(table.oid)) {
+      throw new SqlError(
+        "24000",
+        `cursor "${name}" is not a simply updatable scan of table "${table.name}"`,
+      );
+    }
+    if (this.position === 0 || this.position > this.#known) {
+      throw new SqlError("24000", `cursor "${name}" is not positioned on a row`);
+    }
+    return this.#at(this.position)[this.fields.length + index]!;
+  }
+
+  #at(position: number): Row {
+    return this.#store.at(position - 1 - this.#forgotten)!;
+  }
+
   moveTo(position: number): void {
     this.position = position;
     if (this.scroll || position === 0 || position !== this.#known) return;
-    const [current] = this.rows(position, 1);
+    const current = this.#at(position);
     this.#store = new RowStore(this.#store.workspace.clear());
-    this.#store.push(current!);
+    this.#store.push(current);
     this.#forgotten = position - 1;
   }
 
@@ -68,7 +100,14 @@ export class Cursors extends Map<string, OpenCursor> {
     return `<unnamed portal ${++this.#unnamed}>`;
   }
 
+  require(name: string): OpenCursor {
+    const cursor = this.get(name);
+    if (!cursor) throw new SqlError("34000", `cursor "${name}" does not exist`);
+    return cursor;
+  }
+
   override delete(name: string): boolean {
+    if (this.get(name)?.isPinned) return false;
     this.get(name)?.close();
     return super.delete(name);
   }

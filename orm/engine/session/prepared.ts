@@ -4,7 +4,7 @@ import { CompiledQuery, type ResultField } from "../executor/query.ts";
 import type { QueryRun } from "../executor/query_run.ts";
 import type { Row } from "../executor/runtime.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
-import type { Plannable } from "../syntax/ast.ts";
+import type { Expression, Plannable } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import { type Type, unknown } from "../types/mod.ts";
 import type { Backend } from "./backend.ts";
@@ -18,6 +18,8 @@ export interface Result {
   rows: readonly Row[];
   /** The source of the rows after `rows`, which `count` does not include. */
   more?: QueryRun | undefined;
+  /** For CALL, the argument that was written for each field. */
+  outputs?: (Expression | undefined)[];
   /** For COPY TO, how its rows are written. */
   copy?: {
     fields: readonly ResultField[];

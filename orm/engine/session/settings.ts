@@ -140,6 +140,11 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   transaction_isolation: ["read committed", isolation],
   transaction_read_only: ["off", flag],
   xmloption: ["content", fixed],
+  "plpgsql.check_asserts": ["on", flag],
+  "plpgsql.extra_errors": ["none", fixed],
+  "plpgsql.extra_warnings": ["none", fixed],
+  "plpgsql.print_strict_params": ["off", fixed],
+  "plpgsql.variable_conflict": ["error", fixed],
   "pg_trgm.similarity_threshold": ["0.3", number(0, 1)],
   // Hints about plans and machinery that the engine does not have. No result depends on them.
   ...hints(

@@ -138,9 +138,14 @@ export class Transaction {
     }
   }
 
-  addTuple(heap: TreeHandle<Tuple>, values: Tuple["values"], rowId?: number): Tuple {
+  addTuple(
+    heap: TreeHandle<Tuple>,
+    values: Tuple["values"],
+    rowId?: number,
+    xmin = this.id,
+  ): Tuple {
     const position = this.backend.database.next.position++;
-    const tuple = { position, rowId: rowId ?? position, values };
+    const tuple = { position, rowId: rowId ?? position, xmin, values };
     this.backend.countWritten(values);
     this.writes.put(heap, tuple);
     return tuple;

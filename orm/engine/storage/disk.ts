@@ -174,6 +174,7 @@ export class Disk {
       writes.put(heapOf(id), {
         position,
         rowId: position,
+        xmin: backend.transaction.id,
         values: types.map((type, i) => value[i] === null ? null : type.parse(value[i], context)),
       });
     }

@@ -2,7 +2,7 @@
 // pause, such as a commit, is written as one atomic batch. Format 1 has keys of a tag byte and two 48-bit
 // big-endian numbers, and values in JSON:
 //
-//   0, 0, 0              { format, oid, position }: the version and the next unused numbers
+//   0, 0, 0              { format, oid, position, transaction? }: the version and the next unused numbers
 //   1 to 3               the first database, see disk.ts
 //   4, 0, 0              { identifier, settings, databases: [name, id][] }; may be absent
 //   5, id, 0             the prefix of the keys 1 to 3 of a further database
@@ -76,11 +76,11 @@ export class Folder {
   }
 
   async #flush(): Promise<void> {
-    const { databases, next: { oid, position } } = this.cluster;
+    const { databases, next: { oid, position, transaction } } = this.cluster;
     const operations = [
       ...this.#queued.splice(0),
       ...Array.from(databases.values(), ({ disk }) => disk?.takeCounters() ?? []),
-      operation(keyOf(HEADER), { format: FORMAT, oid, position }),
+      operation(keyOf(HEADER), { format: FORMAT, oid, position, transaction }),
     ].flat();
     if (!this.#isClusterSaved) operations.push(this.#clusterOperation());
     this.#isClusterSaved = true;

@@ -59,7 +59,12 @@ export class LargeObject {
 
   remove(): void {
     this.truncate(0);
-    this.backend.transaction.writes.remove(OWNERS, { position: this.oid, rowId: 0, values: [] });
+    this.backend.transaction.writes.remove(OWNERS, {
+      position: this.oid,
+      rowId: 0,
+      xmin: 0,
+      values: [],
+    });
   }
 
   read(offset: number, length: number): Uint8Array {
@@ -116,6 +121,6 @@ export class LargeObject {
 
   #put(heap: TreeHandle<Tuple>, position: number, values: Value[]): void {
     this.backend.countWritten(values);
-    this.backend.transaction.writes.put(heap, { position, rowId: 0, values });
+    this.backend.transaction.writes.put(heap, { position, rowId: 0, xmin: 0, values });
   }
 }

@@ -11,6 +11,8 @@ export interface Tuple {
   readonly position: number;
   /** The position of the row's first version, which row locks refer to. */
   readonly rowId: number;
+  /** The transaction that wrote this version, or that loaded it from disk. */
+  readonly xmin: number;
   readonly values: readonly Value[];
 }
 
@@ -29,7 +31,7 @@ export interface TreeHandle<T> {
   sizeOf?(item: T): number;
 }
 
-const TUPLE_BYTES = 56;
+const TUPLE_BYTES = 64;
 /** The entry of a forest that has the size of all its trees. */
 const TOTAL = -(2 ** 29);
 /** A longer log is not applied again to a new base; the base's changes are applied to the result. */

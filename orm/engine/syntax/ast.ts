@@ -103,10 +103,16 @@ export interface Alias {
 }
 export type JoinType = "inner" | "left" | "right" | "full";
 
+export interface TableSample {
+  method: string;
+  percent: Expression;
+  seed: Expression | undefined;
+}
+
 export type FromItem =
   & { alias?: Alias | undefined }
   & (
-    | { kind: "table"; name: Name }
+    | { kind: "table"; name: Name; sample?: TableSample | undefined }
     | { kind: "subquery"; query: Query; lateral: boolean }
     | { kind: "functions"; calls: Expression[]; ordinality: boolean }
     | { kind: "join"; type: JoinType; left: FromItem; right: FromItem; natural: boolean }
@@ -162,6 +168,8 @@ export type Query =
         groupingSets: Expression[][];
         having: Expression;
         windows: [string, Window][];
+        /** Whether it is that of a cursor, which needs to know the tuples behind each row. */
+        tracksRows: boolean;
       }>
     | { kind: "values"; rows: Expression[][] }
     | {
@@ -215,6 +223,7 @@ export type Modification =
       set: Assignment[];
       from: FromItem[];
       where: Expression | undefined;
+      currentOf?: string | undefined;
     }
     | { kind: "merge"; source: FromItem; on: Expression; clauses: MergeClause[] }
   );

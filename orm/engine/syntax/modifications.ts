@@ -98,8 +98,9 @@ function modification(p: Parser, kind: Modification["kind"]): Modification {
   }
   const set = kind === "update" ? assignments(p) : [];
   const from = p.accept(kind === "update" ? "from" : "using") ? p.list(fromItem) : [];
-  p.refuse("where current of");
-  return { kind, table, alias, set, from, where: p.optional("where", expression) };
+  const currentOf = p.optional("where current of", identifier);
+  const where = currentOf ? undefined : p.optional("where", expression);
+  return { kind, table, alias, set, from, where, currentOf };
 }
 
 export function plannable(p: Parser): Plannable {

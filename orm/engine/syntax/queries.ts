@@ -8,6 +8,7 @@ import type {
   Name,
   Of,
   Query,
+  TableSample,
   Target,
   With,
 } from "./ast.ts";
@@ -267,6 +268,14 @@ function rowsFromItem(p: Parser): Expression {
   return call;
 }
 
+function sample(p: Parser): TableSample {
+  return {
+    method: identifier(p),
+    percent: p.parenthesized(expression),
+    seed: p.optional("repeatable", () => p.parenthesized(expression)),
+  };
+}
+
 function tablePrimary(p: Parser, nested = false): FromItem {
   const lateral = p.accept("lateral");
   const position = p.pos;
@@ -284,9 +293,12 @@ function tablePrimary(p: Parser, nested = false): FromItem {
   if (calls) {
     return { kind: "functions", calls, ordinality: p.accept("with ordinality"), alias: alias(p) };
   }
-  const item: FromItem = { kind: "table", name: tableName(p), alias: alias(p) };
-  p.refuse("tablesample");
-  return item;
+  return {
+    kind: "table",
+    name: tableName(p),
+    alias: alias(p),
+    sample: p.optional("tablesample", sample),
+  };
 }
 
 function join(p: Parser, left: FromItem): Of<FromItem, "join"> | undefined {

@@ -28,6 +28,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       ),
   },
   pg_class: {
+    cachedBy: "data",
     oid: 1259,
     prefix: "rel",
     columns: `oid:oid name:name namespace,type,oftype,owner,am,filenode,tablespace:oid pages:int4
@@ -38,6 +39,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       rows.allObjects(backend).filter(isRelation).map((one) => rows.classRow(backend, one)),
   },
   pg_attribute: {
+    cachedBy: "definitions",
     oid: 1249,
     prefix: "att",
     columns: `relid:oid name:name typid:oid stattarget:int4 len,num:int2 ndims,cacheoff,typmod:int4
@@ -49,6 +51,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       ),
   },
   pg_attrdef: {
+    cachedBy: "definitions",
     oid: rows.PG_ATTRDEF,
     prefix: "ad",
     columns: "oid,relid:oid num:int2 bin",
@@ -63,6 +66,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       ).filter(({ bin }) => bin),
   },
   pg_type: {
+    cachedBy: "definitions",
     oid: 1247,
     prefix: "typ",
     columns: `oid:oid name:name namespace,owner:oid len:int2 byval:bool type,category:char
@@ -86,6 +90,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       ),
   },
   pg_constraint: {
+    cachedBy: "definitions",
     oid: 2606,
     prefix: "con",
     columns: `oid:oid name:name namespace:oid type:char deferrable,deferred,validated:bool
@@ -95,6 +100,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       backend.catalog.ofKind("constraint").map((one) => rows.constraintRow(backend, one)),
   },
   pg_index: {
+    cachedBy: "definitions",
     oid: 2610,
     prefix: "ind",
     columns: `exrelid,relid:oid natts,nkeyatts:int2 isunique,nullsnotdistinct,isprimary,isexclusion,
@@ -178,6 +184,7 @@ export const CATALOGS: Record<string, SystemTable> = {
     rows: ({ catalog }) => catalog.objects.flatMap(rows.ruleRows),
   },
   pg_depend: {
+    cachedBy: "definitions",
     oid: 2608,
     columns:
       "classid,objid:oid objsubid:int4 refclassid,refobjid:oid refobjsubid:int4 deptype:char",

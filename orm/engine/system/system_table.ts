@@ -18,6 +18,8 @@ export interface SystemTable {
   columns: string;
   /** Whether only superusers may read it. */
   restricted?: boolean;
+  /** What the rows depend on, if they are kept until that changes: definitions, or also data. */
+  cachedBy?: "definitions" | "data";
   /** Absent for a kind of object that the engine does not have. */
   rows?(backend: Backend): SystemRow[];
 }

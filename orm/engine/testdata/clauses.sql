@@ -52,3 +52,6 @@ create table late (s national character varying(3) default 'a' collate "C"); sel
 begin; lock close, h; select relation::regclass::text from pg_locks where mode = 'AccessExclusiveLock' and pid = pg_backend_pid() order by 1; rollback;
 set client_min_messages = warning; create function same(late.s%type) returns late.s%type return $1; select pg_typeof(same('a'));
 set lock_timeout = '2s'; select setting, unit, vartype from pg_settings where name = 'lock_timeout';
+select n as a, n as b, grouping(n) from generate_series(1, 2) n group by a, rollup (b) order by 1, 2;
+select distinct on (a) a, b, generate_series(1, 2) from (values (1, 1), (1, 2), (2, 3)) v (a, b) order by a, b desc;
+select t::timestamptz from unnest('{2005-07-01 MSK, 2012-07-01 MSK, 2020-07-01 MSK, 2010-01-01 VET, 2020-01-01 CHAST}'::text[]) t;

@@ -1,0 +1,82 @@
+// The passes of WHILE, FOR and FOREACH (PostgreSQL 15, sections 43.6.5 to 43.6.7).
+import { SqlError } from "../sql_error.ts";
+import type { Of } from "../syntax/ast.ts";
+import * as t from "../types/mod.ts";
+import type { Iteration } from "./ast.ts";
+import { openCursor, useCursor } from "./cursors.ts";
+import type { Environment } from "./environment.ts";
+
+/** Yields before each pass, with the loop's variables set, and passes on the promises of tasks. */
+type Passes = Generator<unknown, void, void>;
+
+function* overCursor(env: Environment, iteration: Of<Iteration, "cursor">): Passes {
+  const { name, targets } = iteration, { cursors } = env.backend;
+  const portal = yield* openCursor(env, { ...iteration, kind: "open", scroll: false });
+  const cursor = cursors.get(portal)!;
+  yield* cursor.pin();
+  const next = { kind: "fetch", name, move: false, mode: "scan", count: 1 } as const;
+  env.declare({ name: targets[0]!.name, type: t.record, typmod: -1 });
+  try {
+    for (let result; (result = yield* useCursor(env, next)).rows.length > 0;) {
+      yield env.assignRow(targets, result.fields!, result.rows[0]);
+    }
+  } finally {
+    cursor.isPinned = false;
+    cursors.delete(portal);
+  }
+}
+
+function* overArray(env: Environment, iteration: Of<Iteration, "array">): Passes {
+  const { targets, slice } = iteration, [array, type] = yield* env.evaluate(iteration.array);
+  if (!(array instanceof t.SqlArray)) {
+    throw new SqlError(
+      array === null ? "22004" : "42804",
+      "FOREACH expression must yield an array",
+    );
+  }
+  const { values, lengths, lowerBounds } = array;
+  if (!(slice >= 0 && slice <= lengths.length)) {
+    throw new SqlError(
+      "2202E",
+      `slice dimension (${slice}) is out of the valid range 0..${lengths.length}`,
+    );
+  }
+  const shape = lengths.slice(lengths.length - slice), size = shape.reduce((a, b) => a * b, 1);
+  for (let at = 0; at < values.length; at += size) {
+    const value = slice === 0
+      ? values[at]!
+      : new t.SqlArray(values.slice(at, at + size), shape, lowerBounds.slice(-slice));
+    yield value instanceof t.SqlRow
+      ? env.assignRow(targets, value.fields, value.values)
+      : env.assign(targets[0]!, [value, slice === 0 ? type.element! : type]);
+  }
+}
+
+function* overRange(env: Environment, iteration: Of<Iteration, "range">): Passes {
+  const bounds = [];
+  for (const bound of iteration.bounds) bounds.push(yield* env.evaluateAs(bound, t.int4));
+  if (bounds.includes(null)) throw new SqlError("22004", "bound of FOR loop cannot be null");
+  const [from, to, by] = bounds as [number, number, number];
+  if (by <= 0) throw new SqlError("22023", "BY value of FOR loop must be greater than zero");
+  const index = env.declare({ name: iteration.name, type: t.int4, typmod: -1 });
+  const sign = iteration.reverse ? -1 : 1;
+  for (let i = from; sign * i <= sign * to; i += sign * by) yield env.values[index] = i;
+}
+
+export function* passesOf(env: Environment, iteration: Iteration): Passes {
+  switch (iteration.kind) {
+    case "while":
+      while (yield* env.holds(iteration.condition)) yield;
+      return;
+    case "cursor":
+      return yield* overCursor(env, iteration);
+    case "array":
+      return yield* overArray(env, iteration);
+    case "range":
+      return yield* overRange(env, iteration);
+    case "query": {
+      const { fields, rows } = yield* env.run(iteration.source);
+      for (const row of rows) yield env.assignRow(iteration.targets, fields!, row);
+    }
+  }
+}
