@@ -6,7 +6,7 @@ import { PostgresConnection } from "../../orm/postgres/mod.ts";
 const SEED = `create table users (id int primary key, name text, age int);
   insert into users select i, 'user ' || i, i % 90 from generate_series(0, 9999) i; analyze`;
 const SCRIPT = "\\set id random(0, 9999)\nselect name, age from users where id = :id;\n";
-const ROUNDS = 3, READS = 8000;
+const ROUNDS = 5, READS = 20_000;
 
 async function readsPerSecond(url: string, clients: number): Promise<number> {
   const child = new Deno.Command("pgbench", {

@@ -13,8 +13,13 @@ import type { Type } from "../types/mod.ts";
 import { rowFunction } from "./compiler.ts";
 import { ascendingOrder, type Row, rowHasher } from "./runtime.ts";
 
-const ENTRY_BYTES = 120;
+const ENTRY_BYTES = 128;
 const MAX_RANK = 2 ** 30 - 1;
+
+/** Larger values and NULL share the outermost ranks. */
+function isExactRank(rank: number): boolean {
+  return Math.abs(rank) < MAX_RANK;
+}
 
 /** Values as the detail of an error lists them. */
 export function describeValues(
@@ -54,7 +59,8 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
   /** The key of a row, unless a partial index leaves the row out. */
   readonly keyOf: (values: Row) => Row | undefined;
   readonly #table: Table;
-  readonly #isRanked: boolean;
+  /** How many of the first two keys are integers in JavaScript. */
+  readonly #ranked: number;
   /** The order by the first n keys. */
   readonly #orders: ((a: Row, b: Row) => number)[];
   readonly #hash: (key: Row) => unknown;
@@ -80,8 +86,10 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
       whole,
     ];
     this.compare = (a, b) =>
-      a.rank - b.rank || whole(a.key, b.key) || a.tuple.position - b.tuple.position;
-    this.#isRanked = isNativelyOrdered(this.keys[0]!.type);
+      a.rank - b.rank || a.secondRank - b.secondRank || whole(a.key, b.key) ||
+      a.tuple.position - b.tuple.position;
+    const [first, second] = this.keys.map(({ type }) => isNativelyOrdered(type));
+    this.#ranked = !first ? 0 : second ? 2 : 1;
     this.#hash = rowHasher(this.keys);
     this.constraint = backend.catalog.children(index.parent, "constraint").find((one) =>
       ownsIndex(one) && one.index === index.oid
@@ -89,15 +97,18 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
   }
 
   entry(key: Row, tuple: Tuple): IndexEntry {
-    return { rank: this.#rankOf(key), key, tuple };
+    return { rank: this.#rankOf(key, 0), secondRank: this.#rankOf(key, 1), key, tuple };
   }
 
   probe(prefix: Row): Probe<IndexEntry> {
     const compare = this.#orders[prefix.length]!;
     if (prefix.length === 0) return () => 0;
-    const rank = this.#rankOf(prefix),
-      isExact = prefix.length === 1 && this.#isRanked && Math.abs(rank) < MAX_RANK;
-    return (entry) => entry.rank - rank || (isExact ? 0 : compare(entry.key, prefix));
+    const hasSecond = prefix.length > 1;
+    const rank = this.#rankOf(prefix, 0), second = hasSecond ? this.#rankOf(prefix, 1) : 0;
+    const isExact = prefix.length <= this.#ranked && isExactRank(rank) && isExactRank(second);
+    return (entry) =>
+      entry.rank - rank || (hasSecond && entry.secondRank - second) ||
+      (isExact ? 0 : compare(entry.key, prefix));
   }
 
   sameKey(a: Row | undefined, b: Row | undefined): boolean {
@@ -151,10 +162,9 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     if (twin) throw this.#duplicate("could not create unique index", twin.key, "is duplicated");
   }
 
-  #rankOf(key: Row): number {
-    return this.#isRanked
-      ? Math.max(-MAX_RANK, Math.min(MAX_RANK, Number(key[0] ?? MAX_RANK))) | 0
-      : 0;
+  #rankOf(key: Row, at: 0 | 1): number {
+    if (at >= this.#ranked || (at === 1 && !isExactRank(this.#rankOf(key, 0)))) return 0;
+    return Math.max(-MAX_RANK, Math.min(MAX_RANK, Number(key[at] ?? MAX_RANK))) | 0;
   }
 
   describe(key: Row): string {

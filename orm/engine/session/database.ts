@@ -1,4 +1,5 @@
 import { CATALOG_TREES } from "../catalog/catalog.ts";
+import { lazy } from "../catalog/lazy.ts";
 import { PUBLIC } from "../catalog/objects.ts";
 import type { PreparedTransaction } from "../commands/two_phase.ts";
 import { Statistics } from "../planner/statistics.ts";
@@ -24,7 +25,7 @@ export interface DatabaseConfig {
   readonly readableFolders: readonly string[];
 }
 
-function initialForest(): Forest {
+const initialForest = lazy((): Forest => {
   const writes = new Writes();
   for (const tree of CATALOG_TREES) {
     writes.put(tree, {
@@ -37,7 +38,7 @@ function initialForest(): Forest {
     });
   }
   return new Snapshot(undefined, writes.current).merged();
-}
+});
 
 /** Everything that the sessions of one database share. */
 export class Database {

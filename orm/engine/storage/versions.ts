@@ -19,6 +19,8 @@ export interface Tuple {
 export interface IndexEntry {
   /** Orders entries as their keys do, but may tie. Comparing it spares reading the key from memory. */
   readonly rank: number;
+  /** The same for the second key, among entries whose first is the same. */
+  readonly secondRank: number;
   readonly key: readonly Value[];
   readonly tuple: Tuple;
 }

@@ -55,3 +55,9 @@ set lock_timeout = '2s'; select setting, unit, vartype from pg_settings where na
 select n as a, n as b, grouping(n) from generate_series(1, 2) n group by a, rollup (b) order by 1, 2;
 select distinct on (a) a, b, generate_series(1, 2) from (values (1, 1), (1, 2), (2, 3)) v (a, b) order by a, b desc;
 select t::timestamptz from unnest('{2005-07-01 MSK, 2012-07-01 MSK, 2020-07-01 MSK, 2010-01-01 VET, 2020-01-01 CHAST}'::text[]) t;
+create table extremes as with v (n) as (values (-3000000000), (-2000000000), (0), (1), (1073741823), (2000000000), (null))
+  select a.n as a, b.n as b from v a, v b;
+create unique index on extremes (a, b);
+set enable_seqscan = off;
+select array(select (a, b) from extremes order by a, b);
+select count(*) from extremes x where (select count(*) from extremes where a = x.a and b = x.b) = 1;

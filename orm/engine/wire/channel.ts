@@ -4,7 +4,7 @@ import { MessageWriter } from "../../postgres/_writer.ts";
 import type { Notice } from "../session/backend.ts";
 import { originOf } from "../session/origin.ts";
 import { SqlError } from "../sql_error.ts";
-import { decodeText } from "../syntax/lexer.ts";
+import { decodeText, MAX_NAME_BYTES } from "../syntax/lexer.ts";
 import type { SingleByteEncoding } from "../types/encodings.ts";
 
 const FIELD_CODES = {
@@ -30,45 +30,62 @@ export function protocolViolation(message: string): SqlError {
 
 /** A message from the client. */
 export class Message {
-  #at = 0;
+  #at: number;
 
+  /** Its body is the part of `bytes` from `start` to `end`. */
   constructor(
     readonly type: string,
-    readonly body: Buffer,
+    readonly bytes: Buffer,
+    readonly start: number,
+    readonly end: number,
     readonly encoding?: SingleByteEncoding,
-  ) {}
+  ) {
+    this.#at = start;
+  }
+
+  get body(): Buffer {
+    return this.bytes.subarray(this.start, this.end);
+  }
 
   #take(count: number): number {
-    if (count < 0 || this.#at + count > this.body.length) {
+    if (count < 0 || this.#at + count > this.end) {
       throw protocolViolation("insufficient data left in message");
     }
     return (this.#at += count) - count;
   }
 
   character(): string {
-    return String.fromCharCode(this.body[this.#take(1)]!);
+    return String.fromCharCode(this.bytes[this.#take(1)]!);
   }
 
   uint16(): number {
-    return this.body.readUInt16BE(this.#take(2));
+    return this.bytes.readUInt16BE(this.#take(2));
   }
 
   int32(): number {
-    return this.body.readInt32BE(this.#take(4));
+    return this.bytes.readInt32BE(this.#take(4));
   }
 
   /** Bytes after their length, where -1 stands for NULL. */
   sized(): Buffer | null {
     const length = this.int32();
-    return length === -1 ? null : this.body.subarray(this.#take(length), this.#at);
+    return length === -1 ? null : this.bytes.subarray(this.#take(length), this.#at);
   }
 
   string(): string {
-    const end = this.body.indexOf(0, this.#at);
-    if (end < 0) throw protocolViolation("invalid string in message");
+    // For a short name in ASCII, a decoder costs far more than the work.
+    const limit = Math.min(this.end, this.#at + MAX_NAME_BYTES);
+    for (let at = this.#at, text = ""; at < limit && this.bytes[at]! < 0x80; at++) {
+      if (this.bytes[at] === 0) {
+        this.#at = at + 1;
+        return text;
+      }
+      text += String.fromCharCode(this.bytes[at]!);
+    }
+    const end = this.bytes.indexOf(0, this.#at);
+    if (end < 0 || end >= this.end) throw protocolViolation("invalid string in message");
     const start = this.#take(end + 1 - this.#at);
-    if (start === end) return "";
-    const bytes = this.body.subarray(start, end);
+    const bytes = this.bytes.subarray(start, end);
     return this.encoding?.toText(bytes) ?? decodeText(bytes);
   }
 
@@ -94,6 +111,8 @@ class EncodingWriter extends MessageWriter {
 export class Channel {
   readonly out = new EncodingWriter();
   #chunks: Buffer[] = [];
+  /** How much of the first chunk has been taken. */
+  #offset = 0;
   #buffered = 0;
   /** A wait that was cancelled may still be among those that this wakes. */
   #change: PromiseWithResolvers<void> | undefined;
@@ -120,26 +139,38 @@ export class Channel {
 
   /** The next message. Those of the startup have no type. */
   async read(maxBytes: number, typed = true): Promise<Message> {
-    if (this.#awaited(maxBytes, typed) > 0) await this.receive(maxBytes, typed);
+    await this.receive(maxBytes, typed);
     return this.take(typed);
   }
 
   /** Waits until the next message is complete. */
   async receive(maxBytes: number, typed = true): Promise<void> {
-    for (let count; (count = this.#awaited(maxBytes, typed)) > 0;) await this.#fill(count);
+    for (let more; (more = this.pending(maxBytes, typed));) await more;
+  }
+
+  /** Nothing if the next message is complete; otherwise a promise after which it may be. */
+  pending(maxBytes: number, typed = true): Promise<void> | undefined {
+    for (let count; (count = this.#awaited(maxBytes, typed)) > 0;) {
+      this.flush();
+      if (this.stream.writableNeedDrain) return this.#event();
+      if (this.#buffered < count) {
+        if (this.stream.isPaused()) this.stream.resume();
+        return this.#event();
+      }
+      this.#chunks[0] = this.#chunks[0]!.subarray(this.#offset);
+      this.#chunks = [Buffer.concat(this.#chunks)];
+      this.#offset = 0;
+    }
   }
 
   /** Removes a complete message. */
   take(typed = true): Message {
-    const bytes = this.#chunks.shift()!;
-    const start = typed ? 1 : 0, end = start + bytes.readInt32BE(start);
-    if (bytes.length > end) this.#chunks.unshift(bytes.subarray(end));
-    this.#buffered -= end;
-    return new Message(
-      typed ? String.fromCharCode(bytes[0]!) : "",
-      bytes.subarray(start + 4, end),
-      this.out.encoding,
-    );
+    const bytes = this.#chunks[0]!, type = typed ? String.fromCharCode(bytes[this.#offset]!) : "";
+    const start = this.#offset + type.length, end = start + bytes.readInt32BE(start);
+    this.#buffered -= end - this.#offset;
+    this.#offset = end % bytes.length;
+    if (this.#offset === 0) this.#chunks.shift();
+    return new Message(type, bytes, start + 4, end, this.out.encoding);
   }
 
   send(type: string, write?: (out: MessageWriter) => void): void {
@@ -196,17 +227,18 @@ export class Channel {
     while (this.stream.writableNeedDrain) await this.#event();
   }
 
-  /** The size that the first chunk must reach, or 0 if it holds a whole message. */
+  /** The size that the rest of the first chunk must reach, or 0 if it holds a whole message. */
   #awaited(maxBytes: number, typed: boolean): number {
-    const [chunk] = this.#chunks, start = typed ? 1 : 0;
-    if (!chunk || chunk.length < start + 4) return start + 4;
-    const length = chunk.readInt32BE(start);
+    const chunk = this.#chunks[0], start = typed ? 1 : 0;
+    const size = (chunk?.length ?? 0) - this.#offset;
+    if (size < start + 4) return start + 4;
+    const length = chunk!.readInt32BE(this.#offset + start);
     if (length < 4 || length > maxBytes) {
       throw protocolViolation(
         typed ? "invalid message length" : "invalid length of startup packet",
       );
     }
-    return chunk.length < start + length ? start + length : 0;
+    return size < start + length ? start + length : 0;
   }
 
   #event(): Promise<void> {
@@ -217,14 +249,5 @@ export class Channel {
   #wake(): void {
     this.#change?.resolve();
     this.#change = undefined;
-  }
-
-  /** Joins the chunks if they have `count` bytes, or else waits for more. */
-  async #fill(count: number): Promise<void> {
-    this.flush();
-    if (this.stream.writableNeedDrain) return await this.#event();
-    if (this.#buffered >= count) return void (this.#chunks = [Buffer.concat(this.#chunks)]);
-    if (this.stream.isPaused()) this.stream.resume();
-    await this.#event();
   }
 }

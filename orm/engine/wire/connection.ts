@@ -81,8 +81,8 @@ export class Connection {
     const { channel } = this;
     this.#ready();
     for (let skipping = false;;) {
-      const message = await channel.read(MAX_MESSAGE_BYTES);
-      const { type } = message;
+      for (let more; (more = channel.pending(MAX_MESSAGE_BYTES));) await more;
+      const message = channel.take(), { type } = message;
       if (type === "X") return;
       if (!"QPBDECSHFdcf".includes(type)) {
         throw protocolViolation(`invalid frontend message type ${type.charCodeAt(0)}`);
@@ -91,7 +91,8 @@ export class Connection {
       const endsCycle = "QSF".includes(type);
       skipping = this.#isIdle = false;
       try {
-        await this.#handle(message);
+        const running = this.#handle(message);
+        if (running) await running;
       } catch (error) {
         this.#fail(toSqlError(error));
         skipping = !endsCycle;
@@ -110,7 +111,7 @@ export class Connection {
       case "P":
         return this.#parse(message.string(), message.string(), message.list(() => message.int32()));
       case "B":
-        return this.#bind(message);
+        return backend.execute(this.#bind(message));
       case "D":
         return this.#describe(message.character(), message.string());
       case "E": {
@@ -218,7 +219,7 @@ export class Connection {
     this.channel.send("1");
   }
 
-  async #bind(message: Message): Promise<void> {
+  *#bind(message: Message): Task {
     const { backend } = this;
     const [portal, name] = [message.string(), message.string()];
     const codes = () => message.list(() => message.uint16());
@@ -232,7 +233,7 @@ export class Connection {
       throw new SqlError("42P03", `cursor "${portal}" already exists`);
     }
     backend.query = prepared.sql;
-    await backend.run(() => {
+    yield* backend.retrying(() => {
       const binary = binaryFlags(outputCodes, prepared.describe()?.length ?? outputCodes.length);
       const types = prepared.parameterTypes;
       if (values.length !== types.length) {
