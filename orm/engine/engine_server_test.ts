@@ -87,13 +87,13 @@ Deno.test("EngineServer drops HTTP requests, queries before login and silent cli
   await using server = await EngineServer.start({ engine, loginTimeoutMs: 120_000 });
   await using impatient = await EngineServer.start({ engine, loginTimeoutMs: 1 });
   const create = frame("Q", "create table t ()\0");
-  assertStringIncludes(
+  assertEquals(
     await exchange(
       connect(server.port, server.hostname),
       Buffer.from("POST / HTTP/1.1\r\n\r\n"),
       create,
     ),
-    "08P01",
+    "",
   );
   assertStringIncludes(
     await exchange(connect(server.port, server.hostname), STARTUP, create),
@@ -166,4 +166,15 @@ Deno.test("a client that does not read holds up only itself, and is rolled back 
   assertLess(answered, 100);
   socket.destroy();
   assertEquals(await valuesOf(engine, "insert into t values (1); table t"), [1]);
+});
+
+Deno.test("the rows before an error reach the client, and what they wrote is undone", async () => {
+  await using engine = await Engine.open();
+  await engine.query(`create table log (n int);
+    create function note(int) returns int language sql as 'insert into log values ($1) returning n'`);
+  const sql = "select 'row ' || 6 / note(n) from generate_series(2, 0, -1) n";
+  const response = await exchange(engine.socket(), STARTUP, frame("Q", `${sql}\0`), frame("X"));
+  assertEquals(response.match(/row \d|22012/g), ["row 3", "row 6", "22012"]);
+  await assertRejects(() => engine.stream(sql).next(), Error, "division by zero");
+  assertEquals((await engine.query("table log")).rows, []);
 });

@@ -40,6 +40,8 @@ function obstacleOf(node: Query): string | undefined | false {
     ? "GROUP BY"
     : node.having
     ? "HAVING"
+    : node.from.some((item) => item.kind === "table" && item.sample)
+    ? "TABLESAMPLE"
     : node.with
     ? "WITH"
     : (node.limit ?? node.offset) && "LIMIT or OFFSET";

@@ -134,7 +134,7 @@ export const MISSING_NAMES = {
     pg_get_replica_identity_index pg_get_replication_slots pg_get_shmem_allocations
     pg_get_statisticsobjdef pg_get_statisticsobjdef_expressions pg_get_wal_replay_pause_state
     pg_get_wal_resource_managers pg_hba_file_rules pg_ident_file_mappings pg_identify_object
-    pg_identify_object_as_address pg_import_system_collations pg_index_column_has_property
+    pg_identify_object_as_address pg_import_system_collations
     pg_index_has_property pg_indexam_has_property pg_indexam_progress_phasename
     pg_is_wal_replay_paused pg_jit_available pg_last_committed_xact pg_last_wal_receive_lsn
     pg_last_wal_replay_lsn pg_last_xact_replay_timestamp pg_lock_status
@@ -147,7 +147,7 @@ export const MISSING_NAMES = {
     pg_ndistinct_send pg_nextoid pg_node_tree_send pg_notification_queue_usage
     pg_postmaster_start_time pg_prepared_statement pg_prepared_xact pg_promote pg_read_binary_file
     pg_read_file pg_read_file_old pg_relation_filenode pg_relation_filepath
-    pg_relation_is_updatable pg_replication_origin_advance pg_replication_origin_create
+    pg_replication_origin_advance pg_replication_origin_create
     pg_replication_origin_drop pg_replication_origin_oid pg_replication_origin_progress
     pg_replication_origin_session_is_setup pg_replication_origin_session_progress
     pg_replication_origin_session_reset pg_replication_origin_session_setup
@@ -321,9 +321,9 @@ export const MISSING_NAMES = {
     pg_stat_slru pg_stat_subscription pg_stat_subscription_stats pg_stat_sys_indexes
     pg_stat_sys_tables pg_stat_user_functions pg_stat_wal pg_stat_wal_receiver
     pg_stat_xact_all_tables pg_stat_xact_sys_tables pg_stat_xact_user_functions
-    pg_stat_xact_user_tables pg_statio_all_indexes pg_statio_all_sequences pg_statio_all_tables
+    pg_stat_xact_user_tables pg_statio_all_indexes pg_statio_all_sequences
     pg_statio_sys_indexes pg_statio_sys_sequences pg_statio_sys_tables pg_statio_user_indexes
-    pg_statio_user_sequences pg_statio_user_tables pg_statistic pg_statistic_ext_data pg_stats
+    pg_statio_user_sequences pg_statistic pg_statistic_ext_data pg_stats
     pg_stats_ext pg_stats_ext_exprs pg_subscription_rel pg_timezone_abbrevs pg_timezone_names
     pg_ts_config_map pg_user_mapping`,
   information_schema: `

@@ -83,11 +83,24 @@ export class Names {
     return oid;
   }
 
+  /** Fails if a name starts with another database. */
+  local(name: Name): Name {
+    if (name.database === undefined || name.database === this.shared.currentDatabase.name) {
+      return name;
+    }
+    throw new SqlError(
+      "0A000",
+      `cross-database references are not implemented: "${name.database}.${nameText(name)}"`,
+      { position: name.pos },
+    );
+  }
+
   /** The objects that a name can mean, in search order. */
   lookUp<T extends CatalogObject>(
-    { schema, name, pos }: Name,
+    written: Name,
     test: (object: CatalogObject) => object is T,
   ): T[] {
+    const { schema, name, pos } = this.local(written);
     const found = this.catalog.named(name).filter(test);
     const path = schema === undefined ? this.path : [this.findSchema(schema)];
     if (schema !== undefined && path[0] && !this.mayUse(path[0])) {

@@ -77,13 +77,12 @@ const BUILTIN_ROLES: Role[] = [
   })),
 ];
 
-/** The two templates are always empty, so nobody connects to them. */
 const BUILTIN_DATABASES: DatabaseEntry[] = [
   plainDatabase(FIRST_DATABASE, ""),
   ...[plainDatabase(1, "template1"), plainDatabase(4, "template0")].map((one) => ({
     ...one,
     isTemplate: true,
-    allowsConnections: false,
+    allowsConnections: one.name === "template1",
   })),
 ];
 

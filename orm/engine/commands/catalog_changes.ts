@@ -149,8 +149,8 @@ export function newPlace(backend: Backend, name: string, schema = 0, parent = 0)
 }
 
 /** The identity of a new object in a schema. */
-export function placeFor(backend: Backend, { schema, name, pos }: Name, temporary = false): Place {
-  const { names } = backend;
+export function placeFor(backend: Backend, written: Name, temporary = false): Place {
+  const { names } = backend, { schema, name, pos } = names.local(written);
   if (temporary || schema === "pg_temp") {
     if (schema !== undefined && schema !== "pg_temp") {
       throw new SqlError("42P16", "cannot create temporary relation in non-temporary schema", {

@@ -99,7 +99,7 @@ export function createDatabase(backend: Backend, name: string, options: Map<stri
 
 export function alterDatabase(backend: Backend, name: string, options: Map<string, string>): void {
   const entry = withOptions(ownDatabase(backend, name), options);
-  if (!backend.database.cluster.databases.has(name)) {
+  if (name === "template0") {
     throw unsupported(`changing database "${name}"`);
   }
   if (!entry.allowsConnections && name === backend.database.config.database) {
@@ -153,7 +153,7 @@ export function dropDatabase(
   if (name === backend.database.config.database) {
     throw new SqlError("55006", "cannot drop the currently open database");
   }
-  if (entry.oid < FIRST_USER_OID) throw unsupported("dropping the first database");
+  if (entry.oid < FIRST_USER_OID) throw unsupported(`dropping database "${name}"`);
   if (!force) requireUnused(backend, name);
   for (const other of otherSessions(backend, name)) checkSignal(backend, other, "close");
   removeObject(backend, entry);

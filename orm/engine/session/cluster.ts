@@ -29,7 +29,12 @@ export class Cluster {
     this.first = this.create(config.database);
   }
 
+  /** `template1` is made when it is first asked for. */
   database(name: string): Database {
+    if (name === "template1" && !this.databases.has(name) && !this.first.isClosed) {
+      this.create(name);
+      this.stages.shareObjects(this.first);
+    }
     const database = this.databases.get(name);
     if (!database) throw new SqlError("3D000", `database "${name}" does not exist`);
     return database;

@@ -48,3 +48,25 @@ Deno.test("databases, roles and ALTER SYSTEM last through reopening, forks and b
   }
   await Deno.remove(folder, { recursive: true });
 });
+
+Deno.test("template1 knows all roles, and new databases start as its copy", async () => {
+  await using engine = await Engine.open();
+  await engine.query("create role app");
+  await run(engine, "template1", "create table t as select 1", "grant select on t to app");
+  await run(engine, "postgres", "create database a", "create database b template template0");
+  assertEquals(await run(engine, "a", "set role app", "table t"), [1]);
+  assertEquals(await run(engine, "b", "select to_regclass('t')"), [null]);
+});
+
+Deno.test("a changed row does not get an earlier xmin back after reopening", async () => {
+  const folder = await Deno.makeTempDir(), seen = new Set();
+  for (let round = 0; round < 3; round++) {
+    await using engine = await Engine.open(folder);
+    await engine.query("create table if not exists t as select 1 as n");
+    for (const sql of ["select xmin from t", "update t set n = n + 1 returning xmin"]) {
+      seen.add((await engine.query(sql)).rows[0]!.xmin);
+    }
+  }
+  assertEquals(seen.size, 6);
+  await Deno.remove(folder, { recursive: true });
+});

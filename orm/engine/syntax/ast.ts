@@ -6,7 +6,9 @@ export type Optional<T> = { [K in keyof T]?: T[K] | undefined };
 /** The members of a union that have one of the given kinds. */
 export type Of<T extends { kind: string }, K extends T["kind"]> = T & { kind: K };
 
-export type Name = { name: string } & Optional<{ schema: string; pos: number; only: boolean }>;
+export type Name =
+  & { name: string }
+  & Optional<{ database: string; schema: string; pos: number; only: boolean }>;
 /** With `column`, it is the type of that column of the named table. */
 export type TypeName = Name & { modifiers: number[]; array: boolean; column?: string | undefined };
 

@@ -193,14 +193,10 @@ export function dottedNames(p: Parser): string[] {
 }
 
 export function toName(names: readonly string[], pos?: number): Name {
-  if (names.length > 2) {
-    throw new SqlError(
-      "0A000",
-      `cross-database references are not implemented: ${names.join(".")}`,
-      { position: pos },
-    );
+  if (names.length > 3) {
+    throw syntaxError(`improper qualified name (too many dotted names): ${names.join(".")}`, pos);
   }
-  return { schema: names.at(-2), name: names.at(-1)!, pos };
+  return { database: names.at(-3), schema: names.at(-2), name: names.at(-1)!, pos };
 }
 
 export function qualifiedName(p: Parser): Name {

@@ -118,6 +118,29 @@ function columnsOf(backend: Backend, relation: Relation): readonly Column[] {
   return keys.concat(relation.include.map((i) => backend.catalog.get(relation.parent).columns[i]!));
 }
 
+const FIRST_SYSTEM_ROW_TYPE = 14_000;
+
+function systemRowTypeOid({ catalog }: Backend, relation: Relation): number {
+  return FIRST_SYSTEM_ROW_TYPE + catalog.builtins.all.indexOf(relation);
+}
+
+/** They are only listed, for tools that expect every table to have a type. */
+export function systemRowTypes(backend: Backend): SystemRow[] {
+  return backend.catalog.builtins.all.filter(isTable).map((table) => ({
+    ...physical(t.record),
+    oid: systemRowTypeOid(backend, table),
+    name: table.name,
+    namespace: table.schema,
+    owner: BOOTSTRAP_ROLE,
+    type: "c",
+    category: "C",
+    isdefined: true,
+    delim: ",",
+    relid: table.oid,
+    typmod: -1,
+  }));
+}
+
 export function classRow(backend: Backend, relation: Relation): SystemRow {
   const { catalog } = backend;
   const { oid, kind } = relation;
@@ -125,7 +148,9 @@ export function classRow(backend: Backend, relation: Relation): SystemRow {
   return {
     ...named(backend, relation),
     kind: isForeign(relation) ? "f" : RELATION_KINDS[kind],
-    type: catalog.typeOwner(oid) && oid + 1,
+    type: catalog.builtins.definitions.has(oid)
+      ? systemRowTypeOid(backend, relation)
+      : catalog.typeOwner(oid) && oid + 1,
     filenode: oid,
     persistence: persistenceOf(catalog, relation)[0],
     options: "options" in relation ? optionTexts(relation.options) : null,

@@ -115,7 +115,7 @@ function grantsView(noun: "table" | "routine", ofColumns = false): SystemTable {
   };
 }
 
-function isUpdatable(backend: Backend, table: Table): boolean {
+export function isUpdatable(backend: Backend, table: Table): boolean {
   return table.query ? !updateObstacle(backend, table) : !table.foreign;
 }
 

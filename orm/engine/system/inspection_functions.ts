@@ -5,11 +5,14 @@ import { indexAccess } from "../executor/indexes.ts";
 import { type Library, VOLATILE } from "../functions/library.ts";
 import { Backend } from "../session/backend.ts";
 import { int8Value } from "../session/sequences.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import { collect } from "../storage/btree.ts";
 import { rowBytes } from "../storage/sizes.ts";
 import { definer } from "./catalog_functions.ts";
 import { collations } from "./catalog_rows.ts";
+import { isUpdatable } from "./information_schema.ts";
+
+const EVENT_BITS: Record<string, number> = { update: 4, insert: 8, delete: 16 };
 
 function relationBytes(backend: Backend, object: CatalogObject): number {
   const rows = object.kind === "index"
@@ -55,6 +58,41 @@ function addSizes(library: Library): void {
   }
 }
 
+/** A bit for each kind of statement that can change a relation. */
+function updatableEvents(backend: Backend, oid: number, withTriggers: boolean): number {
+  const { catalog } = backend, table = catalog.find(oid);
+  if (table?.kind !== "table" && table?.kind !== "view") return 0;
+  const events: string[] = isUpdatable(backend, table) ? Object.keys(EVENT_BITS) : [
+    ...catalog.children(oid, "rule").flatMap((one) => one.instead && !one.when ? one.event : []),
+    ...catalog.children(oid, "trigger").flatMap((one) =>
+      withTriggers && one.timing === "instead of" ? one.events : []
+    ),
+  ];
+  return events.reduce((bits, event) => bits | EVENT_BITS[event]!, 0);
+}
+
+function indexColumnProperty(
+  { catalog }: Backend,
+  oid: number,
+  column: number,
+  property: string,
+): boolean | undefined {
+  const index = catalog.find(oid), name = property.toLowerCase();
+  if (/^(?:distance_orderable|returnable|search_\w+)$/.test(name)) {
+    throw unsupported(`index property "${name}"`);
+  }
+  if (index?.kind !== "index" || !index.keys[column - 1]) return undefined;
+  const { descending, nullsFirst } = index.keys[column - 1]!;
+  const facts = {
+    asc: !descending,
+    desc: descending,
+    nulls_first: nullsFirst,
+    nulls_last: !nullsFirst,
+    orderable: true,
+  };
+  return new Map(Object.entries(facts)).get(name) && index.method === "btree";
+}
+
 export function addInspectionFunctions(library: Library): void {
   const define = definer(library);
   addSizes(library);
@@ -71,6 +109,8 @@ export function addInspectionFunctions(library: Library): void {
       "ts_template",
     ]
   ) define(`pg_${kind}_is_visible(oid) -> bool`, () => true);
+  define("pg_relation_is_updatable(regclass, bool) -> int4", updatableEvents);
+  define("pg_index_column_has_property(regclass, int4, text) -> bool", indexColumnProperty);
   define("pg_trigger_depth() -> int4", ({ triggerDepth }) => triggerDepth);
   define("pg_client_encoding() -> name", (backend) => backend.setting("client_encoding"));
   define("getdatabaseencoding() -> name", (backend) => backend.setting("server_encoding"));

@@ -73,7 +73,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       ispreferred,isdefined:bool delim:char relid:oid subscript:regproc elem,array:oid
       input,output,receive,send,modin,modout,analyze:regproc align,storage:char notnull:bool
       basetype:oid typmod,ndims:int4 collation:oid defaultbin,default acl:text[]`,
-    rows: rows.typeRows,
+    rows: (backend) => rows.typeRows(backend).concat(rows.systemRowTypes(backend)),
   },
   pg_enum: {
     oid: 3501,

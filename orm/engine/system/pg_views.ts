@@ -35,6 +35,16 @@ export function located(
   };
 }
 
+/** Tools join it for the names of tables. There are no blocks, so the counts are NULL. */
+const BLOCK_COUNTS: SystemTable = {
+  columns:
+    `relid:oid schemaname,relname:name heap_blks_read,heap_blks_hit,idx_blks_read,idx_blks_hit:int8
+    toast_blks_read,toast_blks_hit,tidx_blks_read,tidx_blks_hit:int8`,
+  rows: (backend) =>
+    [...backend.catalog.ofKind("table"), ...backend.catalog.ofKind("materialized view")]
+      .map((table) => ({ ...located(backend, table, "rel"), relid: table.oid })),
+};
+
 /** As in PostgreSQL, a lock on a row shows only while it is awaited. */
 function lockRows([{ pid, resource, mode }, granted]: [Lock, boolean]): SystemRow[] {
   const name =
@@ -159,6 +169,8 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
         n_dead_tup: 0,
       })),
   },
+  pg_statio_all_tables: BLOCK_COUNTS,
+  pg_statio_user_tables: BLOCK_COUNTS,
   pg_available_extensions: {
     columns: "name:name default_version,installed_version,comment",
     rows: ({ catalog }) =>

@@ -58,3 +58,16 @@ select relname from pg_class where oid = 'pair'::regclass;
 insert into pair values ('y');
 analyze pair;
 select reltuples from pg_class where oid = 'pair'::regclass;
+
+-- What ORMs ask when they compare a schema with their models.
+do $$ begin execute format('comment on column %I.public.pair.a is ''first''', current_database()); end $$;
+select description from pg_statio_all_tables join pg_description on objoid = relid where relname = 'pair';
+select from elsewhere.public.pair;
+create view plain as table pair;
+create view counted as select count(*) from pair;
+create rule keep as on delete to counted do instead nothing;
+select pg_relation_is_updatable(r, true) from unnest('{pair,plain,counted,node_pkey}'::regclass[]) r;
+create index falling on pair (a desc, b nulls first);
+select p, array(select pg_index_column_has_property('falling', n, p) from generate_series(1, 3) n)
+  from unnest('{asc,desc,nulls_first,nulls_last,other}'::text[]) p;
+select relname from pg_class c where relkind in ('r', 'v') and not exists (select from pg_type where oid = reltype and typrelid = c.oid);

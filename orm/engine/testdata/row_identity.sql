@@ -42,3 +42,4 @@ select exists (table quarter except select * from many tablesample bernoulli (25
 select share, count(n) from (values (0), (100)) v (share)
   left join lateral (select * from many tablesample system (share)) s on true group by 1 order by 1;
 select from many tablesample system (101);
+delete from quarter;

@@ -70,7 +70,8 @@ function settingsOf(parameters: Map<string, string>): [string, string][] {
  * missing role or database stands for the first one. Where there are several databases, only that name does.
  */
 function localTarget(cluster: Cluster, user: string, name: string): [string, Database] {
-  const isDefault = !cluster.databases.has(name) && (name === user || cluster.databases.size === 1);
+  const names = new Set(cluster.databases.keys()).add("template1");
+  const isDefault = !names.has(name) && (name === user || names.size <= 2);
   return [
     findRole(cluster.first, user) ? user : cluster.config.user,
     isDefault ? cluster.first : cluster.database(name),
@@ -80,6 +81,7 @@ function localTarget(cluster: Cluster, user: string, name: string): [string, Dat
 class Startup {
   channel: Channel;
   backend: Backend | undefined;
+  hasBegun = false;
 
   constructor(stream: Duplex, readonly cluster: Cluster, readonly admission?: Admission) {
     this.channel = new Channel(stream);
@@ -114,6 +116,7 @@ class Startup {
     for (const requests = new Set([SSL, GSS]);;) {
       const message = await this.channel.read(MAX_STARTUP_BYTES, false);
       const code = message.int32();
+      this.hasBegun = true;
       if (!requests.delete(code)) return [code, message];
       if (code === SSL && tls) {
         this.channel.yieldToTls();
@@ -134,7 +137,8 @@ export async function serveClient(
     await (await startup.connect())?.serve();
   } catch (caught) {
     const error = toSqlError(caught);
-    startup.channel.report("E", "FATAL", error);
+    // What does not start with a startup packet is not a client, and gets no response.
+    if (startup.hasBegun) startup.channel.report("E", "FATAL", error);
     admission?.failed(error);
   } finally {
     startup.channel.close();
