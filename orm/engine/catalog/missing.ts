@@ -251,12 +251,12 @@ export const MISSING_NAMES = {
     xmlagg xmlcomment xmlconcat2 xmlexists xmlvalidate xpath xpath_exists`,
   setting: `
     allow_in_place_tablespaces allow_system_table_mods archive_cleanup_command archive_command
-    archive_library archive_mode archive_timeout array_nulls authentication_timeout autovacuum
+    archive_library archive_mode archive_timeout authentication_timeout autovacuum
     autovacuum_analyze_scale_factor autovacuum_analyze_threshold autovacuum_freeze_max_age
     autovacuum_max_workers autovacuum_multixact_freeze_max_age autovacuum_naptime
     autovacuum_vacuum_cost_delay autovacuum_vacuum_cost_limit autovacuum_vacuum_insert_scale_factor
     autovacuum_vacuum_insert_threshold autovacuum_vacuum_scale_factor autovacuum_vacuum_threshold
-    autovacuum_work_mem backend_flush_after backslash_quote backtrace_functions bgwriter_delay
+    autovacuum_work_mem backend_flush_after backtrace_functions bgwriter_delay
     bgwriter_flush_after bgwriter_lru_maxpages bgwriter_lru_multiplier block_size bonjour
     bonjour_name checkpoint_completion_target checkpoint_flush_after checkpoint_timeout
     checkpoint_warning client_connection_check_interval cluster_name commit_delay commit_siblings
@@ -267,7 +267,7 @@ export const MISSING_NAMES = {
     exit_on_error extension_destdir external_pid_file fsync full_page_writes geqo_effort
     geqo_generations geqo_pool_size geqo_seed geqo_selection_bias gin_fuzzy_search_limit
     gin_pending_list_limit hba_file hot_standby hot_standby_feedback huge_page_size huge_pages
-    ident_file idle_session_timeout ignore_checksum_failure ignore_invalid_pages
+    ident_file ignore_checksum_failure ignore_invalid_pages
     ignore_system_indexes jit_debugging_support jit_dump_bitcode jit_expressions
     jit_profiling_support jit_provider jit_tuple_deforming krb_caseins_users krb_server_keyfile
     listen_addresses lo_compat_privileges local_preload_libraries log_autovacuum_min_duration
@@ -276,7 +276,7 @@ export const MISSING_NAMES = {
     log_lock_waits log_min_duration_sample log_min_duration_statement log_min_error_statement
     log_min_messages log_parameter_max_length log_parameter_max_length_on_error log_parser_stats
     log_planner_stats log_recovery_conflict_waits log_replication_commands log_rotation_age
-    log_rotation_size log_startup_progress_interval log_statement log_statement_sample_rate
+    log_rotation_size log_startup_progress_interval log_statement_sample_rate
     log_statement_stats log_temp_files log_timezone log_transaction_sample_rate
     log_truncate_on_rotation logging_collector logical_decoding_work_mem maintenance_io_concurrency
     max_connections max_files_per_process max_function_args max_locks_per_transaction

@@ -294,11 +294,27 @@ function alterHierarchy(
   }
 }
 
-/** As in PostgreSQL, the parts of one statement run in passes: drops, types, new columns, the rest. */
+/** As in PostgreSQL, the parts of one statement run in passes: drops, types, new columns, keys, the rest. */
 function pass(change: Alteration): number {
   const inner = change.kind === "alterColumn" ? change.change : change;
-  if (inner.kind.startsWith("drop") || (inner.kind === "default" && !inner.expr)) return 0;
-  return inner.kind === "type" ? 1 : inner.kind === "addColumn" ? 2 : 3;
+  if (
+    inner.kind.startsWith("drop") || (inner.kind === "default" && !inner.expr) ||
+    (inner.kind === "notNull" && !inner.notNull)
+  ) return 0;
+  if (inner.kind === "addConstraint") return inner.constraint.kind === "foreign" ? 4 : 3;
+  return inner.kind === "type" ? 1 : inner.kind === "addColumn" ? 2 : 4;
+}
+
+/** The constraints of a new column may use what later parts of the statement add. */
+function withSeparateConstraints(change: Alteration): Alteration[] {
+  if (change.kind !== "addColumn" || change.ifNotExists) return [change];
+  return [
+    { ...change, column: { ...change.column, constraints: [] } },
+    ...change.column.constraints.map((constraint) => ({
+      kind: "addConstraint" as const,
+      constraint,
+    })),
+  ];
 }
 
 function withOriginal(alteration: Alteration, original: Snapshot): Alteration {
@@ -323,7 +339,8 @@ export function alter(
   claimTable(backend, object, "ALTER TABLE");
   const firstNewOid = backend.database.next.oid;
   const original = new Snapshot(backend.database.forest, backend.transaction.writes.freeze());
-  for (const change of alterations.toSorted((a, b) => pass(a) - pass(b))) {
+  const parts = alterations[1] ? alterations.flatMap(withSeparateConstraints) : alterations;
+  for (const change of parts.toSorted((a, b) => pass(a) - pass(b))) {
     alterHierarchy(backend, object.oid, withOriginal(change, original), reference.name.only);
   }
   if (object.kind === "trigger") handDown(backend, object.parent);

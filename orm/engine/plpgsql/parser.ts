@@ -112,6 +112,7 @@ function declaration(p: Parser): Declaration {
     return p.accept("% type") ? names : undefined;
   }) ?? typeName(p);
   p.accept("% rowtype");
+  p.refuse("collate");
   return {
     ...head,
     type,

@@ -85,6 +85,8 @@ function hints(
 /** Initial values. A setting without a function cannot be changed. */
 const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   application_name: ["", anything],
+  array_nulls: ["on", fixed],
+  backslash_quote: ["safe_encoding", fixed],
   bytea_output: ["hex", oneOf("hex", "escape")],
   check_function_bodies: ["on", flag],
   client_encoding: ["UTF8", encodingName],
@@ -104,6 +106,7 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   escape_string_warning: ["on", flag],
   extra_float_digits: ["1", (value) => /^(?:[0-3]|-\d|-1[0-5])$/.test(value) ? value : undefined],
   idle_in_transaction_session_timeout: ["0", duration],
+  idle_session_timeout: ["0", fixed],
   in_hot_standby: ["off"],
   integer_datetimes: ["on"],
   intervalstyle: ["postgres", calendar],
@@ -115,6 +118,7 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   lc_numeric: ["C", fixed],
   lc_time: ["C", fixed],
   lock_timeout: ["0", duration],
+  log_statement: ["none", fixed],
   max_identifier_length: ["63"],
   max_prepared_transactions: ["100"],
   max_index_keys: ["32"],

@@ -71,3 +71,9 @@ create index falling on pair (a desc, b nulls first);
 select p, array(select pg_index_column_has_property('falling', n, p) from generate_series(1, 3) n)
   from unnest('{asc,desc,nulls_first,nulls_last,other}'::text[]) p;
 select relname from pg_class c where relkind in ('r', 'v') and not exists (select from pg_type where oid = reltype and typrelid = c.oid);
+
+-- The parts of one statement need not be written in the order in which they run.
+create table parts (id int);
+alter table parts add up int references parts (code) check (up < code), add code int unique,
+  alter id set not null, alter id drop not null;
+\d parts
