@@ -20,6 +20,7 @@ export function valuesOrDefaults(scope: Scope, nodes: Expression[]): Given[] {
   const given: Given[] = [];
   for (const node of nodes) {
     if (node.kind === "default") given.push(undefined);
+    else if (node.kind === "literal" || node.kind === "param") given.push(scope.analyzeExpr(node));
     else given.push(...analyzeList(scope, [node]));
   }
   scope.trace?.rows.set(nodes, given);
@@ -51,12 +52,12 @@ function generatedError(
   );
 }
 
-/** Returns a function from the values of one inserted row to those of all columns. */
+/** Returns a function from the values of one inserted row to those of all live columns. */
 export function rowBuilder(
   scope: Scope,
   { table, authorize, defaultOf }: Destination,
   { columns, overriding }: Insertion,
-): (row: Given[]) => Map<number, Expr> {
+): (row: Given[]) => Expr[] {
   const { catalog } = scope.backend;
   const live = liveColumns(table);
   const targets = columns ?? live.map((i) => ({ name: table.columns[i]!.name, pos: 0, path: [] }));
@@ -70,6 +71,8 @@ export function rowBuilder(
     });
   }
   const defaults: Expr[] = [];
+  const fields = indexes.map((index) => catalog.field(table.columns[index]!));
+  const nulls = fields.map(({ type }) => constant(baseType(type), null));
   return (row) => {
     if (row.length > targets.length) {
       throw syntaxError(
@@ -84,7 +87,7 @@ export function rowBuilder(
       );
     }
     authorize("insert", indexes.slice(0, row.length));
-    const values: Expr[] = [];
+    const values = new Array<Expr>(table.columns.length);
     row.forEach((value, i) => {
       const index = indexes[i]!;
       const column = table.columns[index]!;
@@ -98,21 +101,16 @@ export function rowBuilder(
           "Use OVERRIDING SYSTEM VALUE to override.",
         );
       }
-      const field = catalog.field(column);
       const assigned = assignPart(
         scope,
-        field,
-        values[index] ?? constant(baseType(field.type), null),
+        fields[i]!,
+        values[index] ?? nulls[i]!,
         targets[i]!.path,
         value,
       );
       if (!column.identity || overriding !== "user") values[index] = assigned;
     });
-    return new Map(
-      live.map((
-        index,
-      ) => [index, values[index] ?? (defaults[index] ??= defaultOf(index))]),
-    );
+    return live.map((index) => values[index] ?? (defaults[index] ??= defaultOf(index)));
   };
 }
 

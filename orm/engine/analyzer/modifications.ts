@@ -39,11 +39,15 @@ interface Parts {
   conflict?: Conflict | undefined;
 }
 
+function byColumn(table: Table, row: Expr[]): Map<number, Expr> {
+  return new Map(liveColumns(table).map((column, i) => [column, row[i]!]));
+}
+
 function insertSource(
   scope: Scope,
   target: WriteTarget,
   node: Of<Modification, "insert">,
-): [Plan, Map<number, Expr>] {
+): [Plan, Expr[]] {
   const build = rowBuilder(scope, target, node);
   const { source } = node;
   if (!source) return [SINGLE_ROW, build([])];
@@ -57,16 +61,15 @@ function insertSource(
   const rows = source.rows.map((row) => build(valuesOrDefaults(inner, row)));
   if (rows.length === 1) return [expandSets(scope, SINGLE_ROW, scope.level.setCalls), rows[0]!];
   // A default that all rows take is computed only for those that are inserted.
-  const varying = [...rows[0]!].filter(([index, expr]) =>
-    rows.some((row) => row.get(index) !== expr)
-  );
-  const slots = new Map(varying.map(([index, { type }]) => [index, scope.newSlot(type)]));
+  const first = rows[0]!;
+  const varying = [...first.keys()].filter((i) => rows.some((row) => row[i] !== first[i]));
+  const slots = new Map(varying.map((i) => [i, scope.newSlot(first[i]!.type)]));
   return [{
     kind: "values",
     inputs: [],
     slots: slotNumbers([...slots.values()]),
-    rows: rows.map((row) => varying.map(([index]) => row.get(index)!)),
-  }, new Map([...rows[0]!, ...slots])];
+    rows: varying.length === first.length ? rows : rows.map((row) => varying.map((i) => row[i]!)),
+  }, first.map((expr, i) => slots.get(i) ?? expr)];
 }
 
 function arbiters(scope: Scope, table: Table, slots: Slot[], node: OnConflict): Index[] {
@@ -169,7 +172,7 @@ function insert(scope: Scope, target: WriteTarget, node: Of<Modification, "inser
     slots,
     tuple,
     entries: [{ ...entry, presence: tuple, inserted: true }],
-    actions: [{ kind: "insert", values }],
+    actions: [{ kind: "insert", values: byColumn(table, values) }],
     conflict: node.onConflict &&
       onConflict(scope.with({ entries }), target, slots, node.onConflict),
   };
@@ -217,7 +220,8 @@ function mergeValues(
   if (source && (source.kind !== "values" || source.rows.length > 1)) {
     throw syntaxError("INSERT in MERGE takes one row of VALUES");
   }
-  return rowBuilder(scope, target, clause)(valuesOrDefaults(scope, source?.rows[0] ?? []));
+  const build = rowBuilder(scope, target, clause);
+  return byColumn(target.table, build(valuesOrDefaults(scope, source?.rows[0] ?? [])));
 }
 
 function merge(outer: Scope, target: WriteTarget, node: Of<Modification, "merge">): Parts {

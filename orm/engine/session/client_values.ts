@@ -13,8 +13,9 @@ export function clientEncoding(backend: Backend): SingleByteEncoding | undefined
 
 export function decodeClientText(backend: Backend, bytes: Uint8Array): string {
   // For a few ASCII characters, a decoder costs far more than the work.
-  if (bytes.length <= 16 && bytes.every((byte) => byte > 0 && byte < 0x80)) {
-    return Reflect.apply(String.fromCharCode, undefined, bytes);
+  for (let i = 0, text = ""; bytes.length <= 12 && bytes[i]! > 0 && bytes[i]! < 0x80;) {
+    text += String.fromCharCode(bytes[i]!);
+    if (++i === bytes.length) return text;
   }
   return clientEncoding(backend)?.toText(bytes) ?? decodeText(bytes);
 }

@@ -60,11 +60,12 @@ export class Prepared {
 
   /** The types of the parameters, once it has been described. */
   get parameterTypes(): Type[] {
+    const { catalog } = this.backend;
     return this.parameters.types.map((type, i) => {
       if (!type) {
         throw new SqlError("42P18", `could not determine data type of parameter $${i + 1}`);
       }
-      return this.backend.typeByOid(type.oid) ?? type;
+      return catalog.findType(type.oid) ?? type;
     });
   }
 

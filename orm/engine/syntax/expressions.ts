@@ -58,6 +58,9 @@ function infixPower(p: Parser): number {
 
 /** An expression whose operators bind more tightly than `minimum`. */
 export function expression(p: Parser, minimum = 0): Expression {
+  // Long lists consist of these.
+  const next = p.keyword(1);
+  if ((next === "," || next === ")") && p.keyword() === "") return primary(p);
   const start = p.index;
   const [node, end] = p.nesting.call(start, () => {
     p.index = start;

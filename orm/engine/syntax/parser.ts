@@ -85,6 +85,7 @@ export class Parser {
   }
 
   expect(phrase: string): void {
+    if (this.accept(phrase)) return;
     for (const word of phrase.split(" ")) if (!this.accept(word)) this.fail();
   }
 
