@@ -8,14 +8,10 @@ import { baseType } from "./planner/expr.ts";
 import { Backend } from "./session/backend.ts";
 import type { Database } from "./session/database.ts";
 import { Prepared, type Result } from "./session/prepared.ts";
+import { RecentPlans } from "./session/recent_plans.ts";
 import type { Task } from "./session/wait.ts";
 import { SqlError } from "./sql_error.ts";
 import { parseStatements } from "./syntax/statements.ts";
-
-const MAX_CACHED_PLANS = 200;
-const MAX_CACHED_LENGTH = 10_000;
-/** Literals that are read from the clock when a statement is analyzed. */
-const CLOCK_LITERAL = /\b(?:now|today|tomorrow|yesterday)\b(?!\()/i;
 
 interface Request {
   sql: string;
@@ -42,7 +38,7 @@ function* nextBatch(run: QueryRun): Task<Row[]> {
 /** A session that is called directly, without the wire protocol. */
 export class LocalSession implements EngineSession {
   readonly backend: Backend;
-  readonly #plans = new Map<string, Prepared>();
+  readonly #plans = new RecentPlans();
   /** The last of the requests that are running or queued. */
   #last: Promise<unknown> | undefined;
   /** Whether a stream is open in a transaction of its own. */
@@ -153,10 +149,8 @@ export class LocalSession implements EngineSession {
   }
 
   #runAll(request: Request, maxRows: number): Task<Result> {
-    const cached = this.#plans.get(this.backend.query = request.sql);
-    return cached?.isCurrent
-      ? this.#run(cached, request, maxRows)
-      : this.#runScript(request, maxRows);
+    const cached = this.#plans.find(this.backend.query = request.sql);
+    return cached ? this.#run(cached, request, maxRows) : this.#runScript(request, maxRows);
   }
 
   *#runScript(request: Request, maxRows: number): Task<Result> {
@@ -187,8 +181,7 @@ export class LocalSession implements EngineSession {
     }
     const prepared = new Prepared(backend, statements[0], { types: [], open: hasParams });
     prepared.describe();
-    if (this.#plans.size >= MAX_CACHED_PLANS) this.#plans.delete(this.#plans.keys().next().value!);
-    if (sql.length <= MAX_CACHED_LENGTH && !CLOCK_LITERAL.test(sql)) this.#plans.set(sql, prepared);
+    this.#plans.keep(sql, prepared);
     return [prepared];
   }
 

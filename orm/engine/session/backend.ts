@@ -19,7 +19,7 @@ import type { Link } from "../wire/link.ts";
 import { Cursors } from "./cursor.ts";
 import type { Database } from "./database.ts";
 import { MemoryAccount } from "./memory.ts";
-import { originOf } from "./origin.ts";
+import { originOfCall } from "./origin.ts";
 import type { Prepared } from "./prepared.ts";
 import { Scheduler } from "./scheduler.ts";
 import { Sequences } from "./sequences.ts";
@@ -209,7 +209,7 @@ export class Backend implements CallContext {
       severity,
       code,
       message,
-      fields: { ...originOf(new Error(), 1), ...fields },
+      fields: { ...originOfCall(this.notice), ...fields },
     });
   }
 

@@ -70,3 +70,18 @@ Deno.test("a changed row does not get an earlier xmin back after reopening", asy
   assertEquals(seen.size, 6);
   await Deno.remove(folder, { recursive: true });
 });
+
+Deno.test("a repeated unnamed statement follows definitions, roles and failures", async () => {
+  await using engine = await Engine.open();
+  await engine.query("create table t as select 1 as a; create role app");
+  const client = new pg.Client({ stream: () => engine.socket() });
+  await client.connect();
+  const read = async () => (await client.query("select * from t where a = $1", [1])).rows;
+  assertEquals([await read(), await read()], [[{ a: 1 }], [{ a: 1 }]]);
+  await engine.query("alter table t alter a type text, add b int");
+  assertEquals(await read(), [{ a: "1", b: null }]);
+  await client.query("begin; set local role app");
+  await assertRejects(read, Error, "permission denied");
+  await assertRejects(read, Error, "transaction is aborted");
+  await client.end();
+});

@@ -1,10 +1,22 @@
 import type { SqlErrorFields } from "../sql_error.ts";
 
-const FRAME = /^ +at (?:(.+?) \()?.*[\\/]([^\\/]+):(\d+):\d+\)?$/gm;
+const FRAME = /^ +at (?:(.+?) \()?.*[\\/]([^\\/]+):(\d+):\d+\)?$/m;
 
-/** The place in the engine's source where `error` was made, or `depth` callers above it. It names no folder. */
-export function originOf({ stack = "", message }: Error, depth = 0): SqlErrorFields {
-  const frames = stack.slice(stack.indexOf(message) + message.length).matchAll(FRAME);
-  const [, routine = "(anonymous)", file, line] = [...frames][depth] ?? [];
+/** The place in the engine's source where `error` was made. It names no folder. */
+export function originOf(
+  { stack = "", message }: Pick<Error, "stack" | "message">,
+): SqlErrorFields {
+  const frames = stack.slice(stack.indexOf(message) + message.length);
+  const [, routine = "(anonymous)", file, line] = FRAME.exec(frames) ?? [];
   return file ? { file, line: Number(line), routine } : {};
+}
+
+/** The place from which the running function `callee` was called. */
+export function originOfCall(callee: (...args: never[]) => unknown): SqlErrorFields {
+  const { stackTraceLimit } = Error, trace = { message: "" };
+  // Mapping a frame to its source takes tens of microseconds.
+  Error.stackTraceLimit = 1;
+  Error.captureStackTrace(trace, callee);
+  Error.stackTraceLimit = stackTraceLimit;
+  return originOf(trace);
 }

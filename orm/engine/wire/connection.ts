@@ -16,6 +16,7 @@ import {
   type Result,
   storePrepared,
 } from "../session/prepared.ts";
+import { RecentPlans } from "../session/recent_plans.ts";
 import { displayName, type SettingsState } from "../session/settings.ts";
 import type { Task } from "../session/wait.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
@@ -57,6 +58,7 @@ interface Portal {
 export class Connection {
   readonly backend: Backend;
   readonly #portals = new Map<string, Portal>();
+  readonly #plans = new RecentPlans();
   readonly #reported = new Map<string, string>();
   #reportedState: SettingsState | undefined;
   readonly #notifications: [number, string, string][] = [];
@@ -212,10 +214,12 @@ export class Connection {
       }
       return backend.typeByOid(oid);
     });
-    storePrepared(
-      name,
-      await backend.run(() => prepare(backend, parseStatements(backend.query = sql), sql, types)),
-    );
+    const key = `${oids} ${backend.query = sql}`;
+    const known = name === "" && backend.state !== "failed" && this.#plans.find(key);
+    const prepared = known ||
+      await backend.run(() => prepare(backend, parseStatements(sql), sql, types));
+    if (name === "" && !known) this.#plans.keep(key, prepared);
+    storePrepared(name, prepared);
     this.channel.send("1");
   }
 
