@@ -99,7 +99,7 @@ class ChunkCompiler {
     const names = [...this.#globals].map(([name, id]) =>
       `const G${id}=$.global(${JSON.stringify(name)});`
     );
-    const header = `"use strict";const {S,SIG,LuaTable,EMPTY}=$;`;
+    const header = `const {S,SIG,LuaTable,EMPTY}=$;`;
     const factories = this.#texts.map((text, i) => `const F${i}=F[${i}],P${i}=${text};`);
     const all = this.#texts.map((_, i) => `P${i}`).join(",");
     return {
@@ -449,13 +449,13 @@ class FunctionCompiler {
     // The function of `pairs` is called here without a call.
     this.#emit(
       `if(${iterate}===$.next&&${state} instanceof LuaTable){v=${state}.next(${control});` +
-        `if(v===undefined)$.badNext(${line});}` +
+        `if(v===void 0)$.badNext(${line});}` +
         `else{pc=${after};v=(typeof ${iterate}==="function"?${iterate}:$.callee(${iterate},${line}))(${state},${control});}`,
     );
     this.#emit(`case ${after}:`);
     const [first, ...others] = variables;
     this.#emit(`${control}=v instanceof Array?v[0]:v;`);
-    this.#emit(`if(${control}===undefined){pc=${loop.end};continue;}`);
+    this.#emit(`if(${control}===void 0){pc=${loop.end};continue;}`);
     others.forEach((variable, i) =>
       this.#declare(variable, `v instanceof Array?v[${i + 1}]:undefined`)
     );
@@ -681,11 +681,11 @@ class FunctionCompiler {
     const [x, found] = [this.#local(), this.#local()];
     const name = this.#describe(expression.object);
     if (expression.key.kind === "string") {
-      return `((${x}=${table}) instanceof LuaTable&&(${found}=${x}.getText(${key}))!==undefined?${found}:` +
+      return `((${x}=${table}) instanceof LuaTable&&(${found}=${x}.getText(${key}))!==void 0?${found}:` +
         `$.index(${x},${key},${expression.line}${name}))`;
     }
     const index = this.#local();
-    return `(${x}=${table},${index}=${key},${x} instanceof LuaTable&&(${found}=${x}.get(${index}))!==undefined?${found}:` +
+    return `(${x}=${table},${index}=${key},${x} instanceof LuaTable&&(${found}=${x}.get(${index}))!==void 0?${found}:` +
       `$.index(${x},${index},${expression.line}${name}))`;
   }
 
@@ -696,7 +696,7 @@ class FunctionCompiler {
     const inner = this.#code;
     this.#code = outer;
     const x = this.#local();
-    const isFalse = `(${x}=${left})===undefined||${x}===false`;
+    const isFalse = `(${x}=${left})===void 0||${x}===false`;
     if (inner.length === 0) {
       return expression.kind === "and"
         ? `(${isFalse}?${x}:${right})`
@@ -705,7 +705,7 @@ class FunctionCompiler {
     const result = this.#temporary();
     const end = this.#case();
     this.#emit(`${result}=${left};`);
-    const test = `${result}===undefined||${result}===false`;
+    const test = `${result}===void 0||${result}===false`;
     this.#emit(`if(${expression.kind === "and" ? test : `!(${test})`}){pc=${end};continue;}`);
     for (const line of inner) this.#emit(line);
     this.#emit(`${result}=${right};case ${end}:`);
@@ -803,9 +803,9 @@ class FunctionCompiler {
         if (/^(?:[<>=~]=?|==)$/.test(expression.operator)) return this.#value(expression);
     }
     const value = this.#value(expression);
-    if (isStable(value)) return `(${value}!==undefined&&${value}!==false)`;
+    if (isStable(value)) return `(${value}!==void 0&&${value}!==false)`;
     const x = this.#local();
-    return `((${x}=${value})!==undefined&&${x}!==false)`;
+    return `((${x}=${value})!==void 0&&${x}!==false)`;
   }
 
   #table(expression: Extract<Expression, { kind: "table" }>): string {
@@ -852,7 +852,7 @@ class FunctionCompiler {
       const key = quote(expression.name);
       const name = this.#describe(expression.object);
       const method =
-        `(${object} instanceof LuaTable&&(${found}=${object}.getText(${key}))!==undefined?${found}:` +
+        `(${object} instanceof LuaTable&&(${found}=${object}.getText(${key}))!==void 0?${found}:` +
         `$.index(${object},${key},${line}${name}))`;
       [callee, , ...args] = this.#list(expression.args, [method, object]) as [
         string,

@@ -1,4 +1,5 @@
 /** Turns source into functions of a state, and knows what functions are made of. */
+import { compileFunction } from "../generated_code.ts";
 import { type CompiledChunk, compileLua, type Prototype } from "./_compiler.ts";
 import { chunkName } from "./_errors.ts";
 import { LuaSyntaxFault } from "./_lexer.ts";
@@ -172,13 +173,13 @@ export class Loader {
       },
     };
     const { prototypes } = chunk;
-    const { P, G } = new Function("$", "F", chunk.text)(runtime, prototypes) as {
+    const { P, G } = compileFunction(["$", "F"], chunk.text)(runtime, prototypes) as {
       P: Factory[];
       G: GlobalSite[];
     };
     for (const prototype of prototypes) {
       prototype.resume = (slots, pc, value) => {
-        const make = new Function("$", "F", "P", "G", chunk.header + prototype.resumeText);
+        const make = compileFunction(["$", "F", "P", "G"], chunk.header + prototype.resumeText);
         prototype.resume = make(runtime, prototypes, P, G) as Prototype["resume"];
         return prototype.resume(slots, pc, value);
       };

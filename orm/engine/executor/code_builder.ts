@@ -1,6 +1,7 @@
 // Plans and expressions become JavaScript generator functions, in which a slot is a local variable.
 // The source consists of this folder's templates and generated names only: every value and name from
 // SQL reaches it as a reference to a constant.
+import { compileFunction } from "../../../parser/generated_code.ts";
 import { memoize } from "../types/memoize.ts";
 
 /** A piece of JavaScript source. */
@@ -24,7 +25,10 @@ class Frame {
 const MAX_NAMED_CONSTANTS = 1000;
 const MAX_CACHED_SOURCE_LENGTH = 20_000;
 
-const evaluate = (source: Code) => new Function(source)();
+type Factory = (...constants: unknown[]) => unknown;
+
+const evaluate = (source: Code) =>
+  compileFunction<Factory>([], source.replaceAll("undefined", "(void 0)"))();
 /** Statements that differ only in tables and constants have the same source. */
 const evaluateCached = memoize(evaluate);
 
@@ -130,12 +134,12 @@ export class CodeBuilder {
   link<T>({ name, inputs }: Subroutine): T {
     if (inputs.length > 0) throw new Error(`No plan node fills the slots ${inputs}`);
     const named = this.#constants.slice(0, MAX_NAMED_CONSTANTS);
-    const source = `"use strict"; return (function (k, ${named.map((_, i) => `k${i}`)}) {
+    const source = `return (function (k, ${named.map((_, i) => `k${i}`)}) {
       ${this.#functions.join("\n")} return ${name};
     });`;
     const make = source.length > MAX_CACHED_SOURCE_LENGTH
       ? evaluate(source)
       : evaluateCached(source);
-    return make(this.#constants, ...named);
+    return make(this.#constants, ...named) as T;
   }
 }
