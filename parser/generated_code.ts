@@ -11,7 +11,7 @@ import * as vm from "node:vm";
 const SCOPE = Object.create(null);
 /** Within that scope, any other global name is looked up on each use. */
 const PRELUDE = `"use strict";
-  const { Array, Infinity, Math, NaN, Number, Object, Uint8Array, undefined } = globalThis;`;
+  const { Array, Infinity, Math, NaN, Number, Object, Symbol, Uint8Array, undefined } = globalThis;`;
 
 /**
  * Like `new Function(...parameters, body)` in strict mode, and no more of a sandbox. In `body`, `void 0` is faster than
