@@ -5,7 +5,7 @@
  */
 import { once } from "node:events";
 import { chmodSync, rmSync } from "node:fs";
-import { type AddressInfo, createServer, type Socket } from "node:net";
+import { type AddressInfo, createServer, isIP, type Socket } from "node:net";
 import { absolutePath } from "../platform.ts";
 import { type Clock, sleep, systemClock } from "../time.ts";
 import { outsideTrace } from "../trace/tracer.ts";
@@ -67,6 +67,7 @@ export interface SocketListener extends Listener {
 /** The wait before accepting again when the system has no room for a connection. */
 const ACCEPT_RETRY_MS = 50;
 const KEEP_ALIVE_DELAY_MS = 60_000;
+const BACKLOG = 511;
 
 /** The parts that both kinds of listener have. */
 abstract class BaseListener implements Listener {
@@ -77,26 +78,21 @@ abstract class BaseListener implements Listener {
   protected isClosed = false;
   /** The functions that drop the unfinished handshakes, oldest first. */
   readonly #handshakes = new Set<() => void>();
-  readonly #watch: CertificateWatch | undefined;
   /** Absolute, unlike the bound path, whose length is limited: the program may change its folder. */
   readonly #file: string | undefined;
   #released: Promise<void> | undefined;
 
   constructor(addr: Deno.Addr, options: ListenOptions) {
-    const { path, tls } = options;
+    const { path } = options;
     this.addr = addr;
     this.hostname = path ?? (addr as Deno.NetAddr).hostname;
     this.port = path === undefined ? (addr as Deno.NetAddr).port : 0;
     this.options = options;
     this.#file = path === undefined || path.startsWith("\0") ? undefined : absolutePath(path);
-    if (tls !== undefined && hasFiles(tls)) {
-      this.#watch = new CertificateWatch(tls, this.warn, () => void this.reloadCertificate());
-    }
   }
 
   protected readonly warn: Warn = (message, details) => this.options.warn?.(message, details);
 
-  protected abstract renew(): Promise<void> | void;
   protected abstract release(): Promise<void>;
 
   /** Waits for a handshake within the limits. Its failure concerns only that client. */
@@ -119,14 +115,13 @@ abstract class BaseListener implements Listener {
     else drop();
   }
 
-  async reloadCertificate(): Promise<void> {
-    if (!this.isClosed && this.#watch?.hasChanged()) await this.renew();
+  reloadCertificate(): Promise<void> {
+    return Promise.resolve();
   }
 
   close(): Promise<void> {
     if (this.#released !== undefined) return this.#released;
     this.isClosed = true;
-    this.#watch?.stop();
     for (const drop of this.#handshakes) drop();
     this.#released = this.release();
     try {
@@ -160,12 +155,12 @@ function bind(options: ListenOptions): DenoListener {
   }
 }
 
-/** On Deno's own sockets, which cost less than those of `node:net`. */
+/** On Deno's own sockets, which cost less than those of `node:net` but cannot change a certificate. */
 class ConnListener extends BaseListener {
   readonly #onConnection: (connection: Connection) => void;
-  #listener: DenoListener;
+  readonly #listener: DenoListener;
   /** Ends when nothing waits for a connection any more: until then the system holds the port. */
-  #accepting: Promise<void>;
+  readonly #accepting: Promise<void>;
 
   constructor(options: ListenOptions, onConnection: (connection: Connection) => void) {
     const listener = bind(options);
@@ -177,7 +172,7 @@ class ConnListener extends BaseListener {
 
   async #accept(listener: DenoListener): Promise<void> {
     const { tls, path, keepAlive } = this.options;
-    while (!this.isClosed && this.#listener === listener) {
+    while (!this.isClosed) {
       let conn: Deno.Conn<Deno.Addr> | undefined;
       try {
         conn = await listener.accept();
@@ -210,23 +205,6 @@ class ConnListener extends BaseListener {
     }
   }
 
-  /** Gives up the port for some milliseconds, since Deno cannot exchange a certificate in place. */
-  protected async renew(): Promise<void> {
-    closeStream(this.#listener);
-    while (!this.isClosed) {
-      try {
-        const listener = bind({ ...this.options, hostname: this.hostname, port: this.port });
-        this.#listener = listener;
-        this.#accepting = outsideTrace(() => this.#accept(listener));
-        return;
-      } catch (error) {
-        const isTaken = error instanceof ListenError && error.code === "in_use";
-        if (!isTaken) this.warn("cannot rebind the port", { reason: reasonOf(error) });
-        await sleep(isTaken ? 1 : ACCEPT_RETRY_MS);
-      }
-    }
-  }
-
   protected release(): Promise<void> {
     closeStream(this.#listener);
     return this.#accepting;
@@ -235,6 +213,7 @@ class ConnListener extends BaseListener {
 
 class NodeListener extends BaseListener implements SocketListener {
   readonly #server: ReturnType<typeof createServer>;
+  readonly #watch: CertificateWatch | undefined;
   #acceptor: TlsAcceptor | undefined;
   #tls = this.options.tls;
 
@@ -244,7 +223,7 @@ class NodeListener extends BaseListener implements SocketListener {
     options: ListenOptions,
     onSocket: (socket: Socket) => void,
   ) {
-    const { path, keepAlive } = options;
+    const { path, keepAlive, tls } = options;
     const { address: hostname, port } = server.address() as AddressInfo;
     super(
       path === undefined ? { transport: "tcp", hostname, port } : { transport: "unix", path },
@@ -252,6 +231,9 @@ class NodeListener extends BaseListener implements SocketListener {
     );
     this.#server = server;
     this.#acceptor = acceptor;
+    if (tls !== undefined && hasFiles(tls)) {
+      this.#watch = new CertificateWatch(tls, this.warn, () => void this.reloadCertificate());
+    }
     server.on("error", (error) => {
       this.warn("connections cannot be accepted", { reason: error.message, error });
     });
@@ -269,15 +251,17 @@ class NodeListener extends BaseListener implements SocketListener {
     this.#tls = tls;
   }
 
-  protected renew(): void {
+  override reloadCertificate(): Promise<void> {
     try {
-      this.setTls(this.#tls!);
+      if (!this.isClosed && this.#watch?.hasChanged()) this.setTls(this.#tls!);
     } catch (error) {
       this.warn("the changed certificate is not used", { reason: reasonOf(error) });
     }
+    return Promise.resolve();
   }
 
   protected release(): Promise<void> {
+    this.#watch?.stop();
     // Its own callback would also wait for the open connections, which belong to the server.
     this.#server.close();
     return sleep(0);
@@ -303,7 +287,7 @@ function withMode<Bound extends Listener>(listener: Bound, options: ListenOption
 
 /**
  * Listens, and hands each connection to a function that owns it from then on and must not throw.
- * Unless the options need `node:tls` or `reusePort`, a connection is the `Deno.Conn` itself.
+ * Unless the options need `node:tls` or `reusePort`, or name certificate files, a connection is the `Deno.Conn` itself.
  *
  * @throws {ListenError} If the address cannot be bound.
  * @throws {CertificateError} If the files of `tls` are unusable; a `TypeError` if its texts are.
@@ -312,7 +296,8 @@ export async function listen(
   options: ListenOptions,
   onConnection: (connection: Connection) => void,
 ): Promise<Listener> {
-  if (options.reusePort || (options.tls && needsNodeTls(options.tls))) {
+  const { tls, reusePort } = options;
+  if (reusePort || (tls && (needsNodeTls(tls) || hasFiles(tls)))) {
     return await listenSockets(options, (socket) => onConnection(connectionOf(socket)));
   }
   refuseTlsOnPath(options);
@@ -335,8 +320,32 @@ export function listenSync(
   if (options.tls && needsNodeTls(options.tls)) {
     throw new TypeError("Cannot check client certificates or serve several certificates here");
   }
+  if (options.tls && hasFiles(options.tls)) {
+    const acceptor = new TlsAcceptor(options.tls, options.alpnProtocols);
+    const onSocket = (socket: Socket) => onConnection(connectionOf(socket));
+    return new NodeListener(bindSockets(options), acceptor, options, onSocket);
+  }
   if (options.path !== undefined) removeStaleSocketSync(options.path);
   return withMode(new ConnListener(options, onConnection), options);
+}
+
+/**
+ * Binds a server of `node:net` at once. Its `listen()` would look the host up and report failures
+ * later, so a trial with Deno's listener does both first. The step that binds has had this name in
+ * every version of Node.js.
+ */
+function bindSockets(options: ListenOptions): ReturnType<typeof createServer> {
+  const trial = bind({ ...options, tls: undefined });
+  const { hostname } = trial.addr as Deno.NetAddr;
+  trial.close();
+  const server = createServer({ allowHalfOpen: true });
+  const binding = server as unknown as {
+    _listen2(address: string, port: number, family: number, backlog: number): void;
+  };
+  outsideTrace(() => binding._listen2(hostname, options.port ?? 0, isIP(hostname), BACKLOG));
+  if (server.listening) return server;
+  server.on("error", () => {});
+  throw failure(options, new Deno.errors.AddrInUse("Another program has just taken the port"));
 }
 
 /**

@@ -1,6 +1,7 @@
 import { assertEquals, assertThrows } from "@std/assert";
 import { join } from "@std/path";
-import { serve } from "./http1.ts";
+import { ListenError, serve } from "./http1.ts";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import type { LogEntry } from "../../_internal/log.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { CertificateError } from "./mod.ts";
@@ -43,6 +44,31 @@ Deno.test({
     assertEquals([await ask(second.ca), await isRefused(first.ca)], ["secret", true]);
     await Deno.remove(folder, { recursive: true });
   },
+});
+
+Deno.test("`serve()` loses no waiting connection when it changes its certificate", async () => {
+  using folder = temporaryFolder();
+  const file = join(folder.path, "site.pem");
+  Deno.writeTextFileSync(file, first.cert + first.key);
+  const tls = { certFile: file, keyFile: file };
+  const respond = () => new Response("");
+  await using server = serve({ port: 0, hostname: "localhost", tls, log() {} }, respond);
+  const { hostname, port } = server;
+  const shake = async (): Promise<string> => {
+    const conn = await Deno.connect({ hostname, port });
+    const caCerts = [first.ca, second.ca];
+    using secured = await Deno.startTls(conn, { hostname: "localhost", caCerts });
+    await secured.handshake();
+    return "secured";
+  };
+  for (const { cert, key } of [second, first, second]) {
+    Deno.writeTextFileSync(file, cert + key);
+    const waiting = Array.from({ length: 8 }, shake);
+    await server.reloadCertificate();
+    assertEquals(await Promise.all(waiting), Array(8).fill("secured"));
+  }
+  const again = () => serve({ port, hostname, tls, log() {} }, respond);
+  assertEquals(assertThrows(again, ListenError).code, "in_use");
 });
 
 Deno.test({
