@@ -1,19 +1,14 @@
 import { Buffer } from "node:buffer";
-import {
-  createHash,
-  createPrivateKey,
-  createPublicKey,
-  generateKeyPairSync,
-  sign,
-} from "node:crypto";
+import { createHash, createPrivateKey, createPublicKey, sign } from "node:crypto";
 import { encodeBase64Url } from "@std/encoding";
 import { PEM_TEXTS } from "../../_internal/net/server_tls.ts";
 import { pemCertificates } from "../../_internal/pem.ts";
-import { sleep, systemClock, timeoutSignal } from "../../_internal/time.ts";
+import { backoffMs } from "../../_internal/backoff.ts";
+import { sleep, systemClock, timeoutSignal, type Timer } from "../../_internal/time.ts";
 import { checkOptions, either, type OptionRules } from "../../_internal/options.ts";
 import type { Handler } from "../handler.ts";
-import { AcmeFolder } from "./_acme_folder.ts";
-import { makeRequest } from "./_csr.ts";
+import { AcmeFolder, type StoredCertificate } from "./_acme_folder.ts";
+import { makeRequest, newKey } from "./_csr.ts";
 import type { TlsCertificate } from "./tls_server.ts";
 
 const KEEP_RULES = { signal: "signal", onError: "function" } as const;
@@ -68,6 +63,11 @@ const MAX_POLLS = 120;
 /** A certificate is renewed when a third of its time is left. */
 const RENEWAL_PART = 1 / 3;
 const RENEWAL_CHECK_MS = 3_600_000;
+const AFTER_OUTAGE = { baseMs: 1_000, maxMs: RENEWAL_CHECK_MS, jitter: 0.25 };
+/** Let's Encrypt allows five failed validations of a name in an hour. */
+const AFTER_REFUSAL = { baseMs: 60_000, maxMs: RENEWAL_CHECK_MS, multiplier: 4, jitter: 0 };
+/** An authority that fails in one of these ways has not judged the order. */
+const OUTAGE_CODES = ["failed", "serverInternal", "badNonce", "accountDoesNotExist"];
 
 interface Answer {
   // deno-lint-ignore no-explicit-any -- documents of RFC 8555
@@ -143,16 +143,28 @@ export class AcmeClient {
     try {
       return await this.#renewIfDue(names);
     } catch (error) {
-      const stored = this.#folder.load(names);
-      if (stored === undefined || stored.toMs <= systemClock.now()) throw error;
-      return stored.certificate;
+      const stored = this.stored(names);
+      if (stored === undefined) throw error;
+      return stored;
     }
   }
 
   /**
+   * Returns the stored certificate for some names if it is still valid and comes from this authority.
+   * It sends no request, so a server can start with it at once.
+   *
+   * @throws {TypeError} If a name is invalid.
+   */
+  stored(names: readonly string[]): TlsCertificate | undefined {
+    const stored = this.#folder.load(names);
+    return stored !== undefined && stored.toMs > systemClock.now() ? stored.certificate : undefined;
+  }
+
+  /**
    * Checks a certificate now and every hour, renews it when a third of its lifetime is left, and
-   * passes each new one to `onRenewed`. Failures go to `onError`, or to standard error. Stops with
-   * `using`, or when the signal aborts.
+   * passes each new one to `onRenewed`. Failures go to `onError`, or to standard error, and are
+   * retried with a backoff: from a second if the authority is down, from a minute if it refuses. Stops
+   * with `using`, or when the signal aborts.
    */
   keep(
     names: readonly string[],
@@ -162,23 +174,31 @@ export class AcmeClient {
     const { signal, onError } = checkOptions("keep()", options, KEEP_RULES);
     let current: string | undefined;
     let isStopped = false;
+    let failures = 0;
+    let timer: Timer | undefined;
     const check = async () => {
+      let waitMs = RENEWAL_CHECK_MS;
       try {
         current ??= this.#folder.load(names)?.certificate.cert ?? "";
         const found = await this.#renewIfDue(names);
-        if (isStopped || found.cert === current) return;
-        await onRenewed(found);
+        if (!isStopped && found.cert !== current) await onRenewed(found);
         current = found.cert;
+        failures = 0;
+        const leftMs = msUntilDue(this.#folder.load(names));
+        // One that is due on arrival must not start a loop of orders.
+        if (leftMs > 0) waitMs = Math.min(waitMs, leftMs + POLL_MS);
       } catch (error) {
         if (isStopped) return;
+        waitMs = backoffMs(failures++, isOutage(error) ? AFTER_OUTAGE : AFTER_REFUSAL);
         if (onError !== undefined) onError(error);
         else console.error(`Cannot renew the certificate for ${names.join(", ")}:`, error);
+      } finally {
+        if (!isStopped) timer = systemClock.after(waitMs, check);
       }
     };
-    const timer = systemClock.every(RENEWAL_CHECK_MS, check);
     const stop = () => {
       isStopped = true;
-      timer.cancel();
+      timer?.cancel();
       signal?.removeEventListener("abort", stop);
     };
     signal?.addEventListener("abort", stop);
@@ -189,9 +209,7 @@ export class AcmeClient {
 
   #fresh(names: readonly string[]): TlsCertificate | undefined {
     const stored = this.#folder.load(names);
-    if (stored === undefined) return undefined;
-    const { certificate, fromMs, toMs } = stored;
-    return toMs - systemClock.now() > (toMs - fromMs) * RENEWAL_PART ? certificate : undefined;
+    return msUntilDue(stored) > 0 ? stored!.certificate : undefined;
   }
 
   async #renewIfDue(names: readonly string[]): Promise<TlsCertificate> {
@@ -329,6 +347,18 @@ export class AcmeClient {
   }
 }
 
+function msUntilDue(stored: StoredCertificate | undefined): number {
+  if (stored === undefined) return 0;
+  const { fromMs, toMs } = stored;
+  return toMs - (toMs - fromMs) * RENEWAL_PART - systemClock.now();
+}
+
+/** `fetch()` fails with a `TypeError`, or with its signal's `TimeoutError`. */
+function isOutage(error: unknown): boolean {
+  if (error instanceof AcmeError) return OUTAGE_CODES.includes(error.code);
+  return error instanceof TypeError || error instanceof DOMException;
+}
+
 function isJson({ headers }: Response): boolean {
   return /json/.test(headers.get("content-type") ?? "");
 }
@@ -340,9 +370,4 @@ function encode(text: string): string {
 function toError(problem: { type?: string; detail?: string }): AcmeError {
   const code = problem.type?.replace(/^.*:/, "") ?? "failed";
   return new AcmeError(code, `No certificate: ${problem.detail ?? code}`);
-}
-
-function newKey(): string {
-  const { privateKey } = generateKeyPairSync("ec", { namedCurve: "P-256" });
-  return privateKey.export({ type: "pkcs8", format: "pem" }) as string;
 }

@@ -124,3 +124,14 @@ Deno.test("AcmeClient.keep() reports a renewal at its start", async () => {
   assertEquals(await renewed.promise, await acme.certificate(NAMES));
   assertEquals(rig.state.orders, 1);
 });
+
+Deno.test("AcmeClient.keep() renews by itself once the authority is back", async () => {
+  await using rig = await setUp();
+  const due = rig.store(DUE_DAYS);
+  rig.state.isDown = true;
+  const acme = rig.client();
+  assertEquals(acme.stored(NAMES)?.cert, due.cert);
+  const renewed = Promise.withResolvers<TlsCertificate>();
+  using _keeping = acme.keep(NAMES, renewed.resolve, { onError: () => rig.state.isDown = false });
+  assertEquals([await renewed.promise, rig.state.orders], [acme.stored(NAMES), 1]);
+});
