@@ -10,7 +10,7 @@ export function command(args: string[]): Deno.Command {
       "--no-check",
       "--allow-net",
       "--allow-read",
-      ...(args[0] === "crawl" ? ["--allow-write"] : []),
+      ...(args[0] === "crawl" || args[0] === "proxy" ? ["--allow-write"] : []),
       ...(usesNpm ? [`--import-map=${map}`] : []),
       CLI,
       ...args,

@@ -34,6 +34,10 @@ export interface Lookup {
   readonly url: string;
   readonly request: OutgoingRequest;
   readonly forward: (request: OutgoingRequest) => Promise<IncomingResponse>;
+  /** The lifetime of a response that states none. */
+  readonly ttlMs?: number | undefined;
+  /** Whether the request must reach an upstream, and its response is not stored. */
+  readonly isBypassing?: boolean | undefined;
 }
 
 type Judged = IncomingResponse & { readonly policy: CachePolicy };
@@ -59,9 +63,16 @@ function isCacheable({ method, body, upgrade, fields }: OutgoingRequest): boolea
     !fields.some(([name]) => name === "if-match" || name === "if-unmodified-since");
 }
 
-/** The credentials of a request, as one text. */
+/** Fields that browsers and proxies send for everybody. Any other one may be a credential. */
+const IMPERSONAL = new RegExp(
+  "^(?:accept|sec-|if-|x-forwarded-|(?:user-agent|referer|origin|forwarded|via|cache-control|" +
+    "pragma|priority|range|te|dnt|upgrade-insecure-requests|traceparent|tracestate|x-real-ip|" +
+    "x-request-id)$)",
+);
+
+/** Everything that may tell an upstream whose request this is, as one text. */
 function userOf({ fields }: OutgoingRequest): string {
-  return `${fieldValue(fields, "authorization") ?? ""}\n${fieldValue(fields, "cookie") ?? ""}`;
+  return fields.filter(([name]) => !IMPERSONAL.test(name)).sort().join("\n");
 }
 
 export class HttpCache {
@@ -95,9 +106,10 @@ export class HttpCache {
     return { ...this.#counts, sizeBytes: this.#store.sizeBytes };
   }
 
-  purge(prefix: string): void {
+  /** Drops the responses whose URL starts with a prefix, or passes a test. */
+  purge(which: string | ((url: string) => boolean)): void {
     for (const url of [...this.#store.urls(), ...this.#fills.urls()]) {
-      if (url.startsWith(prefix)) this.#invalidate(url);
+      if (typeof which === "string" ? url.startsWith(which) : which(url)) this.#invalidate(url);
     }
   }
 
@@ -108,7 +120,7 @@ export class HttpCache {
 
   async fetch(lookup: Lookup, mayWait = true): Promise<IncomingResponse> {
     const { url, request } = lookup;
-    if (!isCacheable(request)) return await this.#passThrough(lookup);
+    if (lookup.isBypassing || !isCacheable(request)) return await this.#passThrough(lookup);
     const asked = cacheControl(request.fields);
     const entry = this.#store.get(url, request.fields);
     const usability = entry?.policy.usability(asked, this.#now());
@@ -166,7 +178,7 @@ export class HttpCache {
       if (entry !== undefined && response.status === 304) {
         discard(response);
         if (confirms(response.fields, entry)) {
-          const fresh = this.#judge(request, {
+          const fresh = this.#judge(lookup, {
             ...entry,
             fields: freshenedFields(entry, response.fields),
           }, sentAtMs);
@@ -179,7 +191,7 @@ export class HttpCache {
       // These say nothing against what is stored.
       const isAside = request.method === "HEAD" || status === 206 || status === 304 ||
         (entry !== undefined && ERROR_STATUSES.includes(status));
-      if (!isAside) return this.#keep(lookup, fill, this.#judge(request, response, sentAtMs));
+      if (!isAside) return this.#keep(lookup, fill, this.#judge(lookup, response, sentAtMs));
       fill.end();
       if (status === 206) this.#completeRange(lookup, response);
       return response;
@@ -191,7 +203,7 @@ export class HttpCache {
 
   /** Gives a response its policy, and a `Date` where it has none: RFC 9110, section 6.6.1. */
   #judge<Given extends IncomingResponse>(
-    request: OutgoingRequest,
+    { request, ttlMs }: Lookup,
     response: Given,
     sentAtMs: number,
   ): Given & Judged {
@@ -202,7 +214,7 @@ export class HttpCache {
     return {
       ...response,
       fields,
-      policy: new CachePolicy(request.fields, response.status, fields, sentAtMs, nowMs),
+      policy: new CachePolicy(request.fields, response.status, fields, sentAtMs, nowMs, ttlMs),
     };
   }
 
@@ -257,7 +269,7 @@ export class HttpCache {
     const { maxBytes, maxEntryBytes } = this.options;
     const fits = sizeBytes <= Math.min(maxEntryBytes, maxBytes / 2);
     if (!fits || fieldValue(lookup.request.fields, "range") === undefined) return;
-    const whole = this.#judge(lookup.request, { ...part, status: 200 }, this.#now());
+    const whole = this.#judge(lookup, { ...part, status: 200 }, this.#now());
     if (this.#mayKeep(whole)) this.#fillInBackground(lookup, undefined);
   }
 

@@ -27,10 +27,11 @@ function selectingValue(request: readonly Field[], name: string): string | undef
 
 export class CachePolicy {
   readonly isStorable: boolean;
-  /** Whether it is storable only by a guess: it states no lifetime, and is not `public`. */
+  /** Whether it is storable only by a guess: neither it nor its route has a lifetime, nor is it `public`. */
   readonly isHeuristic: boolean;
   /** The request's values of the fields that the response varies by. */
   readonly selecting: readonly (readonly [name: string, value: string | undefined])[];
+  readonly #isUnstated: boolean;
   readonly #directives: Directives;
   readonly #lifetimeMs: number;
   /** When the response's age was 0. */
@@ -42,6 +43,8 @@ export class CachePolicy {
     fields: readonly Field[],
     sentAtMs: number,
     nowMs: number,
+    /** The lifetime if the response states none. */
+    defaultMs?: number,
   ) {
     const targeted = targetedControl(fields);
     const directives = this.#directives = targeted ?? cacheControl(fields);
@@ -51,8 +54,9 @@ export class CachePolicy {
     const explicitMs = deltaMs(directives.get("s-maxage") ?? directives.get("max-age")) ??
       (expires ? (dateOf(fields, "expires") ?? 0) - dateMs : undefined);
     const modifiedMs = dateOf(fields, "last-modified");
-    this.isHeuristic = explicitMs === undefined && !this.#has("public");
-    this.#lifetimeMs = explicitMs ??
+    this.#isUnstated = explicitMs === undefined && !this.#has("public");
+    this.isHeuristic = this.#isUnstated && defaultMs === undefined;
+    this.#lifetimeMs = explicitMs ?? defaultMs ??
       Math.min((dateMs - (modifiedMs ?? dateMs)) * HEURISTIC_FRACTION, MAX_HEURISTIC_MS);
     // Section 4.2.3. `Date` is rounded down to a second, which must not count as age.
     const ageMs = deltaMs(listOf(fieldValue(fields, "age") ?? "")[0]) ?? 0;
@@ -79,7 +83,7 @@ export class CachePolicy {
     if (cacheControl(request).has("no-store")) return false;
     const isAuthorized = fieldValue(request, "authorization") !== undefined;
     if (isAuthorized && !this.#has("public", "s-maxage", "must-revalidate")) return false;
-    if (!this.isHeuristic) return true;
+    if (!this.#isUnstated) return true;
     // A page behind a session cookie that says nothing about caching is not guessed to be public.
     return HEURISTIC_STATUSES.includes(status) && fieldValue(request, "cookie") === undefined;
   }

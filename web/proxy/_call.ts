@@ -1,6 +1,7 @@
 /** A client's request, read once into the form that routes, balancers and upstreams need. */
 import { immediate } from "../../_internal/time.ts";
 import type { ConnectionInfo } from "../handler.ts";
+import { parseCookies } from "../cookies.ts";
 import { HttpError } from "../http_error.ts";
 import { listOf } from "../_headers.ts";
 import { LazyRequest } from "../server/_http1_request.ts";
@@ -39,6 +40,8 @@ export class Call {
   readonly query: string;
   /** The upstream that responded. */
   upstreamId: string | undefined;
+  /** The name that has logged in. */
+  user: string | undefined;
   readonly #peer: string;
 
   constructor(request: Request, info: ConnectionInfo, trusted: TrustedProxies | undefined) {
@@ -57,6 +60,19 @@ export class Call {
     this.query = parts[4]!;
     // Only a target in absolute form can bring these, which would break out of `Forwarded`.
     if (/["\\]/.test(this.host)) throw new HttpError(400, "Invalid host");
+  }
+
+  get hostname(): string {
+    return hostnameIn(this.host);
+  }
+
+  /** A part of the request, by a name such as `address` or `cookie:session`. */
+  key(key: string): string | undefined {
+    if (key === "address" || key === "path") return this[key];
+    const name = key.slice(key.indexOf(":") + 1);
+    if (key.startsWith("header")) return this.field(name.toLowerCase());
+    if (key.startsWith("query")) return new URLSearchParams(this.query).get(name) ?? undefined;
+    return parseCookies(this.field("cookie") ?? "").get(name);
   }
 
   urlWith(path: string): string {
@@ -96,7 +112,7 @@ export class Call {
       method: this.request.method,
       target: path + this.query,
       host: this.host,
-      fields: changes.apply(this.#forwardedFields()),
+      fields: changes.apply(this.#forwardedFields(), this),
       body,
       contentLength: body === undefined ? -1 : this.#statedLength(),
       upgrade: body === undefined ? this.#upgrade() : undefined,
@@ -132,6 +148,17 @@ export class Call {
     if (/\b(?:h2|http\b|tls\b)/i.test(protocol)) return undefined;
     return listOf(this.field("connection") ?? "").includes("upgrade") ? protocol : undefined;
   }
+}
+
+/** A host without its port and its final dot. */
+export function hostnameIn(host: string): string {
+  return host.replace(/\.?(?::\d*)?$/, "");
+}
+
+/** The host and the normal path of a URL. */
+export function placeOf(url: string): [hostname: string, path: string] {
+  const [, , host, path] = URL_PARTS.exec(url)!;
+  return [hostnameIn(host!.toLowerCase()), normalizePath(decodeUnreserved(path || "/"))];
 }
 
 /** `/%61dmin` is `/admin`: RFC 3986, section 6.2.2.2. */

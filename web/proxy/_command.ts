@@ -9,18 +9,19 @@ import {
   VERSION,
 } from "../../_internal/command_line.ts";
 import { commandName } from "../../_internal/command_name.ts";
-import { decodeText } from "../../_internal/text_file.ts";
-import { onStopSignal } from "../../_internal/platform.ts";
+import { absolutePath, onStopSignal } from "../../_internal/platform.ts";
 import type { Handler } from "../handler.ts";
-import { type HttpServer, serve, type ServeConnectionOptions } from "../server/http1.ts";
+import type { ServeConnectionOptions } from "../server/http1.ts";
 import { DEFAULT_HTTP1_LIMITS } from "../server/http1_limits.ts";
 import { http2 } from "../http2/server.ts";
-import { serveTls, type TlsServer } from "../http2/tls_server.ts";
 import { DEFAULT_HTTP_CLIENT_LIMITS } from "../http_client/http_client.ts";
 import { consoleLog, logEntry } from "../../_internal/log.ts";
 import { formatAccessLog } from "../middleware/logger.ts";
-import { ReverseProxy, type ReverseProxyOptions } from "./proxy.ts";
-import { listen, readListening } from "../_command_listen.ts";
+import { type ProxyConfig, readConfig } from "./_config.ts";
+import { statusOf } from "./_metrics.ts";
+import { ProxyServer } from "./_server.ts";
+import type { ReverseProxyOptions } from "./options.ts";
+import { readListening } from "../_command_listen.ts";
 import { readDuration } from "../_command_options.ts";
 import { messageOf } from "../http_client/_error.ts";
 import { linesWritten, writeLine } from "../../_internal/line_writer.ts";
@@ -37,8 +38,9 @@ Options:
                           optional ",weight=3". May be repeated.
   --balance <strategy>    round-robin, weighted, least-connections, power-of-two,
                           consistent-hash or sticky.                 [default: round-robin]
-  --config <file>         The options of ReverseProxy as JSON; those given here override them.
+  --config <file>         Sites, certificates and routes as JSON; options given here override it.
                           SIGHUP reads it again and drops no request.
+  --check                 Check the configuration, its certificates and its folders, and exit.
   --port <number>         Port to listen on; 0 for any.              [default: 8080, or the next]
   --host <address>        Address to listen on; 0.0.0.0 for all.     [default: 127.0.0.1]
   --tls-cert <file>       Certificate chain in PEM form; with --tls-key, serves HTTPS.
@@ -54,7 +56,7 @@ Options:
   --quiet                 Write no line per request.
   --help                  Show this.
 
-Permissions: --allow-net --allow-read; --allow-write for Unix sockets
+Permissions: --allow-net --allow-read; --allow-write for ACME and Unix sockets
 `;
 
 function read(args: readonly string[]) {
@@ -74,7 +76,7 @@ function read(args: readonly string[]) {
       "cache",
     ],
     lists: ["upstream", "trusted-proxy"],
-    flags: ["quiet", "preserve-path"],
+    flags: ["quiet", "check", "preserve-path"],
     words: [0, 0],
   });
 }
@@ -83,16 +85,37 @@ type Given = Exclude<ReturnType<typeof read>, string>;
 
 const log = consoleLog({ format: "text" });
 
-async function readConfig(path: string): Promise<ReverseProxyOptions> {
+/** The file's configuration, with the command line's options over it. */
+function configOf(given: Given): ProxyConfig {
+  const { config: path } = given.text;
+  const file = path === undefined ? { proxy: {}, sites: [], listen: {} } : readConfig(path);
+  const { port, portIsAsked, host, tls } = readListening(given.text);
+  return {
+    ...file,
+    proxy: withFlags(file.proxy, given),
+    listen: {
+      ...file.listen,
+      ...portIsAsked && { port },
+      ...host !== undefined && { hostname: host },
+    },
+    defaultCertificate: tls && { certFile: absolutePath(tls.cert), keyFile: absolutePath(tls.key) },
+  };
+}
+
+/** A wrong option is a usage error; a file that cannot be read is a failure. */
+function checkedConfig(given: Given): ProxyConfig {
   try {
-    return { ...JSON.parse(decodeText(await Deno.readFile(path), path).text) };
+    const config = configOf(given);
+    ProxyServer.check(config);
+    return config;
   } catch (cause) {
-    throw new Error(`Cannot read "${path}": ${messageOf(cause)}`, { cause });
+    const isWrong = cause instanceof TypeError || cause instanceof RangeError;
+    throw isWrong ? new UsageError(cause.message, { cause }) : cause;
   }
 }
 
-async function proxyOptions({ text, lists, flags }: Given): Promise<ReverseProxyOptions> {
-  const options = text.config === undefined ? {} : await readConfig(text.config);
+function withFlags(file: ReverseProxyOptions, { text, lists, flags }: Given): ReverseProxyOptions {
+  const options = { ...file };
   const upstreams = lists.upstream.map((each) => each.split(",weight="))
     .map(([url, weight]) => ({ url: url!, weight: Number(weight ?? 1) }));
   const timeoutMs = readDuration("timeout", text.timeout);
@@ -114,7 +137,7 @@ async function proxyOptions({ text, lists, flags }: Given): Promise<ReverseProxy
   if (timeoutMs !== undefined) {
     options.limits = { ...options.limits, headTimeoutMs: timeoutMs, bodyTimeoutMs: timeoutMs };
   }
-  return { ...options, log };
+  return options;
 }
 
 function serveOptions({ text }: Given): ServeConnectionOptions {
@@ -123,7 +146,7 @@ function serveOptions({ text }: Given): ServeConnectionOptions {
     bodyTimeoutMs: readDuration("timeout", text.timeout) ??
       DEFAULT_HTTP_CLIENT_LIMITS.bodyTimeoutMs,
   };
-  return { log, limits, http2: http2({ limits }) };
+  return { limits, http2: http2({ limits }) };
 }
 
 /** Without an `App`, which would unpack compressed requests on their way. */
@@ -136,21 +159,16 @@ function withAccessLog(handler: Handler): Handler {
       remoteAddr: info.remoteAddr,
       method: request.method,
       path: pathOf(request.url),
-      status: response.headers.has("upgrade") ? 101 : response.status,
+      status: statusOf(response),
       durationMs: systemClock.monotonic() - startMs,
     }));
     return response;
   };
 }
 
-async function reload(
-  proxy: ReverseProxy,
-  server: HttpServer | TlsServer,
-  given: Given,
-): Promise<void> {
+async function reload(server: ProxyServer, given: Given): Promise<void> {
   try {
-    await server.reloadCertificate();
-    await proxy.reload(await proxyOptions(given));
+    await server.reload(() => configOf(given));
     log(logEntry("info", "configuration reloaded", {}));
   } catch (error) {
     log(logEntry("error", `configuration kept: ${messageOf(error)}`, {}));
@@ -166,22 +184,26 @@ export async function proxyCommand(args: readonly string[]): Promise<number> {
   if (given.text.config === undefined && given.lists.upstream.length === 0) {
     throw new UsageError("Nothing to forward to: give --upstream or --config.");
   }
-  await using proxy = await ReverseProxy.start(await proxyOptions(given)).catch((cause) => {
-    throw new UsageError(messageOf(cause), { cause });
+  const config = checkedConfig(given);
+  if (given.flags.check) {
+    console.log("The configuration is valid.");
+    return 0;
+  }
+  const server = await ProxyServer.start(config, {
+    log,
+    serveOptions: serveOptions(given),
+    ...!given.flags.quiet && { wrap: withAccessLog },
   });
-  const handler = given.flags.quiet ? proxy.fetch : withAccessLog(proxy.fetch);
-  const options = serveOptions(given);
-  const server = await listen<HttpServer | TlsServer>(
-    readListening(given.text),
-    "127.0.0.1",
-    // Unlike `serve()`, `serveTls()` keeps its port open while it changes the certificate.
-    (address) => (address.tls ? serveTls : serve)({ ...options, ...address }, handler),
-  );
-  using _signals = onStopSignal(() => void server.close());
+  const stopped = Promise.withResolvers<string>();
+  using _signals = onStopSignal(stopped.resolve);
   // As with nginx, it reloads in a terminal and under nohup too.
-  if (Deno.build.os !== "windows") process.on("SIGHUP", () => reload(proxy, server, given));
-  console.log(`Proxy listening on ${server.url} (pid ${Deno.pid})`);
-  await server.finished;
+  if (Deno.build.os !== "windows") process.on("SIGHUP", () => reload(server, given));
+  const { main, http, admin } = server.urls;
+  console.log(`Proxy listening on ${main} (pid ${Deno.pid})`);
+  if (http !== undefined) console.log(`Plain HTTP on ${http}`);
+  if (admin !== undefined) console.log(`Metrics and purging on ${admin}`);
+  await stopped.promise;
+  await server.close();
   await linesWritten();
   return 0;
 }

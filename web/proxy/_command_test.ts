@@ -21,6 +21,16 @@ Deno.test("`proxy` names what is wrong with its arguments", async () => {
   );
 });
 
+Deno.test("`proxy --check` tells whether a configuration is valid, and starts nothing", async () => {
+  const args = ["--check", "--upstream=unresolved.invalid:80"];
+  assertEquals(await proxyCommand(args), 0);
+  await assertRejects(
+    () => proxyCommand([...args, "--tls-cert=missing.pem", "--tls-key=missing.pem"]),
+    Error,
+    "missing.pem",
+  );
+});
+
 Deno.test("`proxy` reloads on SIGHUP and drops no request (not on Windows) (e2e)", {
   ignore: Deno.build.os === "windows",
 }, async () => {

@@ -1,4 +1,5 @@
 /** Which fields cross a proxy. */
+import { Buffer } from "node:buffer";
 import { checkValue, either } from "../../_internal/options.ts";
 import { listOf } from "../_headers.ts";
 import { type Field, fieldValue } from "../http_client/_message.ts";
@@ -60,6 +61,36 @@ export function withRemovals(top: Changes = {}, own: Changes = top): Changes {
   return { ...Object.fromEntries(removals), ...own };
 }
 
+/** The parts of a request that the value of a field can name. */
+export interface RequestFacts {
+  readonly request: Request;
+  readonly address: string;
+  readonly scheme: string;
+  readonly host: string;
+  readonly hostname: string;
+  readonly rawPath: string;
+  readonly query: string;
+  readonly user: string | undefined;
+}
+
+const VARIABLES: Readonly<Record<string, (facts: RequestFacts) => string>> = {
+  remote_addr: ({ address }) => address,
+  remote_user: ({ user = "" }) => Buffer.from(user).toString("latin1"),
+  scheme: ({ scheme }) => scheme,
+  host: ({ hostname }) => hostname,
+  http_host: ({ host }) => host,
+  request_method: ({ request }) => request.method,
+  request_uri: ({ rawPath, query }) => rawPath + query,
+};
+const VARIABLE = new RegExp(`\\$(${Object.keys(VARIABLES).join("|")})\\b`, "g");
+/** nginx's other variables. Any other dollar sign may be part of a secret or a price. */
+const FOREIGN_VARIABLE =
+  /(?:^|[\s=:/])(\$(?:arg|cookie|http|proxy|remote|request|server|ssl|upstream)_[a-z_]+|\$uri|\$args)\b/;
+
+function hasVariable([, value]: Field): boolean {
+  return value.search(VARIABLE) >= 0;
+}
+
 /** Fields that a route sets or removes. */
 export class FieldChanges {
   /** The `Host` to send, which the connection writes. */
@@ -67,6 +98,7 @@ export class FieldChanges {
   readonly #spelling: (name: string) => string;
   readonly #names: string[];
   readonly #added: Field[];
+  readonly #templates: Field[];
 
   /** @throws {TypeError} If a field is invalid, or belongs to the connection. */
   constructor(kind: "request" | "response", changes: Changes = {}) {
@@ -83,11 +115,37 @@ export class FieldChanges {
     // A client must not get a field past its removal by spelling it differently.
     this.#spelling = kind === "request" ? gatewayName : (name) => name;
     this.#names = names.map(this.#spelling);
-    this.#added = without([...set], ["host"]);
+    const added = without([...set], ["host"]);
+    for (const [name, value] of added) {
+      const foreign = FOREIGN_VARIABLE.exec(value.replace(VARIABLE, ""))?.[1];
+      if (foreign === undefined) continue;
+      const known = Object.keys(VARIABLES).map((each) => `$${each}`).join(", ");
+      throw new TypeError(`Cannot set the field ${name}: ${foreign} is not one of ${known}`);
+    }
+    this.#added = added.filter((field) => !hasVariable(field));
+    this.#templates = added.filter(hasVariable);
   }
 
-  apply(fields: readonly Field[]): readonly Field[] {
-    return this.#names.length === 0 ? fields : [...this.untouched(fields), ...this.#added];
+  /** Without a request, as for a health check, the fields that name a part of it are left out. */
+  apply(fields: readonly Field[], facts?: RequestFacts): readonly Field[] {
+    if (this.#names.length === 0) return fields;
+    return [...this.untouched(fields), ...this.#added, ...this.#filled(facts)];
+  }
+
+  /** Changes a response that the proxy has made itself. */
+  applyTo(response: Response, facts?: RequestFacts): Response {
+    for (const name of this.#names) response.headers.delete(name);
+    for (const [name, value] of this.apply([], facts)) response.headers.append(name, value);
+    return response;
+  }
+
+  #filled(facts: RequestFacts | undefined): Field[] {
+    if (facts === undefined) return [];
+    return this.#templates
+      .map((
+        [name, value],
+      ): Field => [name, value.replace(VARIABLE, (_, it) => VARIABLES[it]!(facts))])
+      .filter(([, value]) => value !== "");
   }
 
   /** The fields that are neither set nor removed. */

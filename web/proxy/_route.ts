@@ -1,6 +1,5 @@
 /** One route: which requests are its own, how they are rewritten, and the attempts to forward them. */
 import { mountPrefixOf } from "../_mount.ts";
-import { parseCookies } from "../cookies.ts";
 import { HttpError } from "../http_error.ts";
 import { HttpClientError } from "../http_client/_error.ts";
 import {
@@ -12,6 +11,9 @@ import {
 } from "../http_client/_message.ts";
 import type { Call } from "./_call.ts";
 import type { Environment } from "./_environment.ts";
+import { type Layers, layersOf } from "./_layers.ts";
+import { type LocalHandler, localHandlerOf } from "./_local.ts";
+import type { SharedGuards } from "./_guards.ts";
 import { type RouteSettings, TARGET } from "./_settings.ts";
 import type { Upstream } from "./_upstream.ts";
 import { UpstreamGroup } from "./_upstream_group.ts";
@@ -25,7 +27,7 @@ const RAW_PARENT = /(?:[/\\]|%2f|%5c)(?:\.|%2e){2}(?:$|[/\\;]|%2f|%5c)/i;
 /** No upstream could be tried. */
 export class NoUpstreamError extends Error {}
 
-function isBelow(path: string, prefix: string): boolean {
+export function isBelow(path: string, prefix: string): boolean {
   return path.startsWith(prefix) && "/?#".includes(path.charAt(prefix.length));
 }
 
@@ -37,21 +39,19 @@ export class Route {
   readonly name: string;
   readonly settings: RouteSettings;
   readonly upstreams: UpstreamGroup;
+  /** Present if the route responds itself. */
+  readonly local: LocalHandler | undefined;
+  /** Present if the route has a rate limit, a login or compression. */
+  readonly layers: Layers | undefined;
   readonly #environment: Environment;
 
-  constructor(settings: RouteSettings, environment: Environment) {
-    this.name = settings.host + (settings.path || "/");
+  constructor(settings: RouteSettings, environment: Environment, guards: SharedGuards) {
+    this.name = settings.name;
+    this.local = localHandlerOf(settings);
+    this.layers = layersOf(settings, guards);
     this.settings = settings;
     this.upstreams = new UpstreamGroup(settings, environment);
     this.#environment = environment;
-  }
-
-  matches(call: Call): boolean {
-    const { host, path } = this.settings;
-    if (!isBelow(call.path, path)) return false;
-    if (host === "") return true;
-    const name = call.host.replace(/\.?(?::\d*)?$/, "");
-    return host[0] === "*" ? name.endsWith(host.slice(1)) : name === host;
   }
 
   /**
@@ -111,12 +111,7 @@ export class Route {
   #keyOf(call: Call): string | undefined {
     const { balance, hashKey, stickyCookie } = this.settings;
     if (balance !== "sticky" && balance !== "consistent-hash") return undefined;
-    const key = balance === "sticky" ? `cookie:${stickyCookie}` : hashKey;
-    if (key === "address" || key === "path") return call[key];
-    const name = key.slice(key.indexOf(":") + 1);
-    if (key.startsWith("header")) return call.field(name.toLowerCase());
-    if (key.startsWith("query")) return new URLSearchParams(call.query).get(name) ?? undefined;
-    return parseCookies(call.field("cookie") ?? "").get(name);
+    return call.key(balance === "sticky" ? `cookie:${stickyCookie}` : hashKey);
   }
 
   /** The fields for the client. They are made behind the cache, which must not keep the cookie. */
@@ -127,6 +122,7 @@ export class Route {
       typeof rewrite === "string" || mount !== ""
         ? received.map((field) => this.#relocated(field, mount, call))
         : received,
+      call,
     );
     const id = call.upstreamId;
     if (balance !== "sticky" || id === undefined || id === this.#keyOf(call)) return fields;

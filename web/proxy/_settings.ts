@@ -19,6 +19,7 @@ import type {
   CircuitBreakerOptions,
   ForwardOptions,
   HealthCheckOptions,
+  ProxyCacheRules,
   ProxyRoute,
   ReverseProxyOptions,
   UpstreamOptions,
@@ -35,14 +36,20 @@ type HealthCheckSettings = Required<Omit<HealthCheckOptions, "host">> & {
   host: string | undefined;
 };
 
-export interface RouteSettings extends Required<Pick<ForwardOptions, keyof typeof DEFAULTS>> {
-  /** Empty for any. */
-  readonly host: string;
+/** The options that `_layers.ts` and `_local.ts` check as they use them. */
+type Layered = Pick<ProxyRoute, "compress" | "rateLimit" | "basicAuth" | typeof LOCAL[number]>;
+
+export interface RouteSettings
+  extends Required<Pick<ForwardOptions, keyof typeof DEFAULTS>>, Layered {
+  /** The first host and the path. */
+  readonly name: string;
+  /** An empty one stands for any. */
+  readonly hosts: readonly string[];
   /** Without a slash at its end, as is a `rewrite`. */
   readonly path: string;
   readonly rewrite: ProxyRoute["rewrite"];
   readonly targets: readonly Target[];
-  readonly isCached: boolean;
+  readonly cache: ProxyCacheRules | undefined;
   readonly healthCheck: HealthCheckSettings | undefined;
   readonly circuitBreaker: Required<CircuitBreakerOptions>;
   readonly limits: HttpClientLimits;
@@ -51,6 +58,10 @@ export interface RouteSettings extends Required<Pick<ForwardOptions, keyof typeo
 }
 
 const OWNER = "the proxy";
+/** The options by which a route responds itself. */
+export const LOCAL = ["files", "redirect", "respond"] as const;
+/** An unset variable must not remove a login. */
+export const ROUTE_POLICY = { guards: ["basicAuth"] };
 const DEFAULTS = {
   balance: "round-robin",
   hashKey: "address",
@@ -80,24 +91,32 @@ const FORWARD_RULES: OptionRules<ForwardOptions> = {
   responseHeaders: "object",
   limits: "object",
   tls: "object",
+  compress: either("boolean", "object"),
+  rateLimit: either("object", oneOf(false)),
+  basicAuth: either("object", oneOf(false)),
 };
-const PROXY_RULES: OptionRules<ReverseProxyOptions> = {
+export const PROXY_RULES: OptionRules<ReverseProxyOptions> = {
   ...FORWARD_RULES,
   routes: "array",
   trustedProxies: LIST,
   cache: either(truthy, "object"),
   log: "function",
+  metrics: "object",
   clock: "clock",
   resolve: "function",
   dial: "function",
 };
-const ROUTE_RULES: OptionRules<ProxyRoute> = {
+export const ROUTE_RULES: OptionRules<ProxyRoute> = {
   ...FORWARD_RULES,
-  host: "string",
+  host: either("string", "strings"),
   path: "string",
   rewrite: either("string", "function"),
-  cache: "boolean",
+  cache: either("boolean", "object"),
+  files: either("string", "object"),
+  redirect: "string",
+  respond: "object",
 };
+const CACHE_RULES: OptionRules<ProxyCacheRules> = { ttlMs: "positive", bypassCookies: "strings" };
 const UPSTREAM_RULES: OptionRules<UpstreamOptions> = {
   url: "string",
   weight: whole(1),
@@ -106,15 +125,16 @@ const UPSTREAM_RULES: OptionRules<UpstreamOptions> = {
 
 /** Checks the top level of the options, and returns them. {@linkcode routesOf} checks the rest. */
 export function checkProxyOptions(options: ReverseProxyOptions): ReverseProxyOptions {
-  return checkOptions(OWNER, options, PROXY_RULES);
+  return checkOptions(OWNER, options, PROXY_RULES, ROUTE_POLICY);
 }
 
 /** A valid target of a request line. */
 export const TARGET = /^\/[!-~]*$/;
 const AUTHORITY = /^(?:[\w.-]+|\[[\da-f:.]+\])(?::\d+)?$/i;
+const HOST = /^(?:(?:\*\.)?[\w.-]+|\[[\da-f:]+\])$/i;
 const PREFIX = /^\/[\w.~%!$&'()+,;=:@/-]*$/;
 
-function check(isValid: boolean, name: string, value: unknown, expected: string): void {
+export function check(isValid: boolean, name: string, value: unknown, expected: string): void {
   if (isValid) return;
   throw new TypeError(
     `Cannot use ${OWNER}: ${name} must be ${expected}, not ${JSON.stringify(value)}`,
@@ -130,15 +150,37 @@ export function routesOf(options: ReverseProxyOptions): RouteSettings[] {
   const { upstreams } = options;
   // A route's `healthCheck: null` turns off the top level's.
   const routes = (options.routes ?? []).map((route) => ({
-    ...checkOptions("a route", route, ROUTE_RULES),
+    ...checkOptions("a route", route, ROUTE_RULES, ROUTE_POLICY),
     ...route?.healthCheck === null && { healthCheck: route.healthCheck },
   }));
   const given = upstreams === undefined && routes.length > 0 ? routes : [...routes, {}];
-  const all = given.map((route) => settingsOf(inherited(options, route)));
-  const names = all.map(({ host, path }) => host + (path || "/"));
-  check(new Set(names).size === names.length, "routes", names, "distinct");
-  const rank = ({ host }: RouteSettings) => host.replace("*", "").length;
-  return all.sort((a, b) => rank(b) - rank(a) || b.path.length - a.path.length);
+  const all = given.map((route) => inRoute(nameOf(route), () => settingsOf(options, route)));
+  const names = all.flatMap(({ hosts, path }) => hosts.map((host) => host + (path || "/")));
+  const repeated = names.filter((name, index) => names.indexOf(name) < index);
+  check(repeated.length === 0, "routes", repeated, "distinct");
+  return all.sort((a, b) => bySpecificity([a.hosts[0]!, a.path], [b.hosts[0]!, b.path]));
+}
+
+type Place = readonly [host: string, path: string];
+
+/** Orders by host, then by path. */
+export function bySpecificity(a: Place, b: Place): number {
+  const rank = ([host]: Place) => host.replace("*", "").length;
+  return rank(b) - rank(a) || b[1].length - a[1].length;
+}
+
+function nameOf({ host = "", path = "" }: ProxyRoute): string {
+  return ([host].flat()[0] ?? "").toLowerCase() + (path.replace(/\/$/, "") || "/");
+}
+
+/** Adds a route's name to the error that a function throws. */
+export function inRoute<Result>(name: string, run: () => Result): Result {
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof Error && name !== "/") error.message += ` (in the route ${name})`;
+    throw error;
+  }
 }
 
 function inherited(top: ReverseProxyOptions, route: ProxyRoute): ProxyRoute {
@@ -158,13 +200,25 @@ function defined<Options extends object>(options: Options): Options {
   ) as Options;
 }
 
-function settingsOf(route: ProxyRoute): RouteSettings {
-  const { host = "", path = "/", rewrite, upstreams = [] } = route;
-  check(/^(?:(?:\*\.)?[\w.-]+|\[[\da-f:]+\])?$/i.test(host), "host", host, "a name without a port");
+function settingsOf(top: ReverseProxyOptions, own: ProxyRoute): RouteSettings {
+  const actions = ["upstreams" as const, ...LOCAL].filter((name) => own[name] !== undefined);
+  check(actions.length <= 1, "a route's action", actions, "only one");
+  const isLocal = LOCAL.some((name) => own[name] !== undefined);
+  const route = inherited(top, own);
+  const { host = "", path = "/", rewrite, upstreams = [], cache } = route;
+  const hosts = [host].flat();
+  const isNamed = host === "" || (hosts.length > 0 && hosts.every((each) => HOST.test(each)));
+  check(isNamed, "host", host, "a name without a port");
+  check(
+    !isLocal || rewrite === undefined,
+    "rewrite",
+    rewrite,
+    "left out where nothing is forwarded",
+  );
   check(PREFIX.test(path), "path", path, "a prefix such as /api");
   check(typeof rewrite === "function" || PREFIX.test(rewrite ?? "/"), "rewrite", rewrite, "a path");
   check(
-    Array.isArray(upstreams) && upstreams.length > 0,
+    isLocal || (Array.isArray(upstreams) && upstreams.length > 0),
     "upstreams",
     upstreams,
     "a list of servers",
@@ -172,11 +226,15 @@ function settingsOf(route: ProxyRoute): RouteSettings {
   return checkValues({
     ...DEFAULTS,
     ...route,
-    host: host.toLowerCase(),
+    name: nameOf(own),
+    hosts: hosts.map((each) => each.toLowerCase()),
     path: path.replace(/\/$/, ""),
     rewrite: typeof rewrite === "string" ? rewrite.replace(/\/$/, "") : rewrite,
-    targets: upstreams.map((each) => targetOf(typeof each === "string" ? { url: each } : each)),
-    isCached: route.cache === true,
+    targets: (isLocal ? [] : upstreams)
+      .map((each) => targetOf(typeof each === "string" ? { url: each } : each)),
+    cache: cache
+      ? checkOptions("a route's cache", cache === true ? {} : cache, CACHE_RULES)
+      : undefined,
     healthCheck: route.healthCheck ? healthCheckOf(route.healthCheck) : undefined,
     circuitBreaker: circuitBreakerOf(route.circuitBreaker ?? {}),
     limits: checkLimits("limits", DEFAULT_HTTP_CLIENT_LIMITS, route.limits, LIMITS),
@@ -188,8 +246,7 @@ function settingsOf(route: ProxyRoute): RouteSettings {
 function checkValues(settings: RouteSettings): RouteSettings {
   const { hashKey, stickyCookie, failureStatuses: statuses } = settings;
   checkHost("the Host in requestHeaders", settings.requestHeaders.host);
-  const isKey = /^(?:address|path|(?:header|cookie|query):.+)$/.test(hashKey);
-  check(isKey, "hashKey", hashKey, "address, path, header:NAME, cookie:NAME or query:NAME");
+  checkKey("hashKey", hashKey);
   check(TOKEN.test(stickyCookie), "stickyCookie", stickyCookie, "a cookie's name");
   check(
     Array.isArray(statuses) && statuses.every(Number.isInteger),
@@ -198,6 +255,12 @@ function checkValues(settings: RouteSettings): RouteSettings {
     "a list of numbers",
   );
   return { ...settings, tls: checkOptions("tls", settings.tls, CLIENT_TLS_RULES) };
+}
+
+/** Checks the name of a part of a request, as `Call.key()` takes it. */
+export function checkKey(name: string, key: string): void {
+  const isKey = /^(?:address|path|(?:header|cookie|query):.+)$/.test(key);
+  check(isKey, name, key, "address, path, header:NAME, cookie:NAME or query:NAME");
 }
 
 function checkHost(name: string, host: unknown): void {

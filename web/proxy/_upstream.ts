@@ -26,6 +26,10 @@ import type { UpstreamStats } from "./stats.ts";
 /** Failures that are the proxy's own. */
 export const OVERLOAD_CODES: readonly string[] = ["queue_full", "queue_timeout", "closed"];
 
+function isDialledAlike(a: RouteSettings, b: RouteSettings): boolean {
+  return JSON.stringify([a.limits, a.tls]) === JSON.stringify([b.limits, b.tls]);
+}
+
 export class Upstream implements Candidate {
   readonly name: string;
   readonly id: string;
@@ -44,12 +48,15 @@ export class Upstream implements Candidate {
   #timer: Timer | undefined;
   #checking: AbortController | undefined;
   #isRetired = false;
+  #hasHeir = false;
 
   constructor(
     target: Target,
     address: string | undefined,
     settings: RouteSettings,
     environment: Environment,
+    /** The same server before a reload. */
+    before: Upstream | undefined,
   ) {
     const { url, origin, socketPath, isHttp2 } = target;
     this.name = address === undefined ? url : `${url} (${address})`;
@@ -65,7 +72,12 @@ export class Upstream implements Candidate {
     if (socketPath !== undefined) dialing.socketPath = socketPath;
     if (address !== undefined) dialing.resolve = () => [address];
     const connector = new Connector(origin, dialing, isHttp2 ? "h2" : "http/1.1");
-    this.#transport = new (isHttp2 ? Http2Pool : Pool)(connector, settings.limits);
+    if (before !== undefined && isDialledAlike(before.#settings, settings)) {
+      // Otherwise each reload would leave a pool of idle connections behind.
+      before.#hasHeir = true;
+      this.#transport = before.#transport;
+    } else this.#transport = new (isHttp2 ? Http2Pool : Pool)(connector, settings.limits);
+    if (before !== undefined) this.#inherit(before);
     if (settings.healthCheck !== undefined) outsideTrace(() => this.#check(settings.healthCheck!));
   }
 
@@ -78,8 +90,7 @@ export class Upstream implements Candidate {
     return { name, state, weight, ...this.#counts, ejections };
   }
 
-  /** Takes over from the same server before a reload. */
-  inherit(before: Upstream): void {
+  #inherit(before: Upstream): void {
     this.#counts = before.#counts;
     // Without checks, nothing would bring back one that is down.
     if (this.#settings.healthCheck || before.health.state !== "down") this.health = before.health;
@@ -207,6 +218,6 @@ export class Upstream implements Candidate {
     this.#isRetired = true;
     this.#timer?.cancel();
     this.#checking?.abort();
-    this.#environment.drain(this.#transport);
+    if (!this.#hasHeir) this.#environment.drain(this.#transport);
   }
 }

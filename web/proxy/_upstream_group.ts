@@ -69,9 +69,7 @@ export class UpstreamGroup {
   #memberFor(target: Target, address: string | undefined, before: readonly Upstream[]): Upstream {
     const same = before.find((each) => each.target.url === target.url && each.address === address);
     if (same?.target === target) return same;
-    const member = new Upstream(target, address, this.#settings, this.#environment);
-    if (same !== undefined) member.inherit(same);
-    return member;
+    return new Upstream(target, address, this.#settings, this.#environment, same);
   }
 
   /** Chooses an upstream that was not tried yet: a healthy one, else a backup, else an ejected one. */

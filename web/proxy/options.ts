@@ -6,6 +6,9 @@ import type {
   Resolver,
 } from "../http_client/http_client.ts";
 import type { Log } from "../../_internal/log.ts";
+import type { CompressOptions } from "../middleware/compress.ts";
+import type { StaticFilesOptions } from "../static/static.ts";
+import type { Metrics } from "../telemetry/metrics.ts";
 
 /** A way to choose an upstream. All of them respect weights, so `weighted` is `round-robin`. */
 export type BalanceStrategy =
@@ -59,6 +62,39 @@ export interface CircuitBreakerOptions {
   failFast?: boolean;
 }
 
+/** A limit on requests, beyond which the response is 429. Routes that inherit it share its quota. */
+export interface ProxyRateLimit {
+  /** Requests in each window. */
+  rate: number;
+  /** The window. @default {1000} */
+  windowMs?: number;
+  /** Requests at once, for `token-bucket` and `gcra`. @default {rate} */
+  burst?: number;
+  /** A name in `RATE_LIMITERS`. @default {"token-bucket"} */
+  algorithm?: string;
+  /** Whose quota a request uses. Requests without that key use their address's. @default {"address"} */
+  key?: ForwardOptions["hashKey"];
+}
+
+/** A login by basic authentication (RFC 7617). */
+export interface ProxyBasicAuth {
+  /** By user name, the password or its bcrypt hash, as `htpasswd -nB` prints it. */
+  users: Readonly<Record<string, string>>;
+  /** The name of the protected area. @default {"Restricted"} */
+  realm?: string;
+}
+
+/** A route's own rules for the cache. */
+export interface ProxyCacheRules {
+  /**
+   * The lifetime of responses that state none. They are stored only for requests without `Cookie` and
+   * `Authorization`, so do not set it where upstreams know clients by anything else. @default {none}
+   */
+  ttlMs?: number;
+  /** Requests with one of these cookies are never served from the cache. @default {none} */
+  bypassCookies?: readonly string[];
+}
+
 /** Where and how requests are forwarded. */
 export interface ForwardOptions {
   /** The servers. */
@@ -90,27 +126,41 @@ export interface ForwardOptions {
   preservePath?: boolean;
   /**
    * Fields to set on requests, `Host` included, or to remove where the value is `null`. A route's own
-   * replace those that the top level sets, but the top level's removals still apply.
+   * replace those that the top level sets, but the top level's removals still apply. Values may hold
+   * `$remote_addr`, `$remote_user`, `$scheme`, `$host`, `$http_host`, `$request_method` and
+   * `$request_uri`, as in nginx.
    */
   requestHeaders?: Readonly<Record<string, string | null>>;
-  /** The same for responses. */
+  /** The same for responses, the proxy's own included. */
   responseHeaders?: Readonly<Record<string, string | null>>;
   /** Timeouts and connections, for each upstream. */
   limits?: Partial<HttpClientLimits>;
   /** Certificates for upstreams with TLS. */
   tls?: ClientTlsOptions;
+  /** Compresses responses, as `compress()` does. @default {false} */
+  compress?: boolean | CompressOptions;
+  /** Limits requests, before the login is checked. @default {false} */
+  rateLimit?: ProxyRateLimit | false;
+  /** Requires a login. @default {false} */
+  basicAuth?: ProxyBasicAuth | false;
 }
 
 /** The requests of a host and a path. The most specific host wins, then the longest path. */
 export interface ProxyRoute extends ForwardOptions {
-  /** A name without a port, or `*.example.com` for all below one. @default {any} */
-  host?: string;
+  /** A name without a port, or `*.example.com` for all below one, or a list of them. @default {any} */
+  host?: string | readonly string[];
   /** A prefix of whole segments: `/api` takes `/api` and `/api/users`. @default {"/"} */
   path?: string;
   /** The prefix that replaces {@linkcode path}, undone in `Location`; or a function of the whole path. */
   rewrite?: string | ((path: string) => string);
-  /** Whether the route uses the proxy's cache. @default {true if the proxy has one} */
-  cache?: boolean;
+  /** Whether and how the route uses the proxy's cache. @default {true if the proxy has one} */
+  cache?: boolean | ProxyCacheRules;
+  /** Serves a folder instead of forwarding: its path, or the options of `staticFiles()`. */
+  files?: string | Omit<StaticFilesOptions, "prefix">;
+  /** Responds 308 instead of forwarding: to this URL or path, plus the rest of the path and the query. */
+  redirect?: string;
+  /** Sends a fixed response instead of forwarding. */
+  respond?: { status: number; text?: string };
 }
 
 /** Options of the shared cache (RFC 9111), which is kept in memory. */
@@ -143,6 +193,8 @@ export interface ReverseProxyOptions extends ForwardOptions {
   cache?: boolean | ProxyCacheOptions;
   /** Takes failed requests and changes of health. @default {none} */
   log?: Log;
+  /** Takes the durations of requests by route, and the counts of upstreams and cache. A reload keeps it. */
+  metrics?: Metrics;
   /** Times the cache, health checks and circuit breakers. A reload keeps it. @default {the real time} */
   clock?: Clock;
   /** Looks up the upstreams' names. @default {the system's resolver} */

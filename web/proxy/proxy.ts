@@ -1,16 +1,19 @@
+import { systemClock } from "../../_internal/time.ts";
 import type { ConnectionInfo } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
 import { HttpCache } from "./_cache.ts";
-import { Call } from "./_call.ts";
+import { Call, placeOf } from "./_call.ts";
 import { Environment } from "./_environment.ts";
+import { ProxyMetrics } from "./_metrics.ts";
 import { respond } from "./_respond.ts";
-import { NoUpstreamError, Route } from "./_route.ts";
-import { checkProxyOptions, routesOf } from "./_settings.ts";
+import { NoUpstreamError, type Route } from "./_route.ts";
+import { RouteTable } from "./_route_table.ts";
+import { checkProxyOptions } from "./_settings.ts";
 import { OVERLOAD_CODES } from "./_upstream.ts";
 import type { ReverseProxyOptions } from "./options.ts";
 import type { ReverseProxyStats } from "./stats.ts";
 import { HttpClientError } from "../http_client/_error.ts";
-import type { OutgoingRequest } from "../http_client/_message.ts";
+import type { IncomingResponse, OutgoingRequest } from "../http_client/_message.ts";
 import { pathOf } from "../_path.ts";
 import { TrustedProxies } from "../_trusted_proxies.ts";
 
@@ -40,7 +43,8 @@ export * from "./stats.ts";
  */
 export class ReverseProxy implements AsyncDisposable {
   readonly #environment: Environment;
-  #routes: readonly Route[] = [];
+  readonly #metrics: ProxyMetrics | undefined;
+  #table = new RouteTable();
   #trusted: TrustedProxies | undefined;
   #cache: HttpCache | undefined;
   #reloading: Promise<void> = Promise.resolve();
@@ -48,6 +52,17 @@ export class ReverseProxy implements AsyncDisposable {
 
   private constructor(options: ReverseProxyOptions) {
     this.#environment = new Environment(options);
+    this.#metrics = options.metrics && new ProxyMetrics(options.metrics, () => this.stats());
+  }
+
+  /**
+   * Checks options without looking up a name or opening a connection.
+   *
+   * @throws {TypeError | RangeError} As {@linkcode start} does.
+   */
+  static check(options: ReverseProxyOptions): void {
+    const { metrics: _, ...rest } = checkProxyOptions(options);
+    new ReverseProxy(rest).#prepare(rest);
   }
 
   /**
@@ -65,25 +80,59 @@ export class ReverseProxy implements AsyncDisposable {
   /** Forwards a request. Bound to the proxy, so it can be handed over as it is. */
   readonly fetch = async (request: Request, info: ConnectionInfo): Promise<Response> => {
     this.#environment.counts.requests++;
+    const startMs = this.#metrics === undefined ? 0 : systemClock.monotonic();
+    const table = this.#table;
+    let call: Call | undefined;
+    let route: Route | undefined;
+    let response: Response;
     try {
-      const call = new Call(request, info, this.#trusted);
-      const route = this.#routes.find((each) => each.matches(call));
+      call = new Call(request, info, this.#trusted);
+      route = table.routeOf(call);
       if (route === undefined) throw new HttpError(this.#isClosed ? 503 : 404);
-      const { replayBytes, requestHeaders, isCached } = route.settings;
-      const asked = route.askedPath(call);
-      const path = route.upstreamPath(asked);
-      const body = call.body(replayBytes, requestHeaders);
-      const outgoing = call.outgoing(path, requestHeaders, body && await body);
-      const forward = (request: OutgoingRequest) => route.forward(call, request);
-      const cache = isCached ? this.#cache : undefined;
-      const response =
-        await (cache?.fetch({ url: call.urlWith(asked), request: outgoing, forward }) ??
-          forward(outgoing));
-      return respond(response, route.responseFields(call, response.fields), info);
+      response = route.layers === undefined && route.local === undefined
+        ? this.#respond(call, route, await this.#forward(call, route))
+        : await this.#serveInLayers(call, route);
     } catch (error) {
-      return this.#refusalFor(error, request).toResponse();
+      const changes = route?.settings.responseHeaders ?? table.responseHeaders;
+      response = changes.applyTo(this.#refusalFor(error, request).toResponse(), call);
     }
+    this.#metrics?.observe(route?.name, request.method, response, startMs);
+    return response;
   };
+
+  #respond(call: Call, route: Route, response: IncomingResponse): Response {
+    return respond(response, route.responseFields(call, response.fields), call.info);
+  }
+
+  #serveInLayers(call: Call, route: Route): Promise<Response> {
+    const { local, layers, settings: { responseHeaders } } = route;
+    const serve = async () =>
+      local === undefined
+        ? this.#respond(call, route, await this.#forward(call, route))
+        : responseHeaders.applyTo(await local(call), call);
+    const refuse = (error: unknown) =>
+      responseHeaders.applyTo(this.#refusalFor(error, call.request).toResponse(), call);
+    return layers === undefined ? serve() : layers(call, serve, refuse);
+  }
+
+  #forward(call: Call, route: Route): Promise<IncomingResponse> {
+    const { replayBytes, requestHeaders, cache: rules } = route.settings;
+    const asked = route.askedPath(call);
+    const path = route.upstreamPath(asked);
+    const send = (body: OutgoingRequest["body"]): Promise<IncomingResponse> => {
+      const request = call.outgoing(path, requestHeaders, body);
+      if (rules === undefined || this.#cache === undefined) return route.forward(call, request);
+      return this.#cache.fetch({
+        // The route may pass on the user's name in place of `Authorization`.
+        url: call.urlWith(asked) + (call.user === undefined ? "" : `#${call.user}`),
+        request,
+        forward: (request) => route.forward(call, request),
+        ttlMs: rules.ttlMs,
+        isBypassing: rules.bypassCookies?.some((name) => call.key(`cookie:${name}`) !== undefined),
+      });
+    };
+    return call.body(replayBytes, requestHeaders)?.then(send) ?? send(undefined);
+  }
 
   #refusalFor(error: unknown, { method, url, signal }: Request): HttpError {
     if (error instanceof HttpError) return error;
@@ -103,8 +152,8 @@ export class ReverseProxy implements AsyncDisposable {
   }
 
   /**
-   * Replaces the options, but for `log`, `resolve` and `dial`. Requests and tunnels that run go on, upstreams
-   * keep their health, and the cache stays unless its options change.
+   * Replaces the options, but for `log`, `metrics`, `resolve` and `dial`. Requests and tunnels that run go on, and
+   * upstreams keep their health and connections. The cache and rate limits stay unless their options change.
    *
    * @throws {TypeError | RangeError} As {@linkcode start} does; the options in use stay then.
    */
@@ -114,10 +163,9 @@ export class ReverseProxy implements AsyncDisposable {
     return reloading;
   }
 
-  async #apply(options: ReverseProxyOptions): Promise<void> {
-    if (this.#isClosed) throw new TypeError("Cannot reload a proxy that is closed");
+  #prepare(options: ReverseProxyOptions) {
     options = checkProxyOptions(options);
-    const routes = routesOf(options).map((settings) => new Route(settings, this.#environment));
+    const table = this.#table.successor(options, this.#environment);
     const trusted = options.trustedProxies && new TrustedProxies(options.trustedProxies);
     const cache = options.cache
       ? new HttpCache(
@@ -125,21 +173,27 @@ export class ReverseProxy implements AsyncDisposable {
         () => this.#environment.clock.now(),
       )
       : undefined;
+    return { table, trusted, cache };
+  }
+
+  async #apply(options: ReverseProxyOptions): Promise<void> {
+    if (this.#isClosed) throw new TypeError("Cannot reload a proxy that is closed");
+    const { table, trusted, cache } = this.#prepare(options);
     await Promise.all(
-      routes.map(({ name, upstreams }) =>
-        upstreams.refresh(this.#routes.find((old) => old.name === name)?.upstreams.members ?? [])
+      table.routes.map(({ name, upstreams }) =>
+        upstreams.refresh(this.#table.named(name)?.upstreams.members ?? [])
       ),
     );
-    this.#replaceRoutes(routes);
+    this.#replaceTable(table);
     this.#trusted = trusted;
     if (JSON.stringify(cache?.options) !== JSON.stringify(this.#cache?.options)) {
       this.#cache = cache;
     }
   }
 
-  #replaceRoutes(routes: readonly Route[]): void {
-    for (const { upstreams } of this.#routes) upstreams.retire();
-    this.#routes = routes;
+  #replaceTable(table: RouteTable): void {
+    for (const { upstreams } of this.#table.routes) upstreams.retire();
+    this.#table = table;
   }
 
   /** Drops the cached responses whose URL, as clients ask for it, starts with a prefix; by default all. */
@@ -147,9 +201,25 @@ export class ReverseProxy implements AsyncDisposable {
     this.#cache?.purge(prefix);
   }
 
+  /**
+   * Drops the cached responses of a route, for all of its hosts.
+   *
+   * @param name As in {@linkcode stats}: its first host and its path, such as `shop.example.com/api`.
+   * @returns Whether there is such a route.
+   */
+  purgeRoute(name: string): boolean {
+    const route = this.#table.named(name);
+    if (route !== undefined) {
+      this.#cache?.purge((url) => this.#table.find(...placeOf(url)) === route);
+    }
+    return route !== undefined;
+  }
+
   /** Counts so far, and the state of each upstream. */
   stats(): ReverseProxyStats {
-    const routes = this.#routes.map(({ name, settings: { balance }, upstreams: { members } }) => (
+    const routes = this.#table.routes.map((
+      { name, settings: { balance }, upstreams: { members } },
+    ) => (
       { name, balance, upstreams: members.map((member) => member.stats()) }
     ));
     return { ...this.#environment.counts, routes, cache: this.#cache?.stats() };
@@ -159,7 +229,8 @@ export class ReverseProxy implements AsyncDisposable {
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#reloading;
-    this.#replaceRoutes([]);
+    this.#replaceTable(new RouteTable());
+    this.#metrics?.close();
     await this.#environment.close();
   }
 

@@ -1,0 +1,36 @@
+/** The handler of the command's admin port: metrics, statistics and purging. */
+import { App } from "../app.ts";
+import type { Middleware } from "../context.ts";
+import type { Handler } from "../handler.ts";
+import { HttpError } from "../http_error.ts";
+import { bearerAuth } from "../middleware/bearer_auth.ts";
+import type { Metrics } from "../telemetry/metrics.ts";
+import { type AdminConfig, isLoopback } from "./_config.ts";
+import type { ReverseProxy } from "./proxy.ts";
+
+/** @throws {TypeError} If the token is unusable. */
+export function adminGuard({ token }: AdminConfig): Middleware {
+  if (token !== undefined) return bearerAuth({ token });
+  return (c, next) => {
+    // A web page sends `Origin` with a POST, and its own name if it has rebound that to this address.
+    if (isLoopback(c.url.hostname) && !c.req.headers.has("origin")) return next();
+    throw new HttpError(403, "The admin port takes no requests from web pages");
+  };
+}
+
+export function adminHandler(config: AdminConfig, metrics: Metrics, proxy: ReverseProxy): Handler {
+  const app = new App().use(adminGuard(config));
+  app.get("/metrics", (c) => metrics.fetch(c.req));
+  app.get("/stats", (c) => c.json(proxy.stats()));
+  app.post("/purge", (c) => {
+    const [[name, value] = ["", ""], ...others] = c.url.searchParams;
+    if (others.length > 0) throw new HttpError(400, "Give only one of route, prefix and all");
+    if (name === "route") {
+      if (!proxy.purgeRoute(value)) throw new HttpError(404, "No such route: /stats lists them");
+    } else if (name === "prefix" && /^https?:\/\//.test(value)) proxy.purge(value);
+    else if (name === "all" && value === "") proxy.purge();
+    else throw new HttpError(400, "Give ?route=HOST/PATH, ?prefix=URL or ?all");
+    return c.body(null, 204);
+  });
+  return app.fetch;
+}
