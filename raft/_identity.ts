@@ -1,5 +1,8 @@
-/** Keeps a member's roster, and decides by it whose messages reach the protocol. */
-import { createHash, randomBytes } from "node:crypto";
+/**
+ * Keeps a member's roster, and decides by it whose messages reach the protocol. What takes time calls
+ * back, so that the simulator runs this code.
+ */
+import { createHash } from "node:crypto";
 import { equals } from "@std/bytes";
 import { addressesOf } from "./_change_addresses.ts";
 import type { IdentityFile } from "./_identity_file.ts";
@@ -12,7 +15,9 @@ import type { ConfState, Entry, MemberId } from "./types.ts";
 export interface IdentityHost {
   id: MemberId;
   /** Missing for a member that keeps its log in memory. */
-  file: IdentityFile | undefined;
+  file: Pick<IdentityFile, "read" | "write"> | undefined;
+  /** A random number of up to 64 bits, other than 0. */
+  randomId(): bigint;
   /** Whether the member has never voted, and never heard from a leader. */
   isFresh(): boolean;
   /** The members that it expects to work with, itself included. */
@@ -26,7 +31,6 @@ export interface IdentityHost {
 }
 
 const hex = (id: MemberId): string => id.toString(16);
-const randomId = (): bigint => randomBytes(8).readBigUInt64BE() | 1n;
 
 /** The voters, old and new, and the learners. */
 export function membersOf({ voters, votersOutgoing, learners }: ConfState): MemberId[] {
@@ -40,7 +44,7 @@ export function originOf(founders: Iterable<MemberId>, source = "new"): bigint {
 }
 
 /** Derives the origin from a log, where every member that can tell would come to the same. */
-function originOfLog(storage: Storage): bigint {
+function originOfLog(storage: Storage, host: IdentityHost): bigint {
   const first = storage.firstIndex();
   const end = storage.lastIndex() + 1;
   const entries = first < end ? storage.entries(first, end, Infinity)! : [];
@@ -48,7 +52,7 @@ function originOfLog(storage: Storage): bigint {
     // The beginning is gone. Only a member that is alone can choose an origin without asking.
     const isAlone = membersOf(storage.initialState().confState).length === 1 &&
       entries.every(({ type }) => type === "EntryNormal");
-    return isAlone ? randomId() : UNKNOWN;
+    return isAlone ? host.randomId() : UNKNOWN;
   }
   const founders: MemberId[] = [];
   for (const entry of entries) {
@@ -69,7 +73,8 @@ export class Identity {
   /** The members that are ignored, with the reason. */
   readonly #refused = new Map<MemberId, string>();
   #savedStamp: Uint8Array | undefined;
-  #saving: Promise<void> | undefined;
+  #isWriting = false;
+  #onIdle: (() => void) | undefined;
   #maySave = false;
   #saveFailure: string | undefined;
 
@@ -80,21 +85,28 @@ export class Identity {
     this.#directory = stored?.directory ?? UNKNOWN;
     this.roster = stored?.roster ?? new Roster();
     this.#savedStamp = this.stamp = this.roster.encode();
-    this.roster.origin ||= originOfLog(storage);
+    this.roster.origin ||= originOfLog(storage, host);
   }
 
-  /** Gives a new directory its id. Nothing may be sent before this resolves. */
-  async start(): Promise<void> {
-    if (this.#directory === UNKNOWN) {
-      const seat = this.roster.seat(this.#host.id);
-      this.#directory = randomId();
-      if (!seat.isRemoved) seat.directory ||= this.#directory;
+  /** Gives a new directory its id. Nothing may be sent before this calls back. */
+  start(done: () => void): void {
+    const begin = () => {
+      this.#maySave = true;
+      this.#update();
+      this.save();
+      done();
+    };
+    if (this.#directory !== UNKNOWN) return begin();
+    const seat = this.roster.seat(this.#host.id);
+    this.#directory = this.#host.randomId();
+    if (!seat.isRemoved) seat.directory ||= this.#directory;
+    const stamp = this.roster.encode();
+    this.#write((isSaved) => {
       // An id that the others know and the disk does not would lock this member out at its next start.
-      if (await this.#write()) this.#savedStamp = this.stamp = this.roster.encode();
+      if (isSaved) this.#savedStamp = this.stamp = stamp;
       else seat.directory = this.#directory = UNKNOWN;
-    }
-    this.#maySave = true;
-    this.#update();
+      begin();
+    });
   }
 
   /** Whether the cluster has removed this member. */
@@ -124,6 +136,8 @@ export class Identity {
     const seat = this.roster.seat(this.#host.id);
     if (!seat.isRemoved && this.#host.isFresh()) seat.directory ||= this.#directory;
     this.#update();
+    // Until it is added again it must not vote: a member whose log is behind still counts the removed one.
+    if (seat.isRemoved && this.#host.isFresh()) return false;
     this.#accepted.set(from, new Uint8Array(stamp));
     return true;
   }
@@ -199,34 +213,33 @@ export class Identity {
 
   /** Writes the roster in the background if it has changed. After a failure, the next call tries again. */
   save(): void {
-    if (!this.#maySave || this.#saving !== undefined || this.#savedStamp === this.stamp) return;
+    if (!this.#maySave || this.#isWriting || this.#savedStamp === this.stamp) return;
     const { stamp } = this;
-    this.#saving = this.#write().then((isSaved) => {
-      this.#saving = undefined;
+    this.#write((isSaved) => {
       if (!isSaved) return;
       this.#savedStamp = stamp;
       this.save();
     });
   }
 
-  async #write(): Promise<boolean> {
-    try {
-      await this.#host.file?.write({ directory: this.#directory, roster: this.roster });
-      this.#saveFailure = undefined;
-      return true;
-    } catch (error) {
-      const { message } = error as Error;
-      if (message !== this.#saveFailure) {
-        this.#host.logError(`cannot save the identity: ${message}`);
+  #write(done: (isSaved: boolean) => void): void {
+    const { file } = this.#host;
+    if (file === undefined) return done(true);
+    this.#isWriting = true;
+    file.write({ directory: this.#directory, roster: this.roster }, (error) => {
+      this.#isWriting = false;
+      if (error !== undefined && error.message !== this.#saveFailure) {
+        this.#host.logError(`cannot save the identity: ${error.message}`);
       }
-      this.#saveFailure = message;
-      return false;
-    }
+      this.#saveFailure = error?.message;
+      done(error === undefined);
+      if (!this.#isWriting) this.#onIdle?.();
+    });
   }
 
   /** Waits for the writes under way, and starts no more. */
   async close(): Promise<void> {
-    while (this.#saving !== undefined) await this.#saving;
+    if (this.#isWriting) await new Promise<void>((resolve) => this.#onIdle = resolve);
     this.#maySave = false;
   }
 }

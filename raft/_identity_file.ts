@@ -6,13 +6,12 @@
  *
  * The version is 1. Directories of releases before this file get one at their first start.
  */
-import { promisify } from "node:util";
 import { concat } from "@std/bytes";
 import { crc32c } from "../_internal/bytes/crc32c.ts";
 import { ProtobufWriter } from "../_internal/bytes/protobuf_writer.ts";
 import { ProtoReader } from "./_protobuf.ts";
 import { Roster, UNKNOWN } from "./_roster.ts";
-import type { Disk } from "./disk.ts";
+import type { Disk, DiskFile, Synced } from "./disk.ts";
 import { RaftError } from "./errors.ts";
 
 const VERSION = 1;
@@ -60,8 +59,8 @@ export class IdentityFile {
     return identity;
   }
 
-  /** Resolves when the file is durable. Calls must not overlap. */
-  async write({ directory, roster }: StoredIdentity): Promise<void> {
+  /** Calls back when the file is durable. Calls must not overlap. */
+  write({ directory, roster }: StoredIdentity, done: Synced): void {
     const body = new ProtobufWriter();
     body.uintField(1, VERSION);
     body.uint64Field(2, directory);
@@ -69,14 +68,25 @@ export class IdentityFile {
     const bytes = concat([new Uint8Array(CHECKSUM_BYTES), body.view()]);
     new DataView(bytes.buffer).setUint32(0, crc32c(body.view()), true);
     const temporary = `${this.#path}.tmp`;
-    const file = this.#disk.create(temporary);
+    let file: DiskFile | undefined;
+    const putInPlace: Synced = (error) => {
+      try {
+        file?.close();
+        if (error === undefined) {
+          this.#disk.rename(temporary, this.#path);
+          return this.#disk.syncDirectory(this.#folder, done);
+        }
+      } catch (failure) {
+        error ??= failure as Error;
+      }
+      done(error);
+    };
     try {
+      file = this.#disk.create(temporary);
       file.write(bytes, 0);
-      await promisify(file.sync.bind(file))();
-    } finally {
-      file.close();
+    } catch (error) {
+      return putInPlace(error as Error);
     }
-    this.#disk.rename(temporary, this.#path);
-    await promisify(this.#disk.syncDirectory.bind(this.#disk))(this.#folder);
+    file.sync(putInPlace);
   }
 }

@@ -50,10 +50,12 @@ export interface ReplicaOptions<Result> {
   stateMachine: StateMachine<Result> | DurableStateMachine<Result>;
   /** Entries between snapshots. */
   snapshotEntries: number;
-  /** Bytes of proposals between snapshots. At most half as many are kept behind one. Default: no limit. */
+  /** Bytes of proposals between snapshots. Default: no limit. */
   snapshotBytes?: number;
   /** Entries kept behind a snapshot for followers that are a little late. */
   catchUpEntries: number;
+  /** The most bytes that those may have. Default: no limit. */
+  catchUpBytes?: number;
   /** A `MsgSnap` lacks its data: that is the state of the machine during this call. */
   send: (message: Message) => void;
   /** Called when the member had to stop: nothing more comes from it. */
@@ -413,14 +415,14 @@ export class Replica<Result> {
 
   /** The last entry that followers who are a little late can do without. */
   #lastDispensable(): number {
-    const { catchUpEntries, snapshotBytes = Infinity } = this.#options;
+    const { catchUpEntries, catchUpBytes = Infinity } = this.#options;
     const { storage } = this.#store;
     const oldest = Math.max(this.#snapshotIndex - catchUpEntries, 0);
     let index = this.#snapshotIndex;
     for (let bytes = 0; index > oldest; index--) {
       const entries = storage.entries(index, index + 1, Infinity);
       if (entries === undefined) return oldest;
-      if ((bytes += entriesBytes(entries)) > snapshotBytes / 2) break;
+      if ((bytes += entriesBytes(entries)) > catchUpBytes) break;
     }
     return index;
   }

@@ -164,7 +164,7 @@ class Command {
   async restore(): Promise<number> {
     const [file] = this.#words("FILE") as [string];
     const node = this.#readNode();
-    await restoreBackup(await Deno.readFile(file), node);
+    await restoreBackup({ path: file }, node);
     this.#streams.output(`Restored node ${node.id} to ${node.dataDir}`);
     return 0;
   }

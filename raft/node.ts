@@ -1,3 +1,4 @@
+import { randomBytes } from "node:crypto";
 import { logEntry } from "../_internal/log.ts";
 import { checkOptions, checkValue, numeric, oneOf } from "../_internal/options.ts";
 import {
@@ -55,6 +56,8 @@ import { SEGMENT_BYTES, WriteAheadLog } from "./_wal.ts";
 const TICKS_PER_HEARTBEAT = 5;
 /** Entries kept behind a snapshot for followers that are a little late, as in etcd. */
 const CATCH_UP_ENTRIES = 5000;
+/** The most bytes that those may have: twice what can be on its way to a follower. */
+const CATCH_UP_BYTES = 16 * 2 ** 20;
 /** Bytes of entries on their way to one follower. It may have to write them all in one turn of its event loop. */
 const MAX_INFLIGHT_BYTES = 8 * 2 ** 20;
 
@@ -239,7 +242,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   async #start(): Promise<void> {
     try {
       await this.#open();
-      await this.#identity.start();
+      await new Promise<void>((resolve) => this.#identity.start(resolve));
       if (this.#failure !== undefined) throw this.#failure;
       for (const [id, address] of this.#options.members) {
         if (address !== "") this.#transport.setAddress(id, address);
@@ -339,7 +342,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     const disk = this.#disk = this.#options.disk ?? new RealDisk();
     const { leaseReads = false, electionMs = 150, log } = this.#options;
     const { maxUncommittedBytes = 256 * 2 ** 20, memberContext = etcdMember } = this.#options;
-    const { snapshotBytes = 64 * 2 ** 20 } = this.#options;
+    // A machine with its own storage only has to sync it, so it can afford to keep less of the log in memory.
+    const { snapshotBytes = ("open" in stateMachine ? 8 : 64) * 2 ** 20 } = this.#options;
     const directory = dataDir === undefined ? undefined : absolutePath(dataDir);
     const file = directory === undefined ? undefined : new IdentityFile(disk, directory);
     const isLogNew = directory === undefined ||
@@ -372,6 +376,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
         snapshotEntries,
         snapshotBytes,
         catchUpEntries: Math.min(CATCH_UP_ENTRIES, snapshotEntries),
+        catchUpBytes: (this.#options.snapshotBytes ?? 2 * CATCH_UP_BYTES) / 2,
         send: (message) => {
           if (message.type === "MsgSnap") this.#sendSnapshot(message);
           else this.#outbox.send(message);
@@ -397,6 +402,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     const host: IdentityHost = {
       id: this.id,
       file,
+      randomId: () => randomBytes(8).readBigUInt64BE() | 1n,
       isFresh: () => this.term === 0,
       members: () => this.#knownMembers(),
       changed: () => this.#rosterChanged(),

@@ -64,7 +64,7 @@ export interface RaftNodeOptions<Result> {
   electionMs?: number;
   /** Entries between snapshots. Default: 10,000. */
   snapshotEntries?: number;
-  /** Bytes of proposals between snapshots, if that comes first. Default: 64 MiB. */
+  /** Bytes of proposals between snapshots, if that comes first. Default: 64 MiB, and 8 for a `DurableStateMachine`. */
   snapshotBytes?: number;
   /** Bytes of proposals that wait to be committed before more are refused. Default: 256 MiB. */
   maxUncommittedBytes?: number;

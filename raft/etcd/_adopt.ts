@@ -1,6 +1,6 @@
 /**
  * Takes over a data directory that `etcdctl snapshot restore` made. Its log is valid as it is. etcd keeps the
- * database beside the snapshot, in `member/snap/db`; here it belongs inside.
+ * database beside the snapshot, in `member/snap/db`; here it is imported into `member/state`.
  */
 import { promisify } from "node:util";
 import { etcdApi } from "./_etcd_api.ts";
@@ -8,7 +8,11 @@ import { SnapshotFiles } from "../_snapshot_files.ts";
 import { WalReader } from "../_wal_reader.ts";
 import { decodeConfChange } from "../conf_change.ts";
 import { RealDisk } from "../disk.ts";
+import { openBackup } from "./_backup.ts";
+import { decodeBolt } from "./_bolt.ts";
+import { DurableState } from "./_durable_state.ts";
 import { EtcdState } from "./_state.ts";
+import { StateFolder } from "./_state_folder.ts";
 import { invalidOption } from "./member_options.ts";
 
 /** Does nothing to a directory of ours. After a crash it can run again: the database is removed last. */
@@ -26,13 +30,17 @@ export async function adoptRestoredDirectory(dataDir: string): Promise<void> {
   }
   const files = new SnapshotFiles(disk, folder);
   const snapshot = files.load(mark);
-  const state = new EtcdState(await etcdApi());
-  state.restore(disk.read(`${folder}/db`), { index: 0 });
-  state.forgetCluster();
+  const api = await etcdApi();
+  const state = new EtcdState(api);
   for (const entry of entries) {
     state.changeMembership(decodeConfChange(entry), { ...snapshot, index: entry.index });
   }
-  await promisify(files.save.bind(files))({ ...snapshot, data: await state.snapshot() });
+  {
+    using backup = openBackup(`${folder}/db`);
+    await using durable = new DurableState(state, api, { folder: new StateFolder(dataDir) });
+    const data = await durable.importBackup(decodeBolt(backup), snapshot.index);
+    await promisify(files.save.bind(files))({ ...snapshot, data });
+  }
   disk.remove(`${folder}/db`);
   await promisify(disk.syncDirectory.bind(disk))(folder);
 }

@@ -12,6 +12,7 @@ import { etcdError } from "./_errors.ts";
 import { ROOT } from "./_auth_store.ts";
 import { DurableState, MAX_DATABASE_MEMORY_BYTES } from "./_durable_state.ts";
 import { StateFolder } from "./_state_folder.ts";
+import { Latencies } from "./_latencies.ts";
 import { Lessor } from "./_lessor.ts";
 import { type AnyMessage, NO_SPACE } from "./_messages.ts";
 import type { Outlet } from "./_response_backlog.ts";
@@ -85,6 +86,7 @@ export class Backend {
   /** Keeps the state on disk, where there is a data directory. */
   readonly durable: DurableState | undefined;
   readonly hub = new WatchHub();
+  readonly latencies = new Latencies();
   readonly lessor: Lessor;
   readonly closing = new AbortController();
   /** Aborted and replaced when there has been no leader for a while. */
@@ -113,6 +115,7 @@ export class Backend {
       folder: new StateFolder(absolutePath(options.dataDir)),
       memoryBytes: Math.min(MAX_DATABASE_MEMORY_BYTES, Math.ceil(this.limits.quotaBytes / 2)),
       clock: this.clock,
+      commits: this.latencies.backendCommits,
     });
   }
 

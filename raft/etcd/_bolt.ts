@@ -216,63 +216,82 @@ export async function* streamBolt(
   }
 }
 
-/** Reads the buckets of a database file. Throws a `RaftError` (`corrupted`) where it is damaged. */
-export function decodeBolt(bytes: Uint8Array): Map<string, Pair[]> {
-  const fail = (reason: string): never => {
-    throw new RaftError("corrupted", `Not a bbolt database: ${reason}`);
-  };
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
-  // The page size stands in the metas; the second one is a page further.
-  let pageBytes = 0;
-  let root = 0;
+/** A file that is read at positions. */
+export interface BoltSource {
+  readonly sizeBytes: number;
+  /** Returns bytes that lie within the file, and that the caller may keep. */
+  read(position: number, length: number): Uint8Array;
+}
+
+/** A file in memory. */
+export function sourceOf(bytes: Uint8Array): BoltSource {
+  return { sizeBytes: bytes.length, read: (at, length) => bytes.subarray(at, at + length) };
+}
+
+function fail(reason: string): never {
+  throw new RaftError("corrupted", `Not a bbolt database: ${reason}`);
+}
+
+const viewOf = (bytes: Uint8Array): DataView =>
+  new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+
+/** Reads the newer of the metas. The second is a page behind the first, and only they know a page's size. */
+function readMeta(source: BoltSource): { pageBytes: number; root: number } {
+  const meta = { pageBytes: 0, root: 0 };
   let newest = -1n;
   for (const at of [16, 4112, 8208, 16400, 32784, 65552]) {
-    if (at + 64 > bytes.length || view.getUint32(at, true) !== MAGIC) continue;
-    if (view.getBigUint64(at + 56, true) !== fnv1a(bytes.subarray(at, at + 56))) continue;
-    const transaction = view.getBigUint64(at + 48, true);
+    if (at + 64 > source.sizeBytes) break;
+    const bytes = source.read(at, 64);
+    const view = viewOf(bytes);
+    if (view.getUint32(0, true) !== MAGIC) continue;
+    if (view.getBigUint64(56, true) !== fnv1a(bytes.subarray(0, 56))) continue;
+    const transaction = view.getBigUint64(48, true);
     if (transaction <= newest) continue;
     newest = transaction;
-    pageBytes = view.getUint32(at + 8, true);
-    root = Number(view.getBigUint64(at + 16, true));
+    meta.pageBytes = view.getUint32(8, true);
+    meta.root = Number(view.getBigUint64(16, true));
   }
-  if (pageBytes === 0) fail("it has no valid meta page");
+  return meta.pageBytes < HEADER_BYTES ? fail("it has no valid meta page") : meta;
+}
 
-  const seen = new Set<number>();
-  const readTree = (
-    page: number,
-    pairs: Pair[],
-    depth: number,
-  ): void => {
+/**
+ * Reads the buckets of a database file. Each can be iterated once, and holds one page of each level in memory.
+ * The call and the iterations throw a `RaftError` (`corrupted`) where the file is damaged.
+ */
+export function decodeBolt(source: BoltSource): Buckets {
+  const { pageBytes, root } = readMeta(source);
+  const seen = new Uint8Array(Math.floor(source.sizeBytes / pageBytes));
+  function readTree(number: number, depth: number): Generator<Pair> {
     if (depth > 32) fail("its trees are too deep");
-    if (seen.has(page)) fail("a page is in a tree twice");
-    seen.add(page);
-    readPage(page * pageBytes, pairs, depth);
-  };
-  const readPage = (start: number, pairs: Pair[], depth: number) => {
-    if (start + HEADER_BYTES > bytes.length) fail("a page lies behind its end");
-    const flags = view.getUint16(start + 8, true);
-    const count = view.getUint16(start + 10, true);
-    if (start + HEADER_BYTES + count * ELEMENT_BYTES > bytes.length) fail("a page is cut");
-    for (let i = 0, at = start + HEADER_BYTES; i < count; i++, at += ELEMENT_BYTES) {
-      if (flags === BRANCH) readTree(Number(view.getBigUint64(at + 8, true)), pairs, depth + 1);
+    if (number >= seen.length) fail("a page lies behind its end");
+    if (seen[number]!++ > 0) fail("a page is in a tree twice");
+    const first = source.read(number * pageBytes, pageBytes);
+    const count = 1 + viewOf(first).getUint32(12, true);
+    if (number + count > seen.length) fail("a page is cut");
+    return readPage(count > 1 ? source.read(number * pageBytes, count * pageBytes) : first, depth);
+  }
+  function* readPage(page: Uint8Array, depth: number): Generator<Pair> {
+    if (page.length < HEADER_BYTES) fail("a page is cut");
+    const view = viewOf(page);
+    const flags = view.getUint16(8, true);
+    const count = view.getUint16(10, true);
+    if (HEADER_BYTES + count * ELEMENT_BYTES > page.length) fail("a page is cut");
+    for (let i = 0, at = HEADER_BYTES; i < count; i++, at += ELEMENT_BYTES) {
+      if (flags === BRANCH) yield* readTree(Number(view.getBigUint64(at + 8, true)), depth + 1);
       else if (flags === LEAF) {
         const key = at + view.getUint32(at + 4, true);
         const value = key + view.getUint32(at + 8, true);
         const end = value + view.getUint32(at + 12, true);
-        if (end > bytes.length) fail("an element lies behind its end");
-        pairs.push([bytes.subarray(key, value), bytes.subarray(value, end)]);
+        if (end > page.length) fail("an element lies behind the end of its page");
+        yield [page.subarray(key, value), page.subarray(value, end)];
       } else fail(`a page of the kind ${flags} in a tree`);
     }
-  };
-  const roots: Pair[] = [];
-  readTree(root, roots, 0);
-  return new Map(roots.map(([name, value]) => {
-    const pairs: Pair[] = [];
+  }
+  return new Map(Array.from(readTree(root, 0), ([name, value]) => {
     if (value.length < 16) fail("a bucket has no header");
-    const page = Number(new DataView(value.buffer, value.byteOffset, 16).getBigUint64(0, true));
+    const page = Number(viewOf(value).getBigUint64(0, true));
     // Small buckets have their page inside the value.
-    if (page === 0) readPage(value.byteOffset - bytes.byteOffset + 16, pairs, 0);
-    else readTree(page, pairs, 0);
+    const pairs = page === 0 ? readPage(value.subarray(16), 0) : readTree(page, 0);
     return [new TextDecoder().decode(name), pairs];
   }));
 }

@@ -1,5 +1,11 @@
 /** The way from a call, by gRPC or JSON, to the method that serves it. */
-import { GrpcServer, type ServerCall, type ServerInterceptor } from "../../rpc/grpc/mod.ts";
+import {
+  GrpcError,
+  GrpcServer,
+  type ServerCall,
+  type ServerInterceptor,
+  status,
+} from "../../rpc/grpc/mod.ts";
 import type { ByteStream, ClientCertificate, Http2ServerStream } from "../../web/http2/mod.ts";
 import { authService } from "./_auth_service.ts";
 import { Authenticator, type Credentials } from "./_authenticator.ts";
@@ -31,6 +37,10 @@ type GrpcCall = ServerCall<AnyMessage, AnyMessage>;
  */
 const PUBLIC_METHODS = new Set(["status", "memberList", "leaseKeepAlive"]);
 const READ_PATHS = new Set(["/etcdserverpb.KV/Range", "/etcdserverpb.KV/Txn"]);
+/** Methods that tell about a member itself, and so are served even if its disk is full. */
+const LOCAL_METHODS = new Set(["status", "alarm", "memberList", "hash", "hashKV", "defragment"]);
+/** The one error at which etcd's Go client sends a write again, to its next endpoint. The text must be exact. */
+const TRY_ANOTHER_MEMBER = "there is no connection available";
 /** A request this much over the limit still gets etcd's error rather than gRPC's. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
 
@@ -157,12 +167,26 @@ export class Dispatcher {
       .then((user) => new CallContext(user, caller, backend));
   }
 
+  /**
+   * Whether a call of etcd's Go client has reached a full disk in a cluster that goes on. That client would
+   * give up at "database space exceeded", which other clients get.
+   */
+  #shouldGoElsewhere(method: string, call: GrpcCall): boolean {
+    const { node } = this.#backend;
+    return node.diskError !== undefined && (node.leader ?? node.id) !== node.id &&
+      !LOCAL_METHODS.has(method) && !call.request.serializable &&
+      call.metadata.get("client-api-version").length > 0;
+  }
+
   #grpcHandlers({ unary, streaming = {} }: ServiceMethods): Record<string, AnyMessage> {
     const handlers: Record<string, (call: GrpcCall) => unknown> = {};
     const admit = (name: string, call: GrpcCall) =>
       this.admit(name, new GrpcCaller(call, this.#outlets));
     for (const [name, run] of Object.entries(unary)) {
       handlers[name] = (call) => {
+        if (this.#shouldGoElsewhere(name, call)) {
+          throw new GrpcError(status.UNAVAILABLE, TRY_ANOTHER_MEMBER);
+        }
         const context = admit(name, call);
         return context instanceof Promise
           ? context.then((admitted) => run(call.request, admitted))

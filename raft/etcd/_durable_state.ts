@@ -2,12 +2,13 @@
  * The state machine of a member with a data directory: the state, kept in `kv`.
  *
  * The data of its snapshots is `state 1 INDEX`: the format's version, and an entry up to which the database is durable.
- * A snapshot that holds a bbolt file instead, as after a restore, is imported at the start.
+ * A snapshot that holds a bbolt file instead, as after `--force-new-cluster`, is imported at the start.
  *
  * Between members the state travels as chunks of protobuf fields: 1 is a key of the database, 2 its value.
  */
 import { type Clock, systemClock, type Timer } from "../../_internal/time.ts";
 import { CorruptionError, Database, DatabaseNotFoundError, type Operation } from "../../kv/mod.ts";
+import type { Histogram } from "../../web/telemetry/mod.ts";
 import type { EtcdApi } from "./_etcd_api.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
 import { ProtoReader } from "../_protobuf.ts";
@@ -15,6 +16,7 @@ import { RaftError } from "../errors.ts";
 import type { DurableStateMachine, SnapshotPosition, StateExport } from "../state_machine.ts";
 import { type ConfChange, type Entry, NO_BYTES, type Snapshot } from "../types.ts";
 import { recordsOfBackup } from "./_backup.ts";
+import { type Buckets, decodeBolt, sourceOf } from "./_bolt.ts";
 import { fromText, sizeOf, toText } from "./_mvcc_store.ts";
 import {
   BUCKETS,
@@ -37,13 +39,17 @@ const BATCH_INTERVAL_MS = 100;
 /** About as much as is encoded or stored in a few milliseconds. */
 const BATCH_BYTES = 256 * 1024;
 /** Bytes that wait for the database before new writes wait too. */
-const MAX_QUEUED_BYTES = 16 * 2 ** 20;
+const MAX_QUEUED_BYTES = 8 * 2 ** 20;
+/** The system caches the files too. In a larger cache, the blocks of a scan grow old, and then wait for a full collection. */
+const CACHE_BYTES = 4 * 2 ** 20;
 export const MAX_DATABASE_MEMORY_BYTES = 32 * 2 ** 20;
 
 export interface DurableStateOptions {
   folder: StateFolder;
-  /** For the caches and memtables of the database. */
-  memoryBytes: number;
+  /** For the caches and memtables of the database. Default: the most that it gets. */
+  memoryBytes?: number;
+  /** Takes the duration of each write to the database. */
+  commits?: Histogram;
   /** The clock of the database. Default: the system's. */
   clock?: Clock;
 }
@@ -76,8 +82,8 @@ function* inBatches<T>(items: Iterable<T>, bytesOf: (item: T) => number): Genera
   if (batch.length > 0) yield batch;
 }
 
-function* batchesOfBackup({ data, index }: Snapshot): Generator<StateRecord[]> {
-  yield* inBatches(recordsOfBackup(data), ({ key, value }) => key.length + value.length);
+function* batchesOfBackup(buckets: Buckets, index: number): Generator<StateRecord[]> {
+  yield* inBatches(recordsOfBackup(buckets), ({ key, value }) => key.length + value.length);
   yield [{ bucket: "meta", key: fromText("consistent_index"), value: encodeNumber(index) }];
 }
 
@@ -126,7 +132,7 @@ export class DurableState implements DurableStateMachine<Applied> {
       throw this.#corrupted(`it ends at entry ${index}, but the log needs it up to ${note[2]}`);
     }
     if (note === null && snapshot && index < snapshot.index) {
-      await this.#install(batchesOfBackup(snapshot));
+      await this.#install(batchesOfBackup(decodeBolt(sourceOf(snapshot.data)), snapshot.index));
     } else if (current === undefined) await this.#install([]);
     else await folder.removeUnused();
   }
@@ -140,16 +146,21 @@ export class DurableState implements DurableStateMachine<Applied> {
   }
 
   async #openDatabase(number: number, createIfMissing: boolean): Promise<StateDatabase> {
-    const { folder: { path, fileSystem }, memoryBytes, clock = systemClock } = this.#options;
+    const {
+      folder: { path, fileSystem },
+      memoryBytes = MAX_DATABASE_MEMORY_BYTES,
+      clock = systemClock,
+    } = this.#options;
     const database = await Database.open(`${path}/${number}`, {
       fileSystem,
       createIfMissing,
       memoryBytes,
+      cacheBytes: Math.min(memoryBytes, CACHE_BYTES),
       clock,
       compression: "none",
       retainLogBytes: 0,
     });
-    return new StateDatabase(database, this.#api);
+    return new StateDatabase(database, this.#api, this.#options.commits);
   }
 
   async #load(number: number): Promise<void> {
@@ -290,8 +301,24 @@ export class DurableState implements DurableStateMachine<Applied> {
     return noteOf(await this.#install(decodeChunks(chunks)));
   }
 
+  /**
+   * Fills the database from a backup, as the state at an index. The members of this state take the place of the
+   * backup's, and alarms are dropped. Returns the data of its snapshot.
+   */
+  async importBackup(backup: Buckets, index: number): Promise<Uint8Array> {
+    const buckets = new Map(backup);
+    for (const bucket of ["members", "members_removed", "alarm"] as const) {
+      buckets.set(bucket, encodeBucket(bucket, this.#state, this.#api));
+    }
+    return noteOf(await this.#install(batchesOfBackup(buckets, index)));
+  }
+
   async close(): Promise<void> {
     if (this.#timer !== undefined) this.#save();
     await this.#database?.close();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
   }
 }

@@ -3,7 +3,7 @@ import { etcdApi } from "./_etcd_api.ts";
 import type { WalMetadata } from "../_wal.ts";
 import { decodeConfChange } from "../conf_change.ts";
 import { EMPTY_CONF_STATE } from "../types.ts";
-import { DurableState, MAX_DATABASE_MEMORY_BYTES } from "./_durable_state.ts";
+import { DurableState } from "./_durable_state.ts";
 import { replaceLog } from "./_replace_log.ts";
 import { EtcdState } from "./_state.ts";
 import { StateFolder } from "./_state_folder.ts";
@@ -14,11 +14,7 @@ export function forceNewCluster(dataDir: string, owner: WalMetadata): Promise<vo
   return replaceLog(dataDir, owner, async ({ storage, restored: snapshot, isNew }) => {
     const api = await etcdApi();
     const state = new EtcdState(api);
-    const durable = new DurableState(state, api, {
-      folder: new StateFolder(dataDir),
-      memoryBytes: MAX_DATABASE_MEMORY_BYTES,
-    });
-    await using _durable = { [Symbol.asyncDispose]: () => durable.close() };
+    await using durable = new DurableState(state, api, { folder: new StateFolder(dataDir) });
     await durable.open({ snapshot, isNew });
     const confState = { ...EMPTY_CONF_STATE, voters: [owner.memberId] };
     // Applied past the database, which must stay as it is until the log has been replaced.

@@ -69,6 +69,15 @@ export async function membersWithFullDisks({ node, state }: Backend): Promise<bi
   return others.filter((_, i) => answers[i] === "1");
 }
 
+/** Times a request to each other member, which answers it from memory. One that is down is not counted. */
+export function measureRoundTrips({ node, state, latencies }: Backend): void {
+  for (const to of state.members.keys()) {
+    if (to === node.id) continue;
+    const observe = latencies.roundTripTo(to).startTimer();
+    node.ask(fromText(`${IS_DISK_FULL} ${to}`), { to }).then(observe, () => {});
+  }
+}
+
 /** The leader's side of {@linkcode askLeader}. */
 export async function serveLeaderRequest(
   backend: Backend,

@@ -22,7 +22,14 @@ export async function monitor(
   }
   if (path === "/metrics") {
     const metrics = new Metrics({ log: backend.options.log ?? (() => {}) });
-    metrics.register(() => [...gauges(backend), ...counters(backend, dispatcher)]);
+    metrics.register(
+      () => [
+        ...gauges(backend),
+        ...counters(backend),
+        ...backend.latencies.snapshots(backend.state.members),
+        ...dispatcher.calls.snapshots(dispatcher.grpc.services.flatMap(({ methods }) => methods)),
+      ],
+    );
     return new Response(await metrics.text(), {
       headers: { "content-type": "text/plain; version=0.0.4; charset=utf-8" },
     });
@@ -57,22 +64,14 @@ function gauges({ node, state, hub, limits }: Backend): MetricSnapshot[] {
     ["etcd_debugging_mvcc_keys_total", "The number of keys.", store.keyCount],
     ["etcd_debugging_mvcc_watcher_total", "The number of watches.", hub.size],
     ["etcd_debugging_lease_total", "The number of leases.", state.leases.size],
+    ["process_resident_memory_bytes", "The resident memory.", Deno.memoryUsage().rss],
   ]);
 }
 
-function counters(
-  { leaderChanges, state }: Backend,
-  { grpc, calls }: Dispatcher,
-): MetricSnapshot[] {
-  const points = grpc.services.flatMap(({ methods }) =>
-    methods.flatMap((one) => calls.samples(one))
-  );
-  return [
-    ...snapshotsOf("counter", [
-      ["etcd_server_leader_changes_seen_total", "Leader changes seen.", leaderChanges],
-      ["etcd_mvcc_put_total", "Keys written.", state.store.puts],
-      ["etcd_mvcc_delete_total", "Keys deleted.", state.store.deletes],
-    ]),
-    { name: "grpc_server_handled_total", help: "Completed gRPC calls.", type: "counter", points },
-  ];
+function counters({ leaderChanges, state }: Backend): MetricSnapshot[] {
+  return snapshotsOf("counter", [
+    ["etcd_server_leader_changes_seen_total", "Leader changes seen.", leaderChanges],
+    ["etcd_mvcc_put_total", "Keys written.", state.store.puts],
+    ["etcd_mvcc_delete_total", "Keys deleted.", state.store.deletes],
+  ]);
 }

@@ -244,13 +244,6 @@ export class EtcdState implements Contents, StateMachine<Applied> {
     this.#listener?.membersChanged();
   }
 
-  /** Drops what belonged to the cluster that a backup came from. */
-  forgetCluster(): void {
-    this.members.clear();
-    this.removed.clear();
-    this.alarms = [];
-  }
-
   snapshot(): Promise<Uint8Array> {
     return encodeBackup(this, this.#api);
   }

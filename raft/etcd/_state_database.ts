@@ -9,6 +9,7 @@ import { createHash } from "node:crypto";
 import { sleep } from "../../_internal/time.ts";
 import { type Database, type Operation, WriteError } from "../../kv/mod.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
+import type { Histogram } from "../../web/telemetry/mod.ts";
 import type { EtcdApi } from "./_etcd_api.ts";
 import { RaftError } from "../errors.ts";
 import { fromText, type ValueStorage, type Version } from "./_mvcc_store.ts";
@@ -63,11 +64,13 @@ export class StateDatabase implements ValueStorage {
   queuedBytes = 0;
   readonly #database: Database;
   readonly #api: EtcdApi;
+  readonly #commits: Histogram | undefined;
   readonly #closing = new AbortController();
   #lastWrite: Promise<void> = Promise.resolve();
   readonly #garbage: Version[][] = [];
 
-  constructor(database: Database, api: EtcdApi) {
+  constructor(database: Database, api: EtcdApi, commits?: Histogram) {
+    this.#commits = commits;
     this.#database = database;
     this.#api = api;
   }
@@ -143,7 +146,9 @@ export class StateDatabase implements ValueStorage {
     const { signal } = this.#closing;
     while (this.failure === undefined) {
       try {
+        const observe = this.#commits?.startTimer();
         await this.#database.write(operations(), { sync });
+        observe?.();
         this.diskError = undefined;
         this.queuedBytes -= sizeBytes;
         return written?.();

@@ -6,7 +6,7 @@ import { type DiskFile, RealDisk } from "../disk.ts";
 import { RaftError } from "../errors.ts";
 import { bytes, connect, temporaryFolder, TestCluster, withServer } from "../testdata/cluster.ts";
 import { eventually, pause, RAFT_COMMAND } from "../testdata/processes.ts";
-import { freePort } from "../testdata/real_etcd.ts";
+import { findProgram, freePort } from "../testdata/real_etcd.ts";
 import { Flags, serverOptionsOf } from "./_flags.ts";
 import { EtcdClient } from "./client.ts";
 import { LocalCluster } from "./local_cluster.ts";
@@ -181,6 +181,57 @@ Deno.test("a client leaves a member whose disk is full, and the others list its 
     (await member.call("Maintenance", "alarm", {})).alarms[0]
   );
   assertEquals([alarm.memberID, alarm.alarm], [1n, 1]);
+});
+
+const etcdctl = findProgram("etcdctl");
+
+Deno.test(
+  `etcdctl leaves a member whose disk is full${
+    etcdctl ? "" : " (ignored: etcdctl is missing)"
+  } (e2e)`,
+  { ignore: etcdctl === undefined },
+  async () => {
+    const disk = new FillingDisk();
+    await using cluster = await TestCluster.start((i) => i === 0 ? { disk } : {});
+    const [full, { member }] = cluster.servers as [EtcdServer, EtcdServer];
+    disk.isFull = true;
+    await eventually(() => member.call("KV", "put", { key: bytes("a") }));
+    await eventually(() => full.status().diskError && (full.status().leader ?? 1n) !== 1n);
+    const run = async (...words: string[]) => {
+      const args = ["--endpoints", cluster.endpoints.join(), "--command-timeout=60s", ...words];
+      const { success, stdout, stderr } = await new Deno.Command(etcdctl!, { args }).output();
+      assert(success, new TextDecoder().decode(stderr));
+      return new TextDecoder().decode(stdout);
+    };
+    // It picks a member by chance, so it is run until the full one has turned it away.
+    let metrics = "";
+    for (let i = 0; !/grpc_code="Unavailable",grpc_method="Put"/.test(metrics); i++) {
+      assert(i < 200, "the full member was never asked");
+      assertEquals(await run("put", "b", `${i}`), "OK\n");
+      assertEquals(await run("get", "b"), `b\n${i}\n`);
+      metrics = await (await fetch(`${full.url}/metrics`)).text();
+    }
+  },
+);
+
+Deno.test("/metrics has the latency histograms of etcd's dashboards", async () => {
+  await using cluster = await TestCluster.start();
+  const [leader, follower] = await cluster.byRole();
+  await using client = await connect(leader);
+  await client.put("a", "1");
+  const put = 'grpc_method="Put",grpc_service="etcdserverpb.KV",grpc_type="unary"';
+  for (
+    const line of [
+      'etcd_disk_wal_fsync_duration_seconds_bucket{le="8.192"} [1-9]',
+      'etcd_disk_backend_commit_duration_seconds_bucket{le="8.192"} [1-9]',
+      `etcd_network_peer_round_trip_time_seconds_count{To="${follower.status().id}"} [1-9]`,
+      `grpc_server_handling_seconds_count{${put}} 1$`,
+      `grpc_server_started_total{${put}} 1$`,
+    ]
+  ) {
+    const pattern = new RegExp(`^${line}`, "m");
+    await eventually(async () => pattern.test(await (await fetch(`${leader.url}/metrics`)).text()));
+  }
 });
 
 Deno.test("a member's port is closed until it can serve, so that clients use the others", async () => {

@@ -93,7 +93,7 @@ export class LocalCluster implements AsyncDisposable {
   }
 
   /** Makes the `dataDir` of a cluster from a backup. Rejects like `restoreBackup()`. */
-  static async restore(backup: Uint8Array, dataDir: string): Promise<void> {
+  static async restore(backup: Uint8Array | { path: string }, dataDir: string): Promise<void> {
     for (const id of IDS) {
       await restoreBackup(backup, { id, members: MEMBERS, dataDir: join(dataDir, `node-${id}`) });
     }

@@ -1,4 +1,3 @@
-import { Buffer } from "node:buffer";
 import { type OptionRules, truthy } from "../../_internal/options.ts";
 import { deadline, sleep, type Timer } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
@@ -6,18 +5,19 @@ import type { ByteStream, ConnectionInfo, Http2ServerStream } from "../../web/ht
 import { defined } from "../_defined.ts";
 import { type EtcdApi, etcdApi } from "./_etcd_api.ts";
 import { type EtcdMessage, KeyValue, type WatchEvent } from "./client.ts";
+import { RealDisk } from "../disk.ts";
 import { RaftError } from "../errors.ts";
 import { RaftNode } from "../node.ts";
 import type { NodeStatus } from "../node_options.ts";
 import { MemoryNetwork, type Transport } from "../transport.ts";
 import { Backend, INTERNAL } from "./_backend.ts";
-import { hashBackup } from "./_backup.ts";
+import { streamBackup } from "./_backup.ts";
 import { encodeMember, initialMember } from "./_cluster_member.ts";
 import { Dispatcher } from "./_dispatcher.ts";
 import { etcdError } from "./_errors.ts";
 import { Gateway } from "./_gateway.ts";
 import { Housekeeper } from "./_housekeeper.ts";
-import { serveLeaderRequest } from "./_leader_requests.ts";
+import { measureRoundTrips, serveLeaderRequest } from "./_leader_requests.ts";
 import { monitor } from "./_monitoring.ts";
 import { checkHealth, probe } from "./_probes.ts";
 import { checkEtcdOptions, ETCD_RULES, type EtcdMemberOptions } from "./member_options.ts";
@@ -42,6 +42,8 @@ const RULES: OptionRules<EtcdMemberOptions> = {
 };
 
 const HOUSEKEEPING_MS = 200;
+/** The time between measurements of the round trip to each member. */
+const ROUND_TRIP_MS = 5000;
 /** A single member that cannot write starts all the same after this time. */
 const SINGLE_START_MS = 5000;
 /** Election timeouts without a leader before streams that require one are ended, as in etcd. */
@@ -73,6 +75,7 @@ export class EtcdMember implements AsyncDisposable {
   /** The last term that had a leader. */
   #leaderTerm = 0;
   #leaderlessMs = 0;
+  #roundTripDueMs = 0;
 
   private constructor(options: EtcdMemberOptions, transport: Transport, api: EtcdApi) {
     this.#transport = transport;
@@ -95,12 +98,13 @@ export class EtcdMember implements AsyncDisposable {
     const backend = this.#backend;
     const { state, options } = backend;
     const { id = 1n, members = new Map([[id, ""]]), preferredRegion, clusterId, join } = options;
-    const { dataDir, disk, heartbeatMs, electionMs, snapshotEntries, snapshotBytes, log } = options;
+    const { dataDir, heartbeatMs, electionMs, snapshotEntries, snapshotBytes, log } = options;
     backend.node = await RaftNode.start({
       id,
       members,
       transport: this.#transport,
       clock: backend.clock,
+      disk: backend.latencies.measure(options.disk ?? new RealDisk()),
       stateMachine: backend.durable ?? state,
       maxProposalBytes: backend.limits.maxRequestBytes,
       memberContext: (id, address) => encodeMember(initialMember(id, address)),
@@ -108,7 +112,7 @@ export class EtcdMember implements AsyncDisposable {
       onStatus: (status) => this.#statusChanged(status),
       isPreferredLeader: (id) =>
         preferredRegion === undefined || state.members.get(id)?.region === preferredRegion,
-      ...defined({ clusterId, join, dataDir, disk, heartbeatMs, electionMs, log }),
+      ...defined({ clusterId, join, dataDir, heartbeatMs, electionMs, log }),
       ...defined({ snapshotEntries, snapshotBytes }),
     });
     this.#finished = backend.node.finished.finally(() => this.#stopServing());
@@ -190,11 +194,33 @@ export class EtcdMember implements AsyncDisposable {
   /**
    * A backup of what this member has applied, as `etcdctl snapshot save` writes it: a bbolt database followed
    * by its SHA-256. It needs no quorum; after `node.readIndex()` it has every acknowledged write.
+   * For a large store, use {@linkcode snapshotStream}.
    */
   async snapshot(): Promise<Uint8Array> {
-    const database = await this.#backend.state.snapshot();
-    const { buffer, byteOffset, length } = Buffer.concat([database, await hashBackup(database)]);
-    return new Uint8Array(buffer, byteOffset, length);
+    let backup: Uint8Array | undefined;
+    let at = 0;
+    const { state, api } = this.#backend;
+    for await (const { blob, remainingBytes } of streamBackup(state, api)) {
+      (backup ??= new Uint8Array(blob.length + Number(remainingBytes))).set(blob, at);
+      at += blob.length;
+    }
+    return backup!;
+  }
+
+  /**
+   * The backup of {@linkcode snapshot} as a stream, made as fast as it is read. It has the state as of the first
+   * read. Compacted values stay on disk until it ends or is cancelled.
+   */
+  snapshotStream(): ReadableStream<Uint8Array> {
+    const pieces = streamBackup(this.#backend.state, this.#backend.api);
+    return new ReadableStream({
+      async pull(controller) {
+        const { done, value } = await pieces.next();
+        if (done) controller.close();
+        else controller.enqueue(value.blob);
+      },
+      cancel: async () => void await pieces.return(undefined),
+    }, { highWaterMark: 0 });
   }
 
   /** The figures of the store. */
@@ -259,6 +285,9 @@ export class EtcdMember implements AsyncDisposable {
     }
     this.#dispatcher.authenticator.expireTokens();
     this.#housekeeper.run();
+    if (node.leader === undefined || (this.#roundTripDueMs -= HOUSEKEEPING_MS) > 0) return;
+    this.#roundTripDueMs = ROUND_TRIP_MS;
+    measureRoundTrips(backend);
   }
 
   #stopServing(): void {

@@ -76,7 +76,7 @@ export interface EtcdOptions {
   electionMs?: number;
   /** Entries of the log between snapshots. Default: 10,000. */
   snapshotEntries?: number;
-  /** Bytes of the log between snapshots, if that comes first. Default: 64 MiB. */
+  /** Bytes of the log between snapshots, if that comes first. Default: 8 MiB with a `dataDir`, else 64. */
   snapshotBytes?: number;
   /** Compacts automatically, keeping a number of revisions or those younger than an age. */
   autoCompaction?: { revisions: number } | { ageMs: number };

@@ -1,4 +1,4 @@
-import { Buffer } from "node:buffer";
+import { promisify } from "node:util";
 import { checkOptions, checkValue, type OptionRules } from "../../_internal/options.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import { etcdApi } from "./_etcd_api.ts";
@@ -9,8 +9,10 @@ import { Roster, UNKNOWN } from "../_roster.ts";
 import { RealDisk } from "../disk.ts";
 import { RaftError } from "../errors.ts";
 import { EMPTY_CONF_STATE, type MemberId } from "../types.ts";
-import { HASH_BYTES, hashBackup } from "./_backup.ts";
+import { checkHash, openBackup } from "./_backup.ts";
+import { type BoltSource, decodeBolt, sourceOf } from "./_bolt.ts";
 import { initialMember } from "./_cluster_member.ts";
+import { DurableState } from "./_durable_state.ts";
 import { replaceLog } from "./_replace_log.ts";
 import { EtcdState } from "./_state.ts";
 import { StateFolder } from "./_state_folder.ts";
@@ -36,39 +38,50 @@ const RULES: OptionRules<RestoreOptions> = {
 
 /**
  * Makes the folder of a member from a backup, as `etcdctl snapshot save` writes it: keys, leases and users
- * come with their revisions, members are new. Restore the same backup for each member.
+ * come with their revisions, members are new. Restore the same backup for each member. With `{ path }` the
+ * file is read piece by piece, and only its keys are held in memory.
  *
  * Rejects with a `RaftError`: `corrupted` where the backup is damaged, `invalid_argument` where the folder
  * is in use.
  */
-export async function restoreBackup(backup: Uint8Array, options: RestoreOptions): Promise<void> {
-  checkValue("restoreBackup()", "backup", backup, "bytes", POLICY);
-  options = checkOptions("restoreBackup()", options, RULES, requiring("dataDir"));
-  const { id = 1n, clusterId = 1n, members = new Map([[id, ""]]) } = options;
-  // Whoever copied the database file itself has no hash behind it.
-  const hasHash = backup.length % 512 === HASH_BYTES;
-  const database = hasHash ? backup.subarray(0, -HASH_BYTES) : backup;
-  if (hasHash && Buffer.compare(await hashBackup(database), backup.subarray(-HASH_BYTES)) !== 0) {
-    throw new RaftError("corrupted", "The backup is damaged: its hash does not fit");
+export async function restoreBackup(
+  backup: Uint8Array | { path: string },
+  options: RestoreOptions,
+): Promise<void> {
+  const owner = "restoreBackup()";
+  options = checkOptions(owner, options, RULES, requiring("dataDir"));
+  if (typeof backup !== "object" || backup === null || !("path" in backup)) {
+    return await restore(sourceOf(checkValue(owner, "backup", backup, "bytes", POLICY)), options);
   }
-  const state = new EtcdState(await etcdApi());
+  using file = openBackup(checkOptions(owner, backup, { path: PATH }, requiring("path")).path);
+  await restore(file, options);
+}
+
+async function restore(backup: BoltSource, options: RestoreOptions): Promise<void> {
+  const { id = 1n, clusterId = 1n, members = new Map([[id, ""]]) } = options;
+  await checkHash(backup);
+  const buckets = decodeBolt(backup);
+  const api = await etcdApi();
+  const state = new EtcdState(api);
   const position = { index: 1, term: 1 };
-  state.restore(database, position);
-  state.forgetCluster();
   state.members = new Map(Array.from(members, ([id, address]) => [id, initialMember(id, address)]));
   const confState = { ...EMPTY_CONF_STATE, voters: [...members.keys()] };
   const directory = absolutePath(options.dataDir);
   await replaceLog(directory, { memberId: id, clusterId }, async ({ isNew }) => {
-    if (!isNew || new StateFolder(directory).current() !== undefined) {
+    const folder = new StateFolder(directory);
+    if (!isNew || folder.current() !== undefined) {
       throw new RaftError(
         "invalid_argument",
         `Cannot restore into ${directory}: it has the data of a member`,
       );
     }
+    await using durable = new DurableState(state, api, { folder });
+    const data = await durable.importBackup(buckets, position.index);
     // Every restored log begins at the same position, so only the origin tells two backups apart.
     const roster = new Roster();
     roster.origin = originOf(members.keys(), `revision ${state.store.revision}`);
-    await new IdentityFile(new RealDisk(), directory).write({ directory: UNKNOWN, roster });
-    return { ...position, confState, data: await state.snapshot() };
+    const file = new IdentityFile(new RealDisk(), directory);
+    await promisify(file.write.bind(file))({ directory: UNKNOWN, roster });
+    return { ...position, confState, data };
   });
 }

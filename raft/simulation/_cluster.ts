@@ -1,11 +1,12 @@
 /** A group of simulated members with its clients, and the rules that must hold whatever happens. */
 import { encodeConfChange } from "../conf_change.ts";
-import type { ConfChangeSingle, Entry, MemberId, Message } from "../types.ts";
+import type { ConfChangeSingle, Entry, MemberId } from "../types.ts";
 import { KEYS, SimulatedClient } from "./_client.ts";
 import { Clock } from "./_clock.ts";
+import type { SimulatedDisk } from "./_disk.ts";
 import { FAULTS } from "./_faults.ts";
 import { SimulatedMember, type Surroundings } from "./_member.ts";
-import { SimulatedNetwork } from "./_network.ts";
+import { type Envelope, SimulatedNetwork } from "./_network.ts";
 import { Random } from "./_random.ts";
 import { type Command, registerModel } from "./_register_machine.ts";
 import {
@@ -33,6 +34,7 @@ export class SimulatedCluster {
   readonly random: Random;
   readonly network: SimulatedNetwork;
   readonly history: Operation<Command, string>[] = [];
+  readonly founders: readonly MemberId[];
   members: SimulatedMember[] = [];
   report: LinearizabilityReport<Command, string> | undefined;
   /** Whether some file was damaged; another could be one too many. */
@@ -60,7 +62,7 @@ export class SimulatedCluster {
     this.network = new SimulatedNetwork(
       clock,
       random,
-      (message) => this.#deliver(message),
+      (envelope) => this.#deliver(envelope),
       ({ from, to, type }, arrived) => {
         const sender = this.members.find(({ id }) => id === from);
         sender?.later(0, () => {
@@ -74,16 +76,17 @@ export class SimulatedCluster {
       clock,
       random,
       maxMessageBytes: random.pick([1, 300, 5000]),
-      send: (message) => this.#send(message),
+      send: (envelope) => this.#send(envelope),
       applied: (member, entry) => this.#checkApplied(member, entry),
       acted: (member) => this.#checkLeader(member),
-      lost: ({ id, disk, lost }) => {
-        if (!disk.hasRotted) throw new Violation(`Member ${id} calls a sound log damaged: ${lost}`);
+      lost: ({ id, disk, lost, isMisplaced }) => {
+        if (disk.hasRotted || isMisplaced) return;
+        throw new Violation(`Member ${id} refuses its own sound folder: ${lost}`);
       },
       log: log && ((text) => log(`${clock.now.toFixed(1).padStart(8)} ${text}`)),
     };
     const count = members ?? (random.chance(0.3) ? 5 : 3);
-    const ids = Array.from({ length: count }, (_, i) => BigInt(i + 1));
+    const ids = this.founders = Array.from({ length: count }, (_, i) => BigInt(i + 1));
     this.#nextId = BigInt(ids.length + 1);
     for (const id of ids) this.members.push(new SimulatedMember(id, ids, this.#around));
     const pauseMs = FAULTY_MS / (operations / CLIENTS);
@@ -113,8 +116,9 @@ export class SimulatedCluster {
     this.hash = Math.imul(this.hash ^ value, 0x01000193);
   }
 
-  #send(message: Message): void {
-    this.network.send(message);
+  #send(envelope: Envelope): void {
+    const { message } = envelope;
+    this.network.send(envelope);
     if (!this.killsVoters || message.type !== "MsgVoteResp" || this.random.chance(0.5)) return;
     const voter = this.members.find(({ id }) => id === message.from);
     this.clock.after(0, () => {
@@ -123,12 +127,13 @@ export class SimulatedCluster {
     });
   }
 
-  #deliver(message: Message): void {
+  #deliver(envelope: Envelope): void {
+    const { message } = envelope;
     const receiver = this.members.find(({ id }) => id === message.to);
     receiver?.later(0, () => {
       this.#mix(Number(message.from) << 8 | message.type.length);
       this.#mix(message.term << 16 ^ message.index);
-      receiver.replica?.step(message);
+      receiver.receive(envelope);
     });
   }
 
@@ -144,6 +149,8 @@ export class SimulatedCluster {
 
   /** State machine safety: nobody applies anything else at the same place. */
   #checkApplied(member: SimulatedMember, entry: Entry): void {
+    // It replays the log that it was given. No client may see that, which the history shows.
+    if (member.isMisplaced) return;
     const known = this.#chosen[entry.index];
     if (known === undefined) {
       this.#chosen[entry.index] = { entry, seenTerm: member.replica?.core.term ?? Infinity };
@@ -178,6 +185,15 @@ export class SimulatedCluster {
         `Member ${id} leads term ${term} without the committed entry ${last.index}`,
       );
     }
+  }
+
+  /** Runs another cluster with the same founders for a while, and returns the disk of one of them. */
+  foreignDisk(id: MemberId): SimulatedDisk | undefined {
+    const [seed, members] = [this.random.below(2 ** 31), this.founders.length];
+    const other = new SimulatedCluster({ seed, operations: 400, members, log: undefined });
+    other.#start();
+    for (const end = this.random.between(400, 1200); other.clock.step(end););
+    return other.members.find((member) => member.id === id)?.disk;
   }
 
   /** Adds, removes or replaces members, a lost one first. */
@@ -265,6 +281,7 @@ export class SimulatedCluster {
   #isSettled(): boolean {
     const leader = this.leader();
     if (leader === undefined || this.#clients.some(({ isDone }) => !isDone)) return false;
+    if (this.members.some(({ isMisplaced }) => isMisplaced)) return false;
     const { confState, lastIndex } = leader.replica!.core.status();
     const ids = [...confState.voters, ...confState.learners];
     const state = JSON.stringify(leader.machine.values);
@@ -275,12 +292,16 @@ export class SimulatedCluster {
       );
   }
 
-  /** Runs to the end, and throws a {@linkcode Violation} where a rule is broken. */
-  run(faults: number, kinds: readonly string[]): void {
+  #start(): void {
     for (const member of this.members) member.start();
     for (const client of this.#clients) {
       this.clock.after(this.random.between(0, 500), () => client.next());
     }
+  }
+
+  /** Runs to the end, and throws a {@linkcode Violation} where a rule is broken. */
+  run(faults: number, kinds: readonly string[]): void {
+    this.#start();
     this.#planFaults(faults, kinds);
     while (this.clock.step(FAULTY_MS));
     this.#heal();
@@ -318,7 +339,8 @@ export class SimulatedCluster {
   /** Log matching: logs that have the same term at an index have the same terms before it. */
   #checkLogsMatch(leader: SimulatedMember): void {
     const { core } = leader.replica!;
-    for (const { id, replica } of this.members) {
+    for (const { id, replica, isMisplaced } of this.members) {
+      if (isMisplaced) continue;
       let hasMatched = false;
       for (let index = Math.min(core.lastIndex, replica?.core.lastIndex ?? 0); index > 0; index--) {
         const [own, other] = [core.termOf(index), replica!.core.termOf(index)];

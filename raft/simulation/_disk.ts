@@ -215,6 +215,17 @@ export class SimulatedDisk implements Disk {
     }
   }
 
+  /** Takes over the files of another disk, durably. */
+  copyFrom(other: SimulatedDisk): void {
+    for (const name of other.#names.keys()) {
+      const file = new SimulatedFile();
+      file.change({ position: 0, bytes: other.read(name) });
+      file.settle(1);
+      this.#names.set(name, file);
+      this.#durableNames.set(name, file);
+    }
+  }
+
   /** Changes a byte that is durable, in a file whose name fits; false where there is none. */
   rot(pattern: RegExp): boolean {
     const files = [...this.#names].filter(([name, { seen }]) =>

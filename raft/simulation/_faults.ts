@@ -17,6 +17,42 @@ function onMember(act: (member: SimulatedMember, cluster: SimulatedCluster) => (
   };
 }
 
+/** Whether all members have on disk which folder a member runs on. Before that, nobody can tell a wrong one. */
+function isKnownToAll(
+  { id, savedRoster }: SimulatedMember,
+  { members }: SimulatedCluster,
+): boolean {
+  const directory = savedRoster.seats.get(id)?.directory;
+  return !!directory &&
+    members.every(({ savedRoster }) => savedRoster.seats.get(id)?.directory === directory);
+}
+
+/**
+ * Starts a member on a wrong folder at the worst time: another has missed writes, and the leader is away, so that
+ * the two would be a majority without those writes. Later the member gets its own folder back.
+ */
+function wrongFolder(isForeign: boolean): Fault {
+  return (cluster) => {
+    const { clock, network, random } = cluster;
+    const leader = cluster.leader();
+    const [member, ...others] = random.shuffled(cluster.members.filter((one) => one !== leader));
+    if (member === undefined || cluster.founders.length === 1) return undefined;
+    const late = others.slice(0, cluster.members.length >> 1).map(({ id }) => id);
+    if (leader !== undefined) network.partition([[leader.id], late]);
+    clock.after(random.between(10, 140), () => {
+      network.cut.clear();
+      // A majority on wrong folders would be a cluster of its own.
+      if (cluster.members.some(({ isMisplaced, lost }) => isMisplaced || lost)) return;
+      if (member.retired || !isKnownToAll(member, cluster)) return;
+      const giveBack = member.misplace(isForeign ? cluster.foreignDisk(member.id) : undefined);
+      if (random.chance(0.7)) leader?.kill(false);
+      clock.after(random.between(300, 1200), () => leader?.start());
+      clock.after(random.between(300, 1500), giveBack);
+    });
+    return () => {};
+  };
+}
+
 /** The faults by the name that the command line takes. */
 export const FAULTS: Readonly<Record<string, Fault>> = {
   kill: onMember((member) => {
@@ -147,6 +183,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       return () => member.start();
     })(cluster);
   },
+  empty_folder: wrongFolder(false),
+  foreign_folder: wrongFolder(true),
   clock: onMember((member, { random }) => {
     member.clockRate = random.pick([0.5, 0.8, 1.25, 2]);
     return () => {

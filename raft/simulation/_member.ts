@@ -1,9 +1,13 @@
 /** A simulated process: a replica with its disk and its own clock, which can be killed and held up. */
-import type { Message } from "../types.ts";
+import { Identity, type IdentityHost, membersOf } from "../_identity.ts";
+import { IdentityFile } from "../_identity_file.ts";
+import { Roster } from "../_roster.ts";
+import { WriteAheadLog } from "../_wal.ts";
 import { RaftError } from "../errors.ts";
 import { Replica, type ReplicaOptions } from "../_replica.ts";
 import type { Clock } from "./_clock.ts";
 import { SimulatedDisk } from "./_disk.ts";
+import type { Envelope } from "./_network.ts";
 import type { Random } from "./_random.ts";
 import { RegisterMachine } from "./_register_machine.ts";
 import type { Entry, MemberId } from "../types.ts";
@@ -18,9 +22,9 @@ export interface Surroundings {
   random: Random;
   /** With little room, old entries arrive before the one that begins a leader's term. */
   maxMessageBytes: number;
-  send: (message: Message) => void;
+  send: (envelope: Envelope) => void;
   applied: (member: SimulatedMember, entry: Entry) => void;
-  /** Called when a member finds its files damaged. */
+  /** Called when a member finds its files damaged, or finds that they are not its own. */
   lost: (member: SimulatedMember) => void;
   /** Called after everything that a member does. */
   acted: (member: SimulatedMember) => void;
@@ -29,17 +33,22 @@ export interface Surroundings {
 
 export class SimulatedMember {
   readonly id: MemberId;
-  readonly disk: SimulatedDisk;
+  disk: SimulatedDisk;
+  /** The roster that its own disk has for certain. */
+  savedRoster = new Roster();
   replica: Replica<string> | undefined;
   machine: RegisterMachine;
   /** How fast its clock runs. */
   clockRate = 1;
-  /** Why it does not start any more: its files are damaged. */
+  /** Why it does not start any more: its files are damaged, or not its own. */
   lost: Error | undefined;
   /** Whether it was taken out of the group for good. */
   retired = false;
   readonly #members: readonly MemberId[];
   readonly #around: Surroundings;
+  #identity: Identity | undefined;
+  /** Its own disk, while it has another. */
+  #ownDisk: SimulatedDisk | undefined;
   /** What belongs to an earlier life is dropped. */
   #life = 0;
   #suspended: (() => void)[] | undefined;
@@ -49,8 +58,32 @@ export class SimulatedMember {
     this.#members = members;
     this.#around = around;
     this.machine = this.#newMachine();
-    this.disk = new SimulatedDisk(around.random, (delay, run) => this.later(delay, run));
+    this.disk = this.#newDisk();
     this.disk.onRemoved = (path) => path.endsWith(".wal") && this.#checkLogReach();
+  }
+
+  #newDisk(): SimulatedDisk {
+    return new SimulatedDisk(this.#around.random, (delay, run) => this.later(delay, run));
+  }
+
+  /** Whether it has a folder that is not its own. */
+  get isMisplaced(): boolean {
+    return this.#ownDisk !== undefined;
+  }
+
+  /** Restarts it on an empty folder, or on a copy of another. Returns the function that gives it its own back. */
+  misplace(foreign: SimulatedDisk | undefined): () => void {
+    this.kill(false);
+    this.#ownDisk = this.disk;
+    this.disk = this.#newDisk();
+    if (foreign !== undefined) this.disk.copyFrom(foreign);
+    this.start();
+    return () => {
+      this.kill(false);
+      this.disk = this.#ownDisk!;
+      this.#ownDisk = this.lost = undefined;
+      this.start();
+    };
   }
 
   /** A start falls back on the snapshot before the last when that is damaged, so the log must reach both. */
@@ -94,6 +127,8 @@ export class SimulatedMember {
     const life = ++this.#life;
     const { random, send, log } = this.#around;
     const machine = this.machine = this.#newMachine();
+    const isLogNew = !WriteAheadLog.exists(this.disk, "data/member/wal");
+    let identity: Identity;
     const options: ReplicaOptions<string> = {
       core: {
         id: this.id,
@@ -116,8 +151,9 @@ export class SimulatedMember {
       catchUpEntries: 10,
       send: (message) => {
         message.snapshot &&= { ...message.snapshot, data: machine.snapshot() };
-        if (life === this.#life) send(message);
+        if (life === this.#life && this.replica) send({ message, stamp: identity.stamp });
       },
+      membersChanged: (entry, before, after) => identity.applyChange(entry, before, after),
       failed: (error) => {
         if (life !== this.#life) return;
         this.#log(`failed: ${error.message}`);
@@ -138,9 +174,46 @@ export class SimulatedMember {
         } else this.later(200, () => this.start());
         return;
       }
-      this.replica = replica;
-      this.#tick();
+      identity = this.#identity = new Identity(this.#hostOf(replica), replica.storage, isLogNew);
+      this.later(0, () =>
+        identity.start(() => {
+          this.replica = replica;
+          this.#tick();
+        }));
     });
+  }
+
+  #hostOf(replica: Replica<string>): IdentityHost {
+    const file = new IdentityFile(this.disk, "data");
+    return {
+      id: this.id,
+      file: {
+        read: () => file.read(),
+        write: (identity, done) => {
+          const roster = Roster.decode(identity.roster.encode());
+          file.write(identity, (error) => {
+            if (error === undefined && !this.isMisplaced) this.savedRoster = roster;
+            done(error);
+          });
+        },
+      },
+      randomId: () => BigInt(1 + this.#around.random.below(2 ** 48)),
+      isFresh: () => replica.core.term === 0,
+      members: () => new Set([this.id, ...membersOf(replica.status().confState)]),
+      changed: () => {},
+      logError: (message) => this.#log(message),
+      stop: (error) => {
+        this.#log(`stopped: ${error.message}`);
+        this.kill(false);
+        this.lost = error;
+        this.#around.lost(this);
+      },
+    };
+  }
+
+  /** Takes a message, if its sender has the same history. */
+  receive({ message, stamp }: Envelope): void {
+    if (this.replica && this.#identity!.admits(message.from, stamp)) this.replica.step(message);
   }
 
   #log(text: string): void {

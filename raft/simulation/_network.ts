@@ -3,10 +3,16 @@ import type { MemberId, Message } from "../types.ts";
 import type { Clock } from "./_clock.ts";
 import type { Random } from "./_random.ts";
 
+/** A message with the roster of its sender. */
+export interface Envelope {
+  message: Message;
+  stamp: Uint8Array;
+}
+
 export class SimulatedNetwork {
   readonly #clock: Clock;
   readonly #random: Random;
-  readonly #deliver: (message: Message) => void;
+  readonly #deliver: (envelope: Envelope) => void;
   readonly #report: (message: Message, arrived: boolean) => void;
   /** `from>to` of the links that are cut. */
   readonly cut = new Set<string>();
@@ -17,7 +23,7 @@ export class SimulatedNetwork {
   constructor(
     clock: Clock,
     random: Random,
-    deliver: (message: Message) => void,
+    deliver: (envelope: Envelope) => void,
     report: (message: Message, arrived: boolean) => void,
   ) {
     this.#clock = clock;
@@ -26,7 +32,8 @@ export class SimulatedNetwork {
     this.#report = report;
   }
 
-  send(message: Message): void {
+  send(envelope: Envelope): void {
+    const { message } = envelope;
     const random = this.#random;
     const arrives = !this.cut.has(`${message.from}>${message.to}`) &&
       !random.chance(this.lossProbability);
@@ -37,7 +44,7 @@ export class SimulatedNetwork {
     if (!arrives) return;
     const copies = random.chance(this.repeatProbability) ? 2 : 1;
     for (let i = 0; i < copies; i++) {
-      this.#clock.after(random.between(0.2, this.maxDelayMs), () => this.#deliver(message));
+      this.#clock.after(random.between(0.2, this.maxDelayMs), () => this.#deliver(envelope));
     }
   }
 

@@ -15,6 +15,7 @@ Deno.test("the table of mutants fits the sources", async () => {
 // Each has to be caught within 1,000 seeds. That takes minutes, so a usual run takes some that are found at once.
 const QUICK = [
   "half of the votes are enough",
+  "a member on a wrong folder is admitted",
   "responses leave before the disk has what they promise",
 ];
 

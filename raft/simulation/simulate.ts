@@ -63,7 +63,8 @@ export const FAULT_KINDS: readonly string[] = Object.keys(FAULTS);
 /**
  * Runs a group of three or five members for some seconds of virtual time, on simulated disks and a
  * simulated network, with the code that runs in a node. Clients read and write while processes die,
- * disks lose what was not synchronized, messages get lost and members come and go. Afterwards all
+ * disks lose what was not synchronized, messages get lost, members come and go, and some start on an empty
+ * folder or on that of another cluster. Afterwards all
  * members must have the same state, and the clients' history must be linearizable.
  */
 export function simulate(options: SimulationOptions): SimulationResult {

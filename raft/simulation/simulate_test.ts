@@ -36,3 +36,23 @@ Deno.test("a single member serves no stale read after a restart", () => {
     assertEquals(simulate({ seed, members: 1, kinds }).violation, undefined, `seed ${seed}`);
   }
 });
+
+Deno.test("members on empty and foreign folders are turned away, and no write is lost", () => {
+  for (
+    const [kind, refusal] of [["empty_folder", /already been bootstrapped/], [
+      "foreign_folder",
+      /ignoring member/,
+    ]] as const
+  ) {
+    let isRefused = false;
+    const log = (line: string) => void (isRefused ||= refusal.test(line));
+    for (let seed = 0; seed < SEEDS / 20; seed++) {
+      assertEquals(
+        simulate({ seed, kinds: [kind], log }).violation,
+        undefined,
+        `${kind}, seed ${seed}`,
+      );
+    }
+    assertEquals(isRefused, true, kind);
+  }
+});

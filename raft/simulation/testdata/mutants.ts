@@ -196,6 +196,12 @@ export const MUTANTS: readonly Mutant[] = [
       "message.term = this.term;\n        (message.to === this.id ? this.messagesAfterAppend : this.messages).push(message);",
   },
   {
+    name: "a member on a wrong folder is admitted",
+    file: "_identity.ts",
+    from: "const reason = this.#objectionTo(theirs);",
+    to: "const reason = undefined;",
+  },
+  {
     name: "a read gets an index from before it",
     file: "_leader.ts",
     from: "answerRead(raft, read.request, read.index);",
