@@ -1,6 +1,6 @@
 /** The events of a call, for handlers that were written for the Node.js streams of grpc-js. */
 import { microtask } from "../../_internal/time.ts";
-import type { CallEvents } from "./server_call.ts";
+import type { CallEvents, PipeDestination } from "./server_call.ts";
 
 type Listener = (value: never) => unknown;
 
@@ -18,17 +18,23 @@ const NAMES = new Set<keyof CallEvents<unknown>>([
   "finish",
   "close",
   "drain",
+  "unpipe",
 ]);
 
 export class CallEmitter {
   readonly #call: EventSource;
   readonly #listeners = new Map<string, { listener: Listener; once: boolean }[]>();
   #isReading = false;
+  /** Resolved at `resume()`. */
+  #paused: PromiseWithResolvers<void> | undefined;
 
   constructor(call: EventSource) {
     this.#call = call;
     const { signal } = call;
-    const onAbort = () => this.emit("cancelled");
+    const onAbort = () => {
+      this.emit("cancelled");
+      this.#paused?.resolve();
+    };
     if (signal.aborted) microtask(onAbort);
     else signal.addEventListener("abort", onAbort, { once: true });
   }
@@ -36,9 +42,35 @@ export class CallEmitter {
   add(name: keyof CallEvents<unknown>, listener: Listener, once: boolean): void {
     if (!NAMES.has(name)) throw new TypeError(`A call has no event "${name}"`);
     this.#listeners.set(name, [...this.#listeners.get(name) ?? [], { listener, once }]);
-    if (name !== "data" || this.#isReading) return;
+    if (name === "data") this.#startReading();
+  }
+
+  #startReading(): void {
+    if (this.#isReading) return;
     this.#isReading = true;
     void this.#read();
+  }
+
+  pause(): void {
+    this.#paused ??= Promise.withResolvers();
+  }
+
+  resume(): void {
+    this.#paused?.resolve();
+    this.#paused = undefined;
+    this.#startReading();
+  }
+
+  /** Writes the requests to a stream, no faster than it takes them. */
+  pipe(destination: PipeDestination<never>, shouldEnd: boolean): void {
+    if (shouldEnd) this.add("end", () => void destination.end(), true);
+    this.add("data", (request) => {
+      const written = destination.write(request);
+      if (written !== false && !(written instanceof Promise)) return;
+      this.pause();
+      if (written instanceof Promise) return written.then(() => this.resume());
+      destination.once("drain", () => this.resume());
+    }, false);
   }
 
   remove(name: string, listener: Listener): void {
@@ -62,7 +94,13 @@ export class CallEmitter {
 
   async #read(): Promise<void> {
     try {
-      for await (const request of this.#call) this.emit("data", request);
+      for await (const request of this.#call) {
+        await this.#paused?.promise;
+        if (this.#call.signal.aborted) return;
+        this.emit("data", request);
+      }
+      await this.#paused?.promise;
+      if (this.#call.signal.aborted) return;
       this.emit("end");
     } catch (error) {
       if (!this.#call.signal.aborted) this.#call.destroy(error);

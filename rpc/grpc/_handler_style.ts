@@ -1,4 +1,6 @@
 /** Tells how a handler gives its response. */
+import type { MethodHandler } from "./server_call.ts";
+import { GrpcError, toGrpcError } from "./status.ts";
 
 /**
  * `return`: it returns the response. `callback`: it calls back. `either`: it passes on any arguments, so it may do both. `grpc-js`: it
@@ -22,4 +24,18 @@ export function styleOf(handler: (...args: never[]) => unknown): HandlerStyle {
 export function isNothing(result: unknown): boolean {
   return result === undefined ||
     typeof (result as { hasRef?: unknown } | null)?.hasRef === "function";
+}
+
+/** Wraps a handler of grpc-js, where the `code` of a thrown error is not a status. A `GrpcError` keeps its own. */
+export function withoutThrownCodes(
+  handler: MethodHandler<unknown, unknown>,
+): MethodHandler<unknown, unknown> {
+  return async (call, callback) => {
+    try {
+      const result = handler(call, callback);
+      if (result instanceof Promise) await result;
+    } catch (cause) {
+      throw cause instanceof GrpcError ? cause : new Error(toGrpcError(cause).details, { cause });
+    }
+  };
 }

@@ -21,6 +21,7 @@ import type {
   AuthContext,
   CallEvents,
   MethodHandler,
+  PipeDestination,
   ServerCall,
   ServerInterceptor,
 } from "./server_call.ts";
@@ -53,6 +54,11 @@ export interface CallHost {
   log: Log | undefined;
 }
 
+interface Pausable {
+  pause(): unknown;
+  resume(): unknown;
+}
+
 const CONTENT_TYPE: HeaderField = ["content-type", "application/grpc"];
 const ACCEPT_ENCODING: HeaderField = ["grpc-accept-encoding", ACCEPTED];
 const HEAD: readonly HeaderField[] = [CONTENT_TYPE, ACCEPT_ENCODING];
@@ -83,6 +89,8 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
   #destroyed: PromiseWithResolvers<never> | undefined;
   #isDestroyed = false;
   #events: CallEmitter | undefined;
+  /** The Node.js stream that is piped to this call. It would pause by itself only if `write()` returned `false`. */
+  #source: Pausable | undefined;
   /** Whether the stream ended because its handler returned, and no write has been logged as too late. */
   #hasReturned = false;
 
@@ -189,8 +197,35 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
     return this;
   }
 
-  emit(name: "error", error: unknown): boolean {
-    if (name === "error") this.destroy(error);
+  get addListener(): this["on"] {
+    return this.on;
+  }
+
+  get removeListener(): this["off"] {
+    return this.off;
+  }
+
+  pause(): this {
+    (this.#events ??= new CallEmitter(this)).pause();
+    return this;
+  }
+
+  resume(): this {
+    (this.#events ??= new CallEmitter(this)).resume();
+    return this;
+  }
+
+  pipe<Destination extends PipeDestination<unknown>>(
+    destination: Destination,
+    { end = true }: { end?: boolean } = {},
+  ): Destination {
+    (this.#events ??= new CallEmitter(this)).pipe(destination, end);
+    return destination;
+  }
+
+  emit(name: "error" | "pipe", value: unknown): boolean {
+    if (name === "error") this.destroy(value);
+    else if (name === "pipe") this.#source = value as Pausable;
     return name === "error";
   }
 
@@ -209,7 +244,7 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
     return this.#destroyed;
   }
 
-  write(message: unknown): Promise<void> {
+  write(message: unknown, callback?: (error?: unknown) => unknown): Promise<void> {
     if (this.#hasReturned) {
       this.#hasReturned = false;
       this.#logError(
@@ -220,6 +255,13 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
     const written = this.#write(message);
     // Handlers written for grpc-js don't await this: a client that leaves must not end the process.
     written.catch(ignore);
+    if (typeof callback === "function") {
+      written.then(() => callback(), callback).catch((error) => this.destroy(error));
+    }
+    if (this.#source !== undefined) {
+      this.#source.pause();
+      written.then(() => this.#source?.resume(), ignore);
+    }
     return written;
   }
 

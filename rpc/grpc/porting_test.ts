@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { delay } from "@std/async";
 import type { Buffer } from "node:buffer";
+import { Readable, Transform } from "node:stream";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { Http2Client } from "../../web/http2/mod.ts";
 import { parseProto } from "../protobuf/mod.ts";
@@ -98,6 +99,47 @@ Deno.test("A call has the events of grpc-js", async () => {
   await list.next();
   list.cancel();
   await cancelled.promise;
+});
+
+Deno.test("A call can be piped, paused and written with a callback, as in grpc-js", async () => {
+  const items = Array.from({ length: 50 }, (_, i) => ({ text: `${i}` }));
+  const upper = new Transform({
+    objectMode: true,
+    highWaterMark: 1,
+    transform: ({ text }: Item, _, done) =>
+      void delay(0).then(() => done(null, { text: `${text}!` })),
+  });
+  await using rpc = await start({
+    talk: (call) => void call.pipe(upper).pipe(call as never),
+    list: (call) => void call.write(ITEM, () => Readable.from(items).pipe(call as never)),
+    collect(call, callback) {
+      let text = "";
+      call.addListener("data", async (item: Item) => {
+        call.pause();
+        await delay(0);
+        text += item.text;
+        call.resume();
+      });
+      call.on("end", () => callback(null, { text }));
+    },
+  }, "addService");
+  const texts = items.map(({ text }) => text);
+  const textsOf = (stream: AsyncIterable<Item>) => Array.fromAsync(stream, ({ text }) => text);
+  assertEquals(await textsOf(rpc.client.talk(items)), texts.map((text) => `${text}!`));
+  assertEquals(await textsOf(rpc.client.list(ITEM)), ["a", ...texts]);
+  assertEquals((await rpc.client.collect(items)).text, texts.join(""));
+});
+
+Deno.test("Under `addService()` the code of a thrown error is not a status", async () => {
+  const error = Object.assign(new Error("Locked"), { code: 14 });
+  await using rpc = await start({
+    get: throwing(error),
+    list: throwing(error),
+    collect: (_call, callback) => callback(error),
+  }, "addService");
+  await assertRejects(() => rpc.client.get(ITEM), GrpcError, "2 UNKNOWN: Locked");
+  await assertRejects(() => rpc.client.list(ITEM).next(), GrpcError, "2 UNKNOWN: Locked");
+  await assertRejects(() => rpc.client.collect([]), GrpcError, "14 UNAVAILABLE: Locked");
 });
 
 Deno.test("Unary handlers wait while their client does not read, and go on when it does", async () => {

@@ -27,7 +27,7 @@ import { hasForeignHost } from "../_loopback.ts";
 import { FUNCTIONS, limitsOf, TRACER } from "../_options.ts";
 import type { RpcServerStats } from "../server.ts";
 import type { Compression } from "./_compression.ts";
-import { styleOf } from "./_handler_style.ts";
+import { styleOf, withoutThrownCodes } from "./_handler_style.ts";
 import { COMPRESSION } from "./_options.ts";
 import { type CallHost, type ServedMethod, ServerCallCore } from "./_server_call.ts";
 import { formatOf, WebStream } from "./_web_stream.ts";
@@ -190,7 +190,8 @@ export class GrpcServer implements AsyncDisposable {
 
   /**
    * Adds a service whose handlers were written for grpc-js. Unlike with {@linkcode add}, what they
-   * return is ignored: a response is given to the callback, and a stream ends at `call.end()`.
+   * return is ignored: a response is given to the callback, and a stream ends at `call.end()`. A thrown error
+   * other than a `GrpcError` is `UNKNOWN`, whatever its `code`.
    *
    * @throws {TypeError} As {@linkcode add} does.
    */
@@ -218,7 +219,7 @@ export class GrpcServer implements AsyncDisposable {
       const schema = isSchema(service) ? service.method(name) : undefined;
       this.#methods.set(definition.path, {
         definition,
-        handler: handler.bind(handlers),
+        handler: isGrpcJs ? withoutThrownCodes(handler.bind(handlers)) : handler.bind(handlers),
         style: isGrpcJs ? "grpc-js" : styleOf(handler),
         schema,
         latencies: new Latencies(),

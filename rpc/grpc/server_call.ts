@@ -25,6 +25,18 @@ export interface CallEvents<Request> {
   close: () => unknown;
   /** Never emitted: `write()` returns a promise to wait for instead of `false`. */
   drain: () => unknown;
+  /** Never emitted; a Node.js stream listens for it when it is piped to the call. */
+  unpipe: () => unknown;
+}
+
+/** A writable stream of Node.js, or another call. */
+export interface PipeDestination<Message> {
+  /** Takes a message. `false` or a promise holds back the next. */
+  write(message: Message): unknown;
+  /** Ends the stream. */
+  end(): unknown;
+  /** Calls back when there is room after a `write()` that returned `false`. */
+  once(name: "drain", listener: () => void): unknown;
 }
 
 /**
@@ -54,8 +66,8 @@ export interface ServerCall<Request, Response> extends AsyncIterable<Request> {
   sendMetadata(metadata: Metadata): void;
   /** Sets the metadata that follows the last message. */
   setTrailer(metadata: Metadata): void;
-  /** Sends a message of a stream. Resolves when there is room for more. */
-  write(message: Response): Promise<void>;
+  /** Sends a message of a stream. Resolves, and calls `callback`, when there is room for more. */
+  write(message: Response, callback?: (error?: unknown) => unknown): Promise<void>;
   /** Ends a stream, for handlers that return before they are done; `trailer` follows the last message. */
   end(trailer?: Metadata): void;
   /** Fails the call as throwing the error from the handler would. */
@@ -69,6 +81,19 @@ export interface ServerCall<Request, Response> extends AsyncIterable<Request> {
     name: Name,
     listener: CallEvents<Request>[Name],
   ): this;
+  /** Holds back `data` and `end` until {@linkcode resume}. */
+  pause(): this;
+  /** Lets `data` and `end` go on. */
+  resume(): this;
+  /** Writes the requests to a stream, and then ends it unless `end` is false. */
+  pipe<Destination extends PipeDestination<Request>>(
+    destination: Destination,
+    options?: { end?: boolean },
+  ): Destination;
+  /** The same as {@linkcode on}. */
+  addListener: this["on"];
+  /** The same as {@linkcode off}. */
+  removeListener: this["off"];
   /** Removes a listener. */
   off<Name extends keyof CallEvents<Request>>(
     name: Name,
