@@ -51,8 +51,12 @@ export function describeError(error: unknown, causes = MAX_CAUSES): ErrorData {
   return data;
 }
 
-/** The named properties of an error, without those that have no form in MessagePack. */
-export function fieldsOf(error: unknown, names: readonly string[]): Record<string, unknown> {
+/** The named properties of an error, or all its own but the stack and the cause, without those that have no form in MessagePack. */
+export function fieldsOf(error: unknown, names: readonly string[] | true): Record<string, unknown> {
+  if (names === true) {
+    const own = error instanceof Error ? Object.keys(error) : [];
+    return fieldsOf(error, own.filter((name) => name !== "stack" && name !== "cause"));
+  }
   const fields: Record<string, unknown> = {};
   for (const name of names) {
     try {

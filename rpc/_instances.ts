@@ -34,14 +34,44 @@ export function checkInstance(value: object, format: string): void {
     `Cannot write an instance of ${name} in ${format}: ${reason}`,
   );
 }
+
+/** The deepest value that a codec writes. */
+const MAX_DEPTH = 512;
+const EXACT_CLASSES = new Set<unknown>([Date.prototype, Map.prototype, Set.prototype]);
+
+/** @throws {CodecError} If a value holds a function, a symbol or an instance that would arrive as something else. */
+export function checkExact(value: unknown, isJson: boolean, depth = 0): void {
+  const refuse = (kind: string) => {
+    throw new CodecError("unsupported", `Cannot write ${kind} with a strict codec`);
+  };
+  if (typeof value === "function" || typeof value === "symbol") refuse(`a ${typeof value}`);
+  if (typeof value !== "object" || value === null) return;
+  if (depth > MAX_DEPTH) refuse(`more than ${MAX_DEPTH} levels`);
+  if (value instanceof Uint8Array && !isJson) return;
+  const prototype = Object.getPrototypeOf(value);
+  const isPlain = prototype === Object.prototype || prototype === null;
+  if (!isPlain && prototype !== Array.prototype && (isJson || !EXACT_CLASSES.has(prototype))) {
+    refuse(`an instance of ${value.constructor?.name || "this class"}`);
+  }
+  if (value instanceof Date) return;
+  for (const member of isPlain ? Object.values(value) : value as Iterable<unknown>) {
+    checkExact(member, isJson, depth + 1);
+  }
+}
+
+/** @throws {CodecError} If JSON would write a number as `null`. */
+export function checkJsonNumber(value: number): void {
+  if (!Number.isFinite(value)) throw new CodecError("unsupported", `Cannot write ${value} in JSON`);
+}
+
 /**
- * Checks all instances in an object that `JSON.stringify()` has accepted, which therefore has no cycle. Plain data takes one pass over
+ * Checks all numbers and instances in an object that `JSON.stringify()` has accepted, which therefore has no cycle. Plain data takes one pass over
  * its members, without the costlier `Object.getPrototypeOf()`. Searching the text for `{}` instead would miss a `Map` or an `Error`
  * that has a field.
  */
 export function checkJsonInstances(value: object): void {
   if (typeof (value as { toJSON?: unknown }).toJSON === "function") {
-    if (value instanceof Date) return;
+    if (value instanceof Date) return checkJsonNumber(value.getTime());
     value = (value as { toJSON(): object }).toJSON();
     if (typeof value !== "object" || value === null) return;
   }
@@ -49,6 +79,7 @@ export function checkJsonInstances(value: object): void {
     for (let i = 0; i < value.length; i++) {
       const item = value[i];
       if (typeof item === "object" && item !== null) checkJsonInstances(item);
+      else if (typeof item === "number") checkJsonNumber(item);
     }
     return;
   }
@@ -58,7 +89,8 @@ export function checkJsonInstances(value: object): void {
   for (const key in value) {
     isEmpty = false;
     const member = (value as Record<string, unknown>)[key];
-    if (typeof member === "object" && member !== null && hasOwnProperty.call(value, key)) {
+    if (typeof member === "number") checkJsonNumber(member);
+    else if (typeof member === "object" && member !== null && hasOwnProperty.call(value, key)) {
       checkJsonInstances(member);
     }
   }

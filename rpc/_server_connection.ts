@@ -53,7 +53,7 @@ export interface ServerHost {
   /** Runs the interceptors around a method; undefined without any. */
   readonly intercept: ((context: RpcContext, run: () => unknown) => unknown) | undefined;
   readonly mapError: ((error: unknown, context: RpcContext) => unknown) | undefined;
-  readonly errorFields: readonly string[];
+  readonly errorFields: readonly string[] | true;
   find(service: string, method: string): BoundMethod | undefined;
   /** The figures of a method of an object. */
   latencies(service: string, method: string): Latencies;
@@ -612,7 +612,9 @@ export class ServerConnection implements FrameHandler, StreamHost {
       if (error === undefined || error instanceof Promise) return UNDESCRIBED;
       const data = describeError(error);
       if (call.started && error instanceof RpcError) data.fromMethod = true;
-      if (errorFields.length > 0) data.fields = fieldsOf(error, errorFields);
+      if (errorFields === true || errorFields.length > 0) {
+        data.fields = fieldsOf(error, errorFields);
+      }
       return data;
     } catch {
       return UNDESCRIBED;

@@ -21,13 +21,14 @@
  */
 export type { CallOptions } from "./_client_connection.ts";
 export type { BaseRpcClient, BaseRpcClientOptions, RpcClientStats } from "./base_client.ts";
-export { BrowserRpcClient } from "./browser_client.ts";
+export { BrowserRpcClient, type BrowserRpcClientOptions } from "./browser_client.ts";
 export {
   cborCodec,
   type CodecMessage,
   jsonCodec,
   messagePackCodec,
   type RpcCodec,
+  strictCodec,
 } from "./codec.ts";
 export { CodecError } from "./codec_error.ts";
 export type { RpcClientInterceptor, RpcClientRequest } from "./interceptors.ts";

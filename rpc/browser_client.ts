@@ -1,38 +1,71 @@
-import { checkOptions } from "../_internal/options.ts";
+import { checkOptions, either, oneOf } from "../_internal/options.ts";
 import type { RpcStream } from "./_channel.ts";
+import { openFetchStream } from "./_fetch_stream.ts";
 import { BASE_CLIENT_RULES } from "./_options.ts";
 import { BaseRpcClient, type BaseRpcClientOptions } from "./base_client.ts";
 import { RpcError } from "./rpc_error.ts";
 import { fromWebSocket } from "./transports.ts";
 
+/** Options of {@linkcode BrowserRpcClient.connect}. */
+export interface BrowserRpcClientOptions extends BaseRpcClientOptions {
+  /** `websocket` needs the route of `server.fetch`, and `fetch` that of `server.post`. @default {"websocket"} */
+  transport?: "websocket" | "fetch";
+  /** The headers of each request, with `fetch` only. A function is called for each request, so that it can renew a token. */
+  headers?: HeadersInit | (() => HeadersInit | Promise<HeadersInit>);
+  /** Whether requests carry cookies, with `fetch` only. Another origin needs `include`. @default {"same-origin"} */
+  credentials?: "omit" | "same-origin" | "include";
+}
+
+const RULES = {
+  ...BASE_CLIENT_RULES,
+  transport: oneOf("websocket", "fetch"),
+  headers: either("object", "array", "function"),
+  credentials: oneOf("omit", "same-origin", "include"),
+} as const;
+
 /**
- * Calls the services of an `RpcServer` from a page or a worker, over a WebSocket. The request that opens it passes through the app's
- * middleware with the page's cookies. A browser cannot add headers to it: send a token in the query, or in the `metadata` of calls.
+ * Calls the services of an `RpcServer` from a page or a worker, over a WebSocket or `fetch`. Its requests pass through the app's
+ * middleware with the page's cookies. A browser cannot add headers to a WebSocket: there, send a token in the query, or in the
+ * `metadata` of calls.
  */
 export class BrowserRpcClient extends BaseRpcClient {
   /**
-   * Connects to the route of `server.fetch`.
+   * Connects to the route of `server.fetch` or `server.post`.
    *
    * @param url An `http:`, `https:`, `ws:` or `wss:` URL, which may be relative to the page. A function is called for each
    * connection, so that it can put a fresh token in the query.
-   * @throws {RpcError} With the code `unavailable` if the server is unreachable or refuses the request (a browser hides the status),
+   * @throws {RpcError} With the code `unavailable` if the server is unreachable or refuses the request (a browser hides a WebSocket's status),
    * `invalid_argument` for another kind of URL, `timeout`, or `unsupported` if no codec fits.
    * @throws {TypeError} If an option is unknown or not valid.
    */
   static async connect(
     url: string | URL | (() => string | URL | Promise<string | URL>),
-    options: BaseRpcClientOptions = {},
+    options: BrowserRpcClientOptions = {},
   ): Promise<BrowserRpcClient> {
-    options = checkOptions("BrowserRpcClient", options, BASE_CLIENT_RULES);
-    const open = async (signal: AbortSignal) =>
-      await openWebSocket(typeof url === "function" ? await url() : url, signal);
+    options = checkOptions("BrowserRpcClient", options, RULES);
+    const { transport, headers, credentials } = options;
+    if (transport !== "fetch" && (headers ?? credentials) !== undefined) {
+      throw new TypeError(
+        'Cannot set the headers or credentials of a WebSocket: use transport: "fetch"',
+      );
+    }
+    const init = async (): Promise<RequestInit> => ({
+      headers: typeof headers === "function" ? await headers() : headers ?? {},
+      credentials: credentials ?? "same-origin",
+    });
+    const open = async (signal: AbortSignal) => {
+      const target = httpUrlOf(typeof url === "function" ? await url() : url);
+      signal.throwIfAborted();
+      return await (transport === "fetch"
+        ? openFetchStream(target, init, signal)
+        : openWebSocket(target, signal));
+    };
     // Errors do not name the URL, which may hold a token.
     return await new BrowserRpcClient("the server", open, options).start();
   }
 }
 
-function openWebSocket(address: string | URL, signal: AbortSignal): Promise<RpcStream> {
-  signal.throwIfAborted();
+function httpUrlOf(address: string | URL): URL {
   const url = URL.parse(address, globalThis.location?.href);
   if (url === null || !/^(http|ws)s?:$/.test(url.protocol)) {
     throw new RpcError(
@@ -40,8 +73,13 @@ function openWebSocket(address: string | URL, signal: AbortSignal): Promise<RpcS
       "Cannot connect: the URL must be an http:, https:, ws: or wss: URL, or relative to the page",
     );
   }
-  url.protocol = url.protocol.replace("http", "ws");
+  url.protocol = url.protocol.replace("ws", "http");
   url.hash = "";
+  return url;
+}
+
+function openWebSocket(url: URL, signal: AbortSignal): Promise<RpcStream> {
+  url.protocol = url.protocol.replace("http", "ws");
   const socket = new WebSocket(url);
   const stream = fromWebSocket(socket);
   signal.addEventListener("abort", () => stream.close());

@@ -58,17 +58,19 @@ Deno.test(`\`BrowserRpcClient\` runs in Chromium${reason}`, {
   const app = new App();
   app.use((c, next) => {
     const { pathname, searchParams } = new URL(c.req.url);
-    const token = searchParams.get("token");
+    const token = searchParams.get("token") ?? c.req.headers.get("x-token");
     if (token !== null) tokens.push(token);
     const isKnown = c.req.headers.get("cookie") === "session=ada" || token?.startsWith("good");
     return pathname !== "/_rpc_" || isKnown ? next() : c.text("Log in", 401);
   });
+  app.get("/connections", () => Response.json(server.stats().connections));
   app.get("/", (c) => c.text("Shop"));
   app.get(
     "/rpc.js",
     () => new Response(script, { headers: { "content-type": "text/javascript" } }),
   );
   app.get("/_rpc_", ({ req, info }) => server.fetch(req, info));
+  app.post("/_rpc_", ({ req, info }) => server.post(req, info));
   await using web = serve({ port: 0, hostname: "127.0.0.1" }, app.fetch);
   await using browser = await Chromium.launch(executable!);
   const page = await browser.open(`http://127.0.0.1:${web.addr.port}/`, 800, 600);
@@ -83,7 +85,7 @@ Deno.test(`\`BrowserRpcClient\` runs in Chromium${reason}`, {
     ]]);
   });
 
-  await t.step("it refuses headers and other kinds of URL", async () => {
+  await t.step("it refuses headers for a WebSocket, and other kinds of URL", async () => {
     const errors = await run(`return [
       await BrowserRpcClient.connect("/_rpc_", { headers: {} }).catch((e) => e.name),
       await BrowserRpcClient.connect("tcp://" + location.host).catch((e) => e.code),
@@ -105,11 +107,31 @@ Deno.test(`\`BrowserRpcClient\` runs in Chromium${reason}`, {
     assertEquals(tokens, ["good1", "good2"]);
   });
 
-  for (const codec of ["messagePackCodec", "cborCodec", "jsonCodec"]) {
-    await t.step(`a cookie lets it make every kind of call with ${codec}`, async () => {
-      const results = await run(`
+  await t.step("over fetch, every call takes its headers through the middleware", async () => {
+    const results = await run(`
+      const refused = await BrowserRpcClient.connect("/_rpc_", { transport: "fetch" })
+        .catch((e) => [e.code, e.message.endsWith("responds with 401")]);
+      let token = "good";
+      const headers = async () => ({ "x-token": token });
+      await using client = await BrowserRpcClient.connect("/_rpc_", { transport: "fetch", headers });
+      const echo = (value) => client.call("Shop.echo", [value]).catch((e) => e.code);
+      const first = await echo(1);
+      token = "expired";
+      const second = await echo(2);
+      token = "good again";
+      return [refused, first, second, await echo(3)];`);
+    assertEquals(results, [["unavailable", true], 1, "unavailable", 3]);
+    await page.waitFor(`fetch("/connections").then((r) => r.json()).then((count) => count === 0)`);
+  });
+
+  const codecs = ["messagePackCodec", "cborCodec", "jsonCodec"];
+  for (const [codec, transport] of codecs.flatMap((one) => [[one, "websocket"], [one, "fetch"]])) {
+    await t.step(
+      `a cookie lets it make every kind of call with ${codec} over ${transport}`,
+      async () => {
+        const results = await run(`
         document.cookie = "session=ada";
-        const options = { codecs: [rpc.${codec}], metadata: { user: "ada" } };
+        const options = { codecs: [rpc.${codec}], metadata: { user: "ada" }, transport: "${transport}" };
         await using client = await BrowserRpcClient.connect("/_rpc_", options);
         const shop = client.service("Shop");
         const long = "é🙂".repeat(300_000);
@@ -121,8 +143,9 @@ Deno.test(`\`BrowserRpcClient\` runs in Chromium${reason}`, {
           await shop.fail().catch((e) => [e.name, e.message]),
           await client.call("Shop.hang", [], { timeoutMs: 10 }).catch((e) => e.code),
         ];`);
-      assertEquals(results, ["ada", true, 7, [2, 4], ["RangeError", "Sold out"], "timeout"]);
-    });
+        assertEquals(results, ["ada", true, 7, [2, 4], ["RangeError", "Sold out"], "timeout"]);
+      },
+    );
   }
   assertEquals(page.problems.filter((problem) => !problem.includes('"source":"network"')), []);
 });

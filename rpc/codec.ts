@@ -1,5 +1,5 @@
 import type { ByteReader } from "./_byte_reader.ts";
-import { checkJsonInstances } from "./_instances.ts";
+import { checkExact, checkJsonInstances, checkJsonNumber } from "./_instances.ts";
 import { encodeWith, type ValueWriter } from "./_value_writer.ts";
 import { decodeCbor, readCbor, writeCbor } from "./cbor.ts";
 import { CodecError } from "./codec_error.ts";
@@ -40,6 +40,7 @@ function writeJson(writer: ValueWriter, value: unknown): void {
   try {
     text = JSON.stringify(value);
     if (typeof value === "object" && value !== null) checkJsonInstances(value);
+    else if (typeof value === "number") checkJsonNumber(value);
   } catch (cause) {
     if (cause instanceof CodecError) throw cause;
     throw new CodecError("unsupported", `Cannot write JSON: ${(cause as Error).message}`, {
@@ -72,7 +73,7 @@ const directJson: DirectCodec = {
   },
 };
 
-/** JSON: a `Date` arrives as a string; `bigint`, bytes, `Map` and `Set` are errors. */
+/** JSON: a `Date` arrives as a string; `bigint`, bytes, `Map`, `Set`, `NaN` and `Infinity` are errors. */
 export const jsonCodec: RpcCodec = directJson;
 
 const directMessagePack: DirectCodec = {
@@ -121,9 +122,46 @@ function withCollections(codec: DirectCodec): DirectCodec {
   };
 }
 
-const SECOND_VERSIONS = new Map<RpcCodec, RpcCodec>(
+const SECOND_VERSIONS = new WeakMap<RpcCodec, DirectCodec>(
   [directMessagePack, directCbor].map((codec) => [codec, withCollections(codec)]),
 );
+
+/**
+ * Makes one of the three built-in codecs refuse every instance that would not arrive as one of its class, instead of writing its
+ * fields or the result of its `toJSON()`. It checks what this end sends; the peer needs only the plain codec.
+ *
+ * @throws {TypeError} For any other codec.
+ *
+ * @example
+ * ```ts
+ * import { messagePackCodec, RpcClient, RpcServer, strictCodec } from "@groundwork/std/rpc";
+ * import { assertRejects } from "@std/assert";
+ *
+ * class User {
+ *   passwordHash = "secret";
+ * }
+ * const services = { Users: { get: () => new User() } };
+ * await using server = new RpcServer({ services, codecs: [strictCodec(messagePackCodec)] });
+ * await using client = await RpcClient.connect(server);
+ * await assertRejects(() => client.call("Users.get"), Error, "an instance of User");
+ * ```
+ */
+export function strictCodec(codec: RpcCodec): RpcCodec {
+  if (!DEFAULT_CODECS.includes(codec)) {
+    throw new TypeError("Cannot make a codec strict unless it is MessagePack, CBOR or JSON");
+  }
+  const checked = (inner: DirectCodec): DirectCodec => {
+    const write: DirectCodec["write"] = (writer, value) => {
+      checkExact(value, codec === jsonCodec);
+      inner.write(writer, value);
+    };
+    return { ...inner, write, encode: (value) => encodeWith(write, value) };
+  };
+  const strict = checked(codec as DirectCodec);
+  const newer = SECOND_VERSIONS.get(codec);
+  if (newer !== undefined) SECOND_VERSIONS.set(strict, checked(newer));
+  return strict;
+}
 
 /** The codecs for a handshake, each after its newer version. A peer that does not know that name passes over it. */
 export function withVersions(codecs: readonly RpcCodec[]): RpcCodec[] {

@@ -111,3 +111,13 @@ Deno.test("`BalancedClient` does not count what a method throws against its serv
   }
   assertEquals(await client.call("Shop.ping"), "pong");
 });
+
+Deno.test("An error keeps all its own properties with `errorFields: true`", async () => {
+  const fail = () => {
+    throw Object.assign(new Error("No"), { status: 422, issues: [{ path: "a" }], retry: fail });
+  };
+  await using server = new RpcServer({ services: { Form: { fail } }, errorFields: true });
+  await using client = await RpcClient.connect(server);
+  const error = await client.call("Form.fail").catch((error) => error) as Record<string, unknown>;
+  assertEquals([error.status, error.issues, error.retry], [422, [{ path: "a" }], undefined]);
+});

@@ -24,6 +24,7 @@ export {
   jsonCodec,
   messagePackCodec,
   type RpcCodec,
+  strictCodec,
 } from "./codec.ts";
 export * from "./codec_error.ts";
 export { callContext, type RpcContext } from "./context.ts";

@@ -10,6 +10,7 @@ import type { ConnectionInfo } from "../web/server/mod.ts";
 import { upgradeWebSocket } from "../web/websocket/mod.ts";
 import { debugPage } from "./_debug_page.ts";
 import { Deadlines } from "./_deadlines.ts";
+import { FetchStreams } from "./_fetch_stream.ts";
 import { UPGRADE_NAME } from "./_http_stream.ts";
 import { Latencies, type MethodStats } from "./_latencies.ts";
 import {
@@ -59,8 +60,8 @@ export interface RpcServerOptions {
    * internal errors: unlike an interceptor, it also sees errors in the middle of a stream.
    */
   mapError?: (error: unknown, context: RpcContext) => unknown;
-  /** The properties of a thrown error that are sent beside its name, message, `code` and causes, such as `status`. @default {none} */
-  errorFields?: readonly string[];
+  /** The properties of a thrown error that are sent beside its name, message, `code` and causes, such as `status`; `true` for all its own enumerable ones. @default {none} */
+  errorFields?: readonly string[] | true;
   /** Bounds on what clients may do; those not given are {@linkcode DEFAULT_RPC_SERVER_LIMITS}. */
   limits?: Partial<RpcServerLimits>;
   /** Takes what happens to connections. @default {nothing is logged} */
@@ -102,7 +103,11 @@ const SERVER_RULES = {
   codecs: CODECS,
   interceptors: FUNCTIONS,
   mapError: "function",
-  errorFields: "strings",
+  errorFields: {
+    expected: "an array of strings, or true",
+    test: (value: unknown) =>
+      value === true || Array.isArray(value) && value.every((name) => typeof name === "string"),
+  },
   limits: "object",
   log: "function",
   clock: "clock",
@@ -159,6 +164,7 @@ export class RpcServer implements AsyncDisposable {
   readonly #connections = new Set<ServerConnection>();
   readonly #listeners: Listener[] = [];
   readonly #running = new Set<Promise<void>>();
+  readonly #fetchStreams = new FetchStreams();
   readonly #host: ServerHost;
   readonly #log: RpcServerOptions["log"];
   readonly #finished = Promise.withResolvers<void>();
@@ -392,6 +398,20 @@ export class RpcServer implements AsyncDisposable {
       headers: { ...headers, "content-type": "text/html; charset=utf-8" },
     });
   };
+
+  /**
+   * Serves a `BrowserRpcClient` with `transport: "fetch"`: mount it for `POST` at `/_rpc_`. Every call passes through the app's
+   * middleware. All requests of a client must reach this same server.
+   */
+  readonly post = (
+    request: Request,
+    info?: Pick<ConnectionInfo, "remoteAddr">,
+  ): Promise<Response> =>
+    this.#fetchStreams.respond(request, (stream) => {
+      const served = this.serve(stream, info?.remoteAddr);
+      this.#track(served);
+      return served;
+    });
 
   /** The connections that speak the protocol; others have their time for the handshake. */
   *#greeted(): Iterable<{ channel: FrameChannel; end: () => void }> {

@@ -9,6 +9,7 @@ import {
   RpcClient,
   RpcServer,
   RpcTarget,
+  strictCodec,
 } from "./mod.ts";
 
 class Session extends RpcTarget {
@@ -52,7 +53,31 @@ for (const codec of [messagePackCodec, cborCodec, jsonCodec]) {
     }
     assertEquals(await values.echo(new Point()), { x: 1 });
   });
+
+  Deno.test(`strict ${codec.name} never sends an instance as its fields`, async () => {
+    let value: unknown;
+    const Values = { echo, get: () => [{ value }] };
+    await using server = new RpcServer({ services: { Values }, codecs: [strictCodec(codec)] });
+    await using client = await RpcClient.connect(server, { codecs: [strictCodec(codec)] });
+    const values = client.service<typeof Values>("Values");
+    const cycle: unknown[] = [];
+    cycle.push(cycle);
+    const lossy = [new Point(), new URL("http://localhost"), new Map([[1, new Point()]]), echo];
+    for (value of [...lossy, cycle, ...codec === jsonCodec ? [new Date()] : []]) {
+      await assertRejects(() => values.get(), Error, "with a strict codec");
+      await assertRejects(() => values.echo({ value }), Error, "with a strict codec");
+    }
+    const exact = codec === jsonCodec ? [] : [COLLECTIONS, new Date(5), Uint8Array.of(1)];
+    assertEquals(await values.echo({ a: [1, null], exact }), { a: [1, null], exact });
+  });
 }
+
+Deno.test("json refuses the numbers that it would write as null", () => {
+  const message = { service: "Values", method: "echo", kind: "response" } as const;
+  for (const value of [NaN, [Infinity], { a: { b: -Infinity } }, [new Date(NaN)]]) {
+    assertThrows(() => jsonCodec.encode(value, message), CodecError, "in JSON");
+  }
+});
 
 Deno.test("json tells plain objects from instances, whatever their `constructor`", () => {
   const message = { service: "Values", method: "echo", kind: "response" } as const;
