@@ -59,3 +59,11 @@ Deno.test("--config-file refuses settings that it would not honour", () => {
     assertThrows(() => flagsOf(config), UsageError, reason);
   }
 });
+
+Deno.test("the flags that Kubernetes' installers pass are taken", async () => {
+  const optionsOf = (...args: string[]) => serverOptionsOf(Flags.parse(args) as Flags);
+  assertEquals(
+    await optionsOf("--metrics=extensive", "--grpc-keepalive-min-time=5s"),
+    await optionsOf(),
+  );
+});

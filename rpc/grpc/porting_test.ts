@@ -1,6 +1,6 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { delay } from "@std/async";
-import type { Buffer } from "node:buffer";
+import { Buffer } from "node:buffer";
 import { Readable, Transform } from "node:stream";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { Http2Client } from "../../web/http2/mod.ts";
@@ -251,5 +251,27 @@ Deno.test("A definition of proto-loader reads from a Buffer", async () => {
     port: 0,
   });
   await using client = grpcClient(Loaded, server.url);
+  assertEquals(await client.get(ITEM), ITEM);
+});
+
+Deno.test("A definition of ts-proto, whose types name Buffer, fits a server and a client", async () => {
+  const serialize = (item: Item): Buffer => Buffer.from(item.text);
+  const deserialize = (bytes: Buffer): Item => ({ text: bytes.toString("utf8") });
+  const Generated = {
+    get: {
+      path: "/test.Items/Get",
+      requestStream: false,
+      responseStream: false,
+      requestSerialize: serialize,
+      requestDeserialize: deserialize,
+      responseSerialize: serialize,
+      responseDeserialize: (bytes: Buffer): Item => ({ text: new TextDecoder().decode(bytes) }),
+    },
+  } as const;
+  await using server = await new GrpcServer().addService(Generated, {
+    get: (call, callback) => callback(null, call.request),
+  })
+    .start({ port: 0 });
+  await using client = grpcClient(Generated, server.url);
   assertEquals(await client.get(ITEM), ITEM);
 });

@@ -206,7 +206,7 @@ export class GrpcServer implements AsyncDisposable {
       if (typeof handler !== "function") continue;
       given.set(name, handler as MethodHandler<unknown, unknown>);
     }
-    for (const [name, definition] of Object.entries(definitionOf(service))) {
+    for (const [name, definition] of Object.entries(definitionOf(service, isGrpcJs))) {
       if (this.#methods.has(definition.path)) {
         throw new TypeError(`The method ${definition.path} has been added already`);
       }

@@ -48,7 +48,7 @@ export function isSchema(service: Service): service is ServiceType {
  *
  * @throws {TypeError} If it is not a service.
  */
-export function definitionOf(service: Service): ServiceDefinition {
+export function definitionOf(service: Service, isGrpcJs = false): ServiceDefinition {
   if (typeof service !== "object" || service === null) {
     throw new TypeError("A service is needed: take it from loadProto(), or from generated code");
   }
@@ -59,7 +59,9 @@ export function definitionOf(service: Service): ServiceDefinition {
       }
     }
     return Object.fromEntries(
-      Object.entries(service).map(([name, method]) => [name, withBuffers(method)]),
+      Object.entries(service).map((
+        [name, method],
+      ) => [name, isGrpcJs || "requestType" in method ? withBuffers(method) : method]),
     );
   }
   let definition = definitions.get(service);
@@ -83,11 +85,10 @@ export function definitionOf(service: Service): ServiceDefinition {
   return definition;
 }
 
-/** The methods of proto-loader, which have a `requestType`, give `bytes` fields as the class that they read from. */
+/** Reads from a `Buffer`, as grpc-js does. The methods of proto-loader, which have a `requestType`, always need that. */
 function withBuffers(
   method: MethodDefinition<unknown, unknown>,
 ): MethodDefinition<unknown, unknown> {
-  if (!("requestType" in method)) return method;
   const view = ({ buffer, byteOffset, length }: Uint8Array) =>
     Buffer.from(buffer, byteOffset, length);
   return {
