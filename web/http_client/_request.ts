@@ -1,5 +1,6 @@
 /** Writes a request in HTTP/1.1. The framing is made here from the body, never copied from a field. */
 import type { Output } from "../server/_http1_output.ts";
+import { batchIo } from "../server/_io_batch.ts";
 import type { BodySource, Field, OutgoingRequest } from "./_message.ts";
 
 /** Fields that the connection writes itself. */
@@ -21,7 +22,7 @@ export function writeRequest(output: Output, request: OutgoingRequest): Promise<
   }
   output.putText(head);
   if (body !== undefined) output.putBytes(body);
-  output.send();
+  batchIo(() => output.send());
   return undefined;
 }
 

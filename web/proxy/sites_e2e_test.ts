@@ -117,8 +117,11 @@ Deno.test({
     const load = Object.entries(SITES).flatMap(([host, expected]) =>
       [true, true, false, false].map(async (keepAlive) => {
         const agent = keepAlive && new Agent({ keepAlive, maxSockets: 1 });
+        // An agent opens another connection for other roots.
+        const firstRoots = await roots;
         for (; isLoading; requests++, await delay(PAUSE_MS)) {
-          await ask(port, host, agent, IS_SOAK ? await roots : undefined).then(
+          const trusted = keepAlive ? firstRoots : await roots;
+          await ask(port, host, agent, IS_SOAK ? trusted : undefined).then(
             ({ text, socket }) => {
               if (text !== expected) failures.push(`${host}: ${text}`);
               if (keepAlive) kept.add(socket);
