@@ -343,3 +343,28 @@ Deno.test("`Crawler` keeps to `include` and `exclude`, also after a redirect", a
   assertEquals(problems, { "/docs/b": "redirects to an excluded URL" });
   assertThrows(() => new Crawler(START, { exclude: ["("] }), SyntaxError);
 });
+
+Deno.test("`Crawler` reads pages whose heads are malformed", async () => {
+  for (
+    const head of [
+      "HTTP/1.1 200 OK\nContent-Type: text/html\nContent-Length: 17\n\n",
+      "HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: 17\r\nContent-Length: 17\r\n\r\n",
+      "HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nX-Frame-Options : DENY\r\n\r\n",
+    ]
+  ) {
+    const served: Promise<void>[] = [];
+    const dial = () => {
+      const [near, far] = streamPair();
+      served.push(
+        far.read(new Uint8Array(4_096))
+          .then(() => far.write(Buffer.from(`${head}<title>Hi</title>`)))
+          .then(() => far.closeWrite()),
+      );
+      return near;
+    };
+    const network = { resolve: () => [PUBLIC], dial };
+    const { pages, errors } = await new Crawler(START, { delayMs: 0, retries: 0, network }).run();
+    await Promise.all(served);
+    assertEquals([pages.map(({ title }) => title), errors], [["Hi"], []], head);
+  }
+});
