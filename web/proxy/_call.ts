@@ -21,8 +21,12 @@ const URL_PARTS = /^(\w+):\/\/(?:[^/?#]*@)?([^/?#]*)([^?#]*)([^#]*)/;
 const VIA = "1.1 groundwork";
 /** A request that has passed this many proxies is in a loop. */
 const MAX_HOPS = 16;
+
 /** The upstream's connection writes the first two; CGI would turn `Proxy` into `HTTP_PROXY`. */
-const NOT_FORWARDED: ReadonlySet<string> = new Set(["host", "content-length", "expect", "proxy"]);
+function isForwarded([name]: Field): boolean {
+  return name !== "host" && name !== "content-length" && name !== "expect" && name !== "proxy" &&
+    !describesClient(name);
+}
 
 export class Call {
   readonly request: Request;
@@ -126,8 +130,7 @@ export class Call {
   #forwardedFields(): Field[] {
     const { address, host, scheme } = this;
     if ((this.field("via")?.split(",").length ?? 0) >= MAX_HOPS) throw new HttpError(508);
-    const fields = endToEnd(this.fields)
-      .filter((field) => !NOT_FORWARDED.has(field[0]) && !describesClient(field[0]));
+    const fields = endToEnd(this.fields).filter(isForwarded);
     const node = address.includes(":") ? `"[${address}]"` : address;
     fields.push(
       ["forwarded", `for=${node};host="${host}";proto=${scheme}`],

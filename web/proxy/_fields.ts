@@ -21,13 +21,19 @@ const HOP_BY_HOP: ReadonlySet<string> = new Set([
   "upgrade",
 ]);
 
+/** A bit for the length of each of those names. Other names are not looked up, which would hash them. */
+const HOP_LENGTHS = [...HOP_BY_HOP].reduce((bits, { length }) => bits | 1 << length, 0);
+
 /** The fields without those of the connection, and those that `Connection` names. */
 export function endToEnd(fields: readonly Field[]): Field[] {
-  const kept = fields.filter((field) => !HOP_BY_HOP.has(field[0]));
-  const connection = fieldValue(fields, "connection");
-  return connection === undefined || connection === "keep-alive"
-    ? kept
-    : without(kept, listOf(connection));
+  const kept: Field[] = [];
+  let namesOthers = false;
+  for (const field of fields) {
+    const name = field[0];
+    if (name === "connection") namesOthers ||= field[1] !== "keep-alive";
+    else if ((HOP_LENGTHS >> name.length & 1) === 0 || !HOP_BY_HOP.has(name)) kept.push(field);
+  }
+  return namesOthers ? without(kept, listOf(fieldValue(fields, "connection")!)) : kept;
 }
 
 export function without(fields: readonly Field[], names: readonly string[]): Field[] {
@@ -41,7 +47,8 @@ function gatewayName(name: string): string {
 
 /** Whether a field says who the client is, in any spelling that a gateway would accept. */
 export function describesClient(name: string): boolean {
-  return /^(?:forwarded$|x[^a-z\d]forwarded[^a-z\d]|x[^a-z\d]real[^a-z\d]ip$)/.test(name);
+  if (name[0] !== "x") return name === "forwarded";
+  return /^(?:x[^a-z\d]forwarded[^a-z\d]|x[^a-z\d]real[^a-z\d]ip$)/.test(name);
 }
 
 /** The fields that may follow a body: RFC 9110, section 6.5.1. */

@@ -333,10 +333,12 @@ const SINGLE_LENGTHS = [...SINGLE_FIELDS, "cookie"]
 
 /** Whether a field is there already and must not be added; cookies are put to those that came. */
 function isRepeated(list: [string, string][], name: string, value: string): boolean {
+  const there = list.find((other) =>
+    other[0].length === name.length && other[0].toLowerCase() === name.toLowerCase()
+  );
+  if (there === undefined) return false;
   const lower = name.toLowerCase();
   if (lower !== "cookie" && !SINGLE_FIELDS.has(lower)) return false;
-  const there = list.find(([other]) => other.toLowerCase() === lower);
-  if (there === undefined) return false;
   // RFC 9113, section 8.2.3: some clients send each cookie in a field of its own.
   if (lower === "cookie") there[1] += `; ${value}`;
   return true;

@@ -6,8 +6,12 @@ import type { ByteBuffer } from "./_http1_parser.ts";
 /** How many bytes gather before they have to be written. */
 const OUTPUT_BYTES = 16_384;
 const MAX_IDLE_BUFFERS = 256;
-/** Up to this many characters a loop beats the encoder. */
+/** Up to this many characters a loop beats `Buffer`. */
 const LOOP_CHARS = 512;
+/** The same for `encodeInto()`, which costs less than `Buffer` but only fits ASCII. */
+const ASCII_LOOP_CHARS = 64;
+
+const encoder = new TextEncoder();
 
 /** The connection, as its output sees it. */
 export interface OutputHost {
@@ -66,8 +70,11 @@ export class Output {
   putText(text: string): void {
     const buffer = this.#buffer ??= this.#takeBuffer();
     let at = this.length;
-    if (text.length > LOOP_CHARS) {
-      this.length = at + buffer.write(text, at, "latin1");
+    if (text.length > ASCII_LOOP_CHARS) {
+      const room = at === 0 ? buffer : new Uint8Array(buffer.buffer, buffer.byteOffset + at);
+      const { read, written } = encoder.encodeInto(text, room);
+      if (read === text.length && written === read) this.length = at + written;
+      else this.length = at + buffer.write(text, at, "latin1");
       return;
     }
     for (let index = 0; index < text.length; index++) buffer[at++] = text.charCodeAt(index);
