@@ -133,7 +133,11 @@ export class Certificates {
           const reason = [error, Object(error).cause].filter(Boolean).map(messageOf).join(": ");
           this.#log(logEntry("warn", "certificate was not obtained", { site: hosts[0], reason }));
         };
-        const keeping = this.#acme!.client.keep(hosts, (it) => this.#use(slot, it), { onError });
+        const { client } = this.#acme!;
+        // An order of the configuration before may have ended since `prepare()`.
+        const stored = client.stored(hosts);
+        if (stored && stored.cert !== slot.certificate?.cert) this.#use(slot, stored);
+        const keeping = client.keep(hosts, (it) => this.#use(slot, it), { onError });
         slot.stop = () => keeping[Symbol.dispose]();
       } else {
         const warn = (message: string, details: Record<string, unknown>) =>

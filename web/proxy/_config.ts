@@ -3,7 +3,7 @@ import { dirname, resolve } from "@std/path";
 import type { TlsFiles } from "../../_internal/net/server_tls.ts";
 import { checkOptions, either, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { decodeText } from "../../_internal/text_file.ts";
-import { parse } from "../../parser/json/mod.ts";
+import { type JsonSyntaxError, parse } from "../../parser/json/mod.ts";
 import type { AcmeOptions } from "../http2/acme.ts";
 import { messageOf } from "../http_client/_error.ts";
 import { withRemovals } from "./_fields.ts";
@@ -119,7 +119,9 @@ export function readConfig(path: string): ProxyConfig {
   try {
     value = parse(text, { dialect: "jsonc", duplicateKeys: "error" });
   } catch (cause) {
-    throw new Error(`Cannot read "${path}": ${messageOf(cause)}`, { cause });
+    // Without the excerpt, which may hold a password.
+    const { reason, line, column } = cause as JsonSyntaxError;
+    throw new Error(`Cannot read "${path}" at line ${line}, column ${column}: ${reason}`);
   }
   return configOf(value, dirname(resolve(path)));
 }

@@ -1,8 +1,10 @@
 /** Routes that guard, compress, cache by their own rules, or respond themselves. */
-import { assertEquals, assertStringIncludes, assertThrows } from "@std/assert";
+import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
 import { gunzipSync } from "node:zlib";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ManualClock } from "../../_internal/manual_clock.ts";
+import { App } from "../app.ts";
+import { connectWebSocket } from "../websocket/websocket.ts";
 import type { ConnectionInfo } from "../handler.ts";
 import { Metrics } from "../telemetry/metrics.ts";
 import { startRig, startServer, until } from "./_test_rig.ts";
@@ -105,6 +107,24 @@ Deno.test("routes serve files, redirect and compress", async () => {
   assertEquals(await location("http://www.a.test/x?y=1"), "https://a.test/x?y=1");
   assertEquals(await location("http://a.test/old/x"), "/new/x");
   assertEquals(await location("http://a.test/old"), "/new/");
+});
+
+Deno.test("WebSockets pass a route's layers", async () => {
+  const app = new App().ws("/", (socket) => socket.readable.pipeTo(socket.writable));
+  await using upstream = startServer(app);
+  await using rig = await startRig({
+    upstreams: [upstream.url],
+    compress: { thresholdBytes: 0 },
+    rateLimit: { rate: 100 },
+    basicAuth: { users: { ada: "lovelace" } },
+  });
+  const headers = { ...login("ada:lovelace"), "accept-encoding": "gzip" };
+  for (const http2 of [false, true]) {
+    await assertRejects(() => connectWebSocket(rig.server.url, { http2 }), Error, "401");
+    const socket = await connectWebSocket(rig.server.url, { http2, headers });
+    socket.send("hello");
+    assertEquals([await socket.receive(), (await socket.close()).wasClean], ["hello", true]);
+  }
 });
 
 Deno.test("the proxy's own errors get `responseHeaders`, and count in its metrics", async () => {
