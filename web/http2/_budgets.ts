@@ -5,12 +5,22 @@ import type { Http2Limits } from "./http2_limits.ts";
 /** Frames of overhead that one useful frame forgives. */
 const FORGIVEN = 10;
 
+type Limits = Pick<
+  Http2Limits,
+  "resets" | "resetsPerSecond" | "idleFrames" | "idleFramesPerSecond"
+>;
+
 export class Budgets {
-  readonly #limits: Http2Limits;
+  readonly #limits: Limits;
+  readonly #makeError: (reason: string) => Error;
   #resets: number;
   #idleFrames: number;
 
-  constructor(limits: Http2Limits) {
+  constructor(
+    limits: Limits,
+    makeError = (reason: string): Error => new Http2Error("enhance_your_calm", reason),
+  ) {
+    this.#makeError = makeError;
     this.#limits = limits;
     this.#resets = limits.resets;
     this.#idleFrames = limits.idleFrames;
@@ -22,7 +32,7 @@ export class Budgets {
    * @throws {Http2Error} `enhance_your_calm`, with the reason, if that were too many.
    */
   idleFrame(reason = "Too many frames that bring nothing"): void {
-    if (--this.#idleFrames < 0) throw new Http2Error("enhance_your_calm", reason);
+    if (--this.#idleFrames < 0) throw this.#makeError(reason);
   }
 
   /**
@@ -32,7 +42,7 @@ export class Budgets {
    */
   reset(): void {
     if (--this.#resets >= 0) return;
-    throw new Http2Error("enhance_your_calm", "Too many streams were reset");
+    throw this.#makeError("Too many streams were reset");
   }
 
   /** A useful frame came. */

@@ -1,13 +1,13 @@
 /** Lets a fetch-style handler respond on a stream. */
-import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import type { ConnectionInfo, Handler, ProtocolHost, UpgradedConnection } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
 import { LazyRequest } from "../server/_http1_request.ts";
 import { type Outgoing, readResponse } from "../server/_http1_response.ts";
 import { currentDate, fieldsOf } from "./_fetch_fields.ts";
 import { FetchRequest } from "./_fetch_request.ts";
-import type { Http2Limits } from "./http2_limits.ts";
-import type { StreamCore } from "./_stream.ts";
+import type { Addresses, ExchangeLimits, ExchangeStream } from "./_exchange_stream.ts";
+import { hasValidUrl } from "./_message.ts";
+import type { Http2Request } from "./stream.ts";
 import { Tunnel } from "./_tunnel.ts";
 
 const encoder = new TextEncoder();
@@ -20,8 +20,8 @@ interface Upgrade {
 
 /** One request on its way through a handler; also the handler's `ConnectionInfo`. */
 export class FetchExchange implements ConnectionInfo {
-  readonly #stream: StreamCore;
-  readonly #bytes: ByteStream;
+  readonly #stream: ExchangeStream;
+  readonly #addresses: Addresses;
   readonly #host: ProtocolHost;
   readonly #source: FetchRequest;
   #makeTrailers: (() => HeadersInit | Promise<HeadersInit>) | undefined;
@@ -29,24 +29,29 @@ export class FetchExchange implements ConnectionInfo {
   #hasResponded = false;
   #upgrade: Upgrade | undefined;
 
-  constructor(stream: StreamCore, bytes: ByteStream, host: ProtocolHost, limits: Http2Limits) {
+  constructor(
+    stream: ExchangeStream,
+    addresses: Addresses,
+    host: ProtocolHost,
+    limits: ExchangeLimits,
+  ) {
     this.#stream = stream;
-    this.#bytes = bytes;
+    this.#addresses = addresses;
     this.#host = host;
     this.#source = new FetchRequest(stream, limits);
     stream.sendTimeoutMs = limits.stallTimeoutMs;
   }
 
   get remoteAddr(): Deno.Addr {
-    return this.#bytes.remoteAddr;
+    return this.#addresses.remoteAddr;
   }
 
   get localAddr(): Deno.Addr {
-    return this.#bytes.localAddr ?? this.#bytes.remoteAddr;
+    return this.#addresses.localAddr ?? this.#addresses.remoteAddr;
   }
 
   get secure(): boolean {
-    return this.#bytes.secure ?? false;
+    return this.#addresses.secure ?? false;
   }
 
   get closing(): AbortSignal {
@@ -139,7 +144,7 @@ export class FetchExchange implements ConnectionInfo {
     this.#hasResponded = true;
     this.#stream.readTimeoutMs = this.#stream.sendTimeoutMs = Infinity;
     this.#stream.respond(200, fields);
-    const tunnel = new Tunnel(this.#stream, this.#bytes);
+    const tunnel = new Tunnel(this.#stream, this.#addresses);
     try {
       await take(tunnel);
       tunnel.close();
@@ -203,6 +208,18 @@ export class FetchExchange implements ConnectionInfo {
     const trailers = await this.#makeTrailers?.() ?? [];
     await this.#stream.end([...new Headers(trailers)]);
   }
+}
+
+/** Chooses the handler of a request: the application, or one that refuses it. */
+export function handlerFor(request: Http2Request, host: ProtocolHost): Handler {
+  const { method, protocol } = request;
+  if (!hasValidUrl(request)) return () => new Response("Invalid authority\n", { status: 400 });
+  if (method === "CONNECT" && protocol === undefined) return host.connect ?? notImplemented;
+  return method === "TRACE" || method === "TRACK" ? notImplemented : host.handler;
+}
+
+function notImplemented({ method }: Request): Response {
+  return new Response(`Method ${method} is not supported\n`, { status: 501 });
 }
 
 function hasLength(fields: readonly (readonly [string, string])[]): boolean {

@@ -3,8 +3,7 @@ import { HttpError } from "../http_error.ts";
 import type { RequestSource } from "../server/_http1_request.ts";
 import type { HeaderField } from "./hpack.ts";
 import { Http2Error } from "./http2_error.ts";
-import type { Http2Limits } from "./http2_limits.ts";
-import type { StreamCore } from "./_stream.ts";
+import type { ExchangeLimits, ExchangeStream } from "./_exchange_stream.ts";
 
 const EMPTY_BODY: Uint8Array<ArrayBuffer> = new Uint8Array(0);
 
@@ -14,12 +13,12 @@ export class FetchRequest implements RequestSource {
   bodyTaken = false;
   /** Why the body can't be read to its end. */
   bodyError: unknown;
-  readonly #stream: StreamCore;
-  readonly #limits: Http2Limits;
+  readonly #stream: ExchangeStream;
+  readonly #limits: ExchangeLimits;
   #bodyBytes = 0;
   #trailers: PromiseWithResolvers<Headers> | undefined;
 
-  constructor(stream: StreamCore, limits: Http2Limits) {
+  constructor(stream: ExchangeStream, limits: ExchangeLimits) {
     this.#stream = stream;
     this.#limits = limits;
     const { method, protocol } = stream.request;
@@ -149,4 +148,10 @@ export function makeHeaders(fields: readonly HeaderField[]): Headers {
   }
   if (cookie !== undefined) headers.set("cookie", cookie);
   return headers;
+}
+
+/** Splits a request's URL into its authority and its target, which keeps a `?` without a query. */
+export function splitUrl(url: string): { host: string; target: string } {
+  const { host, href, protocol } = new URL(url);
+  return { host, target: href.slice(href.indexOf("/", protocol.length + 2)).split("#", 1)[0]! };
 }

@@ -1,14 +1,13 @@
 /** The bytes of a stream that left HTTP: what CONNECT makes of it (RFC 9113, section 8.5). */
-import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import type { UpgradedConnection } from "../handler.ts";
-import type { StreamCore } from "./_stream.ts";
+import type { Addresses, ExchangeStream } from "./_exchange_stream.ts";
 
 export class Tunnel implements UpgradedConnection {
-  readonly #stream: StreamCore;
-  readonly #connection: ByteStream;
+  readonly #stream: ExchangeStream;
+  readonly #connection: Addresses;
   #chunk: Uint8Array | undefined;
 
-  constructor(stream: StreamCore, connection: ByteStream) {
+  constructor(stream: ExchangeStream, connection: Addresses) {
     this.#stream = stream;
     this.#connection = connection;
   }

@@ -6,7 +6,7 @@ import { traceRequest } from "../telemetry/trace.ts";
 import { CLIENT_TLS_RULES, dial } from "../../_internal/net/dial.ts";
 import type { ByteStream, Connection as Socket } from "../../_internal/net/byte_stream.ts";
 import { Connection, type ConnectionOwner } from "./_connection.ts";
-import { makeHeaders } from "./_fetch_request.ts";
+import { makeHeaders, splitUrl } from "./_fetch_request.ts";
 import type { HeaderField } from "./hpack.ts";
 import { Http2Error } from "./http2_error.ts";
 import { completeLimits, type Http2Limits } from "./http2_limits.ts";
@@ -258,7 +258,7 @@ export class Http2Client implements AsyncDisposable {
   }
 
   async #fetch(request: Request): Promise<Response> {
-    const { pathname, search, host } = new URL(request.url);
+    const { host, target } = splitUrl(request.url);
     const fields: HeaderField[] = [];
     for (const field of request.headers) {
       if (!LEFT_OUT.has(field[0])) fields.push(field);
@@ -266,7 +266,7 @@ export class Http2Client implements AsyncDisposable {
     const { body, method, signal } = request;
     const stream = this.request({
       method,
-      path: pathname + search,
+      path: target,
       authority: host,
       fields,
       signal,

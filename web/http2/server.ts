@@ -1,16 +1,15 @@
 import { decodeBase64Url } from "@std/encoding";
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import { checkOptions, type OptionRules } from "../../_internal/options.ts";
-import type { Handler, ProtocolHost, UpgradedConnection, UpgradedRequest } from "../handler.ts";
+import type { ProtocolHost, UpgradedConnection, UpgradedRequest } from "../handler.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import { Connection, type ConnectionOwner } from "./_connection.ts";
 import { HTTP1_FIELDS } from "./_fetch_fields.ts";
-import { FetchExchange } from "./_fetch_handler.ts";
+import { FetchExchange, handlerFor } from "./_fetch_handler.ts";
 import type { HeaderField } from "./hpack.ts";
 import { completeLimits, type Http2Limits } from "./http2_limits.ts";
-import { hasValidUrl } from "./_message.ts";
 import type { StreamCore } from "./_stream.ts";
-import type { Http2Request, Http2ServerStream } from "./stream.ts";
+import type { Http2ServerStream } from "./stream.ts";
 
 const RULES: OptionRules<Http2Options> = { limits: "object", onStream: "function" };
 
@@ -109,20 +108,9 @@ class Owner implements ConnectionOwner {
       stream.closed.then(ended, ended);
       return;
     }
-    const handler = this.#handlerFor(stream.request);
+    const handler = handlerFor(stream.request, this.#host);
     new FetchExchange(stream, this.#bytes, this.#host, this.limits).run(handler).then(ended);
   }
 
-  #handlerFor(request: Http2Request): Handler {
-    const { method, protocol } = request;
-    if (!hasValidUrl(request)) return () => new Response("Invalid authority\n", { status: 400 });
-    if (method === "CONNECT" && protocol === undefined) return this.#host.connect ?? notImplemented;
-    return method === "TRACE" || method === "TRACK" ? notImplemented : this.#host.handler;
-  }
-
   changed(): void {}
-}
-
-function notImplemented({ method }: Request): Response {
-  return new Response(`Method ${method} is not supported\n`, { status: 501 });
 }
