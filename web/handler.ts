@@ -106,3 +106,33 @@ export interface ProtocolHost {
   /** Once for each request, when its response was sent or given up. */
   requestEnded(): void;
 }
+
+/** A protocol on the UDP port beside a server's TLS port: the result of `http3()`. */
+export interface QuicProtocol {
+  /** Binds the port, and throws a `ListenError` if it is taken. */
+  listen(host: QuicHost): QuicListener;
+}
+
+/** The server that a {@linkcode QuicProtocol} belongs to. */
+export interface QuicHost extends ProtocolHost {
+  /** The IP address that it listens on. */
+  readonly hostname: string;
+  /** Its port. */
+  readonly port: number;
+  /**
+   * Counts a connection, which `close` ends if it outlasts a shutdown.
+   *
+   * @returns The function to call when it has ended; `undefined` if there is no room for it.
+   */
+  admit(remoteAddr: Deno.Addr, close: () => void): (() => void) | undefined;
+}
+
+/** The UDP port of a {@linkcode QuicProtocol}. */
+export interface QuicListener {
+  /** The value of `Alt-Svc` that announces it. */
+  readonly altSvc: string;
+  /** Sets the certificate of new connections, as PEM text. The first call starts accepting. */
+  setCertificate(certificate: { cert: string; key: string }): void;
+  /** Stops accepting, and ends the connections that are left. */
+  close(): Promise<void>;
+}

@@ -32,6 +32,8 @@ export interface ListenOptions {
   reusePort?: boolean | undefined;
   /** Connections are handed over after their handshake. */
   tls?: ServerTls | undefined;
+  /** Called when new connections get other TLS settings, also those of files that have changed. */
+  onTls?: ((tls: ServerTls) => void) | undefined;
   /** The protocols for ALPN, the preferred one first. */
   alpnProtocols?: readonly string[] | undefined;
   /** Default: 10 seconds. */
@@ -249,6 +251,7 @@ class NodeListener extends BaseListener implements SocketListener {
   setTls(tls: ServerTls): void {
     this.#acceptor = new TlsAcceptor(tls, this.options.alpnProtocols);
     this.#tls = tls;
+    this.options.onTls?.(tls);
   }
 
   override reloadCertificate(): Promise<void> {

@@ -48,8 +48,12 @@ export class Chromium implements AsyncDisposable {
     socket.onmessage = (event) => this.#receive(JSON.parse(event.data));
   }
 
-  /** Starts a browser; `rules` map host names to addresses: `"MAP a.example 127.0.0.1"`. */
-  static async launch(executable: string, rules?: string): Promise<Chromium> {
+  /** Starts a browser; `rules` map host names to addresses: `"MAP a.example 127.0.0.1"`. `quic` has the flags for HTTP/3. */
+  static async launch(
+    executable: string,
+    rules?: string,
+    quic = ["--disable-quic"],
+  ): Promise<Chromium> {
     const profile = await Deno.makeTempDir();
     const process = new Deno.Command(executable, {
       args: [
@@ -57,7 +61,7 @@ export class Chromium implements AsyncDisposable {
         // Chromium has no sandbox for root.
         ...(Deno.uid() === 0 ? ["--no-sandbox"] : []),
         "--disable-gpu",
-        "--disable-quic",
+        ...quic,
         "--no-first-run",
         "--disable-background-networking",
         "--disable-component-update",

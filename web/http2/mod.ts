@@ -1,6 +1,6 @@
 /**
  * HTTP/2 (RFC 9113) and HPACK (RFC 7541) written from scratch: a server for `serve()`, a client, and
- * the streams below both for protocols such as gRPC. Server push, priorities and HTTP/3 are left out.
+ * the streams below both for protocols such as gRPC. Server push and priorities are left out.
  *
  * @example
  * ```ts

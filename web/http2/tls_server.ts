@@ -14,9 +14,10 @@ import {
   type ServerTls,
   type TlsCertificate,
 } from "../../_internal/net/server_tls.ts";
-import type { ConnectionInfo, Handler } from "../handler.ts";
+import type { ConnectionInfo, Handler, QuicProtocol } from "../handler.ts";
 import type { HttpServerStats, ServeConnectionOptions } from "../server/http1.ts";
 import { CONNECTION_RULES, HttpHost } from "../server/_http_host.ts";
+import { isFreePortTaken } from "../server/_quic_side.ts";
 
 export type { TlsCertificate };
 
@@ -43,6 +44,8 @@ export interface ServeTlsOptions extends ServeConnectionOptions {
   certificates?: readonly TlsCertificate[];
   /** The `tls` option of all servers, instead of `certificates`. */
   tls?: ServerTls;
+  /** Also serves HTTP/3, on the UDP port with the same number. See `@groundwork/std/web/http3`. */
+  http3?: QuicProtocol;
   /** Asks clients for certificates. */
   clientCertificates?: ClientCertificateOptions;
 }
@@ -76,6 +79,7 @@ const RULES: OptionRules<ServeTlsOptions> = {
   hostname: "string",
   certificates: "array",
   tls: "object",
+  http3: "object",
   clientCertificates: "object",
 };
 const POLICY = { guards: ["clientCertificates"] };
@@ -111,7 +115,7 @@ export async function serveTls(
   options = checkOptions("serveTls()", options, RULES, POLICY);
   const { port = 8_443, hostname = "127.0.0.1", signal } = options;
   const tls = tlsOf(options);
-  const host = new HttpHost(options, handler);
+  const host = new HttpHost(options, handler, tls);
   const listener = await listenSockets({ ...host.listenOptions, port, hostname, tls }, (socket) => {
     const stream = connectionOf(socket);
     const certificate = stream.clientCertificate;
@@ -121,6 +125,12 @@ export async function serveTls(
     }
     void host.serve(stream).finally(() => stream.close());
   });
+  try {
+    host.listenBeside(listener);
+  } catch (error) {
+    if (isFreePortTaken(port, error)) return await serveTls(options, handler);
+    throw error;
+  }
   const server = new TlsServer(listener, host, tls);
   const onAbort = () => void server.close();
   if (signal?.aborted) onAbort();

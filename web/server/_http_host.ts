@@ -2,10 +2,12 @@
 import { type Clock, sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import { completeNumericLimits, LIST } from "../_options.ts";
 import type { OptionRules } from "../../_internal/options.ts";
-import type { ListenOptions } from "../../_internal/net/listen.ts";
+import type { Listener, ListenOptions } from "../../_internal/net/listen.ts";
+import type { ServerTls } from "../../_internal/net/server_tls.ts";
+import { QuicSide } from "./_quic_side.ts";
 import { traced } from "./_traced_handler.ts";
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
-import type { Handler, ProtocolHandler, ProtocolHost } from "../handler.ts";
+import type { Handler, ProtocolHandler, ProtocolHost, QuicProtocol } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
 import { DEFAULT_HTTP1_LIMITS, type Http1Limits } from "./http1_limits.ts";
 import type { HttpServerStats, ServeConnectionOptions } from "./http1.ts";
@@ -84,6 +86,9 @@ export class HttpHost implements ConnectionHost {
   /** Resolves when the last connection has ended after a shutdown. */
   readonly finished: Promise<void>;
   draining = false;
+  readonly #application: Handler;
+  readonly #quic: QuicSide | undefined;
+  readonly #tls: ServerTls | undefined;
   readonly #closing = new AbortController();
   readonly #time: Clock;
   readonly #shutdownTimeoutMs: number;
@@ -103,9 +108,17 @@ export class HttpHost implements ConnectionHost {
    * @throws {TypeError} If the handler is not a function, or an option is not one.
    * @throws {RangeError} If a limit is not a positive number.
    */
-  constructor(options: ServeConnectionOptions, handler: Handler | { fetch: Handler }) {
-    const { tracer, clock = systemClock, shutdownTimeoutMs = 10_000 } = options;
-    this.handler = tracer === undefined ? toHandler(handler) : traced(tracer, toHandler(handler));
+  constructor(
+    options: ServeConnectionOptions & { http3?: QuicProtocol },
+    handler: Handler | { fetch: Handler },
+    tls?: ServerTls,
+  ) {
+    const { http3, tracer, clock = systemClock, shutdownTimeoutMs = 10_000 } = options;
+    const plain = toHandler(handler);
+    this.#application = tracer === undefined ? plain : traced(tracer, plain);
+    this.#tls = tls;
+    this.#quic = http3 && new QuicSide(http3, tls, (message, more) => this.warn(message, more));
+    this.handler = this.#quic?.announcing(this.#application) ?? this.#application;
     this.#time = clock;
     this.clock = new CoarseClock(clock);
     this.#shutdownTimeoutMs = shutdownTimeoutMs;
@@ -117,7 +130,7 @@ export class HttpHost implements ConnectionHost {
       : new TrustedProxies(options.trustedProxies);
     this.#log = options.log;
     this.#onError = options.onError;
-    this.finished = this.#done.promise;
+    this.finished = this.#done.promise.then(() => this.#quic?.close());
   }
 
   get signal(): AbortSignal {
@@ -126,7 +139,11 @@ export class HttpHost implements ConnectionHost {
 
   /** This server for other protocols, which know nothing of proxies. */
   get protocolHost(): ProtocolHost {
-    const { trustedProxies, handler } = this;
+    return this.#hostOf(this.handler);
+  }
+
+  #hostOf(handler: Handler): ProtocolHost {
+    const { trustedProxies } = this;
     return {
       handler: trustedProxies === undefined
         ? handler
@@ -149,7 +166,33 @@ export class HttpHost implements ConnectionHost {
       maxHandshakes: Math.max(this.limits.connections, MIN_HANDSHAKES),
       clock: this.#time,
       warn: (message, details) => this.warn(message, details),
+      onTls: (tls) => this.#quic?.setTls(tls),
     };
+  }
+
+  /**
+   * Opens the UDP port beside a listener, if the server has HTTP/3.
+   *
+   * @throws {ListenError} If it is taken. The listener is closed then.
+   */
+  listenBeside(listener: Listener): void {
+    const { hostname, port } = listener;
+    const admit = (remoteAddr: Deno.Addr, close: () => void): (() => void) | undefined => {
+      const leave = this.#admit(remoteAddr);
+      if (leave === undefined) return undefined;
+      const served = { idle: false, close, expire() {}, postpone() {} };
+      this.#connections.add(served);
+      return () => {
+        this.#connections.delete(served);
+        leave();
+      };
+    };
+    try {
+      this.#quic?.listen({ ...this.#hostOf(this.#application), hostname, port, admit }, this.#tls!);
+    } catch (error) {
+      void listener.close();
+      throw error;
+    }
   }
 
   requestStarted(): void {
@@ -213,7 +256,18 @@ export class HttpHost implements ConnectionHost {
 
   /** Serves a connection; resolves when it has ended. One beyond the limits is refused. */
   async serve(stream: ByteStream): Promise<void> {
-    const address = "hostname" in stream.remoteAddr ? stream.remoteAddr.hostname : "";
+    const leave = this.#admit(stream.remoteAddr);
+    if (leave === undefined) return refuse(stream);
+    try {
+      await this.#run(stream);
+    } finally {
+      leave();
+    }
+  }
+
+  /** Counts a connection if the limits allow it, and returns the function to call at its end. */
+  #admit(remoteAddr: Deno.Addr): (() => void) | undefined {
+    const address = "hostname" in remoteAddr ? remoteAddr.hostname : "";
     const { connections, connectionsPerAddress } = this.limits;
     const fromThere = this.#perAddress.get(address) ?? 0;
     const reached = this.#connections.size >= connections
@@ -226,7 +280,7 @@ export class HttpHost implements ConnectionHost {
       this.warn(`connections are refused: the limit ${reached} is reached`, {
         limit: this.limits[reached],
       });
-      return refuse(stream);
+      return undefined;
     }
     const isCounted = connectionsPerAddress < Infinity;
     if (isCounted) this.#perAddress.set(address, fromThere + 1);
@@ -234,9 +288,7 @@ export class HttpHost implements ConnectionHost {
       this.clock.update();
       this.#ticker = this.#time.every(TICK_MS, () => this.#tick());
     }
-    try {
-      await this.#run(stream);
-    } finally {
+    return () => {
       if (isCounted) {
         const left = this.#perAddress.get(address)! - 1;
         if (left === 0) this.#perAddress.delete(address);
@@ -247,7 +299,7 @@ export class HttpHost implements ConnectionHost {
         this.#ticker = undefined;
         this.#finishIfEmpty();
       }
-    }
+    };
   }
 
   async #run(stream: ByteStream): Promise<void> {

@@ -4,11 +4,12 @@ import { checkOptions, numeric, type OptionRules, truthy } from "../../_internal
 import { onStopSignal } from "../../_internal/platform.ts";
 import type { ByteStream } from "../../_internal/net/byte_stream.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
-import type { Handler, ProtocolHandler } from "../handler.ts";
+import type { Handler, ProtocolHandler, QuicProtocol } from "../handler.ts";
 import type { Http1Limits } from "./http1_limits.ts";
 import { type HttpWorkers, type ServeWorkersOptions, startWorkers } from "./http_workers.ts";
 import type { Log } from "../../_internal/log.ts";
 import { CONNECTION_RULES, HttpHost } from "./_http_host.ts";
+import { isFreePortTaken } from "./_quic_side.ts";
 import { linesWritten } from "../../_internal/line_writer.ts";
 import { type Listener, listenSync } from "../../_internal/net/listen.ts";
 import type { Tracer } from "../../_internal/trace/tracer.ts";
@@ -82,6 +83,8 @@ export interface ServeOptions {
   hostname?: string;
   /** Serves HTTPS instead of HTTP. Files are read again when they change. */
   tls?: TlsOptions | TlsFiles;
+  /** Also serves HTTP/3, on the UDP port with the same number. See `@groundwork/std/web/http3`. */
+  http3?: QuicProtocol;
   /** Called once the port is bound. */
   onListen?: (address: Deno.NetAddr) => void;
   /**
@@ -137,6 +140,7 @@ const RULES: OptionRules<ServeOptions & ServeUnixOptions> = {
   hostname: "string",
   path: "string",
   tls: "object",
+  http3: "object",
   onListen: "function",
   signals: truthy,
 };
@@ -214,7 +218,6 @@ function serveHere(
     throw new TypeError("Cannot send a handler to other threads: give the URL of a module instead");
   }
   options = checkOptions("serve()", options, RULES, POLICY);
-  const host = new HttpHost(options, handler);
   const { port = 8_000, hostname, path } = options as ServeOptions & Partial<ServeUnixOptions>;
   const given = (options as ServeOptions).tls;
   const tls = given && checkServerTls("serve({ tls })", given);
@@ -223,6 +226,7 @@ function serveHere(
       "Cannot use serve() with client certificates or several certificates: use serveTls()",
     );
   }
+  const host = new HttpHost(options, handler, tls);
   // Before there is a port: a signal may come at any moment.
   let server: HttpServer<Deno.Addr> | undefined;
   const signals = options.signals
@@ -235,9 +239,11 @@ function serveHere(
       { ...host.listenOptions, port, hostname, path, tls },
       (connection) => void host.serve(connection),
     );
+    host.listenBeside(listener);
     server = new HttpServer(listener, host, options);
   } catch (error) {
     signals?.[Symbol.dispose]();
+    if (isFreePortTaken(port, error)) return serveHere(options, handler);
     throw error;
   }
   server.finished.then(() => signals?.[Symbol.dispose]());

@@ -1,0 +1,70 @@
+/**
+ * Encodes field sections with the static table and Huffman's code (RFC 9204, section 4.5). Without a
+ * dynamic table no section waits for another, and no length tells one user of another's values.
+ */
+import type { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
+import { type HeaderField, neverIndexed } from "../http2/_header_field.ts";
+import { encodeHuffman, huffmanLength } from "../http2/_huffman.ts";
+import { STATIC_TABLE } from "./_qpack_static_table.ts";
+
+const INDEXED = 0xc0;
+const WITH_NAME_REFERENCE = 0x50;
+const WITH_LITERAL_NAME = 0x20;
+
+/** For each name of the static table, its first index and the indexes of its values. */
+const known = new Map<string, { index: number; values: Map<string, number> }>();
+STATIC_TABLE.forEach(([name, value], index) => {
+  if (!known.has(name)) known.set(name, { index, values: new Map() });
+  known.get(name)!.values.set(value, index);
+});
+
+/** Writes an integer whose first byte has `flags` above the bits of `prefix`: RFC 7541, section 5.1. */
+export function writeInteger(sink: ByteWriter, flags: number, prefix: number, value: number): void {
+  sink.byte(flags | Math.min(value, prefix));
+  if (value >= prefix) sink.varint(value - prefix);
+}
+
+/** Writes a string; the bit above `prefix` says whether it has Huffman's code. */
+function writeString(sink: ByteWriter, flags: number, prefix: number, text: string): void {
+  const codedLength = huffmanLength(text);
+  if (Number.isNaN(codedLength)) {
+    throw new TypeError("Cannot send a header field with characters beyond Latin-1");
+  }
+  const isCoded = codedLength < text.length;
+  const length = isCoded ? codedLength : text.length;
+  writeInteger(sink, isCoded ? flags | (prefix + 1) : flags, prefix, length);
+  sink.reserve(length);
+  const { bytes, length: at } = sink;
+  if (isCoded) encodeHuffman(text, bytes, at);
+  else for (let index = 0; index < length; index++) bytes[at + index] = text.charCodeAt(index);
+  sink.length += length;
+}
+
+function writeField(sink: ByteWriter, field: HeaderField): void {
+  const name = field[0];
+  const value = field[1];
+  const entry = known.get(name);
+  const index = entry?.values.get(value);
+  if (index !== undefined) return writeInteger(sink, INDEXED, 0x3f, index);
+  const isSecret = name === "authorization" || neverIndexed.has(field);
+  if (entry === undefined) writeString(sink, WITH_LITERAL_NAME | (isSecret ? 0x10 : 0), 0x07, name);
+  else writeInteger(sink, WITH_NAME_REFERENCE | (isSecret ? 0x20 : 0), 0x0f, entry.index);
+  writeString(sink, 0, 0x7f, value);
+}
+
+/**
+ * Appends a field section, names in lower case.
+ *
+ * @throws {TypeError} If a name or value has characters beyond Latin-1.
+ */
+export function encodeSection(
+  sink: ByteWriter,
+  pseudo: readonly HeaderField[],
+  fields: readonly HeaderField[],
+): void {
+  // The required insert count and the base.
+  sink.byte(0);
+  sink.byte(0);
+  for (let index = 0; index < pseudo.length; index++) writeField(sink, pseudo[index]!);
+  for (let index = 0; index < fields.length; index++) writeField(sink, fields[index]!);
+}
