@@ -1,12 +1,14 @@
 /**
  * The reverse proxy under 64 HTTP/1.1 connections, against nginx, haproxy and http-proxy-3. Each has one
  * thread, keeps its connections to the same origin (nginx), sets `X-Forwarded-*` and writes no log.
+ * `--nginx-only` leaves out the other peers.
  */
 import { retry } from "@std/async";
 import { installNodePeers } from "./_http_node_peers.ts";
 import { startNodeSubject, startSubject, type Subject } from "./_load.ts";
 import { compare, h2load, OURS } from "./_rounds.ts";
 
+const isNginxOnly = Deno.args.includes("--nginx-only");
 await using cleanup = new AsyncDisposableStack();
 const remove = (path: string) => Deno.remove(path, { recursive: true });
 const keep = (subject: Subject) => cleanup.adopt(subject, ({ stop }) => stop());
@@ -71,9 +73,9 @@ listen proxy
 const proxies = new Map([
   [OURS, keep(await startSubject("_proxy_server.ts", origin))],
   ["nginx", await startNginx(NGINX, NGINX_UPSTREAM)],
-  ["haproxy", await startConfigured("haproxy", "-f", haproxy)],
+  ...isNginxOnly ? [] : [["haproxy", await startConfigured("haproxy", "-f", haproxy)] as const],
 ]);
-const packages = await installNodePeers(["http-proxy-3@2.0.1"]);
+const packages = isNginxOnly ? undefined : await installNodePeers(["http-proxy-3@2.0.1"]);
 if (packages !== undefined) {
   cleanup.adopt(packages, remove);
   proxies.set(
