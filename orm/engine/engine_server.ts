@@ -249,6 +249,7 @@ export class EngineServer implements AsyncDisposable {
         if (this.#sessions.size >= limits.maxConnections) {
           throw new SqlError("53300", "sorry, too many clients already");
         }
+        backend.client.maxConnections = limits.maxConnections;
         loginTimer.cancel();
         this.#pending.delete(socket);
         this.#sessions.set(socket, backend);

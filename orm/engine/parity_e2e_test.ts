@@ -58,6 +58,29 @@ postgresTest(
   },
 );
 
+postgresTest("pg_dump prints the same with two jobs and with all names quoted", async () => {
+  await using engine = await Engine.open();
+  await using server = await EngineServer.start({ engine });
+  const folder = await Deno.makeTempDir();
+  const dump = async (url: string, path: string) => {
+    await psql(url, await Deno.readTextFile(new URL("hierarchies.sql", FOLDER)));
+    const options = ["--jobs=2", "--format=directory", "--quote-all-identifiers", "--no-sync"];
+    assertEquals(await client(["pg_dump", ...options, `--file=${path}`, url]), "");
+    return (await client(["pg_restore", "--file=-", path])).replace(
+      /^(?:--|\\(?:un)?restrict).*/gm,
+      "",
+    );
+  };
+  try {
+    assertEquals(
+      await dump(server.url, `${folder}/ours`),
+      await dump(await cluster.createDatabase(), `${folder}/theirs`),
+    );
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+});
+
 postgresTest("a pg_dump of the engine loads into PostgreSQL and into another engine", async () => {
   await using engine = await Engine.open();
   await using empty = engine.fork();

@@ -1,11 +1,17 @@
 // Calls of scalar, set-returning and aggregate functions.
 import type { Routine } from "../catalog/objects.ts";
-import type { AggregateFunction, CallSite, Implementation } from "../functions/mod.ts";
+import {
+  type AggregateFunction,
+  builtins,
+  type CallSite,
+  type Implementation,
+} from "../functions/mod.ts";
 import { call, type Expr, sameExpr, sameExprs } from "../plan/expr.ts";
 import { type AggregateCall, freeReferences, keyExprs, type SetCall } from "../plan/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import { type Call, nameText } from "../syntax/ast.ts";
-import type * as t from "../types/mod.ts";
+import { quoteIdentifier } from "../syntax/quote.ts";
+import * as t from "../types/mod.ts";
 import { checkAllowed, sameKeys, sortKeys } from "./call_clauses.ts";
 import { callText } from "./call_text.ts";
 import { coerce, comparable, condition } from "./coercion.ts";
@@ -88,7 +94,10 @@ export function resolveCall(scope: Scope, node: Call): ResolvedCall {
   const nodes = node.withinGroup
     ? [...node.args, ...node.order!.map(({ expr }) => expr)]
     : node.args;
-  const given = nodes.map((arg) => scope.analyzeExpr(arg));
+  // JDBC holds the places of a function's results with parameters of type void.
+  const given = nodes.map((arg) => scope.analyzeExpr(arg)).filter(({ kind, type }) =>
+    kind !== "param" || type !== t.voidType
+  );
   const resolved = resolveHypothetical(scope, node, given) ?? resolveFunction(scope, node, given);
   checkDecorations(node, resolved);
   scope.trace?.calls.set(node, resolved);
@@ -250,6 +259,15 @@ export function buildCall(scope: Scope, node: Call, resolved: ResolvedCall): Exp
 export function analyzeCall(scope: Scope, node: Call): Expr {
   const type = castByName(scope, node);
   return type
-    ? coerce(scope, scope.analyzeExpr(node.args[0]!), type, "explicit")
+    ? callOfCast(scope, scope.analyzeExpr(node.args[0]!), type)
     : buildCall(scope, node, resolveCall(scope, node));
+}
+
+/** Where PostgreSQL has a function for a cast, as `date(timestamp)`, it prints the call as written. */
+function callOfCast(scope: Scope, arg: Expr, type: t.Type): Expr {
+  const expr = coerce(scope, arg, type, "explicit");
+  const cast = builtins().findCast(arg.type, type);
+  if (expr.kind !== "call" || !cast || (!cast.convert && type.category !== "N")) return expr;
+  const { cast: _, ...plain } = expr;
+  return { ...plain, print: ([text]) => `${quoteIdentifier(type.name)}(${text})` };
 }

@@ -164,6 +164,18 @@ function jsonbAccess(scope: Scope, subscripts: Subscript[]): Access {
 function access(scope: Scope, container: Expr, subscripts: Subscript[]): Access {
   const type = baseType(container.type);
   if (type === t.jsonb) return jsonbAccess(scope, subscripts);
+  if (type === t.point && subscripts.length === 1 && !subscripts[0]!.slice) {
+    return {
+      type: t.float8,
+      keys: [coerce(scope, scope.analyzeExpr(subscripts[0]!.upper!), t.int4, "assignment")],
+      read: (point, [at]) => point[at] ?? null,
+      write: (point, [at], value) => {
+        if (point === null || value === null) return point;
+        if (at === 0 || at === 1) return point.with(at, value);
+        throw new SqlError("2202E", "array subscript out of range");
+      },
+    };
+  }
   if (type.category === "G") throw unsupported(`subscripting type ${type.sqlName}`, container.pos);
   if (!type.element) {
     throw new SqlError(

@@ -148,9 +148,7 @@ export function resolveFunction(scope: Scope, node: Call, given: Expr[]): Resolv
     requireExecute(scope, fn.routine);
   }
   scope.use(
-    fn.extension
-      ? scope.backend.catalog.named(fn.extension).find(({ kind }) => kind === "extension")
-      : fn.routine,
+    scope.backend.catalog.extension(fn.extension) ?? fn.routine,
   );
   const ordered = Array.from(
     { length: Math.max(fn.args.length, given.length) },

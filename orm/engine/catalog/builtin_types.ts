@@ -20,16 +20,3 @@ export const systemTypes = lazy(() => {
     byName: new Map(scalars.map((type) => [type.name, type])),
   };
 });
-
-/** The extensions that can be installed, with the versions that they follow. */
-export const EXTENSIONS = new Map(
-  Object.entries({
-    btree_gin: "1.3",
-    btree_gist: "1.7",
-    citext: "1.6",
-    pg_trgm: "1.6",
-    pgcrypto: "1.3",
-    plpgsql: "1.0",
-    "uuid-ossp": "1.1",
-  }),
-);

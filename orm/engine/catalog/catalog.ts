@@ -3,7 +3,7 @@ import { rangeRegistry } from "../functions/range.ts";
 import { collect, find, type Tree } from "../storage/btree.ts";
 import type { Snapshot, TreeHandle } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
-import { quoteIdentifier } from "../syntax/quote.ts";
+import { quoteIfNeeded } from "../syntax/quote.ts";
 import type { TypeNames } from "../types/identity.ts";
 import * as t from "../types/mod.ts";
 import { RangeFamily } from "../types/range.ts";
@@ -116,10 +116,16 @@ export class Catalog {
     return this.named(name).find(({ kind }) => kind === "schema");
   }
 
+  /** An extension, if it is installed. */
+  extension(name: string | undefined): CatalogObject | undefined {
+    return name === undefined
+      ? undefined
+      : this.named(name).find(({ kind }) => kind === "extension");
+  }
+
   /** Whether a built-in type or function is available, which may take an extension. */
   provides({ extension }: { extension?: string }): boolean {
-    return extension === undefined ||
-      this.named(extension).some(({ kind }) => kind === "extension");
+    return extension === undefined || this.extension(extension) !== undefined;
   }
 
   ofKind<K extends CatalogObject["kind"]>(kind: K): readonly Of<CatalogObject, K>[] {
@@ -183,7 +189,7 @@ export class Catalog {
       oid,
       arrayOid: oid + 1,
       name: object.name,
-      sqlName: path.map((part) => quoteIdentifier(part)).join("."),
+      sqlName: path.map(quoteIfNeeded).join("."),
     };
   }
 
@@ -217,6 +223,13 @@ export class Catalog {
     if (object.kind === "enum") return t.enumType(identity, object.labels);
     const base = this.type(object.value.type);
     const { modifier: _, ...methods } = base;
-    return { ...methods, ...identity, preferred: false, base };
+    const { typmod } = object.value;
+    return {
+      ...methods,
+      ...identity,
+      preferred: false,
+      base,
+      ...typmod >= 0 && { baseTypmod: typmod },
+    };
   }
 }

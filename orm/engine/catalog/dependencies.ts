@@ -1,4 +1,5 @@
 import type { Catalog } from "./catalog.ts";
+import { extensionOfClass, EXTENSIONS } from "./extensions.ts";
 import { indexCopies } from "./inheritance.ts";
 import type { Names } from "./names.ts";
 import {
@@ -48,18 +49,22 @@ export function storedSqlOf(object: CatalogObject): StoredSql[] {
 function typeAddress(catalog: Catalog, oid: number): Address[] {
   const type = catalog.findType(oid);
   const extension = (type?.element ?? type)?.extension;
-  const owner = extension
-    ? catalog.named(extension).find(({ kind }) => kind === "extension")
-    : catalog.typeOwner(oid);
+  const owner = catalog.extension(extension) ?? catalog.typeOwner(oid);
   return owner ? [[owner.oid]] : [];
 }
 
 function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
   const columns = (indexes: readonly unknown[], table = object.parent) =>
     indexes.filter((i) => typeof i === "number").map((i): Address => [table, i]);
+  const extensions = (name: string | undefined): Address[] => [[catalog.extension(name)?.oid ?? 0]];
   switch (object.kind) {
     case "index":
-      return columns([...object.keys.map(({ source }) => source), ...object.include]);
+      return [
+        ...columns([...object.keys.map(({ source }) => source), ...object.include]),
+        ...object.keys.flatMap((key) => extensions(extensionOfClass(key.operatorClass))),
+      ];
+    case "extension":
+      return extensions(EXTENSIONS.get(object.name)?.requires);
     case "sequence":
       return columns([object.column]);
     case "trigger":
@@ -156,12 +161,16 @@ export function dependentsOf(catalog: Catalog, [oid, column, isDefault]: Part): 
 /** A part as messages name it. */
 export function describePart(names: Names, [oid, column, isDefault]: Part): string {
   const { catalog } = names;
-  const object = catalog.find(oid)!;
   if (column !== undefined) {
     return `${isDefault ? "default value for " : ""}column ${
       catalog.get(oid).columns[column]!.name
     } of ${describePart(names, [oid])}`;
   }
+  return describeObject(names, catalog.find(oid)!);
+}
+
+export function describeObject(names: Names, object: CatalogObject): string {
+  const { catalog } = names;
   if (isRoutine(object)) {
     return `function ${names.print(object)}(${
       inputsOf(object).map(({ type }) => names.printType(catalog.type(type)))

@@ -6,6 +6,7 @@ import type { Type } from "../types/mod.ts";
 
 export const MISSING_NAMES = {
   function: `
+    pg_available_extension_versions pg_timezone_abbrevs pg_timezone_names
     RI_FKey_cascade_del RI_FKey_cascade_upd RI_FKey_check_ins RI_FKey_check_upd
     RI_FKey_noaction_del RI_FKey_noaction_upd RI_FKey_restrict_del RI_FKey_restrict_upd
     RI_FKey_setdefault_del RI_FKey_setdefault_upd RI_FKey_setnull_del RI_FKey_setnull_upd abbrev
@@ -71,7 +72,7 @@ export const MISSING_NAMES = {
     hashfloat8extended hashinet hashinetextended hashint2 hashint2extended hashint4
     hashint4extended hashint8 hashint8extended hashmacaddr hashmacaddr8 hashmacaddr8extended
     hashmacaddrextended hashname hashnameextended hashoid hashoidextended hashoidvector
-    hashoidvectorextended hashtextextended hashtid hashtidextended height in_range inet_merge
+    hashoidvectorextended hashtid hashtidextended height in_range inet_merge
     inet_same_family inet_send inetand inetmi inetmi_int8 inetnot inetor inetpl int24div int24eq
     int24ge int24gt int24le int24lt int24mi int24mul int24ne int24pl int28div int28eq int28ge
     int28gt int28le int28lt int28mi int28mul int28ne int28pl int2_avg_accum int2_avg_accum_inv
@@ -118,19 +119,19 @@ export const MISSING_NAMES = {
     oidvectorlt oidvectorne oidvectorsend on_pb on_pl on_ppath on_ps on_sb on_sl path_add
     path_add_pt path_contain_pt path_distance path_div_pt path_inter path_length path_mul_pt
     path_n_eq path_n_ge path_n_gt path_n_le path_n_lt path_npoints path_send path_sub_pt pclose
-    percent_rank pg_available_extension_versions pg_backup_start pg_backup_stop pg_char_to_encoding
+    percent_rank pg_backup_start pg_backup_stop pg_char_to_encoding
     pg_collation_actual_version pg_collation_for pg_column_compression pg_column_is_updatable
-    pg_column_size pg_conf_load_time pg_config pg_control_checkpoint pg_control_init
+    pg_conf_load_time pg_config pg_control_checkpoint pg_control_init
     pg_control_recovery pg_copy_logical_replication_slot pg_copy_physical_replication_slot
     pg_create_logical_replication_slot pg_create_physical_replication_slot pg_create_restore_point
-    pg_current_logfile pg_current_snapshot pg_current_wal_flush_lsn pg_current_wal_insert_lsn
+    pg_current_logfile pg_current_wal_flush_lsn pg_current_wal_insert_lsn
     pg_current_wal_lsn pg_cursor pg_database_collation_actual_version pg_ddl_command_send
-    pg_dependencies_send pg_describe_object pg_drop_replication_slot pg_encoding_max_length
+    pg_dependencies_send pg_drop_replication_slot pg_encoding_max_length
     pg_event_trigger_ddl_commands pg_event_trigger_dropped_objects
-    pg_event_trigger_table_rewrite_oid pg_event_trigger_table_rewrite_reason pg_export_snapshot
+    pg_event_trigger_table_rewrite_oid pg_event_trigger_table_rewrite_reason
     pg_extension_config_dump pg_extension_update_paths pg_filenode_relation
     pg_get_backend_memory_contexts pg_get_catalog_foreign_keys pg_get_function_arg_default
-    pg_get_keywords pg_get_multixact_members pg_get_object_address pg_get_publication_tables
+    pg_get_multixact_members pg_get_object_address pg_get_publication_tables
     pg_get_replica_identity_index pg_get_replication_slots pg_get_shmem_allocations
     pg_get_statisticsobjdef pg_get_statisticsobjdef_expressions pg_get_wal_replay_pause_state
     pg_get_wal_resource_managers pg_hba_file_rules pg_ident_file_mappings pg_identify_object
@@ -154,8 +155,8 @@ export const MISSING_NAMES = {
     pg_replication_origin_xact_reset pg_replication_origin_xact_setup pg_replication_slot_advance
     pg_rotate_logfile pg_rotate_logfile_old pg_safe_snapshot_blocking_pids pg_sequence_parameters
     pg_settings_get_flags pg_show_all_file_settings pg_show_all_settings
-    pg_show_replication_origin_status pg_sleep_for pg_sleep_until pg_snapshot_send pg_snapshot_xip
-    pg_snapshot_xmax pg_snapshot_xmin pg_stat_clear_snapshot pg_stat_file pg_stat_force_next_flush
+    pg_show_replication_origin_status pg_snapshot_send
+    pg_stat_clear_snapshot pg_stat_file pg_stat_force_next_flush
     pg_stat_get_activity pg_stat_get_analyze_count pg_stat_get_archiver
     pg_stat_get_autoanalyze_count pg_stat_get_autovacuum_count pg_stat_get_backend_activity
     pg_stat_get_backend_activity_start pg_stat_get_backend_client_addr
@@ -196,8 +197,8 @@ export const MISSING_NAMES = {
     pg_stat_reset pg_stat_reset_replication_slot pg_stat_reset_shared
     pg_stat_reset_single_function_counters pg_stat_reset_single_table_counters pg_stat_reset_slru
     pg_stat_reset_subscription_stats pg_stop_making_pinned_objects pg_switch_wal
-    pg_tablespace_databases pg_tablespace_size pg_timezone_abbrevs pg_timezone_names
-    pg_visible_in_snapshot pg_wal_replay_pause pg_wal_replay_resume pg_walfile_name
+    pg_tablespace_databases pg_tablespace_size
+    pg_wal_replay_pause pg_wal_replay_resume pg_walfile_name
     pg_walfile_name_offset pg_xact_commit_timestamp pg_xact_commit_timestamp_origin pg_xact_status
     plpgsql_call_handler plpgsql_validator point_above point_add point_below point_distance
     point_div point_eq point_horiz point_left point_mul point_ne point_right point_send point_sub
@@ -241,8 +242,8 @@ export const MISSING_NAMES = {
     ts_lexize ts_match_tq ts_match_tt ts_parse ts_rewrite ts_stat ts_token_type tsq_mcontained
     tsq_mcontains tsquery_cmp tsquery_eq tsquery_ge tsquery_gt tsquery_le tsquery_lt tsquery_ne
     tsquerysend tsrange_subdiff tstzrange_subdiff tsvector_cmp tsvector_eq tsvector_ge tsvector_gt
-    tsvector_le tsvector_lt tsvector_ne tsvectorsend txid_current_snapshot txid_snapshot_send
-    txid_snapshot_xip txid_snapshot_xmax txid_snapshot_xmin txid_status txid_visible_in_snapshot
+    tsvector_le tsvector_lt tsvector_ne tsvectorsend txid_snapshot_send
+    txid_status
     unique_key_recheck unknownsend uuid_cmp uuid_eq uuid_ge uuid_gt uuid_hash uuid_hash_extended
     uuid_le uuid_lt uuid_ne varbit_send varbitcmp varbiteq varbitge varbitgt varbitle varbitlt
     varbitne varbittypmodin varcharsend varchartypmodin void_send width xid8_larger xid8_smaller
@@ -250,81 +251,43 @@ export const MISSING_NAMES = {
     xidsend xml_is_well_formed xml_is_well_formed_content xml_is_well_formed_document xml_send
     xmlagg xmlcomment xmlconcat2 xmlexists xmlvalidate xpath xpath_exists`,
   setting: `
-    allow_in_place_tablespaces allow_system_table_mods archive_cleanup_command archive_command
-    archive_library archive_mode archive_timeout authentication_timeout autovacuum
-    autovacuum_analyze_scale_factor autovacuum_analyze_threshold autovacuum_freeze_max_age
-    autovacuum_max_workers autovacuum_multixact_freeze_max_age autovacuum_naptime
-    autovacuum_vacuum_cost_delay autovacuum_vacuum_cost_limit autovacuum_vacuum_insert_scale_factor
-    autovacuum_vacuum_insert_threshold autovacuum_vacuum_scale_factor autovacuum_vacuum_threshold
-    autovacuum_work_mem backend_flush_after backtrace_functions bgwriter_delay
-    bgwriter_flush_after bgwriter_lru_maxpages bgwriter_lru_multiplier block_size bonjour
-    bonjour_name checkpoint_completion_target checkpoint_flush_after checkpoint_timeout
-    checkpoint_warning client_connection_check_interval cluster_name commit_delay commit_siblings
-    compute_query_id config_file cursor_tuple_fraction data_checksums data_directory
-    data_directory_mode data_sync_retry db_user_namespace debug_assertions debug_discard_caches
-    debug_pretty_print debug_print_parse debug_print_plan debug_print_rewritten
-    default_toast_compression dynamic_library_path dynamic_shared_memory_type event_source
-    exit_on_error extension_destdir external_pid_file fsync full_page_writes geqo_effort
-    geqo_generations geqo_pool_size geqo_seed geqo_selection_bias gin_fuzzy_search_limit
-    gin_pending_list_limit hba_file hot_standby hot_standby_feedback huge_page_size huge_pages
-    ident_file ignore_checksum_failure ignore_invalid_pages
-    ignore_system_indexes jit_debugging_support jit_dump_bitcode jit_expressions
-    jit_profiling_support jit_provider jit_tuple_deforming krb_caseins_users krb_server_keyfile
-    listen_addresses lo_compat_privileges local_preload_libraries log_autovacuum_min_duration
-    log_checkpoints log_connections log_destination log_directory log_disconnections log_duration
-    log_error_verbosity log_executor_stats log_file_mode log_filename log_hostname log_line_prefix
-    log_lock_waits log_min_duration_sample log_min_duration_statement log_min_error_statement
-    log_min_messages log_parameter_max_length log_parameter_max_length_on_error log_parser_stats
-    log_planner_stats log_recovery_conflict_waits log_replication_commands log_rotation_age
-    log_rotation_size log_startup_progress_interval log_statement_sample_rate
-    log_statement_stats log_temp_files log_timezone log_transaction_sample_rate
-    log_truncate_on_rotation logging_collector logical_decoding_work_mem maintenance_io_concurrency
-    max_connections max_files_per_process max_function_args max_locks_per_transaction
-    max_logical_replication_workers max_pred_locks_per_page max_pred_locks_per_relation
-    max_pred_locks_per_transaction max_replication_slots max_slot_wal_keep_size max_stack_depth
-    max_standby_archive_delay max_standby_streaming_delay max_sync_workers_per_subscription
-    max_wal_senders max_wal_size max_worker_processes min_dynamic_shared_memory min_wal_size
-    old_snapshot_threshold post_auth_delay pre_auth_delay primary_conninfo primary_slot_name
-    promote_trigger_file quote_all_identifiers recovery_end_command recovery_init_sync_method
+    allow_system_table_mods
+    config_file data_directory
+    default_toast_compression
+    exit_on_error extension_destdir
+    hba_file
+    ident_file
+    krb_server_keyfile
+    listen_addresses lo_compat_privileges local_preload_libraries
+    log_filename log_line_prefix
+    recovery_end_command recovery_init_sync_method
     recovery_min_apply_delay recovery_prefetch recovery_target recovery_target_action
     recovery_target_inclusive recovery_target_lsn recovery_target_name recovery_target_time
-    recovery_target_timeline recovery_target_xid recursive_worktable_factor
-    remove_temp_files_after_crash restart_after_crash restore_command
-    restrict_nonsystem_relation_kind segment_size session_preload_libraries shared_buffers
-    shared_memory_size shared_memory_size_in_huge_pages shared_memory_type shared_preload_libraries
+    recovery_target_timeline recovery_target_xid
+    restrict_nonsystem_relation_kind session_preload_libraries
     ssl_ca_file ssl_cert_file ssl_ciphers ssl_crl_dir ssl_crl_file ssl_dh_params_file
     ssl_ecdh_curve ssl_key_file ssl_library ssl_max_protocol_version ssl_min_protocol_version
     ssl_passphrase_command ssl_passphrase_command_supports_reload ssl_prefer_server_ciphers
-    stats_fetch_consistency superuser_reserved_connections synchronous_standby_names
-    syslog_facility syslog_ident syslog_sequence_numbers syslog_split_messages tcp_keepalives_count
-    tcp_keepalives_idle tcp_keepalives_interval tcp_user_timeout temp_tablespaces
-    timezone_abbreviations trace_notify trace_recovery_messages trace_sort track_activities
-    track_activity_query_size track_commit_timestamp track_counts track_functions track_io_timing
-    track_wal_io_timing transform_null_equals unix_socket_directories unix_socket_group
-    unix_socket_permissions update_process_title vacuum_cost_delay vacuum_cost_limit
-    vacuum_cost_page_dirty vacuum_cost_page_hit vacuum_cost_page_miss vacuum_defer_cleanup_age
-    vacuum_failsafe_age vacuum_freeze_min_age vacuum_freeze_table_age vacuum_multixact_failsafe_age
-    vacuum_multixact_freeze_min_age vacuum_multixact_freeze_table_age wal_block_size wal_buffers
-    wal_compression wal_consistency_checking wal_decode_buffer_size wal_init_zero wal_keep_size
-    wal_level wal_log_hints wal_receiver_create_temp_slot wal_receiver_status_interval
-    wal_receiver_timeout wal_recycle wal_retrieve_retry_interval wal_segment_size
-    wal_sender_timeout wal_skip_threshold wal_sync_method wal_writer_delay wal_writer_flush_after
-    xmlbinary zero_damaged_pages`,
+    syslog_facility syslog_ident syslog_sequence_numbers syslog_split_messages
+    temp_tablespaces
+    timezone_abbreviations
+    transform_null_equals unix_socket_directories
+    xmlbinary`,
   pg_catalog: `
-    pg_available_extension_versions pg_backend_memory_contexts pg_config pg_file_settings pg_group
+    pg_backend_memory_contexts pg_config pg_file_settings pg_group
     pg_hba_file_rules pg_ident_file_mappings pg_publication_tables pg_replication_origin
-    pg_replication_origin_status pg_replication_slots pg_shdepend pg_shmem_allocations
-    pg_stat_all_indexes pg_stat_all_tables pg_stat_archiver pg_stat_bgwriter pg_stat_database
+    pg_replication_origin_status pg_shdepend pg_shmem_allocations
+    pg_stat_archiver pg_stat_bgwriter
     pg_stat_database_conflicts pg_stat_gssapi pg_stat_progress_analyze pg_stat_progress_basebackup
     pg_stat_progress_cluster pg_stat_progress_copy pg_stat_progress_create_index
-    pg_stat_progress_vacuum pg_stat_recovery_prefetch pg_stat_replication pg_stat_replication_slots
-    pg_stat_slru pg_stat_subscription pg_stat_subscription_stats pg_stat_sys_indexes
-    pg_stat_sys_tables pg_stat_user_functions pg_stat_wal pg_stat_wal_receiver
+    pg_stat_progress_vacuum pg_stat_recovery_prefetch pg_stat_replication_slots
+    pg_stat_slru pg_stat_subscription pg_stat_subscription_stats
+    pg_stat_user_functions pg_stat_wal pg_stat_wal_receiver
     pg_stat_xact_all_tables pg_stat_xact_sys_tables pg_stat_xact_user_functions
-    pg_stat_xact_user_tables pg_statio_all_indexes pg_statio_all_sequences
-    pg_statio_sys_indexes pg_statio_sys_sequences pg_statio_sys_tables pg_statio_user_indexes
+    pg_stat_xact_user_tables pg_statio_all_sequences
+    pg_statio_sys_sequences
     pg_statio_user_sequences pg_statistic pg_statistic_ext_data pg_stats
-    pg_stats_ext pg_stats_ext_exprs pg_subscription_rel pg_timezone_abbrevs pg_timezone_names
+    pg_stats_ext pg_stats_ext_exprs pg_subscription_rel
     pg_ts_config_map pg_user_mapping`,
   information_schema: `
     administrable_role_authorizations applicable_roles attributes character_sets
@@ -338,7 +301,7 @@ export const MISSING_NAMES = {
     triggered_update_columns udt_privileges usage_privileges user_defined_types
     user_mapping_options user_mappings view_column_usage view_routine_usage`,
   type: `
-    anycompatiblemultirange anycompatiblerange anymultirange anyrange event_trigger fdw_handler
+    anycompatiblemultirange anycompatiblerange anymultirange anyrange fdw_handler
     gtsvector index_am_handler internal language_handler pg_brin_bloom_summary
     pg_brin_minmax_multi_summary pg_ddl_command pg_dependencies pg_mcv_list pg_ndistinct
     pg_node_tree table_am_handler tsm_handler`,
@@ -364,26 +327,12 @@ const MISSING_COLUMNS: Record<string, string> = {
   pg_amproc: "amproc",
   pg_collation: "collversion",
   pg_cursors: "creation_time is_binary statement",
-  pg_locks: `
-    fastpath page transactionid tuple virtualtransaction virtualxid waitstart`,
   pg_matviews: "hasindexes",
   pg_partitioned_table: "partcollation partexprs",
   pg_prepared_statements: "custom_plans from_sql generic_plans prepare_time",
   pg_rewrite: "ev_action ev_qual",
   pg_seclabels: "objname objnamespace objtype",
-  pg_settings: `
-    category enumvals extra_desc max_val min_val pending_restart reset_val short_desc source
-    sourcefile sourceline`,
-  pg_stat_activity: `
-    backend_start backend_xid backend_xmin client_hostname client_port leader_pid query_id
-    state_change`,
   pg_stat_ssl: "bits client_dn client_serial issuer_dn",
-  pg_stat_user_indexes: "idx_scan idx_tup_fetch idx_tup_read",
-  pg_stat_user_tables: `
-    analyze_count autoanalyze_count autovacuum_count idx_scan idx_tup_fetch last_analyze
-    last_autoanalyze last_autovacuum last_vacuum n_ins_since_vacuum n_mod_since_analyze n_tup_del
-    n_tup_hot_upd n_tup_ins n_tup_upd seq_scan seq_tup_read vacuum_count`,
-  pg_statistic_ext: "stxexprs stxkeys",
   pg_subscription: "subskiplsn",
   role_routine_grants: "specific_catalog specific_name specific_schema",
   role_table_grants: "with_hierarchy",

@@ -4,7 +4,7 @@ import { cluster, postgresTest } from "../../postgres/_test_cluster.ts";
 import { assertFails } from "../_test_helpers.ts";
 import { Engine } from "../engine.ts";
 import { builtins } from "../functions/mod.ts";
-import { SETTING_NAMES } from "../state/settings.ts";
+import { settingNames } from "../state/settings.ts";
 import { systemFunctions, systemObjects } from "../system/builtin_objects.ts";
 import { systemTypes } from "./builtin_types.ts";
 import { isMissing, type MISSING_NAMES } from "./missing.ts";
@@ -26,7 +26,7 @@ postgresTest(
         ...systemFunctions().functions.values(),
         systemObjects().all,
       ].flat().map(({ name }) => name),
-      ...SETTING_NAMES,
+      ...settingNames(),
       ...systemTypes().byName.keys(),
     ]);
     assertEquals(
@@ -43,13 +43,13 @@ Deno.test("a missing built-in fails with 0A000, and an unknown name as in Postgr
   for (
     const [text, code] of Object.entries({
       "select pg_switch_wal()": "0A000",
-      "select short_desc from pg_settings": "0A000",
+      "select ev_action from pg_rewrite": "0A000",
       "select ~inet '::1'": "0A000",
       "select pg_nothing()": "42883",
       "table pg_replication_origin": "0A000",
       "table pg_stat_statements": "42P01",
       "table information_schema.sql_parts": "0A000",
-      "set wal_compression = on": "0A000",
+      "set transform_null_equals = on": "0A000",
       "set nothing = on": "42704",
       "select null::gtsvector": "0A000",
       "select xmlelement(name a)": "0A000",

@@ -1,6 +1,6 @@
 import { SqlError, unsupported } from "../sql_error.ts";
 import { type Name, nameText, type TypeName } from "../syntax/ast.ts";
-import { quoteIdentifier } from "../syntax/quote.ts";
+import { quoteIdentifier, quoteIfNeeded } from "../syntax/quote.ts";
 import * as t from "../types/mod.ts";
 import { systemTypes } from "./builtin_types.ts";
 import type { Catalog } from "./catalog.ts";
@@ -188,9 +188,9 @@ export class Names {
   printType(type: t.Type, typmod = -1): string {
     if (type.element?.arrayOid === type.oid) return `${this.printType(type.element, typmod)}[]`;
     if (typmod >= 0 && type.modifier) return type.modifier.format(typmod);
-    const owner = type.extension
-      ? this.catalog.ofKind("extension").find(({ name }) => name === type.extension)
-      : this.catalog.typeOwner(type.oid);
-    return owner ? this.print(owner) : type.sqlName;
+    const extension = this.catalog.extension(type.extension);
+    const owner = extension ? { ...extension, name: type.name } : this.catalog.typeOwner(type.oid);
+    if (owner) return this.print(owner);
+    return type.sqlName === quoteIfNeeded(type.name) ? quoteIdentifier(type.name) : type.sqlName;
   }
 }

@@ -17,7 +17,7 @@ export function alterSystem(backend: CommandContext, clause: SettingClause): voi
   // No session can set `ssl`, so `amend` would refuse it.
   const changed = name === "ssl"
     ? { ...old, ssl: isOn(value, name) ? "on" : "off" }
-    : backend.settings.amend(old, clause);
+    : backend.settings.amend(old, clause, true);
   cluster.storedSettings = new Map(Object.entries(changed));
   cluster.folder?.saveCluster();
 }

@@ -7,6 +7,7 @@ import type { Scope } from "../analyzer/scope.ts";
 import { recordingScope } from "../analyzer/stored.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { persistenceOf } from "../catalog/dependencies.ts";
+import { extensionOfClass } from "../catalog/extensions.ts";
 import { findTable } from "../catalog/find_table.ts";
 import { childrenOf } from "../catalog/inheritance.ts";
 import { columnIndex } from "../catalog/names.ts";
@@ -126,10 +127,9 @@ function indexKey(
   const expr = analyzeExpr(scope, node);
   requireImmutable(backend, expr, "functions in index expression must be marked IMMUTABLE");
   const family = rest.operatorClass?.replace(/(?:_pattern|_path)?_ops$/, "");
-  const isTrigram = /^(?:gin|gist)_trgm$/.test(family ?? "") &&
-    backend.catalog.provides({ extension: "pg_trgm" });
+  const isAdded = backend.catalog.extension(extensionOfClass(rest.operatorClass));
   if (
-    family && !isTrigram && family !== "range" && family !== "array" && family !== "enum" &&
+    family && !isAdded && family !== "range" && family !== "array" && family !== "enum" &&
     !backend.names.findType({ name: family })
   ) throw unsupported(`operator class "${rest.operatorClass}"`);
   const accepted = family && backend.names.findType({ name: family });

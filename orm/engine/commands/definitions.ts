@@ -1,13 +1,10 @@
 import type { Scope } from "../analyzer/scope.ts";
 import { rootScope } from "../analyzer/stored.ts";
-import { EXTENSIONS } from "../catalog/builtin_types.ts";
 import { wrongKind } from "../catalog/find_table.ts";
 import { columnIndex } from "../catalog/names.ts";
-import { isOfKind, isTable } from "../catalog/objects.ts";
-import { insufficientPrivilege } from "../catalog/rights.ts";
+import { FIRST_USER_OID, isOfKind, isTable } from "../catalog/objects.ts";
 import type { Result } from "../executor/result.ts";
 import type { Row } from "../plan/rows.ts";
-import { unsupported } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
 import type { AccessDefinition } from "../syntax/access_ast.ts";
 import type { Of } from "../syntax/ast.ts";
@@ -29,6 +26,7 @@ import type { CommandContext } from "./context.ts";
 import { alterDatabase, createDatabase, dropDatabase, renameDatabase } from "./databases.ts";
 import { createDomain } from "./domains.ts";
 import { drop, truncate } from "./drop.ts";
+import { createExtension } from "./extensions.ts";
 import { createForeignTable } from "./foreign_tables.ts";
 import { alterDefaultPrivileges, grantPrivileges } from "./grants.ts";
 import { handDown } from "./inheritance.ts";
@@ -91,27 +89,6 @@ function createSchema(
   leave();
 }
 
-function createExtension(
-  backend: CommandContext,
-  { name, ifNotExists, schema, version }: Of<Definition, "createExtension">,
-): void {
-  const isInstalled = backend.catalog.provides({ extension: name });
-  if (ifNotExists && isInstalled) {
-    return skipping(backend, "42710", `extension "${name}" already exists`);
-  }
-  if (!isInstalled && !EXTENSIONS.has(name)) throw unsupported(`extension "${name}"`);
-  if (version && version !== EXTENSIONS.get(name)) {
-    throw unsupported(`version ${version} of extension "${name}"`);
-  }
-  const { rights, shared } = backend.names;
-  if (!rights.has(shared.currentDatabase, "create")) {
-    throw insufficientPrivilege(`permission denied to create extension "${name}"`, {
-      hint: "Must have CREATE privilege on current database to create this extension.",
-    });
-  }
-  saveObject(backend, { kind: "extension", ...placeFor(backend, { schema, name }) });
-}
-
 function comment(
   backend: CommandContext,
   { object: reference, column, text }: Of<Definition, "comment">,
@@ -122,6 +99,8 @@ function comment(
   }
   if (object.kind === "role") checkRoleChange(backend, object, false);
   else backend.names.rights.requireOwner(object);
+  // Dumps of old servers repeat the comment of a built-in extension.
+  if (object.oid < FIRST_USER_OID && column === undefined && object.comment === text) return;
   if (column === undefined) {
     saveObject(backend, { ...object, comment: text }, "share update exclusive");
   } else if (isTable(object)) {

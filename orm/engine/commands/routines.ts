@@ -17,6 +17,7 @@ import {
   type StoredSql,
 } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
+import { isNative, nativeFunction } from "../executor/native_routines.ts";
 import { validateSql } from "../executor/routines.ts";
 import { aggregateResult } from "../executor/user_aggregates.ts";
 import { validateProgram } from "../plpgsql/program.ts";
@@ -197,6 +198,10 @@ export function createRoutine(
   if (traits.language === "typescript") {
     backend.names.rights.requireSuperuser("create a TypeScript function");
     if (node.returns?.name === "trigger") throw unsupported("a trigger function in TypeScript");
+  } else if (!traits.aggregate && isNative(traits)) {
+    if (!backend.names.rights.role.superuser) {
+      throw insufficientPrivilege(`permission denied for language ${traits.language}`);
+    }
   } else if (!traits.aggregate && traits.language !== "sql" && traits.language !== "plpgsql") {
     throw unsupported(`language "${traits.language}"`);
   }
@@ -235,7 +240,8 @@ export function createRoutine(
       ? { ...routine, oid: old.oid, owner: old.owner, acl: old.acl, comment: old.comment }
       : routine,
   );
-  if (
+  if (!traits.aggregate && isNative(traits)) nativeFunction(saved);
+  else if (
     !traits.aggregate && traits.language !== "typescript" &&
     backend.setting("check_function_bodies") === "on"
   ) {

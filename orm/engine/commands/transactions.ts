@@ -5,6 +5,7 @@ import type { CatalogContext } from "../catalog/context.ts";
 import { childrenOf } from "../catalog/inheritance.ts";
 import type { CatalogObject } from "../catalog/objects.ts";
 import { SqlError } from "../sql_error.ts";
+import { checkSessionSetting } from "../state/settings.ts";
 import { ALL_CONSTRAINTS } from "../state/transaction.ts";
 import type { Task } from "../state/wait.ts";
 import { TABLE_LOCKS } from "../storage/locks.ts";
@@ -39,6 +40,7 @@ export function changeSettings(
   local: boolean,
 ): void {
   for (const [name, value] of changes) {
+    checkSessionSetting(name);
     // A new default applies from the next transaction on.
     const inherited = /^default_(transaction_\w+)/.exec(name)?.[1];
     if (inherited) settings.set(inherited, settings.get(inherited), true);

@@ -15,7 +15,7 @@ import { SINGLE_ROW } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
 import { runBlock } from "../plpgsql/program.ts";
 import { SqlError } from "../sql_error.ts";
-import { displayName, SETTING_NAMES } from "../state/settings.ts";
+import { displayName, settingNames } from "../state/settings.ts";
 import type { Task } from "../state/wait.ts";
 import type { Call, Of, Plannable } from "../syntax/ast.ts";
 import type { Statement, Utility } from "../syntax/statement_ast.ts";
@@ -238,7 +238,7 @@ function* dispatch(
         command: "SHOW",
         fields: describeUtility(scope, statement),
         rows: statement.name === "all"
-          ? SETTING_NAMES.map((name) => [displayName(name), backend.setting(name), ""])
+          ? settingNames().map((name) => [displayName(name), backend.setting(name), ""])
           : [[backend.setting(statement.name)]],
       };
     case "execute":
@@ -258,6 +258,9 @@ function* dispatch(
         warnOutsideBlock(backend, statement.tag === "SET" ? "SET LOCAL" : statement.tag);
       }
       changeSettings(backend, statement.changes, statement.local);
+      return "SET";
+    case "setSnapshot":
+      transaction.importSnapshot(statement.name);
       return "SET";
     case "reset":
       if (statement.name === undefined) backend.settings.resetAll();

@@ -4,6 +4,7 @@ import { tableEntry } from "../analyzer/columns.ts";
 import { RULE_ROWS } from "../analyzer/rules.ts";
 import { definitionScope, domainEntry, rowExpr, storedExpr } from "../analyzer/stored.ts";
 import type { CatalogContext } from "../catalog/context.ts";
+import { extensionOfClass } from "../catalog/extensions.ts";
 import type {
   Constraint,
   Domain,
@@ -109,12 +110,15 @@ export function constraintDefinition(
   );
 }
 
+/** The calls that need no parentheses as keys. */
+const LIKE_FUNCTIONS = /^(?:function|cast|GREATEST|LEAST|nullif)\b/;
+
 /** The keys of an index, followed by its included columns. */
 export function indexColumns(backend: ExecutorContext, index: Index, pretty: boolean): string[] {
   return indexAccess(backend, index).keys.map((key) => {
     const text = printExpr(key, backend, pretty);
     return key.kind === "slot" || key.kind === "coalesce" ||
-        (key.kind === "call" && key.id.startsWith("function"))
+        (key.kind === "call" && !key.cast && LIKE_FUNCTIONS.test(key.id))
       ? text
       : `(${text})`;
   }).concat(index.include.map((column) => columnList(backend, index.parent, [column])));
@@ -122,9 +126,10 @@ export function indexColumns(backend: ExecutorContext, index: Index, pretty: boo
 
 function indexKeys(backend: ExecutorContext, index: Index, pretty: boolean): string[] {
   const texts = indexColumns(backend, index, pretty);
-  const trigrams = backend.catalog.ofKind("extension").find(({ name }) => name === "pg_trgm");
-  const classText = (name?: string) =>
-    trigrams && name?.includes("_trgm") ? backend.names.print({ ...trigrams, name }) : name;
+  const classText = (name?: string) => {
+    const extension = backend.catalog.extension(extensionOfClass(name));
+    return extension && name ? backend.names.print({ ...extension, name }) : name;
+  };
   return index.keys.map((key, i) =>
     clauses(texts[i], classText(key.operatorClass), directionText(key))
   );
@@ -136,7 +141,7 @@ function exclusionDefinition(backend: ExecutorContext, index: Index, pretty: boo
     `${key} WITH ${index.exclusion![i]}`
   );
   return clauses(
-    `EXCLUDE USING ${index.method} (${pairs.join(", ")})`,
+    `EXCLUDE USING ${quoteIdentifier(index.method)} (${pairs.join(", ")})`,
     includeClause(backend, index),
     where && `WHERE (${printExpr(where, backend, pretty)})`,
   );
@@ -151,7 +156,7 @@ export function indexDefinition(backend: ExecutorContext, index: Index, pretty =
     `INDEX ${quoteIdentifier(index.name)} ON ${
       backend.catalog.get(index.parent).partitionKey ? "ONLY " : ""
     }${tableName(backend, index.parent, pretty)}`,
-    `USING ${index.method} (${indexKeys(backend, index, pretty).join(", ")})`,
+    `USING ${quoteIdentifier(index.method)} (${indexKeys(backend, index, pretty).join(", ")})`,
     includeClause(backend, index),
     index.nullsNotDistinct && "NULLS NOT DISTINCT",
     optionTexts(index.options) &&
@@ -271,7 +276,8 @@ export function routineDefinition(backend: ExecutorContext, routine: Routine): s
     ),
   ];
   return `${head.filter(Boolean).join("\n ")}\n${
-    bodyDefinition(backend, routine) ?? `AS ${tag}$${body}${tag}$`
+    bodyDefinition(backend, routine) ??
+      `AS ${routine.library ? `${quoteLiteral(routine.library)}, ` : ""}${tag}$${body}${tag}$`
   }\n`;
 }
 

@@ -12,6 +12,7 @@ import { parseStatements } from "../syntax/statements.ts";
 import * as t from "../types/mod.ts";
 import type { ExecutorContext, RoutineBody } from "./context.ts";
 import { compileHostFunction } from "./host_functions.ts";
+import { compileNative, isNative } from "./native_routines.ts";
 import { Prepared } from "./prepared.ts";
 import type { Result } from "./result.ts";
 import { bindAggregate } from "./user_aggregates.ts";
@@ -96,6 +97,8 @@ export function compileRoutine(
   const compile = () =>
     routine.language === "sql"
       ? compileSql(backend, routine, inputs, result)
+      : isNative(routine)
+      ? compileNative(backend, routine, result)
       : routine.language === "typescript"
       ? compileHostFunction(backend, routine, inputs, result)
       : backend.compileProgram(routine, inputs, result);

@@ -178,7 +178,7 @@ export function defineAggregates(library: Library): void {
   }
   defineSums(library);
   const ordered =
-    "int2 int4 int8 float4 float8 numeric oid text bpchar date time timetz timestamp timestamptz interval pg_lsn xid8 anyarray anyenum";
+    "int2 int4 int8 float4 float8 numeric oid text bpchar date time timetz timestamp timestamptz interval pg_lsn xid8 tid inet anyarray anyenum";
   for (const type of ordered.split(" ")) defineExtremes(library, type);
   library.scalar("booland_statefunc(bool, bool) -> bool", (a, b) => a && b);
   library.scalar("boolor_statefunc(bool, bool) -> bool", (a, b) => a || b);

@@ -10,6 +10,8 @@ import { defineDateTimeFields } from "./datetime_fields.ts";
 import { defineDateTimeFormatting } from "./datetime_format.ts";
 import { defineDateTimeScanning } from "./datetime_scan.ts";
 import { defineEnumFunctions } from "./enum.ts";
+import { defineCube } from "./extensions/cube.ts";
+import { defineIntarray } from "./extensions/intarray.ts";
 import { defineFloatFunctions } from "./float.ts";
 import { defineHashFunctions } from "./hash.ts";
 import { defineIntegerFunctions } from "./integer.ts";
@@ -49,6 +51,8 @@ export function builtins(): Registry {
   defineBitFunctions(library);
   defineByteaFunctions(library);
   defineCitext(library);
+  defineCube(library);
+  defineIntarray(library);
   defineTrigrams(library);
   defineComparisonFunctions(library);
   defineDateTimeFunctions(library);

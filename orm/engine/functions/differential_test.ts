@@ -35,6 +35,9 @@ const KNOWN_DIFFERENCES = [
   /"right".*-2147483648/,
 ];
 
+/** These hide built-in operators or compute with the platform's trigonometry. A script in testdata/ compares them. */
+const SCRIPTED_EXTENSIONS = ["cube", "earthdistance", "intarray"];
+
 interface Case {
   /** The cases of a group differ only in their inputs. */
   group: string;
@@ -283,8 +286,11 @@ for (const kind of ["operators", "functions"] as const) {
   postgresTest(`${kind} give PostgreSQL's results and errors`, async () => {
     const pick = picker();
     // Left out: those that depend on chance, on the clock or on a row type.
-    const definitions = [...builtins()[kind].values()].flat().filter(({ name, args, volatility }) =>
-      volatility !== "volatile" && args.length > (name === "age" ? 1 : 0) &&
+    const definitions = [...builtins()[kind].values()].flat().filter((
+      { name, args, volatility, extension },
+    ) =>
+      !SCRIPTED_EXTENSIONS.includes(extension!) && volatility !== "volatile" &&
+      args.length > (name === "age" ? 1 : 0) &&
       !name.includes("_record")
     );
     await assertAgreement(definitions.flatMap((definition) => [...callCases(definition, pick)]));

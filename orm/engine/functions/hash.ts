@@ -1,5 +1,6 @@
-/** `hashtext`, which applications use to derive the keys of advisory locks. */
+/** `hashtext` and `hashtextextended`, which applications use to derive the keys of advisory locks. */
 import { encodeUtf8 } from "../types/binary.ts";
+import * as exact from "../types/exact.ts";
 import type { Library } from "./library.ts";
 
 const rotate = (word: number, bits: number) => word << bits | word >>> 32 - bits;
@@ -36,5 +37,10 @@ export function defineHashFunctions(library: Library): void {
   library.scalar(
     "hashtext(text) -> int4",
     (text) => Number(BigInt.asIntN(32, hashBytes64(encodeUtf8(text), 0n))),
+  );
+  library.scalar(
+    "hashtextextended(text, int8) -> int8",
+    (text, seed) =>
+      exact.of(BigInt.asIntN(64, hashBytes64(encodeUtf8(text), BigInt.asUintN(64, BigInt(seed))))),
   );
 }

@@ -113,6 +113,10 @@ export class Registry {
     this.#casts.set(`${cast.source.oid}:${cast.target.oid}`, cast);
   }
 
+  get casts(): Cast[] {
+    return [...this.#casts.values()];
+  }
+
   findCast(source: Type, target: Type): Cast | undefined {
     return this.#casts.get(`${source.oid}:${target.oid}`);
   }

@@ -1,7 +1,7 @@
 /** String functions (PostgreSQL 15, section 9.4). */
 import { Buffer } from "node:buffer";
 import { SqlError } from "../sql_error.ts";
-import { quoteIdentifier } from "../syntax/quote.ts";
+import { quoteIdentifier, withQuoting } from "../syntax/quote.ts";
 import { shaped } from "../types/array_literal.ts";
 import { checkLength, invalidParameter, outOfRange, raise } from "../types/errors.ts";
 import * as t from "../types/mod.ts";
@@ -165,7 +165,11 @@ function defineFormatting(library: Library): void {
     (site) => (a, b) => concat(asText(site, 0, a), b),
     STABLE,
   );
-  library.scalar("quote_ident(text) -> text", quoteIdentifier);
+  library.contextual(
+    "quote_ident(text) -> text",
+    (context, name) => withQuoting(context, () => quoteIdentifier(name)),
+    {},
+  );
   for (const [name, traits] of Object.entries({ quote_literal: {}, quote_nullable: NULLABLE })) {
     library.scalar(`${name}(text) -> text`, quoteLiteral, traits);
     library.generic(

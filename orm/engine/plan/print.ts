@@ -127,6 +127,7 @@ export class ExprPrinter {
     if (arg.kind === "const" && arg.type.oid === type.oid) {
       return print([this.#constant(arg, false)]);
     }
+    if (type === t.record) return this.expr(arg);
     if (arg.kind === "call" && arg.id === "row") return print([this.expr(arg)]);
     if (type.base) arg = withoutImplicitCasts(arg);
     else if (formOf(arg) === "cast" && arg.type.oid === type.oid && arg.typmod === -1) {

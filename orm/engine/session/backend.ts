@@ -52,6 +52,7 @@ import { originOfCall } from "./origin.ts";
 const PLAN_SETTINGS = [
   "search_path",
   "row_security",
+  "quote_all_identifiers",
   "session_replication_role",
   "timezone",
   "datestyle",
@@ -60,6 +61,14 @@ const PLAN_SETTINGS = [
   ...PLANNER_SWITCHES.map((name) => `enable_${name}`),
 ];
 const MAX_CACHED_NAMES = 32;
+const IDLE_TIMEOUTS = {
+  session: { setting: "idle_session_timeout", code: "57P05", noun: "idle-session" },
+  transaction: {
+    setting: "idle_in_transaction_session_timeout",
+    code: "25P03",
+    noun: "idle-in-transaction",
+  },
+};
 
 /** Gives the runtime's own limits PostgreSQL's codes. Anything else is a bug in the engine. */
 export function toSqlError(error: unknown): SqlError {
@@ -92,6 +101,7 @@ export class Backend implements SystemContext {
   state: "idle" | "block" | "failed" = "idle";
   /** Whether the current query has several statements, which then form a transaction block. */
   inImplicitBlock = false;
+  readonly startMicros: number;
   statementMicros: number;
   /** The text of the latest query. */
   query = "";
@@ -119,7 +129,7 @@ export class Backend implements SystemContext {
   ) {
     if (database.isClosed) throw new SqlError("57P03", "the database system is shutting down");
     this.clock = database.config.clock;
-    this.statementMicros = this.clock.now() * 1000;
+    this.startMicros = this.statementMicros = this.clock.now() * 1000;
     this.settings = new Settings(settings, this, database.cluster.settings);
     this.pid = database.next.pid++;
     database.backends.set(this.pid, this);
@@ -128,6 +138,10 @@ export class Backend implements SystemContext {
   /** The current transaction, which starts on first use. */
   get transaction(): Transaction {
     return this.#transaction ??= new Transaction(this);
+  }
+
+  get transactionId(): number | undefined {
+    return this.#transaction?.id;
   }
 
   get transactionMicros(): number {
@@ -370,6 +384,7 @@ export class Backend implements SystemContext {
       throw error;
     }
     const isDefinition = this.transaction.writes.current.has(BY_OID.id);
+    this.database.counts.commits++;
     this.#endTransaction();
     if (isDefinition) this.database.cluster.shareObjects(this.database);
   }
@@ -400,6 +415,7 @@ export class Backend implements SystemContext {
 
   rollback(): void {
     this.#transaction?.savepoints[0]?.rollback();
+    if (this.#transaction) this.database.counts.rollbacks++;
     this.#endTransaction();
   }
 
@@ -503,14 +519,14 @@ export class Backend implements SystemContext {
     this.#transaction?.endStatement();
     this.replayLog.clear();
     this.deliverNotices();
-    const idleMs = this.state === "idle"
-      ? 0
-      : milliseconds(this.setting("idle_in_transaction_session_timeout"));
+    const { setting, code, noun } =
+      IDLE_TIMEOUTS[this.state === "idle" ? "session" : "transaction"];
+    const idleMs = milliseconds(this.setting(setting));
     if (idleMs > 0) {
-      this.#idleTimer = this.clock.after(idleMs, () =>
-        this.close(
-          new SqlError("25P03", "terminating connection due to idle-in-transaction timeout"),
-        ));
+      this.#idleTimer = this.clock.after(
+        idleMs,
+        () => this.close(new SqlError(code, `terminating connection due to ${noun} timeout`)),
+      );
     }
   }
 

@@ -6,6 +6,7 @@ import type {
   Counter,
   DatabaseConfig,
   DatabaseState,
+  ExportedSnapshot,
   PreparedTransaction,
 } from "../state/database_state.ts";
 import { LockManager } from "../storage/locks.ts";
@@ -46,6 +47,8 @@ export class Database implements DatabaseState {
   readonly serializable = new SerializableTransactions();
   readonly statistics = new Statistics();
   readonly preparedTransactions = new Map<string, PreparedTransaction>();
+  readonly exportedSnapshots = new Map<string, ExportedSnapshot>();
+  readonly counts = { commits: 0, rollbacks: 0 };
   readonly backends = new Map<number, Backend>();
 
   constructor(readonly cluster: Cluster, public config: DatabaseConfig) {

@@ -10,6 +10,8 @@ export interface Notice {
 /** The other end of a session. */
 export interface Client {
   link?: Link;
+  /** The limit of the server that it is connected to. */
+  maxConnections?: number | undefined;
   /** Whether it has yet to read what was sent. */
   isBehind?(): boolean;
   notice?(notice: Notice): void;

@@ -21,6 +21,8 @@ export interface StateContext extends CatalogContext {
   readonly settings: Settings;
   /** The current transaction, which starts on first use. */
   readonly transaction: Transaction;
+  /** The id of the current transaction, without starting one. */
+  readonly transactionId: number | undefined;
   readonly scheduler: Scheduler;
   readonly memory: MemoryAccount;
   readonly replayLog: ReplayLog;

@@ -28,6 +28,12 @@ export interface PreparedTransaction {
   locks: Lock[];
 }
 
+/** A snapshot that `pg_export_snapshot()` offers to other transactions. */
+export interface ExportedSnapshot {
+  forest: Forest;
+  horizon: readonly number[];
+}
+
 /** The data and the locks that the sessions of one database share. */
 export interface DatabaseState {
   readonly config: DatabaseConfig;
@@ -39,6 +45,9 @@ export interface DatabaseState {
   readonly locks: LockManager;
   readonly serializable: SerializableTransactions;
   readonly preparedTransactions: Map<string, PreparedTransaction>;
+  readonly exportedSnapshots: Map<string, ExportedSnapshot>;
+  /** The transactions that have ended since the database was opened. */
+  readonly counts: { commits: number; rollbacks: number };
   newOid(): number;
   setCounter(id: number, counter: Counter): void;
 }

@@ -5,9 +5,10 @@ import { insufficientPrivilege } from "../catalog/rights.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { SettingClause } from "../syntax/access_ast.ts";
 import { encodingName } from "../types/encodings.ts";
-import { canonicalSetting } from "../types/mod.ts";
+import { canonicalSetting, type Value } from "../types/mod.ts";
 import type { StateContext } from "./context.ts";
 import { MEMORY_SETTINGS, normalSize, PLANNER_SWITCHES, sizeInBytes } from "./planner_settings.ts";
+import { type ServerSetting, serverSettings } from "./server_settings.ts";
 
 /** Returns the form that SHOW prints, or `undefined` for an invalid value. */
 type Normalize = (value: string, name: string, current: string) => string | undefined;
@@ -106,25 +107,28 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   escape_string_warning: ["on", flag],
   extra_float_digits: ["1", (value) => /^(?:[0-3]|-\d|-1[0-5])$/.test(value) ? value : undefined],
   idle_in_transaction_session_timeout: ["0", duration],
-  idle_session_timeout: ["0", fixed],
+  idle_session_timeout: ["0", duration],
   in_hot_standby: ["off"],
   integer_datetimes: ["on"],
   intervalstyle: ["postgres", calendar],
 
   lc_collate: ["C"],
   lc_ctype: ["C.UTF-8"],
-  lc_messages: ["C", fixed],
+  lc_messages: [
+    "C",
+    (value, ...rest) => /^(?:C|POSIX|en)\b|^en_/.test(value) ? value : fixed(value, ...rest),
+  ],
   lc_monetary: ["C", fixed],
   lc_numeric: ["C", fixed],
   lc_time: ["C", fixed],
   lock_timeout: ["0", duration],
-  log_statement: ["none", fixed],
   max_identifier_length: ["63"],
   max_prepared_transactions: ["100"],
   max_index_keys: ["32"],
   password_encryption: ["scram-sha-256", oneOf("scram-sha-256", "md5")],
 
   port: ["5432"],
+  quote_all_identifiers: ["off", flag],
   row_security: ["on", flag],
   search_path: ['"$user", public', anything],
   server_encoding: ["UTF8"],
@@ -134,7 +138,7 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   ssl: ["off"],
   standard_conforming_strings: ["on", fixed],
   statement_timeout: ["0", duration],
-  synchronize_seqscans: ["off", fixed],
+  synchronize_seqscans: ["off", flag],
   synchronous_commit: [
     "on",
     (...args) => oneOf("local", "remote_write", "remote_apply")(...args) ?? flag(...args),
@@ -204,7 +208,29 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   constraint_exclusion: ["partition", oneOf("partition", "on", "off")],
 }));
 
-export const SETTING_NAMES = [...DEFINITIONS.keys()].sort();
+/** Sessions ask for these at once, which must not cost building the table of the rarer settings. */
+const NOT_FOR_SERVERS = /\.|^(?:role|session_authorization|is_superuser)$/;
+
+function serverSetting(name: string): ServerSetting | undefined {
+  return DEFINITIONS.has(name) || NOT_FOR_SERVERS.test(name)
+    ? undefined
+    : serverSettings().get(name);
+}
+
+function definitionOf(name: string): [string, Normalize?] | undefined {
+  const known = DEFINITIONS.get(name);
+  const setting = known ? undefined : serverSetting(name);
+  if (!setting) return known;
+  if (setting.context === "internal") return [setting.initial];
+  const normalize: Normalize = (value, ...rest) =>
+    setting.normalize(value) ??
+      (setting.choices?.includes("off") ? flag(value, ...rest) : undefined);
+  return [setting.initial, setting.vartype === "bool" ? flag : normalize];
+}
+
+export function settingNames(): string[] {
+  return [...DEFINITIONS.keys(), ...serverSettings().keys()].sort();
+}
 
 /** The name as PostgreSQL spells it. */
 export function displayName(name: string): string {
@@ -213,12 +239,38 @@ export function displayName(name: string): string {
 }
 
 const SUPERUSER_SETTINGS =
-  /^(?:session_replication_role|deadlock_timeout|lc_messages|temp_file_limit|log_\w+)$/;
+  /^(?:session_replication_role|deadlock_timeout|lc_messages|temp_file_limit)$/;
+
+/** Who can change a setting and when, as `pg_settings` says it. */
+function contextOf(name: string): string {
+  return serverSetting(name)?.context ?? (SUPERUSER_SETTINGS.test(name) ? "superuser" : "user");
+}
+
+/** The contexts whose settings SET cannot change, with the reason. */
+const UNCHANGEABLE: Record<string, string> = {
+  postmaster: "cannot be changed without restarting the server",
+  sighup: "cannot be changed now",
+  backend: "cannot be set after connection start",
+  "superuser-backend": "cannot be set after connection start",
+};
+
+/** Refuses a setting that only the server's configuration can change. */
+export function checkSessionSetting(name: string): void {
+  const reason = UNCHANGEABLE[contextOf(name)];
+  if (reason) throw new SqlError("55P02", `parameter "${name}" ${reason}`);
+}
 
 /** A row of `pg_settings`, where amounts are in their base unit. */
-export function settingRow(name: string, value: string): Record<string, string | undefined> {
-  const [initial, normalize] = DEFINITIONS.get(name)!;
-  const unit = normalize === duration
+export function settingRow(settings: Settings, name: string): Record<string, Value | undefined> {
+  const [initial, normalize] = definitionOf(name)!;
+  const [value, reset, known] = [
+    settings.get(name),
+    settings.resetValue(name),
+    serverSetting(name),
+  ] as const;
+  const unit = known
+    ? known.unit
+    : normalize === duration
     ? "ms"
     : normalize === pages
     ? "8kB"
@@ -227,7 +279,9 @@ export function settingRow(name: string, value: string): Record<string, string |
     : undefined;
   const plain = (text: string) =>
     !unit || text === "-1" ? text : String(
-      unit === "ms"
+      known
+        ? known.amountOf(text)
+        : unit === "ms"
         ? milliseconds(text)
         : sizeInBytes(text) / sizeInBytes(unit === "kB" ? "1kB" : unit),
     );
@@ -236,8 +290,16 @@ export function settingRow(name: string, value: string): Record<string, string |
     setting: plain(value),
     boot_val: plain(initial),
     unit,
-    context: !normalize ? "internal" : SUPERUSER_SETTINGS.test(name) ? "superuser" : "user",
-    vartype: /^(?:on|off)$/.test(initial)
+    reset_val: plain(reset),
+    source: value !== reset ? "session" : value === initial ? "default" : "client",
+    min_val: known?.range?.[0].toString(),
+    max_val: known?.range?.[1].toString(),
+    enumvals: known?.choices,
+    pending_restart: false,
+    context: normalize ? contextOf(name) : "internal",
+    vartype: known
+      ? known.vartype
+      : /^(?:on|off)$/.test(initial)
       ? "bool"
       : name.endsWith("_cost")
       ? "real"
@@ -333,7 +395,10 @@ export class Settings {
     if (name === "port" && this.backend.client.link) {
       return String(this.backend.client.link.server.port);
     }
-    const initial = DEFINITIONS.get(name)?.[0];
+    if (name === "max_connections" && this.backend.client.maxConnections) {
+      return String(this.backend.client.maxConnections);
+    }
+    const initial = definitionOf(name)?.[0];
     if (initial === undefined) return this.#roleSetting(name) ?? current.get(name);
     if (current.size === 0) return initial;
     return current.get(name) ??
@@ -356,11 +421,13 @@ export class Settings {
   amend(
     old: Record<string, string> = {},
     { name, value, fromCurrent }: SettingClause,
+    isSystem = false,
   ): Record<string, string> {
     if (name === undefined) {
       return Object.fromEntries(Object.entries(old).filter(([key]) => !this.#mayChange(key)));
     }
     if (fromCurrent) value = this.get(name);
+    if (!isSystem) checkSessionSetting(name);
     this.#check(name, value);
     const { [name]: _, ...others } = old;
     return value === undefined ? others : { ...old, [name]: value };
@@ -369,7 +436,7 @@ export class Settings {
   resetAll(): void {
     for (const name of this.state.current.keys()) {
       if (!name.startsWith("transaction_") && !ROLE_KEYS.includes(name)) {
-        this.#store(name, this.#resetValue(name), false);
+        this.#store(name, this.resetValue(name), false);
       }
     }
   }
@@ -423,12 +490,12 @@ export class Settings {
   }
 
   #mayChange(name: string): boolean {
-    return this.#isStarting || !SUPERUSER_SETTINGS.test(name) ||
+    return this.#isStarting || contextOf(name) === "user" ||
       this.backend.names.rights.role.superuser;
   }
 
-  #resetValue(name: string): string {
-    return this.#initial.get(name) ?? DEFINITIONS.get(name)?.[0] ?? "";
+  resetValue(name: string): string {
+    return this.#initial.get(name) ?? definitionOf(name)?.[0] ?? "";
   }
 
   #checkRole(name: string, value: string | undefined): string {
@@ -437,7 +504,7 @@ export class Settings {
         `cannot set parameter "${name}" within security-definer function`,
       );
     }
-    if (value === undefined) return this.#resetValue(name);
+    if (value === undefined) return this.resetValue(name);
     if (name === "role" && value === "none") return "";
     const { rights, shared } = this.backend.names;
     const { oid } = shared.role(value, "22023");
@@ -453,15 +520,15 @@ export class Settings {
   /** Returns the form in which a value is kept. */
   #check(name: string, value: string | undefined): string {
     if (name === "role" || name === "session_authorization") return this.#checkRole(name, value);
-    if (name.includes(".") && !DEFINITIONS.has(name)) return value ?? this.#resetValue(name);
-    if (!DEFINITIONS.has(name) && name !== "is_superuser") throw unknownSetting(name);
-    const normalize = DEFINITIONS.get(name)?.[1];
+    if (name.includes(".") && !DEFINITIONS.has(name)) return value ?? this.resetValue(name);
+    if (!definitionOf(name) && name !== "is_superuser") throw unknownSetting(name);
+    const normalize = definitionOf(name)?.[1];
     if (!normalize) throw new SqlError("55P02", `parameter "${name}" cannot be changed`);
     if (!this.#mayChange(name)) {
       throw insufficientPrivilege(`permission denied to set parameter "${name}"`);
     }
     const normal = value === undefined
-      ? this.#resetValue(name)
+      ? this.resetValue(name)
       : normalize(value, name, this.get(name));
     if (normal === undefined) {
       throw new SqlError("22023", `invalid value for parameter "${name}": "${value}"`);

@@ -1,7 +1,7 @@
 import { heapGuard } from "../../../_internal/memory.ts";
 import { BY_OID } from "../catalog/catalog.ts";
 import type { CatalogObject, Constraint, Table, Trigger } from "../catalog/objects.ts";
-import { SqlError } from "../sql_error.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
 import { find, type Tree } from "../storage/btree.ts";
 import { detachRow } from "../storage/detach_values.ts";
 import {
@@ -69,6 +69,7 @@ export class Transaction {
   modes: SettingChanges = [];
   /** The snapshot of repeatable read and serializable. */
   #pinned: Forest;
+  #pinnedHorizon: readonly number[] | undefined;
   readonly #locks: Lock[] = [];
   /** Locks that end with the statement unless it requests them again. */
   #provisional: Set<Lock> | undefined;
@@ -89,7 +90,7 @@ export class Transaction {
       const isolation = this.backend.setting("transaction_isolation");
       if (isolation === "serializable" && this.#mustDefer()) throw new Wait(DEFERRAL_POLL_MS);
       this.hasQueried = true;
-      if (!isolation.startsWith("read")) this.#pinned = database.forest;
+      if (!isolation.startsWith("read")) this.#pin(database.forest, this.horizon);
       if (isolation === "serializable") {
         this.footprint = database.serializable.begin(
           this.savepoints.length === 1 && this.backend.setting("transaction_read_only") === "on",
@@ -97,6 +98,61 @@ export class Transaction {
       }
     }
     return new Snapshot(this.#pinned ?? database.forest, this.writes.freeze());
+  }
+
+  /** The first id that was unassigned at its snapshot, then those of the other transactions that were open. */
+  get horizon(): readonly number[] {
+    if (this.#pinnedHorizon) return this.#pinnedHorizon;
+    const { next, backends, preparedTransactions } = this.backend.database;
+    const ids = [next.transaction];
+    for (const { transactionId } of backends.values()) {
+      if (transactionId !== undefined && transactionId !== this.id) ids.push(transactionId);
+    }
+    for (const { id } of preparedTransactions.values()) ids.push(id);
+    return ids;
+  }
+
+  #pin(forest: Forest, horizon: readonly number[]): void {
+    this.#pinned = forest;
+    this.#pinnedHorizon = horizon;
+  }
+
+  /** Returns the name under which other transactions can take its snapshot until it ends. */
+  exportSnapshot(): string {
+    if (this.savepoints.length > 1) {
+      throw new SqlError("25001", "cannot export a snapshot from a subtransaction");
+    }
+    const { pid, database: { forest, exportedSnapshots } } = this.backend;
+    const stem = [pid, this.id].map((one) => one.toString(16).toUpperCase().padStart(8, "0")).join(
+      "-",
+    );
+    const name = `${stem}-${
+      [...exportedSnapshots.keys()].filter((one) => one.startsWith(stem)).length + 1
+    }`;
+    exportedSnapshots.set(name, {
+      forest: this.#pinned ?? forest,
+      horizon: [...this.horizon, this.id],
+    });
+    this.openQueries.add({ close: () => exportedSnapshots.delete(name) });
+    return name;
+  }
+
+  importSnapshot(name: string): void {
+    if (this.hasQueried || this.savepoints.length > 1) {
+      throw new SqlError("25001", "SET TRANSACTION SNAPSHOT must be called before any query");
+    }
+    const isolation = this.backend.setting("transaction_isolation");
+    if (isolation === "serializable") throw unsupported("importing a snapshot at serializable");
+    if (isolation !== "repeatable read") {
+      throw new SqlError(
+        "0A000",
+        "a snapshot-importing transaction must have isolation level SERIALIZABLE or REPEATABLE READ",
+      );
+    }
+    const exported = this.backend.database.exportedSnapshots.get(name);
+    if (!exported) throw new SqlError("22023", `invalid snapshot identifier: "${name}"`);
+    this.hasQueried = true;
+    this.#pin(exported.forest, exported.horizon);
   }
 
   /** A READ ONLY DEFERRABLE transaction waits for a snapshot on which it cannot fail. */

@@ -230,12 +230,11 @@ function trigger(p: Parser, replace: boolean, isConstraint: boolean): Definition
 function extension(p: Parser): Definition {
   const head = { ifNotExists: p.accept("if not exists"), name: identifier(p) };
   p.accept("with");
-  // No extension needs another, so CASCADE has nothing to add.
-  const { schema, version } = distinctOptions<Record<string, string>>(p, () => {
+  const { schema, version, cascade } = distinctOptions<Record<string, string>>(p, () => {
     const name = p.choose("schema", "version", "cascade");
     return name && { [name]: name === "cascade" ? "" : optionValue(p) };
   });
-  return { kind: "createExtension", ...head, schema, version };
+  return { kind: "createExtension", ...head, schema, version, cascade: cascade !== undefined };
 }
 
 function schemaElements(p: Parser): Definition[] {

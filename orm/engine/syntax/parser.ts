@@ -10,7 +10,7 @@ export function words(text: string): ReadonlySet<string> {
 }
 
 // PostgreSQL 15, appendix C.
-const RESERVED = words(
+export const RESERVED = words(
   `all analyse analyze and any array as asc asymmetric both case cast check collate
   column constraint create current_catalog current_date current_role current_time current_timestamp
   current_user default deferrable desc distinct do else end except false fetch for foreign from grant
@@ -18,7 +18,7 @@ const RESERVED = words(
   offset on only or order placing primary references returning select session_user some symmetric
   table then to trailing true union unique user using variadic when where window with`,
 );
-const FUNCTION_OR_TYPE_ONLY = words(
+export const FUNCTION_OR_TYPE_ONLY = words(
   `authorization binary collation concurrently cross current_schema
   freeze full ilike inner is isnull join left like natural notnull outer overlaps right similar
   tablesample verbose`,

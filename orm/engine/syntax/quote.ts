@@ -1,5 +1,5 @@
 /** The key words that cannot stand everywhere that a name can. */
-const KEYWORDS = new Set(
+export const KEYWORDS: ReadonlySet<string> = new Set(
   `all analyse analyze and any array as asc asymmetric authorization between bigint binary bit
   boolean both case cast char character check coalesce collate collation column concurrently
   constraint create cross current_catalog current_date current_role current_schema current_time
@@ -15,9 +15,27 @@ const KEYWORDS = new Set(
   xmlparse xmlpi xmlroot xmlserialize xmltable`.split(/\s+/),
 );
 
+let quotesAll = false;
+
+/** Runs synchronous printing code under a session's `quote_all_identifiers`. */
+export function withQuoting<T>(session: { setting(name: string): string }, print: () => T): T {
+  const before = quotesAll;
+  quotesAll = session.setting("quote_all_identifiers") === "on";
+  try {
+    return print();
+  } finally {
+    quotesAll = before;
+  }
+}
+
 /** Quotes a name if it would not be read back as it is. */
-export function quoteIdentifier(name: string): string {
+export function quoteIfNeeded(name: string): string {
   return /^[a-z_][a-z_\d]*$/.test(name) && !KEYWORDS.has(name)
     ? name
     : `"${name.replaceAll('"', '""')}"`;
+}
+
+/** Like {@linkcode quoteIfNeeded}, but within {@linkcode withQuoting} it may quote every name. */
+export function quoteIdentifier(name: string): string {
+  return quotesAll ? `"${name.replaceAll('"', '""')}"` : quoteIfNeeded(name);
 }

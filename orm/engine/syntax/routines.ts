@@ -48,7 +48,10 @@ function alterableTrait(p: Parser): Partial<RoutineTraits> | undefined {
 
 function definingTrait(p: Parser): Partial<RoutineTraits> | undefined {
   if (p.accept("language")) return { language: optionValue(p).toLowerCase() };
-  if (p.accept("as")) return { body: p.list(stringLiteral)[0]! };
+  if (p.accept("as")) {
+    const [first, symbol] = p.list(stringLiteral) as [string, string?];
+    return symbol === undefined ? { body: first } : { body: symbol, library: first };
+  }
   if (p.accept("begin atomic")) return { body: atomicBody(p), standardBody: "atomic" };
   if (p.accept("return")) {
     return { body: `SELECT ${sourcedExpression(p).sql}`, standardBody: "return" };

@@ -177,6 +177,8 @@ export interface ParameterDefinition {
 export interface RoutineTraits {
   language: string;
   body: string;
+  /** In language C, the file in which `body` is a symbol. */
+  library?: string;
   strict: boolean;
   volatility: "immutable" | "stable" | "volatile";
   securityDefiner: boolean;
@@ -285,6 +287,7 @@ export type Definition =
   | {
     kind: "createExtension";
     version: string | undefined;
+    cascade: boolean;
     name: string;
     ifNotExists: boolean;
     schema: string | undefined;
@@ -346,7 +349,7 @@ export type Statement =
   | { kind: "transaction"; control: TransactionControl }
   | { kind: "set"; tag: string; local: boolean; changes: SettingChanges }
   | { kind: "setConstraints"; names: Name[] | undefined; deferred: boolean }
-  | { kind: "show" | "listen" | "discard"; name: string }
+  | { kind: "show" | "listen" | "discard" | "setSnapshot"; name: string }
   | { kind: "reset" | "unlisten" | "deallocate" | "close"; name: string | undefined }
   | { kind: "notify"; name: string; payload: string }
   | { kind: "prepare"; name: string; types: TypeName[]; query: Plannable; sql: string }

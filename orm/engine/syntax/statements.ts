@@ -83,7 +83,7 @@ function set(p: Parser): Statement {
     tag: "SET",
     local: !p.at("session authorization") && p.choose("local", "session") === "local",
   } as const;
-  p.refuse("transaction snapshot");
+  if (p.accept("transaction snapshot")) return { kind: "setSnapshot", name: stringLiteral(p) };
   if (p.accept("transaction")) {
     return { ...head, tag: "SET TRANSACTION", local: true, changes: transactionModes(p) };
   }

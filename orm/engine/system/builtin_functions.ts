@@ -1,15 +1,12 @@
-// The built-in functions as the catalogs show them.
-import type { AnalyzerContext } from "../analyzer/context.ts";
-import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
+// The OIDs of built-in functions, and the functions that read and write types.
 import { systemTypes } from "../catalog/builtin_types.ts";
-import { PG_CATALOG } from "../catalog/objects.ts";
 import { hashBytes64 } from "../functions/hash.ts";
-import { builtins, type Signature, type SqlFunction } from "../functions/mod.ts";
+import type { Signature } from "../functions/mod.ts";
 import { encodeUtf8 } from "../types/binary.ts";
-import type { Type } from "../types/mod.ts";
+import * as t from "../types/mod.ts";
 import type { SystemRow } from "./system_table.ts";
 
-export const FIRST_BUILTIN_OID = 2 ** 31;
+const FIRST_BUILTIN_OID = 2 ** 31;
 
 /** Built-in functions and operators are not stored. Their OIDs derive from their names, and so never change. */
 export function oidOfName(text: string): number {
@@ -17,28 +14,49 @@ export function oidOfName(text: string): number {
 }
 
 /** The input function by which tools recognize array types. */
-export const ARRAY_IN = 750;
+const ARRAY_IN = 750;
 
 /** The types whose functions are named like `int4in` rather than `date_in`. */
 const UNSEPARATED =
   /^(?:bool|bytea|(?:bp|var)?char|name|int[248]|int2vector|oid(?:vector)?|reg\w+|(?:ci)?text|[txc]id8?|float[48]|unknown|tsvector|tsquery|aclitem)$/;
-const STEMS: Record<string, string> = { money: "cash_", polygon: "poly_", refcursor: "text" };
-const IO_SUFFIXES = ["in", "out", "recv", "send"];
+const STEMS: Record<string, string> = {
+  money: "cash_",
+  polygon: "poly_",
+  earth: "cube_",
+  refcursor: "text",
+};
 const GENERIC_STEMS = ["array_", "domain_", "enum_", "record_", "range_", "multirange_"];
 
-function ownStem({ name }: Type): string {
+function ownStem({ name }: t.Type): string {
   return STEMS[name] ?? (UNSEPARATED.test(name) ? name : `${name}_`);
 }
 
-/** The names of the functions that read and write types. They cannot be called. */
-export function ioFunctionNames(): string[] {
-  const own = [...systemTypes().byOid.values()].filter(({ element }) => !element).map(ownStem);
-  return [...GENERIC_STEMS, "int2vector", "oidvector", ...own].flatMap((stem) =>
-    IO_SUFFIXES.map((suffix) => stem + suffix)
+/** The functions that read and write types, which cannot be called. Each has the OID of its name alone. */
+export function ioFunctions(): (Signature & { oid: number })[] {
+  const own = [...systemTypes().byOid.values()].filter((type) =>
+    !type.element || UNSEPARATED.test(type.name)
   );
+  const stems = new Map<string, t.Type>([
+    ...own.map((type) => [ownStem(type), type] as const).reverse(),
+    ...GENERIC_STEMS.map((stem) => [stem, stem === "array_" ? t.anyarray : t.any] as const),
+  ]);
+  return [...stems].flatMap(([stem, type]) => {
+    const input = GENERIC_STEMS.includes(stem) ? [t.oid, t.int4] : [];
+    const forms: [string, t.Type[], t.Type][] = [
+      ["in", [t.cstring, ...input], type],
+      ["out", [type], t.cstring],
+      ["recv", [t.bytea, ...input], type],
+      ["send", [type], t.bytea],
+    ];
+    return forms.map(([suffix, args, result]) => {
+      const name = stem + suffix, { extension } = type;
+      const oid = name === "array_in" ? ARRAY_IN : oidOfName(name);
+      return { oid, name, args, result, ...extension && { extension } };
+    });
+  });
 }
 
-function stemOf(type: Type, isMultirange: (type: Type) => boolean): string {
+function stemOf(type: t.Type, isMultirange: (type: t.Type) => boolean): string {
   if (type.base) return stemOf(type.base, isMultirange);
   if (type.element && !UNSEPARATED.test(type.name) && type.category !== "P") return "array_";
   if (type.fields) return "record_";
@@ -48,7 +66,7 @@ function stemOf(type: Type, isMultirange: (type: Type) => boolean): string {
 }
 
 /** The columns of `pg_type` by which drivers choose their codecs. */
-export function ioColumns(type: Type, isMultirange: (type: Type) => boolean): SystemRow {
+export function ioColumns(type: t.Type, isMultirange: (type: t.Type) => boolean): SystemRow {
   const writer = stemOf(type, isMultirange);
   const reader = type.base ? "domain_" : writer;
   return {
@@ -57,44 +75,4 @@ export function ioColumns(type: Type, isMultirange: (type: Type) => boolean): Sy
     receive: type.receive && oidOfName(`${reader}recv`),
     send: type.send && oidOfName(`${writer}send`),
   };
-}
-
-export function signatureText({ name, args }: Signature): string {
-  return `${name}(${args.map(({ sqlName }) => sqlName)})`;
-}
-
-const INTERNAL_LANGUAGE = 12;
-const functionRows = new WeakMap<SqlFunction, SystemRow>();
-
-function functionRow(fn: SqlFunction): SystemRow {
-  return {
-    oid: oidOfName(signatureText(fn)),
-    name: fn.name,
-    namespace: PG_CATALOG,
-    owner: BOOTSTRAP_ROLE,
-    lang: INTERNAL_LANGUAGE,
-    cost: 1,
-    rows: fn.kind === "set" ? 1000 : 0,
-    kind: fn.kind === "aggregate" ? "a" : "f",
-    isstrict: fn.kind !== "aggregate" && fn.strict !== false,
-    retset: fn.kind === "set",
-    volatile: fn.volatility?.[0] ?? "i",
-    parallel: "s",
-    nargs: fn.args.length,
-    nargdefaults: fn.defaults?.length ?? 0,
-    rettype: fn.result.oid,
-    argtypes: fn.args.map(({ oid }) => oid),
-    src: fn.name,
-  };
-}
-
-/** The rows of `pg_proc` for the built-in functions and those of installed extensions. */
-export function builtinFunctionRows(backend: AnalyzerContext): SystemRow[] {
-  const all = [builtins(), backend.systemFunctions()].flatMap(({ functions }) =>
-    functions.values().flat()
-  );
-  return all.filter((fn) => backend.catalog.provides(fn)).map((fn) => {
-    if (!functionRows.has(fn)) functionRows.set(fn, functionRow(fn));
-    return functionRows.get(fn)!;
-  });
 }

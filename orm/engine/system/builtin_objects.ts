@@ -1,6 +1,7 @@
 // The built-in schemas with their relations, types and functions, each built on first use.
 import { systemTypes } from "../catalog/builtin_types.ts";
 import type { BuiltinObjects } from "../catalog/catalog.ts";
+import { EXTENSIONS } from "../catalog/extensions.ts";
 import { lazy } from "../catalog/lazy.ts";
 import {
   type CatalogObject,
@@ -14,8 +15,9 @@ import { ACCESS_CATALOGS } from "./access_catalogs.ts";
 import { BUILTIN_TRIGGERS } from "./builtin_triggers.ts";
 import { addCatalogFunctions } from "./catalog_functions.ts";
 import { EMPTY_CATALOGS } from "./empty_catalogs.ts";
-import { INFORMATION_VIEWS } from "./information_schema.ts";
+import { addInformationFunctions, INFORMATION_VIEWS } from "./information_schema.ts";
 import { addInspectionFunctions } from "./inspection_functions.ts";
+import { addKeywordFunctions } from "./keywords.ts";
 import { addLargeObjectFunctions, LARGE_OBJECT_CATALOGS } from "./large_objects.ts";
 import { OPERATOR_CATALOGS } from "./operator_catalogs.ts";
 import { CATALOGS } from "./pg_catalog.ts";
@@ -23,6 +25,8 @@ import { SYSTEM_VIEWS } from "./pg_views.ts";
 import { addPrivilegeFunctions } from "./privilege_functions.ts";
 import { addServerFunctions, SERVER_CATALOGS } from "./server_objects.ts";
 import { addSessionFunctions } from "./session_functions.ts";
+import { addSnapshotFunctions } from "./snapshot_functions.ts";
+import { STATISTICS_VIEWS } from "./statistics_views.ts";
 import type { SystemTable } from "./system_table.ts";
 
 const PLPGSQL_EXTENSION = 13003;
@@ -33,6 +37,9 @@ export const systemFunctions: () => Registry = lazy(() => {
   addCatalogFunctions(library);
   addSessionFunctions(library);
   addInspectionFunctions(library);
+  addInformationFunctions(library);
+  addKeywordFunctions(library);
+  addSnapshotFunctions(library);
   addServerFunctions(library);
   addLargeObjectFunctions(library);
   addPrivilegeFunctions(library);
@@ -56,7 +63,14 @@ export const systemObjects: () => BuiltinObjects<SystemTable> = lazy(() => {
     ...BUILTIN_TRIGGERS,
     { kind: "schema", oid: PG_CATALOG, name: "pg_catalog", schema: 0, parent: 0 },
     { kind: "schema", oid: INFORMATION_SCHEMA, name: "information_schema", schema: 0, parent: 0 },
-    { kind: "extension", oid: PLPGSQL_EXTENSION, name: "plpgsql", schema: PG_CATALOG, parent: 0 },
+    {
+      kind: "extension",
+      oid: PLPGSQL_EXTENSION,
+      name: "plpgsql",
+      schema: PG_CATALOG,
+      parent: 0,
+      comment: EXTENSIONS.get("plpgsql")!.comment,
+    },
   ];
   const definitions = new Map<number, SystemTable>();
   for (
@@ -69,6 +83,7 @@ export const systemObjects: () => BuiltinObjects<SystemTable> = lazy(() => {
       INFORMATION_VIEWS,
       SERVER_CATALOGS,
       LARGE_OBJECT_CATALOGS,
+      STATISTICS_VIEWS,
     ]
   ) {
     for (const [name, table] of Object.entries(tables)) {

@@ -1,4 +1,5 @@
 // PostgreSQL 15, section 9.26.
+import { describeObject, describePart } from "../catalog/dependencies.ts";
 import { columnIndex } from "../catalog/names.ts";
 import { type CatalogObject, isRoutine, isTable, isTemporarySchema } from "../catalog/objects.ts";
 import {
@@ -14,8 +15,11 @@ import { bodyDefinition, ruleDefinition, viewDefinition } from "../deparser/stor
 import { type Library, STABLE, STABLE_NULLABLE } from "../functions/library.ts";
 import { builtins, type Implementation } from "../functions/mod.ts";
 import { SqlError } from "../sql_error.ts";
+import { withQuoting } from "../syntax/quote.ts";
 import * as t from "../types/mod.ts";
 import { UTF8_ENCODING } from "./access_catalogs.ts";
+import { findBuiltin } from "./builtin_entries.ts";
+import { addressOf, PG_TYPE } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import {
   partitionAncestors,
@@ -83,8 +87,9 @@ function addDefinitions(library: Library): void {
   ) =>
     definer(library)(`${signature} -> text`, (backend, id, ...args) => {
       const oid = typeof id === "string" ? t.regclass.parse(id, backend) : id;
-      const object = backend.catalog.find(oid) ?? backend.catalog.typeOwner(oid);
-      const text = object && print(backend, object, ...args);
+      const object = backend.catalog.find(oid) ?? backend.catalog.typeOwner(oid) ??
+        (signature.includes("function") ? findBuiltin(backend, oid) : undefined);
+      const text = object && withQuoting(backend, () => print(backend, object, ...args));
       return text === false ? null : text;
     });
   const argumentList = (withDefaults: boolean) => (backend: SystemContext, one: CatalogObject) =>
@@ -136,7 +141,33 @@ function addDefinitions(library: Library): void {
     "pg_get_function_result(oid)",
     (backend, one) => isRoutine(one) && routineResult(backend, one),
   );
-  about("obj_description|shobj_description(oid [, name])", (_, one) => one.comment);
+  definer(library)(
+    "obj_description|shobj_description(oid [, name]) -> text",
+    ({ catalog }, oid, name) => {
+      const object = catalog.find(oid) ?? catalog.typeOwner(oid);
+      if (!object?.comment) return null;
+      const [listedIn, listedAs] = addressOf(catalog, object);
+      return listedAs === oid && (!name || catalog.get(listedIn).name === name)
+        ? object.comment
+        : null;
+    },
+  );
+  definer(library)(
+    "pg_describe_object(oid, oid, int4) -> text",
+    (backend, listedIn, oid, column) => {
+      const { names, catalog } = backend;
+      if (listedIn === PG_TYPE) {
+        return catalog.findType(oid) &&
+          `type ${names.printType(catalog.type(oid))}`;
+      }
+      const object = catalog.find(oid) ?? findBuiltin(backend, oid);
+      if (!object || addressOf(catalog, object)[0] !== listedIn) return null;
+      if (column === 0) return describeObject(names, object);
+      return isTable(object) && object.columns[column - 1]
+        ? describePart(names, [oid, column - 1])
+        : null;
+    },
+  );
   about(
     "col_description(oid, int4)",
     (_, one, number) => isTable(one) && one.columns[number - 1]?.comment,
@@ -191,15 +222,23 @@ export function addCatalogFunctions(library: Library): void {
   addDefinitions(library);
 
   library.generic("pg_typeof(any) -> regtype", ({ args }) => () => args[0]!.oid, STABLE_NULLABLE);
-  define("format_type(oid, int4) -> text", ({ names, catalog }, oid, typmod) => {
+  define("format_type(oid, int4) -> text", (backend, oid, typmod) => {
+    const { names, catalog } = backend;
     if (oid === null || !catalog.findType(oid)) return oid === 0 ? "-" : oid && "???";
-    return typmod === -1
-      ? names.printCastTarget(catalog.type(oid))
-      : names.printType(catalog.type(oid), typmod ?? -1);
+    return withQuoting(
+      backend,
+      () =>
+        typmod === -1
+          ? names.printCastTarget(catalog.type(oid))
+          : names.printType(catalog.type(oid), typmod ?? -1),
+    );
   }, STABLE_NULLABLE);
   define(
     "pg_table_is_visible|pg_function_is_visible|pg_operator_is_visible(oid) -> bool",
-    ({ names, catalog }, oid) => catalog.find(oid) && names.isVisible(catalog.get(oid)),
+    (backend, oid) => {
+      const object = backend.catalog.find(oid) ?? findBuiltin(backend, oid);
+      return object && backend.names.isVisible(object);
+    },
   );
   define(
     "pg_type_is_visible(oid) -> bool",

@@ -27,12 +27,14 @@ import { INDEX_METHODS } from "../commands/constraints.ts";
 import { checkExpression, defaultDefinition } from "../deparser/definitions.ts";
 import { optionTexts } from "../deparser/text.ts";
 import { indexAccess } from "../executor/indexes.ts";
+import { isNative } from "../executor/native_routines.ts";
 import { baseType } from "../plan/expr.ts";
 import { printExpr } from "../plan/print.ts";
 import { heapOf } from "../storage/versions.ts";
 import { encodeUtf8 } from "../types/binary.ts";
 import * as t from "../types/mod.ts";
 import { aclTexts } from "./acl_text.ts";
+import { builtinEntries, type BuiltinRoutine } from "./builtin_entries.ts";
 import { ioColumns } from "./builtin_functions.ts";
 import type { SystemContext } from "./context.ts";
 import { hierarchyFacts } from "./hierarchy.ts";
@@ -40,13 +42,14 @@ import { nodeTree, type SystemRow } from "./system_table.ts";
 
 export const LANGUAGES: Record<string, number> = {
   internal: 12,
+  c: 13,
   sql: 14,
   plpgsql: 13006,
   typescript: 13022,
 };
 export const COLLATIONS: Record<string, number> = { default: 100, C: 950, POSIX: 951 };
 export const HEAP_METHOD = 2;
-const PG_TYPE = 1247;
+export const PG_TYPE = 1247;
 export const PG_ATTRDEF = 2604;
 export const PG_REWRITE = 2618;
 const RELATION_KINDS = {
@@ -254,7 +257,7 @@ export function typeRows(backend: SystemContext): SystemRow[] {
       ...physical(type),
       oid: type.oid,
       name: type.name,
-      namespace: owner?.schema ?? PG_CATALOG,
+      namespace: (owner ?? catalog.extension(type.extension))?.schema ?? PG_CATALOG,
       owner: owner?.owner ?? BOOTSTRAP_ROLE,
       acl: owner && !element && aclClassOf(owner) === "type" ? aclTexts(backend, owner.acl) : null,
       category: type.category,
@@ -389,7 +392,7 @@ export function routineRow(backend: CatalogContext, routine: Routine): SystemRow
   return {
     ...named(backend, routine),
     lang: LANGUAGES[routine.language],
-    cost: routine.cost ?? 100,
+    cost: routine.cost ?? (isNative(routine) ? 1 : 100),
     rows: routine.returnsSet ? routine.rows ?? 1000 : 0,
     leakproof: routine.leakproof,
     kind: routine.aggregate ? "a" : routine.kind[0],
@@ -403,7 +406,11 @@ export function routineRow(backend: CatalogContext, routine: Routine): SystemRow
     rettype: routine.returns,
     argtypes: inputs.map(({ type }) => type),
     src: routine.boundBody ? "" : routine.body,
+    bin: routine.library,
     sqlbody: routine.boundBody?.sql,
+    variadic: inputs.at(-1)?.mode === "variadic"
+      ? backend.catalog.type(inputs.at(-1)!.type).element?.oid ?? inputs.at(-1)!.type
+      : 0,
     ...(parameters.some(({ mode }) => mode !== "in") &&
       {
         allargtypes: parameters.map(({ type }) => type),
@@ -412,6 +419,35 @@ export function routineRow(backend: CatalogContext, routine: Routine): SystemRow
     ...(parameters.some(({ name }) => name) && { argnames: parameters.map(({ name }) => name) }),
     config: optionTexts(Object.fromEntries(settings)),
   };
+}
+
+const builtinRows = new WeakMap<Routine, SystemRow>();
+
+export function builtinRoutineRow(backend: CatalogContext, routine: BuiltinRoutine): SystemRow {
+  if (!builtinRows.has(routine)) {
+    builtinRows.set(routine, { ...routineRow(backend, routine), kind: routine.form });
+  }
+  return builtinRows.get(routine)!;
+}
+
+/** The rows of `pg_depend` that keep the members of extensions out of dumps. */
+export function memberRows(backend: SystemContext): SystemRow[] {
+  const { catalog } = backend;
+  if (catalog.ofKind("extension").length === 0) return [];
+  const members = [
+    ...builtinEntries(backend).filter((one) => one.extension).map((one) =>
+      [one.extension, addressOf(catalog, one)] as const
+    ),
+    ...[...systemTypes().byName.values()].map((one) =>
+      [one.extension, [PG_TYPE, one.oid]] as const
+    ),
+  ];
+  return members.flatMap(([name, [classid, objid]]) => {
+    const extension = catalog.extension(name);
+    if (!extension) return [];
+    const [refclassid, refobjid] = addressOf(catalog, extension);
+    return { classid, objid, refclassid, refobjid, deptype: "e" };
+  });
 }
 
 export function triggerRow(backend: CatalogContext, one: Trigger): SystemRow {

@@ -1,11 +1,13 @@
 import type { CommandContext, CommandDatabase } from "../commands/context.ts";
-import type { LockManager } from "../storage/locks.ts";
+import type { DatabaseState } from "../state/database_state.ts";
 import type { CallContext } from "../types/mod.ts";
 
 /** The session as the system catalogs and functions need it. They also show and signal other sessions. */
 export interface SystemContext extends CommandContext {
   readonly database: { readonly cluster: SystemCluster } & CommandDatabase;
   readonly objectNames: NonNullable<CallContext["objectNames"]>;
+  /** The start of the session. */
+  readonly startMicros: number;
   /** Cancels the statement that is running. */
   cancel(): void;
   /** Ends the session. */
@@ -17,7 +19,7 @@ interface SystemCluster {
   readonly identifier: number;
   readonly databases: ReadonlyMap<
     string,
-    { readonly locks: LockManager; connect(): SystemContext }
+    Pick<DatabaseState, "locks" | "counts"> & { connect(): SystemContext }
   >;
   /** The stored settings as of the last reload. */
   settings: ReadonlyMap<string, string>;

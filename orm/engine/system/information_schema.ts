@@ -14,9 +14,11 @@ import { updatableColumns, updateObstacle } from "../commands/views.ts";
 import { checkExpression, defaultDefinition, triggerAction } from "../deparser/definitions.ts";
 import { viewDefinition } from "../deparser/stored.ts";
 import { indexAccess } from "../executor/indexes.ts";
+import type { Library } from "../functions/library.ts";
 import { baseType } from "../plan/expr.ts";
 import * as t from "../types/mod.ts";
 import { explodeAcl } from "./acl_text.ts";
+import { definer } from "./catalog_functions.ts";
 import { allObjects } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import type { SystemRow, SystemTable } from "./system_table.ts";
@@ -127,7 +129,7 @@ function typeFacts(backend: SystemContext, oid: number, typmod = -1): SystemRow 
     backend.names.printType(type, typmod).match(/(?<=[(,])-?\d+/g)?.map(Number) ?? [];
   const bits = owner ? undefined : BINARY_PRECISIONS[type.name];
   return {
-    ...identify(backend, "udt", owner, type.name),
+    ...identify(backend, "udt", owner ?? backend.catalog.extension(type.extension), type.name),
     data_type: type.element ? "ARRAY" : owner || type.extension ? "USER-DEFINED" : type.sqlName,
     ...(type.oid !== oid && identify(backend, "domain", backend.catalog.find(oid))),
     ...("SV".includes(type.category) && { character_maximum_length: first }),
@@ -200,6 +202,61 @@ function constraintView(
           )
       ),
   };
+}
+
+/** A column of a row of a catalog. */
+function fieldOf({ fields, values }: t.SqlRow, name: string): t.Value {
+  return values[fields.findIndex((field) => field.name === name)] ?? null;
+}
+
+/** The functions that PostgreSQL's own views are built on, and that drivers call too. */
+export function addInformationFunctions(library: Library): void {
+  const define = definer(library);
+  library.set(
+    "_pg_expandarray(anyarray) -> (x anyelement, n int4)",
+    ({ result }) => ({ values }: t.SqlArray) =>
+      values.map((value, i) => new t.SqlRow(result.fields!, [value, i + 1])),
+  );
+  define("_pg_index_position(oid, int2) -> int4", ({ catalog }, oid, column) => {
+    const index = catalog.find(oid);
+    return index?.kind === "index" &&
+        index.keys.findIndex(({ source }) => source === column - 1) + 1 || null;
+  });
+  for (
+    const [name, result, ofDomain] of [["typid", "oid", "typbasetype"], [
+      "typmod",
+      "int4",
+      "typtypmod",
+    ]]
+  ) {
+    library.scalar(
+      `_pg_true${name}(record, record) -> ${result}`,
+      (column, type) =>
+        fieldOf(type, "typtype") === "d" ? fieldOf(type, ofDomain!) : fieldOf(column, `att${name}`),
+    );
+  }
+  const facts = {
+    char_max_length: "character_maximum_length",
+    char_octet_length: "character_octet_length",
+    numeric_precision: "numeric_precision",
+    numeric_precision_radix: "numeric_precision_radix",
+    numeric_scale: "numeric_scale",
+    datetime_precision: "datetime_precision",
+  };
+  for (const [name, fact] of Object.entries(facts)) {
+    define(
+      `_pg_${name}(oid, int4) -> int4`,
+      (backend, oid, typmod) =>
+        backend.catalog.findType(oid) && typeFacts(backend, oid, typmod)[fact],
+    );
+  }
+  define(
+    "_pg_interval_type(oid, int4) -> text",
+    ({ names }, oid, typmod) =>
+      oid === t.interval.oid &&
+        names.printType(t.interval, typmod).slice("interval".length).replace(/^\(\d\)/, "").trim()
+          .toUpperCase() || null,
+  );
 }
 
 export const INFORMATION_VIEWS: Record<string, SystemTable> = {

@@ -3,16 +3,18 @@ import type { CatalogContext } from "../catalog/context.ts";
 import { type CatalogObject, type Index, isTable } from "../catalog/objects.ts";
 import { rowsOf } from "../commands/catalog_changes.ts";
 import { indexAccess } from "../executor/indexes.ts";
-import { type Library, VOLATILE } from "../functions/library.ts";
+import { type Library, STABLE, VOLATILE } from "../functions/library.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { int8Value } from "../state/sequences.ts";
 import { collect } from "../storage/btree.ts";
 import { rowBytes } from "../storage/sizes.ts";
+import { encodeUtf8 } from "../types/binary.ts";
 import { definer } from "./catalog_functions.ts";
 import { collations } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { isUpdatable } from "./information_schema.ts";
 
+const LENGTH_HEADER_BYTES = 4;
 const EVENT_BITS: Record<string, number> = { update: 4, insert: 8, delete: 16 };
 
 function relationBytes(backend: SystemContext, object: CatalogObject): number {
@@ -40,6 +42,15 @@ function addSizes(library: Library): void {
           parts(backend.catalog.get(oid), backend.catalog.children(oid, "index")),
         ),
     );
+  library.generic(
+    "pg_column_size(any) -> int4",
+    ({ args: [type], context }) => (value) => {
+      if (type!.length > 0) return type!.length;
+      const bytes = type!.send?.(value, context) ?? encodeUtf8(type!.format(value, context));
+      return bytes.length + LENGTH_HEADER_BYTES;
+    },
+    STABLE,
+  );
   size("pg_relation_size|pg_table_size", (own) => [own]);
   size("pg_indexes_size", (_, indexes) => indexes);
   size("pg_total_relation_size", (own, indexes) => [own, ...indexes]);

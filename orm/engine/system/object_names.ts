@@ -1,42 +1,23 @@
-import { describePart } from "../catalog/dependencies.ts";
-import { isOperator, isRoutine } from "../catalog/objects.ts";
-import { findObject } from "../commands/catalog_changes.ts";
-import { builtins, type Signature } from "../functions/mod.ts";
+import { describeObject } from "../catalog/dependencies.ts";
+import {
+  type CatalogObject,
+  inputsOf,
+  isOperator,
+  isRoutine,
+  type Routine,
+  type UserOperator,
+} from "../catalog/objects.ts";
 import { SqlError } from "../sql_error.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import { label, operatorReference, type Parser, toName } from "../syntax/parser.ts";
-import { quoteIdentifier } from "../syntax/quote.ts";
+import { quoteIdentifier, withQuoting } from "../syntax/quote.ts";
 import { objectReference } from "../syntax/signatures.ts";
+import type { ObjectReference } from "../syntax/statement_ast.ts";
 import { typeName } from "../syntax/type_names.ts";
 import { parseAclItem } from "./acl_text.ts";
-import {
-  ARRAY_IN,
-  FIRST_BUILTIN_OID,
-  ioFunctionNames,
-  oidOfName,
-  signatureText,
-} from "./builtin_functions.ts";
+import { builtinEntries, findBuiltin } from "./builtin_entries.ts";
 import { collations } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
-
-let knownNames: Map<number, string> | undefined;
-
-/** The names and signatures of built-in functions and operators, by OID. */
-function builtinNames(backend: SystemContext): Map<number, string> {
-  if (knownNames) return knownNames;
-  const { functions, operators } = builtins();
-  const texts = [functions, operators, backend.systemFunctions().functions]
-    .flatMap((overloads): Signature[] => overloads.values().flat())
-    .flatMap((one) => [one.name, signatureText(one)]);
-  return knownNames = new Map(
-    [...texts, ...ioFunctionNames()].map((text) => [oidOfName(text), text]),
-  );
-}
-
-function builtinOid(backend: SystemContext, kind: string, text: string): number {
-  if (builtinNames(backend).get(oidOfName(text)) === text) return oidOfName(text);
-  throw new SqlError("42883", `${kind} "${text}" does not exist`);
-}
 
 function anyName(p: Parser) {
   const names = [label(p)];
@@ -58,22 +39,25 @@ export class ObjectNames {
   }
 
   format(type: string, oid: number): string | undefined {
+    return withQuoting(this.backend, () => this.#format(type, oid));
+  }
+
+  #format(type: string, oid: number): string | undefined {
     const { names, catalog } = this.backend;
     if (type === "regrole") {
       return names.shared.findRole(oid) && quoteIdentifier(names.shared.roleName(oid));
     }
     if (type === "regtype") return catalog.findType(oid) && names.printType(catalog.type(oid));
-    if (type === "regproc" && oid === ARRAY_IN) return "array_in";
     if (type === "regcollation") {
       return Object.entries(collations(this.backend)).flatMap(([name, own]) =>
         own === oid ? quoteIdentifier(name) : []
       )[0];
     }
-    if (oid >= FIRST_BUILTIN_OID) return builtinNames(this.backend).get(oid);
-    const object = catalog.find(oid);
+    const object = catalog.find(oid) ??
+      (/^reg(?:proc|oper)/.test(type) ? findBuiltin(this.backend, oid) : undefined);
     return object &&
       (type === "regprocedure" || type === "regoperator"
-        ? describePart(names, [oid]).replace(/^\w+ /, "")
+        ? describeObject(names, object).replace(/^\w+ /, "")
         : names.print(object));
   }
 
@@ -88,19 +72,13 @@ export class ObjectNames {
         return names.type(parseWhole(text, typeName)).oid;
       case "regnamespace":
         return names.schema(parseWhole(text, label));
-      case "regoperator": {
-        const reference = parseWhole(text, (p) => objectReference(p, "operator"));
-        const signature = `${reference.name.name}(${
-          reference.args!.map((arg) => names.type(arg).sqlName)
-        })`;
-        return builtinNames(backend).has(oidOfName(signature))
-          ? builtinOid(backend, "operator", signature)
-          : findObject(backend, reference).oid;
-      }
-      case "regoper": {
-        const name = parseWhole(text, operatorReference);
-        return names.lookUp(name, isOperator)[0]?.oid ?? builtinOid(backend, "operator", name.name);
-      }
+      case "regoperator":
+        return this.#findOverload(text, parseWhole(text, (p) => objectReference(p, "operator")));
+      case "regoper":
+        return this.#findOverload(text, {
+          kind: "operator",
+          name: parseWhole(text, operatorReference),
+        });
       case "regcollation": {
         const oid = new Map(Object.entries(collations(backend))).get(
           parseWhole(text, anyName).name,
@@ -110,17 +88,28 @@ export class ObjectNames {
       }
       case "regrole":
         return names.shared.role(parseWhole(text, label)).oid;
-      default: {
-        if (/^(?:pg_catalog\.)?array_in(?:\(cstring, ?oid, ?(?:integer|int4)\))?$/.test(text)) {
-          return ARRAY_IN;
-        }
-        const reference = parseWhole(text, (p) => objectReference(p, "function"));
-        if (names.lookUp(reference.name, isRoutine)[0]) return findObject(backend, reference).oid;
-        const args = reference.args
-          ? `(${reference.args.map((arg) => names.type(arg).sqlName)})`
-          : "";
-        return builtinOid(backend, "function", reference.name.name + args);
-      }
+      default:
+        return this.#findOverload(text, parseWhole(text, (p) => objectReference(p, "function")));
     }
+  }
+
+  #findOverload(text: string, { kind, name, args }: ObjectReference): number {
+    const { backend, backend: { names } } = this;
+    const test = (one: CatalogObject): one is Routine | UserOperator =>
+      kind === "operator" ? isOperator(one) : isRoutine(one);
+    const types = args?.map((arg) => names.type(arg).oid).join();
+    const fits = (one: Routine | UserOperator) =>
+      types === undefined ||
+      types === ("types" in one ? one.types : inputsOf(one).map(({ type }) => type)).join();
+    const path = name.schema === undefined ? names.path : [names.findSchema(name.schema)];
+    const provided = builtinEntries(backend).filter((one) =>
+      one.name === name.name && path.includes(one.schema)
+    );
+    const [found, rival] = [...provided as CatalogObject[], ...names.lookUp(name, test)].filter(
+      test,
+    ).filter(fits);
+    if (!found) throw new SqlError("42883", `${kind} "${text}" does not exist`);
+    if (rival && !args) throw new SqlError("42725", `more than one ${kind} named "${text}"`);
+    return found.oid;
   }
 }

@@ -1,9 +1,28 @@
-// The catalogs of user-defined objects that are based on functions. A function that may be built in is given by name.
+// The catalogs of the objects that are based on functions. A function that may be built in is given by name.
 import type { CatalogContext } from "../catalog/context.ts";
-import { isRoutine, type Routine, type UserOperator } from "../catalog/objects.ts";
+import {
+  FIRST_USER_OID,
+  isOperator,
+  isRoutine,
+  type Routine,
+  type UserOperator,
+} from "../catalog/objects.ts";
 import type { Name, TypeName } from "../syntax/ast.ts";
+import {
+  builtinEntries,
+  type BuiltinOperator,
+  type BuiltinRoutine,
+  builtinRoutines,
+} from "./builtin_entries.ts";
 import { named } from "./catalog_rows.ts";
 import type { SystemRow, SystemTable } from "./system_table.ts";
+
+/** The state of a built-in aggregate is private, so it names no functions. */
+function builtinAggregateRow({ oid, form, directArgs }: BuiltinRoutine): SystemRow[] {
+  return form === "a"
+    ? [{ fnoid: oid, kind: directArgs === undefined ? "n" : "o", numdirectargs: directArgs }]
+    : [];
+}
 
 function aggregateRow({ names }: CatalogContext, { oid, aggregate }: Routine): SystemRow[] {
   if (!aggregate) return [];
@@ -37,7 +56,7 @@ function aggregateRow({ names }: CatalogContext, { oid, aggregate }: Routine): S
 
 const MODIFY_CODES: Record<string, string> = { read_only: "r", shareable: "s", read_write: "w" };
 
-function operatorRow(backend: CatalogContext, operator: UserOperator): SystemRow {
+function operatorRow(backend: CatalogContext, operator: UserOperator | BuiltinOperator): SystemRow {
   const { types, hints, routine } = operator;
   const sibling = (name: string | undefined, operands: number[]) =>
     backend.catalog.ofKind("operator").find((one) =>
@@ -50,7 +69,7 @@ function operatorRow(backend: CatalogContext, operator: UserOperator): SystemRow
     canhash: "hashes" in hints,
     left: types.at(-2),
     right: types.at(-1),
-    result: backend.catalog.get<Routine>(routine).returns,
+    result: "result" in operator ? operator.result : backend.catalog.get<Routine>(routine).returns,
     com: sibling(hints.commutator, types.toReversed()),
     negate: sibling(hints.negator, types),
     code: routine,
@@ -68,27 +87,35 @@ export const OPERATOR_CATALOGS: Record<string, SystemTable> = {
       mtransfn,minvtransfn,mfinalfn finalextra,mfinalextra:bool finalmodify,mfinalmodify:char
       sortop,transtype:oid transspace:int4 mtranstype:oid mtransspace:int4 initval,minitval`,
     rows: (backend) =>
-      backend.catalog.objects.filter(isRoutine).flatMap((one) => aggregateRow(backend, one)),
+      backend.catalog.objects.filter(isRoutine).flatMap((one) => aggregateRow(backend, one)).concat(
+        builtinRoutines(backend).flatMap(builtinAggregateRow),
+      ),
   },
   pg_operator: {
     oid: 2617,
     prefix: "opr",
     columns: `oid:oid name:name namespace,owner:oid kind:char canmerge,canhash:bool
       left,right,result,com,negate:oid code:regproc rest,join`,
-    rows: (backend) => backend.catalog.ofKind("operator").map((one) => operatorRow(backend, one)),
+    cachedBy: "definitions",
+    rows: (backend) =>
+      [...builtinEntries(backend), ...backend.catalog.ofKind("operator")].filter(isOperator).map((
+        one,
+      ) => operatorRow(backend, one)),
   },
   pg_cast: {
     oid: 2605,
     prefix: "cast",
     columns: "oid,source,target,func:oid context,method:char",
-    rows: ({ catalog }) =>
-      catalog.ofKind("cast").map(({ oid, types: [source, target], routine, context }) => ({
+    rows: (backend) =>
+      [...builtinEntries(backend), ...backend.catalog.ofKind("cast")].filter((one) =>
+        one.kind === "cast"
+      ).map(({ oid, types: [source, target], routine, context }) => ({
         oid,
         source,
         target,
         func: routine,
         context: context[0],
-        method: routine ? "f" : "i",
+        method: routine ? "f" : oid < FIRST_USER_OID ? "b" : "i",
       })),
   },
 };

@@ -1,12 +1,12 @@
 import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
-import { EXTENSIONS } from "../catalog/builtin_types.ts";
+import { EXTENSIONS } from "../catalog/extensions.ts";
 import { isRelation, isRoutine, isTable, PG_CATALOG, type Sequence } from "../catalog/objects.ts";
 import { isShared } from "../catalog/shared_objects.ts";
 import { INDEX_METHODS } from "../commands/constraints.ts";
 import { defaultDefinition } from "../deparser/definitions.ts";
 import { int8Value } from "../state/sequences.ts";
 import { RANGE_FAMILIES } from "../types/range.ts";
-import { builtinFunctionRows } from "./builtin_functions.ts";
+import { builtinRoutines } from "./builtin_entries.ts";
 import * as rows from "./catalog_rows.ts";
 import { inheritsRows, partitionedRows } from "./hierarchy.ts";
 import { nodeTree, type SystemRow, type SystemTable } from "./system_table.ts";
@@ -146,7 +146,7 @@ export const CATALOGS: Record<string, SystemTable> = {
       trftypes:oid[] src,bin,sqlbody config,acl:text[]`,
     rows: (backend) =>
       backend.catalog.objects.filter(isRoutine).map((one) => rows.routineRow(backend, one)).concat(
-        builtinFunctionRows(backend),
+        builtinRoutines(backend).map((one) => rows.builtinRoutineRow(backend, one)),
       ),
   },
   pg_partitioned_table: {
@@ -192,15 +192,18 @@ export const CATALOGS: Record<string, SystemTable> = {
     oid: 2608,
     columns:
       "classid,objid:oid objsubid:int4 refclassid,refobjid:oid refobjsubid:int4 deptype:char",
-    rows: (backend) => backend.catalog.objects.flatMap((one) => rows.dependencyRows(backend, one)),
+    rows: (backend) =>
+      backend.catalog.objects.flatMap((one) => rows.dependencyRows(backend, one)).concat(
+        rows.memberRows(backend),
+      ),
   },
   pg_description: {
     oid: 2609,
     columns: "objoid,classoid:oid objsubid:int4 description",
-    rows: ({ catalog }) =>
-      catalog.objects.filter((one) => !isShared(one)).flatMap((one) =>
-        rows.descriptionRows(catalog, one)
-      ),
+    cachedBy: "definitions",
+    rows: (backend) =>
+      rows.allObjects(backend).filter((one) => !isShared(one) && (one.comment || isTable(one)))
+        .flatMap((one) => rows.descriptionRows(backend.catalog, one)),
   },
   pg_extension: {
     oid: 3079,
@@ -210,7 +213,8 @@ export const CATALOGS: Record<string, SystemTable> = {
     rows: (backend) =>
       rows.allObjects(backend).filter(({ kind }) => kind === "extension").map((one) => ({
         ...rows.named(backend, one),
-        version: EXTENSIONS.get(one.name),
+        version: EXTENSIONS.get(one.name)?.version,
+        relocatable: one.name !== "plpgsql",
       })),
   },
   pg_am: {
@@ -233,7 +237,7 @@ export const CATALOGS: Record<string, SystemTable> = {
         name,
         owner: BOOTSTRAP_ROLE,
         ispl: name === "plpgsql",
-        pltrusted: true,
+        pltrusted: name === "sql" || name === "plpgsql",
       })),
   },
   pg_collation: {

@@ -1,18 +1,26 @@
 // PostgreSQL 15, chapter 54.
 import { ownerOf } from "../catalog/acl.ts";
-import { EXTENSIONS } from "../catalog/builtin_types.ts";
 import type { CatalogContext } from "../catalog/context.ts";
+import { EXTENSIONS } from "../catalog/extensions.ts";
 import type { Names } from "../catalog/names.ts";
 import type { CatalogObject } from "../catalog/objects.ts";
 import { PREDEFINED_ROLES } from "../catalog/shared_objects.ts";
 import { indexDefinition } from "../deparser/definitions.ts";
 import { ruleDefinition, viewDefinition } from "../deparser/stored.ts";
 import { int8Value } from "../state/sequences.ts";
-import { SETTING_NAMES, settingRow } from "../state/settings.ts";
+import { settingNames, settingRow } from "../state/settings.ts";
 import { type Lock, ROW_LOCKS, TABLE_LOCKS } from "../storage/locks.ts";
-import { heapOf } from "../storage/versions.ts";
 import { UNIX_EPOCH } from "../types/calendar.ts";
 import { inet } from "../types/network.ts";
+import {
+  currentTimestamp,
+  findInputZone,
+  findZone,
+  instantOf,
+  type TimeZone,
+  zoneAbbreviations,
+  zoneNames,
+} from "../types/time_zone.ts";
 import { classRow } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
 import { sequenceRow } from "./pg_catalog.ts";
@@ -36,16 +44,6 @@ export function located(
   };
 }
 
-/** Tools join it for the names of tables. There are no blocks, so the counts are NULL. */
-const BLOCK_COUNTS: SystemTable = {
-  columns:
-    `relid:oid schemaname,relname:name heap_blks_read,heap_blks_hit,idx_blks_read,idx_blks_hit:int8
-    toast_blks_read,toast_blks_hit,tidx_blks_read,tidx_blks_hit:int8`,
-  rows: (backend) =>
-    [...backend.catalog.ofKind("table"), ...backend.catalog.ofKind("materialized view")]
-      .map((table) => ({ ...located(backend, table, "rel"), relid: table.oid })),
-};
-
 /** As in PostgreSQL, a lock on a row shows only while it is awaited. */
 function lockRows([{ pid, resource, mode }, granted]: [Lock, boolean]): SystemRow[] {
   const name =
@@ -54,7 +52,8 @@ function lockRows([{ pid, resource, mode }, granted]: [Lock, boolean]): SystemRo
   const row = {
     pid,
     granted,
-
+    fastpath: false,
+    virtualtransaction: `${pid}/0`,
     mode: `${name} lock`.replace(/(?:^| )(\w)/g, (_, first) => first.toUpperCase()),
   };
   if (typeof resource === "number" && resource < 0) {
@@ -86,7 +85,13 @@ function activityRow({ rights, shared }: Names, one: SystemContext): SystemRow {
   return {
     ...identity,
     query,
+    backend_start: one.startMicros + UNIX_EPOCH,
     query_start: one.statementMicros + UNIX_EPOCH,
+    state_change: one.statementMicros + UNIX_EPOCH,
+    client_port: one.client.link?.client.port ?? -1,
+    backend_xid: one.transactionId && one.transaction.writes.current.size > 0
+      ? one.transactionId
+      : null,
     xact_start: one.isActive || one.state !== "idle" ? one.transactionMicros + UNIX_EPOCH : null,
     client_addr: one.client.link && inet.parse(one.client.link.client.address, one),
     wait_event_type: locks.blockersOf(pid).length > 0 ? "Lock" : event && "Client",
@@ -94,6 +99,22 @@ function activityRow({ rights, shared }: Names, one: SystemContext): SystemRow {
     state: one.isActive ? "active" : STATES[one.state],
     backend_type: "client backend",
   };
+}
+
+const HALF_YEAR_SECONDS = 183 * 86_400;
+const SUMMER_ABBREVIATION =
+  /^(?:[^B]+DT|.+[DS]ST|BST|[CEM]ES[TZ]|MSD|(?:ALM|AZO|BR|CL|EG|FJ|FN|KG|MU|PK|PY|ULA|UY|UZ|WG|YEK)ST)$/;
+
+function zoneRow(backend: SystemContext, name: string, zone: TimeZone | undefined): SystemRow[] {
+  if (!zone) return [];
+  const now = instantOf(currentTimestamp(backend)), offset = zone.offsetAt(now);
+  const seasons = [-1, -0.5, 0.5, 1].map((part) => zone.offsetAt(now + part * HALF_YEAR_SECONDS));
+  return [{
+    name,
+    abbrev: zone.abbreviationAt(now),
+    utc_offset: { months: 0, days: 0, micros: offset * 1e6 },
+    is_dst: offset > Math.min(...seasons),
+  }];
 }
 
 export const SYSTEM_VIEWS: Record<string, SystemTable> = {
@@ -150,33 +171,40 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
         indexdef: indexDefinition(backend, index),
       })),
   },
-  pg_stat_user_indexes: {
-    columns: "relid,indexrelid:oid schemaname,relname,indexrelname:name",
+  pg_timezone_names: {
+    columns: "name,abbrev utc_offset:interval is_dst:bool",
+    rows: (backend) => zoneNames().flatMap((name) => zoneRow(backend, name, findZone(name))),
+  },
+  pg_timezone_abbrevs: {
+    columns: "abbrev utc_offset:interval is_dst:bool",
     rows: (backend) =>
-      backend.catalog.ofKind("index").map((index) => ({
-        ...located(backend, index, "indexrel"),
-        relid: index.parent,
-        indexrelid: index.oid,
-        relname: backend.catalog.get(index.parent).name,
+      zoneAbbreviations().flatMap((name) => zoneRow(backend, name, findInputZone(name))).map((
+        row,
+      ) => (
+        { ...row, abbrev: row.name, is_dst: SUMMER_ABBREVIATION.test(row.name as string) }
+      )),
+  },
+  pg_available_extension_versions: {
+    columns:
+      "name:name version installed,superuser,trusted,relocatable:bool schema:name requires:name[] comment",
+    rows: ({ catalog }) =>
+      [...EXTENSIONS].map(([name, { version, comment, requires }]) => ({
+        name,
+        version,
+        comment,
+        installed: catalog.provides({ extension: name }),
+        superuser: true,
+        trusted: true,
+        relocatable: name !== "plpgsql",
+        requires: requires && [requires],
       })),
   },
-  pg_stat_user_tables: {
-    columns: "relid:oid schemaname,relname:name n_live_tup,n_dead_tup:int8",
-    rows: (backend) =>
-      backend.catalog.ofKind("table").map((table) => ({
-        ...located(backend, table, "rel"),
-        relid: table.oid,
-        n_live_tup: backend.transaction.latest(heapOf(table.oid))?.size ?? 0,
-        n_dead_tup: 0,
-      })),
-  },
-  pg_statio_all_tables: BLOCK_COUNTS,
-  pg_statio_user_tables: BLOCK_COUNTS,
   pg_available_extensions: {
     columns: "name:name default_version,installed_version,comment",
     rows: ({ catalog }) =>
-      [...EXTENSIONS].map(([name, version]) => ({
+      [...EXTENSIONS].map(([name, { version, comment }]) => ({
         name,
+        comment,
         default_version: version,
         installed_version: catalog.provides({ extension: name }) ? version : null,
       })),
@@ -204,8 +232,10 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       }),
   },
   pg_settings: {
-    columns: "name,setting,unit,context,vartype,boot_val",
-    rows: (backend) => SETTING_NAMES.map((name) => settingRow(name, backend.setting(name))),
+    columns:
+      `name,setting,unit,category,short_desc,extra_desc,context,vartype,source,min_val,max_val
+      enumvals:text[] boot_val,reset_val,sourcefile sourceline:int4 pending_restart:bool`,
+    rows: (backend) => settingNames().map((name) => settingRow(backend.settings, name)),
   },
   pg_prepared_statements: {
     columns: "name,statement parameter_types:regtype[]",
@@ -238,7 +268,8 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
   },
   pg_locks: {
     columns:
-      "locktype database,relation,classid,objid:oid objsubid:int2 pid:int4 mode granted:bool",
+      `locktype database,relation:oid page:int4 tuple:int2 virtualxid transactionid:xid classid,objid:oid
+      objsubid:int2 virtualtransaction pid:int4 mode granted,fastpath:bool waitstart:timestamptz`,
     rows: ({ database, names }) =>
       [...database.cluster.databases].flatMap(([name, { locks }]) =>
         [...locks.entries()].flatMap(lockRows).map((row) => ({
@@ -248,8 +279,10 @@ export const SYSTEM_VIEWS: Record<string, SystemTable> = {
       ),
   },
   pg_stat_activity: {
-    columns: `datid:oid datname:name pid:int4 usesysid:oid usename:name
-      application_name client_addr:inet xact_start,query_start:timestamptz wait_event_type,wait_event,state,query,backend_type`,
+    columns: `datid:oid datname:name pid,leader_pid:int4 usesysid:oid usename:name application_name
+      client_addr:inet client_hostname client_port:int4 backend_start,xact_start,query_start,
+      state_change:timestamptz wait_event_type,wait_event,state backend_xid,backend_xmin:xid query_id:int8
+      query,backend_type`,
     rows: (backend) =>
       backend.database.cluster.backends().map((one) => activityRow(backend.names, one)),
   },

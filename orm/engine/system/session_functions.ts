@@ -8,6 +8,8 @@ import { type Library, NULLABLE, STABLE, VOLATILE } from "../functions/library.t
 import type { Sequences } from "../state/sequences.ts";
 import { pausing, type Task } from "../state/wait.ts";
 import { type LockMode, TABLE_LOCKS } from "../storage/locks.ts";
+import { UNIX_EPOCH } from "../types/calendar.ts";
+import type { Interval } from "../types/duration.ts";
 import { SqlArray } from "../types/mod.ts";
 import { definer } from "./catalog_functions.ts";
 import type { SystemContext } from "./context.ts";
@@ -187,6 +189,16 @@ export function addSessionFunctions(library: Library): void {
     STABLE,
   );
   defineWaiting(library, "pg_sleep(float8)", sleep);
+  defineWaiting(library, "pg_sleep_for(interval)", (backend, [span]) => {
+    const { months, days, micros } = span as unknown as Interval;
+    return sleep(backend, [(months * 30 + days) * 86_400 + Number(micros) / 1e6]);
+  });
+  defineWaiting(
+    library,
+    "pg_sleep_until(timestamptz)",
+    (backend, [end]) =>
+      sleep(backend, [(Number(end) - UNIX_EPOCH) / 1e6 - backend.clock.now() / 1000]),
+  );
   volatile("pg_cancel_backend(int4) -> bool", signaller("cancel"));
   volatile("pg_terminate_backend(int4) -> bool", signaller("close"));
   volatile(

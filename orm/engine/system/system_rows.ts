@@ -1,6 +1,7 @@
 import type { Table } from "../catalog/objects.ts";
 import type { Row } from "../plan/rows.ts";
 import { int8Value } from "../state/sequences.ts";
+import { withQuoting } from "../syntax/quote.ts";
 import * as t from "../types/mod.ts";
 import { systemObjects } from "./builtin_objects.ts";
 import type { SystemContext } from "./context.ts";
@@ -35,7 +36,7 @@ export function systemRows(backend: SystemContext, table: Table): (() => Row[]) 
     type: backend.catalog.type(type),
   }));
   const compute = () =>
-    definition.rows?.(backend).map((row) =>
+    withQuoting(backend, () => definition.rows?.(backend))?.map((row) =>
       columns.map(({ key, type }) => toValue(row[key], type, table.kind === "table"))
     ) ?? [];
   if (!definition.cachedBy) return compute;

@@ -2,6 +2,7 @@
 export { int2vector, oidvector } from "./array.ts";
 export { bit, varbit } from "./bit.ts";
 export { bytea, uuid } from "./bytes.ts";
+export { cube, earth } from "./cube.ts";
 export { date, time, timestamp, timestamptz, timetz } from "./datetime.ts";
 export { float4, float8 } from "./float.ts";
 export { box, circle, line, lseg, path, point, polygon } from "./geometry.ts";

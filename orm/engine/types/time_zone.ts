@@ -185,6 +185,26 @@ export const findZone: (name: string) => TimeZone | undefined = memoize((name: s
   return name.length > 255 ? undefined : platformZone(name) ?? posixZone(upper);
 });
 
+/** Names that the platform accepts but may not list, since it prefers an older spelling or has no place for them. */
+const UNLISTED_ZONES =
+  `UTC GMT CET EET MET WET EST MST HST EST5EDT CST6CDT MST7MDT PST8PDT Etc/UTC Etc/GMT
+  Africa/Asmara America/Atikokan America/Nuuk America/Indiana/Indianapolis America/Kentucky/Louisville
+  America/Argentina/Buenos_Aires America/Argentina/Catamarca America/Argentina/Cordoba
+  America/Argentina/Jujuy America/Argentina/Mendoza Asia/Ho_Chi_Minh Asia/Kathmandu Asia/Kolkata
+  Asia/Yangon Atlantic/Faroe Europe/Kyiv Pacific/Chuuk Pacific/Kanton Pacific/Pohnpei US/Alaska
+  US/Arizona US/Central US/Eastern US/Hawaii US/Mountain US/Pacific`;
+
+export function zoneNames(): string[] {
+  const fixed = Array.from({ length: 27 }, (_, at) => `Etc/GMT${at < 14 ? "" : "+"}${at - 14}`);
+  return [
+    ...new Set([...Intl.supportedValuesOf("timeZone"), ...UNLISTED_ZONES.split(/\s+/), ...fixed]),
+  ].sort();
+}
+
+export function zoneAbbreviations(): string[] {
+  return [...ABBREVIATIONS.keys()].sort();
+}
+
 /** Finds a zone as input does, where an abbreviation comes first. */
 export function findInputZone(name: string): TimeZone | undefined {
   const upper = name.toUpperCase(), meaning = ABBREVIATIONS.get(upper);

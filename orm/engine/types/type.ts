@@ -94,6 +94,8 @@ export interface Type<T extends Value = Value> {
   readonly labels?: readonly string[];
   /** The base type of a domain, whose methods and representation it shares. */
   readonly base?: Type;
+  /** The modifier that a domain gives its base type. */
+  readonly baseTypmod?: number;
   /** The collation that `compare` follows, unless it is the default. */
   readonly collation?: { readonly name: string; readonly explicit: boolean };
   readonly modifier?: Modifier<T>;

@@ -31,7 +31,7 @@ export function sendDescription(
       out.u16(origin[1] + 1);
       out.u32(baseType(type).oid);
       out.u16(type.length);
-      out.u32(typmod);
+      out.u32(type.baseTypmod ?? typmod);
       out.u16(binary[i] ? 1 : 0);
     });
   });

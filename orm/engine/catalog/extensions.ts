@@ -1,0 +1,44 @@
+/** An extension that can be installed. */
+export interface Extension {
+  /** The version that the engine follows. */
+  version: string;
+  /** The comment that PostgreSQL gives it, which dumps repeat. */
+  comment: string;
+  requires?: string;
+  /** The operator classes that it adds. They are hints, like all others. */
+  operatorClasses?: string[];
+}
+
+export const EXTENSIONS = new Map(Object.entries<Extension>({
+  btree_gin: { version: "1.3", comment: "support for indexing common datatypes in GIN" },
+  btree_gist: { version: "1.7", comment: "support for indexing common datatypes in GiST" },
+  citext: { version: "1.6", comment: "data type for case-insensitive character strings" },
+  cube: {
+    version: "1.5",
+    comment: "data type for multidimensional cubes",
+    operatorClasses: ["gist_cube_ops"],
+  },
+  earthdistance: {
+    version: "1.1",
+    comment: "calculate great-circle distances on the surface of the Earth",
+    requires: "cube",
+  },
+  intarray: {
+    version: "1.5",
+    comment: "functions, operators, and index support for 1-D arrays of integers",
+    operatorClasses: ["gin__int_ops", "gist__int_ops", "gist__intbig_ops"],
+  },
+  pg_trgm: {
+    version: "1.6",
+    comment: "text similarity measurement and index searching based on trigrams",
+    operatorClasses: ["gin_trgm_ops", "gist_trgm_ops"],
+  },
+  pgcrypto: { version: "1.3", comment: "cryptographic functions" },
+  plpgsql: { version: "1.0", comment: "PL/pgSQL procedural language" },
+  "uuid-ossp": { version: "1.1", comment: "generate universally unique identifiers (UUIDs)" },
+}));
+
+/** The name of the extension that has an operator class. */
+export function extensionOfClass(name: string | undefined): string | undefined {
+  return [...EXTENSIONS].find(([, one]) => one.operatorClasses?.includes(name!))?.[0];
+}

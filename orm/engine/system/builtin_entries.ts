@@ -1,0 +1,150 @@
+// The functions, operators and casts of the registries, as objects of the catalog. They are made when a
+// catalog is first read, and only for showing: calls never go through them.
+import type { AnalyzerContext } from "../analyzer/context.ts";
+import {
+  type Parameter,
+  PG_CATALOG,
+  type Routine,
+  type UserCast,
+  type UserOperator,
+} from "../catalog/objects.ts";
+import { builtins, type Cast, type Registry, type Signature } from "../functions/mod.ts";
+import { WINDOW_SIGNATURES } from "../functions/window.ts";
+import { ioFunctions, oidOfName } from "./builtin_functions.ts";
+
+/** `pg_dump` takes a cast below the OIDs of users for built in. */
+const FIRST_CAST_OID = 10_000;
+
+interface Origin {
+  extension?: string | undefined;
+}
+/** `form` is the function's `prokind`. */
+export type BuiltinRoutine = Routine & Origin & { form: string; directArgs: number | undefined };
+export type BuiltinOperator = UserOperator & Origin & { result: number };
+export type BuiltinEntry = BuiltinRoutine | BuiltinOperator | UserCast & Origin;
+
+type Listed = Signature & { kind?: string; oid?: number; directArgs?: number };
+
+function signatureText({ name, args }: Signature): string {
+  return `${name}(${args.map(({ sqlName }) => sqlName)})`;
+}
+
+function place(fn: Listed) {
+  const {
+    name,
+    extension,
+    oid = oidOfName((extension ? `${extension}.` : "") + signatureText(fn)),
+  } = fn;
+  return { oid, name, extension, schema: PG_CATALOG, parent: 0 };
+}
+
+function parametersOf({ args, argNames, variadic, columns = [] }: Signature): Parameter[] {
+  const inputs = args.map((type, i): Parameter => {
+    const isRest = variadic && i === args.length - 1;
+    const declared = isRest && type.arrayOid || type.oid;
+    return { name: argNames?.[i] ?? "", mode: isRest ? "variadic" : "in", type: declared };
+  });
+  return inputs.concat(columns.map(({ name, type }) => ({ name, mode: "out", type: type.oid })));
+}
+
+function routineOf(fn: Listed): BuiltinRoutine {
+  return {
+    kind: "function",
+    ...place(fn),
+    form: fn.kind === "aggregate" ? "a" : fn.kind === "window" ? "w" : "f",
+    directArgs: fn.directArgs,
+    language: fn.extension ? "c" : "internal",
+    body: fn.name,
+    strict: fn.kind !== "aggregate" && fn.strict !== false,
+    volatility: fn.volatility ?? "immutable",
+    securityDefiner: false,
+    parallel: "safe",
+    cost: 1,
+    settings: [],
+    parameters: parametersOf(fn),
+    returns: fn.result.oid,
+    returnsSet: fn.kind === "set",
+  };
+}
+
+/** The function that a cast stands for, such as `int8(integer)`, unless it only changes the type. */
+function castFunction({ source, target, convert, volatility }: Cast): Signature[] {
+  const isNumeric = [source, target].every((type) =>
+    type.category === "N" && !/^(?:oid|reg)/.test(type.name)
+  );
+  if (!convert && !isNumeric) return [];
+  const extension = target.extension ?? source.extension;
+  return [{
+    name: target.name,
+    args: [source],
+    result: target,
+    ...volatility && { volatility },
+    ...extension && { extension },
+  }];
+}
+
+function entriesOf(registries: Registry[]): Map<number, BuiltinEntry> {
+  const casts = registries.flatMap((registry) => registry.casts);
+  const io = ioFunctions();
+  const ioSignatures = new Set(io.map(signatureText));
+  const functions = [
+    ...casts.flatMap(castFunction),
+    ...registries.flatMap(({ functions }): Signature[] => functions.values().flat()),
+    ...[...WINDOW_SIGNATURES.values()].flat(),
+  ].filter((fn) => !ioSignatures.has(signatureText(fn)));
+  const entries: BuiltinEntry[] = [
+    ...[...functions, ...io].map(routineOf),
+    ...registries.flatMap(({ operators }) => operators.values().flat()).map((
+      fn,
+    ): BuiltinOperator => ({
+      kind: "operator",
+      ...place(fn),
+      types: fn.args.map(({ oid }) => oid),
+      result: fn.result.oid,
+      routine: 0,
+      hints: {},
+    })),
+    ...casts.map((cast, i) => ({
+      kind: "cast" as const,
+      oid: FIRST_CAST_OID + i,
+      name: "",
+      schema: 0,
+      parent: 0,
+      extension: cast.target.extension ?? cast.source.extension,
+      types: [cast.source.oid, cast.target.oid],
+      routine: castFunction(cast).map((fn) => place(fn).oid)[0],
+      context: cast.context,
+    })),
+  ];
+  return new Map(entries.map((entry) => [entry.oid, entry]));
+}
+
+let known: Map<number, BuiltinEntry> | undefined;
+
+function allEntries(backend: AnalyzerContext): Map<number, BuiltinEntry> {
+  return known ??= entriesOf([builtins(), backend.systemFunctions()]);
+}
+
+/** A member of an extension is in the extension's schema, if that is installed. */
+function installed({ catalog }: AnalyzerContext, entry: BuiltinEntry): BuiltinEntry | undefined {
+  if (!entry.extension) return entry;
+  const extension = catalog.extension(entry.extension);
+  return extension && (entry.kind === "cast" ? entry : { ...entry, schema: extension.schema });
+}
+
+export function findBuiltin(backend: AnalyzerContext, oid: number): BuiltinEntry | undefined {
+  const entry = allEntries(backend).get(oid);
+  return entry && installed(backend, entry);
+}
+
+/** Those that are built in, and those of the installed extensions. */
+export function builtinEntries(backend: AnalyzerContext): BuiltinEntry[] {
+  return backend.names.cached(
+    builtinEntries,
+    () => [...allEntries(backend).values()].flatMap((entry) => installed(backend, entry) ?? []),
+  );
+}
+
+export function builtinRoutines(backend: AnalyzerContext): BuiltinRoutine[] {
+  return builtinEntries(backend).filter((entry) => "form" in entry);
+}

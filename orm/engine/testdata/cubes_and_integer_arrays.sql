@@ -1,0 +1,23 @@
+create extension earthdistance;
+create extension earthdistance cascade;
+drop extension cube;
+create table boxes (c cube);
+insert into boxes values ('1'), ('(1,2),(3,0)'), ('[(0,0,0),(1,1,1)]'), ('2,1'), ('(1,2),(1,2)');
+create index on boxes using gist (c);
+select c, cube_dim(c), cube_size(c), cube_is_point(c), cube_ll_coord(c, 2), cube_ur_coord(c, 1), c -> 1, c ~> -2, cube_enlarge(c, 1, 2), cube_enlarge(c, -1, 0) from boxes order by c;
+select a.c && b.c, a.c @> b.c, a.c <@ b.c, a.c <-> b.c, a.c <#> b.c, a.c <=> b.c, cube_union(a.c, b.c), cube_inter(a.c, b.c) from boxes a, boxes b order by a.c, b.c;
+select cube(1), cube(1, 2), cube('{1,2}'::float8[], '{3,4}'), cube(cube(1, 2), 3), cube_subset('(1,2,3)', '{3,1}');
+select '(1,2),(3)'::cube;
+select cube('{1,2}'::float8[], '{3}');
+select round(earth_distance(ll_to_earth(52.5, 13.4), ll_to_earth(48.9, 2.35))), round(latitude(ll_to_earth(52.5, 13.4))::numeric, 6), round(longitude(ll_to_earth(52.5, 13.4))::numeric, 6), round((point(13.4, 52.5) <@> point(2.35, 48.9))::numeric, 6);
+select meters, earth_box(ll_to_earth(0, 0), meters) @> ll_to_earth(1, 0) from unnest('{100000,120000}'::int[]) meters;
+select cube(1)::earth;
+create extension intarray;
+create table lists (a int[]);
+insert into lists values ('{3,1,1,2}'), ('{}'), ('{5}');
+create index on lists using gin (a gin__int_ops);
+select #a, a # 1, sort(a), sort(a, 'desc'), uniq(a), subarray(a, 2), subarray(a, 2, 2), subarray(a, -2, 1), subarray(a, 1, -1), a + 1, a + a, a - 1, a - '{2}'::int[], a | 2, a & '{1,5}', a @> '{1}', a && '{5}', a <@ '{5}' from lists;
+select sort('{1,null}');
+select pg_get_indexdef('lists_a_idx'::regclass);
+\set VERBOSITY sqlstate
+drop extension intarray;
