@@ -40,6 +40,7 @@ Options:
   --tls-cert <file>   Certificate chain in PEM form; with --tls-key, serves HTTPS. Both are read
                       again when they change.
   --tls-key <file>    Private key in PEM form.
+  --http3             With a certificate, also serve HTTP/3 on the same UDP port.
   --echo              Answer POST /echo with {"received": <the body>}.
   --listing           List directories that have no index.html.
   --dotfiles          Serve names that start with a dot, too, but for .git and the like.
@@ -47,7 +48,7 @@ Options:
   --quiet             Write no line per request.
   --help              Show this.
 
-Permissions: --allow-net --allow-read
+Permissions: --allow-net --allow-read; --unstable-net for --http3
 `;
 
 /** The arguments of the command, read. */
@@ -62,6 +63,8 @@ export interface ServeArguments {
   host: string | undefined;
   /** Files of the certificate and key. */
   tls: { cert: string; key: string } | undefined;
+  /** Whether HTTP/3 is served too. */
+  http3?: true;
   /** Whether `POST /echo` is answered. */
   echo: boolean;
   /** Whether directories are listed. */
@@ -82,13 +85,17 @@ export interface ServeArguments {
 export function parseServeArguments(args: readonly string[]): ServeArguments | "help" {
   const parsed = readArguments(args, {
     text: ["port", "root", "host", "tls-cert", "tls-key"],
-    flags: ["echo", "listing", "dotfiles", "precompressed", "quiet"],
+    flags: ["http3", "echo", "listing", "dotfiles", "precompressed", "quiet"],
     words: [0, 0],
   });
   if (typeof parsed === "string") return "help";
-  const { text, flags } = parsed;
+  const { text, flags: { http3, ...flags } } = parsed;
+  if (http3 && text["tls-cert"] === undefined) {
+    throw new UsageError("--http3 needs --tls-cert and --tls-key");
+  }
   return {
     ...readListening(text),
+    ...http3 && { http3 },
     root: text.root ?? ".",
     ...flags,
   };
@@ -145,10 +152,11 @@ async function serveCommand(args: readonly string[]): Promise<number> {
       throw new Error(`"${options.root}" is not a folder`);
     }
     const handler = createServeHandler(options);
+    const quic = options.http3 && { http3: (await import("./http3/server.ts")).http3() };
     const server = await listen(
       options,
       "0.0.0.0",
-      (address) => serve({ ...address, signals: true, http2: http2() }, handler),
+      (address) => serve({ ...address, ...quic, signals: true, http2: http2() }, handler),
     );
     console.log(`Server listening on ${options.host ?? ""}:${server.addr.port}`);
     if (options.host === undefined) {

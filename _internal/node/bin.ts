@@ -12,7 +12,13 @@ const IS_WINDOWS = process.platform === "win32";
 /** Returns the path of the executable behind a command that runs Deno, if it is new enough. */
 function probe(command: string, ...args: string[]): string | undefined {
   const script = "console.log(Deno.version.deno,Deno.execPath())";
-  const { status, stdout } = spawnSync(command, [...args, "eval", "--no-config", script], {
+  const { status, stdout } = spawnSync(command, [
+    ...args,
+    "eval",
+    "--no-config",
+    "--unstable-net",
+    script,
+  ], {
     encoding: "utf8",
     // npm's commands are batch files there.
     shell: IS_WINDOWS,
@@ -36,7 +42,7 @@ if (deno === undefined) {
 }
 
 const entry = fileURLToPath(new URL("../../cloud/groundwork.ts", import.meta.url));
-const flags = ["-A", "--no-config", "--unstable-lazy-dynamic-imports"];
+const flags = ["-A", "--no-config", "--unstable-net", "--unstable-lazy-dynamic-imports"];
 const typed = process.env["npm_command"] === "exec" ? "npx groundwork" : "groundwork";
 const child = spawn(deno, ["run", ...flags, entry, ...process.argv.slice(2)], {
   stdio: "inherit",

@@ -6,6 +6,7 @@ import { createHash, randomBytes, X509Certificate } from "node:crypto";
 import { Chromium, findChromium } from "../../_internal/testing/browser.ts";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { command } from "../_test_cli.ts";
 import { createShop } from "../examples/shop.ts";
 import { serve } from "../server/http1.ts";
 import { gtlsclient, isInstalled, startCaddy } from "./_test_peers.ts";
@@ -135,6 +136,29 @@ testWith(
     assertEquals(await put(1), digest("x"));
   },
 );
+
+for (const name of ["serve", "proxy"]) {
+  Deno.test(`\`web ${name} --http3\` serves HTTP/3, and exits after a signal`, async () => {
+    using folder = temporaryFolder();
+    await using upstream = serve({ port: 0 }, () => new Response("hello"));
+    const pem = join(folder.path, ".tls.pem");
+    await Deno.writeTextFile(pem, tls.cert + tls.key);
+    await Deno.writeTextFile(join(folder.path, "index.html"), "hello");
+    const source = name === "serve" ? ["--root", folder.path] : ["--upstream", upstream.url];
+    const flags = [name, ...source, "--host", "127.0.0.1", "--port", "0", "--http3", "--quiet"];
+    assertEquals((await command(flags).output()).code, 2);
+    await using child = command([...flags, "--tls-cert", pem, "--tls-key", pem]).spawn();
+    const reader = child.stdout.getReader();
+    const [, port] = /:(\d+)/.exec(new TextDecoder().decode((await reader.read()).value));
+    reader.releaseLock();
+    await using client = await Http3Client.connect(`https://127.0.0.1:${port}`, {
+      tls: { caCerts: [ca] },
+    });
+    assertEquals(await (await client.fetch("/")).text(), "hello");
+    child.kill("SIGTERM");
+    assertEquals((await child.output()).code, 0);
+  });
+}
 
 Deno.test("without --unstable-net, `http3()` names the flag", async () => {
   const source = `import { http3 } from "${import.meta.resolve("./mod.ts")}"; http3();`;

@@ -45,6 +45,7 @@ Options:
   --host <address>        Address to listen on; 0.0.0.0 for all.     [default: 127.0.0.1]
   --tls-cert <file>       Certificate chain in PEM form; with --tls-key, serves HTTPS.
   --tls-key <file>        Private key in PEM form.
+  --http3                 With HTTPS, also serve HTTP/3 on the same UDP port.
   --health-check <path>   Ask each upstream for this path every 5 s.
   --health-host <name>    The Host of those requests.                [default: the upstream's]
   --preserve-path         Pass paths on as clients wrote them, not normalised.
@@ -56,7 +57,8 @@ Options:
   --quiet                 Write no line per request.
   --help                  Show this.
 
-Permissions: --allow-net --allow-read; --allow-write for ACME and Unix sockets
+Permissions: --allow-net --allow-read; --allow-write for ACME and Unix sockets;
+--unstable-net for --http3
 `;
 
 function read(args: readonly string[]) {
@@ -76,7 +78,7 @@ function read(args: readonly string[]) {
       "cache",
     ],
     lists: ["upstream", "trusted-proxy"],
-    flags: ["quiet", "check", "preserve-path"],
+    flags: ["quiet", "check", "preserve-path", "http3"],
     words: [0, 0],
   });
 }
@@ -106,7 +108,7 @@ function configOf(given: Given): ProxyConfig {
 function checkedConfig(given: Given): ProxyConfig {
   try {
     const config = configOf(given);
-    ProxyServer.check(config);
+    ProxyServer.check(config, given.flags.http3);
     return config;
   } catch (cause) {
     const isWrong = cause instanceof TypeError || cause instanceof RangeError;
@@ -185,13 +187,20 @@ export async function proxyCommand(args: readonly string[]): Promise<number> {
     throw new UsageError("Nothing to forward to: give --upstream or --config.");
   }
   const config = checkedConfig(given);
+  const serving = serveOptions(given);
+  const limits = {
+    bodyBytes: serving.limits!.bodyBytes!,
+    bodyTimeoutMs: serving.limits!.bodyTimeoutMs!,
+  };
+  const http3 = given.flags.http3 && (await import("../http3/server.ts")).http3({ limits });
   if (given.flags.check) {
     console.log("The configuration is valid.");
     return 0;
   }
   const server = await ProxyServer.start(config, {
     log,
-    serveOptions: serveOptions(given),
+    serveOptions: serving,
+    ...http3 && { http3 },
     ...!given.flags.quiet && { wrap: withAccessLog },
   });
   const stopped = Promise.withResolvers<string>();

@@ -1,7 +1,7 @@
 /** The proxy as the command runs it: with its ports, its certificates and reloads. */
 import type { Log } from "../../_internal/log.ts";
 import { listen } from "../_command_listen.ts";
-import type { Handler } from "../handler.ts";
+import type { Handler, QuicProtocol } from "../handler.ts";
 import { serveTls, type TlsServer } from "../http2/tls_server.ts";
 import { redirectToHttps } from "../middleware/redirect_to_https.ts";
 import { type HttpServer, serve, type ServeConnectionOptions } from "../server/http1.ts";
@@ -17,6 +17,8 @@ import { ReverseProxy } from "./proxy.ts";
 export interface ProxyServerOptions {
   readonly log: Log;
   readonly serveOptions?: ServeConnectionOptions;
+  /** Serves HTTP/3 beside HTTPS. */
+  readonly http3?: QuicProtocol;
   /** Goes around the handlers of the public ports. */
   readonly wrap?: (handler: Handler) => Handler;
 }
@@ -84,8 +86,8 @@ export class ProxyServer implements AsyncDisposable {
   }
 
   /** Throws what {@linkcode start} would for a configuration, without using the network. */
-  static check(config: ProxyConfig): void {
-    portsOf(config);
+  static check(config: ProxyConfig, hasHttp3 = false): void {
+    if (!portsOf(config).isSecure && hasHttp3) throw new TypeError("--http3 needs a certificate");
     ReverseProxy.check(config.proxy);
     if (config.admin) adminGuard(config.admin);
     using _read = new Certificates(() => {}, () => {}).prepare(config);
@@ -156,7 +158,11 @@ export class ProxyServer implements AsyncDisposable {
     handler: Handler,
   ): Promise<TlsServer> {
     const certificates = this.#certificates.current;
-    return this.#tlsServer = await serveTls({ ...options, certificates }, handler);
+    const { http3 } = this.#options;
+    return this.#tlsServer = await serveTls(
+      { ...options, ...http3 && { http3 }, certificates },
+      handler,
+    );
   }
 
   #useCertificates(): void {
