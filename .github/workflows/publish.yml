@@ -2,9 +2,45 @@ name: Publish
 on:
   release:
     types: [published]
+concurrency: publish
+permissions:
+  contents: read
 jobs:
-  publish:
+  # Neither publication can be undone, so all that can fail comes before both.
+  check:
     runs-on: ubuntu-latest
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - name: Check that the tag names the package's version
+        run: test "${GITHUB_REF_NAME#v}" = "$(node -p 'require("./package.json").version')"
+      - name: Check that JSR answers, so that the tarball has Deno's own @std
+        run: test -z "$(npx -y deno@2.9.6 run -A .ci/std.ts || echo failed)"
+      - run: npx -y deno@2.9.6 task ok
+      - name: Pack, with the repository that npm requires for provenance
+        run: |
+          npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
+          npx -y deno@2.9.6 task pack
+          git checkout package.json
+      - run: npx -y deno@2.9.6 task install-check --tarball="$(ls ./*.tgz)"
+      - run: npx -y deno@2.9.6 task test-node --tarball="$(ls ./*.tgz)"
+      - run: npx -y deno@2.9.6 publish --dry-run
+      - uses: actions/upload-artifact@v4
+        with:
+          name: tarball
+          path: "*.tgz"
+          if-no-files-found: error
+
+  # Two registries have no common transaction. So JSR's permission is checked before anything is
+  # written, each publication is tried five times, and a version that is there already is left alone:
+  # after an outage, running the job again completes the release.
+  publish:
+    needs: check
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
     permissions:
       contents: read
       id-token: write # both registries know this workflow as a trusted publisher
@@ -13,14 +49,8 @@ jobs:
       - uses: actions/setup-node@v4
         with:
           node-version: 24
-      - name: Check that the tag names the package's version
-        run: test "${GITHUB_REF_NAME#v}" = "$(node -p 'require("./package.json").version')"
-      # Neither publication can be undone, so all that can fail comes before both.
-      - name: Pack, with the repository that npm requires for provenance
-        run: |
-          npm pkg set repository.type=git "repository.url=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
-          npx -y deno@2.9.6 task pack
-          git checkout package.json
-      - run: npm publish --dry-run --access public groundwork-std-*.tgz
-      - run: npx -y deno@2.9.6 publish
-      - run: npm publish --provenance --access public groundwork-std-*.tgz
+      - uses: actions/download-artifact@v4
+        with:
+          name: tarball
+          path: ${{ runner.temp }}/tarball
+      - run: bash .ci/release "$RUNNER_TEMP"/tarball/*.tgz
