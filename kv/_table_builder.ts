@@ -35,7 +35,7 @@ export const runtimeHas = { zstd: "zstdDecompressSync" in zlib };
 /** Throws where the runtime has no zstd. That is not damage, which a repair would drop. */
 export function requireZstd(): void {
   if (runtimeHas.zstd) return;
-  throw new DatabaseOptionsError("This runtime has no zstd: use Deno, or a newer Node.js");
+  throw new DatabaseOptionsError("This runtime has no zstd: it needs Deno or Node.js 22.15");
 }
 
 const WRITE_BYTES = 65536;

@@ -7,6 +7,7 @@
  */
 import { assertEquals } from "@std/assert";
 import { Buffer } from "node:buffer";
+import { runtimeHas } from "./_table_builder.ts";
 import {
   codecs,
   Database,
@@ -222,7 +223,11 @@ class ModelTest {
 
   /** Each opening has other settings of what may change. */
   #options(): DatabaseOptions {
-    const compressions = ["none", "snappy", this.#ttl ? "zstd" : "none"] as const;
+    const compressions = [
+      "none",
+      "snappy",
+      this.#ttl && runtimeHas.zstd ? "zstd" : "none",
+    ] as const;
     return {
       memtableBytes: 20_000 + this.#next(100_000),
       cacheBytes: this.#next(400_000),

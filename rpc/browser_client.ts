@@ -80,6 +80,9 @@ function httpUrlOf(address: string | URL): URL {
 
 function openWebSocket(url: URL, signal: AbortSignal): Promise<RpcStream> {
   url.protocol = url.protocol.replace("http", "ws");
+  if (typeof WebSocket === "undefined") {
+    throw new TypeError("Cannot open a WebSocket: it needs Deno, a browser or Node.js 22");
+  }
   const socket = new WebSocket(url);
   const stream = fromWebSocket(socket);
   signal.addEventListener("abort", () => stream.close());

@@ -9,8 +9,8 @@ interface Inner {
   bodyDecoded?: unknown;
 }
 
-/** The codings that `fetch()` decodes. */
-const DECODED_CODINGS = /^(?:gzip|br)$/i;
+/** The codings that `fetch()` decodes on Node.js. */
+const DECODED_CODINGS = /^(?:(?:gzip|x-gzip|deflate|br)(?:\s*,\s*|$))+$/i;
 
 let innerSymbol: symbol | undefined;
 

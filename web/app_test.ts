@@ -287,7 +287,7 @@ Deno.test("`App.request()` logs the trace of a 500 to the console by default", a
   }
   assertMatch(String(lines[0]![0]), /^\[[\d :-]{19}\] Error: GET \/a:$/);
   assertStringIncludes(String(lines[0]![1]), "Error: boom\n    at ");
-  assertStringIncludes(String(lines[0]![1]), "app_test.ts");
+  assertStringIncludes(String(lines[0]![1]), "/app_test.");
 });
 
 Deno.test("`Context.header()` reaches answers of every kind, errors included", async () => {

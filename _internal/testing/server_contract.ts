@@ -49,6 +49,14 @@ interface Case {
 const LOCAL = { port: 0, hostname: "127.0.0.1" };
 const MIB = 2 ** 20;
 
+/** Installs the fake timers that the runtime's users have. */
+async function fakeTimers(now: Date): Promise<Disposable> {
+  if ("Deno" in globalThis) return new FakeTime(now);
+  const { timers } = (await import("node:test")).mock;
+  timers.enable({ apis: ["setTimeout", "setInterval", "Date"], now });
+  return { [Symbol.dispose]: () => timers.reset() };
+}
+
 async function roundTrip(subject: ServerSubject, url: string, ca?: string): Promise<void> {
   await using client = await subject.connect(url, ca);
   await client.put("greeting", "hello");
@@ -242,13 +250,17 @@ const CASES: Record<CaseName, Case> = {
     title: "runs on real time under fake timers",
     needs: "waitOnServer",
     async run(subject) {
-      using _time = new FakeTime("2020-01-01");
+      using _time = await fakeTimers(new Date("2020-01-01"));
       const real = globalThis.queueMicrotask;
       using _restored = { [Symbol.dispose]: () => void (globalThis.queueMicrotask = real) };
       // Jest holds back microtasks too.
       globalThis.queueMicrotask = () => {};
       const entries: LogEntry[] = [];
       await using server = await subject.start({ ...LOCAL, log: (entry) => entries.push(entry) });
+      // The `fetch()` and `Request` of Node.js themselves wait for that function.
+      if (!("Deno" in globalThis) && server.url.startsWith("http")) {
+        globalThis.queueMicrotask = real;
+      }
       await roundTrip(subject, server.url);
       await subject.waitOnServer(server);
       assertEquals(entries.filter(({ time }) => time.getFullYear() === 2020), []);

@@ -1,7 +1,7 @@
 import { assertStringIncludes } from "@std/assert";
 import { RedisServer } from "./mod.ts";
 
-Deno.test("INFO needs no permission but the network", {
+Deno.test("INFO needs no permission but the network (Deno)", {
   permissions: { net: true, sys: false, env: false },
 }, async () => {
   await using server = await RedisServer.start({ port: 0 });

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertInstanceOf, assertRejects, assertThrows } from "@std/assert";
+import process from "node:process";
 import { parseRedisUrl } from "./_settings.ts";
 import {
   RedisClient,
@@ -212,7 +213,7 @@ async function makeCertificates(): Promise<
 }
 
 const certificates = await makeCertificates();
-globalThis.addEventListener("unload", () => {
+process.on("exit", () => {
   if (certificates !== undefined) Deno.removeSync(certificates.dir, { recursive: true });
 });
 

@@ -124,13 +124,15 @@ Deno.test("`RedisClient` neither loses nor repeats a write through a storm of cu
     if (i % 100 === 0) await delay(1);
   }
   const { done, unknown } = await outcomes(written);
+  // Before the count: a write of unknown outcome may still be on its way.
+  const values = await Promise.all(reads);
   const count = Number(await control.get("n"));
   assert(
     count >= done.length && count <= done.length + unknown,
     `seed ${seed}: ${count} of ${done.length} to ${done.length + unknown}`,
   );
   for (let i = 1; i < done.length; i++) assert(done[i]! > done[i - 1]!, `seed ${seed}: order`);
-  for (const value of await Promise.all(reads)) assert(Number(value) <= count, `seed ${seed}`);
+  for (const value of values) assert(Number(value) <= count, `seed ${seed}`);
   proxy.rules = () => ({});
   assertEquals(done.length + unknown, total, `seed ${seed}`);
   assert(proxy.connections > 3, `${proxy.connections} connections`);

@@ -1,3 +1,4 @@
+// Needs Deno: it reads the TypeScript source.
 import { assertEquals, assertStringIncludes } from "@std/assert";
 import { temporaryDirectory } from "../_files.ts";
 import { ourGitHere } from "../_test_support.ts";

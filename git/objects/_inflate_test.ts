@@ -1,5 +1,5 @@
 import { assertEquals, assertThrows } from "@std/assert";
-import { constants, deflateSync } from "node:zlib";
+import { constants, deflateSync, inflateSync } from "node:zlib";
 import { inflate, inflated, inflateInto } from "./_inflate.ts";
 import { GitError } from "../errors.ts";
 
@@ -74,7 +74,8 @@ Deno.test("`inflateInto()` refuses streams that are cut, damaged, or of another 
       const out = new Uint8Array(data.length);
       try {
         inflateInto(damaged, 0, damaged.length, out);
-        assertEquals(out, data);
+        // Some damage keeps the Adler-32 checksum, and then zlib accepts it too.
+        assertEquals(out, new Uint8Array(inflateSync(damaged)));
       } catch (error) {
         if (!(error instanceof GitError)) throw error;
       }

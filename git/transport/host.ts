@@ -171,7 +171,10 @@ async function* bodyChunks(
     }
     ended = true;
   } catch (error) {
-    if (error instanceof TypeError && packed) {
+    // Node.js throws zlib's own error.
+    if (
+      packed && (error instanceof TypeError || /^Z_/.test(`${(error as { code?: string })?.code}`))
+    ) {
       throw new GitError("protocol", "request body is not valid gzip");
     }
     if (error instanceof GitError) throw error;

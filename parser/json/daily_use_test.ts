@@ -4,7 +4,8 @@ import { JsonLinesParseStream, JsonParseStream, parse } from "./mod.ts";
 const bytes = (text: string) => new TextEncoder().encode(text);
 
 Deno.test("A number kept as written stays so in `Response.json()`", async () => {
-  assertEquals(await Response.json(parse("[1.10]", { numbers: "source" })).text(), "[1.10]");
+  const text = "[1.10,9007199254740993]";
+  assertEquals(await Response.json(parse(text, { numbers: "source" })).text(), text);
 });
 
 Deno.test("`parse()` names the types that it takes when given an `ArrayBuffer`", () => {

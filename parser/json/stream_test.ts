@@ -114,21 +114,19 @@ Deno.test("`JsonParseStream` passes deep nesting where asked", async () => {
 });
 
 Deno.test("cancelling `JsonParseStream` cancels the source", async () => {
-  let cancelled: unknown = null;
+  const cancelled = Promise.withResolvers<unknown>();
   let pulled = 0;
   const source = new ReadableStream<Uint8Array>({
     pull(controller) {
       pulled++;
       controller.enqueue(encoder.encode(pulled === 1 ? "[1" : ",1"));
     },
-    cancel(reason) {
-      cancelled = reason;
-    },
+    cancel: cancelled.resolve,
   }, { highWaterMark: 0 });
   const reader = source.pipeThrough(new JsonParseStream({ select: "$[*]" })).getReader();
   assertEquals((await reader.read()).value, 1);
   await reader.cancel("enough");
-  assertEquals(cancelled, "enough");
+  assertEquals(await cancelled.promise, "enough");
   assert(pulled < 10, `${pulled} chunks were pulled`);
 });
 

@@ -44,7 +44,13 @@ export class JsonNumber {
   /** For `JSON.stringify()` and what uses it: the same characters, or the double for a notation of JSON5. */
   toJSON(): unknown {
     const { rawJSON } = JSON as unknown as { rawJSON?: (text: string) => unknown };
-    return rawJSON && JSON_NUMBER.test(this.source) ? rawJSON(this.source) : this.valueOf();
+    if (!JSON_NUMBER.test(this.source)) return this.valueOf();
+    if (rawJSON) return rawJSON(this.source);
+    const digitsOf = (text: string) => text.replace(/e.*|\D/gi, "").replace(/^0+|(?<!0)0+$/g, "");
+    if (digitsOf(String(this.valueOf())) === digitsOf(this.source)) return this.valueOf();
+    throw new TypeError(
+      `Cannot keep the digits of ${this.source} in JSON.stringify(): it needs Deno or Node.js 22. Use stringify()`,
+    );
   }
 }
 

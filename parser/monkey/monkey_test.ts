@@ -696,7 +696,7 @@ Deno.test("jumps reach over more code than 16 bits count", () => {
   assertEquals(everywhere(long), "[1, 2]");
 });
 
-Deno.test("the VM's literal opcodes are those of the table", async () => {
+Deno.test("the VM's literal opcodes are those of the table (Deno)", async () => {
   const source = await Deno.readTextFile(new URL("./_vm.ts", import.meta.url));
   const cases = [...source.matchAll(/case (\d+): \{? ?\/\/ (\w+)/g)];
   assert(cases.length > 60);

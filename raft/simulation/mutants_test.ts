@@ -1,3 +1,4 @@
+// Needs Deno: it changes the TypeScript source and imports the result.
 import { assert, assertEquals } from "@std/assert";
 import { loadMutant, MUTANTS, SOURCES } from "./testdata/mutants.ts";
 

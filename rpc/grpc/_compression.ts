@@ -51,7 +51,10 @@ export function compress(bytes: Uint8Array, encoding: Compression): Uint8Array |
   if (encoding === "identity" || bytes.length < LEAST_BYTES) return undefined;
   const codec = CODECS[encoding];
   if (codec === undefined) {
-    throw new GrpcError(status.INTERNAL, `Cannot compress with ${encoding} here`);
+    throw new GrpcError(
+      status.INTERNAL,
+      `Cannot compress with ${encoding}: it needs Deno or Node.js 22.15`,
+    );
   }
   const compressed = codec.compress(bytes);
   return compressed.length < bytes.length ? compressed : undefined;

@@ -5,7 +5,7 @@ import { serve } from "../server/http1.ts";
 import { HttpError } from "../http_error.ts";
 import { proxy } from "./proxy_fetch.ts";
 
-Deno.test("`proxy()` sends both ways what belongs to the message, and nothing of the connection", async () => {
+Deno.test("`proxy()` sends both ways what belongs to the message, and nothing of the connection (Deno)", async () => {
   await using upstream = serve({ port: 0 }, async (request) => {
     const { headers, method, url } = request;
     const names = [

@@ -165,6 +165,22 @@ function areFaithful(symbols: Symbols): boolean {
 const symbols = findSymbols();
 const usable = symbols !== undefined && areFaithful(symbols) ? symbols : undefined;
 
+/** The symbol behind which Node.js 20 and 22 keep a response's body. */
+const NODE_STATE = Object.getOwnPropertySymbols(new Response())
+  .find((symbol) => symbol.description === "state");
+
+/** Finds the whole body of a response of Node.js, so that it can be sent with its length. */
+function wholeBody(response: Response): string | Uint8Array | undefined {
+  if (NODE_STATE === undefined || response.body?.locked) return undefined;
+  const state = (response as unknown as Slots)[NODE_STATE];
+  const { source, length } = (state as { body?: { source?: unknown; length?: unknown } }).body ??
+    {};
+  // Reading a clone takes the bytes away.
+  const isWhole = typeof source === "string" ||
+    source instanceof Uint8Array && source.length === length;
+  return isWhole ? source : undefined;
+}
+
 /**
  * Reads a response in the cheapest way that is faithful.
  *
@@ -175,7 +191,9 @@ export function readResponse(response: Response): Outgoing {
     const fast = readFast(response, usable);
     if (fast !== undefined) return fast;
   }
-  return readPublic(response);
+  const outgoing = readPublic(response);
+  outgoing.body = wholeBody(response) ?? outgoing.body;
+  return outgoing;
 }
 
 function putFields(response: Response, fields: Outgoing["fields"], { inner }: Symbols): Response {

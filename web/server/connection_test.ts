@@ -345,7 +345,8 @@ Deno.test("`return fetch(…)` sends on what a compressing upstream sent", async
   await using raw = serve({ port: 0 }, () => fetch(upstream.url, { headers }));
   using client = await connect(raw.addr.port);
   await client.write(encoder.encode(LAST));
-  assertMatch(await readAll(client), /content-encoding: gzip/i);
+  // The `fetch()` of Node.js decodes it all the same.
+  assertEquals(/content-encoding: gzip/i.test(await readAll(client)), "Deno" in globalThis);
 });
 
 Deno.test({

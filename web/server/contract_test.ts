@@ -14,7 +14,7 @@ serverContract<CommonServer>({
 
 serverContract<CommonServer>({
   ...subject,
-  name: "`serve({ workers })`",
+  name: "`serve({ workers })` (Deno)",
   start: (options) =>
     serve({ ...impatient(options), workers: 1 }, import.meta.resolve("../testdata/store_app.ts")),
   notApplicable: {

@@ -889,7 +889,10 @@ Deno.test("`readResponse()` says what the public interface says", async () => {
     () => new Response(ReadableStream.from([new Uint8Array([1])])),
     () => new Response("b", { headers: [["set-cookie", "a=1"], ["set-cookie", "b=2"]] }),
   ];
-  assert(readsSlots, "Deno's slots are found in the version that the project is pinned to");
+  assert(
+    readsSlots || !("Deno" in globalThis),
+    "Deno's slots are found in the version that the project is pinned to",
+  );
   for (const [index, response] of make.entries()) {
     const fast = readResponse(response());
     const open = readPublic(response());

@@ -136,6 +136,9 @@ export class ColumnChunk {
   #decompress(bytes: Buffer, size: number): Buffer {
     const codec = this.metadata.number(CHUNK.codec);
     const decompress = DECOMPRESSORS[CODECS[codec]!];
+    if (!decompress && CODECS[codec] === "zstd") {
+      throw unsupported("Parquet compression zstd, which needs Deno or Node.js 22.15,");
+    }
     if (!decompress) throw unsupported(`Parquet compression ${CODECS[codec] ?? codec}`);
     if (size === 0) return Buffer.alloc(0);
     this.file.backend.checkMemory(size);
