@@ -32,28 +32,47 @@ class RedisBackend implements Backend<RedisData> {
     return dialSocket({ hostname: HOSTNAME, port: this.#server.port });
   }
 
-  /** Runs commands on a new connection: one that stayed open would show in `CLIENT LIST`. */
-  async #run(commands: readonly string[][]): Promise<RespValue[]> {
+  async #run(commands: readonly string[][]): Promise<void> {
+    using session = await this.#open();
+    await session.run(commands);
+  }
+
+  /** Opens a connection for one job: one that stayed open would show in `CLIENT LIST`. */
+  async #open(): Promise<
+    Disposable & { run(commands: readonly string[][]): Promise<RespValue[]> }
+  > {
     const connection = await dial({ hostname: HOSTNAME, port: this.#server.port });
-    try {
-      const replies: RespValue[] = [];
-      for (let start = 0; start < commands.length; start += PIPELINE_LENGTH) {
-        replies.push(...await pipeline(connection, commands.slice(start, start + PIPELINE_LENGTH)));
-      }
-      return replies;
-    } finally {
-      closeStream(connection);
-    }
+    return {
+      async run(commands) {
+        const replies: RespValue[] = [];
+        for (let start = 0; start < commands.length; start += PIPELINE_LENGTH) {
+          replies.push(
+            ...await pipeline(connection, commands.slice(start, start + PIPELINE_LENGTH)),
+          );
+        }
+        return replies;
+      },
+      [Symbol.dispose]: () => closeStream(connection),
+    };
   }
 
   async capture(): Promise<RedisData> {
-    const [keyspace, functions] = await this.#run([["INFO", "keyspace"], ["FUNCTION", "DUMP"]]);
-    const data = [["FUNCTION", "RESTORE", functions as string]];
+    using session = await this.#open();
+    const [keyspace, libraries, functions] = await session.run([
+      ["INFO", "keyspace"],
+      ["FUNCTION", "LIST"],
+      ["FUNCTION", "DUMP"],
+    ]);
+    const data: string[][] = [];
+    if ((libraries as unknown[]).length > 0) {
+      data.push(["FUNCTION", "RESTORE", functions as string]);
+    }
     for (const [, index] of (keyspace as string).matchAll(/^db(\d+):/gm)) {
       const select = ["SELECT", index!];
-      const keys = (await this.#run([select, ["KEYS", "*"]]))[1] as string[];
-      const reads = keys.flatMap((key) => [["PEXPIRETIME", key], ["DUMP", key]]);
-      const replies = (await this.#run([select, ...reads])).slice(1);
+      const keys = (await session.run([select, ["KEYS", "*"]]))[1] as string[];
+      const replies = await session.run(
+        keys.flatMap((key) => [["PEXPIRETIME", key], ["DUMP", key]]),
+      );
       data.push(select);
       for (const [at, key] of keys.entries()) {
         const [expiry, payload] = [Number(replies[2 * at]), replies[2 * at + 1]];
@@ -84,7 +103,7 @@ class RedisBackend implements Backend<RedisData> {
 async function pipeline(connection: Connection, commands: string[][]): Promise<RespValue[]> {
   await writeAll(connection, Buffer.concat(commands.map((command) => encodeRequest(command))));
   const parser = new ReplyParser();
-  const buffer = new Uint8Array(READ_BYTES);
+  const buffer = Buffer.allocUnsafe(READ_BYTES);
   const replies: RespValue[] = [];
   while (replies.length < commands.length) {
     const reply = parser.next();
