@@ -1,9 +1,16 @@
 /** What is tried on a copy of the package, however it was installed: the examples and the stack. */
 import { assert, assertStringIncludes } from "@std/assert";
 import { join } from "@std/path";
+import { tmpdir } from "node:os";
 import { ROOT } from "./_project.ts";
 
 export const EXAMPLES: string = join(ROOT, ".ci", "install_examples.mjs");
+
+const SUFFIX = Deno.build.os === "windows" ? ".cmd" : "";
+export const NPM = `npm${SUFFIX}`;
+export const NPX = `npx${SUFFIX}`;
+/** The major versions of Node.js that are tested. */
+export const NODE_VERSIONS: readonly string[] = ["20", "22"];
 
 type Environment = Record<string, string>;
 
@@ -24,6 +31,23 @@ export async function run(
   throw new Error(
     `${program} ${args.join(" ")} failed:\n${text}${new TextDecoder().decode(stderr)}`,
   );
+}
+
+/** Finds a major version of Node.js: the one in `PATH` if it fits, and otherwise npm's. */
+export async function findNode(version: string): Promise<string> {
+  const print = ["node", "-p", "process.version+process.execPath"];
+  let printed = await run(ROOT, print);
+  if (!printed.startsWith(`v${version}.`)) {
+    printed = await run(tmpdir(), [
+      NPX,
+      "-y",
+      "--prefer-offline",
+      "-p",
+      `node@${version}`,
+      ...print,
+    ]);
+  }
+  return printed.trim().replace(/^v[\d.]+/, "");
 }
 
 /** Runs the stack by this command while `use` has its console's URL. */

@@ -46,12 +46,17 @@ function batches(files: string[], size: number, isExamples: boolean): Batch[] {
   );
 }
 
-/** Plans a run over some files and folders; over the whole project if there are none. */
-export function planTests(kind: Kind, targets: readonly string[]): Batch[] {
+/** Lists the files among some files and folders; those of the whole project if there are none. */
+export function selectFiles(targets: readonly string[]): string[] {
   const roots = targets.map((target) => normalize(target.replaceAll("\\", "/")).replace(/\/$/, ""));
-  const files = listFiles().filter((path) =>
+  return listFiles().filter((path) =>
     roots.length === 0 || roots.some((root) => root === "." || `${path}/`.startsWith(`${root}/`))
   );
+}
+
+/** Plans a run over the files that {@linkcode selectFiles} lists. */
+export function planTests(kind: Kind, targets: readonly string[]): Batch[] {
+  const files = selectFiles(targets);
   const tests = files.filter((path) => path.endsWith("_test.ts") && belongs(path, kind));
   const examples = kind !== "e2e"
     ? []

@@ -2,35 +2,47 @@
  * Installs the package as others do, in empty folders: from the tarball of `deno task pack`, from a
  * git URL, and as a clone that Deno imports. Runs an example a module on Deno and on Node.js, and the
  * stack with all its pages. With `--jsr` it installs from a stand-in for JSR instead.
+ * `--tarball=FILE` names a tarball that has been packed already.
  */
 import { assertStringIncludes } from "@std/assert";
-import { join, toFileUrl } from "@std/path";
-import { checkPages, checkWorkers, EXAMPLES, run, withStack } from "./_installed.ts";
+import { join, resolve, toFileUrl } from "@std/path";
+import { CACHE } from "./_compile.ts";
+import {
+  checkPages,
+  checkWorkers,
+  EXAMPLES,
+  findNode,
+  NODE_VERSIONS,
+  NPM,
+  NPX,
+  run,
+  withStack,
+} from "./_installed.ts";
+import { checkOnNode } from "./_installed_on_node.ts";
 import { readConfig, ROOT } from "./_project.ts";
 import { serveRegistry } from "./_registry.ts";
 
-const NODE_VERSIONS = ["20", "22"];
 const DENO_RUN = [Deno.execPath(), "run", "-A"];
 const suffix = Deno.build.os === "windows" ? ".cmd" : "";
 const config = readConfig();
 const specifiers = Object.keys(config.exports).map((name) => config.name + name.slice(1));
 
 async function installAndUse(folder: string, source: string): Promise<void> {
-  await run(folder, [`npm${suffix}`, "install", source]);
+  await run(folder, [NPM, "install", source], { GROUNDWORK_BUILD_CACHE: CACHE });
   await Deno.copyFile(EXAMPLES, join(folder, "examples.mjs"));
   const examples = ["examples.mjs", ...specifiers];
   await run(folder, [...DENO_RUN, ...examples]);
   for (const version of NODE_VERSIONS) {
-    await run(folder, [`npx${suffix}`, "-y", "-p", `node@${version}`, "node", ...examples]);
+    await run(folder, [await findNode(version), ...examples]);
   }
   console.log(`ok     the examples on Deno and Node.js ${NODE_VERSIONS.join(" and ")}`);
   for (const cli of specifiers.filter((name) => name.endsWith("/cli"))) {
     const expected = cli.includes("/git/") ? "git version" : config.version;
     assertStringIncludes(await run(folder, [...DENO_RUN, `npm:${cli}`, "--version"]), expected);
   }
-  const help = await run(folder, [`npx${suffix}`, "groundwork", "redis", "--help"]);
+  const help = await run(folder, [NPX, "groundwork", "redis", "--help"]);
   assertStringIncludes(help, "npx groundwork redis [");
-  await withStack(folder, [`npx${suffix}`, "groundwork"], async (url) => {
+  await withStack(folder, [NPX, "groundwork"], async (url) => {
     await checkPages(url);
     await checkWorkers(url);
   });
@@ -39,8 +51,10 @@ async function installAndUse(folder: string, source: string): Promise<void> {
 
 async function fromTarball(folder: string): Promise<void> {
   const std = Deno.args.filter((argument) => argument.startsWith("--import-map="));
-  await run(ROOT, [...DENO_RUN, ...std, ".ci/pack.ts", ...std]);
-  await installAndUse(folder, join(ROOT, `groundwork-std-${config.version}.tgz`));
+  const tarball = Deno.args.find((argument) => argument.startsWith("--tarball="))?.slice(10) ??
+    (await run(ROOT, [...DENO_RUN, ...std, ".ci/pack.ts", ...std])).trim();
+  await installAndUse(folder, resolve(tarball));
+  await checkOnNode(folder);
 }
 
 function fromGit(folder: string): Promise<void> {

@@ -3,6 +3,9 @@
  * installed the package. Writes into the working directory; the arguments are all exports.
  */
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { createServer } from "node:http";
 import { join } from "node:path";
 import process from "node:process";
 
@@ -194,21 +197,24 @@ const examples = {
     }
   },
   async "what Node.js lacks"() {
-    await load("cache");
-    assert.equal(RegExp.escape("a-z.\n\u2028é"), "\\x61\\x2dz\\.\\n\\u2028é");
     if (globalThis.Deno) return;
     const { Git } = await load("git");
     const { serve } = await load("web");
-    const origin = serve(
-      { port: 0 },
-      () => new Response("the proxy was bypassed", { status: 404 }),
-    );
-    const config = { "http.proxy": origin.url };
-    await assert.rejects(
-      Git.clone(`${origin.url}/a.git`, join(folder, "proxied"), { config }),
-      /proxy on Node/,
-    );
+    const asked = [];
+    const proxy = createServer((request, response) => {
+      asked.push(request.url);
+      response.writeHead(404).end();
+    });
+    await once(proxy.listen(0, "127.0.0.1"), "listening");
+    const origin = serve({ port: 0 }, () => new Response("the proxy was bypassed"));
+    const url = `${origin.url}/a.git`;
+    const config = { "http.proxy": `127.0.0.1:${proxy.address().port}` };
+    await assert.rejects(Git.clone(url, join(folder, "proxied"), { config }));
+    assert.equal(asked[0], `${url}/info/refs?service=git-upload-pack`);
+    proxy.close();
     await origin.close();
+    writeFileSync("stack.mjs", 'import { Stack } from "@groundwork/std/cloud";');
+    await assert.rejects(import("./stack.mjs"), /needs Deno/);
     await assert.rejects(
       async () => await serve({ port: 0, workers: 2 }, import.meta.url),
       /needs Deno/,

@@ -4,27 +4,36 @@
  * `package.json` and the import map are written; `--check` only says whether
  * `package.json` and the import map have the exports of `deno.json`.
  *
- * Deno and Node.js 20 run the same files: `using` is written out, and `_internal/node/` stands for what
- * Node.js lacks.
+ * Deno and Node.js 20 run the same files: `using` is written out, and `_rewrite.ts` redirects what
+ * Node.js lacks to `_internal/node/`.
  *
  * Takes the argument that `.ci/std.ts` printed, if any.
  */
-import { dirname, join, relative } from "@std/path";
-import ts from "npm:typescript@5.9.3";
-import { deno, listFiles, listPublished, readConfig, ROOT } from "./_project.ts";
+import { dirname, join } from "@std/path";
+import { createHash } from "node:crypto";
+import { cpSync, rmSync } from "node:fs";
+import {
+  bundle,
+  compileCommonJs,
+  compileScript,
+  NODE_FOLDER,
+  relativeSpecifier,
+  vendorStd,
+  withoutPaths,
+  writeFile,
+} from "./_compile.ts";
+import { writeDeclarations } from "./_declarations.ts";
+import { NPM, run } from "./_installed.ts";
+import { listPublished, readConfig, ROOT } from "./_project.ts";
+import { exportedNames } from "./_rewrite.ts";
 
-const OUT = join(ROOT, "dist");
 /** Exports that need Deno itself: elsewhere their import says so. */
-const NEEDS_DENO = /^\.\/(?:cloud|.*\/cli$|cli$)/;
-/** Exports that are also built as CommonJS, which is all that Jest loads without a flag. */
-const COMMON_JS = ["./testing", "./testing/jest"];
-/** Entries whose code on the caller's thread needs no built-in that Node.js 20 lacks. */
-const WITHOUT_FEATURES = /^cloud\/testing\/(?:mod|jest|vitest)\.ts$/;
+export const NEEDS_DENO = /^\.\/(?:cloud|.*\/cli$|cli$)/;
+/** Exports that use `await` at their top level, which CommonJS lacks. */
+const AWAITS = /\/examples\/|\/vitest$/;
 /** Node.js loads one file in less than half the time of the hundreds that it is made of. */
 const BUNDLED = /^cloud\/testing\/_\w+_thread\.ts$/;
 const IMPORT_MAP = join(ROOT, ".ci", "std_npm.json");
-const NODE_FOLDER = "_internal/node/";
-const NEEDS_DENO_FILE = `./dist/${NODE_FOLDER}needs_deno.js`;
 
 /** The holders of the code in `_std/`, all of which is under the MIT license. */
 const STD_COPYRIGHTS = [
@@ -39,6 +48,11 @@ const STD_COPYRIGHTS = [
 
 const config = readConfig();
 
+/** Tells whether an export is also built as CommonJS, which is all that Jest loads without a flag. */
+export function hasCommonJs(name: string): boolean {
+  return !NEEDS_DENO.test(name) && !AWAITS.test(name);
+}
+
 function compiled(path: string): string {
   return `./dist/${path.replace(/^\.\//, "").replace(/\.ts$/, "")}`;
 }
@@ -48,11 +62,14 @@ function packageExports(): Record<string, unknown> {
   return Object.fromEntries(
     Object.entries(config.exports).map(([name, path]) => {
       const file = compiled(path);
+      // A version of Node.js that can `require()` an ES module gets one copy of each class.
+      const shared = name.startsWith("./testing") ? {} : { "module-sync": `${file}.js` };
       return [name, {
+        ...hasCommonJs(name) &&
+          { require: { types: `${file}.d.cts`, ...shared, default: `${file}.cjs` } },
         types: `${file}.d.ts`,
-        ...COMMON_JS.includes(name) && { require: `${file}.cjs` },
         ...(NEEDS_DENO.test(name)
-          ? { deno: `${file}.js`, default: NEEDS_DENO_FILE }
+          ? { deno: `${file}.js`, default: `${file}.refusal.js` }
           : { default: `${file}.js` }),
       }];
     }),
@@ -74,188 +91,138 @@ function importMapText(): string {
 function packageText(): string {
   const path = join(ROOT, "package.json");
   const now = JSON.parse(Deno.readTextFileSync(path));
-  const next = { ...now, version: config.version, exports: packageExports() };
+  // TypeScript's `node10` resolution, the default for CommonJS, does not read `exports`.
+  const types = Object.entries(config.exports).filter(([name]) => hasCommonJs(name) && name !== ".")
+    .map(([name, path]) => [name.slice(2), [`${compiled(path)}.d.cts`]]);
+  const next = {
+    ...now,
+    version: config.version,
+    exports: packageExports(),
+    types: `${compiled(config.exports["."]!)}.d.cts`,
+    typesVersions: { "*": Object.fromEntries(types) },
+  };
   return `${JSON.stringify(next, null, 2)}\n`;
 }
 
-const OPTIONS: ts.CompilerOptions = {
-  target: ts.ScriptTarget.ES2023,
-  module: ts.ModuleKind.ESNext,
-  verbatimModuleSyntax: true,
-  rewriteRelativeImportExtensions: true,
-  strict: true,
-};
-
-/** Where a specifier of `@std` leads to, from a folder of the package. */
-function relativeSpecifier(from: string, target: string): string {
-  const path = relative(dirname(from), target).replaceAll("\\", "/");
-  return path.startsWith(".") ? path : `./${path}`;
-}
-
-const STD = /(\bfrom |\bimport\(|^import )(["'])(@std\/[^"']+)\2/gm;
-/** Workers, and programs that are started, by the URL of their file. */
-const FILE_URL = /(new URL\(\s*"|import\.meta\.resolve\(\s*")(\.{1,2}\/[^"]+)\.ts"/g;
-
-function vendored(specifier: string): string {
-  return `_std/${specifier.slice("@std/".length).replaceAll("/", "_")}.js`;
-}
-
-function rewrite(path: string, code: string): string {
-  return code
-    .replaceAll(
-      STD,
-      (_, before: string, quote: string, specifier: string) =>
-        `${before}${quote}${relativeSpecifier(path, vendored(specifier))}${quote}`,
-    )
-    .replaceAll(FILE_URL, '$1$2.js"');
-}
-
-function write(path: string, text: string): void {
-  const target = join(OUT, path);
-  Deno.mkdirSync(dirname(target), { recursive: true });
-  Deno.writeTextFileSync(target, text);
-}
-
-/** Compiles one file; `entries` are those that somebody loads first. */
-function compile(path: string, entries: ReadonlySet<string>): void {
-  const source = Deno.readTextFileSync(join(ROOT, path));
-  const js = `${path.replace(/\.ts$/, "")}.js`;
-  const compilerOptions = { ...OPTIONS, removeComments: true };
-  let code = ts.transpileModule(source, { fileName: path, compilerOptions }).outputText;
-  code = rewrite(js, code);
-  const isOwn = path.startsWith(NODE_FOLDER);
-  const imports: string[] = [];
-  if (entries.has(path) && !WITHOUT_FEATURES.test(path)) {
-    imports.push(`import "${relativeSpecifier(js, `${NODE_FOLDER}features.js`)}";`);
-  }
-  if (!isOwn && /(?<!\.)\bDeno\b/.test(code)) {
-    imports.push(`import { Deno } from "${relativeSpecifier(js, `${NODE_FOLDER}deno.js`)}";`);
-  }
-  const shebang = /^#!.*\n/.exec(code)?.[0] ?? "";
-  write(
-    js,
-    `${shebang}${imports.map((line) => `${line}\n`).join("")}${code.slice(shebang.length)}`,
+/** Writes a `.cjs` file beside each compiled file that a CommonJS export leads to. */
+function writeCommonJs(out: string): void {
+  const paths = new Set(
+    Object.entries(config.exports).filter(([name]) => hasCommonJs(name))
+      .map(([, path]) => join(path.replace(/ts$/, "js"))),
   );
-  if (isOwn) return;
-  const types = ts.transpileDeclaration(source, { fileName: path, compilerOptions: OPTIONS });
-  const declarations = types.outputText.replaceAll(
-    /((?:\bfrom |\bimport\()["']\.{1,2}\/[^"']+)\.ts(["'])/g,
-    "$1.js$2",
-  );
-  write(`${path.replace(/\.ts$/, "")}.d.ts`, rewrite(js, declarations));
-}
-
-/** Writes a `.cjs` file beside each compiled file that the exports in `COMMON_JS` lead to. */
-function writeCommonJs(): void {
-  const paths = new Set(COMMON_JS.map((name) => join(config.exports[name]!.replace(/ts$/, "js"))));
-  const compilerOptions = { target: ts.ScriptTarget.ES2023, module: ts.ModuleKind.CommonJS };
   for (const path of paths) {
-    const source = Deno.readTextFileSync(join(OUT, path))
-      .replaceAll("import.meta.url", 'require("node:url").pathToFileURL(__filename).href');
-    const code = ts.transpileModule(source, {
-      compilerOptions: { ...compilerOptions, esModuleInterop: true },
-    }).outputText.replaceAll(/require\("(\.[^"]+)\.js"\)/g, (_, target: string) => {
+    const source = Deno.readTextFileSync(join(out, path));
+    const code = compileCommonJs(source);
+    for (const [, target] of code.matchAll(/require\("(\.[^"]+)\.cjs"\)/g)) {
       paths.add(join(dirname(path), `${target}.js`));
-      return `require("${target}.cjs")`;
-    });
+    }
     // Jest calls a set-up file's `module.exports`.
     const footer = /^export default /m.test(source) ? "module.exports = exports.default;\n" : "";
-    write(path.replace(/js$/, "cjs"), code + footer);
+    writeFile(join(out, path.replace(/js$/, "cjs")), code + footer);
   }
 }
 
-/** Puts the functions of `@std` that the package uses into files of their own. */
-async function vendorStd(std: string[]): Promise<boolean> {
-  const used = new Set<string>();
-  for (const path of listFiles(OUT)) {
-    if (!path.endsWith(".js") || path.includes("_std")) continue;
-    const code = Deno.readTextFileSync(join(ROOT, path));
-    for (const [, name] of code.matchAll(/\/_std\/([\w-]+)\.js"/g)) used.add(name!);
-  }
-  const folder = Deno.makeTempDirSync({ prefix: "groundwork-pack-" });
-  try {
-    const entries = [...used].map((name) => {
-      const path = join(folder, `${name}.ts`);
-      Deno.writeTextFileSync(path, `export * from "@std/${name.replace("_", "/")}";\n`);
-      return path;
-    });
-    const map = std.length > 0 ? std : [`--config=${join(ROOT, "deno.json")}`];
-    const quiet = ["--quiet", "--platform=deno", "--code-splitting", "--external=node:*"];
-    const target = join(OUT, "_std");
-    if (!await deno(["bundle", ...quiet, ...map, `--outdir=${target}`, ...entries])) return false;
-    // The bundler heads each part with the path that it has on this machine.
-    for (const { name } of Deno.readDirSync(target)) {
-      const code = Deno.readTextFileSync(join(target, name));
-      write(`_std/${name}`, code.replaceAll(/^\/\/ \S*\/\S*\n/gm, ""));
-    }
-    const license = Deno.readTextFileSync(join(ROOT, "LICENSE"));
-    write("_std/LICENSE", license.replace(/^Copyright .*$/m, STD_COPYRIGHTS.join("\n")));
-    return true;
-  } finally {
-    Deno.removeSync(folder, { recursive: true });
-  }
-}
-
-/** Replaces a compiled file with a bundle of it and all that it imports. */
-async function bundleInPlace(path: string): Promise<boolean> {
-  const js = path.replace(/ts$/, "js");
-  const bundle = join(OUT, `${js}.bundle`);
-  const flags = ["--quiet", "--no-config", "--platform=deno", "--external=node:*"];
-  if (!await deno(["bundle", ...flags, `--output=${bundle}`, join(OUT, js)])) return false;
-  write(js, Deno.readTextFileSync(bundle));
-  Deno.removeSync(bundle);
-  return true;
-}
-
-async function build(std: string[]): Promise<boolean> {
-  try {
-    Deno.removeSync(OUT, { recursive: true });
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
-  const files = listPublished();
-  const entries = new Set(Object.values(config.exports).map((path) => path.replace(/^\.\//, "")));
-  for (const path of files) {
-    const source = path.endsWith(".ts") ? Deno.readTextFileSync(join(ROOT, path)) : "";
-    for (const [, , target] of source.matchAll(FILE_URL)) {
-      entries.add(join(dirname(path), `${target}.ts`));
-    }
-  }
-  for (const path of files) {
-    if (path.endsWith(".ts")) compile(path, entries);
-    else if (path.includes("/")) {
-      Deno.mkdirSync(dirname(join(OUT, path)), { recursive: true });
-      Deno.copyFileSync(join(ROOT, path), join(OUT, path));
-    }
-  }
-  writeCommonJs();
-  if (!await vendorStd(std)) return false;
-  for (const path of files) {
-    if (BUNDLED.test(path) && !await bundleInPlace(path)) return false;
-  }
-  return true;
+/** Lists the names that a compiled file exports, including those of `export *`. */
+function allExportedNames(path: string): string[] {
+  const code = Deno.readTextFileSync(path);
+  const inherited = [...code.matchAll(/^export \* from "(.+)";/gm)]
+    .flatMap(([, target]) => allExportedNames(join(dirname(path), target!)));
+  return [...exportedNames(code), ...inherited];
 }
 
 /**
- * Packs `dist/` as a package of its own, without scripts: `prepare` is for installing from a git
- * URL, and npm warns of it elsewhere.
+ * Writes what Node.js imports in place of each export that needs Deno. It has the same names, or
+ * an import of one would fail with a `SyntaxError` before the reason is given.
  */
-async function makeTarball(): Promise<boolean> {
+function writeRefusals(out: string): void {
+  for (const [name, source] of Object.entries(config.exports)) {
+    if (!NEEDS_DENO.test(name)) continue;
+    const path = join(source.replace(/ts$/, "js"));
+    const names = [...new Set(allExportedNames(join(out, path)))];
+    writeFile(
+      join(out, path.replace(/js$/, "refusal.js")),
+      `import "${
+        relativeSpecifier(path, `${NODE_FOLDER}/needs_deno.js`)
+      }";\nconst none = undefined;\n` +
+        `export { ${names.map((name) => `none as ${name}`).join(", ")} };\n`,
+    );
+  }
+}
+
+/** Turns an import of a `node:` module, as the bundler writes it, into a call of `require()`. */
+function asRequire(_statement: string, clause: string, module: string): string {
+  const call = `__require(${module})`;
+  return clause.split(/(?<=^\w+), /).map((part) =>
+    `const ${part.replace("* as ", "").replaceAll(" as ", ": ")} = ${call};`
+  ).join(" ");
+}
+
+/** Replaces a compiled file with one that runs a bundle of it through `cached_script.ts`. */
+async function bundleInPlace(out: string, path: string): Promise<void> {
+  const target = join(out, path.replace(/js$/, "script.js"));
+  await bundle(["--no-config", `--output=${target}`, join(out, path)]);
+  const body = withoutPaths(Deno.readTextFileSync(target))
+    .replaceAll(/^import ([\w\s,*{}]+?) from ("node:[\w/]+");$/gm, asRequire)
+    .replaceAll(/\bimport\.meta\b/g, "__meta");
+  writeFile(target, `(async function (__require, __meta) {"use strict";\n${body}})`);
+  const hash = createHash("sha256").update(body).digest("hex").slice(0, 16);
+  const loader = relativeSpecifier(path, `${NODE_FOLDER}/cached_script.js`);
+  writeFile(
+    join(out, path),
+    `import { runCachedScript } from "${loader}";\nawait runCachedScript(import.meta, "${hash}");\n`,
+  );
+}
+
+/** Writes the package's ES modules, which are all that runs unless a program uses `require()`. */
+export async function buildModules(out: string, std: string[]): Promise<void> {
+  rmSync(out, { recursive: true, force: true });
+  const files = listPublished();
+  const scripts: string[] = [];
+  for (const path of files) {
+    if (path.endsWith(".ts")) {
+      scripts.push(compileScript(path, Deno.readTextFileSync(join(ROOT, path)), "_std"));
+      writeFile(join(out, path.replace(/ts$/, "js")), scripts.at(-1)!);
+    } else if (path.includes("/")) cpSync(join(ROOT, path), join(out, path));
+  }
+  await vendorStd(out, "_std", scripts, std);
+  const license = Deno.readTextFileSync(join(ROOT, "LICENSE"));
+  const notices = license.replace(/^Copyright .*$/m, STD_COPYRIGHTS.join("\n"));
+  writeFile(join(out, "_std", "LICENSE"), notices);
+  writeRefusals(out);
+  await Promise.all(
+    files.filter((path) => BUNDLED.test(path))
+      .map((path) => bundleInPlace(out, path.replace(/ts$/, "js"))),
+  );
+}
+
+async function build(out: string, std: string[]): Promise<void> {
+  await buildModules(out, std);
+  writeCommonJs(out);
+  await writeDeclarations(out);
+}
+
+/** Describes a package whose root is the folder of the build. It has no scripts: `prepare` is for installing from a git URL, and npm warns of it elsewhere. */
+export function writeManifest(out: string): void {
   const { scripts: _scripts, files: _files, ...description } = JSON.parse(
     packageText().replaceAll('"./dist/', '"./'),
   );
-  write("package.json", JSON.stringify(description, null, 2));
-  for (
-    const path of ["README.md", "CONTRIBUTING.md", "LICENSE", ...listFiles(join(ROOT, "docs"))]
-  ) {
-    write(path, Deno.readTextFileSync(join(ROOT, path)));
+  writeFile(join(out, "package.json"), JSON.stringify(description, null, 2));
+}
+
+/** Builds the tarball in the root of the project, and returns its path. */
+async function makeTarball(std: string[]): Promise<string> {
+  const out = Deno.makeTempDirSync({ prefix: "groundwork-pack-" });
+  try {
+    await build(out, std);
+    writeManifest(out);
+    for (const path of ["README.md", "CONTRIBUTING.md", "LICENSE", "docs"]) {
+      cpSync(join(ROOT, path), join(out, path), { recursive: true });
+    }
+    const printed = await run(out, [NPM, "pack", "--silent", "--pack-destination", ROOT]);
+    return join(ROOT, printed.trim());
+  } finally {
+    Deno.removeSync(out, { recursive: true });
   }
-  const { success } = await new Deno.Command(Deno.build.os === "windows" ? "npm.cmd" : "npm", {
-    args: ["pack", "--silent", "--pack-destination", ROOT],
-    cwd: OUT,
-  }).spawn().status;
-  Deno.removeSync(OUT, { recursive: true });
-  return success;
 }
 
 if (import.meta.main) {
@@ -270,6 +237,6 @@ if (import.meta.main) {
   }
   for (const [path, text] of stale) Deno.writeTextFileSync(path!, text!);
   if (Deno.args.includes("--exports")) Deno.exit(0);
-  if (!await build(std)) Deno.exit(1);
-  Deno.exit(Deno.args.includes("--build") || await makeTarball() ? 0 : 1);
+  if (Deno.args.includes("--build")) await build(join(ROOT, "dist"), std);
+  else console.log(await makeTarball(std));
 }

@@ -4,6 +4,7 @@
  */
 import { errors, translate } from "./errors.ts";
 import * as files from "./files.ts";
+import { createHttpClient } from "./http_client.ts";
 import * as net from "./net.ts";
 import * as system from "./system.ts";
 
@@ -21,7 +22,7 @@ function translated(call: Call): Call {
 }
 
 function makeDeno(): Record<string, unknown> {
-  const deno: Record<string, unknown> = { ...system, ...net, errors };
+  const deno: Record<string, unknown> = { ...system, ...net, createHttpClient, errors };
   for (const [name, member] of Object.entries(files)) {
     const isCall = typeof member === "function" && /^[a-z]/.test(name);
     const call = isCall ? translated(member as Call) : member;

@@ -1,96 +1,69 @@
 /**
- * What the modules use of the language and the Web's APIs that Node.js 20 and 22 lack. Each is
- * added only where it is missing, as the standard describes it.
+ * Private versions of the built-ins that Node.js 20 lacks. The source uses the standard ones, and the
+ * build of the npm package (`.ci/_rewrite.ts`) redirects each use to this file, so that an import
+ * changes no built-in. The runtime's own version is used where there is one.
+ *
+ * It imports nothing, since browsers load it too.
  */
-import { Buffer } from "node:buffer";
 
-function add(target: object, name: PropertyKey, value: unknown): void {
-  if (name in target) return;
-  Object.defineProperty(target, name, { value, writable: true, configurable: true });
+// These two must be shared: the user's `using` looks them up on `Symbol`.
+for (const name of ["dispose", "asyncDispose"]) {
+  if (name in Symbol) continue;
+  Object.defineProperty(Symbol, name, { value: Symbol.for(`nodejs.${name}`) });
 }
 
-add(Symbol, "dispose", Symbol.for("nodejs.dispose"));
-add(Symbol, "asyncDispose", Symbol.for("nodejs.asyncDispose"));
+type Step<T, R> = (item: T, index: number) => R;
 
-add(Promise, "withResolvers", function <T>(this: PromiseConstructor) {
+/** Picks a static method of a built-in, or its replacement. */
+function orElse<F>(owner: object, name: string, replacement: F): F {
+  return (owner as Record<string, (() => unknown) | undefined>)[name]?.bind(owner) as F ??
+    replacement;
+}
+
+export const promiseWithResolvers = orElse(Promise, "withResolvers", <T>() => {
   let resolve!: (value: T | PromiseLike<T>) => void;
   let reject!: (reason?: unknown) => void;
-  const promise = new this<T>((yes, no) => {
+  const promise = new Promise<T>((yes, no) => {
     resolve = yes;
     reject = no;
   });
   return { promise, resolve, reject };
 });
-add(
+
+export const promiseTry = orElse(
   Promise,
   "try",
-  function (this: PromiseConstructor, run: (...a: unknown[]) => unknown, ...args: unknown[]) {
-    return new this((resolve) => resolve(run(...args)));
-  },
+  (run: (...args: unknown[]) => unknown, ...args: unknown[]) =>
+    new Promise((resolve) => resolve(run(...args))),
 );
 
-const ofBytes = (bytes: Uint8Array) => Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
-const copy = (buffer: Buffer) => new Uint8Array(buffer);
-add(Uint8Array.prototype, "toHex", function (this: Uint8Array) {
-  return ofBytes(this).toString("hex");
-});
-add(Uint8Array, "fromHex", (text: string) => {
-  if (!/^(?:[\da-f]{2})*$/i.test(text)) throw new SyntaxError("Not pairs of hexadecimal digits");
-  return copy(Buffer.from(text, "hex"));
-});
-interface Base64Options {
-  alphabet?: "base64" | "base64url";
-  omitPadding?: boolean;
-}
-add(Uint8Array.prototype, "toBase64", function (this: Uint8Array, options: Base64Options = {}) {
-  const text = ofBytes(this).toString("base64");
-  const padded = options.omitPadding ? text.replace(/=+$/, "") : text;
-  return options.alphabet === "base64url"
-    ? padded.replaceAll("+", "-").replaceAll("/", "_")
-    : padded;
-});
-add(Uint8Array, "fromBase64", (text: string, options: Base64Options = {}) => {
-  const url = options.alphabet === "base64url";
-  const valid = url ? /^[\w-]*={0,2}$/ : /^[A-Za-z0-9+/]*={0,2}$/;
-  const digits = text.replaceAll(/[\t\n\f\r ]/g, "");
-  if (!valid.test(digits) || digits.replace(/=+$/, "").length % 4 === 1) {
-    throw new SyntaxError("Not Base64");
-  }
-  return copy(Buffer.from(digits, url ? "base64url" : "base64"));
-});
-
-add(
+export const urlParse = orElse(
   URL,
   "parse",
   (url: string, base?: string) => URL.canParse(url, base) ? new URL(url, base) : null,
 );
-add(AbortSignal, "any", (signals: AbortSignal[]) => {
-  const controller = new AbortController();
-  for (const signal of signals) {
-    if (signal.aborted) controller.abort(signal.reason);
-    else signal.addEventListener("abort", () => controller.abort(signal.reason), { once: true });
-  }
-  return controller.signal;
+
+export const arrayFromAsync = orElse(Array, "fromAsync", async <T>(
+  items: AsyncIterable<T> | Iterable<T>,
+  map: Step<T, unknown> = (item) => item,
+) => {
+  const all: unknown[] = [];
+  for await (const item of items) all.push(await map(item, all.length));
+  return all;
 });
-add(
-  Array,
-  "fromAsync",
-  async <T>(
-    items: AsyncIterable<T> | Iterable<T>,
-    map = (item: T, _index: number): unknown => item,
-  ) => {
-    const out: unknown[] = [];
-    for await (const item of items) out.push(await map(item, out.length));
-    return out;
+
+export const objectGroupBy = orElse(
+  Object,
+  "groupBy",
+  <T>(items: Iterable<T>, key: Step<T, PropertyKey>) => {
+    const groups: Record<PropertyKey, T[]> = Object.create(null);
+    let index = 0;
+    for (const item of items) (groups[key(item, index++)] ??= []).push(item);
+    return groups;
   },
 );
-add(Object, "groupBy", <T>(items: Iterable<T>, key: (item: T, index: number) => PropertyKey) => {
-  const groups: Record<PropertyKey, T[]> = Object.create(null);
-  let index = 0;
-  for (const item of items) (groups[key(item, index++)] ??= []).push(item);
-  return groups;
-});
-add(Map, "groupBy", <T, K>(items: Iterable<T>, key: (item: T, index: number) => K) => {
+
+export const mapGroupBy = orElse(Map, "groupBy", <T, K>(items: Iterable<T>, key: Step<T, K>) => {
   const groups = new Map<K, T[]>();
   let index = 0;
   for (const item of items) {
@@ -101,14 +74,16 @@ add(Map, "groupBy", <T, K>(items: Iterable<T>, key: (item: T, index: number) => 
   }
   return groups;
 });
-const CONTROL_ESCAPES: Record<string, string> = {
+
+const CONTROL_ESCAPES: Readonly<Record<string, string>> = {
   "\t": "t",
   "\n": "n",
   "\v": "v",
   "\f": "f",
   "\r": "r",
 };
-add(
+
+export const regExpEscape = orElse(
   RegExp,
   "escape",
   (text: string) =>
@@ -122,84 +97,180 @@ add(
     }),
 );
 
-// `@std/encoding` calls it.
-add(ArrayBuffer.prototype, "transfer", function (this: ArrayBuffer, length = this.byteLength) {
-  const moved = new Uint8Array(length);
-  moved.set(new Uint8Array(this, 0, Math.min(length, this.byteLength)));
-  structuredClone(this, { transfer: [this] });
-  return moved.buffer;
-});
-
-const sets: Record<string, (own: Set<unknown>, other: Set<unknown>) => unknown> = {
-  union: (own, other) => new Set([...own, ...other.keys()]),
-  intersection: (own, other) => new Set([...own].filter((item) => other.has(item))),
-  difference: (own, other) => new Set([...own].filter((item) => !other.has(item))),
-  symmetricDifference: (own, other) => own.difference(other).union(other.difference(own)),
-  isSubsetOf: (own, other) => [...own].every((item) => other.has(item)),
-  isSupersetOf: (own, other) => [...other.keys()].every((item) => own.has(item)),
-  isDisjointFrom: (own, other) => ![...own].some((item) => other.has(item)),
-};
-for (const [name, run] of Object.entries(sets)) {
-  add(Set.prototype, name, function (this: Set<unknown>, other: Set<unknown>) {
-    return run(this, other);
-  });
+interface Base64Options {
+  alphabet?: "base64" | "base64url";
+  omitPadding?: boolean;
 }
 
-type Step<T, R> = (item: T, index: number) => R;
-const iterators: Record<
-  string,
-  (this: Iterator<unknown> & Iterable<unknown>, argument: never) => unknown
-> = {
-  *map(step: Step<unknown, unknown>) {
-    let index = 0;
-    for (const item of this) yield step(item, index++);
-  },
-  *filter(step: Step<unknown, unknown>) {
-    let index = 0;
-    for (const item of this) if (step(item, index++)) yield item;
-  },
-  *flatMap(step: Step<unknown, Iterable<unknown>>) {
-    let index = 0;
-    for (const item of this) yield* step(item, index++);
-  },
-  *take(limit: number) {
-    if (limit > 0) {
-      for (const item of this) {
-        yield item;
-        if (--limit <= 0) return;
-      }
+export const bytesFromHex = orElse(Uint8Array, "fromHex", (text: string) => {
+  if (!/^[\da-f]*$/i.test(text) || text.length % 2 === 1) {
+    throw new SyntaxError("Cannot decode the text: it is not pairs of hexadecimal digits");
+  }
+  return new Uint8Array(globalThis.Buffer.from(text, "hex"));
+});
+
+export const bytesFromBase64 = orElse(
+  Uint8Array,
+  "fromBase64",
+  (text: string, { alphabet = "base64" }: Base64Options = {}) => {
+    const valid = alphabet === "base64url" ? /^[\w-]*={0,2}$/ : /^[A-Za-z0-9+/]*={0,2}$/;
+    const digits = text.replaceAll(/[\t\n\f\r ]/g, "");
+    const isWhole = digits.endsWith("=") ? digits.length % 4 === 0 : digits.length % 4 !== 1;
+    if (!valid.test(digits) || !isWhole) {
+      throw new SyntaxError("Cannot decode the text: it is not Base64");
     }
+    return new Uint8Array(globalThis.Buffer.from(digits, alphabet));
   },
-  *drop(count: number) {
-    for (const item of this) if (count-- <= 0) yield item;
-  },
-  toArray() {
-    return [...this];
-  },
-  forEach(step: Step<unknown, void>) {
+);
+
+class BytesMethods {
+  readonly #buffer;
+
+  constructor({ buffer, byteOffset, length }: Uint8Array) {
+    this.#buffer = globalThis.Buffer.from(buffer, byteOffset, length);
+  }
+  toHex(): string {
+    return this.#buffer.toString("hex");
+  }
+  toBase64({ alphabet = "base64", omitPadding = false }: Base64Options = {}): string {
+    const length = this.#buffer.length * 4 / 3;
+    const text = this.#buffer.toString(alphabet);
+    return omitPadding
+      ? text.slice(0, Math.ceil(length))
+      : text.padEnd(Math.ceil(length / 4) * 4, "=");
+  }
+}
+
+class ArrayBufferMethods {
+  readonly #buffer: ArrayBuffer;
+
+  constructor(buffer: ArrayBuffer) {
+    this.#buffer = buffer;
+  }
+  transfer(length = this.#buffer.byteLength): ArrayBuffer {
+    const moved = new Uint8Array(length);
+    moved.set(new Uint8Array(this.#buffer, 0, Math.min(length, this.#buffer.byteLength)));
+    structuredClone(this.#buffer, { transfer: [this.#buffer] });
+    return moved.buffer;
+  }
+}
+
+class SetMethods<T> {
+  readonly #own: Set<T>;
+
+  constructor(own: Set<T>) {
+    this.#own = own;
+  }
+  union(other: Set<T>): Set<T> {
+    return new Set([...this.#own, ...other.keys()]);
+  }
+  intersection(other: Set<T>): Set<T> {
+    // The result has the order of the smaller set.
+    const [few, many] = this.#own.size <= other.size ? [this.#own, other] : [other, this.#own];
+    return new Set([...few.keys()].filter((item) => many.has(item)));
+  }
+  difference(other: Set<T>): Set<T> {
+    return new Set([...this.#own].filter((item) => !other.has(item)));
+  }
+  symmetricDifference(other: Set<T>): Set<T> {
+    return new Set(
+      [...this.union(other)].filter((item) => this.#own.has(item) !== other.has(item)),
+    );
+  }
+  isSubsetOf(other: Set<T>): boolean {
+    return [...this.#own].every((item) => other.has(item));
+  }
+  isSupersetOf(other: Set<T>): boolean {
+    return [...other.keys()].every((item) => this.#own.has(item));
+  }
+  isDisjointFrom(other: Set<T>): boolean {
+    return this.intersection(other).size === 0;
+  }
+}
+
+class IteratorMethods<T> {
+  readonly #items: Iterable<T>;
+
+  constructor(items: Iterable<T>) {
+    this.#items = items;
+  }
+  *map<R>(step: Step<T, R>): Generator<R> {
     let index = 0;
-    for (const item of this) step(item, index++);
-  },
-  some(step: Step<unknown, unknown>) {
+    for (const item of this.#items) yield step(item, index++);
+  }
+  *filter(step: Step<T, unknown>): Generator<T> {
     let index = 0;
-    for (const item of this) if (step(item, index++)) return true;
+    for (const item of this.#items) if (step(item, index++)) yield item;
+  }
+  *flatMap<R>(step: Step<T, Iterable<R>>): Generator<R> {
+    let index = 0;
+    for (const item of this.#items) yield* step(item, index++);
+  }
+  *take(limit: number): Generator<T> {
+    if (limit < 1) return;
+    for (const item of this.#items) {
+      yield item;
+      if (--limit < 1) return;
+    }
+  }
+  *drop(count: number): Generator<T> {
+    for (const item of this.#items) if (count-- < 1) yield item;
+  }
+  toArray(): T[] {
+    return [...this.#items];
+  }
+  forEach(step: Step<T, void>): void {
+    let index = 0;
+    for (const item of this.#items) step(item, index++);
+  }
+  some(step: Step<T, unknown>): boolean {
+    let index = 0;
+    for (const item of this.#items) if (step(item, index++)) return true;
     return false;
-  },
-  every(step: Step<unknown, unknown>) {
-    let index = 0;
-    for (const item of this) if (!step(item, index++)) return false;
-    return true;
-  },
-  find(step: Step<unknown, unknown>) {
-    let index = 0;
-    for (const item of this) if (step(item, index++)) return item;
-  },
-  reduce(this: Iterable<unknown>, ...args: unknown[]) {
-    return ([...this] as unknown[]).reduce(...args as Parameters<unknown[]["reduce"]>);
-  },
-};
-const iteratorPrototype = Object.getPrototypeOf(Object.getPrototypeOf([][Symbol.iterator]()));
-for (const [name, method] of Object.entries(iterators)) add(iteratorPrototype, name, method);
+  }
+  every(step: Step<T, unknown>): boolean {
+    return !this.some((item, index) => !step(item, index));
+  }
+  find(step: Step<T, unknown>): T | undefined {
+    for (const item of this.filter(step)) return item;
+  }
+  reduce(...args: Parameters<T[]["reduce"]>): unknown {
+    return this.toArray().reduce(...args);
+  }
+}
+
+/**
+ * Makes the function that the build puts around the receiver of a call: `x.union(y)` becomes
+ * `withSetMethods(x).union(y)`. It returns anything that is not of the built-in's kind as it is.
+ */
+function supplying<T>(
+  prototype: object,
+  method: string,
+  Methods: new (value: T) => unknown,
+): (value: T) => unknown {
+  if (method in prototype) return (value) => value;
+  return (value) =>
+    Object.prototype.isPrototypeOf.call(prototype, value as object) ? new Methods(value) : value;
+}
+
+export const withBytesMethods: (value: Uint8Array) => unknown = "toHex" in Uint8Array.prototype
+  ? (value) => value
+  // Not by prototype: under Jest, the results of `node:` modules belong to another realm.
+  : (value) => ArrayBuffer.isView(value) ? new BytesMethods(value) : value;
+export const withArrayBufferMethods = supplying(
+  ArrayBuffer.prototype,
+  "transfer",
+  ArrayBufferMethods,
+);
+export const withSetMethods = supplying(Set.prototype, "union", SetMethods);
+
+const ITERATOR_PROTOTYPE = Object.getPrototypeOf(Object.getPrototypeOf([].values()));
+const supplyIterator = supplying(ITERATOR_PROTOTYPE, "toArray", IteratorMethods);
+
+/** Nearly every receiver of `map()` and its like is an array, for which V8 inlines this. */
+export function withIteratorMethods(value: Iterable<unknown>): unknown {
+  return Array.isArray(value) ? value : supplyIterator(value);
+}
 
 /** Of several errors in clean-up, the last is thrown. */
 class CleanUpStack {
@@ -231,4 +302,64 @@ class CleanUpStack {
     this.dispose();
   }
 }
-add(globalThis, "DisposableStack", CleanUpStack);
+
+/** Of several errors in clean-up, the last is thrown. */
+class AsyncCleanUpStack {
+  #actions: (() => unknown)[] = [];
+
+  defer(action: () => unknown): void {
+    this.#actions.push(action);
+  }
+  adopt<T>(value: T, dispose: (value: T) => unknown): T {
+    this.defer(() => dispose(value));
+    return value;
+  }
+  use<T extends Partial<AsyncDisposable & Disposable> | undefined>(value: T): T {
+    const dispose = value?.[Symbol.asyncDispose] ?? value?.[Symbol.dispose];
+    return this.adopt(value, () => dispose?.call(value));
+  }
+  move(): AsyncCleanUpStack {
+    const moved = new AsyncCleanUpStack();
+    moved.#actions = this.#actions.splice(0);
+    return moved;
+  }
+  async disposeAsync(): Promise<void> {
+    try {
+      while (this.#actions.length > 0) await this.#actions.pop()!();
+    } finally {
+      if (this.#actions.length > 0) await this.disposeAsync();
+    }
+  }
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.disposeAsync();
+  }
+}
+
+export const DisposableStack: unknown = globalThis.DisposableStack ?? CleanUpStack;
+export const AsyncDisposableStack: unknown = globalThis.AsyncDisposableStack ?? AsyncCleanUpStack;
+
+/** Reports an error as uncaught, without interrupting the caller. */
+export const reportError = orElse(
+  globalThis,
+  "reportError",
+  (error: unknown) =>
+    queueMicrotask(() => {
+      throw error;
+    }),
+);
+
+const IS_DENO = "Deno" in globalThis;
+
+/** Adds `duplex`, without which Node.js takes no stream as the body of a request. */
+export function withDuplex(init?: RequestInit): RequestInit | undefined {
+  if (IS_DENO || typeof init?.body !== "object" || init.body === null) return init;
+  return "duplex" in init ? init : { ...init, duplex: "half" } as RequestInit;
+}
+
+/** `fetch()` with Deno's `client` option, which is the class of `http_client.ts` on Node.js. */
+export function fetch(input: string | URL | Request, init?: RequestInit): Promise<Response> {
+  const { client } = (init ?? {}) as { client?: { send?(request: Request): Promise<Response> } };
+  return client?.send === undefined
+    ? globalThis.fetch(input, withDuplex(init))
+    : promiseTry(() => client.send!(new Request(input, withDuplex(init)))) as Promise<Response>;
+}

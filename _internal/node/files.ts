@@ -4,6 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { Readable, Writable } from "node:stream";
+import { setTimeout } from "node:timers/promises";
 import { errors, translating } from "./errors.ts";
 import { tryFlock, type Unlock } from "./flock.ts";
 
@@ -62,6 +63,7 @@ function infoOf(stats: fs.BigIntStats): Deno.FileInfo {
 const UV_FS_O_EXLOCK = 0x10000000;
 /** The descriptor of a file that Windows would not open again. */
 const LOST = -1;
+const LOCK_POLL_MS = 25;
 
 /** An open file. */
 export class FsFile {
@@ -154,6 +156,11 @@ export class FsFile {
       ? this.#reopenUnshared()
       : tryFlock(this.#fd, this.#path);
     return this.#unlock !== undefined;
+  }
+
+  /** Waits for an exclusive lock. */
+  async lock(exclusive = false): Promise<void> {
+    while (!this.tryLockSync(exclusive)) await setTimeout(LOCK_POLL_MS);
   }
 
   #reopenUnshared(): Unlock | undefined {

@@ -32,7 +32,9 @@ export const env = {
 export const cwd = (): string => process.cwd();
 export const chdir = (path: string): void => translating(() => process.chdir(path));
 export const exit = (code?: number): never => process.exit(code);
-export const execPath = (): string => process.execPath;
+/** Stands for Deno's executable. Its callers pass Deno's arguments, so `Command` refuses it. */
+const NO_DENO = "(a child process of @groundwork/std needs Deno)";
+export const execPath = (): string => NO_DENO;
 export const hostname = (): string => hostnameOf();
 export const uid = (): number | null => process.getuid?.() ?? null;
 export const gid = (): number | null => process.getgid?.() ?? null;
@@ -65,45 +67,25 @@ export function networkInterfaces(): { name: string; family: string; address: st
   );
 }
 
-/**
- * Node.js' `fetch` takes no client, so settings that would be bypassed are refused. Further authorities
- * only get a warning: a server that needs them is refused by the handshake.
- */
-export function createHttpClient(
-  { proxy, cert, caCerts = [] }: Deno.CreateHttpClientOptions & { cert?: string },
-): Disposable & { close(): void } {
-  if (proxy !== undefined || cert !== undefined) {
-    throw new Error(
-      `Cannot use ${proxy ? "a proxy" : "a client certificate"} on Node.js: this needs Deno`,
-    );
-  }
-  if (caCerts.length > 0) {
-    process.emitWarning(
-      "On Node.js, name further certificate authorities in NODE_EXTRA_CA_CERTS.",
-      { code: "GROUNDWORK_CA_CERTS" },
-    );
-  }
-  return { close() {}, [Symbol.dispose]() {} };
-}
-
-function standard(fd: 0 | 1 | 2, stream: NodeJS.ReadStream | NodeJS.WriteStream) {
+/** Node.js opens a standard stream when it is first read from `process`, so that is put off. */
+function standard(fd: 0 | 1 | 2, name: "stdin" | "stdout" | "stderr") {
   return {
     readSync(target: Uint8Array): number | null {
       return translating(() => fs.readSync(fd, target)) || null;
     },
     writeSync: (bytes: Uint8Array): number => translating(() => fs.writeSync(fd, bytes)),
-    isTerminal: (): boolean => stream.isTTY === true,
+    isTerminal: (): boolean => process[name].isTTY === true,
     get readable(): ReadableStream<Uint8Array> {
       return Readable.toWeb(process.stdin) as ReadableStream<Uint8Array>;
     },
     get writable(): WritableStream<Uint8Array> {
-      return Writable.toWeb(stream as NodeJS.WriteStream) as WritableStream<Uint8Array>;
+      return Writable.toWeb(process[name] as NodeJS.WriteStream) as WritableStream<Uint8Array>;
     },
   };
 }
-export const stdin = standard(0, process.stdin);
-export const stdout = standard(1, process.stdout);
-export const stderr = standard(2, process.stderr);
+export const stdin = standard(0, "stdin");
+export const stdout = standard(1, "stdout");
+export const stderr = standard(2, "stderr");
 
 interface CommandOptions {
   args?: string[];
@@ -134,6 +116,9 @@ export class Command {
   readonly #options: CommandOptions;
 
   constructor(program: string | URL, options: CommandOptions = {}) {
+    if (program === NO_DENO) {
+      throw new Error("Cannot run a part of @groundwork/std in a child process: that needs Deno");
+    }
     this.#program = String(program);
     this.#options = options;
   }

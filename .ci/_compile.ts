@@ -1,0 +1,134 @@
+/** Compiles single files for the npm package, and for the tests that run against it. */
+import { dirname, join, relative } from "@std/path";
+import { createHash } from "node:crypto";
+import ts from "npm:typescript@5.9.3";
+import { deno, ROOT } from "./_project.ts";
+import { redirectBuiltIns } from "./_rewrite.ts";
+
+export const NODE_FOLDER = "_internal/node";
+/** Holds what the next build can use again. It may be deleted at any time. */
+export const CACHE: string = Deno.env.get("GROUNDWORK_BUILD_CACHE") ??
+  join(ROOT, "node_modules", ".cache", "groundwork");
+
+const OPTIONS: ts.CompilerOptions = {
+  target: ts.ScriptTarget.ES2023,
+  module: ts.ModuleKind.ESNext,
+  verbatimModuleSyntax: true,
+  rewriteRelativeImportExtensions: true,
+  strict: true,
+};
+
+const STD = /(\bfrom |\bimport\(|\bimport\.meta\.resolve\(|^import )(["'])@std\/([^"']+)\2/gm;
+/** Workers, and programs that are started, by the URL of their file. */
+const FILE_URL = /(new URL\(\s*"|import\.meta\.resolve\(\s*")(\.{1,2}\/[^"]+)\.ts"/g;
+
+const COMPILER = ["_compile.ts", "_rewrite.ts"]
+  .map((name) => Deno.readTextFileSync(join(ROOT, ".ci", name))).join();
+
+export function writeFile(path: string, text: string): void {
+  Deno.mkdirSync(dirname(path), { recursive: true });
+  Deno.writeTextFileSync(path, text);
+}
+
+/** Returns what `make` returned for the same inputs in an earlier build, or calls it. */
+function cached(inputs: string[], make: () => string): string {
+  const path = join(
+    CACHE,
+    createHash("sha256").update([COMPILER, ...inputs].join("\0")).digest("hex"),
+  );
+  try {
+    return Deno.readTextFileSync(path);
+  } catch (error) {
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
+  }
+  const text = make();
+  // Another build may be reading the cache.
+  writeFile(`${path}.${Deno.pid}`, text);
+  Deno.renameSync(`${path}.${Deno.pid}`, path);
+  return text;
+}
+
+/** Makes the specifier by which one file of the package imports another. */
+export function relativeSpecifier(from: string, target: string): string {
+  const path = relative(dirname(from), target).replaceAll("\\", "/") || ".";
+  return path.startsWith(".") ? path : `./${path}`;
+}
+
+/** Compiles the TypeScript of the file at `path`. Its imports of `@std` lead to `stdFolder`. */
+export function compileScript(path: string, source: string, stdFolder: string): string {
+  return cached(["script", path, source, stdFolder], () => {
+    const compilerOptions = { ...OPTIONS, removeComments: true };
+    const code = ts.transpileModule(source, { fileName: path, compilerOptions }).outputText
+      .replaceAll(STD, (_, before: string, quote: string, name: string) => {
+        const target = relativeSpecifier(path, `${stdFolder}/${name.replace("/", "_")}.js`);
+        return before + quote + target + quote;
+      })
+      .replaceAll(FILE_URL, '$1$2.js"');
+    if (path === `${NODE_FOLDER}/features.ts`) return code;
+    const isStandIn = dirname(path) === NODE_FOLDER && !path.endsWith("_test.ts");
+    return redirectBuiltIns(code, relativeSpecifier(path, NODE_FOLDER), isStandIn);
+  });
+}
+
+/** Turns a compiled module into CommonJS whose relative imports end in `.cjs`. */
+export function compileCommonJs(code: string): string {
+  return cached(["commonjs", code], () => {
+    const source = code.replaceAll(
+      "import.meta.url",
+      'require("node:url").pathToFileURL(__filename.replace(/cjs$$/, "js")).href',
+    ).replaceAll(/import\.meta\.resolve\(/g, "require.resolve(").replaceAll(
+      "import.meta.main",
+      "false",
+    );
+    const compilerOptions = {
+      target: ts.ScriptTarget.ES2023,
+      module: ts.ModuleKind.CommonJS,
+      esModuleInterop: true,
+    };
+    return ts.transpileModule(source, { compilerOptions }).outputText
+      .replaceAll(/require\("(\.[^"]+)\.js"\)/g, 'require("$1.cjs")');
+  });
+}
+
+/**
+ * Bundles the parts of `@std` that some compiled files import into `stdFolder` of `out`. `std` is the
+ * argument that `.ci/std.ts` printed, if any.
+ */
+export async function vendorStd(
+  out: string,
+  stdFolder: string,
+  scripts: Iterable<string>,
+  std: string[],
+): Promise<void> {
+  const pattern = new RegExp(`/${stdFolder}/([\\w-]+)\\.js"`, "g");
+  const used = new Set(
+    [...scripts].flatMap((code) => [...code.matchAll(pattern)].map(([, name]) => name!)),
+  );
+  const folder = Deno.makeTempDirSync({ prefix: "groundwork-std-" });
+  try {
+    const entries = [...used].sort().map((name) => {
+      const path = join(folder, `${name}.ts`);
+      Deno.writeTextFileSync(path, `export * from "@std/${name.replace("_", "/")}";\n`);
+      return path;
+    });
+    const target = join(out, stdFolder);
+    const map = std.length > 0 ? std : [`--config=${join(ROOT, "deno.json")}`];
+    await bundle(["--code-splitting", ...map, `--outdir=${target}`, ...entries]);
+    for (const { name } of Deno.readDirSync(target)) {
+      const code = withoutPaths(Deno.readTextFileSync(join(target, name)));
+      writeFile(join(target, name), redirectBuiltIns(code, `../${NODE_FOLDER}`));
+    }
+  } finally {
+    Deno.removeSync(folder, { recursive: true });
+  }
+}
+
+export async function bundle(args: string[]): Promise<void> {
+  const flags = ["--quiet", "--platform=deno", "--external=node:*"];
+  if (!await deno(["bundle", ...flags, ...args])) throw new Error("deno bundle has failed");
+}
+
+/** Removes the comments in which the bundler gives each part's path on this machine. */
+export function withoutPaths(code: string): string {
+  return code.replaceAll(/^\/\/ \S*\/\S*\n/gm, "");
+}

@@ -1,0 +1,65 @@
+/** Writes the declarations of the npm package, for ES modules and for CommonJS. */
+import { join } from "@std/path";
+import { dirname, join as joinPosix } from "@std/path/posix";
+import ts from "npm:typescript@5.9.3";
+import { NODE_FOLDER, relativeSpecifier, writeFile } from "./_compile.ts";
+import { run } from "./_installed.ts";
+import { readConfig, ROOT } from "./_project.ts";
+import { freeNames } from "./_rewrite.ts";
+
+const TYPES = `${NODE_FOLDER}/types.ts`;
+const RELATIVE = /((?:\bfrom |\bimport\(|^import )")(\.{1,2}\/[^"]+)\.ts"/gm;
+
+/** Loads the whole source. One file at a time, the compiler cannot see the types that it infers. */
+async function loadProgram(paths: string[]): Promise<ts.Program> {
+  const options: ts.CompilerOptions = {
+    target: ts.ScriptTarget.ESNext,
+    module: ts.ModuleKind.ESNext,
+    moduleResolution: ts.ModuleResolutionKind.Bundler,
+    lib: ["lib.esnext.d.ts"],
+    types: [],
+    allowImportingTsExtensions: true,
+    declaration: true,
+    emitDeclarationOnly: true,
+    exactOptionalPropertyTypes: true,
+    noCheck: true,
+    strict: true,
+  };
+  const globals = (await run(ROOT, [Deno.execPath(), "types"])).replaceAll(/^\/\/\/ <.*/gm, "");
+  const host = ts.createCompilerHost(options);
+  const { readFile } = host;
+  host.readFile = (path) => path.endsWith("/deno_globals.d.ts") ? globals : readFile(path);
+  const roots = [...paths, "deno_globals.d.ts"].map((path) => join(ROOT, path));
+  return ts.createProgram(roots, options, host);
+}
+
+/** Writes the declarations that the exports lead to. */
+export async function writeDeclarations(out: string): Promise<void> {
+  const paths = new Set([
+    TYPES,
+    ...Object.values(readConfig().exports).map((one) => joinPosix(one)),
+  ]);
+  const program = await loadProgram([...paths]);
+  const supplied = Deno.readTextFileSync(join(ROOT, TYPES))
+    .match(/(?<=^export type (?:\* as )?)\w+/gm)!;
+  for (const path of paths) {
+    let text = "";
+    const source = program.getSourceFile(join(ROOT, path));
+    const { diagnostics: [problem] } = program.emit(source, (_, written) => text = written);
+    if (problem !== undefined) {
+      throw new Error(
+        `Cannot declare ${path}: ${ts.flattenDiagnosticMessageText(problem.messageText, "\n")}`,
+      );
+    }
+    const free = freeNames(ts.createSourceFile("file.d.ts", text, ts.ScriptTarget.Latest, true));
+    const missing = supplied.filter((name) => free.has(name));
+    if (missing.length > 0 && dirname(path) !== NODE_FOLDER) {
+      text += `import type { ${missing.join(", ")} } from "${relativeSpecifier(path, TYPES)}";\n`;
+    }
+    for (const [, , target] of text.replaceAll(/^\s*\*.*/gm, "").matchAll(RELATIVE)) {
+      paths.add(joinPosix(dirname(path), `${target}.ts`));
+    }
+    writeFile(join(out, path.replace(/ts$/, "d.ts")), text.replaceAll(RELATIVE, '$1$2.js"'));
+    writeFile(join(out, path.replace(/ts$/, "d.cts")), text.replaceAll(RELATIVE, '$1$2.cjs"'));
+  }
+}
