@@ -9,7 +9,7 @@
  *
  * Takes the argument that `.ci/std.ts` printed, if any.
  */
-import { dirname, join } from "@std/path";
+import { basename, dirname, join } from "@std/path";
 import { createHash } from "node:crypto";
 import { cpSync, rmSync } from "node:fs";
 import {
@@ -163,6 +163,8 @@ async function bundleInPlace(out: string, path: string): Promise<void> {
   await bundle(["--no-config", `--output=${target}`, join(out, path)]);
   const body = withoutPaths(Deno.readTextFileSync(target))
     .replaceAll(/^import ([\w\s,*{}]+?) from ("node:[\w/]+");$/gm, asRequire)
+    // It also names a module that is loaded on demand after its path.
+    .replaceAll(new RegExp(`^  "[^"\\n]*${RegExp.escape(basename(out))}/`, "gm"), '  "')
     .replaceAll(/\bimport\.meta\b/g, "__meta");
   writeFile(target, `(async function (__require, __meta) {"use strict";\n${body}})`);
   const hash = createHash("sha256").update(body).digest("hex").slice(0, 16);

@@ -15,6 +15,8 @@ import { fileURLToPath } from "node:url";
 
 // Not imported, since that opens the standard streams, which would count as the services' time.
 const { process } = globalThis;
+// With this variable, every Node.js process spends some 70 ms on certificates before it runs any code.
+const { NODE_EXTRA_CA_CERTS: _, ...env } = process.env;
 const RUNS = 5;
 const PGLITE = "@electric-sql/pglite";
 const PEERS = new URL("../node_modules/.cache/bench/", import.meta.url);
@@ -68,7 +70,9 @@ async function measurePglite() {
 function report(name, label, count, prepare = () => {}) {
   const runs = Array.from({ length: count }, () => {
     prepare();
-    return JSON.parse(execFileSync(process.execPath, [fileURLToPath(import.meta.url), name]));
+    return JSON.parse(
+      execFileSync(process.execPath, [fileURLToPath(import.meta.url), name], { env }),
+    );
   });
   const median = (step, kind) =>
     runs.map((one) => one[step][kind]).sort((a, b) => a - b)[count >> 1];

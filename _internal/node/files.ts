@@ -220,8 +220,10 @@ export function lstatSync(path: Path): Deno.FileInfo {
 }
 
 export function readFileSync(path: Path): Uint8Array {
-  const { buffer, byteOffset, length } = fs.readFileSync(path);
-  return new Uint8Array(buffer, byteOffset, length);
+  const bytes = fs.readFileSync(path);
+  // A small file lies in a pool that all buffers share.
+  const isOwn = bytes.length === bytes.buffer.byteLength;
+  return isOwn ? new Uint8Array(bytes.buffer) : new Uint8Array(bytes);
 }
 
 export function readTextFileSync(path: Path): string {

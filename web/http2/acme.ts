@@ -234,7 +234,8 @@ export class AcmeClient {
     const order = await this.#post(this.#directory!.newOrder!, { identifiers });
     for (const url of order.body.authorizations) await this.#authorize(url);
     const key = newKey();
-    const csr = encodeBase64Url(makeRequest(names, key));
+    // Given a `Buffer`, `@std/encoding` detaches its memory, which other buffers share.
+    const csr = encodeBase64Url(new Uint8Array(makeRequest(names, key)));
     await this.#post(order.body.finalize, { csr });
     const done = await this.#poll(order.location, ["pending", "ready", "processing"]);
     const { body: cert } = await this.#post(done.certificate, undefined);
