@@ -1,17 +1,28 @@
 /** `backup` and `restore`. */
 import { format as formatBytes } from "@std/fmt/bytes";
+import { join } from "@std/path";
+import { existsSync } from "node:fs";
 import { replaceFile } from "../_internal/platform.ts";
 import { PORTS_FILE } from "./ports.ts";
 import { BackupError, restoreBackup, type RestoreReport } from "./backup.ts";
-import { defaultServices } from "./default_services.ts";
+import { CATALOG, type CatalogEntry } from "./_catalog.ts";
+import { loadServices } from "./load_services.ts";
 import { ask, findRunning, FolderLock, LOCK_FILE } from "./_running.ts";
 import { Stack, StackError } from "./stack.ts";
 
 const DEFAULT_DATA = "data";
 
+/** Returns the services that have a folder. Starting another would use up its first start. */
+function keptIn(dataDir: string): CatalogEntry[] {
+  return CATALOG.filter(({ name }) => existsSync(join(dataDir, name)));
+}
+
 /** The services that keep something, on ports and with a password that nobody knows. */
-function quietStack(dataDir: string): Stack {
-  const services = defaultServices({ port: 0, filesPort: 0, redisPort: 0 });
+async function quietStack(dataDir: string): Promise<Stack> {
+  const wanted = keptIn(dataDir).map((
+    { name, portOption },
+  ) => [name, portOption ? { port: 0 } : {}]);
+  const services = wanted.length === 0 ? [] : await loadServices(Object.fromEntries(wanted));
   return new Stack(services.filter(({ name }) => name !== "console"), {
     dataDir,
     password: crypto.randomUUID(),
@@ -26,7 +37,7 @@ async function withQuietStack<Result>(
 ): Promise<Result> {
   using lock = await FolderLock.take(dataDir);
   if (lock === undefined) throw new BackupError(`Another stack has just taken ${dataDir}`);
-  await using stack = quietStack(dataDir);
+  await using stack = await quietStack(dataDir);
   await stack.start();
   return await use(stack);
 }
@@ -70,8 +81,7 @@ async function isFolder(path: string): Promise<boolean> {
 /** A stack that a program has composed leaves no lock file, but the folders of several services. */
 async function holdsStack(dataDir: string): Promise<boolean> {
   const names = (await Array.fromAsync(Deno.readDir(dataDir))).map(({ name }) => name);
-  const kept = defaultServices().filter(({ name, backup }) => backup && names.includes(name));
-  return names.includes(LOCK_FILE) || names.includes(PORTS_FILE) || kept.length > 1;
+  return names.includes(LOCK_FILE) || names.includes(PORTS_FILE) || keptIn(dataDir).length > 1;
 }
 
 async function save(

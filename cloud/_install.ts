@@ -1,6 +1,7 @@
 /** What `install --print` prints: a systemd unit and a Dockerfile that start the stack directly. */
 import { resolve } from "@std/path";
 import { denoArguments, IS_LOCAL, shellWord } from "./_program.ts";
+import { findConfigFile } from "./_selection.ts";
 import { START_OPTIONS } from "./_start_arguments.ts";
 
 /** The command line inside the image, and how it gets there. */
@@ -8,6 +9,7 @@ const PACKAGE = IS_LOCAL ? "/opt/package/cloud/cli.js" : "jsr:@groundwork/std/cl
 const FETCH_PACKAGE = IS_LOCAL
   ? "# The tarball that `deno task pack` makes.\nADD groundwork-std-*.tgz /opt/"
   : `RUN deno cache ${PACKAGE}`;
+const IMAGE_CONFIG = "/etc/groundwork/groundwork.yaml";
 const DEFAULT_PORTS = {
   port: 8000,
   "files-port": 8001,
@@ -32,7 +34,7 @@ function quote(text: string): string {
 
 /** Options of `start` as they were given, but for those that each form sets itself. */
 function passedOn(given: Options): string[] {
-  const own: readonly string[] = ["data", "log", "password", "password-file", "host"];
+  const own: readonly string[] = ["data", "log", "password", "password-file", "host", "config"];
   return START_OPTIONS.filter((name) => !own.includes(name)).flatMap((name) => {
     const value = given[name];
     return value === undefined ? [] : [`--${name}`, value];
@@ -43,8 +45,13 @@ function passedOn(given: Options): string[] {
  * Both start the stack without `deno task`, whose end would leave it running, log to standard output,
  * and take the password from a file that only the service can read.
  */
-export function formatInstallation(given: Options): string {
-  const options = passedOn(given);
+export function formatInstallation(given: Options, services: readonly string[]): string {
+  const options = [...services, ...passedOn(given)];
+  const config = findConfigFile(given.config);
+  const configAt = (path: string) => config === undefined ? [] : ["--config", path];
+  const copyConfig = config === undefined
+    ? ""
+    : `# Copy its first-start scripts too.\nCOPY ${JSON.stringify([config, IMAGE_CONFIG])}\n`;
   const folder = resolve(given.data ?? "/var/lib/groundwork");
   const host = given.host ?? "127.0.0.1";
   const command = [
@@ -55,6 +62,7 @@ export function formatInstallation(given: Options): string {
     folder,
     "--host",
     host,
+    ...configAt(resolve(config ?? ".")),
   ];
   const ports = (Object.keys(DEFAULT_PORTS) as (keyof typeof DEFAULT_PORTS)[]).map((name) =>
     given[name] ?? DEFAULT_PORTS[name]
@@ -104,10 +112,12 @@ ENV NO_COLOR=1
 RUN mkdir /data && chown deno:deno /data
 USER deno
 ${FETCH_PACKAGE}
-VOLUME /data
+${copyConfig}VOLUME /data
 EXPOSE ${ports.join(" ")}
 HEALTHCHECK CMD ["deno", "run", "-A", "${PACKAGE}", "status", "--data", "/data"]
 ENTRYPOINT ["deno", ${
-    [...dockerCommand, "--log", "-", ...options].map((word) => JSON.stringify(word)).join(", ")
+    [...dockerCommand, "--log", "-", ...configAt(IMAGE_CONFIG), ...options].map((word) =>
+      JSON.stringify(word)
+    ).join(", ")
   }]`;
 }

@@ -1,6 +1,7 @@
 /** One way of listening for all HTTP services of the stack, and the addresses that are shown for it. */
 import { authorityOf, isAnyAddress } from "../_internal/net/address.ts";
-import { type Handler, type HttpServer, type ProtocolHandler, serve } from "../web/mod.ts";
+import type { ProtocolHandler } from "../web/mod.ts";
+import { type Handler, type HttpServer, serve } from "../web/server/mod.ts";
 import { isLoopback } from "./access.ts";
 import { type PortChoice, PortMemory, portProblemOf } from "./ports.ts";
 import type { ServiceContext } from "./service.ts";

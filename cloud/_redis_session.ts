@@ -4,6 +4,7 @@ import { dial } from "../_internal/net/dial.ts";
 import { systemClock, type Timer } from "../_internal/time.ts";
 import {
   encodeRequest,
+  type RedisServerStats,
   ReplyParser,
   RespErrorReply,
   type RespValue,
@@ -18,6 +19,12 @@ export interface RedisAddress {
   readonly ownUse: OwnUse;
 }
 
+/** A running server, as its page uses it. Reading `stats()` takes no command. */
+export interface OpenRedis extends RedisAddress {
+  readonly command: string;
+  stats(): RedisServerStats;
+}
+
 const MAX_REPLY_BYTES = 1_048_576;
 const TIMEOUT_MS = 2_000;
 /** Rates are those of about this time. */
@@ -29,7 +36,16 @@ export class OwnUse {
   commands = 0;
   hits = 0;
   misses = 0;
+  #serverCount = 0;
+  #beforeReset = 0;
   #samples: { timeMs: number; commands: number }[] = [];
+
+  /** Returns the commands of others, given the server's count, which CONFIG RESETSTAT sets back. */
+  commandsOfOthers(serverCount: number): number {
+    if (serverCount < this.#serverCount) this.#beforeReset += this.#serverCount;
+    this.#serverCount = serverCount;
+    return this.#beforeReset + serverCount - this.commands;
+  }
 
   /** Commands a second by others, from the counts at which this was called. */
   rateOf(commands: number, timeMs = systemClock.monotonic()): number {

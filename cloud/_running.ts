@@ -5,7 +5,8 @@ import { makePrivateFolder } from "../_internal/disk/private_files.ts";
 import { replaceContents } from "../_internal/disk/replace_contents.ts";
 import { absolutePath } from "../_internal/platform.ts";
 import { sleep } from "../_internal/time.ts";
-import { App, bearerAuth, type HttpServer, serve } from "../web/mod.ts";
+import { App } from "../web/app.ts";
+import { type HttpServer, serve } from "../web/server/mod.ts";
 import { Access } from "./access.ts";
 import type { HealthReport, ServiceState } from "./service.ts";
 import type { Stack } from "./stack.ts";
@@ -39,6 +40,8 @@ export interface RunningStatus {
   readonly health: HealthReport;
   readonly services: readonly {
     readonly name: string;
+    readonly title?: string;
+    readonly isDemo?: boolean;
     readonly state: ServiceState;
     readonly endpoints: readonly { label: string; url: string; command?: string; hint?: string }[];
   }[];
@@ -97,10 +100,14 @@ export class ControlServer implements AsyncDisposable {
   readonly token: string;
   readonly #server: HttpServer;
 
-  constructor(stack: Stack, onStop: () => void) {
+  constructor(
+    stack: Stack,
+    backup: () => Promise<ReadableStream<Uint8Array<ArrayBuffer>>>,
+    onStop: () => void,
+  ) {
     this.token = crypto.getRandomValues(new Uint8Array(24)).toHex();
     const app = new App();
-    app.use(...new Access().middleware(), bearerAuth({ token: this.token }));
+    app.use(...new Access({ password: this.token }).middleware());
     app.get("/status", (c) => c.json(statusOf(stack)));
     app.post("/stop", (c) => {
       onStop();
@@ -108,7 +115,7 @@ export class ControlServer implements AsyncDisposable {
     });
     app.get("/backup", async (c) => {
       try {
-        return c.body(await stack.backup(), 200, { "content-type": "application/x-tar" });
+        return c.body(await backup(), 200, { "content-type": "application/x-tar" });
       } catch (error) {
         return c.text((error as Error).message, 500);
       }
@@ -126,10 +133,16 @@ function statusOf(stack: Stack): RunningStatus {
   const { metrics, services } = stack;
   return {
     uptimeSeconds: metrics.uptimeSeconds,
-    requests: metrics.sequence,
+    requests: metrics.summary().totalRequests,
     memoryBytes: Deno.memoryUsage().rss,
     health: stack.health(),
-    services: services.map(({ name, state, endpoints }) => ({ name, state, endpoints })),
+    services: services.map(({ name, title = name, isDemo = false, state, endpoints }) => ({
+      name,
+      title,
+      isDemo,
+      state,
+      endpoints,
+    })),
   };
 }
 

@@ -16,7 +16,7 @@ export interface FormatServicesOptions {
 }
 
 /**
- * A table of what runs where and how to talk to it.
+ * A table of what runs where and how to talk to it. Demonstrations are named in a line below it.
  *
  * @example
  * ```ts
@@ -38,7 +38,7 @@ export interface FormatServicesOptions {
  * ```
  */
 export function formatServices(
-  services: readonly Pick<Service, "name" | "state" | "endpoints">[],
+  services: readonly Pick<Service, "name" | "title" | "isDemo" | "state" | "endpoints">[],
   options: FormatServicesOptions = {},
 ): string {
   options = checkOptions("formatServices()", options, { columns: numeric("nonNegative") });
@@ -46,16 +46,17 @@ export function formatServices(
   const heads = ["Service", "State", "Where"];
   const rows: string[][] = [];
   const ways: (Endpoint | undefined)[] = [];
-  for (const { name, state, endpoints } of services) {
+  for (const { name, title, isDemo, state, endpoints } of services) {
+    if (isDemo) continue;
     const isBounded = columns !== Infinity;
     const listed = isBounded ? endpoints.filter(({ isDetail }) => !isDetail) : endpoints;
     if (listed.length === 0) {
-      rows.push([name, state, ""]);
+      rows.push([title ?? name, state, ""]);
       ways.push(undefined);
     }
     listed.forEach((endpoint, index) => {
       const url = isBounded ? endpoint.url.replace(`${Deno.cwd()}${SEPARATOR}`, "") : endpoint.url;
-      rows.push([index === 0 ? name : "", index === 0 ? state : "", url]);
+      rows.push([index === 0 ? title ?? name : "", index === 0 ? state : "", url]);
       ways.push(endpoint);
     });
   }
@@ -74,7 +75,11 @@ export function formatServices(
     heads.push(title);
     rows.forEach((row, index) => row.push(shown[index]!));
   }
-  return drawTable(heads, rows);
+  const demos = services.filter(({ isDemo }) => isDemo).map(({ name, title = name, state }) =>
+    state === "running" ? title : `${title} (${state})`
+  );
+  const below = demos.length === 0 ? "" : `\nDemonstrations in the console: ${demos.join(", ")}`;
+  return drawTable(heads, rows) + below;
 }
 
 /** The end of a text that is too long, as the names in a path's end tell most. */

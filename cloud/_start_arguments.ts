@@ -6,10 +6,15 @@ import {
   readSize,
   UsageError,
 } from "../_internal/command_line.ts";
+import { entryOf } from "./load_services.ts";
 import type { LogFormat } from "./log.ts";
 
 /** The parsed arguments of `start`. */
 export interface StartArguments {
+  /** The services that were named, by their names in routes and JSON: `sql` for `postgres`. */
+  services?: string[];
+  /** The configuration file, if one was named. */
+  config?: string;
   /** Port of the console, if asked for. */
   port: number | undefined;
   /** Port of the file host, if asked for. */
@@ -51,6 +56,7 @@ export const START_OPTIONS = [
   "etcd-port",
   "sql-port",
   "host",
+  "config",
   "data",
   "password",
   "password-file",
@@ -61,8 +67,17 @@ export const START_OPTIONS = [
   "log-format",
 ] as const;
 
+/** Returns the names of the services that the words stand for. */
+export function readServices(words: readonly string[]): string[] {
+  try {
+    return [...new Set(words.map((word) => entryOf(word).name))];
+  } catch (error) {
+    throw new UsageError((error as Error).message);
+  }
+}
+
 export function parseStart(args: readonly string[]): StartArguments | "help" | "version" {
-  const given = readArguments(args, { text: START_OPTIONS, words: [0, 0] });
+  const given = readArguments(args, { text: START_OPTIONS, words: [0, Infinity] });
   if (typeof given === "string") return given;
   const { text } = given;
   const { password, "password-file": passwordFile, "log-format": logFormat } = text;
@@ -76,6 +91,8 @@ export function parseStart(args: readonly string[]): StartArguments | "help" | "
   if (memoryBytes === 0) throw new UsageError("--maxmemory needs a size above 0");
   const seconds = readNumber("stop-timeout", text["stop-timeout"], 1, 86_400);
   const options = {
+    services: given.words.length === 0 ? undefined : readServices(given.words),
+    config: text.config,
     grpcPort: readPort("grpc-port", text["grpc-port"]),
     etcdPort: readPort("etcd-port", text["etcd-port"]),
     sqlPort: readPort("sql-port", text["sql-port"]),

@@ -1,14 +1,18 @@
 /** `start`: a stack in the foreground, from its first line to "Stopped.". */
 import { join, resolve } from "@std/path";
-import { statSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { UsageError } from "../_internal/command_line.ts";
 import { decodeText } from "../_internal/text_file.ts";
 import { isWindows, onStopSignal } from "../_internal/platform.ts";
 import { systemClock } from "../_internal/time.ts";
-import { defaultServices } from "./default_services.ts";
+import { createBackup } from "./backup.ts";
+import { CATALOG } from "./_catalog.ts";
+import { copyFolder } from "./_copy.ts";
+import { loadServices } from "./load_services.ts";
 import { formatLogEntry, Log } from "./log.ts";
 import { openSink } from "./_log_sink.ts";
 import { ControlServer, findRunning, FolderLock } from "./_running.ts";
+import { selectServices } from "./_selection.ts";
 import type { Service } from "./service.ts";
 import { formatServices } from "./_services_table.ts";
 import { Stack, StackError } from "./stack.ts";
@@ -91,6 +95,15 @@ function isExposed(dataDir: string, services: readonly Service[]): boolean {
     services.some(({ name }) => isOpen(join(dataDir, name)));
 }
 
+/** A backup holds the whole data folder: services that were not started are copied as they lie. */
+function backUpFolder(services: readonly Service[], dataDir: string): ReturnType<Stack["backup"]> {
+  const resting = CATALOG
+    .filter(({ name }) => !services.some((service) => service.name === name))
+    .filter(({ name }) => existsSync(join(dataDir, name)))
+    .map(({ name }) => ({ name, backup: (to: string) => copyFolder(join(dataDir, name), to) }));
+  return createBackup([...services, ...resting], dataDir);
+}
+
 function describeRunning(dataDir: string): string {
   const running = findRunning(dataDir);
   const remedy = `stop it with "stop --data ${dataDir}", or choose another folder with --data`;
@@ -104,9 +117,9 @@ function describeRunning(dataDir: string): string {
 
 /** Runs a stack until it is told to stop; the process' exit code. */
 export async function start(options: StartArguments): Promise<number> {
-  const { dataDir, port, filesPort, redisPort, grpcPort, etcdPort, sqlPort } = options;
+  const { dataDir } = options;
   const password = await readPassword(options);
-  const services = defaultServices({ port, filesPort, redisPort, grpcPort, etcdPort, sqlPort });
+  const services = await loadServices(await selectServices(options));
   const target = options.log ?? join(resolve(dataDir), LOG_FILE);
   const isOnOutput = target === "-";
   const { promise: ended, resolve: end } = Promise.withResolvers<number>();
@@ -150,8 +163,12 @@ export async function start(options: StartArguments): Promise<number> {
       console.error(error.message);
       return 1;
     }
-    const control = new ControlServer(stack, () => end(0));
-    const page = services.at(-1)!.endpoints[0]?.url;
+    const control = new ControlServer(
+      stack,
+      () => backUpFolder(services, resolve(dataDir)),
+      () => end(0),
+    );
+    const page = services.find(({ name }) => name === "console")?.endpoints[0]?.url;
     lock.publish({
       pid: Deno.pid,
       startedAt: new Date(systemClock.now()).toISOString(),

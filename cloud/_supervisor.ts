@@ -155,7 +155,7 @@ export class Supervisor {
       await deadline(service.check?.() ?? Promise.resolve(), CHECK_TIMEOUT_MS, () => {
         throw new Error(`no reply within ${CHECK_TIMEOUT_MS / 1_000} s`);
       });
-      this.#lookAtLimits(watched, await service.stats?.() ?? {});
+      this.#lookAtLimits(watched, await service.stats?.("limits") ?? {});
       if (service.backup !== undefined && this.#host.isDiskFull()) {
         problem = "there is no room on the disk";
       }

@@ -6,7 +6,7 @@
 import { Buffer } from "node:buffer";
 import { createHash, timingSafeEqual } from "node:crypto";
 import { checkOptions, either } from "../_internal/options.ts";
-import { type Context, HttpError, type Middleware } from "../web/mod.ts";
+import type { Context, Middleware } from "../web/mod.ts";
 
 /** Options of {@linkcode Access}. */
 export interface AccessOptions {
@@ -114,7 +114,7 @@ export class Access {
       checks.push((c, next) => {
         const username = this.authenticate(c.req.headers.get("authorization"));
         if (username === undefined) {
-          throw new HttpError(401, "Unauthorized", { headers: { "www-authenticate": CHALLENGE } });
+          return c.text("Unauthorized", 401, { "www-authenticate": CHALLENGE });
         }
         c.set("username", username);
         return next();

@@ -49,7 +49,7 @@ export interface RestoreReport {
  * @throws {BackupError} If a service cannot be copied.
  */
 export async function createBackup(
-  services: readonly Service[],
+  services: readonly Pick<Service, "name" | "backup">[],
   dataDir: string,
 ): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
   await removeLeftovers(dataDir);

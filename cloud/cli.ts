@@ -12,7 +12,12 @@ import {
   VERSION,
 } from "../_internal/command_line.ts";
 import { commandName } from "../_internal/command_name.ts";
-import { parseStart, START_OPTIONS, type StartArguments } from "./_start_arguments.ts";
+import {
+  parseStart,
+  readServices,
+  START_OPTIONS,
+  type StartArguments,
+} from "./_start_arguments.ts";
 
 export { UsageError } from "../_internal/command_line.ts";
 export { formatServices, type FormatServicesOptions } from "./_services_table.ts";
@@ -23,7 +28,8 @@ const USAGE = `Start the stack, its services and their web console, and look aft
 Usage: ${commandName("cloud")} <command> [options]
 
 Commands:
-  start [options]         Start everything; Ctrl-C stops it.
+  start [service...]      Start the named services, or those of groundwork.yaml,
+                          or all with sample data. Ctrl-C stops them.
   status                  What runs where, and whether it works.
   stop                    Shut the running stack down gracefully.
   logs [--follow]         What its log says, the last lines first.
@@ -33,13 +39,18 @@ Commands:
 
 Every command takes --data <folder>, where everything is kept  [default: data]
 
+Services: postgres redis etcd sqlite kv git files grpc console
+Demonstrations: proxy limiter crawl playground
+
 Options of start:
+  --config <file>         Services, ports, databases and first-start scripts.
+                          [default: groundwork.yaml, if there is one]
   --port <number>         Port of the console.                 [default: 8000]
   --files-port <number>   Port of the file host.               [default: 8001]
   --redis-port <number>   Port of the Redis server.            [default: 6379]
   --grpc-port <number>    Port of gRPC and the registry.       [default: 50051]
-  --etcd-port <number>    Port of the replicated store.        [default: 2379]
-  --sql-port <number>     Port of the SQL engine.              [default: 5432]
+  --etcd-port <number>    Port of etcd.                        [default: 2379]
+  --sql-port <number>     Port of PostgreSQL.                  [default: 5432]
                           0 stands for any. A folder's first start takes the
                           next free port where a default is taken; from then on
                           the folder keeps its ports.
@@ -119,12 +130,17 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     return await (await import("./_backup_commands.ts")).restore(given.text.data, file);
   },
   install: async (args) => {
-    const given = readArguments(args, { text: START_OPTIONS, flags: ["print"], words: [0, 0] });
+    const given = readArguments(args, {
+      text: START_OPTIONS,
+      flags: ["print"],
+      words: [0, Infinity],
+    });
     if (typeof given === "string") return given;
     if (!given.flags.print) {
       throw new UsageError("install changes nothing by itself: use install --print");
     }
-    console.log((await import("./_install.ts")).formatInstallation(given.text));
+    readServices(given.words);
+    console.log((await import("./_install.ts")).formatInstallation(given.text, given.words));
     return 0;
   },
 };

@@ -1,5 +1,6 @@
 import type { CrawlOptions } from "../web/crawler/mod.ts";
 import { CrawlJob } from "./_crawl_job.ts";
+import { CRAWLER } from "./_catalog.ts";
 import { ManagedService } from "./_managed_service.ts";
 import { type CrawlControl, crawlPage } from "./console/crawl.ts";
 import type { ConsolePage, Service } from "./service.ts";
@@ -13,8 +14,10 @@ export function crawlService(): Service {
 }
 
 class CrawlService extends ManagedService implements CrawlControl {
-  readonly name = "crawl";
-  readonly description = "Crawls a site, finds broken links and extracts values.";
+  readonly name = CRAWLER.name;
+  readonly title = CRAWLER.title;
+  readonly description = CRAWLER.description;
+  readonly isDemo = CRAWLER.isDemo;
   readonly page: ConsolePage = crawlPage(this);
   job: CrawlJob | undefined;
 

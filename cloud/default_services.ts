@@ -31,8 +31,8 @@ export interface DefaultServicesOptions {
 }
 
 /**
- * The services that `deno task start` runs, in the order in which they start. A new one is one line
- * here; the console comes last, so that it shows the others running from its first page on.
+ * The services of a plain `start`, with sample data and all in the calling thread, in the order in which
+ * they start. {@linkcode loadServices} loads only some, and gives the busy ones threads.
  */
 export function defaultServices(options: DefaultServicesOptions = {}): Service[] {
   const rule = numeric("port");

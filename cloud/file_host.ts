@@ -29,6 +29,7 @@ export function fileHost(options: FileHostOptions = {}): Service {
 
 class FileHost extends ManagedService {
   readonly name = "files";
+  readonly title = "Files";
   readonly description = "Serves the files of a folder, with listings, ranges and caching.";
   readonly page: ConsolePage = filesPage(() => this.#folder, () => this.endpoints[0]?.url);
   readonly #port: number | undefined;

@@ -47,8 +47,7 @@ Deno.test("`fileHost()` serves DATA/files at its own endpoint and in the console
     assertEquals((await get(`${console}files`)).status, 200, "redirected to the slash");
 
     const seen = stack.metrics.recent().map(({ service, path }) => `${service} ${path}`);
-    assertEquals(seen[1], "files /");
-    assertEquals(seen[3], "console /files/a%20b/");
+    assertEquals(seen, ["files /", "files /a%20b/%3Ci%3E.html"]);
     await stack.stop();
     assertEquals(stack.services.map(({ state }) => state), ["stopped", "stopped"]);
     assertEquals(stack.services.flatMap(({ endpoints }) => endpoints), []);

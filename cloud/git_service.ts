@@ -5,6 +5,7 @@ import { createGitHost } from "../git/transport/host.ts";
 import { Repository } from "../git/mod.ts";
 import { copyRepositories } from "./_copy_repositories.ts";
 import { gitPage, listRepositories } from "./console/git.ts";
+import { GIT, gitEndpoints } from "./_catalog.ts";
 import { ManagedService } from "./_managed_service.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "./service.ts";
 
@@ -28,9 +29,10 @@ export function gitService(options: GitServiceOptions = {}): Service {
 }
 
 class GitService extends ManagedService {
-  readonly name = "git";
-  readonly description = "Git repositories over HTTP; a push makes a new one.";
-  readonly page: ConsolePage = gitPage(() => this.#host, () => this.#baseUrl());
+  readonly name = GIT.name;
+  readonly title = GIT.title;
+  readonly description = GIT.description;
+  readonly page: ConsolePage = gitPage(() => this.#host, () => this.endpoints[0]?.url);
   readonly #create: boolean;
   #context: ServiceContext | undefined;
   #host:
@@ -44,20 +46,7 @@ class GitService extends ManagedService {
 
   /** Known once the console, which starts last, listens. */
   override get endpoints(): readonly Endpoint[] {
-    const url = this.state === "running" ? this.#baseUrl() : undefined;
-    if (url === undefined) return [];
-    return [{
-      label: "Git over HTTP",
-      url,
-      command: `git push ${url}project.git HEAD`,
-      hint: "a push makes a new repository",
-    }];
-  }
-
-  #baseUrl(): string | undefined {
-    const console = this.#context?.services.find((service) => service.page?.path === "/");
-    const url = console?.endpoints[0]?.url;
-    return url === undefined ? undefined : `${url}git/`;
+    return this.state === "running" ? gitEndpoints(this.#context!) : [];
   }
 
   protected override open(context: ServiceContext): Endpoint[] {

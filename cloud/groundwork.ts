@@ -27,7 +27,7 @@ type Command = [name: string, module: keyof typeof MODULES, summary: string];
 
 const GROUPS: Readonly<Record<string, readonly Command[]>> = {
   "The stack": [
-    ["start", "cloud", "Start all services and their web console"],
+    ["start", "cloud", "Start all services and their console, or some: `start postgres redis`"],
     ["status", "cloud", "Show the services, their ports and their health"],
     ["stop", "cloud", "Shut the running stack down gracefully"],
     ["logs", "cloud", "Print or follow its log"],

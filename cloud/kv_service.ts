@@ -1,24 +1,43 @@
 import { join, resolve } from "@std/path";
+import { checkOptions } from "../_internal/options.ts";
 import { CorruptionError, Database, DatabaseLockedError, ReadOnlyError } from "../kv/mod.ts";
 import { kvPage } from "./console/kv.ts";
 import { ManagedService } from "./_managed_service.ts";
 import { shellCommand } from "./_program.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "./service.ts";
 
+/** Options of {@linkcode kvService}. */
+export interface KvServiceOptions {
+  /**
+   * Whether a new store gets a few sample entries.
+   *
+   * @default {true}
+   */
+  samples?: boolean;
+}
+
 /**
  * A service that opens a key-value store in the folder `kv` of the data folder, with a few entries to
  * begin with, and as a page of the console. While it runs, no other program can write to the store.
  */
-export function kvService(): Service {
-  return new KvService();
+export function kvService(options: KvServiceOptions = {}): Service {
+  const { samples = true } = checkOptions("kvService()", options, { samples: "boolean" });
+  return new KvService(samples);
 }
 
 class KvService extends ManagedService {
   readonly name = "kv";
+  readonly title = "Key-value";
   readonly description = "A key-value store in LevelDB's format, with a page for keys and levels.";
   readonly page: ConsolePage = kvPage(() => this.#open);
   readonly memoryShare = 1;
+  readonly #hasSamples: boolean;
   #open: { db: Database; path: string } | undefined;
+
+  constructor(samples: boolean) {
+    super();
+    this.#hasSamples = samples;
+  }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     const path = join(resolve(context.dataDir), this.name);
@@ -42,7 +61,7 @@ class KvService extends ManagedService {
       throw error;
     }
     try {
-      await fill(db);
+      if (this.#hasSamples) await fill(db);
     } catch (error) {
       await db.close();
       throw error;

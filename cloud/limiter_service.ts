@@ -6,6 +6,8 @@ import type { Service } from "./service.ts";
 export function limiterService(): Service {
   return new class extends ManagedService {
     readonly name = "limiter";
+    readonly title = "Rate limits";
+    readonly isDemo = true;
     readonly description = "Compares six rate limiting algorithms on the same traffic.";
     readonly page = limiterPage;
 

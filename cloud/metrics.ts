@@ -6,7 +6,8 @@
  */
 import { checkOptions, numeric } from "../_internal/options.ts";
 import { systemClock } from "../_internal/time.ts";
-import { ExponentialHistogram, Metrics, type Middleware } from "../web/mod.ts";
+import type { Middleware } from "../web/mod.ts";
+import { ExponentialHistogram, Metrics } from "../web/telemetry/mod.ts";
 
 /** A request that was answered. */
 export interface RequestRecord {
@@ -28,7 +29,7 @@ export interface RequestRecord {
 
 /** One second. */
 export interface SecondSummary {
-  /** Requests answered. */
+  /** Requests and commands answered. */
   readonly requests: number;
   /** Answers of status 500 and above. */
   readonly errors: number;
@@ -42,7 +43,7 @@ export interface SecondSummary {
 
 /** A summary of the measurements so far. */
 export interface MetricsSummary {
-  /** Requests since the start. */
+  /** Requests and commands since the start. */
   readonly totalRequests: number;
   /** Answers of status 500 and above since the start. */
   readonly totalErrors: number;
@@ -81,6 +82,8 @@ interface Second {
   readonly number: number;
   readonly latencies: ExponentialHistogram;
   errors: number;
+  /** Commands of other protocols than HTTP, which have no latencies. */
+  commands: number;
 }
 
 /**
@@ -116,6 +119,10 @@ export class RequestMetrics {
     labels: ["service"],
     buckets: [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10],
   });
+  readonly #commands = this.registry.counter("groundwork_client_commands_total", {
+    help: "Commands and statements of clients, by service.",
+    labels: ["service"],
+  });
   readonly #windowSeconds: number;
   readonly #recentLimit: number;
   readonly #now: () => number;
@@ -124,6 +131,8 @@ export class RequestMetrics {
   readonly #seconds: Second[] = [];
   readonly #recent: RequestRecord[] = [];
   #sequence = 0;
+  #totalCommands = 0;
+  #totalErrors = 0;
 
   /** Starts measuring. */
   constructor(options: RequestMetricsOptions = {}) {
@@ -156,11 +165,13 @@ export class RequestMetrics {
   /** Counts a request that was answered now. */
   record(request: Omit<RequestRecord, "sequence" | "timeMs">): void {
     const { service, path, status, durationMs } = request;
-    this.#requests.labels({ service, status: `${Math.floor(status / 100)}xx` }).inc();
-    this.#durations.labels({ service }).observe(durationMs / 1_000);
+    this.recordOwn(request);
     const second = this.#currentSecond();
     second.latencies.observe(Math.min(Math.max(durationMs, SHORTEST_MS), LONGEST_MS));
-    if (status >= 500) second.errors++;
+    if (status >= 500) {
+      second.errors++;
+      this.#totalErrors++;
+    }
     this.#sequence++;
     const entry: RequestRecord = {
       sequence: this.#sequence,
@@ -172,6 +183,20 @@ export class RequestMetrics {
       durationMs,
     };
     this.#recent[(this.#sequence - 1) % this.#recentLimit] = entry;
+  }
+
+  /** Counts a request in the registry only: the stack has caused it, so it is not traffic. */
+  recordOwn(request: Omit<RequestRecord, "sequence" | "timeMs">): void {
+    const { service, status, durationMs } = request;
+    this.#requests.labels({ service, status: `${Math.floor(status / 100)}xx` }).inc();
+    this.#durations.labels({ service }).observe(durationMs / 1_000);
+  }
+
+  /** Counts commands of a protocol other than HTTP. They add to rates and totals, not to latencies. */
+  countCommands(service: string, count: number): void {
+    this.#commands.labels({ service }).inc(count);
+    this.#currentSecond().commands += count;
+    this.#totalCommands += count;
   }
 
   /** Middleware that records each request as answered by `service`. */
@@ -219,10 +244,8 @@ export class RequestMetrics {
     const window = this.#summarize(seconds);
     const elapsed = Math.min(this.#windowSeconds, Math.max(1, current + 1));
     return {
-      totalRequests: this.#sequence,
-      totalErrors: [...this.#requests]
-        .filter(([{ status }]) => status === "5xx")
-        .reduce((sum, [, counter]) => sum + counter.snapshot().value, 0),
+      totalRequests: this.#sequence + this.#totalCommands,
+      totalErrors: this.#totalErrors,
       window,
       requestsPerSecond: window.requests / elapsed,
     };
@@ -232,7 +255,8 @@ export class RequestMetrics {
     const number = this.uptimeSeconds;
     const slot = number % (this.#windowSeconds + 1);
     if (this.#seconds[slot]?.number !== number) {
-      this.#seconds[slot] = { number, errors: 0, latencies: new ExponentialHistogram(MAX_BUCKETS) };
+      const latencies = new ExponentialHistogram(MAX_BUCKETS);
+      this.#seconds[slot] = { number, errors: 0, commands: 0, latencies };
     }
     return this.#seconds[slot]!;
   }
@@ -240,13 +264,15 @@ export class RequestMetrics {
   #summarize(numbers: readonly number[]): SecondSummary {
     const latencies = new ExponentialHistogram(MAX_BUCKETS);
     let errors = 0;
+    let commands = 0;
     for (const number of numbers) {
       const second = this.#seconds[number % (this.#windowSeconds + 1)];
       if (second?.number !== number) continue;
       latencies.merge(second.latencies);
       errors += second.errors;
+      commands += second.commands;
     }
     const [p50, p90, p99] = [0.5, 0.9, 0.99].map((share) => latencies.quantile(share));
-    return { requests: latencies.count, errors, p50, p90, p99 };
+    return { requests: latencies.count + commands, errors, p50, p90, p99 };
   }
 }

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { exposedPaths } from "../_internal/testing/folders.ts";
 import { run, StartedStack } from "./_test_cli.ts";
 
 const isWindows = Deno.build.os === "windows";
@@ -23,12 +24,17 @@ Deno.test("a running stack is looked at, reloaded, backed up and stopped by othe
   const folder = await Deno.makeTempDir();
   const data = `${folder}/data`;
   const stack = new StartedStack(data, ["--log-format", "json"]);
-  const [, url] = await stack.until(/│ console +│ running +│ (http:\S+) [^]*Ctrl-C/);
+  const [, url] = await stack.until(/│ Console +│ running +│ (http:\S+) [^]*Ctrl-C/);
   const log = `${data}/stack.log`;
 
   await t.step("the table fits a terminal", () => {
     const widths = stack.output.split("\n").map((line) => line.length);
     assert(Math.max(...widths) <= 80, stack.output);
+  });
+
+  await t.step("other users can enter neither the data folder nor a service's", () => {
+    const isNearTop = (line: string) => line.slice(data.length).split("/").length <= 2;
+    assertEquals(exposedPaths(data).filter(isNearTop), []);
   });
 
   await t.step("a second one says where the first one is", async () => {
@@ -97,7 +103,7 @@ Deno.test("a running stack is looked at, reloaded, backed up and stopped by othe
       run(["backup", `${folder}/a.tar.gz`, "--data", data]),
     ]);
     assertEquals([status.code, status.stderr], [0, ""]);
-    assertMatch(status.stdout, /│ redis +│ running[^]*Process \d+, up .* requests, .*MiB\n$/);
+    assertMatch(status.stdout, /│ Redis +│ running[^]*Process \d+, up .* requests, .*MiB\n$/);
     assertEquals(logs.stdout.split("\n").length, 2, logs.stdout);
     assertMatch(backup.stderr, /^Backup written to .*a\.tar\.gz: [\d.]+ kiB\n$/i);
     const restore = await run(["restore", `${folder}/a.tar.gz`, "--data", `${folder}/b`]);

@@ -1,7 +1,9 @@
 import { join, resolve } from "@std/path";
 import { makePrivateFolder } from "../_internal/disk/private_files.ts";
+import { checkOptions } from "../_internal/options.ts";
 import { type Column, type Database, integer, sql, sqlite, table, text } from "../orm/mod.ts";
 import { ormPage } from "./console/orm.ts";
+import { runFirstStart, type Script, scriptError } from "./_first_start.ts";
 import { ManagedService } from "./_managed_service.ts";
 import { shellCommand } from "./_program.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "./service.ts";
@@ -31,29 +33,48 @@ const SAMPLE_ALBUMS: readonly (readonly [title: string, year: number, artistId: 
   ["Djangology", 1961, 4],
 ];
 
+/** Options of {@linkcode ormService}. */
+export interface OrmServiceOptions {
+  /** Whether a new database gets sample tables; true by default. */
+  samples?: boolean;
+  /** SQL files, or folders of them, that run at the first start. */
+  init?: readonly string[];
+}
+
 /**
  * A service that keeps a SQLite database in the folder `orm` of the data folder, with a few rows to
  * begin with, and as a page of the console: tables, rows, and a box for statements. Other programs
  * may use the file meanwhile.
  */
-export function ormService(): Service {
-  return new OrmService();
+export function ormService(options: OrmServiceOptions = {}): Service {
+  return new OrmService(
+    checkOptions("ormService()", options, { samples: "boolean", init: "strings" }),
+  );
 }
 
 class OrmService extends ManagedService {
   readonly name = "orm";
+  readonly title = "SQLite";
   readonly description = "A SQLite database, with a page for its tables and for statements.";
   readonly page: ConsolePage = ormPage(() => this.#open);
+  readonly #options: OrmServiceOptions;
   #open: { db: Database; path: string } | undefined;
+
+  constructor(options: OrmServiceOptions) {
+    super();
+    this.#options = options;
+  }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     const folder = resolve(context.dataDir, this.name);
+    const { init, samples = true } = this.#options;
+    await runFirstStart({ folder, init, extension: ".sql", fill: runScripts, log: context.log });
     makePrivateFolder(folder);
     const path = join(folder, FILE_NAME);
     // In a thread of its own: the page of a large table must not stop the other services.
     const db = sqlite(path, { workers: 1 });
     try {
-      await fill(db);
+      if (samples) await fill(db);
     } catch (error) {
       await db.close();
       throw error;
@@ -92,11 +113,22 @@ class OrmService extends ManagedService {
   }
 }
 
+async function runScripts(folder: string, scripts: readonly Script[]): Promise<void> {
+  for (const { path, text } of scripts) {
+    await using db = sqlite(join(folder, FILE_NAME));
+    // BEGIN fails if the script has left a transaction open, which closing would roll back.
+    await db.script(`${text}\n;BEGIN; COMMIT`).catch((error) => {
+      throw scriptError(path, error);
+    });
+  }
+}
+
 /** Puts the sample into a file that is new. What an operator has removed stays away. */
 async function fill(db: Database): Promise<void> {
   await db.transaction(async (tx) => {
     const [state] = await tx.query<{ user_version: number }>(sql`PRAGMA user_version`);
-    if (state?.user_version !== 0) return;
+    const tables = await tx.query(sql`SELECT 1 FROM sqlite_master LIMIT 1`);
+    if (state?.user_version !== 0 || tables.length > 0) return;
     await tx.createTables(artists, albums);
     await tx.insert(artists).values(SAMPLE_ARTISTS.map((name) => ({ name }))).run();
     await tx.insert(albums).values(

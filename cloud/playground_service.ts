@@ -1,4 +1,5 @@
 import { systemClock, type Timer } from "../_internal/time.ts";
+import { PLAYGROUND } from "./_catalog.ts";
 import { describeJson, describeMonkey } from "./_playground.ts";
 import { playgroundPage } from "./console/playground.ts";
 import { ManagedService } from "./_managed_service.ts";
@@ -38,8 +39,10 @@ interface Waiting {
 }
 
 class PlaygroundService extends ManagedService {
-  readonly name = "playground";
-  readonly description = "JSON and the Monkey language, to try in the browser.";
+  readonly name = PLAYGROUND.name;
+  readonly title = PLAYGROUND.title;
+  readonly isDemo = PLAYGROUND.isDemo;
+  readonly description = PLAYGROUND.description;
   readonly page: ConsolePage = playgroundPage((kind, text) => this.#ask(kind, text));
   readonly #waiting: Waiting[] = [];
   #worker: Worker | undefined;

@@ -21,6 +21,8 @@ export function proxyService(proxy?: ReverseProxy): Service {
 
 class ProxyService extends ManagedService {
   readonly name = "proxy";
+  readonly title = "Proxy";
+  readonly isDemo: boolean;
   readonly description = "A load balancer's upstreams, their health and their ejections.";
   readonly page: ConsolePage;
   /** Started at the first visit: an idle stack runs no health checks. */
@@ -28,6 +30,7 @@ class ProxyService extends ManagedService {
 
   constructor(given: ReverseProxy | undefined) {
     super();
+    this.isDemo = given === undefined;
     const samples = new SampleUpstreams();
     this.page = given ? proxyPage(() => given) : proxyPage(() => {
       if (this.state !== "running") throw new HttpError(503);

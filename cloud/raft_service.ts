@@ -45,6 +45,7 @@ export function raftService(options: RaftServiceOptions = {}): Service {
 
 class RaftService extends ManagedService {
   readonly name = "raft";
+  readonly title = "etcd";
   readonly description = "A replicated key-value store on three nodes, with etcd's API.";
   readonly memoryShare = 1;
   readonly page: ConsolePage = raftPage(() => this.#open);

@@ -7,15 +7,21 @@ import { RedisServer, RespErrorReply } from "../cache/redis/mod.ts";
 import { linkOrCopy } from "./_copy.ts";
 import { redisPage } from "./console/redis.ts";
 import { reachableAddress } from "./_listen.ts";
+import { REDIS } from "./_catalog.ts";
 import { ManagedService } from "./_managed_service.ts";
 import { PortMemory, portProblemOf } from "./ports.ts";
-import { OwnUse, type RedisAddress, RedisSession } from "./_redis_session.ts";
+import { type OpenRedis, OwnUse, RedisSession } from "./_redis_session.ts";
+import { runFirstStart } from "./_first_start.ts";
+import { fillRedis } from "./_redis_setup.ts";
+import { reportCommands } from "./_traffic.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "./service.ts";
 
 /** Options of {@linkcode redisService}. */
 export interface RedisServiceOptions {
   /** Port that must be free; without it 6379, or the next free one. 0 for any. */
   port?: number;
+  /** Files with a command on each line, or folders of `.redis` files, that run at the first start. */
+  init?: readonly string[];
 }
 
 const DEFAULT_PORT = 6379;
@@ -35,28 +41,43 @@ const CHECK_MS = 30_000;
  * the data folder, and as a page of the console.
  */
 export function redisService(options: RedisServiceOptions = {}): Service {
-  return new RedisService(checkOptions("redisService()", options, { port: numeric("port") }));
+  return new RedisService(
+    checkOptions("redisService()", options, { port: numeric("port"), init: "strings" }),
+  );
 }
 
 class RedisService extends ManagedService {
-  readonly name = "redis";
-  readonly description = "A Redis-compatible server, kept in an append-only file.";
+  readonly name = REDIS.name;
+  readonly title = REDIS.title;
+  readonly description = REDIS.description;
+  readonly memoryShare = REDIS.memoryShare;
   readonly page: ConsolePage = redisPage(() => this.#address);
-  readonly memoryShare = 3;
   readonly #port: number | undefined;
+  readonly #init: readonly string[] | undefined;
+  #traffic: Disposable | undefined;
+  /** Whether the server may be unable to write: it has warned since it was last found sound. */
+  #isSuspect = false;
   #server: RedisServer | undefined;
   /** Where this machine reaches the server. */
-  #address: RedisAddress | undefined;
+  #address: OpenRedis | undefined;
   #folder = "";
 
   constructor(options: RedisServiceOptions) {
     super();
     this.#port = options.port;
+    this.#init = options.init;
   }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
     const { hostname: listened, dataDir, log, access, record } = context;
     const dir = this.#folder = resolve(dataDir, this.name);
+    await runFirstStart({
+      folder: dir,
+      init: this.#init,
+      extension: ".redis",
+      fill: (dir, scripts) => fillRedis({ dir, aof: join(dir, APPEND_FILE) }, scripts),
+      log,
+    });
     makePrivateFolder(dir);
     const configFile = join(dir, CONFIG_FILE);
     const config = await configOf(configFile, context);
@@ -72,6 +93,7 @@ class RedisService extends ManagedService {
           config,
           configFile,
           log: ({ level, timeMs, message }) => {
+            if (level === "warning") this.#isSuspect = true;
             if (level !== "notice" && level !== "warning") return;
             record?.({
               time: new Date(timeMs),
@@ -88,22 +110,22 @@ class RedisService extends ManagedService {
     const { port } = server;
     const password = access?.password;
     const near = isAnyAddress(listened) ? "127.0.0.1" : listened;
+    // Without a password the server lets in nobody from elsewhere.
+    const hostname = password === undefined ? near : reachableAddress(listened);
+    const command = `redis-cli${hostname === "127.0.0.1" ? "" : ` -h ${hostname}`} -p ${port}` +
+      (password === undefined ? "" : " --askpass");
     const ownUse = new OwnUse();
     this.#address = {
       hostname: near,
       port,
       ownUse,
+      command,
+      stats: () => server.stats(),
       ...(password === undefined ? {} : { password }),
     };
-    // Without a password the server lets in nobody from elsewhere.
-    const hostname = password === undefined ? near : reachableAddress(listened);
-    return [{
-      label: "Redis protocol",
-      url: `redis://${authorityOf(hostname, port)}`,
-      command: (hostname === "127.0.0.1"
-        ? `redis-cli -p ${port}`
-        : `redis-cli -h ${hostname} -p ${port}`) + (password === undefined ? "" : " --askpass"),
-    }];
+    const total = () => ownUse.commandsOfOthers(server.stats().commands);
+    this.#traffic = reportCommands(context.metrics, this.name, total);
+    return [{ label: "Redis protocol", url: `redis://${authorityOf(hostname, port)}`, command }];
   }
 
   /** A client may end the server, by SHUTDOWN. */
@@ -115,6 +137,7 @@ class RedisService extends ManagedService {
   }
 
   #forget(): void {
+    this.#traffic?.[Symbol.dispose]();
     this.#server = undefined;
     this.#address = undefined;
   }
@@ -124,26 +147,35 @@ class RedisService extends ManagedService {
     return await RedisSession.to(this.#address, timeoutMs);
   }
 
+  /** A sound server is sent no command, which would show in its SLOWLOG, MONITOR and statistics. */
   async check(): Promise<void> {
-    using session = await this.#session(CHECK_MS);
-    const persistence = await session.info("persistence");
-    if (persistence.get("aof_last_write_status") === "err") {
-      throw new Error("the append-only file cannot be written, so writes are refused");
+    if (!this.#isSuspect) return;
+    this.#isSuspect = false;
+    try {
+      using session = await this.#session(CHECK_MS);
+      if ((await session.info("persistence")).get("aof_last_write_status") === "err") {
+        throw new Error("the append-only file cannot be written, so writes are refused");
+      }
+    } catch (error) {
+      this.#isSuspect = true;
+      throw error;
     }
   }
 
-  async stats(): Promise<Record<string, number>> {
-    using session = await this.#session(CHECK_MS);
-    const info = await session.info();
-    const number = (name: string): number => Number(info.get(name) ?? 0);
-    return {
-      connections: number("connected_clients"),
-      connections_refused: number("rejected_connections"),
-      memory_bytes: number("used_memory"),
-      memory_limit_bytes: number("maxmemory"),
-      commands: number("total_commands_processed"),
-      evicted_keys: number("evicted_keys"),
+  async stats(purpose?: "limits"): Promise<Record<string, number>> {
+    if (this.#server === undefined) throw new Error("the server does not run");
+    const stats = this.#server.stats();
+    const figures = {
+      connections: stats.connections,
+      connections_refused: stats.rejectedConnections,
+      memory_bytes: stats.memoryBytes,
+      commands: stats.commands,
+      evicted_keys: stats.evictedKeys,
     };
+    if (purpose === "limits") return figures;
+    using session = await this.#session(CHECK_MS);
+    const [limit] = await session.ask([["CONFIG", "GET", "maxmemory"]]);
+    return { ...figures, memory_limit_bytes: Number(Array.isArray(limit) ? limit[1] : 0) };
   }
 
   /** A snapshot of now, as the base of a new append-only file: a snapshot alone would not be read. */

@@ -45,6 +45,7 @@ export function rpcService(options: RpcServiceOptions = {}): Service {
 
 class RpcService extends ManagedService {
   readonly name = "rpc";
+  readonly title = "gRPC";
   readonly description = "gRPC with health, reflection and a chat, and a registry of services.";
   readonly page: ConsolePage = rpcPage(() => this.#open);
   readonly #port: number | undefined;

@@ -4,7 +4,7 @@
  * ## A service
  *
  * A {@linkcode Service} is an object with a name, `start`, `stop`, `state` and `endpoints`; nothing
- * has to be inherited. It joins with one line in `cloud/default_services.ts`.
+ * has to be inherited. It joins `start` with one entry in `cloud/_catalog.ts`.
  *
  * ## A page of the console
  *
@@ -117,6 +117,10 @@ export interface ServiceHealth {
 export interface Service {
   /** A short name, unique in the stack. */
   readonly name: string;
+  /** The name that people know it by, such as `"PostgreSQL"`; `name` unless given. */
+  readonly title?: string;
+  /** Whether it only demonstrates a module. Such services are shown apart from the others. */
+  readonly isDemo?: boolean;
   /** One sentence: what it is for. */
   readonly description: string;
   /** Where it is in its life. Kept by the service; `"failed"` is for one that died by itself. */
@@ -140,9 +144,12 @@ export interface Service {
   check?(): Promise<void>;
   /**
    * Figures of this moment, by names like `connections`, for `/metrics`. One whose name ends in
-   * `_refused` counts what a limit has turned away: the log tells when it grows.
+   * `_refused` counts what a limit has turned away: the log tells when it grows. That frequent look
+   * passes `"limits"`, so that figures with a cost can be left out.
    */
-  stats?(): Readonly<Record<string, number>> | Promise<Readonly<Record<string, number>>>;
+  stats?(
+    purpose?: "limits",
+  ): Readonly<Record<string, number>> | Promise<Readonly<Record<string, number>>>;
   /**
    * Writes all that the service keeps, as it is at one moment, into a folder that is empty: in the form
    * in which `start` finds it in the data folder. Work goes on meanwhile.
@@ -160,6 +167,8 @@ export interface ConsolePage {
   readonly title: string;
   /** Its sign in the navigation: an SVG path in a box of 24 by 24, drawn as a line. */
   readonly icon?: string;
+  /** Whether the requests below its path are those of clients, as Git's are, and count as traffic. */
+  readonly servesClients?: boolean;
   /** Registers its template, assets and routes. Called once for each start of the console. */
   mount(console: ConsoleMount): void;
 }
@@ -179,7 +188,10 @@ export interface ConsoleMount {
    * Registers a route for every method below the page's path, for a protocol of its own: the handler
    * gets the request as it came, without a limit on its body. Requests of other origins are refused.
    */
-  handle(pattern: string, handler: (request: Request) => Response | Promise<Response>): void;
+  handle(
+    pattern: string,
+    handler: (request: Request, c: Context) => Response | Promise<Response>,
+  ): void;
   /** Sets the page's template: what stands inside the shared layout. */
   template(text: string): void;
   /** Answers with the template run on `data`, in the layout. */

@@ -15,6 +15,11 @@ export interface ServiceAppOptions {
   readonly around?: Middleware;
   /** Whether requests for a path are the pages' own doing, which is neither counted nor logged. */
   readonly isQuiet?: (path: string) => boolean;
+  /**
+   * Returns the service whose traffic a request is, or undefined if it is the stack's own: such a
+   * request is logged and in `/metrics`, but not on the overview. By default all are this service's.
+   */
+  readonly trafficOf?: (path: string) => string | undefined;
   /** Registers routes that everybody may ask without the password. */
   readonly beforePassword?: (app: App) => void;
 }
@@ -50,13 +55,14 @@ export function serviceApp(
   checkOptions("serviceApp()", options, {
     around: "function",
     isQuiet: "function",
+    trafficOf: "function",
     beforePassword: "function",
   });
   const access = context.access ?? new Access({ hostname: context.hostname });
   const app = new App({ logError: (error, c) => logError(context, service, error, c) });
   const { around, beforePassword } = options;
   app.use(requestId(), ...(around === undefined ? [] : [around]));
-  app.use(recordRequests(context, service, options.isQuiet), recovery());
+  app.use(recordRequests(context, service, options), recovery());
   const [names, ...password] = access.middleware();
   app.use(names!);
   beforePassword?.(app);
@@ -68,7 +74,7 @@ export function serviceApp(
 function recordRequests(
   context: ServiceContext,
   service: string,
-  isQuiet: (path: string) => boolean = () => false,
+  { isQuiet = () => false, trafficOf = () => service }: ServiceAppOptions,
 ): Middleware {
   const { metrics, record } = context;
   return async (c, next) => {
@@ -78,7 +84,9 @@ function recordRequests(
     const durationMs = systemClock.monotonic() - start;
     const { method, path } = c;
     const { status } = response;
-    metrics.record({ service, method, path, status, durationMs });
+    const owner = trafficOf(path);
+    if (owner === undefined) metrics.recordOwn({ service, method, path, status, durationMs });
+    else metrics.record({ service: owner, method, path, status, durationMs });
     if (record === undefined) return response;
     const length = response.headers.get("content-length");
     record({

@@ -1,17 +1,29 @@
 import { resolve } from "@std/path";
 import { authorityOf } from "../_internal/net/address.ts";
 import { checkOptions, numeric } from "../_internal/options.ts";
+import type { Span } from "../_internal/trace/span.ts";
+import { Tracer } from "../_internal/trace/tracer.ts";
 import { Engine, EngineServer } from "../orm/engine/mod.ts";
 import { reachableAddress } from "./_listen.ts";
+import { POSTGRES } from "./_catalog.ts";
 import { ManagedService } from "./_managed_service.ts";
 import { EngineView, sqlPage } from "./console/sql.ts";
 import { PortMemory, portProblemOf } from "./ports.ts";
+import { runFirstStart } from "./_first_start.ts";
+import { shellWord } from "./_program.ts";
+import { FIRST_DATABASE } from "./_sql_session.ts";
+import { createDatabases, fillEngine } from "./_sql_setup.ts";
+import { reportCommands } from "./_traffic.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "./service.ts";
 
 /** Options of {@linkcode sqlService}. */
 export interface SqlServiceOptions {
   /** Port that must be free; without it 5432, or the next free one. 0 for any. */
   port?: number;
+  /** Databases that are created at each start if they are missing. */
+  databases?: readonly string[];
+  /** SQL files, or folders of them, that run at the first start in the first of `databases`. */
+  init?: readonly string[];
 }
 
 const DEFAULT_PORT = 5432;
@@ -23,20 +35,49 @@ const LOCAL_PASSWORD = "postgres";
  * is `postgres`, and the engine listens on 127.0.0.1 only.
  */
 export function sqlService(options: SqlServiceOptions = {}): Service {
-  return new SqlService(checkOptions("sqlService()", options, { port: numeric("port") }));
+  return new SqlService(
+    checkOptions("sqlService()", options, {
+      port: numeric("port"),
+      databases: "strings",
+      init: "strings",
+    }),
+  );
+}
+
+interface Open {
+  readonly engine: Engine;
+  readonly server: EngineServer;
+  readonly resources: AsyncDisposableStack;
+  viewOf(database: string | undefined): EngineView;
+}
+
+/** The server runs each statement of a client through its tracer. This one counts, and records nothing. */
+class StatementCounter extends Tracer {
+  count = 0;
+
+  override run<Result>(
+    _name: string,
+    work: (span: Span) => Result | Promise<Result>,
+  ): Promise<Result> {
+    this.count++;
+    return Promise.resolve(work(this.#span));
+  }
+
+  readonly #span = this.startSpan("statement", { parent: null });
 }
 
 class SqlService extends ManagedService {
-  readonly name = "sql";
-  readonly description = "A PostgreSQL-compatible database, with a page for plans and locks.";
-  readonly page: ConsolePage = sqlPage(() => this.#open?.view);
-  readonly memoryShare = 1;
-  readonly #port: number | undefined;
-  #open: { view: EngineView; server: EngineServer; resources: AsyncDisposableStack } | undefined;
+  readonly name = POSTGRES.name;
+  readonly title = POSTGRES.title;
+  readonly description = POSTGRES.description;
+  readonly memoryShare = POSTGRES.memoryShare;
+  readonly page: ConsolePage = sqlPage((database) => this.#open?.viewOf(database));
+  readonly #options: SqlServiceOptions;
+  #open: Open | undefined;
 
   constructor(options: SqlServiceOptions) {
     super();
-    this.#port = options.port;
+    this.#options = options;
   }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
@@ -44,16 +85,29 @@ class SqlService extends ManagedService {
     const secret = context.access?.password;
     const hostname = secret === undefined ? "127.0.0.1" : context.hostname;
     const limits = memoryBytes === undefined ? {} : { maxDatabaseBytes: memoryBytes };
+    const { port, init, databases = [] } = this.#options;
+    const folder = resolve(dataDir, this.name);
+    await runFirstStart({
+      folder,
+      init,
+      extension: ".sql",
+      fill: (staging, scripts) => fillEngine(staging, databases, scripts),
+      log,
+    });
     await using resources = new AsyncDisposableStack();
-    const engine = resources.use(await Engine.open(resolve(dataDir, this.name), limits));
+    const engine = resources.use(await Engine.open(folder, limits));
+    await createDatabases(engine, databases);
+    const tracer = new StatementCounter();
+    resources.use(reportCommands(context.metrics, this.name, () => tracer.count));
     const server = resources.use(
       await ports.claim(
-        { name: this.name, port: this.#port, defaultPort: DEFAULT_PORT, option: "--sql-port" },
+        { name: this.name, port, defaultPort: DEFAULT_PORT, option: "--sql-port" },
         (port) =>
           EngineServer.start({
             engine,
             port,
             hostname,
+            tracer,
             password: secret ?? LOCAL_PASSWORD,
             log: ({ level, message, address }) =>
               context.record?.({
@@ -69,14 +123,22 @@ class SqlService extends ManagedService {
     );
     const authority = authorityOf(reachableAddress(hostname), server.port);
     const login = secret === undefined ? `postgres:${LOCAL_PASSWORD}` : "postgres";
-    const command = `psql postgres://${login}@${authority}`;
-    this.#open = { view: new EngineView(engine, command), server, resources: resources.move() };
+    const commandOf = (database?: string) =>
+      `psql ${
+        shellWord(
+          `postgres://${login}@${authority}${database ? `/${encodeURIComponent(database)}` : ""}`,
+        )
+      }`;
+    const command = commandOf(databases[0]);
+    const viewOf = (database = databases[0] ?? FIRST_DATABASE) =>
+      new EngineView(engine, database, commandOf(database));
+    this.#open = { engine, viewOf, server, resources: resources.move() };
     return [{ label: "PostgreSQL protocol", url: `postgres://${authority}`, command }];
   }
 
   get #engine(): Engine {
     if (this.#open === undefined) throw new Error("the database is not open");
-    return this.#open.view.engine;
+    return this.#open.engine;
   }
 
   async check(): Promise<void> {

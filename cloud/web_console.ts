@@ -1,9 +1,7 @@
-import { createHash } from "node:crypto";
 import { checkOptions, numeric } from "../_internal/options.ts";
 import { systemClock } from "../_internal/time.ts";
 import {
   type App,
-  bodyLimit,
   type Context,
   type HttpServer,
   type Middleware,
@@ -13,6 +11,7 @@ import {
 import { httpStats, listenHttp, urlOf } from "./_listen.ts";
 import { ManagedService } from "./_managed_service.ts";
 import { ICON, LAYOUT, NOT_FOUND } from "./console/layout.ts";
+import { assetUrl, pageRoutes } from "./console/_mounting.ts";
 import { overviewPage } from "./console/overview.ts";
 import { SCRIPT } from "./console/script.ts";
 import { STYLE } from "./console/style.ts";
@@ -43,8 +42,6 @@ const MAX_LIVE_CONNECTIONS = 64;
 const QUIET = /^\/(?:healthz|metrics|assets\/.*|[a-z0-9-]+\/stats)$/;
 const REQUESTS_EVERY_MS = 250;
 const MAX_REQUESTS_AN_EVENT = 50;
-/** The longest body of a form or question that a page is given. */
-const MAX_BODY_BYTES = 262_144;
 
 /** Nothing but this origin's own files; no inline script or style, no frame around it. */
 const POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; " +
@@ -74,6 +71,7 @@ interface Asset {
 
 class WebConsole extends ManagedService {
   readonly name = "console";
+  readonly title = "Console";
   readonly description = "This page: services, traffic and requests, live.";
   readonly page: ConsolePage = overviewPage;
   readonly #port: number | undefined;
@@ -126,6 +124,9 @@ export function createConsoleApp(context: ServiceContext): App {
   const app = serviceApp(context, "console", {
     around: securityHeaders,
     isQuiet: (path) => QUIET.test(path),
+    trafficOf: (path) =>
+      context.services.find(({ page }) => page?.servesClients && path.startsWith(`${page.path}/`))
+        ?.name,
     beforePassword: (open) => open.get("/healthz", (c) => answerHealth(c, context)),
   });
   const metrics = stackMetrics(context);
@@ -181,8 +182,6 @@ function answerHealth(c: Context, { health }: ServiceContext): Response {
   return c.json(body, ok ? 200 : 503, { "cache-control": "no-store" });
 }
 
-const limitBody = bodyLimit({ maxBytes: MAX_BODY_BYTES });
-
 /** Assets, layout and navigation, shared by all pages. */
 class ConsoleFrame {
   readonly #app: App;
@@ -214,11 +213,8 @@ class ConsoleFrame {
 
   /** Keeps a text as a file, and returns its URL, which has its hash in it. */
   asset(name: string, text: string): string {
-    const match = /^([a-z0-9_-]+)\.(css|js|json|svg)$/.exec(name);
-    if (match === null) throw new TypeError(`Cannot serve asset "${name}": name it like "page.js"`);
-    const hash = createHash("sha256").update(text).digest("hex").slice(0, 12);
-    const url = `/assets/${match[1]}.${hash}.${match[2]}`;
-    this.#assets.set(url, { type: CONTENT_TYPES[match[2]!]!, text });
+    const url = assetUrl(name, text);
+    this.#assets.set(url, { type: CONTENT_TYPES[name.split(".")[1]!]!, text });
     return url;
   }
 
@@ -235,21 +231,10 @@ class ConsoleFrame {
       );
     }
     this.#pages.push(page);
-    const app = this.#app;
-    const at = (pattern: string): string =>
-      page.path === "/" ? pattern : pattern === "/" ? page.path : page.path + pattern;
     const template = `page ${page.path}`;
     const mount: ConsoleMount = {
       context: this.#context,
-      get: (pattern, handler) => {
-        app.get(at(pattern), handler);
-      },
-      post: (pattern, handler) => {
-        app.post(at(pattern), limitBody, handler);
-      },
-      handle: (pattern, handler) => {
-        app.all(at(pattern), (c) => handler(c.req));
-      },
+      ...pageRoutes(this.#app, page.path),
       template: (text) => {
         const frame =
           `{{extends "layout"}}{{define "content"}}{{template "${page.path}" .data}}{{end}}`;
@@ -268,6 +253,19 @@ class ConsoleFrame {
     return this.#render(c, "not found", "", data, { title: "Not found", status: 404 });
   }
 
+  /** The pages of services, and below them those of demonstrations. */
+  #navigation(current: string): Record<string, unknown>[] {
+    const demos = this.#context.services.filter(({ isDemo }) => isDemo).map(({ page }) => page);
+    const group = (title: string, isDemo: boolean) => ({
+      title,
+      pages: this.#pages.filter((page) => demos.includes(page) === isDemo)
+        .map(({ path, title, icon }) => ({ path, title, icon, isCurrent: path === current })),
+    });
+    return [group("", false), group("Demonstrations", true)].filter(({ pages }) =>
+      pages.length > 0
+    );
+  }
+
   #render(
     c: Context,
     template: string,
@@ -280,12 +278,7 @@ class ConsoleFrame {
       assets: this.#shared,
       styles: options.styles,
       scripts: options.scripts,
-      navigation: this.#pages.map((page) => ({
-        path: page.path,
-        title: page.title,
-        icon: page.icon,
-        isCurrent: page.path === path,
-      })),
+      navigation: this.#navigation(path),
       current: this.#pages.find((page) => page.path === path)?.title ?? "Pages",
       data,
     });

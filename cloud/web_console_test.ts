@@ -190,9 +190,9 @@ Deno.test("`createConsoleApp()` streams a snapshot, requests and seconds until t
     durationMs: 1,
   });
   await until(
-    /event: requests\ndata: \{"requests":\[\{"sequence":2,.*"path":"\/now".*"skipped":0\}\n\n/,
+    /event: requests\ndata: \{"requests":\[\{"sequence":1,.*"path":"\/now".*"skipped":0\}\n\n/,
   );
-  await until(/event: second\ndata: \{"point":\{"requests":2,.*\n\n/);
+  await until(/event: second\ndata: \{"point":\{"requests":1,.*\n\n/);
   controller.abort();
   while (!(await reader.read()).done);
 });

@@ -1,5 +1,8 @@
 /** The template, styles and script that the pages of both databases share. */
 
+/** Ends each link, so that it stays in the chosen database. */
+const DATABASE = "{{if $.database}}&amp;database={{$.database}}{{end}}";
+
 function grid(id: string, source: string): string {
   return `<table id="${id}">
 <thead><tr>{{range ${source}.columns}}<th scope="col">{{.}}</th>{{end}}</tr></thead>
@@ -16,11 +19,11 @@ export const TEMPLATE: string = `
 <h1>{{.title}}</h1>
 {{if .command}}<p class="copy"><code>{{.command}}</code><button class="button plain" type="button" data-copy="{{.command}}" hidden><span class="label">Copy</span><span class="sr"> {{.command}}</span></button></p>{{end}}
 </div>
-{{if .tabs}}<p class="tabs" id="databases">{{range .tabs}}<a href="{{.path}}"{{if .current}} aria-current="true"{{end}}>{{.name}}</a>{{end}}</p>{{end}}
+{{if .databases}}<nav class="tabs" id="databases" aria-label="Databases">{{range .databases}}<a href="{{$.base}}?database={{.name}}"{{if .current}} aria-current="true"{{end}}>{{.name}}</a>{{end}}</nav>{{end}}
 {{if .problem}}<p class="banner" role="alert">{{.problem}}</p>{{end}}
 <section class="panel" aria-labelledby="statement-title">
 <div class="panel-head"><h2 id="statement-title">Statement</h2><p class="muted small">{{.took}}</p></div>
-<form class="form" id="statement-form" method="post" action="{{$.base}}{{if .table}}?table={{.table}}{{end}}">
+<form class="form" id="statement-form" method="post" action="{{$.base}}?table={{.table}}${DATABASE}">
 <textarea class="field code" id="statement" name="statement" rows="4" spellcheck="false" autocomplete="off" autocapitalize="off" aria-labelledby="statement-title" aria-describedby="statement-hint" placeholder="{{.example}}">{{.statement}}</textarea>
 <div class="row"><button class="button primary" type="submit" name="do" value="run">Run</button>
 <button class="button" type="submit" name="do" value="explain">Explain</button>
@@ -52,7 +55,7 @@ ${grid("answer", ".answer")}
 {{- if .tables}}
 <ul class="orm-list" id="tables">
 {{- range .tables}}
-<li><a href="{{$.base}}?table={{.name}}" {{if .current}}aria-current="true"{{end}}>{{.name}}</a></li>
+<li><a href="{{$.base}}?table={{.name}}${DATABASE}" {{if .current}}aria-current="true"{{end}}>{{.name}}</a></li>
 {{- end}}
 </ul>
 {{- else}}
@@ -63,13 +66,13 @@ ${grid("answer", ".answer")}
 <div class="panel-head"><h2 id="rows-title">{{if .table}}{{.table}}{{else}}Rows{{end}}</h2>
 {{- if .table}}
 <p class="row small"><span class="muted">{{.range}}</span>
-{{- if .previous}} <a href="{{$.base}}?table={{.table}}&amp;page={{.previous}}">Previous</a>{{end}}
-{{- if .next}} <a href="{{$.base}}?table={{.table}}&amp;page={{.next}}">Next</a>{{end}}
-<a class="button" href="{{$.base}}/export?table={{.table}}&amp;format=csv">CSV</a> <a class="button" href="{{$.base}}/export?table={{.table}}&amp;format=spreadsheet" title="CSV in which no text is run as a formula">Spreadsheet</a> <a class="button" href="{{$.base}}/export?table={{.table}}&amp;format=json">JSON</a></p>
+{{- if .previous}} <a href="{{$.base}}?table={{.table}}&amp;page={{.previous}}${DATABASE}">Previous</a>{{end}}
+{{- if .next}} <a href="{{$.base}}?table={{.table}}&amp;page={{.next}}${DATABASE}">Next</a>{{end}}
+<a class="button" href="{{$.base}}/export?table={{.table}}&amp;format=csv${DATABASE}">CSV</a> <a class="button" href="{{$.base}}/export?table={{.table}}&amp;format=spreadsheet${DATABASE}" title="CSV in which no text is run as a formula">Spreadsheet</a> <a class="button" href="{{$.base}}/export?table={{.table}}&amp;format=json${DATABASE}">JSON</a></p>
 {{- end}}
 </div>
 {{- if .table}}
-<p class="tabs orm-tabs"><a href="{{$.base}}?table={{.table}}"{{if .structure}}{{else}} aria-current="page"{{end}}>Rows</a><a href="{{$.base}}?table={{.table}}&amp;view=structure"{{if .structure}} aria-current="page"{{end}}>Structure</a></p>
+<p class="tabs orm-tabs"><a href="{{$.base}}?table={{.table}}${DATABASE}"{{if .structure}}{{else}} aria-current="page"{{end}}>Rows</a><a href="{{$.base}}?table={{.table}}&amp;view=structure${DATABASE}"{{if .structure}} aria-current="page"{{end}}>Structure</a></p>
 {{- end}}
 {{- if .structure}}
 <div class="table-wrap"><table id="structure">

@@ -1,7 +1,7 @@
 /** A page for a database: its tables and their rows, and an editor for statements. */
 import { systemClock } from "../../_internal/time.ts";
 import { SqlError } from "../../orm/engine/mod.ts";
-import { DatabaseError } from "../../orm/mod.ts";
+import { DatabaseError } from "../../orm/postgres/mod.ts";
 import type { Context } from "../../web/mod.ts";
 import type { ConsoleMount, ConsolePage } from "../service.ts";
 import { SCRIPT, STYLE, TEMPLATE } from "./_database_assets.ts";
@@ -19,7 +19,6 @@ const MAX_STATEMENT_CHARACTERS = 100_000;
 const MAX_CELL_CHARACTERS = 300;
 const ON_PAGE: RunLimits = { maxRows: 200, maxCellLength: MAX_CELL_CHARACTERS, readOnly: false };
 const IN_FILE: RunLimits = { maxRows: 100_000, maxCellLength: 1_048_576, readOnly: true };
-const DATABASES = [{ path: "/orm", name: "SQLite" }, { path: "/sql", name: "SQL engine" }];
 
 export type Rows = readonly (readonly unknown[])[];
 type Data = Record<string, unknown>;
@@ -44,6 +43,9 @@ export interface Structure {
 export interface DatabaseView {
   /** The command line that opens it. */
   readonly command: string;
+  /** Its name, and all databases of its server, if that has several. */
+  readonly database?: string;
+  databases?(): Promise<string[]>;
   tables(): Promise<string[]>;
   structure(table: string): Promise<Structure>;
   slice(table: string, offset: number, limit: number): Promise<Grid>;
@@ -82,7 +84,7 @@ function cellsOf({ columns, rows }: Grid): Grid {
 /** The text of a database's error; any other is thrown. */
 function messageOf(error: unknown): string {
   if (!(error instanceof DatabaseError || error instanceof SqlError)) throw error;
-  return `${error.message} (${error.code})`;
+  return `${error.message} (${(error as DatabaseError).sqlState ?? error.code})`;
 }
 
 async function describeTable(view: DatabaseView, table: string, c: Context): Promise<Data> {
@@ -106,6 +108,12 @@ async function describe(view: DatabaseView | undefined, c: Context): Promise<Dat
   if (view === undefined) return { problem: "The database is not open." };
   const data: Data = { command: view.command };
   try {
+    const names = await view.databases?.();
+    data["databases"] = names?.map((name) => ({ name, current: name === view.database }));
+    data["database"] = view.database;
+    if (names?.includes(view.database!) === false) {
+      return { ...data, problem: `There is no database ${view.database}.` };
+    }
     data["reports"] = (await view.reports?.())?.map((report) => ({
       ...report,
       ...cellsOf(report),
@@ -149,7 +157,7 @@ async function act(
 /** The page of the database that `current` gives, which is undefined while it is closed. */
 export function databasePage(
   page: PageDescription,
-  current: () => DatabaseView | undefined,
+  current: (database: string | undefined) => DatabaseView | undefined,
 ): ConsolePage {
   const mount = (console: ConsoleMount): void => {
     console.template(TEMPLATE);
@@ -157,28 +165,27 @@ export function databasePage(
       scripts: [console.asset("orm.js", SCRIPT)],
       styles: [console.asset("orm.css", STYLE)],
     };
-    const paths = console.context.services.map((service) => service.page?.path);
-    const tabs = DATABASES.filter(({ path }) => paths.includes(path))
-      .map((tab) => ({ ...tab, current: tab.path === page.path }));
     const fixed = {
       ...page,
       base: page.path,
       seconds: TIMEOUT_MS / 1_000,
-      tabs: tabs.length > 1 && tabs,
     };
+    const viewOf = (c: Context) => current(c.query("database") || undefined);
     const show = async (c: Context, more: Data): Promise<Response> =>
-      console.render(c, { ...fixed, ...more, ...await describe(current(), c) }, options);
+      console.render(c, { ...fixed, ...more, ...await describe(viewOf(c), c) }, options);
     console.get("/", (c) => show(c, {}));
     console.get("/export", async (c) => {
-      const [view, table, format] = [current(), c.query("table", ""), c.query("format", "")];
-      if (!view || !(await view.tables()).includes(table) || !isExportFormat(format)) {
+      const [view, table, format] = [viewOf(c), c.query("table", ""), c.query("format", "")];
+      const isThere = view && (await view.databases?.())?.includes(view.database!) !== false &&
+        (await view.tables()).includes(table);
+      if (!isThere || !isExportFormat(format)) {
         return c.text("There is no such table, or it cannot be written so.\n", 404);
       }
       return exportRows(table, format, (await view.slice(table, 0, 1)).columns, view.scan(table));
     });
     console.post("/", async (c) => {
       const form = await c.req.formData();
-      const [view, statement] = [current(), String(form.get("statement") ?? "")];
+      const [view, statement] = [viewOf(c), String(form.get("statement") ?? "")];
       if (view === undefined || statement.trim() === "") return await show(c, { statement });
       const start = systemClock.monotonic();
       const outcome = await act(view, statement, String(form.get("do")))

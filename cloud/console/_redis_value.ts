@@ -13,7 +13,7 @@ export const VALUE_TEMPLATE = `
 {{- if .length}}<div><dt>Elements</dt><dd>{{.length}}</dd></div>{{end}}
 <div><dt>Time left</dt><dd id="ttl">{{.ttl}}</dd></div></dl>
 {{- if .isText}}
-<form class="form redis-gap" method="post" action="/redis/key">
+<form class="form redis-gap" method="post" action="/redis/key?db={{$.db}}">
 <input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
 <label>Value<textarea class="field code" id="value" name="value" rows="{{.rows}}" spellcheck="false">
 {{.text}}</textarea></label>
@@ -24,24 +24,24 @@ export const VALUE_TEMPLATE = `
 <thead><tr>{{range .heads}}<th scope="col">{{.}}</th>{{end}}<th scope="col"><span class="sr">Remove</span></th></tr></thead>
 <tbody>
 {{- range .elements}}
-<tr>{{range .cells}}<td class="code redis-cell">{{.}}</td>{{end}}<td class="num"><form method="post" action="/redis/key"><input type="hidden" name="hex" value="{{$.hex}}"><input type="hidden" name="back" value="{{$.back}}"><input type="hidden" name="element" value="{{.hex}}"><button class="button plain" name="action" value="remove" type="submit">Remove<span class="sr"> {{.name}}</span></button></form></td></tr>
+<tr>{{range .cells}}<td class="code redis-cell">{{.}}</td>{{end}}<td class="num"><form method="post" action="/redis/key?db={{$.db}}"><input type="hidden" name="hex" value="{{$.hex}}"><input type="hidden" name="back" value="{{$.back}}"><input type="hidden" name="element" value="{{.hex}}"><button class="button plain" name="action" value="remove" type="submit">Remove<span class="sr"> {{.name}}</span></button></form></td></tr>
 {{- end}}
 </tbody></table></div>
 {{- if .more}}<p class="muted small redis-gap">{{.more}}</p>{{end}}
-<form class="row redis-gap" method="post" action="/redis/key">
+<form class="row redis-gap" method="post" action="/redis/key?db={{$.db}}">
 <input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
 {{- range .inputs}}<input class="field code" name="{{.name}}" placeholder="{{.label}}" aria-label="{{.label}}" autocomplete="off">{{end}}
 <button class="button" name="action" value="add" type="submit">{{.addLabel}}</button>
 </form>
 {{- else}}<pre class="value redis-gap" id="value" tabindex="0" aria-label="Value">{{.text}}</pre>{{end}}
 <div class="row redis-gap redis-actions">
-<form class="row" method="post" action="/redis/key">
+<form class="row" method="post" action="/redis/key?db={{$.db}}">
 <input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
 <input class="field" name="seconds" inputmode="numeric" placeholder="Seconds" aria-label="Seconds until it expires; empty for no limit" autocomplete="off">
 <button class="button" name="action" value="expire" type="submit">Expire</button>
 </form>
 <details><summary class="button danger">Delete …</summary>
-<form method="post" action="/redis/key"><input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
+<form method="post" action="/redis/key?db={{$.db}}"><input type="hidden" name="hex" value="{{.hex}}"><input type="hidden" name="back" value="{{.back}}">
 <button class="button danger" name="action" value="delete" type="submit">Delete this key</button></form></details>
 </div>
 </section>

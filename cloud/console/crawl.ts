@@ -2,6 +2,7 @@
 import { type CrawlOptions, formatCrawlResult } from "../../web/crawler/mod.ts";
 import type { Context } from "../../web/mod.ts";
 import type { CrawlJob } from "../_crawl_job.ts";
+import { CRAWLER } from "../_catalog.ts";
 import type { ConsoleMount, ConsolePage } from "../service.ts";
 import { FIELDS_STYLE, NUMBER_INPUTS, readNumbers } from "./_number_fields.ts";
 
@@ -158,9 +159,7 @@ function mount(console: ConsoleMount, control: CrawlControl): void {
 /** The page `/crawl`. */
 export function crawlPage(control: CrawlControl): ConsolePage {
   return {
-    path: "/crawl",
-    title: "Crawl",
-    icon: "M9 3h6v5H9zM3 16h6v5H3zM15 16h6v5h-6zM12 8v4M6 16v-4h12v4",
+    ...CRAWLER.page,
     mount: (console) => mount(console, control),
   };
 }

@@ -2,6 +2,7 @@
 import { type Context, type Listing, staticFiles } from "../../web/mod.ts";
 import type { ConsolePage } from "../service.ts";
 import { formatSize } from "./_format.ts";
+import { saveUploads } from "./_upload.ts";
 
 const TEMPLATE = `
 <div class="page-head">
@@ -29,9 +30,13 @@ const TEMPLATE = `
 </tbody>
 </table>
 {{- else}}
-<div class="empty"><strong>This folder is empty</strong><p>Put files into <span class="code">{{.folder}}</span> and load this page again.</p></div>
+<div class="empty"><strong>This folder is empty</strong><p>Upload files here, or put them into <span class="code">{{.folder}}</span>.</p></div>
 {{- end}}
 </div>
+<form class="row upload" method="post" enctype="multipart/form-data">
+<input class="field" id="upload" type="file" name="file" multiple required aria-label="Files to upload">
+<button class="button primary" type="submit">Upload</button>
+</form>
 </section>
 `;
 
@@ -66,8 +71,15 @@ export function filesPage(
             return console.render(c, { ...data, endpoint: endpoint() }, { title });
           },
         })(c.req);
-      console.get("/", answer);
-      console.get("/*", answer);
+      // Through `handle`, since an upload is larger than a form may be.
+      const respond = async (request: Request, c: Context): Promise<Response> => {
+        if (request.method !== "POST") return await answer(c);
+        const { pathname } = new URL(request.url);
+        await saveUploads(request, folder(), pathname.slice(path.length));
+        return c.redirect(pathname, 303);
+      };
+      console.handle("/", respond);
+      console.handle("/*", respond);
     },
   };
 }

@@ -1,6 +1,7 @@
 /** The console's page for the Git host: its repositories, and what is in them. */
 import { GitError, readCommit, Repository } from "../../git/mod.ts";
 import type { Context } from "../../web/mod.ts";
+import { GIT } from "../_catalog.ts";
 import type { ConsolePage } from "../service.ts";
 import {
   dateOf,
@@ -207,10 +208,7 @@ export function gitPage(
   url: () => string | undefined,
 ): ConsolePage {
   return {
-    path: "/git",
-    title: "Git",
-    icon:
-      "M7 7.500v9M7 7.500a2 2 0 1 0 0-4 2 2 0 0 0 0 4zM7 20.500a2 2 0 1 0 0-4 2 2 0 0 0 0 4zM17 10a2 2 0 1 0 0-4 2 2 0 0 0 0 4zM17 10c0 4-10 2.500-10 6.500",
+    ...GIT.page,
     mount(console) {
       console.template(TEMPLATE);
       const options = { styles: [console.asset("git.css", STYLE)] };

@@ -15,7 +15,7 @@ import { listNamespaces, nameOf, rootOf } from "./_kv_names.ts";
 
 const TEMPLATE = `
 <div class="page-head">
-<h1>Store</h1>
+<h1>Key-value</h1>
 <p class="copy"><code>{{.path}}</code></p>
 </div>
 {{if .problem}}<p class="banner" role="alert">{{.problem}}</p>{{end}}
@@ -387,7 +387,7 @@ async function fill(db: Database): Promise<string> {
 export function kvPage(open: () => OpenStore | undefined): ConsolePage {
   return {
     path: "/kv",
-    title: "Store",
+    title: "Key-value",
     icon: "M5 4h14v5H5zM5 9.500h14v5H5zM5 15h14v5H5zM8 6.500h2M8 12h2M8 17.500h2",
     mount(console) {
       console.template(TEMPLATE);

@@ -29,11 +29,12 @@ export const LAYOUT: string = `<!DOCTYPE html>
 <header class="side">
 <a class="brand" href="/"><svg viewBox="0 0 24 24" aria-hidden="true"><g fill="currentColor"><path d="M3 18h18v3H3z"/><path d="M5 11.500h14v4.500H5z" opacity=".75"/><path d="M8 5h8v4.500H8z" opacity=".5"/></g></svg>groundwork</a>
 <button class="button menu" type="button" popovertarget="pages"><svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d="M4 7h16M4 12h16M4 17h16"/></svg>{{.current}}<span class="sr">, all pages</span></button>
-<nav class="nav" id="pages" popover aria-label="Pages"><ul>
-{{- range .navigation}}
+<nav class="nav" id="pages" popover aria-label="Pages">
+{{- range .navigation}}{{if .title}}<p>{{.title}}</p>{{end}}<ul>
+{{- range .pages}}
 <li><a href="{{.path}}"{{if .isCurrent}} aria-current="page"{{end}}>{{.title}}</a>{{if .icon}}<svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><path d="{{.icon}}"/></svg>{{end}}</li>
 {{- end}}
-</ul></nav>
+</ul>{{end}}</nav>
 <div class="tools">
 <span class="live" id="live" role="status" data-state="connecting">Connecting</span>
 <button class="button plain" id="theme" type="button" aria-label="Switch theme" hidden><svg class="icon" viewBox="0 0 24 24" aria-hidden="true"><circle cx="12" cy="12" r="8.500"/><path d="M12 3.500a8.500 8.500 0 0 1 0 17z" fill="currentColor" stroke="none"/></svg></button>

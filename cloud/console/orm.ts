@@ -112,7 +112,7 @@ function viewOf({ db, path }: Open): DatabaseView {
 export function ormPage(current: () => Open | undefined): ConsolePage {
   return databasePage({
     path: "/orm",
-    title: "Database",
+    title: "SQLite",
     icon:
       "M12 3c4.500 0 7.500 1.300 7.500 3S16.500 9 12 9 4.500 7.700 4.500 6 7.500 3 12 3zM4.500 6v6c0 1.700 3 3 7.500 3s7.500-1.300 7.500-3V6M4.500 12v6c0 1.700 3 3 7.500 3s7.500-1.300 7.500-3v-6",
     example:

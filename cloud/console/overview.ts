@@ -38,7 +38,7 @@ const TEMPLATE = `
 <thead><tr><th scope="col" class="wide">Time</th><th scope="col">Method</th><th scope="col">Path</th><th scope="col" class="wide">Service</th><th scope="col" class="num">Status</th><th scope="col" class="num">Latency</th></tr></thead>
 <tbody id="requests"></tbody>
 </table>
-<div class="empty" id="requests-empty"><strong>No requests yet</strong><p>They show up here as they are answered, by any of the services.</p></div>
+<div class="empty" id="requests-empty"><strong>No requests yet</strong><p>HTTP and gRPC requests of clients show up here. Redis commands and SQL statements count in the totals and the rate.</p></div>
 </div>
 </section>
 <section class="panel overview-services" aria-labelledby="services-title">
@@ -46,7 +46,7 @@ const TEMPLATE = `
 <div class="services">
 {{- range .services}}
 <section class="service">
-<h3>{{if .page}}<a href="{{.page}}">{{.name}}</a>{{else}}{{.name}}{{end}}</h3>
+<h3>{{if .page}}<a href="{{.page}}">{{.title}}</a>{{else}}{{.title}}{{end}}</h3>
 <span class="badge" id="state-{{.name}}" data-tone="{{.tone}}">{{.state}}</span>
 <p class="muted small">{{.description}}</p>
 {{- if .problem}}<p class="banner">{{.problem}}</p>{{end}}
@@ -56,6 +56,9 @@ const TEMPLATE = `
 </section>
 {{- end}}
 </div>
+{{- if .demos}}
+<p class="muted small" id="demos">Demonstrations: {{range $index, $demo := .demos}}{{if $index}}, {{end}}<a href="{{$demo.page}}">{{$demo.title}}</a>{{end}}</p>
+{{- end}}
 </section>
 </div>
 `;
@@ -70,6 +73,7 @@ const TONES: Readonly<Record<string, string>> = {
 function describe(service: Service, problem: string | undefined): Record<string, unknown> {
   return {
     name: service.name,
+    title: service.title ?? service.name,
     description: service.description,
     state: service.state,
     tone: TONES[service.state] ?? "off",
@@ -98,7 +102,8 @@ export const overviewPage: ConsolePage = {
         uptime: `Up ${metrics.uptimeSeconds} s`,
         totalRequests,
         totalErrors,
-        services: services.map((service) =>
+        demos: services.filter(({ isDemo }) => isDemo).map((demo) => describe(demo, undefined)),
+        services: services.filter(({ isDemo }) => !isDemo).map((service) =>
           describe(service, reports?.find(({ name }) => name === service.name)?.problem)
         ),
       });

@@ -97,6 +97,7 @@ Deno.test(`no page cuts anything off or has too little contrast${reason}`, {
 
 Deno.test(`on a phone every page is a touch away${reason}`, {
   ignore: executable === undefined,
+  // The WebSocket to the browser ends with the browser.
   sanitizeOps: false,
 }, async () => {
   const dataDir = await Deno.makeTempDir();

@@ -1,5 +1,6 @@
 /** The console's page to try JSON and Monkey on. */
 import type { Context } from "../../web/mod.ts";
+import { PLAYGROUND } from "../_catalog.ts";
 import type { ConsolePage } from "../service.ts";
 
 const JSON_SAMPLE = `{
@@ -290,9 +291,7 @@ export function playgroundPage(
   ask: (kind: "json" | "monkey", text: string) => Promise<unknown>,
 ): ConsolePage {
   return {
-    path: "/playground",
-    title: "Playground",
-    icon: "M5 4.500v15l14-7.500z",
+    ...PLAYGROUND.page,
     mount(console) {
       console.template(TEMPLATE);
       const script = console.asset("playground.js", SCRIPT);

@@ -100,7 +100,7 @@ async function act(cluster: LocalCluster, field: (name: string) => string): Prom
 export function raftPage(open: () => OpenRaft | undefined): ConsolePage {
   return {
     path: "/raft",
-    title: "Raft",
+    title: "etcd",
     icon:
       "M9.500 6a2.500 2.500 0 1 0 5 0a2.500 2.500 0 1 0-5 0M3 18a2.500 2.500 0 1 0 5 0a2.500 2.500 0 1 0-5 0M16 18a2.500 2.500 0 1 0 5 0a2.500 2.500 0 1 0-5 0M10.700 8.400l-4 7.200M13.300 8.400l4 7.200M8 18h8",
     mount(console) {

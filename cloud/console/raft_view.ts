@@ -23,7 +23,7 @@ const DISCS = POSITIONS.map(([x, y], i) =>
 
 export const TEMPLATE: string = `
 <div class="page-head">
-<h1>Raft</h1>
+<h1>etcd</h1>
 {{if .command}}<p class="copy"><code>{{.command}}</code><button class="button plain" type="button" data-copy="{{.command}}" hidden><span class="label">Copy</span><span class="sr"> {{.command}}</span></button></p>{{end}}
 </div>
 <noscript><p class="banner">This page needs JavaScript.</p></noscript>

@@ -7,7 +7,8 @@ import {
   utf8ByteString,
 } from "../../cache/redis/mod.ts";
 import type { Context } from "../../web/mod.ts";
-import { type RedisAddress, RedisSession } from "../_redis_session.ts";
+import { type OpenRedis, RedisSession } from "../_redis_session.ts";
+import { REDIS } from "../_catalog.ts";
 import type { ConsolePage } from "../service.ts";
 import { formatNumber, formatSize } from "./_format.ts";
 import { ACTIVITY_TEMPLATE, describeActivity } from "./_redis_activity.ts";
@@ -28,10 +29,12 @@ const TEMPLATE = `${VALUE_TEMPLATE}${ACTIVITY_TEMPLATE}
 <div class="tile"><dt>{{.label}}</dt><dd id="{{.id}}">{{.value}}</dd></div>
 {{- end}}
 </dl>
+{{if .databases}}<nav class="tabs" id="databases" aria-label="Databases">{{range .databases}}<a href="{{.href}}"{{if .isCurrent}} aria-current="true"{{end}}>db{{.number}} ({{.keys}})</a>{{end}}</nav>{{end}}
 <div class="split">
 <section class="panel" aria-labelledby="keys-title">
 <div class="panel-head"><h2 id="keys-title">Keys</h2>
 <form class="row redis-search" method="get" action="/redis">
+<input type="hidden" name="db" value="{{.db}}">
 <input class="field code" id="match" name="match" value="{{.match}}" placeholder="Pattern: user:*" aria-label="Pattern of keys" autocomplete="off" spellcheck="false">
 <button class="button" type="submit">Show</button>
 </form></div>
@@ -55,7 +58,7 @@ const TEMPLATE = `${VALUE_TEMPLATE}${ACTIVITY_TEMPLATE}
 {{- if .value}}{{template "redis value" .value}}{{end}}
 <section class="panel" aria-labelledby="command-title">
 <div class="panel-head"><h2 id="command-title">Command</h2></div>
-<form class="row" method="post" action="/redis">
+<form class="row" method="post" action="/redis?db={{.db}}">
 <input class="field code" id="command" name="command" value="{{.command}}" placeholder="SET greeting hello" aria-label="A command, as in redis-cli" autocomplete="off" spellcheck="false" autocapitalize="off">
 <button class="button primary" type="submit">Run</button>
 </form>
@@ -127,19 +130,15 @@ interface Tile {
 }
 
 /** The figures of the page that change: what is polled. What the console itself does is left out. */
-async function tilesOf(session: RedisSession, { ownUse }: RedisAddress): Promise<Tile[]> {
-  const fields = await session.info();
-  const number = (name: string): number => Number(fields.get(name) ?? 0);
-  const hits = number("keyspace_hits") - ownUse.hits;
-  const all = hits + number("keyspace_misses") - ownUse.misses;
-  const rate = ownUse.rateOf(number("total_commands_processed") - ownUse.commands);
-  let keys = 0;
-  for (const [name, value] of fields) {
-    if (/^db[0-9]+$/.test(name)) keys += Number(/keys=([0-9]+)/.exec(value)?.[1] ?? 0);
-  }
+function tilesOf(server: OpenRedis): Tile[] {
+  const { ownUse } = server;
+  const { keys, ...stats } = server.stats();
+  const hits = stats.hits - ownUse.hits;
+  const all = hits + stats.misses - ownUse.misses;
+  const rate = ownUse.rateOf(ownUse.commandsOfOthers(stats.commands));
   return [
     { id: "redis-keys", label: "Keys", value: formatNumber(keys) },
-    { id: "redis-memory", label: "Memory", value: formatSize(number("used_memory")) },
+    { id: "redis-memory", label: "Memory", value: formatSize(stats.memoryBytes) },
     { id: "redis-ops", label: "Commands a second", value: formatNumber(Math.round(rate)) },
     {
       id: "redis-hits",
@@ -149,20 +148,45 @@ async function tilesOf(session: RedisSession, { ownUse }: RedisAddress): Promise
     {
       id: "redis-clients",
       label: "Clients",
-      value: formatNumber(Math.max(0, number("connected_clients") - ownUse.sessions)),
+      value: formatNumber(Math.max(0, stats.connections - ownUse.sessions)),
     },
   ];
 }
 
 function linkTo(parameters: Record<string, string>): string {
-  const given = Object.entries(parameters).filter(([, value]) => value !== "");
+  const given = Object.entries(parameters)
+    .filter(([name, value]) => value !== "" && !(name === "db" && value === "0"));
   return `/redis?${new URLSearchParams(given)}`;
+}
+
+function databaseOf(c: Context): string {
+  return c.query("db") || "0";
+}
+
+async function select(session: RedisSession, db: string): Promise<void> {
+  if (db === "0") return;
+  const [reply] = await session.ask([["SELECT", utf8ByteString(db)]]);
+  if (reply instanceof RespErrorReply) throw new Error(decode(reply.message));
+}
+
+/** Links to the first database, the current one, and all that have keys. */
+async function databasesOf(session: RedisSession, db: string): Promise<Record<string, unknown>[]> {
+  const counts = new Map([["0", 0], [db, 0]]);
+  for (const [name, value] of await session.info("keyspace")) {
+    if (/^db\d+$/.test(name)) counts.set(name.slice(2), Number(/keys=(\d+)/.exec(value)?.[1]));
+  }
+  return [...counts].sort(([a], [b]) => Number(a) - Number(b)).map(([number, keys]) => ({
+    number,
+    keys: formatNumber(keys),
+    href: linkTo({ db: number }),
+    isCurrent: number === db,
+  }));
 }
 
 /** A page of the keys that match a pattern, from a cursor of SCAN on. */
 async function keysOf(
   session: RedisSession,
-  { match, cursor, hex }: { match: string; cursor: string; hex: string },
+  { db, match, cursor, hex }: Record<"db" | "match" | "cursor" | "hex", string>,
 ): Promise<Record<string, unknown>> {
   const names = new Set<string>();
   const pattern = match === "" ? [] : ["MATCH", utf8ByteString(match)];
@@ -187,15 +211,15 @@ async function keysOf(
       const [type, ttl, size] = details.slice(index * 3);
       return {
         name: shown.length > MAX_NAME ? `${shown.slice(0, MAX_NAME)}…` : shown || "(empty)",
-        href: linkTo({ match, cursor: cursor === "0" ? "" : cursor, hex: own }),
+        href: linkTo({ db, match, cursor: cursor === "0" ? "" : cursor, hex: own }),
         isCurrent: own === hex,
         type: formatScalar(type!),
         size: size === null ? "" : formatSize(Number(size)),
         ttl: formatTtl(Number(ttl)),
       };
     }),
-    first: cursor === "0" ? undefined : linkTo({ match }),
-    next: next === "0" ? undefined : linkTo({ match, cursor: next }),
+    first: cursor === "0" ? undefined : linkTo({ db, match }),
+    next: next === "0" ? undefined : linkTo({ db, match, cursor: next }),
     pages: cursor !== "0" || next !== "0",
     nothing: next !== "0"
       ? "None on this page; there may be some on the next."
@@ -225,20 +249,22 @@ async function run(session: RedisSession, line: string): Promise<string> {
 }
 
 /** The page `/redis` of the server at `address`, which is undefined while it does not run. */
-export function redisPage(address: () => RedisAddress | undefined): ConsolePage {
+export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
   return {
-    path: "/redis",
-    title: "Redis",
-    icon: "M12 3 21 7.500 12 12 3 7.500zM3 12l9 4.500L21 12M3 16.500 12 21l9-4.500",
+    ...REDIS.page,
     mount(console) {
       console.template(TEMPLATE);
       const options = {
         scripts: [console.asset("redis.js", SCRIPT)],
         styles: [console.asset("redis.css", STYLE)],
       };
-      const show = async (c: Context, more: Record<string, unknown> = {}): Promise<Response> => {
+      const show = async (
+        c: Context,
+        more: Record<string, unknown> = {},
+        db = databaseOf(c),
+      ): Promise<Response> => {
         const current = address();
-        const empty = { tiles: [], keys: [], command: "", reply: "", ...more };
+        const empty = { db, tiles: [], keys: [], command: "", reply: "", ...more };
         if (current === undefined) {
           return console.render(c, { ...empty, problem: "The server does not run." }, options);
         }
@@ -247,35 +273,32 @@ export function redisPage(address: () => RedisAddress | undefined): ConsolePage 
         const match = parameter("match");
         const cursor = /^[0-9]{1,20}$/.test(parameter("cursor")) ? parameter("cursor") : "0";
         const hex = parameter("hex");
-        const cli = console.context.services.flatMap(({ endpoints }) => endpoints)
-          .find(({ command }) => command?.startsWith("redis-cli"))?.command;
+        const cli = current.command;
         const data: Record<string, unknown> = { match, cli, done: parameter("done"), ...empty };
         try {
           using session = await RedisSession.to(current);
-          data.tiles = await tilesOf(session, current);
-          Object.assign(data, await keysOf(session, { match, cursor, hex }));
+          data.tiles = tilesOf(current);
+          data.databases = await databasesOf(session, db);
+          await select(session, db);
+          Object.assign(data, await keysOf(session, { db, match, cursor, hex }));
           data.activity = await describeActivity(session);
           if (query.has("hex")) {
             const key = Buffer.from(hex, "hex").toString("latin1");
-            const back = linkTo({ match, cursor: cursor === "0" ? "" : cursor });
-            data.value = await describeValue(session, key, back);
-            if (data.value === undefined) data.problem ??= "There is no such key any more.";
+            const back = linkTo({ db, match, cursor: cursor === "0" ? "" : cursor });
+            const value = await describeValue(session, key, back);
+            if (value !== undefined) data.value = { ...value, db };
+            else data.problem ??= "There is no such key any more.";
           }
         } catch (error) {
-          data.problem = `The server does not answer: ${(error as Error).message}`;
+          data.problem = `Cannot read the keys: ${(error as Error).message}`;
         }
         return console.render(c, data, options);
       };
       console.get("/", (c) => show(c));
-      console.get("/stats", async (c) => {
+      console.get("/stats", (c) => {
         const current = address();
         if (current === undefined) return c.text("The server does not run.\n", 503);
-        try {
-          using session = await RedisSession.to(current);
-          return c.json(await tilesOf(session, current));
-        } catch {
-          return c.text("The server does not answer.\n", 503);
-        }
+        return c.json(tilesOf(current));
       });
       console.post("/", async (c) => {
         const command = String((await c.req.formData()).get("command") ?? "");
@@ -283,7 +306,11 @@ export function redisPage(address: () => RedisAddress | undefined): ConsolePage 
         if (current === undefined || command.trim() === "") return await show(c, { command });
         try {
           using session = await RedisSession.to(current);
-          return await show(c, { command, reply: await run(session, command) });
+          await select(session, databaseOf(c));
+          const reply = await run(session, command);
+          // Each request has a new session, so the page follows a SELECT.
+          const selected = /^\s*select\s+["']?(\d+)/i.exec(command)?.[1];
+          return await show(c, { command, reply }, reply === "OK" ? selected : undefined);
         } catch (error) {
           return await show(c, { command, reply: `(error) ${(error as Error).message}` });
         }
@@ -294,6 +321,7 @@ export function redisPage(address: () => RedisAddress | undefined): ConsolePage 
         const form = await c.req.formData();
         try {
           using session = await RedisSession.to(current);
+          await select(session, databaseOf(c));
           const done = await changeValue(session, form);
           // A page of its own, so that loading it again changes nothing.
           const back = new URL(String(form.get("back")), "http://console/redis");

@@ -22,7 +22,7 @@ import type { ConsolePage, ServiceContext } from "../service.ts";
 
 const TEMPLATE = `
 <div class="page-head">
-<h1>RPC</h1>
+<h1>gRPC</h1>
 {{if .command}}<p class="copy"><code>{{.command}}</code><button class="button plain" type="button" data-copy="{{.command}}" hidden><span class="label">Copy</span><span class="sr"> {{.command}}</span></button></p>{{end}}
 </div>
 {{if .problem}}<p class="banner" role="alert">{{.problem}}</p>{{end}}
@@ -234,7 +234,7 @@ async function call(
 export function rpcPage(open: () => OpenRpc | undefined): ConsolePage {
   return {
     path: "/rpc",
-    title: "RPC",
+    title: "gRPC",
     icon: "M4 8h13l-3.500-3.500M20 16H7l3.500 3.500",
     mount(console) {
       console.template(TEMPLATE);

@@ -1,7 +1,10 @@
 /** The console's page for the SQL engine, with plans, sessions and locks. */
 import { timeoutSignal } from "../../_internal/time.ts";
 import { jsonCell, numberCell } from "./_export.ts";
-import { type Engine, type EngineSession, SqlError } from "../../orm/engine/mod.ts";
+import { type Engine, SqlError } from "../../orm/engine/mod.ts";
+import type { PostgresConnection } from "../../orm/postgres/mod.ts";
+import { connectTo, listDatabases, runText } from "../_sql_session.ts";
+import { POSTGRES } from "../_catalog.ts";
 import type { ConsolePage } from "../service.ts";
 import {
   databasePage,
@@ -82,14 +85,12 @@ function* stepsOf(node: PlanNode, ancestors: string[]): Generator<Step> {
 }
 
 async function query(
-  session: EngineSession,
+  session: PostgresConnection,
   sql: string,
-  params?: unknown[],
 ): Promise<Grid & { changes: number }> {
   using timeout = timeoutSignal(TIMEOUT_MS);
-  const options = { raw: true, signal: timeout.signal } as const;
-  const { columns, rows, rowCount } = await session.query(sql, params, options);
-  const readers = columns.map(({ typeOid }) => READERS.get(typeOid) ?? String);
+  const { fields: columns, rows, rowCount } = await runText(session, sql, timeout.signal);
+  const readers = columns.map(({ type }) => READERS.get(type) ?? String);
   return {
     columns: columns.map(({ name }) => name),
     rows: rows.map((row) => row.map((text, i) => text === null ? null : readers[i]!(text))),
@@ -99,23 +100,33 @@ async function query(
 
 /** Each request has a session of its own, so nothing that it leaves behind reaches the next. */
 export class EngineView implements DatabaseView {
-  constructor(readonly engine: Engine, readonly command: string) {}
+  constructor(readonly engine: Engine, readonly database: string, readonly command: string) {}
 
-  /** Runs statements in a transaction that is rolled back. */
-  async #peek(sql: string, params?: unknown[]): Promise<Grid> {
-    await using session = this.engine.session();
-    await session.query(`SET statement_timeout = ${TIMEOUT_MS}; SET lock_timeout = 250; BEGIN`);
-    return await query(session, sql, params);
+  /** Opens a session in a transaction that is rolled back. */
+  async #peeking<Result>(read: (session: PostgresConnection) => Promise<Result>): Promise<Result> {
+    await using session = await connectTo(this.engine, this.database);
+    await session.script(`SET statement_timeout = ${TIMEOUT_MS}; SET lock_timeout = 250; BEGIN`);
+    return await read(session);
+  }
+
+  #peek(sql: string): Promise<Grid> {
+    return this.#peeking((session) => query(session, sql));
+  }
+
+  databases(): Promise<string[]> {
+    return listDatabases(this.engine);
   }
 
   async tables(): Promise<string[]> {
     return (await this.#peek(TABLES)).rows.map(String);
   }
 
-  async structure(table: string): Promise<Structure> {
-    await using session = this.engine.session();
-    const { rows } = await session.query<Structure["columns"][number]>(COLUMNS, [table]);
-    return { columns: rows, sql: (await this.#peek(INDEXES, [table])).rows.join("\n") };
+  structure(table: string): Promise<Structure> {
+    return this.#peeking(async (session) => {
+      const { rows } = await session.query<Structure["columns"][number]>(COLUMNS, [table]);
+      const indexes = await session.query(INDEXES, [table], { asArray: true });
+      return { columns: rows, sql: indexes.rows.join("\n") };
+    });
   }
 
   slice(table: string, offset: number, limit: number): Promise<Grid> {
@@ -125,8 +136,8 @@ export class EngineView implements DatabaseView {
   /** Reads a fork, so that a slow download holds no lock. */
   async *scan(table: string): AsyncGenerator<Rows> {
     await using fork = this.engine.fork();
-    await using session = fork.session();
-    await session.query(`BEGIN; DECLARE download NO SCROLL CURSOR FOR TABLE ${table}`);
+    await using session = await connectTo(fork, this.database);
+    await session.script(`BEGIN; DECLARE download NO SCROLL CURSOR FOR TABLE ${table}`);
     while (true) {
       const { rows } = await query(session, `FETCH ${EXPORT_ROWS} FROM download`);
       if (rows.length === 0) return;
@@ -135,13 +146,12 @@ export class EngineView implements DatabaseView {
   }
 
   async run(statement: string, { maxRows, readOnly }: RunLimits): ReturnType<DatabaseView["run"]> {
-    await using session = this.engine.session();
-    await session.query(
+    await using session = await connectTo(this.engine, this.database);
+    await session.script(
       `SET statement_timeout = ${TIMEOUT_MS}; SET default_transaction_read_only = ${readOnly}`,
     );
     const result = await query(session, statement);
-    // Only a transaction block accepts a savepoint.
-    if (await session.query("SAVEPOINT probe").then(() => true, () => false)) {
+    if (session.transactionStatus !== "idle") {
       throw new SqlError("25001", "the transaction was rolled back because it has no COMMIT");
     }
     return { ...result, rows: result.rows.slice(0, maxRows), isCut: result.rows.length > maxRows };
@@ -149,7 +159,7 @@ export class EngineView implements DatabaseView {
 
   async explain(statement: string): ReturnType<DatabaseView["explain"]> {
     await using fork = this.engine.fork();
-    const view = new EngineView(fork, this.command);
+    const view = new EngineView(fork, this.database, this.command);
     const { columns, rows } = await view.#peek(`EXPLAIN (ANALYZE, FORMAT JSON) ${statement}`);
     if (columns[0] !== "QUERY PLAN" || !String(rows[0]).startsWith("[")) {
       return { error: "Explain takes one statement." };
@@ -172,11 +182,11 @@ export class EngineView implements DatabaseView {
 }
 
 /** The page `/sql` of the engine that `current` gives, which is undefined while it is closed. */
-export function sqlPage(current: () => EngineView | undefined): ConsolePage {
+export function sqlPage(
+  current: (database: string | undefined) => EngineView | undefined,
+): ConsolePage {
   return databasePage({
-    path: "/sql",
-    title: "SQL engine",
-    icon: "M4 5h16v14H4zM4 10h16M10 10v9",
+    ...POSTGRES.page,
     example: "CREATE TABLE squares AS SELECT n, n * n AS square FROM generate_series(1, 100) n",
     hint: "One transaction,",
   }, current);

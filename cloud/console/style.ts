@@ -67,6 +67,7 @@ a { color: var(--accent); text-underline-offset: 3px; text-decoration-thickness:
 .button.menu { display: none; }
 .nav { display: block; position: static; flex: 1; width: auto; margin: 0; padding: 0; border: 0; color: inherit; background: none; overflow-y: auto; }
 .nav ul { display: grid; gap: 2px; }
+.nav p { margin: 14px 0 4px; padding: 0 10px; font-size: 12px; font-weight: 600; color: var(--muted); }
 .nav li { position: relative; }
 .nav .icon { position: absolute; left: 10px; top: calc(50% - 9px); pointer-events: none; color: var(--muted); }
 .nav [aria-current] + .icon { color: var(--accent); }
@@ -110,6 +111,7 @@ main > * { min-width: 0; }
 .tile dd { font-size: 23px; line-height: 1.3; font-weight: 620; letter-spacing: -.02em; font-variant-numeric: tabular-nums; white-space: nowrap; }
 .tile dd small { font-size: 13.5px; font-weight: 500; letter-spacing: 0; color: var(--muted); margin-left: 3px; }
 
+.upload { margin-top: 18px; }
 .services { display: grid; }
 .service { display: grid; gap: 3px 12px; grid-template-columns: minmax(0, 1fr) auto; padding: 12px 0; border-top: 1px solid var(--line); }
 .service:first-child { border-top: 0; padding-top: 0; }

@@ -1,0 +1,206 @@
+/**
+ * The services that `start` knows, without their code. A new service joins by one entry in
+ * {@linkcode CATALOG}; with `thread.firstUse` it costs nothing until it is used.
+ */
+import type { Endpoint, ServiceContext } from "./service.ts";
+import type { ServiceOutline } from "./thread/thread_service.ts";
+
+/** A service that `start` can run. */
+export interface CatalogEntry {
+  /** Its name in routes, JSON and the data folder. */
+  readonly name: string;
+  /** Its name on the command line and in the configuration file, where `name` works too. */
+  readonly word: string;
+  /** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
+  readonly module: URL;
+  /** The exported function that takes its settings and returns it. */
+  readonly factory: string;
+  /** The option that sets its port. A service without one is reached through the console. */
+  readonly portOption?: string;
+  /** The settings that it takes beside `port`. */
+  readonly settings?: readonly ("databases" | "init" | "samples")[];
+  /** Runs it in a thread of its own, unless it is the only service. */
+  readonly thread?: {
+    readonly outline: ServiceOutline;
+    readonly firstUse?: {
+      /** For a service with a `portOption`. */
+      readonly defaultPort?: number;
+      endpoints?(context: ServiceContext, port: number | undefined): readonly Endpoint[];
+    };
+  };
+}
+
+export const REDIS = {
+  name: "redis",
+  title: "Redis",
+  description: "A Redis-compatible server, kept in an append-only file.",
+  memoryShare: 3,
+  keepsData: true,
+  page: {
+    path: "/redis",
+    title: "Redis",
+    icon: "M12 3 21 7.500 12 12 3 7.500zM3 12l9 4.500L21 12M3 16.500 12 21l9-4.500",
+  },
+} as const satisfies ServiceOutline;
+
+export const POSTGRES = {
+  name: "sql",
+  title: "PostgreSQL",
+  description: "A PostgreSQL-compatible database, with a page for plans and locks.",
+  memoryShare: 1,
+  keepsData: true,
+  page: { path: "/sql", title: "PostgreSQL", icon: "M4 5h16v14H4zM4 10h16M10 10v9" },
+} as const satisfies ServiceOutline;
+
+export const GIT = {
+  name: "git",
+  title: "Git",
+  description: "Git repositories over HTTP; a push makes a new one.",
+  keepsData: true,
+  page: {
+    path: "/git",
+    title: "Git",
+    servesClients: true,
+    icon:
+      "M7 7.500v9M7 7.500a2 2 0 1 0 0-4 2 2 0 0 0 0 4zM7 20.500a2 2 0 1 0 0-4 2 2 0 0 0 0 4zM17 10a2 2 0 1 0 0-4 2 2 0 0 0 0 4zM17 10c0 4-10 2.500-10 6.500",
+  },
+} as const satisfies ServiceOutline;
+
+export const CRAWLER = {
+  name: "crawl",
+  title: "Crawler",
+  description: "Crawls a site, finds broken links and extracts values.",
+  isDemo: true,
+  page: {
+    path: "/crawl",
+    title: "Crawl",
+    icon: "M9 3h6v5H9zM3 16h6v5H3zM15 16h6v5h-6zM12 8v4M6 16v-4h12v4",
+  },
+} as const satisfies ServiceOutline;
+
+export const PLAYGROUND = {
+  name: "playground",
+  title: "Playground",
+  description: "JSON and the Monkey language, to try in the browser.",
+  isDemo: true,
+  page: {
+    path: "/playground",
+    title: "Playground",
+    icon: "M5 4.500v15l14-7.500z",
+  },
+} as const satisfies ServiceOutline;
+
+/** Returns the Git host's endpoint, which is known once the console listens. */
+export function gitEndpoints({ services }: ServiceContext): Endpoint[] {
+  const console = services.find((service) => service.page?.path === "/")?.endpoints[0];
+  if (console === undefined) return [];
+  const url = `${console.url}git/`;
+  return [{
+    label: "Git over HTTP",
+    url,
+    command: `git push ${url}project.git HEAD`,
+    hint: "a push makes a new repository",
+  }];
+}
+
+/** In the order in which they start: the console comes last, so that it shows the others running. */
+export const CATALOG: readonly CatalogEntry[] = [
+  {
+    name: "files",
+    word: "files",
+    module: new URL("./file_host.ts", import.meta.url),
+    factory: "fileHost",
+    portOption: "files-port",
+  },
+  {
+    name: "redis",
+    word: "redis",
+    module: new URL("./redis_service.ts", import.meta.url),
+    factory: "redisService",
+    portOption: "redis-port",
+    settings: ["init"],
+    thread: { outline: REDIS },
+  },
+  {
+    name: "kv",
+    word: "kv",
+    module: new URL("./kv_service.ts", import.meta.url),
+    factory: "kvService",
+    settings: ["samples"],
+  },
+  {
+    name: "orm",
+    word: "sqlite",
+    module: new URL("./orm_service.ts", import.meta.url),
+    factory: "ormService",
+    settings: ["init", "samples"],
+  },
+  {
+    name: "sql",
+    word: "postgres",
+    module: new URL("./sql_service.ts", import.meta.url),
+    factory: "sqlService",
+    portOption: "sql-port",
+    settings: ["databases", "init"],
+    thread: { outline: POSTGRES },
+  },
+  {
+    name: "git",
+    word: "git",
+    module: new URL("./git_service.ts", import.meta.url),
+    factory: "gitService",
+    thread: { outline: GIT, firstUse: { endpoints: gitEndpoints } },
+  },
+  {
+    name: "proxy",
+    word: "proxy",
+    module: new URL("./proxy_service.ts", import.meta.url),
+    factory: "proxyService",
+  },
+  {
+    name: "rpc",
+    word: "grpc",
+    module: new URL("./rpc_service.ts", import.meta.url),
+    factory: "rpcService",
+    portOption: "grpc-port",
+  },
+  {
+    name: "raft",
+    word: "etcd",
+    module: new URL("./raft_service.ts", import.meta.url),
+    factory: "raftService",
+    portOption: "etcd-port",
+  },
+  {
+    name: "limiter",
+    word: "limiter",
+    module: new URL("./limiter_service.ts", import.meta.url),
+    factory: "limiterService",
+  },
+  {
+    name: "crawl",
+    word: "crawl",
+    module: new URL("./crawl_service.ts", import.meta.url),
+    factory: "crawlService",
+    thread: { outline: CRAWLER, firstUse: {} },
+  },
+  {
+    name: "playground",
+    word: "playground",
+    module: new URL("./playground_service.ts", import.meta.url),
+    factory: "playgroundService",
+    thread: { outline: PLAYGROUND, firstUse: {} },
+  },
+  {
+    name: "console",
+    word: "console",
+    module: new URL("./web_console.ts", import.meta.url),
+    factory: "webConsole",
+    portOption: "port",
+  },
+];
+
+/** Returns the entry that a word or a name stands for. */
+export function findEntry(word: string): CatalogEntry | undefined {
+  return CATALOG.find((entry) => entry.word === word || entry.name === word);
+}

@@ -1,0 +1,133 @@
+/** A service's thread, as the stack drives it. */
+import type { PortChoice, PortMemory, PortProblem } from "../ports.ts";
+import type { Endpoint, ServiceContext } from "../service.ts";
+import { Channel } from "./_channel.ts";
+import type {
+  Launch,
+  PageReply,
+  ServiceSnapshot,
+  StackMethods,
+  ThreadMethods,
+} from "./_protocol.ts";
+
+/** The parts of the stack that a thread needs beside the context. */
+export interface ThreadHost {
+  readonly context: ServiceContext;
+  readonly ports: PortMemory;
+  /** Called just before the thread listens on a port. */
+  releasePort(port: number): void;
+  /** The service has ended by itself, or its thread has. */
+  ended(): void;
+}
+
+class PortRefusal extends Error {
+  constructor(readonly problem: PortProblem) {
+    super(`the port is ${problem}`);
+  }
+}
+
+export class ServiceThread {
+  readonly channel: Channel<ThreadMethods>;
+  readonly #host: ThreadHost;
+  readonly #worker: Worker;
+  readonly #ready = Promise.withResolvers<void>();
+  readonly #onStopping = (): void => this.channel.notify("stopping");
+  #nextRequest = 0;
+
+  constructor(name: string, host: ThreadHost) {
+    const { context } = this.#host = host;
+    this.#worker = new Worker(new URL("./_worker.ts", import.meta.url), { type: "module", name });
+    const methods: StackMethods = {
+      ready: this.#ready.resolve,
+      claim: (claim, choice) => this.#claim(claim, choice),
+      log: context.log,
+      record: (entry) => context.record?.(entry),
+      request: (request) => context.metrics.record(request),
+      commands: (service, count) => context.metrics.countCommands(service, count),
+      ended: host.ended,
+      unhandled: (error) => reportError(error),
+    };
+    this.channel = new Channel(this.#worker, methods);
+    this.#worker.onerror = (event) => {
+      event.preventDefault();
+      this.terminate(new Error(event.message));
+      host.ended();
+    };
+    context.signal.addEventListener("abort", this.#onStopping);
+  }
+
+  /** Loads and starts the service. */
+  async start(
+    source: Pick<Launch, "module" | "factory" | "options">,
+  ): Promise<readonly Endpoint[]> {
+    const { hostname, dataDir, access, memoryBytes, isMemoryChosen, stopTimeoutMs } =
+      this.#host.context;
+    const { password, publicUrl } = access ?? {};
+    await this.#ready.promise;
+    return await this.channel.call("start", {
+      ...source,
+      hostname,
+      dataDir,
+      ...(memoryBytes !== undefined && { memoryBytes }),
+      ...(isMemoryChosen !== undefined && { isMemoryChosen }),
+      ...(stopTimeoutMs !== undefined && { stopTimeoutMs }),
+      access: { hostname, ...(password && { password }), ...(publicUrl && { publicUrl }) },
+      services: this.#snapshots(),
+    });
+  }
+
+  /** Has the service's page answer a request. */
+  async fetch(request: Request): Promise<Response | Exclude<PageReply, { status: number }>> {
+    const { channel } = this;
+    const { url, method, signal } = request;
+    const id = this.#nextRequest++;
+    const body = request.body === null ? undefined : channel.lend(request.body);
+    // The request's body may be read for as long as the response is written.
+    const finish = () => body === undefined || channel.takeBack(body);
+    const abort = () => channel.notify("abort", id);
+    signal.addEventListener("abort", abort);
+    let isStreaming = false;
+    try {
+      const [headers, services] = [[...request.headers], this.#snapshots()];
+      const reply = await channel.call("fetch", { id, url, method, headers, body, services });
+      if (reply === undefined || "html" in reply) return reply;
+      isStreaming = reply.body !== undefined;
+      return new Response(isStreaming ? channel.borrow(reply.body!, finish) : null, reply);
+    } finally {
+      signal.removeEventListener("abort", abort);
+      if (!isStreaming) finish();
+    }
+  }
+
+  /** Ends the thread at once, and fails what waits for it. */
+  terminate(reason = new Error("its thread has ended")): void {
+    this.#host.context.signal.removeEventListener("abort", this.#onStopping);
+    this.#ready.resolve();
+    this.channel.close(reason);
+    this.#worker.terminate();
+  }
+
+  async #claim(claim: number, choice: PortChoice): Promise<void> {
+    await this.#host.ports.claim(
+      choice,
+      async (port) => {
+        this.#host.releasePort(port);
+        const outcome = await this.channel.call("listen", claim, port);
+        if (typeof outcome === "string") throw new PortRefusal(outcome);
+        return outcome;
+      },
+      (port) => port,
+      (error) => error instanceof PortRefusal ? error.problem : undefined,
+    );
+  }
+
+  #snapshots(): ServiceSnapshot[] {
+    return this.#host.context.services.map(({ name, description, state, endpoints, page }) => ({
+      name,
+      description,
+      state,
+      endpoints,
+      page: page && { path: page.path, title: page.title },
+    }));
+  }
+}
