@@ -9,12 +9,23 @@ import { checkSettings, entryOf, type ServiceSettings } from "./load_services.ts
 /** Returns the settings by service name. Scripts are named from the file's folder. */
 export function readConfigFile(path: string): Record<string, ServiceSettings> {
   try {
-    return servicesOf(parse(decodeText(Deno.readFileSync(path), path).text), dirname(path));
+    return servicesOf(parseYaml(decodeText(Deno.readFileSync(path), path).text), dirname(path));
   } catch (error) {
     const reason = error instanceof Deno.errors.NotFound
       ? "there is no such file"
       : (error as Error).message;
     throw new UsageError(`Cannot read ${path}: ${reason}`);
+  }
+}
+
+/** The parser reports both invisible mistakes as bad indentation, often on another line. */
+function parseYaml(text: string): unknown {
+  try {
+    return parse(text);
+  } catch (error) {
+    const line = text.split("\n").findIndex((line) => /^ *\t|\u00a0/.test(line)) + 1;
+    if (line === 0) throw error;
+    throw new Error(`line ${line} has a tab or a no-break space, where YAML needs plain spaces`);
   }
 }
 

@@ -84,7 +84,8 @@ function recordRequests(
     const durationMs = systemClock.monotonic() - start;
     const { method, path } = c;
     const { status } = response;
-    const owner = trafficOf(path);
+    // What is refused for its origin or name does not come from the stack's own pages.
+    const owner = trafficOf(path) ?? (status === 403 || status === 421 ? service : undefined);
     if (owner === undefined) metrics.recordOwn({ service, method, path, status, durationMs });
     else metrics.record({ service: owner, method, path, status, durationMs });
     if (record === undefined) return response;
