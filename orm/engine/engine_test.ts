@@ -73,7 +73,7 @@ Deno.test("limits and missing features have PostgreSQL's codes, and the session 
   for (
     const sql of [
       "create extension postgis",
-      "create publication p",
+      "create tablespace t",
       "select sum(1) over (order by 1::regclass range 1 preceding)",
     ]
   ) await assertFails(db.query(sql), "0A000");

@@ -63,7 +63,9 @@ postgresTest("pg_dump prints the same with two jobs and with all names quoted", 
   await using server = await EngineServer.start({ engine });
   const folder = await Deno.makeTempDir();
   const dump = async (url: string, path: string) => {
-    await psql(url, await Deno.readTextFile(new URL("hierarchies.sql", FOLDER)));
+    for (const name of ["hierarchies.sql", "hints.sql"]) {
+      await psql(url, await Deno.readTextFile(new URL(name, FOLDER)));
+    }
     const options = ["--jobs=2", "--format=directory", "--quote-all-identifiers", "--no-sync"];
     assertEquals(await client(["pg_dump", ...options, `--file=${path}`, url]), "");
     return (await client(["pg_restore", "--file=-", path])).replace(

@@ -34,6 +34,10 @@ export function storedSqlOf(object: CatalogObject): StoredSql[] {
     ? [object.query, ...object.columns.map((column) => column.default)]
     : isRoutine(object)
     ? [object.boundBody, ...object.parameters.map((parameter) => parameter.default)]
+    : object.kind === "statistics object"
+    ? object.keys
+    : object.kind === "publication member"
+    ? [object.where]
     : object.kind === "index"
     ? [object.where, ...object.keys.map(({ source }) => source)]
     : [
@@ -65,6 +69,12 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
       ];
     case "extension":
       return extensions(EXTENSIONS.get(object.name)?.requires);
+    case "statistics object":
+      return [[object.table], ...columns(object.keys, object.table)];
+    case "publication member":
+      return [[object.target], ...columns(object.targetColumns ?? [], object.target)];
+    case "event trigger":
+      return [[object.routine]];
     case "sequence":
       return columns([object.column]);
     case "trigger":
@@ -105,6 +115,9 @@ export function dependenciesOf(catalog: Catalog, object: CatalogObject): Depende
           part,
           on,
           automatic: isKey || object.kind === "default privileges" ||
+            (object.kind === "statistics object" && on[0] === object.table) ||
+            (object.kind === "publication member" && on[0] === object.target &&
+              on[1] === undefined) ||
             (on[0] === parent &&
               (!["trigger", "policy", "rule"].includes(object.kind) || on[1] === undefined)),
         });
@@ -187,6 +200,11 @@ export function describeObject(names: Names, object: CatalogObject): string {
       object.on === "table" ? "relation" : object.on
     }s belonging to role ${names.shared.roleName(object.owner!)}${
       object.schema ? ` in schema ${catalog.get(object.schema).name}` : ""
+    }`;
+  }
+  if (object.kind === "publication member") {
+    return `publication of ${describePart(names, [object.target])} in ${
+      describePart(names, [object.parent])
     }`;
   }
   if (object.parent && !object.schema) {

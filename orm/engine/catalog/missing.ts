@@ -127,13 +127,11 @@ export const MISSING_NAMES = {
     pg_current_logfile pg_current_wal_flush_lsn pg_current_wal_insert_lsn
     pg_current_wal_lsn pg_cursor pg_database_collation_actual_version pg_ddl_command_send
     pg_dependencies_send pg_drop_replication_slot pg_encoding_max_length
-    pg_event_trigger_ddl_commands pg_event_trigger_dropped_objects
-    pg_event_trigger_table_rewrite_oid pg_event_trigger_table_rewrite_reason
     pg_extension_config_dump pg_extension_update_paths pg_filenode_relation
     pg_get_backend_memory_contexts pg_get_catalog_foreign_keys pg_get_function_arg_default
     pg_get_multixact_members pg_get_object_address pg_get_publication_tables
     pg_get_replica_identity_index pg_get_replication_slots pg_get_shmem_allocations
-    pg_get_statisticsobjdef pg_get_statisticsobjdef_expressions pg_get_wal_replay_pause_state
+    pg_get_statisticsobjdef_expressions pg_get_wal_replay_pause_state
     pg_get_wal_resource_managers pg_hba_file_rules pg_ident_file_mappings pg_identify_object
     pg_identify_object_as_address pg_import_system_collations
     pg_index_has_property pg_indexam_has_property pg_indexam_progress_phasename
@@ -275,7 +273,7 @@ export const MISSING_NAMES = {
     xmlbinary`,
   pg_catalog: `
     pg_backend_memory_contexts pg_config pg_file_settings pg_group
-    pg_hba_file_rules pg_ident_file_mappings pg_publication_tables pg_replication_origin
+    pg_hba_file_rules pg_ident_file_mappings pg_replication_origin
     pg_replication_origin_status pg_shdepend pg_shmem_allocations
     pg_stat_archiver pg_stat_bgwriter
     pg_stat_database_conflicts pg_stat_gssapi pg_stat_progress_analyze pg_stat_progress_basebackup

@@ -16,6 +16,7 @@ import type {
   ParameterDefinition,
   RoutineTraits,
   TableTraits,
+  TriggerEvent,
   TriggerTraits,
 } from "../syntax/statement_ast.ts";
 import type * as t from "../types/mod.ts";
@@ -225,6 +226,31 @@ export type UserCast = Base<"cast"> & {
   context: CastContext;
 };
 
+/** Extended statistics, which the planner does not use. `kinds` are the letters of `stxkind`. */
+export type StatisticsObject = Base<"statistics object"> & {
+  table: number;
+  keys: (number | StoredSql)[];
+  kinds: string[];
+  target: number;
+};
+/** Nothing subscribes to it. Its members are its children. */
+export type Publication = Base<"publication"> & {
+  allTables: boolean;
+  events: TriggerEvent[];
+  viaRoot: boolean;
+};
+/** `target` is a table or a schema, and its OID is also the member's name. */
+export type PublicationMember =
+  & Base<"publication member">
+  & { target: number }
+  & Optional<{ targetColumns: number[]; where: StoredSql }>;
+export type EventTrigger = Base<"event trigger"> & {
+  event: string;
+  tags: string[] | undefined;
+  routine: number;
+  enabled: Firing;
+};
+
 export type Relation = Table | Index | Sequence;
 export type CatalogObject =
   | Relation
@@ -240,6 +266,10 @@ export type CatalogObject =
   | UserOperator
   | UserCast
   | Rule
+  | StatisticsObject
+  | Publication
+  | PublicationMember
+  | EventTrigger
   | Base<"default privileges"> & { on: AclClass }
   | Base<"schema">
   | Base<"extension">;
@@ -288,7 +318,7 @@ export function isOfKind(object: CatalogObject, kind: ObjectKind): boolean {
   return kind === "routine" ? isRoutine(object) : object.kind === kind;
 }
 
-export function fires({ enabled }: Trigger | Rule, isReplica: boolean): boolean {
+export function fires({ enabled }: Trigger | Rule | EventTrigger, isReplica: boolean): boolean {
   return enabled === "always" || enabled === (isReplica ? "replica" : true);
 }
 

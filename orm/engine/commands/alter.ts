@@ -5,12 +5,15 @@ import { childrenOf, withDescendants } from "../catalog/inheritance.ts";
 import { columnIndex } from "../catalog/names.ts";
 import {
   type CatalogObject,
+  type EventTrigger,
   type Index,
   isOfKind,
   isRelation,
   isTable,
   type Policy,
+  type Publication,
   type Routine,
+  type StatisticsObject,
   type Table,
 } from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
@@ -34,6 +37,7 @@ import { addConstraints, validateForeignKey } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { alterDomain } from "./domains.ts";
 import { dropObjects } from "./drop.ts";
+import { updateExtension } from "./extensions.ts";
 import {
   attachIndex,
   changeForChild,
@@ -43,9 +47,11 @@ import {
   keepNewIndexes,
   releaseChecks,
 } from "./inheritance.ts";
+import { alterationLock, lockIndex, withLock } from "./lock_levels.ts";
 import { changedOptions } from "./options.ts";
 import { changeOwner } from "./ownership.ts";
 import { savePolicy } from "./policies.ts";
+import { changeMembers, withPublicationOptions } from "./publications.ts";
 import { roleOf } from "./roles.ts";
 import { withRoutineClauses } from "./routines.ts";
 import { alterSequence } from "./sequences.ts";
@@ -134,6 +140,9 @@ function alterStorage(
   object: CatalogObject,
   change: Of<Alteration, "options" | "logging">,
 ): void {
+  if (change.kind === "options" && object.kind === "publication") {
+    return void saveObject(backend, withPublicationOptions(object, change.options));
+  }
   if (change.kind === "logging" && (object.kind === "table" || object.kind === "sequence")) {
     return setLogging(backend, object, change.unlogged);
   }
@@ -177,7 +186,9 @@ function alterTable(backend: CommandContext, table: Table, change: Alteration): 
         ...findConstraint(backend, table, change.name),
         valid: true,
       });
-      return constraint.type === "foreign" ? validateForeignKey(backend, constraint) : undefined;
+      if (constraint.type !== "foreign") return;
+      backend.transaction.lockTable(backend.catalog.get(constraint.target), "row share");
+      return validateForeignKey(backend, constraint);
     }
     case "alterConstraint": {
       const constraint = findConstraint(backend, table, change.name);
@@ -203,6 +214,12 @@ function alterObject(backend: CommandContext, object: CatalogObject, change: Alt
       return moveToSchema(backend, object, change.name);
     case "owner":
       return changeOwner(backend, object, roleOf(backend, change.role));
+    case "statisticsTarget":
+      return void saveObject(backend, { ...object as StatisticsObject, target: change.target });
+    case "firing":
+      return void saveObject(backend, { ...object as EventTrigger, enabled: change.enabled });
+    case "publish":
+      return changeMembers(backend, object as Publication, change);
     case "options":
     case "logging":
       return alterStorage(backend, object, change);
@@ -337,19 +354,40 @@ export function alter(
   if (
     reference.kind === "table" ? object.kind === "composite" : !isOfKind(object, reference.kind)
   ) throw wrongKind(object, reference.kind);
-  claimTable(backend, object, "ALTER TABLE");
+  const [first] = alterations;
+  if (first?.kind === "updateExtension") {
+    return updateExtension(backend, object.name, first.version);
+  }
+  const mode = alterationLock(object, alterations);
+  claimTable(backend, object, "ALTER TABLE", mode);
+  if (mode === "access exclusive" && object.kind === "index") lockIndex(backend, object);
+  else if (object.parent && !object.schema) {
+    backend.transaction.lockTable(backend.catalog.get(object.parent), mode);
+  }
+  withLock(backend, mode, () => alterAll(backend, object, alterations, reference.name.only));
+}
+
+function alterAll(
+  backend: CommandContext,
+  object: CatalogObject,
+  alterations: Alteration[],
+  only: boolean | undefined,
+): void {
   const firstNewOid = backend.database.next.oid;
   const original = new Snapshot(backend.database.forest, backend.transaction.writes.freeze());
   const parts = alterations[1] ? alterations.flatMap(withSeparateConstraints) : alterations;
   for (const change of parts.toSorted((a, b) => pass(a) - pass(b))) {
-    alterHierarchy(backend, object.oid, withOriginal(change, original), reference.name.only);
+    alterHierarchy(backend, object.oid, withOriginal(change, original), only);
   }
   if (object.kind === "trigger") handDown(backend, object.parent);
   if (object.kind !== "table") return;
-  if (reference.name.only) keepNewIndexes(backend, object.oid, firstNewOid);
+  if (only) keepNewIndexes(backend, object.oid, firstNewOid);
   handDown(backend, object.oid);
-  for (const table of withDescendants(backend.catalog, backend.catalog.get(object.oid))) {
-    claimTable(backend, table, "ALTER TABLE");
+  const [first] = alterations;
+  if (first!.kind === "detach") return;
+  const changed = first!.kind === "attach" ? backend.names.relation(first!.other).oid : object.oid;
+  for (const table of withDescendants(backend.catalog, backend.catalog.get(changed))) {
+    claimTable(backend, table, "ALTER TABLE", backend.definitionLock);
     if (
       !alterations.some(({ kind }) => /^(?:add|alterColumn|validate|attach|inherit)/.test(kind))
     ) continue;

@@ -103,7 +103,7 @@ function lockShared(
 export function removeObject(
   backend: CommandContext,
   object: CatalogObject,
-  mode: TableLockMode = "access exclusive",
+  mode = backend.definitionLock,
 ): void {
   const { transaction } = backend;
   checkChangeable(object);
@@ -330,17 +330,19 @@ export function findObject(
     (reference.ofDomain
       ? findObject(backend, { kind: "domain", name: reference.table })
       : names.relation({ ...reference.table, pos: undefined }));
-  const [found, word] = table || kind === "extension"
+  const [found, word] = table || ["extension", "publication", "event trigger"].includes(kind)
     ? [
       catalog.named(name.name).find((one) => one.kind === kind && one.parent === (table?.oid ?? 0)),
       kind,
     ]
+    : kind === "statistics object"
+    ? [names.lookUp(name, (one): one is CatalogObject => one.kind === kind)[0], kind]
     : kind === "type" || kind === "domain"
     ? [names.lookUp(name, isType)[0], "type"]
     : [names.lookUp(name, isRelation)[0], noun];
   if (found) return found;
   throw new SqlError(
-    word === noun && noun !== "index" ? "42P01" : "42704",
+    word === noun && /relation|table|view|sequence/.test(noun) ? "42P01" : "42704",
     `${word} "${name.name}"${table ? ` for table "${table.name}"` : ""} does not exist`,
   );
 }

@@ -45,6 +45,7 @@ import {
   skipping,
 } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
+import { awaitUsers } from "./lock_levels.ts";
 import { changedOptions } from "./options.ts";
 import { refuseInBlock } from "./transactions.ts";
 
@@ -153,6 +154,7 @@ export function createIndex(
     throw new SqlError("0A000", `access method "${method}" does not support unique indexes`);
   }
   const table = findOwnTable(backend, node.table, "table", "materialized view");
+  if (node.concurrently) awaitUsers(backend, table, "writers");
   claimTable(backend, table, "CREATE INDEX", "share");
   const name = node.name ??
     generateName(backend, table, [

@@ -1,3 +1,5 @@
+import type { Catalog } from "../catalog/catalog.ts";
+import type { Part } from "../catalog/dependencies.ts";
 import type { ExecutorContext } from "../executor/context.ts";
 import type { Prepared } from "../executor/prepared.ts";
 import type { PlpgsqlContext } from "../plpgsql/context.ts";
@@ -5,6 +7,7 @@ import type { DatabaseState } from "../state/database_state.ts";
 import type { Sequences } from "../state/sequences.ts";
 import type { Task } from "../state/wait.ts";
 import type { Lock } from "../storage/locks.ts";
+import type { TableLockMode } from "../syntax/ast.ts";
 
 /** A database as the commands of any session see it. */
 export type CommandDatabase = ExecutorContext["database"] & { readonly cluster: CommandCluster };
@@ -21,6 +24,23 @@ export interface CommandCluster {
   shareObjects(source: DatabaseState): void;
 }
 
+/** A row of `pg_event_trigger_ddl_commands()`. A change of privileges has only the class of its objects. */
+export type FinishedCommand = { tag: string } & ({ part: Part } | { on: string });
+
+/** `original` marks the objects that the statement names, and `normal` those that only CASCADE drops. */
+export interface DroppedPart {
+  part: Part;
+  original: boolean;
+  normal: boolean;
+}
+
+/** An event, with the facts that its triggers can ask for. `catalog` still has the dropped objects. */
+export type DefinitionEvent =
+  | { name: "ddl_command_start" }
+  | { name: "ddl_command_end"; commands: FinishedCommand[] }
+  | { name: "sql_drop"; catalog: Catalog; dropped: DroppedPart[] }
+  | { name: "table_rewrite"; table: number; reason: number };
+
 /** The session as the statements without a plan need it: mainly definitions and transaction control. */
 export interface CommandContext extends PlpgsqlContext {
   readonly database: CommandDatabase;
@@ -33,6 +53,12 @@ export interface CommandContext extends PlpgsqlContext {
   readonly inBlock: boolean;
   state: ExecutorContext["state"];
   hasTemporarySchema: boolean;
+  /** The lock that changing an object takes. ALTER lowers it for the forms that need less. */
+  definitionLock: TableLockMode;
+  /** The event whose triggers are running. */
+  definitionEvent: DefinitionEvent | undefined;
+  /** Collects the drops of a statement that has event triggers. */
+  droppedParts: DroppedPart[] | undefined;
   /** Runs the checks and triggers that were put off until the commit. */
   beforeCommit(): Task;
   commit(): void;

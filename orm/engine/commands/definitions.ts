@@ -21,18 +21,22 @@ import {
   saveObject,
   skipping,
 } from "./catalog_changes.ts";
+import { changeCatalog } from "./catalog_writes.ts";
 import { createIndex } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { alterDatabase, createDatabase, dropDatabase, renameDatabase } from "./databases.ts";
 import { createDomain } from "./domains.ts";
 import { drop, truncate } from "./drop.ts";
+import { createEventTrigger, hasEvents, withEvents } from "./event_triggers.ts";
 import { createExtension } from "./extensions.ts";
 import { createForeignTable } from "./foreign_tables.ts";
 import { alterDefaultPrivileges, grantPrivileges } from "./grants.ts";
 import { handDown } from "./inheritance.ts";
+import { withLock } from "./lock_levels.ts";
 import { defineCast, defineOperator } from "./operators.ts";
 import { dropOwnedObjects, reassignObjects } from "./ownership.ts";
 import { createPolicy } from "./policies.ts";
+import { createPublication } from "./publications.ts";
 import { createRange } from "./range_types.ts";
 import {
   alterRole,
@@ -47,6 +51,7 @@ import {
 import { createRoutine } from "./routines.ts";
 import { createRule } from "./rules.ts";
 import { alterSequence } from "./sequences.ts";
+import { createStatistics } from "./statistics_objects.ts";
 import { clusterTables, reindex } from "./table_storage.ts";
 import { appendColumns, createTable } from "./tables.ts";
 import { createTrigger } from "./triggers.ts";
@@ -79,11 +84,7 @@ function createSchema(
   });
   for (const definition of elements) {
     backend.complete(
-      runDefinition(
-        rootScope(backend),
-        { kind: "definition", tag: "CREATE SCHEMA", definition },
-        [],
-      ),
+      perform(rootScope(backend), definition, []),
     );
   }
   leave();
@@ -104,7 +105,11 @@ function comment(
   if (column === undefined) {
     saveObject(backend, { ...object, comment: text }, "share update exclusive");
   } else if (isTable(object)) {
-    changeColumn(backend, object.oid, columnIndex(object, column), { comment: text });
+    withLock(
+      backend,
+      "share update exclusive",
+      () => changeColumn(backend, object.oid, columnIndex(object, column), { comment: text }),
+    );
   } else throw wrongKind(object, "table");
 }
 
@@ -145,7 +150,7 @@ function defineAccess(backend: CommandContext, node: AccessDefinition): void {
 
 function define(
   backend: CommandContext,
-  node: Exclude<Definition, { kind: "createTableAs" | "refresh" }>,
+  node: Exclude<Definition, { kind: "createTableAs" | "refresh" | "changeCatalog" }>,
 ): void {
   switch (node.kind) {
     case "createTable":
@@ -160,6 +165,12 @@ function define(
       return createSchema(backend, node);
     case "createExtension":
       return createExtension(backend, node);
+    case "createStatistics":
+      return createStatistics(backend, node);
+    case "createPublication":
+      return createPublication(backend, node);
+    case "createEventTrigger":
+      return createEventTrigger(backend, node);
     case "createRange":
       return createRange(backend, node);
     case "createEnum":
@@ -208,13 +219,24 @@ function define(
   }
 }
 
-/** Runs a statement that changes the catalog. Only CREATE TABLE AS has a result of its own. */
-export function* runDefinition(
+/** Runs a statement that changes the catalog. Only those with a query have a result of their own. */
+export function runDefinition(
   scope: Scope<CommandContext>,
-  { tag, definition }: Of<Statement, "definition">,
+  statement: Of<Statement, "definition">,
   params: Row,
 ): Task<Result | undefined> {
-  scope.backend.checkWritable(tag);
+  const { backend } = scope;
+  backend.checkWritable(statement.tag);
+  const work = perform(scope, statement.definition, params);
+  return hasEvents(backend, statement) ? withEvents(backend, statement, work) : work;
+}
+
+function* perform(
+  scope: Scope<CommandContext>,
+  definition: Definition,
+  params: Row,
+): Task<Result | undefined> {
+  if (definition.kind === "changeCatalog") return yield* changeCatalog(scope, definition, params);
   if (definition.kind === "createTableAs") return yield* createTableAs(scope, definition, params);
   if (definition.kind === "refresh") yield* refresh(scope.backend, definition);
   else define(scope.backend, definition);

@@ -20,6 +20,7 @@ import {
   unlessMissing,
 } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
+import { awaitUsers } from "./lock_levels.ts";
 import { alterSequence } from "./sequences.ts";
 import { reshapeStored, rewriteRows } from "./tables.ts";
 import { refuseInBlock } from "./transactions.ts";
@@ -94,8 +95,22 @@ export function dropObjects(
   const doomed = closure(backend, roots);
   const cascaded = doomed.filter(({ cause }) => cause);
   if (cascaded.length > 0 && cascade !== "silent") report(backend, roots, cascaded, cascade);
+  for (const { part, cause } of doomed) {
+    backend.droppedParts?.push({
+      part,
+      original: roots.includes(part),
+      normal: cause !== undefined,
+    });
+  }
   for (const { part: [oid, column, isDefault] } of doomed) {
     const object = catalog.find(oid)!;
+    if (object.kind === "constraint" && object.type === "foreign") {
+      transaction.lockTable(catalog.get(object.target), "access exclusive");
+    } else if (object.kind === "statistics object") {
+      transaction.lockTable(catalog.get(object.table), "share update exclusive");
+    } else if (object.kind === "table" && object.bound) {
+      transaction.lockTable(catalog.get(object.inherits![0]!), "access exclusive");
+    }
     claimTable(backend, catalog.find(object.parent) ?? object, "DROP TABLE");
     if (isDefault) changeColumn(backend, oid, column!, { default: undefined });
     else if (column !== undefined) {
@@ -176,6 +191,7 @@ export function drop(
       object,
       reference.kind,
     );
+    if (concurrently) awaitUsers(backend, backend.catalog.get(object.parent), "all");
     roots.push([object.oid]);
   }
   dropObjects(backend, roots, cascade);

@@ -16,7 +16,7 @@ import type { CommandContext } from "./context.ts";
 export type { PlanNode };
 
 /** There are no buffers and no WAL records, and PostgreSQL too prints only counts above zero. */
-const OPTIONS = ["format", "analyze", "costs", "summary", "buffers", "wal"];
+const OPTIONS = ["format", "analyze", "costs", "summary", "buffers", "wal", "verbose"];
 const AGGREGATES: Record<string, string> = { Sorted: "GroupAggregate", Hashed: "HashAggregate" };
 
 function title(
@@ -36,6 +36,7 @@ function lines(node: PlanNode): string[] {
     part("Total Cost", "  (cost=") + part("Plan Rows", " rows=", ")") +
     part("Actual Rows", " (actual rows=") +
     part("Actual Loops", " loops=", ")"),
+    ...node.Output ? [`  Output: ${node.Output.join(", ")}`] : [],
     ...(["Index Cond", "Key", "Filter", "Sort Method"] as const).flatMap((key) =>
       part(key, `  ${key}: `) || []
     ),
@@ -76,6 +77,9 @@ export function* explain(
     ? (systemClock.monotonic() - start).toFixed(3)
     : undefined;
   const root = new PlanDescriber(query.compiler, option("costs", "on")).describe(query.plan);
+  if (option("verbose", "off") && query.fields.length > 0) {
+    root.Output = query.fields.map(({ name }) => name);
+  }
   const { type } = fields[0]!;
   const texts = type === t.json
     ? [JSON.stringify([{ Plan: root, "Execution Time": time && Number(time) }], null, 2)]

@@ -1,4 +1,4 @@
-// CREATE EXTENSION.
+// CREATE and ALTER EXTENSION.
 import { EXTENSIONS } from "../catalog/extensions.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
@@ -37,4 +37,19 @@ export function createExtension(
     createExtension(backend, { ...node, name: requires, version: undefined });
   }
   saveObject(backend, { kind: "extension", ...placeFor(backend, { schema, name }), comment });
+}
+
+/** The engine has one version of each extension. */
+export function updateExtension(
+  backend: CommandContext,
+  name: string,
+  wanted: string | undefined,
+): void {
+  const { version } = EXTENSIONS.get(name)!;
+  if (wanted && wanted !== version) throw unsupported(`version ${wanted} of extension "${name}"`);
+  backend.notice(
+    "NOTICE",
+    "00000",
+    `version "${version}" of extension "${name}" is already installed`,
+  );
 }

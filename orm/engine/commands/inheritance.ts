@@ -20,6 +20,7 @@ import {
   type Trigger,
 } from "../catalog/objects.ts";
 import { constraintDefinition, indexDefinition } from "../deparser/definitions.ts";
+import { partitionConstraint } from "../deparser/partition_bounds.ts";
 import { rowDefinition } from "../deparser/stored.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { sameStructure } from "../plan/expr.ts";
@@ -33,8 +34,10 @@ import { claimTable, findOwnTable, removeObject, saveObject } from "./catalog_ch
 import { addConstraints, validateForeignKey } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { copyColumn, copyIndex } from "./like.ts";
+import { awaitUsers } from "./lock_levels.ts";
 import { checkUniqueKeys, storeBound, storeKey, validateBounds } from "./partitions.ts";
 import { storeRowCondition } from "./rules.ts";
+import { refuseInBlock } from "./transactions.ts";
 
 export function inheritedColumn(
   backend: CommandContext,
@@ -152,7 +155,9 @@ function checkColumnsMatch(parent: Table, child: Table, isPartition: boolean): v
 
 function link(backend: CommandContext, parent: Table, child: Table, node: Lineage["bound"]): void {
   const { catalog } = backend;
-  for (const table of [parent, child]) claimTable(backend, table, "ALTER TABLE");
+  const parentLock = node ? backend.definitionLock : "share update exclusive";
+  claimTable(backend, parent, "ALTER TABLE", parentLock);
+  claimTable(backend, child, "ALTER TABLE");
   if (withDescendants(catalog, child).includes(parent)) {
     throw new SqlError("42P07", "circular inheritance not allowed");
   }
@@ -177,7 +182,7 @@ function link(backend: CommandContext, parent: Table, child: Table, node: Lineag
     bound: node && storeBound(backend, parent, child.name, node),
   });
   // Statements that were planned for the parent must notice its new child.
-  saveObject(backend, { ...parent, layout: backend.database.newOid() });
+  saveObject(backend, { ...parent, layout: backend.database.newOid() }, parentLock);
   if (node) validateBounds(backend, parent, child.oid);
   handDown(backend, parent.oid);
 }
@@ -197,7 +202,8 @@ function unlink(backend: CommandContext, parent: Table, child: Table): void {
       `relation "${parent.name}" is not a parent of relation "${child.name}"`,
     );
   }
-  saveObject(backend, { ...parent, layout: backend.database.newOid() });
+  saveObject(backend, { ...parent, layout: backend.database.newOid() }, "share update exclusive");
+  claimTable(backend, child, "ALTER TABLE");
   const columns = child.columns.map((column) => ({ ...column, inherited: false }));
   saveObject(backend, {
     ...child,
@@ -234,16 +240,46 @@ export function applyLineage(
   }
 }
 
+/** DETACH CONCURRENTLY. Returns the condition of the check that takes the place of the bound, if one does. */
+function startDetaching(
+  backend: CommandContext,
+  parent: Table,
+  child: Table,
+  mode: "concurrently" | "finalize",
+): string | undefined {
+  if (mode === "finalize") {
+    throw new SqlError("55000", `cannot complete detaching partition "${child.name}"`, {
+      detail: "There's no pending concurrent detach.",
+    });
+  }
+  refuseInBlock(backend, "ALTER TABLE ... DETACH CONCURRENTLY");
+  if (childrenOf(backend.catalog, parent).some(({ bound }) => bound?.kind === "default")) {
+    throw new SqlError(
+      "55000",
+      "cannot detach partitions concurrently when a default partition exists",
+    );
+  }
+  awaitUsers(backend, parent, "all");
+  return parent.partitionKey?.strategy === "hash" ? undefined : partitionConstraint(backend, child);
+}
+
 export function changeLineage(
   backend: CommandContext,
   table: Table,
-  { kind, other: name, bound }: Of<Alteration, "attach" | "detach" | "inherit" | "disinherit">,
+  { kind, other: name, bound, mode }: Of<
+    Alteration,
+    "attach" | "detach" | "inherit" | "disinherit"
+  >,
 ): void {
   const other = findOwnTable(backend, name, "table");
   const [parent, child] = kind === "attach" || kind === "detach" ? [table, other] : [other, table];
   if (kind === "detach" || kind === "disinherit") {
     const keys = referencesInto(backend.catalog, parent);
+    const check = mode && startDetaching(backend, parent, child, mode);
     unlink(backend, parent, child);
+    if (check) {
+      addConstraints(backend, child.oid, [parseWhole(`CHECK (${check})`, tableConstraint)!]);
+    }
     for (const key of keys) {
       backend.transaction.lockTable(backend.catalog.get(key.parent), "share");
       validateForeignKey(backend, key);
@@ -328,7 +364,7 @@ export function attachIndex(backend: CommandContext, parent: Index, name: Name):
       `cannot attach index "${index.name}" as a partition of index "${parent.name}"`,
     );
   }
-  saveObject(backend, { ...index, copyOf: parent.oid });
+  saveObject(backend, { ...index, copyOf: parent.oid }, "access exclusive");
   if (key) saveObject(backend, { ...own!, copyOf: key.oid });
   saveObject(backend, { ...parent, incomplete: missing.length > 1 });
 }

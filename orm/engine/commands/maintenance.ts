@@ -1,6 +1,7 @@
 import { findTable } from "../catalog/find_table.ts";
 import { columnIndex } from "../catalog/names.ts";
-import { isTable } from "../catalog/objects.ts";
+import { FIRST_USER_OID, isTable } from "../catalog/objects.ts";
+import { TABLE_LOCKS } from "../storage/locks.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import type { CommandContext } from "./context.ts";
@@ -9,7 +10,7 @@ import { refuseInBlock } from "./transactions.ts";
 /** ANALYZE and VACUUM take new statistics. Old row versions are freed as soon as no snapshot has them. */
 export function maintain(
   backend: CommandContext,
-  { tag, tables }: Of<Statement, "maintain">,
+  { tag, tables, full, skipLocked }: Of<Statement, "maintain">,
 ): void {
   if (tag === "VACUUM") refuseInBlock(backend, tag);
   if (tag === "CHECKPOINT") {
@@ -24,6 +25,11 @@ export function maintain(
     ? tables.map((name) => backend.names.relation(name))
     : backend.catalog.objects;
   for (const table of relations.filter(isTable)) {
+    if (table.kind !== "view" && table.kind !== "composite" && table.oid >= FIRST_USER_OID) {
+      const mode = full ? "access exclusive" : "share update exclusive";
+      if (skipLocked && !backend.transaction.tryAcquire(-table.oid, TABLE_LOCKS[mode])) continue;
+      backend.transaction.lockTable(table, mode);
+    }
     backend.database.statistics.analyze(backend, table);
   }
 }

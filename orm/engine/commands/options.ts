@@ -34,8 +34,10 @@ const OPTIONS: Record<string, [RegExp, Values][]> = {
 };
 
 function checkOption(kind: string, name: string, value: string): void {
-  if (name === "oids" || name.startsWith("toast.")) throw unsupported(`parameter "${name}"`);
-  const values = OPTIONS[kind]?.find(([names]) => names.test(name))?.[1];
+  if (name === "oids") throw unsupported(`parameter "${name}"`);
+  const values = OPTIONS[kind]?.find(([names]) =>
+    names.test(name.replace(/^toast\.(?=\w*vacuum)/, ""))
+  )?.[1];
   if (!values) throw new SqlError("22023", `unrecognized parameter "${name}"`);
   if (values instanceof RegExp) {
     if (!values.test(value)) {

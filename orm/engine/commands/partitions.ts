@@ -17,7 +17,7 @@ import { isWithinBounds, leavesOf, partitionMap } from "../executor/partitions.t
 import type { Expr } from "../plan/expr.ts";
 import { freeReferences } from "../plan/plan.ts";
 import { printExpr } from "../plan/print.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
+import { SqlError } from "../sql_error.ts";
 import type { Expression } from "../syntax/ast.ts";
 import type { Lineage } from "../syntax/partitions.ts";
 import { rowsOf } from "./catalog_changes.ts";
@@ -37,8 +37,6 @@ export function storeKey(
     keys: keys.map(({ sql, node }) => {
       const [scope, stored] = rowScope(backend, table, sql, "partition key expression");
       const expr = comparable(scope, analyzeExpr(scope, node), "ordering");
-      // Bounds are kept as text, which renaming a label would invalidate.
-      if (expr.type.labels) throw unsupported("an enum as a partition key");
       if (strategy === "hash") hashedBytes(backend, expr.type);
       requireImmutable(
         backend,

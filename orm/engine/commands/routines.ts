@@ -197,7 +197,9 @@ export function createRoutine(
   const { traits, returnsSet } = node;
   if (traits.language === "typescript") {
     backend.names.rights.requireSuperuser("create a TypeScript function");
-    if (node.returns?.name === "trigger") throw unsupported("a trigger function in TypeScript");
+    if (node.returns?.name.endsWith("trigger")) {
+      throw unsupported("a trigger function in TypeScript");
+    }
   } else if (!traits.aggregate && isNative(traits)) {
     if (!backend.names.rights.role.superuser) {
       throw insufficientPrivilege(`permission denied for language ${traits.language}`);
@@ -227,6 +229,13 @@ export function createRoutine(
       other.schema === routine.schema && sameInputs(other, routine)
     );
   if (old) checkReplacement(backend, old, routine);
+  if (routine.returns === t.eventTrigger.oid && (routine.language === "sql" || parameters[0])) {
+    throw invalid(
+      parameters[0]
+        ? "event trigger functions cannot have declared arguments"
+        : "SQL functions cannot return type event_trigger",
+    );
+  }
   const isGeneric = (oid: number) => isPolymorphic(backend.catalog.type(oid));
   if (
     [routine.returns, ...parameters.map(({ type }) => type)].some(isGeneric) &&

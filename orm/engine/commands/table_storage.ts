@@ -10,6 +10,7 @@ import type { Definition } from "../syntax/statement_ast.ts";
 import { claimTable, findObject, findOwnTable, rowsOf, saveObject } from "./catalog_changes.ts";
 import { addIndex, checkPersistence } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
+import { awaitUsers, lockIndex } from "./lock_levels.ts";
 import { replaceRows } from "./tables.ts";
 import { refuseInBlock } from "./transactions.ts";
 
@@ -112,7 +113,9 @@ export function reindex(
     if (
       object.kind !== "database" && ![index.oid, index.parent, index.schema].includes(object.oid)
     ) continue;
+    if (concurrently) awaitUsers(backend, catalog.get(index.parent), "writers");
     claimTable(backend, catalog.get(index.parent), "REINDEX", "share");
+    if (!concurrently) lockIndex(backend, index);
     addIndex(backend, index);
   }
 }

@@ -51,8 +51,17 @@ const SERIALS = new Map(
 
 /** Replaces all rows of a table and rebuilds its indexes. No trigger fires. */
 export function replaceRows(backend: CommandContext, oid: number, rows: readonly Row[]): void {
+  saveObject(
+    backend,
+    { ...backend.catalog.get(oid), layout: backend.database.newOid() },
+    "access exclusive",
+  );
+  storeRows(backend, oid, rows);
+}
+
+/** Replaces all rows without a change of layout, so that older snapshots can still be read. */
+export function storeRows(backend: CommandContext, oid: number, rows: readonly Row[]): void {
   const { transaction } = backend;
-  saveObject(backend, { ...backend.catalog.get(oid), layout: backend.database.newOid() });
   transaction.writes.clear(oid);
   const heap = heapOf(oid);
   // Under an id of their own, the rows are known to have no pending checks.

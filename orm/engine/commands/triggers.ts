@@ -42,10 +42,12 @@ function checkTransitions(
 ): void {
   if (!transitions) return;
   if (
-    table.kind === "view" || table.partitionKey || (table.inherits?.length && forEachRow) ||
+    table.kind === "view" || ((table.partitionKey || table.inherits?.length) && forEachRow) ||
     events.includes("truncate")
   ) {
-    throw unsupported("a transition table of a view, a hierarchy or TRUNCATE");
+    throw unsupported(
+      "a transition table of a view, of TRUNCATE or of a row trigger in a hierarchy",
+    );
   }
   if (timing !== "after") {
     throw new SqlError("42P17", "transition table name can only be specified for an AFTER trigger");

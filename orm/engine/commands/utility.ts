@@ -198,6 +198,9 @@ export function describeUtility(
   ) {
     analyzePlannable(scope, statement.definition.query.node);
   }
+  if (statement.kind === "definition" && statement.definition.kind === "changeCatalog") {
+    analyzePlannable(scope, statement.definition.query);
+  }
   switch (statement.kind) {
     case "show":
       return (statement.name === "all"

@@ -23,7 +23,7 @@ import { findOwnTable, placeRelation, relationAt, saveObject } from "./catalog_c
 import { uniqueColumns } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { changedOptions } from "./options.ts";
-import { checkColumns, replaceRows } from "./tables.ts";
+import { checkColumns, replaceRows, storeRows } from "./tables.ts";
 
 function columnsOf({ columns }: Relation, names: string[] = []): Column[] {
   if (names.length > columns.length) throw syntaxError("too many column names were specified");
@@ -208,11 +208,13 @@ export function* refresh(
   { name, withData, concurrently }: Of<Definition, "refresh">,
 ): Task {
   const view = findOwnTable(backend, name, "materialized view");
+  backend.transaction.lockTable(view, concurrently ? "exclusive" : "access exclusive");
   if (concurrently) checkConcurrentRefresh(backend, view, withData);
   else saveObject(backend, { ...view, unpopulated: !withData });
   const leave = backend.settings.enter({ ...view, securityDefiner: true, settings: [] });
   try {
-    replaceRows(backend, view.oid, withData ? yield* storedRows(backend, view.query!) : []);
+    const rows = withData ? yield* storedRows(backend, view.query!) : [];
+    (concurrently ? storeRows : replaceRows)(backend, view.oid, rows);
   } finally {
     leave();
   }

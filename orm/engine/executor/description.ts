@@ -14,6 +14,8 @@ export interface PlanNode {
   "Parent Relationship"?: string;
   "Relation Name"?: string;
   "Index Name"?: string;
+  /** With VERBOSE, the names of the columns of the result. Only the root has them. */
+  Output?: string[];
   "Index Cond"?: string;
   Filter?: string;
   Key?: string;

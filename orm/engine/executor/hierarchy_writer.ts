@@ -2,6 +2,7 @@ import type { CatalogContext } from "../catalog/context.ts";
 import { childrenOf, columnMap } from "../catalog/inheritance.ts";
 import { type Home, homeOf } from "../catalog/inherited_tuples.ts";
 import type { Table } from "../catalog/objects.ts";
+import { checkReplicaIdentity } from "../catalog/publications.ts";
 import type { Row } from "../plan/rows.ts";
 import { unsupported } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
@@ -35,8 +36,8 @@ class HierarchyWriter implements RowWriter {
 
   constructor(readonly backend: ExecutorContext, readonly table: Table) {
     this.triggers = tableWriter(backend, table).triggers;
-    if (this.triggers.hasTransitions) {
-      throw unsupported("a transition table of a table with children");
+    if (this.triggers.hasRowTransitions) {
+      throw unsupported("a row trigger with a transition table on a table with children");
     }
   }
 
@@ -60,7 +61,11 @@ class HierarchyWriter implements RowWriter {
 
   *insert(effects: Effects, prepared: Row): Task<Tuple> {
     const [writer, row] = this.destination(prepared);
-    return this.#expose(writer.table, yield* writer.insert(effects, row))!;
+    const tuple = this.#expose(writer.table, yield* writer.insert(effects, row))!;
+    if (this.triggers.hasTransitions) {
+      this.triggers.collect(effects, "insert", undefined, tuple.values);
+    }
+    return tuple;
   }
 
   /** A row that leaves its partition is deleted there and inserted anew. */
@@ -72,7 +77,8 @@ class HierarchyWriter implements RowWriter {
   ): Task<Tuple | undefined> {
     const { table, tuple } = homeOf(this.table, old);
     const map = columnMap(table, this.table);
-    return this.#expose(
+    checkReplicaIdentity(this.backend.catalog, table, "update");
+    const updated = this.#expose(
       table,
       yield* this.#writer(table).update(
         effects,
@@ -82,19 +88,41 @@ class HierarchyWriter implements RowWriter {
         (values) => this.#move(effects, old, values),
       ),
     );
+    if (updated && this.triggers.hasTransitions) {
+      this.triggers.collect(
+        effects,
+        "update",
+        convertRow(this.backend, tuple.values, table, this.table),
+        updated.values,
+      );
+    }
+    return updated;
   }
 
   *delete(effects: Effects, old: Tuple): Task<Tuple | undefined> {
     const { table, tuple } = homeOf(this.table, old);
-    return this.#expose(table, yield* this.#writer(table).delete(effects, tuple));
+    checkReplicaIdentity(this.backend.catalog, table, "delete");
+    const deleted = this.#expose(table, yield* this.#writer(table).delete(effects, tuple));
+    if (deleted && this.triggers.hasTransitions) {
+      this.triggers.collect(effects, "delete", deleted.values);
+    }
+    return deleted;
   }
 
   *#move(effects: Effects, old: Tuple, values: Row): Task<Tuple | undefined> {
     const { table, tuple } = homeOf(this.table, old);
     yield* this.backend.transaction.lockRow(table, tuple, "update");
-    const row = (yield* this.delete(effects, old)) &&
-      (yield* this.prepareInsert(convertRow(this.backend, values, table, this.table)));
-    return row && (yield* this.insert(effects, row));
+    const source = this.#writer(table);
+    if (!(yield* source.delete(effects, tuple, true))) return undefined;
+    const prepared = yield* this.prepareInsert(convertRow(this.backend, values, table, this.table));
+    const [writer, row] = prepared ? this.destination(prepared) : [];
+    const moved = writer && this.#expose(writer.table, yield* writer.insert(effects, row!));
+    source.rowMoved(
+      effects,
+      tuple.values,
+      moved && convertRow(this.backend, moved.values, this.table, table),
+    );
+    return moved;
   }
 
   #writer(member: Table): TableWriter {

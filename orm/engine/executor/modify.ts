@@ -1,6 +1,7 @@
 // INSERT, UPDATE, DELETE and MERGE. In the generated loop, `old` is the row to change, `row` the values
 // to insert, and `affected` the tuple that counts for the result.
 import { NULL } from "../analyzer/coercion.ts";
+import { checkReplicaIdentity } from "../catalog/publications.ts";
 import { evaluate, isConstant } from "../planner/folding.ts";
 import type { Action, Plan } from "../plan/plan.ts";
 import { SqlError } from "../sql_error.ts";
@@ -24,6 +25,11 @@ class ModifyCompiler {
 
   constructor(readonly c: Compiler, readonly plan: Modify) {
     this.#writer = rowWriter(c.backend, plan.table);
+    for (const { kind } of plan.actions.concat(plan.conflict?.update ?? [])) {
+      if (kind === "update" || kind === "delete") {
+        checkReplicaIdentity(c.backend.catalog, plan.table, kind);
+      }
+    }
   }
 
   /** The body of a function that yields `result` for each affected row. */

@@ -123,7 +123,7 @@ export function validateSql(backend: ExecutorContext, routine: Routine): void {
 
 function bindRoutine(routine: Routine, { args, result, context }: CallSite): RoutineBody {
   const backend = context as ExecutorContext;
-  if (result === t.trigger) {
+  if (result === t.trigger || result === t.eventTrigger) {
     throw new SqlError("0A000", "trigger functions can only be called as triggers");
   }
   const inputs = inputsOf(routine);

@@ -5,7 +5,7 @@ import { byName } from "../catalog/catalog.ts";
 import { referencesInto } from "../catalog/inheritance.ts";
 import { type Constraint, liveColumns, type Table } from "../catalog/objects.ts";
 import type { Row } from "../plan/rows.ts";
-import { SqlError, type SqlErrorFields, unsupported } from "../sql_error.ts";
+import { SqlError, type SqlErrorFields } from "../sql_error.ts";
 import type { Task } from "../state/wait.ts";
 import { heapOf, type TreeHandle, type Tuple } from "../storage/versions.ts";
 import { rowFunction } from "./compiler.ts";
@@ -130,18 +130,7 @@ export class TableWriter {
     columns.forEach((column, i) => proposed[column] = assigned[i]!);
     const row = yield* this.triggers.beforeRow("update", old.values, proposed, columns);
     if (!row) return undefined;
-    if (move && !isWithinBounds(this.backend, this.table, row)) {
-      if (
-        this.#incoming.some(({ key }) =>
-          key.onDelete !== "no action" || key.onUpdate !== "no action"
-        )
-      ) {
-        throw unsupported(
-          "moving a row to another partition while a foreign key with actions references it",
-        );
-      }
-      return yield* move(row);
-    }
+    if (move && !isWithinBounds(this.backend, this.table, row)) return yield* move(row);
     const values = this.#complete(row);
     if (
       this.changesKey(old.values, values)
@@ -151,14 +140,27 @@ export class TableWriter {
     return tuple;
   }
 
-  /** Removes a row that is locked and current, unless a trigger skips it. */
-  *delete(effects: Effects, old: Tuple): Task<Tuple | undefined> {
+  /** Removes a row that is locked and current, unless a trigger skips it. After a move, call `rowMoved`. */
+  *delete(effects: Effects, old: Tuple, isMove = false): Task<Tuple | undefined> {
     if (
       !(yield* this.triggers.beforeRow("delete", old.values, undefined))
     ) return undefined;
-    yield* this.#replace(effects, old, undefined);
+    yield* this.#replace(effects, old, undefined, isMove);
     this.triggers.afterRow(effects, "delete", old.values, undefined);
     return old;
+  }
+
+  /** To a foreign key on a table above, a row that has moved is updated. To one on this partition, it is gone. */
+  rowMoved(effects: Effects, old: Row, values: Row | undefined): void {
+    if (this.backend.isReplica || this.table.skipsForeignKeys) return;
+    for (const guard of this.#incoming) {
+      guard.parentChanged(
+        effects,
+        this.table,
+        old,
+        guard.key.target === this.table.oid ? undefined : values,
+      );
+    }
   }
 
   /** Checks a stored row against the table's changed definition. */
@@ -238,9 +240,10 @@ export class TableWriter {
     effects: Effects,
     old: Tuple | undefined,
     values: Row | undefined,
+    isMove = false,
   ): Task<Tuple | undefined> {
     const { transaction } = this.backend;
-    const checksKeys = !this.backend.isReplica && !this.table.skipsForeignKeys;
+    const checksKeys = !isMove && !this.backend.isReplica && !this.table.skipsForeignKeys;
     if (old && !transaction.isLatest(this.table, old)) {
       throw alreadyModified(values ? "updated" : "deleted");
     }

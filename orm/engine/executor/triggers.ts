@@ -67,6 +67,10 @@ export class TableTriggers {
     this.hasTransitions = this.#all.some(({ transitions }) => transitions);
   }
 
+  get hasRowTransitions(): boolean {
+    return this.#all.some(({ transitions, forEachRow }) => transitions && forEachRow);
+  }
+
   get isEmpty(): boolean {
     return this.#all.length === 0;
   }
@@ -112,7 +116,7 @@ export class TableTriggers {
     row: Row | undefined,
     columns?: readonly number[],
   ): void {
-    const transition = this.hasTransitions ? this.#collect(effects, event, old, row) : undefined;
+    const transition = this.hasTransitions ? this.collect(effects, event, old, row) : undefined;
     for (const trigger of this.#select("after", (old ?? row) !== undefined, event, columns)) {
       if (this.#applies(trigger, old, row)) {
         effects.after(() => this.#fire(trigger, event, old, row, transition), trigger);
@@ -148,7 +152,8 @@ export class TableTriggers {
         ])[0] === true;
   }
 
-  #collect(effects: Effects, event: TriggerEvent, old?: Row, row?: Row): Transition {
+  /** Adds a change to the transition tables of the statement. */
+  collect(effects: Effects, event: TriggerEvent, old?: Row, row?: Row): Transition {
     const byEvent = this.#collected.get(effects) ?? new Map<TriggerEvent, Transition>();
     const transition = byEvent.get(event) ?? { old: [], new: [] };
     this.#collected.set(effects, byEvent.set(event, transition));

@@ -9,6 +9,7 @@ import { Names } from "../catalog/names.ts";
 import { isTemporarySchema, type Routine, type Table } from "../catalog/objects.ts";
 import { Rights } from "../catalog/rights.ts";
 import { SharedObjects } from "../catalog/shared_objects.ts";
+import type { DefinitionEvent, DroppedPart } from "../commands/context.ts";
 import { applyOnCommit, dropObjects } from "../commands/drop.ts";
 import { describeUtility, runUtility } from "../commands/utility.ts";
 import type { Compiler, Operator } from "../executor/compiler.ts";
@@ -28,6 +29,7 @@ import type { Plan } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
 import { compileProgram } from "../plpgsql/program.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
+import { CALLS_PER_SEGMENT, CallStack } from "../state/call_stack.ts";
 import type { Client, Notice } from "../state/client.ts";
 import { MemoryAccount } from "../state/memory.ts";
 import { PLANNER_SWITCHES } from "../state/planner_settings.ts";
@@ -39,6 +41,7 @@ import { cannotRestart, ReplayLog, type Task, Wait } from "../state/wait.ts";
 import type { Lock } from "../storage/locks.ts";
 import { rowBytes } from "../storage/sizes.ts";
 import { NO_WRITES, Snapshot } from "../storage/versions.ts";
+import type { TableLockMode } from "../syntax/ast.ts";
 import type { Utility } from "../syntax/statement_ast.ts";
 import { systemFunctions, systemObjects } from "../system/builtin_objects.ts";
 import type { SystemContext } from "../system/context.ts";
@@ -108,6 +111,9 @@ export class Backend implements SystemContext {
   isActive = false;
   hasTemporarySchema = false;
   triggerDepth = 0;
+  definitionLock: TableLockMode = "access exclusive";
+  definitionEvent: DefinitionEvent | undefined;
+  droppedParts: DroppedPart[] | undefined;
   /** The innermost routine that is running. */
   routine: Routine | undefined;
   #transaction: Transaction | undefined;
@@ -118,6 +124,8 @@ export class Backend implements SystemContext {
   readonly #namesByKey = new Map<string, Names>();
   #notices: Notice[] = [];
   #atomicCallers = 0;
+  #calls: CallStack | undefined;
+  #callDepth = 0;
   /** Whether the transaction began after a write had failed, and so sees only what is durable. */
   #followsFailure = false;
   #idleTimer: Timer | undefined;
@@ -268,10 +276,14 @@ export class Backend implements SystemContext {
     const leave = this.settings.enter(routine);
     try {
       this.routine = routine;
+      const isDeep = ++this.#callDepth % CALLS_PER_SEGMENT === 0;
       const mayCommit = routine.kind === "procedure" && routine.language === "plpgsql" &&
         !routine.securityDefiner && routine.settings.length === 0;
-      return yield* mayCommit ? work() : this.atomically(work());
+      const task = mayCommit ? work() : this.atomically(work());
+      if (!isDeep) return yield* task;
+      return yield* (this.#calls ??= new CallStack(this.scheduler)).segment(task, this.#callDepth);
     } finally {
+      this.#callDepth--;
       this.routine = outer;
       leave();
     }

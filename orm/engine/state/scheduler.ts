@@ -27,12 +27,16 @@ export class Scheduler {
   /** In real time, so that a frozen clock cannot starve other sessions. */
   #sliceStart = 0;
   #hasTurned = false;
-  /** The number of callers on the stack that cannot be suspended. */
   #synchronousCallers = 0;
   #wake: (() => void) | undefined;
   readonly #timers: Timer[] = [];
 
   constructor(readonly backend: StateContext) {}
+
+  /** The number of callers on the stack that cannot be suspended. */
+  get synchronousCallers(): number {
+    return this.#synchronousCallers;
+  }
 
   startStatement(now: number, timeoutMs: number): void {
     const { clock } = this.backend;

@@ -2,6 +2,8 @@
 export interface LockMode {
   readonly bit: number;
   readonly conflicts: number;
+  /** Whether later requests go ahead while one in this mode waits. */
+  readonly letsOthersPass?: boolean;
 }
 
 function modes<K extends string>(conflicts: Record<K, number>): Record<K, LockMode> {
@@ -125,6 +127,7 @@ export class LockManager {
     if (typeof request.resource !== "number" || request.resource > 0) return ahead;
     for (const { lock } of this.#waiting.values()) {
       if (lock.pid === request.pid) break;
+      if (lock.mode.letsOthersPass) continue;
       if (lock.resource === request.resource && lock.mode.bit & request.mode.conflicts) {
         ahead.push(lock.pid);
       }

@@ -1,12 +1,14 @@
 // Statements about existing objects: ALTER, DROP and COMMENT.
 import { SqlError, unsupported } from "../sql_error.ts";
-import { objectKind } from "./create.ts";
+import { publishedObjects } from "./auxiliary_objects.ts";
+import { objectKind, tagNoun } from "./create.ts";
 import { expression } from "./expressions.ts";
 import { defaultPrivileges, dropOwned, policyClauses } from "./grants.ts";
 import {
   cascade,
   dottedNames,
   identifier,
+  optionValue,
   type Parser,
   qualifiedName,
   signedNumber,
@@ -193,9 +195,7 @@ function tableAlteration(p: Parser): Alteration {
     return { kind: "attach", other: qualifiedName(p), bound: partitionBound(p) };
   }
   if (p.accept("detach partition")) {
-    const other = qualifiedName(p);
-    p.refuse("concurrently", "finalize");
-    return { kind: "detach", other };
+    return { kind: "detach", other: qualifiedName(p), mode: p.choose("concurrently", "finalize") };
   }
   if (p.accept("inherit")) return { kind: "inherit", other: qualifiedName(p) };
   if (p.accept("no inherit")) return { kind: "disinherit", other: qualifiedName(p) };
@@ -211,6 +211,25 @@ function alteration(p: Parser, kind: ObjectKind): Alteration {
   if (p.accept("rename to")) return { kind: "rename", name: identifier(p) };
   if (p.accept("set schema")) return { kind: "setSchema", name: identifier(p) };
   if (p.accept("owner to")) return { kind: "owner", role: roleSpec(p) };
+  if (kind === "statistics object") {
+    return { kind: "statisticsTarget", target: columnHints(p)?.statistics ?? p.fail() };
+  }
+  if (kind === "event trigger") {
+    return {
+      kind: "firing",
+      enabled: (FIRINGS.find(([phrase]) => p.accept(phrase)) ?? p.fail())[1],
+    };
+  }
+  if (kind === "publication" && !p.at("set (")) {
+    return {
+      kind: "publish",
+      verb: p.choose("add", "set", "drop") ?? p.fail(),
+      members: publishedObjects(p),
+    };
+  }
+  if (kind === "extension" && p.accept("update")) {
+    return { kind: "updateExtension", version: p.optional("to", optionValue) };
+  }
   if (kind === "policy") return { kind, ...policyClauses(p) };
   if (["function", "procedure", "routine"].includes(kind)) {
     return { kind: "routine", ...routineClauses(p) };
@@ -248,7 +267,7 @@ export function alter(p: Parser): Tagged {
   const kind = objectKind(p, "ALTER");
   p.refuse("all in tablespace");
   return {
-    tag: `ALTER ${isAggregate ? "AGGREGATE" : kind.toUpperCase()}`,
+    tag: `ALTER ${isAggregate ? "AGGREGATE" : tagNoun(kind)}`,
     definition: {
       kind: "alter",
       ifExists: p.accept("if exists"),
@@ -264,7 +283,7 @@ export function drop(p: Parser): Tagged {
   const kind = objectKind(p, "DROP");
 
   return {
-    tag: `DROP ${isAggregate ? "AGGREGATE" : kind.toUpperCase()}`,
+    tag: `DROP ${isAggregate ? "AGGREGATE" : tagNoun(kind)}`,
     definition: {
       kind: "drop",
       concurrently: kind === "index" && p.accept("concurrently"),

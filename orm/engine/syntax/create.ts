@@ -1,6 +1,7 @@
 import { unsupported } from "../sql_error.ts";
 import { createAggregate } from "./aggregates.ts";
 import type { Of } from "./ast.ts";
+import { createEventTrigger, createPublication, createStatistics } from "./auxiliary_objects.ts";
 import { expression } from "./expressions.ts";
 import { foreignTable } from "./foreign_tables.ts";
 import { parseWhole } from "./grammar.ts";
@@ -49,8 +50,8 @@ import {
 
 const UNSUPPORTED_OBJECTS =
   ("access method,collation,default conversion,procedural,trusted,conversion," +
-    "event trigger,foreign,language,large object,operator class,operator family,publication," +
-    "server,statistics,subscription,tablespace,text search,transform")
+    "foreign,language,large object,operator class,operator family," +
+    "server,subscription,tablespace,text search,transform")
     .split(",");
 
 const REPLACEABLE = words(
@@ -60,6 +61,7 @@ const REPLACEABLE = words(
 /** The kind of object after a verb such as CREATE. */
 export function objectKind(p: Parser, verb: string): ObjectKind {
   if (p.accept("aggregate")) return "function";
+  if (p.accept("statistics")) return "statistics object";
   if (p.accept("foreign table")) return "foreign table";
   const refused = p.choose(...UNSUPPORTED_OBJECTS);
   if (refused) throw unsupported(`${verb} ${refused.toUpperCase()}`);
@@ -82,9 +84,16 @@ export function objectKind(p: Parser, verb: string): ObjectKind {
     "cast",
     "rule",
     "routine",
+    "publication",
+    "event trigger",
     "role",
     "database",
   ) ?? p.fail();
+}
+
+/** A kind of object as command tags name it. */
+export function tagNoun(kind: ObjectKind): string {
+  return kind === "statistics object" ? "STATISTICS" : kind.toUpperCase();
 }
 
 function tableOptions(p: Parser): { options: Options | undefined; onCommit: OnCommit | undefined } {
@@ -305,10 +314,13 @@ export function create(p: Parser): Tagged {
     cast: createCast,
     domain,
     extension,
+    "statistics object": createStatistics,
+    publication: createPublication,
+    "event trigger": createEventTrigger,
   };
   const definition = rules[kind]?.(p) ?? p.fail();
   return {
-    tag: `CREATE ${kind.toUpperCase()}${
+    tag: `CREATE ${tagNoun(kind)}${
       kind === "table" && definition.kind === "createTableAs" ? " AS" : ""
     }`,
     definition,

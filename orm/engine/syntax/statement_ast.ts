@@ -14,6 +14,7 @@ import type {
   TableLockMode,
   TypeName,
 } from "./ast.ts";
+import type { AuxiliaryDefinition, Published } from "./auxiliary_objects.ts";
 import type { Lineage } from "./partitions.ts";
 import type { RuleAction, RuleEvent } from "./rules.ts";
 import type { Options } from "./storage_clauses.ts";
@@ -120,6 +121,9 @@ export type ObjectKind =
   | "cast"
   | "rule"
   | "routine"
+  | "statistics object"
+  | "publication"
+  | "event trigger"
   | "role"
   | "database";
 export type ObjectReference =
@@ -143,7 +147,16 @@ export type Alteration =
   | { kind: "tableTraits"; traits: TableTraits }
   | { kind: "renameColumn" | "renameConstraint" | "renameValue"; name: string; to: string }
   | { kind: "addColumn"; column: ColumnDefinition; ifNotExists: boolean }
-  | { kind: "attach" | "detach" | "inherit" | "disinherit"; other: Name; bound?: Lineage["bound"] }
+  | {
+    kind: "attach" | "detach" | "inherit" | "disinherit";
+    other: Name;
+    bound?: Lineage["bound"];
+    mode?: "concurrently" | "finalize" | undefined;
+  }
+  | { kind: "statisticsTarget"; target: number }
+  | { kind: "publish"; verb: "add" | "set" | "drop"; members: Published[] }
+  | { kind: "firing"; enabled: Firing }
+  | { kind: "updateExtension"; version: string | undefined }
   | { kind: "addConstraint"; constraint: ConstraintDefinition }
   | { kind: "alterConstraint"; name: string; deferral: Deferral }
   | { kind: "dropColumn" | "dropConstraint"; name: string; ifExists: boolean; cascade: boolean }
@@ -221,6 +234,9 @@ export interface Tagged {
 
 export type Definition =
   | AccessDefinition
+  | AuxiliaryDefinition
+  /** The query gives the key of each row to change, then the new values of `columns`. Without any, it deletes. */
+  | { kind: "changeCatalog"; table: string; columns: string[]; query: Query }
   | { kind: "createOperator"; name: Name; hints: Record<string, string> }
     & Optional<{ left: TypeName; right: TypeName; routine: Name }>
   | {
@@ -385,7 +401,13 @@ export type Statement =
     options: Map<string, string>;
   }
   | { kind: "lock"; tables: Name[]; mode: TableLockMode; nowait: boolean }
-  | { kind: "maintain"; tag: string; tables: (Name & { columns: string[] | undefined })[] }
+  | {
+    kind: "maintain";
+    tag: string;
+    tables: (Name & { columns: string[] | undefined })[];
+    full?: boolean;
+    skipLocked?: boolean;
+  }
   | { kind: "do"; body: string }
   | { kind: "call"; call: Call };
 

@@ -1,6 +1,6 @@
 import { SqlError, unsupported } from "../sql_error.ts";
 import { alter, comment, drop } from "./alter.ts";
-import type { Query } from "./ast.ts";
+import type { Expression, Plannable, Query } from "./ast.ts";
 import { functionCall } from "./calls.ts";
 import { create, execute, withData } from "./create.ts";
 import { expression } from "./expressions.ts";
@@ -245,7 +245,14 @@ function maintain(p: Parser, tag: string): Statement {
     }
   }
   const table = () => ({ ...qualifiedName(p), pos: undefined, columns: optionalColumns(p) });
-  return { kind: "maintain", tag, tables: p.atStatementEnd() ? [] : p.list(table) };
+  const isSet = (name: string) => !/^(?:false|off|0)$/i.test(options.get(name) ?? "off");
+  return {
+    kind: "maintain",
+    tag,
+    full: isSet("full"),
+    skipLocked: isSet("skip_locked"),
+    tables: p.atStatementEnd() ? [] : p.list(table),
+  };
 }
 
 function doBlock(p: Parser): Statement {
@@ -365,9 +372,58 @@ const RULES = new Map(Object.entries<(p: Parser) => Statement>({
   },
 }));
 
+/** The catalogs that migrations change directly, with the columns that identify a row. */
+const CHANGEABLE_CATALOGS = new Map([
+  ["pg_enum", ["enumtypid", "enumlabel"]],
+  ["pg_constraint", ["oid", "conname"]],
+  ["pg_attribute", ["attrelid", "attname"]],
+]);
+
+/** Turns a plain UPDATE or DELETE of such a catalog into a definition. */
+function catalogChange(node: Plannable): Statement | undefined {
+  if (node.kind !== "update" && node.kind !== "delete") return undefined;
+  const { table, alias, set, from, where } = node;
+  const keys = CHANGEABLE_CATALOGS.get(table.name);
+  if (
+    !keys || (table.schema ?? "pg_catalog") !== "pg_catalog" || node.returning || node.currentOf ||
+    set.some(({ multiple }) => multiple)
+  ) return undefined;
+  const targets = [
+    ...keys.map((key): Expression => ({
+      kind: "column",
+      pos: 0,
+      names: [alias ?? table.name, key],
+      star: false,
+    })),
+    ...set.map(({ value }) => value),
+  ].map((expr) => ({ expr }));
+  return {
+    kind: "definition",
+    tag: node.kind.toUpperCase(),
+    definition: {
+      kind: "changeCatalog",
+      table: table.name,
+      columns: set.map(({ targets }) => targets[0]!.name),
+      query: {
+        kind: "select",
+        with: node.with,
+        targets,
+        from: [{
+          kind: "table",
+          name: { ...table, schema: "pg_catalog" },
+          ...alias && { alias: { name: alias, columns: [] } },
+        }, ...from],
+        where,
+      },
+    },
+  };
+}
+
 function queryStatement(p: Parser): Statement {
   const { pos } = p;
   const query = plannable(p);
+  const change = catalogChange(query);
+  if (change) return change;
   let first = query;
   while (first.kind === "setOperation") first = first.left;
   if (first.kind !== "select" || !first.into) return { kind: "plannable", query };

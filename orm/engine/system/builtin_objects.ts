@@ -12,9 +12,11 @@ import {
 import { Library } from "../functions/library.ts";
 import { Registry } from "../functions/mod.ts";
 import { ACCESS_CATALOGS } from "./access_catalogs.ts";
+import { addAuxiliaryFunctions, AUXILIARY_CATALOGS } from "./auxiliary_catalogs.ts";
 import { BUILTIN_TRIGGERS } from "./builtin_triggers.ts";
 import { addCatalogFunctions } from "./catalog_functions.ts";
 import { EMPTY_CATALOGS } from "./empty_catalogs.ts";
+import { addEventFunctions } from "./event_functions.ts";
 import { addInformationFunctions, INFORMATION_VIEWS } from "./information_schema.ts";
 import { addInspectionFunctions } from "./inspection_functions.ts";
 import { addKeywordFunctions } from "./keywords.ts";
@@ -40,6 +42,8 @@ export const systemFunctions: () => Registry = lazy(() => {
   addInformationFunctions(library);
   addKeywordFunctions(library);
   addSnapshotFunctions(library);
+  addAuxiliaryFunctions(library);
+  addEventFunctions(library);
   addServerFunctions(library);
   addLargeObjectFunctions(library);
   addPrivilegeFunctions(library);
@@ -84,6 +88,7 @@ export const systemObjects: () => BuiltinObjects<SystemTable> = lazy(() => {
       SERVER_CATALOGS,
       LARGE_OBJECT_CATALOGS,
       STATISTICS_VIEWS,
+      AUXILIARY_CATALOGS,
     ]
   ) {
     for (const [name, table] of Object.entries(tables)) {

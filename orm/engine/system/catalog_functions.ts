@@ -11,6 +11,7 @@ import {
   routineResult,
   triggerDefinition,
 } from "../deparser/definitions.ts";
+import { partitionConstraint } from "../deparser/partition_bounds.ts";
 import { bodyDefinition, ruleDefinition, viewDefinition } from "../deparser/stored.ts";
 import { type Library, STABLE, STABLE_NULLABLE } from "../functions/library.ts";
 import { builtins, type Implementation } from "../functions/mod.ts";
@@ -21,12 +22,7 @@ import { UTF8_ENCODING } from "./access_catalogs.ts";
 import { findBuiltin } from "./builtin_entries.ts";
 import { addressOf, PG_TYPE } from "./catalog_rows.ts";
 import type { SystemContext } from "./context.ts";
-import {
-  partitionAncestors,
-  partitionConstraint,
-  partitionKeyDefinition,
-  partitionTree,
-} from "./hierarchy.ts";
+import { partitionAncestors, partitionKeyDefinition, partitionTree } from "./hierarchy.ts";
 
 type Arguments = Parameters<Implementation>;
 
@@ -185,14 +181,8 @@ function addDefinitions(library: Library): void {
     "pg_get_partition_constraintdef(oid)",
     (backend, one) => isTable(one) && partitionConstraint(backend, one),
   );
-  // No OID is that of such an object.
-  for (
-    const name of [
-      "get_statisticsobjdef_columns",
-
-      "tablespace_location",
-    ]
-  ) about(`pg_${name}(oid [, bool])`, () => undefined);
+  // There is only the default tablespace.
+  about("pg_tablespace_location(oid)", () => undefined);
   library.set(
     "pg_partition_ancestors(regclass) -> (relid regclass)",
     ({ context }) => (oid) => partitionAncestors(context as SystemContext, oid),
@@ -234,7 +224,7 @@ export function addCatalogFunctions(library: Library): void {
     );
   }, STABLE_NULLABLE);
   define(
-    "pg_table_is_visible|pg_function_is_visible|pg_operator_is_visible(oid) -> bool",
+    "pg_table_is_visible|pg_function_is_visible|pg_operator_is_visible|pg_statistics_obj_is_visible(oid) -> bool",
     (backend, oid) => {
       const object = backend.catalog.find(oid) ?? findBuiltin(backend, oid);
       return object && backend.names.isVisible(object);
@@ -255,7 +245,6 @@ export function addCatalogFunctions(library: Library): void {
     ({ names, catalog }, oid) =>
       isTemporarySchema(catalog.find(oid)) && oid !== names.findSchema("pg_temp"),
   );
-  define("pg_relation_is_publishable(regclass) -> bool", () => false);
   define(
     "pg_encoding_to_char(int4) -> name",
     (_, encoding) => encoding === UTF8_ENCODING ? "UTF8" : "",

@@ -23,6 +23,7 @@ import {
   type Trigger,
   typeOidOf,
 } from "../catalog/objects.ts";
+import { ACTION_CODES } from "../commands/catalog_writes.ts";
 import { INDEX_METHODS } from "../commands/constraints.ts";
 import { checkExpression, defaultDefinition } from "../deparser/definitions.ts";
 import { optionTexts } from "../deparser/text.ts";
@@ -60,18 +61,13 @@ const RELATION_KINDS = {
   index: "i",
   sequence: "S",
 };
-const ACTIONS = {
-  "no action": "a",
-  restrict: "r",
-  cascade: "c",
-  "set null": "n",
-  "set default": "d",
-};
 const CATALOG_NAMES: Record<string, string> = {
   schema: "namespace",
   role: "authid",
   "default privileges": "default_acl",
   rule: "rewrite",
+  "statistics object": "statistic_ext",
+  "event trigger": "event_trigger",
 };
 export const FIRING_CODES = { true: "O", false: "D", replica: "R", always: "A" };
 const EVENT_BITS = { insert: 4, delete: 8, update: 16, truncate: 32 };
@@ -105,6 +101,8 @@ export function addressOf(catalog: Catalog, object: CatalogObject): [catalog: nu
     ? "class"
     : isRoutine(object)
     ? "proc"
+    : object.kind === "publication member"
+    ? `publication_${catalog.find(object.target)!.kind === "schema" ? "namespace" : "rel"}`
     : CATALOG_NAMES[object.kind] ?? object.kind;
   return [
     catalog.builtins.byName.get(`pg_${name}`)![0]!.oid,
@@ -147,6 +145,27 @@ export function systemRowTypes(backend: CatalogContext): SystemRow[] {
   }));
 }
 
+function storageOptions(relation: Relation, ofToast: boolean): string[] | undefined {
+  const texts = ("options" in relation && optionTexts(relation.options) || [])
+    .filter((text) => text.startsWith("toast.") === ofToast).map((text) =>
+      text.replace(/^toast\./, "")
+    );
+  return texts.length > 0 ? texts : undefined;
+}
+
+/** A TOAST table is listed only to carry the options that were given for it. */
+export function toastRows(relation: Relation): SystemRow[] {
+  const options = storageOptions(relation, true);
+  if (!options) return [];
+  return [{
+    oid: memberOid(relation.oid, -2),
+    name: `pg_toast_${relation.oid}`,
+    kind: "t",
+    persistence: "p",
+    options,
+  }];
+}
+
 export function classRow(backend: SystemContext, relation: Relation): SystemRow {
   const { catalog } = backend;
   const { oid, kind } = relation;
@@ -159,7 +178,8 @@ export function classRow(backend: SystemContext, relation: Relation): SystemRow 
       : catalog.typeOwner(oid) && oid + 1,
     filenode: oid,
     persistence: persistenceOf(catalog, relation)[0],
-    options: "options" in relation ? optionTexts(relation.options) : null,
+    options: storageOptions(relation, false),
+    toastrelid: storageOptions(relation, true) && memberOid(oid, -2),
     am: kind === "index"
       ? INDEX_METHODS.get(relation.method)
       : "rm".includes(RELATION_KINDS[kind])
@@ -318,8 +338,8 @@ export function constraintRow(backend: SystemContext, one: Constraint): SystemRo
         fdelsetcols: one.resetColumns && numbered(one.resetColumns),
         frelid: one.target,
         fkey: numbered(one.targetColumns),
-        fupdtype: ACTIONS[one.onUpdate],
-        fdeltype: ACTIONS[one.onDelete],
+        fupdtype: ACTION_CODES[one.onUpdate],
+        fdeltype: ACTION_CODES[one.onDelete],
         fmatchtype: one.matchFull ? "f" : "s",
       }),
   };

@@ -15,12 +15,6 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
     "oid:oid name:name namespace,owner:oid forencoding,toencoding:int4 proc:regproc default:bool",
   ),
 
-  pg_event_trigger: catalog(
-    3466,
-    "evt",
-    "oid:oid name,event:name owner,foid:oid enabled:char tags:text[]",
-  ),
-
   pg_init_privs: catalog(
     3394,
     "",
@@ -29,21 +23,8 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
 
   pg_opfamily: catalog(2753, "opf", "oid,method:oid name:name namespace,owner:oid"),
 
-  pg_publication: catalog(
-    6104,
-    "pub",
-    "oid:oid name:name owner:oid alltables,insert,update,delete,truncate,viaroot:bool",
-  ),
-  pg_publication_namespace: catalog(6237, "pn", "oid,pubid,nspid:oid"),
-  pg_publication_rel: catalog(6106, "pr", "oid,pubid,relid:oid qual attrs:int2vector"),
-
   pg_seclabel: catalog(3596, "", "objoid,classoid:oid objsubid:int4 provider,label"),
 
-  pg_statistic_ext: catalog(
-    3381,
-    "stx",
-    "oid,relid:oid name:name namespace,owner:oid stattarget:int4 kind:char[]",
-  ),
   pg_subscription: catalog(
     6100,
     "sub",

@@ -3,7 +3,6 @@ import type { CatalogContext } from "../catalog/context.ts";
 import { type BoundValue, childrenOf, parentsOf, withDescendants } from "../catalog/inheritance.ts";
 import type { CatalogObject, Relation, Table } from "../catalog/objects.ts";
 import { partitionMap } from "../executor/partitions.ts";
-import { quoteLiteral } from "../functions/mod.ts";
 import { printExpr } from "../plan/print.ts";
 import type * as t from "../types/mod.ts";
 import { int4 } from "../types/mod.ts";
@@ -75,47 +74,6 @@ export function* partitionAncestors({ catalog }: CatalogContext, oid: number): I
     table?.kind === "table" && (table.bound || table.partitionKey);
     table = parentsOf(catalog, table)[0]
   ) yield table.oid;
-}
-
-/** The condition that a partition's own bound sets, written with row comparisons. */
-function boundCondition(backend: SystemContext, parent: Table, { bound }: Table): string {
-  const { keys, partitions } = partitionMap(backend, parent);
-  const names = keys.map((key) => printExpr(key, backend));
-  if (bound?.kind === "hash") {
-    return `satisfies_hash_partition('${parent.oid}'::oid, ${bound.modulus}, ${bound.remainder}, ${
-      names.join(", ")
-    })`;
-  }
-  if (bound?.kind === "list") {
-    return bound.values.map((value) =>
-      `(${names} IS NOT DISTINCT FROM ${quoteLiteral(value as string | null)})`
-    ).join(" OR ");
-  }
-  if (bound?.kind !== "range") {
-    const others = partitions.filter(({ points }) => points.length > 0).map(({ table }) =>
-      `NOT (${boundCondition(backend, parent, table)})`
-    );
-    return others.join(" AND ") || "true";
-  }
-  const limit = (values: BoundValue[], usual: string, afterMaximum: string) => {
-    const finite = values.filter((value) => typeof value === "string");
-    return finite.length === 0
-      ? []
-      : `((${names.slice(0, finite.length)}) ${values.includes(1) ? afterMaximum : usual} (${
-        finite.map(quoteLiteral)
-      }))`;
-  };
-  return names.map((name) => `(${name} IS NOT NULL)`).concat(
-    limit(bound.from, ">=", ">"),
-    limit(bound.to, "<", "<="),
-  ).join(" AND ");
-}
-
-export function partitionConstraint(backend: SystemContext, table: Table): string | undefined {
-  const [parent] = parentsOf(backend.catalog, table);
-  return table.bound &&
-    [partitionConstraint(backend, parent!) ?? [], `(${boundCondition(backend, parent!, table)})`]
-      .flat().join(" AND ");
 }
 
 export function partitionedRows(backend: SystemContext): SystemRow[] {

@@ -114,7 +114,6 @@ export function addInspectionFunctions(library: Library): void {
       "conversion",
       "opclass",
       "opfamily",
-      "statistics_obj",
       "ts_config",
       "ts_dict",
       "ts_parser",

@@ -37,7 +37,9 @@ export const CATALOGS: Record<string, SystemTable> = {
       natts,checks:int2 hasrules,hastriggers,hassubclass,rowsecurity,forcerowsecurity,ispopulated:bool
       replident:char ispartition:bool rewrite:oid frozenxid,minmxid:xid acl,options:text[] partbound`,
     rows: (backend) =>
-      rows.allObjects(backend).filter(isRelation).map((one) => rows.classRow(backend, one)),
+      rows.allObjects(backend).filter(isRelation).flatMap((
+        one,
+      ) => [rows.classRow(backend, one), ...rows.toastRows(one)]),
   },
   pg_attribute: {
     cachedBy: "definitions",

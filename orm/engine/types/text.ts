@@ -170,6 +170,26 @@ export const citext: Type<string> = {
   hashKey: lowerCase,
 };
 
+const MAX_ENUM_VERSIONS = 32;
+const laterLabels = new WeakMap<readonly string[], (readonly string[])[]>();
+
+/**
+ * Lets the type with the `old` labels order a label that is being added. Adding one waits for nobody, so a
+ * transaction that began before may meet it in an index.
+ */
+export function noteAddedLabel(old: readonly string[], labels: readonly string[]): void {
+  const versions = laterLabels.get(old) ?? [];
+  if (versions.push(labels) > MAX_ENUM_VERSIONS) versions.shift();
+  laterLabels.set(old, versions).set(labels, versions);
+}
+
+function compareLabels(labels: readonly string[], a: string, b: string): number {
+  const first = labels.indexOf(a), second = labels.indexOf(b);
+  if (first >= 0 && second >= 0) return first - second;
+  const later = laterLabels.get(labels)?.findLast((all) => all.includes(a) && all.includes(b));
+  return later ? later.indexOf(a) - later.indexOf(b) : first - second;
+}
+
 /** Creates an enum type, whose values are its labels. */
 export function enumType(names: TypeNames, labels: readonly string[]): Type<string> {
   const parse = (input: string) => {
@@ -179,6 +199,6 @@ export function enumType(names: TypeNames, labels: readonly string[]): Type<stri
   return {
     ...stringType({ ...names, category: "E", length: 4 }, parse),
     labels,
-    compare: (a, b) => labels.indexOf(a) - labels.indexOf(b),
+    compare: (a, b) => compareLabels(labels, a, b),
   };
 }

@@ -1,0 +1,104 @@
+import { assertEquals } from "@std/assert";
+import { assertFails, engineWith, untilBlocked, valuesOf } from "../_test_helpers.ts";
+import { Engine } from "../engine.ts";
+
+Deno.test("a transaction that began before ADD VALUE keeps an index in the order of the labels", async () => {
+  await using db = await engineWith(
+    "create type e as enum ('a', 'z'); create table t (v e); create index on t (v); insert into t values ('a'), ('z')",
+  );
+  const early = db.session();
+  await early.query("begin; insert into t values ('a'), ('z')");
+  await db.query("alter type e add value 'm' before 'z'");
+  await db.query("insert into t values ('m'), ('m'), ('m')");
+  await early.query("commit");
+  await db.query("set enable_seqscan = off; set enable_sort = off");
+  assertEquals((await valuesOf(db, "select v from t order by v")).join(""), "aammmzz");
+  assertEquals(await valuesOf(db, "select count(*) from t where v = 'a'"), [2]);
+});
+
+Deno.test("REFRESH CONCURRENTLY leaves older snapshots their rows", async () => {
+  await using db = await engineWith(
+    `create table t as select 1 n; create materialized view v as table t;
+    create unique index on v (n); insert into t values (2)`,
+  );
+  const reader = db.session();
+  await reader.query("begin isolation level repeatable read; table v");
+  await db.query("refresh materialized view concurrently v");
+  assertEquals(await valuesOf(reader, "table v"), [1]);
+  assertEquals(await valuesOf(db, "table v"), [1, 2]);
+});
+
+for (
+  const statement of [
+    "create index concurrently on p1 (id)",
+    "drop index concurrently i",
+    "reindex index concurrently i",
+    "alter table p detach partition p1 concurrently",
+  ]
+) {
+  Deno.test(`${statement} waits for an open writer, and holds up no other`, async () => {
+    await using db = await engineWith(`create table p (id int) partition by list (id);
+      create table p1 partition of p for values in (1); create index i on p1 (id)`);
+    const writer = db.session();
+    await writer.query("begin; insert into p values (1)");
+    const change = db.session().query(statement);
+    await untilBlocked(db);
+    await db.query("set lock_timeout = '1ms'; insert into p values (1)");
+    await writer.query("commit");
+    await change;
+    assertEquals(await valuesOf(db, "select count(*) from p1 where id = 1"), [2]);
+  });
+}
+
+Deno.test("DELETE FROM pg_enum refuses a label that is in use", async () => {
+  await using db = await engineWith(
+    "create type e as enum ('a', 'b', 'c'); create table t (v e default 'b'); insert into t values ('a')",
+  );
+  const remove = (label: string) => db.query("delete from pg_enum where enumlabel = $1", [label]);
+  for (const label of ["a", "b"]) await assertFails(remove(label), "2BP01");
+  assertEquals((await remove("c")).rowCount, 1);
+  await assertFails(db.query("update pg_constraint set conrelid = 0"), "0A000");
+});
+
+Deno.test("a session can take the snapshot that another has exported", async () => {
+  await using db = await engineWith("create table t as select 1 n");
+  const [first, second] = [db.session(), db.session()];
+  const [name] = await valuesOf(
+    first,
+    "begin isolation level repeatable read; select pg_export_snapshot()",
+  );
+  await db.query("insert into t values (2)");
+  const take = `begin isolation level repeatable read; set transaction snapshot '${name}'`;
+  assertEquals(await valuesOf(second, `${take}; table t`), [1]);
+  for (const session of [first, second]) await session.query("commit");
+  await assertFails(second.query(take), "22023");
+});
+
+Deno.test("EXPLAIN VERBOSE names the columns of the result", async () => {
+  await using db = await engineWith("create table t (a int, b int)");
+  assertEquals((await valuesOf(db, "explain (verbose, costs off) table t"))[1], "  Output: a, b");
+});
+
+Deno.test("statistics, publications and event triggers survive a restart", async () => {
+  const path = await Deno.makeTempDir();
+  try {
+    {
+      await using db = await Engine.open(path);
+      await db.query(`create table t (a int, b int); create statistics s on a, (b + 1) from t;
+        create publication p for table t where (a > 0);
+        create function f() returns event_trigger language plpgsql as 'begin raise exception ''no''; end';
+        create event trigger e on sql_drop execute function f()`);
+    }
+    await using db = await Engine.open(path);
+    assertEquals(
+      await valuesOf(
+        db,
+        "select pg_get_statisticsobjdef(oid), rowfilter from pg_statistic_ext, pg_publication_tables",
+      ),
+      ["CREATE STATISTICS public.s ON a, (b + 1) FROM t", "(a > 0)"],
+    );
+    await assertFails(db.query("drop table t"), "P0001");
+  } finally {
+    await Deno.remove(path, { recursive: true });
+  }
+});

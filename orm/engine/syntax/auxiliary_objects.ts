@@ -1,0 +1,95 @@
+// Extended statistics, publications and event triggers.
+import type { Expression, Name, Optional, Sourced } from "./ast.ts";
+import {
+  identifier,
+  label,
+  optionalColumns,
+  type Parser,
+  qualifiedName,
+  stringLiteral,
+  syntaxError,
+} from "./parser.ts";
+import { tableName } from "./queries.ts";
+import { type Options, withOptions } from "./storage_clauses.ts";
+import { sourcedExpression } from "./table_elements.ts";
+
+/** A table of a publication, or a schema. A schema without a name is the current one. */
+export type Published =
+  | { table: Name } & Optional<{ columns: string[]; where: Sourced<Expression> }>
+  | { schema: string | undefined };
+
+export type AuxiliaryDefinition =
+  | {
+    kind: "createStatistics";
+    name: Name;
+    ifNotExists: boolean;
+    kinds: string[];
+    keys: Sourced<Expression>[];
+    table: Name;
+  }
+  | {
+    kind: "createPublication";
+    name: string;
+    allTables: boolean;
+    members: Published[];
+    options: Options | undefined;
+  }
+  | {
+    kind: "createEventTrigger";
+    name: string;
+    event: string;
+    tags: string[] | undefined;
+    routine: Name;
+  };
+
+export function createStatistics(p: Parser): AuxiliaryDefinition {
+  return {
+    kind: "createStatistics",
+    ifNotExists: p.accept("if not exists"),
+    name: qualifiedName(p),
+    kinds: optionalColumns(p) ?? [],
+    keys: p.required("on", () => p.list(sourcedExpression)),
+    table: { ...p.required("from", qualifiedName), pos: undefined },
+  };
+}
+
+/** An item without TABLE or TABLES IN SCHEMA is of the same kind as the one before. */
+export function publishedObjects(p: Parser): Published[] {
+  let kind: string | undefined;
+  return p.list((): Published => {
+    kind = p.choose("tables in schema", "table") ?? kind ?? p.fail();
+    if (kind !== "table") return { schema: p.accept("current_schema") ? undefined : identifier(p) };
+    return {
+      table: { ...tableName(p), pos: undefined },
+      columns: optionalColumns(p),
+      where: p.optional("where", () => p.parenthesized(sourcedExpression)),
+    };
+  });
+}
+
+export function createPublication(p: Parser): AuxiliaryDefinition {
+  return {
+    kind: "createPublication",
+    name: identifier(p),
+    allTables: p.accept("for all tables"),
+    members: p.optional("for", publishedObjects) ?? [],
+    options: withOptions(p),
+  };
+}
+
+function tagFilter(p: Parser): string[] {
+  const variable = identifier(p);
+  if (variable !== "tag") throw syntaxError(`unrecognized filter variable "${variable}"`);
+  return p.required("in", () => p.tuple(stringLiteral));
+}
+
+export function createEventTrigger(p: Parser): AuxiliaryDefinition {
+  const head = {
+    name: identifier(p),
+    event: p.required("on", label),
+    tags: p.optional("when", tagFilter),
+  };
+  const routine = p.choose("execute function", "execute procedure") ? qualifiedName(p) : p.fail();
+  p.expect("( )");
+  return { kind: "createEventTrigger", ...head, routine };
+}
