@@ -49,10 +49,18 @@ function overloadsNamed(scope: Scope, { name, pos }: Call): Callable[] {
   ].flatMap((
     byName,
   ): Callable[] => byName.get(name.name) ?? []);
-  return [
-    ...provided.filter((fn) => names.reaches(schema, fn)),
-    ...routines.map((routine) => scope.backend.routineFunction(routine)),
-  ];
+  const reached = provided.filter((fn) => names.reaches(schema, fn));
+  const defined = routines.map((routine) => scope.backend.routineFunction(routine));
+  if (!reached.some(({ extension }) => extension)) return [...reached, ...defined];
+  // The functions of an extension are in its schema. Stored SQL has only the routines that it chose.
+  const path = schema === undefined ? names.path : [names.findSchema(schema)];
+  const rank = ({ routine, extension }: Callable) => {
+    if (!routine && !extension) return -2;
+    if (routine && scope.stored) return -1;
+    const at = path.indexOf((routine ?? catalog.extension(extension)!).schema);
+    return at < 0 ? path.length : at;
+  };
+  return [...reached, ...defined].sort((a, b) => rank(a) - rank(b));
 }
 
 function declaredType(fn: Callable, place: number, spread = false): t.Type {

@@ -143,6 +143,17 @@ function indexKey(
   return { ...rest, source: expr.kind === "slot" ? expr.origin![1] : stored };
 }
 
+/** Numbers the names of an index's columns that repeat: `lower`, `lower1`. */
+function distinctNames(names: string[]): string[] {
+  const chosen = new Set<string>();
+  for (const name of names) {
+    let number = 0;
+    while (chosen.has(name + (number || ""))) number++;
+    chosen.add(name + (number || ""));
+  }
+  return [...chosen];
+}
+
 export function createIndex(
   backend: CommandContext,
   node: Of<Definition, "createIndex">,
@@ -157,10 +168,15 @@ export function createIndex(
   if (node.concurrently) awaitUsers(backend, table, "writers");
   claimTable(backend, table, "CREATE INDEX", "share");
   const name = node.name ??
-    generateName(backend, table, [
-      ...node.keys.map(({ expr }) => columnName(expr.node) ?? "expr"),
-      ...node.include,
-    ], "idx");
+    generateName(
+      backend,
+      table,
+      distinctNames([
+        ...node.keys.map(({ expr }) => columnName(expr.node) ?? "expr"),
+        ...node.include,
+      ]),
+      "idx",
+    );
   const place = newPlace(backend, name, table.schema, table.oid);
   if (node.ifNotExists && relationAt(backend, place)) {
     return skipping(backend, "42P07", `relation "${name}" already exists`);
@@ -323,7 +339,7 @@ function exclusion(
     backend,
     table,
     node,
-    node.keys.map(({ expr }) => columnName(expr.node) ?? "expr"),
+    distinctNames(node.keys.map(({ expr }) => columnName(expr.node) ?? "expr")),
     "excl",
   );
   const plain = createIndex(backend, {

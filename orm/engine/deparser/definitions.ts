@@ -18,7 +18,8 @@ import type {
 import type { ExecutorContext } from "../executor/context.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { quoteLiteral } from "../functions/mod.ts";
-import { layOut, printExpr } from "../plan/print.ts";
+import { baseType, type Expr } from "../plan/expr.ts";
+import { layOut, operatorText, printExpr } from "../plan/print.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import { printerFor } from "./statements.ts";
 import { bodyDefinition, rowDefinition } from "./stored.ts";
@@ -110,12 +111,18 @@ export function constraintDefinition(
   );
 }
 
+/** The COLLATE clause around a key, which belongs to the index and not to the expression. */
+function collationOf(key: Expr): string | false {
+  return key.kind === "call" && key.id.startsWith("COLLATE ") && key.id;
+}
+
 /** The calls that need no parentheses as keys. */
 const LIKE_FUNCTIONS = /^(?:function|cast|GREATEST|LEAST|nullif)\b/;
 
 /** The keys of an index, followed by its included columns. */
 export function indexColumns(backend: ExecutorContext, index: Index, pretty: boolean): string[] {
-  return indexAccess(backend, index).keys.map((key) => {
+  return indexAccess(backend, index).keys.map((collated) => {
+    const key = collationOf(collated) ? collated.args[0]! : collated;
     const text = printExpr(key, backend, pretty);
     return key.kind === "slot" || key.kind === "coalesce" ||
         (key.kind === "call" && !key.cast && LIKE_FUNCTIONS.test(key.id))
@@ -130,16 +137,32 @@ function indexKeys(backend: ExecutorContext, index: Index, pretty: boolean): str
     const extension = backend.catalog.extension(extensionOfClass(name));
     return extension && name ? backend.names.print({ ...extension, name }) : name;
   };
+  const { keys } = indexAccess(backend, index);
+  const collationText = (key: Expr) => {
+    const [inner] = key.args;
+    const column = inner?.kind === "slot" &&
+      backend.catalog.get(index.parent).columns[inner.origin![1]];
+    const usual = quoteIdentifier(column && column.collation || "default");
+    return collationOf(key) !== `COLLATE ${usual}` && collationOf(key);
+  };
   return index.keys.map((key, i) =>
-    clauses(texts[i], classText(key.operatorClass), directionText(key))
+    clauses(texts[i], collationText(keys[i]!), classText(key.operatorClass), directionText(key))
   );
 }
 
 function exclusionDefinition(backend: ExecutorContext, index: Index, pretty: boolean): string {
-  const { where } = indexAccess(backend, index);
-  const pairs = indexKeys(backend, index, pretty).map((key, i) =>
-    `${key} WITH ${index.exclusion![i]}`
-  );
+  const { where, keys } = indexAccess(backend, index);
+  const pairs = indexKeys(backend, index, pretty).map((key, i) => {
+    const { type } = keys[i]!, name = index.exclusion![i]!;
+    const extension = backend.catalog.extension(
+      type.element ? undefined : baseType(type).extension,
+    );
+    const isVisible = !extension || backend.names.isVisible(extension);
+    const schema = isVisible
+      ? ""
+      : `${quoteIdentifier(backend.catalog.get(extension.schema).name)}.`;
+    return `${key} WITH ${operatorText(schema + name)}`;
+  });
   return clauses(
     `EXCLUDE USING ${quoteIdentifier(index.method)} (${pairs.join(", ")})`,
     includeClause(backend, index),

@@ -27,7 +27,9 @@ function timeBased(): string {
 }
 
 export function defineUuidFunctions(core: Library): void {
-  core.scalar("gen_random_uuid() -> uuid", () => crypto.randomUUID(), VOLATILE);
+  for (const owner of [core, new Library(core.registry, "pgcrypto")]) {
+    owner.scalar("gen_random_uuid() -> uuid", () => crypto.randomUUID(), VOLATILE);
+  }
   const library = new Library(core.registry, "uuid-ossp");
   library.scalar("uuid_generate_v1|uuid_generate_v1mc() -> uuid", timeBased, VOLATILE);
   library.scalar("uuid_generate_v4() -> uuid", () => crypto.randomUUID(), VOLATILE);

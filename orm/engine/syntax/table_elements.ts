@@ -131,11 +131,13 @@ function indexParameters(p: Parser): { include: string[]; options: Options | und
   return parameters;
 }
 
+function exclusionOperator(p: Parser): string {
+  return (p.accept("operator") ? p.parenthesized(operatorReference) : operatorReference(p)).name;
+}
+
 function exclusion(p: Parser): ConstraintBody {
   const method = p.optional("using", identifier) ?? "btree";
-  const pairs = p.tuple(() =>
-    [indexElement(p), p.required("with", operatorReference).name] as const
-  );
+  const pairs = p.tuple(() => [indexElement(p), p.required("with", exclusionOperator)] as const);
   return {
     kind: "exclusion",
     method,

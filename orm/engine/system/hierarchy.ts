@@ -5,7 +5,7 @@ import type { CatalogObject, Relation, Table } from "../catalog/objects.ts";
 import { partitionMap } from "../executor/partitions.ts";
 import { printExpr } from "../plan/print.ts";
 import type * as t from "../types/mod.ts";
-import { int4 } from "../types/mod.ts";
+import { bool, int4, numeric } from "../types/mod.ts";
 import type { SystemContext } from "./context.ts";
 import { nodeTree, type SystemRow } from "./system_table.ts";
 
@@ -29,7 +29,9 @@ function boundDefinition(backend: SystemContext, table: Table): string | undefin
       if (typeof value !== "string") {
         return value === null ? "NULL" : value < 0 ? "MINVALUE" : "MAXVALUE";
       }
-      return (keys[i] ?? keys[0]!).type === int4 && value[0] !== "-"
+      const { type } = keys[i] ?? keys[0]!;
+      if (type === bool) return String(value === "t");
+      return (type === int4 && value[0] !== "-") || (type === numeric && /^\d+\./.test(value))
         ? value
         : `'${value.replaceAll("'", "''")}'`;
     }).join(", ");

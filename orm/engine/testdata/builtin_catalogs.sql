@@ -69,3 +69,17 @@ update places set p[1] = 5 returning p, p[0], p[2];
 create function shout(text) returns text language internal immutable strict as 'upper';
 select shout('a');
 \sf shout
+-- A function of an extension does not hide one in another schema.
+create extension pgcrypto schema tools;
+create function public.digest(text, text) returns bytea language sql immutable as $$ select 'mine'::bytea $$;
+create table keys (id uuid default tools.gen_random_uuid(), other uuid default gen_random_uuid(), name text, fixed text collate "C", email tools.citext, exclude using btree (email with operator(tools.=)));
+create index on keys (public.digest(name, 'md5'), tools.digest(name, 'md5'));
+create index on keys (name collate "C" desc, fixed collate "C", lower(name) collate "POSIX");
+\d keys
+select digest('a', 'md5'), tools.digest('a', 'md5');
+set search_path = tools, public;
+select digest('a', 'md5'), public.digest('a', 'md5');
+reset search_path;
+create table flags (f bool, n numeric) partition by range (f, n);
+create table flags_1 partition of flags for values from (false, 1.5) to (true, 2);
+select pg_get_expr(relpartbound, oid) from pg_class where relname = 'flags_1';
