@@ -3,6 +3,7 @@
  * database beside the snapshot, in `member/snap/db`; here it is imported into `member/state`.
  */
 import { promisify } from "node:util";
+import { collectGarbage } from "../../_internal/memory.ts";
 import { etcdApi } from "./_etcd_api.ts";
 import { SnapshotFiles } from "../_snapshot_files.ts";
 import { WalReader } from "../_wal_reader.ts";
@@ -31,16 +32,18 @@ export async function adoptRestoredDirectory(dataDir: string): Promise<void> {
   const files = new SnapshotFiles(disk, folder);
   const snapshot = files.load(mark);
   const api = await etcdApi();
-  const state = new EtcdState(api);
-  for (const entry of entries) {
-    state.changeMembership(decodeConfChange(entry), { ...snapshot, index: entry.index });
-  }
-  {
+  await (async () => {
+    const state = new EtcdState(api);
+    for (const entry of entries) {
+      state.changeMembership(decodeConfChange(entry), { ...snapshot, index: entry.index });
+    }
     using backup = openBackup(`${folder}/db`);
     await using durable = new DurableState(state, api, { folder: new StateFolder(dataDir) });
     const data = await durable.importBackup(decodeBolt(backup), snapshot.index);
     await promisify(files.save.bind(files))({ ...snapshot, data });
-  }
+  })();
+  // The member loads the same keys next, and should reuse this memory. Nothing is served yet.
+  collectGarbage();
   disk.remove(`${folder}/db`);
   await promisify(disk.syncDirectory.bind(disk))(folder);
 }

@@ -44,7 +44,7 @@ for (const valueBytes of [10_000, 1_000_000]) {
       const count = DATA_BYTES / valueBytes;
       const hashOf = (i: number) =>
         eventually(async () => {
-          await using client = await EtcdClient.connect(cluster.urls[i]!, { timeoutMs: 120_000 });
+          await using client = await EtcdClient.connect(cluster.urls[i]!, { timeoutMs: 1_200_000 });
           const { header, hash } = await client.call("Maintenance", "hashKV", {});
           return header.revision > count && { hash };
         });

@@ -25,10 +25,13 @@ export function spawn([program, ...args]: readonly string[]): Deno.ChildProcess 
 export const pause = (ms: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Tries until the result is truthy; errors count as not yet, for two minutes. */
-export async function eventually<T>(attempt: () => T | Promise<T>): Promise<NonNullable<T>> {
+/** Tries until the result is truthy; errors count as not yet, by default for two minutes. */
+export async function eventually<T>(
+  attempt: () => T | Promise<T>,
+  timeoutMs = 120_000,
+): Promise<NonNullable<T>> {
   let cause: unknown;
-  for (const end = performance.now() + 120_000; performance.now() < end; await pause(20)) {
+  for (const end = performance.now() + timeoutMs; performance.now() < end; await pause(20)) {
     try {
       const result = await attempt();
       if (result) return result;
