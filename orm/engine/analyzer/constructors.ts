@@ -12,6 +12,7 @@ import {
 } from "../functions/mod.ts";
 import { baseType, call, type Expr, isArrayType } from "../plan/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
+import { hstoreAssign } from "../functions/extensions/hstore.ts";
 import type { Expression, Indirection, Subscript } from "../syntax/ast.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import * as t from "../types/mod.ts";
@@ -164,6 +165,17 @@ function jsonbAccess(scope: Scope, subscripts: Subscript[]): Access {
 function access(scope: Scope, container: Expr, subscripts: Subscript[]): Access {
   const type = baseType(container.type);
   if (type === t.jsonb) return jsonbAccess(scope, subscripts);
+  if (type === t.hstore) {
+    if (subscripts.length > 1 || subscripts[0]!.slice) {
+      throw new SqlError("0A000", "hstore allows only one subscript", { position: container.pos });
+    }
+    return {
+      type: t.text,
+      keys: [coerce(scope, scope.analyzeExpr(subscripts[0]!.upper!), t.text, "assignment")],
+      read: (pairs, [key]) => pairs.get(key) ?? null,
+      write: (pairs, [key], value) => hstoreAssign(pairs, key, value),
+    };
+  }
   if (type === t.point && subscripts.length === 1 && !subscripts[0]!.slice) {
     return {
       type: t.float8,

@@ -23,11 +23,22 @@ export const EXTENSIONS = new Map(Object.entries<Extension>({
     comment: "calculate great-circle distances on the surface of the Earth",
     requires: "cube",
   },
+  hstore: {
+    version: "1.8",
+    comment: "data type for storing sets of (key, value) pairs",
+    operatorClasses: ["btree_hstore_ops", "hash_hstore_ops", "gist_hstore_ops", "gin_hstore_ops"],
+  },
   intarray: {
     version: "1.5",
     comment: "functions, operators, and index support for 1-D arrays of integers",
     operatorClasses: ["gin__int_ops", "gist__int_ops", "gist__intbig_ops"],
   },
+  ltree: {
+    version: "1.2",
+    comment: "data type for hierarchical tree-like structures",
+    operatorClasses: ["gist_ltree_ops", "gist__ltree_ops"],
+  },
+  moddatetime: { version: "1.0", comment: "functions for tracking last modification time" },
   pg_trgm: {
     version: "1.6",
     comment: "text similarity measurement and index searching based on trigrams",
@@ -36,6 +47,13 @@ export const EXTENSIONS = new Map(Object.entries<Extension>({
   pgcrypto: { version: "1.3", comment: "cryptographic functions" },
   plpgsql: { version: "1.0", comment: "PL/pgSQL procedural language" },
   "uuid-ossp": { version: "1.1", comment: "generate universally unique identifiers (UUIDs)" },
+  vector: {
+    version: "0.8.0",
+    comment: "vector data type and ivfflat and hnsw access methods",
+    operatorClasses: ["vector", "halfvec", "sparsevec"]
+      .flatMap((type) => ["l2", "ip", "cosine", "l1"].map((distance) => `${type}_${distance}_ops`))
+      .concat("bit_hamming_ops", "bit_jaccard_ops"),
+  },
 }));
 
 /** The name of the extension that has an operator class. */

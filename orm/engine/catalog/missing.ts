@@ -368,8 +368,7 @@ const MISSING_COLUMNS: Record<string, string> = {
 };
 
 /** Functions of the grammar and of extensions, which a new database does not list. */
-const UNLISTED_FUNCTIONS =
-  /^(?:xmlconcat|pgp_\w+|(?:de)?armor|(?:strict_)?word_similarity|show_trgm|(?:set|show)_limit)$/;
+const UNLISTED_FUNCTIONS = /^(?:xmlconcat|(?:set|show)_limit)$/;
 
 export function isMissing(kind: keyof typeof MISSING_NAMES, name: string): boolean {
   return MISSING_NAMES[kind].trim().split(/\s+/).includes(name) ||

@@ -51,8 +51,26 @@ import { refuseInBlock } from "./transactions.ts";
 
 /** All are kept as B-trees, which serve equality and order. */
 export const INDEX_METHODS = new Map(
-  Object.entries({ btree: 403, hash: 405, gist: 783, gin: 2742, brin: 3580, spgist: 4000 }),
+  Object.entries({
+    btree: 403,
+    hash: 405,
+    gist: 783,
+    gin: 2742,
+    brin: 3580,
+    spgist: 4000,
+    ivfflat: 16230,
+    hnsw: 16231,
+  }),
 );
+
+/** Whether an index method is built in, or belongs to an extension that is installed. */
+export function hasIndexMethod(
+  { catalog }: Pick<CommandContext, "catalog">,
+  method: string,
+): boolean {
+  const isAdded = method === "ivfflat" || method === "hnsw";
+  return isAdded ? catalog.provides({ extension: "vector" }) : INDEX_METHODS.has(method);
+}
 const MAX_INDEX_KEYS = 32;
 
 /** The scope of a stored expression over one row of a table. `kind` names it in messages. */
@@ -160,7 +178,7 @@ export function createIndex(
 ): Index | undefined {
   const { method, unique, nullsNotDistinct } = node;
   if (node.concurrently) refuseInBlock(backend, "CREATE INDEX CONCURRENTLY");
-  if (!INDEX_METHODS.has(method)) throw unsupported(`access method "${method}"`);
+  if (!hasIndexMethod(backend, method)) throw unsupported(`access method "${method}"`);
   if (unique && method !== "btree") {
     throw new SqlError("0A000", `access method "${method}" does not support unique indexes`);
   }

@@ -27,7 +27,7 @@ const OPTIONS: Record<string, [RegExp, Values][]> = {
   "materialized view": TABLE_OPTIONS,
   view: [[/^security_(?:barrier|invoker)$/, FLAG], [/^check_option$/, /^(?:local|cascaded)$/]],
   index: [[/^fillfactor$/, FILL], [/^(?:deduplicate_items|fastupdate|autosummarize)$/, FLAG], [
-    /^(?:gin_pending_list_limit|pages_per_range)$/,
+    /^(?:gin_pending_list_limit|pages_per_range|lists|m|ef_construction)$/,
     NUMBER,
   ], [/^buffering$/, /^(?:on|off|auto)$/]],
   column: [[/^n_distinct(?:_inherited)?$/, NUMBER]],

@@ -55,6 +55,15 @@ export const SAMPLES: Readonly<Record<string, string[]>> = {
     list`90071992547409.93 ¦ 123456789012345678901234.567 ¦ 1.0000000000000000000001 ¦ 1e200000`,
   ),
   text: WORDS,
+  hstore:
+    list` ¦ a=>1 ¦ a=>1, b=>NULL, a=>2 ¦ "b"=>"null", ab => t ,é=>1.5e3, ¦ "q\"\\"=>"x y" ¦ a=>b=>c
+  b\ c=>null ¦ a ¦ a=> ¦ a=>1 b=>2 ¦ =>1 ¦ "a=>1 ¦ a=1`,
+  ltree: list` ¦ a ¦ a.b ¦ a.b.c ¦ a.b_c.é ¦ ab.c ¦ A.Bc.a.b ¦ b ¦ a..b ¦ a. ¦ a b ¦ a-b`,
+  lquery:
+    list`* ¦ a.* ¦ *.b.* ¦ *{1}.b|c*.*{,2} ¦ !a{1,}.c ¦ a@.b*@.*{0,} ¦ *.c%.* ¦ a{,}.b{2,2} ¦ *.!b ¦ 
+  a.{1} ¦ *{2,1} ¦ a| ¦ *{`,
+  ltxtquery:
+    list`a ¦ a & b ¦ a | b & !c ¦ (a|b|c) & bc@ ¦ !(a & b*) ¦ c% | !!a ¦ a & (b & c) ¦ a b ¦ & ¦ (a`,
   varchar: WORDS,
   bpchar: WORDS.concat("a  "),
   name: WORDS.concat("é".repeat(40)),

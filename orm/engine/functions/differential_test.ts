@@ -35,8 +35,8 @@ const KNOWN_DIFFERENCES = [
   /"right".*-2147483648/,
 ];
 
-/** These hide built-in operators or compute with the platform's trigonometry. A script in testdata/ compares them. */
-const SCRIPTED_EXTENSIONS = ["cube", "earthdistance", "intarray"];
+/** These hide built-in operators, use the platform's trigonometry or are not part of PostgreSQL. A script in testdata/ compares them. */
+const SCRIPTED_EXTENSIONS = ["cube", "earthdistance", "intarray", "vector"];
 
 interface Case {
   /** The cases of a group differ only in their inputs. */
@@ -48,7 +48,7 @@ interface Case {
 }
 
 const SETUP = `CREATE EXTENSION citext; CREATE EXTENSION pgcrypto; CREATE EXTENSION "uuid-ossp";
-CREATE EXTENSION pg_trgm;
+CREATE EXTENSION pg_trgm; CREATE EXTENSION hstore; CREATE EXTENSION ltree;
 CREATE FUNCTION outcome(query text) RETURNS text LANGUAGE plpgsql AS $$
 DECLARE result text;
 BEGIN

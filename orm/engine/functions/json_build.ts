@@ -4,11 +4,13 @@ import { nest } from "../types/array_literal.ts";
 import type { Timestamp } from "../types/calendar.ts";
 import { formatDate, formatTimestamp } from "../types/datetime_output.ts";
 import { invalidParameter } from "../types/errors.ts";
+import type { Hstore } from "../types/hstore.ts";
 import { baseOf } from "../types/identity.ts";
 import * as t from "../types/mod.ts";
 import { sessionZone } from "../types/time_zone.ts";
 import { collecting } from "./accumulators.ts";
 import { subscriptError } from "./array_subscripts.ts";
+import { hstoreToJson } from "./extensions/hstore.ts";
 import { BINARY, FLAVORS, type JsonFlavor } from "./json_flavor.ts";
 import { type Library, STABLE, STABLE_NULLABLE } from "./library.ts";
 import type { CallSite } from "./registry.ts";
@@ -49,6 +51,7 @@ function toJson(declared: t.Type, value: t.Value, context: t.CallContext, separa
     );
     return `{${joinText(members, separator)}}`;
   }
+  if (type.oid === t.hstore.oid) return hstoreToJson(value as Hstore);
   const text = scalarText(type, value, context);
   return type.oid === t.bool.oid || isJson(type) || NUMBERS.has(type.oid) && /\d$/.test(text)
     ? text

@@ -154,6 +154,8 @@ const DEFINITIONS = new Map(Object.entries<[string, Normalize?]>({
   "plpgsql.print_strict_params": ["off", fixed],
   "plpgsql.variable_conflict": ["error", fixed],
   "pg_trgm.similarity_threshold": ["0.3", number(0, 1)],
+  "pg_trgm.strict_word_similarity_threshold": ["0.5", number(0, 1)],
+  "pg_trgm.word_similarity_threshold": ["0.6", number(0, 1)],
   // Hints about plans and machinery that the engine does not have. No result depends on them.
   ...hints(
     flag,

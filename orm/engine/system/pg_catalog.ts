@@ -2,7 +2,7 @@ import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
 import { EXTENSIONS } from "../catalog/extensions.ts";
 import { isRelation, isRoutine, isTable, PG_CATALOG, type Sequence } from "../catalog/objects.ts";
 import { isShared } from "../catalog/shared_objects.ts";
-import { INDEX_METHODS } from "../commands/constraints.ts";
+import { hasIndexMethod, INDEX_METHODS } from "../commands/constraints.ts";
 import { defaultDefinition } from "../deparser/definitions.ts";
 import { int8Value } from "../state/sequences.ts";
 import { RANGE_FAMILIES } from "../types/range.ts";
@@ -223,9 +223,11 @@ export const CATALOGS: Record<string, SystemTable> = {
     oid: 2601,
     prefix: "am",
     columns: "oid:oid name:name handler:regproc type:char",
-    rows: () => [
+    rows: (backend) => [
       { oid: rows.HEAP_METHOD, name: "heap", type: "t" },
-      ...[...INDEX_METHODS].map(([name, oid]) => ({ oid, name, type: "i" })),
+      ...[...INDEX_METHODS].filter(([name]) => hasIndexMethod(backend, name)).map((
+        [name, oid],
+      ) => ({ oid, name, type: "i" })),
     ],
   },
   pg_language: {

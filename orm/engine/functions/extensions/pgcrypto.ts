@@ -1,12 +1,13 @@
 /** The extension `pgcrypto` (PostgreSQL 15, appendix F.28): hashes, passwords and raw encryption. */
 import { createCipheriv, createDecipheriv, createHmac } from "node:crypto";
-import { bcryptSalt, bcryptSteps } from "../../../_internal/bcrypt.ts";
-import { SqlError, unsupported } from "../sql_error.ts";
-import { concatBytes, encodeUtf8 } from "../types/binary.ts";
-import { invalidParameter, raise } from "../types/errors.ts";
-import type { CallContext } from "../types/type.ts";
-import { digest } from "./bytea.ts";
-import { Library, VOLATILE } from "./library.ts";
+import { bcryptSalt, bcryptSteps } from "../../../../_internal/bcrypt.ts";
+import { SqlError, unsupported } from "../../sql_error.ts";
+import { concatBytes, encodeUtf8 } from "../../types/binary.ts";
+import { invalidParameter, raise } from "../../types/errors.ts";
+import type { CallContext } from "../../types/type.ts";
+import { digest } from "../bytea.ts";
+import { Library, VOLATILE } from "../library.ts";
+import { defineOpenPgp } from "./openpgp.ts";
 
 const CRYPT64 = "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";
 /** Each step doubles the time for which a hash holds up the process. */
@@ -132,6 +133,7 @@ export function definePgcrypto({ registry }: Library): void {
       (data, key, name) => new Uint8Array(createHmac(hashNamed(name), key).update(data).digest()),
     );
   }
+  defineOpenPgp(library);
   library.scalar("gen_random_bytes(int4) -> bytea", randomBytes, VOLATILE);
   library.scalar("gen_salt(text [, int4]) -> text", generateSalt, VOLATILE);
   library.contextual("crypt(text, text) -> text", crypt, {});

@@ -1,18 +1,18 @@
 /** The extension `citext`: text that ignores case (PostgreSQL 15, appendix F.10). */
-import { lowerCase, trimBlanks, upperCase } from "../types/text.ts";
-import type { CallContext } from "../types/type.ts";
-import { defineExtremes } from "./aggregates.ts";
-import { Library } from "./library.ts";
-import { defineLike } from "./like.ts";
-import { compileRegex } from "./regex.ts";
+import { lowerCase, trimBlanks, upperCase } from "../../types/text.ts";
+import type { CallContext } from "../../types/type.ts";
+import { defineExtremes } from "../aggregates.ts";
+import { Library } from "../library.ts";
+import { defineLike } from "../like.ts";
+import { compileRegex } from "../regex.ts";
 import {
   defineRegexOperators,
   defineRegexSearches,
   replaceMatches,
   splitAtMatches,
-} from "./regexp.ts";
-import { CHARACTERS } from "./sequence.ts";
-import { translate } from "./text.ts";
+} from "../regexp.ts";
+import { CHARACTERS } from "../sequence.ts";
+import { translate } from "../text.ts";
 
 function splitPart(
   context: CallContext,

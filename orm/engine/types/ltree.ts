@@ -1,0 +1,179 @@
+/** The types of the extension `ltree` (PostgreSQL 15, appendix F.23), each held as its canonical text. */
+import { SqlError } from "../sql_error.ts";
+import { versionedText } from "./binary.ts";
+import { tooDeep } from "./errors.ts";
+import { identity } from "./identity.ts";
+import { Scanner } from "./scanner.ts";
+import { characterCount, compareText } from "./text.ts";
+import type { Type } from "./type.ts";
+
+const MAX_LEVELS = 65_535;
+const MAX_LABEL_CHARACTERS = 255;
+const MAX_NESTING = 1_000;
+const LABEL = /[\p{Alphabetic}\p{Nd}_]+/uy;
+
+/** A label with the modifiers `%` (words), `@` (any case) and `*` (prefix). */
+export interface LabelPattern {
+  readonly label: string;
+  readonly flags: string;
+}
+
+/** One level of an `lquery`. Without variants it matches any label. */
+export interface Level {
+  readonly variants: readonly LabelPattern[];
+  readonly isNegated: boolean;
+  readonly least: number;
+  readonly most: number;
+  readonly isCounted: boolean;
+}
+
+export type LabelQuery = LabelPattern | { operator: "!" | "&" | "|"; operands: LabelQuery[] };
+
+export function labelsOf(path: string): string[] {
+  return path === "" ? [] : path.split(".");
+}
+
+export function checkLevels(count: number, what = "ltree levels"): void {
+  if (count <= MAX_LEVELS) return;
+  const limit = `exceeds the maximum allowed (${MAX_LEVELS})`;
+  throw new SqlError("54000", `number of ${what} (${count}) ${limit}`);
+}
+
+function syntaxError(scanner: Scanner, type: string): SqlError {
+  if (scanner.done) {
+    return new SqlError("42601", `${type} syntax error`, { detail: "Unexpected end of input." });
+  }
+  const position = characterCount(scanner.text.slice(0, scanner.at)) + 1;
+  return new SqlError("42601", `${type} syntax error at character ${position}`);
+}
+
+function scanLabel(scanner: Scanner, type: string): string {
+  const label = scanner.match(LABEL)?.[0];
+  if (label === undefined) throw syntaxError(scanner, type);
+  if (characterCount(label) <= MAX_LABEL_CHARACTERS) return label;
+  throw new SqlError("42622", "label string is too long");
+}
+
+function scanPattern(scanner: Scanner, type: string): LabelPattern {
+  const label = scanLabel(scanner, type);
+  const given = scanner.match(/[%@*]*/y)![0];
+  return { label, flags: [..."%@*"].filter((flag) => given.includes(flag)).join("") };
+}
+
+/** Reads items that dots separate, up to the end. */
+function scanLevels<T>(input: string, type: string, scan: (scanner: Scanner) => T): T[] {
+  const scanner = new Scanner(input);
+  const levels = [scan(scanner)];
+  while (scanner.accept(".")) levels.push(scan(scanner));
+  if (!scanner.done) throw syntaxError(scanner, type);
+  checkLevels(levels.length, type === "ltree" ? "ltree labels" : "lquery items");
+  return levels;
+}
+
+function parsePath(input: string): string {
+  if (input !== "") scanLevels(input, "ltree", (scanner) => scanLabel(scanner, "ltree"));
+  return input;
+}
+
+function scanLevel(scanner: Scanner): Level {
+  const isAny = scanner.accept("*"), isNegated = !isAny && scanner.accept("!");
+  const variants: LabelPattern[] = [];
+  if (!isAny) {
+    do variants.push(scanPattern(scanner, "lquery")); while (scanner.accept("|"));
+  }
+  if (!scanner.accept("{")) {
+    return {
+      variants,
+      isNegated,
+      least: isAny ? 0 : 1,
+      most: isAny ? MAX_LEVELS : 1,
+      isCounted: isAny,
+    };
+  }
+  const [bounds, low, comma, high] = scanner.match(/(\d*)(,?)(\d*)/y)!;
+  if (bounds === "" || !scanner.accept("}")) throw syntaxError(scanner, "lquery");
+  const least = Number(low), most = comma ? Number(high || MAX_LEVELS) : least;
+  if (Math.max(least, most) > MAX_LEVELS) {
+    throw new SqlError("54000", "low or high limit is too large");
+  }
+  if (least > most) {
+    throw new SqlError("42601", "lquery syntax error", {
+      detail: `Low limit (${least}) is greater than high limit (${most}).`,
+    });
+  }
+  return { variants, isNegated, least, most, isCounted: true };
+}
+
+export function parseLquery(input: string): Level[] {
+  return scanLevels(input, "lquery", scanLevel);
+}
+
+function formatLevel({ variants, isNegated, least, most, isCounted }: Level): string {
+  const head = variants.map(({ label, flags }) => label + flags).join("|") || "*";
+  const bounds = least === most
+    ? `{${least}}`
+    : `{${least || ""},${most < MAX_LEVELS ? most : ""}}`;
+  const isImplied = !isCounted || (head === "*" && bounds === "{,}");
+  return `${isNegated ? "!" : ""}${head}${isImplied ? "" : bounds}`;
+}
+
+export function parseLtxtquery(input: string): LabelQuery {
+  const scanner = new Scanner(input);
+  const fail = (what = "") => new SqlError("42601", `${what}syntax error`);
+  const operand = (depth: number): LabelQuery => {
+    if (depth > MAX_NESTING) throw tooDeep();
+    if (scanner.skipSpace().accept("!")) return { operator: "!", operands: [operand(depth + 1)] };
+    if (scanner.accept("(")) {
+      const inner = chain("|", depth + 1);
+      if (!scanner.accept(")")) throw fail();
+      return inner;
+    }
+    if (!scanner.match(/(?=[\p{Alphabetic}\p{Nd}_])/uy)) throw fail("operand ");
+    return scanPattern(scanner, "ltxtquery");
+  };
+  const chain = (operator: "&" | "|", depth: number): LabelQuery => {
+    const operands: LabelQuery[] = [];
+    do operands.push(operator === "|" ? chain("&", depth) : operand(depth)); while (
+      scanner.skipSpace().accept(operator)
+    );
+    return operands.length === 1 ? operands[0]! : { operator, operands };
+  };
+  const query = chain("|", 0);
+  if (!scanner.done) throw fail();
+  return query;
+}
+
+function formatLabelQuery(query: LabelQuery, isOutermost = true): string {
+  if ("label" in query) return query.label + query.flags;
+  const { operator, operands } = query;
+  if (operator === "!") {
+    const inner = formatLabelQuery(operands[0]!);
+    return "label" in operands[0]! ? `!${inner}` : `!( ${inner} )`;
+  }
+  const parts = operands.map((operand) => formatLabelQuery(operand, false));
+  if (operator === "&") return parts.join(" & ");
+  const text = parts.reduce((left, right, at) => `${at > 1 ? `( ${left} )` : left} | ${right}`);
+  return isOutermost ? text : `( ${text} )`;
+}
+
+function canonicalType(name: string, oid: number, parse: (input: string) => string): Type<string> {
+  const format = (value: string) => value;
+  const id = identity(name, [oid, oid + 1], "U", -1);
+  return { ...id, extension: "ltree", parse, format, ...versionedText(parse, format) };
+}
+
+export const ltree: Type<string> = {
+  ...canonicalType("ltree", 16218, parsePath),
+  // A dot is below every character of a label, so this is the order label by label.
+  compare: compareText,
+};
+export const lquery: Type<string> = canonicalType(
+  "lquery",
+  16220,
+  (input) => parseLquery(input).map(formatLevel).join("."),
+);
+export const ltxtquery: Type<string> = canonicalType(
+  "ltxtquery",
+  16222,
+  (input) => formatLabelQuery(parseLtxtquery(input)),
+);
