@@ -60,7 +60,8 @@ export function defineComparisons(
           orderOf(site.args[0]!),
       );
     };
-    library.registry.operators.add(symbol, () => [{ name: symbol, bind, ...shared }]);
+    const name = left === t.hstore && suffix !== "eq" && suffix !== "ne" ? `#${symbol}#` : symbol;
+    library.registry.operators.add(name, () => [{ name, bind, ...shared }]);
     if (left === right && /^(bool|(int|float)\d|oid|name|bpchar|text)$/.test(left.name)) {
       const separator = left === t.text && suffix !== "eq" && suffix !== "ne" ? "_" : "";
       library.registry.addFunction({ name: left.name + separator + suffix, bind, ...shared });

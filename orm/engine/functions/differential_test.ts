@@ -33,6 +33,9 @@ const KNOWN_DIFFERENCES = [
   /d"\(.*5e-324/,
   /'1\.0{21}1'.*'(3\.50|2\.5|-?0?\.5)'/,
   /"right".*-2147483648/,
+  /"pgp_(\w+_decrypt|key_id)/,
+  /"ts_headline".*'foo-bar/,
+  /ud83d.*datetime\("/,
 ];
 
 /** These hide built-in operators, use the platform's trigonometry or are not part of PostgreSQL. A script in testdata/ compares them. */

@@ -4,11 +4,17 @@ import { type Hstore, hstoreOf, nullKey, type Pair } from "../../types/hstore.ts
 import { baseOf } from "../../types/identity.ts";
 import { parseJsonb } from "../../types/json.ts";
 import { parseField } from "../../types/row.ts";
-import { type CallContext, SqlArray, SqlRow, type Type } from "../../types/type.ts";
+import { text } from "../../types/text.ts";
+import { type CallContext, type Field, SqlArray, SqlRow, type Type } from "../../types/type.ts";
 import { subscriptError } from "../array_subscripts.ts";
 import { Library, NULLABLE } from "../library.ts";
 
 const JSON_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?$/;
+export const PAIR_FIELDS: readonly Field[] = ["key", "value"].map((name) => ({
+  name,
+  type: text,
+  typmod: -1,
+}));
 
 function keysOf({ values }: SqlArray): string[] {
   return values.filter((key) => key !== null) as string[];
@@ -135,8 +141,7 @@ function defineConversions(library: Library): void {
   library.set("svals(hstore) -> text", () => (value) => value.values());
   library.set(
     "each(hs hstore) -> (key text, value text)",
-    ({ result }) => (value: Hstore) =>
-      Array.from(value, (pair) => new SqlRow(result.fields!, pair)),
+    () => (value: Hstore) => Array.from(value, (pair) => new SqlRow(PAIR_FIELDS, pair)),
   );
 }
 

@@ -22,6 +22,7 @@ import {
   readPackets,
   TAG,
 } from "./_openpgp_packets.ts";
+import { PAIR_FIELDS } from "./hstore.ts";
 
 const CIPHERS: Readonly<Record<string, number>> = {
   "3des": 2,
@@ -307,11 +308,11 @@ export function defineOpenPgp(library: Library): void {
   library.scalar("dearmor(text) -> bytea", dearmor);
   library.set(
     "pgp_armor_headers(text) -> (key text, value text)",
-    ({ result }) => (text) =>
+    () => (text) =>
       armorParts(text)[0].map((line) => {
         const at = line.indexOf(": ");
         if (at < 0) throw pgpError("Corrupt ascii-armor");
-        return new SqlRow(result.fields!, [line.slice(0, at), line.slice(at + 2)]);
+        return new SqlRow(PAIR_FIELDS, [line.slice(0, at), line.slice(at + 2)]);
       }),
   );
 }
