@@ -1,6 +1,6 @@
 // Scans of tables and indexes.
 import { baseType, type Expr, familyOf } from "../plan/expr.ts";
-import { freeSlots, type IndexRange, type Plan } from "../plan/plan.ts";
+import { freeSlots, type IndexRange, NULL_KEY, type Plan } from "../plan/plan.ts";
 import type { Row, RowStream } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
 import { type Batch, scanBatches } from "../storage/batches.ts";
@@ -32,7 +32,7 @@ function boundedProbe(
   return (entry) => {
     const value = entry.key[prefix.length] as Value;
     return leading(entry) ||
-      (value === null || (upper !== undefined && compare(value, upper) > 0)
+      (value === null || (upper !== undefined && upper !== NULL_KEY && compare(value, upper) > 0)
         ? 1
         : lower !== undefined && compare(value, lower) < 0
         ? -1
@@ -49,6 +49,7 @@ function rangeEntries(
   backward?: boolean,
 ): Entries {
   if (prefix.includes(null) || lower === null || upper === null) return new Cursor(undefined);
+  if (prefix.includes(NULL_KEY)) prefix = prefix.map((value) => value === NULL_KEY ? null : value);
   const probe = boundedProbe(access, prefix, lower, upper);
   backend.transaction.footprint?.read(access, probe);
   return new Cursor(snapshot.tree(access), probe, backward);

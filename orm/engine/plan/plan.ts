@@ -50,6 +50,9 @@ export interface SetCall {
   expand?: readonly Field[] | undefined;
 }
 
+/** In an index range, the key NULL: as a value it finds NULLs, and as an upper bound it ends before them. */
+export const NULL_KEY: Value = Object.freeze({});
+
 /** Values for the leading keys of an index, and inclusive bounds or a list for the next key. */
 export type IndexRange =
   & { index: Index; conditions: Expr[]; equal: Expr[] }

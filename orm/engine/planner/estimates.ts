@@ -1,7 +1,8 @@
-import type { Table } from "../catalog/objects.ts";
-import { comparisons, conjuncts, type Expr, withoutRelabeling } from "../plan/expr.ts";
+import type { Index, Table } from "../catalog/objects.ts";
+import { comparisons, conjuncts, type Expr, sameExpr, withoutRelabeling } from "../plan/expr.ts";
 import type { Plan } from "../plan/plan.ts";
-import { heapOf } from "../storage/versions.ts";
+import { itemAt } from "../storage/btree.ts";
+import { heapOf, type IndexEntry } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { PlannerContext } from "./context.ts";
 import { attempt, isComputable, isConstant, tryEvaluate } from "./folding.ts";
@@ -12,6 +13,8 @@ const DEFAULT_ROWS = 100;
 /** Large, so that a file is streamed past a hash table of the other side rather than stored in one. */
 const FOREIGN_ROWS = 100_000;
 const DEFAULT_DISTINCT = 10;
+/** The pairs of neighbors in an index from which the number of its keys is estimated. */
+const SAMPLED_PAIRS = 200;
 const DEFAULT_SELECTIVITY = 1 / 3;
 /** Conditions that are cheap enough to try on a sample. */
 const SIMPLE_TEST = /^(?:[<>=]{1,2}(?: ANY| ALL)?|!?~~\*?|IS .*)$/;
@@ -33,6 +36,7 @@ export class Estimates {
   readonly #known = new Map<Plan, number>();
   readonly #origins = new Map<number, Origin | undefined>();
   readonly #commonTables = new Map<number, Plan>();
+  readonly #indexedExprs: { key: Expr; distinct: number }[] = [];
   readonly #implied = new Map<Expr, number>();
   /** The last selectivity that was computed for a list, by its first condition. */
   readonly #shares = new Map<Expr, { conditions: Expr[]; share: number }>();
@@ -65,6 +69,23 @@ export class Estimates {
       );
     } else if (plan.kind === "project") {
       plan.exprs.forEach((expr, i) => this.#origins.set(plan.slots[i]!, this.#originOf(expr)));
+    }
+  }
+
+  /** Notes how many values the expression has that is the first key of an index. */
+  registerKey(index: Index, key: Expr): void {
+    const tree = this.backend.transaction.latest<IndexEntry>({ id: index.oid, compare: () => 0 });
+    const { compare } = key.type;
+    if (!tree || tree.size < 2 || !compare) return;
+    const keyAt = (rank: number) => itemAt(tree, rank).key[0]!;
+    let changes = 0;
+    for (let i = 0, seed = 1; i < SAMPLED_PAIRS; i++) {
+      const rank = (seed = seed * 48271 % 0x7fffffff) % (tree.size - 1);
+      const a = keyAt(rank), b = keyAt(rank + 1);
+      if (a !== null && b !== null && compare(a, b) !== 0) changes++;
+    }
+    if (changes > 0) {
+      this.#indexedExprs.push({ key, distinct: tree.size * changes / SAMPLED_PAIRS });
     }
   }
 
@@ -135,7 +156,8 @@ export class Estimates {
   /** 0 if unknown. */
   #distinct(expr: Expr): number {
     const origin = this.#originOf(expr);
-    return origin ? this.#statistics(origin).distinct || DEFAULT_ROWS : 0;
+    if (origin) return this.#statistics(origin).distinct || DEFAULT_ROWS;
+    return this.#indexedExprs.find(({ key }) => sameExpr(key, expr))?.distinct ?? 0;
   }
 
   /** The column that a condition compares with constants, if it has a sample. */
@@ -145,7 +167,9 @@ export class Estimates {
     const origin = variables.length === 1 && this.#originOf(variables[0]!);
     // An estimate would give away values that the role may not read.
     if (origin && !this.backend.names.rights.seesAllOf(origin.scan.table)) return undefined;
-    return origin && isComputable(condition, "slot") && this.#statistics(origin).distinct
+    // A comparison that depends on the time zone is tried in the current one.
+    const test = condition.operator ? { ...condition, volatility: undefined } : condition;
+    return origin && isComputable(test, "slot") && this.#statistics(origin).distinct
       ? origin
       : undefined;
   }

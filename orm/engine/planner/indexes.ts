@@ -2,37 +2,29 @@
 import { indexExprs, rootScope } from "../analyzer/stored.ts";
 import type { Index } from "../catalog/objects.ts";
 import type { Of } from "../syntax/ast.ts";
-import {
-  comparisons,
-  conjuncts,
-  type Expr,
-  familyOf,
-  sameExpr,
-  withoutRelabeling,
-} from "../plan/expr.ts";
+import { conjuncts, type Expr, sameExpr, withoutRelabeling } from "../plan/expr.ts";
+import { type Restriction, restrictions } from "./restrictions.ts";
 import { indexCost } from "./costs.ts";
 import type { Optimizer } from "./optimizer.ts";
-import { freeSlots, type IndexRange, isVolatile, type Plan, type SortKey } from "../plan/plan.ts";
+import {
+  freeSlots,
+  type IndexRange,
+  isVolatile,
+  NULL_KEY,
+  type Plan,
+  type SortKey,
+} from "../plan/plan.ts";
 
 /** A smaller table is read by any index that applies, which keeps serializable reads narrow. */
 const MIN_SEQUENTIAL_ROWS = 1000;
 
 type Scan = Of<Plan, "scan">;
-interface Restriction {
-  left: Expr;
-  operator: string;
-  right: Expr;
-  condition: Expr;
-}
 
-function restrictions(condition: Expr): Restriction[] {
-  if (condition.kind !== "call" || condition.id !== "= ANY") {
-    return comparisons(condition).map((found) => ({ ...found, condition }));
-  }
-  const [left, right] = [withoutRelabeling(condition.args[0]!), condition.args[1]!];
-  return familyOf(left.type).oid === familyOf(right.type.element!).oid
-    ? [{ left, operator: "any", right, condition }]
-    : [];
+/** The restrictions whose bounds are known before the scan starts. */
+function boundsFor(scan: Scan, conditions: Expr[]): Restriction[] {
+  return conditions.flatMap(restrictions).filter(({ right }) =>
+    !isVolatile(right) && !freeSlots(right).some((slot) => scan.slots.includes(slot))
+  );
 }
 
 /** The indexes of each scan, by its slots, with their expressions over those. */
@@ -46,9 +38,11 @@ function indexesOf(planner: Optimizer, { table, slots }: Scan) {
   ));
   return indexes.map((index) => {
     const { keys, where } = indexExprs(rootScope(backend), index, table, columns);
+    const bare = keys.map((key) => withoutRelabeling(planner.fold(key)));
+    if (bare[0]!.kind !== "slot" && !where) planner.estimates.registerKey(index, bare[0]!);
     return {
       index,
-      keys: keys.map((key) => withoutRelabeling(planner.fold(key))),
+      keys: bare,
       where: conjuncts(where && planner.fold(where)),
     };
   });
@@ -69,7 +63,9 @@ function rangeOf(index: Index, keys: Expr[], available: Restriction[]): IndexRan
       const found = available.find(({ left, operator }) =>
         operator.startsWith(prefix) && sameExpr(left, key)
       );
-      if (found) range.conditions.push(found.condition);
+      if (found && !range.conditions.includes(found.condition)) {
+        range.conditions.push(found.condition);
+      }
       return found?.right;
     };
     const value = take("=");
@@ -90,13 +86,12 @@ export function bestRange(
 ): IndexRange | undefined {
   const indexes = conditions.length > 0 ? usableIndexes(planner, scan, conditions) : [];
   if (indexes.length === 0) return undefined;
-  const available = conditions.flatMap(restrictions).filter(({ right }) =>
-    !isVolatile(right) && !freeSlots(right).some((slot) => scan.slots.includes(slot))
-  );
+  const available = boundsFor(scan, conditions);
   const ranges = indexes.map(({ index, keys }) => rangeOf(index, keys, available))
     .filter((range) => range.conditions.length > 0);
   const unique = ranges.find(({ index, equal }) =>
-    index.unique && equal.length === index.keys.length
+    index.unique && equal.length === index.keys.length &&
+    !equal.some((one) => one.kind === "const" && one.value === NULL_KEY)
   );
   if (unique || ranges.length === 0) return unique;
   const { estimates } = planner;
@@ -145,6 +140,11 @@ export function inIndexOrder(
     (!range || range.index === index) &&
     order.every(({ expr }, i) => sameExpr(expr, keys[i + (range?.equal.length ?? 0)]))
   );
-  return found &&
-    { ...plan, range: { index: found.index, conditions: [], equal: [], ...range, backward } };
+  if (!found) return undefined;
+  const inequalities = () =>
+    boundsFor(plan, known).filter(({ operator }) => /^[<>]/.test(operator));
+  return {
+    ...plan,
+    range: { ...range ?? rangeOf(found.index, found.keys, inequalities()), backward },
+  };
 }

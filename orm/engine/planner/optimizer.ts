@@ -128,7 +128,7 @@ export class Optimizer {
     if (naive.kind === "distinct" && first?.kind === "sort") {
       return deduplicated(
         this,
-        { ...naive, inputs: [this.#plan(first.inputs[0]!, [])] },
+        { ...naive, inputs: [this.#plan(first.inputs[0]!, pushed[0] ?? [])] },
         first.keys,
       );
     }

@@ -1,11 +1,13 @@
 // The choices that concern order: sorting or an index, top-N, and grouping by sorting or by hashing.
 import type { Of } from "../syntax/ast.ts";
 import { indexCost, ROW_BYTES, sortCost } from "./costs.ts";
-import { type Expr, sameExpr } from "../plan/expr.ts";
+import { constant, type Expr, sameExpr, withoutRelabeling } from "../plan/expr.ts";
+import { isRoutine } from "../catalog/objects.ts";
+import { int8 } from "../types/mod.ts";
 import { isComputable } from "./folding.ts";
 import { inIndexOrder } from "./indexes.ts";
 import type { Optimizer } from "./optimizer.ts";
-import { groupingKeys, isVolatile, type Plan, sort, type SortKey } from "../plan/plan.ts";
+import { groupingKeys, isVolatile, NULL_KEY, type Plan, sort, type SortKey } from "../plan/plan.ts";
 import { sizeInBytes } from "../state/planner_settings.ts";
 
 /** Fewer rows are sorted even if an index has their order. */
@@ -55,7 +57,33 @@ function prefersHashing(planner: Optimizer, plan: Plan): boolean {
     (!planner.enabled("sort") || planner.estimates.rows(plan) * ROW_BYTES < 2 * room);
 }
 
+/** For a lone `min` or `max`, the one row that decides it, from the end of an index. */
+function extremeRow(
+  planner: Optimizer,
+  { keys, calls, inputs }: Of<Plan, "aggregate">,
+): Plan | undefined {
+  const [only] = calls, input = inputs[0]!;
+  if (keys.length > 0 || calls.length !== 1 || only!.filter) return undefined;
+  const { name, args } = only!, descending = name === "max";
+  if (!descending && name !== "min") return undefined;
+  if (planner.backend.catalog.named(name).some(isRoutine) || args[0]!.type.collation) {
+    return undefined;
+  }
+  const scanOf = (plan: Plan) => plan.kind === "filter" ? plan.inputs[0]! : plan;
+  const expr = withoutRelabeling(args[0]!);
+  const indexed = inIndexOrder(planner, input, [{ expr, descending, nullsFirst: descending }]);
+  const scan = indexed && scanOf(indexed);
+  if (!indexed || scan?.kind !== "scan") return undefined;
+  const scanned = scannedRows(planner, input);
+  if (indexCost(scanned, scanned / planner.estimates.rows(input)) > scanned) return undefined;
+  scan.range!.upper ??= constant(expr.type, NULL_KEY);
+  const [count, offset] = [constant(int8, 1), constant(int8, 0)];
+  return { kind: "limit", inputs: [indexed], slots: [], count, offset, ties: undefined };
+}
+
 export function grouped(planner: Optimizer, plan: Of<Plan, "aggregate">): Plan {
+  const extreme = extremeRow(planner, plan);
+  if (extreme) return { ...plan, inputs: [extreme] };
   const { sets, inputs } = plan, keys = groupingKeys(plan);
   const isSortable = sets.length === 1 && keys.length > 0 &&
     !keys.some(isVolatile);

@@ -68,3 +68,47 @@ Deno.test("EXPLAIN ANALYZE has estimated and real rows, and ANALYZE renews estim
   await db.query("drop index t_kind_idx");
   assertEquals(await cached(), [1, 2]);
 });
+
+Deno.test("an index finds the rows of derived bounds, and they are those of a full scan", async () => {
+  await using db = await engineWith(
+    `create table t (id int primary key, u int unique, at timestamptz, email text);
+    insert into t select i, nullif(i, 7), timestamptz '2020-01-01' + i * interval '1 day', 'user' || i
+      from generate_series(1, 2000) i;
+    create index on t (at, id); create index on t (email); create index on t (upper(email)); set timezone = 'Asia/Tokyo'`,
+  );
+  for (
+    const sql of [
+      "with x as (select * from t) select id from x where id = 5",
+      "select id from (select *, rank() over (partition by u) from t) s where u = 5",
+      "select id from (select distinct on (u) * from t order by u, id) s where u = 5",
+      "select id from t where at >= date '2025-06-15'",
+      "select id from t where (at, id) < ('2023-01-01', 9) order by at desc, id desc limit 3",
+      "select id from t where email like 'user50%' order by id + 0",
+      "select id from t where upper(email) = 'USER9'",
+      "select max(u) from t",
+      "select min(u) from t where u > 6",
+      "select id from t where u is null",
+      "select id from t where id = 500 or id = 600",
+    ]
+  ) {
+    assertMatch(await planOf(db, sql), /Index Scan/, sql);
+    assertEquals(
+      await valuesOf(db, sql),
+      await valuesOf(db, `set local enable_indexscan = off; ${sql}`),
+      sql,
+    );
+  }
+  await using other = db.session();
+  for (const [session, id] of [[db, 1], [other, 1900]] as const) {
+    await session.query(`begin isolation level serializable;
+      update t set email = 'x' where id = ${id} or id = ${id + 1}`);
+  }
+  await db.query("commit");
+  await other.query("commit");
+  assertEquals(await valuesOf(db, "select id from t where email = 'x' order by id"), [
+    1,
+    2,
+    1900,
+    1901,
+  ]);
+});

@@ -1,8 +1,8 @@
 // The rule that moves conditions towards the scans.
 import { taskOf } from "../state/wait.ts";
 import { partition, readsAny } from "./conditions.ts";
-import { comparisons, type Expr, hasSubquery, rewrite } from "../plan/expr.ts";
-import { isSecurityBarrier, isVolatile, type Plan } from "../plan/plan.ts";
+import { comparisons, type Expr, hasSubquery, rewrite, sameExpr, TRUE } from "../plan/expr.ts";
+import { isSecurityBarrier, isVolatile, keyExprs, outputsOf, type Plan } from "../plan/plan.ts";
 
 /** The conditions that stay above a node, and those for each of its inputs. */
 export interface Split {
@@ -28,6 +28,18 @@ function isLeakproof(condition: Expr): boolean {
     [found.left, found.right].every(({ kind }) => ["slot", "const", "param"].includes(kind));
 }
 
+/** For a node that treats each group of equal `keys` alone: a condition on the keys removes whole groups. */
+function byGroup(plan: Plan, keys: Expr[], conditions: Expr[]): Split {
+  const outputs = outputsOf(plan), stable = keys.filter((key) => !isVolatile(key));
+  const masked = (condition: Expr) =>
+    rewrite(condition, (part) => stable.some((key) => sameExpr(key, part)) ? TRUE : undefined);
+  const [moved, kept] = partition(
+    conditions,
+    (one) => isLeakproof(one) && !readsAny(masked(one), outputs),
+  );
+  return { kept, pushed: [moved] };
+}
+
 /** Splits conditions on the rows of a node that is neither a filter nor a join. */
 export function pushThrough(plan: Plan, conditions: Expr[]): Split {
   const nothing = { kept: conditions, pushed: [] };
@@ -41,6 +53,10 @@ export function pushThrough(plan: Plan, conditions: Expr[]): Split {
       return plan.sets.length === 1 && plan.sets[0]!.length > 0
         ? substituting(plan, [plan.keys], conditions)
         : nothing;
+    case "window":
+      return byGroup(plan, keyExprs(plan.partition), conditions);
+    case "distinct":
+      return byGroup(plan, plan.keys, conditions);
     case "sort":
       return { kept: [], pushed: [conditions] };
     case "limit": {
