@@ -1,6 +1,6 @@
 /**
  * The SQL engine beside `node:sqlite`, PGlite, pg-mem, alasql and PostgreSQL, each in a process of its own.
- * `deno task script bench/sql_bench.ts [basics] [socket] [tpch] [PEER…]` runs only some of it.
+ * `deno task script bench/sql_bench.ts [basics] [socket] [pgbench] [storage] [tpch] [PEER…]` runs only some of it.
  */
 import { denoRun } from "../orm/testdata/deno_run.ts";
 import type { Figure } from "./sql/measure.ts";
@@ -42,7 +42,20 @@ function compare(ours: Figure, peer: string, { group, value, error, checksum = 0
   else print(group, ours.unit!, ours.value!, peer, value!);
 }
 
-for (const part of selected(["basics", "socket", "tpch"])) {
+for (const part of selected(["basics", "socket", "pgbench", "storage", "tpch"])) {
+  if (part === "pgbench") {
+    const { pgbenchRuns } = await import("./sql/pgbench.ts");
+    for await (const { name, times: [ours, theirs] } of pgbenchRuns()) {
+      print(name, "ms", ours!, "PostgreSQL", theirs!);
+    }
+    continue;
+  }
+  if (part === "storage") {
+    if (!Deno.args.includes(part)) continue;
+    const { storageFigures } = await import("./sql/storage.ts");
+    for await (const line of storageFigures()) console.error(line);
+    continue;
+  }
   if (part === "socket") {
     const { socketReads } = await import("./sql/sockets.ts");
     for await (const { clients, times: [ours, theirs] } of socketReads()) {

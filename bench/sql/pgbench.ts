@@ -6,7 +6,11 @@ const ROUNDS = 3, TRANSACTIONS = 4_000;
 
 /** The name of each run, its arguments, and how to read milliseconds from its output. */
 const RUNS: [string, string[], (output: string) => number][] = [
-  ["pgbench -i, scale 4", ["-i", "-q", "-s", "4"], (output) => 1000 * figure(/done in (\S+)/, output)],
+  [
+    "pgbench -i, scale 4",
+    ["-i", "-q", "-s", "4"],
+    (output) => 1000 * figure(/done in (\S+)/, output),
+  ],
   [
     "pgbench transaction, clients: 4",
     ["-c", "4", "-t", `${TRANSACTIONS / 4}`],

@@ -51,7 +51,9 @@ export async function* storageFigures(rows = 1_000_000): AsyncIterable<string> {
     db = await Engine.open();
     await db.close();
     collectGarbage();
-    yield `${line("opening them", await timed(async () => db = await Engine.open(folder)))}, ${size()}`;
+    yield `${
+      line("opening them", await timed(async () => db = await Engine.open(folder)))
+    }, ${size()}`;
     yield line("ADD COLUMN", await timed(() => db.query("alter table orders add z int default 1")));
     await db.close();
   } finally {

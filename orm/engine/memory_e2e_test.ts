@@ -115,11 +115,29 @@ Deno.test("A full engine on disk refuses what it has no room for, and rows can b
     for (const sql of [
       "CREATE INDEX ON o (u)",
       "DELETE FROM o",
-      "TRUNCATE o",
       "DELETE FROM o WHERE id < 500",
+      "TRUNCATE o",
+      "INSERT INTO o SELECT generate_series(1, 5000)",
     ]) codes.push(await codeOf(db.query(sql)));
     report(codes);`,
     folder.path,
   );
-  assertEquals(outcome, ["53200", "53200", "53200", "ok"]);
+  assertEquals(outcome, ["53200", "53200", "ok", "ok", "ok"]);
+});
+
+Deno.test("Engine.open() names the flag if a folder is larger than the heap", async () => {
+  using folder = temporaryFolder();
+  await run(
+    256,
+    UNLIMITED,
+    `await db.query("CREATE TABLE t AS SELECT repeat(md5(g::text), 250) FROM generate_series(1, 9000) g"); report(0);`,
+    folder.path,
+  );
+  const outcome = await run(
+    64,
+    "{}",
+    `await Engine.open(${JSON.stringify(folder.path)})
+    .catch(({ code, message }) => report([code, message.includes("--max-old-space-size")]));`,
+  );
+  assertEquals(outcome, ["53200", true]);
 });

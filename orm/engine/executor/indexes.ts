@@ -141,7 +141,7 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     throw this.#duplicate("duplicate key value violates unique constraint", key, "already exists");
   }
 
-  /** Fills the index from its table. Loading a folder may use the whole heap for it. */
+  /** Fills the index from its table. Loading a folder may use more of the heap for it. */
   build(isLoading = false): void {
     const { transaction, memory } = this.backend;
     const unordered = this.keys.find(({ type }) => !type.compare);
@@ -152,14 +152,16 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
       );
     }
     transaction.writes.clear(this.id);
+    const check = (bytes: number) =>
+      isLoading ? memory.checkLoading(bytes) : memory.checkHeadroom(bytes);
     const entries = [];
     for (const tuple of collect(transaction.latest(heapOf(this.index.parent)))) {
       const key = this.keyOf(tuple.values);
       if (key) entries.push(this.entry(key, tuple));
-      if (!isLoading) memory.checkHeadroom(0);
+      check(0);
       this.backend.tick();
     }
-    if (!isLoading) memory.checkHeadroom(entries.length * LOGGED_ENTRY_BYTES);
+    check(entries.length * LOGGED_ENTRY_BYTES);
     for (const entry of entries.sort(this.compare)) transaction.writes.put(this, entry);
     const twin = entries.find(({ key }, i, all) =>
       this.mustBeUnique(key) && this.sameKey(key, all[i + 1]?.key)

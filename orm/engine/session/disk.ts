@@ -9,6 +9,7 @@ import type { Operation } from "../../../kv/mod.ts";
 import { BY_OID, CATALOG_TREES } from "../catalog/catalog.ts";
 import { type CatalogObject, isTable, type Table } from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
+import { SqlError } from "../sql_error.ts";
 import type { StateContext } from "../state/context.ts";
 import { Settings } from "../state/settings.ts";
 import { collect, itemAt } from "../storage/btree.ts";
@@ -65,9 +66,6 @@ function columnTypes({ catalog }: StateContext, table: Table): Type[] {
   return table.columns.map(({ type }) => catalog.type(type));
 }
 
-/** The memory of a deletion on its way to the store. */
-const DELETION_BYTES = 300;
-
 export class Disk {
   readonly changedCounters = new Set<number>();
 
@@ -81,7 +79,7 @@ export class Disk {
   /** Queues a commit that is about to become visible. */
   write(backend: StateContext, writes: WriteSet): void {
     const operations = [...writes].flatMap(([id, log]) => [
-      ...log.cleared ? this.#deletions(backend, id) : [],
+      ...log.cleared ? this.#deletions(id) : [],
       ...this.#operations(backend, id, () => changesOf(log)),
     ]);
     if (operations.length + this.changedCounters.size > 0) {
@@ -112,7 +110,18 @@ export class Disk {
   /** Fills the database, which is new. */
   async load(): Promise<void> {
     const backend = new Backend(this.database);
-    await this.#load(backend).finally(() => backend.close());
+    try {
+      await this.#load(backend);
+    } catch (error) {
+      if (!(error instanceof SqlError) || error.code !== "53200") throw error;
+      throw new SqlError(
+        "53200",
+        "out of memory: the database is larger than the heap; raise V8's --max-old-space-size",
+        error.fields,
+      );
+    } finally {
+      backend.close();
+    }
   }
 
   /** Queues the removal of the whole database. */
@@ -135,12 +144,13 @@ export class Disk {
     return this.prefix.length === 0 ? key : Buffer.concat([this.prefix, key]);
   }
 
-  #deletions(backend: StateContext, id: number): Operation[] {
+  #deletions(id: number): Operation[] {
     const heap = treeOf(this.database.forest, heapOf(id));
     // The entries of an index have no position, and are not on disk.
     if (!heap?.size || itemAt(heap, 0).position === undefined) return [];
-    backend.memory.checkHeadroom(heap.size * DELETION_BYTES);
-    return collect(heap).map(({ position }) => operation(this.#key(ROW, id, position)));
+    // Later rows get greater positions.
+    const end = itemAt(heap, heap.size - 1).position + 1;
+    return [{ type: "deleteRange", from: this.#key(ROW, id), to: this.#key(ROW, id, end) }];
   }
 
   /** The changes to one tree, if it is stored. */
@@ -186,6 +196,7 @@ export class Disk {
         } else unused.push(operation(this.#key(COUNTER, id)));
       }
       if (key[0] !== ROW) continue;
+      backend.memory.checkLoading(json.length);
       const types = backend.names.cached(id, () => columnTypes(backend, backend.catalog.get(id)));
       writes.put(heapOf(id), {
         position,

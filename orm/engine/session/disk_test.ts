@@ -1,6 +1,7 @@
 import { assert, assertEquals } from "@std/assert";
 import { Database } from "../../../kv/mod.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
+import { clusters } from "../engine.ts";
 import { Engine } from "../mod.ts";
 
 function folderTest(name: string, run: (path: string) => Promise<void>): void {
@@ -43,6 +44,24 @@ folderTest("rows, definitions and sequences are there after reopening", async (p
   ]);
   assertEquals(await reopened(path, "select tablename from pg_tables"), ["u"]);
 });
+
+folderTest(
+  "opening completes a TRUNCATE whose rows a crash has left in the store",
+  async (path) => {
+    await reopened(path, "create table t as select generate_series(1, 5000) n");
+    {
+      const db = await Engine.open(path);
+      const { store } = clusters.get(db)!.folder!, write = store.write.bind(store);
+      let writes = 0;
+      // The commit and one part of the deletion reach the store.
+      store.write = (...args) => ++writes > 2 ? Promise.reject(new Error("crash")) : write(...args);
+      await db.query("truncate t; insert into t values (7)");
+      await store.close();
+      await db.close().catch(() => {});
+    }
+    assertEquals(await reopened(path, "table t"), [7]);
+  },
+);
 
 folderTest("a store with other data or a newer format is refused", async (path) => {
   for (const key of [new Uint8Array([9]), new Uint8Array(13)]) {

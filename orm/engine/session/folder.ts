@@ -6,6 +6,10 @@
 //   1 to 3               the first database, see disk.ts
 //   4, 0, 0              { identifier, settings, databases: [name, id][] }; may be absent
 //   5, id, 0             the prefix of the keys 1 to 3 of a further database
+//
+// A range of keys, such as the rows of a dropped table, is too large to delete in its commit's batch. The
+// header lists it as `garbage: [from, to][]` in hexadecimal and has format 2 until it has been deleted in
+// parts, which opening completes after a crash. Format 2 differs in nothing else.
 import { Buffer } from "node:buffer";
 import { Database as Store, type Operation } from "../../../kv/mod.ts";
 import type { Cluster } from "./cluster.ts";
@@ -14,7 +18,8 @@ import { SqlError } from "../sql_error.ts";
 import { Disk, keyOf, operation, parseJson } from "./disk.ts";
 import type { Forest } from "../storage/versions.ts";
 
-const FORMAT = 1;
+const FORMAT = 1, FORMAT_WITH_GARBAGE = 2;
+const SWEPT_KEYS = 2_000;
 const HEADER = 0, CLUSTER = 4, FURTHER_DATABASE = 5;
 
 function writeFailure(cause: unknown): SqlError {
@@ -34,6 +39,7 @@ export class Folder {
   readonly #queued: Operation[][] = [];
   readonly #ids = new WeakMap<Database, number>();
   #isClusterSaved = false;
+  #garbage: [from: string, to: string][] = [];
 
   private constructor(readonly store: Store, readonly cluster: Cluster) {}
 
@@ -92,12 +98,19 @@ export class Folder {
   }
 
   async #flush(): Promise<void> {
-    const { databases, next: { oid, position, transaction } } = this.cluster;
+    const { databases } = this.cluster;
     const operations = [
       ...this.#queued.splice(0),
       ...Array.from(databases.values(), ({ disk }) => disk?.takeCounters() ?? []),
-      operation(keyOf(HEADER), { format: FORMAT, oid, position, transaction }),
-    ].flat();
+    ].flat().filter((one) => {
+      if (one.type !== "deleteRange") return true;
+      this.#garbage.push([
+        Buffer.from(one.from).toString("hex"),
+        Buffer.from(one.to).toString("hex"),
+      ]);
+      return false;
+    });
+    operations.push(this.#headerOperation());
     if (!this.#isClusterSaved) operations.push(this.#clusterOperation());
     this.#isClusterSaved = true;
     const before = this.#beforeQueued;
@@ -109,6 +122,29 @@ export class Folder {
       this.failure = writeFailure(error);
       throw this.failure;
     }
+    // The commits are durable. If this fails, the header still lists the ranges for the next attempt.
+    if (this.#garbage.length > 0) await this.#sweep().catch(() => {});
+  }
+
+  async #sweep(): Promise<void> {
+    for (const [from, to] of this.#garbage) {
+      const lt = Buffer.from(to, "hex");
+      for (let gte: Uint8Array = Buffer.from(from, "hex");;) {
+        const keys = [...this.store.keys({ gte, lt, limit: SWEPT_KEYS })];
+        if (keys.length === 0) break;
+        await this.store.write(keys.map((key) => operation(key)));
+        gte = keys.at(-1)!;
+      }
+    }
+    this.#garbage = [];
+    await this.store.write([this.#headerOperation()]);
+  }
+
+  #headerOperation(): Operation {
+    const { oid, position, transaction } = this.cluster.next;
+    const garbage = this.#garbage.length > 0 ? this.#garbage : undefined;
+    const format = garbage ? FORMAT_WITH_GARBAGE : FORMAT;
+    return operation(keyOf(HEADER), { format, oid, position, transaction, garbage });
   }
 
   #clusterOperation(): Operation {
@@ -126,19 +162,21 @@ export class Folder {
     const [entry] = this.store.iterator({ limit: 1 });
     if (!entry) return false;
     const isHeader = Buffer.compare(entry[0], keyOf(HEADER)) === 0;
-    const { format, ...next } = isHeader ? parseJson(entry[1]) : { format: undefined };
-    if (format !== FORMAT) {
+    const { format, garbage, ...next } = parseJson(isHeader ? entry[1] : Buffer.from("{}"));
+    if (format !== (garbage ? FORMAT_WITH_GARBAGE : FORMAT)) {
       const reason = format
         ? `it has format ${format}, and this version reads format ${FORMAT}`
         : "it is not a SQL database";
       throw new SqlError("55000", `cannot open "${path}": ${reason}`);
     }
     Object.assign(this.cluster.next, next);
+    this.#garbage = garbage ?? [];
     return true;
   }
 
   async #load(): Promise<void> {
     const { cluster } = this;
+    if (this.#garbage.length > 0) await this.#sweep();
     const disks = [this.#diskOf(cluster.first, undefined)];
     const bytes = this.store.getSync(keyOf(CLUSTER));
     const { identifier = cluster.identifier, settings, databases = [] } = bytes

@@ -1,4 +1,9 @@
-import { heapGuard } from "../../../_internal/memory.ts";
+import {
+  collectGarbage,
+  heapGuard,
+  heapLimitBytes,
+  heapUsedBytes,
+} from "../../../_internal/memory.ts";
 import { SqlError } from "../sql_error.ts";
 import { bytesOfForest } from "../storage/versions.ts";
 import type { StateContext } from "./context.ts";
@@ -7,6 +12,10 @@ import type { StateContext } from "./context.ts";
 const RESERVE_BYTES = 256 * 1024;
 /** A session within its reserve is refused only once the heap is this much over its limit. */
 const HEAP_RESERVE_BYTES = heapGuard.limitBytes / 16;
+/** Opening a folder takes more memory for a while than its rows do afterwards. */
+const LOADING_LIMIT_BYTES = heapLimitBytes() * 0.87;
+/** The least that a row counts for between two measurements. */
+const MIN_ROW_BYTES = 256;
 
 function outOfMemory(subject: string, option: string, limit: number): SqlError {
   return new SqlError("53200", "out of memory", {
@@ -78,6 +87,16 @@ export class MemoryAccount {
     throw this.#refusal();
   }
 
+  /** For opening a folder, which may fill most of the heap. */
+  checkLoading(bytes: number): void {
+    if ((this.#uncheckedBytes += Math.max(MIN_ROW_BYTES, bytes)) < RESERVE_BYTES) return;
+    this.#uncheckedBytes = 0;
+    // The gap between the two tests keeps collections apart.
+    if (heapUsedBytes() + bytes < LOADING_LIMIT_BYTES * 1.04) return;
+    collectGarbage();
+    if (heapUsedBytes() + bytes > LOADING_LIMIT_BYTES) throw heapIsFull();
+  }
+
   #checkStatement(bytes: number): void {
     const limit = this.backend.database.config.maxQueryBytes;
     if (this.#workingBytes + this.#writtenBytes + bytes > limit) {
@@ -90,7 +109,10 @@ export class MemoryAccount {
     const excessBytes = heapGuard.excessBytes(growthBytes);
     if (excessBytes === 0) return;
     const isSmall = this.#heldBytes + growthBytes < RESERVE_BYTES;
-    if (!isSmall || excessBytes > HEAP_RESERVE_BYTES) throw this.#refusal();
+    if (isSmall && excessBytes <= HEAP_RESERVE_BYTES) return;
+    // The locks and logs of a failed deletion are in no estimate, and must not count against a smaller one.
+    heapGuard.released(Math.max(0, excessBytes - growthBytes - HEAP_RESERVE_BYTES / 2));
+    throw this.#refusal();
   }
 
   /** The failure frees what this session holds, which must not count against the next statement. */

@@ -389,7 +389,11 @@ export class Connection {
     const chunks = [];
     for (let bytes = 0;;) {
       // The message stays in the channel until it is complete, so that a cancellation loses nothing.
-      yield* this.backend.wait(this.channel.receive(this.options.limits.maxMessageBytes));
+      const more = this.channel.pending(this.options.limits.maxMessageBytes);
+      if (more) {
+        yield* this.backend.wait(more);
+        continue;
+      }
       const message = this.channel.take();
       if (message.type === "c") return Buffer.concat(chunks);
       if (message.type === "f") {
