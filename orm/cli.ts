@@ -87,6 +87,8 @@ Options:
   --json, --csv      with sql: print only rows, in this format
   --folder FOLDER    with sql and sql serve: let foreign tables and COPY read the
                      files under it; may be repeated
+  --locale NAME      with sql and sql serve: the order of text, such as
+                     en_US.UTF-8 (default: C)
   --max-query-bytes N, --max-database-bytes N
                      with sql and sql serve: the memory of one statement and of
                      one database (default: 12.5 % and 70 % of the heap)
@@ -170,7 +172,7 @@ const SERVER_OPTIONS = [
 ] as const;
 const ENGINE_LIMITS = ["max-query-bytes", "max-database-bytes"] as const;
 const NAMES = {
-  text: ["database", "models", "dir", "steps", ...ENGINE_LIMITS, ...SERVER_OPTIONS],
+  text: ["database", "models", "dir", "steps", "locale", ...ENGINE_LIMITS, ...SERVER_OPTIONS],
   flags: ["json", "csv", "allow-loss", "dry-run", "resume"],
   lists: ["rename", "schema", "allow-loss-of", "folder"],
 } as const;
@@ -408,6 +410,7 @@ function engineOptions({ text, lists }: Given): EngineOptions {
   );
   return {
     readableFolders: lists.folder,
+    ...text.locale !== undefined && { locale: text.locale },
     ...maxQueryBytes && { maxQueryBytes },
     ...maxDatabaseBytes && { maxDatabaseBytes },
   };
@@ -464,7 +467,7 @@ async function sql(words: readonly string[], given: Given): Promise<number> {
   refuseOthers(
     given,
     serves ? "sql serve" : "sql",
-    ["folder", ...ENGINE_LIMITS, ...serves ? SERVER_OPTIONS : ["json", "csv"]],
+    ["folder", "locale", ...ENGINE_LIMITS, ...serves ? SERVER_OPTIONS : ["json", "csv"]],
   );
   if (serves) return await serveEngine(path, given);
   const { json, csv } = given.flags;

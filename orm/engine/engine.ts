@@ -6,6 +6,7 @@ import { heapGuard, heapLimitBytes } from "../../_internal/memory.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import { outsideTrace } from "../../_internal/trace/tracer.ts";
+import { builtinLocale } from "./catalog/collations.ts";
 import { DatabaseError } from "../errors.ts";
 import { attach, createFunction } from "./attach.ts";
 import type { EngineSession, QueryOptions, QueryResult, SessionOptions } from "./engine_session.ts";
@@ -25,6 +26,8 @@ export interface EngineOptions {
   database?: string;
   /** The name of the first role, a superuser; `postgres` by default. */
   user?: string;
+  /** The order of strings in databases that name none, such as `en_US.UTF-8`. @default {"C"} */
+  locale?: string;
   /**
    * The estimated size at which a result, a sort, a hash table or the rows that one statement writes
    * fail with 53200; by default an eighth of the JavaScript heap, which is 512 MiB of 4 GiB.
@@ -52,6 +55,7 @@ export interface EngineOptions {
 const RULES = {
   database: "string",
   user: "string",
+  locale: "string",
   maxQueryBytes: "any",
   maxDatabaseBytes: "any",
   readableFolders: "strings",
@@ -108,15 +112,21 @@ export class Engine implements AsyncDisposable {
     const {
       database = "postgres",
       user = "postgres",
+      locale,
       maxQueryBytes = Math.floor(heapLimitBytes() * QUERY_SHARE),
       maxDatabaseBytes = heapGuard.limitBytes,
       readableFolders = [],
       functions = {},
       clock = systemClock,
     } = checkOptions(owner, options, RULES, POLICY);
+    if (locale !== undefined && builtinLocale(locale)?.provider !== "libc") {
+      const reason = `"${locale}" is not a locale such as "en_US.UTF-8"`;
+      throw new DatabaseError("bad_query", `Cannot use ${owner}: ${reason}`);
+    }
     const cluster = new Cluster({
       database,
       user,
+      locale,
       maxQueryBytes: checkLimit(owner, "maxQueryBytes", maxQueryBytes),
       maxDatabaseBytes: checkLimit(owner, "maxDatabaseBytes", maxDatabaseBytes),
       readableFolders: readableFolders.map((folder) => resolve(folder)),

@@ -1,5 +1,6 @@
 // Column references.
 import { levenshteinDistance } from "@std/text";
+import { withCollation } from "../catalog/collations.ts";
 import { type Home, homeOf } from "../catalog/inherited_tuples.ts";
 import { isMissingColumn } from "../catalog/missing.ts";
 import { columnIndex } from "../catalog/names.ts";
@@ -43,7 +44,7 @@ export function tableEntry(
   const { catalog } = scope.backend;
   const slots = table.columns.map((column, i) => {
     const slot = scope.newSlot(
-      t.collated(catalog.type(column.type), column.collation),
+      withCollation(scope.backend, catalog.type(column.type), column.collation),
       column.name,
       column.typmod,
     );

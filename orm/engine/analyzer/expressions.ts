@@ -1,3 +1,6 @@
+import { inDefaultOrder } from "./collations.ts";
+import { type CatalogContext } from "../catalog/context.ts";
+import { printCollation, userCollation, withCollation } from "../catalog/collations.ts";
 import {
   baseType,
   call,
@@ -73,6 +76,7 @@ function parameter(scope: Scope, number: number, position: number): Expr {
 }
 
 export function checkCollation(
+  context: CatalogContext,
   collation: string | undefined,
   type: t.Type,
   position?: number,
@@ -83,7 +87,7 @@ export function checkCollation(
       position,
     });
   }
-  located(position, () => t.collated(type, collation));
+  located(position, () => withCollation(context, type, collation));
 }
 
 function caseExpression(scope: Scope, node: Of<Expression, "case">): Expr {
@@ -116,7 +120,8 @@ function caseExpression(scope: Scope, node: Of<Expression, "case">): Expr {
 function extreme(scope: Scope, kind: "greatest" | "least", given: Expr[]): Expr {
   const id = kind.toUpperCase();
   const { type, args } = unify(scope, given, id);
-  const compare = comparable(scope, args[0]!, "ordering").type.compare!;
+  const compare = inDefaultOrder(scope, comparable(scope, { ...args[0]!, type }, "ordering")).type
+    .compare!;
   const sign = kind === "greatest" ? 1 : -1;
   const run = (...values: t.Value[]) =>
     values.reduce((best, value) =>
@@ -307,17 +312,18 @@ function analyzeNode(scope: Scope, node: Expression): Expr {
     }
     case "collate": {
       const value = resolveUnknown(scope, analyze(node.arg));
-      checkCollation(node.collation, value.type, pos);
+      checkCollation(scope.backend, node.collation, value.type, pos);
+      scope.use(userCollation(scope.backend.catalog, node.collation));
       const id = `COLLATE ${quoteIdentifier(node.collation)}`;
       const marked = call(value.type, [value], {
         id,
         strict: true,
         run: (text) => text,
-        print: ([text]) => `(${text} ${id})`,
+        print: ([text]) => `(${text} COLLATE ${printCollation(scope.backend, node.collation)})`,
       });
       return {
         ...marked,
-        type: t.collated(value.type, node.collation, true),
+        type: withCollation(scope.backend, value.type, node.collation, true),
         typmod: value.typmod,
       };
     }

@@ -1,4 +1,5 @@
 // Finds the function that a call means and arranges its arguments.
+import { inDefaultOrder } from "./collations.ts";
 import { systemTypes } from "../catalog/builtin_types.ts";
 import { mayLackOverload, refuseMissingFunction } from "../catalog/missing.ts";
 import { inputsOf, isRoutine, type Routine } from "../catalog/objects.ts";
@@ -162,11 +163,13 @@ export function resolveFunction(scope: Scope, node: Call, given: Expr[]): Resolv
     { length: Math.max(fn.args.length, given.length) },
     (_, place) => given[places.indexOf(place)] ?? defaultArgument(scope, fn, place),
   );
-  const { args, resolve } = instantiate(
+  const { args: typed, resolve } = instantiate(
     scope,
     ordered.map((_, place) => declaredType(fn, place, node.variadic)),
     ordered,
   );
+  const isExtreme = !fn.routine && (fn.name === "min" || fn.name === "max");
+  const args = isExtreme ? typed.map((arg) => inDefaultOrder(scope, arg)) : typed;
   const result = fn.columns && fn.result === t.record
     ? recordOf(fn.columns.map((column) => ({ ...column, type: resolve(column.type) })))
     : t.deriveCollation(resolve(fn.result), args);

@@ -1,7 +1,8 @@
+import { inDefaultOrder } from "./collations.ts";
 import { mayLackOverload } from "../catalog/missing.ts";
 import { isOperator, type Routine, type UserOperator } from "../catalog/objects.ts";
 import { builtins, type ScalarFunction } from "../functions/mod.ts";
-import { baseType, call, constant, type Expr, junction } from "../plan/expr.ts";
+import { baseType, call, constant, type Expr, junction, withoutRelabeling } from "../plan/expr.ts";
 import { operatorText } from "../plan/print.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of, Optional } from "../syntax/ast.ts";
@@ -89,6 +90,15 @@ function printOperator(
     : name;
 }
 
+const ORDERING = new Set(["<", "<=", ">", ">="]);
+
+/** Whether a column with a lenient collation is compared with a value, which its own index can find. */
+function isPlainLookup([left, right]: readonly Expr[]): boolean {
+  const column = withoutRelabeling(left!);
+  return column.kind === "slot" && t.isLenient(column) && !right?.type.collation &&
+    (right?.kind === "const" || right?.kind === "param");
+}
+
 export function applyOperator(
   scope: Scope,
   operator: string,
@@ -96,7 +106,14 @@ export function applyOperator(
   position?: number,
 ): Of<Expr, "call"> {
   const found = findOperator(scope, operator, operands.map(({ type }) => type), position);
-  const { args, resolve } = instantiate(scope, found.args, operands);
+  const { args: typed, resolve } = instantiate(scope, found.args, operands);
+  const isOrdering = !found.routine && ORDERING.has(found.name);
+  const args = isOrdering ? typed.map((arg) => inDefaultOrder(scope, arg)) : typed;
+  const isLenient = args.some(t.isLenient);
+  if (isLenient && /^!?~/.test(found.name)) {
+    const what = found.name.includes("~~") ? "LIKE" : "regular expressions";
+    throw new SqlError("0A000", `nondeterministic collations are not supported for ${what}`);
+  }
   const result = resolve(found.result);
   const { definition, routine } = found;
   if (definition) {
@@ -111,8 +128,8 @@ export function applyOperator(
   });
   return call(result, args, {
     id: definition ? `operator ${definition.oid}` : found.name,
-    // The planner understands only the built-in operators.
-    operator: definition ? undefined : found.name,
+    // The planner understands only the built-in operators, and equality of one collation.
+    operator: definition || (isLenient && !isPlainLookup(args)) ? undefined : found.name,
     run,
     strict: found.strict ?? true,
     // Concatenation is only as mutable as the text forms of its operands.
@@ -277,7 +294,7 @@ export function quantify(
   const id = `${each} ${all ? "ALL" : "ANY"}`;
   return call(t.bool, [args[0]!, coerce(scope, array, arrayTypeOf(args[1]!.type))], {
     id,
-    operator: builtin && id,
+    operator: t.isLenient(args[0]!) ? undefined : builtin && id,
     run,
     volatility,
     strict: false,

@@ -1,3 +1,4 @@
+import { userCollation } from "./collations.ts";
 import type { Catalog } from "./catalog.ts";
 import { extensionOfClass, EXTENSIONS } from "./extensions.ts";
 import { indexCopies } from "./inheritance.ts";
@@ -139,6 +140,9 @@ export function dependenciesOf(catalog: Catalog, object: CatalogObject): Depende
   for (const other of object.kind === "range" ? object.family : []) {
     if (other !== oid) found.push({ part: [oid], on: [other], automatic: true });
   }
+  if (object.kind === "function" && object.extensionOid) {
+    found.push({ part: [oid], on: [object.extensionOid], automatic: true });
+  }
   if (object.copyOf) found.push({ part: [oid], on: [object.copyOf], automatic: true });
   if (isTable(object)) {
     for (const base of object.inherits ?? []) {
@@ -146,7 +150,9 @@ export function dependenciesOf(catalog: Catalog, object: CatalogObject): Depende
     }
     add([oid], object.partitionKey?.keys.flatMap(({ uses }) => uses));
     object.columns.forEach((column, i) => {
-      add(object.query ? [oid] : [oid, i], typeAddress(catalog, column.type));
+      add(object.query ? [oid] : [oid, i], [...typeAddress(catalog, column.type), [
+        userCollation(catalog, column.collation)?.oid ?? 0,
+      ]]);
       add([oid, i, !column.generated], column.default?.uses);
     });
   }

@@ -1,4 +1,5 @@
 // The objects of the catalog. They are immutable plain data, stored on disk as JSON.
+import { type Locale } from "../types/locale.ts";
 import type { AclClass, PolicyCommand, RoleFlag } from "../syntax/access_ast.ts";
 import type { AggregateParts } from "../syntax/aggregates.ts";
 import type { Direction, Optional } from "../syntax/ast.ts";
@@ -207,6 +208,8 @@ export type Role = Base<"role"> & Record<RoleFlag, boolean> & LoginRules & {
 export type DatabaseEntry = Base<"database"> & LoginRules & {
   allowsConnections: boolean;
   isTemplate: boolean;
+  /** Absent if the database follows the engine's option. */
+  locale?: Locale;
 };
 export type Policy = Base<"policy"> & {
   command: PolicyCommand;
@@ -225,6 +228,8 @@ export type UserCast = Base<"cast"> & {
   routine: number | undefined;
   context: CastContext;
 };
+
+export type Collation = Base<"collation"> & Required<Locale>;
 
 /** Extended statistics, which the planner does not use. `kinds` are the letters of `stxkind`. */
 export type StatisticsObject = Base<"statistics object"> & {
@@ -267,6 +272,7 @@ export type CatalogObject =
   | UserCast
   | Rule
   | StatisticsObject
+  | Collation
   | Publication
   | PublicationMember
   | EventTrigger

@@ -1,4 +1,5 @@
 // Roles and databases. The catalog of every database has a copy of those that were created or altered.
+import { type Locale, type Order, orderOfLocale } from "../types/locale.ts";
 import { SqlError } from "../sql_error.ts";
 import { BOOTSTRAP_ROLE, DATABASE_OWNER } from "./acl.ts";
 import type { Catalog } from "./catalog.ts";
@@ -87,12 +88,19 @@ const BUILTIN_DATABASES: DatabaseEntry[] = [
 
 /** The database that a catalog belongs to, and the names that its engine was opened with. */
 interface CatalogOwner {
-  readonly config: { readonly database: string };
-  readonly cluster: { readonly config: { readonly database: string; readonly user: string } };
+  readonly config: { readonly database: string; readonly locale?: string | undefined };
+  readonly cluster: {
+    readonly config: {
+      readonly database: string;
+      readonly user: string;
+      readonly locale?: string | undefined;
+    };
+  };
 }
 
 /** The roles and databases as of one version of a catalog. */
 export class SharedObjects {
+  #defaultOrder: Order | undefined;
   constructor(readonly catalog: Catalog, readonly host: CatalogOwner) {}
 
   get roles(): Role[] {
@@ -101,6 +109,19 @@ export class SharedObjects {
 
   get databases(): DatabaseEntry[] {
     return this.#all(BUILTIN_DATABASES);
+  }
+
+  /** The locale that a database orders strings by. */
+  localeOf(entry: DatabaseEntry | undefined): Locale {
+    return entry?.locale ?? { provider: "libc", locale: this.host.config.locale ?? "C" };
+  }
+
+  get defaultLocale(): Locale {
+    return this.localeOf(this.findDatabase(this.host.config.database));
+  }
+
+  get defaultOrder(): Order {
+    return this.#defaultOrder ??= orderOfLocale(this.defaultLocale);
   }
 
   get currentDatabase(): DatabaseEntry {

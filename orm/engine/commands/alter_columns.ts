@@ -107,7 +107,7 @@ function changeType(
     clause: "transform expressions",
   });
   const { type, typmod } = scope.type(change.type);
-  checkCollation(change.collation, type);
+  checkCollation(backend, change.collation, type);
   const problem = `column "${column.name}" cannot be cast automatically to type ${type.sqlName}`;
   const value = tryCoerce(
     scope,

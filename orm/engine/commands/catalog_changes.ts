@@ -335,7 +335,7 @@ export function findObject(
       catalog.named(name.name).find((one) => one.kind === kind && one.parent === (table?.oid ?? 0)),
       kind,
     ]
-    : kind === "statistics object"
+    : kind === "statistics object" || kind === "collation"
     ? [names.lookUp(name, (one): one is CatalogObject => one.kind === kind)[0], kind]
     : kind === "type" || kind === "domain"
     ? [names.lookUp(name, isType)[0], "type"]

@@ -1,4 +1,5 @@
 // CREATE, ALTER and DROP DATABASE. Those that change the set of databases commit at once.
+import { type Locale, orderOfLocale } from "../types/locale.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { type DatabaseEntry, FIRST_USER_OID } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
@@ -16,16 +17,11 @@ import { refuseInBlock } from "./transactions.ts";
 
 /** How long sessions that are about to end are waited for. */
 const GRACE_MS = 1000, POLL_MS = 10;
-const C_LOCALE = /^(?:C|POSIX|C\.UTF-?8)$/i;
 
 /** The option values that every database of the engine already has. */
 const FIXED_OPTIONS = new Map(
   Object.entries({
     encoding: /^(?:UTF-?8|unicode|6)$/i,
-    locale: C_LOCALE,
-    lc_collate: C_LOCALE,
-    lc_ctype: C_LOCALE,
-    locale_provider: /^libc$/i,
     tablespace: /^pg_default$/,
     strategy: /^(?:wal_log|file_copy)$/i,
   }),
@@ -43,6 +39,24 @@ function withOptions(old: DatabaseEntry, options: Iterable<[string, string]>): D
     }
   }
   return entry;
+}
+
+/** The locale that the options of CREATE DATABASE name, if any. */
+function chosenLocale(provider = "libc", libc?: string, icu?: string): Locale | undefined {
+  const kind = provider.toLowerCase();
+  if (kind !== "libc" && kind !== "icu") {
+    throw new SqlError("42P17", `unrecognized locale provider: ${provider}`);
+  }
+  if (kind === "icu" && icu === undefined) {
+    throw new SqlError("22023", "ICU locale must be specified");
+  }
+  if (kind === "libc" && icu !== undefined) {
+    throw new SqlError("42P17", "ICU locale cannot be specified unless locale provider is ICU");
+  }
+  const locale = icu ?? libc;
+  if (locale === undefined) return undefined;
+  orderOfLocale({ provider: kind, locale });
+  return { provider: kind, locale };
 }
 
 function otherSessions(backend: CommandContext, name: string): StateContext[] {
@@ -85,7 +99,16 @@ export function createDatabase(
   options: Map<string, string>,
 ): void {
   const { names: { rights, shared }, database, database: { cluster } } = backend;
-  const { owner: ownerName = rights.role.name, template = "template1", ...others } = Object
+  const {
+    owner: ownerName = rights.role.name,
+    template = "template1",
+    locale,
+    lc_collate = locale,
+    lc_ctype = locale,
+    locale_provider,
+    icu_locale,
+    ...others
+  } = Object
     .fromEntries(options);
   refuseInBlock(backend, "CREATE DATABASE");
   checkNewName(backend, name, "create");
@@ -95,10 +118,16 @@ export function createDatabase(
   if (!source.isTemplate && !rights.owns(source)) {
     throw insufficientPrivilege(`permission denied to copy database "${template}"`);
   }
+  const chosen = chosenLocale(locale_provider, lc_collate, icu_locale) ?? source.locale;
+  if (lc_ctype !== undefined) orderOfLocale({ provider: "libc", locale: lc_ctype });
   saveObject(
     backend,
     withOptions(
-      { ...plainDatabase(database.newOid(), name), owner: owner.oid },
+      {
+        ...plainDatabase(database.newOid(), name),
+        owner: owner.oid,
+        ...chosen && { locale: chosen },
+      },
       Object.entries(others),
     ),
   );

@@ -1,3 +1,4 @@
+import { createCollation } from "./collations.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { rootScope } from "../analyzer/stored.ts";
 import { wrongKind } from "../catalog/find_table.ts";
@@ -165,6 +166,8 @@ function define(
       return createSchema(backend, node);
     case "createExtension":
       return createExtension(backend, node);
+    case "createCollation":
+      return createCollation(backend, node);
     case "createStatistics":
       return createStatistics(backend, node);
     case "createPublication":

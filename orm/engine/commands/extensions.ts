@@ -1,4 +1,5 @@
 // CREATE and ALTER EXTENSION.
+import { trigger } from "../types/mod.ts";
 import { EXTENSIONS } from "../catalog/extensions.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
@@ -6,6 +7,17 @@ import type { Of } from "../syntax/ast.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
 import { placeFor, saveObject, skipping } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
+
+/** The trigger function of the extension `moddatetime`. */
+const STAMP_TIME = `BEGIN
+  IF TG_OP <> 'UPDATE' OR TG_WHEN <> 'BEFORE' OR TG_LEVEL <> 'ROW' OR TG_NARGS <> 1 THEN
+    RAISE 'moddatetime: must be fired before UPDATE for each row, with one argument'
+      USING ERRCODE = 'XX000';
+  ELSIF NOT to_jsonb(NEW) ? TG_ARGV[0] THEN
+    RAISE '"%" has no attribute "%"', TG_TABLE_NAME, TG_ARGV[0] USING ERRCODE = '09000';
+  END IF;
+  RETURN jsonb_populate_record(NEW, jsonb_build_object(TG_ARGV[0], now()));
+END`;
 
 export function createExtension(
   backend: CommandContext,
@@ -36,7 +48,23 @@ export function createExtension(
     backend.notice("NOTICE", "00000", `installing required extension "${requires}"`);
     createExtension(backend, { ...node, name: requires, version: undefined });
   }
-  saveObject(backend, { kind: "extension", ...placeFor(backend, { schema, name }), comment });
+  const place = placeFor(backend, { schema, name });
+  saveObject(backend, { kind: "extension", ...place, comment });
+  if (name !== "moddatetime") return;
+  saveObject(backend, {
+    kind: "function",
+    ...placeFor(backend, { schema, name }),
+    extensionOid: place.oid,
+    language: "plpgsql",
+    body: STAMP_TIME,
+    parameters: [],
+    returns: trigger.oid,
+    returnsSet: false,
+    strict: false,
+    volatility: "volatile",
+    securityDefiner: false,
+    settings: [],
+  });
 }
 
 /** The engine has one version of each extension. */

@@ -139,7 +139,7 @@ export function bareColumn(
 ): Column {
   const serial = written.array ? undefined : SERIALS.get(written.name);
   const { type, typmod } = rootScope(backend).type(serial ? builtinType(serial) : written);
-  checkCollation(collation, type);
+  checkCollation(backend, collation, type);
   const definition = backend.catalog.typeOwner(type.oid);
   if (definition && aclClassOf(definition) === "type") {
     backend.names.rights.require(definition, "usage");

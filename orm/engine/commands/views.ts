@@ -31,7 +31,7 @@ function columnsOf({ columns }: Relation, names: string[] = []): Column[] {
     name: names[i] ?? name,
     type: type.oid,
     typmod,
-    collation: type.collation?.name,
+    collation: type.collation?.name === "default" ? undefined : type.collation?.name,
   }));
 }
 

@@ -1,4 +1,5 @@
 // Objects as SQL, in the form of the `pg_get_…def` functions.
+import { printCollation } from "../catalog/collations.ts";
 import { coerceToColumn } from "../analyzer/coercion.ts";
 import { tableEntry } from "../analyzer/columns.ts";
 import { RULE_ROWS } from "../analyzer/rules.ts";
@@ -142,8 +143,9 @@ function indexKeys(backend: ExecutorContext, index: Index, pretty: boolean): str
     const [inner] = key.args;
     const column = inner?.kind === "slot" &&
       backend.catalog.get(index.parent).columns[inner.origin![1]];
-    const usual = quoteIdentifier(column && column.collation || "default");
-    return collationOf(key) !== `COLLATE ${usual}` && collationOf(key);
+    const name = collationOf(key) && key.type.collation?.name;
+    const usual = column && column.collation || "default";
+    return !!name && name !== usual && `COLLATE ${printCollation(backend, name)}`;
   };
   return index.keys.map((key, i) =>
     clauses(texts[i], collationText(keys[i]!), classText(key.operatorClass), directionText(key))

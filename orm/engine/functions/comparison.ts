@@ -54,7 +54,7 @@ export function defineComparisons(
     const bind: ScalarFunction["bind"] = (site) => {
       if (order) return ordered(order(site));
       const identical = (left === t.text || left === t.name || left === t.anyenum) &&
-        (suffix === "eq" || suffix === "ne");
+        (suffix === "eq" || suffix === "ne") && !site.args.some((type) => t.isLenient({ type }));
       return PRIMITIVE.has(left) || identical ? primitive : ordered(
         t.deriveCollation(left, site.args.map((type) => ({ type }))).compare ??
           orderOf(site.args[0]!),

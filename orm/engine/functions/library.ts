@@ -28,7 +28,7 @@ import type {
   SqlFunction,
 } from "./registry.ts";
 
-type Traits = Pick<AggregateFunction, "strict" | "volatility" | "directArgs">;
+type Traits = Pick<AggregateFunction, "strict" | "volatility" | "directArgs" | "extension">;
 
 /** The function is called with NULL arguments too. */
 export const NULLABLE: Traits = { strict: false };

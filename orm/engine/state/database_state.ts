@@ -12,6 +12,7 @@ export interface Counter {
 export interface DatabaseConfig {
   readonly database: string;
   readonly user: string;
+  readonly locale?: string | undefined;
   readonly maxQueryBytes: number;
   readonly maxDatabaseBytes: number;
   readonly readableFolders: readonly string[];

@@ -400,6 +400,10 @@ export class Settings {
     if (name === "max_connections" && this.backend.client.maxConnections) {
       return String(this.backend.client.maxConnections);
     }
+    if (name === "lc_collate") {
+      const { provider, locale } = this.backend.names.shared.defaultLocale;
+      if (provider === "libc") return locale;
+    }
     const initial = definitionOf(name)?.[0];
     if (initial === undefined) return this.#roleSetting(name) ?? current.get(name);
     if (current.size === 0) return initial;

@@ -1,4 +1,4 @@
-// Extended statistics, publications and event triggers.
+// Collations, extended statistics, publications and event triggers.
 import type { Expression, Name, Optional, Sourced } from "./ast.ts";
 import {
   identifier,
@@ -10,7 +10,7 @@ import {
   syntaxError,
 } from "./parser.ts";
 import { tableName } from "./queries.ts";
-import { type Options, withOptions } from "./storage_clauses.ts";
+import { type Options, optionTuple, withOptions } from "./storage_clauses.ts";
 import { sourcedExpression } from "./table_elements.ts";
 
 /** A table of a publication, or a schema. A schema without a name is the current one. */
@@ -19,6 +19,7 @@ export type Published =
   | { schema: string | undefined };
 
 export type AuxiliaryDefinition =
+  | { kind: "createCollation"; name: Name; ifNotExists: boolean; source: string | Options }
   | {
     kind: "createStatistics";
     name: Name;
@@ -41,6 +42,15 @@ export type AuxiliaryDefinition =
     tags: string[] | undefined;
     routine: Name;
   };
+
+export function createCollation(p: Parser): AuxiliaryDefinition {
+  return {
+    kind: "createCollation",
+    ifNotExists: p.accept("if not exists"),
+    name: qualifiedName(p),
+    source: p.optional("from", qualifiedName)?.name ?? optionTuple(p),
+  };
+}
 
 export function createStatistics(p: Parser): AuxiliaryDefinition {
   return {

@@ -1,7 +1,12 @@
 import { unsupported } from "../sql_error.ts";
 import { createAggregate } from "./aggregates.ts";
 import type { Of } from "./ast.ts";
-import { createEventTrigger, createPublication, createStatistics } from "./auxiliary_objects.ts";
+import {
+  createCollation,
+  createEventTrigger,
+  createPublication,
+  createStatistics,
+} from "./auxiliary_objects.ts";
 import { expression } from "./expressions.ts";
 import { foreignTable } from "./foreign_tables.ts";
 import { parseWhole } from "./grammar.ts";
@@ -48,11 +53,10 @@ import {
   tableElement,
 } from "./table_elements.ts";
 
-const UNSUPPORTED_OBJECTS =
-  ("access method,collation,default conversion,procedural,trusted,conversion," +
-    "foreign,language,large object,operator class,operator family," +
-    "server,subscription,tablespace,text search,transform")
-    .split(",");
+const UNSUPPORTED_OBJECTS = ("access method,default conversion,procedural,trusted,conversion," +
+  "foreign,language,large object,operator class,operator family," +
+  "server,subscription,tablespace,text search,transform")
+  .split(",");
 
 const REPLACEABLE = words(
   "view recursive function procedure aggregate trigger rule language transform",
@@ -84,6 +88,7 @@ export function objectKind(p: Parser, verb: string): ObjectKind {
     "cast",
     "rule",
     "routine",
+    "collation",
     "publication",
     "event trigger",
     "role",
@@ -315,6 +320,7 @@ export function create(p: Parser): Tagged {
     domain,
     extension,
     "statistics object": createStatistics,
+    collation: createCollation,
     publication: createPublication,
     "event trigger": createEventTrigger,
   };

@@ -122,6 +122,7 @@ export type ObjectKind =
   | "rule"
   | "routine"
   | "statistics object"
+  | "collation"
   | "publication"
   | "event trigger"
   | "role"

@@ -5,7 +5,7 @@ import { identifier, label, optionValue, type Parser } from "./parser.ts";
 /** Options by name; `undefined` resets one. */
 export type Options = Record<string, string | undefined>;
 
-function optionTuple(p: Parser, reset = false): Options {
+export function optionTuple(p: Parser, reset = false): Options {
   const pairs = p.tuple(() =>
     [
       label(p) + (p.accept(".") ? `.${label(p)}` : ""),

@@ -1,4 +1,5 @@
 // The catalogs of roles, databases, default privileges and policies.
+import { type Locale } from "../types/locale.ts";
 import { ACL_CLASSES, BOOTSTRAP_ROLE, ownerOf, privilegeLetter } from "../catalog/acl.ts";
 import type { Policy } from "../catalog/objects.ts";
 import { isShared } from "../catalog/shared_objects.ts";
@@ -72,6 +73,17 @@ function policyText(
     rowDefinition(backend, policy[clause], backend.catalog.get(policy.parent), pretty);
 }
 
+function localeColumns({ provider, locale }: Locale): Record<string, string> {
+  if (provider === "libc") {
+    return {
+      datlocprovider: "c",
+      datcollate: locale,
+      datctype: locale === "C" ? "C.UTF-8" : locale,
+    };
+  }
+  return { datlocprovider: "i", datcollate: "C", datctype: "C.UTF-8", daticulocale: locale };
+}
+
 export const ACCESS_CATALOGS: Record<string, SystemTable> = {
   pg_authid: {
     oid: 1260,
@@ -128,13 +140,11 @@ export const ACCESS_CATALOGS: Record<string, SystemTable> = {
         datname: one.name,
         datdba: ownerOf(backend.catalog, one),
         encoding: UTF8_ENCODING,
-        datlocprovider: "c",
         datistemplate: one.isTemplate,
         datallowconn: one.allowsConnections,
         datconnlimit: one.connectionLimit,
         dattablespace: DEFAULT_TABLESPACE,
-        datcollate: backend.setting("lc_collate"),
-        datctype: backend.setting("lc_ctype"),
+        ...localeColumns(backend.names.shared.localeOf(one)),
         datacl: aclTexts(backend, one.acl),
       })),
   },

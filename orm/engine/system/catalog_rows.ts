@@ -211,7 +211,11 @@ export function collations({ catalog, names }: CatalogContext): Record<string, n
         columns.flatMap(({ collation }) => collation ?? [])
       ),
     );
-    return { ...Object.fromEntries([...used].map((name, i) => [name, 15_000 + i])), ...COLLATIONS };
+    return {
+      ...Object.fromEntries([...used].map((name, i) => [name, 15_000 + i])),
+      ...Object.fromEntries(catalog.ofKind("collation").map(({ name, oid }) => [name, oid])),
+      ...COLLATIONS,
+    };
   });
 }
 
@@ -504,7 +508,9 @@ export function dependencyRows({ catalog }: CatalogContext, object: CatalogObjec
       (target.kind === "index" && automatic && object.kind !== "index")
     ) return [];
     const [refclassid, refobjid] = addressOf(catalog, target);
-    const deptype = object.copyOf === target.oid
+    const deptype = object.kind === "function" && object.extensionOid === target.oid
+      ? "e"
+      : object.copyOf === target.oid
       ? "P"
       : isOwned && catalog.get(on[0]).columns[on[1]!]!.identity
       ? "i"

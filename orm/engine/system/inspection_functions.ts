@@ -127,7 +127,11 @@ export function addInspectionFunctions(library: Library): void {
   define("getdatabaseencoding() -> name", (backend) => backend.setting("server_encoding"));
   define(
     "pg_collation_is_visible(oid) -> bool",
-    (backend, oid) => Object.values(collations(backend)).includes(oid) || null,
+    (backend, oid) => {
+      const own = backend.catalog.find(oid);
+      if (own?.kind === "collation") return backend.names.isVisible(own);
+      return Object.values(collations(backend)).includes(oid) || null;
+    },
   );
   define(
     "oidvectortypes(oidvector) -> text",

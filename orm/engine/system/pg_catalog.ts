@@ -1,4 +1,5 @@
-import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
+import { localeOf, userCollation } from "../catalog/collations.ts";
+import { BOOTSTRAP_ROLE, ownerOf } from "../catalog/acl.ts";
 import { EXTENSIONS } from "../catalog/extensions.ts";
 import { isRelation, isRoutine, isTable, PG_CATALOG, type Sequence } from "../catalog/objects.ts";
 import { isShared } from "../catalog/shared_objects.ts";
@@ -250,17 +251,20 @@ export const CATALOGS: Record<string, SystemTable> = {
     columns:
       "oid:oid name:name namespace,owner:oid provider:char isdeterministic:bool encoding:int4 collate,ctype,iculocale",
     rows: (backend) =>
-      Object.entries(rows.collations(backend)).map(([name, oid]) => ({
-        oid,
-        name,
-        namespace: PG_CATALOG,
-        owner: BOOTSTRAP_ROLE,
-        provider: name.endsWith("icu") ? "i" : "c",
-        isdeterministic: true,
-        encoding: -1,
-        ...name.endsWith("icu")
-          ? { iculocale: name.replace("-x-icu", "") }
-          : name !== "default" && { collate: name, ctype: name },
-      })),
+      Object.entries(rows.collations(backend)).map(([name, oid]) => {
+        const own = userCollation(backend.catalog, name);
+        const { provider, locale, isLenient } = localeOf(backend, name);
+        return {
+          oid,
+          name,
+          namespace: own?.schema ?? PG_CATALOG,
+          owner: own ? ownerOf(backend.catalog, own) : BOOTSTRAP_ROLE,
+          provider: name === "default" ? "d" : provider === "icu" ? "i" : "c",
+          isdeterministic: !isLenient,
+          encoding: -1,
+          ...name !== "default" &&
+            (provider === "icu" ? { iculocale: locale } : { collate: locale, ctype: locale }),
+        };
+      }),
   },
 };

@@ -1,5 +1,6 @@
 // Functions about sessions, settings, sequences and locks.
 import { microtask } from "../../../_internal/time.ts";
+import { formatFloat } from "../types/float.ts";
 import type { Privilege } from "../catalog/acl.ts";
 import { checkSignal } from "../commands/databases.ts";
 import { changeSettings } from "../commands/transactions.ts";
@@ -215,6 +216,10 @@ export function addSessionFunctions(library: Library): void {
     changeSettings(backend, [[key, value ?? undefined]], local ?? false);
     return backend.setting(key);
   }, { ...VOLATILE, ...NULLABLE });
+  volatile("set_limit(float4) -> float4", (backend, limit) => {
+    changeSettings(backend, [["pg_trgm.similarity_threshold", formatFloat(limit, 4)]], false);
+    return limit;
+  }, { ...VOLATILE, extension: "pg_trgm" });
   volatile("pg_notify(text, text) -> void", (backend, channel, payload) => {
     notify(backend, channel, payload ?? "");
     return VOID;

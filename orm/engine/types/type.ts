@@ -97,7 +97,14 @@ export interface Type<T extends Value = Value> {
   /** The modifier that a domain gives its base type. */
   readonly baseTypmod?: number;
   /** The collation that `compare` follows, unless it is the default. */
-  readonly collation?: { readonly name: string; readonly explicit: boolean };
+  readonly collation?: {
+    readonly name: string;
+    readonly explicit: boolean;
+    readonly order: {
+      compare(a: string, b: string): number;
+      readonly fold?: (text: string) => string;
+    };
+  };
   readonly modifier?: Modifier<T>;
   /** Reads the text form. The caller applies the modifier; `typmod` is for types whose syntax depends on it. */
   parse(text: string, context: CallContext, typmod?: number): T;

@@ -1,0 +1,61 @@
+// CREATE COLLATION.
+import { builtinLocale, localeOf, userCollation } from "../catalog/collations.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import { isOn } from "../state/settings.ts";
+import type { Of } from "../syntax/ast.ts";
+import { syntaxError } from "../syntax/parser.ts";
+import type { Definition } from "../syntax/statement_ast.ts";
+import type { Options } from "../syntax/storage_clauses.ts";
+import { type Locale, orderOfLocale } from "../types/locale.ts";
+import { placeFor, saveObject, skipping } from "./catalog_changes.ts";
+import type { CommandContext } from "./context.ts";
+
+function localeFrom(options: Options): Locale {
+  const {
+    provider = "libc",
+    lc_collate,
+    lc_ctype,
+    locale = lc_collate,
+    deterministic,
+    version: _,
+    ...others
+  } = options;
+  const [stray] = Object.keys(others);
+  if (stray) throw syntaxError(`collation attribute "${stray}" not recognized`);
+  const kind = provider.toLowerCase();
+  if (kind !== "libc" && kind !== "icu") {
+    throw new SqlError("42P17", `unrecognized collation provider: ${provider}`);
+  }
+  if (locale === undefined) {
+    const missing = kind === "icu" ? "locale" : "lc_collate";
+    throw new SqlError("42P17", `parameter "${missing}" must be specified`);
+  }
+  if (lc_ctype !== undefined && lc_ctype !== locale) throw unsupported("an LC_CTYPE of its own");
+  const isLenient = deterministic !== undefined && !isOn(deterministic, "deterministic");
+  if (isLenient && kind === "libc") {
+    throw new SqlError("0A000", "nondeterministic collations not supported with this provider");
+  }
+  return { provider: kind, locale, isLenient };
+}
+
+export function createCollation(
+  backend: CommandContext,
+  node: Of<Definition, "createCollation">,
+): void {
+  const place = placeFor(backend, node.name), { name } = place;
+  const other = userCollation(backend.catalog, name);
+  if (other?.schema === place.schema) {
+    const message = `collation "${name}" already exists`;
+    if (node.ifNotExists) return skipping(backend, "42710", message);
+    throw new SqlError("42710", message);
+  }
+  const { source } = node;
+  const { provider, locale, isLenient = false } = typeof source === "string"
+    ? localeOf(backend, source)
+    : localeFrom(source);
+  const order = orderOfLocale({ provider, locale, isLenient }), builtin = builtinLocale(name);
+  if (other || name === "default" || (builtin && orderOfLocale(builtin) !== order)) {
+    throw unsupported(`a second collation named "${name}"`);
+  }
+  saveObject(backend, { kind: "collation", ...place, provider, locale, isLenient });
+}

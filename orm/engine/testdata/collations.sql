@@ -1,0 +1,53 @@
+create collation natural_order (provider = icu, locale = '@colNumeric=yes;colCaseFirst=upper');
+create collation folded (provider = icu, locale = 'und-u-ks-level2', deterministic = false);
+create collation loose (provider = icu, locale = 'und-u-ks-level1', deterministic = false);
+create collation phonebook (provider = icu, locale = 'de-u-co-phonebk');
+create collation copied from "de-x-icu";
+create collation if not exists folded (provider = icu, locale = 'und');
+create collation bad (provider = other, locale = 'und');
+create collation bad (locale = 'C', deterministic = false);
+create table files (name text collate natural_order);
+insert into files values ('a10'), ('a9'), ('A9'), ('Öl'), ('Of'), ('b');
+select * from files order by name;
+select * from files order by name collate phonebook desc;
+select min(name collate copied), max(name), count(*) filter (where name < 'a10') from files;
+create table accounts (email varchar(40) collate folded primary key, n int);
+create table logins (email text, n int);
+insert into accounts values ('Ada@example.com', 1), ('bob@example.com', 2);
+insert into accounts values ('ADA@example.com', 3);
+insert into accounts values ('BOB@example.com', 4) on conflict (email) do update set n = excluded.n;
+insert into logins values ('ada@EXAMPLE.com', 1), ('Ada@example.com', 2), ('äda@example.com', 3);
+create index on logins (email);
+select * from accounts where email = 'ada@example.COM';
+select n from accounts where 'BOB@example.com' = email or email <> 'ADA@example.com';
+select n from accounts where email in ('ada@example.com', 'x');
+select n from accounts where email = any (array['BOB@EXAMPLE.COM']);
+select n from logins where email = 'ADA@example.com' collate loose order by n;
+select l.n from logins l join accounts a on l.email = a.email order by 1;
+select n from logins where email in (select email from accounts) order by 1;
+select count(distinct email collate folded), count(distinct email collate loose) from logins;
+select count(*) from logins group by email collate folded order by 1;
+select n from accounts where email like 'a%';
+select collname, collprovider, collisdeterministic, colliculocale from pg_collation where collnamespace = 'public'::regnamespace order by 1;
+create index on logins (email collate phonebook);
+select indexdef from pg_indexes where tablename = 'logins' order by 1;
+\d accounts
+drop collation folded;
+drop collation phonebook;
+drop collation copied;
+select 'a' < 'B' collate copied;
+create database english template template0 locale_provider icu icu_locale 'en' locale 'C.UTF-8';
+\c english
+create table fruit (name text primary key, code text collate "C", label varchar(9));
+insert into fruit values ('apple', 'a', 'x'), ('Banana', 'B', 'Y'), ('cherry', 'c', 'z');
+select name from fruit order by name;
+select name from fruit order by code limit 2;
+select name from fruit where name > 'b' and name between 'a' and 'C' order by 1;
+select min(name), max(label), min(code), string_agg(name, ',' order by label desc), greatest('a', 'B'), 'a' < 'B', 'a' < 'B' collate "C" from fruit;
+select name, rank() over (order by name) from fruit where (name, 1) < ('c', 2) order by name collate "C";
+select distinct label from fruit union select 'X' order by 1;
+select distinct on (upper(label)) name from fruit order by upper(label) desc;
+create view sorted as select min(name) from fruit where name < 'x';
+\d+ sorted
+\c template1
+drop database english;

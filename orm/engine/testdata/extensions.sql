@@ -1,0 +1,18 @@
+create extension hstore; create extension ltree; create extension pg_trgm; create extension pgcrypto; create extension moddatetime;
+create table items (id int, tags hstore default '', path ltree, seen timestamptz default '2000-01-01');
+create index on items using gin (tags);
+create index on items using gist (path);
+create trigger touch before update on items for each row execute procedure moddatetime(seen);
+insert into items values (1, 'a=>1, b=>NULL', 'top.science.astronomy'), (2, 'a=>2', 'top.arts');
+update items set tags['c'] = 'x', path = path || 'stars' where path ~ '*.sci*.*';
+select id, tags, tags['a'], path, seen > '2001-01-01', to_jsonb(items) -> 'tags' from items order by path;
+select hstore(i) - 'seen'::text, (i #= 'id=>7').id, (populate_record(null::items, 'path=>a.b')).path from items i where id = 2;
+select e.* from items, each(tags) e where path <@ 'top.science';
+select lca(array_agg(path)), array_agg(path) ?~ '*.arts' from items;
+select word_similarity('word', 'two words'), strict_word_similarity('word', 'two words'), show_trgm('Café 1');
+select 'word' <% 'two words', set_limit(0.9), show_limit(), 'word' % 'words';
+select pgp_sym_decrypt(pgp_sym_encrypt('é', 'pw', o), 'pw') from unnest(array['', 'cipher-algo=aes256, compress-algo=1', 'sess-key=1, s2k-mode=1, disable-mdc=1']) o;
+select pgp_sym_decrypt(pgp_sym_encrypt('a', 'pw'), 'other');
+select pgp_sym_decrypt(pgp_sym_encrypt_bytea('a', 'pw'), 'pw');
+select pgp_sym_encrypt('a', 'pw', 'cipher=aes');
+select armor('abc', array['Comment'], array['x']), dearmor(armor('abc')), pgp_key_id(pgp_sym_encrypt('a', 'pw'));

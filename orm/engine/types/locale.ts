@@ -1,0 +1,115 @@
+/** The orders of locales, from `Intl.Collator`. */
+import { SqlError, unsupported } from "../sql_error.ts";
+import { memoize } from "./memoize.ts";
+import { compareText } from "./text.ts";
+
+/** A locale of the C library, such as `en_US.UTF-8`, or of ICU, such as `de-u-co-phonebk`. */
+export interface Locale {
+  readonly provider: "libc" | "icu";
+  readonly locale: string;
+  /** Strings that the locale does not tell apart are equal, instead of being ordered by code point. */
+  readonly isLenient?: boolean;
+}
+
+export interface Order {
+  readonly compare: (a: string, b: string) => number;
+  /** The same text for equal strings; absent if only identical strings are equal. */
+  readonly fold?: (text: string) => string;
+}
+
+export const CODE_POINT_ORDER: Order = { compare: compareText };
+
+/** ICU's old keywords, as in `@colNumeric=yes`, and their values in a language tag. */
+const KEYWORDS: Readonly<Record<string, string>> = {
+  colalternate: "ka",
+  colcasefirst: "kf",
+  colcaselevel: "kc",
+  collation: "co",
+  colnumeric: "kn",
+  colstrength: "ks",
+  no: "false",
+  phonebook: "phonebk",
+  primary: "level1",
+  secondary: "level2",
+  tertiary: "level3",
+  traditional: "trad",
+  yes: "true",
+};
+const KEYS = ["co", "ka", "kc", "kf", "kn", "ks"];
+/** glibc looks at these only where all else is equal. */
+const LIBC_IGNORED = /[^\p{L}\p{M}\p{N}\p{Sc}]+/gu;
+
+export function isCodePointLocale(locale: string): boolean {
+  return /^(?:C|POSIX|C\.UTF-?8)$/i.test(locale);
+}
+
+function collatorOf(tag: string, given: string, options?: Intl.CollatorOptions): Intl.Collator {
+  // English has the root order, whereas `und` would mean the locale of the process.
+  const known = tag.replaceAll("_", "-").replace(/^(?:und|root|)(?=-|$)/, "en");
+  try {
+    if (Intl.Collator.supportedLocalesOf(known).length > 0) {
+      return new Intl.Collator(known, options);
+    }
+  } catch {
+    // It is not a language tag.
+  }
+  throw new SqlError("22023", `invalid locale name: "${given}"`);
+}
+
+function libcOrder(locale: string): Order {
+  if (isCodePointLocale(locale)) return CODE_POINT_ORDER;
+  const { compare } = collatorOf(
+    /^([a-z]{2,3}_[A-Z]{2})(?:\.(?:UTF|utf)-?8)?$/.exec(locale)?.[1] ?? "?",
+    locale,
+  );
+  return {
+    compare: (a, b) =>
+      a === b
+        ? 0
+        : compare(a.replace(LIBC_IGNORED, ""), b.replace(LIBC_IGNORED, "")) || compareText(a, b),
+  };
+}
+
+function icuOrder(locale: string, isLenient: boolean): Order {
+  const [tag = "", extension = ""] = locale.split(/@|-u-/);
+  const words = extension.toLowerCase().split(/[-;=]/).map((word) => KEYWORDS[word] ?? word);
+  const stray = words.find((word) => word.length === 2 && !KEYS.includes(word));
+  if (stray) throw unsupported(`the setting "${stray}" of an ICU locale`);
+  const valueOf = (key: string) => {
+    const at = words.indexOf(key), value = words[at + 1];
+    return at < 0 ? undefined : value === undefined || value.length === 2 ? "true" : value;
+  };
+  const [strength, hasCase, kind] = [valueOf("ks"), valueOf("kc") === "true", valueOf("co")];
+  const sensitivity = strength === "level1"
+    ? hasCase ? "case" : "base"
+    : strength === "level2" && !hasCase
+    ? "accent"
+    : "variant";
+  const ignorePunctuation = valueOf("ka") === "shifted";
+  const { compare } = collatorOf(kind ? `${tag}-u-co-${kind}` : tag, locale, {
+    sensitivity,
+    ignorePunctuation,
+    numeric: valueOf("kn") === "true",
+    caseFirst: valueOf("kf") as Intl.CollatorOptions["caseFirst"],
+  });
+  const total = (a: string, b: string) => a === b ? 0 : compare(a, b) || compareText(a, b);
+  if (!isLenient) return { compare: total };
+  // `Intl` has no sort keys, which hashing needs. So equality is that of this form.
+  const fold = (text: string) => {
+    text = text.normalize(sensitivity === "variant" ? "NFD" : "NFKD");
+    if (sensitivity === "base" || sensitivity === "accent") text = text.toLowerCase();
+    if (strength === "level1") text = text.replaceAll("ß", "ss").replace(/\p{Mn}/gu, "");
+    return ignorePunctuation ? text.replace(/[\p{P}\s]/gu, "") : text;
+  };
+  return { compare: (a, b) => total(fold(a), fold(b)), fold };
+}
+
+const orders = memoize((key: string): Order => {
+  const [provider, locale, isLenient] = JSON.parse(key);
+  return provider === "libc" ? libcOrder(locale) : icuOrder(locale, isLenient);
+});
+
+/** @throws {SqlError} 22023 if there is no such locale. */
+export function orderOfLocale({ provider, locale, isLenient = false }: Locale): Order {
+  return orders(JSON.stringify([provider, locale, isLenient]));
+}
