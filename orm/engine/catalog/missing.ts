@@ -323,7 +323,6 @@ const MISSING_COLUMNS: Record<string, string> = {
     scope_catalog scope_name scope_schema`,
   pg_amop: "amopmethod amoppurpose amopsortfamily",
   pg_amproc: "amproc",
-  pg_collation: "collversion",
   pg_cursors: "creation_time is_binary statement",
   pg_matviews: "hasindexes",
   pg_partitioned_table: "partcollation partexprs",

@@ -187,7 +187,10 @@ export class Names {
   /** A type's name as `format_type` prints it. */
   printType(type: t.Type, typmod = -1): string {
     if (type.element?.arrayOid === type.oid) return `${this.printType(type.element, typmod)}[]`;
-    if (typmod >= 0 && type.modifier) return type.modifier.format(typmod);
+    if (typmod >= 0 && type.modifier) {
+      const text = type.modifier.format(typmod);
+      return type.extension ? text.replace(type.name, () => this.printType(type)) : text;
+    }
     const extension = this.catalog.extension(type.extension);
     const owner = extension ? { ...extension, name: type.name } : this.catalog.typeOwner(type.oid);
     if (owner) return this.print(owner);

@@ -162,6 +162,8 @@ export interface Parameter {
 /** `uses` has the user-defined functions and types among the parts. */
 export type StoredAggregate = AggregateParts & { uses?: Address[] };
 export type Routine = Base<"function" | "procedure"> & Omit<RoutineTraits, "aggregate"> & {
+  /** The extension that made it, and that it is dropped with. */
+  extensionOid?: number;
   aggregate?: StoredAggregate;
   parameters: Parameter[];
   returns: number;

@@ -249,7 +249,7 @@ export const CATALOGS: Record<string, SystemTable> = {
     oid: 3456,
     prefix: "coll",
     columns:
-      "oid:oid name:name namespace,owner:oid provider:char isdeterministic:bool encoding:int4 collate,ctype,iculocale",
+      "oid:oid name:name namespace,owner:oid provider:char isdeterministic:bool encoding:int4 collate,ctype,iculocale,version",
     rows: (backend) =>
       Object.entries(rows.collations(backend)).map(([name, oid]) => {
         const own = userCollation(backend.catalog, name);
