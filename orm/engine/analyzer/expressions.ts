@@ -1,5 +1,5 @@
 import { inDefaultOrder } from "./collations.ts";
-import { type CatalogContext } from "../catalog/context.ts";
+import type { CatalogContext } from "../catalog/context.ts";
 import { printCollation, userCollation, withCollation } from "../catalog/collations.ts";
 import {
   baseType,

@@ -1,5 +1,5 @@
 // The objects of the catalog. They are immutable plain data, stored on disk as JSON.
-import { type Locale } from "../types/locale.ts";
+import type { Locale } from "../types/locale.ts";
 import type { AclClass, PolicyCommand, RoleFlag } from "../syntax/access_ast.ts";
 import type { AggregateParts } from "../syntax/aggregates.ts";
 import type { Direction, Optional } from "../syntax/ast.ts";

@@ -1,5 +1,5 @@
 // The catalogs of roles, databases, default privileges and policies.
-import { type Locale } from "../types/locale.ts";
+import type { Locale } from "../types/locale.ts";
 import { ACL_CLASSES, BOOTSTRAP_ROLE, ownerOf, privilegeLetter } from "../catalog/acl.ts";
 import type { Policy } from "../catalog/objects.ts";
 import { isShared } from "../catalog/shared_objects.ts";

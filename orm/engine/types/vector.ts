@@ -139,7 +139,7 @@ function denseType(name: string, oid: number): Type<Float32Array> {
     extension: "vector",
     modifier: dimensions(name),
     parse(input) {
-      const list = /^\[(.*)\]$/s.exec(input.trim())?.[1]!.trim();
+      const list = /^\[(.*)\]$/s.exec(input.trim())?.[1]?.trim();
       if (list === undefined) throw invalidSyntax(name, input);
       const parts = list === "" ? [] : list.split(",", MAX_DIMENSIONS + 1);
       checkDimensions(parts.length, name);
