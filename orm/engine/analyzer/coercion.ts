@@ -228,8 +228,8 @@ function typeLiteral(scope: Scope, text: string, type: t.Type, typmod: number): 
     }
     return value;
   }
-  if (type !== t.regclass) return parse();
-  const oid = scope.bind(`regclass ${text}`, () => parse() as number);
+  if (type !== t.regclass && type !== t.regconfig && type !== t.regdictionary) return parse();
+  const oid = scope.bind(`${type.name} ${text}`, () => parse() as number);
   scope.use(backend.catalog.find(oid));
   return oid;
 }

@@ -62,6 +62,7 @@ export class Catalog {
   readonly #types = new Map<number, t.Type>();
   readonly #families = new Map<number, RangeFamily>();
   #rangeRegistries: Registry[] | undefined;
+  #tracksStatements: boolean | undefined;
   #all: CatalogObject[] | undefined;
   #byKind: Map<string, CatalogObject[]> | undefined;
   #byTarget: Map<number, ForeignKey[]> | undefined;
@@ -83,6 +84,11 @@ export class Catalog {
   /** The objects that are not built in, oldest first. */
   get objects(): readonly CatalogObject[] {
     return this.#all ??= collect(this.#byOid);
+  }
+
+  /** Whether `pg_stat_statements` is installed. Every statement asks. */
+  get tracksStatements(): boolean {
+    return this.#tracksStatements ??= this.extension("pg_stat_statements") !== undefined;
   }
 
   /** The user-defined range types, without their multiranges. */

@@ -74,6 +74,12 @@ function directNeeds(catalog: Catalog, object: CatalogObject): Address[] {
       return [[object.table], ...columns(object.keys, object.table)];
     case "publication member":
       return [[object.target], ...columns(object.targetColumns ?? [], object.target)];
+    case "text search configuration":
+      return Array.from(new Set(Object.values(object.mappings).flat()), (oid) => [oid]);
+    case "text search dictionary":
+      return extensions(
+        object.template === "unaccent" && !object.installed ? "unaccent" : undefined,
+      );
     case "event trigger":
       return [[object.routine]];
     case "sequence":
@@ -140,9 +146,7 @@ export function dependenciesOf(catalog: Catalog, object: CatalogObject): Depende
   for (const other of object.kind === "range" ? object.family : []) {
     if (other !== oid) found.push({ part: [oid], on: [other], automatic: true });
   }
-  if (object.kind === "function" && object.extensionOid) {
-    found.push({ part: [oid], on: [object.extensionOid], automatic: true });
-  }
+  if (object.installed) found.push({ part: [oid], on: [object.installed.by], automatic: true });
   if (object.copyOf) found.push({ part: [oid], on: [object.copyOf], automatic: true });
   if (isTable(object)) {
     for (const base of object.inherits ?? []) {

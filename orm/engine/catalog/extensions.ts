@@ -5,6 +5,8 @@ export interface Extension {
   /** The comment that PostgreSQL gives it, which dumps repeat. */
   comment: string;
   requires?: string;
+  /** The statements that create those of its members which are not built in. */
+  script?: string;
   /** The operator classes that it adds. They are hints, like all others. */
   operatorClasses?: string[];
 }
@@ -39,6 +41,14 @@ export const EXTENSIONS = new Map(Object.entries<Extension>({
     operatorClasses: ["gist_ltree_ops", "gist__ltree_ops"],
   },
   moddatetime: { version: "1.0", comment: "functions for tracking last modification time" },
+  pg_stat_statements: {
+    version: "1.10",
+    comment: "track planning and execution statistics of all SQL statements executed",
+    script: `
+      CREATE VIEW pg_stat_statements AS SELECT * FROM pg_stat_statements(true);
+      CREATE VIEW pg_stat_statements_info AS SELECT * FROM pg_stat_statements_info();
+      GRANT SELECT ON pg_stat_statements, pg_stat_statements_info TO PUBLIC`,
+  },
   pg_trgm: {
     version: "1.6",
     comment: "text similarity measurement and index searching based on trigrams",
@@ -46,6 +56,11 @@ export const EXTENSIONS = new Map(Object.entries<Extension>({
   },
   pgcrypto: { version: "1.3", comment: "cryptographic functions" },
   plpgsql: { version: "1.0", comment: "PL/pgSQL procedural language" },
+  unaccent: {
+    version: "1.1",
+    comment: "text search dictionary that removes accents",
+    script: "CREATE TEXT SEARCH DICTIONARY unaccent (TEMPLATE = unaccent, RULES = 'unaccent')",
+  },
   "uuid-ossp": { version: "1.1", comment: "generate universally unique identifiers (UUIDs)" },
   vector: {
     version: "0.8.0",

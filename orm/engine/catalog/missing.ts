@@ -237,7 +237,7 @@ export const MISSING_NAMES = {
     timestamptz_smaller timestamptztypmodin timetypmodin timetz_cmp timetz_eq timetz_ge timetz_gt
     timetz_hash timetz_hash_extended timetz_larger timetz_le timetz_lt timetz_mi_interval timetz_ne
     timetz_pl_interval timetz_send timetz_smaller timetzdate_pl timetztypmodin to_ascii ts_debug
-    ts_lexize ts_match_tq ts_match_tt ts_parse ts_rewrite ts_stat ts_token_type tsq_mcontained
+    ts_match_tq ts_match_tt ts_parse ts_rewrite ts_stat tsq_mcontained
     tsq_mcontains tsquery_cmp tsquery_eq tsquery_ge tsquery_gt tsquery_le tsquery_lt tsquery_ne
     tsquerysend tsrange_subdiff tstzrange_subdiff tsvector_cmp tsvector_eq tsvector_ge tsvector_gt
     tsvector_le tsvector_lt tsvector_ne tsvectorsend txid_snapshot_send
@@ -286,7 +286,7 @@ export const MISSING_NAMES = {
     pg_statio_sys_sequences
     pg_statio_user_sequences pg_statistic pg_statistic_ext_data pg_stats
     pg_stats_ext pg_stats_ext_exprs pg_subscription_rel
-    pg_ts_config_map pg_user_mapping`,
+    pg_user_mapping`,
   information_schema: `
     administrable_role_authorizations applicable_roles attributes character_sets
     check_constraint_routine_usage collation_character_set_applicability collations

@@ -9,6 +9,7 @@ import {
   type CatalogObject,
   isOperator,
   isRelation,
+  isSearchObject,
   isTable,
   isType,
   PG_CATALOG,
@@ -159,7 +160,12 @@ export class Names {
   }
 
   isVisible(object: CatalogObject): boolean {
-    const rivals = isRelation(object) ? isRelation : isType(object) ? isType : undefined;
+    const isAlike = (other: CatalogObject): other is CatalogObject => other.kind === object.kind;
+    const rivals = isRelation(object)
+      ? isRelation
+      : isType(object)
+      ? isType
+      : isSearchObject(object) && isAlike;
     if (!rivals) return object.schema === 0 || this.path.includes(object.schema);
     return this.lookUp<CatalogObject>({ name: object.name }, rivals)[0]?.oid === object.oid;
   }

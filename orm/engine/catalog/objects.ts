@@ -21,6 +21,7 @@ import type {
   TriggerTraits,
 } from "../syntax/statement_ast.ts";
 import type * as t from "../types/mod.ts";
+import type { SearchDefinition } from "../types/type.ts";
 import type { Acl } from "./acl.ts";
 import type { PartitionBound, PartitionKey } from "./inheritance.ts";
 
@@ -64,6 +65,8 @@ type Base<Kind extends string> = {
   copyOf?: number | undefined;
   /** Whether such a copy was also defined on its own table. */
   local?: boolean;
+  /** For a member of an extension, the extension and the privileges that it gave the object. */
+  installed?: { by: number; acl: Acl | undefined } | undefined;
 };
 
 export type Column =
@@ -162,8 +165,6 @@ export interface Parameter {
 /** `uses` has the user-defined functions and types among the parts. */
 export type StoredAggregate = AggregateParts & { uses?: Address[] };
 export type Routine = Base<"function" | "procedure"> & Omit<RoutineTraits, "aggregate"> & {
-  /** The extension that made it, and that it is dropped with. */
-  extensionOid?: number;
   aggregate?: StoredAggregate;
   parameters: Parameter[];
   returns: number;
@@ -258,6 +259,9 @@ export type EventTrigger = Base<"event trigger"> & {
   enabled: Firing;
 };
 
+export type SearchObject = Base<SearchDefinition["kind"]> & SearchDefinition;
+export type SearchConfiguration = SearchObject & { kind: "text search configuration" };
+
 export type Relation = Table | Index | Sequence;
 export type CatalogObject =
   | Relation
@@ -278,6 +282,7 @@ export type CatalogObject =
   | Publication
   | PublicationMember
   | EventTrigger
+  | SearchObject
   | Base<"default privileges"> & { on: AclClass }
   | Base<"schema">
   | Base<"extension">;
@@ -296,6 +301,10 @@ export function isType(object: CatalogObject): object is Table | Enum | Domain |
 
 export function isRoutine(object: CatalogObject): object is Routine {
   return object.kind === "function" || object.kind === "procedure";
+}
+
+export function isSearchObject(object: CatalogObject | undefined): object is SearchObject {
+  return object?.kind === "text search configuration" || object?.kind === "text search dictionary";
 }
 
 export function isTemporarySchema(object: CatalogObject | undefined): boolean {

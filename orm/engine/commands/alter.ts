@@ -13,6 +13,7 @@ import {
   type Policy,
   type Publication,
   type Routine,
+  type SearchConfiguration,
   type StatisticsObject,
   type Table,
 } from "../catalog/objects.ts";
@@ -57,6 +58,7 @@ import { withRoutineClauses } from "./routines.ts";
 import { alterSequence } from "./sequences.ts";
 import { setClusterIndex, setLogging, setReplicaIndex } from "./table_storage.ts";
 import { checkColumns, reshapeStored } from "./tables.ts";
+import { changeMappings } from "./text_search.ts";
 import { addLabel, renameLabel } from "./types.ts";
 import { checkViewOptions } from "./views.ts";
 
@@ -104,6 +106,7 @@ function moveToSchema(backend: CommandContext, object: CatalogObject, name: stri
       object,
       ...catalog.children(object.oid, "index"),
       ...catalog.children(object.oid, "sequence"),
+      ...catalog.objects.filter(({ installed }) => installed?.by === object.oid),
     ]
   ) saveObject(backend, { ...each, schema });
 }
@@ -218,6 +221,8 @@ function alterObject(backend: CommandContext, object: CatalogObject, change: Alt
       return void saveObject(backend, { ...object as StatisticsObject, target: change.target });
     case "firing":
       return void saveObject(backend, { ...object as EventTrigger, enabled: change.enabled });
+    case "mapping":
+      return changeMappings(backend, object as SearchConfiguration, change);
     case "publish":
       return changeMembers(backend, object as Publication, change);
     case "options":

@@ -23,6 +23,7 @@ import {
 } from "../catalog/objects.ts";
 import { insufficientPrivilege, permissionDenied } from "../catalog/rights.ts";
 import { isShared } from "../catalog/shared_objects.ts";
+import { findSearchObject } from "../catalog/text_search.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
 import { collect } from "../storage/btree.ts";
@@ -325,6 +326,9 @@ export function findObject(
     return findRoutine(backend, reference);
   }
   if (kind === "operator" || kind === "cast") return findByTypes(backend, reference);
+  if (kind === "text search configuration" || kind === "text search dictionary") {
+    return findSearchObject(names, kind, name);
+  }
   if (kind === "schema") return catalog.get(names.schema(name.name));
   const table = reference.table &&
     (reference.ofDomain

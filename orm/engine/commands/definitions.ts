@@ -55,6 +55,7 @@ import { alterSequence } from "./sequences.ts";
 import { createStatistics } from "./statistics_objects.ts";
 import { clusterTables, reindex } from "./table_storage.ts";
 import { appendColumns, createTable } from "./tables.ts";
+import { createSearchConfiguration, createSearchDictionary } from "./text_search.ts";
 import { createTrigger } from "./triggers.ts";
 import { saveEnum } from "./types.ts";
 import { createTableAs, createView, refresh } from "./views.ts";
@@ -165,11 +166,19 @@ function define(
     case "createSchema":
       return createSchema(backend, node);
     case "createExtension":
-      return createExtension(backend, node);
+      return createExtension(
+        backend,
+        node,
+        (member) => backend.complete(perform(rootScope(backend), member, [])),
+      );
     case "createCollation":
       return createCollation(backend, node);
     case "createStatistics":
       return createStatistics(backend, node);
+    case "createSearchConfiguration":
+      return createSearchConfiguration(backend, node);
+    case "createSearchDictionary":
+      return createSearchDictionary(backend, node);
     case "createPublication":
       return createPublication(backend, node);
     case "createEventTrigger":

@@ -161,8 +161,9 @@ function checkDroppable(
   );
   const isIdentity = object.kind === "sequence" && object.parent &&
     catalog.get(object.parent).columns[object.column!]!.identity;
-  const owner = key
-    ? describePart(names, [key.oid])
+  const whole = key?.oid ?? object.installed?.by;
+  const owner = whole
+    ? describePart(names, [whole])
     : isIdentity && describePart(names, [object.parent, object.column]);
   if (owner) {
     throw new SqlError(

@@ -1,10 +1,13 @@
 // CREATE and ALTER EXTENSION.
+import type { CatalogObject } from "../catalog/objects.ts";
+import { quoteIdentifier } from "../syntax/quote.ts";
+import { parseStatements } from "../syntax/statements.ts";
 import { trigger } from "../types/mod.ts";
 import { EXTENSIONS } from "../catalog/extensions.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
-import type { Definition } from "../syntax/statement_ast.ts";
+import type { Definition, Statement } from "../syntax/statement_ast.ts";
 import { placeFor, saveObject, skipping } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
 
@@ -19,9 +22,36 @@ const STAMP_TIME = `BEGIN
   RETURN jsonb_populate_record(NEW, jsonb_build_object(TG_ARGV[0], now()));
 END`;
 
+/** Runs an extension's script in its schema, and marks the objects that it creates as members. */
+function createMembers(
+  backend: CommandContext,
+  extension: Of<CatalogObject, "extension">,
+  script: string,
+  define: (member: Definition) => void,
+): void {
+  const path = quoteIdentifier(backend.catalog.get(extension.schema).name);
+  const before = backend.catalog;
+  const leave = backend.settings.enter({
+    ...extension,
+    securityDefiner: false,
+    settings: [["search_path", path]],
+  });
+  try {
+    for (const statement of parseStatements(script)) {
+      define((statement as Of<Statement, "definition">).definition);
+    }
+  } finally {
+    leave();
+  }
+  for (const member of backend.catalog.objects.filter(({ oid }) => !before.find(oid))) {
+    saveObject(backend, { ...member, installed: { by: extension.oid, acl: member.acl } });
+  }
+}
+
 export function createExtension(
   backend: CommandContext,
   node: Of<Definition, "createExtension">,
+  define: (member: Definition) => void,
 ): void {
   const { name, ifNotExists, schema, version, cascade } = node;
   if (ifNotExists && backend.catalog.extension(name)) {
@@ -38,7 +68,7 @@ export function createExtension(
       hint: "Must have CREATE privilege on current database to create this extension.",
     });
   }
-  const { requires, comment } = extension;
+  const { requires, comment, script } = extension;
   if (requires && !backend.catalog.extension(requires)) {
     if (!cascade) {
       throw new SqlError("42704", `required extension "${requires}" is not installed`, {
@@ -46,15 +76,16 @@ export function createExtension(
       });
     }
     backend.notice("NOTICE", "00000", `installing required extension "${requires}"`);
-    createExtension(backend, { ...node, name: requires, version: undefined });
+    createExtension(backend, { ...node, name: requires, version: undefined }, define);
   }
   const place = placeFor(backend, { schema, name });
-  saveObject(backend, { kind: "extension", ...place, comment });
+  const saved = saveObject(backend, { kind: "extension", ...place, comment });
+  if (script) createMembers(backend, saved, script, define);
   if (name !== "moddatetime") return;
   saveObject(backend, {
     kind: "function",
     ...placeFor(backend, { schema, name }),
-    extensionOid: place.oid,
+    installed: { by: place.oid, acl: undefined },
     language: "plpgsql",
     body: STAMP_TIME,
     parameters: [],

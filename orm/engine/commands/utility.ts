@@ -294,7 +294,16 @@ function* dispatch(
       storePrepared(
         backend,
         statement.name,
-        prepare(backend, [{ kind: "plannable", query: statement.query }], statement.sql, types),
+        prepare(
+          backend,
+          [{
+            kind: "plannable",
+            query: statement.query,
+            source: statement.source ?? statement.sql,
+          }],
+          statement.sql,
+          types,
+        ),
       );
       return "PREPARE";
     }

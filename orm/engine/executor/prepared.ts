@@ -2,6 +2,7 @@ import { analyzePlannable } from "../analyzer/modifications.ts";
 import { Analysis, type Parameters, Scope } from "../analyzer/scope.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
+import { type Fingerprint, fingerprint } from "../state/statement_statistics.ts";
 import type { Task } from "../state/wait.ts";
 import type { Plannable } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
@@ -9,6 +10,13 @@ import { type Type, unknown } from "../types/mod.ts";
 import type { ExecutorContext } from "./context.ts";
 import { CompiledQuery } from "./query.ts";
 import type { Result, ResultField } from "./result.ts";
+import { tracked } from "./tracking.ts";
+
+/** A statement, with its text if a client wrote it. */
+type Written = Statement & { source?: string };
+
+/** EXECUTE is counted as the statement that it runs. */
+const UNTRACKED = new Set(["prepare", "execute", "deallocate"]);
 
 export function compileQuery(
   scope: Scope<ExecutorContext>,
@@ -28,13 +36,14 @@ export class Prepared {
   /** The text, for `pg_prepared_statements`. */
   sql = "";
   #compiled: CompiledQuery | undefined;
+  #fingerprint: Fingerprint | undefined;
   /** The columns that the client has been told. */
   #promised: readonly ResultField[] | undefined;
 
   /** `statement` is absent for an empty query. */
   constructor(
     readonly backend: ExecutorContext,
-    readonly statement: Statement | undefined,
+    readonly statement: Written | undefined,
     readonly parameters: Parameters = { types: [] },
   ) {}
 
@@ -86,7 +95,16 @@ export class Prepared {
   }
 
   /** A query that only reads may stop after `maxRows`, and then its result has `more`. */
-  *execute(params: Row = [], maxRows = Infinity): Task<Result> {
+  execute(params: Row = [], maxRows = Infinity): Task<Result> {
+    const { statement, backend } = this, task = this.#run(params, maxRows);
+    if (!backend.catalog.tracksStatements || !statement?.source || UNTRACKED.has(statement.kind)) {
+      return task;
+    }
+    this.#fingerprint ??= fingerprint(statement.source, statement.kind === "plannable");
+    return tracked(backend, this.#fingerprint, task);
+  }
+
+  *#run(params: Row, maxRows: number): Task<Result> {
     const { statement, backend } = this;
     if (!statement) return { command: "", rows: [] };
     for (const point = backend.restartPoint();;) {
@@ -117,7 +135,7 @@ export class Prepared {
     if (kind === "transaction") throw unsupported("transaction control in a routine");
     if (kind === "copyFrom" || kind === "copyTo") throw unsupported("COPY in a routine");
     try {
-      return yield* this.execute(params);
+      return yield* this.#run(params, Infinity);
     } catch (error) {
       if (error instanceof SqlError) error.fields.position = undefined;
       throw error;
@@ -148,7 +166,7 @@ export class Prepared {
 /** Analyzes a statement whose parameters are inferred where `types` has none. */
 export function prepare(
   backend: ExecutorContext,
-  statements: Statement[],
+  statements: Written[],
   sql: string,
   types: (Type | undefined)[] = [],
 ): Prepared {

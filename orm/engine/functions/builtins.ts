@@ -40,6 +40,7 @@ import { defineGeometryFunctions } from "./geometry.ts";
 import { defineMoneyFunctions } from "./money.ts";
 import { defineRangeFunctions } from "./range.ts";
 import { defineTrigrams } from "./extensions/trigram.ts";
+import { defineUnaccent } from "./extensions/unaccent.ts";
 import { defineUtilities } from "./utilities.ts";
 import { defineUuidFunctions } from "./uuid.ts";
 
@@ -57,6 +58,7 @@ export function builtins(): Registry {
   defineCube(library);
   defineIntarray(library);
   defineTrigrams(library);
+  defineUnaccent(library);
   defineHstore(library);
   defineLtree(library);
   defineVectors(library);

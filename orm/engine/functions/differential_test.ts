@@ -39,7 +39,7 @@ const KNOWN_DIFFERENCES = [
 ];
 
 /** These hide built-in operators, use the platform's trigonometry or are not part of PostgreSQL. A script in testdata/ compares them. */
-const SCRIPTED_EXTENSIONS = ["cube", "earthdistance", "intarray", "vector"];
+const SCRIPTED_EXTENSIONS = ["cube", "earthdistance", "intarray", "unaccent", "vector"];
 
 interface Case {
   /** The cases of a group differ only in their inputs. */

@@ -1,4 +1,6 @@
 /** The functions and operators of text search (PostgreSQL 15, section 9.13). */
+import { lexize, searchDefinition } from "../text_search/dictionaries.ts";
+import { DEFAULT_PARSER, TOKEN_TYPES } from "../text_search/token_types.ts";
 import type { Library } from "./library.ts";
 import type { Implementation } from "./registry.ts";
 import { SqlError } from "../sql_error.ts";
@@ -93,6 +95,27 @@ function defineParsing(library: Library): void {
     matchesVector(documentVector(using, [text]), query);
   define("text @@ tsquery -> bool", matches);
   define("text @@ text -> bool", (using, a, b) => matches(using, a, plainQuery(using, b, "and")));
+}
+
+function defineInspection(library: Library): void {
+  library.contextual("ts_lexize(regdictionary, text) -> text[]", (context, oid, token) => {
+    const lexeme = lexize(searchDefinition(context, "text search dictionary", oid), token);
+    return lexeme === undefined ? null : new t.SqlArray(lexeme ? [lexeme] : []);
+  }, {});
+  const fields = Object.entries({ tokid: t.int4, alias: t.text, description: t.text })
+    .map(([name, type]) => ({ name, type, typmod: -1 }));
+  for (const type of ["oid", "text"]) {
+    library.set(
+      `ts_token_type(${type}) -> (tokid int4, alias text, description text)`,
+      () => (given) => {
+        const parser = String(given).toLowerCase();
+        if (![`${DEFAULT_PARSER}`, "default", "pg_catalog.default"].includes(parser)) {
+          throw new SqlError("42704", `text search parser "${parser}" does not exist`);
+        }
+        return Object.entries(TOKEN_TYPES).map((row, i) => new t.SqlRow(fields, [i + 1, ...row]));
+      },
+    );
+  }
 }
 
 function weightOf(letter: t.Value): number {
@@ -211,11 +234,12 @@ function worthOf({ values, lengths }: t.SqlArray): number[] {
 
 export function defineTextSearch(library: Library): void {
   defineParsing(library);
+  defineInspection(library);
   defineVectorEdits(library);
   defineVectorConversions(library);
   defineQueryOperators(library);
-  library.cast("regconfig -> oid", "implicit");
-  library.cast("oid -> regconfig", "implicit");
+  library.cast("regconfig regdictionary -> oid", "implicit");
+  library.cast("oid -> regconfig regdictionary", "implicit");
   for (const [name, score] of Object.entries({ ts_rank: rank, ts_rank_cd: rankByCovers })) {
     library.contextual(
       `${name}(tsvector, tsquery [, int4]) -> float4`,

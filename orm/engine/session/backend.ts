@@ -6,7 +6,13 @@ import type { Relation } from "../analyzer/relations.ts";
 import type { Scope } from "../analyzer/scope.ts";
 import { BY_OID, Catalog } from "../catalog/catalog.ts";
 import { Names } from "../catalog/names.ts";
-import { isTemporarySchema, type Routine, type Table } from "../catalog/objects.ts";
+import {
+  isSearchObject,
+  isTemporarySchema,
+  type Routine,
+  type SearchObject,
+  type Table,
+} from "../catalog/objects.ts";
 import { Rights } from "../catalog/rights.ts";
 import { SharedObjects } from "../catalog/shared_objects.ts";
 import type { DefinitionEvent, DroppedPart } from "../commands/context.ts";
@@ -218,6 +224,11 @@ export class Backend implements SystemContext {
 
   typeByOid(oid: number): Type | undefined {
     return this.catalog.findType(oid);
+  }
+
+  searchDefinition(oid: number): SearchObject | undefined {
+    const object = this.catalog.find(oid);
+    return isSearchObject(object) ? object : undefined;
   }
 
   notice(severity: string, code: string, message: string, fields: SqlErrorFields = {}): void {

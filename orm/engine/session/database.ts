@@ -9,6 +9,7 @@ import type {
   ExportedSnapshot,
   PreparedTransaction,
 } from "../state/database_state.ts";
+import { StatementStatistics } from "../state/statement_statistics.ts";
 import { LockManager } from "../storage/locks.ts";
 import { SerializableTransactions } from "../storage/serializable.ts";
 import { type Forest, NO_WRITES, Snapshot, Writes } from "../storage/versions.ts";
@@ -49,10 +50,12 @@ export class Database implements DatabaseState {
   readonly preparedTransactions = new Map<string, PreparedTransaction>();
   readonly exportedSnapshots = new Map<string, ExportedSnapshot>();
   readonly counts = { commits: 0, rollbacks: 0 };
+  readonly statements: StatementStatistics;
   readonly backends = new Map<number, Backend>();
 
   constructor(readonly cluster: Cluster, public config: DatabaseConfig) {
     this.next = cluster.next;
+    this.statements = new StatementStatistics(config.clock.now());
   }
 
   /** The committed tables, indexes and catalog. */

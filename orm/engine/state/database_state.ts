@@ -2,6 +2,7 @@ import type { Clock } from "../../../_internal/time.ts";
 import type { Lock, LockManager } from "../storage/locks.ts";
 import type { SerializableTransactions } from "../storage/serializable.ts";
 import type { Forest, WriteSet } from "../storage/versions.ts";
+import type { StatementStatistics } from "./statement_statistics.ts";
 
 /** The state of a sequence. */
 export interface Counter {
@@ -49,6 +50,7 @@ export interface DatabaseState {
   readonly exportedSnapshots: Map<string, ExportedSnapshot>;
   /** The transactions that have ended since the database was opened. */
   readonly counts: { commits: number; rollbacks: number };
+  readonly statements: StatementStatistics;
   newOid(): number;
   setCounter(id: number, counter: Counter): void;
 }

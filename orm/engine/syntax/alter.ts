@@ -44,6 +44,7 @@ import {
   sourcedExpression,
   tableConstraint,
 } from "./table_elements.ts";
+import { mappingChange } from "./text_search.ts";
 import { typeName } from "./type_names.ts";
 
 const MAX_STATISTICS_TARGET = 10_000;
@@ -215,6 +216,7 @@ function alteration(p: Parser, kind: ObjectKind): Alteration {
   if (kind === "statistics object") {
     return { kind: "statisticsTarget", target: columnHints(p)?.statistics ?? p.fail() };
   }
+  if (kind === "text search configuration") return mappingChange(p);
   if (kind === "event trigger") {
     return {
       kind: "firing",

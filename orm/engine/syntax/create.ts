@@ -52,10 +52,11 @@ import {
   tableConstraint,
   tableElement,
 } from "./table_elements.ts";
+import { createSearchConfiguration, createSearchDictionary } from "./text_search.ts";
 
 const UNSUPPORTED_OBJECTS = ("access method,default conversion,procedural,trusted,conversion," +
   "foreign,language,large object,operator class,operator family," +
-  "server,subscription,tablespace,text search,transform")
+  "server,subscription,tablespace,text search parser,text search template,transform")
   .split(",");
 
 const REPLACEABLE = words(
@@ -89,6 +90,8 @@ export function objectKind(p: Parser, verb: string): ObjectKind {
     "rule",
     "routine",
     "collation",
+    "text search configuration",
+    "text search dictionary",
     "publication",
     "event trigger",
     "role",
@@ -321,6 +324,8 @@ export function create(p: Parser): Tagged {
     extension,
     "statistics object": createStatistics,
     collation: createCollation,
+    "text search configuration": createSearchConfiguration,
+    "text search dictionary": createSearchDictionary,
     publication: createPublication,
     "event trigger": createEventTrigger,
   };

@@ -18,6 +18,7 @@ import type { AuxiliaryDefinition, Published } from "./auxiliary_objects.ts";
 import type { Lineage } from "./partitions.ts";
 import type { RuleAction, RuleEvent } from "./rules.ts";
 import type { Options } from "./storage_clauses.ts";
+import type { MappingChange, SearchCreation } from "./text_search.ts";
 
 export type ReferentialAction = "no action" | "restrict" | "cascade" | "set null" | "set default";
 export interface Deferral {
@@ -123,6 +124,8 @@ export type ObjectKind =
   | "routine"
   | "statistics object"
   | "collation"
+  | "text search configuration"
+  | "text search dictionary"
   | "publication"
   | "event trigger"
   | "role"
@@ -144,6 +147,7 @@ export type ColumnChange =
 export type Alteration =
   | { kind: "rename" | "setSchema" | "validate" | "clusterOn" | "replicaIndex"; name: string }
   | { kind: "owner"; role: RoleSpec }
+  | MappingChange
   | { kind: "policy" } & PolicyClauses
   | { kind: "tableTraits"; traits: TableTraits }
   | { kind: "renameColumn" | "renameConstraint" | "renameValue"; name: string; to: string }
@@ -236,6 +240,7 @@ export interface Tagged {
 export type Definition =
   | AccessDefinition
   | AuxiliaryDefinition
+  | SearchCreation
   /** The query gives the key of each row to change, then the new values of `columns`. Without any, it deletes. */
   | { kind: "changeCatalog"; table: string; columns: string[]; query: Query }
   | { kind: "createOperator"; name: Name; hints: Record<string, string> }
@@ -369,7 +374,14 @@ export type Statement =
   | { kind: "show" | "listen" | "discard" | "setSnapshot"; name: string }
   | { kind: "reset" | "unlisten" | "deallocate" | "close"; name: string | undefined }
   | { kind: "notify"; name: string; payload: string }
-  | { kind: "prepare"; name: string; types: TypeName[]; query: Plannable; sql: string }
+  | {
+    kind: "prepare";
+    source?: string;
+    name: string;
+    types: TypeName[];
+    query: Plannable;
+    sql: string;
+  }
   | {
     kind: "execute";
     name: string;

@@ -462,7 +462,7 @@ export function statement(p: Parser): Statement {
 }
 
 /** Parses statements separated by semicolons. */
-export function parseStatements(sql: string): Statement[] {
+export function parseStatements(sql: string): (Statement & { source?: string })[] {
   if (sql.length > MAX_QUERY_LENGTH) {
     throw new SqlError("54000", `a query can have at most ${MAX_QUERY_LENGTH} characters`);
   }
@@ -470,7 +470,8 @@ export function parseStatements(sql: string): Statement[] {
   const statements = [];
   while (p.peek().kind !== "end") {
     if (p.accept(";")) continue;
-    statements.push(statement(p));
+    const { pos } = p;
+    statements.push(Object.assign(statement(p), { source: p.textFrom(pos) }));
     if (!p.atStatementEnd()) p.fail();
   }
   return statements;

@@ -9,12 +9,14 @@ import {
   PG_CATALOG,
   type Table,
 } from "../catalog/objects.ts";
+import { SEARCH_OBJECTS } from "../catalog/text_search.ts";
 import { Library } from "../functions/library.ts";
 import { Registry } from "../functions/mod.ts";
 import { ACCESS_CATALOGS } from "./access_catalogs.ts";
 import { addAuxiliaryFunctions, AUXILIARY_CATALOGS } from "./auxiliary_catalogs.ts";
 import { BUILTIN_TRIGGERS } from "./builtin_triggers.ts";
 import { addCatalogFunctions } from "./catalog_functions.ts";
+import { INITIAL_PRIVILEGES } from "./catalog_rows.ts";
 import { EMPTY_CATALOGS } from "./empty_catalogs.ts";
 import { addEventFunctions } from "./event_functions.ts";
 import { addInformationFunctions, INFORMATION_VIEWS } from "./information_schema.ts";
@@ -28,8 +30,10 @@ import { addPrivilegeFunctions } from "./privilege_functions.ts";
 import { addServerFunctions, SERVER_CATALOGS } from "./server_objects.ts";
 import { addSessionFunctions } from "./session_functions.ts";
 import { addSnapshotFunctions } from "./snapshot_functions.ts";
+import { addStatementFunctions } from "./statement_functions.ts";
 import { STATISTICS_VIEWS } from "./statistics_views.ts";
 import type { SystemTable } from "./system_table.ts";
+import { CONFIGURATION_MAP, TEXT_SEARCH_CATALOGS } from "./text_search_catalogs.ts";
 
 const PLPGSQL_EXTENSION = 13003;
 const FIRST_VIEW_OID = 13100;
@@ -47,6 +51,7 @@ export const systemFunctions: () => Registry = lazy(() => {
   addServerFunctions(library);
   addLargeObjectFunctions(library);
   addPrivilegeFunctions(library);
+  addStatementFunctions(library);
   return library.registry;
 });
 
@@ -77,18 +82,20 @@ export const systemObjects: () => BuiltinObjects<SystemTable> = lazy(() => {
     },
   ];
   const definitions = new Map<number, SystemTable>();
+  // Stored views refer to system views by OIDs that derive from this order, so new relations go last.
   for (
     const tables of [
       CATALOGS,
       OPERATOR_CATALOGS,
       ACCESS_CATALOGS,
-      EMPTY_CATALOGS,
+      { ...TEXT_SEARCH_CATALOGS, pg_init_privs: INITIAL_PRIVILEGES, ...EMPTY_CATALOGS },
       SYSTEM_VIEWS,
       INFORMATION_VIEWS,
       SERVER_CATALOGS,
       LARGE_OBJECT_CATALOGS,
       STATISTICS_VIEWS,
       AUXILIARY_CATALOGS,
+      { pg_ts_config_map: CONFIGURATION_MAP },
     ]
   ) {
     for (const [name, table] of Object.entries(tables)) {
@@ -107,6 +114,7 @@ export const systemObjects: () => BuiltinObjects<SystemTable> = lazy(() => {
       });
     }
   }
+  all.push(...SEARCH_OBJECTS);
   return {
     all,
     definitions,

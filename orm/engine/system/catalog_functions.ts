@@ -224,7 +224,7 @@ export function addCatalogFunctions(library: Library): void {
     );
   }, STABLE_NULLABLE);
   define(
-    "pg_table_is_visible|pg_function_is_visible|pg_operator_is_visible|pg_statistics_obj_is_visible(oid) -> bool",
+    "pg_table_is_visible|pg_function_is_visible|pg_operator_is_visible|pg_statistics_obj_is_visible|pg_ts_config_is_visible|pg_ts_dict_is_visible(oid) -> bool",
     (backend, oid) => {
       const object = backend.catalog.find(oid) ?? findBuiltin(backend, oid);
       return object && backend.names.isVisible(object);

@@ -23,6 +23,7 @@ import {
   type Trigger,
   typeOidOf,
 } from "../catalog/objects.ts";
+import { SEARCH_TEMPLATES } from "../catalog/text_search.ts";
 import { ACTION_CODES } from "../commands/catalog_writes.ts";
 import { INDEX_METHODS } from "../commands/constraints.ts";
 import { checkExpression, defaultDefinition } from "../deparser/definitions.ts";
@@ -39,7 +40,7 @@ import { builtinEntries, type BuiltinRoutine } from "./builtin_entries.ts";
 import { ioColumns } from "./builtin_functions.ts";
 import type { SystemContext } from "./context.ts";
 import { hierarchyFacts } from "./hierarchy.ts";
-import { nodeTree, type SystemRow } from "./system_table.ts";
+import { nodeTree, type SystemRow, type SystemTable } from "./system_table.ts";
 
 export const LANGUAGES: Record<string, number> = {
   internal: 12,
@@ -53,6 +54,7 @@ export const HEAP_METHOD = 2;
 export const PG_TYPE = 1247;
 export const PG_ATTRDEF = 2604;
 export const PG_REWRITE = 2618;
+const PG_TS_TEMPLATE = 3764;
 const RELATION_KINDS = {
   table: "r",
   view: "v",
@@ -68,6 +70,8 @@ const CATALOG_NAMES: Record<string, string> = {
   rule: "rewrite",
   "statistics object": "statistic_ext",
   "event trigger": "event_trigger",
+  "text search configuration": "ts_config",
+  "text search dictionary": "ts_dict",
 };
 export const FIRING_CODES = { true: "O", false: "D", replica: "R", always: "A" };
 const EVENT_BITS = { insert: 4, delete: 8, update: 16, truncate: 32 };
@@ -465,6 +469,10 @@ export function memberRows(backend: SystemContext): SystemRow[] {
     ...[...systemTypes().byName.values()].map((one) =>
       [one.extension, [PG_TYPE, one.oid]] as const
     ),
+    ["unaccent", [PG_TS_TEMPLATE, SEARCH_TEMPLATES.unaccent]] as const,
+    ...catalog.objects.filter((one) => one.installed).map((one) =>
+      [catalog.get(one.installed!.by).name, addressOf(catalog, one)] as const
+    ),
   ];
   return members.flatMap(([name, [classid, objid]]) => {
     const extension = catalog.extension(name);
@@ -473,6 +481,17 @@ export function memberRows(backend: SystemContext): SystemRow[] {
     return { classid, objid, refclassid, refobjid, deptype: "e" };
   });
 }
+
+/** The privileges that extensions gave their members, which dumps leave out. */
+export const INITIAL_PRIVILEGES: SystemTable = {
+  oid: 3394,
+  columns: "objoid,classoid:oid objsubid:int4 privtype:char initprivs:text[]",
+  rows: (backend) =>
+    backend.catalog.objects.filter((one) => one.installed?.acl).map((one) => {
+      const [classoid, objoid] = addressOf(backend.catalog, one);
+      return { objoid, classoid, privtype: "e", initprivs: aclTexts(backend, one.installed!.acl) };
+    }),
+};
 
 export function triggerRow(backend: CatalogContext, one: Trigger): SystemRow {
   const type = one.events.reduce(
@@ -503,14 +522,13 @@ export function dependencyRows({ catalog }: CatalogContext, object: CatalogObjec
     const target = catalog.find(on[0]);
     const isOwned = object.kind === "sequence" && automatic;
     if (
-      !target || target === object || (object.kind === "range" && target.kind === "range") ||
+      !target || target === object || target.oid === object.installed?.by ||
+      (object.kind === "range" && target.kind === "range") ||
       (isOwned && on[1] === undefined) ||
       (target.kind === "index" && automatic && object.kind !== "index")
     ) return [];
     const [refclassid, refobjid] = addressOf(catalog, target);
-    const deptype = object.kind === "function" && object.extensionOid === target.oid
-      ? "e"
-      : object.copyOf === target.oid
+    const deptype = object.copyOf === target.oid
       ? "P"
       : isOwned && catalog.get(on[0]).columns[on[1]!]!.identity
       ? "i"

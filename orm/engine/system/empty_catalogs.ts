@@ -15,12 +15,6 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
     "oid:oid name:name namespace,owner:oid forencoding,toencoding:int4 proc:regproc default:bool",
   ),
 
-  pg_init_privs: catalog(
-    3394,
-    "",
-    "objoid,classoid:oid objsubid:int4 privtype:char initprivs:text[]",
-  ),
-
   pg_opfamily: catalog(2753, "opf", "oid,method:oid name:name namespace,owner:oid"),
 
   pg_seclabel: catalog(3596, "", "objoid,classoid:oid objsubid:int4 provider,label"),
@@ -33,14 +27,6 @@ export const EMPTY_CATALOGS: Record<string, SystemTable> = {
   ),
 
   pg_transform: catalog(3576, "trf", "oid,type,lang:oid fromsql,tosql:regproc"),
-  pg_ts_config: catalog(3602, "cfg", "oid:oid name:name namespace,owner,parser:oid"),
-  pg_ts_dict: catalog(3600, "dict", "oid:oid name:name namespace,owner,template:oid initoption"),
-  pg_ts_parser: catalog(
-    3601,
-    "prs",
-    "oid:oid name:name namespace:oid start,token,end,headline,lextype:regproc",
-  ),
-  pg_ts_template: catalog(3764, "tmpl", "oid:oid name:name namespace:oid init,lexize:regproc"),
 
   pg_shseclabel: catalog(3592, "", "objoid,classoid:oid provider,label"),
   pg_parameter_acl: catalog(6243, "par", "oid:oid name acl:text[]"),

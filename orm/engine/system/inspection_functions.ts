@@ -114,8 +114,6 @@ export function addInspectionFunctions(library: Library): void {
       "conversion",
       "opclass",
       "opfamily",
-      "ts_config",
-      "ts_dict",
       "ts_parser",
       "ts_template",
     ]

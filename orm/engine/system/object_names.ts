@@ -7,6 +7,7 @@ import {
   type Routine,
   type UserOperator,
 } from "../catalog/objects.ts";
+import { findSearchObject } from "../catalog/text_search.ts";
 import { SqlError } from "../sql_error.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import { label, operatorReference, type Parser, toName } from "../syntax/parser.ts";
@@ -68,6 +69,10 @@ export class ObjectNames {
         return parseAclItem(backend, text).grantee;
       case "regclass":
         return names.relation(parseWhole(text, anyName)).oid;
+      case "regconfig":
+        return findSearchObject(names, "text search configuration", parseWhole(text, anyName)).oid;
+      case "regdictionary":
+        return findSearchObject(names, "text search dictionary", parseWhole(text, anyName)).oid;
       case "regtype":
         return names.type(parseWhole(text, typeName)).oid;
       case "regnamespace":

@@ -1,45 +1,76 @@
-/** The OIDs of the configurations and dictionaries of text search. */
+/** The configurations and dictionaries of text search, and their OID alias types. */
 import { SqlError } from "../sql_error.ts";
 import { identity } from "./identity.ts";
 import { oid } from "./integer.ts";
-import type { Type } from "./type.ts";
+import type { SearchDefinition, Type } from "./type.ts";
 
-export const CONFIGURATIONS: ReadonlyMap<number, "simple" | "english"> = new Map([
-  [3748, "simple"],
-  [13164, "english"],
-]);
+const SIMPLE = 3765;
+const ENGLISH_STEM = 13163;
 
-/** The configurations that only PostgreSQL has. */
+/** Maps the token types for words of letters to `forWords`, and the others that are indexed to `simple`. */
+function configuration(name: string, forWords: number): SearchDefinition & { name: string } {
+  const mappings = Object.fromEntries([
+    ...[1, 2, 10, 11, 16, 17].map((type) => [type, [forWords]]),
+    ...[3, 4, 5, 6, 7, 8, 9, 15, 18, 19, 20, 21, 22].map((type) => [type, [SIMPLE]]),
+  ]);
+  return { kind: "text search configuration", name, mappings };
+}
+
+/** The configurations and dictionaries in `pg_catalog`, by OID. */
+export const BUILTIN_SEARCH_OBJECTS: ReadonlyMap<number, SearchDefinition & { name: string }> =
+  new Map([
+    [3748, configuration("simple", SIMPLE)],
+    [13164, configuration("english", ENGLISH_STEM)],
+    [SIMPLE, {
+      kind: "text search dictionary",
+      name: "simple",
+      template: "simple",
+      parameters: {},
+    }],
+    [ENGLISH_STEM, {
+      kind: "text search dictionary",
+      name: "english_stem",
+      template: "snowball",
+      parameters: { language: "english", stopwords: "english" },
+    }],
+  ]);
+
+/** The languages that only PostgreSQL has. */
 const UNSUPPORTED = `arabic armenian basque catalan danish dutch finnish french german greek hindi
   hungarian indonesian irish italian lithuanian nepali norwegian portuguese romanian russian
   serbian spanish swedish tamil turkish yiddish`.split(/\s+/);
 
-function alias(
-  type: string,
-  id: number,
-  kind: string,
-  names: ReadonlyMap<number, string>,
-): Type<number> {
+export function missingSearchObject(kind: string, name: string): SqlError {
+  return UNSUPPORTED.includes(name.replace(/^pg_catalog\.|_stem$/g, ""))
+    ? new SqlError("0A000", `${kind} "${name}" is not supported`, {
+      hint: "English is the only language with a stemmer.",
+    })
+    : new SqlError("42704", `${kind} "${name}" does not exist`);
+}
+
+function alias(type: string, id: number, kind: SearchDefinition["kind"]): Type<number> {
+  const builtins = new Map(
+    [...BUILTIN_SEARCH_OBJECTS].filter(([, one]) => one.kind === kind).map((
+      [id, { name }],
+    ) => [`pg_catalog.${name}`, id]),
+  );
   return {
     ...oid,
     ...identity(type, [id, id + 1], "N", 4),
     preferred: false,
     parse(text, context) {
+      // The default configuration is looked up for every row.
+      const builtin = builtins.get(text);
+      if (builtin) return builtin;
       if (/^\d+$/.test(text)) return oid.parse(text, context);
-      const name = text.trim().toLowerCase().replaceAll('"', "").replace(/^pg_catalog\./, "");
-      for (const [id, known] of names) if (known === name) return id;
-      const subject = `text search ${kind} "${name}"`;
-      throw UNSUPPORTED.includes(name)
-        ? new SqlError("0A000", `${subject} is not supported`, {
-          hint: 'Use "simple" or "english".',
-        })
-        : new SqlError("42704", `${subject} does not exist`);
+      const found = context.objectNames?.parse(type, text) ?? builtins.get(`pg_catalog.${text}`);
+      if (found === undefined) throw missingSearchObject(kind, text);
+      return found;
     },
-    format: (id) => names.get(id) ?? String(id),
+    format: (id, context) =>
+      context.objectNames?.format(type, id) ?? BUILTIN_SEARCH_OBJECTS.get(id)?.name ?? String(id),
   };
 }
 
-const DICTIONARIES = new Map([[3765, "simple"], [13163, "english_stem"]]);
-
-export const regconfig: Type<number> = alias("regconfig", 3734, "configuration", CONFIGURATIONS);
-export const regdictionary: Type<number> = alias("regdictionary", 3769, "dictionary", DICTIONARIES);
+export const regconfig: Type<number> = alias("regconfig", 3734, "text search configuration");
+export const regdictionary: Type<number> = alias("regdictionary", 3769, "text search dictionary");

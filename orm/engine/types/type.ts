@@ -33,6 +33,15 @@ export class SqlRow {
   constructor(readonly fields: readonly Field[], readonly values: readonly Value[]) {}
 }
 
+/** A configuration, which has the OIDs of the dictionaries for each token type, or a dictionary. */
+export type SearchDefinition =
+  | { kind: "text search configuration"; mappings: Record<number, number[]> }
+  | {
+    kind: "text search dictionary";
+    template: "simple" | "snowball" | "unaccent";
+    parameters: Record<string, string>;
+  };
+
 /** The session as types and functions see it. The object lasts as long as the session. */
 export interface CallContext {
   /** The current value of a setting by its lower-case name, as SHOW prints it. */
@@ -54,6 +63,8 @@ export interface CallContext {
     parse(type: string, text: string): number;
     format(type: string, oid: number): string | undefined;
   };
+  /** The text search configuration or dictionary with this OID. */
+  searchDefinition?(oid: number): SearchDefinition | undefined;
   /** Throws if a value, which may be NULL, violates a constraint of the domain `type`. */
   checkDomain?(type: Type, value: Value): void;
 }

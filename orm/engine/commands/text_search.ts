@@ -1,0 +1,88 @@
+// CREATE TEXT SEARCH CONFIGURATION and DICTIONARY, and changes of mappings.
+import type { SearchConfiguration } from "../catalog/objects.ts";
+import { findSearchObject } from "../catalog/text_search.ts";
+import { SqlError, unsupported } from "../sql_error.ts";
+import { nameText, type Of } from "../syntax/ast.ts";
+import type { MappingChange, SearchCreation } from "../syntax/text_search.ts";
+import { TOKEN_IDS } from "../text_search/token_types.ts";
+import { invalidParameter } from "../types/errors.ts";
+import { placeFor, saveObject, skipping } from "./catalog_changes.ts";
+import type { CommandContext } from "./context.ts";
+
+/** The values that the parameters of each template can have. Any other would name a file of PostgreSQL's. */
+const PARAMETERS = {
+  simple: { stopwords: /^english$/, accept: /^(?:true|false|on|off|[01])$/i },
+  snowball: { stopwords: /^english$/, language: /^english$/i },
+  unaccent: { rules: /^unaccent$/ },
+};
+
+export function createSearchConfiguration(
+  backend: CommandContext,
+  { name, from, source }: Of<SearchCreation, "createSearchConfiguration">,
+): void {
+  const kind = "text search configuration";
+  if (from === "parser" && !/^(?:pg_catalog\.)?default$/.test(nameText(source))) {
+    throw new SqlError("42704", `text search parser "${nameText(source)}" does not exist`);
+  }
+  const mappings = from === "copy" ? findSearchObject(backend.names, kind, source).mappings : {};
+  saveObject(backend, { kind, ...placeFor(backend, name), mappings });
+}
+
+export function createSearchDictionary(
+  backend: CommandContext,
+  { name, template: written, parameters }: Of<SearchCreation, "createSearchDictionary">,
+): void {
+  if (!written) throw new SqlError("42P17", "text search template is required");
+  const subject = `text search template "${nameText(written)}"`;
+  if (["ispell", "synonym", "thesaurus"].includes(written.name)) throw unsupported(subject);
+  const template = written.name as keyof typeof PARAMETERS;
+  if (
+    !Object.hasOwn(PARAMETERS, template) ||
+    (template === "unaccent" && !backend.catalog.extension("unaccent"))
+  ) throw new SqlError("42704", `${subject} does not exist`);
+  const allowed = new Map(Object.entries(PARAMETERS[template]));
+  for (const [key, value] of Object.entries(parameters)) {
+    if (!allowed.has(key)) {
+      throw invalidParameter(`unrecognized ${template} dictionary parameter: "${key}"`);
+    }
+    if (!allowed.get(key)!.test(value)) throw unsupported(`${key} "${value}" of a dictionary`);
+  }
+  if (template === "snowball" && !parameters.language) {
+    throw invalidParameter("missing Language parameter");
+  }
+  if (template === "unaccent" && !parameters.rules) {
+    throw invalidParameter("missing Rules parameter");
+  }
+  saveObject(backend, {
+    kind: "text search dictionary",
+    ...placeFor(backend, name),
+    template,
+    parameters,
+  });
+}
+
+export function changeMappings(
+  backend: CommandContext,
+  configuration: SearchConfiguration,
+  { verb, tokens, dictionaries, ifExists }: MappingChange,
+): void {
+  const unknown = tokens?.find((token) => !TOKEN_IDS.has(token));
+  if (unknown) throw invalidParameter(`token type "${unknown}" does not exist`);
+  const oids = dictionaries.map((name) =>
+    findSearchObject(backend.names, "text search dictionary", name).oid
+  );
+  const mappings = { ...configuration.mappings };
+  for (const token of new Set(tokens ?? TOKEN_IDS.keys())) {
+    const id = TOKEN_IDS.get(token)!, old = mappings[id];
+    const subject = `mapping for token type "${token}"`;
+    if (verb === "replace") {
+      if (old) mappings[id] = old.map((oid) => oid === oids[0] ? oids[1]! : oid);
+    } else if (verb !== "drop") {
+      if (old && verb === "add") throw new SqlError("23505", `${subject} already exists`);
+      mappings[id] = oids;
+    } else if (old) delete mappings[id];
+    else if (ifExists) skipping(backend, "00000", `${subject} does not exist`);
+    else throw new SqlError("42704", `${subject} does not exist`);
+  }
+  saveObject(backend, { ...configuration, mappings });
+}

@@ -1,0 +1,62 @@
+// The catalogs of text search.
+import type { CatalogContext } from "../catalog/context.ts";
+import { PG_CATALOG } from "../catalog/objects.ts";
+import { SEARCH_TEMPLATES } from "../catalog/text_search.ts";
+import { quoteIdentifier } from "../syntax/quote.ts";
+import { DEFAULT_PARSER } from "../text_search/token_types.ts";
+import { allObjects, named } from "./catalog_rows.ts";
+import type { SystemTable } from "./system_table.ts";
+
+function configurations(backend: CatalogContext) {
+  return allObjects(backend).filter((one) => one.kind === "text search configuration");
+}
+
+export const TEXT_SEARCH_CATALOGS: Record<string, SystemTable> = {
+  pg_ts_config: {
+    oid: 3602,
+    prefix: "cfg",
+    columns: "oid:oid name:name namespace,owner,parser:oid",
+    rows: (backend) =>
+      configurations(backend).map((one) => ({ ...named(backend, one), parser: DEFAULT_PARSER })),
+  },
+  pg_ts_dict: {
+    oid: 3600,
+    prefix: "dict",
+    columns: "oid:oid name:name namespace,owner,template:oid initoption",
+    rows: (backend) =>
+      allObjects(backend).filter((one) => one.kind === "text search dictionary").map((one) => ({
+        ...named(backend, one),
+        template: SEARCH_TEMPLATES[one.template],
+        initoption: Object.entries(one.parameters)
+          .map(([key, value]) => `${quoteIdentifier(key)} = '${value}'`).join(", ") || undefined,
+      })),
+  },
+  pg_ts_parser: {
+    oid: 3601,
+    prefix: "prs",
+    columns: "oid:oid name:name namespace:oid start,token,end,headline,lextype:regproc",
+    rows: () => [{ oid: DEFAULT_PARSER, name: "default", namespace: PG_CATALOG }],
+  },
+  pg_ts_template: {
+    oid: 3764,
+    prefix: "tmpl",
+    columns: "oid:oid name:name namespace:oid init,lexize:regproc",
+    rows: ({ catalog }) =>
+      Object.entries(SEARCH_TEMPLATES).flatMap(([name, oid]) => {
+        const namespace = name === "unaccent" ? catalog.extension(name)?.schema : PG_CATALOG;
+        return namespace ? { oid, name, namespace } : [];
+      }),
+  },
+};
+
+export const CONFIGURATION_MAP: SystemTable = {
+  oid: 3603,
+  prefix: "map",
+  columns: "cfg:oid tokentype,seqno:int4 dict:oid",
+  rows: (backend) =>
+    configurations(backend).flatMap(({ oid, mappings }) =>
+      Object.entries(mappings).flatMap(([type, dictionaries]) =>
+        dictionaries.map((dict, i) => ({ cfg: oid, tokentype: Number(type), seqno: i + 1, dict }))
+      )
+    ),
+};

@@ -1,0 +1,44 @@
+/** Turns tokens into lexemes (PostgreSQL 15, section 12.6). */
+import { SqlError } from "../sql_error.ts";
+import { BUILTIN_SEARCH_OBJECTS } from "../types/regconfig.ts";
+import { lowerCase } from "../types/text.ts";
+import type { CallContext, SearchDefinition } from "../types/type.ts";
+import { stem, STOP_WORDS } from "./english.ts";
+import { unaccent } from "./unaccent.ts";
+
+export type Dictionary = Extract<SearchDefinition, { kind: "text search dictionary" }>;
+
+export function searchDefinition<Kind extends SearchDefinition["kind"]>(
+  context: CallContext,
+  kind: Kind,
+  oid: number,
+): Extract<SearchDefinition, { kind: Kind }> {
+  const found = BUILTIN_SEARCH_OBJECTS.get(oid) ?? context.searchDefinition?.(oid);
+  if (found?.kind !== kind) throw new SqlError("42704", `${kind} ${oid} does not exist`);
+  return found as Extract<SearchDefinition, { kind: Kind }>;
+}
+
+/** The lexeme of a token: "" for a stop word, and `undefined` if the dictionary does not know it. */
+export function lexize({ template, parameters }: Dictionary, token: string): string | undefined {
+  if (template === "unaccent") {
+    const plain = unaccent(token);
+    return plain === token ? undefined : plain;
+  }
+  const lower = lowerCase(token);
+  if (lower === "" || (parameters.stopwords && STOP_WORDS.has(lower))) return "";
+  if (template === "snowball") return stem(lower);
+  return /^(?:false|off|0)$/i.test(parameters.accept ?? "") ? undefined : lower;
+}
+
+/** Asks dictionaries in turn. `unaccent` is a filter: it hands its result to the next one. */
+export function lexizeInTurn(
+  dictionaries: readonly Dictionary[],
+  token: string,
+): string | undefined {
+  for (const dictionary of dictionaries) {
+    const lexeme = lexize(dictionary, token);
+    if (lexeme === undefined) continue;
+    if (dictionary.template !== "unaccent") return lexeme;
+    token = lexeme;
+  }
+}
