@@ -12,6 +12,7 @@ interface EventSource extends AsyncIterable<unknown> {
 
 const NAMES = new Set<keyof CallEvents<unknown>>([
   "data",
+  "readable",
   "end",
   "cancelled",
   "error",
@@ -25,6 +26,8 @@ export class CallEmitter {
   readonly #call: EventSource;
   readonly #listeners = new Map<string, { listener: Listener; once: boolean }[]>();
   #isReading = false;
+  /** The request that waits for `read()`. */
+  #unread: { request: unknown; taken(): void } | undefined;
   /** Resolved at `resume()`. */
   #paused: PromiseWithResolvers<void> | undefined;
 
@@ -34,6 +37,7 @@ export class CallEmitter {
     const onAbort = () => {
       this.emit("cancelled");
       this.#paused?.resolve();
+      this.#unread?.taken();
     };
     if (signal.aborted) microtask(onAbort);
     else signal.addEventListener("abort", onAbort, { once: true });
@@ -42,13 +46,21 @@ export class CallEmitter {
   add(name: keyof CallEvents<unknown>, listener: Listener, once: boolean): void {
     if (!NAMES.has(name)) throw new TypeError(`A call has no event "${name}"`);
     this.#listeners.set(name, [...this.#listeners.get(name) ?? [], { listener, once }]);
-    if (name === "data") this.#startReading();
+    if (name === "data" || name === "readable") this.#startReading();
   }
 
   #startReading(): void {
     if (this.#isReading) return;
     this.#isReading = true;
     void this.#read();
+  }
+
+  /** Takes the request that `readable` has announced; `null` if there is none. */
+  read(): unknown {
+    const unread = this.#unread;
+    this.#unread = undefined;
+    unread?.taken();
+    return unread === undefined ? null : unread.request;
   }
 
   pause(): void {
@@ -92,12 +104,20 @@ export class CallEmitter {
     }
   }
 
+  #offer(request: unknown): Promise<void> {
+    return new Promise((taken) => {
+      this.#unread = { request, taken };
+      this.emit("readable");
+    });
+  }
+
   async #read(): Promise<void> {
     try {
       for await (const request of this.#call) {
         await this.#paused?.promise;
         if (this.#call.signal.aborted) return;
-        this.emit("data", request);
+        if (this.#listeners.get("readable")?.length) await this.#offer(request);
+        if (!this.#call.signal.aborted) this.emit("data", request);
       }
       await this.#paused?.promise;
       if (this.#call.signal.aborted) return;

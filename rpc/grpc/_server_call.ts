@@ -205,6 +205,10 @@ export class ServerCallCore implements ServerCall<unknown, unknown> {
     return this.off;
   }
 
+  read(): unknown {
+    return this.#events?.read() ?? null;
+  }
+
   pause(): this {
     (this.#events ??= new CallEmitter(this)).pause();
     return this;

@@ -130,6 +130,21 @@ Deno.test("A call can be piped, paused and written with a callback, as in grpc-j
   assertEquals((await rpc.client.collect(items)).text, texts.join(""));
 });
 
+Deno.test("A handler can take requests with `read()`, at once or later", async () => {
+  await using rpc = await start({
+    collect(call, callback) {
+      let text = String(call.read());
+      call.on("readable", async () => {
+        if (text.length % 2 === 1) await delay(0);
+        for (let item; (item = call.read()) !== null;) text += item.text;
+      });
+      call.on("end", () => callback(null, { text }));
+    },
+  }, "addService");
+  const items = [..."abc"].map((text) => ({ text }));
+  assertEquals((await rpc.client.collect(items)).text, "nullabc");
+});
+
 Deno.test("Under `addService()` the code of a thrown error is not a status", async () => {
   const error = Object.assign(new Error("Locked"), { code: 14 });
   await using rpc = await start({

@@ -11,6 +11,8 @@ export interface AuthContext {
 
 /** The events of a call, as grpc-js has them. */
 export interface CallEvents<Request> {
+  /** A request waits for `read()`. */
+  readable: () => unknown;
   /** A request of the client's stream. Listening for it starts the reading. */
   data: (request: Request) => unknown;
   /** All requests have been read. */
@@ -81,6 +83,8 @@ export interface ServerCall<Request, Response> extends AsyncIterable<Request> {
     name: Name,
     listener: CallEvents<Request>[Name],
   ): this;
+  /** Takes the request that the event `readable` has announced; `null` if there is none. */
+  read(): Request | null;
   /** Holds back `data` and `end` until {@linkcode resume}. */
   pause(): this;
   /** Lets `data` and `end` go on. */
