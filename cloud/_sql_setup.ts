@@ -1,7 +1,7 @@
 /** The databases and first-start scripts of the PostgreSQL service. */
 import { Engine } from "../orm/engine/mod.ts";
-import { PostgresError } from "../orm/postgres/mod.ts";
 import { type Script, scriptError } from "./_first_start.ts";
+import { partsOf, placeOf, type ScriptPart } from "./_sql_script.ts";
 import { connectTo, FIRST_DATABASE, listDatabases } from "./_sql_session.ts";
 
 /** PostgreSQL would cut a longer name, which then is never found. */
@@ -29,19 +29,18 @@ export async function fillEngine(
   await createDatabases(engine, databases);
   for (const { path, text } of scripts) {
     await using session = await connectTo(engine, databases[0] ?? FIRST_DATABASE);
+    let part: ScriptPart | undefined;
     try {
-      await session.script(text);
+      for (part of partsOf(text)) {
+        if (part.data === undefined) await session.script(part.sql);
+        else await ReadableStream.from([part.data]).pipeTo(session.copyIn(part.sql).writable);
+      }
+      part = undefined;
       if (session.transactionStatus !== "idle") {
         throw new Error("it begins a transaction and does not commit it");
       }
     } catch (error) {
-      throw scriptError(placeOf(path, text, error), error);
+      throw scriptError(placeOf(path, part, error), error);
     }
   }
-}
-
-function placeOf(path: string, text: string, error: unknown): string {
-  const position = error instanceof PostgresError ? Number(error.fields.position) : NaN;
-  if (!(position > 0)) return path;
-  return `${path}:${[...text].slice(0, position - 1).filter((char) => char === "\n").length + 1}`;
 }

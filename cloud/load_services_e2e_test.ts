@@ -155,6 +155,25 @@ Deno.test("First-start scripts run once, and a failure keeps nothing", async () 
   }
 });
 
+Deno.test("A first-start script can be a dump, or create databases", async () => {
+  using folder = temporaryFolder();
+  const [data, script] = [`${folder.path}/data`, `${folder.path}/dump.sql`];
+  const postgres = { postgres: { port: 0, init: [script] } };
+  const write = (rows: string) =>
+    Deno.writeTextFileSync(
+      script,
+      "-- no transaction\nCREATE DATABASE more;\nCREATE TABLE t (n int);\n" +
+        `COPY t (n) FROM stdin;\n${rows}\n\\.\n`,
+    );
+  write("one");
+  await assertRejects(() => start(data, postgres), StackError, "dump.sql:4: invalid input");
+  write("1");
+  await using stack = await start(data, postgres);
+  await using client = await stack.postgres("postgres");
+  const { rows } = await client.query("SELECT n FROM t, pg_database WHERE datname = 'more'");
+  assertEquals(rows, [{ n: 1 }]);
+});
+
 Deno.test("`start redis` loads no other service, and its backup has the whole folder", async () => {
   using folder = temporaryFolder();
   const data = `${folder.path}/data`;

@@ -94,13 +94,27 @@ Deno.test("startPostgres()", async (t) => {
 });
 
 Deno.test("startPostgres() names the migration that fails", async () => {
-  const cases = [["SELECT nope", "42703"], ["BEGIN; CREATE TABLE t ()", "does not commit"]];
+  const cases = [["SELECT nope", "42703"], ["SELECT 1;\nSELEC 2", "1_bad.sql:2: syntax error"], [
+    "BEGIN; CREATE TABLE t ()",
+    "does not commit",
+  ]];
   for (const [sql, reason] of cases) {
     using folder = folderWith({ "1_bad.sql": sql! });
     const start = () => startPostgres({ migrations: folder.path });
     const { code, message } = await assertRejects(start, TestServiceError, "1_bad.sql");
     assertEquals([code, message.includes(reason!)], ["migration_failed", true]);
   }
+});
+
+Deno.test("startPostgres() runs a dump, and a migration that turns transactions off", async () => {
+  using folder = folderWith({
+    "1_dump.sql": "\\restrict k\nCREATE TABLE t (n int);\nCOPY t (n) FROM stdin;\n1\n2\n\\.\n",
+    "2_index.sql": "-- +goose NO TRANSACTION\nCREATE INDEX CONCURRENTLY ON t (n);\n" +
+      "INSERT INTO t VALUES (4);\n-- The end\n",
+  });
+  await using db = await startPostgres({ migrations: folder.path });
+  await using client = await PostgresConnection.connect(db.url);
+  assertEquals(await valueOf(client, "SELECT sum(n)::int FROM t"), 7);
 });
 
 Deno.test("the start functions refuse options that have no effect", async () => {
