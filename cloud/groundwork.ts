@@ -7,6 +7,7 @@
 import { VERSION } from "../_internal/command_line.ts";
 import { launcherOf, setInvocation } from "../_internal/command_name.ts";
 import { didYouMean } from "../_internal/did_you_mean.ts";
+import { systemClock } from "../_internal/time.ts";
 
 /** As URLs, since Deno reads all that a literal `import()` leads to before the program starts. */
 const MODULES = {
@@ -64,15 +65,27 @@ const GROUPS: Readonly<Record<string, readonly Command[]>> = {
   ],
 };
 const COMMANDS = Object.values(GROUPS).flat();
+const PARENT_CHECK_MS = 500;
 
 /** The words that the user typed to get here; npm's `groundwork` passes them on. */
-function programName(): string {
+function typedCommand(): string | undefined {
   const name = "GROUNDWORK_COMMAND";
   const mayRead = Deno.permissions.querySync({ name: "env", variable: name }).state === "granted";
   const typed = mayRead ? Deno.env.get(name) : undefined;
   // A program that this one starts may be called in another way.
   if (typed !== undefined) Deno.env.delete(name);
-  return typed ?? launcherOf("cli", "groundwork");
+  return typed;
+}
+
+/** npm's `groundwork` cannot pass SIGKILL on, which would leave a server with its ports and its lock. */
+function stopWithParent(): void {
+  const parent = Deno.ppid;
+  const timer = systemClock.every(PARENT_CHECK_MS, () => {
+    if (Deno.ppid === parent) return;
+    timer.cancel();
+    Deno.kill(Deno.pid, "SIGTERM");
+  });
+  timer.unref();
 }
 
 function usage(program: string): string {
@@ -89,7 +102,9 @@ function usage(program: string): string {
 }
 
 async function main([word, ...args]: readonly string[]): Promise<number> {
-  const program = programName();
+  const typed = typedCommand();
+  if (typed !== undefined) stopWithParent();
+  const program = typed ?? launcherOf("cli", "groundwork");
   if (word === "help" && args.length > 0) [word, args] = [args[0], [...args.slice(1), "--help"]];
   if (word === "--version" || word === "--help" || word === "-h" || word === "help") {
     console.log(word === "--version" ? VERSION : usage(program));

@@ -59,3 +59,31 @@ Deno.test("`groundwork` loads only the module that it runs", async () => {
   assertStringIncludes(err, "/kv/database.ts");
   assertEquals(err.split("\n").filter((url) => /\/(?:web|orm|git|raft|cache)\//.test(url)), []);
 });
+
+Deno.test("`groundwork start` stops when npm's command, its parent, is killed", async () => {
+  using folder = temporaryFolder();
+  const entry = import.meta.resolve("./groundwork.ts");
+  const run = [
+    Deno.execPath(),
+    "run",
+    "-A",
+    "--unstable-lazy-dynamic-imports",
+    ...STD_FLAGS,
+    entry,
+  ];
+  await using parent = new Deno.Command("sh", {
+    args: ["-c", '"$@" start redis --redis-port 0; true', "sh", ...run],
+    env: { GROUNDWORK_COMMAND: "groundwork" },
+    cwd: folder.path,
+    stdout: "piped",
+  }).spawn();
+  let isKilled = false;
+  // The output ends when the stack has exited.
+  for await (const text of parent.stdout.pipeThrough(new TextDecoderStream())) {
+    if (isKilled || !text.includes("Ctrl-C")) continue;
+    parent.kill("SIGKILL");
+    isKilled = true;
+  }
+  assert(isKilled);
+  assertStringIncludes((await groundwork(["status"], folder.path)).err, "No stack runs");
+});
