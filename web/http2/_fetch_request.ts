@@ -7,6 +7,10 @@ import type { ExchangeLimits, ExchangeStream } from "./_exchange_stream.ts";
 
 const EMPTY_BODY: Uint8Array<ArrayBuffer> = new Uint8Array(0);
 
+function isLength([name]: HeaderField): boolean {
+  return name === "content-length";
+}
+
 export class FetchRequest implements RequestSource {
   readonly method: string;
   readonly hasBody: boolean;
@@ -107,7 +111,11 @@ export class FetchRequest implements RequestSource {
 
   async #nextChunk(): Promise<Uint8Array<ArrayBuffer> | null> {
     try {
-      if (this.#bodyBytes === 0) this.#stream.sendContinue();
+      if (this.#bodyBytes === 0) {
+        // The client is spared an upload whose stated length is already too much.
+        this.#checkSize(Number(this.#stream.request.fields.find(isLength)?.[1] ?? 0));
+        this.#stream.sendContinue();
+      }
       const chunk = this.#stream.readNow() ?? await this.#stream.read();
       if (this.#stream.isDiscarding) {
         throw new TypeError("Cannot read a request's body after its response was sent");
@@ -117,9 +125,7 @@ export class FetchRequest implements RequestSource {
         return null;
       }
       this.#bodyBytes += chunk.length;
-      if (this.#bodyBytes > this.#limits.bodyBytes) {
-        throw new HttpError(413, "Request body too large");
-      }
+      this.#checkSize(this.#bodyBytes);
       return chunk;
     } catch (error) {
       const isSlow = this.#stream.error === undefined && error instanceof Http2Error;
@@ -127,6 +133,10 @@ export class FetchRequest implements RequestSource {
       this.#trailers?.reject(this.bodyError);
       throw this.bodyError;
     }
+  }
+
+  #checkSize(bytes: number): void {
+    if (bytes > this.#limits.bodyBytes) throw new HttpError(413, "Request body too large");
   }
 
   #bodyDone(): void {

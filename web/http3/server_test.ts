@@ -172,11 +172,27 @@ quicTest("an endless upload gets 413, at which `Http3Client` stops it", async ()
     limits: { bodyBytes: 1_000 },
   });
   const stopped = Promise.withResolvers();
-  const pull = (controller) => delay(5).then(() => controller.enqueue(new Uint8Array(600)));
+  let pause;
+  const pull = (controller) =>
+    (pause = delay(5)).then(() => controller.enqueue(new Uint8Array(600)));
   const body = new ReadableStream({ pull, cancel: stopped.resolve }, { highWaterMark: 0 });
   const response = await rig.client.fetch("/", { method: "POST", body });
   assertEquals([response.status, await response.text()], [413, "Request body too large\n"]);
   await stopped.promise;
+  await pause;
+});
+
+quicTest("a stated length above the limit gets 413 before any of the body", async () => {
+  await using rig = await start(async (request) => new Response(await request.text()), {
+    limits: { bodyBytes: 1_000 },
+  });
+  const init = {
+    method: "POST",
+    headers: { "content-length": "1001" },
+    body: new ReadableStream(),
+  };
+  const response = await rig.client.fetch("/", init);
+  assertEquals([response.status, await response.text()], [413, "Request body too large\n"]);
 });
 
 quicTest("a shutdown finishes requests, and the port can be used again at once", async () => {
