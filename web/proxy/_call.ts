@@ -94,7 +94,9 @@ export class Call {
     if (length === 0) return undefined;
     // A `Request` has no stream for these, but the project's servers read their bodies at once.
     if (request.method === "GET" || request.method === "HEAD") {
-      return length > 0 || this.field("transfer-encoding") ? request.bytes() : undefined;
+      if (length > 0 || this.field("transfer-encoding")) return request.bytes();
+      if (!LazyRequest.hasBody(request)) return undefined;
+      return request.bytes().then((bytes) => bytes.length > 0 ? bytes : undefined);
     }
     if (length > 0 && length <= replayBytes) return request.bytes();
     if (request.body === null) return undefined;

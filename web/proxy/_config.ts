@@ -7,7 +7,7 @@ import { type JsonSyntaxError, parse } from "../../parser/json/mod.ts";
 import type { AcmeOptions } from "../http2/acme.ts";
 import { messageOf } from "../http_client/_error.ts";
 import { withRemovals } from "./_fields.ts";
-import { LOCAL, PROXY_RULES, ROUTE_POLICY, ROUTE_RULES } from "./_settings.ts";
+import { LOCAL, normalHost, PROXY_RULES, ROUTE_POLICY, ROUTE_RULES } from "./_settings.ts";
 import type { ProxyRoute, ReverseProxyOptions } from "./options.ts";
 
 /** Host names that share a certificate. */
@@ -152,7 +152,7 @@ function siteOf(
 ): Site & { routes: ProxyRoute[] } {
   const { certificate = file.acme && "acme", redirectToHttps = true, routes = [], ...own } =
     checkOptions(owner, entry, SITE_RULES, SITE_POLICY);
-  const hosts = [own.host!].flat().map((host) => host.toLowerCase());
+  const hosts = [own.host!].flat().map(normalHost);
   if (certificate === "acme" && file.acme === undefined) {
     throw new TypeError(`Cannot use ${owner}: its certificate needs "acme" at the top level`);
   }

@@ -70,7 +70,9 @@ export class RouteTable {
   }
 
   named(name: string): Route | undefined {
-    return this.routes.find((route) => route.name === name);
+    return this.routes.find((route) =>
+      route.name === name || (name !== "" && route.name === `${name}/`)
+    );
   }
 
   find(hostname: string, path: string, form: "path" | "lenientPath" = "path"): Route | undefined {

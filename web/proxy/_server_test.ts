@@ -112,6 +112,7 @@ Deno.test("the admin port purges, but not for web pages or without its token", a
   await server.reload(() => config({ port: 0, token: "secret" }));
   assertEquals(await purge("all"), "401, then 200 3");
   assertEquals(await purge("all", { authorization: "Bearer secret" }), "204, then 200 4");
+  assertEquals(await purge("route=a.test", { authorization: "Bearer secret" }), "204, then 200 5");
 });
 
 Deno.test("a site's routes inherit its guards and fields, and no other site's routes", async () => {
@@ -172,5 +173,18 @@ Deno.test("`ProxyServer.check()` names the mistake in a file", () => {
   };
   for (const [text, message] of Object.entries(cases)) {
     assertThrows(() => check(text), Error, message);
+  }
+});
+
+Deno.test("a site's name may be international, or end with a dot", async () => {
+  const hosts = ["Bücher.test", "*.bücher.test", "dot.test."];
+  const sites = hosts.map((host) => ({ host, respond: { status: 200, text: host } }));
+  const config = configOf({ listen: { port: 0 }, sites }, ".");
+  assertEquals(config.sites[0]!.hosts, ["xn--bcher-kva.test"]);
+  await using server = await ProxyServer.start(config, { log() {} });
+  for (
+    const [index, name] of ["xn--bcher-kva.test", "a.xn--bcher-kva.test", "dot.test"].entries()
+  ) {
+    assertEquals(await ask(server.urls.main, name), `200 ${hosts[index]}`);
   }
 });

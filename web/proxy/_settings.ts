@@ -1,5 +1,6 @@
 /** Options, checked and with their defaults: a mistake shows at the start or at a reload, never later. */
 import { resolve } from "@std/path";
+import { domainToASCII } from "node:url";
 import { CLIENT_TLS_RULES } from "../../_internal/net/dial.ts";
 import { LIMITS, LIST, whole } from "../_options.ts";
 import {
@@ -169,8 +170,17 @@ export function bySpecificity(a: Place, b: Place): number {
   return rank(b) - rank(a) || b[1].length - a[1].length;
 }
 
+/** A configured host as clients send it: in lower case and Punycode, without a final dot. */
+export function normalHost(host: string): string {
+  return host.toLowerCase().replace(/(?<=[^.])\.$/, "")
+    .replace(
+      /[\p{L}\p{M}\p{N}-]+/gu,
+      (label) => /^[a-z\d-]+$/.test(label) ? label : domainToASCII(label) || label,
+    );
+}
+
 function nameOf({ host = "", path = "" }: ProxyRoute): string {
-  return ([host].flat()[0] ?? "").toLowerCase() + (path.replace(/\/$/, "") || "/");
+  return normalHost([host].flat()[0] ?? "") + (path.replace(/\/$/, "") || "/");
 }
 
 /** Adds a route's name to the error that a function throws. */
@@ -206,7 +216,7 @@ function settingsOf(top: ReverseProxyOptions, own: ProxyRoute): RouteSettings {
   const isLocal = LOCAL.some((name) => own[name] !== undefined);
   const route = inherited(top, own);
   const { host = "", path = "/", rewrite, upstreams = [], cache } = route;
-  const hosts = [host].flat();
+  const hosts = [host].flat().map(normalHost);
   const isNamed = host === "" || (hosts.length > 0 && hosts.every((each) => HOST.test(each)));
   check(isNamed, "host", host, "a name without a port");
   check(
@@ -227,7 +237,7 @@ function settingsOf(top: ReverseProxyOptions, own: ProxyRoute): RouteSettings {
     ...DEFAULTS,
     ...route,
     name: nameOf(own),
-    hosts: hosts.map((each) => each.toLowerCase()),
+    hosts,
     path: path.replace(/\/$/, ""),
     rewrite: typeof rewrite === "string" ? rewrite.replace(/\/$/, "") : rewrite,
     targets: (isLocal ? [] : upstreams)

@@ -121,7 +121,8 @@ export class Upstream implements Candidate {
   }
 
   #track({ status, statusText, fields: all, body, upgraded }: IncomingResponse): IncomingResponse {
-    const fields = endToEnd(all).map((field) =>
+    // `Alt-Svc` names ports of the upstream, which clients would look for on the proxy.
+    const fields = endToEnd(all).filter((field) => field[0] !== "alt-svc").map((field) =>
       field[0] === "location" ? this.#relative(field) : field
     );
     if (upgraded !== undefined) {

@@ -3,6 +3,7 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { writeAll } from "../../_internal/net/byte_stream.ts";
 import { App } from "../app.ts";
 import type { Handler } from "../handler.ts";
+import { Http2Client } from "../http2/client.ts";
 import { startRig, startServer, until } from "./_test_rig.ts";
 import { ReverseProxy } from "./proxy.ts";
 
@@ -132,4 +133,25 @@ Deno.test("a request for a new URL does not wait for another user's", async () =
   assertEquals(await rig.text("/", { headers: { cookie: "user=bob" } }), "bob");
   held.resolve(new Response("ada"));
   assertEquals(await first, "ada");
+});
+
+Deno.test("the body of a GET is passed on from HTTP/2 without a stated length", async () => {
+  await using upstream = startServer(async (request) => new Response(await request.text()));
+  await using rig = await startRig({ upstreams: [upstream.url] });
+  await using client = await Http2Client.connect(rig.server.url);
+  const stream = client.request({ method: "GET", path: "/" });
+  await stream.write(new TextEncoder().encode("query"), true);
+  assertEquals(new TextDecoder().decode(await stream.read() ?? undefined), "query");
+});
+
+Deno.test("an upstream's `Alt-Svc` is dropped, and a route can set its own", async () => {
+  await using upstream = startServer(() =>
+    new Response(null, { headers: { "alt-svc": 'h3=":9"' } })
+  );
+  await using rig = await startRig({
+    upstreams: [upstream.url],
+    routes: [{ path: "/own", responseHeaders: { "alt-svc": "clear" } }],
+  });
+  assertEquals((await rig.request("/")).headers.get("alt-svc"), null);
+  assertEquals((await rig.request("/own")).headers.get("alt-svc"), "clear");
 });

@@ -43,6 +43,11 @@ export class LazyRequest {
     return #source in request;
   }
 
+  /** Whether a body is on its way. Fields do not tell in HTTP/2 and HTTP/3, nor does `body` for a GET. */
+  static hasBody(request: Request): boolean {
+    return #source in request ? request.#source.hasBody : request.body !== null;
+  }
+
   /** A request's fields with names in lower case, without the cost of `Headers` where there are none yet. */
   static fields(request: Request): [string, string][] {
     const fields = #source in request && !request.#headers ? request.#source.fields?.() : undefined;
