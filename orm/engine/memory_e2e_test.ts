@@ -1,6 +1,7 @@
 import { assertEquals } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { Engine } from "./mod.ts";
 
 /** Runs a program that has an engine `db`, and returns the value that it gives to `report()`. */
 async function run(
@@ -114,7 +115,7 @@ Deno.test("A full engine on disk refuses what it has no room for, and rows can b
     const codes = [];
     for (const sql of [
       "CREATE INDEX ON o (u)",
-      "DELETE FROM o",
+      "DELETE FROM o WHERE u >= 0",
       "DELETE FROM o WHERE id < 500",
       "TRUNCATE o",
       "INSERT INTO o SELECT generate_series(1, 5000)",
@@ -123,6 +124,32 @@ Deno.test("A full engine on disk refuses what it has no room for, and rows can b
     folder.path,
   );
   assertEquals(outcome, ["53200", "53200", "ok", "ok", "ok"]);
+});
+
+Deno.test("DELETE of a whole table makes room on a full heap", async () => {
+  using folder = temporaryFolder();
+  const isFull = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
+  for (const path of isFull ? [undefined, folder.path] : [folder.path]) {
+    const outcome = await run(
+      isFull ? 256 : 64,
+      "{}",
+      `await db.query("CREATE TABLE o (id int PRIMARY KEY, body text)");
+      const fill = "INSERT INTO o SELECT g, repeat(md5(g::text), 4) FROM generate_series($1::int, $1 + 4999) g";
+      const count = async (session) => (await session.query("SELECT count(*)::int n FROM o")).rows[0].n;
+      let code, n = 0;
+      while ((code = await codeOf(db.query(fill, [n]))) === "ok") n += 5000;
+      await db.query("BEGIN; DELETE FROM o");
+      const counts = [await count(db), await count(db.session()) - n];
+      await db.query("ROLLBACK");
+      counts.push((await db.query("DELETE FROM o")).rowCount - n);
+      for (let i = 0; i < 3; i++) await db.query(fill, [i * 5000]);
+      report([code, ...counts, await count(db)]);`,
+      path,
+    );
+    assertEquals(outcome, ["53200", 0, 0, 0, 15_000]);
+  }
+  await using db = await Engine.open(folder.path);
+  assertEquals((await db.query("SELECT count(*)::int n FROM o")).rows, [{ n: 15_000 }]);
 });
 
 Deno.test("Engine.open() names the flag if a folder is larger than the heap", async () => {

@@ -7,6 +7,7 @@ import type { Task } from "../state/wait.ts";
 import type { Plannable } from "../syntax/ast.ts";
 import type { Statement } from "../syntax/statement_ast.ts";
 import { type Type, unknown } from "../types/mod.ts";
+import { deleteInBulk, emptiedTable } from "./bulk_delete.ts";
 import type { ExecutorContext } from "./context.ts";
 import { CompiledQuery } from "./query.ts";
 import type { Result, ResultField } from "./result.ts";
@@ -115,6 +116,9 @@ export class Prepared {
         }
         const fields = this.describe(), compiled = this.#compiled!;
         const run = compiled.open(params);
+        const emptied = !fields && emptiedTable(compiled.plan);
+        const count = emptied ? deleteInBulk(backend, emptied) : undefined;
+        if (count !== undefined) return { command: "DELETE", count, rows: [] };
         const rows = yield* run.fetch(compiled.isStreamable ? maxRows : Infinity);
         return {
           command: "table" in statement.query ? statement.query.kind.toUpperCase() : "SELECT",

@@ -1,5 +1,6 @@
 import { assert, assertEquals } from "@std/assert";
 import { Database } from "../../../kv/mod.ts";
+import { denoRun } from "../../testdata/deno_run.ts";
 import { assertFails, valuesOf } from "../_test_helpers.ts";
 import { clusters } from "../engine.ts";
 import { Engine } from "../mod.ts";
@@ -60,6 +61,26 @@ folderTest(
       await db.close().catch(() => {});
     }
     assertEquals(await reopened(path, "table t"), [7]);
+  },
+);
+
+async function storedFormat(path: string): Promise<number> {
+  await using store = await Database.open(path);
+  return JSON.parse(new TextDecoder().decode(store.getSync(new Uint8Array(13)))).format;
+}
+
+folderTest(
+  "a folder opens whole after kill -9 amid the deletion of a range (e2e)",
+  async (path) => {
+    await reopened(
+      path,
+      "create table t as select generate_series(1, 5000) n; create table kept as table t",
+    );
+    const [program, ...args] = denoRun("../testdata/killed_sweep.ts", import.meta);
+    const { signal } = await new Deno.Command(program!, { args: [...args, path] }).output();
+    assertEquals([signal, await storedFormat(path)], ["SIGKILL", 2]);
+    assertEquals(await reopened(path, "table t union all select count(*) from kept"), [7, 5000]);
+    assertEquals(await storedFormat(path), 1);
   },
 );
 

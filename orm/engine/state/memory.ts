@@ -87,6 +87,11 @@ export class MemoryAccount {
     throw this.#refusal();
   }
 
+  /** Whether `checkHeadroom()` can be expected to allow this much. */
+  hasRoomFor(bytes: number): boolean {
+    return bytes < HEAP_RESERVE_BYTES / 4 || heapGuard.excessBytes(bytes) === 0;
+  }
+
   /** For opening a folder, which may fill most of the heap. */
   checkLoading(bytes: number): void {
     if ((this.#uncheckedBytes += Math.max(MIN_ROW_BYTES, bytes)) < RESERVE_BYTES) return;
