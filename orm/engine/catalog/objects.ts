@@ -106,6 +106,8 @@ export type Table =
     onCommit: OnCommit;
     /** Changes whenever the rows are rewritten or an index is built. */
     layout: number;
+    /** By index, the text of each column that older rows lack because it was added after them. */
+    missing: Record<number, string | null>;
   }>;
 
 export type IndexKey = Direction & {

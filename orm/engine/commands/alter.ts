@@ -1,3 +1,4 @@
+import { Catalog } from "../catalog/catalog.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { hasForeignKeys } from "../catalog/dependencies.ts";
 import { wrongKind } from "../catalog/find_table.ts";
@@ -395,6 +396,13 @@ function alterAll(
     claimTable(backend, table, "ALTER TABLE", backend.definitionLock);
     if (
       !alterations.some(({ kind }) => /^(?:add|alterColumn|validate|attach|inherit)/.test(kind))
+    ) continue;
+    const before = Catalog.of(original, backend.catalog.builtins).get(table.oid);
+    // Columns that were added without a rewrite have one value, which has been checked.
+    if (
+      before.layout === table.layout &&
+      table.columns.length === before.columns.length + alterations.length &&
+      alterations.every((one) => one.kind === "addColumn" && one.column.constraints.length === 0)
     ) continue;
     const writer = tableWriter(backend, table);
     for (const values of rowsOf(backend, table.oid)) writer.revalidate(values);

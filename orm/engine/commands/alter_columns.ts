@@ -5,18 +5,27 @@ import { columnDefault, rootScope, storedExpr } from "../analyzer/stored.ts";
 import { Catalog } from "../catalog/catalog.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { dependentsOf, describePart } from "../catalog/dependencies.ts";
-import { type Column, isRoutine, type Sequence, type Table } from "../catalog/objects.ts";
+import {
+  type Column,
+  FIRST_USER_OID,
+  isRoutine,
+  type Sequence,
+  type Table,
+} from "../catalog/objects.ts";
 import { rowFunction } from "../executor/compiler.ts";
 import { tableWriter } from "../executor/table_writer.ts";
-import { constant } from "../plan/expr.ts";
+import { constant, type Expr } from "../plan/expr.ts";
+import { isVolatile } from "../plan/plan.ts";
 import { SqlError } from "../sql_error.ts";
+import { completeTuple } from "../state/missing_values.ts";
+import { neutralContext } from "../state/neutral_context.ts";
 import { collect } from "../storage/btree.ts";
 import { heapOf, type Snapshot } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
 import type { Alteration, ColumnChange } from "../syntax/statement_ast.ts";
 import * as t from "../types/mod.ts";
-import { changeColumn, skipping } from "./catalog_changes.ts";
+import { changeColumn, rowsOf, saveObject, skipping } from "./catalog_changes.ts";
 import { addConstraints, primaryKeyOf, validateForeignKey } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { dropObjects } from "./drop.ts";
@@ -28,6 +37,7 @@ import {
   appendColumns,
   checkColumns,
   checkToastable,
+  replaceRows,
   reshapeStored,
   rewriteRows,
   storeColumnDefault,
@@ -37,6 +47,23 @@ export function duplicateColumn(table: Table, name: string): SqlError | undefine
   if (table.columns.some((column) => column.name === name)) {
     return new SqlError("42701", `column "${name}" of relation "${table.name}" already exists`);
   }
+}
+
+/** Records the value of a new last column for all stored rows, unless it has to be written to each. */
+function recordMissing(backend: CommandContext, table: Table, initial: Expr): boolean {
+  const column = table.columns.at(-1)!, type = backend.catalog.type(column.type);
+  if (
+    column.generated || type.base || isVolatile(initial) ||
+    !backend.transaction.latest(heapOf(table.oid))
+  ) return false;
+  const value = rowFunction(rootScope(backend), [], [initial])([])[0]!;
+  // The text of a row, or of an array of a user's type, would not follow changes of that type.
+  const isStable = type.labels !== undefined || type.oid < FIRST_USER_OID;
+  if (value === null ? column.notNull : !isStable) return false;
+  const text = value === null ? null : type.format(value, neutralContext(backend));
+  const missing = { ...table.missing, [table.columns.length - 1]: text };
+  saveObject(backend, { ...table, missing });
+  return true;
 }
 
 export function addColumn(
@@ -51,13 +78,11 @@ export function addColumn(
   appendColumns(backend, old, [column]);
   reshapeStored(backend, old);
   const [table, scope] = [backend.catalog.get(old.oid), rootScope(backend)];
-  const initial = rowFunction(scope, [], [columnDefault(scope, table, old.columns.length)]);
-  const { generate } = tableWriter(backend, table);
-  rewriteRows(
-    backend,
-    table.oid,
-    (values) => generate([...values, ...initial([])]),
-  );
+  const initial = columnDefault(scope, table, old.columns.length);
+  if (!recordMissing(backend, table, initial)) {
+    const compute = rowFunction(scope, [], [initial]), { generate } = tableWriter(backend, table);
+    rewriteRows(backend, table.oid, (values) => generate(values.with(-1, compute([])[0]!)));
+  }
   addConstraints(backend, table.oid, column.constraints);
 }
 
@@ -150,7 +175,11 @@ function changeType(
     });
   }
   const convert = rowFunction(scope, slots, [value]);
-  const tuples = original && collect(original.tree(heapOf(table.oid)));
+  const tuples = original &&
+    collect(original.tree(heapOf(table.oid))).map((tuple) =>
+      completeTuple(backend, before!, tuple)
+    );
+  const rows = rowsOf(backend, table.oid);
   checkColumns(
     backend,
     changeColumn(backend, table.oid, index, {
@@ -164,10 +193,10 @@ function changeType(
   if (column.identity) {
     alterSequence(backend, identitySequence(backend, table, index), { type: change.type });
   }
-  rewriteRows(
+  replaceRows(
     backend,
     table.oid,
-    (row, i) => row.with(index, convert(tuples?.[i]?.values ?? row)[0]!),
+    rows.map((row, i) => row.with(index, convert(tuples?.[i]?.values ?? row)[0]!)),
   );
   for (const { part } of dependentsOf(backend.catalog, [table.oid, index])) {
     const object = backend.catalog.find(part[0])!;

@@ -26,6 +26,7 @@ import { isShared } from "../catalog/shared_objects.ts";
 import { findSearchObject } from "../catalog/text_search.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
+import { completeTuple } from "../state/missing_values.ts";
 import { collect } from "../storage/btree.ts";
 import { detachMembers } from "../storage/detach_values.ts";
 import { TABLE_LOCKS } from "../storage/locks.ts";
@@ -378,8 +379,10 @@ export function changeColumn(
   });
 }
 
-export function rowsOf({ transaction }: CommandContext, oid: number): Row[] {
-  return collect(transaction.latest(heapOf(oid))).map(({ values }) => values);
+export function rowsOf(backend: CommandContext, oid: number): Row[] {
+  const table = backend.catalog.get(oid);
+  return collect(backend.transaction.latest(heapOf(oid)))
+    .map((tuple) => completeTuple(backend, table, tuple).values);
 }
 
 export function findConstraint(

@@ -102,3 +102,50 @@ Deno.test("statistics, publications and event triggers survive a restart", async
     await Deno.remove(path, { recursive: true });
   }
 });
+
+Deno.test("ADD COLUMN keeps the stored rows unless each needs its own value", async () => {
+  await using db = await engineWith(
+    "create type e as enum ('a'); create table t as select generate_series(1, 3) id",
+  );
+  const versions = () => valuesOf(db, "select xmin::text from t");
+  const before = await versions();
+  await db.query(`alter table t add a int, add b numeric not null default 1.50, add c e default 'a',
+    add d timestamptz default now(), add j jsonb default '{"k": 1}'`);
+  assertEquals(await versions(), before);
+  await assertFails(db.query("alter table t add n int not null"), "23502");
+  await assertFails(db.query("alter table t add n int default 0 check (n > 0)"), "23514");
+  await assertFails(db.query("alter table t add n int default 0 unique"), "23505");
+  await db.query(
+    "alter type e rename value 'a' to 'z'; alter table t add r float8 default random()",
+  );
+  assertEquals(
+    await valuesOf(db, "select a, b::text, c, j, count(distinct r) from t group by a, b, c, d, j"),
+    [null, "1.50", "z", { k: 1 }, 3],
+  );
+});
+
+Deno.test("every reader of a row sees the columns that were added after it", async () => {
+  await using db = await engineWith(
+    `create table p (id int primary key, r int4range, exclude using gist (r with &&));
+    create table c (id int); insert into p values (1, '[1,2)'), (2, '[2,3)'), (3, '[3,4)');
+    insert into c values (1)`,
+  );
+  for (const value of [5, 6]) {
+    const sql = `begin; alter table p add v int default ${value}; select sum(v) from p`;
+    assertEquals(await valuesOf(db, sql), [3 * value]);
+    await db.query("rollback");
+  }
+  await db.query(`alter table p add v int default 7; alter table p alter v drop default;
+    alter table c add p int default 3 references p on delete cascade; create index on p (v)`);
+  const cases: [string, unknown[]][] = [
+    ["select v from p where id = 1", [7]],
+    ["select count(*) from p where v = 7", [3]],
+    ["insert into p values (1) on conflict (id) do update set v = p.v + 1 returning v", [8]],
+    ["insert into p values (9, '[2,3)') on conflict do nothing returning v", []],
+    ["update p set r = null where id + 0 = 2 returning v", [7]],
+    ["delete from p where id = 3 returning v", [7]],
+    ["table c", []],
+    ["select id from p where v = 7", [2]],
+  ];
+  for (const [sql, expected] of cases) assertEquals(await valuesOf(db, sql), expected, sql);
+});

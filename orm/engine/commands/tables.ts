@@ -53,7 +53,7 @@ const SERIALS = new Map(
 export function replaceRows(backend: CommandContext, oid: number, rows: readonly Row[]): void {
   saveObject(
     backend,
-    { ...backend.catalog.get(oid), layout: backend.database.newOid() },
+    { ...backend.catalog.get(oid), layout: backend.database.newOid(), missing: undefined },
     "access exclusive",
   );
   storeRows(backend, oid, rows);
@@ -91,7 +91,7 @@ export function rewriteValues(
 export function rewriteRows(
   backend: CommandContext,
   oid: number,
-  convert: (values: Row, index: number) => Row,
+  convert: (values: Row) => Row,
 ): void {
   replaceRows(backend, oid, rowsOf(backend, oid).map(convert));
 }

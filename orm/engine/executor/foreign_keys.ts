@@ -4,6 +4,7 @@ import { indexCopies } from "../catalog/inheritance.ts";
 import type { ForeignKey, Index, Table } from "../catalog/objects.ts";
 import { familyOf, unchanged } from "../plan/expr.ts";
 import { type Row, rowHasher } from "../plan/rows.ts";
+import { completeTuple } from "../state/missing_values.ts";
 import type { Task } from "../state/wait.ts";
 import { collect, find, type Tree } from "../storage/btree.ts";
 import { heapOf, type Tuple } from "../storage/versions.ts";
@@ -173,9 +174,10 @@ export class ForeignKeyGuard {
     if (!heap) return [];
     const hash = rowHasher(this.#index.keys);
     if (!this.#hashed.has(heap)) {
+      const tuples = collect(heap).map((tuple) => completeTuple(this.backend, this.#child, tuple));
       this.#hashed.set(
         heap,
-        Map.groupBy(collect(heap), ({ values }) => hash(this.#childKey(values))),
+        Map.groupBy(tuples, ({ values }) => hash(this.#childKey(values))),
       );
     }
     return this.#hashed.get(heap)!.get(hash(key)) ?? [];

@@ -6,6 +6,7 @@ import { type Expr, isNativelyOrdered } from "../plan/expr.ts";
 import { printExpr } from "../plan/print.ts";
 import { ascendingOrder, type Row, rowHasher } from "../plan/rows.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
+import { completeTuple } from "../state/missing_values.ts";
 import type { Task } from "../state/wait.ts";
 import { collect, type Probe } from "../storage/btree.ts";
 import { ROW_LOCKS } from "../storage/locks.ts";
@@ -99,6 +100,11 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     );
   }
 
+  /** A stored tuple with all columns of the table. */
+  complete(tuple: Tuple): Tuple {
+    return completeTuple(this.backend, this.#table, tuple);
+  }
+
   entry(key: Row, tuple: Tuple): IndexEntry {
     return { rank: this.#rankOf(key, 0), secondRank: this.#rankOf(key, 1), key, tuple };
   }
@@ -130,7 +136,7 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
   /** The rows with a key, as of the latest commit and this transaction's changes. */
   lookUp(key: Row): Tuple[] {
     return collect(this.backend.transaction.latest(this), this.probe(key)).map(({ tuple }) =>
-      tuple
+      this.complete(tuple)
     );
   }
 
@@ -156,7 +162,7 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
       isLoading ? memory.checkLoading(bytes) : memory.checkHeadroom(bytes);
     const entries = [];
     for (const tuple of collect(transaction.latest(heapOf(this.index.parent)))) {
-      const key = this.keyOf(tuple.values);
+      const key = this.keyOf(this.complete(tuple).values);
       if (key) entries.push(this.entry(key, tuple));
       check(0);
       this.backend.tick();

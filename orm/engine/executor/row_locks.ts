@@ -3,6 +3,7 @@
 import { homeOf } from "../catalog/inherited_tuples.ts";
 import type { Table } from "../catalog/objects.ts";
 import type { Plan, Recheck } from "../plan/plan.ts";
+import { completeTuple } from "../state/missing_values.ts";
 import { type Task, Wait } from "../state/wait.ts";
 import { difference, type Tree } from "../storage/btree.ts";
 import { heapOf, treeOf, type Tuple } from "../storage/versions.ts";
@@ -64,13 +65,15 @@ export class RowLocker {
       !tableWriter(backend, table).changesKey(old.values, newest.values);
   }
 
-  #versionsOf({ oid }: Table): Map<number, Tuple> {
+  #versionsOf(table: Table): Map<number, Tuple> {
     const { backend, snapshot } = this.execution;
-    const handle = heapOf(oid), heap = treeOf(backend.database.forest, handle);
-    const { heap: known, versions } = this.#newer?.get(oid) ??
+    const handle = heapOf(table.oid), heap = treeOf(backend.database.forest, handle);
+    const { heap: known, versions } = this.#newer?.get(table.oid) ??
       { heap: treeOf(snapshot.forest, handle), versions: new Map<number, Tuple>() };
-    for (const tuple of difference(heap, known, handle.compare)) versions.set(tuple.rowId, tuple);
-    (this.#newer ??= new Map()).set(oid, { heap, versions });
+    for (const tuple of difference(heap, known, handle.compare)) {
+      versions.set(tuple.rowId, completeTuple(backend, table, tuple));
+    }
+    (this.#newer ??= new Map()).set(table.oid, { heap, versions });
     return versions;
   }
 }

@@ -1,8 +1,10 @@
 // Scans of tables and indexes.
+import type { Table } from "../catalog/objects.ts";
 import { baseType, type Expr, familyOf } from "../plan/expr.ts";
 import { freeSlots, type IndexRange, NULL_KEY, type Plan } from "../plan/plan.ts";
 import type { Row, RowStream } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
+import { completeTuple, missingValues } from "../state/missing_values.ts";
 import { type Batch, scanBatches } from "../storage/batches.ts";
 import { Cursor, type Probe } from "../storage/btree.ts";
 import { heapOf, type IndexEntry, type TreeHandle, type Tuple } from "../storage/versions.ts";
@@ -71,10 +73,14 @@ function listEntries(
   return { next: () => entries.pop() };
 }
 
-function indexScan(c: Compiler, { slots }: Scan, range: IndexRange): Operator {
-  const cursor = c.local(), entry = c.local();
-  const load = c.load(slots.slice(0, -1), `${entry}.tuple.values`) +
-    c.assign(slots.slice(-1), () => `${entry}.tuple`);
+function completed(c: Compiler, table: Table, tuple: Code): Code {
+  return table.missing ? c.js`${completeTuple}(x.backend, ${table}, ${tuple})` : tuple;
+}
+
+function indexScan(c: Compiler, { table, slots }: Scan, range: IndexRange): Operator {
+  const cursor = c.local(), entry = c.local(), tuple = c.local();
+  const load = `${tuple} = ${completed(c, table, `${entry}.tuple`)};` +
+    c.load(slots.slice(0, -1), `${tuple}.values`) + c.assign(slots.slice(-1), () => tuple);
   const start = c.js`x, ${indexAccess(c.backend, range.index)}, ${c.row(range.equal)}`;
   const [lower, upper, list] = [range.lower, range.upper, range.anyOf].map((one) =>
     one && c.expr(one)
@@ -95,14 +101,17 @@ function batchesOf(x: Execution, heap: TreeHandle<Tuple>): () => Batch | undefin
 
 /** Code that takes a column from a batch, and code for its value in one row. */
 function columnReader(c: Compiler, { table }: Scan, column: number, batch: Code, row: Code) {
-  if (column === table.columns.length) return { take: "", value: `${batch}.tuples[${row}]` };
+  if (column === table.columns.length) {
+    return { take: "", value: completed(c, table, `${batch}.tuples[${row}]`) };
+  }
   const values = c.local(), nulls = c.local();
   const scale = baseType(c.backend.catalog.type(table.columns[column]!.type)) === numeric &&
     c.local();
+  const missing = table.missing ? c.constant(missingValues(c.backend, table)[column]!) : "null";
   const stored = `${values}[${row}]`;
   return {
     take: `({ values: ${values}, nulls: ${nulls}, ${scale ? `scale: ${scale}` : ""} } =
-      ${batch}.column(${column}));`,
+      ${batch}.column(${column}, ${missing}));`,
     value: `${nulls} !== null && ${nulls}[${row}] === 1 ? null
       : ${scale ? c.js`${scale} >= 0 ? new ${Decimal}(${stored}, ${scale}) :` : ""} ${stored}`,
   };

@@ -150,7 +150,8 @@ export class Estimates {
   #statistics({ scan: { table }, column }: Origin): ColumnStatistics {
     const { backend } = this;
     const type = backend.catalog.type(table.columns[column]!.type);
-    return backend.database.statistics.of(backend, table).column(column, type);
+    const missing = table.missing ? backend.missingValues(table)[column]! : null;
+    return backend.database.statistics.of(backend, table).column(column, type, missing);
   }
 
   /** 0 if unknown. */

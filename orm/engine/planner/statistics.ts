@@ -36,9 +36,10 @@ export class TableStatistics {
     this.#sample = sampleOf(heap);
   }
 
-  column(index: number, type: Type): ColumnStatistics {
+  /** `missing` is the value of the rows that end before the column. */
+  column(index: number, type: Type, missing: Value): ColumnStatistics {
     return this.#columns[index] ??= this.#summarize(
-      this.#sample.map(({ values }) => values[index] ?? null),
+      this.#sample.map(({ values }) => index < values.length ? values[index]! : missing),
       type,
     );
   }

@@ -38,6 +38,7 @@ import { SqlError, type SqlErrorFields } from "../sql_error.ts";
 import { CALLS_PER_SEGMENT, CallStack } from "../state/call_stack.ts";
 import type { Client, Notice } from "../state/client.ts";
 import { MemoryAccount } from "../state/memory.ts";
+import { missingValues } from "../state/missing_values.ts";
 import { PLANNER_SWITCHES } from "../state/planner_settings.ts";
 import { Scheduler } from "../state/scheduler.ts";
 import { Sequences } from "../state/sequences.ts";
@@ -480,6 +481,10 @@ export class Backend implements SystemContext {
 
   domainCheck(type: Type): (value: Value) => Value {
     return domainCheck(this, type);
+  }
+
+  missingValues(table: Table): Row {
+    return missingValues(this, table);
   }
 
   partitionLeaves(table: Table): Table[] {

@@ -3,7 +3,8 @@
 //
 //   1, OID, 0            an object of the catalog
 //   2, counter, 0        [last value as a string, whether it was used]
-//   3, table, position   a row: the text form of each value, or null
+//   3, table, position   a row: the text form of each value, or null. It ends before any columns that
+//                        were added later, if the table has `missing`.
 import { Buffer } from "node:buffer";
 import type { Operation } from "../../../kv/mod.ts";
 import { BY_OID, CATALOG_TREES } from "../catalog/catalog.ts";
@@ -11,7 +12,7 @@ import { type CatalogObject, isTable, type Table } from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
 import { SqlError } from "../sql_error.ts";
 import type { StateContext } from "../state/context.ts";
-import { Settings } from "../state/settings.ts";
+import { neutralContext } from "../state/neutral_context.ts";
 import { collect, itemAt } from "../storage/btree.ts";
 import {
   type Change,
@@ -21,7 +22,7 @@ import {
   type Tuple,
   type WriteSet,
 } from "../storage/versions.ts";
-import type { CallContext, Type, Value } from "../types/mod.ts";
+import type { Type, Value } from "../types/mod.ts";
 import { Backend } from "./backend.ts";
 import type { Database } from "./database.ts";
 import type { Folder } from "./folder.ts";
@@ -46,20 +47,6 @@ export function operation(key: Uint8Array, value?: unknown): Operation {
 
 export function parseJson(bytes: Uint8Array): ReturnType<typeof JSON.parse> {
   return JSON.parse(decoder.decode(bytes));
-}
-
-/** A context in which text forms depend neither on settings nor on the names of objects. */
-function neutralContext(backend: StateContext): CallContext {
-  const settings = new Settings([], backend);
-  return {
-    setting: (name) => settings.get(name),
-    clock: backend.clock,
-    transactionMicros: 0,
-    statementMicros: 0,
-    notice() {},
-    checkInterrupt() {},
-    typeByOid: (oid) => backend.typeByOid(oid),
-  };
 }
 
 function columnTypes({ catalog }: StateContext, table: Table): Type[] {
@@ -160,9 +147,11 @@ export class Disk {
     changes: () => Omit<Change, "previous">[],
   ): Operation[] {
     if (id === BY_OID.id) {
-      return changes().map(({ item, removed }) =>
-        operation(this.#key(OBJECT, (item as CatalogObject).oid), removed ? undefined : item)
-      );
+      return changes().map(({ item, removed }) => {
+        const object = item as CatalogObject;
+        if (isTable(object) && object.missing) this.folder.hasShortRows = true;
+        return operation(this.#key(OBJECT, object.oid), removed ? undefined : object);
+      });
     }
     const table = backend.catalog.find(id);
     if (!table || !isTable(table) || backend.catalog.isTemporary(table)) return [];
@@ -202,7 +191,9 @@ export class Disk {
         position,
         rowId: position,
         xmin: backend.transaction.id,
-        values: types.map((type, i) => value[i] === null ? null : type.parse(value[i], context)),
+        values: (value as (string | null)[]).map((text, i) =>
+          text === null ? null : types[i]!.parse(text, context)
+        ),
       });
     }
     for (const index of backend.catalog.ofKind("index")) indexAccess(backend, index).build(true);

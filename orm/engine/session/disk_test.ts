@@ -84,6 +84,24 @@ folderTest(
   },
 );
 
+folderTest("ADD COLUMN writes no row, and its value is there after reopening", async (path) => {
+  await reopened(path, "create table t as select generate_series(1, 2) id");
+  assertEquals(await storedFormat(path), 1);
+  await reopened(
+    path,
+    `set datestyle = 'SQL, DMY'; insert into t values (3);
+    alter table t add z int, add d date not null default '02/03/2020';
+    alter table t alter d set default '2000-01-01'; create index on t (d);
+    insert into t values (4); update t set z = 1 where id = 2`,
+  );
+  assertEquals(await storedFormat(path), 3);
+  const query = "select id, z from t where d = '2020-03-02' order by id";
+  assertEquals(await reopened(path, query), [1, null, 2, 1, 3, null]);
+  assertEquals(await storedFormat(path), 3);
+  await reopened(path, "alter table t alter d type text");
+  assertEquals(await reopened(path, query), [1, null, 2, 1, 3, null]);
+});
+
 folderTest("a store with other data or a newer format is refused", async (path) => {
   for (const key of [new Uint8Array([9]), new Uint8Array(13)]) {
     const store = await Database.open(path);

@@ -10,6 +10,9 @@
 // A range of keys, such as the rows of a dropped table, is too large to delete in its commit's batch. The
 // header lists it as `garbage: [from, to][]` in hexadecimal and has format 2 until it has been deleted in
 // parts, which opening completes after a crash. Format 2 differs in nothing else.
+//
+// Format 3, with or without `garbage`, may have rows that lack the last columns of their table. A folder
+// gets it when ADD COLUMN first leaves such rows.
 import { Buffer } from "node:buffer";
 import { Database as Store, type Operation } from "../../../kv/mod.ts";
 import type { Cluster } from "./cluster.ts";
@@ -18,7 +21,7 @@ import { SqlError } from "../sql_error.ts";
 import { Disk, keyOf, operation, parseJson } from "./disk.ts";
 import type { Forest } from "../storage/versions.ts";
 
-const FORMAT = 1, FORMAT_WITH_GARBAGE = 2;
+const FORMAT = 1, FORMAT_WITH_GARBAGE = 2, FORMAT_WITH_SHORT_ROWS = 3;
 const SWEPT_KEYS = 2_000;
 const HEADER = 0, CLUSTER = 4, FURTHER_DATABASE = 5;
 
@@ -33,6 +36,8 @@ export class Folder {
   flushed: Promise<void> = Promise.resolve();
   /** The error of a failed write. From then on the databases are as on disk, and can only be read. */
   failure: SqlError | undefined;
+  /** Whether any row may lack the last columns of its table. */
+  hasShortRows = false;
   /** The state of each database before the commits that are queued. */
   #beforeQueued = new Map<Database, Forest>();
   /** The commits that wait for the write in progress, to be written together. */
@@ -143,7 +148,11 @@ export class Folder {
   #headerOperation(): Operation {
     const { oid, position, transaction } = this.cluster.next;
     const garbage = this.#garbage.length > 0 ? this.#garbage : undefined;
-    const format = garbage ? FORMAT_WITH_GARBAGE : FORMAT;
+    const format = this.hasShortRows
+      ? FORMAT_WITH_SHORT_ROWS
+      : garbage
+      ? FORMAT_WITH_GARBAGE
+      : FORMAT;
     return operation(keyOf(HEADER), { format, oid, position, transaction, garbage });
   }
 
@@ -163,9 +172,10 @@ export class Folder {
     if (!entry) return false;
     const isHeader = Buffer.compare(entry[0], keyOf(HEADER)) === 0;
     const { format, garbage, ...next } = parseJson(isHeader ? entry[1] : Buffer.from("{}"));
-    if (format !== (garbage ? FORMAT_WITH_GARBAGE : FORMAT)) {
+    this.hasShortRows = format === FORMAT_WITH_SHORT_ROWS;
+    if (!this.hasShortRows && format !== (garbage ? FORMAT_WITH_GARBAGE : FORMAT)) {
       const reason = format
-        ? `it has format ${format}, and this version reads format ${FORMAT}`
+        ? `it has format ${format}, and this version reads formats up to ${FORMAT_WITH_SHORT_ROWS}`
         : "it is not a SQL database";
       throw new SqlError("55000", `cannot open "${path}": ${reason}`);
     }

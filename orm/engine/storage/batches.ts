@@ -50,11 +50,19 @@ function toColumn(values: Value[]): Column {
 /** Consecutive rows of a table. */
 export class Batch {
   readonly #columns: Column[] = [];
+  /** Forks, or a transaction and its successor after a rollback, may add different columns. */
+  readonly #missing: Value[] = [];
 
   constructor(readonly tuples: readonly Tuple[]) {}
 
-  column(index: number): Column {
-    return this.#columns[index] ??= toColumn(this.tuples.map(({ values }) => values[index]!));
+  /** `missing` is the value of the rows that end before the column. */
+  column(index: number, missing: Value = null): Column {
+    const known = this.#columns[index];
+    if (known && Object.is(this.#missing[index], missing)) return known;
+    this.#missing[index] = missing;
+    return this.#columns[index] = toColumn(
+      this.tuples.map(({ values }) => index < values.length ? values[index]! : missing),
+    );
   }
 }
 

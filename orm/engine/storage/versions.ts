@@ -14,6 +14,8 @@ export interface Tuple {
   /** The transaction that wrote this version, or that loaded it from disk. */
   readonly xmin: number;
   readonly values: readonly Value[];
+  /** The tuple in the tree, if this is a copy of it with the columns that were added later. */
+  readonly stored?: Tuple;
 }
 
 export interface IndexEntry {
@@ -40,7 +42,7 @@ const TOTAL = -(2 ** 29);
 const MAX_REPLAYED_CHANGES = 256;
 
 const byPosition = (a: Tuple, b: Tuple) => a.position - b.position;
-const tupleBytes = ({ values }: Tuple) => TUPLE_BYTES + rowBytes(values);
+const tupleBytes = (tuple: Tuple) => TUPLE_BYTES + rowBytes((tuple.stored ?? tuple).values);
 
 export function hasTuple(heap: Tree<Tuple>, tuple: Tuple): boolean {
   return find(heap, (other) => byPosition(other, tuple)) !== undefined;
