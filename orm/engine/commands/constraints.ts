@@ -27,6 +27,7 @@ import { indexAccess } from "../executor/indexes.ts";
 import { leavesOf } from "../executor/partitions.ts";
 import { tableWriter } from "../executor/table_writer.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
+import type { Task } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
 import type {
   ConstraintDefinition,
@@ -45,7 +46,7 @@ import {
   skipping,
 } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
-import { awaitUsers } from "./lock_levels.ts";
+import { admitWriters, awaitUsers } from "./lock_levels.ts";
 import { changedOptions } from "./options.ts";
 import { refuseInBlock } from "./transactions.ts";
 
@@ -123,7 +124,8 @@ function checkMethod(backend: CommandContext, index: Index): void {
   }
 }
 
-export function addIndex(backend: CommandContext, index: Index): Index {
+/** Saves an index, which is not filled yet. */
+export function saveIndex(backend: CommandContext, index: Index): Index {
   if (index.keys.length > MAX_INDEX_KEYS) {
     throw new SqlError("54011", `cannot use more than ${MAX_INDEX_KEYS} columns in an index`);
   }
@@ -132,9 +134,25 @@ export function addIndex(backend: CommandContext, index: Index): Index {
     { ...backend.catalog.get(index.parent), layout: backend.database.newOid() },
     "share",
   );
-  indexAccess(backend, saveObject(backend, index)).build();
+  indexAccess(backend, saveObject(backend, index)).checkKeyTypes();
   checkMethod(backend, index);
   return index;
+}
+
+function addIndex(backend: CommandContext, index: Index): Index {
+  indexAccess(backend, saveIndex(backend, index)).build();
+  return index;
+}
+
+/** Fills an index while other sessions run. With `concurrently`, they may also write to its table. */
+export function* fillIndex(backend: CommandContext, index: Index, concurrently: boolean): Task {
+  const access = indexAccess(backend, index);
+  if (!concurrently) return void (yield* access.fill());
+  const excludeWriters = admitWriters(backend, index.parent);
+  // The second pass leaves little for the last one, during which writers wait.
+  const heap = yield* access.catchUp(yield* access.fill());
+  yield* excludeWriters();
+  yield* access.catchUp(heap);
 }
 
 function indexKey(
@@ -172,7 +190,18 @@ function distinctNames(names: string[]): string[] {
   return [...chosen];
 }
 
+/** CREATE INDEX as a part of another command, which cannot be suspended. */
 export function createIndex(
+  backend: CommandContext,
+  node: Of<Definition, "createIndex">,
+): Index | undefined {
+  const index = defineIndex(backend, node);
+  if (index) indexAccess(backend, index).build();
+  return index;
+}
+
+/** Checks and saves a new index, which is not filled yet. */
+export function defineIndex(
   backend: CommandContext,
   node: Of<Definition, "createIndex">,
 ): Index | undefined {
@@ -209,7 +238,7 @@ export function createIndex(
       "functions in index predicate must be marked IMMUTABLE",
     );
   }
-  return addIndex(backend, {
+  return saveIndex(backend, {
     kind: "index",
     ...place,
     method,
@@ -360,7 +389,7 @@ function exclusion(
     distinctNames(node.keys.map(({ expr }) => columnName(expr.node) ?? "expr")),
     "excl",
   );
-  const plain = createIndex(backend, {
+  const plain = defineIndex(backend, {
     ...node,
     kind: "createIndex",
     name: head.name,
@@ -371,6 +400,7 @@ function exclusion(
     nullsNotDistinct: false,
   })!;
   const index = saveObject(backend, { ...plain, exclusion: node.operators });
+  indexAccess(backend, index).build();
   exclusionGuard(indexAccess(backend, index))!.validate();
   return {
     ...head,

@@ -23,7 +23,7 @@ import {
   skipping,
 } from "./catalog_changes.ts";
 import { changeCatalog } from "./catalog_writes.ts";
-import { createIndex } from "./constraints.ts";
+import { defineIndex, fillIndex } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { alterDatabase, createDatabase, dropDatabase, renameDatabase } from "./databases.ts";
 import { createDomain } from "./domains.ts";
@@ -152,7 +152,10 @@ function defineAccess(backend: CommandContext, node: AccessDefinition): void {
 
 function define(
   backend: CommandContext,
-  node: Exclude<Definition, { kind: "createTableAs" | "refresh" | "changeCatalog" }>,
+  node: Exclude<
+    Definition,
+    { kind: "createTableAs" | "refresh" | "changeCatalog" | "createIndex" | "reindex" }
+  >,
 ): void {
   switch (node.kind) {
     case "createTable":
@@ -161,8 +164,6 @@ function define(
       return alterSystem(backend, node.clause);
     case "createView":
       return createView(backend, node);
-    case "createIndex":
-      return void createIndex(backend, node);
     case "createSchema":
       return createSchema(backend, node);
     case "createExtension":
@@ -209,8 +210,6 @@ function define(
       return defineCast(backend, node);
     case "cluster":
       return clusterTables(backend, node);
-    case "reindex":
-      return reindex(backend, node);
     case "createTrigger":
       return createTrigger(backend, node);
     case "alter":
@@ -251,7 +250,11 @@ function* perform(
   if (definition.kind === "changeCatalog") return yield* changeCatalog(scope, definition, params);
   if (definition.kind === "createTableAs") return yield* createTableAs(scope, definition, params);
   if (definition.kind === "refresh") yield* refresh(scope.backend, definition);
-  else define(scope.backend, definition);
+  else if (definition.kind === "reindex") yield* reindex(scope.backend, definition);
+  else if (definition.kind === "createIndex") {
+    const index = defineIndex(scope.backend, definition);
+    if (index) yield* fillIndex(scope.backend, index, definition.concurrently);
+  } else define(scope.backend, definition);
   if (definition.kind === "createIndex" || definition.kind === "createTrigger") {
     handDown(scope.backend, scope.relation(definition.table).oid);
   }

@@ -1,5 +1,6 @@
 // The locks that the forms of ALTER take (PostgreSQL 15, ALTER TABLE and section 13.3).
 import type { CatalogObject } from "../catalog/objects.ts";
+import type { Task } from "../state/wait.ts";
 import { type LockMode, TABLE_LOCKS } from "../storage/locks.ts";
 import type { TableLockMode } from "../syntax/ast.ts";
 import type { Alteration } from "../syntax/statement_ast.ts";
@@ -80,6 +81,15 @@ export function awaitUsers(
 ): void {
   transaction.lockTable(table, "share update exclusive");
   transaction.lock(-table.oid, users === "all" ? AFTER_ALL_USERS : AFTER_WRITERS);
+}
+
+/** Gives up the locks on a table that hold up its writers. The result waits for those and excludes them again. */
+export function admitWriters({ transaction }: CommandContext, table: number): () => Task {
+  transaction.unlock(
+    -table,
+    ({ conflicts }) => (conflicts & TABLE_LOCKS["row exclusive"].bit) !== 0,
+  );
+  return () => transaction.acquire(-table, AFTER_WRITERS);
 }
 
 export function lockIndex({ transaction }: CommandContext, index: CatalogObject): void {

@@ -149,3 +149,53 @@ Deno.test("every reader of a row sees the columns that were added after it", asy
   ];
   for (const [sql, expected] of cases) assertEquals(await valuesOf(db, sql), expected, sql);
 });
+
+const MANY_ROWS =
+  "create table t as select i id, i * 7919 % 20011 k from generate_series(1, 20000) i";
+/** Takes long enough for several turns of the event loop on any machine. */
+const SLOW_KEY = "(k + length(md5(repeat(id::text, 50))))";
+
+/** Resolves once a statement holds its locks on `t`, without having ended. */
+async function untilBuilding(db: Engine, mode: string): Promise<void> {
+  const held = "select count(*) from pg_locks where relation = 't'::regclass and mode = $1";
+  for (let tries = 0; tries < 1000; tries++) {
+    if ((await valuesOf(db, held, mode))[0] !== 0) return;
+  }
+  throw new Error("The build has not let another session run");
+}
+
+Deno.test("CREATE INDEX lets readers run, makes writers wait, and can be canceled", async () => {
+  await using db = await engineWith(MANY_ROWS);
+  const build = db.session().query(`create index on t (${SLOW_KEY})`);
+  await untilBuilding(db, "ShareLock");
+  await db.query("insert into t values (0, -32)");
+  await build;
+  assertEquals(await valuesOf(db, `select id from t where ${SLOW_KEY} = 0`), [0]);
+  const canceled = assertFails(db.session().query("reindex table t"), "57014");
+  await valuesOf(db, "select pg_cancel_backend(pid) from pg_locks where mode = 'ShareLock'");
+  await canceled;
+});
+
+Deno.test("CREATE INDEX CONCURRENTLY includes what is written while it runs", async () => {
+  await using db = await engineWith(MANY_ROWS);
+  const create = `create unique index concurrently on t (${SLOW_KEY})`;
+  const failed = assertFails(db.session().query(create), "23505");
+  await untilBuilding(db, "ShareUpdateExclusiveLock");
+  await db.query("insert into t values (0, 7919)");
+  await failed;
+  await db.query("delete from t where id = 0");
+  const build = db.session().query(create), late = db.session();
+  await untilBuilding(db, "ShareUpdateExclusiveLock");
+  await late.query("begin; update t set k = -k where id < 100; insert into t values (0, 0)");
+  await db.query(
+    "delete from t where id between 100 and 200; update t set id = -id where id > 19900",
+  );
+  await untilBlocked(db);
+  await db.query("insert into t values (-1, -1)");
+  await late.query("commit");
+  await build;
+  const query = `select id from t order by ${SLOW_KEY}`;
+  const indexed = await valuesOf(db, `set enable_sort = off; ${query}`);
+  assertEquals(indexed, await valuesOf(db, `set enable_indexscan = off; ${query}`));
+  assertEquals(indexed.length, 19_901);
+});

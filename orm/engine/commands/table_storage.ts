@@ -5,10 +5,11 @@ import { type Index, isRelation, isTable, type Sequence, type Table } from "../c
 import { indexAccess } from "../executor/indexes.ts";
 import { rowComparator } from "../plan/rows.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
+import type { Task } from "../state/wait.ts";
 import type { Of } from "../syntax/ast.ts";
 import type { Definition } from "../syntax/statement_ast.ts";
 import { claimTable, findObject, findOwnTable, rowsOf, saveObject } from "./catalog_changes.ts";
-import { addIndex, checkPersistence } from "./constraints.ts";
+import { checkPersistence, fillIndex, saveIndex } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
 import { awaitUsers, lockIndex } from "./lock_levels.ts";
 import { replaceRows } from "./tables.ts";
@@ -93,10 +94,10 @@ export function clusterTables(
   }
 }
 
-export function reindex(
+export function* reindex(
   backend: CommandContext,
   { object: reference, concurrently }: Of<Definition, "reindex">,
-): void {
+): Task {
   const { catalog, rights } = backend.names;
   const object = findObject(backend, reference);
   rights.requireOwner(object);
@@ -116,6 +117,6 @@ export function reindex(
     if (concurrently) awaitUsers(backend, catalog.get(index.parent), "writers");
     claimTable(backend, catalog.get(index.parent), "REINDEX", "share");
     if (!concurrently) lockIndex(backend, index);
-    addIndex(backend, index);
+    yield* fillIndex(backend, saveIndex(backend, index), false);
   }
 }

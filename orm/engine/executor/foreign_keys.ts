@@ -65,8 +65,9 @@ export class ForeignKeyGuard {
     const isComparable = this.#fields(this.#child, columns).every(({ type }, i) =>
       familyOf(type).oid === familyOf(this.#index.keys[i]!.type).oid
     );
-    const covering = catalog.children(key.parent, "index").find(({ keys, where }) =>
-      isComparable && !where && columns.every((column, i) => keys[i]?.source === column)
+    const covering = catalog.children(key.parent, "index").find(({ keys, where, method }) =>
+      isComparable && !where && method !== "gin" &&
+      columns.every((column, i) => keys[i]?.source === column)
     );
     this.#childIndex = covering && indexAccess(backend, covering);
   }

@@ -8,17 +8,22 @@ import { ascendingOrder, type Row, rowHasher } from "../plan/rows.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
 import { completeTuple } from "../state/missing_values.ts";
 import type { Task } from "../state/wait.ts";
-import { collect, type Probe } from "../storage/btree.ts";
+import { collect, Cursor, difference, type Probe, type Tree } from "../storage/btree.ts";
+import { type Terms, termsOf } from "../storage/index_terms.ts";
 import { ROW_LOCKS } from "../storage/locks.ts";
 import { heapOf, type IndexEntry, type TreeHandle, type Tuple } from "../storage/versions.ts";
 import type { Type } from "../types/mod.ts";
 import { rowFunction } from "./compiler.ts";
 import type { ExecutorContext } from "./context.ts";
+import { sortWithPauses } from "./paused_sort.ts";
 
 const ENTRY_BYTES = 128;
 /** The memory that sorting, logging and committing an entry take beside the entry itself. */
 const LOGGED_ENTRY_BYTES = 80;
 const MAX_RANK = 2 ** 30 - 1;
+
+const byTerm = (a: IndexEntry, b: IndexEntry) =>
+  a.rank - b.rank || a.tuple.position - b.tuple.position;
 
 /** Larger values and NULL share the outermost ranks. */
 function isExactRank(rank: number): boolean {
@@ -62,6 +67,8 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
   readonly compare: (a: IndexEntry, b: IndexEntry) => number;
   /** The key of a row, unless a partial index leaves the row out. */
   readonly keyOf: (values: Row) => Row | undefined;
+  /** If present, a row has an entry for each term of its key, with the term as its rank. */
+  readonly terms: Terms | undefined;
   readonly #table: Table;
   /** How many of the first two keys are integers in JavaScript. */
   readonly #ranked: number;
@@ -89,9 +96,12 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
       ...this.keys.map((_, length) => ascendingOrder(keys.slice(0, length))),
       whole,
     ];
-    this.compare = (a, b) =>
-      a.rank - b.rank || a.secondRank - b.secondRank || whole(a.key, b.key) ||
-      a.tuple.position - b.tuple.position;
+    this.terms = termsOf(index, this.keys);
+    this.compare = this.terms
+      ? byTerm
+      : (a, b) =>
+        a.rank - b.rank || a.secondRank - b.secondRank || whole(a.key, b.key) ||
+        a.tuple.position - b.tuple.position;
     const [first, second] = this.keys.map(({ type }) => isNativelyOrdered(type));
     this.#ranked = !first ? 0 : second ? 2 : 1;
     this.#hash = rowHasher(this.keys);
@@ -105,8 +115,16 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     return completeTuple(this.backend, this.#table, tuple);
   }
 
-  entry(key: Row, tuple: Tuple): IndexEntry {
-    return { rank: this.#rankOf(key, 0), secondRank: this.#rankOf(key, 1), key, tuple };
+  add(key: Row, tuple: Tuple): void {
+    const { writes } = this.backend.transaction;
+    if (!this.terms) return writes.put(this, this.#entry(key, tuple));
+    for (const entry of this.#entries(key, tuple)) writes.put(this, entry);
+  }
+
+  remove(key: Row, tuple: Tuple): void {
+    const { writes } = this.backend.transaction;
+    if (!this.terms) return writes.remove(this, this.#entry(key, tuple));
+    for (const entry of this.#entries(key, tuple)) writes.remove(this, entry);
   }
 
   probe(prefix: Row): Probe<IndexEntry> {
@@ -147,9 +165,8 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     throw this.#duplicate("duplicate key value violates unique constraint", key, "already exists");
   }
 
-  /** Fills the index from its table. Loading a folder may use more of the heap for it. */
-  build(isLoading = false): void {
-    const { transaction, memory } = this.backend;
+  /** Fails if the type of a key has no order. */
+  checkKeyTypes(): void {
     const unordered = this.keys.find(({ type }) => !type.compare);
     if (unordered && !(unordered.type.category === "G" && this.index.method.endsWith("gist"))) {
       throw new SqlError(
@@ -157,22 +174,76 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
         `data type ${unordered.type.sqlName} has no default operator class for access method "${this.index.method}"`,
       );
     }
+  }
+
+  /** Like `fill()`, for callers that cannot be suspended. */
+  build(isLoading = false): void {
+    this.backend.complete(this.fill(isLoading));
+  }
+
+  /**
+   * Fills the index from its table, and returns the version of the table that it has read. Loading a
+   * folder may use more of the heap for it.
+   */
+  *fill(isLoading = false): Task<Tree<Tuple>> {
+    const { transaction, memory, scheduler } = this.backend;
+    this.checkKeyTypes();
     transaction.writes.clear(this.id);
     const check = (bytes: number) =>
       isLoading ? memory.checkLoading(bytes) : memory.checkHeadroom(bytes);
-    const entries = [];
-    for (const tuple of collect(transaction.latest(heapOf(this.index.parent)))) {
+    const heap = transaction.latest(heapOf(this.index.parent));
+    const found: IndexEntry[] = [];
+    for (let cursor = new Cursor(heap), tuple; (tuple = cursor.next());) {
       const key = this.keyOf(this.complete(tuple).values);
-      if (key) entries.push(this.entry(key, tuple));
+      if (key) { for (const entry of this.#entries(key, tuple)) found.push(entry); }
       check(0);
-      this.backend.tick();
+      if (--scheduler.fuel < 0) yield* scheduler.pause();
     }
-    check(entries.length * LOGGED_ENTRY_BYTES);
-    for (const entry of entries.sort(this.compare)) transaction.writes.put(this, entry);
-    const twin = entries.find(({ key }, i, all) =>
-      this.mustBeUnique(key) && this.sameKey(key, all[i + 1]?.key)
-    );
-    if (twin) throw this.#duplicate("could not create unique index", twin.key, "is duplicated");
+    check(found.length * LOGGED_ENTRY_BYTES);
+    const entries = yield* sortWithPauses(scheduler, found, this.compare);
+    for (let i = 0; i < entries.length; i++) {
+      const { key } = entries[i]!;
+      if (this.mustBeUnique(key) && this.sameKey(key, entries[i + 1]?.key)) throw this.#twin(key);
+      transaction.writes.put(this, entries[i]!);
+      if (--scheduler.fuel >= 0) continue;
+      // Otherwise the commit would build the whole tree, without a pause.
+      transaction.latest(this);
+      yield* scheduler.pause();
+    }
+    return heap;
+  }
+
+  /** Applies what has been committed to the table since its version `since`. Returns the new version. */
+  *catchUp(since: Tree<Tuple>): Task<Tree<Tuple>> {
+    const { transaction, memory, scheduler } = this.backend;
+    const handle = heapOf(this.index.parent), heap = transaction.latest(handle);
+    for (const [tree, other] of [[since, heap], [heap, since]]) {
+      for (const tuple of difference(tree, other, handle.compare)) {
+        const key = this.keyOf(this.complete(tuple).values);
+        if (key && tree === since) this.remove(key, tuple);
+        else if (key) {
+          this.add(key, tuple);
+          if (this.mustBeUnique(key) && this.lookUp(key).length > 1) throw this.#twin(key);
+        }
+        memory.checkHeadroom(0);
+        if (--scheduler.fuel < 0) yield* scheduler.pause();
+      }
+    }
+    return heap;
+  }
+
+  #entry(key: Row, tuple: Tuple): IndexEntry {
+    return { rank: this.#rankOf(key, 0), secondRank: this.#rankOf(key, 1), key, tuple };
+  }
+
+  #entries(key: Row, tuple: Tuple): IndexEntry[] {
+    if (!this.terms) return [this.#entry(key, tuple)];
+    if (key[0] === null) return [];
+    return Array.from(this.terms(key[0]!), (rank) => ({ rank, secondRank: 0, key, tuple }));
+  }
+
+  #twin(key: Row): SqlError {
+    return this.#duplicate("could not create unique index", key, "is duplicated");
   }
 
   #rankOf(key: Row, at: 0 | 1): number {

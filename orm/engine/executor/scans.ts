@@ -6,7 +6,7 @@ import type { Row, RowStream } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
 import { completeTuple, missingValues } from "../state/missing_values.ts";
 import { type Batch, scanBatches } from "../storage/batches.ts";
-import { Cursor, type Probe } from "../storage/btree.ts";
+import { countOf, Cursor, type Probe } from "../storage/btree.ts";
 import { heapOf, type IndexEntry, type TreeHandle, type Tuple } from "../storage/versions.ts";
 import type { Of } from "../syntax/ast.ts";
 import { Decimal } from "../types/decimal.ts";
@@ -73,6 +73,33 @@ function listEntries(
   return { next: () => entries.pop() };
 }
 
+/** The rows that have the rarest term of a value, or all rows if it has no terms. */
+function termEntries(
+  x: Execution,
+  access: IndexAccess,
+  value: Value,
+): Pick<Cursor<Pick<IndexEntry, "tuple">>, "next"> {
+  if (value === null) return new Cursor(undefined);
+  const { footprint } = x.backend.transaction, tree = x.snapshot.tree(access);
+  let rarest: Probe<IndexEntry> | undefined, least = Infinity;
+  for (const term of access.terms!(value)) {
+    const probe = (entry: IndexEntry) => entry.rank - term, count = countOf(tree, probe);
+    if (count < least) [rarest, least] = [probe, count];
+  }
+  if (rarest) {
+    footprint?.read(access, rarest);
+    return new Cursor(tree, rarest);
+  }
+  const heap = heapOf(access.index.parent), tuples = new Cursor(x.snapshot.tree(heap));
+  footprint?.read(heap);
+  return {
+    next() {
+      const tuple = tuples.next();
+      return tuple && { tuple };
+    },
+  };
+}
+
 function completed(c: Compiler, table: Table, tuple: Code): Code {
   return table.missing ? c.js`${completeTuple}(x.backend, ${table}, ${tuple})` : tuple;
 }
@@ -81,12 +108,15 @@ function indexScan(c: Compiler, { table, slots }: Scan, range: IndexRange): Oper
   const cursor = c.local(), entry = c.local(), tuple = c.local();
   const load = `${tuple} = ${completed(c, table, `${entry}.tuple`)};` +
     c.load(slots.slice(0, -1), `${tuple}.values`) + c.assign(slots.slice(-1), () => tuple);
-  const start = c.js`x, ${indexAccess(c.backend, range.index)}, ${c.row(range.equal)}`;
-  const [lower, upper, list] = [range.lower, range.upper, range.anyOf].map((one) =>
-    one && c.expr(one)
-  );
+  const access = indexAccess(c.backend, range.index);
+  const start = c.js`x, ${access}, ${c.row(range.equal)}`;
+  const [lower, upper, list, part] = [range.lower, range.upper, range.anyOf, range.contains].map((
+    one,
+  ) => one && c.expr(one));
   return {
-    open: list
+    open: part
+      ? c.js`${cursor} = ${termEntries}(x, ${access}, ${part});`
+      : list
       ? c.js`${cursor} = ${listEntries}(${start}, ${list});`
       : c.js`${cursor} = ${rangeEntries}(${start}, ${lower}, ${upper}, ${range.backward});`,
     next: (end) =>

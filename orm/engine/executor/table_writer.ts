@@ -270,7 +270,6 @@ export class TableWriter {
     old: Tuple | undefined,
     tuple: Tuple | undefined,
   ): Task {
-    const { writes } = this.backend.transaction;
     const oldKey = old && index.keyOf(old.values);
     const key = tuple && index.keyOf(tuple.values);
     const guard = exclusionGuard(index);
@@ -280,9 +279,9 @@ export class TableWriter {
         effects.after(() => guard.check(key, tuple), index.constraint);
       } else yield* guard.check(key, tuple);
     }
-    if (oldKey) writes.remove(index, index.entry(oldKey, old));
-    if (key) writes.put(index, index.entry(key, tuple));
-    if (index.sameKey(oldKey, key)) return;
+    if (oldKey) index.remove(oldKey, old);
+    if (key) index.add(key, tuple);
+    if (!index.index.unique || index.sameKey(oldKey, key)) return;
     if (oldKey && index.mustBeUnique(oldKey)) yield* index.lockKey(oldKey);
     if (!key || !index.mustBeUnique(key)) return;
     if (index.constraint?.deferrable) effects.after(() => index.checkUnique(key), index.constraint);

@@ -56,7 +56,7 @@ export const NULL_KEY: Value = Object.freeze({});
 /** Values for the leading keys of an index, and inclusive bounds or a list for the next key. */
 export type IndexRange =
   & { index: Index; conditions: Expr[]; equal: Expr[] }
-  & Optional<{ lower: Expr; upper: Expr; anyOf: Expr; backward: boolean }>;
+  & Optional<{ lower: Expr; upper: Expr; anyOf: Expr; contains: Expr; backward: boolean }>;
 
 /** The change to make for an input row. `values` has the new value of each assigned column. */
 export interface Action {
@@ -169,7 +169,13 @@ function listExpressions(plan: Plan): (Expr | undefined)[] {
   switch (plan.kind) {
     case "scan":
       return plan.range
-        ? [...plan.range.equal, plan.range.lower, plan.range.upper, plan.range.anyOf]
+        ? [
+          ...plan.range.equal,
+          plan.range.lower,
+          plan.range.upper,
+          plan.range.anyOf,
+          plan.range.contains,
+        ]
         : [];
     case "values":
       return plan.rows.flat();

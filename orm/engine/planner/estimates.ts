@@ -16,8 +16,9 @@ const DEFAULT_DISTINCT = 10;
 /** The pairs of neighbors in an index from which the number of its keys is estimated. */
 const SAMPLED_PAIRS = 200;
 const DEFAULT_SELECTIVITY = 1 / 3;
+const CONTAINMENT_SELECTIVITY = 1 / 100;
 /** Conditions that are cheap enough to try on a sample. */
-const SIMPLE_TEST = /^(?:[<>=]{1,2}(?: ANY| ALL)?|!?~~\*?|IS .*)$/;
+const SIMPLE_TEST = /^(?:[<>=]{1,2}(?: ANY| ALL)?|!?~~\*?|@>|<@|IS .*)$/;
 
 /** The column of a table that a slot holds. */
 interface Origin {
@@ -198,6 +199,7 @@ export class Estimates {
     if (condition.kind === "or") return 1 - args.reduce((rest, arg) => rest * without(arg), 1);
     if (condition.kind !== "call") return DEFAULT_SELECTIVITY;
     if (condition.id === "not") return without(args[0]!);
+    if (condition.operator === "@>" || condition.operator === "<@") return CONTAINMENT_SELECTIVITY;
     if (condition.id === "<>") return 1 - 1 / DEFAULT_DISTINCT;
     if (condition.id !== "= ANY") return DEFAULT_SELECTIVITY;
     const length = Math.max(args[1]!.args.length, DEFAULT_DISTINCT);

@@ -1,8 +1,9 @@
 // The choice of an index. A range may be wider than the conditions, which are checked again.
 import { indexExprs, rootScope } from "../analyzer/stored.ts";
 import type { Index } from "../catalog/objects.ts";
+import { termsOf } from "../storage/index_terms.ts";
 import type { Of } from "../syntax/ast.ts";
-import { conjuncts, type Expr, sameExpr, withoutRelabeling } from "../plan/expr.ts";
+import { baseType, conjuncts, type Expr, sameExpr, withoutRelabeling } from "../plan/expr.ts";
 import { type Restriction, restrictions } from "./restrictions.ts";
 import { indexCost } from "./costs.ts";
 import type { Optimizer } from "./optimizer.ts";
@@ -28,7 +29,7 @@ function boundsFor(scan: Scan, conditions: Expr[]): Restriction[] {
 }
 
 /** The indexes of each scan, by its slots, with their expressions over those. */
-const analyzed = new WeakMap<number[], { index: Index; keys: Expr[]; where: Expr[] }[]>();
+const analyzed = new WeakMap<number[], ReturnType<typeof indexesOf>>();
 
 function indexesOf(planner: Optimizer, { table, slots }: Scan) {
   const { backend, backend: { catalog } } = planner;
@@ -39,10 +40,14 @@ function indexesOf(planner: Optimizer, { table, slots }: Scan) {
   return indexes.map((index) => {
     const { keys, where } = indexExprs(rootScope(backend), index, table, columns);
     const bare = keys.map((key) => withoutRelabeling(planner.fold(key)));
-    if (bare[0]!.kind !== "slot" && !where) planner.estimates.registerKey(index, bare[0]!);
+    const hasTerms = termsOf(index, keys) !== undefined;
+    if (bare[0]!.kind !== "slot" && !where && !hasTerms) {
+      planner.estimates.registerKey(index, bare[0]!);
+    }
     return {
       index,
       keys: bare,
+      hasTerms,
       where: conjuncts(where && planner.fold(where)),
     };
   });
@@ -78,6 +83,16 @@ function rangeOf(index: Index, keys: Expr[], available: Restriction[]): IndexRan
   return range;
 }
 
+/** An index of terms finds the values that contain a given one, or equal it. */
+function termRangeOf(index: Index, key: Expr, available: Restriction[]): IndexRange {
+  const found = available.find(({ left, operator, right }) =>
+    (operator === "@>" || operator === "=") && sameExpr(left, key) &&
+    baseType(right.type) === baseType(key.type) &&
+    !(right.kind === "const" && right.value === NULL_KEY)
+  );
+  return { index, conditions: found ? [found.condition] : [], equal: [], contains: found?.right };
+}
+
 /** The range of an index that has the fewest rows, unless a sequential scan is cheaper. */
 export function bestRange(
   planner: Optimizer,
@@ -87,7 +102,9 @@ export function bestRange(
   const indexes = conditions.length > 0 ? usableIndexes(planner, scan, conditions) : [];
   if (indexes.length === 0) return undefined;
   const available = boundsFor(scan, conditions);
-  const ranges = indexes.map(({ index, keys }) => rangeOf(index, keys, available))
+  const ranges = indexes.map(({ index, keys, hasTerms }) =>
+    hasTerms ? termRangeOf(index, keys[0]!, available) : rangeOf(index, keys, available)
+  )
     .filter((range) => range.conditions.length > 0);
   const unique = ranges.find(({ index, equal }) =>
     index.unique && equal.length === index.keys.length &&
@@ -100,7 +117,7 @@ export function bestRange(
     .map((range) => ({ range, rows: size * estimates.selectivity(range.conditions) }))
     .reduce((best, other) => other.rows < best.rows ? other : best);
   // Bounds that are not known yet may be narrow, and then a sequential scan would be far worse.
-  const isGuess = [range.lower, range.upper, range.anyOf].some((one) =>
+  const isGuess = [range.lower, range.upper, range.anyOf, range.contains].some((one) =>
     one && one.kind !== "const"
   );
   return isGuess || size < MIN_SEQUENTIAL_ROWS || indexCost(size, rows) < 2 * size ||
@@ -136,8 +153,8 @@ export function inIndexOrder(
     order.some((key) => key.descending !== backward || key.nullsFirst !== backward)
   ) return undefined;
   const { range } = plan;
-  const found = usableIndexes(planner, plan, known).find(({ index, keys }) =>
-    (!range || range.index === index) &&
+  const found = usableIndexes(planner, plan, known).find(({ index, keys, hasTerms }) =>
+    !hasTerms && (!range || range.index === index) &&
     order.every(({ expr }, i) => sameExpr(expr, keys[i + (range?.equal.length ?? 0)]))
   );
   if (!found) return undefined;

@@ -112,3 +112,44 @@ Deno.test("an index finds the rows of derived bounds, and they are those of a fu
     1901,
   ]);
 });
+
+Deno.test("a GIN index answers containment in jsonb and arrays", async () => {
+  await using db = await engineWith(
+    `create table d (id int, j jsonb, a text[]); create index on d using gin (j);
+    insert into d select i, jsonb_build_object('k', i, 'o', jsonb_build_object('tags', array[i % 7, 9])),
+      array['t' || i, 'all', null] from generate_series(1, 2000) i;
+    create index on d using gin (a);
+    insert into d values (-1, null, null), (-2, '["x", 1.0, null]', '{}'), (-3, '{}', '{t5,t5}');
+    update d set j = j || '{"k": 5.00}' where id = 6; delete from d where id = 7`,
+  );
+  assertMatch(await planOf(db, `select id from d where j @> '{"k":5}'`), /d_j_idx/);
+  assertMatch(await planOf(db, "select id from d where '{t5}' <@ a"), /d_a_idx/);
+  assertEquals(await valuesOf(db, "select id from d where j @> $1 order by 1", { k: 5 }), [5, 6]);
+  const documents = [
+    '{"k":7}',
+    '{"k":"5"}',
+    '{"o":{"tags":[9,3]}}',
+    '{"o":{}}',
+    "{}",
+    '"x"',
+    "[1,null]",
+  ];
+  for (
+    const condition of [
+      ...documents.map((text) => `j @> '${text}'`),
+      ...["{t5}", "{all,t9}", "{}", "{NULL}"].map((text) => `a @> '${text}'`),
+      "a = '{t5,t5}'",
+      "j is null",
+      "j > '{}'",
+      "j @> (select j from d where id = 8)",
+      "exists (select from d e where e.j @> d.j and e.id <> d.id) and id < 9",
+    ]
+  ) {
+    const found = (off: string) =>
+      valuesOf(
+        db,
+        `reset all; set enable_${off} = off; select id from d where ${condition} order by 1`,
+      );
+    assertEquals(await found("seqscan"), await found("indexscan"), condition);
+  }
+});

@@ -1,5 +1,6 @@
 // The bounds on index keys that follow from a condition. They may admit more rows than it does.
 import {
+  baseType,
   call,
   comparisons,
   conjuncts,
@@ -13,7 +14,7 @@ import { NULL_KEY } from "../plan/plan.ts";
 import type { Of } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 
-/** `operator` is a comparison, or `any` if `right` is a list. */
+/** `operator` is a comparison, `@>`, or `any` if `right` is a list. */
 export interface Restriction {
   left: Expr;
   operator: string;
@@ -95,6 +96,11 @@ function ofCall(condition: Of<Expr, "call">): Bound[] {
     // A row whose fields are all NULL counts as NULL too.
     const isScalar = !familyOf(left.type).fields && left.type !== t.record;
     return isScalar ? [{ left, operator: "=", right: constant(left.type, NULL_KEY) }] : [];
+  }
+  if ((operator === "@>" || operator === "<@") && !condition.routine) {
+    const [whole, part] = operator === "@>" ? [left, right] : [right, left];
+    const isAlike = baseType(left.type) === baseType(right.type);
+    return isAlike ? [{ left: whole, operator: "@>", right: part }] : [];
   }
   if (operator === "~~") return ofPattern(left, right);
   const found = comparisons(condition);

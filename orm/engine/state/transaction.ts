@@ -273,6 +273,13 @@ export class Transaction {
     this.backend.database.locks.release(this.#locks.splice(count));
   }
 
+  /** Releases some locks early. No savepoint may have been set since they were taken. */
+  unlock(resource: Resource, isReleased: (mode: LockMode) => boolean): void {
+    const locks = this.#locks.filter((lock) => lock.resource === resource && isReleased(lock.mode));
+    for (const lock of locks) this.#locks.splice(this.#locks.indexOf(lock), 1);
+    this.backend.database.locks.release(locks);
+  }
+
   /** Gives its locks to another holder. */
   handOverLocks(pid: number): Lock[] {
     return this.#locks.splice(0).map((lock) => Object.assign(lock, { pid }));

@@ -122,6 +122,21 @@ export function itemAt<T>(tree: Tree<T>, rank: number): T {
   return tree!.items[rank]!;
 }
 
+/** The number of items for which the probe is below `threshold`. */
+function countBelow<T>(tree: Tree<T>, probe: Probe<T>, threshold: number): number {
+  if (!tree) return 0;
+  const index = search(tree.items, probe, threshold);
+  if (!tree.children) return index;
+  let count = countBelow(tree.children[index], probe, threshold);
+  for (let i = 0; i < index; i++) count += tree.children[i]!.size;
+  return count;
+}
+
+/** The number of items in the probe's range, in logarithmic time. */
+export function countOf<T>(tree: Tree<T>, probe: Probe<T>): number {
+  return countBelow(tree, probe, Number.MIN_VALUE) - countBelow(tree, probe, 0);
+}
+
 /** The items of `tree` that `other`, another version of it, lacks. Shared nodes are skipped. */
 export function difference<T>(tree: Tree<T>, other: Tree<T>, compare: (a: T, b: T) => number): T[] {
   if (!tree) return [];
