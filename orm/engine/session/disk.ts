@@ -6,6 +6,7 @@
 //   3, table, position   a row: the text form of each value, or null. It ends before any columns that
 //                        were added later, if the table has `missing`.
 import { Buffer } from "node:buffer";
+import { turnIfDue } from "../../../_internal/event_loop.ts";
 import type { Operation } from "../../../kv/mod.ts";
 import { BY_OID, CATALOG_TREES } from "../catalog/catalog.ts";
 import { type CatalogObject, isTable, type Table } from "../catalog/objects.ts";
@@ -26,6 +27,7 @@ import type { Type, Value } from "../types/mod.ts";
 import { Backend } from "./backend.ts";
 import type { Database } from "./database.ts";
 import type { Folder } from "./folder.ts";
+import { rowReader } from "./row_reader.ts";
 
 const OBJECT = 1, COUNTER = 2, ROW = 3;
 const decoder = new TextDecoder();
@@ -36,6 +38,12 @@ export function keyOf(tag: number, first = 0, second = 0): Uint8Array {
   key.writeUIntBE(first, 1, 6);
   key.writeUIntBE(second, 7, 6);
   return key;
+}
+
+function numberAt(key: Uint8Array, offset: number): number {
+  let number = 0;
+  for (let i = offset; i < offset + 6; i++) number = number * 256 + key[i]!;
+  return number;
 }
 
 /** Without a value, a deletion. */
@@ -165,37 +173,39 @@ export class Disk {
     });
   }
 
+  async #loadRows(backend: Backend): Promise<void> {
+    const { writes, id: xmin } = backend.transaction, context = neutralContext(backend);
+    const range = { gte: this.#key(ROW), lt: this.#key(ROW + 1) };
+    let heap = heapOf(0), read = rowReader([], context);
+    for (const [key, json] of this.folder.store.iterator(range)) {
+      backend.memory.checkLoading(json.length);
+      const id = numberAt(key, this.prefix.length + 1),
+        position = numberAt(key, this.prefix.length + 7);
+      if (id !== heap.id) {
+        heap = heapOf(id);
+        read = rowReader(columnTypes(backend, backend.catalog.get(id)), context);
+      }
+      writes.put(heap, { position, rowId: position, xmin, values: read(decoder.decode(json)) });
+      const pause = turnIfDue();
+      if (pause) await pause;
+    }
+  }
+
   async #load(backend: Backend): Promise<void> {
     const { writes } = backend.transaction;
-    const context = neutralContext(backend);
-    const unused = [];
-    const range = { gte: this.#key(OBJECT), lt: this.#key(ROW + 1) };
+    const { store } = this.folder, unused = [];
     for (const { id } of CATALOG_TREES) writes.clear(id);
-    for await (const [bytes, json] of this.folder.store.iterator(range)) {
-      const key = Buffer.from(bytes).subarray(this.prefix.length);
-      const [id, position, value] = [
-        key.readUIntBE(1, 6),
-        key.readUIntBE(7, 6),
-        parseJson(json),
-      ];
-      if (key[0] === OBJECT) { for (const tree of CATALOG_TREES) writes.put(tree, value); }
-      if (key[0] === COUNTER) {
-        if (backend.catalog.ofKind("sequence").some(({ counter }) => counter === id)) {
-          this.database.counters.set(id, { last: BigInt(value[0]), called: value[1] });
-        } else unused.push(operation(this.#key(COUNTER, id)));
-      }
-      if (key[0] !== ROW) continue;
-      backend.memory.checkLoading(json.length);
-      const types = backend.names.cached(id, () => columnTypes(backend, backend.catalog.get(id)));
-      writes.put(heapOf(id), {
-        position,
-        rowId: position,
-        xmin: backend.transaction.id,
-        values: (value as (string | null)[]).map((text, i) =>
-          text === null ? null : types[i]!.parse(text, context)
-        ),
-      });
+    for await (
+      const [key, json] of store.iterator({ gte: this.#key(OBJECT), lt: this.#key(ROW) })
+    ) {
+      const id = numberAt(key, this.prefix.length + 1), value = parseJson(json);
+      if (key[this.prefix.length] === OBJECT) {
+        for (const tree of CATALOG_TREES) writes.put(tree, value);
+      } else if (backend.catalog.ofKind("sequence").some(({ counter }) => counter === id)) {
+        this.database.counters.set(id, { last: BigInt(value[0]), called: value[1] });
+      } else unused.push(operation(this.#key(COUNTER, id)));
     }
+    await this.#loadRows(backend);
     for (const index of backend.catalog.ofKind("index")) indexAccess(backend, index).build(true);
     backend.commit();
     this.folder.enqueue(unused);

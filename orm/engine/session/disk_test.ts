@@ -168,3 +168,24 @@ folderTest("kill -9 loses no acknowledged commit and leaves no partial one (e2e)
     assertEquals(await reopened(path, check, acknowledged), [0, 0, acknowledged.length]);
   }
 });
+
+folderTest(
+  "large objects, NULL and text that needs escapes are there after reopening",
+  async (path) => {
+    const texts = ["", "null", 'a","b]', "\\", "line\n", "é😀", null];
+    await reopened(
+      path,
+      "select lo_from_bytea(77, 'abc'); create table e (); insert into e default values",
+    );
+    await reopened(
+      path,
+      "create table t as select v a, null b, v c from unnest($1::text[]) v",
+      texts,
+    );
+    assertEquals(await reopened(path, "table t"), texts.flatMap((text) => [text, null, text]));
+    assertEquals(await reopened(path, "select encode(lo_get(77), 'escape'), count(*) from e"), [
+      "abc",
+      1,
+    ]);
+  },
+);

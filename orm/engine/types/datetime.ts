@@ -12,7 +12,7 @@ import {
   type Timestamp,
   timestampOf,
 } from "./calendar.ts";
-import { DateTimeParser, parseIsoDate } from "./datetime_input.ts";
+import { DateTimeParser, parseIsoDate, parseIsoTimestamp } from "./datetime_input.ts";
 import { formatDate, formatTime, formatTimestamp } from "./datetime_output.ts";
 import { invalidParameter, outOfRange, raise } from "./errors.ts";
 import * as exact from "./exact.ts";
@@ -140,7 +140,7 @@ function timestampType(id: Identity, zoned: boolean): Type<Timestamp> {
     ...withPrecision<Timestamp>(id, roundMicros),
     preferred: zoned,
     parse(input, context) {
-      const { days, time, zone, special } = new DateTimeParser(
+      const { days, time, zone, special } = parseIsoTimestamp(input) ?? new DateTimeParser(
         input,
         zoned ? id.sqlName : id.name,
         context,

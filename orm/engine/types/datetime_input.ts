@@ -274,3 +274,41 @@ export function parseIsoDate(input: string): number | undefined {
   const days = daysOf(Number(match[1]), Number(match[2]), Number(match[3]));
   return civilOf(days).month === Number(match[2]) ? days : undefined;
 }
+
+const UTC = fixedZone(0);
+const ISO_TIMESTAMP =
+  /^[1-9]\d{3}-\d\d-\d\d[ T](?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d(?:\.\d{1,6})?(?:Z|[+-](?:0\d|1[0-5])(?::[0-5]\d)?)?$/;
+
+function twoDigits(text: string, at: number): number {
+  return text.charCodeAt(at) * 10 + text.charCodeAt(at + 1) - 11 * 0x30;
+}
+
+/** Reads `YYYY-MM-DD HH:MM:SS[.ffffff][Z|±HH[:MM]]` without the general parser, which reports all errors. */
+export function parseIsoTimestamp(input: string): DateTimeParts | undefined {
+  if (!ISO_TIMESTAMP.test(input)) return undefined;
+  const year = twoDigits(input, 0) * 100 + twoDigits(input, 2);
+  const month = twoDigits(input, 5), day = twoDigits(input, 8);
+  if (month < 1 || month > 12 || day < 1 || day > 28 && day > daysInMonth(year, month)) {
+    return undefined;
+  }
+  let time = twoDigits(input, 11) * HOUR + twoDigits(input, 14) * MINUTE +
+    twoDigits(input, 17) * SECOND;
+  let at = 19;
+  if (input[at] === ".") {
+    for (let unit = SECOND / 10; ++at < input.length; unit /= 10) {
+      const digit = input.charCodeAt(at) - 0x30;
+      if (digit < 0 || digit > 9) break;
+      time += digit * unit;
+    }
+  }
+  const days = daysOf(year, month, day);
+  if (at === input.length) return { days, time };
+  const minutes = input[at] === "Z"
+    ? 0
+    : twoDigits(input, at + 1) * 60 + (at + 3 < input.length ? twoDigits(input, at + 4) : 0);
+  return {
+    days,
+    time,
+    zone: minutes === 0 ? UTC : fixedZone((input[at] === "-" ? -60 : 60) * minutes),
+  };
+}
