@@ -229,3 +229,28 @@ Deno.test("EngineServer takes over a stale Unix socket, but neither a live one n
   await using pool = new PostgresPool(server.url, { host: folder.path });
   assertEquals((await pool.query("select 1 n")).rows, [{ n: 1 }]);
 });
+
+Deno.test("simple queries that differ in their numbers follow changes of the table", async () => {
+  await using engine = await engineWith(
+    `create table t (id int primary key, "n 1" int2); create role other`,
+  );
+  const client = new pg.Client({ stream: () => engine.socket(), user: "postgres" });
+  await client.connect();
+  const values = async (sql: string) => (await client.query(sql)).rows.flatMap(Object.values);
+  const failure = (sql: string) =>
+    client.query(sql).catch(({ code, position }: pg.DatabaseError) => [code, position]);
+  for (let id = 1; id <= 4; id++) {
+    await client.query(`insert into t values (${id}, ${10 * id})`);
+    await client.query(`update t set "n 1" = "n 1" + -${id} where id = ${id};`);
+    assertEquals(await values(`select "n 1", 1e+1 e from t where id = ${id}`), [9 * id, "10"]);
+    assertEquals(await values(`select 1.25::numeric(5, ${id % 2})`), [id % 2 ? "1.3" : "1"]);
+  }
+  assertEquals(await failure("insert into t values (5, 99999)"), ["22003", undefined]);
+  const read = 'select 1000, "n 1" from t where id = 1';
+  for (let i = 0; i < 3; i++) assertEquals(await values(read), [1000, 9]);
+  await client.query("set role other");
+  assertEquals(await failure(read), ["42501", undefined]);
+  await client.query('reset role; alter table t rename "n 1" to n');
+  assertEquals(await failure(read), ["42703", "14"]);
+  await client.end();
+});

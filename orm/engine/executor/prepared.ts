@@ -1,5 +1,6 @@
 import { analyzePlannable } from "../analyzer/modifications.ts";
 import { Analysis, type Parameters, Scope } from "../analyzer/scope.ts";
+import type { Plan } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { type Fingerprint, fingerprint } from "../state/statement_statistics.ts";
@@ -51,6 +52,11 @@ export class Prepared {
   /** Whether it has a plan that is still valid. */
   get isCurrent(): boolean {
     return this.#compiled?.isCurrent ?? false;
+  }
+
+  /** The plan of a query, once it has been described. */
+  get plan(): Plan | undefined {
+    return this.#compiled?.plan;
   }
 
   /** The types of the parameters, once it has been described. */

@@ -15,6 +15,7 @@ import type { EngineServerLimits } from "../server_limits.ts";
 import { Backend, toSqlError } from "../session/backend.ts";
 import type { Database } from "../session/database.ts";
 import { RecentPlans } from "../session/recent_plans.ts";
+import { Templates } from "../session/templates.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import { displayName, type SettingsState } from "../state/settings.ts";
 import type { Task } from "../state/wait.ts";
@@ -60,6 +61,7 @@ export class Connection {
   readonly backend: Backend;
   readonly #portals = new Map<string, Portal>();
   readonly #plans = new RecentPlans();
+  readonly #templates = new Templates();
   readonly #reported = new Map<string, string>();
   #reportedState: SettingsState | undefined;
   readonly #notifications: [number, string, string][] = [];
@@ -203,7 +205,14 @@ export class Connection {
 
   async #query(sql: string): Promise<void> {
     const { backend, channel } = this;
-    const statements = parseStatements(backend.query = sql);
+    backend.query = sql;
+    const match = backend.state !== "failed" && this.#templates.match(sql);
+    const prepared = match && await backend.run(() => match.template.prepare(backend));
+    if (prepared) {
+      const portal = { prepared, params: match.params, binary: [], sent: 0 };
+      return this.#execute(portal, 0, { commits: true });
+    }
+    const statements = parseStatements(sql);
     backend.inImplicitBlock = statements.length > 1;
     if (statements.length === 0) channel.send("I");
     for (const statement of statements) {
