@@ -5,7 +5,6 @@ import type { Table } from "../catalog/objects.ts";
 import type { Plan } from "../plan/plan.ts";
 import { heapOf } from "../storage/versions.ts";
 import type { ExecutorContext } from "./context.ts";
-import { tableWriter } from "./table_writer.ts";
 
 /** The memory that deleting a row takes until the commit, for the table and for each index. */
 const DELETION_BYTES = 600;
@@ -22,15 +21,16 @@ export function emptiedTable(plan: Plan): Table | undefined {
 /** Returns the number of deleted rows, or `undefined` if they should be deleted one by one. */
 export function deleteInBulk(backend: ExecutorContext, table: Table): number | undefined {
   const { transaction, catalog, memory } = backend, heap = heapOf(table.oid);
-  const rows = transaction.latest(heap), { indexes, triggers } = tableWriter(backend, table);
+  const rows = transaction.latest(heap), indexes = catalog.children(table.oid, "index");
   if (
     !rows || memory.hasRoomFor(rows.size * (1 + indexes.length) * DELETION_BYTES) ||
-    !triggers.isEmpty || referencesInto(catalog, table).length > 0 ||
+    catalog.children(table.oid, "trigger").length > 0 ||
+    referencesInto(catalog, table).length > 0 ||
     transaction.running.length > 0 || transaction.deferred.length > 0 ||
     rows !== transaction.visible(heap)
   ) return undefined;
   transaction.lockTable(table, "exclusive");
   transaction.footprint?.read(heap);
-  for (const { id } of [heap, ...indexes]) transaction.writes.clear(id);
+  for (const { oid } of [table, ...indexes]) transaction.writes.clear(oid);
   return rows.size;
 }
