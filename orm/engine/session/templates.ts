@@ -46,6 +46,8 @@ export class Template {
 
   /** Without a result the original statement has to run, which also reports errors at the right position. */
   prepare(backend: Backend): Prepared | undefined {
+    // pg_stat_statements would list the template apart from the original.
+    if (backend.catalog.tracksStatements) return undefined;
     if (this.#prepared?.isCurrent) return this.#prepared;
     this.#prepared = attempt(() => {
       const [statement] = parseStatements(this.text);
