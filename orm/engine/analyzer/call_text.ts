@@ -2,7 +2,9 @@
 import type { CatalogContext } from "../catalog/context.ts";
 import type { Call } from "../syntax/ast.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
+import type { Field } from "../types/mod.ts";
 import type { Callable } from "./functions.ts";
+import { XML_FORMS } from "./xml_text.ts";
 
 function trimmed(side: string) {
   return ([text, characters]: string[]) =>
@@ -56,7 +58,16 @@ export function callText(
   node: Call,
   fn: Callable,
   texts: string[],
+  columns: readonly Field[] = [],
 ): string {
+  const xmlForm = node.standard && XML_FORMS.get(fn.name);
+  if (xmlForm) {
+    return xmlForm(
+      node,
+      texts,
+      columns.map(({ type, typmod }) => backend.names.printType(type, typmod)),
+    );
+  }
   return node.standard && STANDARD_FORMS.get(fn.name)?.(texts) ||
     `${functionName(backend, fn)}(${argumentList(node, fn, texts)})`;
 }

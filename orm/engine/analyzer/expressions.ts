@@ -368,7 +368,7 @@ export function columnName(node: Expression, lastResort = true): string | undefi
     case "column":
       return node.names.at(-1);
     case "call":
-      return node.name.name;
+      return node.name.name === "xmlisdocument" ? undefined : node.name.name;
     case "keyword":
       return node.name;
     case "indirection":

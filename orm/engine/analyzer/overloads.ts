@@ -20,6 +20,16 @@ function isArrayPlaceholder(type: t.Type): boolean {
   return type === t.anyarray || type === t.anycompatiblearray;
 }
 
+/** The kind of range that a polymorphic type stands for, if it stands for one. */
+export function rangePlaceholder(type: t.Type): "range" | "multirange" | undefined {
+  if (!isPolymorphic(type) || !type.name.endsWith("range")) return undefined;
+  return type.name.endsWith("multirange") ? "multirange" : "range";
+}
+
+export function isCompatiblePlaceholder(type: t.Type): boolean {
+  return type.name.startsWith("anycompatible");
+}
+
 /** Returns a function from declared to actual types, unless the arguments contradict each other. */
 function bindPolymorphic(
   backend: AnalyzerContext,
@@ -28,18 +38,32 @@ function bindPolymorphic(
 ): ((type: t.Type) => t.Type) | undefined {
   let element: t.Type | undefined;
   const compatibles = [];
+  /** A range of each of the two groups of polymorphic types, by whether it is `anycompatible`. */
+  const ranges = new Map<boolean, t.Type>();
   for (const [i, type] of declared.entries()) {
     if (!isPolymorphic(type) || actual[i] === t.unknown) continue;
-    const given = isArrayPlaceholder(type) ? actual[i]!.element : actual[i];
+    const kind = rangePlaceholder(type), group = isCompatiblePlaceholder(type);
+    if (kind) {
+      const family = (ranges.get(group) ?? actual[i]!).rangeTypes?.();
+      if (family?.[kind].oid !== baseType(actual[i]!).oid) return undefined;
+      ranges.set(group, actual[i]!);
+    }
+    const given = kind
+      ? actual[i]!.subtype
+      : isArrayPlaceholder(type)
+      ? actual[i]!.element
+      : actual[i];
     if (!given || (type.name.endsWith("nonarray") && given.element)) return undefined;
-    if (type.name.startsWith("anycompatible")) compatibles.push(given);
+    if (group) compatibles.push(given);
     else if ((element ??= given).oid !== given.oid) return undefined;
   }
   const compatible = commonType(backend, compatibles);
   if (!compatible || (declared.includes(t.anyenum) && !element?.labels)) return undefined;
+  if (ranges.has(true) && ranges.get(true)!.subtype!.oid !== compatible.oid) return undefined;
   return (type) => {
     if (!isPolymorphic(type)) return type;
-    const bound = type.name.startsWith("anycompatible") ? compatible : element;
+    const kind = rangePlaceholder(type), group = isCompatiblePlaceholder(type);
+    const bound = kind ? ranges.get(group)?.rangeTypes?.()[kind] : group ? compatible : element;
     if (!bound) {
       throw new SqlError(
         "42804",

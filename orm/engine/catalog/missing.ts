@@ -246,8 +246,8 @@ export const MISSING_NAMES = {
     uuid_le uuid_lt uuid_ne varbit_send varbitcmp varbiteq varbitge varbitgt varbitle varbitlt
     varbitne varbittypmodin varcharsend varchartypmodin void_send width xid8_larger xid8_smaller
     xid8cmp xid8eq xid8ge xid8gt xid8le xid8lt xid8ne xid8send xideq xideqint4 xidneq xidneqint4
-    xidsend xml_is_well_formed xml_is_well_formed_content xml_is_well_formed_document xml_send
-    xmlagg xmlcomment xmlconcat2 xmlexists xmlvalidate xpath xpath_exists`,
+    xidsend xml_send
+    xmlconcat2 xmlvalidate`,
   setting: `
     allow_system_table_mods
     config_file data_directory
@@ -299,7 +299,7 @@ export const MISSING_NAMES = {
     triggered_update_columns udt_privileges usage_privileges user_defined_types
     user_mapping_options user_mappings view_column_usage view_routine_usage`,
   type: `
-    anycompatiblemultirange anycompatiblerange anymultirange anyrange fdw_handler
+    fdw_handler
     gtsvector index_am_handler internal language_handler pg_brin_bloom_summary
     pg_brin_minmax_multi_summary pg_ddl_command pg_dependencies pg_mcv_list pg_ndistinct
     pg_node_tree table_am_handler tsm_handler`,

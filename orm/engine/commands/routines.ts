@@ -1,5 +1,5 @@
 // CREATE FUNCTION, PROCEDURE and AGGREGATE.
-import { isPolymorphic } from "../analyzer/overloads.ts";
+import { isCompatiblePlaceholder, isPolymorphic, rangePlaceholder } from "../analyzer/overloads.ts";
 import { analyzeBoundBody, routineParameters } from "../analyzer/routine_bodies.ts";
 import { recordingScope } from "../analyzer/stored.ts";
 import type { CatalogContext } from "../catalog/context.ts";
@@ -190,6 +190,20 @@ function qualifyParts({ names, catalog }: CatalogContext, parts: AggregateParts)
   };
 }
 
+/** Several range types may share a subtype, so only a range determines a range. */
+function checkRangeResults({ catalog }: CommandContext, routine: Routine): void {
+  const ranges = (oids: number[]) => oids.map((oid) => catalog.type(oid)).filter(rangePlaceholder);
+  const given = ranges(inputsOf(routine).map(({ type }) => type)).map(isCompatiblePlaceholder);
+  const open = ranges([routine.returns, ...routine.parameters.map(({ type }) => type)])
+    .find((type) => !given.includes(isCompatiblePlaceholder(type)));
+  if (!open) return;
+  const prefix = isCompatiblePlaceholder(open) ? "anycompatible" : "any";
+  throw new SqlError("42P13", "cannot determine result data type", {
+    detail:
+      `A result of type ${open.name} requires at least one input of type ${prefix}range or ${prefix}multirange.`,
+  });
+}
+
 export function createRoutine(
   backend: CommandContext,
   node: Of<Definition, "createRoutine">,
@@ -236,6 +250,7 @@ export function createRoutine(
         : "SQL functions cannot return type event_trigger",
     );
   }
+  checkRangeResults(backend, routine);
   const isGeneric = (oid: number) => isPolymorphic(backend.catalog.type(oid));
   if (
     [routine.returns, ...parameters.map(({ type }) => type)].some(isGeneric) &&

@@ -77,12 +77,15 @@ export class FromPrinter {
     }));
     for (const { name, expr } of outputs) this.p.label(expr, relation, name);
     if (item.kind === "table") this.p.label(entry.presence, relation, "");
+    // XMLTABLE defines its columns inside its parentheses.
+    const isXmlTable = item.kind === "functions" &&
+      text.replace(/^LATERAL /, "").startsWith("XMLTABLE(");
     const isRenamed = item.kind === "functions" || (!entry.table && aliases.length > 0) ||
       outputs.some(({ name }, i) => name !== own[i]!.name);
     const list = outputs.map(({ name, expr }, i) =>
       clauses(
         quoteIdentifier(name),
-        aliases[i]?.type && this.p.backend.names.printType(expr!.type, expr!.typmod),
+        !isXmlTable && aliases[i]?.type && this.p.backend.names.printType(expr!.type, expr!.typmod),
       )
     );
     const needsAlias = item.alias || isRenamed || relation !== (entry.table ?? entry).name;

@@ -168,10 +168,10 @@ export class Printer extends ExprPrinter {
   }
 
   call(node: Call): string {
-    const { fn, args } = this.trace.calls.get(node)!;
+    const { fn, args, site } = this.trace.calls.get(node)!;
     const { over, filter, withinGroup } = node;
     const texts = args.map((arg) => this.expr(arg));
-    if (node.standard) return callText(this.backend, node, fn, texts);
+    if (node.standard) return callText(this.backend, node, fn, texts, site.result.fields);
     // With DISTINCT, a key must be spelled like its argument, casts included.
     const key = (one: Expression) =>
       this.key(

@@ -43,6 +43,8 @@ import { defineTrigrams } from "./extensions/trigram.ts";
 import { defineUnaccent } from "./extensions/unaccent.ts";
 import { defineUtilities } from "./utilities.ts";
 import { defineUuidFunctions } from "./uuid.ts";
+import { defineXmlConstructors } from "./xml/constructors.ts";
+import { defineXmlQueries } from "./xml/queries.ts";
 
 let registry: Registry | undefined;
 
@@ -92,6 +94,8 @@ export function builtins(): Registry {
   defineRangeFunctions(library);
   defineUtilities(library);
   defineUuidFunctions(library);
+  defineXmlConstructors(library);
+  defineXmlQueries(library);
   // The casts of jsonb build on those of numeric.
   defineJsonbFunctions(library);
   return registry = library.registry;

@@ -39,6 +39,8 @@ const KNOWN_DIFFERENCES = [
 ];
 
 /** These hide built-in operators, use the platform's trigonometry or are not part of PostgreSQL. A script in testdata/ compares them. */
+/** Functions with syntax of their own or with paths, which testdata/xml.sql compares. */
+const XML_SCRIPTED = /^(?:xml(?!comment|agg|_)|xpath)/;
 const SCRIPTED_EXTENSIONS = ["cube", "earthdistance", "intarray", "unaccent", "vector"];
 
 interface Case {
@@ -294,7 +296,7 @@ for (const kind of ["operators", "functions"] as const) {
     ) =>
       !SCRIPTED_EXTENSIONS.includes(extension!) && volatility !== "volatile" &&
       args.length > (name === "age" ? 1 : 0) &&
-      !name.includes("_record")
+      !name.includes("_record") && !XML_SCRIPTED.test(name)
     );
     await assertAgreement(definitions.flatMap((definition) => [...callCases(definition, pick)]));
   });

@@ -108,7 +108,11 @@ function defineInspection(library: Library): void {
     library.set(
       `ts_token_type(${type}) -> (tokid int4, alias text, description text)`,
       () => (given) => {
+        if (type === "oid" && given !== DEFAULT_PARSER) {
+          throw new SqlError("XX000", `cache lookup failed for text search parser ${given}`);
+        }
         const parser = String(given).toLowerCase();
+        if (!/^\S+$/.test(parser)) throw new SqlError("42602", "invalid name syntax");
         if (![`${DEFAULT_PARSER}`, "default", "pg_catalog.default"].includes(parser)) {
           throw new SqlError("42704", `text search parser "${parser}" does not exist`);
         }

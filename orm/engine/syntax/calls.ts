@@ -13,6 +13,7 @@ import type {
 import { identifier, label, optionValue, type Parser, syntaxError, words } from "./parser.ts";
 import { expression, operand } from "./recursion.ts";
 import { builtinType, typeModifiers } from "./type_names.ts";
+import { xmlFunction } from "./xml.ts";
 
 const CLOCK_TYPES = new Map(
   Object.entries({
@@ -104,17 +105,8 @@ export function specialFunction(p: Parser): Expression | undefined {
     const target = SESSION_FUNCTIONS.get(name);
     return target && p.accept(name) ? keyword(builtinCall(target, [], pos)) : undefined;
   }
-  p.refuse(
-    "treat",
-    "xmlelement",
-    "xmlexists",
-    "xmlforest",
-    "xmlparse",
-    "xmlpi",
-    "xmlroot",
-    "xmlserialize",
-    "xmltable",
-  );
+  p.refuse("treat");
+  if (name.startsWith("xml")) return xmlFunction(p);
   if (p.accept("trim")) return p.parenthesized(() => trim(p, pos));
   const args = SPECIAL_ARGUMENTS.get(name);
   return args && p.accept(name) ? builtinCall(name, p.parenthesized(args), pos) : undefined;

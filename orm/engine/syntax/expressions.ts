@@ -159,7 +159,7 @@ function isTest(p: Parser, arg: Expression): Expression {
   if (p.accept("distinct from")) {
     return negate(negated, { kind: "distinct", pos, args: [arg, expression(p, IS)] });
   }
-  p.refuse("document");
+  if (p.accept("document")) return negate(negated, builtinCall("xmlisdocument", [arg], pos));
   const form = p.choose("nfc", "nfd", "nfkc", "nfkd") ?? "nfc";
   p.expect("normalized");
   return negate(

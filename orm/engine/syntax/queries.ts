@@ -26,6 +26,7 @@ import {
 import { expression, operand, plannable, primary } from "./recursion.ts";
 import { sourced } from "./table_elements.ts";
 import { typeName } from "./type_names.ts";
+import { xmlTable } from "./xml.ts";
 
 const MAX_GROUPING_SETS = 4096;
 const QUERY_TAILS = words("union intersect except order limit offset fetch for )");
@@ -287,6 +288,7 @@ function tablePrimary(p: Parser, nested = false): FromItem {
       hint: "For example, FROM (SELECT ...) [AS] foo.",
     });
   }
+  if (p.at("xmltable (")) return xmlTable(p, alias);
   const isCall = !p.at("only") && p.at("(", p.at(".", 1) ? 3 : 1);
   const call = isCall ? primary(p) : specialFunction(p);
   const calls = call ? [call] : p.optional("rows from", () => p.tuple(rowsFromItem));

@@ -29,3 +29,7 @@ export const anyenum: Type = pseudo("anyenum", 3500);
 export const anycompatible: Type = pseudo("anycompatible", 5077);
 export const anycompatiblearray: Type = pseudo("anycompatiblearray", 5078, -1);
 export const anycompatiblenonarray: Type = pseudo("anycompatiblenonarray", 5079);
+export const anyrange: Type = pseudo("anyrange", 3831, -1);
+export const anymultirange: Type = pseudo("anymultirange", 4537, -1);
+export const anycompatiblerange: Type = pseudo("anycompatiblerange", 5080, -1);
+export const anycompatiblemultirange: Type = pseudo("anycompatiblemultirange", 4538, -1);

@@ -46,6 +46,7 @@ export class RangeFamily {
       category: "R",
       length: -1,
       subtype,
+      rangeTypes: () => this,
       compare: (a: Spans, b: Spans) => this.#compareSpans(a, b),
       hashKey: (spans: Spans) =>
         spans.flat().map(({ value, isAbove }) => +isAbove + memberKey(subtype, value)).join(),

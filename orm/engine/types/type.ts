@@ -99,6 +99,8 @@ export interface Type<T extends Value = Value> {
   readonly element?: Type;
   /** The type of the bounds of a range or a multirange. */
   readonly subtype?: Type;
+  /** For a range or a multirange, the two types that belong together. */
+  rangeTypes?(): { readonly range: Type; readonly multirange: Type };
   /** The attributes of a composite type. */
   readonly fields?: readonly Field[];
   /** The labels of an enum in order. Its values are the labels. */
