@@ -199,3 +199,22 @@ Deno.test("CREATE INDEX CONCURRENTLY includes what is written while it runs", as
   assertEquals(indexed, await valuesOf(db, `set enable_indexscan = off; ${query}`));
   assertEquals(indexed.length, 19_901);
 });
+
+Deno.test("text search configurations and the members of extensions survive a restart", async () => {
+  const path = await Deno.makeTempDir();
+  try {
+    {
+      await using db = await Engine.open(path);
+      await db.query(`create extension unaccent; create extension pg_stat_statements;
+        create text search configuration c (copy = simple);
+        alter text search configuration c alter mapping for word with unaccent, simple;
+        create view v as select to_tsvector('c', 'Été')::text`);
+    }
+    await using db = await Engine.open(path);
+    assertEquals(await valuesOf(db, "table v"), ["'ete':1"]);
+    assertEquals(await valuesOf(db, "select query from pg_stat_statements"), ["table v"]);
+    await assertFails(db.query("drop text search dictionary unaccent"), "2BP01");
+  } finally {
+    await Deno.remove(path, { recursive: true });
+  }
+});
