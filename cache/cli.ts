@@ -33,6 +33,13 @@ Options of redis:
   --appendfsync <when>  always, everysec or no.                        [default: everysec]
   --dir <folder>        Folder of the snapshot.                     [default: nothing saved]
   --requirepass <text>  Password that clients have to give.
+  --replicaof <host> <port>
+                        Primary to follow; --masterauth and --masteruser log in there.
+  --unixsocket <path>   Unix socket to listen on too; --unixsocketperm sets its mode.
+  --tls-port <number>   Port for TLS; with --port 0 it is the only one. As in redis.conf, it goes
+                        with --tls-cert-file, --tls-key-file, --tls-key-file-pass,
+                        --tls-ca-cert-file, --tls-auth-clients, --tls-replication,
+                        --tls-client-cert-file and --tls-client-key-file.
   --help                Show this.
 
 Options of group:
@@ -60,6 +67,30 @@ export interface RedisArguments {
 }
 
 const SYNC_MODES = ["always", "everysec", "no"] as const;
+/** Flags that set the parameter of the same name. */
+const PARAMETER_FLAGS = [
+  "replicaof",
+  "masterauth",
+  "masteruser",
+  "unixsocket",
+  "unixsocketperm",
+  "tls-port",
+  "tls-cert-file",
+  "tls-key-file",
+  "tls-key-file-pass",
+  "tls-ca-cert-file",
+  "tls-auth-clients",
+  "tls-replication",
+  "tls-client-cert-file",
+  "tls-client-key-file",
+] as const;
+
+/** Makes one word of the host and the port after `--replicaof`, which redis-server takes as two. */
+function joinPrimary(args: readonly string[]): readonly string[] {
+  const at = args.indexOf("--replicaof") + 1;
+  if (at === 0 || !/^\d+$/.test(args[at + 1] ?? "")) return args;
+  return args.toSpliced(at, 2, `${args[at]} ${args[at + 1]}`);
+}
 
 /**
  * Reads the arguments after `redis`.
@@ -67,8 +98,8 @@ const SYNC_MODES = ["always", "everysec", "no"] as const;
  * @throws {UsageError} for an unknown option or a bad value.
  */
 export function parseRedisArguments(args: readonly string[]): RedisArguments | "help" | "version" {
-  const parsed = readArguments(args, {
-    text: ["port", "host", "aof", "dir", "appendfsync", "requirepass"],
+  const parsed = readArguments(joinPrimary(args), {
+    text: ["port", "host", "aof", "dir", "appendfsync", "requirepass", ...PARAMETER_FLAGS],
     words: [0, 1],
   });
   if (typeof parsed === "string") return parsed;
@@ -81,7 +112,13 @@ export function parseRedisArguments(args: readonly string[]): RedisArguments | "
     );
   }
   const options: RedisServerOptions = {};
-  if (port !== undefined) options.port = port;
+  for (const name of PARAMETER_FLAGS) {
+    const value = parsed.text[name];
+    if (value !== undefined) (options.parameters ??= {})[name] = value;
+  }
+  // As with redis-server, this must not leave a port without TLS open.
+  if (port === 0 && options.parameters?.["tls-port"]) options.parameters.port = "0";
+  else if (port !== undefined) options.port = port;
   if (appendfsync !== undefined) options.appendfsync = appendfsync;
   if (host !== undefined) options.hostname = host;
   if (aof !== undefined) options.aof = aof;
@@ -129,6 +166,7 @@ async function redis(args: readonly string[]): Promise<number> {
     console.log(`  Port ${DEFAULT_PORT} is taken; using the next free one`);
   }
   console.log(server.port === 0 ? `  Socket: ${server.hostname}` : `  Port: ${server.port}`);
+  if (server.tlsPort !== 0) console.log(`  TLS port: ${server.tlsPort}`);
   if (options.aof !== undefined) console.log(`  AOF: ${options.aof}${loaded}`);
   console.log("Ready to accept connections");
   using _ = onStopSignal((signal) => {

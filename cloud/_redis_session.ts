@@ -78,19 +78,32 @@ export class RedisSession implements Disposable {
     });
   }
 
-  static async to(
+  /** Opens a session for the stack's own commands, which the server keeps out of its slow log. */
+  static to(address: RedisAddress, timeoutMs = TIMEOUT_MS): Promise<RedisSession> {
+    return RedisSession.#open(address, timeoutMs, true);
+  }
+
+  /** Opens a session for commands that a user has written. */
+  static forUser(address: RedisAddress, timeoutMs = TIMEOUT_MS): Promise<RedisSession> {
+    return RedisSession.#open(address, timeoutMs, false);
+  }
+
+  static async #open(
     { hostname, port, password, ownUse }: RedisAddress,
-    timeoutMs = TIMEOUT_MS,
+    timeoutMs: number,
+    isOwn: boolean,
   ): Promise<RedisSession> {
     const session = new RedisSession(
       await dial({ hostname, port }, { timeoutMs }),
       ownUse,
       timeoutMs,
     );
-    if (password === undefined) return session;
     try {
-      const [reply] = await session.ask([["AUTH", utf8ByteString(password)]]);
-      if (reply instanceof RespErrorReply) throw new Error(reply.message);
+      if (password !== undefined) {
+        const [reply] = await session.ask([["AUTH", utf8ByteString(password)]]);
+        if (reply instanceof RespErrorReply) throw new Error(reply.message);
+      }
+      if (isOwn) await session.ask([["CLIENT", "SETINFO", "LIB-NAME", "groundwork-stack"]]);
       return session;
     } catch (error) {
       session[Symbol.dispose]();

@@ -22,7 +22,7 @@ export async function fillRedis(
   await using server = await RedisServer.start({ ...files, port: 0, password });
   const address = { hostname: server.hostname, port: server.port, password, ownUse: new OwnUse() };
   for (const { path, text } of scripts) {
-    using session = await RedisSession.to(address, SCRIPT_MS);
+    using session = await RedisSession.forUser(address, SCRIPT_MS);
     for (const [index, line] of text.split(/\r\n?|\n/).entries()) {
       if (/^\s*(?:#|$)/.test(line)) continue;
       try {

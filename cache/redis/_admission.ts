@@ -5,7 +5,7 @@ import { type Command, fitsArity, wrongArity } from "./_command.ts";
 import { FLAG } from "./_flags.ts";
 import { type Memory, OUT_OF_MEMORY } from "./_memory.ts";
 import type { Config } from "./_config.ts";
-import type { Followers } from "./_followers.ts";
+import type { Followers } from "./replication/followers.ts";
 import type { Suspension } from "./_suspension.ts";
 
 /** The size of a transaction from which queueing any command needs room on the heap. */
@@ -27,6 +27,9 @@ const SUBSCRIBED_COMMANDS = new Set([
 export interface AdmissionHost {
   readonly config: Config;
   readonly loading: boolean;
+  readonly isReplica: boolean;
+  readonly applying: boolean;
+  readonly replication: { readonly isStale: boolean };
   readonly acl: Pick<Acl, "check" | "needsAuth">;
   readonly followers: Pick<Followers, "countGood">;
   readonly memory: Pick<Memory, "makeHeapRoom" | "makeRoom">;
@@ -59,6 +62,13 @@ export class Admission {
     const { flags } = command;
     const { acl, suspension, memory } = this.engine;
     if (!fitsArity(command, args)) return wrongArity(command);
+    if (client.role !== "normal") {
+      // The primary has accepted the command already, and refusing it would make the data differ.
+      if (client.role === "primary") return void (this.wasFull = false);
+      if (flags & (FLAG.write | FLAG.readonly)) {
+        return "ERR Replica can't interact with the keyspace";
+      }
+    }
     if (acl.needsAuth(client) && (flags & FLAG.noAuth) === 0) {
       return "NOAUTH Authentication required.";
     }
@@ -82,20 +92,27 @@ export class Admission {
       }
       if (this.wasFull && grows) return OUT_OF_MEMORY;
     }
-    if (hasFlag(client, command, FLAG.write)) return this.whyReadOnly();
+    const fault = hasFlag(client, command, FLAG.write) ? this.whyReadOnly() : undefined;
+    if (fault !== undefined) return fault;
+    if (this.engine.isReplica && (flags & FLAG.stale) === 0 && this.engine.replication.isStale) {
+      return "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
+    }
     // Health checks that use PING must notice a failing disk.
     return command.name === "ping" ? this.#diskFault() : undefined;
   }
 
   /** Why no command may change data now, as an error reply, or undefined. */
   whyReadOnly(): string | undefined {
+    const { config, followers, isReplica, applying } = this.engine;
+    if (applying) return undefined;
     const fault = this.#diskFault();
     if (fault !== undefined) return fault;
-    if (this.#minReplicas === 0) return undefined;
-    const maxLagMs = this.engine.config.number("min-replicas-max-lag") * 1000;
-    if (maxLagMs === 0 || this.engine.followers.countGood(maxLagMs) >= this.#minReplicas) {
-      return undefined;
+    if (isReplica) {
+      if (!config.yes("replica-read-only")) return undefined;
+      return "READONLY You can't write against a read only replica.";
     }
+    if (this.#minReplicas === 0 || config.number("min-replicas-max-lag") === 0) return undefined;
+    if (followers.countGood() >= this.#minReplicas) return undefined;
     return "NOREPLICAS Not enough good replicas to write.";
   }
 

@@ -6,7 +6,6 @@ import type { Config } from "./_config.ts";
 import type { Client } from "./_client.ts";
 import type { Stats } from "./_stats.ts";
 import type { Effects } from "./_effects.ts";
-import type { Followers } from "./_followers.ts";
 import type { Memory } from "./_memory.ts";
 import type { Output } from "./_output.ts";
 import type { Pause } from "./_pause.ts";
@@ -20,6 +19,8 @@ const EXPIRE_BUDGET_MS = 4;
 const EXPIRE_PAUSE_MS = 12;
 /** Keys that are sampled at a time. */
 const EXPIRE_SAMPLE = 20;
+/** Keys of a writable replica that are checked at a time. */
+const OWN_EXPIRE_SAMPLE = 1_000;
 /** Least value of maxmemory-clients that counts, so that a connection can always raise it again. */
 const MIN_CLIENTS_BYTES = 128 * 1024;
 
@@ -31,8 +32,10 @@ export interface BackgroundHost {
   readonly clients: ReadonlyMap<number, Client>;
   readonly dbs: readonly Db[];
   readonly stats: Stats;
-  readonly effects: Pick<Effects, "feed" | "flush">;
-  readonly followers: Pick<Followers, "has" | "ping">;
+  readonly effects: Pick<Effects, "flush">;
+  readonly replication: { tick(): void };
+  readonly isReplica: boolean;
+  readonly loading: boolean;
   readonly memory: Pick<Memory, "makeRoom" | "used">;
   readonly output: Pick<Output, "exceedsLimit">;
   readonly pause: Pick<Pause, "isActive" | "tick">;
@@ -56,7 +59,6 @@ export class Background {
   #lastCycles = 0;
   #lastCycleUsec = 0;
   #lastOut = 0;
-  #lastPing: number;
   #lastSample = 0;
   #expireDb = 0;
 
@@ -64,9 +66,7 @@ export class Background {
    * @param engine The server's state.
    * @param persistence The files.
    */
-  constructor(readonly engine: BackgroundHost, readonly persistence: Persistence) {
-    this.#lastPing = engine.now;
-  }
+  constructor(readonly engine: BackgroundHost, readonly persistence: Persistence) {}
 
   /** Starts the timer, again when `hz` has changed. */
   start(): void {
@@ -87,6 +87,9 @@ export class Background {
     // Nothing changes while a script is half done.
     if (engine.suspension.isActive) return;
     engine.now = engine.clock.now();
+    engine.replication.tick();
+    // Half of a primary's snapshot must be neither saved nor expired.
+    if (engine.loading) return;
     const start = systemClock.monotonic();
     this.#expireCycle();
     this.#sample();
@@ -95,11 +98,6 @@ export class Background {
     engine.pause.tick();
     if (engine.config.number("maxmemory") > 0 && !engine.pause.isActive) engine.memory.makeRoom();
     this.persistence.tick();
-    const pause = engine.config.number("repl-ping-replica-period") * 1000;
-    if (engine.effects.feed !== null && engine.now - this.#lastPing > pause) {
-      this.#lastPing = engine.now;
-      engine.followers.ping();
-    }
     engine.effects.flush();
     engine.tracking.flushBroadcasts();
     engine.finish();
@@ -136,12 +134,14 @@ export class Background {
     const timeout = engine.config.number("timeout") * 1000;
     for (const client of engine.clients.values()) {
       if (client.transport === null) continue;
-      if (client.softLimitSince > 0) engine.output.exceedsLimit(client, 0);
+      // The stream that is held back for a replica is checked whenever it grows.
+      const isHeld = client.role === "replica" && client.transport.pendingBytes() === 0;
+      if (client.softLimitSince > 0 && !isHeld) engine.output.exceedsLimit(client, 0);
       const idle = engine.now - client.lastActive;
       if (idle > 2000) client.parser.shrink();
       if (
         timeout > 0 && idle > timeout && client.blocked === null && !client.subscribed &&
-        !client.monitor
+        !client.monitor && client.role === "normal"
       ) {
         client.closing = true;
         client.transport.close(true);
@@ -154,7 +154,7 @@ export class Background {
     const { engine } = this;
     const limit = engine.config.number("maxmemory-clients");
     if (limit === 0) return;
-    const clients = [...engine.clients.values()].filter((client) => !engine.followers.has(client));
+    const clients = [...engine.clients.values()].filter((client) => client.role === "normal");
     let excess = clients.reduce((sum, client) => sum + client.memoryBytes, 0) -
       Math.max(limit, MIN_CLIENTS_BYTES);
     if (excess <= 0) return;
@@ -175,7 +175,8 @@ export class Background {
     const { dbs } = engine;
     for (let n = 0; n < dbs.length; n++) {
       const db = dbs[this.#expireDb++ % dbs.length]!;
-      if (db.expires.size > 0) this.#expireDbCycle(db, start);
+      if (engine.isReplica) this.#expireOwnKeys(db);
+      else if (db.expires.size > 0) this.#expireDbCycle(db, start);
       if (systemClock.monotonic() - start > EXPIRE_BUDGET_MS) {
         engine.stats.timeCapReached++;
         // Many keys have expired: go on soon, so that their memory is not held for long.
@@ -191,6 +192,17 @@ export class Background {
       }
     }
     engine.stats.expireCycleUsec += (systemClock.monotonic() - start) * 1000;
+  }
+
+  /** Checks some of the keys that a writable replica expires by itself, each in its turn. */
+  #expireOwnKeys(db: Db): void {
+    let left = Math.min(db.ownExpiries.size, OWN_EXPIRE_SAMPLE);
+    for (const key of db.ownExpiries) {
+      if (left-- === 0) return;
+      db.ownExpiries.delete(key);
+      if (db.isExpired(key)) db.expireNow(key);
+      else db.ownExpiries.add(key);
+    }
   }
 
   #expireDbCycle(db: Db, start: number): void {

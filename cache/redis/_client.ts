@@ -117,6 +117,8 @@ export class Client<Host extends ClientHost = ClientHost> {
   readonly shardChannels: Set<string> = new Set<string>();
   /** What it waits for. */
   blocked: Blocked | null = null;
+  /** Its part in replication: the primary that this server follows, or a replica that follows this server. */
+  role: "normal" | "primary" | "replica" = "normal";
   /** Whether it runs MONITOR. */
   monitor = false;
   /** Output from before the command whose reply is dropped. */

@@ -5,6 +5,7 @@ import { toBytes } from "./data/values.ts";
 function flagsOf(client: Client): string {
   let flags = "";
   if (client.monitor) flags += "O";
+  if (client.role !== "normal") flags += client.role === "primary" ? "M" : "S";
   if (client.subscribed) flags += "P";
   if (client.queue !== null) flags += "x";
   if (client.blocked !== null) flags += "b";

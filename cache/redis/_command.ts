@@ -145,6 +145,11 @@ export class CommandTable {
     }
   }
 
+  /** Removes all other commands. */
+  keepOnly(names: readonly string[]): void {
+    for (const [key, { name }] of this.#byName) if (!names.includes(name)) this.#byName.delete(key);
+  }
+
   /** The command of a request, a subcommand where there are some; undefined when unknown. */
   lookup(args: readonly string[]): Command | undefined {
     const name = args[0]!;

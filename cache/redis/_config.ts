@@ -146,6 +146,36 @@ repl-ping-replica-period number 10 1 2147483647
 replica-serve-stale-data bool yes
 replica-read-only bool yes
 replica-priority number 100 0 2147483647
+replica-announce-ip text -
+replica-announce-port number 0 0 65535
+replicaof special - !
+masterauth text -
+masteruser text -
+primaryauth text -
+primaryuser text -
+slaveof special - !
+slave-serve-stale-data bool yes
+slave-read-only bool yes
+slave-priority number 100 0 2147483647
+repl-ping-slave-period number 10 1 2147483647
+min-slaves-to-write number 0 0 2147483647
+min-slaves-max-lag number 10 0 2147483647
+tls-port number 0 0 65535
+tls-cert-file text -
+tls-key-file text -
+tls-key-file-pass text -
+tls-client-cert-file text -
+tls-client-key-file text -
+tls-client-key-file-pass text -
+tls-ca-cert-file text -
+tls-auth-clients enum yes yes,no,optional
+tls-replication bool no
+tls-cluster bool no
+tls-protocols text -
+tls-ciphers text -
+tls-ciphersuites text -
+tls-prefer-server-ciphers bool no
+tls-dh-params-file text -
 min-replicas-to-write number 0 0 2147483647
 min-replicas-max-lag number 10 0 2147483647
 cluster-enabled bool no !
@@ -184,13 +214,8 @@ syslog-facility text local0
 /** Parameters of a redis.conf that would change what clients see, and are not here. */
 const UNSUPPORTED: Record<string, string> = {
   "include": "files are not included: give their text",
-  "replicaof": "this server cannot be a replica",
-  "masterauth": "this server cannot be a replica",
-  "masteruser": "this server cannot be a replica",
-  "primaryauth": "this server cannot be a replica",
   "loadmodule": "there are no modules",
   "rename-command": "commands keep their names",
-  "tls-port": "TLS is set up with the option tls",
 };
 
 /** Parameters that have one value here, with the reason, where it matters to somebody who sets another. */
@@ -209,15 +234,12 @@ const FIXED: Record<string, string> = {
   "no-appendfsync-on-rewrite": "the append-only file is synced during rewrites too",
   "maxmemory-eviction-tenacity": "at most 10,000 keys are evicted before a command",
   "active-expire-effort": "expiry takes at most a quarter of the time",
-  "key-load-delay": "loading is not slowed down",
   "close-on-oom": "clients get an OOM error",
-  "shutdown-timeout": "shutting down does not wait for replicas",
-  "repl-diskless-sync": "replicas always get their snapshot over the socket",
-  "repl-timeout": "only client-output-buffer-limit disconnects a silent replica",
-  "repl-backlog-size": "there is no partial resynchronization",
-  "repl-backlog-ttl": "there is no partial resynchronization",
+  "tls-protocols": "TLS 1.2 and 1.3 are always offered",
+  "tls-ciphers": "the runtime chooses ciphers",
+  "tls-ciphersuites": "the runtime chooses ciphers",
+  "tls-prefer-server-ciphers": "the runtime chooses ciphers",
   "repl-disable-tcp-nodelay": "TCP_NODELAY is always set",
-  "dual-channel-replication-enabled": "a replica has one connection",
   "propagation-error-behavior": "it cannot be chosen",
   "import-mode": "Redis 7.2 has no such mode",
   "hide-user-data-from-log": "Redis 7.2 has no such mode",
@@ -229,8 +251,7 @@ const FIXED: Record<string, string> = {
 const HARMLESS: Record<string, string> = {
   "dynamic-hz": "hz does not change with the number of clients",
   "activerehashing": "tables grow a segment at a time",
-  "repl-diskless-sync-delay": "a replica gets its snapshot at once",
-  "repl-diskless-sync-max-replicas": "a replica gets its snapshot at once",
+  "tls-dh-params-file": "keys are exchanged on elliptic curves",
   "tcp-backlog": "the system's backlog is used",
   "rdbcompression": "files are written without compression",
   "rdb-save-incremental-fsync": "files are synced once, at their end",
@@ -247,6 +268,8 @@ const IGNORED: Record<string, string> = {
   "aof-use-rdb-preamble": "the base of the append-only file is always in RDB format",
   "list-compress-depth": "lists are not compressed",
   "rdb-key-save-delay": "saving is not slowed down",
+  "key-load-delay": "loading is not slowed down",
+  "dual-channel-replication-enabled": "a replica has one connection",
 };
 
 /** Pairs of names for one parameter. */
@@ -255,6 +278,15 @@ const ALIASES: Record<string, string> = {
   "hash-max-ziplist-value": "hash-max-listpack-value",
   "list-max-ziplist-size": "list-max-listpack-size",
   "lua-time-limit": "busy-reply-threshold",
+  "min-slaves-max-lag": "min-replicas-max-lag",
+  "min-slaves-to-write": "min-replicas-to-write",
+  "primaryauth": "masterauth",
+  "primaryuser": "masteruser",
+  "repl-ping-slave-period": "repl-ping-replica-period",
+  "slave-priority": "replica-priority",
+  "slave-read-only": "replica-read-only",
+  "slave-serve-stale-data": "replica-serve-stale-data",
+  "slaveof": "replicaof",
   "zset-max-ziplist-entries": "zset-max-listpack-entries",
   "zset-max-ziplist-value": "zset-max-listpack-value",
 };
@@ -460,6 +492,12 @@ export class Config {
 
   #checkSpecial(name: string, value: string): string {
     const parts = value.split(/\s+/).filter((part) => part !== "");
+    if (name === "replicaof" || name === "slaveof") {
+      const text = parts.join(" ");
+      if (text === "" || text.toLowerCase() === "no one") return "";
+      if (/^[\w.:%-]{1,255} \d{1,5}$/.test(text) && Number(parts[1]) <= 65_535) return text;
+      throw new ConfigError("argument must be a host and a port");
+    }
     if (name === "save") {
       if (parts.length % 2 !== 0) throw new ConfigError("Invalid save parameters");
       for (let i = 0; i < parts.length; i += 2) {

@@ -39,7 +39,8 @@ export interface SnapshotObserver {
 /** The parts of the engine that a database needs. */
 export interface DbHost {
   readonly now: number;
-  readonly loading: boolean;
+  readonly isReplaying: boolean;
+  readonly isReplica: boolean;
   readonly running: Running;
   readonly stats: Stats;
   dirty: number;
@@ -68,6 +69,8 @@ export class Db {
   readonly blocked: Map<string, Set<Client>> = new Map<string, Set<Client>>();
   /** Clients that watch a key. */
   readonly watched: Map<string, Set<Client>> = new Map<string, Set<Client>>();
+  /** Keys that clients of a writable replica have given a TTL, which no primary will delete. */
+  readonly ownExpiries: Set<string> = new Set<string>();
   /** Estimated bytes of all keys. */
   bytes = 0;
   /** Average time to live, as sampled by the expiry cycle. */
@@ -88,13 +91,15 @@ export class Db {
   isExpired(key: string): boolean {
     if (this.expires.size === 0) return false;
     const at = this.expires.get(key);
-    return at !== undefined && at <= this.engine.now && !this.engine.loading;
+    return at !== undefined && at <= this.engine.now && !this.engine.isReplaying;
   }
 
   /** Deletes a key when its time has passed; true when it did. */
   expireIfNeeded(key: string): boolean {
     if (this.expires.size === 0 || !this.isExpired(key)) return false;
     if (this.engine.pause.isActive) return true;
+    // A replica hides the key until its primary deletes it, unless a client is about to write there.
+    if (this.engine.isReplica && !this.engine.running.writes) return true;
     this.expireNow(key);
     return true;
   }
@@ -194,6 +199,7 @@ export class Db {
   setExpiry(key: string, at: number): void {
     if (this.engine.snapshot !== null) this.engine.snapshot.beforeWrite(this, key);
     if (this.expires.set(key, at)) this.bytes += EXPIRE_OVERHEAD;
+    if (this.engine.isReplica && !this.engine.isReplaying) this.ownExpiries.add(key);
   }
 
   /** Drops the expiry of a key; false when it has none. */
@@ -202,6 +208,7 @@ export class Db {
     if (at < 0) return false;
     if (this.engine.snapshot !== null) this.engine.snapshot.beforeWrite(this, key);
     this.expires.deleteAt(at);
+    if (this.ownExpiries.size > 0) this.ownExpiries.delete(key);
     this.bytes -= EXPIRE_OVERHEAD;
     return true;
   }
@@ -278,6 +285,7 @@ export class Db {
     }
     this.dict = new Dict<Value>(true);
     this.expires = new Dict<number>();
+    this.ownExpiries.clear();
     this.bytes = 0;
     this.averageTtl = 0;
     return count;

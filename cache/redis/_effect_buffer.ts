@@ -18,6 +18,11 @@ export class EffectBuffer {
   #text = "";
   #selected = -1;
 
+  /** The database of the last effect, or -1. */
+  get selected(): number {
+    return this.#selected;
+  }
+
   /** Bytes in use. */
   get length(): number {
     return this.#encoded + this.#text.length;
@@ -44,17 +49,18 @@ export class EffectBuffer {
 
   /** Adds the effects of one unit. */
   add(effects: readonly Effect[]): void {
-    if (effects.length > 1) this.#command(["MULTI"]);
+    if (effects.length > 1) this.command(["MULTI"]);
     for (let i = 0; i < effects.length; i++) {
       const { db, args } = effects[i]!;
-      if (db !== this.#selected) this.#command(["SELECT", String(db)]);
+      if (db !== this.#selected) this.command(["SELECT", String(db)]);
       this.#selected = db;
-      this.#command(args);
+      this.command(args);
     }
-    if (effects.length > 1) this.#command(["EXEC"]);
+    if (effects.length > 1) this.command(["EXEC"]);
   }
 
-  #command(args: readonly string[]): void {
+  /** Adds a command that belongs to no database. */
+  command(args: readonly string[]): void {
     let text = this.#text + "*" + args.length;
     for (let i = 0; i < args.length; i++) {
       const arg = args[i]!;

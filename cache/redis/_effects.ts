@@ -25,6 +25,8 @@ export interface EffectSink {
   append(effects: readonly Effect[]): void;
   /** Puts all effects so far on the disk; false when that failed. */
   makeDurable?(): boolean;
+  /** How many units it has taken, and how many of them are on the disk. */
+  readonly progress?: { readonly appended: number; readonly synced: number };
 }
 
 /** Commands that meet keys by chance: those that they find expired have nothing to do with each other. */

@@ -10,7 +10,8 @@ import type { Config } from "./_config.ts";
 import { Db, type SnapshotObserver } from "./_db.ts";
 import { Dispatcher } from "./_dispatcher.ts";
 import { Effects } from "./_effects.ts";
-import { Followers } from "./_followers.ts";
+import { Followers } from "./replication/followers.ts";
+import { Replication } from "./replication/replication.ts";
 import { Functions } from "./scripting/functions.ts";
 import type { EngineHost } from "./_host.ts";
 import { logWarnings, type RedisLogEntry, redisLogEntry } from "./_log.ts";
@@ -59,7 +60,9 @@ export class Engine {
   readonly memory: Memory = new Memory(this);
   /** CLIENT PAUSE. */
   readonly pause: Pause = new Pause(this);
-  /** Clients that follow the effects with SYNC. */
+  /** The role in replication. */
+  readonly replication: Replication = new Replication(this);
+  /** Replicas, and the stream that they get. */
   readonly followers: Followers = new Followers(this);
   /** Users. */
   readonly acl: Acl;
@@ -89,6 +92,10 @@ export class Engine {
   dirty = 0;
   /** Whether files are being loaded. */
   loading = false;
+  /** Whether this server follows a primary. */
+  isReplica = false;
+  /** Whether the primary's commands are running. */
+  applying = false;
   /** A walk that must see the state before changes. */
   snapshot: SnapshotObserver | null = null;
   /** The server around the engine. */
@@ -123,7 +130,13 @@ export class Engine {
     this.acl = new Acl(this);
     const count = config.number("databases");
     for (let i = 0; i < count; i++) this.dbs.push(new Db(this, i));
+    this.isReplica = config.text("replicaof") !== "";
     this.applyConfig();
+  }
+
+  /** Whether commands repeat what has happened elsewhere or earlier, so that no key counts as expired. */
+  get isReplaying(): boolean {
+    return this.loading || this.applying;
   }
 
   /** Takes over the parameters that are kept in fields. */
@@ -133,6 +146,7 @@ export class Engine {
     this.timing.applyConfig();
     this.pubsub.applyConfig();
     this.admission.applyConfig();
+    this.followers.history.fit();
     this.maxBulkBytes = Math.min(config.number("proto-max-bulk-len"), MAX_BULK_BYTES);
     for (const client of this.clients.values()) client.parser.maxBulkBytes = this.maxBulkBytes;
   }

@@ -20,6 +20,10 @@ export interface EngineHost {
   digest(keys: string[] | undefined, db: Db): string[];
   /** Sends an image of all data in steps; false when it was dropped meanwhile. */
   image(target: ImageTarget): Promise<boolean>;
+  /** Replaces all data by a primary's snapshot, in steps, and returns the snapshot's fields. */
+  replaceData(bytes: Uint8Array): Promise<ReadonlyMap<string, string>>;
+  /** The port that other servers reach this one at. */
+  replicationPort(): number;
   dump(value: Value): string;
   restore(payload: string): Value;
   lastSave(): number;

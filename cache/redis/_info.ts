@@ -3,6 +3,7 @@ import { totalmem } from "node:os";
 import { cpuUsage } from "node:process";
 import type { Engine } from "./_engine.ts";
 import { percentiles } from "./commands/server.ts";
+import { replicationInfo } from "./replication/info.ts";
 import { REDIS_VERSION } from "./_version.ts";
 
 /** Version of this server, beside that of the Redis it stands for. */
@@ -83,6 +84,9 @@ export function infoSections(
   const { user, system } = cpuUsage();
   const dataset = engine.dbs.reduce((sum, db) => sum + db.bytes, 0);
   const maxMemory = config.number("maxmemory");
+  const backlogBytes = engine.followers.history.memoryBytes;
+  const replicaBytes = engine.followers.list()
+    .reduce((sum, { client, heldBytes }) => sum + heldBytes + client.transport!.pendingBytes(), 0);
   let inputMax = 0;
   let outputMax = 0;
   let subscribers = 0;
@@ -130,7 +134,7 @@ export function infoSections(
       config_file: extras.configFile,
     },
     clients: {
-      connected_clients: engine.clients.size,
+      connected_clients: engine.clients.size - engine.followers.size,
       cluster_connections: 0,
       maxclients: config.number("maxclients"),
       client_recent_max_input_buffer: inputMax,
@@ -180,9 +184,9 @@ export function infoSections(
       mem_clients_normal: used - dataset - 1_000_000,
       mem_allocator: "v8",
       mem_fragmentation_bytes: process.rss - used,
-      mem_clients_slaves: 0,
-      mem_replication_backlog: 0,
-      mem_total_replication_buffers: 0,
+      mem_clients_slaves: replicaBytes,
+      mem_replication_backlog: backlogBytes,
+      mem_total_replication_buffers: backlogBytes + replicaBytes,
       mem_cluster_links: 0,
       allocator_allocated: process.heapUsed,
       allocator_active: process.heapTotal,
@@ -206,14 +210,14 @@ export function infoSections(
       instantaneous_ops_per_sec: stats.opsPerSecond,
       total_net_input_bytes: stats.bytesIn,
       total_net_output_bytes: stats.bytesOut,
-      total_net_repl_input_bytes: 0,
-      total_net_repl_output_bytes: 0,
+      total_net_repl_input_bytes: stats.replicationBytesIn,
+      total_net_repl_output_bytes: stats.replicationBytesOut,
       instantaneous_input_kbps: (stats.inputPerSecond / 1024).toFixed(2),
       instantaneous_output_kbps: (stats.outputPerSecond / 1024).toFixed(2),
       rejected_connections: stats.rejectedConnections,
-      sync_full: 0,
-      sync_partial_ok: 0,
-      sync_partial_err: 0,
+      sync_full: stats.fullSyncs,
+      sync_partial_ok: stats.partialSyncs,
+      sync_partial_err: stats.refusedPartialSyncs,
       expired_keys: stats.expiredKeys,
       expired_stale_perc: stats.expiredStalePercent.toFixed(2),
       expired_time_cap_reached_count: stats.timeCapReached,
@@ -231,7 +235,7 @@ export function infoSections(
       latest_fork_usec: 0,
       total_forks: 0,
       migrate_cached_sockets: 0,
-      slave_expires_tracked_keys: 0,
+      slave_expires_tracked_keys: engine.dbs.reduce((sum, db) => sum + db.ownExpiries.size, 0),
       active_defrag_hits: 0,
       active_defrag_misses: 0,
       active_defrag_key_hits: 0,
@@ -251,7 +255,7 @@ export function infoSections(
       eventloop_duration_cmd_sum: Math.round(stats.cycles.commandUsec),
       instantaneous_eventloop_cycles_per_sec: stats.cycles.perSecond,
       instantaneous_eventloop_duration_usec: Math.round(stats.cycles.recentUsec),
-      unexpected_error_replies: 0,
+      unexpected_error_replies: stats.unexpectedErrors,
       total_error_replies: stats.errorReplies,
       dump_payload_sanitizations: 0,
       total_reads_processed: stats.totalReads,
@@ -263,25 +267,7 @@ export function infoSections(
       acl_access_denied_key: stats.denied.key,
       acl_access_denied_channel: stats.denied.channel,
     },
-    replication: {
-      role: "master",
-      connected_slaves: engine.followers.size,
-      ...Object.fromEntries(
-        engine.followers.list().map(({ ip, port, isOnline, lagSeconds }, i) => {
-          const state = isOnline ? "online" : "send_bulk";
-          return [`slave${i}`, `ip=${ip},port=${port},state=${state},offset=0,lag=${lagSeconds}`];
-        }),
-      ),
-      master_failover_state: "no-failover",
-      master_replid: engine.runId,
-      master_replid2: "0".repeat(40),
-      master_repl_offset: 0,
-      second_repl_offset: -1,
-      repl_backlog_active: 0,
-      repl_backlog_size: config.number("repl-backlog-size"),
-      repl_backlog_first_byte_offset: 0,
-      repl_backlog_histlen: 0,
-    },
+    replication: replicationInfo(engine.replication),
     cpu: {
       used_cpu_sys: (system / 1e6).toFixed(6),
       used_cpu_user: (user / 1e6).toFixed(6),

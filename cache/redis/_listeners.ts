@@ -1,8 +1,18 @@
-/** The addresses that a server listens on: those of `bind`, and a Unix socket. */
+/** The addresses that a server listens on: those of `bind` with `port` and `tls-port`, and a Unix socket. */
 import { closeStream, type Connection } from "../../_internal/net/byte_stream.ts";
 import { listenErrorOf } from "../../_internal/net/free_port.ts";
-import { listen, type Listener, type ListenOptions } from "../../_internal/net/listen.ts";
+import {
+  connectionOf,
+  listen,
+  type Listener,
+  type ListenOptions,
+  listenSockets,
+  listenSync,
+  type SocketListener,
+} from "../../_internal/net/listen.ts";
+import { loadCertificates } from "../../_internal/net/server_tls.ts";
 import type { Config } from "./_config.ts";
+import { serverTls } from "./_tls.ts";
 
 /** Ports that are tried when any is wanted and several addresses have to share it. */
 const MAX_ATTEMPTS = 20;
@@ -33,6 +43,12 @@ function isInUse(error: unknown): boolean {
 export class Listeners {
   readonly #tcp: Listener[] = [];
   #unix: Listener | undefined;
+  #secure: SocketListener[] = [];
+  #options: ListenOptions = {};
+  /** The end of the last change of `tls-port`. */
+  #moved: Promise<void> = Promise.resolve();
+  /** The port that this change leads to. */
+  #nextPort = 0;
   readonly #early: Connection[] = [];
   #onConnection: ((connection: Connection) => void) | undefined;
 
@@ -41,9 +57,14 @@ export class Listeners {
     else this.#onConnection(connection);
   };
 
-  /** The listener that stands for the server: the first on TCP, or else the Unix socket. */
+  /** The listener that stands for the server: the first of `port`, of `tls-port`, or else the Unix socket. */
   get main(): Listener {
-    return this.#tcp[0] ?? this.#unix!;
+    return this.#tcp[0] ?? this.#secure[0] ?? this.#unix!;
+  }
+
+  /** The port of `tls-port`, or 0. */
+  get tlsPort(): number {
+    return this.#secure[0]?.port ?? 0;
   }
 
   /**
@@ -58,8 +79,10 @@ export class Listeners {
     if (path !== "") {
       const mode = parseInt(config.text("unixsocketperm"), 8) || undefined;
       this.#unix = await listen({ path, mode, warn: options.warn }, this.#take);
-      if (port === 0 && !isPortGiven) return;
     }
+    this.#options = options;
+    this.#secure = await this.#openSecure(config);
+    if (port === 0 && !isPortGiven && (path !== "" || this.tlsPort !== 0)) return;
     const addresses = parseBind(config.text("bind"));
     for (let attempt = 1;; attempt++) {
       try {
@@ -87,6 +110,59 @@ export class Listeners {
     if (this.#unix === undefined) throw new Error("bind names no address");
   }
 
+  async #openSecure(config: Config): Promise<SocketListener[]> {
+    const port = config.number("tls-port");
+    if (port === 0) return [];
+    const options = { ...this.#options, port, tls: serverTls(config) };
+    const opened: SocketListener[] = [];
+    for (const { hostname, optional } of parseBind(config.text("bind"))) {
+      try {
+        opened.push(
+          await listenSockets(
+            { ...options, hostname },
+            (socket) => this.#take(connectionOf(socket)),
+          ),
+        );
+      } catch (error) {
+        if (optional && !isInUse(error)) continue;
+        await Promise.all(opened.map((listener) => listener.close()));
+        throw error;
+      }
+    }
+    return opened;
+  }
+
+  /**
+   * Takes over the `tls-*` parameters for new connections, and reads their files again.
+   *
+   * @throws {Error} for unusable files or a port that is taken; nothing changes then.
+   */
+  reconfigureTls(config: Config): void {
+    const port = config.number("tls-port");
+    if (port === 0 && this.main === this.#secure[0] && this.#unix === undefined) {
+      throw new Error("the server would not listen anywhere");
+    }
+    let trial: Listener | undefined;
+    if (port !== 0) {
+      const tls = serverTls(config);
+      loadCertificates(tls);
+      if (port === this.tlsPort) return this.#secure.forEach((listener) => listener.setTls(tls));
+      if (port === this.#nextPort) return;
+      // A TLS listener binds later, and CONFIG SET has to report a port that is taken.
+      const { hostname } = parseBind(config.text("bind"))[0] ?? {};
+      trial = listenSync({ hostname, port }, closeStream);
+    }
+    this.#nextPort = port;
+    this.#moved = Promise.all([this.#moved, trial?.close()]).then(async () => {
+      if (config.number("tls-port") === this.tlsPort) return;
+      const old = this.#secure;
+      this.#secure = await this.#openSecure(config);
+      await Promise.all(old.map((listener) => listener.close()));
+    }).catch((error) => this.#options.warn?.("Cannot change tls-port", { reason: error.message })).finally(() => {
+      if (this.#nextPort === port) this.#nextPort = 0;
+    });
+  }
+
   /** Hands over the connections that wait, and all that follow. */
   serve(onConnection: (connection: Connection) => void): void {
     this.#onConnection = onConnection;
@@ -96,6 +172,8 @@ export class Listeners {
   /** Stops accepting at once, and resolves when the addresses are free. */
   async close(): Promise<void> {
     for (const connection of this.#early.splice(0)) closeStream(connection);
-    await Promise.all([...this.#tcp, this.#unix].map((listener) => listener?.close()));
+    const plain = [...this.#tcp, this.#unix].map((listener) => listener?.close());
+    await this.#moved;
+    await Promise.all([...plain, ...this.#secure.map((listener) => listener.close())]);
   }
 }

@@ -48,6 +48,7 @@ function growthOf(command: Command, args: string[], db: Db): number {
 export interface MemoryHost {
   readonly now: number;
   readonly config: Config;
+  readonly isReplica: boolean;
   readonly clients: ReadonlyMap<number, Client>;
   readonly dbs: readonly Db[];
   readonly stats: Stats;
@@ -69,7 +70,10 @@ export class Memory {
   /** Used memory by estimate, in bytes: keys, buffers, tables. */
   used(): number {
     let clients = 0;
-    for (const client of this.engine.clients.values()) clients += client.memoryBytes;
+    for (const client of this.engine.clients.values()) {
+      // Evictions add to the output of replicas, so counting it would evict ever more.
+      if (client.role !== "replica") clients += client.memoryBytes;
+    }
     this.#clientBytes = clients;
     return this.rough();
   }
@@ -87,6 +91,7 @@ export class Memory {
     const { engine } = this;
     const limit = engine.config.number("maxmemory");
     if (limit === 0) return true;
+    if (engine.isReplica && engine.config.yes("replica-ignore-maxmemory")) return true;
     const policy = engine.config.text("maxmemory-policy");
     // Exact only where it decides: a walk over all clients for every command would be slow.
     let used = this.rough();
@@ -104,7 +109,8 @@ export class Memory {
     if (excessBytes === 0) return true;
     const { engine } = this;
     const policy = engine.config.text("maxmemory-policy");
-    const mayEvict = policy !== "noeviction" && growthBytes < heapGuard.limitBytes;
+    const mayEvict = policy !== "noeviction" && !engine.isReplica &&
+      growthBytes < heapGuard.limitBytes;
     engine.logSeldom(
       `The JavaScript heap is nearly full, so ${
         mayEvict ? "keys are evicted" : "writes are refused"

@@ -20,7 +20,7 @@ export interface OutputHost {
   readonly script: { readonly client: Client } | undefined;
   readonly effects: Pick<Effects, "pending">;
   log(level: RedisLogEntry["level"], message: string): void;
-  readonly followers: { has(client: Client): boolean };
+  readonly followers: { flush(): void };
   readonly suspension: { readonly client: Client | undefined };
 }
 
@@ -74,6 +74,7 @@ export class Output {
   /** Hands the replies of all clients to their connections. */
   flush(): void {
     if (this.beforeFlush !== null) this.beforeFlush();
+    this.engine.followers.flush();
     const list = this.clients;
     if (list.length === 0) return;
     this.clients = [];
@@ -81,14 +82,30 @@ export class Output {
       client.scheduled = false;
       // The reply of a command that has not ended stays.
       if (client === this.engine.suspension.client) client.schedule();
+      else if (client.role === "replica") this.#refuseReply(client);
       else if (client.out.length > 0) client.spill();
       if (client.closing) client.transport?.close(false);
     }
   }
 
+  /** Disconnects a replica whose command has a reply, which would corrupt its stream. */
+  #refuseReply(client: Client): void {
+    if (client.out === "") return;
+    const reply = JSON.stringify(client.out.slice(0, 128));
+    if (client.out.startsWith("-")) {
+      this.engine.log("warning", `== CRITICAL == This primary is sending an error to its replica: ${reply}`);
+    }
+    this.engine.log(
+      "warning",
+      `Replica generated a reply to command '${client.lastCommand}', disconnecting it: ${reply}`,
+    );
+    client.out = "";
+    client.closing = true;
+  }
+
   /** The class of a client in client-output-buffer-limit. */
   #classOf(client: Client): "normal" | "replica" | "pubsub" {
-    if (client.monitor || this.engine.followers.has(client)) return "replica";
+    if (client.monitor || client.role === "replica") return "replica";
     return client.subscribed ? "pubsub" : "normal";
   }
 

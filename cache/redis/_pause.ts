@@ -20,6 +20,8 @@ export class Pause {
   until = 0;
   /** Whether only writes are paused. */
   writesOnly = false;
+  /** Whether writes wait for a failover or a shutdown. */
+  holdsWrites = false;
   /** The clients that wait. */
   clients: Client[] = [];
 
@@ -28,21 +30,25 @@ export class Pause {
 
   /** Whether a pause is in force; expiry and eviction wait too then. */
   get isActive(): boolean {
+    return this.holdsWrites || this.isRequested;
+  }
+
+  /** Whether a client's CLIENT PAUSE is in force. */
+  get isRequested(): boolean {
     return this.until > this.engine.now;
   }
 
   /** Starts a pause; one that is in force becomes neither shorter nor weaker. */
   begin(ms: number, writesOnly: boolean): void {
-    if (!this.isActive || !writesOnly) this.writesOnly = writesOnly;
+    if (!this.isRequested || !writesOnly) this.writesOnly = writesOnly;
     this.until = Math.max(this.until, this.engine.now + ms);
   }
 
   /** Stops a client whose request has to wait; true when it did. */
   mustWait(client: Client, args: readonly string[]): boolean {
-    if (!this.isActive) return false;
-    if (
-      this.writesOnly ? !mayWrite(this.engine, client, args) : args[0]!.toLowerCase() === "client"
-    ) {
+    if (!this.isActive || client.role === "replica") return false;
+    const writesOnly = this.writesOnly || !this.isRequested;
+    if (writesOnly ? !mayWrite(this.engine, client, args) : args[0]!.toLowerCase() === "client") {
       return false;
     }
     client.paused = true;

@@ -38,6 +38,13 @@ export class Stats {
   peakMemory = 0;
   totalReads = 0;
   totalWrites = 0;
+  fullSyncs = 0;
+  partialSyncs = 0;
+  refusedPartialSyncs = 0;
+  replicationBytesIn = 0;
+  replicationBytesOut = 0;
+  /** Commands of the primary that failed here. */
+  unexpectedErrors = 0;
   /** Failed logins, and requests that ACL rules denied. */
   denied = { auth: 0, command: 0, key: 0, channel: 0 };
   /** Error counts by code. */

@@ -27,6 +27,9 @@ const SLOW_BYTES = 128;
 const MAX_EVENTS = 64;
 const MAX_SPIKES = 160;
 
+/** The `lib-name` of the stack's own connections, whose commands are not the application's. */
+const STACK_LIBRARY = "groundwork-stack";
+
 /** An entry of SLOWLOG. */
 export interface SlowEntry {
   id: number;
@@ -40,6 +43,7 @@ export interface SlowEntry {
 /** The parts of the engine that timing needs. */
 export interface TimingHost {
   readonly now: number;
+  readonly loading: boolean;
   readonly config: Config;
   readonly stats: Stats;
 }
@@ -153,6 +157,9 @@ export class Timing {
       const fast = (command.flags & FLAG.fast) !== 0;
       this.recordLatency(fast ? "fast-command" : "command", Math.round(usec / 1000));
     }
+    // Commands that are replayed from the append-only file were logged when they first ran.
+    if (this.engine.loading && client.transport === null) return;
+    if (client.libName === STACK_LIBRARY) return;
     let shown = this.redacted ?? args;
     if (usec < this.#slowThreshold || (command.flags & FLAG.skipSlowlog) !== 0) return;
     if (shown.length > SLOW_ARGUMENTS) {

@@ -38,14 +38,8 @@ active-defrag-ignore-bytes 100mb
 
 for (
   const [line, message] of [
-    [
-      "replicaof localhost 6379",
-      "Line 2: replicaof is not supported: this server cannot be a replica",
-    ],
-    [
-      "slaveof localhost 6379",
-      "Line 2: replicaof is not supported: this server cannot be a replica",
-    ],
+    ["replicaof localhost", "Line 2: replicaof: argument must be a host and a port"],
+    ["slaveof localhost 65536", "Line 2: replicaof: argument must be a host and a port"],
     ["cluster-enabled yes", "Line 2: cluster-enabled: there is no cluster mode"],
     ["loadmodule x.so", "Line 2: loadmodule is not supported: there are no modules"],
     ["no-such-thing 1", 'Line 2: unknown parameter "no-such-thing"'],

@@ -4,7 +4,7 @@
  * - {@linkcode RedisServer} runs in this process: `await using redis = await RedisServer.start({ port: 0 })`.
  * - {@linkcode RequestParser}, {@linkcode ReplyParser} and {@linkcode encodeRequest} are the protocol.
  *
- * Left out: cluster mode, modules, and being a replica.
+ * Left out: cluster mode and modules.
  *
  * @example
  * ```ts
@@ -21,5 +21,6 @@
  */
 export { formatLogEntry, type RedisLogEntry } from "./_log.ts";
 export { DEFAULT_REDIS_LIMITS, type RedisLimits, type RedisServerOptions } from "./options.ts";
+export type { RedisReplicaSet, RedisReplicaSetOptions } from "./replication/replica_set.ts";
 export * from "./resp.ts";
 export * from "./server.ts";

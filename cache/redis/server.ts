@@ -17,6 +17,11 @@ import { infoSections } from "./_info.ts";
 import { Listeners } from "./_listeners.ts";
 import { isLogged, LogFile, logWarnings } from "./_log.ts";
 import { Persistence } from "./persistence/persistence.ts";
+import {
+  type RedisReplicaSet,
+  type RedisReplicaSetOptions,
+  startReplicaSet,
+} from "./replication/replica_set.ts";
 import { turn } from "../../_internal/event_loop.ts";
 import { CommandError, utf8 } from "./data/values.ts";
 import { warmUpScripts } from "./scripting/warm_up.ts";
@@ -121,7 +126,7 @@ async function listen(engine: Engine, { port, tls }: RedisServerOptions): Promis
  * values are byte strings. Snapshots are written in RDB format, the append-only file in the multi-part
  * layout of Redis 7.
  *
- * It does not follow another server, and has no cluster mode.
+ * It can be a primary or a replica, also of Redis itself. It has no cluster mode.
  *
  * @example In a test
  * ```ts
@@ -171,6 +176,7 @@ export class RedisServer implements AsyncDisposable {
     this.#background = new Background(engine, persistence);
     engine.host = this.#host(configFile ? absolutePath(configFile) : "");
     this.#background.start();
+    engine.replication.start();
     this.#writePid();
     listeners.serve((conn) => this.#greet(conn));
     if (signal?.aborted) this.#onAbort();
@@ -198,6 +204,8 @@ export class RedisServer implements AsyncDisposable {
         infoSections(engine, { port: this.port, configFile, persistence: persistence.info() }),
       digest: (keys, db) => persistence.digest(keys, db),
       image: (target) => persistence.image(target),
+      replaceData: (bytes) => persistence.replaceData(bytes),
+      replicationPort: () => engine.config.yes("tls-replication") && this.tlsPort || this.port,
       dump: (value) => persistence.dump(value),
       restore: (payload) => persistence.restore(payload),
       lastSave: () => persistence.lastSave,
@@ -248,6 +256,38 @@ export class RedisServer implements AsyncDisposable {
     return outsideTrace(() => new RedisServer(engine, listeners, persistence, options));
   }
 
+  /**
+   * Starts a primary, its replicas and a Sentinel in this process, for tests.
+   *
+   * @example A failover
+   * ```ts
+   * import { RedisServer } from "@groundwork/std/cache/redis";
+   * import { RedisClient } from "@groundwork/std/cache/redis_client";
+   * import { assertEquals } from "@std/assert";
+   *
+   * await using set = await RedisServer.startReplicaSet({ replicas: 2 });
+   * await using redis = await RedisClient.connect({
+   *   sentinel: { name: set.name, nodes: [{ port: set.sentinel.port }] },
+   * });
+   * await redis.set("greeting", "hello");
+   * await set.failover();
+   * assertEquals(await redis.get("greeting"), "hello");
+   * ```
+   *
+   * @throws {RedisServerError} Like {@linkcode RedisServer.start}.
+   */
+  static startReplicaSet(options: RedisReplicaSetOptions = {}): Promise<RedisReplicaSet> {
+    return startReplicaSet(options, async (each) => {
+      const server = await RedisServer.start(each);
+      return { server, engine: server.#engine };
+    });
+  }
+
+  /** The port of the parameter `tls-port`, or 0. */
+  get tlsPort(): number {
+    return this.#listeners.tlsPort;
+  }
+
   /** Port that is listened on; 0 when there is only a Unix socket. */
   get port(): number {
     return this.#listeners.main.port;
@@ -260,7 +300,9 @@ export class RedisServer implements AsyncDisposable {
 
   /** The URL for clients, without the password: `redis://127.0.0.1:6379`, `rediss://…` or `unix:///…`. */
   get url(): string {
-    if (this.port !== 0) return urlOf(this.#isSecure ? "rediss" : "redis", this);
+    if (this.port !== 0) {
+      return urlOf(this.#isSecure || this.port === this.tlsPort ? "rediss" : "redis", this);
+    }
     const path = this.#engine.config.path("unixsocket");
     return `unix://${path.split("/").map(encodeURIComponent).join("/")}`;
   }
@@ -307,6 +349,7 @@ export class RedisServer implements AsyncDisposable {
 
   #configChanged(name: string): void {
     if (name === "maxmemory" || name === "maxmemory-policy") this.#engine.memory.makeRoom();
+    if (name.startsWith("tls-")) this.#listeners.reconfigureTls(this.#engine.config);
     if (name === "hz") this.#background.start();
     this.#persistence.configChanged(name);
   }
@@ -373,10 +416,13 @@ export class RedisServer implements AsyncDisposable {
     await Promise.resolve();
     const persistence = this.#persistence;
     try {
+      await this.#engine.replication.drain();
       do {
+        // Half of a primary's snapshot must not be saved.
+        while (this.#engine.loading) await turn();
         await this.#endScripts();
         await persistence.prepareEnd();
-      } while (this.#engine.suspension.isActive);
+      } while (this.#engine.suspension.isActive || this.#engine.loading);
       if (!this.#hasCutScript && (save ?? persistence.savesAtEnd)) persistence.saveAtEnd();
     } catch (error) {
       const message = `Cannot end without loss: ${(error as Error).message.replace(/^ERR /, "")}`;
@@ -389,7 +435,7 @@ export class RedisServer implements AsyncDisposable {
     for (const connection of this.#connections) connection.close(true);
     this.#background.stop();
     this.#signal?.removeEventListener("abort", this.#onAbort);
-    await this.#listeners.close();
+    await Promise.all([this.#engine.replication.close(), this.#listeners.close()]);
     await persistence.finish();
     persistence.close();
     // Lets work that is already scheduled finish.

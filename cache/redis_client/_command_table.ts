@@ -55,7 +55,8 @@ export function nameOf(words: Words): string {
   return String(words[0]).toUpperCase();
 }
 
-function wordAt(words: Words, index: number): string {
+/** A word in upper case; empty if it is missing or not text. */
+export function wordAt(words: Words, index: number): string {
   const word = words[index];
   return word === undefined || typeof word === "object" ? "" : String(word).toUpperCase();
 }
@@ -118,6 +119,11 @@ const COUNT_AT_ONE = new Set(
 const COUNT_AT_TWO = new Set(
   "EVAL EVALSHA EVAL_RO EVALSHA_RO FCALL FCALL_RO BLMPOP BZMPOP".split(" "),
 );
+
+/** Whether a command has no key. */
+export function isKeyless(words: Words): boolean {
+  return KEYLESS.has(nameOf(words));
+}
 
 /** The first key of a command, or undefined when it has none. */
 export function firstKey(words: Words): Words[number] | undefined {

@@ -118,7 +118,8 @@ export class Connection {
       );
     });
     try {
-      const { path, hostname, port } = settings;
+      const { path, discovery } = settings;
+      const { hostname, port } = discovery ? await discovery.locate(stop.signal) : settings;
       const tls = settings.tls && { ...settings.tls, serverName: settings.tls.servername };
       const conn = path === undefined
         ? await dial({ hostname, port }, { tls, signal: stop.signal })
@@ -126,6 +127,9 @@ export class Connection {
       const connection = outsideTrace(() => new Connection(conn, settings));
       try {
         await Promise.race([connection.#greet(), failed.promise]);
+        if (discovery) {
+          await Promise.race([discovery.accept(connection, { hostname, port }), failed.promise]);
+        }
       } catch (error) {
         await connection.destroy();
         throw error;
@@ -517,5 +521,6 @@ export function inFlight(command: Pending, error: RedisError): RedisConnectionEr
 
 /** Where a client connects to, for messages. */
 export function describe(settings: Settings): string {
+  if (settings.discovery) return settings.discovery.description;
   return settings.path ?? `${settings.hostname}:${settings.port}`;
 }

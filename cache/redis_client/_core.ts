@@ -5,6 +5,7 @@ import { Command, CommandUnit, type Decode, type Pending } from "./_command.ts";
 import { blockingLimitMs, isReadOnly, nameOf, refusal, waitsForWrites } from "./_command_table.ts";
 import type { Connection } from "./_connection.ts";
 import type { Words } from "./_encode.ts";
+import { withKeyPrefix } from "./_key_prefix.ts";
 import { Link } from "./_link.ts";
 import { ConnectionPool } from "./_pool.ts";
 import { integer } from "./_replies.ts";
@@ -88,6 +89,7 @@ export function execute<T>(
   server: Settings,
   send: (command: Pending) => void,
 ): Promise<T> {
+  if (server.keyPrefix !== "") words = withKeyPrefix(words, server.keyPrefix);
   if (activeSpan() === undefined) return sendCommand(words, decode, options, send);
   // Bound, since a closure would make every call allocate a context.
   return traced(words, server, (sendCommand<T>).bind(undefined, words, decode, options, send));
@@ -100,8 +102,13 @@ export function executeUnit(
   server: Settings,
   send: (command: Pending) => void,
 ): Promise<RedisReply[]> {
+  if (server.keyPrefix !== "") requests = prefixAll(requests, server.keyPrefix);
   if (activeSpan() === undefined) return sendUnit(requests, options, send);
   return traced(requests[0]!, server, () => sendUnit(requests, options, send));
+}
+
+function prefixAll(requests: readonly Words[], prefix: string): Words[] {
+  return requests.map((words) => withKeyPrefix(words, prefix));
 }
 
 function sendCommand<T>(
@@ -178,6 +185,7 @@ export class ClientCore implements UnitExecutor {
     // The server waits for what it has run before: first everything that was issued, then a command on the
     // connection that waits.
     const waits = waitsForWrites(words);
+    if (this.settings.keyPrefix !== "") words = withKeyPrefix(words, this.settings.keyPrefix);
     if (waits) await this.execute(["PING"], undefined, options);
     for (let attempt = 0;; attempt++) {
       const connection = await this.pool.acquire(options.signal);

@@ -9,21 +9,42 @@ import {
   truthy,
 } from "../../_internal/options.ts";
 import { CLIENT_TLS_RULES } from "../../_internal/net/dial.ts";
+import type { Connection } from "./_connection.ts";
 import { RedisUsageError } from "./errors.ts";
 import type {
   RedisClientOptions,
   RedisReconnectOptions,
+  RedisSentinelOptions,
   RedisState,
   RedisTlsOptions,
 } from "./options.ts";
 import { valueErrors } from "../_options.ts";
 import { WORD } from "./_option_rules.ts";
 
+/** A host and a port. */
+export interface ServerAddress {
+  hostname: string;
+  port: number;
+}
+
+/** The source of a server's address, where that can change. */
+export interface Discovery {
+  /** What is looked for, in messages. */
+  readonly description: string;
+  /** Finds the address for a new connection. */
+  locate(signal: AbortSignal): Promise<ServerAddress>;
+  /** Checks a new connection before it is used. */
+  accept(connection: Connection, address: ServerAddress): Promise<void>;
+}
+
 /** Options with every default filled in. */
 export interface Settings {
   hostname: string;
   port: number;
   path: string | undefined;
+  /** Replaces host and port. */
+  discovery?: Discovery;
+  keyPrefix: string;
   username: string | undefined;
   password: string | undefined;
   db: number;
@@ -98,8 +119,10 @@ const AT_LEAST_ONE: CustomRule = {
   test: (value) => typeof value === "number" && value >= 1,
 };
 
-/** The options of connecting. */
-export const CLIENT_RULES: OptionRules<RedisClientOptions & { signal?: AbortSignal }> = {
+type ConnectOptions = RedisClientOptions & { signal?: AbortSignal };
+
+/** The options of connecting that a cluster has too. */
+export const COMMON_RULES: OptionRules<Omit<ConnectOptions, "sentinel" | "keyPrefix">> = {
   hostname: "string",
   port: AT_LEAST_ONE,
   path: "string",
@@ -123,6 +146,20 @@ export const CLIENT_RULES: OptionRules<RedisClientOptions & { signal?: AbortSign
   onState: "function",
   signal: "signal",
 };
+/** The options of connecting to one server. */
+export const CLIENT_RULES: OptionRules<ConnectOptions> = {
+  ...COMMON_RULES,
+  sentinel: "object",
+  keyPrefix: "string",
+};
+const SENTINEL_RULES = {
+  name: "string",
+  nodes: "array",
+  username: WORD,
+  password: WORD,
+  tls: either(truthy, "object"),
+} as const;
+const NODE_RULES = { hostname: "string", port: AT_LEAST_ONE } as const;
 const COUNT = numeric("nonNegative");
 const TLS_RULES = {
   ...CLIENT_TLS_RULES,
@@ -145,7 +182,18 @@ export function checkConnectOptions<Options extends RedisClientOptions>(
   if (typeof reconnect === "object") {
     checked.reconnect = checkOptions(owner, reconnect, RECONNECT_RULES, POLICY);
   }
+  if (checked.sentinel) checked.sentinel = checkSentinel(owner, checked.sentinel);
   return checked;
+}
+
+function checkSentinel(owner: string, given: RedisSentinelOptions): RedisSentinelOptions {
+  const sentinel = { ...checkOptions(owner, given, SENTINEL_RULES, POLICY) };
+  const { name, nodes, tls } = sentinel;
+  if (!name || !nodes?.length) {
+    throw new RedisUsageError(`${owner}: sentinel needs a name and at least one node`);
+  }
+  if (typeof tls === "object") sentinel.tls = checkOptions(owner, tls, TLS_RULES, POLICY);
+  return { ...sentinel, nodes: nodes.map((node) => checkOptions(owner, node, NODE_RULES, POLICY)) };
 }
 
 /** Fills in the defaults of options that have been checked. */
@@ -155,6 +203,7 @@ export function resolveOptions(options: RedisClientOptions): Settings {
     hostname: options.hostname ?? "127.0.0.1",
     port: options.port ?? 6379,
     path: options.path,
+    keyPrefix: options.keyPrefix ?? "",
     username: options.username,
     password: options.password,
     db: options.db ?? 0,

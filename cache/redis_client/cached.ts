@@ -3,6 +3,7 @@ import { checkCommand, execute } from "./_core.ts";
 import type { Decode, Pending } from "./_command.ts";
 import { isCacheable, isReadOnly } from "./_command_table.ts";
 import type { Words } from "./_encode.ts";
+import { withKeyPrefix } from "./_key_prefix.ts";
 import { Link } from "./_link.ts";
 import type { Settings } from "./_settings.ts";
 import { type RedisCommandOptions, RedisCommands, type RedisExecutor } from "./commands.ts";
@@ -72,6 +73,7 @@ function sizeOf(reply: RedisReply): number {
  */
 class CachingExecutor implements RedisExecutor {
   readonly #settings: Settings;
+  readonly #keyPrefix: string;
   readonly #link: Link;
   readonly #blocking: RedisExecutor;
   readonly #maxEntries: number;
@@ -85,7 +87,9 @@ class CachingExecutor implements RedisExecutor {
 
   constructor(settings: Settings, options: RedisCacheOptions, blocking: RedisExecutor) {
     options = checkOptions("cached()", options, CACHE_RULES);
-    this.#settings = settings;
+    // The prefix is added here, since invalidations name keys with it.
+    this.#settings = { ...settings, keyPrefix: "" };
+    this.#keyPrefix = settings.keyPrefix;
     this.#maxEntries = options.maxEntries ?? 10_000;
     this.#maxReplySize = options.maxReplySize ?? 65_536;
     this.#blocking = blocking;
@@ -159,6 +163,7 @@ class CachingExecutor implements RedisExecutor {
     decode: Decode<T> | undefined,
     options: RedisCommandOptions,
   ): Promise<T> {
+    if (this.#keyPrefix !== "") words = withKeyPrefix(words, this.#keyPrefix);
     const finish = (reply: RedisReply): T => decode === undefined ? reply as T : decode(reply);
     if (isCacheable(words)) {
       const request = (options.bytes ? "b" : "t") + words.map((word) => {

@@ -10,6 +10,7 @@ import type { RedisMulti } from "./multi.ts";
 import { checkConnectOptions, CLIENT_RULES, parseRedisUrl, resolveOptions } from "./_settings.ts";
 import type { RedisClientOptions, RedisState } from "./options.ts";
 import type { RedisString } from "./reply.ts";
+import { SentinelDiscovery } from "./_sentinel.ts";
 import { createSession, type RedisSession } from "./session.ts";
 import { limitsOf, Subscriber, type SubscriptionKind } from "./_subscriber.ts";
 import {
@@ -89,11 +90,14 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
   readonly bytes: RedisCommands<Uint8Array>;
   #textSubscriber: Subscriber | undefined;
   #byteSubscriber: Subscriber | undefined;
+  readonly #sentinel: SentinelDiscovery | undefined;
   #closed = false;
 
-  private constructor(core: ClientCore) {
+  private constructor(core: ClientCore, sentinel: SentinelDiscovery | undefined) {
     super(core);
     this.#core = core;
+    this.#sentinel = sentinel;
+    sentinel?.watch();
     this.bytes = new RedisCommands<Uint8Array>(core, { bytes: true });
   }
 
@@ -116,9 +120,13 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
       typeof target === "string" || target instanceof URL
         ? mergeTls(options, parseRedisUrl(target))
         : { ...options, ...checkConnectOptions("RedisClient.connect()", target, CLIENT_RULES) };
-    const core = new ClientCore(resolveOptions(given));
+    if (given.sentinel && (given.hostname ?? given.port ?? given.path) !== undefined) {
+      throw new RedisUsageError("Cannot connect both through Sentinel and to a given address");
+    }
+    const discovery = given.sentinel && new SentinelDiscovery(given.sentinel);
+    const core = new ClientCore({ ...resolveOptions(given), ...discovery && { discovery } });
     await core.link.open(given.signal);
-    return new RedisClient(core);
+    return new RedisClient(core, discovery);
   }
 
   /** The state of the shared connection. */
@@ -300,6 +308,7 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
     this.#closed = true;
     await Promise.all([
       this.#core.close(),
+      this.#sentinel?.close(),
       this.#textSubscriber?.close(),
       this.#byteSubscriber?.close(),
     ]);
@@ -310,6 +319,7 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
     this.#closed = true;
     await Promise.all([
       this.#core.destroy(),
+      this.#sentinel?.close(),
       this.#textSubscriber?.close(),
       this.#byteSubscriber?.close(),
     ]);

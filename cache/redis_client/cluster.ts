@@ -11,7 +11,7 @@ import { createMulti } from "./_multi.ts";
 import { array, integer } from "./_replies.ts";
 import {
   checkConnectOptions,
-  CLIENT_RULES,
+  COMMON_RULES,
   parseRedisUrl,
   resolveOptions,
   type Settings,
@@ -48,8 +48,11 @@ import {
 import { SESSION_RULES, SUBSCRIBE_RULES, TRANSACTION_RULES } from "./_option_rules.ts";
 
 /** How to reach a cluster, and what to allow; the rest holds for the connection to every node. */
-export interface RedisClusterOptions
-  extends Omit<RedisClientOptions, "hostname" | "port" | "path" | "db" | "onState"> {
+export interface RedisClusterOptions extends
+  Omit<
+    RedisClientOptions,
+    "hostname" | "port" | "path" | "db" | "onState" | "sentinel" | "keyPrefix"
+  > {
   /** The node that serves reads: the primary, or a replica, which may lag behind. Default `master`. */
   readFrom?: "master" | "replica";
   /**
@@ -83,7 +86,7 @@ const REFRESH_TIMEOUT_MS = 2_000;
 const REDIRECTION_BACKOFF = { baseMs: 10, maxMs: 500, jitter: 0.5 };
 
 const CLUSTER_RULES = {
-  ...CLIENT_RULES,
+  ...COMMON_RULES,
   readFrom: oneOf("master", "replica"),
   splitMultiKey: truthy,
   maxRedirections: numeric("nonNegative"),
@@ -647,7 +650,10 @@ export class RedisCluster extends RedisCommands<string> implements AsyncDisposab
         "Cannot connect to a cluster by a socket's path or with a database",
       );
     }
-    const client: RedisClientOptions = { ...credentials, ...options };
+    const client: Omit<RedisClientOptions, "sentinel" | "keyPrefix"> = {
+      ...credentials,
+      ...options,
+    };
     if (client.tls === undefined && tls !== undefined) client.tls = tls;
     const seeds = parsed.map(({ hostname, port }) => ({
       hostname: hostname ?? "127.0.0.1",

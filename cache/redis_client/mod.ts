@@ -1,12 +1,10 @@
 /**
  * A client of Redis and its kin, for one server or a cluster.
  *
- * - {@linkcode RedisClient} talks to one server: pipelining without asking, typed commands, transactions,
+ * - {@linkcode RedisClient} talks to one server, directly or through Sentinel: pipelining without asking, typed commands, transactions,
  *   subscriptions, blocking commands, reconnection without repeated writes.
  * - {@linkcode RedisCluster} talks to a cluster: slots, redirections, replicas, commands split by slot.
  * - {@linkcode RedisCommands} is the table of typed commands; all clients share it.
- *
- * Left out: Sentinel and key prefixes.
  *
  * @example
  * ```ts

@@ -16,6 +16,13 @@ export interface RedisClientOptions {
   port?: number;
   /** The path of a Unix socket, instead of host and port. */
   path?: string;
+  /** The Sentinels that know the primary, instead of host and port. The client follows their failovers. */
+  sentinel?: RedisSentinelOptions;
+  /**
+   * Text that is put before every key of a request. As in ioredis, it does not apply to channels or to the patterns of
+   * `KEYS` and `SCAN`, and keys in replies keep it.
+   */
+  keyPrefix?: string;
   /** The user to authenticate as. Default: the server's `default`. */
   username?: string;
   /** The password. Default: none is sent. */
@@ -58,6 +65,20 @@ export interface RedisClientOptions {
   maxReplyDepth?: number;
   /** Called with each change of the main connection's state, and the error that caused it. */
   onState?: (state: RedisState, error?: Error) => void;
+}
+
+/** How to find a primary through Sentinel. */
+export interface RedisSentinelOptions {
+  /** The name under which the Sentinels monitor the primary. */
+  name: string;
+  /** The Sentinels, which are asked in turn. The defaults are `127.0.0.1` and 26379. */
+  nodes: readonly { hostname?: string; port?: number }[];
+  /** The user at the Sentinels. */
+  username?: string;
+  /** The password at the Sentinels. Default: none is sent. */
+  password?: string;
+  /** Whether the Sentinels use TLS, or what to trust and to present there. Default false. */
+  tls?: boolean | RedisTlsOptions;
 }
 
 /** The state of a client's main connection. */

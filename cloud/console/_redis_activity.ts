@@ -1,10 +1,23 @@
-/** What Redis remembers of slow commands, scripts among them, and the functions that are loaded. */
+/** The panels of the Redis page for replicas, loaded functions and slow commands. */
 import { RespErrorReply, type RespValue } from "../../cache/redis/mod.ts";
 import type { RedisSession } from "../_redis_session.ts";
+import { formatSize } from "./_format.ts";
 import { decode } from "./_redis_reply.ts";
 
 export const ACTIVITY_TEMPLATE = `
 {{define "redis activity"}}
+{{- if .peers}}
+<section class="panel" aria-labelledby="replication-title">
+<div class="panel-head"><h2 id="replication-title">Replication</h2></div>
+<div class="table-wrap"><table>
+<thead><tr><th scope="col">Server</th><th scope="col">State</th><th scope="col" class="num">Behind</th><th scope="col" class="num">Last heard</th></tr></thead>
+<tbody id="replication">
+{{- range .peers}}
+<tr><td class="code redis-cell">{{.address}}</td><td class="muted">{{.state}}</td><td class="num">{{.behind}}</td><td class="num muted">{{.heard}}</td></tr>
+{{- end}}
+</tbody></table></div>
+</section>
+{{- end}}
 {{- if .libraries}}
 <section class="panel" aria-labelledby="functions-title">
 <div class="panel-head"><h2 id="functions-title">Functions</h2></div>
@@ -38,6 +51,33 @@ function toMap(reply: RespValue): Map<string, RespValue> {
   );
 }
 
+/** Returns a row for the server's primary, if it has one, and for each of its replicas. */
+function peersOf(info: ReadonlyMap<string, string>): Record<string, string>[] {
+  const peers: Record<string, string>[] = [];
+  if (info.has("master_host")) {
+    const isUp = info.get("master_link_status") === "up";
+    peers.push({
+      address: `${info.get("master_host")}:${info.get("master_port")}`,
+      state: isUp ? "Primary" : "Primary, link down",
+      behind: "–",
+      heard: isUp ? `${info.get("master_last_io_seconds_ago")} s ago` : "–",
+    });
+  }
+  for (let i = 0; info.has(`slave${i}`); i++) {
+    const { ip, port, state, offset, lag } = Object.fromEntries(
+      info.get(`slave${i}`)!.split(",").map((pair) => pair.split("=")),
+    );
+    const isOnline = state === "online";
+    peers.push({
+      address: `${ip}:${port}`,
+      state: isOnline ? "Replica" : "Replica, synchronizing",
+      behind: isOnline ? formatSize(Number(info.get("master_repl_offset")) - Number(offset)) : "–",
+      heard: `${lag} s ago`,
+    });
+  }
+  return peers;
+}
+
 /** The panels' data. */
 export async function describeActivity(session: RedisSession): Promise<Record<string, unknown>> {
   const [slow, libraries] = await session.ask([
@@ -45,6 +85,7 @@ export async function describeActivity(session: RedisSession): Promise<Record<st
     ["FUNCTION", "LIST"],
   ]);
   return {
+    peers: peersOf(await session.info("replication")),
     slow: slow instanceof RespErrorReply ? [] : (slow as RespValue[][]).map((entry) => {
       const command = (entry[3] as RespValue[]).map(decode).join(" ").replace(/\s+/g, " ");
       return {

@@ -305,7 +305,7 @@ export function redisPage(address: () => OpenRedis | undefined): ConsolePage {
         const current = address();
         if (current === undefined || command.trim() === "") return await show(c, { command });
         try {
-          using session = await RedisSession.to(current);
+          using session = await RedisSession.forUser(current);
           await select(session, databaseOf(c));
           const reply = await run(session, command);
           // Each request has a new session, so the page follows a SELECT.

@@ -89,6 +89,7 @@ exists 1.0.0 key...
 expire 1.0.0 key seconds:i [NX | XX | GT | LT]
 expireat 1.2.0 key unix-time-seconds:t [NX | XX | GT | LT]
 expiretime 7.0.0 key
+failover 6.2.0 [TO host port:i [FORCE]] [ABORT] [TIMEOUT milliseconds:i]
 fcall 7.0.0 function numkeys:i [key...] [arg...]
 fcall_ro 7.0.0 function numkeys:i [key...] [arg...]
 flushall 1.0.0 [ASYNC | SYNC]

@@ -4,6 +4,8 @@ import { integer } from "./_args.ts";
 import type { Caller, CommandRow } from "./caller.ts";
 import { help } from "./keys.ts";
 import { encodingOf } from "./_encoding.ts";
+import { TO_FOLLOWERS } from "../_flags.ts";
+import { randomId } from "../replication/history.ts";
 import { parseDouble } from "../data/numbers.ts";
 import { CommandError } from "../data/values.ts";
 
@@ -74,12 +76,22 @@ export function debug(client: Caller, args: string[]): void {
     case "loadaof":
       host.loadAof();
       return client.ok();
+    case "change-repl-id": {
+      const { history } = engine.followers;
+      engine.followers.flush();
+      if (history.isActive) history.begin(randomId(), history.offset);
+      else history.end();
+      return client.ok();
+    }
+    case "replicate":
+      if (args.length > 2) {
+        engine.effects.feed?.append([{ db: db.index, args: args.slice(2), to: TO_FOLLOWERS }]);
+      }
+      return client.ok();
     case "jmap":
     case "dict-resizing":
-    case "change-repl-id":
     case "stringmatch-len":
     case "quicklist-packed-threshold":
-    case "replicate":
     case "replybuffer":
     case "pause-cron":
     case "listpack-entries":

@@ -81,7 +81,7 @@ function expire(client: Caller, args: string[], seconds: boolean, relative: bool
   if (xx && current === -1) return client.int(0);
   if (gt && (current === -1 || when <= current)) return client.int(0);
   if (lt && current !== -1 && when >= current) return client.int(0);
-  if (when <= engine.now && !engine.loading) {
+  if (when <= engine.now && !engine.isReplaying) {
     db.remove(key);
     db.touch(key);
     engine.running.rewritten = [[engine.effects.deletion, key]];
@@ -381,7 +381,7 @@ function restore(client: Caller, args: string[]): void {
   const value = engine.host!.restore(args[3]!);
   const existed = replace && db.peek(key) !== undefined && db.remove(key);
   const expiry = time === 0 ? 0 : absolute ? time : engine.now + time;
-  if (expiry > 0 && expiry <= engine.now && !engine.loading) {
+  if (expiry > 0 && expiry <= engine.now && !engine.isReplaying) {
     if (existed) {
       db.touch(key);
       engine.running.rewritten = [[engine.effects.deletion, key]];

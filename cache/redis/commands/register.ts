@@ -1,5 +1,6 @@
 /** Puts the tables of all groups together. */
 import type { Engine } from "../_engine.ts";
+import { REPLICATION_COMMANDS } from "../replication/commands.ts";
 import { ACL_COMMANDS } from "./acl.ts";
 import { BITMAP_COMMANDS } from "./bitmap.ts";
 import { FUNCTION_CALLS, FUNCTION_COMMANDS } from "./function.ts";
@@ -52,6 +53,7 @@ export function registerCommands({ commands }: Engine): void {
   commands.register("connection", CONNECTION_COMMANDS);
   commands.register("connection", CLIENT_COMMANDS, "client");
   commands.register("server", SERVER_COMMANDS);
+  commands.register("server", REPLICATION_COMMANDS);
   commands.register("server", CONFIG_COMMANDS, "config");
   commands.register("server", ACL_COMMANDS, "acl");
   commands.register("cluster", CLUSTER_COMMANDS, "cluster");

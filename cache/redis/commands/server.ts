@@ -71,7 +71,9 @@ function configSet(client: Caller, args: string[]): void {
   const { engine } = client;
   const { config } = engine;
   engine.timing.redacted = args.map((arg, i) =>
-    /^requirepass$/i.test(args[i - 1] ?? "") ? "(redacted)" : arg
+    /^(?:requirepass|masterauth|primaryauth|tls-.*-pass)$/i.test(args[i - 1] ?? "")
+      ? "(redacted)"
+      : arg
   );
   if (args.length % 2 !== 0) {
     throw new CommandError("ERR wrong number of arguments for 'config|set' command");
@@ -289,30 +291,6 @@ function shutdown(client: Caller, args: string[]): void {
   });
 }
 
-/** ROLE. Offsets are 0, since every synchronization is a full one. */
-function role(client: Caller): void {
-  const replicas = client.engine.followers.list().filter(({ isOnline }) => isOnline);
-  client.array(3);
-  client.bulk("master");
-  client.int(0);
-  client.array(replicas.length);
-  for (const { ip, port } of replicas) {
-    client.array(3);
-    client.bulk(ip);
-    client.bulk(String(port));
-    client.bulk("0");
-  }
-}
-
-function failover(command: string): (client: Caller, args: string[]) => void {
-  return (client, args) => {
-    if (args[1]!.toLowerCase() === "no" && args[2]!.toLowerCase() === "one") return client.ok();
-    throw new CommandError(
-      `ERR ${command} is not supported: this server can have replicas, but cannot be one`,
-    );
-  };
-}
-
 function refuseCluster(): void {
   throw new CommandError("ERR This instance has cluster support disabled");
 }
@@ -370,51 +348,6 @@ export const SERVER_COMMANDS: readonly CommandRow[] = [
     "When the last snapshot was written",
   ],
   ["shutdown", -1, "asltxB", 0, 0, 0, shutdown, "Ends the server"],
-  ["role", 1, "sltFd", 0, 0, 0, role, "Role in replication"],
-  ["wait", 3, "", 0, 0, 0, (c, a) => {
-    integer(a[1]!);
-    integer(a[2]!);
-    c.int(0);
-  }, "Returns 0 at once; replicas are not counted"],
-  ["waitaof", 4, "", 0, 0, 0, (c, a) => {
-    const local = integer(a[1]!);
-    if (local > 1) throw new CommandError("ERR value is out of range, value must between 0 and 1");
-    if (local === 1 && c.engine.effects.sink === null) {
-      throw new CommandError(
-        "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.",
-      );
-    }
-    const isDurable = c.engine.effects.sink?.makeDurable?.() ?? false;
-    c.array(2);
-    c.int(Number(isDurable));
-    c.int(0);
-  }, "Waits for the append-only file"],
-  [
-    "sync",
-    1,
-    "asx",
-    0,
-    0,
-    0,
-    (c) => c.engine.followers.add(c),
-    "Sends an image of all data, then every change",
-  ],
-  ["psync", -3, "asx", 0, 0, 0, (c) => {
-    c.simple(`FULLRESYNC ${c.engine.runId} 0`);
-    c.engine.followers.add(c);
-  }, "Sends an image of all data, then every change"],
-  [
-    "replconf",
-    -1,
-    "aslt",
-    0,
-    0,
-    0,
-    (c, a) => c.engine.followers.configure(c, a.slice(1)),
-    "Configures a replica's connection",
-  ],
-  ["replicaof", 3, "ast", 0, 0, 0, failover("REPLICAOF"), "Not supported"],
-  ["slaveof", 3, "ast", 0, 0, 0, failover("SLAVEOF"), "Not supported"],
   ["cluster", -2, "t", 0, 0, 0, refuseCluster, "Refused: there is no cluster"],
   ["readonly", 1, "ltF", 0, 0, 0, refuseCluster, "Refused: there is no cluster"],
   ["readwrite", 1, "ltF", 0, 0, 0, refuseCluster, "Refused: there is no cluster"],

@@ -239,7 +239,7 @@ function hello(client: Caller, args: string[]): void {
   client.bulk("mode");
   client.bulk("standalone");
   client.bulk("role");
-  client.bulk("master");
+  client.bulk(client.engine.isReplica ? "replica" : "master");
   client.bulk("modules");
   client.array(0);
 }
@@ -271,13 +271,15 @@ function reset(client: Caller): void {
 }
 
 function kindOf(client: Client): string {
+  if (client.role !== "normal") return client.role;
   return client.monitor ? "replica" : client.subscribed ? "pubsub" : "normal";
 }
 
 function clientType(text: string): string {
   const kind = text.toLowerCase();
   if (kind === "slave") return "replica";
-  if (["normal", "replica", "pubsub", "master", "primary"].includes(kind)) return kind;
+  if (kind === "master") return "primary";
+  if (["normal", "replica", "pubsub", "primary"].includes(kind)) return kind;
   throw new CommandError(`ERR Unknown client type '${text}'`);
 }
 

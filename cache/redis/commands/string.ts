@@ -85,7 +85,7 @@ function set(client: Caller, args: string[]): void {
     else client.null();
     return;
   }
-  if (expiry > 0 && expiry <= engine.now && !engine.loading) {
+  if (expiry > 0 && expiry <= engine.now && !engine.isReplaying) {
     // It would be gone at once: what was there goes instead.
     if (exists) {
       db.remove(key);
@@ -183,7 +183,7 @@ function getex(client: Caller, args: string[]): void {
       engine.pubsub.notify("g", "persist", key, db.index);
     }
   } else if (expiry > 0) {
-    if (expiry <= engine.now && !engine.loading) {
+    if (expiry <= engine.now && !engine.isReplaying) {
       db.remove(key);
       engine.running.rewritten = [[engine.effects.deletion, key]];
       engine.pubsub.notify("g", "del", key, db.index);

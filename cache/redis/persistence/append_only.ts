@@ -37,6 +37,7 @@ export interface AppendOnlyHost extends ReplayHost {
 
 /** The append-only set of a server. */
 export class AppendOnly implements EffectSink {
+  readonly progress = { appended: 0, synced: 0 };
   #manifest!: AofManifest;
   #fd = -1;
   readonly #pending: EffectBuffer = new EffectBuffer();
@@ -218,6 +219,7 @@ export class AppendOnly implements EffectSink {
   append(effects: readonly Effect[]): void {
     this.#pending.add(effects);
     this.#added = true;
+    this.progress.appended++;
     if (this.#pending.length > BUFFER_BYTES && this.engine.admission.sinkFault === "") {
       this.#write();
     }
@@ -258,6 +260,7 @@ export class AppendOnly implements EffectSink {
     }
     this.#unsynced = false;
     this.#lastSync = this.engine.now;
+    this.progress.synced = this.progress.appended;
     const ms = systemClock.monotonic() - start;
     if (this.engine.timing.latencyThreshold > 0 && ms >= this.engine.timing.latencyThreshold) {
       this.engine.timing.recordLatency("aof-fsync-always", Math.round(ms));
@@ -299,8 +302,10 @@ export class AppendOnly implements EffectSink {
   #syncSoon(): void {
     if (!this.#unsynced || this.#syncing !== null) return;
     this.#unsynced = false;
-    const fd = this.#fd;
-    this.#syncing = this.files.syncSoon(fd)
+    const { progress } = this;
+    const { appended } = progress;
+    this.#syncing = this.files.syncSoon(this.#fd)
+      .then(() => void (progress.synced = Math.max(progress.synced, appended)))
       .catch((error) => this.#poison("syncing", error))
       .then(() => {
         this.#syncing = null;
@@ -382,6 +387,7 @@ export class AppendOnly implements EffectSink {
   /** Starts to write effects while the server runs. @throws {Error} when that fails. */
   turnOn(): void {
     this.#begin();
+    this.progress.synced = this.progress.appended;
     this.#attach();
   }
 

@@ -15,12 +15,14 @@ import { exists, type Files, reasonOf, SYSTEM_FILES } from "./files.ts";
 import { type ImageHost, type ImageTarget, ImageWriter } from "./image.ts";
 import { quote } from "../_quote.ts";
 import { dumpValue, restoreValue } from "../rdb/dump.ts";
-import { readRdb } from "../rdb/file.ts";
+import { type RdbSink, readRdb, readRdbInSteps } from "../rdb/file.ts";
 import { turn } from "../../../_internal/event_loop.ts";
 import { CommandError, type Value } from "../data/values.ts";
 import type { Access } from "../_access.ts";
 import type { Admission } from "../_admission.ts";
 import type { Functions } from "../scripting/functions.ts";
+import type { Effect } from "../_effects.ts";
+import { TO_FOLLOWERS } from "../_flags.ts";
 import type { Memory } from "../_memory.ts";
 
 /** How long a job that failed waits before the clock starts it again. */
@@ -41,7 +43,12 @@ function takeLock(target: string): FileLock {
 /** The parts of the engine that persistence needs. */
 export interface PersistenceHost extends AppendOnlyHost, Omit<ImageHost, "memory"> {
   readonly clock: Clock;
-  readonly dirty: number;
+  dirty: number;
+  readonly isReplica: boolean;
+  readonly tracking: { invalidateAll(): void };
+  readonly replication: ImageHost["replication"] & {
+    restore(fields: ReadonlyMap<string, string>, deletions: readonly Effect[]): void;
+  };
   readonly access: Pick<Access, "lfu">;
   readonly admission: Pick<Admission, "saveFailed" | "sinkFault">;
   readonly functions: Pick<Functions, "flush" | "load" | "sources">;
@@ -111,7 +118,14 @@ export class Persistence {
       return;
     }
     const path = this.#snapshotPath;
-    if (exists(path)) this.#loadImage(Deno.readFileSync(path), path);
+    if (!exists(path)) return;
+    const fields = new Map<string, string>();
+    const deletions: Effect[] = [];
+    const sink = this.#sink(false, fields, (db, key) => {
+      if (fields.has("repl-id")) deletions.push({ db, args: ["DEL", key], to: TO_FOLLOWERS });
+    });
+    this.#loadImage(Deno.readFileSync(path), path, sink);
+    this.engine.replication.restore(fields, deletions);
   }
 
   /** Locks the append-only set when it is used for the first time. */
@@ -124,34 +138,80 @@ export class Persistence {
     this.#aof.prepare();
   }
 
-  /** Reads an image; `merge` lets it replace what is there already. */
-  #loadImage(bytes: Uint8Array, path: string, merge = false): number {
+  /** Returns what stores the contents of an image; `merge` lets it replace what is there already. */
+  #sink(
+    merge: boolean,
+    fields?: Map<string, string>,
+    onExpired?: (db: number, key: string) => void,
+  ): RdbSink {
+    const { engine } = this;
+    return {
+      field: (name, value) => void fields?.set(name, value),
+      library: (source) => void engine.functions.load(source, merge),
+      key: (index, key, value, expiry, idle, frequency) => {
+        const db = engine.dbs[index];
+        if (db === undefined) throw new Error(`key of database ${index}, which does not exist`);
+        // A replica keeps expired keys, since its primary may yet extend them.
+        if (expiry !== -1 && expiry <= engine.now && !engine.isReplica) {
+          this.#loadedExpired++;
+          return onExpired?.(index, key);
+        }
+        if (!merge && db.dict.has(key)) throw new Error(`the key ${quote(key)} is there already`);
+        engine.memory.checkLoad(sizeOfValue(value));
+        this.#loaded++;
+        db.put(key, value);
+        if (expiry !== -1) db.setExpiry(key, expiry);
+        const at = db.dict.find(key);
+        if (idle >= 0 && !engine.access.lfu) {
+          db.dict.meta![at] = Math.max(0, Math.floor(engine.now / 1000) - idle);
+        }
+        if (frequency >= 0 && engine.access.lfu) {
+          db.dict.meta![at] = (db.dict.meta![at]! & ~0xff | frequency) >>> 0;
+        }
+      },
+    };
+  }
+
+  /**
+   * Replaces all data by a primary's snapshot, and returns its fields. Clients get `LOADING` meanwhile.
+   *
+   * @throws {Error} when it is damaged or too large. The databases are empty then, and the files unchanged.
+   */
+  async replaceData(bytes: Uint8Array): Promise<ReadonlyMap<string, string>> {
+    const { engine } = this;
+    const fields = new Map<string, string>();
+    engine.loading = true;
+    try {
+      this.#generation++;
+      await this.#running;
+      this.#clear();
+      engine.tracking.invalidateAll();
+      const isChecked = engine.config.yes("rdbchecksum");
+      for (const _ of readRdbInSteps(bytes, this.#sink(false, fields), isChecked)) await turn();
+    } catch (error) {
+      this.#clear();
+      throw error;
+    } finally {
+      engine.loading = false;
+    }
+    engine.dirty++;
+    if (this.enabled && engine.config.yes("appendonly")) {
+      this.#aof.close();
+      this.#aof.turnOn();
+    }
+    return fields;
+  }
+
+  #clear(): void {
+    for (const db of this.engine.dbs) db.clear();
+    this.engine.functions.flush();
+  }
+
+  #loadImage(bytes: Uint8Array, path: string, sink = this.#sink(false)): number {
     const { engine } = this;
     engine.loading = true;
     try {
-      return readRdb(bytes, {
-        library: (source) => void engine.functions.load(source, merge),
-        key: (index, key, value, expiry, idle, frequency) => {
-          const db = engine.dbs[index];
-          if (db === undefined) throw new Error(`key of database ${index}, which does not exist`);
-          if (expiry !== -1 && expiry <= engine.now) {
-            this.#loadedExpired++;
-            return;
-          }
-          if (!merge && db.dict.has(key)) throw new Error(`the key ${quote(key)} is there already`);
-          engine.memory.checkLoad(sizeOfValue(value));
-          this.#loaded++;
-          db.put(key, value);
-          if (expiry !== -1) db.setExpiry(key, expiry);
-          const at = db.dict.find(key);
-          if (idle >= 0 && !engine.access.lfu) {
-            db.dict.meta![at] = Math.max(0, Math.floor(engine.now / 1000) - idle);
-          }
-          if (frequency >= 0 && engine.access.lfu) {
-            db.dict.meta![at] = (db.dict.meta![at]! & ~0xff | frequency) >>> 0;
-          }
-        },
-      }, engine.config.yes("rdbchecksum"));
+      return readRdb(bytes, sink, engine.config.yes("rdbchecksum"));
     } catch (error) {
       throw new Error(`Cannot load ${path}: ${(error as Error).message}`, { cause: error });
     } finally {
@@ -376,13 +436,10 @@ export class Persistence {
   reload(options: { save: boolean; flush: boolean; merge: boolean }): void {
     this.#requireFiles();
     if (options.save) this.save();
-    if (options.flush) {
-      for (const db of this.engine.dbs) db.clear();
-      this.engine.functions.flush();
-    }
+    if (options.flush) this.#clear();
     try {
       const bytes = Deno.readFileSync(this.#snapshotPath);
-      this.#loadImage(bytes, this.#snapshotPath, options.merge);
+      this.#loadImage(bytes, this.#snapshotPath, this.#sink(options.merge));
     } catch (error) {
       this.engine.log("warning", (error as Error).message);
       throw new CommandError("ERR Error trying to load the RDB dump, check server logs.");
@@ -394,8 +451,7 @@ export class Persistence {
     this.#requireFiles();
     if (!this.#aof.active) throw new CommandError("ERR there is no append-only file");
     this.#aof.tick();
-    for (const db of this.engine.dbs) db.clear();
-    this.engine.functions.flush();
+    this.#clear();
     this.#aof.load();
   }
 
@@ -403,9 +459,10 @@ export class Persistence {
   rewriteConfig(path: string): void {
     if (path === "") throw new CommandError("ERR The server is running without a config file");
     const lines = this.engine.config.entries()
-      .filter(([name, value]) => value !== "" || name === "save")
+      .filter(([name, value]) => (value !== "" || name === "save") && !/slave|^primary/.test(name))
       .map(([name, value]) =>
-        (name === "save" && value !== "") || name === "client-output-buffer-limit"
+        (name === "save" && value !== "") || name === "client-output-buffer-limit" ||
+          name === "replicaof"
           ? `${name} ${value}`
           : `${name} ${quote(value)}`
       );

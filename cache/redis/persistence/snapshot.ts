@@ -33,6 +33,7 @@ const FLUSH_BYTES = 128 * 1024;
 export interface SnapshotHost {
   readonly now: number;
   readonly dbs: readonly Db[];
+  readonly replication: { snapshotFields(): [string, string][] };
   readonly functions: Pick<Functions, "sources">;
   readonly memory: Pick<Memory, "used">;
 }
@@ -61,6 +62,7 @@ export class Snapshot implements SnapshotObserver {
       ["ctime", String(Math.floor(engine.now / 1000))],
       ["used-mem", String(engine.memory.used())],
       ["aof-base", aofPreamble ? "1" : "0"],
+      ...aofPreamble ? [] : engine.replication.snapshotFields(),
     ];
     for (const [name, value] of aux) {
       writer.byte(0xfa);

@@ -18,6 +18,8 @@ export const RDB_VERSION = 10;
 export const LIBRARY = 0xf5;
 /** Newest version that is read. */
 export const MAX_VERSION = 11;
+/** Bytes that are read without a pause. */
+const STEP_BYTES = 64 * 1024;
 
 /** Writes a library of functions. */
 export function writeLibrary(writer: RdbWriter, source: string): void {
@@ -31,6 +33,8 @@ export interface RdbSink {
   key(db: number, key: string, value: Value, expiry: number, idle: number, frequency: number): void;
   /** The text of a library of functions. */
   library?(source: string): void;
+  /** An auxiliary field, such as `repl-id`. */
+  field?(name: string, value: string): void;
 }
 
 /**
@@ -40,6 +44,21 @@ export interface RdbSink {
  * @throws {RdbError} when the bytes are damaged.
  */
 export function readRdb(bytes: Uint8Array, sink: RdbSink, checkSum = true): number {
+  const steps = readRdbInSteps(bytes, sink, checkSum);
+  for (;;) {
+    const step = steps.next();
+    if (step.done) return step.value;
+  }
+}
+
+/** Like {@linkcode readRdb}, and yields after every {@linkcode STEP_BYTES} bytes. */
+export function* readRdbInSteps(
+  bytes: Uint8Array,
+  sink: RdbSink,
+  checkSum: boolean,
+): Generator<void, number> {
+  const crc = new Crc64();
+  let summed = 0;
   const reader = new RdbReader(bytes);
   const magic = bytes.length >= 9 ? reader.text(9) : "";
   const version = /^REDIS[0-9]{4}$/.test(magic) ? Number(magic.slice(5)) : 0;
@@ -51,6 +70,11 @@ export function readRdb(bytes: Uint8Array, sink: RdbSink, checkSum = true): numb
   let idle = -1;
   let frequency = -1;
   for (;;) {
+    if (reader.at - summed > STEP_BYTES) {
+      if (checkSum) crc.update(bytes.subarray(summed, reader.at));
+      summed = reader.at;
+      yield;
+    }
     const type = reader.byte();
     if (type === 0xff) break;
     if (type === 0xfe) db = reader.size();
@@ -60,8 +84,9 @@ export function readRdb(bytes: Uint8Array, sink: RdbSink, checkSum = true): numb
       reader.size();
       reader.size();
     } else if (type === 0xfa) {
-      reader.string();
-      reader.string();
+      const name = reader.string();
+      const value = reader.string();
+      sink.field?.(name, value);
     } else if (type === 0xf9) frequency = reader.byte();
     else if (type === 0xf8) idle = reader.size();
     else if (type === 0xf7) skipModule(reader);
@@ -84,8 +109,7 @@ export function readRdb(bytes: Uint8Array, sink: RdbSink, checkSum = true): numb
     const at = reader.at;
     const sum = reader.text(8);
     if (checkSum && sum !== "\0\0\0\0\0\0\0\0") {
-      const crc = new Crc64();
-      crc.update(bytes, 0, at);
+      crc.update(bytes.subarray(summed, at));
       if (toByteString(crc.bytes()) !== sum) throw new RdbError("wrong checksum", at);
     }
   }

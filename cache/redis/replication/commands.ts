@@ -1,0 +1,198 @@
+/** The commands of replication. */
+import { systemClock } from "../../../_internal/time.ts";
+import { integer } from "../commands/_args.ts";
+import type { Caller, CommandRow } from "../commands/caller.ts";
+import { parseInteger } from "../data/numbers.ts";
+import { CommandError, SYNTAX_ERROR } from "../data/values.ts";
+import type { PrimaryAddress } from "./primary_link.ts";
+
+/** Refuses what would break a line of `INFO` or of redis.conf. */
+function hostOf(text: string, what: string): string {
+  if (/^[\w.:%-]{1,255}$/.test(text)) return text;
+  throw new CommandError(`ERR ${what} is not an IP address or a host name`);
+}
+
+function replicaOf(client: Caller, args: string[]): void {
+  const { replication } = client.engine;
+  if (replication.failoverState !== "no-failover") {
+    throw new CommandError("ERR REPLICAOF not allowed while failing over.");
+  }
+  if (client.role !== "normal") {
+    throw new CommandError("ERR Command is not valid when client is a replica.");
+  }
+  if (args[1]!.toLowerCase() === "no" && args[2]!.toLowerCase() === "one") {
+    replication.promote();
+    return client.ok();
+  }
+  const port = parseInteger(args[2]!) ?? -1;
+  if (port < 0 || port > 65_535) throw new CommandError("ERR Invalid master port");
+  const hostname = hostOf(args[1]!, "The host of REPLICAOF");
+  const current = replication.link?.address;
+  if (current?.hostname.toLowerCase() === hostname.toLowerCase() && current.port === port) {
+    return client.simple("OK Already connected to specified master");
+  }
+  replication.follow({ hostname, port });
+  client.ok();
+}
+
+function sync(client: Caller, args: string[]): void {
+  const { replication, followers } = client.engine;
+  if (client.role !== "normal") return;
+  const position = args.length > 1 ? { id: args[1]!, offset: integer(args[2]!) } : undefined;
+  if (args[3]?.toLowerCase() === "failover") {
+    if (replication.link === undefined) {
+      throw new CommandError("ERR PSYNC FAILOVER can't be sent to a master.");
+    }
+    if (args[1] !== followers.history.id) {
+      throw new CommandError("ERR PSYNC FAILOVER replid must match my replid.");
+    }
+    replication.promote();
+  }
+  if (replication.failoverState !== "no-failover") {
+    throw new CommandError("NOMASTERLINK Can't SYNC while failing over");
+  }
+  if (replication.link !== undefined && replication.link.state !== "connected") {
+    throw new CommandError("NOMASTERLINK Can't SYNC while not connected with my master");
+  }
+  followers.add(client, position);
+}
+
+function replconf(client: Caller, args: string[]): void {
+  const { replication, followers } = client.engine;
+  if (args.length % 2 === 0) throw SYNTAX_ERROR;
+  for (let i = 1; i < args.length; i += 2) {
+    const name = args[i]!.toLowerCase();
+    const value = args[i + 1]!;
+    if (name === "getack") return replication.link?.requestAck();
+    if (name === "ack") {
+      const durable = args[i + 2]?.toLowerCase() === "fack" ? parseInteger(args[i + 3]!) : -1;
+      followers.acknowledge(client, parseInteger(value) ?? 0, durable ?? -1);
+      return replication.advance();
+    }
+    const announced = followers.announcedBy(client);
+    if (name === "capa") announced.takesMark ||= value.toLowerCase() === "eof";
+    else if (name === "listening-port") announced.port = integer(value);
+    else if (name === "ip-address") announced.ip = hostOf(value, "REPLCONF ip-address");
+    else if (name === "rdb-only") announced.isSnapshotOnly = integer(value) === 1;
+  }
+  client.ok();
+}
+
+function timeoutOf(text: string): number {
+  if (!/^-?\d{1,19}$/.test(text) || BigInt(text) >= 2n ** 63n) {
+    throw new CommandError("ERR timeout is not an integer or out of range");
+  }
+  const ms = Number(text);
+  if (ms < 0) throw new CommandError("ERR timeout is negative");
+  if (ms > Number.MAX_SAFE_INTEGER) throw new CommandError("ERR timeout is out of range");
+  return ms;
+}
+
+function wait(client: Caller, args: string[]): void {
+  const { replication, followers, isReplica } = client.engine;
+  if (isReplica) throw new CommandError("ERR WAIT cannot be used with replica instances.");
+  const wanted = integer(args[1]!);
+  const { writtenOffset } = followers;
+  // A replica that has yet to load its snapshot is online, but its stream is still held back.
+  const count = (): number =>
+    followers.count(({ held, offset }) => held === null && offset >= writtenOffset);
+  const timeoutMs = timeoutOf(args[2]!);
+  replication.wait(client, timeoutMs, () => count() >= wanted, () => client.int(count()));
+}
+
+function waitAof(client: Caller, args: string[]): void {
+  const { replication, followers, effects, isReplica } = client.engine;
+  const local = integer(args[1]!);
+  if (local < 0 || local > 1) {
+    throw new CommandError("ERR value is out of range, value must between 0 and 1");
+  }
+  const wanted = integer(args[2]!);
+  if (wanted < 0) throw new CommandError("ERR value is out of range, must be positive");
+  const timeoutMs = timeoutOf(args[3]!);
+  if (isReplica) throw new CommandError("ERR WAITAOF cannot be used with replica instances.");
+  if (local === 1 && effects.sink === null) {
+    throw new CommandError(
+      "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.",
+    );
+  }
+  const isDurable = effects.sink?.makeDurable?.() ?? false;
+  const { writtenOffset } = followers;
+  const count = (): number => followers.count((each) => each.durableOffset >= writtenOffset);
+  replication.wait(client, timeoutMs, () => count() >= wanted, () => {
+    client.array(2);
+    client.int(Number(isDurable));
+    client.int(count());
+  });
+}
+
+function role(client: Caller): void {
+  const { replication: { link }, followers } = client.engine;
+  if (link !== undefined) {
+    client.array(5);
+    client.bulk("slave");
+    client.bulk(link.address.hostname);
+    client.int(link.address.port);
+    client.bulk(link.state);
+    return client.int(link.state === "connected" ? followers.offset : -1);
+  }
+  const replicas = followers.list().filter(({ state }) => state === "online");
+  client.array(3);
+  client.bulk("master");
+  client.int(followers.offset);
+  client.array(replicas.length);
+  for (const { ip, port, offset } of replicas) client.bulks([ip, String(port), String(offset)]);
+}
+
+function failover(client: Caller, args: string[]): void {
+  const { replication, followers, isReplica } = client.engine;
+  const isRunning = replication.failoverState !== "no-failover";
+  if (args.length === 2 && args[1]!.toLowerCase() === "abort") {
+    if (!isRunning) throw new CommandError("ERR No failover in progress.");
+    replication.endFailover(false);
+    return client.ok();
+  }
+  let target: PrimaryAddress | undefined;
+  let timeoutMs = Infinity;
+  let force = false;
+  for (let i = 1; i < args.length; i++) {
+    const word = args[i]!.toLowerCase();
+    if (word === "timeout" && i + 1 < args.length && timeoutMs === Infinity) {
+      timeoutMs = integer(args[++i]!);
+      if (timeoutMs <= 0) throw new CommandError("ERR FAILOVER timeout must be greater than 0");
+    } else if (word === "to" && i + 2 < args.length && target === undefined) {
+      target = { hostname: args[++i]!, port: integer(args[++i]!) };
+    } else if (word === "force" && !force) force = true;
+    else throw SYNTAX_ERROR;
+  }
+  if (isRunning) throw new CommandError("ERR FAILOVER already in progress.");
+  if (isReplica) throw new CommandError("ERR FAILOVER is not valid when server is a replica.");
+  if (followers.size === 0) throw new CommandError("ERR FAILOVER requires connected replicas.");
+  if (force && (target === undefined || timeoutMs === Infinity)) {
+    throw new CommandError(
+      "ERR FAILOVER with force option requires both a timeout and target HOST and IP.",
+    );
+  }
+  if (target !== undefined) {
+    const { hostname, port } = target;
+    const found = followers.list().find((each) => each.ip === hostname && each.port === port);
+    if (!found) throw new CommandError("ERR FAILOVER target HOST and PORT is not a replica.");
+    if (found.state !== "online") {
+      throw new CommandError("ERR FAILOVER target replica is not online.");
+    }
+  }
+  replication.beginFailover({ target, force, deadlineMs: systemClock.monotonic() + timeoutMs });
+  client.ok();
+}
+
+/** The table. */
+export const REPLICATION_COMMANDS: readonly CommandRow[] = [
+  ["role", 1, "sltFd", 0, 0, 0, role, "Role in replication"],
+  ["wait", 3, "", 0, 0, 0, wait, "Waits until replicas have the writes so far"],
+  ["waitaof", 4, "", 0, 0, 0, waitAof, "Waits until append-only files have the writes so far"],
+  ["sync", 1, "asx", 0, 0, 0, sync, "Sends a snapshot, then every change"],
+  ["psync", -3, "asx", 0, 0, 0, sync, "Sends every change from an offset or from a snapshot"],
+  ["replconf", -1, "asltB", 0, 0, 0, replconf, "Configures a replica's connection"],
+  ["replicaof", 3, "ast", 0, 0, 0, replicaOf, "Follows a primary, or becomes one"],
+  ["slaveof", 3, "ast", 0, 0, 0, replicaOf, "Follows a primary, or becomes one"],
+  ["failover", -1, "ast", 0, 0, 0, failover, "Swaps roles with a replica"],
+];
