@@ -12,7 +12,15 @@ import { freePort } from "../cache/redis_client/servers_test.ts";
 const CLI = import.meta.resolve("../cache/cli.ts");
 const SERVERS = {
   "groundwork": [Deno.execPath(), "run", "-A", ...STD_FLAGS, CLI, "redis"],
-  "redis-server": ["redis-server", "--bind", "127.0.0.1", "--save", "", "--repl-diskless-sync-delay", "0"],
+  "redis-server": [
+    "redis-server",
+    "--bind",
+    "127.0.0.1",
+    "--save",
+    "",
+    "--repl-diskless-sync-delay",
+    "0",
+  ],
 };
 /** Commands in flight on each of 50 connections, and the number of requests. */
 const LOADS = [[1, 50_000], [16, 500_000]] as const;
@@ -37,7 +45,13 @@ async function measure([program, ...args]: string[]): Promise<number[]> {
   try {
     const port = freePort();
     await using _primary = spawn("--port", String(port));
-    await using _replica = spawn("--port", String(freePort()), "--replicaof", "127.0.0.1", String(port));
+    await using _replica = spawn(
+      "--port",
+      String(freePort()),
+      "--replicaof",
+      "127.0.0.1",
+      String(port),
+    );
     await until("the replica follows", () => call({ port }, "wait", "1", "100").catch(() => 0));
     await rateOf(port, 16, 200_000);
     const rates: number[] = [];
@@ -51,7 +65,9 @@ async function measure([program, ...args]: string[]): Promise<number[]> {
 for (const which of ["first", "second"]) {
   const start = performance.now();
   await using _set = await RedisServer.startReplicaSet();
-  console.log(`startReplicaSet(), ${which} in the process: ${Math.round(performance.now() - start)} ms`);
+  console.log(
+    `startReplicaSet(), ${which} in the process: ${Math.round(performance.now() - start)} ms`,
+  );
 }
 const own = await measure(SERVERS["groundwork"]);
 const peer = await measure(SERVERS["redis-server"]);

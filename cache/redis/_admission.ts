@@ -74,7 +74,7 @@ export class Admission {
     }
     const denial = acl.check(client, command, args);
     if (denial !== undefined) return `NOPERM ${explain(client.user, denial)}`;
-    if (this.engine.loading && (flags & FLAG.loading) === 0) {
+    if (this.engine.loading && lacksFlag(client, command, FLAG.loading)) {
       return "LOADING Redis is loading the dataset in memory";
     }
     if (suspension.isActive && (flags & FLAG.allowBusy) === 0) return suspension.busyReply;
@@ -94,7 +94,10 @@ export class Admission {
     }
     const fault = hasFlag(client, command, FLAG.write) ? this.whyReadOnly() : undefined;
     if (fault !== undefined) return fault;
-    if (this.engine.isReplica && (flags & FLAG.stale) === 0 && this.engine.replication.isStale) {
+    if (
+      this.engine.isReplica && this.engine.replication.isStale &&
+      lacksFlag(client, command, FLAG.stale)
+    ) {
       return "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.";
     }
     // Health checks that use PING must notice a failing disk.
@@ -129,4 +132,10 @@ export class Admission {
 function hasFlag({ queue }: Client, command: Command, flag: number): boolean {
   if (queue === null || command.name !== "exec") return (command.flags & flag) !== 0;
   return queue.some((entry) => (entry.command.flags & flag) !== 0);
+}
+
+/** Whether a command lacks a flag; EXEC does if one of its commands does. */
+function lacksFlag({ queue }: Client, command: Command, flag: number): boolean {
+  if (queue === null || command.name !== "exec") return (command.flags & flag) === 0;
+  return queue.some((entry) => (entry.command.flags & flag) === 0);
 }

@@ -33,7 +33,7 @@ export function parseMemory(text: string): number | undefined {
 
 /** name kind default [min max | choices], one a line; `!` marks what cannot be changed at run time. */
 const TABLE = `
-port number 6379 0 65535 !
+port number 6379 0 65535
 bind text * !
 unixsocket text - !
 unixsocketperm text 0 !

@@ -16,6 +16,7 @@ import { serverTls } from "./_tls.ts";
 
 /** Ports that are tried when any is wanted and several addresses have to share it. */
 const MAX_ATTEMPTS = 20;
+const NOWHERE = "the server would not listen anywhere";
 
 /** An address of `bind`. */
 interface Address {
@@ -45,9 +46,11 @@ export class Listeners {
   #unix: Listener | undefined;
   #secure: SocketListener[] = [];
   #options: ListenOptions = {};
-  /** The end of the last change of `tls-port`. */
+  /** The value of `port` that the listeners were opened for. */
+  #port = 0;
+  /** The end of the last change of a port. */
   #moved: Promise<void> = Promise.resolve();
-  /** The port that this change leads to. */
+  /** The TLS port that is being opened. */
   #nextPort = 0;
   readonly #early: Connection[] = [];
   #onConnection: ((connection: Connection) => void) | undefined;
@@ -81,6 +84,7 @@ export class Listeners {
       this.#unix = await listen({ path, mode, warn: options.warn }, this.#take);
     }
     this.#options = options;
+    this.#port = port;
     this.#secure = await this.#openSecure(config);
     if (port === 0 && !isPortGiven && (path !== "" || this.tlsPort !== 0)) return;
     const addresses = parseBind(config.text("bind"));
@@ -132,6 +136,30 @@ export class Listeners {
     return opened;
   }
 
+  /** Takes over the parameter `port`. @throws {Error} for one that is taken; nothing changes then. */
+  reconfigurePort(config: Config): void {
+    const port = config.number("port");
+    if (port === this.#port || (port !== 0 && port === this.#tcp[0]?.port)) return;
+    if (port === 0 && this.tlsPort === 0 && this.#unix === undefined) throw new Error(NOWHERE);
+    const opened: Listener[] = [];
+    let unused = opened;
+    try {
+      for (const { hostname, optional } of port === 0 ? [] : parseBind(config.text("bind"))) {
+        try {
+          opened.push(listenSync({ ...this.#options, hostname, port }, this.#take));
+        } catch (error) {
+          if (!optional || isInUse(error)) throw error;
+        }
+      }
+      unused = this.#tcp.splice(0, Infinity, ...opened);
+      this.#port = port;
+    } finally {
+      this.#moved = Promise.all([this.#moved, ...unused.map((each) => each.close())]).then(
+        () => {},
+      );
+    }
+  }
+
   /**
    * Takes over the `tls-*` parameters for new connections, and reads their files again.
    *
@@ -140,7 +168,7 @@ export class Listeners {
   reconfigureTls(config: Config): void {
     const port = config.number("tls-port");
     if (port === 0 && this.main === this.#secure[0] && this.#unix === undefined) {
-      throw new Error("the server would not listen anywhere");
+      throw new Error(NOWHERE);
     }
     let trial: Listener | undefined;
     if (port !== 0) {
@@ -158,9 +186,10 @@ export class Listeners {
       const old = this.#secure;
       this.#secure = await this.#openSecure(config);
       await Promise.all(old.map((listener) => listener.close()));
-    }).catch((error) => this.#options.warn?.("Cannot change tls-port", { reason: error.message })).finally(() => {
-      if (this.#nextPort === port) this.#nextPort = 0;
-    });
+    }).catch((error) => this.#options.warn?.("Cannot change tls-port", { reason: error.message }))
+      .finally(() => {
+        if (this.#nextPort === port) this.#nextPort = 0;
+      });
   }
 
   /** Hands over the connections that wait, and all that follow. */

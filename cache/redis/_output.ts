@@ -93,7 +93,10 @@ export class Output {
     if (client.out === "") return;
     const reply = JSON.stringify(client.out.slice(0, 128));
     if (client.out.startsWith("-")) {
-      this.engine.log("warning", `== CRITICAL == This primary is sending an error to its replica: ${reply}`);
+      this.engine.log(
+        "warning",
+        `== CRITICAL == This primary is sending an error to its replica: ${reply}`,
+      );
     }
     this.engine.log(
       "warning",

@@ -116,8 +116,8 @@ Deno.test("`CONFIG SET` refuses by name what it would not do", async () => {
     const line of [
       "bind 127.0.0.2",
       "aof-timestamp-enabled yes",
-      "shutdown-timeout 5",
-      "repl-timeout 1",
+      "tls-ciphers HIGH",
+      "repl-disable-tcp-nodelay yes",
     ]
   ) {
     const [name, value] = line.split(" ") as [string, string];

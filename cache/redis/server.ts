@@ -350,6 +350,7 @@ export class RedisServer implements AsyncDisposable {
   #configChanged(name: string): void {
     if (name === "maxmemory" || name === "maxmemory-policy") this.#engine.memory.makeRoom();
     if (name.startsWith("tls-")) this.#listeners.reconfigureTls(this.#engine.config);
+    if (name === "port") this.#listeners.reconfigurePort(this.#engine.config);
     if (name === "hz") this.#background.start();
     this.#persistence.configChanged(name);
   }

@@ -10,10 +10,10 @@ export const ACTIVITY_TEMPLATE = `
 <section class="panel" aria-labelledby="replication-title">
 <div class="panel-head"><h2 id="replication-title">Replication</h2></div>
 <div class="table-wrap"><table>
-<thead><tr><th scope="col">Server</th><th scope="col">State</th><th scope="col" class="num">Behind</th><th scope="col" class="num">Last heard</th></tr></thead>
+<thead><tr><th scope="col">Server</th><th scope="col">State</th><th scope="col" class="num">Behind</th><th scope="col" class="num">Lag</th></tr></thead>
 <tbody id="replication">
 {{- range .peers}}
-<tr><td class="code redis-cell">{{.address}}</td><td class="muted">{{.state}}</td><td class="num">{{.behind}}</td><td class="num muted">{{.heard}}</td></tr>
+<tr><td class="code">{{.address}}</td><td class="muted">{{.state}}</td><td class="num">{{.behind}}</td><td class="num muted">{{.heard}}</td></tr>
 {{- end}}
 </tbody></table></div>
 </section>
@@ -60,7 +60,7 @@ function peersOf(info: ReadonlyMap<string, string>): Record<string, string>[] {
       address: `${info.get("master_host")}:${info.get("master_port")}`,
       state: isUp ? "Primary" : "Primary, link down",
       behind: "–",
-      heard: isUp ? `${info.get("master_last_io_seconds_ago")} s ago` : "–",
+      heard: isUp ? `${info.get("master_last_io_seconds_ago")} s` : "–",
     });
   }
   for (let i = 0; info.has(`slave${i}`); i++) {
@@ -72,7 +72,7 @@ function peersOf(info: ReadonlyMap<string, string>): Record<string, string>[] {
       address: `${ip}:${port}`,
       state: isOnline ? "Replica" : "Replica, synchronizing",
       behind: isOnline ? formatSize(Number(info.get("master_repl_offset")) - Number(offset)) : "–",
-      heard: `${lag} s ago`,
+      heard: `${lag} s`,
     });
   }
   return peers;

@@ -1,4 +1,5 @@
 import { assertEquals, assertStringIncludes } from "@std/assert";
+import { RedisServer } from "../../cache/redis/mod.ts";
 import { redisService } from "../redis_service.ts";
 import { Stack } from "../stack.ts";
 import { webConsole } from "../web_console.ts";
@@ -35,6 +36,15 @@ Deno.test(`the Redis page works in a browser${reason}`, {
       await page.evaluate(`document.querySelector("#keys tr").cells[1].textContent`),
       "string",
     );
+  });
+
+  await t.step("a replica is listed with its lag", async () => {
+    const port = /\d+$/.exec(redis.endpoints[0]!.url)![0];
+    const parameters = { replicaof: `127.0.0.1 ${port}` };
+    await using replica = await RedisServer.start({ port: 0, parameters });
+    const row = new RegExp(`127.0.0.1:${replica.port}Replica\\d+ B\\d+ s`);
+    await page.waitFor(`fetch("/redis").then((response) => response.text())
+      .then((html) => ${row}.test(html.replace(/<[^>]*>/g, "")))`);
   });
 
   await t.step("the figures follow what happens elsewhere", async () => {

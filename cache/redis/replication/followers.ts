@@ -81,7 +81,8 @@ export class Followers implements EffectSink {
   readonly #announced = new WeakMap<Client, Announced>();
   readonly #buffer = new EffectBuffer();
   #wantsAcks = false;
-  #isSending = false;
+  /** Resolves when no replica waits for a snapshot any more. */
+  sending: Promise<void> | undefined;
   #pingedMs = 0;
   #checkedMs = 0;
   #aloneSinceMs = systemClock.monotonic();
@@ -173,7 +174,7 @@ export class Followers implements EffectSink {
       history.begin(randomId(), history.offset);
       this.produce();
     }
-    if (!this.#isSending) void this.#sendSnapshots();
+    this.sending ??= this.#sendSnapshots();
   }
 
   #inState(state: Follower["state"]): Follower[] {
@@ -183,7 +184,6 @@ export class Followers implements EffectSink {
   /** Sends one snapshot to all replicas that wait, until none does. */
   async #sendSnapshots(): Promise<void> {
     const { config } = this.engine;
-    this.#isSending = true;
     for (;;) {
       await sleep(WAIT_MS);
       const waiting = this.#inState("wait_bgsave");
@@ -197,7 +197,7 @@ export class Followers implements EffectSink {
         for (const each of this.#inState("send_bulk")) this.#drop(each, (error as Error).message);
       }
     }
-    this.#isSending = false;
+    this.sending = undefined;
   }
 
   async #sendSnapshot(): Promise<void> {

@@ -106,8 +106,8 @@ export class PrimaryLink {
     const { signal } = this.#stop;
     const name = authorityOf(this.address.hostname, this.address.port);
     let logged = "";
-    // The command that has made the link ends first.
-    await turn();
+    // The command that has made the link ends first, and so does a load by an earlier link.
+    do await turn(); while (this.engine.loading);
     for (let failures = 0; !signal.aborted; failures++) {
       try {
         await this.#follow();

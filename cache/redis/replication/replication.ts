@@ -202,9 +202,9 @@ export class Replication {
     pause.holdsWrites = this.#failover !== undefined;
   }
 
-  /** Ends the link at once, and resolves when its socket is closed. */
+  /** Ends the link at once, and resolves when that and the sending of snapshots have stopped. */
   async close(): Promise<void> {
     this.#stopLink();
-    await this.#stopped;
+    await Promise.all([this.#stopped, this.engine.followers.sending]);
   }
 }

@@ -195,7 +195,8 @@ Deno.test("a Sentinel client leaves a primary that keeps its connections after +
 
 Deno.test("SLOWLOG leaves out the replay of the append-only file and the stack's own commands", async () => {
   using folder = temporaryFolder();
-  const start = () => startNode({ "slowlog-log-slower-than": "0", appendonly: "yes" }, { dir: folder.path });
+  const start = () =>
+    startNode({ "slowlog-log-slower-than": "0", appendonly: "yes" }, { dir: folder.path });
   {
     await using first = await start();
     await call(first, "set", "a", "1");
@@ -206,4 +207,14 @@ Deno.test("SLOWLOG leaves out the replay of the append-only file and the stack's
   assertEquals([await stack.call("get", "a"), await stack.call("slowlog", "len")], ["1", 0]);
   await call(server, "get", "a");
   assertEquals(await stack.call("slowlog", "len"), 1);
+});
+
+Deno.test("CONFIG SET moves the port, unless the new one is taken", async () => {
+  await using server = await startNode();
+  await using other = await startNode();
+  assertMatch(message(await call(server, "config", "set", "port", String(other.port))), /in use/);
+  const port = freePort();
+  assertEquals(await call(server, "config", "set", "port", String(port)), "OK");
+  assertEquals([server.port, await call({ port }, "ping")], [port, "PONG"]);
+  assertMatch(message(await call(server, "config", "set", "port", "0")), /not listen anywhere/);
 });
