@@ -2,17 +2,30 @@
 import { assert, assertEquals } from "@std/assert";
 import { STD_FLAGS } from "../../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../../_internal/testing/folders.ts";
-import { freePort } from "../../redis_client/servers_test.ts";
 import { Wire } from "../_test_wire.ts";
 import { assertInSync, call, field, type Node, until } from "./_test_nodes.ts";
 
 const FAULTS = Deno.env.get("GROUNDWORK_SOAK") ? 500 : 6;
 const CLI = import.meta.resolve("../../cli.ts");
 
+/** Returns a free port below those that the system gives to outgoing connections, so that it stays free. */
+function lastingPort(): number {
+  for (;;) {
+    const port = 10_000 + Math.floor(Math.random() * 10_000);
+    try {
+      Deno.listen({ hostname: "127.0.0.1", port }).close();
+      return port;
+    } catch (error) {
+      if (!(error instanceof Deno.errors.AddrInUse)) throw error;
+    }
+  }
+}
+
 class ServerProcess implements AsyncDisposable {
-  readonly port = freePort();
+  readonly port = lastingPort();
   readonly #folder = temporaryFolder();
   #child: Deno.ChildProcess | undefined;
+  #ended: Promise<string> | undefined;
 
   async start(primary?: Node): Promise<void> {
     const { path } = this.#folder;
@@ -27,14 +40,23 @@ class ServerProcess implements AsyncDisposable {
     this.#child = new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", ...STD_FLAGS, CLI, "redis", `${path}/redis.conf`],
       stdout: "null",
-      stderr: "null",
+      stderr: "piped",
     }).spawn();
-    await until("the server answers", () => call(this, "ping").catch(() => false));
+    let output: string | undefined;
+    this.#ended = new Response(this.#child.stderr).text().then((text) => output = text);
+    await until("the server answers", () => {
+      if (output !== undefined) throw new Error(`The server did not start: ${output}`);
+      return call(this, "ping").catch(() => false);
+    });
   }
 
   async stop(signal: "SIGKILL" | "SIGTERM"): Promise<void> {
-    this.#child?.kill(signal);
-    await this.#child?.status;
+    try {
+      this.#child?.kill(signal);
+    } catch {
+      // It has failed to start.
+    }
+    await Promise.all([this.#child?.status, this.#ended]);
     this.#child = undefined;
   }
 
