@@ -2,7 +2,7 @@
  * Writes to a primary with one replica, beside redis-server with one replica, and the start of a replica set.
  * Each server is a process of its own. Needs `redis-server` and `redis-benchmark`.
  *
- * Run: `deno run -A bench/cache_redis_replication.ts`
+ * Run: `deno task script bench/cache_redis_replication.ts`
  */
 import { STD_FLAGS } from "../_internal/testing/deno.ts";
 import { RedisServer } from "../cache/redis/mod.ts";

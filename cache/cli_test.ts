@@ -48,3 +48,12 @@ Deno.test("a redis.conf in UTF-16 is read as text", async () => {
     await Deno.remove(file);
   }
 });
+
+Deno.test("`parseRedisArguments()` takes redis-server's flags for a primary and for TLS", () => {
+  const line = "--replicaof 127.0.0.1 6380 --port 0 --tls-port 6379 redis.conf";
+  assertEquals(parseRedisArguments(line.split(" ")), {
+    options: { parameters: { "replicaof": "127.0.0.1 6380", "tls-port": "6379", "port": "0" } },
+    portIsAsked: true,
+    configFile: "redis.conf",
+  });
+});
