@@ -55,11 +55,14 @@ export async function openFetchStream(
       body,
       signal,
     });
-    if (response.status === status) return response;
-    await response.body?.cancel();
+    if (response.status === status && !signal.aborted) return response;
+    await response.body?.cancel().catch(ignore);
     throw new Error(`${url.origin}${url.pathname} responds with ${response.status}`);
   };
-  const read = readFrom((await post(OPEN, 200, null)).body!.getReader());
+  const reader = (await post(OPEN, 200, null)).body!.getReader();
+  const read = readFrom(reader);
+  // An abort alone leaves a body open that nobody is reading.
+  signal.addEventListener("abort", () => void reader.cancel().catch(ignore), { once: true });
   const idBytes = new Uint8Array(ID_BYTES);
   for (let at = 0; at < ID_BYTES;) at += await read(idBytes.subarray(at)) ?? ID_BYTES;
   const id = new TextDecoder().decode(idBytes);
@@ -71,7 +74,7 @@ export async function openFetchStream(
     read,
     async write(bytes) {
       const body = bytes.slice(0, BODY_BYTES);
-      await post(id, 204, body);
+      await (await post(id, 204, body)).body?.cancel();
       return body.length;
     },
     close: () => closing.abort(),
