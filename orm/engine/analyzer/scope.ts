@@ -1,3 +1,4 @@
+import { FIRST_USER_OID } from "../catalog/objects.ts";
 import type { CatalogObject, StoredSql, Table } from "../catalog/objects.ts";
 import type { Rights } from "../catalog/rights.ts";
 import type { Expr, Slot } from "../plan/expr.ts";
@@ -278,9 +279,13 @@ export class Scope<Host extends AnalyzerContext = AnalyzerContext> {
 /** The names that a table's columns have in this scope; "" for those that it cannot see. */
 export function visibleNames(scope: Scope, table: Table): string[] {
   const stored = scope.stored?.columns[table.oid];
-  const names = table.columns.map(({ name, dropped }, i) =>
-    dropped ? "" : stored ? stored[i] ?? "" : name
-  );
+  const names = table.columns.map(({ name, dropped }, i) => {
+    if (dropped) return "";
+    if (!stored) return name;
+    // A system relation keeps its names, but a later version may put new columns between them.
+    if (table.oid < FIRST_USER_OID) return stored.includes(name) ? name : "";
+    return stored[i] ?? "";
+  });
   if (scope.recording) scope.recording.columns[table.oid] = names;
   return names;
 }

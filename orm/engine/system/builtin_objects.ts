@@ -1,4 +1,5 @@
 // The built-in schemas with their relations, types and functions, each built on first use.
+import { VIEW_OIDS } from "./view_oids.ts";
 import { systemTypes } from "../catalog/builtin_types.ts";
 import type { BuiltinObjects } from "../catalog/catalog.ts";
 import { EXTENSIONS } from "../catalog/extensions.ts";
@@ -36,7 +37,6 @@ import type { SystemTable } from "./system_table.ts";
 import { CONFIGURATION_MAP, TEXT_SEARCH_CATALOGS } from "./text_search_catalogs.ts";
 
 const PLPGSQL_EXTENSION = 13003;
-const FIRST_VIEW_OID = 13100;
 
 export const systemFunctions: () => Registry = lazy(() => {
   const library = new Library(new Registry());
@@ -82,7 +82,6 @@ export const systemObjects: () => BuiltinObjects<SystemTable> = lazy(() => {
     },
   ];
   const definitions = new Map<number, SystemTable>();
-  // Stored views refer to system views by OIDs that derive from this order, so new relations go last.
   for (
     const tables of [
       CATALOGS,
@@ -99,7 +98,8 @@ export const systemObjects: () => BuiltinObjects<SystemTable> = lazy(() => {
     ]
   ) {
     for (const [name, table] of Object.entries(tables)) {
-      const oid = table.oid ?? FIRST_VIEW_OID + 3 * all.length;
+      const oid = table.oid ?? VIEW_OIDS[name];
+      if (oid === undefined) throw new TypeError(`The system view ${name} is not in VIEW_OIDS`);
       const columns = lazy(() => columnsOf(table));
       definitions.set(oid, table);
       all.push({
