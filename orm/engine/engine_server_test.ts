@@ -254,3 +254,18 @@ Deno.test("simple queries that differ in their numbers follow changes of the tab
   assertEquals(await failure(read), ["42703", "14"]);
   await client.end();
 });
+
+Deno.test("now() is current in a statement whose plan was kept", async () => {
+  const clock = new ManualClock();
+  await using engine = await Engine.open(undefined, { clock });
+  await engine.query("create table t (a int); insert into t values (1); create table u ()");
+  const client = new pg.Client({ stream: () => engine.socket(), user: "postgres" });
+  await client.connect();
+  const query = "select clock_timestamp() - now() < '1s' fresh from t, t other where t.a = $1";
+  for (const session of [client, client, engine, engine] as Pick<Engine, "query">[]) {
+    await clock.advance(60_000);
+    await engine.session().query("insert into u default values");
+    assertEquals((await session.query(query, [1])).rows, [{ fresh: true }]);
+  }
+  await client.end();
+});

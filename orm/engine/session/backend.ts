@@ -152,7 +152,10 @@ export class Backend implements SystemContext {
 
   /** The current transaction, which starts on first use. */
   get transaction(): Transaction {
-    return this.#transaction ??= new Transaction(this);
+    if (this.#transaction) return this.#transaction;
+    // Checking a kept plan starts it between statements, and now() must not be the time of the last one.
+    if (!this.isActive) this.#stamp(this.clock.now());
+    return this.#transaction = new Transaction(this);
   }
 
   get transactionId(): number | undefined {
@@ -529,14 +532,18 @@ export class Backend implements SystemContext {
     this.settings.endTransaction();
   }
 
+  #stamp(now: number): void {
+    this.statementMicros = Math.max(now * 1000, this.database.latestMicros + 1);
+    this.database.latestMicros = this.statementMicros;
+  }
+
   #startStatement(): void {
     const now = this.clock.now();
     this.#idleTimer?.cancel();
     this.#idleTimer = undefined;
     if (!this.#transaction) this.#followsFailure = this.database.disk?.folder.failure !== undefined;
     this.isActive = true;
-    this.statementMicros = Math.max(now * 1000, this.database.latestMicros + 1);
-    this.database.latestMicros = this.statementMicros;
+    this.#stamp(now);
     this.scheduler.startStatement(now, milliseconds(this.setting("statement_timeout")));
   }
 
