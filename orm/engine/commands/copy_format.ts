@@ -165,7 +165,9 @@ export class CopyFormat {
   }
 
   #readCsv(data: string, at: number): [string, number] {
-    let text = "";
+    const start = at;
+    while (!this.#endsField(data[at]) && data[at] !== this.#quote) at++;
+    let text = data.slice(start, at);
     for (let isQuoted = false; isQuoted || !this.#endsField(data[at]); at++) {
       if (at >= data.length) throw new SqlError("22P04", "unterminated CSV quoted field");
       if (

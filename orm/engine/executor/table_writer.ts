@@ -86,6 +86,7 @@ export class TableWriter {
 
   /** Runs BEFORE triggers and checks. Returns the row to insert, unless a trigger skips it. */
   *prepareInsert(values: Row): Task<Row | undefined> {
+    if (this.triggers.isEmpty) return this.#complete(values);
     const row = yield* this.triggers.beforeRow("insert", undefined, values);
     return row && this.#complete(row);
   }

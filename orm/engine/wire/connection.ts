@@ -1,5 +1,6 @@
 // The simple and extended query protocols and COPY (PostgreSQL 15, section 55.2).
 import { Buffer } from "node:buffer";
+import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import type { Tracer } from "../../../_internal/trace/tracer.ts";
 import { rootScope } from "../analyzer/stored.ts";
@@ -24,7 +25,6 @@ import { BUFFER_BYTES, type Channel, type Message, protocolViolation } from "./c
 import { binaryFlags, sendDescription, sendRow } from "./rows.ts";
 import { traceStatement } from "./trace.ts";
 
-const CHUNK_OVERHEAD_BYTES = 100;
 const STATUS = { idle: "I", block: "T", failed: "E" };
 const REPORTED = [
   "application_name",
@@ -395,8 +395,7 @@ export class Connection {
   }
 
   *#receiveCopy(): Task<Buffer> {
-    const chunks = [];
-    for (let bytes = 0;;) {
+    for (const data = new ByteWriter();;) {
       // The message stays in the channel until it is complete, so that a cancellation loses nothing.
       const more = this.channel.pending(this.options.limits.maxMessageBytes);
       if (more) {
@@ -404,15 +403,17 @@ export class Connection {
         continue;
       }
       const message = this.channel.take();
-      if (message.type === "c") return Buffer.concat(chunks);
+      if (message.type === "c") return Buffer.from(data.view().buffer, 0, data.length);
       if (message.type === "f") {
         throw new SqlError("57014", `COPY from stdin failed: ${message.string()}`);
       }
       if (!"dHS".includes(message.type)) {
         throw protocolViolation("unexpected message type during COPY from stdin");
       }
-      this.backend.checkMemory(bytes += message.body.length + CHUNK_OVERHEAD_BYTES);
-      if (message.type === "d") chunks.push(message.body);
+      if (message.type !== "d") continue;
+      const length = message.end - message.start;
+      this.backend.checkMemory(data.length + length);
+      data.range(message.bytes, message.start, length);
     }
   }
 }
