@@ -21,8 +21,17 @@ const EXCEPTIONS: [RegExp, string[]][] = [
   [/^(?:client|function|object|pubsub|pubsub\|help|script|xgroup|xinfo)$/, []],
 ];
 
+/** Shared by all servers of a process, since finding them takes half of the time of a start. */
+const known = new Map<string, string[]>();
+
 /** The categories of a command. */
 export function categoriesOf(fullName: string, group: string, flags: number): string[] {
+  const key = `${fullName} ${group} ${flags}`;
+  if (!known.has(key)) known.set(key, findCategories(fullName, group, flags));
+  return known.get(key)!;
+}
+
+function findCategories(fullName: string, group: string, flags: number): string[] {
   const found = [
     ...EXCEPTIONS.find(([names]) => names.test(fullName))?.[1] ?? [OF_GROUP[group] ?? `@${group}`],
     flags & FLAG.fast ? "@fast" : "@slow",

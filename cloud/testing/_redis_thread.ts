@@ -18,6 +18,8 @@ import { runThread } from "./_thread.ts";
 type RedisData = readonly string[][];
 
 /** Commands that are sent before their replies are read. */
+/** One for each database. Their number cannot be changed while a server runs. */
+const SELECTS = Array.from({ length: 16 }, (_, index) => ["SELECT", String(index)]);
 const PIPELINE_LENGTH = 500;
 const READ_BYTES = 65_536;
 
@@ -58,21 +60,20 @@ class RedisBackend implements Backend<RedisData> {
 
   async capture(): Promise<RedisData> {
     using session = await this.#open();
-    const [keyspace, libraries, functions] = await session.run([
-      ["INFO", "keyspace"],
+    const [libraries, functions, ...listed] = await session.run([
       ["FUNCTION", "LIST"],
       ["FUNCTION", "DUMP"],
+      ...SELECTS.flatMap((select) => [select, ["KEYS", "*"]]),
     ]);
     const data: string[][] = [];
     if ((libraries as unknown[]).length > 0) {
       data.push(["FUNCTION", "RESTORE", functions as string]);
     }
-    for (const [, index] of (keyspace as string).matchAll(/^db(\d+):/gm)) {
-      const select = ["SELECT", index!];
-      const keys = (await session.run([select, ["KEYS", "*"]]))[1] as string[];
-      const replies = await session.run(
-        keys.flatMap((key) => [["PEXPIRETIME", key], ["DUMP", key]]),
-      );
+    for (const [index, select] of SELECTS.entries()) {
+      const keys = listed[2 * index + 1] as string[];
+      if (keys.length === 0) continue;
+      const reads = keys.flatMap((key) => [["PEXPIRETIME", key], ["DUMP", key]]);
+      const replies = (await session.run([select, ...reads])).slice(1);
       data.push(select);
       for (const [at, key] of keys.entries()) {
         const [expiry, payload] = [Number(replies[2 * at]), replies[2 * at + 1]];

@@ -1,10 +1,12 @@
 /** Services that several processes use. An environment variable tells those where they are. */
-import process from "node:process";
 import { type Descriptor, send } from "./_control.ts";
 import { Handle } from "./_handle.ts";
 import { type PostgresOptions, startService } from "./start.ts";
 import type { ServiceName } from "./test_service.ts";
 import { TestServiceError } from "./test_service_error.ts";
+
+// Importing `node:process` would open the standard streams, which takes 5 ms.
+const { process } = globalThis;
 
 const VARIABLE = "GROUNDWORK_TEST_SERVICES";
 

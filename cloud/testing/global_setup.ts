@@ -1,9 +1,11 @@
-import process from "node:process";
 import { checkOptions, checkValue, either, oneOf } from "../../_internal/options.ts";
 import { Handle } from "./_handle.ts";
 import { notStartedError, readShared, startShared } from "./_shared.ts";
 import { type PostgresOptions, SERVICE_NAMES } from "./start.ts";
 import type { ServiceName, TestService } from "./test_service.ts";
+
+// Importing `node:process` would open the standard streams, which takes 5 ms.
+const { process } = globalThis;
 
 /** The services that {@linkcode globalSetup} starts; at least one. */
 export interface GlobalSetupOptions {
