@@ -1,5 +1,6 @@
 /** What is tried on a copy of the package, however it was installed: the examples and the stack. */
 import { assert, assertStringIncludes } from "@std/assert";
+import { deadline } from "@std/async";
 import { join } from "@std/path";
 import { tmpdir } from "node:os";
 import { ROOT } from "./_project.ts";
@@ -11,6 +12,9 @@ export const NPM = `npm${SUFFIX}`;
 export const NPX = `npx${SUFFIX}`;
 /** The major versions of Node.js that are tested. */
 export const NODE_VERSIONS: readonly string[] = ["20", "22"];
+
+/** Long enough for `npx` to fetch Deno on a busy machine. */
+const START_MS = 240_000;
 
 type Environment = Record<string, string>;
 
@@ -69,15 +73,19 @@ export async function withStack(
   let url: string | undefined;
   try {
     while (url === undefined) {
-      const { done, value } = await output.read();
+      const { done, value } = await deadline(output.read(), START_MS).catch(() => {
+        throw new Error(`The stack has not printed its console's URL:\n${printed}`);
+      });
       if (done) throw new Error(`The stack ended:\n${printed}`);
       printed += value;
-      url = /console\s.*?(http:\S+\/)/.exec(printed)?.[1];
+      url = /console\s.*?(http:\S+\/)/i.exec(printed)?.[1];
     }
     await use(url);
   } finally {
     // Not by a signal, which npx would keep to itself.
-    if (url !== undefined) await run(cwd, [...program, "stop"], env);
+    const stopping = run(cwd, [...program, "stop"], env);
+    // Without a URL the stack may have ended already, and the first error is the one to show.
+    await (url === undefined ? stopping.catch(() => {}) : stopping);
     while (!(await output.read()).done);
     await stack.status;
   }

@@ -40,7 +40,7 @@ Deno.test("`Shell.feed()` reports errors and goes on", async () => {
   assertEquals((await shell.feed("\\q\n")).left, true);
 });
 
-Deno.test("`Shell.feed()` describes tables, knows triggers and draws plans", async () => {
+Deno.test("`Shell.feed()` describes tables, knows triggers and draws plans (Deno)", async () => {
   await using db = memory();
   const shell = new Shell(db);
   const { failed } = await shell.feed(

@@ -125,7 +125,7 @@ const VALUES: Readonly<Record<string, string>> = {
 };
 
 postgresTest(
-  "Models of a PostgreSQL database know every type, and write back what they read",
+  "Models of a PostgreSQL database know every type, and write back what they read (Deno)",
   async () => {
     await using db = open(await cluster.createDatabase());
     const types = Object.keys(VALUES);
