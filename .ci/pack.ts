@@ -118,7 +118,8 @@ function writeCommonJs(out: string): void {
     }
     // Jest calls a set-up file's `module.exports`.
     const footer = /^export default /m.test(source) ? "module.exports = exports.default;\n" : "";
-    writeFile(join(out, path.replace(/js$/, "cjs")), code + footer);
+    // In a block, a file may have a variable of its own named `module`.
+    writeFile(join(out, path.replace(/js$/, "cjs")), `"use strict";{${code}}\n${footer}`);
   }
 }
 
