@@ -21,7 +21,7 @@ import { startPostgres } from "${PACKAGE}/testing";
 
 export async function use(): Promise<void> {
   const app = new App();
-  app.get("/", (c) => c.text("hello", { headers: { "x-a": "b" } }));
+  app.get("/", (c) => c.text("hello"));
   const server = serve({ port: 0 }, app);
   const port: number = server.addr.port;
   // @ts-expect-error

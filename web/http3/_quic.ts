@@ -16,7 +16,7 @@ export function requireQuic(): void {
   if ("QuicEndpoint" in Deno) return;
   const remedy = Deno.version?.deno
     ? 'run Deno with --unstable-net, or add "unstable": ["net"] to deno.json'
-    : "Node.js has no QUIC. Run the program on Deno with --unstable-net";
+    : "Node.js has no QUIC, so this needs Deno with --unstable-net";
   throw new Http3Error("unsupported", `Cannot use HTTP/3: ${remedy}`);
 }
 
