@@ -2,6 +2,7 @@
 import type { Client } from "./_client.ts";
 import type { Db } from "./_db.ts";
 import type { ImageTarget } from "./persistence/image.ts";
+import type { Spool } from "./persistence/spool.ts";
 import type { Value } from "./data/values.ts";
 
 /** The services that the server provides to the engine's commands. */
@@ -20,8 +21,10 @@ export interface EngineHost {
   digest(keys: string[] | undefined, db: Db): string[];
   /** Sends an image of all data in steps; false when it was dropped meanwhile. */
   image(target: ImageTarget): Promise<boolean>;
+  /** Returns a place for a primary's snapshot while it arrives. */
+  spool(): Spool;
   /** Replaces all data by a primary's snapshot, in steps, and returns the snapshot's fields. */
-  replaceData(bytes: Uint8Array): Promise<ReadonlyMap<string, string>>;
+  replaceData(spool: Spool): Promise<ReadonlyMap<string, string>>;
   /** The port that other servers reach this one at. */
   replicationPort(): number;
   dump(value: Value): string;

@@ -44,7 +44,8 @@ export class ImageWriter {
     return this.#count;
   }
 
-  #temporary(path: string): string {
+  /** Returns a new name beside a file, which {@linkcode ImageWriter.removeLeftovers} knows. */
+  temporary(path: string): string {
     return `${path}.temp-${Deno.pid}-${this.#count++}`;
   }
 
@@ -56,7 +57,7 @@ export class ImageWriter {
   /** Writes an image at once. */
   writeNow(path: string, aofBase: boolean): void {
     const { files } = this;
-    const temporary = this.#temporary(path);
+    const temporary = this.temporary(path);
     try {
       const fd = files.open(temporary, "empty");
       try {
@@ -113,7 +114,7 @@ export class ImageWriter {
     dropped: () => boolean,
   ): Promise<boolean> {
     const { files } = this;
-    const temporary = this.#temporary(path);
+    const temporary = this.temporary(path);
     let isWhole = false;
     try {
       const fd = files.open(temporary, "empty");

@@ -13,9 +13,10 @@ import { type Db, sizeOfValue } from "../_db.ts";
 import { digestOf, digestOfKey } from "../data/digest.ts";
 import { exists, type Files, reasonOf, SYSTEM_FILES } from "./files.ts";
 import { type ImageHost, type ImageTarget, ImageWriter } from "./image.ts";
+import { fileSpool, memorySpool, type Spool } from "./spool.ts";
 import { quote } from "../_quote.ts";
 import { dumpValue, restoreValue } from "../rdb/dump.ts";
-import { type RdbSink, readRdb, readRdbInSteps } from "../rdb/file.ts";
+import { type RdbSink, readRdb, readRdbInParts } from "../rdb/file.ts";
 import { turn } from "../../../_internal/event_loop.ts";
 import { CommandError, type Value } from "../data/values.ts";
 import type { Access } from "../_access.ts";
@@ -172,12 +173,18 @@ export class Persistence {
     };
   }
 
+  /** Returns a place for a primary's snapshot while it arrives. */
+  spool(): Spool {
+    if (!this.enabled) return memorySpool();
+    return fileSpool(this.files, this.#images.temporary(this.#snapshotPath));
+  }
+
   /**
    * Replaces all data by a primary's snapshot, and returns its fields. Clients get `LOADING` meanwhile.
    *
    * @throws {Error} when it is damaged or too large. The databases are empty then, and the files unchanged.
    */
-  async replaceData(bytes: Uint8Array): Promise<ReadonlyMap<string, string>> {
+  async replaceData(spool: Spool): Promise<ReadonlyMap<string, string>> {
     const { engine } = this;
     const fields = new Map<string, string>();
     engine.loading = true;
@@ -187,7 +194,9 @@ export class Persistence {
       this.#clear();
       engine.tracking.invalidateAll();
       const isChecked = engine.config.yes("rdbchecksum");
-      for (const _ of readRdbInSteps(bytes, this.#sink(false, fields), isChecked)) await turn();
+      for (const _ of readRdbInParts(spool.read, this.#sink(false, fields), isChecked)) {
+        await turn();
+      }
     } catch (error) {
       this.#clear();
       throw error;

@@ -6,6 +6,7 @@
  * special (integers of 8, 16, 32 bits little endian; LZF). What this writes: strings (0), quicklists of plain nodes
  * and listpacks (18), sets (2), hashes (4), sorted sets with binary doubles (5), streams (19), all of which Redis 7.0 loads.
  */
+import { concat } from "@std/bytes";
 import { Crc64 } from "./crc64.ts";
 import { RdbError, RdbReader } from "./reader.ts";
 import type { RdbWriter } from "./writer.ts";
@@ -18,8 +19,6 @@ export const RDB_VERSION = 10;
 export const LIBRARY = 0xf5;
 /** Newest version that is read. */
 export const MAX_VERSION = 11;
-/** Bytes that are read without a pause. */
-const STEP_BYTES = 64 * 1024;
 
 /** Writes a library of functions. */
 export function writeLibrary(writer: RdbWriter, source: string): void {
@@ -44,42 +43,88 @@ export interface RdbSink {
  * @throws {RdbError} when the bytes are damaged.
  */
 export function readRdb(bytes: Uint8Array, sink: RdbSink, checkSum = true): number {
-  const steps = readRdbInSteps(bytes, sink, checkSum);
+  const reader = new RdbReader(bytes);
+  const version = readVersion(reader);
+  const records = new Records(sink);
+  while (records.read(reader));
+  if (version >= 5) readChecksum(reader, checkSum ? new Crc64() : undefined, bytes);
+  return reader.at;
+}
+
+/**
+ * Like {@linkcode readRdb}, for a file that comes in parts; yields after each. It holds a part and at most twice
+ * the record that is being read.
+ */
+export function* readRdbInParts(
+  nextPart: () => Uint8Array | undefined,
+  sink: RdbSink,
+  checkSum: boolean,
+): Generator<void, void> {
+  const crc = checkSum ? new Crc64() : undefined;
+  const records = new Records(sink);
+  let bytes: Uint8Array = new Uint8Array();
+  let version: number | undefined;
+  let hasRecords = true;
   for (;;) {
-    const step = steps.next();
-    if (step.done) return step.value;
+    const reader = new RdbReader(bytes);
+    let start = 0;
+    try {
+      version ??= readVersion(reader);
+      for (start = reader.at; hasRecords; start = reader.at) hasRecords = records.read(reader);
+      if (version >= 5) readChecksum(reader, crc, bytes);
+      return;
+    } catch (error) {
+      // A record that is cut off is read again with more bytes. Only at the end is that damage.
+      if (!(error instanceof RdbError) || (!hasRecords && bytes.length - start >= 8)) throw error;
+      const parts = [bytes.subarray(start)];
+      // Doubling keeps the repeated work on a long record linear.
+      for (let wanted = parts[0]!.length, part; wanted >= 0 && (part = nextPart());) {
+        parts.push(part);
+        wanted -= part.length;
+      }
+      if (parts.length === 1) throw error;
+      crc?.update(bytes, 0, start);
+      bytes = concat(parts);
+    }
+    yield;
   }
 }
 
-/** Like {@linkcode readRdb}, and yields after every {@linkcode STEP_BYTES} bytes. */
-export function* readRdbInSteps(
-  bytes: Uint8Array,
-  sink: RdbSink,
-  checkSum: boolean,
-): Generator<void, number> {
-  const crc = new Crc64();
-  let summed = 0;
-  const reader = new RdbReader(bytes);
-  const magic = bytes.length >= 9 ? reader.text(9) : "";
+function readVersion(reader: RdbReader): number {
+  const magic = reader.left >= 9 ? reader.text(9) : "";
   const version = /^REDIS[0-9]{4}$/.test(magic) ? Number(magic.slice(5)) : 0;
   if (version < 1 || version > MAX_VERSION) {
     throw new RdbError("not an RDB file of a known version", 0);
   }
-  let db = 0;
-  let expiry = -1;
-  let idle = -1;
-  let frequency = -1;
-  for (;;) {
-    if (reader.at - summed > STEP_BYTES) {
-      if (checkSum) crc.update(bytes.subarray(summed, reader.at));
-      summed = reader.at;
-      yield;
-    }
+  return version;
+}
+
+/** Compares the checksum, given that of everything before the reader's bytes. */
+function readChecksum(reader: RdbReader, crc: Crc64 | undefined, bytes: Uint8Array): void {
+  const at = reader.at;
+  const sum = reader.text(8);
+  if (crc === undefined || sum === "\0\0\0\0\0\0\0\0") return;
+  crc.update(bytes, 0, at);
+  if (toByteString(crc.bytes()) !== sum) throw new RdbError("wrong checksum", at);
+}
+
+/** The records of a file. One that cannot be read to its end has no effect. */
+class Records {
+  #db = 0;
+  #expiry = -1;
+  #idle = -1;
+  #frequency = -1;
+
+  constructor(readonly sink: RdbSink) {}
+
+  /** Reads a record; false if it is the end of the file. */
+  read(reader: RdbReader): boolean {
+    const { sink } = this;
     const type = reader.byte();
-    if (type === 0xff) break;
-    if (type === 0xfe) db = reader.size();
-    else if (type === 0xfd) expiry = reader.seconds() * 1000;
-    else if (type === 0xfc) expiry = reader.millis();
+    if (type === 0xff) return false;
+    if (type === 0xfe) this.#db = reader.size();
+    else if (type === 0xfd) this.#expiry = reader.seconds() * 1000;
+    else if (type === 0xfc) this.#expiry = reader.millis();
     else if (type === 0xfb) {
       reader.size();
       reader.size();
@@ -87,8 +132,8 @@ export function* readRdbInSteps(
       const name = reader.string();
       const value = reader.string();
       sink.field?.(name, value);
-    } else if (type === 0xf9) frequency = reader.byte();
-    else if (type === 0xf8) idle = reader.size();
+    } else if (type === 0xf9) this.#frequency = reader.byte();
+    else if (type === 0xf8) this.#idle = reader.size();
     else if (type === 0xf7) skipModule(reader);
     else if (type === LIBRARY) {
       const source = reader.string();
@@ -101,19 +146,13 @@ export function* readRdbInSteps(
     } else {
       const key = reader.string();
       const value = readValue(reader, type);
-      if (value !== undefined) sink.key(db, key, value, expiry, idle, frequency);
-      expiry = idle = frequency = -1;
+      if (value !== undefined) {
+        sink.key(this.#db, key, value, this.#expiry, this.#idle, this.#frequency);
+      }
+      this.#expiry = this.#idle = this.#frequency = -1;
     }
+    return true;
   }
-  if (version >= 5) {
-    const at = reader.at;
-    const sum = reader.text(8);
-    if (checkSum && sum !== "\0\0\0\0\0\0\0\0") {
-      crc.update(bytes.subarray(summed, at));
-      if (toByteString(crc.bytes()) !== sum) throw new RdbError("wrong checksum", at);
-    }
-  }
-  return reader.at;
 }
 
 /** Skips what a module left beside the keys. */

@@ -13,6 +13,7 @@ import type { Memory } from "../_memory.ts";
 import type { Timing } from "../_timing.ts";
 import { replicationTls } from "../_tls.ts";
 import { toBytes } from "../data/values.ts";
+import type { Spool } from "../persistence/spool.ts";
 import { encodeRequest } from "../resp.ts";
 import type { Followers } from "./followers.ts";
 import { PrimarySocket } from "./primary_socket.ts";
@@ -47,8 +48,9 @@ export interface LinkHost extends ClientHost {
   readonly host: {
     /** The port that other servers reach this one at. */
     replicationPort(): number;
+    spool(): Spool;
     /** Replaces all data by a snapshot, and returns the snapshot's fields. */
-    replaceData(bytes: Uint8Array): Promise<ReadonlyMap<string, string>>;
+    replaceData(spool: Spool): Promise<ReadonlyMap<string, string>>;
   } | null;
   log(level: RedisLogEntry["level"], message: string): void;
   finish(): void;
@@ -192,14 +194,17 @@ export class PrimaryLink {
   async #load(socket: PrimarySocket, id: string, offset: number): Promise<void> {
     const { engine } = this;
     this.state = "sync";
-    const bytes = await socket.snapshot();
+    using spool = engine.host!.spool();
+    await socket.snapshot((bytes) => {
+      engine.stats.replicationBytesIn += bytes.length;
+      spool.write(bytes);
+    });
     while (engine.suspension.isActive) await turn();
     this.#stop.signal.throwIfAborted();
-    engine.stats.replicationBytesIn += bytes.length;
     engine.followers.disconnect();
     engine.followers.history.end();
     engine.log("notice", "Full resynchronization: Loading DB in memory");
-    const fields = await engine.host!.replaceData(bytes);
+    const fields = await engine.host!.replaceData(spool);
     engine.followers.history.begin(id, offset);
     this.db = Number(fields.get("repl-stream-db") ?? 0);
     this.#durableOffset = -1;

@@ -1,5 +1,5 @@
 /** A replica's connection to its primary, as lines, a snapshot and then a stream. */
-import { concat } from "@std/bytes";
+import { turn } from "../../../_internal/event_loop.ts";
 import { type ByteStream, closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { toByteString } from "../data/values.ts";
@@ -52,23 +52,23 @@ export class PrimarySocket {
     }
   }
 
-  /** Returns a snapshot, which either starts with its length or ends with the mark that it starts with. */
-  async snapshot(): Promise<Uint8Array> {
+  /** Passes on a snapshot, which starts with its length or ends with a mark. The mark is passed on too. */
+  async snapshot(write: (bytes: Uint8Array) => void): Promise<void> {
     const header = await this.line();
     const [, mark, length] = /^\$(?:EOF:(.{40})|(\d{1,15}))$/.exec(header) ?? [];
     if (mark === undefined && length === undefined) {
       throw new Error(`the primary sent ${header} instead of a snapshot`);
     }
-    const parts: Uint8Array[] = [];
     let tail = "";
     for (let left = Number(length ?? Infinity); left > 0 && tail !== mark;) {
       const bytes = await this.read();
-      parts.push(bytes.subarray(0, left));
+      write(bytes.subarray(0, left));
       this.#unread = bytes.subarray(left);
       left -= bytes.length;
       tail = (tail + toByteString(bytes.subarray(-MARK_BYTES))).slice(-MARK_BYTES);
+      // A socket that is always full is read again without a turn of the event loop.
+      if (bytes.length === READ_BYTES) await turn();
     }
-    return concat(parts).subarray(0, mark === undefined ? Infinity : -MARK_BYTES);
   }
 
   /** Writes bytes after those that were written before. */
