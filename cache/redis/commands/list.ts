@@ -236,13 +236,11 @@ function move(
     db.touch(source);
   } else db.touch(source, from);
   engine.dirty--; // a move counts as one change
-  engine.running.rewritten = [[
-    "LMOVE",
-    source,
-    target,
-    fromLeft ? "left" : "right",
-    toLeft ? "left" : "right",
-  ]];
+  engine.running.rewritten = [
+    engine.running.name.endsWith("rpoplpush")
+      ? ["RPOPLPUSH", source, target]
+      : ["LMOVE", source, target, fromLeft ? "left" : "right", toLeft ? "left" : "right"],
+  ];
   return value;
 }
 

@@ -72,6 +72,7 @@ async function writeAll(node: Node, round: number): Promise<void> {
       "rpush l a b c",
       "blmove l m left right 0",
       "blmpop 0 1 l right",
+      "brpoplpush m l 0",
       "hset h a 1",
       "hincrbyfloat h a 0.5",
       "zadd z 1.5 a 2 b",
