@@ -350,10 +350,18 @@ export class RedisServer implements AsyncDisposable {
 
   #configChanged(name: string): void {
     if (name === "maxmemory" || name === "maxmemory-policy") this.#engine.memory.makeRoom();
-    if (name.startsWith("tls-")) this.#listeners.reconfigureTls(this.#engine.config);
+    if (name.startsWith("tls-")) this.#reconfigureTls();
     if (name === "port") this.#listeners.reconfigurePort(this.#engine.config);
     if (name === "hz") this.#background.start();
     this.#persistence.configChanged(name);
+  }
+
+  #reconfigureTls(): void {
+    try {
+      this.#listeners.reconfigureTls(this.#engine.config);
+    } catch (error) {
+      throw new CommandError(`Unable to update TLS configuration: ${(error as Error).message}`);
+    }
   }
 
   #greet(conn: ByteStream): void {

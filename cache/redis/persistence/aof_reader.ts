@@ -107,10 +107,7 @@ class AofCursor {
       }
       if (this.#fed === this.#bytes.length) return null;
       const part = this.#bytes.subarray(this.#fed, this.#fed + 65_536);
-      if (
-        this.#parser.pendingBytes === 0 && this.#parser.pendingArguments === 0 && part[0] !== 42 &&
-        part[0] !== 35
-      ) {
+      if (this.at === this.#fed && part[0] !== 42 && part[0] !== 35) {
         throw new RespProtocolError("expected a command");
       }
       this.#parser.feed(part);

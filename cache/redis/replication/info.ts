@@ -45,6 +45,7 @@ export function replicationInfo({ engine, link, failoverState }: Replication): F
         `lag=${lagOf(each)}`,
       ]),
     ),
+    replicas_waiting_psync: 0,
     master_failover_state: failoverState,
     master_replid: history.id,
     master_replid2: history.previousId,
