@@ -237,7 +237,7 @@ postgresTest(
   },
 );
 
-Deno.test("Models of a SQLite file say what it really holds, and write back what they read", async () => {
+Deno.test("Models of a SQLite file say what it really holds, and write back what they read (Deno)", async () => {
   await using db = memory();
   await db.script(`CREATE TABLE things (
       id INTEGER PRIMARY KEY, flag BOOLEAN, day DATE, at DATETIME DEFAULT CURRENT_TIMESTAMP, ms DATETIME,

@@ -181,6 +181,7 @@ Deno.test("grpcClient() gives up at the deadline, and the handler learns of it",
       assert(call.getDeadline() instanceof Date);
       seen.push(
         new Promise((resolve) => {
+          if (call.signal.aborted) resolve(call.cancelled);
           call.signal.addEventListener("abort", () => resolve(call.cancelled));
         }),
       );

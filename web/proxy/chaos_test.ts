@@ -49,7 +49,9 @@ for (const http2 of [false, true]) {
         .then(([text, status]) => status === 200 ? text : undefined, () => undefined);
       clearTimeout(timer);
       const mayFail = id % 14 === 0 || turn % 11 === 0 || turn % 65 === 0;
-      if (text === undefined ? !mayFail : text !== bodyOf(id)) wrong.push(`response ${turn}`);
+      if (text === undefined ? !mayFail : text !== bodyOf(id)) {
+        wrong.push(`response ${turn} ${text === undefined ? "failed" : "has a wrong body"}`);
+      }
       if (turn % 50 === 0) await rig.proxy.reload(options);
     }
 
