@@ -93,7 +93,7 @@ export class RedisClient extends RedisCommands<string> implements AsyncDisposabl
   readonly #sentinel: SentinelDiscovery | undefined;
   #closed = false;
 
-  private constructor(core: ClientCore, sentinel: SentinelDiscovery | undefined) {
+  private constructor(core: ClientCore, sentinel?: SentinelDiscovery) {
     super(core);
     this.#core = core;
     this.#sentinel = sentinel;
