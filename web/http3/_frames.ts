@@ -21,7 +21,9 @@ export const FRAME = {
 /** In place of a type or an integer, where the stream has ended. */
 export const END = -1;
 
-const FIRST_BUFFER_BYTES = 1_024;
+/** Each stream allocates this, so it is small. A buffer that a read has filled grows. */
+const FIRST_BUFFER_BYTES = 192;
+const GROWTH = 8;
 const MAX_READ_BYTES = 65_536;
 
 /** Whether HTTP/3 defines a type, or reserves it because HTTP/2 does. Others are skipped. */
@@ -118,7 +120,12 @@ export class FrameReader {
   async #fill(neededBytes: number): Promise<boolean> {
     const { input } = this;
     const { buffer } = input;
-    const wantedBytes = Math.max(neededBytes, FIRST_BUFFER_BYTES);
+    const grownBytes = this.#end === buffer.length ? this.#end * GROWTH : 0;
+    const wantedBytes = Math.max(
+      neededBytes,
+      FIRST_BUFFER_BYTES,
+      Math.min(grownBytes, MAX_READ_BYTES),
+    );
     if (buffer.length < wantedBytes) {
       input.buffer = new Uint8Array(wantedBytes);
       if (this.#end > this.#at) input.buffer.set(buffer.subarray(this.#at, this.#end));

@@ -1,4 +1,5 @@
 /** One request and its response on a bidirectional stream: RFC 9114, section 4.1. */
+import { Buffer } from "node:buffer";
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import { microtask } from "../../_internal/time.ts";
 import { checkOutgoing, checkTrailers, MalformedMessage } from "../http2/_message.ts";
@@ -45,6 +46,11 @@ const COPY_BYTES = 16_384;
 const PART_BYTES = 65_536;
 
 const output = new ByteWriter(COPY_BYTES);
+
+/** Small copies come from `Buffer`'s pool, which costs less than an array for each. */
+function copyOfOutput(): Uint8Array {
+  return Buffer.from(output.view());
+}
 
 type Chunk = Uint8Array<ArrayBuffer> | null;
 
@@ -250,7 +256,7 @@ export abstract class MessageStream {
   protected sendHead(pseudo: readonly HeaderField[], fields: readonly HeaderField[]): void {
     this.#startOutput();
     writeHeaders(output, pseudo, fields);
-    this.#head = output.copy();
+    this.#head = copyOfOutput();
     microtask(() => {
       if (this.#head.length === 0 || this.error !== undefined) return;
       this.#send(this.#head);
@@ -287,7 +293,7 @@ export abstract class MessageStream {
     }
     if (bytes.length <= COPY_BYTES) output.append(bytes);
     if (trailers.length > 0) writeHeaders(output, NO_FIELDS, trailers);
-    if (output.length > 0) this.#send(output.copy());
+    if (output.length > 0) this.#send(copyOfOutput());
     for (let at = 0; bytes.length > COPY_BYTES && at < bytes.length; at += PART_BYTES) {
       this.#send(bytes.subarray(at, at + PART_BYTES));
     }
