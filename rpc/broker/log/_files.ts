@@ -1,0 +1,102 @@
+/**
+ * The files of a store: a bounded set of open ones, and small files that are replaced whole.
+ *
+ * ```text
+ * small file: "GWB" | version u8 (1) | CRC-32C of the contents u32 | contents
+ * ```
+ */
+import { concat } from "@std/bytes";
+import { crc32c } from "../../../_internal/bytes/crc32c.ts";
+import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
+import type { FileSystem, StorageFile } from "../../../_internal/disk/file_system.ts";
+import { BrokerLogError } from "./log_error.ts";
+import { int32At, setInt32 } from "./record_batch.ts";
+
+const MAGIC = 0x47574201;
+const MAX_OPEN_FILES = 512;
+
+/** What {@linkcode Files} needs of a file system. */
+export type Disk = Omit<FileSystem, "link" | "lock">;
+
+/** Gives an error of the file system a code. */
+export function diskError(action: string, cause: unknown): BrokerLogError {
+  if (cause instanceof BrokerLogError) return cause;
+  const message = `Cannot ${action}: ${cause instanceof Error ? cause.message : cause}`;
+  return new BrokerLogError(isDiskFull(cause) ? "disk_full" : "io_error", message, { cause });
+}
+
+export class Files {
+  readonly disk: Disk;
+  /** Oldest first. A sync covers a file's writes through any descriptor, so any may be closed. */
+  readonly #open = new Map<string, { file: StorageFile; onClose: (() => void) | undefined }>();
+
+  constructor(disk: Disk) {
+    this.disk = disk;
+  }
+
+  /** Returns a file, which stays open until the next call. */
+  get(path: string, mode: "read" | "append", onClose?: () => void): StorageFile {
+    const key = mode + path;
+    const known = this.#open.get(key);
+    if (known !== undefined) return known.file;
+    if (this.#open.size >= MAX_OPEN_FILES) this.#close(this.#open.keys().next().value!);
+    const file = mode === "read" ? this.disk.open(path) : this.disk.openToAppend(path);
+    this.#open.set(key, { file, onClose });
+    return file;
+  }
+
+  #close(key: string): void {
+    const entry = this.#open.get(key);
+    this.#open.delete(key);
+    entry?.file.close();
+    entry?.onClose?.();
+  }
+
+  close(path: string): void {
+    this.#close(`read${path}`);
+    this.#close(`append${path}`);
+  }
+
+  /** Removes a file if it exists. */
+  remove(path: string): void {
+    this.close(path);
+    try {
+      this.disk.remove(path);
+    } catch (error) {
+      if ((error as { code?: string }).code !== "ENOENT") throw error;
+    }
+  }
+
+  /** Replaces a small file. The new name is durable once its folder has been synced. */
+  writeSmall(path: string, contents: Uint8Array): void {
+    const bytes = concat([new Uint8Array(8), contents]);
+    setInt32(bytes, 0, MAGIC);
+    setInt32(bytes, 4, crc32c(contents));
+    const file = this.disk.create(`${path}.tmp`);
+    try {
+      file.append(bytes);
+      file.sync();
+    } finally {
+      file.close();
+    }
+    this.disk.rename(`${path}.tmp`, path);
+  }
+
+  /** Reads a small file; `undefined` if it is missing, damaged or of another version. */
+  readSmall(path: string): Uint8Array | undefined {
+    let file: StorageFile | undefined;
+    try {
+      file = this.disk.open(path);
+      const bytes = new Uint8Array(file.size());
+      file.read(bytes, 0);
+      const isIntact = bytes.length >= 8 && int32At(bytes, 0) === MAGIC &&
+        int32At(bytes, 4) >>> 0 === crc32c(bytes, 8);
+      return isIntact ? bytes.slice(8) : undefined;
+    } catch (error) {
+      if ((error as { code?: string }).code === "ENOENT") return undefined;
+      throw error;
+    } finally {
+      file?.close();
+    }
+  }
+}

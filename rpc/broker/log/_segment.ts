@@ -1,0 +1,258 @@
+/**
+ * A run of a log's batches, in a file that is named after its first offset.
+ *
+ * ```text
+ * OFFSET.log:   "GWBLOG" | version u16 (1) | record batches
+ * OFFSET.index: a small file (_files.ts) of little-endian f64: the size of OFFSET.log, its end offset,
+ *               its greatest timestamp; then for a batch every 4 KiB: its offset, its position, and
+ *               the greatest timestamp before it
+ * ```
+ *
+ * In the file, a batch's leader epoch, which its checksum leaves out, holds how many bytes of the file
+ * had been synced when it was written. Recovery thereby tells a torn tail, which a power cut may leave
+ * with holes, from damage to bytes that were once durable. A segment gets its index when it is full;
+ * a missing one is rebuilt.
+ */
+import type { StorageFile } from "../../../_internal/disk/file_system.ts";
+import type { Files } from "./_files.ts";
+import { BrokerLogError } from "./log_error.ts";
+import {
+  BATCH_HEADER_BYTES,
+  batchSizeAt,
+  int32At,
+  int64At,
+  nextOffsetAt,
+  RecordBatch,
+  setInt32,
+} from "./record_batch.ts";
+
+export const SEGMENT_HEADER: Uint8Array = Uint8Array.of(0x47, 0x57, 0x42, 0x4c, 0x4f, 0x47, 0, 1);
+const INDEX_INTERVAL_BYTES = 4096;
+const SCAN_BYTES = 2 ** 20;
+const SUMMARY = 3;
+const ENTRY = 3;
+
+export class Segment {
+  readonly baseOffset: number;
+  readonly path: string;
+  endOffset: number;
+  sizeBytes: number = SEGMENT_HEADER.length;
+  syncedBytes = 0;
+  maxTimestamp = -1;
+  readonly #files: Files;
+  readonly #indexPath: string;
+  /** That of a sealed segment is in memory only while its file is open. */
+  #index: number[] | undefined = [];
+  #isSealed = false;
+
+  constructor(files: Files, folder: string, baseOffset: number) {
+    const stem = `${folder}/${String(baseOffset).padStart(20, "0")}`;
+    this.#files = files;
+    this.baseOffset = this.endOffset = baseOffset;
+    this.path = `${stem}.log`;
+    this.#indexPath = `${stem}.index`;
+  }
+
+  get isEmpty(): boolean {
+    return this.sizeBytes === SEGMENT_HEADER.length;
+  }
+
+  writer(): StorageFile {
+    return this.#files.get(this.path, "append");
+  }
+
+  #reader(): StorageFile {
+    return this.#files.get(this.path, "read", () => {
+      if (this.#isSealed) this.#index = undefined;
+    });
+  }
+
+  #read(position: number, length: number): Uint8Array {
+    const bytes = new Uint8Array(length);
+    if (this.#reader().read(bytes, position) < length) throw this.damage(position);
+    return bytes;
+  }
+
+  damage(position: number): BrokerLogError {
+    const message = `Cannot read ${this.path}: it is damaged at byte ${position}`;
+    return new BrokerLogError("damaged", message);
+  }
+
+  /** Creates the file, which is durable before it has its name. */
+  create(): void {
+    const { disk } = this.#files;
+    const file = disk.create(`${this.path}.tmp`);
+    try {
+      file.append(SEGMENT_HEADER);
+      file.sync();
+    } finally {
+      file.close();
+    }
+    disk.rename(`${this.path}.tmp`, this.path);
+    this.syncedBytes = this.sizeBytes;
+  }
+
+  #note(batch: Uint8Array): void {
+    const index = this.#index!;
+    if (index.length === 0 || this.sizeBytes - index[index.length - 2]! >= INDEX_INTERVAL_BYTES) {
+      index.push(int64At(batch, 0), this.sizeBytes, this.maxTimestamp);
+    }
+    this.sizeBytes += batch.length;
+    this.endOffset = nextOffsetAt(batch, 0);
+    this.maxTimestamp = Math.max(this.maxTimestamp, int64At(batch, 35));
+  }
+
+  /** Appends a batch that has its offset. After a failure the file may end in a part of it. */
+  append(batch: Uint8Array): void {
+    setInt32(batch, 12, this.syncedBytes);
+    this.writer().append(batch);
+    this.#note(batch);
+  }
+
+  /** Reads the whole file, and returns its size, which is more than `sizeBytes` after a bad batch. */
+  #scan(): number {
+    const fileBytes = this.#reader().size();
+    if (this.#read(0, SEGMENT_HEADER.length).some((byte, i) => byte !== SEGMENT_HEADER[i])) {
+      const message = `Cannot read ${this.path}: it is damaged, or from a newer version`;
+      throw new BrokerLogError("damaged", message);
+    }
+    this.#index = [];
+    this.sizeBytes = SEGMENT_HEADER.length;
+    this.endOffset = this.baseOffset;
+    this.maxTimestamp = -1;
+    let chunk: Uint8Array = new Uint8Array(0);
+    const has = (length: number): boolean => {
+      const left = fileBytes - this.sizeBytes;
+      if (length < BATCH_HEADER_BYTES || length > left) return false;
+      if (length > chunk.length) {
+        chunk = this.#read(this.sizeBytes, Math.min(left, Math.max(length, SCAN_BYTES)));
+      }
+      return true;
+    };
+    while (has(BATCH_HEADER_BYTES) && has(batchSizeAt(chunk, 0))) {
+      const batch = new RecordBatch(chunk.subarray(0, batchSizeAt(chunk, 0)));
+      if (!batch.isIntact || batch.baseOffset < this.endOffset) break;
+      this.#note(batch.bytes);
+      chunk = chunk.subarray(batch.bytes.length);
+    }
+    return fileBytes;
+  }
+
+  /** Opens the last segment, and returns the size of the torn tail that it cut. */
+  recover(): number {
+    const tornBytes = this.#scan() - this.sizeBytes;
+    if (tornBytes > 0) {
+      const tail = this.#read(this.sizeBytes, tornBytes);
+      for (let at = 1; at + BATCH_HEADER_BYTES <= tail.length; at++) {
+        if (tail[at + 16] !== 2) continue;
+        const synced = int32At(tail, at + 12);
+        if (synced <= this.sizeBytes || synced > this.sizeBytes + at) continue;
+        const batch = new RecordBatch(tail.subarray(at, at + batchSizeAt(tail, at)));
+        if (batch.baseOffset > this.endOffset && batch.isIntact) throw this.damage(this.sizeBytes);
+      }
+      this.writer().truncate!(this.sizeBytes);
+    }
+    this.writer().sync();
+    this.syncedBytes = this.sizeBytes;
+    return tornBytes;
+  }
+
+  /** Opens a segment that is not the last. */
+  load(): void {
+    this.#isSealed = true;
+    this.#loadIndex();
+    this.#files.close(this.path);
+  }
+
+  #loadIndex(): number[] {
+    const stored = this.#files.readSmall(this.#indexPath);
+    const numbers = stored && new Float64Array(stored.buffer);
+    if (numbers?.[0] === this.#reader().size()) {
+      this.sizeBytes = numbers[0];
+      this.endOffset = numbers[1]!;
+      this.maxTimestamp = numbers[2]!;
+      return this.#index = Array.from(numbers.subarray(SUMMARY));
+    }
+    if (this.#scan() > this.sizeBytes) throw this.damage(this.sizeBytes);
+    this.#writeIndex();
+    return this.#index!;
+  }
+
+  #writeIndex(): void {
+    const numbers = [this.sizeBytes, this.endOffset, this.maxTimestamp].concat(this.#index!);
+    try {
+      this.#files.writeSmall(this.#indexPath, new Uint8Array(Float64Array.from(numbers).buffer));
+    } catch {
+      // A full disk must not keep a segment from being read, and the index can be rebuilt.
+    }
+  }
+
+  /** Writes the index of a segment that is synced and takes no more batches. */
+  seal(): void {
+    this.#writeIndex();
+    this.#isSealed = true;
+    this.#files.close(this.path);
+    this.#index = undefined;
+  }
+
+  /** Returns the place in the index of the last entry whose column is below a bound, or the first. */
+  #search(column: number, bound: number): [offset: number, position: number] {
+    const index = this.#index ?? this.#loadIndex();
+    let low = 0;
+    for (let high = index.length / ENTRY - 1; low < high;) {
+      const middle = low + high + 1 >> 1;
+      if (index[middle * ENTRY + column]! < bound) low = middle;
+      else high = middle - 1;
+    }
+    return [index[low * ENTRY]!, index[low * ENTRY + 1]!];
+  }
+
+  /** Returns an offset before which no record is as late as a timestamp. */
+  offsetNear(timestamp: number): number {
+    return this.#search(2, timestamp)[0];
+  }
+
+  /** Like `LogReader.read()`, for an offset below `endOffset`. */
+  read(offset: number, maxBytes: number, end: number): Uint8Array {
+    let position = this.#search(0, offset + 1)[1];
+    const wanted = INDEX_INTERVAL_BYTES + BATCH_HEADER_BYTES + maxBytes;
+    let bytes = this.#read(position, Math.min(wanted, this.sizeBytes - position));
+    const sizeAt = (at: number): number => {
+      const size = batchSizeAt(bytes, at);
+      if (bytes[at + 16] === 2 && size >= BATCH_HEADER_BYTES) {
+        if (position + at + size <= this.sizeBytes) return size;
+      }
+      throw this.damage(position + at);
+    };
+    let start = 0;
+    while (nextOffsetAt(bytes, start) <= offset) start += sizeAt(start);
+    if (start + sizeAt(start) > bytes.length) {
+      bytes = this.#read(position + start, sizeAt(start));
+      position += start;
+      start = 0;
+    }
+    let stop = start;
+    while (stop + BATCH_HEADER_BYTES <= bytes.length && int64At(bytes, stop) < end) {
+      const next = stop + sizeAt(stop);
+      if (next > bytes.length || stop > start && next - start > maxBytes) break;
+      setInt32(bytes, stop + 12, -1);
+      stop = next;
+    }
+    return bytes.subarray(start, stop);
+  }
+
+  /** Puts a synced file with some of its batches in the segment's place. */
+  replace(path: string, folder: string): void {
+    const { disk } = this.#files;
+    this.#files.remove(this.#indexPath);
+    disk.syncDirectory(folder);
+    this.#files.close(this.path);
+    disk.rename(path, this.path);
+    this.load();
+  }
+
+  remove(): void {
+    this.#files.remove(this.#indexPath);
+    this.#files.remove(this.path);
+  }
+}

@@ -1,0 +1,175 @@
+import { createHash } from "node:crypto";
+import { resolve } from "@std/path";
+import {
+  type FileSystem,
+  RealFileSystem,
+  type StorageLock,
+} from "../../../_internal/disk/file_system.ts";
+import { type Log, logEntry } from "../../../_internal/log.ts";
+import { type Clock, systemClock } from "../../../_internal/time.ts";
+import { diskError, Files } from "./_files.ts";
+import { VolatileDisk } from "./_volatile_disk.ts";
+import { BrokerLogError } from "./log_error.ts";
+import { groupOf } from "./replication.ts";
+import { type LogContext, readJson, SegmentLog, type SyncMode } from "./segment_log.ts";
+
+/** Options of {@linkcode LogStore.open}, which the broker has checked. */
+export interface LogStoreOptions {
+  /** Default: `always`. */
+  sync?: SyncMode | undefined;
+  /** The size at which a log starts a new segment, at most 1 GiB. Default: 64 MiB, in memory 4. */
+  segmentBytes?: number | undefined;
+  /** The size of a store in memory, beyond which it acts like a full disk. Default: 1 GiB. */
+  maxMemoryBytes?: number | undefined;
+  /** Default: the real one. */
+  fileSystem?: FileSystem | undefined;
+  /** Default: the real one. */
+  clock?: Clock | undefined;
+  /** Hears of torn tails and failed logs. */
+  log?: Log | undefined;
+}
+
+const LOG_FOLDER = /^[\w.-]*-[0-9a-f]{24}$/;
+
+/** Readable, yet distinct for any two names on a file system that ignores case. */
+function folderOf(name: string): string {
+  const hash = createHash("sha256").update(name).digest("hex").slice(0, 24);
+  return `${name.replace(/[^\w.-]/g, "_").slice(0, 64)}-${hash}`;
+}
+
+/** Named logs in a folder, or in memory. Opening it reads no segment. */
+export class LogStore implements AsyncDisposable {
+  readonly #context: LogContext;
+  readonly #lock: StorageLock | undefined;
+  /** The start offsets of the logs that were found and are not open yet. */
+  readonly #found = new Map<string, number>();
+  readonly #logs = new Map<string, SegmentLog>();
+  #closed: Promise<void> | undefined;
+
+  private constructor(context: LogContext, lock?: StorageLock) {
+    this.#context = context;
+    this.#lock = lock;
+  }
+
+  /**
+   * Opens a store, in memory without a path.
+   *
+   * @throws {BrokerLogError} `in_use` if the folder has another owner, or `damaged`.
+   */
+  static open(path?: string, options: LogStoreOptions = {}): LogStore {
+    const { clock = systemClock, sync = "always", log } = options;
+    const warn = (message: string, details: object) =>
+      log?.(logEntry("warn", message, { ...details }, clock));
+    if (path === undefined) {
+      const { maxMemoryBytes = 2 ** 30, segmentBytes = 2 ** 22 } = options;
+      const files = new Files(new VolatileDisk(maxMemoryBytes));
+      return new LogStore({ files, root: "memory", clock, sync: "never", segmentBytes, warn });
+    }
+    const { fileSystem = new RealFileSystem(), segmentBytes = 2 ** 26 } = options;
+    const root = options.fileSystem ? path : resolve(path);
+    fileSystem.makeDirectory(root);
+    const lock = fileSystem.lock(`${root}/LOCK`);
+    if (typeof lock === "number") {
+      const owner = lock > 0 ? `process ${lock}` : "another broker";
+      throw new BrokerLogError("in_use", `Cannot open ${root}: it is in use by ${owner}`);
+    }
+    const files = new Files(fileSystem);
+    const store = new LogStore({ files, root, clock, sync, segmentBytes, warn }, lock);
+    try {
+      store.#find();
+    } catch (error) {
+      lock.release();
+      throw diskError(`open ${root}`, error);
+    }
+    return store;
+  }
+
+  #find(): void {
+    const { files, root } = this.#context;
+    for (const entry of files.disk.list(root).filter((entry) => LOG_FOLDER.test(entry))) {
+      const folder = `${root}/${entry}`;
+      const names = files.disk.list(folder);
+      if (names.includes("deleted") || names.every((name) => name.endsWith(".tmp"))) {
+        this.#erase(folder);
+        continue;
+      }
+      const meta = readJson<{ name: string; startOffset: number }>(files, `${folder}/meta`);
+      if (meta === undefined) {
+        const reason = "it is missing, damaged, or from a newer version";
+        throw new BrokerLogError("damaged", `Cannot read ${folder}/meta: ${reason}`);
+      }
+      this.#found.set(meta.name, meta.startOffset);
+    }
+  }
+
+  /** A folder whose `meta` has become `deleted` loses that file last. */
+  #erase(folder: string): void {
+    const { files } = this.#context;
+    for (const name of files.disk.list(folder)) {
+      if (name !== "deleted") files.remove(`${folder}/${name}`);
+    }
+    files.disk.syncDirectory(folder);
+    files.remove(`${folder}/deleted`);
+    files.disk.syncDirectory(folder);
+    files.disk.removeDirectory(folder);
+  }
+
+  /** Returns the names of the logs that are on disk or open. */
+  names(): string[] {
+    return [...this.#found.keys(), ...this.#logs.keys()];
+  }
+
+  /**
+   * Returns a log, always the same object. The first call recovers it; an unknown one is empty.
+   *
+   * @throws {BrokerLogError} `damaged` if bytes that were once durable are wrong.
+   */
+  log(name: string): SegmentLog {
+    let log = this.#logs.get(name);
+    if (log !== undefined) return log;
+    if (this.#closed) throw new BrokerLogError("closed", `Cannot use ${name}: the store is closed`);
+    const folder = `${this.#context.root}/${folderOf(name)}`;
+    log = new SegmentLog(this.#context, name, folder, this.#found.get(name));
+    this.#found.delete(name);
+    this.#logs.set(name, log);
+    return log;
+  }
+
+  /** Deletes a log durably. Its name then stands for a new, empty one. */
+  delete(name: string): void {
+    const { files: { disk }, root } = this.#context;
+    const folder = `${root}/${folderOf(name)}`;
+    this.#logs.get(name)?.close();
+    this.#logs.delete(name);
+    this.#found.delete(name);
+    try {
+      if (!disk.list(folder).includes("meta")) return;
+      disk.rename(`${folder}/meta`, `${folder}/deleted`);
+      disk.syncDirectory(folder);
+      this.#erase(folder);
+    } catch (error) {
+      throw diskError(`delete ${name}`, error);
+    }
+  }
+
+  /** Deletes the logs of a group of {@linkcode Replication}. */
+  deleteGroup(group: string): void {
+    for (const name of this.names()) {
+      if (name.startsWith(group) && groupOf(name) === group) this.delete(name);
+    }
+  }
+
+  /** Syncs and closes all logs, and gives up the folder. */
+  close(): Promise<void> {
+    return this.#closed ??= (async () => {
+      const logs = [...this.#logs.values()];
+      await Promise.allSettled(logs.map((log) => log.flush().then(() => log.sync())));
+      for (const log of logs) log.close();
+      this.#lock?.release();
+    })();
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}

@@ -1,0 +1,211 @@
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import * as zlib from "node:zlib";
+import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
+import { compact, retain } from "./cleaner.ts";
+import { COMPRESSIONS } from "./compression.ts";
+import { BrokerLogError, type LogReader, LogStore } from "./mod.ts";
+import { encodeBatch, encodeMarker, RecordBatch } from "./record_batch.ts";
+
+const SOAK = Deno.env.get("GROUNDWORK_SOAK") !== undefined;
+const bytes = (text: string) => new TextEncoder().encode(text);
+const text = (data: Uint8Array | null) => data && new TextDecoder().decode(data);
+const record = (key: string, value: string | null) => ({
+  key: bytes(key),
+  value: value === null ? null : bytes(value),
+});
+const contents = (log: LogReader) =>
+  [...log.records(0)].map(({ offset, key, value }) => `${offset} ${text(key)}=${text(value)}`);
+const fileOf = (disk: MemoryFileSystem, ending: string) => {
+  const folder = `data/${disk.list("data").find((name) => name !== "LOCK")}`;
+  return `${folder}/${disk.list(folder).sort().find((name) => name.endsWith(ending))}`;
+};
+
+function seeded(seed: number): (bound: number) => number {
+  return (bound) => {
+    seed = Math.imul(seed, 1664525) + 1013904223 >>> 0;
+    return Math.floor(seed / 2 ** 32 * bound);
+  };
+}
+
+Deno.test("a log finds every record by offset and by time, across segments and a restart", async () => {
+  const options = { fileSystem: new MemoryFileSystem(), segmentBytes: 20_000 };
+  {
+    await using store = LogStore.open("data", options);
+    for (let i = 0; i < 300; i++) {
+      store.log("a/B").append([{ ...record(`${i}`, "x".repeat(i * 3)), timestamp: i * 10 }]);
+    }
+    assertEquals(contents(store.log("a/B")), [], "nothing is durable yet");
+  }
+  await using store = LogStore.open("data", options);
+  assertEquals(store.names(), ["a/B"]);
+  const log = store.log("a/B");
+  assert(log.segments.length > 5);
+  for (let i = 0; i < 300; i++) {
+    assertEquals(text(new RecordBatch(log.read(i, 1)).records()[0]!.key), `${i}`);
+    assertEquals(log.findByTime(i * 10 - 5)?.offset, i);
+  }
+  assertEquals(log.findByTime(3000), undefined);
+});
+
+Deno.test("batches survive each compression, and bombs are stopped", () => {
+  const random = seeded(1);
+  const records = Array.from({ length: 300 }, (_, offset) => ({
+    offset,
+    timestamp: 1e12 - offset,
+    key: offset % 2 ? null : Uint8Array.from({ length: offset }, () => random(256)),
+    value: bytes("abc".repeat(offset)),
+    headers: [["é", null], ["é", bytes("1")]] as const,
+  }));
+  for (const compression of COMPRESSIONS) {
+    if (compression === "zstd" && !("zstdCompressSync" in zlib)) continue;
+    const batch = new RecordBatch(encodeBatch(records, { now: 0, compression }));
+    assertEquals(batch.validate(2 ** 20), false);
+    assertEquals(batch.records(), records);
+    if (compression === "none") continue;
+    assertEquals(assertThrows(() => batch.validate(1000), BrokerLogError).code, "too_large");
+    for (let round = 0; round < 20; round++) {
+      const copy = batch.bytes.slice(0, batch.bytes.length - random(2) * random(100));
+      copy[61 + random(200)] = random(256);
+      try {
+        new RecordBatch(copy).records(2 ** 20);
+      } catch (error) {
+        assert(error instanceof BrokerLogError, `${compression}: ${error}`);
+      }
+    }
+  }
+});
+
+Deno.test("recovery cuts a torn tail, and names damage before it", async () => {
+  const fileSystem = new MemoryFileSystem();
+  const open = () => LogStore.open("data", { fileSystem });
+  {
+    await using store = open();
+    for (const key of "abc") {
+      store.log("t").append([record(key, "1")]);
+      await store.log("t").flush();
+    }
+  }
+  const path = fileOf(fileSystem, ".log");
+  const file = fileSystem.contents(path);
+  file[75]! ^= 1;
+  {
+    await using store = open();
+    assertThrows(() => store.log("t"), BrokerLogError, `${path}: it is damaged at byte 8`);
+  }
+  file[75]! ^= 1;
+  file[file.length - 1]! ^= 1;
+  await using store = open();
+  assertEquals(contents(store.log("t")), ["0 a=1", "1 b=1"]);
+  assertThrows(open, BrokerLogError, "in use");
+});
+
+Deno.test("a full disk refuses an append and changes nothing; a failed sync ends the log", async () => {
+  const fileSystem = new MemoryFileSystem();
+  await using store = LogStore.open("data", { fileSystem });
+  const log = store.log("t");
+  log.append([record("a", "1")]);
+  fileSystem.fail = ({ name }) => name === "append" ? "short" : undefined;
+  const error = assertThrows(() => log.append([record("b", "1")]), BrokerLogError);
+  assertEquals(error.code, "disk_full");
+  fileSystem.fail = undefined;
+  log.append([record("c", "1")]);
+  await log.flush();
+  assertEquals(contents(log), ["0 a=1", "1 c=1"]);
+  fileSystem.fail = ({ name }) => name === "syncLater" ? "EIO" : undefined;
+  log.append([record("d", "1")]);
+  await assertRejects(() => log.flush(), BrokerLogError, "input/output");
+  assertEquals([log.signal.aborted, log.durableOffset], [true, 2]);
+});
+
+Deno.test("retention drops whole segments by age and by size, which frees memory", async () => {
+  await using store = LogStore.open(undefined, { segmentBytes: 1, maxMemoryBytes: 1500 });
+  const log = store.log("t");
+  const append = (timestamp: number) => log.append([{ value: new Uint8Array(200), timestamp }]);
+  for (let i = 0; i < 4; i++) append(i);
+  assertThrows(() => append(4), BrokerLogError, "is full");
+  await log.flush();
+  await retain(log, 1, Infinity);
+  assertEquals(log.startOffset, 1);
+  await retain(log, 0, 300);
+  assertEquals(log.startOffset, 2);
+  await retain(log, 9, Infinity);
+  assertEquals([log.startOffset, log.sizeBytes, append(9)], [4, 0, 4]);
+});
+
+Deno.test("compaction keeps the last committed record of each key, and tombstones for a while", async () => {
+  await using store = LogStore.open();
+  const log = store.log("t");
+  const inTransaction = (producerId: number, key: string) =>
+    log.appendBatch(encodeBatch([record(key, "t")], { now: 0, producerId, isTransactional: true }));
+  log.append([record("a", "1"), record("b", "1"), record("c", "1")]);
+  log.append([record("a", "2"), record("b", null)]);
+  inTransaction(1, "c");
+  log.appendBatch(encodeMarker(1, 0, false, 0));
+  inTransaction(2, "a");
+  log.roll();
+  await log.flush();
+  const times = { oldestTombstone: Infinity, latestTimestamp: Infinity };
+  const cleanOffset = await compact(log, { cleanOffset: 0, ...times });
+  assertEquals(contents(log), ["2 c=1", "3 a=2", "4 b=null", "7 a=t"]);
+  log.appendBatch(encodeMarker(2, 0, true, 0));
+  await log.flush();
+  await compact(log, { cleanOffset, ...times });
+  assertEquals(contents(log), ["2 c=1", "7 a=t"]);
+});
+
+Deno.test("no power cut loses an acknowledged record, or brings back what was dropped", async () => {
+  for (let seed = 1; seed <= (SOAK ? 500 : 10); seed++) {
+    const random = seeded(seed);
+    const fileSystem = new MemoryFileSystem();
+    const store = LogStore.open("data", { fileSystem, segmentBytes: 3000 });
+    const log = store.log("t");
+    const written: string[] = [];
+    const promises = [{ at: 0, start: 0, end: 0, isDeleted: false }];
+    const promise = (change: object) =>
+      promises.push({ ...promises.at(-1)!, at: fileSystem.changes, ...change });
+    const drops = [{ at: 0, start: 0 }];
+    let cleanOffset = 0;
+    store.log("gone").append([record("a", "1")]);
+    for (let step = 0; step < 60; step++) {
+      const choice = random(20);
+      if (step === 30) {
+        store.delete("gone");
+        promise({ isDeleted: true });
+      } else if (choice === 0) {
+        const start = Math.max(log.startOffset, random(log.durableOffset));
+        drops.push({ at: fileSystem.changes, start });
+        await log.dropBefore(start);
+        promise({ start });
+      } else if (choice === 1) {
+        cleanOffset = await compact(log, {
+          cleanOffset,
+          oldestTombstone: 0,
+          latestTimestamp: 9e15,
+        });
+      } else if (choice < 7) {
+        await log.flush();
+        promise({ end: log.durableOffset });
+      } else {
+        const [key, value] = [`${random(30)}`, "v".repeat(random(900))];
+        written.push(`${log.append([record(key, value)])} ${key}=${value}`);
+      }
+    }
+    await store.close();
+    for (let cut = 0; cut < 20; cut++) {
+      const at = random(fileSystem.changes + 1);
+      const { start, end, isDeleted } = promises.findLast((promise) => promise.at <= at)!;
+      await using after = LogStore.open("data", { fileSystem: fileSystem.crash(random, at) });
+      const where = `seed ${seed}, change ${at}`;
+      assert(!isDeleted || !after.names().includes("gone"), where);
+      const { startOffset, endOffset } = after.log("t");
+      assert(startOffset >= start && endOffset >= end, where);
+      assert(startOffset <= drops.findLast((drop) => drop.at <= at)!.start, where);
+      const found = contents(after.log("t"));
+      const expected = written.slice(startOffset, endOffset);
+      assertEquals(found, expected.filter((line) => found.includes(line)), where);
+      const last = new Map(expected.map((line) => [line.split(/[ =]/)[1], line]));
+      assert([...last.values()].every((line) => found.includes(line)), where);
+      assertEquals(after.log("t").append([record("a", "1")]), endOffset, where);
+    }
+  }
+});

@@ -1,0 +1,392 @@
+/**
+ * A log is a folder, which is made at its first append.
+ *
+ * ```text
+ * meta:        a small file (_files.ts) of JSON: { name, startOffset }
+ * checkpoint:  a small file of JSON that belongs to the log's user
+ * OFFSET.log, OFFSET.index: the segments (_segment.ts)
+ * ```
+ */
+import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { type Clock, immediate, type Timer } from "../../../_internal/time.ts";
+import { diskError, type Files } from "./_files.ts";
+import { Segment, SEGMENT_HEADER } from "./_segment.ts";
+import type { LogReader, WritableLog } from "./log.ts";
+import { BrokerLogError } from "./log_error.ts";
+import {
+  batchesOf,
+  encodeBatch,
+  type LogRecord,
+  type NewRecord,
+  type RecordBatch,
+  setInt64,
+} from "./record_batch.ts";
+
+/**
+ * When appends are synced: before they are acknowledged, every second, or when a segment is full.
+ * Acknowledged records survive the end of the process in each mode, and a power cut only in the first.
+ */
+export type SyncMode = "always" | "interval" | "never";
+
+/** What a log needs of its store. */
+export interface LogContext {
+  readonly files: Files;
+  readonly root: string;
+  readonly clock: Clock;
+  readonly sync: SyncMode;
+  readonly segmentBytes: number;
+  warn(message: string, details: object): void;
+}
+
+const SYNC_INTERVAL_MS = 1000;
+const CHUNK_BYTES = 2 ** 18;
+const EMPTY = new Uint8Array(0);
+const encodeJson = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
+
+/** Reads a small file of JSON. */
+export function readJson<Value>(files: Files, path: string): Value | undefined {
+  const bytes = files.readSmall(path);
+  return bytes && JSON.parse(new TextDecoder().decode(bytes));
+}
+
+/** Iterates over a log's batches, from the one that holds `offset`, and checks their checksums. */
+export function* readBatches(log: LogReader, offset: number, end?: number): Generator<RecordBatch> {
+  for (let bytes; (bytes = log.read(offset, CHUNK_BYTES, end)).length > 0;) {
+    for (const batch of batchesOf(bytes)) {
+      if (!batch.isIntact) {
+        const message = `Cannot read ${log.name}: it is damaged at offset ${batch.baseOffset}`;
+        throw new BrokerLogError("damaged", message);
+      }
+      offset = batch.nextOffset;
+      yield batch;
+    }
+  }
+}
+
+/** Implements `LogReader.records()`. */
+export function* readRecords(log: LogReader, offset: number, end: number): Generator<LogRecord> {
+  for (const batch of readBatches(log, offset, end)) {
+    if (batch.isControl) continue;
+    for (const record of batch.records()) {
+      if (record.offset >= Math.max(offset, log.startOffset) && record.offset < end) yield record;
+    }
+  }
+}
+
+/** A log on this broker's disk. */
+export class SegmentLog implements WritableLog {
+  readonly name: string;
+  startOffset = 0;
+  endOffset = 0;
+  durableOffset = 0;
+  /** The size at which a new segment starts. */
+  segmentBytes: number;
+  readonly #context: LogContext;
+  readonly #folder: string;
+  readonly #ended = new AbortController();
+  readonly #listeners = new Set<() => void>();
+  #segments: Segment[] = [];
+  #failure: BrokerLogError | undefined;
+  /** The sync that will cover the next append, and the one under way. */
+  #next: PromiseWithResolvers<void> | undefined;
+  #running: Promise<void> | undefined;
+  #timer: Timer | undefined;
+
+  /** Recovers the log if `startOffset`, that of its `meta` file, is given. */
+  constructor(context: LogContext, name: string, folder: string, startOffset?: number) {
+    this.#context = context;
+    this.name = name;
+    this.#folder = folder;
+    this.segmentBytes = context.segmentBytes;
+    if (startOffset === undefined) return;
+    const { files } = context;
+    try {
+      for (const file of files.disk.list(folder).sort()) {
+        if (file.endsWith(".tmp")) files.remove(`${folder}/${file}`);
+        if (file.endsWith(".log")) this.#segments.push(new Segment(files, folder, parseInt(file)));
+      }
+      for (const segment of this.#segments.slice(0, -1)) segment.load();
+      const last = this.#segments.at(-1);
+      const sizeBytes = last?.recover() ?? 0;
+      if (sizeBytes > 0) context.warn("cut the torn tail of a log", { name, sizeBytes });
+      this.startOffset = startOffset;
+      this.endOffset = this.durableOffset = Math.max(startOffset, last?.endOffset ?? 0);
+      this.#free();
+    } catch (error) {
+      for (const segment of this.#segments) files.close(segment.path);
+      throw diskError(`open ${name}`, error);
+    }
+  }
+
+  get signal(): AbortSignal {
+    return this.#ended.signal;
+  }
+
+  get sizeBytes(): number {
+    return this.#segments.reduce((sum, segment) => sum + segment.sizeBytes, 0);
+  }
+
+  /** The segments, oldest first. All but the last are sealed. */
+  get segments(): readonly Pick<
+    Segment,
+    "baseOffset" | "endOffset" | "sizeBytes" | "maxTimestamp"
+  >[] {
+    return this.#segments;
+  }
+
+  append(records: readonly NewRecord[]): number {
+    return this.appendBatch(encodeBatch(records, { now: this.#context.clock.now() }));
+  }
+
+  /** A replica passes the batch's offset, which may lie beyond the end of a compacted log. */
+  appendBatch(batch: Uint8Array, offset: number = this.endOffset): number {
+    if (this.#failure) throw this.#failure;
+    let segment = this.#segments.at(-1);
+    if (!segment || !segment.isEmpty && segment.sizeBytes + batch.length > this.segmentBytes) {
+      this.roll();
+      segment = this.#segments.at(-1)!;
+    }
+    setInt64(batch, 0, offset);
+    try {
+      segment.append(batch);
+    } catch (error) {
+      this.#orFail(() => segment.writer().truncate!(segment.sizeBytes));
+      throw diskError(`append to ${this.name}`, error);
+    }
+    this.endOffset = segment.endOffset;
+    if (this.#next === undefined) {
+      this.#next = Promise.withResolvers();
+      this.#next.promise.catch(() => {});
+      if (this.#running === undefined) immediate(() => this.#commit());
+    }
+    return offset;
+  }
+
+  /** Runs a step after whose failure nobody knows what the file holds. */
+  #orFail(step: () => void): void {
+    try {
+      step();
+    } catch (error) {
+      throw this.#fail(error);
+    }
+  }
+
+  #fail(error: unknown): BrokerLogError {
+    if (this.#failure) return this.#failure;
+    this.#context.warn("a log has failed, and takes no more writes", { name: this.name, error });
+    return this.#end(diskError(`write ${this.name}`, error));
+  }
+
+  #end(failure: BrokerLogError): BrokerLogError {
+    this.#failure = failure;
+    this.#timer?.cancel();
+    this.#next?.reject(failure);
+    this.#next = undefined;
+    this.#ended.abort(failure);
+    return failure;
+  }
+
+  async #commit(): Promise<void> {
+    const { sync, clock } = this.#context;
+    for (let group; (group = this.#next) !== undefined;) {
+      const { endOffset } = this;
+      this.#next = undefined;
+      this.#running = group.promise;
+      try {
+        if (sync === "always") await this.sync();
+      } catch (error) {
+        group.reject(error);
+        break;
+      }
+      if (sync === "interval") {
+        this.#timer ??= clock.after(SYNC_INTERVAL_MS, () => {
+          this.#timer = undefined;
+          this.sync().catch(() => {});
+        }).unref();
+      }
+      this.durableOffset = Math.max(this.durableOffset, endOffset);
+      group.resolve();
+      for (const listener of this.#listeners) listener();
+    }
+    this.#running = undefined;
+  }
+
+  /** Syncs what has been appended, whatever the store's mode. */
+  async sync(): Promise<void> {
+    if (this.#failure) throw this.#failure;
+    const segment = this.#segments.at(-1);
+    if (segment === undefined || segment.syncedBytes === segment.sizeBytes) return;
+    const { sizeBytes } = segment;
+    try {
+      await segment.writer().syncLater();
+    } catch (error) {
+      throw this.#fail(error);
+    }
+    segment.syncedBytes = Math.max(segment.syncedBytes, sizeBytes);
+  }
+
+  #syncNow(): void {
+    const segment = this.#segments.at(-1);
+    if (segment === undefined || segment.syncedBytes === segment.sizeBytes) return;
+    this.#orFail(() => segment.writer().sync());
+    segment.syncedBytes = segment.sizeBytes;
+  }
+
+  flush(): Promise<void> {
+    if (this.#failure) return Promise.reject(this.#failure);
+    return this.#next?.promise ?? this.#running ?? Promise.resolve();
+  }
+
+  onDurable(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  #writeMeta(startOffset: number): void {
+    const { files, root } = this.#context;
+    const isNew = this.#segments.length === 0;
+    if (isNew) files.disk.makeDirectory(this.#folder);
+    files.writeSmall(`${this.#folder}/meta`, encodeJson({ name: this.name, startOffset }));
+    files.disk.syncDirectory(this.#folder);
+    if (isNew) files.disk.syncDirectory(root);
+  }
+
+  /** Seals the last segment, unless it is empty, so that it can be compacted. */
+  roll(): void {
+    if (this.#failure) throw this.#failure;
+    const last = this.#segments.at(-1);
+    if (last?.isEmpty) return;
+    const { files } = this.#context;
+    const segment = new Segment(files, this.#folder, this.endOffset);
+    this.#syncNow();
+    try {
+      if (last === undefined) this.#writeMeta(this.startOffset);
+      segment.create();
+    } catch (error) {
+      throw diskError(`append to ${this.name}`, error);
+    }
+    this.#orFail(() => files.disk.syncDirectory(this.#folder));
+    last?.seal();
+    this.#segments.push(segment);
+  }
+
+  read(offset: number, maxBytes: number, end: number = this.durableOffset): Uint8Array {
+    if (this.#failure?.code === "closed") throw this.#failure;
+    offset = Math.max(offset, this.startOffset);
+    if (offset >= end) return EMPTY;
+    const segments = this.#segments;
+    let low = 0;
+    for (let high = segments.length; low < high;) {
+      const middle = low + high >> 1;
+      if (segments[middle]!.endOffset > offset) high = middle;
+      else low = middle + 1;
+    }
+    const segment = segments[low];
+    try {
+      return segment === undefined || segment.isEmpty ? EMPTY : segment.read(offset, maxBytes, end);
+    } catch (error) {
+      throw diskError(`read ${this.name}`, error);
+    }
+  }
+
+  records(offset: number, end: number = this.durableOffset): IterableIterator<LogRecord> {
+    return readRecords(this, offset, end);
+  }
+
+  /** Returns the first durable record whose timestamp is at least the given one. */
+  findByTime(timestamp: number): LogRecord | undefined {
+    for (const segment of this.#segments) {
+      if (segment.isEmpty || segment.maxTimestamp < timestamp) continue;
+      const end = Math.min(segment.endOffset, this.durableOffset);
+      for (const record of this.records(segment.offsetNear(timestamp), end)) {
+        if (record.timestamp >= timestamp) return record;
+      }
+    }
+    return undefined;
+  }
+
+  /** A replica may pass an offset beyond the end, at which the log then goes on. */
+  // deno-lint-ignore require-await
+  async dropBefore(offset: number): Promise<void> {
+    if (this.#failure) throw this.#failure;
+    if (offset <= this.startOffset) return;
+    this.#syncNow();
+    try {
+      try {
+        this.#writeMeta(offset);
+      } catch (error) {
+        // Dropping is the way out of a full disk, so the segments go first there.
+        if (diskError("", error).code !== "disk_full" || this.#segments.length < 2) throw error;
+        while (this.#segments.length > 1 && this.#segments[0]!.endOffset <= offset) {
+          this.#segments.shift()!.remove();
+          this.startOffset = Math.min(offset, this.#segments[0]!.baseOffset);
+        }
+        this.#writeMeta(offset);
+      }
+      this.startOffset = offset;
+      this.endOffset = Math.max(this.endOffset, offset);
+      this.durableOffset = Math.max(this.durableOffset, offset);
+      this.#free();
+    } catch (error) {
+      throw diskError(`drop records of ${this.name}`, error);
+    }
+  }
+
+  #free(): void {
+    while (this.#segments.length > 0 && this.#segments[0]!.endOffset <= this.startOffset) {
+      this.#segments.shift()!.remove();
+    }
+  }
+
+  /**
+   * Rewrites the sealed segments that start before `end`, each at once. `edit` returns a batch's own
+   * bytes, those of a smaller one, or nothing. One call may run at a time.
+   */
+  async rewrite(end: number, edit: (batch: RecordBatch) => Uint8Array | undefined): Promise<void> {
+    const { files } = this.#context;
+    for (const segment of this.#segments.slice(0, -1)) {
+      const isGone = () => this.#failure !== undefined || !this.#segments.includes(segment);
+      if (segment.baseOffset >= end || isGone()) continue;
+      const path = `${segment.path}.tmp`;
+      const file = files.disk.create(path);
+      try {
+        file.append(SEGMENT_HEADER);
+        let isChanged = false;
+        for (const batch of readBatches(this, segment.baseOffset, segment.endOffset)) {
+          const bytes = edit(batch);
+          isChanged ||= bytes !== batch.bytes;
+          if (bytes !== undefined) file.append(bytes);
+          await turnIfDue(batch.count);
+          if (isGone()) break;
+        }
+        if (isChanged) await file.syncLater();
+        if (!isChanged || isGone()) continue;
+        if (file.size() > SEGMENT_HEADER.length) segment.replace(path, this.#folder);
+        else this.#segments.splice(this.#segments.indexOf(segment), 1)[0]!.remove();
+        // A later segment may lose the tombstone of a record that this one has lost.
+        files.disk.syncDirectory(this.#folder);
+      } finally {
+        file.close();
+        files.remove(path);
+      }
+    }
+  }
+
+  /** Returns what `saveCheckpoint()` was last given on this broker, if it is still there. */
+  loadCheckpoint<State>(): State | undefined {
+    return readJson(this.#context.files, `${this.#folder}/checkpoint`);
+  }
+
+  /** Keeps state that was built from the log, so that it need not all be read again. */
+  saveCheckpoint(state: unknown): void {
+    if (this.#failure || this.#segments.length === 0) return;
+    this.#syncNow();
+    this.#context.files.writeSmall(`${this.#folder}/checkpoint`, encodeJson(state));
+  }
+
+  /** Ends the log's use; its store calls this. */
+  close(): void {
+    for (const segment of this.#segments) this.#context.files.close(segment.path);
+    this.#end(new BrokerLogError("closed", `Cannot use ${this.name}: it is closed or deleted`));
+  }
+}
