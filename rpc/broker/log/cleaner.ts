@@ -87,7 +87,8 @@ export async function compact(log: SegmentLog, options: CompactOptions): Promise
 
   const producersWithRecords = new Set<number>();
   await log.rewrite(end, (batch) => {
-    if (batch.baseOffset >= end) return batch.bytes;
+    // Without the log's last batch, readers could not tell that they have reached its end.
+    if (batch.baseOffset >= end || batch.nextOffset === log.endOffset) return batch.bytes;
     if (batch.isControl) {
       const isNeeded = producersWithRecords.delete(batch.producerId);
       return isNeeded || batch.maxTimestamp >= oldestTombstone ? batch.bytes : undefined;

@@ -140,14 +140,14 @@ Deno.test("compaction keeps the last committed record of each key, and tombstone
   log.append([record("a", "1"), record("b", "1"), record("c", "1")]);
   log.append([record("a", "2"), record("b", null)]);
   inTransaction(1, "c");
-  log.appendBatch(encodeMarker(1, 0, false, 0));
+  log.appendBatch(encodeMarker({ producerId: 1, producerEpoch: 0, isCommit: false, serial: 1 }, 0));
   inTransaction(2, "a");
   log.roll();
   await log.flush();
   const times = { oldestTombstone: Infinity, latestTimestamp: Infinity };
   const cleanOffset = await compact(log, { cleanOffset: 0, ...times });
   assertEquals(contents(log), ["2 c=1", "3 a=2", "4 b=null", "7 a=t"]);
-  log.appendBatch(encodeMarker(2, 0, true, 0));
+  log.appendBatch(encodeMarker({ producerId: 2, producerEpoch: 0, isCommit: true, serial: 1 }, 0));
   await log.flush();
   await compact(log, { cleanOffset, ...times });
   assertEquals(contents(log), ["2 c=1", "7 a=t"]);

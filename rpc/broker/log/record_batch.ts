@@ -355,14 +355,20 @@ export function encodeBatch(records: readonly NewRecord[], options: BatchOptions
   return finish(out, records.length, options.compression ?? "none");
 }
 
-/** Encodes the control batch that ends a producer's transaction. */
-export function encodeMarker(
-  producerId: number,
-  producerEpoch: number,
-  isCommit: boolean,
-  now: number,
-): Uint8Array {
+/** The end of a producer's transaction. */
+export interface Marker {
+  producerId: number;
+  producerEpoch: number;
+  isCommit: boolean;
+  /** Counts the producer's transactions. It stands where Kafka has the coordinator's epoch. */
+  serial: number;
+}
+
+/** Encodes a marker as a control batch. */
+export function encodeMarker(marker: Marker, now: number): Uint8Array {
+  const { producerId, producerEpoch, isCommit, serial } = marker;
   const record = { key: Uint8Array.of(0, 0, 0, isCommit ? 1 : 0), value: new Uint8Array(6) };
+  setInt32(record.value, 2, serial);
   const options = { now, producerId, producerEpoch, isTransactional: true, isControl: true };
   return encodeBatch([record], options);
 }

@@ -29,6 +29,11 @@ export interface Replication {
    */
   writable(name: string): WritableLog | undefined;
   /**
+   * Resolves when this broker's copies of a log's group have all that was acknowledged before the
+   * call. A leader that has been replaced knows so by then. Rejects if no majority answers.
+   */
+  catchUp(name: string): Promise<void>;
+  /**
    * Calls `listener` with a group's name when `leader()` or `writable()` has changed for it, which
    * never happens on a single broker. Returns the function that stops that.
    */
@@ -58,6 +63,7 @@ export function standalone(store: LogStore): Replication {
     },
     leader: () => 1,
     writable: (name) => store.log(name),
+    catchUp: () => Promise.resolve(),
     onLeader: () => () => {},
     handle: (service, handler) => void handlers.set(service, handler),
     call: (_member, service, request) =>

@@ -1,0 +1,90 @@
+import { hostnameOf } from "../../../_internal/net/address.ts";
+import { closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
+import { type ClientTls, dial } from "../../../_internal/net/dial.ts";
+import { deadline } from "../../../_internal/time.ts";
+import type { BrokerAddress } from "../kafka/options.ts";
+import type { NewRequest } from "../kafka/protocol/apis.ts";
+import { decodeResponse, encodeRequest, PieceReader } from "../kafka/protocol/frames.ts";
+import { check } from "../kafka/protocol/kafka_error.ts";
+import { logIn, type SaslMechanism } from "../kafka/protocol/sasl.ts";
+import { int32At } from "../log/record_batch.ts";
+import type { Link, Network } from "./_cluster.ts";
+
+const MAX_RESPONSE_BYTES = 2 ** 28;
+const CONNECT_TIMEOUT_MS = 10_000;
+
+async function authenticate(link: Link, mechanism: SaslMechanism, url: URL): Promise<void> {
+  const ask = async <Name extends "SaslHandshake" | "SaslAuthenticate">(
+    api: Name,
+    version: number,
+    request: NewRequest<Name>,
+  ) => {
+    const header = { api, version, correlationId: 0, clientId: "" };
+    return decodeResponse(header, await link.exchange(encodeRequest(header, request)));
+  };
+  check("log in", await ask("SaslHandshake", 1, { mechanism }));
+  const exchange = logIn(
+    mechanism,
+    decodeURIComponent(url.username),
+    decodeURIComponent(url.password),
+  );
+  for (let step = await exchange.next(); !step.done;) {
+    const token = new TextEncoder().encode(step.value);
+    const response = await ask("SaslAuthenticate", 0, { token });
+    check("log in", response);
+    step = await exchange.next(new TextDecoder().decode(response.token));
+  }
+}
+
+function parseUrl(text: string): URL {
+  const url = URL.parse(text.includes("://") ? text : `kafka://${text}`);
+  const isPlain = url?.hostname && url.search === "" && url.pathname.length <= 1;
+  if (isPlain && /^kafkas?:$/.test(url.protocol)) return url;
+  throw new TypeError(
+    "Cannot connect to Kafka: a URL has the form kafka://USER:PASSWORD@HOST:PORT",
+  );
+}
+
+/** Reaches brokers by TCP. The first URL's login and scheme hold for all. */
+export function socketNetwork(
+  texts: readonly string[],
+  options: { tls?: ClientTls | undefined; mechanism?: SaslMechanism | undefined },
+): Network {
+  const urls = texts.map(parseUrl);
+  const first = urls[0] ?? parseUrl("");
+  const tls = options.tls ?? (first.protocol === "kafkas:" ? {} : undefined);
+  const open = async ({ hostname, port }: BrokerAddress): Promise<Link> => {
+    const timeoutMs = CONNECT_TIMEOUT_MS;
+    const stream = await dial({ hostname, port }, { tls, keepAlive: true, timeoutMs });
+    const reader = new PieceReader(stream);
+    const link = {
+      close: () => closeStream(stream),
+      async exchange(frame: Uint8Array) {
+        await writeAll(stream, frame);
+        const start = await reader.read(4);
+        const size = start ? int32At(start, 0) >>> 0 : 0;
+        if (size > MAX_RESPONSE_BYTES) throw new Error("the response is not Kafka's");
+        const response = start && await reader.read(size);
+        if (response === undefined) throw new Error("it has closed the connection");
+        return response;
+      },
+    };
+    if (first.username === "") return link;
+    try {
+      const login = authenticate(link, options.mechanism ?? "SCRAM-SHA-256", first);
+      await deadline(login, timeoutMs, () => Promise.reject(new Error("the login has timed out")));
+      return link;
+    } catch (error) {
+      link.close();
+      throw error;
+    }
+  };
+  const seeds = urls.map((url) => () =>
+    open({ hostname: hostnameOf(url), port: Number(url.port || 9092) })
+  );
+  // A single broker behind a port mapping may not know the address by which it is reached.
+  return {
+    seeds,
+    open: (broker, isAlone) => isAlone && seeds.length === 1 ? seeds[0]!() : open(broker),
+  };
+}

@@ -1,0 +1,224 @@
+import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { type ByteStream, closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
+import { systemClock, type Timer } from "../../../_internal/time.ts";
+import { int32At } from "../log/record_batch.ts";
+import { attempt, type Call } from "./_handlers.ts";
+import { PROXY_BINARY, PROXY_TEXT, readProxyHeader } from "./_proxy_header.ts";
+import type { BrokerAddress, KafkaLimits, KafkaListener } from "./options.ts";
+import type { NewResponse, Request } from "./protocol/apis.ts";
+import { decodeRequest, encodeResponse, frame, PieceReader } from "./protocol/frames.ts";
+import { check, ERRORS, refusal } from "./protocol/kafka_error.ts";
+import { acceptLogin, type Exchange, MECHANISMS, type SaslMechanism } from "./protocol/sasl.ts";
+
+export interface ConnectionContext {
+  readonly limits: KafkaLimits;
+  readonly counts: { bufferedBytes: number };
+  /** The brokers that are up, for a client that has reached this one at an address. */
+  brokers(dialled: BrokerAddress): ReturnType<Call["brokers"]>;
+  /** Answers any request but those of SASL. */
+  answer(request: unknown, call: Call): Promise<unknown>;
+  warn(message: string, details: object): void;
+}
+
+/** Requests before a login are at most this large, and such requests are never refused for room. */
+const SMALL_BYTES = 65_536;
+/** Produce requests that may wait for the disk, on one connection. */
+const MAX_PIPELINED = 256;
+const MAX_PIPELINED_BYTES = 2 ** 24;
+
+const addressOf = (addr: Deno.Addr | undefined): BrokerAddress =>
+  addr && "hostname" in addr
+    ? { hostname: addr.hostname.replace(/^::ffff:(?=\d+\.)/, ""), port: addr.port }
+    : { hostname: "localhost", port: 0 };
+
+/** A client's connection. Requests take effect in their order, and are answered in it. */
+export class Connection {
+  readonly #context: ConnectionContext;
+  readonly #stream: ByteStream;
+  readonly #listener: KafkaListener;
+  readonly #reader: PieceReader;
+  readonly #left = new AbortController();
+  #dialled: BrokerAddress;
+  #isClosed = false;
+  #isFirst = true;
+  #isLoggedIn: boolean;
+  #loginTimer: Timer | undefined;
+  /** After version 0 of the handshake, a login's messages are frames without a header. */
+  #login: { mechanism: SaslMechanism; isRaw: boolean; exchange?: Exchange<string> } | undefined;
+  #written: Promise<void> = Promise.resolve();
+  #pipelined = 0;
+  #pipelinedBytes = 0;
+
+  constructor(context: ConnectionContext, stream: ByteStream, listener: KafkaListener) {
+    this.#context = context;
+    this.#stream = stream;
+    this.#listener = listener;
+    this.#reader = new PieceReader(stream);
+    this.#dialled = addressOf(stream.localAddr);
+    this.#isLoggedIn = listener.passwordOf === undefined;
+  }
+
+  close(error?: unknown): void {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#loginTimer?.cancel();
+    this.#left.abort();
+    closeStream(this.#stream);
+    if (error === undefined) return;
+    const remoteAddr = addressOf(this.#stream.remoteAddr).hostname;
+    this.#context.warn("closed a Kafka connection", { remoteAddr, error });
+  }
+
+  #closeAfter(timeoutMs: number, reason?: string): Timer {
+    return systemClock.after(timeoutMs, () => {
+      this.close(reason === undefined ? undefined : refusal("request_timed_out", reason));
+    }).unref();
+  }
+
+  async serve(): Promise<void> {
+    if (!this.#isLoggedIn) {
+      this.#loginTimer = this.#closeAfter(
+        this.#context.limits.requestTimeoutMs,
+        "it did not log in",
+      );
+    }
+    try {
+      for (let next = this.#read(), bytes; (bytes = await next) && !this.#isClosed;) {
+        // Reading ahead notices a client that leaves during a long poll.
+        const mayReadAhead = this.#isLoggedIn;
+        if (mayReadAhead) next = this.#read();
+        await this.#start(bytes);
+        if (!mayReadAhead) next = this.#read();
+        await turnIfDue(4);
+      }
+      await this.#written;
+      this.close();
+    } catch (error) {
+      this.close(error);
+    }
+  }
+
+  /** Returns the next frame's contents; `undefined` once the client has left or was sent away. */
+  async #read(): Promise<Uint8Array | undefined> {
+    const { limits, counts } = this.#context;
+    let timer = this.#closeAfter(limits.idleTimeoutMs);
+    let heldBytes = 0;
+    try {
+      const start = await this.#reader.read(4);
+      const size = start === undefined ? 0 : int32At(start, 0);
+      const isFirst = this.#isFirst;
+      this.#isFirst = false;
+      if (isFirst && (size === PROXY_TEXT || size === PROXY_BINARY)) {
+        this.#dialled = await readProxyHeader(this.#reader, size) ?? this.#dialled;
+        timer.cancel();
+        return await this.#read();
+      }
+      const maxBytes = this.#isLoggedIn ? limits.maxRequestBytes : SMALL_BYTES;
+      if (size < 0 || size > maxBytes) {
+        const reason = `a request claims ${size >>> 0} bytes, and the limit is ${maxBytes}`;
+        return void this.close(refusal("invalid_request", reason));
+      }
+      if (size > SMALL_BYTES) {
+        timer.cancel();
+        timer = this.#closeAfter(limits.requestTimeoutMs, "its request was not completed");
+      }
+      const bytes = start && await this.#reader.read(size, (count) => {
+        heldBytes += count;
+        counts.bufferedBytes += count;
+        if (heldBytes <= SMALL_BYTES || counts.bufferedBytes <= limits.maxBufferedBytes) return;
+        this.close(refusal("message_too_large", "the buffers of all clients are full"));
+      });
+      if (bytes !== undefined) return bytes;
+    } catch {
+      // A connection that is reset has ended like any other.
+    } finally {
+      timer.cancel();
+      counts.bufferedBytes -= heldBytes;
+    }
+    this.#left.abort();
+    return undefined;
+  }
+
+  /** Starts a request, and resolves when the next may start. */
+  async #start(bytes: Uint8Array): Promise<void> {
+    if (this.#login?.isRaw) {
+      const token = await this.#authenticate(bytes);
+      return await this.#write(frame((out) => out.append(token)));
+    }
+    const { header, request } = decodeRequest(bytes);
+    if (header.api === "SaslHandshake" || header.api === "SaslAuthenticate") {
+      const { mechanism, token } = request as
+        & Request<"SaslHandshake">
+        & Request<"SaslAuthenticate">;
+      const response = header.api === "SaslHandshake"
+        ? this.#handshake(mechanism as SaslMechanism, header.version)
+        : await attempt(async () => ({ token: await this.#authenticate(token) }));
+      await this.#written;
+      await this.#write(encodeResponse(header, response));
+      return check("log in", { ...response, error: response.error ?? 0 });
+    }
+    if (!this.#isLoggedIn && header.api !== "ApiVersions") {
+      throw refusal("illegal_sasl_state", `it sent ${header.api} without logging in`);
+    }
+    const { mapAddress = (address) => address } = this.#listener;
+    const proceeded = Promise.withResolvers<void>();
+    const answered = this.#context.answer(request, {
+      ...header,
+      clientHost: addressOf(this.#stream.remoteAddr).hostname,
+      signal: this.#left.signal,
+      brokers: () =>
+        this.#context.brokers(this.#dialled).map((one) => ({ ...one, ...mapAddress(one) })),
+      proceed: proceeded.resolve,
+    });
+    const isSilent = header.api === "Produce" && (request as Request<"Produce">).acks === 0;
+    this.#pipelined++;
+    this.#pipelinedBytes += bytes.length;
+    const written = Promise.all([answered, this.#written]).then(([response]) => {
+      this.#pipelined--;
+      this.#pipelinedBytes -= bytes.length;
+      if (!isSilent) return this.#write(encodeResponse(header, response as never));
+      // Closing is the only way to tell a producer that wants no answer of a failure.
+      for (const { partitions = [] } of (response as NewResponse<"Produce">).topics ?? []) {
+        for (const { error = 0, message = null } of partitions) check("append", { error, message });
+      }
+    }).catch((error) => this.close(error));
+    this.#written = written;
+    const isFull = this.#pipelined >= MAX_PIPELINED || this.#pipelinedBytes >= MAX_PIPELINED_BYTES;
+    await (isFull ? written : Promise.race([written, proceeded.promise]));
+  }
+
+  async #write(bytes: Uint8Array): Promise<void> {
+    const { limits, counts } = this.#context;
+    const timer = bytes.length > SMALL_BYTES
+      ? this.#closeAfter(limits.requestTimeoutMs, "it does not read its responses")
+      : this.#closeAfter(limits.idleTimeoutMs);
+    counts.bufferedBytes += bytes.length;
+    await writeAll(this.#stream, bytes).catch(() => this.close());
+    counts.bufferedBytes -= bytes.length;
+    timer.cancel();
+  }
+
+  #handshake(mechanism: SaslMechanism, version: number): NewResponse<"SaslHandshake"> {
+    const mechanisms = MECHANISMS;
+    if (this.#login || !this.#listener.passwordOf) return { error: ERRORS.illegal_sasl_state };
+    if (!mechanisms.includes(mechanism)) {
+      return { error: ERRORS.unsupported_sasl_mechanism, mechanisms };
+    }
+    this.#login = { mechanism, isRaw: version === 0 };
+    return { mechanisms };
+  }
+
+  async #authenticate(token: Uint8Array): Promise<Uint8Array> {
+    const login = this.#login;
+    if (login === undefined) throw refusal("illegal_sasl_state");
+    const text = new TextDecoder().decode(token);
+    login.exchange ??= acceptLogin(login.mechanism, text, this.#listener.passwordOf!);
+    const { done, value } = await login.exchange.next(text);
+    if (done) {
+      this.#isLoggedIn = true;
+      this.#login = undefined;
+      this.#loginTimer?.cancel();
+    }
+    return new TextEncoder().encode(value);
+  }
+}

@@ -1,0 +1,49 @@
+/**
+ * The broker's own logs, which are compacted. A key is a JSON array of the format's version (1), the
+ * entry's kind and its names; a value is JSON, or null once the entry is deleted.
+ *
+ * ```text
+ * kafka#metadata:    "cluster" -> its id          "topic", name -> Topic (_topics.ts)
+ * kafka#coordinator: "group", id -> StoredGroup (_group.ts)
+ *                    "offset", group, topic, partition -> Committed (_groups.ts)
+ *                    "transaction", id -> Transaction (_transactions.ts)
+ *                    "producers" -> the first producer id that was never given out
+ * ```
+ *
+ * They form one group of replicas, so one broker is the controller and every coordinator, and a
+ * transaction's outcome and its offsets are one append.
+ */
+import type { LogReader, WritableLog } from "../log/log.ts";
+import { BrokerLogError } from "../log/log_error.ts";
+
+export const METADATA_LOG = "kafka#metadata";
+export const COORDINATOR_LOG = "kafka#coordinator";
+const VERSION = 1;
+
+export type Entry = readonly [key: readonly (string | number)[], value: unknown];
+
+const encoder = new TextEncoder();
+const decoder = new TextDecoder();
+const encode = (value: unknown) => encoder.encode(JSON.stringify(value));
+
+/** Appends entries, which survive together or not at all. */
+export function appendEntries(log: WritableLog, entries: readonly Entry[]): void {
+  if (entries.length === 0) return;
+  log.append(entries.map(([key, value]) => ({
+    key: encode([VERSION, ...key]),
+    value: value === null ? null : encode(value),
+  })));
+}
+
+export function* readEntries(log: LogReader, offset: number): Generator<Entry> {
+  for (const record of log.records(offset)) {
+    const [version, ...key] = JSON.parse(decoder.decode(record.key!));
+    if (version !== VERSION) {
+      throw new BrokerLogError(
+        "unsupported",
+        `Cannot read ${log.name}: it is from a newer version`,
+      );
+    }
+    yield [key, record.value && JSON.parse(decoder.decode(record.value))];
+  }
+}

@@ -1,0 +1,137 @@
+import { turnIfDue } from "../../../_internal/event_loop.ts";
+import type { Clock } from "../../../_internal/time.ts";
+import { compact, retain } from "../log/cleaner.ts";
+import type { WritableLog } from "../log/log.ts";
+import { encodeMarker, type Marker, RecordBatch } from "../log/record_batch.ts";
+import type { Replication } from "../log/replication.ts";
+import type { SegmentLog } from "../log/segment_log.ts";
+import { COORDINATOR_LOG, METADATA_LOG } from "./_entries.ts";
+import { Producers } from "./_producers.ts";
+import { configOf, type Configs, numberOf } from "./_topic_config.ts";
+import { logNameOf, logNamesOf, type Topic, type Topics } from "./_topics.ts";
+import { refusal } from "./protocol/kafka_error.ts";
+
+/** A partition that this broker leads. */
+export interface Partition {
+  readonly log: WritableLog;
+  readonly producers: Producers;
+}
+
+const COORDINATOR_CONFIGS = { "cleanup.policy": "compact", "segment.bytes": String(2 ** 23) };
+/** A broker that was away must still learn of deleted topics, so their tombstones stay. */
+const METADATA_CONFIGS = { ...COORDINATOR_CONFIGS, "delete.retention.ms": "-1" };
+
+/** The partitions of this broker: those that it leads, and the upkeep of all its copies. */
+export class Partitions {
+  readonly #replication: Replication;
+  readonly #topics: Topics;
+  readonly #clock: Clock;
+  readonly #led = new WeakMap<WritableLog, Promise<Partition>>();
+  readonly #cleanOffsets = new WeakMap<SegmentLog, number>();
+  readonly #checkedOffsets = new WeakMap<SegmentLog, number>();
+
+  constructor(replication: Replication, topics: Topics, clock: Clock) {
+    this.#replication = replication;
+    this.#topics = topics;
+    this.#clock = clock;
+  }
+
+  /** Returns a partition if this broker leads it. */
+  async lead(name: string, partition: number): Promise<Partition> {
+    if (partition >= (this.#topics.get(name)?.partitions ?? 0)) await this.#topics.refresh();
+    const topic = this.#topics.require(name, partition);
+    const log = this.#replication.writable(logNameOf(topic, partition));
+    if (log === undefined) throw refusal("not_leader_or_follower");
+    const copy = this.#replication.store.log(log.name);
+    const segmentBytes = topic.configs["segment.bytes"];
+    if (segmentBytes !== undefined) copy.segmentBytes = Number(segmentBytes);
+    if (!this.#led.has(log)) {
+      this.#led.set(log, Producers.load(copy).then((producers) => ({ log, producers })));
+    }
+    return await this.#led.get(log)!;
+  }
+
+  /** Ends a transaction in a partition. A marker that comes twice, or late, changes nothing. */
+  async mark(topicId: string, partition: number, marker: Marker): Promise<void> {
+    if (!this.#topics.byId(topicId)) await this.#replication.catchUp(METADATA_LOG);
+    const topic = this.#topics.byId(topicId);
+    if (topic === undefined) return;
+    const { log, producers } = await this.lead(topic.name, partition);
+    if (marker.serial > producers.serialOf(marker.producerId)) {
+      const batch = new RecordBatch(encodeMarker(marker, this.#clock.now()));
+      log.appendBatch(batch.bytes);
+      producers.apply(batch);
+    }
+    await log.flush();
+  }
+
+  /** Saves checkpoints, and applies retention and compaction. */
+  async maintain(signal: AbortSignal, onError: (error: unknown) => void): Promise<void> {
+    const { store } = this.#replication;
+    await this.#clean(store.log(METADATA_LOG), METADATA_CONFIGS).catch(onError);
+    await this.#clean(store.log(COORDINATOR_LOG), COORDINATOR_CONFIGS).catch(onError);
+    for (const topic of this.#topics.all()) {
+      for (const name of logNamesOf(topic)) {
+        await turnIfDue(8);
+        if (signal.aborted || !this.#topics.byId(topic.id)) break;
+        await this.#maintain(topic, name).catch(onError);
+      }
+    }
+  }
+
+  async #maintain(topic: Topic, name: string): Promise<void> {
+    const copy = this.#replication.store.log(name);
+    try {
+      const { durableOffset } = copy;
+      if ((this.#checkedOffsets.get(copy) ?? 0) === durableOffset) return;
+      const log = this.#replication.writable(name);
+      const live = log && (await this.#led.get(log))?.producers;
+      const isCommitted = live !== undefined && !log!.signal.aborted &&
+        live.offset <= copy.durableOffset;
+      (isCommitted ? live : await Producers.load(copy)).save(copy);
+      this.#checkedOffsets.set(copy, durableOffset);
+    } finally {
+      // On a full disk the checkpoint fails, and retention is the way out.
+      await this.#clean(copy, topic.configs);
+    }
+  }
+
+  async #clean(log: SegmentLog, configs: Configs): Promise<void> {
+    if (log.segments.length === 0 || log.signal.aborted) return;
+    const now = this.#clock.now();
+    const policy = configOf(configs, "cleanup.policy");
+    if (configs["segment.bytes"]) log.segmentBytes = numberOf(configs, "segment.bytes");
+    if (policy.includes("delete")) {
+      const oldest = now - numberOf(configs, "retention.ms");
+      await retain(log, oldest, numberOf(configs, "retention.bytes"));
+    }
+    const ageAt = (offset: number) => {
+      const first = log.read(offset, 1);
+      return first.length === 0 ? 0 : now - new RecordBatch(first).maxTimestamp;
+    };
+    const maxLagMs = policy.includes("compact")
+      ? numberOf(configs, "max.compaction.lag.ms")
+      : Infinity;
+    const active = log.segments.at(-1);
+    if (active === undefined) return;
+    if (ageAt(active.baseOffset) > Math.min(numberOf(configs, "segment.ms"), maxLagMs)) log.roll();
+    if (!policy.includes("compact")) return;
+
+    const cleanOffset = this.#cleanOffsets.get(log) ?? 0;
+    let [sealedBytes, dirtyBytes] = [0, 0];
+    for (const { sizeBytes, endOffset } of log.segments.slice(0, -1)) {
+      sealedBytes += sizeBytes;
+      if (endOffset > cleanOffset) dirtyBytes += sizeBytes;
+    }
+    const isDue = dirtyBytes >= sealedBytes * numberOf(configs, "min.cleanable.dirty.ratio") ||
+      ageAt(cleanOffset) > maxLagMs;
+    if (dirtyBytes === 0 || !isDue) return;
+    const minLagMs = numberOf(configs, "min.compaction.lag.ms");
+    const options = {
+      cleanOffset,
+      oldestTombstone: now - numberOf(configs, "delete.retention.ms"),
+      latestTimestamp: minLagMs === 0 ? Infinity : now - minLagMs,
+    };
+    this.#cleanOffsets.set(log, await compact(log, options));
+  }
+}

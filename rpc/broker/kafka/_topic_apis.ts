@@ -1,0 +1,274 @@
+/** The requests about topics, their configs, and the cluster. */
+import { randomBytes } from "node:crypto";
+import type { Replication } from "../log/replication.ts";
+import { METADATA_LOG } from "./_entries.ts";
+import { attempt, type Handlers, OPERATIONS } from "./_handlers.ts";
+import type { Peers } from "./_peers.ts";
+import { changeConfigs, type Configs, DEFAULT_CONFIGS } from "./_topic_config.ts";
+import { logNamesOf, type Topic, type Topics } from "./_topics.ts";
+import type { KafkaLimits } from "./options.ts";
+import { BROKER_RESOURCE, type Request, TOPIC_RESOURCE } from "./protocol/apis.ts";
+import { ERRORS, hasCode, refusal } from "./protocol/kafka_error.ts";
+
+export interface TopicContext {
+  readonly replication: Replication;
+  readonly topics: Topics;
+  readonly peers: Peers;
+  readonly limits: KafkaLimits;
+  readonly autoCreateTopics: boolean;
+  readonly defaultPartitions: number;
+}
+
+/** A change that the controller makes, whichever broker was asked. */
+type Change =
+  & { name: string; validateOnly?: boolean }
+  & (
+    | { kind: "none" }
+    | { kind: "create"; partitions: number; configs: Configs }
+    | { kind: "grow"; partitions: number }
+    | { kind: "configure"; isWhole: boolean; changes: Parameters<typeof changeConfigs>[1] }
+    | { kind: "delete" }
+  );
+
+const SOURCE = { topic: 1, broker: 4, default: 5 };
+const LEADER_WAIT_MS = 5000;
+
+const majorityOf = ({ members }: Replication): number => (members.length >> 1) + 1;
+
+function checkName(name: string): void {
+  if (/^[\w.-]{1,249}$/.test(name) && name !== "." && name !== "..") return;
+  const reason = `"${name}" is not a topic name: use 1 to 249 letters, digits, ".", "_" and "-"`;
+  throw refusal("invalid_topic_exception", reason);
+}
+
+function decide(context: TopicContext, change: Change): Topic | null | undefined {
+  const { topics, limits, replication } = context;
+  const { name } = change;
+  const checkRoom = (added: number) => {
+    if (topics.partitionCount + added <= limits.maxPartitions) return;
+    throw refusal("policy_violation", `there can be at most ${limits.maxPartitions} partitions`);
+  };
+  if (change.kind === "none") return undefined;
+  if (change.kind === "create") {
+    const { partitions, configs } = change;
+    if (topics.get(name)) throw refusal("topic_already_exists", `Topic '${name}' already exists.`);
+    if (partitions < 1) throw refusal("invalid_partitions", "a topic needs at least one partition");
+    checkRoom(partitions);
+    return { name, id: randomBytes(16).toString("hex"), partitions, configs };
+  }
+  const topic = topics.require(name);
+  if (change.kind === "delete") return null;
+  if (change.kind === "configure") {
+    const base = change.isWhole ? {} : topic.configs;
+    return { ...topic, configs: changeConfigs(base, change.changes, majorityOf(replication)) };
+  }
+  if (change.partitions <= topic.partitions) {
+    throw refusal("invalid_partitions", `the topic has ${topic.partitions} partitions already`);
+  }
+  checkRoom(change.partitions - topic.partitions);
+  return { ...topic, partitions: change.partitions };
+}
+
+function describeConfigs(configs: Configs, withSynonyms = false) {
+  return Object.entries(DEFAULT_CONFIGS).map(([name, byDefault]) => {
+    const isDefault = configs[name] === undefined;
+    const own = { name, value: configs[name] ?? byDefault };
+    const source = isDefault ? SOURCE.default : SOURCE.topic;
+    // Kafka's broker has `log.retention.hours`, which is not a synonym in the protocol's sense.
+    const hasSynonym = withSynonyms && !(isDefault && name.endsWith(".ms"));
+    return { ...own, isDefault, source, synonyms: hasSynonym ? [{ ...own, source }] : [] };
+  });
+}
+
+export function topicApis(context: TopicContext): Handlers<
+  | "Metadata"
+  | "DescribeCluster"
+  | "CreateTopics"
+  | "DeleteTopics"
+  | "CreatePartitions"
+  | "DescribeConfigs"
+  | "AlterConfigs"
+  | "IncrementalAlterConfigs"
+> {
+  const { replication, topics, peers, limits, defaultPartitions } = context;
+  const { members } = replication;
+  const askController = peers.define(
+    "kafka.topics",
+    (change: Change) =>
+      topics.change(change.name, () => {
+        const topic = decide(context, change);
+        return change.validateOnly ? undefined : topic;
+      }),
+  );
+
+  const make = async (change: Change): Promise<void> => {
+    await peers.awaitLeaders([METADATA_LOG], LEADER_WAIT_MS);
+    await askController(METADATA_LOG, change, "not_controller");
+    await topics.refresh();
+    const topic = topics.get(change.name);
+    if (topic !== undefined) await peers.awaitLeaders(logNamesOf(topic), LEADER_WAIT_MS);
+  };
+
+  const clusterId = async (): Promise<string | undefined> => {
+    if (topics.clusterId === undefined) await attempt(() => make({ kind: "none", name: "" }));
+    return topics.clusterId;
+  };
+
+  const checkAssignments = (assignments: readonly { brokers: number[] }[]): void => {
+    for (const { brokers } of assignments) {
+      if (brokers.length === members.length && members.every((id) => brokers.includes(id))) {
+        continue;
+      }
+      const reason = `every partition is on all brokers (${members.join(", ")})`;
+      throw refusal("invalid_replica_assignment", reason);
+    }
+  };
+
+  const find = async (name: string, autoCreate: boolean): Promise<Topic> => {
+    checkName(name);
+    if (!topics.get(name) && autoCreate && context.autoCreateTopics) {
+      await make({ kind: "create", name, partitions: defaultPartitions, configs: {} })
+        .catch((error) => {
+          if (hasCode(error, "topic_already_exists")) return topics.refresh();
+          throw hasCode(error, "policy_violation") ? error : refusal("leader_not_available");
+        });
+    }
+    return topics.require(name);
+  };
+
+  const alter = async (request: Request<"AlterConfigs">, isWhole: boolean) => ({
+    resources: await Promise.all(request.resources.map(async ({ type, name, configs }) => ({
+      type,
+      name,
+      ...await attempt(() => {
+        if (type !== TOPIC_RESOURCE) {
+          throw refusal("invalid_request", "only the configs of topics can be changed");
+        }
+        const { validateOnly } = request;
+        return make({ kind: "configure", name, isWhole, changes: configs, validateOnly });
+      }),
+    }))),
+  });
+
+  const brokerConfigs = Object.entries({
+    "auto.create.topics.enable": context.autoCreateTopics,
+    "broker.id": replication.self,
+    "default.replication.factor": members.length,
+    "num.partitions": defaultPartitions,
+    "socket.request.max.bytes": limits.maxRequestBytes,
+    "transaction.max.timeout.ms": limits.maxTransactionTimeoutMs,
+  }).map(([name, value]) => ({ name, value: `${value}`, isReadOnly: true, source: SOURCE.broker }));
+
+  return {
+    async Metadata(request, call) {
+      const id = await clusterId();
+      await Promise.all([topics.refresh(), peers.ready]);
+      const wanted = call.version === 0 && request.topics?.length === 0 ? null : request.topics;
+      const asked = new Map(
+        (wanted ?? topics.all()).map((topic) => [topic.name ?? topic.id, topic]),
+      );
+      const found = await Promise.all([...asked.values()].map(async ({ name, id }) => ({
+        name: name ?? "",
+        id,
+        ...await attempt(() => {
+          const known = name ?? topics.byId(id)?.name;
+          if (known === undefined) throw refusal("unknown_topic_id");
+          return find(known, request.autoCreate && wanted !== null);
+        }),
+      })));
+      const brokers = call.brokers();
+      const up = brokers.map(({ id }) => id);
+      const offline = members.filter((id) => !up.includes(id));
+      const leaderOf = (log: string) => up.find((id) => id === replication.leader(log)) ?? -1;
+      return {
+        brokers,
+        clusterId: id,
+        controller: leaderOf(METADATA_LOG),
+        operations: request.withClusterOperations ? OPERATIONS.cluster : undefined,
+        topics: found.map((topic) => ({
+          ...topic,
+          operations: request.withTopicOperations ? OPERATIONS.topic : undefined,
+          partitions: (topic.error ? [] : logNamesOf(topic as Topic)).map((log, partition) => {
+            const leader = leaderOf(log);
+            const error = leader < 0 ? ERRORS.leader_not_available : 0;
+            return { error, partition, leader, replicas: members, inSync: up, offline };
+          }),
+        })),
+      };
+    },
+
+    DescribeCluster: async (request, call) => ({
+      clusterId: await clusterId(),
+      controller: replication.leader(METADATA_LOG),
+      brokers: call.brokers(),
+      operations: request.withOperations ? OPERATIONS.cluster : undefined,
+    }),
+
+    CreateTopics: async ({ topics: wanted, validateOnly }) => ({
+      topics: await Promise.all(wanted.map(async (topic) => ({
+        name: topic.name,
+        ...await attempt(async () => {
+          const { name, replicas, assignments } = topic;
+          checkName(name);
+          checkAssignments(assignments);
+          if (replicas !== -1 && (replicas < 1 || replicas > members.length)) {
+            const reason = `the replication factor must be from 1 to ${members.length}`;
+            throw refusal("invalid_replication_factor", reason);
+          }
+          const partitions = assignments.length ||
+            (topic.partitions === -1 ? defaultPartitions : topic.partitions);
+          const configs = changeConfigs({}, topic.configs, majorityOf(replication));
+          await make({ kind: "create", name, partitions, configs, validateOnly });
+          const id = topics.get(name)?.id;
+          return { id, partitions, replicas: members.length, configs: describeConfigs(configs) };
+        }),
+      }))),
+    }),
+
+    async DeleteTopics(request) {
+      await topics.refresh();
+      const wanted = [...request.topics, ...request.names.map((name) => ({ name, id: undefined }))];
+      return {
+        topics: await Promise.all(wanted.map(async (topic) => {
+          const name = topic.name ?? topics.byId(topic.id!)?.name ?? null;
+          const result = name === null
+            ? { error: ERRORS.unknown_topic_id }
+            : await attempt(() => make({ kind: "delete", name }));
+          return { ...topic, name, ...result };
+        })),
+      };
+    },
+
+    CreatePartitions: async ({ topics, validateOnly }) => ({
+      topics: await Promise.all(topics.map(async ({ name, partitions, assignments }) => ({
+        name,
+        ...await attempt(() => {
+          checkAssignments(assignments ?? []);
+          return make({ kind: "grow", name, partitions, validateOnly });
+        }),
+      }))),
+    }),
+
+    async DescribeConfigs({ resources, withSynonyms }) {
+      await topics.refresh();
+      return {
+        resources: await Promise.all(resources.map(async ({ type, name, keys }) => ({
+          type,
+          name,
+          ...await attempt(() => {
+            if (type !== TOPIC_RESOURCE && type !== BROKER_RESOURCE) {
+              throw refusal("invalid_request", "only topics and brokers have configs");
+            }
+            const all = type === BROKER_RESOURCE
+              ? brokerConfigs
+              : describeConfigs(topics.require(name).configs, withSynonyms);
+            return { configs: all.filter(({ name }) => !keys?.length || keys.includes(name)) };
+          }),
+        }))),
+      };
+    },
+
+    AlterConfigs: (request) => alter(request, true),
+    IncrementalAlterConfigs: (request) => alter(request, false),
+  };
+}

@@ -1,0 +1,111 @@
+import { randomBytes } from "node:crypto";
+import { groupOf, type Replication } from "../log/replication.ts";
+import { appendEntries, type Entry, METADATA_LOG, readEntries } from "./_entries.ts";
+import type { Configs } from "./_topic_config.ts";
+import { refusal } from "./protocol/kafka_error.ts";
+
+export interface Topic {
+  readonly name: string;
+  /** 32 hex digits. A topic that is created again has another. */
+  readonly id: string;
+  readonly partitions: number;
+  readonly configs: Configs;
+}
+
+const PARTITION_LOG = /^topic:(.+)-\d+:([0-9a-f]{32})$/;
+
+export const logNameOf = (topic: Topic, partition: number): string =>
+  `topic:${topic.name}-${partition}:${topic.id}`;
+
+export const logNamesOf = (topic: Topic): string[] =>
+  Array.from({ length: topic.partitions }, (_, partition) => logNameOf(topic, partition));
+
+/** The topics, as this broker's copy of the metadata log has them. */
+export class Topics {
+  clusterId: string | undefined;
+  partitionCount = 0;
+  readonly #replication: Replication;
+  readonly #onError: (error: unknown) => void;
+  readonly #byName = new Map<string, Topic>();
+  readonly #byId = new Map<string, Topic>();
+  #offset = 0;
+  #changing: Promise<unknown> = Promise.resolve();
+  readonly close: () => void;
+
+  constructor(replication: Replication, onError: (error: unknown) => void) {
+    this.#replication = replication;
+    this.#onError = onError;
+    replication.join(METADATA_LOG);
+    this.close = replication.store.log(METADATA_LOG).onDurable(() => this.#follow());
+    this.#follow();
+    // A crash may have come between a topic's deletion and that of its logs.
+    for (const name of replication.store.names()) {
+      const id = PARTITION_LOG.exec(groupOf(name))?.[2];
+      if (id !== undefined && !this.#byId.has(id)) replication.remove(name).catch(onError);
+    }
+  }
+
+  #follow(): void {
+    const log = this.#replication.store.log(METADATA_LOG);
+    const changed = new Map<string, Topic | null>();
+    for (const [[kind, name], value] of readEntries(log, this.#offset)) {
+      if (kind === "cluster") this.clusterId = value as string;
+      else changed.set(name as string, value as Topic | null);
+    }
+    this.#offset = log.durableOffset;
+    for (const [name, topic] of changed) {
+      const old = this.#byName.get(name);
+      this.partitionCount += (topic?.partitions ?? 0) - (old?.partitions ?? 0);
+      if (old !== undefined && old.id !== topic?.id) {
+        this.#byName.delete(name);
+        this.#byId.delete(old.id);
+        for (const log of logNamesOf(old)) this.#replication.remove(log).catch(this.#onError);
+      }
+      if (topic === null) continue;
+      this.#byName.set(name, topic);
+      this.#byId.set(topic.id, topic);
+      for (const log of logNamesOf(topic)) this.#replication.join(log);
+    }
+  }
+
+  all(): Topic[] {
+    return [...this.#byName.values()];
+  }
+
+  get(name: string): Topic | undefined {
+    return this.#byName.get(name);
+  }
+
+  byId(id: string): Topic | undefined {
+    return this.#byId.get(id);
+  }
+
+  /** Returns a topic that has a partition. */
+  require(name: string, partition = 0): Topic {
+    const topic = this.#byName.get(name);
+    if (topic !== undefined && partition >= 0 && partition < topic.partitions) return topic;
+    const what = topic === undefined ? `topic ${name}` : `partition ${partition} of ${name}`;
+    throw refusal("unknown_topic_or_partition", `the ${what} does not exist`);
+  }
+
+  /** Learns what the controller has acknowledged, if it can be reached. */
+  refresh(): Promise<void> {
+    return this.#replication.catchUp(METADATA_LOG).catch(() => {});
+  }
+
+  /** On the controller, makes a change after the earlier ones. `decide` gives null to delete. */
+  change(name: string, decide: () => Topic | null | undefined): Promise<void> {
+    const changed = this.#changing.then(async () => {
+      const log = this.#replication.writable(METADATA_LOG);
+      if (log === undefined) throw refusal("not_controller");
+      const topic = decide();
+      const entries: Entry[] = topic === undefined ? [] : [[["topic", name], topic]];
+      if (!this.clusterId) entries.push([["cluster"], randomBytes(16).toString("base64url")]);
+      appendEntries(log, entries);
+      await log.flush();
+      this.#follow();
+    });
+    this.#changing = changed.catch(() => {});
+    return changed;
+  }
+}

@@ -1,0 +1,244 @@
+import { logEntry } from "../../../_internal/log.ts";
+import type { ByteStream } from "../../../_internal/net/byte_stream.ts";
+import { systemClock, type Timer } from "../../../_internal/time.ts";
+import { Cluster, type Link } from "../client/_cluster.ts";
+import { KafkaClient } from "../client/kafka_client.ts";
+import { BrokerLogError } from "../log/log_error.ts";
+import type { Marker } from "../log/record_batch.ts";
+import { groupOf, type Replication } from "../log/replication.ts";
+import { Connection, type ConnectionContext } from "./_connection.ts";
+import { Coordinator } from "./_coordinator.ts";
+import { groupApis, transactionApis } from "./_coordinator_apis.ts";
+import { COORDINATOR_LOG } from "./_entries.ts";
+import type { Call, Handlers } from "./_handlers.ts";
+import { Partitions } from "./_partitions.ts";
+import { Peers, type Procedure } from "./_peers.ts";
+import { recordApis } from "./_record_apis.ts";
+import { topicApis } from "./_topic_apis.ts";
+import { logNameOf, Topics } from "./_topics.ts";
+import type { Enlistment } from "./_transactions.ts";
+import {
+  type BrokerAddress,
+  DEFAULT_KAFKA_LIMITS,
+  type KafkaListener,
+  type KafkaServiceOptions,
+} from "./options.ts";
+import { type ApiName, APIS } from "./protocol/apis.ts";
+import { decodeRequest, encodeResponse } from "./protocol/frames.ts";
+import { ERRORS, refusal } from "./protocol/kafka_error.ts";
+
+/** Counts of Kafka's side of a broker, since its start. */
+export interface KafkaStats {
+  /** The open connections. */
+  connections: number;
+  /** The topics of the cluster. */
+  topics: number;
+  /** Their partitions. */
+  partitions: number;
+  /** The records that this broker has appended as a leader. */
+  recordsIn: number;
+  /** Their size. */
+  bytesIn: number;
+  /** The size of the records that were fetched from it. */
+  bytesOut: number;
+  /** The size of the unfinished requests and unread responses. */
+  bufferedBytes: number;
+}
+
+const MAINTENANCE_MS = 30_000;
+const VERSIONS = Object.values(APIS).map(({ key, versions: [min, max] }) => ({ key, min, max }));
+
+/** Kafka's side of a broker: it serves byte streams, and clients in this process. */
+export class KafkaService implements AsyncDisposable {
+  /**
+   * The address that clients are told. A part that is left out is that of the client's own
+   * connection. A member of a cluster needs both, since the others tell it too.
+   */
+  advertised: Partial<BrokerAddress> = {};
+  readonly #replication: Replication;
+  readonly #context: ConnectionContext;
+  readonly #counts = { recordsIn: 0, bytesIn: 0, bytesOut: 0, bufferedBytes: 0 };
+  readonly #closed = new AbortController();
+  readonly #connections = new Map<Connection, Promise<void>>();
+  readonly #clients = new Set<KafkaClient>();
+  readonly #topics: Topics;
+  readonly #partitions: Partitions;
+  readonly #coordinator: Coordinator;
+  readonly #rebalance: Procedure<string, void>;
+  readonly #timer: Timer;
+  #maintaining: Promise<void> = Promise.resolve();
+  #nextMaintenance: Promise<void> | undefined;
+
+  /** Reads the topics and groups, and finishes the transactions that were cut short. */
+  constructor(options: KafkaServiceOptions) {
+    const { replication, clock = systemClock, autoCreateTopics = true } = options;
+    const { defaultPartitions = 1 } = options;
+    const { signal } = this.#closed;
+    const limits = { ...DEFAULT_KAFKA_LIMITS, ...options.limits };
+    const counts = this.#counts;
+    const warn = (message: string, details: object) =>
+      options.log?.(logEntry("warn", message, { ...details }, clock));
+    this.#replication = replication;
+    const topics = this.#topics = new Topics(replication, (error) => this.#report(error));
+    const partitions = this.#partitions = new Partitions(replication, topics, clock);
+    const peers = new Peers(replication, () => this.advertised, signal);
+
+    const mark = peers.define(
+      "kafka.mark",
+      (input: Parameters<Partitions["mark"]>) => partitions.mark(...input),
+    );
+    const coordinator = this.#coordinator = new Coordinator(replication, {
+      ...{ topics, clock, limits, signal },
+      async mark(topicId: string, partition: number, marker: Marker) {
+        const topic = topics.byId(topicId);
+        if (topic === undefined) return;
+        await mark(
+          logNameOf(topic, partition),
+          [topicId, partition, marker],
+          "leader_not_available",
+        );
+      },
+    });
+    const askCoordinator = peers.define(
+      "kafka.verify",
+      (enlistment: Enlistment) => coordinator.durably((s) => s.transactions.verify(enlistment)),
+    );
+    // This is the code that makes every producer send its batch again.
+    const verify = (enlistment: Enlistment) =>
+      askCoordinator(COORDINATOR_LOG, enlistment, "not_enough_replicas").catch((error) => {
+        const isMoving = error instanceof BrokerLogError || /^not_/.test(error.code);
+        throw isMoving ? refusal("not_enough_replicas") : error;
+      });
+    this.#rebalance = peers.define(
+      "kafka.rebalance",
+      (id: string) =>
+        coordinator.durably(({ groups }) => {
+          if (!groups.get(id)) {
+            throw refusal("group_id_not_found", `the group ${id} does not exist`);
+          }
+          groups.get(id)!.rebalance();
+        }),
+    );
+
+    const shared = { replication, topics, peers, clock, limits, coordinator, partitions, counts };
+    const handlers: Handlers<Exclude<ApiName, `Sasl${string}`>> = {
+      ...recordApis({ ...shared, verify }),
+      ...topicApis({ ...shared, autoCreateTopics, defaultPartitions }),
+      ...groupApis(shared),
+      ...transactionApis(shared),
+      ApiVersions: (request) =>
+        Promise.resolve({ error: request ? 0 : ERRORS.unsupported_version, apis: VERSIONS }),
+    };
+    this.#context = {
+      ...{ limits, counts, warn },
+      answer: (request, call) => handlers[call.api as "Metadata"](request as never, call),
+      brokers: (dialled) =>
+        replication.members.flatMap((id) => {
+          const { hostname = dialled.hostname, port = dialled.port } = this.advertised;
+          const address = id === replication.self ? { hostname, port } : peers.addresses.get(id);
+          return address ? [{ id, ...address }] : [];
+        }),
+    };
+    replication.handle("kafka", (request) => this.#exchange(request, signal));
+    try {
+      coordinator.find();
+    } catch (error) {
+      this.#closed.abort();
+      throw error;
+    }
+    const stop = replication.onLeader((group) => {
+      if (group === groupOf(COORDINATOR_LOG)) coordinator.find();
+    });
+    signal.addEventListener("abort", stop);
+    this.#timer = clock.every(MAINTENANCE_MS, () => void this.maintain()).unref();
+  }
+
+  #report(error: unknown): void {
+    const isGone = error instanceof BrokerLogError && /^(closed|not_leader)$/.test(error.code);
+    if (!isGone) this.#context.warn("the upkeep of topics has failed", { error });
+  }
+
+  /** Answers a request that needs neither a connection nor a login. Both are without their length. */
+  async #exchange(bytes: Uint8Array, signal: AbortSignal): Promise<Uint8Array> {
+    const { header, request } = decodeRequest(bytes);
+    const brokers = () => this.#context.brokers({ hostname: "localhost", port: 0 });
+    const call: Call = { ...header, clientHost: "in-process", signal, brokers, proceed() {} };
+    return encodeResponse(header, await this.#context.answer(request, call) as never).subarray(4);
+  }
+
+  /** Serves a client, and closes its stream. It resolves when that is done, and never rejects. */
+  serve(stream: ByteStream, listener: KafkaListener = {}): Promise<void> {
+    const connection = new Connection(this.#context, stream, listener);
+    if (this.#closed.signal.aborted) connection.close();
+    const served = connection.serve().finally(() => this.#connections.delete(connection));
+    this.#connections.set(connection, served);
+    return served;
+  }
+
+  /**
+   * Returns a new client that needs no socket, and reaches the other brokers of a cluster through
+   * this one. It has every plain call: topics, appends, reads that wait, offsets, and groups with
+   * their lag. It is closed with the service at the latest.
+   */
+  connect(): KafkaClient {
+    const { self } = this.#replication;
+    const open = (id = self): Promise<Link> => {
+      const left = new AbortController();
+      return Promise.resolve({
+        close: () => left.abort(),
+        exchange: (frame) =>
+          id === self
+            ? this.#exchange(frame.subarray(4), left.signal)
+            : this.#replication.call(id, "kafka", frame.subarray(4)),
+      });
+    };
+    const cluster = new Cluster({ seeds: [() => open()], open: ({ id }) => open(id) }, {});
+    const client = new KafkaClient(cluster);
+    this.#clients.add(client);
+    cluster.signal.addEventListener("abort", () => this.#clients.delete(client));
+    if (this.#closed.signal.aborted) cluster.close();
+    return client;
+  }
+
+  /** Makes the members of a group join again. */
+  rebalance(groupId: string): Promise<void> {
+    return this.#rebalance(COORDINATOR_LOG, groupId, "coordinator_not_available");
+  }
+
+  /** Closes every client's connection, as a failing network would. */
+  dropConnections(): void {
+    for (const connection of this.#connections.keys()) connection.close();
+  }
+
+  /** Applies retention and compaction, and expires groups. It also runs every 30 seconds. */
+  maintain(): Promise<void> {
+    return this.#nextMaintenance ??= this.#maintaining = this.#maintaining.then(async () => {
+      this.#nextMaintenance = undefined;
+      if (this.#closed.signal.aborted) return;
+      await this.#partitions.maintain(this.#closed.signal, (error) => this.#report(error));
+      this.#coordinator.find()?.groups.expire();
+      this.#coordinator.find()?.transactions.expire();
+    }).catch((error) => this.#report(error));
+  }
+
+  /** Returns the current counts. */
+  stats(): KafkaStats {
+    const [topics, partitions] = [this.#topics.all().length, this.#topics.partitionCount];
+    return { connections: this.#connections.size, topics, partitions, ...this.#counts };
+  }
+
+  /** Closes the connections and the clients, but not the logs. */
+  async close(): Promise<void> {
+    await Promise.all([...this.#clients].map((client) => client.close()));
+    this.#timer.cancel();
+    this.#topics.close();
+    this.dropConnections();
+    this.#closed.abort();
+    await Promise.all([...this.#connections.values(), this.#maintaining]);
+  }
+
+  /** Calls {@linkcode KafkaService.close}. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
