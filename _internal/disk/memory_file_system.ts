@@ -85,6 +85,16 @@ export class MemoryFileSystem implements FileSystem {
   #journal: Change[] = [];
   #locks = new Set<string>();
   #calls = 0;
+  readonly #records: boolean;
+
+  /** With `record: false` it keeps only the files as they are, and cannot {@linkcode crash}. */
+  constructor(options: { record?: boolean } = {}) {
+    this.#records = options.record ?? true;
+  }
+
+  #record(change: Change): void {
+    if (this.#records) this.#journal.push(change);
+  }
 
   /** How many calls were made. */
   get calls(): number {
@@ -111,8 +121,7 @@ export class MemoryFileSystem implements FileSystem {
   }
 
   #file(path: string, inode: Inode): StorageFile {
-    const sync = (changes: number) =>
-      void this.#journal.push({ type: "sync", inode: inode.id, changes });
+    const sync = (changes: number) => void this.#record({ type: "sync", inode: inode.id, changes });
     return {
       read: (target, position) => {
         this.#call("read", path);
@@ -125,8 +134,8 @@ export class MemoryFileSystem implements FileSystem {
         const kind = this.fail?.(call);
         const length = kind === undefined ? bytes.length : kind === "short" ? bytes.length >> 1 : 0;
         if (length > 0) {
-          const copy = bytes.slice(0, length);
-          this.#journal.push({ type: "write", inode: inode.id, offset: inode.length, bytes: copy });
+          const copy = this.#records ? bytes.slice(0, length) : bytes.subarray(0, length);
+          this.#record({ type: "write", inode: inode.id, offset: inode.length, bytes: copy });
           place(inode, inode.length, copy);
           inode.changes++;
         }
@@ -146,7 +155,7 @@ export class MemoryFileSystem implements FileSystem {
         this.#call("truncate", path);
         inode.length = Math.min(inode.length, length);
         inode.changes++;
-        this.#journal.push({ type: "truncate", inode: inode.id, length });
+        this.#record({ type: "truncate", inode: inode.id, length });
       },
       size: () => {
         this.#call("size", path);
@@ -161,7 +170,7 @@ export class MemoryFileSystem implements FileSystem {
       if (inode) this.#names.set(path, inode);
       else this.#names.delete(path);
     }
-    this.#journal.push({
+    this.#record({
       type: "names",
       names: names.map(({ path, inode }) => ({ path, inode: inode?.id })),
     });
@@ -169,7 +178,7 @@ export class MemoryFileSystem implements FileSystem {
 
   #inode(): Inode {
     const inode = { id: this.#inodes.length, bytes: new Uint8Array(0), length: 0, changes: 0 };
-    this.#inodes.push(inode);
+    if (this.#records) this.#inodes.push(inode);
     return inode;
   }
 
@@ -178,7 +187,7 @@ export class MemoryFileSystem implements FileSystem {
     this.#call("makeDirectory", path);
     for (let at = path; at !== "" && !this.#directories.has(at); at = directoryOf(at)) {
       this.#directories.add(at);
-      this.#journal.push({ type: "directory", path: at });
+      this.#record({ type: "directory", path: at });
     }
   }
 
@@ -197,7 +206,7 @@ export class MemoryFileSystem implements FileSystem {
     if (inode) {
       inode.length = 0;
       inode.changes++;
-      this.#journal.push({ type: "truncate", inode: inode.id, length: 0 });
+      this.#record({ type: "truncate", inode: inode.id, length: 0 });
     } else {
       inode = this.#inode();
       this.#change({ path, inode });
@@ -247,7 +256,7 @@ export class MemoryFileSystem implements FileSystem {
   /** Makes creations, renames and removals in a directory durable. */
   syncDirectory(path: string): void {
     this.#call("syncDirectory", path);
-    this.#journal.push({ type: "syncDirectory", path });
+    this.#record({ type: "syncDirectory", path });
   }
 
   /** Takes the lock file; -1 when it is held. */
@@ -270,6 +279,7 @@ export class MemoryFileSystem implements FileSystem {
    * each time that there is a choice; 0 always loses. Nobody holds a lock in the result.
    */
   crash(choose: (outcomes: number) => number, at: number = this.#journal.length): MemoryFileSystem {
+    if (!this.#records) throw new TypeError("Cannot crash a file system that keeps no record");
     type Content = Extract<Change, { type: "write" | "truncate" }>;
     type Names = Extract<Change, { type: "names" }>;
     const pending = new Map<number, Content[]>();
