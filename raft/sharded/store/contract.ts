@@ -179,6 +179,8 @@ export interface RegionStatus extends Span {
 export interface ClusterStatus {
   /** The store on which the scheduler runs. */
   readonly scheduler: number;
+  /** The stores that have a replica of the scheduler's state. */
+  readonly schedulerVoters: readonly number[];
   /** The stores, by id. */
   readonly stores: readonly StoreStatus[];
   /** The regions, in the order of their keys. */

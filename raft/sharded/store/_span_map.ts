@@ -1,0 +1,85 @@
+import type { Span } from "./contract.ts";
+
+export function compareKeys(a: Uint8Array, b: Uint8Array): number {
+  const length = Math.min(a.length, b.length);
+  for (let i = 0; i < length; i++) if (a[i] !== b[i]) return a[i]! - b[i]!;
+  return a.length - b.length;
+}
+
+function endsAfter({ end }: Span, key: Uint8Array): boolean {
+  return end.length === 0 || compareKeys(end, key) > 0;
+}
+
+export function contains(span: Span, key: Uint8Array): boolean {
+  return compareKeys(span.start, key) <= 0 && endsAfter(span, key);
+}
+
+export function overlap(a: Span, b: Span): boolean {
+  return endsAfter(a, b.start) && endsAfter(b, a.start);
+}
+
+/** Writes a key with a character for each byte, for JSON. Such texts sort as their keys do. */
+export function keyText(key: Uint8Array): string {
+  let text = "";
+  for (let i = 0; i < key.length; i++) text += String.fromCharCode(key[i]!);
+  return text;
+}
+
+export function keyBytes(text: string): Uint8Array {
+  return Uint8Array.from(text, (character) => character.charCodeAt(0));
+}
+
+/** Spans that do not overlap, in order. An item's start must not change while it is in the map. */
+export class SpanMap<Item extends Span & { readonly id: number }> {
+  readonly #items: Item[] = [];
+  readonly #byId = new Map<number, Item>();
+
+  get items(): readonly Item[] {
+    return this.#items;
+  }
+
+  get(id: number): Item | undefined {
+    return this.#byId.get(id);
+  }
+
+  /** Returns the number of items that start before a key or, with `orAt`, at it. */
+  #countBefore(key: Uint8Array, orAt: boolean): number {
+    let low = 0;
+    for (let high = this.#items.length; low < high;) {
+      const middle = low + high >> 1;
+      if (compareKeys(this.#items[middle]!.start, key) < (orAt ? 1 : 0)) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  at(key: Uint8Array): Item | undefined {
+    const item = this.#items[this.#countBefore(key, true) - 1];
+    return item !== undefined && endsAfter(item, key) ? item : undefined;
+  }
+
+  /** Returns the item that has the last key before `end`, which is empty for the end of all keys. */
+  before(end: Uint8Array): Item | undefined {
+    const count = end.length === 0 ? this.#items.length : this.#countBefore(end, false);
+    const item = this.#items[count - 1];
+    if (item === undefined || item.end.length === 0) return item;
+    return end.length > 0 && compareKeys(item.end, end) >= 0 ? item : undefined;
+  }
+
+  overlapping(span: Span): Item[] {
+    const first = Math.max(0, this.#countBefore(span.start, true) - 1);
+    const end = span.end.length === 0 ? undefined : this.#countBefore(span.end, false);
+    return this.#items.slice(first, end).filter((item) => overlap(item, span));
+  }
+
+  add(item: Item): void {
+    this.#items.splice(this.#countBefore(item.start, false), 0, item);
+    this.#byId.set(item.id, item);
+  }
+
+  delete(item: Item): void {
+    if (this.#byId.get(item.id) !== item) return;
+    this.#byId.delete(item.id);
+    this.#items.splice(this.#countBefore(item.start, false), 1);
+  }
+}

@@ -1,0 +1,322 @@
+import { statfsSync } from "node:fs";
+import { type FileSystem, RealFileSystem } from "../../../_internal/disk/file_system.ts";
+import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
+import { type Log, logEntry } from "../../../_internal/log.ts";
+import { type ByteStream, closeStream } from "../../../_internal/net/byte_stream.ts";
+import type { ClientTls } from "../../../_internal/net/dial.ts";
+import { absolutePath } from "../../../_internal/platform.ts";
+import { type Clock, sleep } from "../../../_internal/time.ts";
+import { RaftError } from "../../errors.ts";
+import type { MultiRaftStats } from "../../multi/multi_raft.ts";
+import { CallError, type Channel, type Greeting, type Network } from "../../multi/network.ts";
+import { Peers } from "../../multi/peers.ts";
+import { realRuntime, type Runtime } from "../../multi/runtime.ts";
+import { TcpNetwork } from "../../multi/tcp_network.ts";
+import { ClientLinks } from "./_client_links.ts";
+import { checkFolder, found, join, loadIdentity } from "./_identity.ts";
+import type { AddressBook, StoreAddress } from "./_protocol.ts";
+import { ADDRESS_BOOK, getJson, type Identity } from "./_records.ts";
+import { needsRoom, openRowStore, type RowStore } from "./_row_store.ts";
+import { type Duty, RunningStore } from "./_running_store.ts";
+import type { Commands } from "./contract.ts";
+import { Router } from "./router.ts";
+import { type StoreSettings, storeSettings } from "./settings.ts";
+import { ShardedError } from "./sharded_error.ts";
+
+export { LINK_FIRST_BYTE } from "../../multi/tcp_network.ts";
+
+const REOPEN_MS = 1_000;
+const MEMORY_LOG_BYTES = 8 * 2 ** 20;
+
+/** Options of {@linkcode Store.open}. */
+export interface StoreOptions {
+  /** The store's folder. Without one, all is kept in memory. */
+  path?: string | undefined;
+  /** The `host:port` at which other stores and clients reach this one. */
+  address: string;
+  /** Stores of the cluster to join. Without any, an empty folder starts a new cluster. */
+  join?: readonly string[] | undefined;
+  /** What clients prove that they know. */
+  token: string;
+  /** What stores prove to each other. Default: the token. */
+  clusterSecret?: string | undefined;
+  region?: string | undefined;
+  zone?: string | undefined;
+  commands: Commands;
+  duty?: Duty | undefined;
+  /** Connects to other stores with TLS. */
+  tls?: ClientTls | undefined;
+  settings?: Partial<StoreSettings> | undefined;
+  clock?: Clock | undefined;
+  log?: Log | undefined;
+}
+
+/** What a store runs on. The simulator has its own. */
+export interface Machinery {
+  readonly path: string;
+  readonly runtime: Runtime;
+  readonly network: Network;
+  readonly fileSystem: FileSystem;
+  openRows(): Promise<RowStore>;
+  freeBytes(): number;
+}
+
+/** Counters of a store. */
+export interface StoreStats extends MultiRaftStats {
+  /** The regions that it has a replica of. */
+  regions: number;
+  /** The regions that it leads. */
+  leaders: number;
+  /** Whether the scheduler runs here. */
+  isScheduler: boolean;
+  /** Whether its disk is full. */
+  isFull: boolean;
+  /** Its connections to stores and from clients. */
+  connections: number;
+}
+
+type Setup = Omit<StoreOptions, "token" | "settings"> & { settings: StoreSettings };
+
+function freeBytesIn(path: string): number {
+  try {
+    const { bavail, bsize } = statfsSync(path);
+    return bavail * bsize;
+  } catch {
+    // Without the permission to ask, a full disk shows when a write fails.
+    return Infinity;
+  }
+}
+
+/** One member of a sharded cluster: its replicas, its share of the scheduler, and a client of the rest. */
+export class Store {
+  /** Resolves once the store belongs to a cluster and serves. */
+  readonly ready: Promise<void>;
+  /** Resolves when the store is closed, and rejects if it fails. */
+  readonly finished: Promise<void>;
+  /** A client of the cluster. Its calls wait until the store is ready. */
+  readonly router: Router;
+  readonly #setup: Setup;
+  readonly #machinery: Machinery;
+  readonly #closing = new AbortController();
+  #identity: Identity;
+  #rows: RowStore | undefined;
+  #peers: Peers | undefined;
+  #running: RunningStore | undefined;
+  #seedLinks: ClientLinks | undefined;
+
+  private constructor(setup: Setup, machinery: Machinery, rows: RowStore, identity: Identity) {
+    this.#setup = setup;
+    this.#machinery = machinery;
+    this.#rows = rows;
+    this.#identity = identity;
+    const { region, zone, join: seeds = [] } = setup;
+    const id = () => this.id;
+    this.router = new Router({
+      runtime: machinery.runtime,
+      dialler: { callee: (address, store) => this.#callee(address, store), close: () => {} },
+      seeds: seeds.length > 0 ? seeds : [setup.address],
+      region,
+      zone,
+      get store() {
+        return id();
+      },
+    });
+    const ready = Promise.withResolvers<void>();
+    this.ready = ready.promise;
+    this.finished = this.#run(ready.resolve);
+    const closed = () => new ShardedError("closed", "The store was closed before it had joined");
+    this.finished.then(() => ready.reject(closed()), ready.reject);
+    this.ready.catch(() => {});
+  }
+
+  /**
+   * Opens a store's folder, and starts to join its cluster.
+   * Rejects with a `ShardedError` if the folder is in use, damaged, or holds something else.
+   */
+  static open(options: StoreOptions): Promise<Store> {
+    const { token, clusterSecret: secret = token, tls } = options;
+    const isInMemory = options.path === undefined;
+    const defaults = isInMemory ? { logBytes: MEMORY_LOG_BYTES } : {};
+    const settings = storeSettings({ ...defaults, ...options.settings });
+    const path = isInMemory ? "/store" : absolutePath(options.path!);
+    const fileSystem = isInMemory ? new MemoryFileSystem({ record: false }) : new RealFileSystem();
+    return Store.openOn({ ...options, settings }, {
+      path,
+      fileSystem,
+      runtime: realRuntime(options.clock),
+      network: new TcpNetwork({ token, secret, tls }),
+      openRows: () => openRowStore(`${path}/rows`, fileSystem, settings.memoryBytes),
+      freeBytes: () => isInMemory ? Infinity : freeBytesIn(path),
+    });
+  }
+
+  /** Like {@linkcode Store.open}, on given machinery. */
+  static async openOn(setup: Setup, machinery: Machinery): Promise<Store> {
+    const { fileSystem, path, runtime } = machinery;
+    checkFolder(fileSystem, path);
+    const rows = await machinery.openRows();
+    try {
+      return new Store(setup, machinery, rows, await loadIdentity(rows, fileSystem, path, runtime));
+    } catch (error) {
+      await rows.close();
+      throw error;
+    }
+  }
+
+  /** Its id in the cluster; 0 until it has joined. */
+  get id(): number {
+    return this.#identity.store;
+  }
+
+  /** Who it says it is when a connection opens. */
+  get greeting(): Greeting {
+    const { cluster, store } = this.#identity;
+    return { cluster, store, address: this.#setup.address, isPeer: true };
+  }
+
+  /** Its replicas; `undefined` while it has no files open. */
+  get replicas(): RunningStore["replicas"] | undefined {
+    return this.#running?.replicas;
+  }
+
+  get #place(): Omit<StoreAddress, "id"> {
+    const { address, region = "", zone = "" } = this.#setup;
+    return { address, region, zone };
+  }
+
+  #callee(address: string, store: number): ReturnType<Peers["callee"]> {
+    if (this.#peers === undefined) {
+      const error = new CallError("unsent", "The store has not joined its cluster yet");
+      return { isSuspect: false, call: () => Promise.reject(error) };
+    }
+    return store === 0 ? this.#seedLinks!.callee(address) : this.#peers.callee(store);
+  }
+
+  async #run(ready: () => void): Promise<void> {
+    const { signal } = this.#closing;
+    try {
+      await this.#enrol();
+      while (!signal.aborted) {
+        const error = await this.#serve(ready);
+        if (signal.aborted) break;
+        if (!needsRoom(error)) throw error;
+        const message = "A write failed on a full disk; the store waits for room";
+        this.#setup.log?.(logEntry("error", message, { store: this.id, error }));
+        await sleep(REOPEN_MS, { clock: this.#machinery.runtime.clock, signal });
+      }
+    } catch (error) {
+      if (signal.aborted) return;
+      if (!(error instanceof RaftError && error.code === "corrupted")) throw error;
+      throw new ShardedError("corrupted", error.message, { cause: error });
+    } finally {
+      this.#disconnect();
+      await this.#rows?.close();
+    }
+  }
+
+  async #enrol(): Promise<void> {
+    const { network, runtime } = this.#machinery;
+    const { join: seeds = [] } = this.#setup;
+    const { signal } = this.#closing;
+    const rows = this.#rows!;
+    if (this.#identity.store === 0) {
+      this.#identity = seeds.length === 0
+        ? await found(rows, this.#identity, this.#place, runtime)
+        : await join(rows, this.#identity, this.#place, seeds, { network, runtime, signal });
+    }
+    this.router.book = getJson<AddressBook>(rows, ADDRESS_BOOK);
+    this.#seedLinks = new ClientLinks(network, runtime, { ...this.greeting, store: 0 });
+    this.#peers = new Peers({
+      self: this.greeting,
+      network,
+      runtime,
+      addressOf: (store) => this.router.book.stores[store - 1]?.address,
+      call: (method, request, from) => {
+        if (this.#running !== undefined) return this.#running.answer(method, request, from);
+        throw new CallError("disk", `Store ${this.id} cannot write to its disk`);
+      },
+    });
+  }
+
+  /** Serves until the store is closed or fails, and returns the failure. */
+  async #serve(ready: () => void): Promise<unknown> {
+    const { fileSystem, path, runtime, freeBytes } = this.#machinery;
+    const { commands, settings, duty, log } = this.#setup;
+    const { promise: ended, resolve: failed } = Promise.withResolvers<unknown>();
+    const { signal } = this.#closing;
+    signal.addEventListener("abort", failed);
+    try {
+      const rows = this.#rows ??= await this.#machinery.openRows();
+      signal.throwIfAborted();
+      this.#running = new RunningStore({
+        ...{ rows, fileSystem, runtime, commands, settings, duty, log, freeBytes, failed },
+        place: { ...this.#place, id: this.id },
+        logPath: `${path}/log`,
+        peers: this.#peers!,
+        router: this.router,
+      });
+      ready();
+      return await ended;
+    } catch (error) {
+      return error;
+    } finally {
+      signal.removeEventListener("abort", failed);
+      const [running, rows] = [this.#running, this.#rows];
+      this.#running = this.#rows = undefined;
+      await running?.close();
+      await rows?.close().catch(() => {});
+    }
+  }
+
+  /** Takes a connection whose handshake is done. */
+  adopt(channel: Channel): void {
+    if (this.#peers === undefined) channel.close();
+    else this.#peers.adopt(channel);
+  }
+
+  /** Serves a connection from another store or a client. It begins with {@linkcode LINK_FIRST_BYTE}. */
+  async accept(stream: ByteStream): Promise<void> {
+    const { signal } = this.#closing;
+    const stop = () => closeStream(stream);
+    signal.addEventListener("abort", stop);
+    try {
+      await this.ready;
+      signal.throwIfAborted();
+      this.adopt(await (this.#machinery.network as TcpNetwork).accept(stream, this.greeting));
+    } catch (error) {
+      stop();
+      if (!(error instanceof CallError)) return;
+      const remoteAddr = "hostname" in stream.remoteAddr ? stream.remoteAddr.hostname : "";
+      this.#setup.log?.(logEntry("warn", error.message, { remoteAddr }));
+    } finally {
+      signal.removeEventListener("abort", stop);
+    }
+  }
+
+  /** Returns the counters. */
+  stats(): StoreStats {
+    const replicas = this.replicas;
+    const regions = replicas?.regions.items ?? [];
+    return {
+      ...replicas?.raft.stats() ?? { groups: 0, awake: 0, logBytes: 0, syncs: 0, snapshots: 0 },
+      regions: regions.length,
+      leaders: regions.filter(({ group }) => group.isLeader).length,
+      isScheduler: this.#running?.isScheduler ?? false,
+      isFull: replicas?.raft.isFull ?? !this.#closing.signal.aborted,
+      connections: this.#peers?.connections ?? 0,
+    };
+  }
+
+  #disconnect(): void {
+    this.router.close();
+    this.#peers?.close();
+    this.#seedLinks?.close();
+  }
+
+  /** Stops the store. The others notice at once, and elect leaders for the regions that it led. */
+  async close(): Promise<void> {
+    this.#closing.abort();
+    this.#disconnect();
+    await this.finished.catch(() => {});
+  }
+}
