@@ -15,7 +15,7 @@ const CACHE_BYTES = 32 * 2 ** 20;
 /** Entries that lie this close in a file are read with one call. */
 const RUN_BYTES = 2 ** 18;
 
-/** What the logs of all groups share. */
+/** The parts that the logs of all groups share. */
 export interface LogSpace {
   readonly segments: Segments;
   cachedBytes: number;

@@ -27,7 +27,7 @@ const CHANGE_TYPES = {
   remove: "ConfChangeRemoveNode",
 } as const;
 
-/** What a group needs of the store that it runs on. */
+/** The store, as its groups see it. */
 export interface GroupHost {
   readonly store: number;
   readonly isFull: boolean;
@@ -70,6 +70,8 @@ export class Group {
   #followerTicks = 0;
   /** Ticks until it campaigns without waiting for the election timeout; 0 if it does not. */
   #campaignTicks = 0;
+  /** The first entry that was appended after the last change of members had been applied. */
+  #settlingIndex = 0;
 
   constructor(host: GroupHost, log: GroupLog, state: GroupState, machine: GroupMachine) {
     this.#host = host;
@@ -114,6 +116,14 @@ export class Group {
 
   get members(): Members {
     return this.#members;
+  }
+
+  /**
+   * On the leader: whether a majority has stored that the present members are in force. Until then a
+   * crash can bring back the earlier ones, so a removed member must stay and vote.
+   */
+  get isSettled(): boolean {
+    return this.#applied.term === this.term && this.#applied.index >= this.#settlingIndex;
   }
 
   get state(): GroupState {
@@ -233,7 +243,7 @@ export class Group {
   receive({ from, notice, message }: Envelope): void {
     const core = this.#core;
     if (wasRemoved(this.#members, from)) {
-      if (this.isLeader) this.#notify(from, GONE);
+      if (this.isLeader && this.isSettled) this.#notify(from, GONE);
       // A member that has not heard of its removal may be needed to elect one that has not either.
       if (this.isLeader || message.type === "MsgPreVote" || message.type === "MsgVote") return;
     }
@@ -317,6 +327,10 @@ export class Group {
   work(): void {
     const core = this.#core;
     if (this.#isStopped) return;
+    // Entries are stored together with the commit index.
+    if (core.lastIndex < this.#settlingIndex && this.isLeader) {
+      this.#proposals.add("EntryNormal", NO_BYTES).catch(() => {});
+    }
     this.#proposals.submit(core);
     this.#reads.submit(core);
     while (!this.#isStopped && core.hasReady) {
@@ -326,6 +340,7 @@ export class Group {
       this.#reads.release(this.#applied.index);
     }
     const { leader, term } = this;
+    if (term !== this.#toldTerm && !this.isLeader) this.#settlingIndex = 0;
     if (this.#isStopped || leader === this.#toldLeader && term === this.#toldTerm) return;
     this.#toldLeader = leader;
     this.#toldTerm = term;
@@ -381,6 +396,7 @@ export class Group {
       context: NO_BYTES,
     });
     this.#host.membersChanged();
+    if (this.isLeader) this.#settlingIndex = this.#core.lastIndex + 1;
     return true;
   }
 

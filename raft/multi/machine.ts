@@ -13,7 +13,7 @@ export interface Position {
 export const FIRST_POSITION: Position = { index: 1, term: 1 };
 
 /**
- * What a program stores with the state of a group, in the same atomic write, and hands to
+ * A group's place in its log. A program stores it with the state, in one atomic write, and hands it to
  * `MultiRaft.start()` after a restart. It is plain data, which survives JSON.
  */
 export interface GroupState {

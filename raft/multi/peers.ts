@@ -23,7 +23,7 @@ export interface PeersOptions {
   call: CallHandler;
 }
 
-/** What the groups of a store want to hear from the other stores. */
+/** Receives the messages of other stores, and hears of their coming and going. */
 export interface PeerListener {
   message(reader: Reader, store: number): void;
   /** A store has come up, or has gone silent or lost its connection. */

@@ -70,8 +70,8 @@ export class Caretaker {
   report(region: Region): Report {
     const { descriptor, group, progress: { sizeBytes } } = region;
     const load = this.#loads.get(region)?.perSecond ?? 0;
-    const { leader, term } = group;
-    return { ...descriptor, leader, term, sizeBytes, load, inSync: group.inSync() };
+    const { leader, term, isSettled } = group;
+    return { ...descriptor, leader, term, sizeBytes, load, isSettled, inSync: group.inSync() };
   }
 
   /** Updates the loads, and starts on the regions that need a split or a measurement. */

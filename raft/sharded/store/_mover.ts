@@ -28,6 +28,7 @@ export class Mover {
   /** The regions that are busy, with the step that each is at. */
   readonly steps = new Map<number, string>();
   readonly #context: MoverContext;
+  readonly #booked = new Map<number, Move>();
 
   constructor(context: MoverContext) {
     this.#context = context;
@@ -49,21 +50,35 @@ export class Mover {
     return this.#hold([move.region.id], "move", () => this.#move(move));
   }
 
+  /** Counts what is left of a move towards its stores, so that others plan with the outcome. */
   #book({ region, add, remove, leader }: Move, sign: 1 | -1): void {
     const { catalog: { stores }, planner } = this.#context;
     for (const [id, direction] of [[add, 1], [remove, -1]] as const) {
       if (id === undefined) continue;
-      stores.get(id)!.comingWeight += sign * direction * planner.regionWeight(region);
       stores.get(id)!.moves += sign;
+      const isThere = region.voters.includes(id) || region.learners.includes(id);
+      if (isThere === direction > 0) continue;
+      stores.get(id)!.comingWeight += sign * direction * planner.regionWeight(region);
     }
     if (leader === undefined) return;
     stores.get(leader)!.comingLeaders += sign;
     stores.get(region.report.leader)!.comingLeaders -= sign;
   }
 
+  /** Takes note of a new report of a region. */
+  recount(id: number): void {
+    const booked = this.#booked.get(id);
+    if (booked === undefined) return;
+    const move = { ...booked, region: this.#context.region(id)! };
+    this.#book(booked, -1);
+    this.#book(move, 1);
+    this.#booked.set(id, move);
+  }
+
   async #move(move: Move): Promise<boolean> {
     const { signal } = this.#context;
     this.#book(move, 1);
+    this.#booked.set(move.region.id, move);
     try {
       for (let failures = 0; failures < MAX_FAILURES && !signal.aborted;) {
         const region = this.#context.region(move.region.id);
@@ -81,7 +96,8 @@ export class Mover {
       }
       return false;
     } finally {
-      this.#book(move, -1);
+      this.#book(this.#booked.get(move.region.id)!, -1);
+      this.#booked.delete(move.region.id);
     }
   }
 

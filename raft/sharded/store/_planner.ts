@@ -8,7 +8,7 @@ const TOLERANCE = 0.05;
 /** How many regions of a store are looked at for one move. */
 const CANDIDATES = 64;
 
-/** What is to become of a region: a replica more, one less, another leader, or several of these. */
+/** A plan for a region: a replica more, one less, another leader, or several of these. */
 export interface Move {
   readonly region: RegionView;
   readonly add?: number | undefined;

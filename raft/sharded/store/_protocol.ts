@@ -24,6 +24,9 @@ export const ASK = 4;
 /** A {@linkcode StoreRequest}; only stores may call it. */
 export const ORDER = 5;
 
+/** An {@linkcode AddressBook}, for a store that may be looking for the scheduler in the wrong places. */
+export const INTRODUCE = 6;
+
 export const SCHEDULER_GROUP = 1;
 export const MAX_REQUEST_BYTES = 8 * 2 ** 20;
 /** How long a read with `after` waits. */
@@ -52,7 +55,7 @@ export interface Rule {
   readonly leaderZone?: string | undefined;
 }
 
-/** What the leader of a region says about it. */
+/** A region, as its leader describes it. */
 export interface Report extends Descriptor {
   readonly leader: number;
   readonly term: number;
@@ -61,6 +64,8 @@ export interface Report extends Descriptor {
   readonly load: number;
   /** The stores that keep up with the log. */
   readonly inSync: readonly number[];
+  /** Whether removed members may be told so. */
+  readonly isSettled: boolean;
 }
 
 /** A replica that has no leader or is frozen, and so may have outlived its place. */

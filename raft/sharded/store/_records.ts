@@ -36,7 +36,7 @@ export interface PendingMerge {
   readonly partner: number;
 }
 
-/** What seldom changes about a region. Keys are written by `keyText()`. */
+/** The facts about a region that seldom change. Keys are written by `keyText()`. */
 export interface Descriptor {
   readonly id: number;
   /** It never changes: a region keeps the left half of a split, and absorbs its right neighbour. */
@@ -50,7 +50,7 @@ export interface Descriptor {
   readonly lastMerge: number;
 }
 
-/** What changes with each write. The sizes are estimates that all replicas share. */
+/** The facts that change with each write. The sizes are estimates that all replicas share. */
 export interface Progress {
   index: number;
   term: number;

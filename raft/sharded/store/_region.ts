@@ -28,7 +28,7 @@ import { rowsOf } from "./row_keys.ts";
 
 const CHUNK_BYTES = 2 ** 19;
 
-/** What a region needs of the store that it is on. */
+/** The store, as its regions see it. */
 export interface RegionHome {
   readonly rows: RowStore;
   readonly commands: Commands;

@@ -9,9 +9,11 @@ import type { Peers } from "../../multi/peers.ts";
 import type { Runtime } from "../../multi/runtime.ts";
 import { Caretaker } from "./_caretaker.ts";
 import {
+  type AddressBook,
   ASK,
   type Heartbeat,
   type HeartbeatReply,
+  INTRODUCE,
   ORDER,
   READ,
   SCHEDULER_GROUP,
@@ -193,6 +195,10 @@ export class RunningStore {
     if (!from.isPeer) throw forPeersOnly();
     if (method === SNAPSHOT_METHOD) return this.replicas.raft.answerSnapshot(request);
     if (method === ORDER) return this.#caretaker.follow(parseJson(request)).then(jsonBytes);
+    if (method === INTRODUCE) {
+      this.#options.router.book = parseJson<AddressBook>(request);
+      return Promise.resolve(new Uint8Array(0));
+    }
     throw new CallError("invalid_argument", `A store has no method ${method}`);
   }
 

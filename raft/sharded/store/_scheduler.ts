@@ -16,6 +16,7 @@ import {
   busy,
   type Heartbeat,
   type HeartbeatReply,
+  INTRODUCE,
   type Located,
   notLeader,
   ORDER,
@@ -54,9 +55,18 @@ export interface SchedulerOptions {
 
 /** Returns what the leader of the scheduler's own group would report, if it were a region. */
 export function schedulerReport(group: Group): Report {
-  const { members, leader, term } = group;
+  const { members, leader, term, isSettled } = group;
   const span = { id: SCHEDULER_GROUP, start: "", end: "", version: 0, lastMerge: 0 };
-  return { ...span, members, leader, term, sizeBytes: 0, load: 0, inSync: group.inSync() };
+  return {
+    ...span,
+    members,
+    leader,
+    term,
+    sizeBytes: 0,
+    load: 0,
+    isSettled,
+    inSync: group.inSync(),
+  };
 }
 
 function invalid(message: string): CallError {
@@ -167,6 +177,7 @@ export class Scheduler {
 
   #take(report: Report): void {
     if (report.id === SCHEDULER_GROUP || !this.#catalog.update(report, this.#nowMs)) return;
+    this.#mover.recount(report.id);
     this.#unchecked.add(report.id);
     this.#roundSoon();
   }
@@ -200,6 +211,9 @@ export class Scheduler {
       else if (silenceMs > SILENT_HEARTBEATS * HEARTBEAT_TICKS * tickMs) {
         this.#setLiveness(store, "silent");
       }
+      if (store.liveness === "up" || store.liveness === "dead" && store.isLeaving) continue;
+      this.#options.peers.callee(store.place.id).call(INTRODUCE, jsonBytes(this.#book(0)), ORDER_MS)
+        .catch(() => {});
     }
     this.#round();
   }
@@ -377,8 +391,8 @@ export class Scheduler {
       book: this.#book(beat.book),
       fullStores: [...stores.values()].filter(({ isFull }) => isFull).map(({ place }) => place.id),
       removed: beat.doubts.filter(({ id, member }) => {
-        const members = this.#region(id)?.report.members;
-        return members !== undefined && wasRemoved(members, member);
+        const report = this.#region(id)?.report;
+        return report?.isSettled && wasRemoved(report.members, member);
       }),
       merged: beat.doubts.filter(({ id, start, version }) => {
         const owner = regions.at(keyBytes(start));

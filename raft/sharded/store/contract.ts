@@ -189,7 +189,7 @@ export interface ClusterStatus {
   readonly rules: readonly PlacementRule[];
 }
 
-/** What an operator asks of a cluster. */
+/** An operator's calls. */
 export interface Administration {
   status(options?: CallOptions): Promise<ClusterStatus>;
   /** Starts to move everything off a store. Refused if too few stores would remain. */

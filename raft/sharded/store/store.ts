@@ -51,7 +51,7 @@ export interface StoreOptions {
   log?: Log | undefined;
 }
 
-/** What a store runs on. The simulator has its own. */
+/** The time, network and disk of a store. The simulator has its own. */
 export interface Machinery {
   readonly path: string;
   readonly runtime: Runtime;
@@ -230,7 +230,9 @@ export class Store {
       self: this.greeting,
       network,
       runtime,
-      addressOf: (store) => this.router.book.stores[store - 1]?.address,
+      addressOf: (store) =>
+        (this.router.book.stores[store - 1] ?? this.replicas?.cluster?.state.stores[store - 1])
+          ?.address,
       call: (method, request, from) => {
         if (this.#running !== undefined) return this.#running.answer(method, request, from);
         throw new CallError("disk", `Store ${this.id} cannot write to its disk`);

@@ -5,7 +5,7 @@ import type { Process } from "./_process.ts";
 
 const RESEND_MS = 200;
 
-/** What answers at an address. */
+/** The store at an address. */
 export interface Listener {
   readonly process: Process;
   /** `undefined` while it takes no connections. */

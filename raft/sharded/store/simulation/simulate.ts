@@ -7,7 +7,7 @@ import type { StoreSettings } from "../settings.ts";
 import type { Process } from "./_process.ts";
 import { type Machine, World } from "./world.ts";
 
-/** What clients do, and how their history is judged. */
+/** The clients' behaviour, and the check of their history. */
 export interface Workload {
   /** Loops until the signal aborts. Some clients are stopped for good at any point. A rejection is a violation. */
   client(regions: Regions, index: number, signal: AbortSignal): Promise<void>;
