@@ -46,6 +46,8 @@ export class Connection {
   /** After version 0 of the handshake, a login's messages are frames without a header. */
   #login: { mechanism: SaslMechanism; isRaw: boolean; exchange?: Exchange<string> } | undefined;
   #written: Promise<void> = Promise.resolve();
+  /** Closing a stream need not end a write that waits for its reader. */
+  #endWrite = () => {};
   #pipelined = 0;
   #pipelinedBytes = 0;
 
@@ -64,6 +66,7 @@ export class Connection {
     this.#loginTimer?.cancel();
     this.#left.abort();
     closeStream(this.#stream);
+    this.#endWrite();
     if (error === undefined) return;
     const remoteAddr = addressOf(this.#stream.remoteAddr).hostname;
     this.#context.warn("closed a Kafka connection", { remoteAddr, error });
@@ -72,7 +75,7 @@ export class Connection {
   #closeAfter(timeoutMs: number, reason?: string): Timer {
     return systemClock.after(timeoutMs, () => {
       this.close(reason === undefined ? undefined : refusal("request_timed_out", reason));
-    }).unref();
+    });
   }
 
   async serve(): Promise<void> {
@@ -188,12 +191,16 @@ export class Connection {
   }
 
   async #write(bytes: Uint8Array): Promise<void> {
+    if (this.#isClosed) return;
     const { limits, counts } = this.#context;
     const timer = bytes.length > SMALL_BYTES
       ? this.#closeAfter(limits.requestTimeoutMs, "it does not read its responses")
       : this.#closeAfter(limits.idleTimeoutMs);
     counts.bufferedBytes += bytes.length;
-    await writeAll(this.#stream, bytes).catch(() => this.close());
+    await new Promise<void>((resolve) => {
+      this.#endWrite = resolve;
+      writeAll(this.#stream, bytes).then(resolve, () => this.close());
+    });
     counts.bufferedBytes -= bytes.length;
     timer.cancel();
   }

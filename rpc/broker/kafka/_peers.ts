@@ -78,8 +78,11 @@ export class Peers {
 
   /** Waits until some logs have leaders, or a time has passed. */
   async awaitLeaders(logs: readonly string[], timeoutMs: number): Promise<void> {
-    const isDone = () =>
-      this.#signal.aborted || logs.every((log) => this.#replication.leader(log) !== undefined);
+    let led = 0;
+    const isDone = () => {
+      while (led < logs.length && this.#replication.leader(logs[led]!) !== undefined) led++;
+      return led === logs.length || this.#signal.aborted;
+    };
     if (isDone()) return;
     const { promise, resolve } = Promise.withResolvers<void>();
     const wake = () => isDone() && resolve();

@@ -46,7 +46,10 @@ export class Producers {
   static async load(log: SegmentLog): Promise<Producers> {
     const state = new Producers();
     const saved = log.loadCheckpoint<Checkpoint>();
-    if (saved?.version === 1 && saved.offset <= log.durableOffset) {
+    // A replica may have skipped records, and with them the markers of open transactions.
+    if (
+      saved?.version === 1 && saved.offset >= log.startOffset && saved.offset <= log.durableOffset
+    ) {
       state.offset = state.#savedOffset = saved.offset;
       state.#producers = new Map(saved.producers);
       state.#open = new Map(saved.open);

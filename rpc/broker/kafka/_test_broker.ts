@@ -4,6 +4,7 @@ import type { LogEntry } from "../../../_internal/log.ts";
 import { streamPair, writeAll } from "../../../_internal/net/byte_stream.ts";
 import { listen, type ListenOptions } from "../../../_internal/net/listen.ts";
 import { sleep } from "../../../_internal/time.ts";
+import type { KafkaClient, KafkaRecord } from "../client/mod.ts";
 import { LogStore, standalone } from "../log/mod.ts";
 import { int32At } from "../log/record_batch.ts";
 import { type KafkaListener, KafkaService, type KafkaServiceOptions } from "./mod.ts";
@@ -15,6 +16,20 @@ export const text = (data: Uint8Array | null) => data && new TextDecoder().decod
 
 export async function until(condition: () => unknown): Promise<void> {
   while (!await condition()) await sleep(5);
+}
+
+/** Returns the committed records of a topic, partition after partition. */
+export async function readAll(client: KafkaClient, topic: string): Promise<KafkaRecord[]> {
+  const all: KafkaRecord[][] = [];
+  for (const { partition, startOffset } of (await client.topics([topic]))[0]!.partitions) {
+    for (let offset = startOffset;;) {
+      const { records, nextOffset } = await client.read({ topic, partition, offset });
+      if (nextOffset === offset) break;
+      all.push(records);
+      offset = nextOffset;
+    }
+  }
+  return all.flat();
 }
 
 export function testBroker(

@@ -32,6 +32,7 @@ type Change =
 
 const SOURCE = { topic: 1, broker: 4, default: 5 };
 const LEADER_WAIT_MS = 5000;
+const ELECTION_WAIT_MS = 500;
 
 const majorityOf = ({ members }: Replication): number => (members.length >> 1) + 1;
 
@@ -176,6 +177,9 @@ export function topicApis(context: TopicContext): Handlers<
           return find(known, request.autoCreate && wanted !== null);
         }),
       })));
+      // Some clients fail for one partition without a leader, and an election is soon over.
+      const logs = found.flatMap((topic) => topic.error ? [] : logNamesOf(topic as Topic));
+      await peers.awaitLeaders([METADATA_LOG, ...logs], ELECTION_WAIT_MS);
       const brokers = call.brokers();
       const up = brokers.map(({ id }) => id);
       const offline = members.filter((id) => !up.includes(id));

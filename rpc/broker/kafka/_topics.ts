@@ -1,5 +1,5 @@
 import { randomBytes } from "node:crypto";
-import { groupOf, type Replication } from "../log/replication.ts";
+import type { Replication } from "../log/replication.ts";
 import { appendEntries, type Entry, METADATA_LOG, readEntries } from "./_entries.ts";
 import type { Configs } from "./_topic_config.ts";
 import { refusal } from "./protocol/kafka_error.ts";
@@ -12,7 +12,7 @@ export interface Topic {
   readonly configs: Configs;
 }
 
-const PARTITION_LOG = /^topic:(.+)-\d+:([0-9a-f]{32})$/;
+const PARTITION_LOG = /^topic:.+-\d+:([0-9a-f]{32})$/;
 
 export const logNameOf = (topic: Topic, partition: number): string =>
   `topic:${topic.name}-${partition}:${topic.id}`;
@@ -38,11 +38,19 @@ export class Topics {
     replication.join(METADATA_LOG);
     this.close = replication.store.log(METADATA_LOG).onDurable(() => this.#follow());
     this.#follow();
-    // A crash may have come between a topic's deletion and that of its logs.
-    for (const name of replication.store.names()) {
-      const id = PARTITION_LOG.exec(groupOf(name))?.[2];
-      if (id !== undefined && !this.#byId.has(id)) replication.remove(name).catch(onError);
-    }
+  }
+
+  /** Deletes the logs that a crash has left behind after their topic's deletion. */
+  async sweep(): Promise<void> {
+    const isOrphan = (name: string) => {
+      const id = PARTITION_LOG.exec(name)?.[1];
+      return id !== undefined && !this.#byId.has(id);
+    };
+    const suspects = this.#replication.store.names().filter(isOrphan);
+    if (suspects.length === 0) return;
+    // This broker's copy of the metadata may be behind its other logs.
+    await this.#replication.catchUp(METADATA_LOG);
+    for (const name of suspects.filter(isOrphan)) await this.#replication.remove(name);
   }
 
   #follow(): void {

@@ -218,6 +218,7 @@ export class KafkaService implements AsyncDisposable {
       await this.#partitions.maintain(this.#closed.signal, (error) => this.#report(error));
       this.#coordinator.find()?.groups.expire();
       this.#coordinator.find()?.transactions.expire();
+      await this.#topics.sweep();
     }).catch((error) => this.#report(error));
   }
 

@@ -25,6 +25,8 @@ export interface LogStoreOptions {
   fileSystem?: FileSystem | undefined;
   /** Default: the real one. */
   clock?: Clock | undefined;
+  /** Whether the folder may be that of a cluster's member, which has a `member.json`. */
+  isReplica?: boolean | undefined;
   /** Hears of torn tails and failed logs. */
   log?: Log | undefined;
 }
@@ -44,6 +46,7 @@ export class LogStore implements AsyncDisposable {
   /** The start offsets of the logs that were found and are not open yet. */
   readonly #found = new Map<string, number>();
   readonly #logs = new Map<string, SegmentLog>();
+  readonly #groups = new Map<string, Set<string>>();
   #closed: Promise<void> | undefined;
 
   private constructor(context: LogContext, lock?: StorageLock) {
@@ -68,6 +71,12 @@ export class LogStore implements AsyncDisposable {
     const { fileSystem = new RealFileSystem(), segmentBytes = 2 ** 26 } = options;
     const root = options.fileSystem ? path : resolve(path);
     fileSystem.makeDirectory(root);
+    if (!options.isReplica && fileSystem.list(root).includes("member.json")) {
+      throw new BrokerLogError(
+        "in_use",
+        `Cannot open ${root}: it belongs to a member of a cluster`,
+      );
+    }
     const lock = fileSystem.lock(`${root}/LOCK`);
     if (typeof lock === "number") {
       const owner = lock > 0 ? `process ${lock}` : "another broker";
@@ -99,6 +108,7 @@ export class LogStore implements AsyncDisposable {
         throw new BrokerLogError("damaged", `Cannot read ${folder}/meta: ${reason}`);
       }
       this.#found.set(meta.name, meta.startOffset);
+      this.#note(meta.name);
     }
   }
 
@@ -119,6 +129,16 @@ export class LogStore implements AsyncDisposable {
     return [...this.#found.keys(), ...this.#logs.keys()];
   }
 
+  /** Returns those of one group of {@linkcode Replication}. */
+  namesIn(group: string): string[] {
+    return [...this.#groups.get(group) ?? []];
+  }
+
+  #note(name: string): void {
+    const group = groupOf(name);
+    this.#groups.set(group, (this.#groups.get(group) ?? new Set<string>()).add(name));
+  }
+
   /**
    * Returns a log, always the same object. The first call recovers it; an unknown one is empty.
    *
@@ -132,6 +152,7 @@ export class LogStore implements AsyncDisposable {
     log = new SegmentLog(this.#context, name, folder, this.#found.get(name));
     this.#found.delete(name);
     this.#logs.set(name, log);
+    this.#note(name);
     return log;
   }
 
@@ -142,6 +163,8 @@ export class LogStore implements AsyncDisposable {
     this.#logs.get(name)?.close();
     this.#logs.delete(name);
     this.#found.delete(name);
+    const group = this.#groups.get(groupOf(name));
+    if (group?.delete(name) && group.size === 0) this.#groups.delete(groupOf(name));
     try {
       if (!disk.list(folder).includes("meta")) return;
       disk.rename(`${folder}/meta`, `${folder}/deleted`);
@@ -152,10 +175,17 @@ export class LogStore implements AsyncDisposable {
     }
   }
 
-  /** Deletes the logs of a group of {@linkcode Replication}. */
+  /** Deletes the logs of a group. */
   deleteGroup(group: string): void {
-    for (const name of this.names()) {
-      if (name.startsWith(group) && groupOf(name) === group) this.delete(name);
+    for (const name of this.namesIn(group)) this.delete(name);
+  }
+
+  /** Syncs every log, whatever the store's mode. */
+  async sync(): Promise<void> {
+    for (const log of [...this.#logs.values()]) {
+      await log.sync().catch((error) => {
+        if (this.#logs.get(log.name) === log) throw error;
+      });
     }
   }
 

@@ -5,6 +5,7 @@
  */
 export type { LogReader, WritableLog } from "./log.ts";
 export { BrokerLogError, type BrokerLogErrorCode } from "./log_error.ts";
+export { LogReplica, type Proposer, type ReplicaState } from "./log_replica.ts";
 export { LogStore, type LogStoreOptions } from "./log_store.ts";
 export type { LogRecord, NewRecord, RecordHeader } from "./record_batch.ts";
 export { type CallHandler, groupOf, type Replication, standalone } from "./replication.ts";

@@ -1,0 +1,116 @@
+import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { makeCertificates } from "../../../_internal/testing/certificates.ts";
+import { startRelay } from "../../../_internal/testing/relay.ts";
+import { codecs } from "../../../kv/mod.ts";
+import { bytes, readAll, testBroker, text, until } from "../kafka/_test_broker.ts";
+import { KafkaClient, KafkaError } from "./mod.ts";
+
+Deno.test("KafkaClient logs in by each mechanism over TLS, and is refused with a wrong password", async () => {
+  await using broker = testBroker();
+  const { ca, cert, key } = makeCertificates();
+  const passwordOf = (user: string) => user === "a,=" ? "pä:ss" : undefined;
+  const port = await broker.listen({ tls: { cert, key }, passwordOf });
+  for (const mechanism of ["PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512"] as const) {
+    const connect = (login: string) =>
+      KafkaClient.connect(`kafkas://${login}@127.0.0.1:${port}`, {
+        mechanism,
+        tls: { caCerts: [ca] },
+      });
+    await using client = await connect("a%2C%3D:pä%3Ass");
+    assertEquals(await client.topics(), []);
+    for (const login of ["a%2C%3D:wrong", "nobody:"]) {
+      const error = await assertRejects(() => connect(login), KafkaError);
+      assertEquals(error.code, "sasl_authentication_failed");
+    }
+  }
+});
+
+Deno.test("KafkaClient keeps to the address by which it reached a single broker", async () => {
+  await using broker = testBroker();
+  await using relay = await startRelay(await broker.listen());
+  broker.service.advertised = { port: 0 };
+  await using client = await KafkaClient.connect(`127.0.0.1:${relay.port}`);
+  assertEquals(await client.producer().send("t", { value: "1" }), [
+    { topic: "t", partition: 0, offset: 0 },
+  ]);
+});
+
+Deno.test("sends keep their order and are stored once while connections are dropped", async () => {
+  await using broker = testBroker();
+  await using client = await KafkaClient.connect(`127.0.0.1:${await broker.listen()}`);
+  const producer = client.producer({ compression: "snappy" });
+  await producer.send("t", { value: "0" });
+  const log = broker.store.log(broker.store.names().find((name) => name.startsWith("topic:"))!);
+  log.onDurable(() => broker.service.dropConnections());
+  const reused = new Uint8Array(1);
+  for (let round = 0; round < 3; round++) {
+    await Promise.all(
+      [1, 2, 3].map((i) => producer.send("t", { value: reused.fill(48 + 3 * round + i) })),
+    );
+  }
+  assertEquals(
+    (await readAll(broker.client, "t")).map(({ value }) => text(value)).join(""),
+    "0123456789",
+  );
+});
+
+Deno.test("a loop over a consumer commits what it has handled, with types and headers", async () => {
+  await using broker = testBroker();
+  const { client } = broker;
+  const types = { key: codecs.utf8, value: codecs.json };
+  const messages = [1, 2, 3].map((n) => ({
+    key: "k",
+    value: { n },
+    headers: { h: "v" },
+    timestamp: n,
+  }));
+  await client.producer(types).send("t", messages);
+  const firstUntil = async (last: number) => {
+    await using consumer = client.consumer({ groupId: "g", topics: ["t"], ...types });
+    const seen = [];
+    for await (const record of consumer) if (seen.push(record) && record.value.n === last) break;
+    return seen;
+  };
+  const place = { topic: "t", partition: 0 };
+  const first = { ...messages[0], ...place, offset: 0, headers: { h: bytes("v") } };
+  assertEquals((await firstUntil(2))[0], first);
+  assertEquals((await client.groups()).map(({ state, lag }) => [state, lag]), [["Empty", 2]]);
+  assertEquals((await firstUntil(3)).map(({ offset }) => offset), [1, 2]);
+  assertEquals([await client.offsetOf(place, 2), await client.offsetOf(place, 9)], [1, 3]);
+  await client.deleteRecords({ ...place, offset: 1 });
+  await client.deleteGroup("g");
+  assertEquals((await firstUntil(2)).map(({ offset }) => offset), [1]);
+});
+
+Deno.test("two consumers share the partitions, and one takes all when the other closes", async () => {
+  await using broker = testBroker({ defaultPartitions: 4 });
+  const options = { groupId: "g", topics: ["t"], sessionTimeoutMs: 1500 };
+  const [one, two] = [broker.client.consumer(options), broker.client.consumer(options)];
+  const [first, second] = [one.poll(), two.poll()];
+  await until(() => one.assignment.length === 2 && two.assignment.length === 2);
+  const [{ partition }] = two.assignment as [never];
+  await two.close();
+  assertEquals(await second, []);
+  await broker.client.producer().send("t", { value: "moved", partition });
+  assertEquals((await first).map(({ value }) => text(value)), ["moved"]);
+});
+
+Deno.test("wrong arguments are refused, and spoil a transaction even if their error is caught", async () => {
+  await using broker = testBroker();
+  const { client } = broker;
+  assertThrows(() => client.consumer({ groupId: "g", topic: "t" } as never), TypeError, '"topics"');
+  await assertRejects(() => KafkaClient.connect("amqp://127.0.0.1"), TypeError, "kafka://");
+  await assertRejects(() => client.producer().send("t", { value: 1 as never }), TypeError);
+  await assertRejects(() => client.producer().send("t", { value: "", partition: 1 }), KafkaError);
+  const producer = client.producer({ transactionalId: "x" });
+  await assertRejects(() => producer.send("t", { value: "" }), KafkaError, "transaction()");
+  const spoilt = producer.transaction(async () => {
+    await producer.send("t", { value: "first" });
+    await producer.send("t", { value: "x".repeat(2 ** 21) }).catch(() => {});
+  });
+  await assertRejects(() => spoilt, KafkaError, "max.message.bytes");
+  assertEquals(await readAll(client, "t"), []);
+  const waiting = client.read({ topic: "t", partition: 0, offset: 2 }, { waitMs: 60_000 });
+  await client.close();
+  assert((await assertRejects(() => waiting, KafkaError)).code === "closed");
+});
