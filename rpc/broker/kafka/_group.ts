@@ -159,13 +159,12 @@ export class Group {
       for (const member of members) {
         if (member.onSync) this.#answer(member, "rebalance_in_progress");
       }
-      this.#startTimer(() => this.#endJoin());
+      this.#startTimer(members.map((member) => member.rebalanceTimeoutMs), () => this.#endJoin());
     }
     if (members.every((member) => member.onJoin)) this.#endJoin();
   }
 
-  #startTimer(run: () => void): void {
-    const timeouts = [...this.#members.values()].map((member) => member.rebalanceTimeoutMs);
+  #startTimer(timeouts: number[], run: () => void): void {
     this.#timer?.cancel();
     this.#timer = this.#context.clock.after(Math.max(0, ...timeouts), run).unref();
   }
@@ -197,10 +196,13 @@ export class Group {
       member.onJoin = undefined;
       this.#touch(member);
     }
-    this.#startTimer(() => {
-      for (const member of joined) if (!member.onSync) this.#remove(member, "unknown_member_id");
-      this.rebalance();
-    });
+    this.#startTimer(
+      joined.flatMap((one) => [one.rebalanceTimeoutMs, one.sessionTimeoutMs]),
+      () => {
+        for (const member of joined) if (!member.onSync) this.#remove(member, "unknown_member_id");
+        this.rebalance();
+      },
+    );
   }
 
   #allSupport(protocol: string, except?: Member): boolean {

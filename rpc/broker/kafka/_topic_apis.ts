@@ -24,8 +24,8 @@ type Change =
   & { name: string; validateOnly?: boolean }
   & (
     | { kind: "none" }
-    | { kind: "create"; partitions: number; configs: Configs }
-    | { kind: "grow"; partitions: number }
+    | { kind: "create"; partitions: number; configs: Configs; leaders?: Topic["leaders"] }
+    | { kind: "grow"; partitions: number; leaders: Topic["leaders"] }
     | { kind: "configure"; isWhole: boolean; changes: Parameters<typeof changeConfigs>[1] }
     | { kind: "delete" }
   );
@@ -51,11 +51,11 @@ function decide(context: TopicContext, change: Change): Topic | null | undefined
   };
   if (change.kind === "none") return undefined;
   if (change.kind === "create") {
-    const { partitions, configs } = change;
+    const { partitions, configs, leaders } = change;
     if (topics.get(name)) throw refusal("topic_already_exists", `Topic '${name}' already exists.`);
     if (partitions < 1) throw refusal("invalid_partitions", "a topic needs at least one partition");
     checkRoom(partitions);
-    return { name, id: randomBytes(16).toString("hex"), partitions, configs };
+    return { name, id: randomBytes(16).toString("hex"), partitions, configs, leaders };
   }
   const topic = topics.require(name);
   if (change.kind === "delete") return null;
@@ -67,7 +67,11 @@ function decide(context: TopicContext, change: Change): Topic | null | undefined
     throw refusal("invalid_partitions", `the topic has ${topic.partitions} partitions already`);
   }
   checkRoom(change.partitions - topic.partitions);
-  return { ...topic, partitions: change.partitions };
+  return {
+    ...topic,
+    partitions: change.partitions,
+    leaders: { ...topic.leaders, ...change.leaders },
+  };
 }
 
 function describeConfigs(configs: Configs, withSynonyms = false) {
@@ -115,15 +119,14 @@ export function topicApis(context: TopicContext): Handlers<
     return topics.clusterId;
   };
 
-  const checkAssignments = (assignments: readonly { brokers: number[] }[]): void => {
-    for (const { brokers } of assignments) {
-      if (brokers.length === members.length && members.every((id) => brokers.includes(id))) {
-        continue;
+  /** Every broker has every partition, so of a list of replicas only the first is a choice. */
+  const leadersOf = (assignments: readonly { partition: number; brokers: number[] }[]) =>
+    Object.fromEntries(assignments.map(({ partition, brokers }) => {
+      if (brokers.length > 0 && brokers.every((id) => members.includes(id))) {
+        return [partition, brokers[0]!];
       }
-      const reason = `every partition is on all brokers (${members.join(", ")})`;
-      throw refusal("invalid_replica_assignment", reason);
-    }
-  };
+      throw refusal("invalid_replica_assignment", `the brokers are ${members.join(", ")}`);
+    }));
 
   const find = async (name: string, autoCreate: boolean): Promise<Topic> => {
     checkName(name);
@@ -214,7 +217,7 @@ export function topicApis(context: TopicContext): Handlers<
         ...await attempt(async () => {
           const { name, replicas, assignments } = topic;
           checkName(name);
-          checkAssignments(assignments);
+          const leaders = leadersOf(assignments);
           if (replicas !== -1 && (replicas < 1 || replicas > members.length)) {
             const reason = `the replication factor must be from 1 to ${members.length}`;
             throw refusal("invalid_replication_factor", reason);
@@ -222,7 +225,7 @@ export function topicApis(context: TopicContext): Handlers<
           const partitions = assignments.length ||
             (topic.partitions === -1 ? defaultPartitions : topic.partitions);
           const configs = changeConfigs({}, topic.configs, majorityOf(replication));
-          await make({ kind: "create", name, partitions, configs, validateOnly });
+          await make({ kind: "create", name, partitions, configs, leaders, validateOnly });
           const id = topics.get(name)?.id;
           return { id, partitions, replicas: members.length, configs: describeConfigs(configs) };
         }),
@@ -247,8 +250,11 @@ export function topicApis(context: TopicContext): Handlers<
       topics: await Promise.all(topics.map(async ({ name, partitions, assignments }) => ({
         name,
         ...await attempt(() => {
-          checkAssignments(assignments ?? []);
-          return make({ kind: "grow", name, partitions, validateOnly });
+          const added = (assignments ?? []).map(({ brokers }, i, all) => ({
+            partition: partitions - all.length + i,
+            brokers,
+          }));
+          return make({ kind: "grow", name, partitions, leaders: leadersOf(added), validateOnly });
         }),
       }))),
     }),

@@ -10,6 +10,8 @@ export interface Topic {
   readonly id: string;
   readonly partitions: number;
   readonly configs: Configs;
+  /** The first leaders of partitions whose replicas a client has listed. */
+  readonly leaders?: Readonly<Record<number, number>> | undefined;
 }
 
 const PARTITION_LOG = /^topic:.+-\d+:([0-9a-f]{32})$/;
@@ -72,7 +74,12 @@ export class Topics {
       if (topic === null) continue;
       this.#byName.set(name, topic);
       this.#byId.set(topic.id, topic);
-      for (const log of logNamesOf(topic)) this.#replication.join(log);
+      const { members } = this.#replication;
+      const first = parseInt(topic.id.slice(0, 4), 16);
+      for (const [partition, log] of logNamesOf(topic).entries()) {
+        const inTurn = members[(first + partition) % members.length];
+        this.#replication.join(log, topic.leaders?.[partition] ?? inTurn);
+      }
     }
   }
 

@@ -17,8 +17,11 @@ export interface Replication {
   readonly self: number;
   /** The ids of all brokers. */
   readonly members: readonly number[];
-  /** Takes part in a log's group. Every broker calls it for each log it learns of, at every start. */
-  join(name: string): void;
+  /**
+   * Takes part in a log's group. Every broker calls it for each log it learns of, at every start.
+   * `firstLeader` leads a new group if it is up; by default the name decides.
+   */
+  join(name: string, firstLeader?: number): void;
   /** Leaves a log's group, and deletes this broker's copies of its logs. Every broker calls it. */
   remove(name: string): Promise<void>;
   /** Returns the id of the broker that leads a log, if one is known. */
