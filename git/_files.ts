@@ -360,7 +360,7 @@ export function lstatRawName(path: ByteString): Deno.FileInfo | undefined {
 /** Removes a tree of empty directories; false when a file was found. */
 export function removeEmptyDirectories(path: ByteString): boolean {
   for (const entry of listDirectory(path)) {
-    if (!entry.isDirectory || !removeEmptyDirectories(`${path}/${entry.name}`)) return false;
+    if (entry.isDirectory) removeEmptyDirectories(`${path}/${entry.name}`);
   }
   return removeEmptyDirectory(path);
 }

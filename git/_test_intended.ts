@@ -18,6 +18,8 @@ interface Case {
   ourState: DiskState;
   /** Whether a tracked file had become a folder, or a tracked folder a file. */
   replaced: boolean;
+  /** Runs the real Git on its side, after the command, and returns the output. */
+  askGit(...args: string[]): string;
   /** Reads the commands that the real Git lists as done in its current rebase. */
   rebaseDone(): string;
 }
@@ -50,6 +52,16 @@ function differsOnly({ state, ourState }: Case, difference: RegExp): boolean {
   return stateDifferences(state, ourState).every((one) => difference.test(one));
 }
 
+/** Whether the only difference is that Git has written files that we leave out. */
+function writesOutsideSparse({ state, ourState }: Case): boolean {
+  return stateDifferences(state, ourState).every((one) => {
+    const path = /^[rw]\/([^:]*): .*, ours nothing$/.exec(one)?.[1];
+    return path === undefined
+      ? /\/index\/.*: git "(.*)", ours "\1 skip-worktree"$/.test(one)
+      : has(ourState, new RegExp(`/index/${path}`), /skip-worktree/);
+  });
+}
+
 /** The two paths of a `mv`. */
 function movedPaths({ line, folder }: Case): [source: string, target: string] | undefined {
   const [, source, target] = /^mv (?:-f )?(\S+) '?([^']+)/.exec(line) ?? [];
@@ -65,6 +77,47 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
     line.startsWith("rebase --apply") &&
     (/Falling back to patching base|could not detach HEAD/i.test(git.out + git.err) ||
       [state, ourState].some((side) => has(side, /\/rebase-(apply|merge)$/, /./))),
+  "rebase --apply obeys a sparse checkout and ends a pick": (step) =>
+    step.line.startsWith("rebase --apply") && step.git.code === 0 && step.ours.code === 0 &&
+    (differsOnly(step, /^\S*CHERRY_PICK_HEAD: .*, ours nothing$/) || writesOutsideSparse(step)),
+  "a conflict outside a sparse checkout is written": ({ git, ours, state, ourState }) =>
+    git.code === ours.code && has(state, /config.worktree$/, /sparseCheckout = true/) &&
+    stateDifferences(state, ourState).every((one) => {
+      const path = /^[rw]\/([^:]*): git nothing/.exec(one)?.[1];
+      return path !== undefined &&
+        has(state, new RegExp(`/index/${path}${path.endsWith("/") ? ".*" : ""}:\\d$`), /./);
+    }),
+  "sparse-checkout does not crash": ({ line, git, ours, before }) =>
+    line.startsWith("sparse-checkout") && [134, 139].includes(git.code) && ours.code === 0 &&
+    has(before, /index/, /intent-to-add/),
+  "stash saves a folder in place of a file outside a sparse checkout": (step) =>
+    /unable to unlink '.*': Is a directory/.test(step.git.err) &&
+    /^(Saved working|Created autostash)/m.test(step.git.out) && step.git.code === step.ours.code &&
+    differsOnly(step, /^\S*(refs\/stash|rebase-merge): /),
+  "a second autostash does not replace the first": (step) =>
+    step.ours.err.includes("Autostash exists") && !step.git.err.includes("Autostash exists") &&
+    has(step.before, /MERGE_AUTOSTASH$/, /./) && differsOnly(step, /^\S*refs\/stash: /),
+  "a checkout keeps a staged file below a path that was a file": (step) => {
+    const path = /overwritten by \w+:\n\t(.*)\//.exec(step.ours.err)?.[1];
+    return step.git.code === 0 && path !== undefined && refused(step, /local changes to/) &&
+      step.askGit("cat-file", "-t", `HEAD@{1}:${path}`) === "blob\n";
+  },
+  "rebase --root leaves no empty first commit": (step) =>
+    step.line === "rebase --continue" && step.git.code === step.ours.code &&
+    differsOnly(step, /^\S*\/(refs\/|(ORIG_|REBASE_)?HEAD: )/) &&
+    step.askGit("log", "--max-parents=0", "--format=%T %s.").includes(
+      "4b825dc642cb6eb9a060e54bf8d69288fbee4904 .",
+    ),
+  "a rebase takes an unchanged file outside a sparse checkout for unchanged": (step) =>
+    /rebase -/.test(step.line) && step.ours.code === 0 &&
+    /left despite sparse patterns[^]*would be overwritten by merge/.test(step.git.err) &&
+    step.askGit("diff", "HEAD") === "",
+  "checkout -m merges with the current attributes": ({ line, git, ours, before, state }) =>
+    /^(checkout|switch) -m/.test(line) && git.code === ours.code &&
+    has(before, /^[rw]\/.gitattributes$/, /merge=union/) && has(state, /\/index\/a:2$/, /./),
+  "a submodule is not checked out over other files": (step) =>
+    step.line.startsWith("submodule update") && step.git.code === 0 &&
+    refused(step, /is not an empty directory/) && has(step.before, /^[rw]\/lib\/\w$/, /./),
   "an octopus merge treats files as other merges do": ({ git }) =>
     git.out.includes("Simple merge did not work") && /^(ERROR|fatal): /m.test(git.err),
   "a failed merge changes nothing": (step) =>

@@ -7,7 +7,7 @@
  * @module
  */
 import { dirname } from "@std/path/posix";
-import { decodeText, encodeText, shellQuote } from "./_bytes.ts";
+import { decodeText, encodeText, shellQuote, toByteString } from "./_bytes.ts";
 import { type DiskState, readDiskState, stateDifferences } from "./_test_disk_state.ts";
 import { ENV, type Ran } from "./_test_support.ts";
 import { runCommand } from "./commands/main.ts";
@@ -52,8 +52,10 @@ const REPORTS = /^(status|diff|log|ls-files|stash list|worktree list|submodule s
 const TRUSTS_STAT =
   /^(reset --(keep|merge)|\S+ --(abort|skip)|merge|pull|sparse-checkout|rebase)\b/;
 
+const REFRESH = ["update-index", "-q", "--refresh", "--force-write-index"];
+
 /** The commands in which Git ignores `merge.renames`. We obey it, so it is overridden for ours. */
-const IGNORES_RENAMES = /^(-c '.*' )?(merge|pull|rebase|cherry-pick|revert|stash)\b/;
+const IGNORES_RENAMES = /^(-c '.*' )?(merge|pull|rebase|cherry-pick|revert|stash|commit)\b/;
 
 function parseStep(step: string): { folder: string; line: string; words: string[] } {
   const [, folder = "r", line = ""] = /^(?:([\w/]+): )?(.*)$/.exec(step)!;
@@ -197,7 +199,7 @@ export class Twins implements AsyncDisposable {
       return path !== "lib" &&
         (info(file)?.isDirectory || info(dirname(file))?.isDirectory === false);
     });
-    const refresh = TRUSTS_STAT.test(line) ? "git update-index -q --refresh >/dev/null;" : "";
+    const refresh = TRUSTS_STAT.test(line) ? `git ${REFRESH.join(" ")} >/dev/null;` : "";
     const expected = await this.#run(
       `${real}/${folder}`,
       `${refresh} GIT_AUTHOR_DATE='${date}' GIT_COMMITTER_DATE='${date}' git ${
@@ -205,11 +207,17 @@ export class Twins implements AsyncDisposable {
       }`,
     );
     const settings = IGNORES_RENAMES.test(line) ? ["-c", "merge.renames=true"] : [];
-    const actual = await runCommand([...settings, ...words].map(encodeText), {
-      cwd: `${ours}/${folder}`,
-      env: { ...this.#env, GIT_AUTHOR_DATE: date, GIT_COMMITTER_DATE: date },
-      input: new Uint8Array(),
-    });
+    const runOurs = (words: string[]) =>
+      runCommand(words.map(encodeText), {
+        cwd: `${ours}/${folder}`,
+        env: { ...this.#env, GIT_AUTHOR_DATE: date, GIT_COMMITTER_DATE: date },
+        input: new Uint8Array(),
+      });
+    // In a sparse checkout, the refresh also records which files have come back.
+    if (refresh !== "" && [...before.keys()].some((key) => key.endsWith("/sparse-checkout"))) {
+      await runOurs(REFRESH);
+    }
+    const actual = await runOurs([...settings, ...words]);
     const state = readDiskState(real), ourState = readDiskState(ours);
     this.state = new Map(state);
 
@@ -231,6 +239,10 @@ export class Twins implements AsyncDisposable {
       state,
       ourState,
       replaced,
+      askGit: (...args) => {
+        const options = { args, cwd: `${real}/${folder}`, env: this.#env, clearEnv: true };
+        return decodeText(toByteString(new Deno.Command("git", options).outputSync().stdout));
+      },
       rebaseDone: () => {
         const gitDirectory = /ROOT(.*)/.exec(state.get(`${folder}/.git`) ?? "")?.[1] ?? "/r/.git";
         const path = `${real}${gitDirectory}/rebase-merge/done`;
@@ -256,6 +268,7 @@ export class Twins implements AsyncDisposable {
       this.#root,
       `(cd real/${folder}; d=$(git rev-parse --git-dir)
       [ -f $d/MERGE_RR.lock ] && rm $d/MERGE_RR.lock && git rebase --quit
+      rm -f $d/index.lock $d/info/sparse-checkout.lock
       [ -d $d/modules/lib -a ! -f $d/modules/lib/HEAD ] && rm -rf $d/modules lib/.git
       [ -d $d/rebase-apply ] && git rebase --abort
       [ -d $d/rebase-apply -o ! -f $d/rebase-merge/head-name ] && git rebase --quit)

@@ -92,6 +92,11 @@ export function subjectOf(message: ByteString): ByteString {
   return lines.join(" ");
 }
 
+/** Returns the first line of a message, by which a pick or revert names its commit. */
+export function firstLineOf(message: ByteString): ByteString {
+  return skipBlankLines(message).split("\n", 1)[0]!;
+}
+
 /** Returns the part of a message that follows the subject. */
 export function bodyOf(message: ByteString): ByteString {
   const text = skipBlankLines(message);

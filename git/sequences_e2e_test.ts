@@ -163,6 +163,28 @@ const SAME: Record<string, string> = {
     "rm o/p; sparse-checkout set; reset --keep",
   "stash --index keeps a file that only the index drops, outside a sparse checkout":
     "!line a 2 x; rm --cached o/p; stash; rm --cached o/p; commit -m x; sparse-checkout set d; stash branch x",
+  "a pick names its commit by the first line":
+    "reset --merge origin/topic; -c 'sequence.editor=sed -Ezi \"s/pick (\\w)/fixup \\1/2g\"' rebase -i --autostash side; !line d/b 2 w3; commit -a -m w1; cherry-pick HEAD~ main",
+  "a recursive checkout refuses edits in a submodule that has moved":
+    "checkout sub; submodule update --init; merge --no-ff topic; reset --soft HEAD~; r/lib: checkout main; r/lib: !line a 2 w5; checkout --recurse-submodules sub2",
+  "add takes a link to a folder in a sparse checkout":
+    "!remove b; commit -a -m w2; sparse-checkout set; !link b d; !line d/y 10 w5; add -A",
+  "cherry-pick --abort after a rebase keeps staged changes":
+    "mv o/p d/b; cherry-pick main topic; rebase --autostash origin/side; rebase --abort; cherry-pick --abort",
+  "checkout -m follows a rename out of a sparse checkout":
+    "sparse-checkout set o; !line o/p 2 w6; checkout -m side",
+  "a file that came back and was deleted again is missing":
+    "sparse-checkout set; reset --hard origin/topic; !line o/p 6 w8; merge topic~; !remove o; commit -a -m w9",
+  "checkout -m refuses files added with -N":
+    "!line a 2 w2; !line m/p 6 w3; add -N m/p; switch -m --detach HEAD~2",
+  "a merge without effect forgets the prepared message":
+    "revert -n HEAD; merge HEAD~2; revert --continue",
+  "a commit applies the autostash of its merge":
+    "config merge.renames false; config merge.autoStash true; mv b d; !link d/x a; merge side; !line b 2 w5; add -A; commit --no-edit",
+  "stash apply --index ends a cherry-pick":
+    "!line d/b 2 w3; add -A; stash --staged; cherry-pick -m 1 topic main~; stash apply --index",
+  "stash -u removes empty folders beside ignored files":
+    "mv d m; !line d/e/z 2 w12; commit -a --amend --no-edit; !line d/i.log 10 w14; stash -u",
 };
 
 test("differences that random sequences have found stay mended", async (twins, t) => {
@@ -196,6 +218,24 @@ const FAULTS_OF_GIT: Record<string, string> = {
     } origin/topic; rebase --skip`,
   "status lists a finished command of a rebase once":
     "rm -r d; !line d/x 2 x; commit -m x; rebase -r --root; status",
+  "stash saves a folder in place of a file outside a sparse checkout":
+    "config rebase.autoStash true; merge topic~; sparse-checkout set --no-cone /a d/; !line n/k 2 w8; rebase -r HEAD~",
+  "rebase --apply obeys a sparse checkout and ends a pick":
+    "pull --ff-only origin main; sparse-checkout set o; rebase --apply origin/topic",
+  "a conflict outside a sparse checkout is written":
+    "switch feature; rm -rf d/x; sparse-checkout set o; stash --staged; revert side",
+  "a checkout keeps a staged file below a path that was a file":
+    "!link d/e a; add -A; commit -a --amend -m w26; !line d/e/z 10 w28; add -A; switch feature",
+  "rebase --root leaves no empty first commit":
+    "cherry-pick -m 1 ..side; commit -a -m w8; !line b 2 w10; rebase -r --root; add -A; rebase --continue",
+  "a second autostash does not replace the first":
+    "config merge.autoStash true; switch feature; rm -rf d/y; merge --squash side; add 'd/x'; merge origin/main",
+  "a submodule is not checked out over other files":
+    "config submodule.recurse true; checkout sub; submodule update --init; r/lib: !line n 2 w1; checkout -B fix/z origin/topic; rebase --autostash sub sub2; submodule update --init",
+  "checkout -m merges with the current attributes":
+    "!line a 10 w2; commit -a -m w1; !line a 10 w3; stash -u; -c 'sequence.editor=sed -Ezi \"s/pick (\\w)/fixup \\1/2\"' rebase -i --autosquash topic; !write .gitattributes 'a merge=union'; add -A; rebase --continue; stash pop; switch -m topic",
+  "untracked files are not overwritten":
+    "switch --orphan fix/z; !line b 10 w4; sparse-checkout set d/e m; merge -X ours origin/feature",
 };
 
 test("each rule for a fault of Git accepts the steps that show it", async (twins, t) => {

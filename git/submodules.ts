@@ -203,6 +203,7 @@ export function submoduleMover(repository: Repository, force: boolean): Submodul
         for (const from of new Set([head, treeOf(inner, recorded)])) {
           switchTree(inner, index, from, treeOf(inner, commit), { dry: true, submodules });
         }
+        switchTree(inner, index, head, treeOf(inner, recorded), { dry: true, submodules });
         return true;
       } catch (error) {
         if (error instanceof GitError) return false;

@@ -27,6 +27,7 @@ import { addPath } from "./_add_path.ts";
 import { applyMerge, showMerge } from "./merging/_apply_merge.ts";
 import { headTree } from "./_head_tree.ts";
 import { mergeSettings } from "./merging/_merge_settings.ts";
+import { removeBranchState } from "./merging/_merge_state.ts";
 import { rerere } from "./merging/_rerere.ts";
 import { stageFiles } from "./_stage.ts";
 import { switchMessage } from "./_switch_messages.ts";
@@ -199,6 +200,7 @@ export function applyStash(
     }
     restored = staged.tree;
     if (current === headTree(context)) setOrigHead(context, repo.head());
+    removeBranchState(context);
   }
   const result = mergeTrees(store, baseTree, current, tree, {
     ...mergeSettings(context),

@@ -4,7 +4,7 @@
  * @module
  */
 import { type ByteString, joinLines } from "../_bytes.ts";
-import { directoriesAbove, isDirectory, lstat } from "../_files.ts";
+import { directoriesAbove, lstat } from "../_files.ts";
 import { intendedEntry, refuseIndirectPath } from "./_add_path.ts";
 import { type Context, die, refuse } from "./context.ts";
 import { findUnstaged, reportOutsideSparse, sparseLimit, stageFiles } from "./_stage.ts";
@@ -136,7 +136,7 @@ function addPaths(context: Context, options: AddOptions, index: GitIndex, spec: 
   // A repository that is not a submodule yet counts as a directory.
   const nested = new Set(
     (sparseFilterOf(context.repo) ? found.untracked : []).filter((path) =>
-      isDirectory(context.repo.worktreePath(path))
+      lstat(context.repo.worktreePath(path))?.isDirectory
     ),
   );
   const inside = (path: ByteString) => limit(nested.has(path) ? `${path}/.git` : path);

@@ -24,7 +24,7 @@ import { commitLinks } from "../merge_base.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../objects/object_store.ts";
 import { parseSignature } from "../objects/objects.ts";
-import { subjectOf } from "../pretty.ts";
+import { firstLineOf, subjectOf } from "../pretty.ts";
 import { walkCommits } from "../rev_list.ts";
 import { refreshIndex, writeIndexTree } from "../status.ts";
 import { splitTrailers } from "../trailers.ts";
@@ -184,7 +184,9 @@ class Picker {
     const { context } = this;
     const verb = this.action === "revert" ? "revert" : "pick";
     const line = (id: ObjectId): ByteString =>
-      `${verb} ${context.abbrev(id)} ${subjectOf(readCommit(context.repo.objects, id).message)}\n`;
+      `${verb} ${context.abbrev(id)} ${
+        firstLineOf(readCommit(context.repo.objects, id).message)
+      }\n`;
     const lines = commits.map(line);
     for (let i = 0; i < commits.length; i++) {
       this.#write("sequencer/todo", lines.slice(i).join(""));
@@ -214,7 +216,7 @@ class Picker {
         : "";
       const title = settings.reference
         ? "# *** SAY WHY WE ARE REVERTING ON THE TITLE LINE ***"
-        : `Revert "${subjectOf(picked.message)}"`;
+        : `Revert "${firstLineOf(picked.message)}"`;
       return `${title}\n\nThis reverts commit ${this.#refer(id)}${merge}.\n`;
     }
     let { message } = picked;
@@ -270,7 +272,7 @@ class Picker {
     const parentTree = parent === undefined
       ? repo.algorithm.emptyTree
       : commitLinks(store, parent).tree;
-    const label = `${context.abbrev(id)} (${subjectOf(picked.message)})`;
+    const label = `${context.abbrev(id)} (${firstLineOf(picked.message)})`;
     const parentLabel = parent === undefined ? "(empty tree)" : `parent of ${label}`;
     const shared = mergeSettings(context, settings.strategyOptions);
     const result = settings.strategy === "ours"
@@ -298,7 +300,7 @@ class Picker {
       if (!settings.noCommit || revert) this.#write(stateFile, `${id}\n`);
       context.err(
         `error: could not ${revert ? "revert" : "apply"} ${context.abbrev(id)}... ${
-          subjectOf(picked.message)
+          firstLineOf(picked.message)
         }\n${this.#advice()}`,
       );
       rerere(context, settings.stagesResolutions);

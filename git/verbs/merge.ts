@@ -33,7 +33,8 @@ import type { ObjectId } from "../objects/hash_algorithm.ts";
 import { shortenRef } from "../ref_filter.ts";
 import { interpretBranchName } from "../revision.ts";
 import { currentBranch } from "../transport/remote.ts";
-import { switchTree } from "../worktree.ts";
+import { switchMessage } from "./_switch_messages.ts";
+import { SwitchError, switchTree } from "../worktree.ts";
 import { DiffOutput, terminalColumns } from "./_diff_output.ts";
 import { makeCommit } from "./commit.ts";
 
@@ -243,7 +244,13 @@ function mergeIntoUnborn(context: Context, { heads }: MergeRequest): number {
   const { repo } = context;
 
   if (heads.length !== 1) die("Can merge only exactly one commit into empty head");
-  repo.updateIndex((index) => switchTree(repo, index, undefined, context.treeOf(heads[0]!.id)));
+  try {
+    repo.updateIndex((index) => switchTree(repo, index, undefined, context.treeOf(heads[0]!.id)));
+  } catch (error) {
+    throw error instanceof SwitchError
+      ? new Exit(128, switchMessage(error, "merge"), error)
+      : error;
+  }
   repo.refs.update({
     name: "HEAD",
     newId: heads[0]!.id,

@@ -117,7 +117,8 @@ function pullIntoUnborn(context: Context, count: number, merge: MergeRevisionsOp
       verifySignatures: merge.verifySignatures,
     });
   } catch (error) {
-    throw error instanceof SwitchError ? new Exit(1, switchMessage(error, "merge"), error) : error;
+    const cause = error instanceof Exit ? error.cause : error;
+    throw cause instanceof SwitchError ? new Exit(1, switchMessage(cause, "merge"), cause) : error;
   }
 }
 

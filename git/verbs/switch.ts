@@ -16,6 +16,7 @@ import { findUnstaged, stageFiles } from "./_stage.ts";
 import { trackingText } from "./_status_text.ts";
 import { describeDetached, switchMessage } from "./_switch_messages.ts";
 import { mergeTrees, type MergeTreesOptions } from "../diff/merge_trees.ts";
+import { diffTrees } from "../diff/tree_diff.ts";
 import { GitError } from "../errors.ts";
 import { type GitIndex, unmergedPaths } from "../index_file.ts";
 import type { ObjectId } from "../objects/hash_algorithm.ts";
@@ -134,7 +135,8 @@ function mergeLocalChanges(
   submodules: SubmoduleMover | undefined,
 ): void {
   const { repo } = context;
-  const staged = diffTreeIndex(repo, from, index, { cached: true }).map((pair) => pair.new.path);
+  const staged = diffTreeIndex(repo, from, index, { cached: true }).map((pair) => pair.new.path)
+    .concat(index.entries.filter((entry) => entry.intentToAdd).map((entry) => entry.path));
   if (staged.length > 0) {
     die(`cannot continue with staged changes in the following files:\n${staged.join(" ")}`);
   }
@@ -170,6 +172,10 @@ function mergeLocalChanges(
   // Every merged file is written as a checkout writes it, with its line ends converted.
   for (const entry of changed.flatMap((path) => index.get(path) ?? [])) {
     if (!entry.skipWorktree) checkoutFile(repo, entry.path, entry.mode, entry.id);
+  }
+  // A local change exists only as a file, even where a rename takes it out of a sparse checkout.
+  for (const { new: { path, mode, id } } of diffTrees(repo.objects, to, result.tree)) {
+    if (index.get(path)?.skipWorktree) index.add(checkoutFile(repo, path, mode, id));
   }
   const conflicted = new Set(unmergedPaths(index));
   resetEntries(context, index, to, (path) => !conflicted.has(path));

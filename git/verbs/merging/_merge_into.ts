@@ -334,6 +334,7 @@ export function mergeInto(context: Context, head: ObjectId, request: MergeReques
       request,
       `Already up to date.${request.stop === "squash" ? " (nothing to squash)" : ""}\n`,
     );
+    removeMergeState(context);
     return { kind: "up to date", conflicts: [] };
   }
   const bases = octopusBases(store, [head, ...heads.map((one) => one.id)]);

@@ -20,7 +20,7 @@ import { commitLinks, isAncestor } from "../../merge_base.ts";
 import type { ObjectId } from "../../objects/hash_algorithm.ts";
 import { peelTo, readCommit } from "../../objects/object_store.ts";
 import { formatCommit, parseSignature } from "../../objects/objects.ts";
-import { subjectOf } from "../../pretty.ts";
+import { firstLineOf, subjectOf } from "../../pretty.ts";
 import { diffIndexWorktree, diffTreeIndex, writeIndexTree } from "../../status.ts";
 import { SwitchError, type SwitchOptions, switchTree } from "../../worktree.ts";
 import { applyMerge, showMerge } from "./_apply_merge.ts";
@@ -481,6 +481,8 @@ export class Rebase {
   /** Applies one commit. `next` is the step that follows. */
   #pick(step: Step, next: Step | undefined): void {
     const { context } = this;
+    // A `cherry-pick --abort` of a sequence that was left behind must not undo later work.
+    removeFile(context.gitPath("sequencer/abort-safety"));
     const id = step.id!, head = this.head();
     const commit = readCommit(context.repo.objects, id);
     const [parent, otherParent] = commitLinks(context.repo.objects, id).parents;
@@ -522,7 +524,7 @@ export class Rebase {
     const store = context.repo.objects;
     const id = step.id!, head = this.head();
     const commit = readCommit(store, id), before = readCommit(store, head);
-    const parentTree = context.treeOf(parent), subject = subjectOf(commit.message);
+    const parentTree = context.treeOf(parent), subject = firstLineOf(commit.message);
     const label = `${context.abbrev(id)} (${subject})`;
     const theirs = this.read("strategy") === "ours" ? parentTree : commit.tree;
     const result = mergeTrees(store, parentTree, before.tree, theirs, {
