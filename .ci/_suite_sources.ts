@@ -64,6 +64,20 @@ export const SOURCES: readonly Source[] = [
     paths: below("", ["tests.json", "spec_tests.json"]),
   },
   {
+    folder: "pprof",
+    origin: "google/pprof@b9395ee17fa0d0013c3fd96ac9482318422ac337",
+    paths: {
+      ...below("internal/driver/testdata/", ["cppbench.cpu_no_samples_type"]),
+      ...below("internal/proftest/testdata/", ["large.cpu"]),
+      ...below("internal/report/testdata/", ["sample.cpu"]),
+    },
+  },
+  {
+    folder: "flamegraph",
+    origin: "brendangregg/FlameGraph@41fee1f99f9276008b7cd112fca19dc3ea84ac32",
+    paths: { test: "" },
+  },
+  {
     folder: "jsonpath",
     origin:
       "jsonpath-standard/jsonpath-compliance-test-suite@7be7c1fc28057c91e8eefaf197060fba7ed43acd",

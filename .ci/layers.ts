@@ -11,8 +11,22 @@ import { listFiles, readConfig, ROOT } from "./_project.ts";
 
 /** The shared floor: it has no exports, and every module may import any of its files. */
 const FLOOR = "_internal";
+/** The one published part of `bench/`, a module of its own. */
+const PROFILER = "bench/profile";
 /** A module may import the modules before it. */
-const ORDER = [FLOOR, "parser", "web", "kv", "rpc", "raft", "cache", "orm", "git", "cloud"];
+const ORDER = [
+  FLOOR,
+  "parser",
+  "web",
+  "kv",
+  "rpc",
+  "raft",
+  "cache",
+  "orm",
+  "git",
+  PROFILER,
+  "cloud",
+];
 
 const COMMENT = /^[ \t]*\/\*[\s\S]*?\*\/|^[ \t]*\/\/.*$/gm;
 const STATIC_IMPORT = /^(?:import|export)\b[^;'"`]*?\bfrom\s*["']([^"'\n]+)["']/gm;
@@ -39,6 +53,7 @@ export function importsOf(source: string, typesToo = true): string[] {
 }
 
 function folderOf(path: string): string {
+  if (path.startsWith(`${PROFILER}/`)) return PROFILER;
   return path.includes("/") ? path.slice(0, path.indexOf("/")) : "";
 }
 

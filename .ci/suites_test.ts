@@ -10,7 +10,9 @@ Deno.test("docs/conformance.md lists the suite of every test that reads one, and
       Deno.readTextFileSync(new URL(`../${path}`, import.meta.url)),
     )
   );
-  const listed = readSuites().map(({ usedBy }) => usedBy).filter((path) => !/^bench/.test(path));
+  const listed = readSuites().map(({ usedBy }) => usedBy).filter((path) =>
+    !/^bench\/(?!profile\/)/.test(path)
+  );
   assertEquals([...new Set(listed)].sort(), readers.sort());
 });
 

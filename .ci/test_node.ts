@@ -27,7 +27,7 @@ import { buildModules, NEEDS_DENO, writeManifest } from "./pack.ts";
 /** The files of one process share their modules, and the code that V8 has optimized. */
 const BATCH_FILES = 32;
 /** Tests of the project's tools, which are not in the package. */
-const TOOLS = /^(?:\.ci|bench)\//;
+const TOOLS = /^\.ci\/|^bench\/(?!profile\/)/;
 const THE_STACK = /^cloud\/(?!testing\/)/;
 const WHOLE_FILE = "(the whole file)";
 

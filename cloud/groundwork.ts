@@ -19,6 +19,7 @@ const MODULES = {
   ml: new URL("../kv/ml/cli.ts", import.meta.url),
   orm: new URL("../orm/cli.ts", import.meta.url),
   parser: new URL("../parser/cli.ts", import.meta.url),
+  profile: new URL("../bench/profile/cli.ts", import.meta.url),
   raft: new URL("../raft/cli.ts", import.meta.url),
   rpc: new URL("../rpc/cli.ts", import.meta.url),
   run: new URL("./testing/cli.ts", import.meta.url),
@@ -61,6 +62,7 @@ const GROUPS: Readonly<Record<string, readonly Command[]>> = {
     ["lua", "parser", "Run Lua 5.1"],
     ["ml", "ml", "Train a model on a CSV table, and predict with it"],
     ["monkey", "parser", "Run the Monkey language"],
+    ["profile", "profile", "Record, analyse and compare profiles of Deno and Node.js programs"],
   ],
   "Modules, each with commands of its own": [
     ["web", "web", "File server, proxy, crawler and rate limiters"],

@@ -13,6 +13,7 @@ import { ManagedService } from "./_managed_service.ts";
 import { ICON, LAYOUT, NOT_FOUND } from "./console/layout.ts";
 import { assetUrl, pageRoutes } from "./console/_mounting.ts";
 import { overviewPage } from "./console/overview.ts";
+import { profilerPage, servePprof } from "./console/profiler.ts";
 import { SCRIPT } from "./console/script.ts";
 import { STYLE } from "./console/style.ts";
 import { stackMetrics } from "./_stack_metrics.ts";
@@ -138,7 +139,8 @@ export function createConsoleApp(context: ServiceContext): App {
   }
   // The overview leads whatever the order of services is.
   pages.sort((a, b) => Number(b.path === "/") - Number(a.path === "/"));
-  for (const page of pages) console.mount(page);
+  for (const page of [...pages, profilerPage]) console.mount(page);
+  app.get("/debug/pprof/*", (c) => servePprof(c.req));
   let connections = 0;
   app.get("/events", (c) => {
     if (connections >= MAX_LIVE_CONNECTIONS) {

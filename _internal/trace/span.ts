@@ -47,6 +47,9 @@ export interface SpanExporter {
   export(span: FinishedSpan): void;
 }
 
+/** The global under which the profiler puts a function that sees every sampled span while it records. */
+export const SPAN_OBSERVER: symbol = Symbol.for("groundwork.spanObserver");
+
 const MAX_ITEMS = 128;
 const MAX_TEXT_LENGTH = 4_096;
 

@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { Buffer } from "node:buffer";
 import { checkOptions, either, numeric } from "../options.ts";
 import { activeSpan, type ActiveTrace, activeTracer, setTraceStorage } from "./active_trace.ts";
-import { type Attributes, Span, type SpanExporter, type SpanKind } from "./span.ts";
+import { type Attributes, Span, SPAN_OBSERVER, type SpanExporter, type SpanKind } from "./span.ts";
 import { RANDOM_FLAG, SAMPLED_FLAG, type TraceContext } from "./trace_context.ts";
 
 export { activeSpan, activeTracer, outsideTrace } from "./active_trace.ts";
@@ -45,6 +45,17 @@ function randomId(length: number): string {
   const id = digits.slice(0, length);
   digits = digits.slice(length);
   return id;
+}
+
+function withObserver(exporter: SpanExporter | undefined): SpanExporter | undefined {
+  const observe = (globalThis as Record<symbol, SpanExporter["export"]>)[SPAN_OBSERVER];
+  if (observe === undefined) return exporter;
+  return {
+    export(span) {
+      observe(span);
+      exporter?.export(span);
+    },
+  };
 }
 
 /**
@@ -98,7 +109,7 @@ export class Tracer {
       parentSpanId: parent?.spanId,
       flags: parent?.flags ?? RANDOM_FLAG | (this.#samples(name, traceId) ? SAMPLED_FLAG : 0),
       traceState: parent?.traceState ?? "",
-    }, this.#exporter);
+    }, withObserver(this.#exporter));
     if (attributes !== undefined) span.setAttributes(attributes);
     return span;
   }

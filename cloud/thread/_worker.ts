@@ -1,4 +1,5 @@
 /** The thread of one service: it gives the service a context whose effects reach the stack. */
+import { profileWorker } from "../../_internal/inspector_relay.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { Access } from "../access.ts";
 import { RequestMetrics } from "../metrics.ts";
@@ -11,6 +12,8 @@ import type { Launch, ServiceSnapshot, StackMethods, ThreadMethods } from "./_pr
 /** Loaded at the first visit of the page, with the web framework behind it. */
 const PAGE_HOST = new URL("./_page_host.ts", import.meta.url);
 const WATCH_MS = 250;
+
+profileWorker();
 
 const stopping = new AbortController();
 const deadline = new AbortController();

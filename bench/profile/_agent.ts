@@ -1,0 +1,119 @@
+/** The scripts that the recorder evaluates in a recorded thread. */
+import { SPAN_OBSERVER } from "../../_internal/trace/span.ts";
+
+/** The file name of these scripts, by which their own samples are left out. */
+export const AGENT_URL = "groundwork:profiler";
+/** The inspector's binding by which a thread says that it, or one of its workers, is about to end. */
+export const BINDING = "__groundworkProfiler";
+/** The binding by which it sends each {@linkcode Report}. */
+export const REPORT_BINDING = "__groundworkTimeline";
+
+const STATE = `globalThis[Symbol.for("groundwork.profiler")]`;
+const HEARTBEAT_MS = 2;
+/** A recorder that has not answered in this time has left. */
+const MAX_SILENCE_MS = 1_000;
+const MAX_HOLD_MS = 10_000;
+const BEAT_REPORT_MS = 20;
+
+function script(body: string): string {
+  return `(() => {${body}})()\n//# sourceURL=${AGENT_URL}`;
+}
+
+/**
+ * Deno tears a thread down without waiting for its inspector. These hooks hold the thread until the
+ * recorder has fetched the samples, which it does by interrupting the wait.
+ */
+export function holdAtEnd(isBench: boolean): string {
+  return script(`
+  const signal = globalThis.${BINDING};
+  delete globalThis.${BINDING};
+  const gate = (${STATE} ??= {}).gate = new Int32Array(new SharedArrayBuffer(4));
+  const hold = (reason) => {
+    Atomics.store(gate, 0, 0);
+    signal(reason);
+    const limits = [${MAX_SILENCE_MS}, ${MAX_HOLD_MS}, 0];
+    for (let ms = 0; ms < limits[Atomics.load(gate, 0)]; ms++) Atomics.wait(gate, 0, Atomics.load(gate, 0), 1);
+  };
+  const holdBefore = (owner, name) => {
+    const original = owner?.[name];
+    if (original) owner[name] = function (...args) { hold(name); return original.apply(this, args); };
+  };
+  if (!globalThis.Deno) {
+    process.on("worker", (worker) => holdBefore(worker, "terminate"));
+    // A forked child would inherit the flag, and wait for a recorder of its own.
+    process.execArgv = process.execArgv?.filter((flag) => !flag.startsWith("--inspect"));
+    return;
+  }
+  for (const type of ["error", "unhandledrejection"]) addEventListener(type, () => hold(type));
+  if (${isBench}) addEventListener("unload", () => hold("unload"));
+  holdBefore(globalThis.Worker?.prototype, "terminate");
+  if (globalThis.WorkerGlobalScope) holdBefore(globalThis, "close");
+`);
+}
+
+export const ACKNOWLEDGE: string = script(`Atomics.store(${STATE}.gate, 0, 1)`);
+export const RELEASE: string = script(`Atomics.store(${STATE}.gate, 0, 2)`);
+
+/** A turn of the event loop, or a span. Times are epoch milliseconds. */
+export type Report =
+  | [kind: "beat" | "stall", previousMs: number, nowMs: number]
+  | [kind: "span", startMs: number, durationMs: number, name: string, details: string[]];
+
+/**
+ * Starts to report the turns of the event loop and spans, and returns the time. Each is sent at once,
+ * since nothing can be fetched from a Deno program that has run to its end.
+ */
+export function watch(stallMs: number): string {
+  return script(`
+    const state = ${STATE} ??= {};
+    const send = globalThis.${REPORT_BINDING}, report = (...parts) => send(JSON.stringify(parts));
+    delete globalThis.${REPORT_BINDING};
+    // floor-ignore: this runs in the recorded program
+    const clock = performance.now.bind(performance), originMs = performance.timeOrigin;
+    const now = state.now = () => originMs + clock();
+    let beatMs = now(), reportedMs = 0;
+    const beat = () => {
+      const nowMs = now(), isStall = nowMs - beatMs >= ${stallMs + HEARTBEAT_MS};
+      if (isStall || nowMs - reportedMs >= ${BEAT_REPORT_MS}) report(isStall ? "stall" : "beat", beatMs, reportedMs = nowMs);
+      beatMs = nowMs;
+    };
+    // floor-ignore: this runs in the recorded program
+    const timer = setInterval(beat, ${HEARTBEAT_MS});
+    timer.unref?.();
+    const observer = Symbol.for(${JSON.stringify(SPAN_OBSERVER.description)});
+    globalThis[observer] = ({ name, startMs, durationMs, attributes, error, traceId }) => report(
+      "span", startMs, durationMs, name,
+      Object.entries({ ...attributes, error, traceId }).filter(([, value]) => value !== undefined)
+        .map((entry) => entry.join(": ").slice(0, 200)),
+    );
+    state.unwatch = () => {
+      beat();
+      clearInterval(timer);
+      delete globalThis[observer];
+    };
+    return now();
+  `);
+}
+
+/** Returns the time, after ending what {@linkcode watch} began if `isLast`. */
+export function checkIn(isLast: boolean): string {
+  return script(`if (${isLast}) ${STATE}.unwatch(); return ${STATE}.now();`);
+}
+
+export type Position = [url: string, line: number, column: number];
+
+/**
+ * Maps positions in compiled code, counted from 0, to `[url, line]` in the source, counted from 1.
+ * The inspector hands out source maps only with the debugger on, which slows every `await`. Both
+ * runtimes apply them to the stack of an error, so this makes an error at each position.
+ */
+export function mapPositions(positions: readonly Position[]): string {
+  return script(String.raw`
+    const vm = process.getBuiltinModule("node:vm");
+    return ${JSON.stringify(positions)}.map(([filename, lineOffset, columnOffset]) => {
+      const stack = vm.runInThisContext("new Error().stack", { filename, lineOffset, columnOffset });
+      const place = /^\s*at (?:.*? \()?(.+):(\d+):\d+\)?$/m.exec(stack);
+      return place && [place[1], Number(place[2])];
+    });
+  `);
+}

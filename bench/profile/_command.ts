@@ -1,0 +1,55 @@
+/** Turns what the user wants to record into a command whose runtime waits for an inspector. */
+import { basename } from "@std/path";
+import { ProfileError } from "./profile_error.ts";
+
+const ADDRESS = "127.0.0.1:0";
+/** The session's secret URL goes to the recorder's pipe alone, and is not listed over HTTP. */
+const UNLISTED = "--inspect-publish-uid=stderr";
+/** `deno bench` ignores the inspector's flags. */
+const OPEN_INSPECTOR = "--preload=data:text/javascript," +
+  encodeURIComponent(`import { open } from "node:inspector"; open(0, "127.0.0.1", true);`);
+
+function runtimeOf(program: string): string | undefined {
+  return /^(deno|node)(?:js)?(?:\.exe)?$/.exec(basename(program))?.[1];
+}
+
+function firstLineOf(path: string): string {
+  try {
+    using file = Deno.openSync(path);
+    const start = new Uint8Array(200);
+    return new TextDecoder().decode(start.subarray(0, file.readSync(start) ?? 0)).split("\n")[0]!;
+  } catch (cause) {
+    const reason = "give a file, or a command that begins with deno or node";
+    throw new ProfileError("not_found", `Cannot record ${path}: ${reason}`, { cause });
+  }
+}
+
+function commandOfFile(path: string, args: readonly string[]): string[] {
+  const line = firstLineOf(path);
+  if (/^#!.*\bnode\b/.test(line)) return ["node", path, ...args];
+  if (line.includes("\0") || line.startsWith("#!") && !/\bdeno\b/.test(line)) {
+    throw new ProfileError("run_failed", `Cannot record ${path}: it is not a Deno or Node program`);
+  }
+  const verb = /(?:^|[._])(test|bench)\.[cm]?[jt]sx?$/.exec(basename(path))?.[1];
+  return verb
+    ? ["deno", verb, "-A", path, "--", ...args]
+    : ["deno", "run", "-A", ...basename(path).includes(".") ? [] : ["--ext=ts"], path, ...args];
+}
+
+export function inspectedCommand(command: readonly string[]): string[] {
+  const [first, ...rest] = command as [string, ...string[]];
+  const [program, ...args] = runtimeOf(first) ? command : commandOfFile(first, rest);
+  if (runtimeOf(program!) === "node") {
+    return [program!, `--inspect-brk=${ADDRESS}`, UNLISTED, "--enable-source-maps", ...args];
+  }
+  const deno = program === "deno" && "Deno" in globalThis ? Deno.execPath() : program!;
+  const [verb, ...others] = args;
+  if (verb === "bench") return [deno, verb, OPEN_INSPECTOR, ...others];
+  if (verb === "run" || verb === "test" || verb === "serve") {
+    return [deno, verb, `--inspect-wait=${ADDRESS}`, UNLISTED, ...others];
+  }
+  throw new ProfileError(
+    "run_failed",
+    `Cannot record "deno ${verb ?? ""}": use deno run, deno serve, deno test or deno bench`,
+  );
+}

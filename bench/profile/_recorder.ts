@@ -1,0 +1,268 @@
+/**
+ * Records the threads of a program through their inspectors. Samples are fetched in stretches while
+ * it runs, so a program that is killed loses only its last one.
+ */
+import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
+import * as agent from "./_agent.ts";
+import { CPU_TYPES, entryOf, ProfileBuilder } from "./_builder.ts";
+import { type Inspector, InspectorError } from "./_inspector.ts";
+import { SourcePositions } from "./_source_positions.ts";
+import { type Tick, TimelineBuilder } from "./_timeline_builder.ts";
+import { addCpuProfile, addHeapProfile, type CpuProfile, type HeapNode } from "./_v8.ts";
+import { DEFAULT_PROFILE_LIMITS, type Profile, type Sample } from "./profile.ts";
+import type { Timeline } from "./timeline.ts";
+
+/** The subject of a recording: CPU time, memory in use at its end, all allocations, or a timeline. */
+export type RecordingKind = "cpu" | "heap" | "allocs" | "trace";
+
+export interface RecorderSettings {
+  kind: RecordingKind;
+  intervalMs?: number | undefined;
+  stallMs?: number | undefined;
+  /** Whether the program was started for this recording, and may be held and hooked into. */
+  isLaunched: boolean;
+  /** `deno bench` alone ends without waiting for its inspector. */
+  isBench?: boolean;
+}
+
+const DEFAULT_INTERVAL_MS = 5;
+const TRACE_INTERVAL_MS = 1;
+const DEFAULT_STALL_MS = 50;
+const HEAP_INTERVAL_BYTES = 128 * 1_024;
+/** Stretches double from the first length to the last. Fetching a heap profile collects garbage. */
+const FIRST_STRETCH_MS = 250;
+const CPU_STRETCH_MS = 1_000;
+const HEAP_STRETCH_MS = 10_000;
+/** A thread in a blocking system call does not answer. */
+const ANSWER_MS = 5_000;
+const MAX_SAMPLE_INTERVALS = 3;
+const OWN_FILES = [agent.AGENT_URL, "node:inspector", "ext:deno_node/inspector.js"];
+
+function ignoreEnd(error: unknown): void {
+  if (!(error instanceof InspectorError)) throw error;
+}
+
+function nodesOf(head: HeapNode): HeapNode[] {
+  const nodes = [head];
+  for (const node of nodes) for (const child of node.children) nodes.push(child);
+  return nodes;
+}
+
+class RecordedThread {
+  readonly timeline: TimelineBuilder;
+  readonly inspector: Inspector;
+  readonly #labels: Sample["labels"];
+  readonly #settings: RecorderSettings;
+  readonly #builder: ProfileBuilder;
+  readonly #positions: SourcePositions;
+  readonly #intervalUs: number;
+  readonly #isHeap: boolean;
+  readonly #cpu = new Map<number, [count: number, nanoseconds: number]>();
+  #heap: HeapNode | undefined;
+  #lastFetch: Promise<void> = Promise.resolve();
+  #timer: Timer | undefined;
+  #isStopped = false;
+  #watchedAtMs = -Infinity;
+
+  constructor(
+    inspector: Inspector,
+    name: string,
+    settings: RecorderSettings,
+    builder: ProfileBuilder,
+    positions: SourcePositions,
+  ) {
+    const { kind, intervalMs = kind === "trace" ? TRACE_INTERVAL_MS : DEFAULT_INTERVAL_MS } =
+      settings;
+    this.inspector = inspector;
+    this.timeline = new TimelineBuilder(name, builder);
+    this.#labels = { thread: name };
+    this.#settings = settings;
+    this.#builder = builder;
+    this.#positions = positions;
+    this.#intervalUs = Math.ceil(intervalMs * 1_000);
+    this.#isHeap = kind === "heap" || kind === "allocs";
+  }
+
+  /** Sends everything at once: the inspector keeps the order. */
+  start(): Promise<unknown> {
+    const { inspector } = this;
+    const { kind, stallMs = DEFAULT_STALL_MS, isLaunched } = this.#settings;
+    if (isLaunched) this.#fetchAfter(FIRST_STRETCH_MS);
+    if (this.#isHeap) {
+      return inspector.post("HeapProfiler.startSampling", {
+        samplingInterval: HEAP_INTERVAL_BYTES,
+        includeObjectsCollectedByMajorGC: kind === "allocs",
+        includeObjectsCollectedByMinorGC: kind === "allocs",
+      });
+    }
+    return Promise.all([
+      inspector.post("Profiler.enable"),
+      inspector.post("Profiler.setSamplingInterval", { interval: this.#intervalUs }),
+      // Without a profile that stays open, V8 would walk the whole heap for code at each stretch.
+      isLaunched && inspector.evaluate(`profile("${agent.AGENT_URL}")`, true),
+      kind === "trace" && this.#watch(stallMs),
+      inspector.post("Profiler.start"),
+    ]);
+  }
+
+  async #watch(stallMs: number): Promise<void> {
+    [, this.#watchedAtMs] = await Promise.all([
+      this.inspector.post("Runtime.addBinding", { name: agent.REPORT_BINDING }),
+      this.inspector.evaluate<number>(agent.watch(stallMs)),
+    ]);
+  }
+
+  #fetchAfter(delayMs: number): void {
+    this.#timer = systemClock.after(delayMs, async () => {
+      await this.fetch(false);
+      if (this.#isStopped || this.inspector.isClosed) return;
+      this.#fetchAfter(Math.min(2 * delayMs, this.#isHeap ? HEAP_STRETCH_MS : CPU_STRETCH_MS));
+    });
+  }
+
+  /** Fetches the samples so far, and gives up on a thread that does not answer. */
+  fetch(isLast: boolean): Promise<void> {
+    if (isLast) this.#timer?.cancel();
+    if (!this.#isStopped) {
+      this.#isStopped = isLast;
+      this.#lastFetch = this.#lastFetch
+        .then(() => this.#isHeap ? this.#fetchHeap(isLast) : this.#fetchCpu(isLast))
+        .catch(ignoreEnd);
+    }
+    return deadline(this.#lastFetch, ANSWER_MS, () => {});
+  }
+
+  async #fetchHeap(isLast: boolean): Promise<void> {
+    const { profile } = await this.inspector.post<{ profile: { head: HeapNode } }>(
+      isLast ? "HeapProfiler.stopSampling" : "HeapProfiler.getSamplingProfile",
+    );
+    await this.#positions.apply(this.inspector, nodesOf(profile.head));
+    this.#heap = profile.head;
+  }
+
+  async #fetchCpu(isLast: boolean): Promise<void> {
+    const { inspector } = this;
+    const isTrace = this.#settings.kind === "trace";
+    const [nowMs, { profile }] = await Promise.all([
+      isTrace && inspector.evaluate<number>(agent.checkIn(isLast)).catch(ignoreEnd),
+      inspector.post<{ profile: CpuProfile }>("Profiler.stop"),
+      !isLast && inspector.post("Profiler.start").catch(ignoreEnd),
+    ]);
+    await this.#positions.apply(inspector, profile.nodes);
+    const ticks: Tick[] = [];
+    addCpuProfile(profile, this.#builder, {
+      maxSampleUs: MAX_SAMPLE_INTERVALS * this.#intervalUs,
+      add: (stack, count, nanoseconds) => {
+        const sums = entryOf(this.#cpu, stack, (): [number, number] => [0, 0]);
+        sums[0] += count;
+        sums[1] += nanoseconds;
+      },
+      tick: (stack, timeUs, durationUs) => isTrace && ticks.push({ stack, timeUs, durationUs }),
+    });
+    if (!isTrace) return;
+    this.timeline.calibrate(this.#watchedAtMs, profile.startTime);
+    if (nowMs) this.timeline.calibrate(nowMs, profile.endTime);
+    this.timeline.add(ticks, profile.endTime);
+  }
+
+  finish(): void {
+    this.timeline.finish(this.#settings.stallMs ?? DEFAULT_STALL_MS);
+    if (this.#heap) addHeapProfile(this.#heap, this.#builder, this.#labels);
+    for (const [stack, values] of this.#cpu) this.#builder.sample(stack, values, this.#labels);
+  }
+}
+
+export class Recorder {
+  readonly #settings: RecorderSettings;
+  readonly #builder = new ProfileBuilder(DEFAULT_PROFILE_LIMITS);
+  readonly #positions = new SourcePositions();
+  readonly #threads: RecordedThread[] = [];
+  readonly #releases = new Map<Inspector, () => void>();
+  readonly #startMs = systemClock.now();
+  #workerCount = 0;
+  #isFinished = false;
+
+  constructor(settings: RecorderSettings) {
+    this.#settings = settings;
+  }
+
+  /** Records a main thread and its workers. `detach` lets a thread that has finished exit. */
+  async attach(inspector: Inspector, detach: () => void): Promise<void> {
+    const family: RecordedThread[] = [];
+    await Promise.all([
+      inspector.followWorkers(this.#settings.isLaunched, (worker, detachWorker) => {
+        void this.#record(worker, `worker ${++this.#workerCount}`, family, detachWorker);
+      }).catch(ignoreEnd),
+      this.#record(inspector, "main", family, detach),
+    ]);
+  }
+
+  async #record(
+    inspector: Inspector,
+    name: string,
+    family: RecordedThread[],
+    detach: () => void,
+  ): Promise<void> {
+    if (this.#isFinished) return detach();
+    const settings = this.#settings;
+    const thread = new RecordedThread(inspector, name, settings, this.#builder, this.#positions);
+    this.#threads.push(thread);
+    family.push(thread);
+    const fetch = (isLast: boolean, isAll: boolean) =>
+      Promise.all((isAll ? family : [thread]).map((one) => one.fetch(isLast)));
+    const isMain = family.length === 1;
+    inspector.on("Runtime.bindingCalled", async ({ name, payload }: Record<string, string>) => {
+      if (name === agent.REPORT_BINDING) return thread.timeline.report(JSON.parse(payload!));
+      const isLast = payload === "unload" || payload === "close";
+      inspector.evaluate(agent.ACKNOWLEDGE).catch(ignoreEnd);
+      await fetch(isLast, isMain || payload === "terminate");
+      await inspector.evaluate(agent.RELEASE).catch(ignoreEnd);
+      if (isLast) detach();
+    });
+    if (!settings.isLaunched) return void await thread.start().catch(ignoreEnd);
+
+    const release = () => fetch(true, isMain).then(detach);
+    inspector.on("NodeRuntime.waitingForDisconnect", release);
+    if (isMain) this.#releases.set(inspector, release);
+    await Promise.all([
+      inspector.post("NodeRuntime.notifyWhenWaitingForDisconnect", { enabled: true }),
+      inspector.post("Runtime.addBinding", { name: agent.BINDING }),
+      inspector.evaluate(agent.holdAtEnd(isMain && settings.isBench === true)),
+      thread.start(),
+      inspector.post("Runtime.runIfWaitingForDebugger"),
+    ].map((step) => step.catch(ignoreEnd)));
+  }
+
+  /** Lets go of the programs that have run to their end, which on Deno then wait without a word. */
+  releaseEnded(): void {
+    for (const [inspector, release] of this.#releases) {
+      inspector.evaluate("0").catch(release);
+    }
+  }
+
+  /** Stops the recording, and returns it. */
+  async finish(): Promise<{ profile: Profile; timeline: Timeline }> {
+    this.#isFinished = true;
+    const times = { startMs: this.#startMs, durationMs: systemClock.now() - this.#startMs };
+    await Promise.all(this.#threads.map((thread) => thread.fetch(true)));
+    for (const thread of this.#threads) thread.finish();
+    const { frames, stacks, samples } = this.#builder;
+    const isOurs: boolean[] = [];
+    for (const { frame, caller } of stacks) {
+      isOurs.push(OWN_FILES.includes(frames[frame]!.file) || isOurs[caller] === true);
+    }
+    const type = { heap: "inuse_space", allocs: "alloc_space" }[this.#settings.kind as string];
+    const timelines = this.#threads.map(({ timeline }) => timeline);
+    return {
+      profile: this.#builder.finish(type ? [{ type, unit: "bytes" }] : CPU_TYPES, {
+        ...times,
+        samples: samples.filter(({ stack }) => !isOurs[stack]),
+      }),
+      timeline: {
+        ...times,
+        events: timelines.flatMap(({ events }) => events).sort((a, b) => a.startMs - b.startMs),
+        dropped: timelines.reduce((sum, { dropped }) => sum + dropped, 0),
+      },
+    };
+  }
+}

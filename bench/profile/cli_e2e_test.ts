@@ -1,0 +1,216 @@
+import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { STD_FLAGS } from "../../_internal/testing/deno.ts";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { serve } from "../../web/mod.ts";
+import { goTop, HAS_GO, NEEDS_GO } from "./_test_go.ts";
+import { writeSnapshot } from "./_test_snapshot.ts";
+import { analyze, compareCommits, heapGrowth, profileHandler, readProfile, record } from "./mod.ts";
+
+const RUN = ["run", "-A", "--no-check", ...STD_FLAGS];
+const CLI = [Deno.execPath(), ...RUN, `${import.meta.dirname}/cli.ts`].map((word) => `"${word}"`);
+const OPTIONS = { ignore: Deno.build.os === "windows" };
+
+/** `spin` is on line 4, and on line 1 once the types are gone. It burns CPU time, whatever the load. */
+const SPIN = `interface Unused {
+  field: number;
+}
+function spin() {
+  const kept = [];
+  for (let i = 0; i < 2e7; i++) if (i % 100 === 0) kept.push({ i, root: Math.sqrt(i) });
+  return kept.length;
+}
+`;
+const SPIN_JS = SPIN.replace(/^[^]*?}\n/, "\n\n\n");
+
+async function shell(cwd: string, line: string): Promise<string> {
+  const args = ["-c", `profiler() { ${CLI.join(" ")} "$@"; }; exec 2>&1; ${line}`];
+  const { stdout, success } = await new Deno.Command("sh", { args, cwd }).output();
+  assert(success, new TextDecoder().decode(stdout));
+  return new TextDecoder().decode(stdout);
+}
+
+for (const runtime of ["deno", "node"]) {
+  Deno.test(`a ${runtime} program is recorded, analysed, drawn and compared`, OPTIONS, async () => {
+    using folder = temporaryFolder();
+    const run = (line: string) => shell(folder.path, line);
+    const source = (runtime === "deno" ? SPIN : SPIN_JS).replace("\n", "");
+    Deno.writeTextFileSync(
+      `${folder.path}/myapp`,
+      `#!/usr/bin/env ${runtime}\n${source}function main() { spin(); spin(); }\nmain();\nglobalThis.kept = main;\n`,
+    );
+    assertEquals(
+      await run("profiler record --cpu --duration 30s ./myapp"),
+      "Recording CPU profile for 30s...\nProfile saved to profile.pb.gz\n",
+    );
+    assertMatch(
+      await run("profiler analyze profile.pb.gz"),
+      /^Top 10 by CPU time:\n[^]*? +\d+\.\d% {2}spin \(myapp:4\)\n[^]*\nHot paths:\n[^]*└── spin/,
+    );
+    assertEquals(
+      await run("profiler flamegraph profile.pb.gz > flame.svg"),
+      "Flame graph written to flame.svg\n",
+    );
+    assertMatch(
+      await run("profiler record --mem --allocs ./myapp"),
+      /^Recording memory profile...\n/,
+    );
+    assertMatch(
+      await run("profiler analyze --top 5 mem.pb.gz"),
+      /^Top 5 allocations:\n +[\d.]+ MB {2}spin \(myapp:4\)\n/,
+    );
+    await run("profiler record -o profile2.pb.gz ./myapp && cp profile.pb.gz profile1.pb.gz");
+    assertMatch(
+      await run("profiler diff profile1.pb.gz profile2.pb.gz"),
+      /^Diff \(profile2 vs profile1\):\n +[+-]\d+\.\d% {2}\S/,
+    );
+  });
+}
+
+const worker = `new Worker(import.meta.url, { type: "module" })`;
+const ENDINGS: [name: string, file: string, source: string, exit: unknown, thread?: string][] = [
+  ["throws", "a.ts", `${SPIN}spin(); reportError(new Error("planned"))`, 1],
+  ["exits", "a.ts", `${SPIN}spin(); Deno.exit(3)`, 3],
+  ["is a test", "a_test.ts", `${SPIN}Deno.test("recorded", () => void spin())`, 0],
+  [
+    "terminates its worker",
+    "a.ts",
+    `${SPIN}if ("postMessage" in self) self.postMessage(spin());
+     else { const w = ${worker}; w.onmessage = () => w.terminate(); }`,
+    0,
+    "worker 1",
+  ],
+  [
+    "has a worker on Node.js",
+    "a.mjs",
+    `#!/usr/bin/env node${SPIN_JS}import { isMainThread, Worker } from "node:worker_threads";
+     if (isMainThread) new Worker(new URL(import.meta.url)); else spin();`,
+    0,
+    "worker 1",
+  ],
+  ["is a benchmark", "a_bench.ts", `${SPIN}spin(); Deno.bench("none", { ignore: true }, spin)`, 0],
+];
+
+for (const [name, file, source, exit, thread = "main"] of ENDINGS) {
+  Deno.test(`a program that ${name} leaves its profile, with its own lines`, async () => {
+    using folder = temporaryFolder();
+    const path = `${folder.path}/${file}`;
+    Deno.writeTextFileSync(path, source);
+    const verb = /_(test|bench)/.exec(file)?.[1];
+    const recording = await record(verb ? ["deno", verb, "-A", "--no-check", path] : [path]);
+    const samples = recording.profile.samples.filter(({ labels }) => labels!.thread === thread);
+    const { lines } = analyze({ ...recording.profile, samples });
+    const spin = lines.find(({ name }) => name === "spin");
+    assertEquals([recording.exit, spin?.startLine], [exit, 4]);
+    assert(lines.some(({ name, line }) => name === "spin" && line === 6));
+  });
+}
+
+Deno.test("Ctrl-C ends an endless loop and saves its profile", OPTIONS, async () => {
+  using folder = temporaryFolder();
+  const source = `${SPIN}spin(); Deno.kill(Deno.ppid, "SIGINT"); for (;;) spin();`;
+  Deno.writeTextFileSync(`${folder.path}/a.ts`, source);
+  await shell(folder.path, "profiler record a.ts");
+  assertMatch(
+    await shell(folder.path, "profiler analyze --source spin profile.pb.gz"),
+    /ms +6 {4}for/,
+  );
+});
+
+Deno.test("a trace has the stack of a stall, collections and spans", async () => {
+  using folder = temporaryFolder();
+  Deno.writeTextFileSync(
+    `${folder.path}/a.ts`,
+    `${SPIN}import { Tracer } from "${import.meta.resolve("../../_internal/trace/tracer.ts")}";
+     setTimeout(() => new Tracer().run("job", () => spin() + spin(), { attributes: { id: 7 } }), 20);`,
+  );
+  const command = ["deno", ...RUN, `${folder.path}/a.ts`];
+  const { events } = (await record(command, { kind: "trace", stallMs: 10 })).timeline;
+  assertEquals(events.find(({ name }) => name === "job")?.details[0], "id: 7");
+  assert(events.some(({ kind, details }) => kind === "stall" && details.includes("spin (a.ts:4)")));
+  assert(events.some(({ kind }) => kind === "gc"));
+});
+
+Deno.test(
+  `go tool pprof fetches from \`profileHandler()\`${NEEDS_GO}`,
+  { ignore: !HAS_GO },
+  async () => {
+    using folder = temporaryFolder();
+    const handler = profileHandler();
+    let served = new Uint8Array();
+    const burnForPprof = () => {
+      let sum = 0;
+      for (let i = 0; i < 2e7; i++) sum += Math.sqrt(i);
+      return sum;
+    };
+    await using server = serve({ port: 0 }, async (request: Request) => {
+      const response = handler(request);
+      setTimeout(burnForPprof, 100);
+      return new Response(served = new Uint8Array(await (await response).arrayBuffer()));
+    });
+    const { total, own } = await goTop(
+      `${new URL("/debug/pprof/profile?seconds=1", server.url)}`,
+      folder.path,
+    );
+    const analysis = analyze(readProfile(served));
+    assertEquals(total, analysis.total);
+    assertEquals(
+      own.get("burnForPprof"),
+      analysis.functions.find(({ name }) => name === "burnForPprof")!.own,
+    );
+  },
+);
+
+Deno.test("real heap snapshots show a leak and its holder", OPTIONS, async () => {
+  using folder = temporaryFolder();
+  Deno.writeTextFileSync(
+    `${folder.path}/a.mjs`,
+    `import { writeHeapSnapshot } from "node:v8";
+     class Session { user = 1 }
+     globalThis.registry = new class Registry { open = new Map() };
+     writeHeapSnapshot("a.heapsnapshot");
+     for (let i = 0; i < 20000; i++) registry.open.set(i, new Session());
+     writeHeapSnapshot("b.heapsnapshot");`,
+  );
+  await shell(folder.path, "node a.mjs");
+  const { classes } = await heapGrowth(
+    `${folder.path}/a.heapsnapshot`,
+    `${folder.path}/b.heapsnapshot`,
+  );
+  const session = classes.find(({ name }) => name === "Session")!;
+  assertEquals(session.addedCount, 20_000);
+  assertStringIncludes(session.heldBy.join(" "), "Registry.open Map.table");
+});
+
+Deno.test("1 GB of heap snapshot is read under 400 MB (soak)", {
+  ignore: !Deno.env.get("GROUNDWORK_SOAK") || Deno.build.os !== "linux",
+}, async () => {
+  using folder = temporaryFolder();
+  writeSnapshot(`${folder.path}/a`, 10);
+  writeSnapshot(`${folder.path}/b`, 13_200_000);
+  assert(Deno.statSync(`${folder.path}/b`).size >= 1e9);
+  Deno.writeTextFileSync(
+    `${folder.path}/read.ts`,
+    `import { heapGrowth } from "${import.meta.resolve("./mod.ts")}";
+     console.log((await heapGrowth("a", "b")).classes[0].heldBy.join());
+     console.log(/VmHWM.*/.exec(Deno.readTextFileSync("/proc/self/status"))[0]);`,
+  );
+  const printed = await shell(folder.path, `"${Deno.execPath()}" ${RUN.join(" ")} read.ts`);
+  console.log(printed);
+  assertStringIncludes(printed, "Cache.entries,Array[]");
+  assert(Number(/(\d+) kB/.exec(printed)![1]) < 390_000, printed);
+});
+
+Deno.test("`compareCommits()` runs a commit and the working tree in turns", OPTIONS, async () => {
+  using folder = temporaryFolder();
+  await shell(
+    folder.path,
+    `git init -q && mkdir sub && echo "BenchmarkSort 1 100 ns/op" > sub/result && git add . &&
+     git -c user.name=a -c user.email=a@example.com commit -qm first &&
+     echo "BenchmarkSort 1 50 ns/op" > sub/result`,
+  );
+  const [sort] = await compareCommits("HEAD", ["cat", "result"], {
+    runs: 4,
+    cwd: `${folder.path}/sub`,
+  });
+  assertEquals([sort!.name, sort!.ratio, sort!.interval, sort!.runs], ["Sort", 0.5, [0.5, 0.5], 4]);
+});

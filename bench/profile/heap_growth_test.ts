@@ -1,0 +1,52 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { DiskArray } from "./_disk_array.ts";
+import { writeSnapshot } from "./_test_snapshot.ts";
+import { heapGrowth, ProfileError } from "./mod.ts";
+
+Deno.test("`heapGrowth()` names what grew and what holds it", async () => {
+  using folder = temporaryFolder();
+  const [before, after] = [`${folder.path}/a`, `${folder.path}/b`];
+  writeSnapshot(before, 10);
+  writeSnapshot(after, 30_010);
+  assertEquals(await heapGrowth(before, after), {
+    beforeBytes: 432,
+    afterBytes: 1_200_432,
+    classes: [{
+      name: 'Sessiön "]',
+      addedCount: 30_000,
+      addedBytes: 1_200_000,
+      heldBy: ["Cache.entries", "Array[]"],
+    }],
+  });
+});
+
+Deno.test("`heapGrowth()` refuses a snapshot that is cut off or inconsistent", async () => {
+  using folder = temporaryFolder();
+  const [good, bad] = [`${folder.path}/a`, `${folder.path}/b`];
+  writeSnapshot(good, 3);
+  const text = Deno.readTextFileSync(good);
+  for (
+    const [changed, code] of [
+      ...[0, 50, 290, 350, text.length - 5].map((length) => [text.slice(0, length), "truncated"]),
+      [text.replace('"node_count":6', '"node_count":4000000000'), "truncated"],
+      [text.replace("0,4,10", "0,4,1000"), "malformed"],
+      [text.replace('"self_size"', '"size"'), "malformed"],
+      ["{}", "unknown_format"],
+    ]
+  ) {
+    Deno.writeTextFileSync(bad, changed!);
+    const error = await assertRejects(() => heapGrowth(good, bad), ProfileError) as ProfileError;
+    assertEquals(error.code, code, changed);
+  }
+});
+
+Deno.test("`DiskArray` gives back what did not fit its cache, also between pushes", () => {
+  using folder = temporaryFolder();
+  using array = new DiskArray(`${folder.path}/array`, 8_192);
+  for (let index = 0; index < 9_000; index++) {
+    array.push(3 * index);
+    if (index % 7 === 0) assertEquals(array.at(index >> 2), 3 * (index >> 2));
+  }
+  for (let index = 8_999; index >= 0; index -= 13) assertEquals(array.at(index), 3 * index);
+});

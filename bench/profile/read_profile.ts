@@ -1,0 +1,102 @@
+import { gunzipSync } from "node:zlib";
+import { checkLimits, checkOptions, checkValue } from "../../_internal/options.ts";
+import { decodeText, TextEncodingError } from "../../_internal/text_file.ts";
+import { ProfileBuilder, unreadable } from "./_builder.ts";
+import { isCollapsed, linesOf, readCollapsed } from "./_collapsed.ts";
+import { isPerfHeader, type PerfAnnotation, readPerfScript } from "./_perf_script.ts";
+import { readPprof } from "./_pprof.ts";
+import { readV8Profile } from "./_v8.ts";
+import { DEFAULT_PROFILE_LIMITS, type Profile, type ProfileLimits } from "./profile.ts";
+
+/** Options of {@linkcode readProfile}. */
+export interface ReadProfileOptions {
+  /** Overrides of {@linkcode DEFAULT_PROFILE_LIMITS}. */
+  limits?: Partial<ProfileLimits> | undefined;
+  /** The details of `perf script` to keep in names. Default: none. */
+  perf?: readonly PerfAnnotation[] | undefined;
+}
+
+const PERF_ANNOTATIONS = ["pid", "tid", "kernel", "jit", "address"];
+const ALWAYS_INFLATED_BYTES = 32 * 2 ** 20;
+
+function inflate(bytes: Uint8Array, { maxBytes, maxCompressionRatio }: ProfileLimits): Uint8Array {
+  const allowed = Math.max(ALWAYS_INFLATED_BYTES, bytes.length * maxCompressionRatio);
+  const maxOutputLength = Math.floor(Math.min(maxBytes, allowed, 2 ** 31 - 1));
+  try {
+    return gunzipSync(bytes, { maxOutputLength });
+  } catch (error) {
+    const { code, message } = error as Error & { code?: string };
+    if (code === "ERR_BUFFER_TOO_LARGE") {
+      throw unreadable("too_large", `it inflates to more than ${maxOutputLength} bytes`);
+    }
+    throw code === "Z_BUF_ERROR"
+      ? unreadable("truncated", "its gzip stream is cut off")
+      : unreadable("malformed", `its gzip stream is invalid (${message})`);
+  }
+}
+
+/** Protobuf has control characters among its first bytes, and so has UTF-16 after its mark. */
+function isBinary(bytes: Uint8Array): boolean {
+  const isUtf16 = bytes[0]! >= 0xfe && bytes[1]! >= 0xfe;
+  return !isUtf16 && bytes.subarray(0, 256).some((byte) => byte < 9);
+}
+
+function textOf(bytes: Uint8Array): string {
+  try {
+    return decodeText(bytes, "the profile").text;
+  } catch (error) {
+    if (!(error instanceof TextEncodingError)) throw error;
+    // `perf` copies the names of symbols byte for byte.
+    return new TextDecoder().decode(bytes);
+  }
+}
+
+/**
+ * Reads a profile, and tells its format from its content: pprof, `.cpuprofile`, `.heapprofile`,
+ * collapsed stacks or the output of `perf script`, each with or without gzip.
+ *
+ * @throws {ProfileError} With the code `unknown_format`, `truncated`, `malformed`, `cyclic` or
+ * `too_large`.
+ *
+ * @example
+ * ```ts
+ * import { analyze, readProfile } from "@groundwork/std/profile";
+ * import { assertEquals } from "@std/assert";
+ *
+ * const profile = readProfile("main;parse 3\nmain;print 1\n");
+ * assertEquals(analyze(profile).functions[0]?.name, "parse");
+ * ```
+ */
+export function readProfile(input: Uint8Array | string, options: ReadProfileOptions = {}): Profile {
+  checkValue("readProfile()", "input", input, {
+    expected: "a Uint8Array or a string",
+    test: (value) => typeof value === "string" || value instanceof Uint8Array,
+  });
+  const { limits: given, perf = [] } = checkOptions("readProfile()", options, {
+    limits: "object",
+    perf: {
+      expected: `a list of ${PERF_ANNOTATIONS.join(", ")}`,
+      test: (list) => Array.isArray(list) && list.every((name) => PERF_ANNOTATIONS.includes(name)),
+    },
+  });
+  const limits = checkLimits("readProfile()", DEFAULT_PROFILE_LIMITS, given);
+  if (input.length > limits.maxBytes) {
+    throw unreadable("too_large", `it has more than ${limits.maxBytes} bytes`);
+  }
+  const builder = new ProfileBuilder(limits);
+  if (typeof input !== "string") {
+    if (input[0] === 0x1f && input[1] === 0x8b) input = inflate(input, limits);
+    if (isBinary(input)) return readPprof(input, builder);
+    input = textOf(input);
+  }
+  const text = input.startsWith("\ufeff") ? input.slice(1) : input;
+  if (/^\s*\{\s*(?:["}]|$)/.test(text.slice(0, 100))) return readV8Profile(text, builder);
+  const first = linesOf(text).find((line) => line !== "" && !line.startsWith("#"));
+  if (first === undefined) throw unreadable("truncated", "it is empty");
+  if (isPerfHeader(first)) return readPerfScript(text, builder, perf);
+  if (isCollapsed(first)) return readCollapsed(text, builder);
+  throw unreadable(
+    "unknown_format",
+    "it is not pprof, .cpuprofile, .heapprofile, collapsed stacks or the output of perf script",
+  );
+}

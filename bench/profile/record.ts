@@ -1,0 +1,160 @@
+import { spawn } from "node:child_process";
+import process from "node:process";
+import { checkOptions, checkValue, oneOf } from "../../_internal/options.ts";
+import { isWindows } from "../../_internal/platform.ts";
+import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
+import { connectWebSocket } from "../../web/websocket/mod.ts";
+import { inspectedCommand } from "./_command.ts";
+import { Inspector } from "./_inspector.ts";
+import { Recorder, type RecordingKind } from "./_recorder.ts";
+import type { Profile } from "./profile.ts";
+import { ProfileError } from "./profile_error.ts";
+import type { Timeline } from "./timeline.ts";
+
+/** Options of {@linkcode record}. */
+export interface RecordOptions {
+  /** The subject of the recording. Default: `"cpu"`. */
+  kind?: RecordingKind | undefined;
+  /** Ends the recording, and the program, after this time. Default: when the program ends. */
+  durationMs?: number | undefined;
+  /** The time between CPU samples. Default: 5, and 1 for a trace. */
+  intervalMs?: number | undefined;
+  /** The shortest stall of the event loop that a trace shows. Default: 50. */
+  stallMs?: number | undefined;
+  /** Ends the recording and the program early. The result has the samples so far. */
+  signal?: AbortSignal | undefined;
+}
+
+/** The result of {@linkcode record}. */
+export interface Recording {
+  /** The samples of all threads, each with the label `thread`. */
+  readonly profile: Profile;
+  /** The events of a `"trace"`; empty for the other kinds. */
+  readonly timeline: Timeline;
+  /** The program's exit code, or the signal that killed it; `undefined` if the recording ended first. */
+  readonly exit: number | string | undefined;
+}
+
+const LISTENING = /^Debugger listening on (ws:\/\/127\.0\.0\.1:\d+\/[\da-f-]{36})\s*$/;
+/** The runtimes' other remarks about their inspectors. */
+const REMARK =
+  /^(?:Debugger (?:attached\.|session |ending on )|Visit chrome:\/\/inspect|Deno is waiting for debugger|Waiting for the debugger to disconnect|For help, see: https:\/\/nodejs\.org\/\S+\s*$)/;
+const MAX_MESSAGE_BYTES = 256 * 2 ** 20;
+/** The time that a program has to end after SIGTERM. */
+const GRACE_MS = 5_000;
+
+async function attach(url: string, recorder: Recorder, sockets: Set<() => void>): Promise<void> {
+  const socket = await connectWebSocket(url, {
+    limits: { maxPayloadBytes: MAX_MESSAGE_BYTES, heartbeatMs: Infinity },
+  });
+  const inspector = new Inspector((message) => socket.send(JSON.stringify(message)));
+  const detach = () => {
+    inspector.close();
+    void socket.close();
+  };
+  sockets.add(detach);
+  void recorder.attach(inspector, detach);
+  try {
+    for await (const text of socket) inspector.receive(JSON.parse(text as string));
+  } finally {
+    inspector.close();
+    sockets.delete(detach);
+  }
+}
+
+/**
+ * Runs a Deno or Node.js program and records it with all its workers. The program shares this
+ * process's standard streams. One that throws, exits or is killed still gives its profile.
+ *
+ * @param command `["deno", "test", "-A"]`, `["node", "app.js"]`, or a file with its arguments. A file
+ * runs on Deno with all permissions, unless its first line is a `#!` for `node`.
+ * @throws {ProfileError} With `not_found` or `run_failed` if the program cannot be started.
+ */
+export async function record(
+  command: readonly string[],
+  options: RecordOptions = {},
+): Promise<Recording> {
+  checkValue("record()", "command", command, "strings");
+  if (command.length === 0) throw new TypeError("Cannot use record(): the command is empty");
+  const { kind = "cpu", durationMs = Infinity, signal, ...settings } = checkOptions(
+    "record()",
+    options,
+    {
+      kind: oneOf("cpu", "heap", "allocs", "trace"),
+      durationMs: "positive",
+      intervalMs: "positive",
+      stallMs: "positive",
+      signal: "signal",
+    },
+  );
+  signal?.throwIfAborted();
+  const [program, ...args] = inspectedCommand(command);
+  // In a process group of its own, Ctrl-C reaches the program only after its samples are fetched.
+  const child = spawn(program!, args, {
+    stdio: ["inherit", "inherit", "pipe"],
+    detached: !isWindows,
+  });
+  const recorder = new Recorder({
+    kind,
+    ...settings,
+    isLaunched: true,
+    isBench: args[0] === "bench",
+  });
+  const exited = new Promise<number | string>((resolve, reject) => {
+    child.on("exit", (code, killedBy) => resolve(code ?? killedBy!));
+    child.on("error", (cause) => {
+      reject(new ProfileError("run_failed", `Cannot run ${program}: ${cause.message}`, { cause }));
+    });
+  });
+  const stopped = Promise.withResolvers<undefined>();
+  const stop = () => stopped.resolve(undefined);
+  signal?.addEventListener("abort", stop);
+
+  const detachers = new Set<() => void>();
+  const sessions: Promise<void>[] = [];
+  let timer: Timer | undefined;
+  let failure: unknown;
+  const onLine = (line: string) => {
+    if (line.startsWith("Waiting for the debugger")) recorder.releaseEnded();
+    const url = LISTENING.exec(line)?.[1];
+    if (url === undefined) return void (REMARK.test(line) || process.stderr.write(line, "latin1"));
+    timer ??= systemClock.after(durationMs, stop);
+    sessions.push(
+      attach(url, recorder, detachers).catch((error) => {
+        failure = error;
+        stop();
+      }),
+    );
+  };
+  let partial = "";
+  child.stderr!.setEncoding("latin1").on("data", (text: string) => {
+    const lines = (partial + text).split(/(?<=\n)/);
+    // A prompt or a progress bar has no end of line to wait for.
+    partial = /^(?:De|Visit|Waiting|For)[^\n]{0,120}$/.test(lines.at(-1)!) ? lines.pop()! : "";
+    lines.forEach(onLine);
+  });
+  const printed = new Promise((resolve) => child.stderr!.on("close", resolve));
+
+  try {
+    const exit = await Promise.race([exited, stopped.promise]);
+    const recording = await recorder.finish();
+    for (const detach of detachers) detach();
+    if (exit === undefined) {
+      child.kill("SIGTERM");
+      await deadline(exited, GRACE_MS, () => (child.kill("SIGKILL"), exited));
+    }
+    // A child of the program may hold the pipe open.
+    await Promise.all([deadline(printed, GRACE_MS / 10, () => {}), ...sessions]);
+    if (partial !== "") onLine(partial);
+    if (failure !== undefined && recording.profile.samples.length === 0 || timer === undefined) {
+      const reason = failure instanceof Error ? failure.message : "it ended before it ran any code";
+      throw new ProfileError("run_failed", `Cannot record ${command.join(" ")}: ${reason}`);
+    }
+    return { ...recording, exit };
+  } finally {
+    timer?.cancel();
+    signal?.removeEventListener("abort", stop);
+    child.stderr!.destroy();
+    if (child.exitCode === null && child.signalCode === null) child.kill("SIGKILL");
+  }
+}
