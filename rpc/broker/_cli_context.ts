@@ -1,0 +1,37 @@
+/** The parts that the commands of `cli.ts` share. */
+
+/** The surroundings of a command. */
+export interface CommandContext {
+  /** Returns standard input. */
+  input(): AsyncIterable<Uint8Array>;
+  /** Writes to standard output, and resolves when that has taken it. */
+  write(data: string | Uint8Array): Promise<void>;
+  /** Writes a line to standard error. */
+  error(line: string): void;
+  /** Returns an environment variable. */
+  env(name: string): string | undefined;
+  /** Stops the command. */
+  readonly signal: AbortSignal;
+}
+
+export interface Command {
+  readonly summary: string;
+  /** The arguments, and then the options. */
+  readonly help: string;
+  run(args: readonly string[], context: CommandContext): Promise<"help" | "version" | void>;
+}
+
+/** The surroundings that this process has. */
+export function processContext(signal: AbortSignal): CommandContext {
+  let output: WritableStreamDefaultWriter<Uint8Array> | undefined;
+  return {
+    signal,
+    input: () => Deno.stdin.readable.pipeThrough(new TransformStream(), { signal }),
+    write(data) {
+      output ??= Deno.stdout.writable.getWriter();
+      return output.write(typeof data === "string" ? new TextEncoder().encode(data) : data);
+    },
+    error: console.error,
+    env: (name) => Deno.env.get(name),
+  };
+}

@@ -1,0 +1,216 @@
+/**
+ * Keeps the topology in the log `amqp:topology`, and the same on all brokers. A record's key is the
+ * format's version, 1, and its value an edit (_topology.ts) as a field table; the edits of a change
+ * share a batch. Now and then all definitions are written again, and what precedes them is dropped.
+ *
+ * A single broker logs only what is durable. In a cluster the log's leader makes every change.
+ */
+import { sleep, systemClock } from "../../../_internal/time.ts";
+import { BrokerLogError, type NewRecord, type Replication } from "../log/mod.ts";
+import { PATIENCE_MS, RETRY_MS, Service } from "./_calls.ts";
+import { type Definition, isLasting, keyOf, logNameOf } from "./_definitions.ts";
+import { decodeTable, encodeTable } from "./_fields.ts";
+import type { Change, Edit, Topology } from "./_topology.ts";
+import { AmqpError } from "./errors.ts";
+
+const LOG = "amqp:topology";
+const VERSION = Uint8Array.of(1);
+const MIN_RECORDS_TO_COMPACT = 4_096;
+const RECORDS_PER_BATCH = 256;
+const VISIT_MS = 2_000;
+/** The sweeps that a broker may miss before its transient queues are deleted. */
+const MAX_MISSED_SWEEPS = 10;
+
+const recordOf = (edit: Edit): NewRecord => ({ key: VERSION, value: encodeTable(edit) });
+
+export class Catalog {
+  /** Tells this run of the broker from its earlier ones. */
+  readonly run: string = crypto.randomUUID();
+  readonly #topology: Topology;
+  readonly #replication: Replication;
+  readonly #isPersistent: boolean;
+  readonly #isClustered: boolean;
+  readonly #changes: Service<Change, number>;
+  /** Makes a broker apply the log up to an offset, and returns its run. */
+  readonly #visits: Service<{ offset: number }, string>;
+  readonly #missedSweeps = new Map<number, number>();
+  /** The offset of the first record that has not been applied. */
+  #offset = -1;
+  #last: Promise<unknown> = Promise.resolve();
+  #isSweeping = false;
+  #isClosed = false;
+
+  constructor(topology: Topology, replication: Replication, isPersistent: boolean) {
+    this.#topology = topology;
+    this.#replication = replication;
+    this.#isClustered = replication.members.length > 1;
+    this.#isPersistent = isPersistent;
+    this.#changes = new Service<Change, number>(replication, "amqp-change")
+      .handle((change) => this.#lead(change));
+    this.#visits = new Service<{ offset: number }, string>(replication, "amqp-visit")
+      .handle(async ({ offset }) => {
+        this.#catchUp();
+        if (this.#offset < offset) await this.#refresh();
+        return this.run;
+      });
+  }
+
+  /** Applies what the log has. */
+  open(): void {
+    this.#replication.join(LOG);
+    this.#catchUp();
+  }
+
+  #catchUp(): void {
+    if (this.#isClosed) return;
+    const log = this.#replication.writable(LOG) ?? this.#replication.store.log(LOG);
+    const isFromStart = this.#offset < log.startOffset;
+    // Only the last edit of each counts, so that no queue is opened just to be deleted.
+    const latest = new Map<string, Edit>();
+    if (isFromStart) {
+      for (const [key, definition] of this.#topology.definitions) {
+        latest.set(key, { exists: false, definition });
+      }
+    }
+    const deleted: Definition[] = [];
+    for (const { key, value } of log.records(Math.max(this.#offset, log.startOffset))) {
+      if (key?.[0] !== VERSION[0]) {
+        throw new BrokerLogError("unsupported", `Cannot read ${LOG}: its format is newer`);
+      }
+      const edit = decodeTable(value!) as Edit;
+      latest.set(keyOf(edit.definition), edit);
+      if (isFromStart && !edit.exists) deleted.push(edit.definition);
+    }
+    this.#offset = Math.max(this.#offset, log.durableOffset);
+    for (const edit of latest.values()) this.#topology.apply(edit);
+    if (deleted.length > 0) this.#removeLeftovers(deleted);
+  }
+
+  /** A crash may have come between a queue's deletion and that of its log. */
+  #removeLeftovers(deleted: readonly Definition[]): void {
+    const names = new Set(this.#replication.store.names());
+    for (const one of deleted) {
+      if (one.kind !== "queue" || !names.has(logNameOf(one))) continue;
+      this.#replication.remove(logNameOf(one)).catch(() => {});
+    }
+  }
+
+  /** Applies every change that has been made on any broker. */
+  refresh(): Promise<void> {
+    return this.#isClustered ? this.#patiently(() => this.#refresh()) : Promise.resolve();
+  }
+
+  async #refresh(): Promise<void> {
+    await this.#replication.catchUp(LOG);
+    this.#catchUp();
+  }
+
+  /** Makes a change. When it resolves, every broker that is well has applied it. */
+  change(change: Change): Promise<void> {
+    if (!this.#isClustered) return this.#lead(change).then(() => {});
+    return this.#patiently(async () => {
+      const leader = this.#replication.leader(LOG);
+      if (leader === undefined) throw new Error("it has no leader");
+      if (await this.#changes.call(leader, change, PATIENCE_MS / 3) > this.#offset) {
+        await this.#refresh();
+      }
+    });
+  }
+
+  async #patiently(attempt: () => Promise<void>): Promise<void> {
+    const end = systemClock.monotonic() + PATIENCE_MS;
+    for (;; await sleep(RETRY_MS)) {
+      try {
+        return await attempt();
+      } catch (error) {
+        if (error instanceof AmqpError) throw error;
+        if (!this.#isClosed && systemClock.monotonic() < end) continue;
+        const message = `the cluster is unavailable: ${(error as Error).message}`;
+        throw new AmqpError("internal_error", message);
+      }
+    }
+  }
+
+  /** Resolves when the changes that this broker is leading have been made. */
+  idle(): Promise<unknown> {
+    return this.#last;
+  }
+
+  async #lead(change: Change): Promise<number> {
+    const committed = this.#last.then(() => this.#commit(change));
+    this.#last = committed.catch(() => {});
+    const hasChanged = await committed;
+    const offset = this.#offset;
+    if (!this.#isClustered || !hasChanged) return offset;
+    const well = this.#replication.members.filter((member) => !this.#missedSweeps.get(member));
+    await Promise.all(well.map((member) => this.#visit(member)));
+    return offset;
+  }
+
+  #visit(member: number): Promise<string | undefined> {
+    return this.#visits.call(member, { offset: this.#offset }, VISIT_MS)
+      .catch(() => undefined);
+  }
+
+  async #commit(change: Change): Promise<boolean> {
+    const log = this.#isClosed ? undefined : this.#replication.writable(LOG);
+    if (log === undefined) throw new BrokerLogError("not_leader", `Cannot write ${LOG} here`);
+    if (this.#isClustered) this.#catchUp();
+    const edits = this.#topology.plan(change);
+    // A new binding's ends exist, and those of an old one still do.
+    const logged = edits.filter(({ definition }) => this.#isLogged(definition));
+    if (logged.length > 0) {
+      log.append(logged.map(recordOf));
+      await log.flush();
+    }
+    if (this.#isClustered) this.#catchUp();
+    else for (const edit of edits) this.#topology.apply(edit);
+    const { size } = this.#topology.definitions;
+    if (log.endOffset - log.startOffset > 2 * size + MIN_RECORDS_TO_COMPACT) {
+      // The change has been made; the next one compacts if this fails.
+      await this.#compact().catch(() => {});
+    }
+    return edits.length > 0;
+  }
+
+  #isLogged(definition: Definition): boolean {
+    return this.#isClustered || this.#isPersistent && this.#topology.isDurable(definition);
+  }
+
+  async #compact(): Promise<void> {
+    const log = this.#replication.writable(LOG)!;
+    const start = log.endOffset;
+    const records = [...this.#topology.definitions.values()]
+      .filter((definition) => this.#isLogged(definition))
+      .map((definition) => recordOf({ exists: true, definition }));
+    while (records.length > 0) log.append(records.splice(0, RECORDS_PER_BATCH));
+    await log.flush();
+    await log.dropBefore(start);
+  }
+
+  /** The leader deletes the transient queues of brokers that have restarted or gone. */
+  async sweep(): Promise<void> {
+    if (!this.#isClustered || this.#isSweeping) return;
+    this.#catchUp();
+    if (this.#replication.writable(LOG) === undefined) return this.#missedSweeps.clear();
+    const queues = [...this.#topology.definitions.values()]
+      .filter((one) => one.kind === "queue").filter((queue) => !isLasting(queue));
+    this.#isSweeping = true;
+    await Promise.allSettled(this.#replication.members.map(async (member) => {
+      const run = await this.#visit(member);
+      const missed = run === undefined ? (this.#missedSweeps.get(member) ?? 0) + 1 : 0;
+      this.#missedSweeps.set(member, missed);
+      if (run === undefined && missed < MAX_MISSED_SWEEPS) return;
+      for (const { vhost, name, id, home, run: itsRun } of queues) {
+        if (home !== member || itsRun === run) continue;
+        await this.#lead({ verb: "deleteQueue", vhost, name, id });
+      }
+    }));
+    this.#isSweeping = false;
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await this.#last;
+  }
+}

@@ -1,0 +1,296 @@
+/** The exchanges and queues of one broker, as its connections and the in-process library use them. */
+import { type Log, logEntry } from "../../../_internal/log.ts";
+import { type Clock, systemClock, type Timer } from "../../../_internal/time.ts";
+import type { Replication } from "../log/mod.ts";
+import { BRIDGE_TYPE, DELAYED_TYPE } from "./_arguments.ts";
+import { Catalog } from "./_catalog.ts";
+import { cycleOf, keysIn } from "./_dead_letter.ts";
+import { type ExchangeDefinition, type QueueDefinition, routingTypeOf } from "./_definitions.ts";
+import { type FieldTable, NO_FIELDS } from "./_fields.ts";
+import { decodeProperties, MAX_TTL_MS, type Message, withHeaders } from "./_message.ts";
+import type { DiskAlarm } from "./_message_store.ts";
+import type { Destination, Outcome, QueueCounts } from "./_queue_port.ts";
+import { Queues } from "./_queues.ts";
+import { Replies, REPLY_QUEUE } from "./_replies.ts";
+import { type Edit, Topology, type VirtualHost } from "./_topology.ts";
+import { AmqpError, describe } from "./errors.ts";
+import type { AmqpLimits } from "./limits.ts";
+
+const SWEEP_MS = 1_000;
+
+/** The Kafka topic of an exchange of the type `x-kafka-topic`. */
+export interface TopicLink extends Destination {
+  close(): Promise<void>;
+}
+
+export interface CoreOptions {
+  readonly replication: Replication;
+  /** Whether the logs outlive the process. */
+  readonly isPersistent: boolean;
+  readonly clock: Clock;
+  readonly limits: AmqpLimits;
+  readonly log: Log | undefined;
+  readonly bridge: {
+    /** Creates an exchange's topic, and marks its end as the place from which records are routed. */
+    prepare(exchange: ExchangeDefinition): Promise<void>;
+    link(exchange: ExchangeDefinition, core: Core): TopicLink;
+  };
+}
+
+/** A queue's declaration, as a client gives it. */
+export type QueueRequest = Pick<
+  QueueDefinition,
+  "vhost" | "name" | "durable" | "autoDelete" | "owner" | "arguments"
+>;
+
+/** A queue with its counts. */
+export type QueueInfo = QueueCounts & {
+  /** Its virtual host. */
+  vhost: string;
+  /** Its name. */
+  name: string;
+  /** Whether it outlives a restart. */
+  durable: boolean;
+  /** The arguments of its declaration. */
+  arguments: FieldTable;
+};
+
+class Alarm implements DiskAlarm {
+  readonly listeners: Set<() => void> = new Set();
+  readonly #waiting = new Set<object>();
+
+  get isOn(): boolean {
+    return this.#waiting.size > 0;
+  }
+
+  set(store: object, isWaiting: boolean): void {
+    const wasOn = this.isOn;
+    if (isWaiting) this.#waiting.add(store);
+    else if (wasOn) this.#waiting.delete(store);
+    if (this.isOn !== wasOn) { for (const listener of this.listeners) listener(); }
+  }
+}
+
+/** Returns the wait that the header `x-delay` asks for; clients send it as a number or as text. */
+function delayOf(headers: FieldTable): number {
+  const value = headers["x-delay"];
+  const delayMs = typeof value === "number" || typeof value === "string" ? Number(value) : 0;
+  return delayMs > 0 ? Math.min(Math.ceil(delayMs), MAX_TTL_MS) : 0;
+}
+
+export class Core {
+  readonly clock: Clock;
+  readonly limits: AmqpLimits;
+  readonly topology: Topology;
+  readonly catalog: Catalog;
+  readonly queues: Queues;
+  readonly replies: Replies;
+  /** On while the disk is full. Nothing new may be published then. */
+  readonly alarm: Alarm = new Alarm();
+  /** Called every second. */
+  readonly sweepers: Set<() => void> = new Set();
+  /** Resolves when the queues are recovered, or the start has failed. */
+  readonly started: Promise<void>;
+  /** Set when a shutdown begins, before the connections are closed. */
+  isClosing = false;
+  readonly #start = Promise.withResolvers<void>();
+  readonly #options: CoreOptions;
+  readonly #topics = new Map<ExchangeDefinition, TopicLink>();
+  /** The queues whose deletion has failed, and is tried again. */
+  readonly #undeleted = new Set<QueueDefinition>();
+  #timer: Timer | undefined;
+
+  constructor(options: CoreOptions) {
+    const { replication, clock, limits, isPersistent } = this.#options = options;
+    this.started = this.#start.promise;
+    this.clock = clock;
+    this.limits = limits;
+    this.topology = new Topology(limits, (edit) => this.#observe(edit));
+    this.catalog = new Catalog(this.topology, replication, isPersistent);
+    this.replies = new Replies(replication);
+    this.queues = new Queues(replication, {
+      clock,
+      limits,
+      forward: (vhost, message, done) => this.forward(vhost, message, done),
+      discard: (queue) => void this.discard(queue),
+      warn: (message, details) => this.log("warn", message, details),
+    }, { alarm: this.alarm, run: this.catalog.run, isPersistent });
+    this.alarm.listeners.add(() =>
+      this.alarm.isOn
+        ? this.log("warn", "the disk is full: AMQP publishers are blocked")
+        : this.log("info", "the disk has room again: AMQP publishers are unblocked")
+    );
+  }
+
+  /** Recovers the topology and, on a single broker, the queues. */
+  async start(): Promise<void> {
+    try {
+      this.catalog.open();
+    } finally {
+      await this.queues.recovered().finally(this.#start.resolve);
+    }
+    this.#timer = systemClock.every(SWEEP_MS, () => this.#sweep()).unref();
+  }
+
+  log(level: "debug" | "info" | "warn" | "error", message: string, details: object = {}): void {
+    this.#options.log?.(logEntry(level, message, { ...details }, this.clock));
+  }
+
+  #sweep(): void {
+    this.queues.sweep();
+    this.catalog.sweep().catch((error) => this.log("error", "cannot read the topology", { error }));
+    for (const sweeper of this.sweepers) sweeper();
+    for (const queue of [...this.#undeleted]) this.discard(queue);
+  }
+
+  #observe({ exists, definition }: Edit): void {
+    if (definition.kind === "queue") this.queues[exists ? "add" : "remove"](definition);
+    if (definition.kind !== "exchange" || definition.type !== BRIDGE_TYPE) return;
+    if (exists) this.#topics.set(definition, this.#options.bridge.link(definition, this));
+    else {
+      this.#topics.get(definition)!.close();
+      this.#topics.delete(definition);
+    }
+  }
+
+  async declareExchange(definition: ExchangeDefinition): Promise<void> {
+    const change = { verb: "declare", definition, owner: "" } as const;
+    if (definition.type === BRIDGE_TYPE && this.topology.plan(change).length > 0) {
+      await this.#options.bridge.prepare(definition);
+    }
+    await this.catalog.change(change);
+  }
+
+  /** Declares a queue, and names it if the request does not. */
+  async declareQueue(request: QueueRequest, connection: string): Promise<QueueDefinition> {
+    const id = crypto.randomUUID();
+    const name = request.name || `amq.gen-${id}`;
+    const place = { home: this.#options.replication.self, run: this.catalog.run };
+    const definition = { ...request, kind: "queue", name, id, ...place } as const;
+    await this.catalog.change({ verb: "declare", definition, owner: connection });
+    return this.topology.host(request.vhost).queue(name, connection);
+  }
+
+  /** Deletes a queue, and returns the number of its ready messages. */
+  async deleteQueue(
+    queue: QueueDefinition,
+    { ifUnused = false, ifEmpty = false } = {},
+  ): Promise<number> {
+    const counts = await this.queues.port(queue).counts(false).catch((error) => {
+      // A queue that has stopped can still be deleted.
+      if ((ifUnused || ifEmpty) && error.code !== "not_found") throw error;
+      return { ready: 0, pending: 0, consumers: 0 };
+    });
+    const obstacle = ifUnused && counts.consumers > 0
+      ? "in use"
+      : ifEmpty && counts.ready + counts.pending > 0 && "not empty";
+    if (obstacle) {
+      throw new AmqpError("precondition_failed", `${describe("queue", queue)} ${obstacle}`);
+    }
+    const { vhost, name, id } = queue;
+    await this.catalog.change({ verb: "deleteQueue", vhost, name, id });
+    return counts.ready;
+  }
+
+  /** Deletes a queue that nobody needs any more. A shutdown leaves auto-delete queues alone. */
+  async discard(queue: QueueDefinition): Promise<void> {
+    const { vhost, name, id } = queue;
+    this.#undeleted.delete(queue);
+    if (this.isClosing) return;
+    await this.catalog.change({ verb: "deleteQueue", vhost, name, id })
+      .catch(() => this.#undeleted.add(queue));
+  }
+
+  /** Lists the queues of one virtual host or of all, without those that do not answer. */
+  async listQueues(only?: string): Promise<QueueInfo[]> {
+    const queues = [...this.topology.definitions.values()]
+      .filter((one) => one.kind === "queue").filter(({ vhost }) => vhost === (only ?? vhost));
+    const results = await Promise.allSettled(queues.map(async (queue) => {
+      const { vhost, name, durable } = queue;
+      const counts = await this.queues.port(queue).counts(false);
+      return { vhost, name, durable, arguments: { ...queue.arguments }, ...counts };
+    }));
+    return results.flatMap((result) => result.status === "fulfilled" ? [result.value] : [])
+      .sort((a, b) => a.vhost.localeCompare(b.vhost) || a.name.localeCompare(b.name));
+  }
+
+  /** Returns the destinations of a message, each with its delay. */
+  route(host: VirtualHost, message: Message, headers: FieldTable): Map<Destination, number> {
+    const found = new Map<Destination, number>();
+    const first = host.exchanges.get(message.exchange);
+    if (first === undefined) return found;
+    const keys = headers === NO_FIELDS
+      ? [message.routingKey]
+      : [message.routingKey, ...keysIn(headers.CC), ...keysIn(headers.BCC)];
+    const exchanges = new Map<ExchangeDefinition, number>().set(first, 0);
+    for (let [exchange, delayMs] of exchanges) {
+      if (exchange.type === DELAYED_TYPE) delayMs = delayOf(headers);
+      else if (exchange.type === BRIDGE_TYPE) found.set(this.#topics.get(exchange)!, delayMs);
+      const reach = (target: "queue" | "exchange", name: string) => {
+        const next = target === "exchange" ? host.exchanges.get(name) : undefined;
+        if (next !== undefined && !exchanges.has(next)) exchanges.set(next, delayMs);
+        const queue = target === "queue" ? host.queues.get(name) : undefined;
+        if (queue !== undefined) found.set(this.queues.port(queue), delayMs);
+      };
+      const bindings = host.bindings.get(exchange.name);
+      const type = routingTypeOf(exchange);
+      let hasMatched = false;
+      // The key plays no part in the other types.
+      for (const key of type === "direct" || type === "topic" ? keys : [""]) {
+        if (exchange.name === "") {
+          if (key.startsWith(`${REPLY_QUEUE}.`)) found.set(this.replies.destination(key), 0);
+          else reach("queue", key);
+        }
+        for (const { target, destination } of bindings?.match(type, key, headers) ?? []) {
+          hasMatched = true;
+          reach(target, destination);
+        }
+      }
+      const alternate = hasMatched ? undefined : exchange.arguments["alternate-exchange"];
+      if (alternate !== undefined) reach("exchange", alternate as string);
+    }
+    return found;
+  }
+
+  /** Gives a message to its destinations, and `done` the worst of their outcomes. */
+  send(
+    destinations: Map<Destination, number>,
+    message: Message,
+    headers: FieldTable,
+    done: (outcome: Outcome) => void,
+  ): void {
+    if (destinations.size === 0) return done("stored");
+    if (headers.BCC !== undefined) message = withHeaders(message, { BCC: undefined });
+    let left = destinations.size;
+    let worst: Outcome = "stored";
+    const one = left === 1 ? done : (outcome: Outcome) => {
+      if (outcome !== "stored" && worst !== "failed") worst = outcome;
+      if (--left === 0) done(worst);
+    };
+    for (const [destination, delayMs] of destinations) {
+      const copy = delayMs > 0 ? { ...message, dueAt: message.time + delayMs } : message;
+      destination.publish(copy, one);
+    }
+  }
+
+  /** Routes a dead letter. One that reaches no queue is `rejected`. */
+  forward(vhost: string, message: Message, done: (outcome: Outcome) => void): void {
+    const host = this.topology.host(vhost);
+    const { headers = NO_FIELDS } = decodeProperties(message.properties);
+    const destinations = this.route(host, message, headers);
+    if (destinations.size === 0) return done("rejected");
+    for (const name of cycleOf(headers)) {
+      const queue = host.queues.get(name);
+      if (queue !== undefined) destinations.delete(this.queues.port(queue));
+    }
+    this.send(destinations, message, headers, done);
+  }
+
+  async close(): Promise<void> {
+    this.#timer?.cancel();
+    const topics = [...this.#topics.values()].map((topic) => topic.close());
+    await this.catalog.close();
+    this.queues.close();
+    await Promise.all(topics);
+  }
+}

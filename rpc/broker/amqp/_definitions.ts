@@ -1,0 +1,68 @@
+/** The exchanges, queues and bindings that clients declare, as plain data that a table can hold. */
+import { DELAYED_TYPE } from "./_arguments.ts";
+import { type FieldTable, fingerprint } from "./_fields.ts";
+
+export type ExchangeDefinition = Readonly<{
+  kind: "exchange";
+  vhost: string;
+  name: string;
+  type: string;
+  durable: boolean;
+  autoDelete: boolean;
+  internal: boolean;
+  arguments: FieldTable;
+}>;
+
+export type QueueDefinition = Readonly<{
+  kind: "queue";
+  vhost: string;
+  name: string;
+  /** Tells it from earlier queues of its name. */
+  id: string;
+  durable: boolean;
+  autoDelete: boolean;
+  /** The connection that has an exclusive queue; empty for others. */
+  owner: string;
+  /** The broker that declared it, and that broker's run. A transient queue lives there. */
+  home: number;
+  run: string;
+  arguments: FieldTable;
+}>;
+
+export type BindingDefinition = Readonly<{
+  kind: "binding";
+  vhost: string;
+  source: string;
+  target: "queue" | "exchange";
+  destination: string;
+  routingKey: string;
+  arguments: FieldTable;
+}>;
+
+export type Definition = ExchangeDefinition | QueueDefinition | BindingDefinition;
+
+/** Returns a text that identifies a definition. */
+export function keyOf(definition: Definition): string {
+  if (definition.kind !== "binding") {
+    return JSON.stringify([definition.kind, definition.vhost, definition.name]);
+  }
+  const { vhost, source, target, destination, routingKey } = definition;
+  return JSON.stringify([vhost, source, target, destination, routingKey]) +
+    fingerprint(definition.arguments);
+}
+
+/** Tells whether a queue outlives its broker. An exclusive one ends with its connection. */
+export function isLasting(queue: QueueDefinition): boolean {
+  return queue.durable && queue.owner === "";
+}
+
+/** Returns the name of a queue's log. */
+export function logNameOf(queue: QueueDefinition): string {
+  return `amqp:${isLasting(queue) ? "queue" : "transient"}:${queue.id}`;
+}
+
+/** Returns the type by which an exchange matches its bindings. */
+export function routingTypeOf(exchange: ExchangeDefinition): string {
+  if (exchange.type === DELAYED_TYPE) return exchange.arguments["x-delayed-type"] as string;
+  return exchange.type.startsWith("x-") ? "topic" : exchange.type;
+}

@@ -1,0 +1,272 @@
+/** The consuming half of a channel: consumers, prefetch, and the deliveries that are not settled. */
+import type { QueueDefinition } from "./_definitions.ts";
+import type { Link } from "./_link.ts";
+import type { Message } from "./_message.ts";
+import type { Consumer, Delivery, QueuePort, Settlement } from "./_queue_port.ts";
+import { AmqpError } from "./errors.ts";
+
+interface Source {
+  readonly port: QueuePort;
+  readonly timeoutMs: number;
+}
+
+interface Subscriber extends Consumer, Source {
+  readonly tag: string;
+  unacknowledged: number;
+  /** False until the client knows its tag, and after its end. */
+  isActive: boolean;
+}
+
+interface Unsettled {
+  readonly tag: number;
+  readonly id: number;
+  readonly source: Source;
+  readonly subscriber: Subscriber | undefined;
+  readonly sentAt: number;
+}
+
+export class Deliveries {
+  /** The prefetch count of consumers that start from now on, and that of the channel; 0 for none. */
+  prefetch = 0;
+  sharedPrefetch = 0;
+  isTransactional = false;
+  readonly #link: Link;
+  readonly #channel: number;
+  readonly #subscribers = new Map<string, Subscriber>();
+  /** By tag, in rising order. */
+  #unsettled = new Map<number, Unsettled>();
+  #uncommitted: [Unsettled[], Settlement][] = [];
+  /** The deliveries that count against the shared prefetch; those of `basic.get` do not. */
+  #prefetched = 0;
+  #lastTag = 0;
+  #isClosed = false;
+  /** The tags of consumers whose queue is gone, until the client is told. */
+  readonly #cancelled: string[] = [];
+  #holdsNotices = false;
+
+  constructor(link: Link, channel: number) {
+    this.#link = link;
+    this.#channel = channel;
+  }
+
+  has(tag: string): boolean {
+    return this.#subscribers.has(tag);
+  }
+
+  /** As from RabbitMQ, a client gets the response to its `queue.delete` before its `basic.cancel`. */
+  holdNotices(holds: boolean): void {
+    this.#holdsNotices = holds;
+    if (holds || this.#isClosed) return;
+    for (const consumerTag of this.#cancelled.splice(0)) {
+      this.#link.out().method(this.#channel, "basic.cancel", { consumerTag, noWait: true });
+    }
+  }
+
+  #sourceOf(queue: QueueDefinition): Source {
+    const { queues, limits } = this.#link.core;
+    const timeoutMs = queue.arguments["x-consumer-timeout"] as number | undefined;
+    return { port: queues.port(queue), timeoutMs: timeoutMs ?? limits.consumerTimeoutMs };
+  }
+
+  #room(): number {
+    return this.#link.core.limits.maxUnacknowledged - this.#link.usage.unacknowledged;
+  }
+
+  /** Adds a consumer, and calls `announce` before its first delivery. */
+  async consume(
+    queue: QueueDefinition,
+    options: Pick<Subscriber, "tag" | "noAck" | "exclusive" | "priority">,
+    announce: () => void,
+  ): Promise<void> {
+    const link = this.#link;
+    const { maxConsumers } = link.core.limits;
+    if (link.usage.consumers >= maxConsumers) {
+      throw new AmqpError("not_allowed", `a connection may have ${maxConsumers} consumers`);
+    }
+    const prefetch = this.prefetch || Infinity;
+    const subscriber: Subscriber = {
+      ...options,
+      ...this.#sourceOf(queue),
+      unacknowledged: 0,
+      isActive: false,
+      room: () => {
+        if (!subscriber.isActive || link.isCongested) return 0;
+        if (options.noAck) return Infinity;
+        const shared = (this.sharedPrefetch || Infinity) - this.#prefetched;
+        return Math.max(0, Math.min(prefetch - subscriber.unacknowledged, shared, this.#room()));
+      },
+      deliver: ({ id, message, redelivered }) => {
+        this.send(options.tag, message, redelivered);
+        if (!options.noAck) this.#remember(id, subscriber, subscriber);
+      },
+      cancelled: () => {
+        if (!this.cancel(options.tag) || !link.takesCancel) return;
+        this.#cancelled.push(options.tag);
+        this.holdNotices(this.#holdsNotices);
+      },
+    };
+    await subscriber.port.consume(subscriber);
+    if (this.#isClosed) return subscriber.port.cancel(subscriber);
+    this.#subscribers.set(options.tag, subscriber);
+    link.usage.consumers++;
+    subscriber.isActive = true;
+    announce();
+    if (link.host.queues.get(queue.name) === queue) subscriber.port.resume(subscriber);
+    else subscriber.cancelled();
+  }
+
+  /** Writes a `basic.deliver`. */
+  send(consumerTag: string, message: Message, redelivered: boolean): void {
+    const { exchange, routingKey } = message;
+    const fields = { consumerTag, deliveryTag: ++this.#lastTag, redelivered, exchange, routingKey };
+    this.#link.out().method(this.#channel, "basic.deliver", fields);
+    this.#content(message);
+  }
+
+  /** Writes a `basic.get-ok`. */
+  sendGot({ message, redelivered }: Omit<Delivery, "id">, messageCount: number): void {
+    const { exchange, routingKey } = message;
+    const fields = {
+      deliveryTag: ++this.#lastTag,
+      redelivered,
+      exchange,
+      routingKey,
+      messageCount,
+    };
+    this.#link.out().method(this.#channel, "basic.get-ok", fields);
+    this.#content(message);
+  }
+
+  #content({ properties, body }: Message): void {
+    this.#link.stats.delivered++;
+    this.#link.out().content(this.#channel, properties, body, this.#link.frameMax);
+  }
+
+  #remember(id: number, source: Source, subscriber?: Subscriber): void {
+    const tag = this.#lastTag;
+    const sentAt = this.#link.core.clock.now();
+    this.#unsettled.set(tag, { tag, id, source, subscriber, sentAt });
+    this.#link.usage.unacknowledged++;
+    if (subscriber === undefined) return;
+    subscriber.unacknowledged++;
+    this.#prefetched++;
+  }
+
+  async get(queue: QueueDefinition, noAck: boolean): Promise<void> {
+    if (!noAck && this.#room() <= 0) {
+      const message =
+        `a connection may have ${this.#link.usage.unacknowledged} unacknowledged messages`;
+      throw new AmqpError("precondition_failed", message);
+    }
+    const source = this.#sourceOf(queue);
+    const got = await source.port.get();
+    if (this.#isClosed) return got && source.port.settle([got.id], "release");
+    if (got === undefined) return this.#link.out().method(this.#channel, "basic.get-empty");
+    this.sendGot(got, got.ready);
+    if (noAck) source.port.settle([got.id], "ack");
+    else this.#remember(got.id, source);
+  }
+
+  /** Tells whether there was such a consumer. */
+  cancel(tag: string): boolean {
+    const subscriber = this.#subscribers.get(tag);
+    if (subscriber === undefined) return false;
+    this.#subscribers.delete(tag);
+    this.#link.usage.consumers--;
+    subscriber.isActive = false;
+    subscriber.port.cancel(subscriber);
+    return true;
+  }
+
+  resume(): void {
+    const [first] = this.#subscribers.values();
+    if (first === undefined) return;
+    const byPort = Map.groupBy(this.#subscribers.values(), ({ port }) => port);
+    for (const [port, subscribers] of byPort) port.settle([], "ack", subscribers);
+    // The first may have used up all the room, so the next time another one is first.
+    if (this.#subscribers.delete(first.tag)) this.#subscribers.set(first.tag, first);
+  }
+
+  /** Handles `basic.ack`, `basic.nack` and `basic.reject`. */
+  settle(tag: number, multiple: boolean, how: Settlement): void {
+    const isAll = multiple && tag === 0;
+    const last = this.#unsettled.get(tag);
+    if (last === undefined && !isAll) {
+      throw new AmqpError("precondition_failed", `unknown delivery tag ${tag}`);
+    }
+    const entries = multiple ? [] : [last!];
+    if (multiple) {
+      for (const entry of this.#unsettled.values()) {
+        if (entries.push(entry) > 0 && entry === last) break;
+      }
+    }
+    for (const entry of entries) this.#unsettled.delete(entry.tag);
+    if (this.isTransactional) this.#uncommitted.push([entries, how]);
+    else this.#finish(entries, how);
+  }
+
+  #finish(entries: readonly Unsettled[], how: Settlement): void {
+    const wasFull = this.#room() <= 0;
+    const wasSharedFull = this.sharedPrefetch > 0 && this.#prefetched >= this.sharedPrefetch;
+    const byPort = new Map<QueuePort, { ids: number[]; freed: Set<Consumer> }>();
+    for (const { id, source: { port }, subscriber } of entries) {
+      let group = byPort.get(port);
+      if (group === undefined) byPort.set(port, group = { ids: [], freed: new Set() });
+      group.ids.push(id);
+      if (subscriber === undefined) continue;
+      group.freed.add(subscriber);
+      subscriber.unacknowledged--;
+      this.#prefetched--;
+    }
+    this.#link.usage.unacknowledged -= entries.length;
+    for (const [port, { ids, freed }] of byPort) {
+      // Under a shared prefetch the room goes to whoever has waited longest.
+      port.settle(ids, how, wasSharedFull ? undefined : freed);
+    }
+    if (wasFull) this.#link.resume();
+    else if (wasSharedFull) this.resume();
+  }
+
+  /** Requeues all that is unsettled. */
+  recover(): void {
+    const entries = [...this.#unsettled.values()];
+    this.#unsettled.clear();
+    this.#finish(entries, "requeue");
+  }
+
+  async commit(): Promise<void> {
+    const ports = new Set<QueuePort>();
+    for (const [entries, how] of this.#uncommitted.splice(0)) {
+      for (const { source } of entries) ports.add(source.port);
+      this.#finish(entries, how);
+    }
+    await Promise.all([...ports].map((port) => port.flush()));
+  }
+
+  rollback(): void {
+    if (this.#uncommitted.length === 0) return;
+    const entries = this.#uncommitted.splice(0).flatMap(([entries]) => entries)
+      .concat([...this.#unsettled.values()]).sort((a, b) => a.tag - b.tag);
+    this.#unsettled = new Map(entries.map((entry) => [entry.tag, entry]));
+  }
+
+  /** Throws if a delivery has waited too long for its acknowledgement. */
+  checkTimeouts(): void {
+    const now = this.#link.core.clock.now();
+    for (const { sentAt, source: { timeoutMs } } of this.#unsettled.values()) {
+      if (now - sentAt <= timeoutMs) continue;
+      throw new AmqpError(
+        "precondition_failed",
+        `delivery acknowledgement on channel ${this.#channel} timed out after ${timeoutMs} ms`,
+      );
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    for (const subscriber of this.#subscribers.values()) subscriber.isActive = false;
+    for (const tag of [...this.#subscribers.keys()]) this.cancel(tag);
+    this.rollback();
+    this.recover();
+  }
+}

@@ -1,0 +1,61 @@
+/** The broker's part in opening a connection: its properties, and the check of a login. */
+import { createHash, timingSafeEqual } from "node:crypto";
+import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
+import { VERSION } from "../../../_internal/command_line.ts";
+import { decodeTable } from "./_fields.ts";
+import type { Fields } from "./_methods.ts";
+import { AmqpError } from "./errors.ts";
+
+export const FRAME_MAX = 131_072;
+export const MIN_FRAME_MAX = 4_096;
+export const HEARTBEAT_SECONDS = 60;
+
+export const START: Fields<"connection.start"> = {
+  versionMajor: 0,
+  versionMinor: 9,
+  serverProperties: {
+    product: "groundwork",
+    version: VERSION,
+    capabilities: {
+      publisher_confirms: true,
+      exchange_exchange_bindings: true,
+      "basic.nack": true,
+      consumer_cancel_notify: true,
+      "connection.blocked": true,
+      consumer_priorities: true,
+      authentication_failure_close: true,
+      per_consumer_qos: true,
+      direct_reply_to: true,
+    },
+  },
+  mechanisms: new TextEncoder().encode("PLAIN AMQPLAIN"),
+  locales: new TextEncoder().encode("en_US"),
+};
+
+const digest = (text: string): Uint8Array => createHash("sha256").update(text).digest();
+
+function credentialsOf({ mechanism, response }: Fields<"connection.start-ok">): unknown[] {
+  if (mechanism === "PLAIN") {
+    const parts = decodeUtf8Loosely(response, 0, response.length).split("\0");
+    return parts.length === 3 ? parts.slice(1) : [];
+  }
+  if (mechanism !== "AMQPLAIN") {
+    throw new AmqpError("command_invalid", `unknown authentication mechanism '${mechanism}'`);
+  }
+  const { LOGIN, PASSWORD } = decodeTable(response);
+  return [LOGIN, PASSWORD];
+}
+
+/** Returns the name of the user who has logged in. */
+export function logIn(
+  login: Fields<"connection.start-ok">,
+  users: ReadonlyMap<string, string>,
+): string {
+  const [user, password] = credentialsOf(login);
+  if (typeof user === "string" && typeof password === "string") {
+    const isRight = timingSafeEqual(digest(password), digest(users.get(user) ?? ""));
+    if (isRight && users.has(user)) return user;
+  }
+  const message = `Login was refused using authentication mechanism ${login.mechanism}`;
+  throw new AmqpError("access_refused", message);
+}

@@ -1,0 +1,42 @@
+import type { Core } from "./_core.ts";
+import type { QueueDefinition } from "./_definitions.ts";
+import type { FrameWriter } from "./_methods.ts";
+import type { VirtualHost } from "./_topology.ts";
+
+/** The counts of the AMQP side. */
+export interface AmqpStats {
+  /** The open connections. */
+  connections: number;
+  /** The messages that clients have published. */
+  published: number;
+  /** The messages that clients have been sent. */
+  delivered: number;
+}
+
+/** A connection, as its channels see it. */
+export interface Link {
+  readonly core: Core;
+  readonly stats: AmqpStats;
+  /** The owner of its exclusive queues. */
+  readonly id: string;
+  readonly host: VirtualHost;
+  readonly user: string;
+  readonly frameMax: number;
+  /** Whether the client understands a `basic.cancel` from the broker. */
+  readonly takesCancel: boolean;
+  /** Whether so much waits to be written that deliveries must pause. */
+  readonly isCongested: boolean;
+  /** Whether so much waits that the client is taken to have stopped reading. */
+  readonly isFlooded: boolean;
+  /** The use of the limits that its channels share. */
+  readonly usage: { consumers: number; unacknowledged: number; uncommittedBytes: number };
+  readonly exclusiveQueues: Set<QueueDefinition>;
+  /** Returns the writer for frames, which are then sent by themselves. */
+  out(): FrameWriter;
+  /** Counts the weight of messages that are published and, when negative, that are now stored. */
+  inFlight(bytes: number): void;
+  /** Resolves when all that the client has published is stored or refused. */
+  stored(): Promise<void>;
+  /** Resumes the consumers of all channels. */
+  resume(): void;
+}

@@ -1,0 +1,41 @@
+import type { ByteStream } from "../../../_internal/net/byte_stream.ts";
+import { type Access, Connection } from "./_connection.ts";
+import { Core, type CoreOptions } from "./_core.ts";
+import type { AmqpStats } from "./_link.ts";
+
+/** Serves AMQP 0-9-1 on byte streams. Its owner listens, and closes the logs after it. */
+export class AmqpServer {
+  readonly core: Core;
+  readonly #access: Access;
+  readonly #connections = new Map<Connection, Promise<void>>();
+  readonly #stats: AmqpStats = { connections: 0, published: 0, delivered: 0 };
+
+  constructor(options: CoreOptions & Access) {
+    this.core = new Core(options);
+    this.#access = options;
+  }
+
+  /** Serves one client, after `core.start()`, until its connection has ended. */
+  async serve(stream: ByteStream): Promise<void> {
+    const connection = new Connection(stream, this.core, this.#access, this.#stats);
+    const served = connection.serve().finally(() => this.#connections.delete(connection));
+    this.#connections.set(connection, served);
+    await served;
+  }
+
+  stats(): AmqpStats {
+    return { ...this.#stats, connections: this.#connections.size };
+  }
+
+  /** Cuts all connections, as a broken network does. */
+  dropConnections(): void {
+    for (const connection of this.#connections.keys()) connection.drop();
+  }
+
+  async close(): Promise<void> {
+    this.core.isClosing = true;
+    await Promise.all([...this.#connections.keys()].map((connection) => connection.shutDown()));
+    await this.core.close();
+    await Promise.all(this.#connections.values());
+  }
+}

@@ -1,0 +1,126 @@
+import type { Log } from "../../_internal/log.ts";
+import { checkServerTls, type ServerTls } from "../../_internal/net/server_tls.ts";
+import {
+  checkLimits,
+  checkOptions,
+  type CustomRule,
+  integer,
+  oneOf,
+  type OptionRules,
+} from "../../_internal/options.ts";
+import type { Clock } from "../../_internal/time.ts";
+import { isTable } from "./amqp/_fields.ts";
+import { type AmqpLimits, DEFAULT_AMQP_LIMITS } from "./amqp/limits.ts";
+import { type BrokerAddress, DEFAULT_KAFKA_LIMITS, type KafkaLimits } from "./kafka/mod.ts";
+import type { Replication, SyncMode } from "./log/mod.ts";
+
+/** The bounds of a broker. */
+export interface BrokerLimits extends AmqpLimits, KafkaLimits {
+  /** The connections of both protocols together. Further ones are closed at once. */
+  maxConnections: number;
+  /** The size of the logs of a broker without a folder, beyond which it acts as on a full disk. */
+  maxMemoryBytes: number;
+}
+
+/** The defaults of {@linkcode BrokerLimits}. */
+export const DEFAULT_BROKER_LIMITS: Readonly<BrokerLimits> = Object.freeze({
+  ...DEFAULT_AMQP_LIMITS,
+  ...DEFAULT_KAFKA_LIMITS,
+  maxConnections: 4_096,
+  maxMemoryBytes: 2 ** 30,
+});
+
+/** Options of `Broker.start()`. */
+export interface BrokerOptions {
+  /** The port of AMQP; 0 picks a free one. Default: 5672. */
+  port?: number | undefined;
+  /** The port of Kafka. Default: 9092, or a free one if `port` is 0. */
+  kafkaPort?: number | undefined;
+  /** The address to listen on. Default: 127.0.0.1. */
+  hostname?: string | undefined;
+  /** The data folder. Default: none, so that everything is in memory. */
+  path?: string | undefined;
+  /** When writes are synced: before they are acknowledged (default), every second, or never. */
+  sync?: SyncMode | undefined;
+  /** Passwords by user name, for both protocols. Default: guest/guest for AMQP, no login for Kafka. */
+  users?: Readonly<Record<string, string>> | undefined;
+  /** Allows a `hostname` other than loopback without `users`. */
+  allowAnonymous?: boolean | undefined;
+  /** AMQP's virtual hosts beside `/`. */
+  vhosts?: readonly string[] | undefined;
+  /** The address that Kafka's clients are told. Default: the one that each has connected to. */
+  advertised?: Partial<BrokerAddress> | undefined;
+  /** Whether a Kafka client that asks for an unknown topic creates it. Default: true. */
+  autoCreateTopics?: boolean | undefined;
+  /** The partitions of a topic that is created without a number. Default: 1. */
+  defaultPartitions?: number | undefined;
+  /** The logs of a cluster, in place of `path`. Whoever has made them closes them. */
+  replication?: Replication | undefined;
+  /** Serves both ports with TLS. */
+  tls?: ServerTls | undefined;
+  /** Default: {@linkcode DEFAULT_BROKER_LIMITS}. */
+  limits?: Partial<BrokerLimits> | undefined;
+  /** Receives log entries. */
+  log?: Log | undefined;
+  /** Times TTLs, delays, retention and sessions. Heartbeats and long polls keep real time. */
+  clock?: Clock | undefined;
+  /** Closes the broker when it aborts. */
+  signal?: AbortSignal | undefined;
+}
+
+const OWNER = "Broker.start()";
+const TEXT: CustomRule = {
+  expected: "a string that is not empty",
+  test: (value) => typeof value === "string" && value !== "",
+};
+const RULES: OptionRules<BrokerOptions> = {
+  port: "port",
+  kafkaPort: "port",
+  hostname: TEXT,
+  path: TEXT,
+  sync: oneOf("always", "interval", "never"),
+  users: {
+    expected: "an object of one or more names with passwords that are not empty",
+    test: (value) =>
+      isTable(value) && Object.keys(value).length > 0 && Object.values(value).every(TEXT.test),
+  },
+  allowAnonymous: "boolean",
+  vhosts: "strings",
+  advertised: "object",
+  autoCreateTopics: "boolean",
+  defaultPartitions: integer(1, 10_000),
+  replication: "object",
+  tls: "object",
+  limits: "object",
+  log: "function",
+  clock: "clock",
+  signal: "signal",
+};
+const POLICY = {
+  guards: ["users"],
+  aliases: { amqpPort: "port", host: "hostname", data: "path", password: "users" },
+};
+
+export function isLoopback(hostname: string): boolean {
+  return /^(?:localhost|(?:::ffff:)?127(?:\.\d{1,3}){3}|::1)$/i.test(hostname);
+}
+
+export function checkBrokerOptions(given: BrokerOptions): BrokerOptions & { limits: BrokerLimits } {
+  const options = checkOptions(OWNER, given, RULES, POLICY);
+  const { hostname = "127.0.0.1", users, allowAnonymous, path, sync, replication, tls } = options;
+  const refuse = (reason: string): never => {
+    throw new TypeError(`Cannot use ${OWNER}: ${reason}`);
+  };
+  if (users && allowAnonymous) refuse('give "users" or "allowAnonymous", not both');
+  if (!users && !allowAnonymous && !isLoopback(hostname)) {
+    refuse(`anyone who reaches ${hostname} could log in; give "users", or "allowAnonymous"`);
+  }
+  if (replication && path) refuse('give "path" or "replication", not both');
+  if (sync && !path) refuse('"sync" needs "path"');
+  return {
+    ...options,
+    advertised: checkOptions(OWNER, options.advertised, { hostname: TEXT, port: "port" }),
+    tls: tls && checkServerTls(OWNER, tls),
+    limits: checkLimits(OWNER, DEFAULT_BROKER_LIMITS, options.limits),
+  };
+}
