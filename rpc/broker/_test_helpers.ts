@@ -3,7 +3,7 @@ import type { FileSystem } from "../../_internal/disk/file_system.ts";
 import { streamPair } from "../../_internal/net/byte_stream.ts";
 import { sleep } from "../../_internal/time.ts";
 import { AmqpClient, type Received } from "./amqp/_client.ts";
-import { type FieldTable } from "./amqp/_fields.ts";
+import type { FieldTable } from "./amqp/_fields.ts";
 import { decodeProperties, type MessageProperties } from "./amqp/_message.ts";
 import type { MethodName } from "./amqp/_methods.ts";
 import { LogStore, standalone } from "./log/mod.ts";

@@ -277,18 +277,20 @@ export class Queue implements QueuePort {
   }
 
   /** Moves start from an empty stack, since they may lead back to this queue. */
-  #scheduleMoves(): void {
-    if (this.#isMoveDue || this.#moves.size === 0) return;
+  #scheduleMoves(turn?: Promise<void>): void {
+    if (this.#isMoveDue || this.#moves.size === 0 || this.#ended) return;
     this.#isMoveDue = true;
     const run = () => {
-      this.#isMoveDue = false;
       try {
         this.#startMoves();
       } catch (error) {
         this.fail(error);
       }
+      this.#isMoveDue = false;
+      if (this.#moves.size > 0 && this.#movingBytes < MAX_MOVING_BYTES) {
+        this.#scheduleMoves(turnIfDue(STEPS_PER_TURN));
+      }
     };
-    const turn = turnIfDue(64);
     if (turn) turn.then(run);
     else microtask(run);
   }
