@@ -60,12 +60,14 @@ export function socketNetwork(
     const link = {
       close: () => closeStream(stream),
       async exchange(frame: Uint8Array) {
+        stream.ref();
         await writeAll(stream, frame);
         const start = await reader.read(4);
         const size = start ? int32At(start, 0) >>> 0 : 0;
         if (size > MAX_RESPONSE_BYTES) throw new Error("the response is not Kafka's");
         const response = start && await reader.read(size);
         if (response === undefined) throw new Error("it has closed the connection");
+        stream.unref();
         return response;
       },
     };

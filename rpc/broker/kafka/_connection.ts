@@ -48,6 +48,8 @@ export class Connection {
   #written: Promise<void> = Promise.resolve();
   /** Closing a stream need not end a write that waits for its reader. */
   #endWrite = () => {};
+  /** How much of the next request has come. */
+  #heldBytes = 0;
   #pipelined = 0;
   #pipelinedBytes = 0;
 
@@ -85,8 +87,14 @@ export class Connection {
         "it did not log in",
       );
     }
+    const release = () => {
+      this.#context.counts.bufferedBytes -= this.#heldBytes;
+      this.#heldBytes = 0;
+    };
+    let next = this.#read();
     try {
-      for (let next = this.#read(), bytes; (bytes = await next) && !this.#isClosed;) {
+      for (let bytes; (bytes = await next) && !this.#isClosed;) {
+        release();
         // Reading ahead notices a client that leaves during a long poll.
         const mayReadAhead = this.#isLoggedIn;
         if (mayReadAhead) next = this.#read();
@@ -99,13 +107,15 @@ export class Connection {
     } catch (error) {
       this.close(error);
     }
+    await next;
+    release();
   }
 
   /** Returns the next frame's contents; `undefined` once the client has left or was sent away. */
   async #read(): Promise<Uint8Array | undefined> {
     const { limits, counts } = this.#context;
     let timer = this.#closeAfter(limits.idleTimeoutMs);
-    let heldBytes = 0;
+
     try {
       const start = await this.#reader.read(4);
       const size = start === undefined ? 0 : int32At(start, 0);
@@ -126,9 +136,11 @@ export class Connection {
         timer = this.#closeAfter(limits.requestTimeoutMs, "its request was not completed");
       }
       const bytes = start && await this.#reader.read(size, (count) => {
-        heldBytes += count;
+        this.#heldBytes += count;
         counts.bufferedBytes += count;
-        if (heldBytes <= SMALL_BYTES || counts.bufferedBytes <= limits.maxBufferedBytes) return;
+        if (this.#heldBytes <= SMALL_BYTES || counts.bufferedBytes <= limits.maxBufferedBytes) {
+          return;
+        }
         this.close(refusal("message_too_large", "the buffers of all clients are full"));
       });
       if (bytes !== undefined) return bytes;
@@ -136,7 +148,6 @@ export class Connection {
       // A connection that is reset has ended like any other.
     } finally {
       timer.cancel();
-      counts.bufferedBytes -= heldBytes;
     }
     this.#left.abort();
     return undefined;

@@ -157,9 +157,9 @@ export function groupApis(context: CoordinatorApiContext): Handlers<
     async OffsetFetch(request, { version }) {
       const fetch = (group: Parameters<typeof fetchOffsets>[1]) =>
         fetchOffsets(context, group, request.requireStable);
-      return version < 8
-        ? fetch(request)
-        : { groups: await Promise.all(request.groups.map(fetch)) };
+      if (version < 8) return fetch(request);
+      const distinct = new Map(request.groups.map((group) => [group.groupId, group]));
+      return { groups: await Promise.all([...distinct.values()].map(fetch)) };
     },
 
     OffsetDelete: ({ groupId, topics }) =>
@@ -188,7 +188,7 @@ export function groupApis(context: CoordinatorApiContext): Handlers<
       }),
 
     DescribeGroups: async (request) => ({
-      groups: await Promise.all(request.groups.map(async (groupId) => ({
+      groups: await Promise.all([...new Set(request.groups)].map(async (groupId) => ({
         groupId,
         operations: request.withOperations ? OPERATIONS.group : undefined,
         ...await answer(context, ({ groups }) => {

@@ -1,4 +1,5 @@
 /** The shape of the functions that answer requests, and how their failures become error codes. */
+import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { BrokerLogError, type BrokerLogErrorCode } from "../log/log_error.ts";
 import type { BrokerAddress } from "./options.ts";
 import type { ApiName, NewResponse, Request } from "./protocol/apis.ts";
@@ -59,17 +60,24 @@ export async function attempt<Result extends object>(
 }
 
 /** Answers each partition of a request's topics. */
-export function eachPartition<Part extends { partition: number } | number, Result extends object>(
+export async function eachPartition<
+  Part extends { partition: number } | number,
+  Result extends object,
+>(
   topics: readonly { name: string; partitions: readonly Part[] }[],
   answer: (topic: string, part: Part) => Result | void | Promise<Result | void>,
 ): Promise<{ name: string; partitions: ({ partition: number } & Partial<Result & Failure>)[] }[]> {
-  return Promise.all(topics.map(async ({ name, partitions }) => ({
-    name,
-    partitions: await Promise.all(partitions.map(async (part) => ({
-      partition: typeof part === "number" ? part : part.partition,
-      ...await attempt(() => answer(name, part)),
-    }))),
-  })));
+  const answers = [];
+  for (const { name, partitions: parts } of topics) {
+    const partitions = [];
+    for (const part of parts) {
+      const partition = typeof part === "number" ? part : part.partition;
+      partitions.push({ partition, ...await attempt(() => answer(name, part)) });
+      await turnIfDue(4);
+    }
+    answers.push({ name, partitions });
+  }
+  return answers;
 }
 
 /** The bits of the operations that a client may do, which without ACLs are all that apply. */

@@ -21,6 +21,9 @@ const COORDINATOR_CONFIGS = { "cleanup.policy": "compact", "segment.bytes": Stri
 /** A broker that was away must still learn of deleted topics, so their tombstones stay. */
 const METADATA_CONFIGS = { ...COORDINATOR_CONFIGS, "delete.retention.ms": "-1" };
 
+const segmentBytesOf = (configs: Configs): number | undefined =>
+  Number(configs["segment.bytes"]) || undefined;
+
 /** The partitions of this broker: those that it leads, and the upkeep of all its copies. */
 export class Partitions {
   readonly #replication: Replication;
@@ -43,8 +46,7 @@ export class Partitions {
     const log = this.#replication.writable(logNameOf(topic, partition));
     if (log === undefined) throw refusal("not_leader_or_follower");
     const copy = this.#replication.store.log(log.name);
-    const segmentBytes = topic.configs["segment.bytes"];
-    if (segmentBytes !== undefined) copy.segmentBytes = Number(segmentBytes);
+    copy.segmentBytes = segmentBytesOf(topic.configs);
     if (!this.#led.has(log)) {
       this.#led.set(log, Producers.load(copy).then((producers) => ({ log, producers })));
     }
@@ -100,7 +102,7 @@ export class Partitions {
     if (log.segments.length === 0 || log.signal.aborted) return;
     const now = this.#clock.now();
     const policy = configOf(configs, "cleanup.policy");
-    if (configs["segment.bytes"]) log.segmentBytes = numberOf(configs, "segment.bytes");
+    log.segmentBytes = segmentBytesOf(configs);
     if (policy.includes("delete")) {
       const oldest = now - numberOf(configs, "retention.ms");
       await retain(log, oldest, numberOf(configs, "retention.bytes"));

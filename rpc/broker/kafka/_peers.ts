@@ -22,6 +22,8 @@ export class Peers {
   readonly addresses = new Map<number, BrokerAddress>();
   /** Resolves when each has been asked once. */
   readonly ready: Promise<unknown>;
+  /** Exchanges addresses with each. */
+  readonly poll: () => Promise<unknown>;
   readonly #replication: Replication;
   readonly #timer: Timer | undefined;
   readonly #signal: AbortSignal;
@@ -38,7 +40,7 @@ export class Peers {
       note(from, decode(request));
       return Promise.resolve(encode(own()));
     });
-    const poll = () =>
+    this.poll = () =>
       Promise.all(others.map(async (id) => {
         const answer = replication.call(id, "kafka.address", encode(own())).then(
           decode,
@@ -46,8 +48,8 @@ export class Peers {
         );
         note(id, await deadline(answer, 3 * POLL_MS, () => ({})));
       }));
-    this.ready = poll();
-    if (others.length > 0) this.#timer = systemClock.every(POLL_MS, poll).unref();
+    this.ready = this.poll();
+    if (others.length > 0) this.#timer = systemClock.every(POLL_MS, this.poll).unref();
     signal.addEventListener("abort", () => this.#timer?.cancel());
   }
 

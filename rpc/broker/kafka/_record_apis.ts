@@ -59,7 +59,8 @@ function prepare({ clock, limits }: RecordContext, bytes: Uint8Array, configs: C
     batch = new RecordBatch(batch.rewrite(batch.records(), wanted as Compression));
   }
   const now = clock.now();
-  if (configOf(configs, "message.timestamp.type") === "LogAppendTime") {
+  // Retention would take records without a timestamp for old.
+  if (configOf(configs, "message.timestamp.type") === "LogAppendTime" || batch.maxTimestamp < 0) {
     batch.setAppendTime(now);
     return { batch, appendTime: now };
   }
@@ -72,7 +73,7 @@ function prepare({ clock, limits }: RecordContext, bytes: Uint8Array, configs: C
   return { batch, appendTime: -1 };
 }
 
-/** Appends a batch. It is acknowledged once the log that this returns has been flushed. */
+/** Appends a batch. It may be acknowledged once `durable` has resolved. */
 async function append(
   context: RecordContext,
   transactionalId: string | null,
@@ -98,7 +99,9 @@ async function append(
     context.counts.recordsIn += batch.count;
     context.counts.bytesIn += batch.bytes.length;
   }
-  return { log, offset, appendTime, startOffset: log.startOffset };
+  const durable = log.flush();
+  durable.catch(() => {});
+  return { durable, offset, appendTime, startOffset: log.startOffset };
 }
 
 async function produce(context: RecordContext, request: Request<"Produce">, call: Call) {
@@ -118,7 +121,7 @@ async function produce(context: RecordContext, request: Request<"Produce">, call
     topics: await eachPartition(topics, async (_, part) => {
       const result = appended.get(part)!;
       if ("failure" in result) throw result.failure;
-      await result.log.flush();
+      await result.durable;
       return result;
     }),
   };
@@ -174,15 +177,16 @@ async function fetch(
   for (;;) {
     const spareBytes = limits.maxBufferedBytes - counts.bufferedBytes;
     const maxBytes = Math.min(request.maxBytes, limits.maxFetchBytes, spareBytes / 4);
-    let sizeBytes = 0;
+    let [sizeBytes, readBytes] = [0, 0];
     let isFinal = false;
     const read = (source: Partition, offset: number, partitionBytes: number) => {
       const { log, producers } = source;
       if (log.signal.aborted) throw refusal("not_leader_or_follower");
       if (offset < log.startOffset || offset > log.endOffset) throw refusal("offset_out_of_range");
-      const room = Math.max(0, Math.floor(Math.min(partitionBytes, maxBytes - sizeBytes)));
+      const room = Math.max(0, Math.floor(Math.min(partitionBytes, maxBytes - readBytes)));
       const end = room === 0 && sizeBytes > 0 ? 0 : endOf(source, request.isolation);
       let records = log.read(offset, room, end);
+      readBytes += records.length;
       // Only a response's first batch may pass the limits, so that its consumer gets on.
       if (records.length > room && sizeBytes > 0) [records, isFinal] = [new Uint8Array(0), true];
       sizeBytes += records.length;

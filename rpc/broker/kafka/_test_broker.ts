@@ -36,9 +36,10 @@ export function testBroker(
   options: Partial<KafkaServiceOptions> & { fileSystem?: FileSystem; path?: string } = {},
 ) {
   const { fileSystem, clock, path = fileSystem && "data" } = options;
-  const store = LogStore.open(path, { fileSystem, clock });
+
   const warnings: LogEntry[] = [];
   const log = (entry: LogEntry) => warnings.push(entry);
+  const store = LogStore.open(path, { fileSystem, clock, log });
   const service = new KafkaService({ replication: standalone(store), log, ...options });
   const listeners: { close(): Promise<void> }[] = [];
   return {

@@ -50,11 +50,6 @@ const VERSIONS = Object.values(APIS).map(({ key, versions: [min, max] }) => ({ k
 
 /** Kafka's side of a broker: it serves byte streams, and clients in this process. */
 export class KafkaService implements AsyncDisposable {
-  /**
-   * The address that clients are told. A part that is left out is that of the client's own
-   * connection. A member of a cluster needs both, since the others tell it too.
-   */
-  advertised: Partial<BrokerAddress> = {};
   readonly #replication: Replication;
   readonly #context: ConnectionContext;
   readonly #counts = { recordsIn: 0, bytesIn: 0, bytesOut: 0, bufferedBytes: 0 };
@@ -66,6 +61,8 @@ export class KafkaService implements AsyncDisposable {
   readonly #coordinator: Coordinator;
   readonly #rebalance: Procedure<string, void>;
   readonly #timer: Timer;
+  readonly #peers: Peers;
+  #advertised: Partial<BrokerAddress> = {};
   #maintaining: Promise<void> = Promise.resolve();
   #nextMaintenance: Promise<void> | undefined;
 
@@ -81,7 +78,7 @@ export class KafkaService implements AsyncDisposable {
     this.#replication = replication;
     const topics = this.#topics = new Topics(replication, (error) => this.#report(error));
     const partitions = this.#partitions = new Partitions(replication, topics, clock);
-    const peers = new Peers(replication, () => this.advertised, signal);
+    const peers = this.#peers = new Peers(replication, () => this.#advertised, signal);
 
     const mark = peers.define(
       "kafka.mark",
@@ -134,7 +131,7 @@ export class KafkaService implements AsyncDisposable {
       answer: (request, call) => handlers[call.api as "Metadata"](request as never, call),
       brokers: (dialled) =>
         replication.members.flatMap((id) => {
-          const { hostname = dialled.hostname, port = dialled.port } = this.advertised;
+          const { hostname = dialled.hostname, port = dialled.port } = this.#advertised;
           const address = id === replication.self ? { hostname, port } : peers.addresses.get(id);
           return address ? [{ id, ...address }] : [];
         }),
@@ -151,6 +148,15 @@ export class KafkaService implements AsyncDisposable {
     });
     signal.addEventListener("abort", stop);
     this.#timer = clock.every(MAINTENANCE_MS, () => void this.maintain()).unref();
+  }
+
+  /**
+   * The address that clients are told. A part that is left out is that of the client's own
+   * connection. A member of a cluster needs both, since the others tell it too.
+   */
+  set advertised(address: Partial<BrokerAddress>) {
+    this.#advertised = address;
+    void this.#peers.poll();
   }
 
   #report(error: unknown): void {

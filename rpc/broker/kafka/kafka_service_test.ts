@@ -231,6 +231,21 @@ Deno.test("bad batches and a full disk get Kafka's errors, and nothing is stored
   assertEquals(await produce(raw, batch("fits")), 0);
 });
 
+Deno.test("a damaged partition is named once and refused, and the others are served", async () => {
+  const fileSystem = new MemoryFileSystem();
+  {
+    await using broker = testBroker({ fileSystem });
+    for (const topic of ["t", "t", "u"]) await broker.client.producer().send(topic, { value: "1" });
+  }
+  const folder = fileSystem.list("data").find((name) => name.startsWith("topic_t"));
+  fileSystem.contents(`data/${folder}/${"0".repeat(20)}.log`)[70]! ^= 1;
+  await using broker = testBroker({ fileSystem });
+  assertEquals(await codeOf(values(broker.client)), "kafka_storage_error");
+  assertEquals(await produce(broker.raw(), batch("2")), "kafka_storage_error");
+  assertEquals(await values(broker.client, "u"), ["1"]);
+  assertEquals(broker.warnings.map(({ error }) => /damaged at byte 8/.test(`${error}`)), [true]);
+});
+
 Deno.test("a connection that sends nonsense, too much or too slowly is closed, and others go on", async () => {
   await using broker = testBroker({ limits: { maxBufferedBytes: 200_000, requestTimeoutMs: 50 } });
   const claim = (size: number, sent: number) => {

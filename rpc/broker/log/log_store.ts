@@ -47,6 +47,8 @@ export class LogStore implements AsyncDisposable {
   readonly #found = new Map<string, number>();
   readonly #logs = new Map<string, SegmentLog>();
   readonly #groups = new Map<string, Set<string>>();
+  /** Clients ask again and again, and each recovery would read a whole segment. */
+  readonly #damaged = new Map<string, unknown>();
   #closed: Promise<void> | undefined;
 
   private constructor(context: LogContext, lock?: StorageLock) {
@@ -149,7 +151,14 @@ export class LogStore implements AsyncDisposable {
     if (log !== undefined) return log;
     if (this.#closed) throw new BrokerLogError("closed", `Cannot use ${name}: the store is closed`);
     const folder = `${this.#context.root}/${folderOf(name)}`;
-    log = new SegmentLog(this.#context, name, folder, this.#found.get(name));
+    if (this.#damaged.has(name)) throw this.#damaged.get(name);
+    try {
+      log = new SegmentLog(this.#context, name, folder, this.#found.get(name));
+    } catch (error) {
+      if ((error as BrokerLogError).code === "damaged") this.#damaged.set(name, error);
+      this.#context.warn("cannot open a log", { name, error });
+      throw error;
+    }
     this.#found.delete(name);
     this.#logs.set(name, log);
     this.#note(name);
@@ -163,6 +172,7 @@ export class LogStore implements AsyncDisposable {
     this.#logs.get(name)?.close();
     this.#logs.delete(name);
     this.#found.delete(name);
+    this.#damaged.delete(name);
     const group = this.#groups.get(groupOf(name));
     if (group?.delete(name) && group.size === 0) this.#groups.delete(groupOf(name));
     try {

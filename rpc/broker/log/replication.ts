@@ -60,10 +60,8 @@ export function standalone(store: LogStore): Replication {
     self: 1,
     members: [1],
     join() {},
-    remove(name) {
-      store.deleteGroup(groupOf(name));
-      return Promise.resolve();
-    },
+    // deno-lint-ignore require-await
+    remove: async (name) => store.deleteGroup(groupOf(name)),
     leader: () => 1,
     writable: (name) => store.log(name),
     catchUp: () => Promise.resolve(),

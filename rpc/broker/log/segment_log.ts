@@ -79,8 +79,8 @@ export class SegmentLog implements WritableLog {
   startOffset = 0;
   endOffset = 0;
   durableOffset = 0;
-  /** The size at which a new segment starts. */
-  segmentBytes: number;
+  /** The size at which a new segment starts, in place of the store's. */
+  segmentBytes: number | undefined;
   readonly #context: LogContext;
   readonly #folder: string;
   readonly #ended = new AbortController();
@@ -91,13 +91,14 @@ export class SegmentLog implements WritableLog {
   #next: PromiseWithResolvers<void> | undefined;
   #running: Promise<void> | undefined;
   #timer: Timer | undefined;
+  #hasWarned = false;
 
   /** Recovers the log if `startOffset`, that of its `meta` file, is given. */
   constructor(context: LogContext, name: string, folder: string, startOffset?: number) {
     this.#context = context;
     this.name = name;
     this.#folder = folder;
-    this.segmentBytes = context.segmentBytes;
+
     if (startOffset === undefined) return;
     const { files } = context;
     try {
@@ -142,7 +143,8 @@ export class SegmentLog implements WritableLog {
   appendBatch(batch: Uint8Array, offset: number = this.endOffset): number {
     if (this.#failure) throw this.#failure;
     let segment = this.#segments.at(-1);
-    if (!segment || !segment.isEmpty && segment.sizeBytes + batch.length > this.segmentBytes) {
+    const maxBytes = this.segmentBytes ?? this.#context.segmentBytes;
+    if (!segment || !segment.isEmpty && segment.sizeBytes + batch.length > maxBytes) {
       this.roll();
       segment = this.#segments.at(-1)!;
     }
@@ -285,6 +287,8 @@ export class SegmentLog implements WritableLog {
     try {
       return segment === undefined || segment.isEmpty ? EMPTY : segment.read(offset, maxBytes, end);
     } catch (error) {
+      if (!this.#hasWarned) this.#context.warn("cannot read a log", { name: this.name, error });
+      this.#hasWarned = true;
       throw diskError(`read ${this.name}`, error);
     }
   }

@@ -1,4 +1,5 @@
 import { checkOptions, integer } from "../../../_internal/options.ts";
+import { systemClock } from "../../../_internal/time.ts";
 import type { Database } from "../../../kv/mod.ts";
 import { isTransient } from "../client/_cluster.ts";
 import { isRebalance } from "../client/_membership.ts";
@@ -30,6 +31,7 @@ export interface StreamJobStats {
 
 const RULES = { id: "string", state: "object", sessionTimeoutMs: integer(1) } as const;
 const RESTORE_WAIT_MS = 200;
+const PURGE_MS = 30_000;
 const ONCE = { retries: 0, isolation: "snapshot" } as const;
 
 /** Interleaves the topics of one partition by timestamp, each in its own order. */
@@ -57,6 +59,7 @@ export class StreamJob implements AsyncDisposable {
   readonly #stats = { processed: 0, late: 0 };
   #producer: KafkaProducer;
   #batch: Promise<unknown> | undefined;
+  #purgeAt = 0;
   #isClosed = false;
 
   private constructor(client: KafkaClient, plan: Plan, options: StreamJobOptions) {
@@ -87,7 +90,11 @@ export class StreamJob implements AsyncDisposable {
     const [first] = await client.topics(topics.filter((topic) => !plan.shuffles.has(topic)));
     if (first === undefined) throw new TypeError("Cannot start the job: it reads no topic");
     const partitions = first.partitions.length;
-    for (const topic of plan.shuffles) await client.createTopic(topic, { partitions });
+    // Retention goes by event time, and could drop old records before the job has read them.
+    const kept = { "retention.ms": -1 };
+    for (const topic of plan.shuffles) {
+      await client.createTopic(topic, { partitions, configs: kept });
+    }
     if (plan.statefulSteps > 0) {
       const [changelog, configs] = [`${options.id}-changelog`, { "cleanup.policy": "compact" }];
       await client.createTopic(changelog, { partitions, configs });
@@ -124,6 +131,7 @@ export class StreamJob implements AsyncDisposable {
             restored.add(partition);
           }
           if (!this.#isClosed) await (this.#batch = this.#process(byPartition));
+          if (!this.#isClosed) await this.#purge();
         } catch (error) {
           const isLost = hasCode(error, "producer_fenced", "invalid_producer_epoch") ||
             hasCode(error, "invalid_txn_state", "invalid_producer_id_mapping");
@@ -135,6 +143,15 @@ export class StreamJob implements AsyncDisposable {
       }
     } finally {
       await Promise.all([this.#consumer.close(), this.#producer.close()]);
+    }
+  }
+
+  /** Deletes what the job has read of its own topics, now and then. */
+  async #purge(): Promise<void> {
+    if (this.#plan.shuffles.size === 0 || systemClock.monotonic() < this.#purgeAt) return;
+    this.#purgeAt = systemClock.monotonic() + PURGE_MS;
+    for (const position of await this.#client.committed(this.#options.id)) {
+      if (this.#plan.shuffles.has(position.topic)) await this.#client.deleteRecords(position);
     }
   }
 

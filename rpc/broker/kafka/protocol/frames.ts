@@ -15,6 +15,8 @@ const REQUEST_HEADER = {
 const NAMES = new Map<number, ApiName>(
   Object.entries(APIS).map(([name, { key }]) => [key, name as ApiName]),
 );
+/** The answer to each may take a few kilobytes. */
+const MAX_REQUEST_ELEMENTS = 50_000;
 const CHUNK_BYTES = 16_384;
 
 export interface Header<Name extends ApiName = ApiName> {
@@ -48,6 +50,7 @@ export function encodeRequest<Name extends ApiName>(
 /** Decodes a frame's contents. ApiVersions of a version that is too new has no `request`. */
 export function decodeRequest(bytes: Uint8Array): { header: Header; request?: unknown } {
   const reader = new Reader(bytes);
+  reader.elementsLeft = MAX_REQUEST_ELEMENTS;
   const { key, version, correlationId, clientId } = read(reader, REQUEST_HEADER);
   const api = NAMES.get(key);
   if (api === undefined) throw refusal("unsupported_version", `API ${key} is not supported`);
