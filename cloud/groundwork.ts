@@ -12,6 +12,7 @@ import { systemClock } from "../_internal/time.ts";
 /** As URLs, since Deno reads all that a literal `import()` leads to before the program starts. */
 const MODULES = {
   broker: new URL("../rpc/broker/cli.ts", import.meta.url),
+  brokers: new URL("../raft/broker/cli.ts", import.meta.url),
   cache: new URL("../cache/cli.ts", import.meta.url),
   cloud: new URL("./cli.ts", import.meta.url),
   git: new URL("../git/cli.ts", import.meta.url),
@@ -53,6 +54,7 @@ const GROUPS: Readonly<Record<string, readonly Command[]>> = {
     ["logs", "logs", "Collect and search logs: `logs server`, `logs agent`, `logs search`"],
     ["search", "search", "Index and search text; `search serve` serves Elasticsearch's API"],
     ["broker", "broker", "Send and list messages; `broker serve` serves AMQP and Kafka"],
+    ["brokers", "brokers", "Run a member of a cluster of brokers"],
     ["serve", "web", "Serve a folder over HTTP"],
     ["proxy", "web", "Run a reverse proxy"],
   ],

@@ -1,5 +1,7 @@
 /** The parts that the commands of `cli.ts` share. */
 
+import type { Replication } from "./log/mod.ts";
+
 /** The surroundings of a command. */
 export interface CommandContext {
   /** Returns standard input. */
@@ -12,6 +14,8 @@ export interface CommandContext {
   env(name: string): string | undefined;
   /** Stops the command. */
   readonly signal: AbortSignal;
+  /** The logs of a cluster, for `serve` to use in place of a folder. */
+  readonly replication?: Replication | undefined;
 }
 
 export interface Command {

@@ -75,6 +75,7 @@ export const SERVE: Command = {
       kafkaPort: readPort("kafka-port", read.text["kafka-port"]) ?? 9092,
       hostname,
       path,
+      replication: context.replication,
       sync: sync as SyncMode | undefined,
       ...user && { users: { [user]: password! } },
       allowAnonymous,

@@ -9,6 +9,7 @@ import { onStopSignal } from "../../_internal/platform.ts";
 import { CLIENT_COMMANDS } from "./_cli_client.ts";
 import { type Command, type CommandContext, processContext } from "./_cli_context.ts";
 import { SERVE } from "./_cli_serve.ts";
+import type { Replication } from "./log/mod.ts";
 
 export type { CommandContext };
 
@@ -52,11 +53,17 @@ export function main(args: readonly string[], context: CommandContext): Promise<
   }, context.error);
 }
 
-/** Runs the command line as this process's program, and returns the exit code. */
-export async function runProgram(args: readonly string[]): Promise<number> {
+/**
+ * Runs the command line as this process's program, and returns the exit code. With `replication`,
+ * `serve` runs a member of a cluster.
+ */
+export async function runProgram(
+  args: readonly string[],
+  replication?: Replication,
+): Promise<number> {
   const stopping = new AbortController();
   using _listeners = onStopSignal(() => stopping.abort(), { stopNow: () => Deno.exit(130) });
-  return await main(args, processContext(stopping.signal));
+  return await main(args, { ...processContext(stopping.signal), replication });
 }
 
 if (import.meta.main) Deno.exit(await runProgram(Deno.args));

@@ -1,4 +1,5 @@
 import type { Log } from "../../_internal/log.ts";
+import { isAnyAddress } from "../../_internal/net/address.ts";
 import { checkServerTls, type ServerTls } from "../../_internal/net/server_tls.ts";
 import {
   checkLimits,
@@ -116,6 +117,9 @@ export function checkBrokerOptions(given: BrokerOptions): BrokerOptions & { limi
     refuse(`anyone who reaches ${hostname} could log in; give "users", or "allowAnonymous"`);
   }
   if (replication && path) refuse('give "path" or "replication", not both');
+  if (replication && isAnyAddress(hostname) && !options.advertised?.hostname) {
+    refuse(`a member of a cluster on ${hostname} needs an "advertised" hostname`);
+  }
   if (sync && !path) refuse('"sync" needs "path"');
   return {
     ...options,

@@ -15,7 +15,7 @@ import { int32At, setInt32 } from "./record_batch.ts";
 const MAGIC = 0x47574201;
 const MAX_OPEN_FILES = 512;
 
-/** What {@linkcode Files} needs of a file system. */
+/** The part of a file system that {@linkcode Files} needs. */
 export type Disk = Omit<FileSystem, "link" | "lock">;
 
 /** Gives an error of the file system a code. */

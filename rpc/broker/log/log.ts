@@ -1,6 +1,6 @@
 import type { LogRecord, NewRecord } from "./record_batch.ts";
 
-/** What can be read of a log. Offsets count records, from 0, and are never used twice. */
+/** The reading side of a log. Offsets count records, from 0, and are never used twice. */
 export interface LogReader {
   /** The log's name. */
   readonly name: string;

@@ -46,7 +46,7 @@ export interface LogRecord {
   headers: readonly RecordHeader[];
 }
 
-/** What a batch says beside its records. */
+/** The fields of a batch beside its records. */
 export interface BatchOptions {
   /** The timestamp of records that have none. */
   now: number;

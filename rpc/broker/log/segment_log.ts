@@ -28,7 +28,7 @@ import {
  */
 export type SyncMode = "always" | "interval" | "never";
 
-/** What a log needs of its store. */
+/** The things that the logs of a store share. */
 export interface LogContext {
   readonly files: Files;
   readonly root: string;

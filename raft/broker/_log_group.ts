@@ -1,0 +1,95 @@
+import { createHash } from "node:crypto";
+import { type Clock, systemClock, type Timer } from "../../_internal/time.ts";
+import { LogReplica, type LogStore, type Proposer } from "../../rpc/broker/log/mod.ts";
+import type { Group } from "../multi/group.ts";
+import type { GroupMachine, GroupState, MachineSnapshot, Position } from "../multi/machine.ts";
+import type { StoredGroup } from "./_member_file.ts";
+
+/** A snapshot has no chunks: its receiver asks its sender for only what its own logs lack. */
+export interface SnapshotHeader extends Omit<StoredGroup, "raft"> {
+  readonly sender: number;
+  readonly ends: readonly (readonly [log: string, endOffset: number])[];
+}
+
+export interface GroupOwner {
+  readonly self: number;
+  readonly store: LogStore;
+  readonly clock: Clock;
+  admit: Proposer["admit"];
+  /** The bytes that were proposed and have no outcome yet. */
+  proposedBytes: number;
+  changed(name: string): void;
+}
+
+const RETRY_MS = 50;
+
+/** Every member derives the same id from a name. Among 10,000 groups, two clash once in 10^8 clusters. */
+export function groupIdOf(name: string): number {
+  return Number(createHash("sha256").update(name).digest().readBigUInt64BE() >> 12n) + 1;
+}
+
+/** The state machine of one group of logs. */
+export class LogGroup implements GroupMachine {
+  readonly replica: LogReplica;
+  /** Unset while the group waits for a snapshot. */
+  group: Group | undefined;
+  stored: StoredGroup;
+  readonly #owner: GroupOwner;
+  /** Counts the changes of the leader. */
+  #changes = 0;
+  #retry: Timer | undefined;
+
+  constructor(owner: GroupOwner, stored: StoredGroup) {
+    this.#owner = owner;
+    this.stored = stored;
+    this.replica = new LogReplica(owner.store, owner.clock, stored.replica);
+  }
+
+  apply(command: Uint8Array, { index }: Position): unknown {
+    return this.replica.apply(command, index);
+  }
+
+  applied(raft: GroupState): void {
+    this.stored = { name: this.stored.name, raft, replica: this.replica.state };
+  }
+
+  snapshot(): MachineSnapshot {
+    const { store, self: sender } = this.#owner;
+    const { name, replica } = this.stored;
+    const ends = store.namesIn(name).map((log) => [log, store.log(log).endOffset] as const);
+    const header: SnapshotHeader = { name, replica, sender, ends };
+    return { header, next: () => undefined, close() {} };
+  }
+
+  leaderChanged(): void {
+    const changes = ++this.#changes;
+    this.#retry?.cancel();
+    this.replica.resign();
+    if (this.group?.isLeader) void this.#lead(this.group, changes);
+    else this.#owner.changed(this.stored.name);
+  }
+
+  async #lead(group: Group, changes: number): Promise<void> {
+    const owner = this.#owner;
+    const { name } = this.stored;
+    // A command can be lost while the leader stays, as when too many wait.
+    const again = () => {
+      if (changes !== this.#changes) return;
+      this.#retry = systemClock.after(RETRY_MS, () => this.leaderChanged());
+    };
+    const propose = (command: Uint8Array) => {
+      owner.proposedBytes += command.length;
+      return group.propose(command).finally(() => owner.proposedBytes -= command.length);
+    };
+    const ended = await this.replica.lead({ propose, admit: owner.admit }, name);
+    if (ended === undefined) return again();
+    ended.addEventListener("abort", again);
+    owner.changed(name);
+  }
+
+  /** Ends the leadership of a group that has been stopped. */
+  stop(): void {
+    this.group = undefined;
+    this.leaderChanged();
+  }
+}

@@ -1,0 +1,70 @@
+/**
+ * The file `member.json` in a member's folder, which is replaced whole: the JSON of
+ * {@linkcode MemberFile}.
+ */
+import { randomUUID } from "node:crypto";
+import type { FileSystem } from "../../_internal/disk/file_system.ts";
+import type { ReplicaState } from "../../rpc/broker/log/mod.ts";
+import { RaftError } from "../errors.ts";
+import type { GroupState } from "../multi/machine.ts";
+
+/** A group as of a command whose effect on the logs has been synced. */
+export interface StoredGroup {
+  readonly name: string;
+  readonly raft: GroupState;
+  readonly replica: ReplicaState;
+}
+
+export interface MemberFile {
+  readonly version: 1;
+  readonly id: number;
+  readonly members: readonly number[];
+  /** A random name of each member's folder, as far as they have met. */
+  readonly folders: Record<number, string>;
+  groups: readonly StoredGroup[];
+}
+
+export function saveMemberFile(disk: FileSystem, folder: string, contents: MemberFile): void {
+  const file = disk.create(`${folder}/member.json.tmp`);
+  try {
+    file.append(new TextEncoder().encode(JSON.stringify(contents)));
+    file.sync();
+  } finally {
+    file.close();
+  }
+  disk.rename(`${folder}/member.json.tmp`, `${folder}/member.json`);
+  disk.syncDirectory(folder);
+}
+
+/** Reads the file, or makes it. `hasLogs` tells that the folder holds records. */
+export function openMemberFile(
+  disk: FileSystem,
+  folder: string,
+  { id, members }: Pick<MemberFile, "id" | "members">,
+  hasLogs: boolean,
+): MemberFile {
+  const refuse = (reason: string) =>
+    new RaftError("invalid_argument", `Cannot open ${folder}: ${reason}`);
+  if (!disk.list(folder).includes("member.json")) {
+    if (hasLogs) throw refuse("it belongs to a single broker");
+    const made = { version: 1, id, members, folders: { [id]: randomUUID() }, groups: [] } as const;
+    saveMemberFile(disk, folder, made);
+    return made;
+  }
+  const file = disk.open(`${folder}/member.json`);
+  let found: MemberFile;
+  try {
+    const bytes = new Uint8Array(file.size());
+    file.read(bytes, 0);
+    found = JSON.parse(new TextDecoder().decode(bytes));
+  } catch (cause) {
+    throw new RaftError("corrupted", `Cannot read ${folder}/member.json`, { cause });
+  } finally {
+    file.close();
+  }
+  if (found.version !== 1) throw refuse("it is from a newer version");
+  if (found.id !== id || `${found.members}` !== `${members}`) {
+    throw refuse(`it belongs to broker ${found.id} of the brokers ${found.members.join(", ")}`);
+  }
+  return found;
+}
