@@ -1,0 +1,76 @@
+/** A broker and Debian's RabbitMQ as programs of their own, on loopback. */
+import { existsSync } from "node:fs";
+import { fromFileUrl } from "@std/path";
+import { STD_FLAGS } from "../../_internal/testing/deno.ts";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { sleep } from "../../_internal/time.ts";
+import { AmqpClient } from "./amqp/_client.ts";
+
+const RABBITMQ = "/usr/lib/rabbitmq/bin/rabbitmq-server";
+export const HAS_RABBITMQ = existsSync(RABBITMQ);
+export const CLI = fromFileUrl(new URL("./cli.ts", import.meta.url));
+
+export interface BrokerProcess extends AsyncDisposable {
+  readonly url: string;
+  readonly pid: number;
+}
+
+export function freePort(): number {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  return listener.addr.port;
+}
+
+/** Starts a program, which its disposal ends with SIGKILL. */
+function spawn(program: string, args: string[], env: Record<string, string> = {}) {
+  const child = new Deno.Command(program, { args, env, stdin: "null", stdout: "null" }).spawn();
+  let hasEnded = false;
+  const status = child.status.then(() => hasEnded = true);
+  return {
+    pid: child.pid,
+    async answers(url: string) {
+      while (!await AmqpClient.connect(url).then((one) => (one[Symbol.dispose](), true), () => false)) {
+        if (hasEnded) throw new Error(`${program} has ended`);
+        await sleep(20);
+      }
+    },
+    async [Symbol.asyncDispose]() {
+      if (!hasEnded) child.kill("SIGKILL");
+      await status;
+    },
+  };
+}
+
+export async function spawnBroker(folder: string, port = freePort()): Promise<BrokerProcess> {
+  const flags = ["--data", folder, "--amqp-port", `${port}`, "--kafka-port", "0"];
+  const child = spawn(Deno.execPath(), ["run", "-A", ...STD_FLAGS, CLI, "serve", ...flags]);
+  const url = `amqp://127.0.0.1:${port}`;
+  await child.answers(url);
+  return { ...child, url };
+}
+
+/** Its schedulers do not spin while idle, which would count as its processor time. */
+export async function spawnRabbitMq(): Promise<BrokerProcess> {
+  await using parts = new AsyncDisposableStack();
+  const { path } = parts.use(temporaryFolder());
+  const [port, mapperPort] = [freePort(), `${freePort()}`];
+  parts.use(spawn("epmd", ["-address", "127.0.0.1", "-port", mapperPort]));
+  Deno.writeTextFileSync(`${path}/plugins`, "[].");
+  const child = parts.use(spawn(RABBITMQ, [], {
+    HOME: path,
+    RUNNING_UNDER_SYSTEMD: "true",
+    ERL_EPMD_PORT: mapperPort,
+    RABBITMQ_NODENAME: "peer@localhost",
+    RABBITMQ_NODE_IP_ADDRESS: "127.0.0.1",
+    RABBITMQ_NODE_PORT: `${port}`,
+    RABBITMQ_DIST_PORT: `${freePort()}`,
+    RABBITMQ_MNESIA_BASE: `${path}/data`,
+    RABBITMQ_LOG_BASE: `${path}/log`,
+    RABBITMQ_ENABLED_PLUGINS_FILE: `${path}/plugins`,
+    RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS: "+sbwt none +sbwtdcpu none +sbwtdio none " +
+      "-start_epmd false -kernel inet_dist_use_interface {127,0,0,1}",
+  }));
+  const url = `amqp://127.0.0.1:${port}`;
+  await child.answers(url);
+  const owned = parts.move();
+  return { url, pid: child.pid, [Symbol.asyncDispose]: () => owned.disposeAsync() };
+}

@@ -1,0 +1,263 @@
+/**
+ * Runs the same random operations on two brokers, and compares all that clients see after each:
+ * deliveries with their tags, flags and headers, returns, confirms, errors, and the queues' counts.
+ *
+ * RabbitMQ's queues run concurrently, so each channel consumes from one queue, and each queue has
+ * its own dead-letter queue: the order within every stream is then defined.
+ */
+import { assertEquals } from "@std/assert";
+import { systemClock } from "../../../_internal/time.ts";
+import { bytes, seeded, text } from "../_test_helpers.ts";
+import type { AmqpClient, Received } from "./_client.ts";
+import { deathsOf } from "./_dead_letter.ts";
+import { type FieldTable, fingerprint } from "./_fields.ts";
+import { decodeProperties } from "./_message.ts";
+import type { Fields, MethodName } from "./_methods.ts";
+
+const QUEUES = ["q0", "q1", "q0.dead", "q1.dead"];
+const EXCHANGES = ["direct", "topic", "fanout", "headers"];
+const KEYS = ["", "a", "b", "a.b", "a.b.c", "b.a"];
+const PATTERNS = [...KEYS, "#", "*", "a.*", "a.#", "#.b.#", "*.*.c"];
+const [CONFIRMING, COMMITTING] = [1, 2];
+/** The channels that consume, from 3 on, by their queues. The second one is transactional. */
+const SOURCES = ["q0", "q0", "q0", "q1", "q1", "q0.dead", "q1.dead"];
+const TRANSACTIONAL = 4;
+const STEPS_PER_EPISODE = 500;
+
+/** An operation, and the channel that it uses. */
+type Step = { channel: number; title: string; run(client: AmqpClient): unknown };
+
+function describe(method: Received): string {
+  const { channel: _, body, properties, ...fields } = method;
+  if (properties === undefined) return fingerprint({ ...fields, multiple: null } as FieldTable);
+  const { headers = {}, ...rest } = decodeProperties(properties);
+  // RabbitMQ 3.10 has no `x-last-death-*` yet.
+  const own = Object.entries(headers).filter(([name]) => !name.startsWith("x-last-death"));
+  const deaths = deathsOf(headers).map((death) => ({ ...death, time: null }));
+  const all = { ...fields, ...rest, ...Object.fromEntries(own), "x-death": deaths };
+  return fingerprint({ ...all, body: text(body) } as FieldTable);
+}
+
+/** Runs a step, and returns what follows from it, once that has stopped changing or is `expected`. */
+async function observe(client: AmqpClient, step: Step, expected?: string[]) {
+  const seen: Received[] = [];
+  const errors: string[] = [];
+  try {
+    const response = await step.run(client);
+    seen.push(...client.skipped.splice(0), ...response ? [response as Received] : []);
+  } catch (error) {
+    errors.push((error as { code: string }).code);
+    await client.call(step.channel, "channel.open");
+    if (step.channel === TRANSACTIONAL) await client.call(step.channel, "tx.select");
+  }
+  const end = systemClock.monotonic() + 10_000;
+  for (let last: string[] | undefined;;) {
+    for (const queue of QUEUES) client.send(step.channel, "queue.declare", { queue, passive: true });
+    const counts: string[] = [];
+    seen.push(...client.skipped.splice(0));
+    while (counts.length < QUEUES.length) {
+      const method = await client.next();
+      if (method.name === "queue.declare-ok") counts.push(describe(method));
+      else seen.push(method);
+    }
+    const events = seen.toSorted((a, b) => a.channel - b.channel);
+    const lines = [...errors, ...events.map((one) => `${one.channel} ${describe(one)}`), ...counts];
+    const isOver = `${lines}` === `${expected ?? last}` || systemClock.monotonic() > end;
+    if (isOver) return { seen, lines };
+    last = lines;
+  }
+}
+
+class Episode {
+  readonly #random: (below: number) => number;
+  readonly #channels = SOURCES.map(() => ({
+    consumers: [] as string[],
+    unsettled: [] as number[],
+    uncommitted: [] as number[],
+  }));
+  readonly #bindings: [MethodName, object][] = [];
+  #count = 0;
+
+  constructor(seed: number) {
+    this.#random = seeded(seed);
+  }
+
+  #pick<Item>(items: readonly Item[]): Item {
+    return items[this.#random(items.length)]!;
+  }
+
+  #maybe<Value>(oneIn: number, value: Value): Value | undefined {
+    return this.#random(oneIn) === 0 ? value : undefined;
+  }
+
+  setUp(): (client: AmqpClient) => Promise<void> {
+    const durable = this.#random(2) === 0;
+    const alternate = this.#maybe(2, "fanout");
+    const queues = QUEUES.map((queue) => ({
+      queue,
+      durable,
+      arguments: queue.endsWith("dead") ? {} : {
+        "x-max-length": this.#maybe(2, this.#random(12)),
+        "x-max-length-bytes": this.#maybe(4, this.#random(100)),
+        "x-overflow": this.#maybe(3, this.#pick(["reject-publish", "reject-publish-dlx"])),
+        "x-max-priority": this.#maybe(3, 3),
+        "x-message-ttl": this.#maybe(8, 0),
+        "x-single-active-consumer": this.#maybe(5, true),
+        ...this.#random(4) > 0 &&
+          { "x-dead-letter-exchange": "", "x-dead-letter-routing-key": `${queue}.dead` },
+      },
+    }));
+    // A transaction with a refused message closes its channel.
+    this.#mayCommit = queues.every((one) => !one.arguments["x-overflow"]);
+    return async (client) => {
+      await client.call(CONFIRMING, "channel.close");
+      for (let channel = 1; channel < 3 + SOURCES.length; channel++) {
+        await client.call(channel, "channel.open");
+      }
+      for (const queue of queues) await client.call(1, "queue.declare", queue);
+      for (const type of EXCHANGES) {
+        const settings = { "alternate-exchange": type === "direct" ? alternate : undefined };
+        await client.call(1, "exchange.declare", { exchange: type, type, arguments: settings });
+      }
+      await client.call(CONFIRMING, "confirm.select");
+      for (const channel of [COMMITTING, TRANSACTIONAL]) await client.call(channel, "tx.select");
+    };
+  }
+
+  #mayCommit = false;
+
+  async tearDown(client: AmqpClient): Promise<void> {
+    for (let channel = 2; channel < 3 + SOURCES.length; channel++) {
+      await client.call(channel, "channel.close");
+    }
+    for (const queue of QUEUES) await client.call(1, "queue.delete", { queue });
+    for (const exchange of EXCHANGES) await client.call(1, "exchange.delete", { exchange });
+    client.skipped.length = 0;
+  }
+
+  note(seen: readonly Received[]): void {
+    for (const method of seen) {
+      if (method.name !== "basic.deliver" && method.name !== "basic.get-ok") continue;
+      if ("consumerTag" in method && method.consumerTag.startsWith("auto")) continue;
+      this.#channels[method.channel - 3]!.unsettled.push(method.deliveryTag);
+    }
+  }
+
+  #method<Name extends MethodName>(channel: number, name: Name, fields?: Partial<Fields<Name>>) {
+    const verb = /ack$|reject/.test(name) ? "send" : "call";
+    const title = `${name} ${JSON.stringify(fields)}`;
+    return { channel, title, run: (client: AmqpClient) => client[verb](channel, name, fields) };
+  }
+
+  #headers(): FieldTable {
+    return { x: this.#maybe(2, this.#random(2)), y: this.#maybe(2, this.#pick(["1", 1, true])) };
+  }
+
+  #publish(channel: number): Step {
+    const exchange = this.#pick(["", "", ...EXCHANGES]);
+    const routingKey = this.#pick(exchange === "" ? ["q0", "q0", "q1", "q1", "none"] : KEYS);
+    const fields = { exchange, routingKey, mandatory: this.#random(2) === 0 };
+    const properties = {
+      headers: { ...this.#headers(), CC: this.#maybe(10, [this.#pick(["a", "q1"])]) },
+      priority: this.#maybe(2, this.#random(5)),
+      deliveryMode: 1 + this.#random(2),
+      expiration: this.#maybe(12, this.#pick(["0", "900000"])),
+    };
+    const body = bytes(`${this.#count++}`.padEnd(this.#random(20)));
+    const title = `publish ${text(body)} ${JSON.stringify([fields, properties])}`;
+    return { channel, title, run: (client) => client.publish(channel, fields, body, properties) };
+  }
+
+  #bind(): Step {
+    if (this.#random(12) < this.#bindings.length) {
+      const [name, fields] = this.#bindings.splice(this.#random(this.#bindings.length), 1)[0]!;
+      return this.#method(CONFIRMING, name, fields);
+    }
+    const source = this.#pick(EXCHANGES);
+    const isQueue = this.#random(3) > 0;
+    const fields = {
+      ...isQueue
+        ? { exchange: source, queue: this.#pick(["q0", "q1"]) }
+        : { source, destination: this.#pick(EXCHANGES) },
+      routingKey: this.#pick(PATTERNS),
+      arguments: source === "headers"
+        ? { "x-match": this.#pick(["all", "any"]), ...this.#headers() }
+        : {},
+    };
+    this.#bindings.push([isQueue ? "queue.unbind" : "exchange.unbind", fields]);
+    return this.#method(CONFIRMING, isQueue ? "queue.bind" : "exchange.bind", fields);
+  }
+
+  next(): Step {
+    const roll = this.#random(100);
+    if (roll < 30) return this.#publish(CONFIRMING);
+    if (roll < 35 && this.#mayCommit) return this.#publish(COMMITTING);
+    if (roll < 37) return this.#method(COMMITTING, this.#pick(["tx.commit", "tx.rollback"]));
+    if (roll < 42) return this.#bind();
+    if (roll < 43) return this.#method(CONFIRMING, "queue.purge", { queue: this.#pick(QUEUES) });
+    const index = this.#random(SOURCES.length);
+    const [channel, queue, state] = [index + 3, SOURCES[index]!, this.#channels[index]!];
+    const { consumers, unsettled, uncommitted } = state;
+    if (roll < 47) return this.#method(channel, "basic.qos", { prefetchCount: this.#random(4) });
+    if (roll < 51 && consumers.length < 2) {
+      const noAck = this.#random(8) === 0;
+      const consumerTag = `${noAck ? "auto" : "manual"}${this.#count++}`;
+      const settings = { "x-priority": this.#maybe(4, this.#random(3) - 1) };
+      consumers.push(consumerTag);
+      return this.#method(channel, "basic.consume", { queue, consumerTag, noAck, arguments: settings });
+    }
+    if (roll < 57 && consumers.length > 0) {
+      const [consumerTag] = consumers.splice(this.#random(consumers.length), 1);
+      return this.#method(channel, "basic.cancel", { consumerTag: consumerTag! });
+    }
+    if (roll < 58) {
+      consumers.length = unsettled.length = uncommitted.length = 0;
+      const run = (client: AmqpClient) => {
+        client.send(channel, "basic.ack", { deliveryTag: 99_999 });
+        return client.call(channel, "basic.qos");
+      };
+      return { channel, title: "acknowledge an unknown tag", run };
+    }
+    if (uncommitted.length > 0) {
+      const isCommit = this.#random(3) > 0;
+      state.unsettled = [...unsettled, ...isCommit ? [] : uncommitted].sort((a, b) => a - b);
+      uncommitted.length = 0;
+      return this.#method(channel, isCommit ? "tx.commit" : "tx.rollback");
+    }
+    if (roll < 59) {
+      unsettled.length = 0;
+      return this.#method(channel, "basic.recover", { requeue: true });
+    }
+    if (roll < 65 || unsettled.length === 0) return this.#method(channel, "basic.get", { queue });
+    const place = this.#random(unsettled.length);
+    const deliveryTag = unsettled[place]!;
+    const name = this.#pick(["basic.ack", "basic.ack", "basic.nack", "basic.reject"] as const);
+    const multiple = name !== "basic.reject" && this.#random(3) === 0;
+    const settled = multiple ? unsettled.splice(0, place + 1) : unsettled.splice(place, 1);
+    if (channel === TRANSACTIONAL) uncommitted.push(...settled);
+    return this.#method(channel, name, { deliveryTag, multiple, requeue: this.#random(2) === 0 });
+  }
+}
+
+/** Compares an episode of 500 operations, and returns the number of its deliveries. */
+export async function compareEpisode(seed: number, ours: AmqpClient, theirs: AmqpClient) {
+  const episode = new Episode(seed);
+  const setUp = episode.setUp();
+  const titles: string[] = [];
+  let deliveries = 0;
+  for (const client of [ours, theirs]) await setUp(client);
+  try {
+    while (titles.length < STEPS_PER_EPISODE) {
+      const step = episode.next();
+      titles.push(`${step.channel}: ${step.title}`);
+      const { seen, lines } = await observe(ours, step);
+      const message = `seed ${seed}, step ${titles.length}, after\n${titles.slice(-6).join("\n")}`;
+      assertEquals(lines, (await observe(theirs, step, lines)).lines, message);
+      episode.note(seen);
+      deliveries += seen.filter(({ name }) => /deliver|get-ok/.test(name)).length;
+    }
+  } finally {
+    for (const client of [ours, theirs]) await episode.tearDown(client);
+  }
+  return deliveries;
+}
