@@ -43,8 +43,16 @@ export type CallHandler = (
 export interface Callee {
   /** Whether it has been silent for a second while calls were waiting. */
   readonly isSuspect: boolean;
-  /** Makes a call. Rejects with a {@linkcode CallError}. */
-  call(method: number, request: Uint8Array, timeoutMs: number): Promise<Uint8Array>;
+  /**
+   * Makes a call. Rejects with a {@linkcode CallError}; with `isImpatient`, as soon as the other end
+   * is suspect.
+   */
+  call(
+    method: number,
+    request: Uint8Array,
+    timeoutMs: number,
+    isImpatient?: boolean,
+  ): Promise<Uint8Array>;
 }
 
 export interface LinkEvents {
@@ -59,6 +67,7 @@ interface Waiting {
   resolve(result: Uint8Array): void;
   reject(error: CallError): void;
   lastCheck: number;
+  isImpatient: boolean;
 }
 
 /** Turns whatever a handler threw into what its caller gets. */
@@ -102,6 +111,7 @@ export class Link implements Callee {
     this.#channel = channel;
     channel.listen((packet) => this.#receive(packet), () => this.close());
     channel.hold(this.#timer !== undefined);
+    this.#silentChecks = 0;
     this.flush();
   }
 
@@ -148,7 +158,12 @@ export class Link implements Callee {
     if (this.isOpen) this.#begin(PONG);
   }
 
-  call(method: number, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+  call(
+    method: number,
+    request: Uint8Array,
+    timeoutMs: number,
+    isImpatient = false,
+  ): Promise<Uint8Array> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     if (this.#queuedBytes > CONGESTED_BYTES) {
       return Promise.reject(new CallError("unsent", "The connection is congested"));
@@ -163,7 +178,9 @@ export class Link implements Callee {
       this.#channel?.hold(true);
     }
     const lastCheck = this.#checks + Math.ceil(timeoutMs / CHECK_MS);
-    return new Promise((resolve, reject) => this.#waiting.set(id, { resolve, reject, lastCheck }));
+    return new Promise((resolve, reject) =>
+      this.#waiting.set(id, { resolve, reject, lastCheck, isImpatient })
+    );
   }
 
   #check(): void {
@@ -176,13 +193,26 @@ export class Link implements Callee {
     }
     if (++this.#silentChecks >= DEAD_CHECKS) return this.close();
     if (this.#silentChecks > 1 && this.isOpen) this.#begin(PING);
-    for (const [id, waiting] of this.#waiting) {
-      if (waiting.lastCheck >= this.#checks) continue;
-      // The call is still in the buffer, from which only closing takes it back.
-      if (!this.isOpen) return this.close();
+    this.#giveUp();
+  }
+
+  #giveUp(): void {
+    // Until the connection is open, calls wait in the buffer and can be taken back.
+    const takesBack = !this.isOpen && this.isSuspect;
+    if (takesBack) this.#out.clear();
+    for (const [id, { lastCheck, isImpatient, reject }] of this.#waiting) {
+      if (!takesBack && lastCheck >= this.#checks && !(isImpatient && this.isSuspect)) continue;
       this.#waiting.delete(id);
-      waiting.reject(new CallError("unanswered", "The store did not answer in time"));
+      reject(
+        new CallError(takesBack ? "unsent" : "unanswered", "The store did not answer in time"),
+      );
     }
+  }
+
+  /** Marks the other end as suspect until it is heard again. */
+  suspect(): void {
+    this.#silentChecks = Math.max(this.#silentChecks, SUSPECT_CHECKS);
+    this.#giveUp();
   }
 
   #receive(packet: Uint8Array): void {

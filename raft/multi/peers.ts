@@ -182,7 +182,7 @@ export class Peers {
   callee(store: number): Callee {
     if (store === this.store) return this.#self;
     return this.#linkTo(store) ?? {
-      isSuspect: true,
+      isSuspect: false,
       call: () =>
         Promise.reject(
           this.#peer(store).refusal ?? new CallError("unsent", `Store ${store} cannot be reached`),
@@ -203,7 +203,10 @@ export class Peers {
   tick(isNeeded: (store: number) => boolean): void {
     const ticks = ++this.#ticks;
     for (const [store, peer] of this.#peers) {
-      if (ticks - peer.heardTick > DOWN_TICKS) this.#setUp(store, peer, false);
+      if (peer.isUp && ticks - peer.heardTick > DOWN_TICKS) {
+        this.#setUp(store, peer, false);
+        peer.link?.suspect();
+      }
       if (ticks % PING_TICKS !== 0) continue;
       (peer.link ?? (isNeeded(store) ? this.#linkTo(store) : undefined))?.pong();
     }

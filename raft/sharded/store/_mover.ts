@@ -34,6 +34,10 @@ export class Mover {
     this.#context = context;
   }
 
+  get isMerging(): boolean {
+    return [...this.steps.values()].includes("merge");
+  }
+
   #pause(attempt: number): Promise<void> {
     const { runtime: { clock }, signal } = this.#context;
     return sleep(backoffMs(attempt, { baseMs: 4, maxMs: 500, jitter: 0 }), { clock, signal });

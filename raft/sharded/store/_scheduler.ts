@@ -37,6 +37,8 @@ const ORDER_MS = 5_000;
 /** The rules and split keys travel with every change of the scheduler's state. */
 const MAX_BOUNDARIES = 10_000;
 const MAX_TRANSFERS_PER_ROUND = 32;
+/** The least time between two looks at all regions, for each region that there is. */
+const SURVEY_MS = 0.05;
 
 /** A `ClusterStatus` in JSON. */
 export interface StatusReply extends Omit<ClusterStatus, "regions" | "rules"> {
@@ -89,6 +91,9 @@ export class Scheduler {
   readonly #unchecked = new Set<number>();
   #draining: Promise<unknown> = Promise.resolve();
   #version = 0;
+  /** The stores and rules for which the regions were last checked. */
+  #layout = "";
+  #surveyedMs = -Infinity;
   #isRoundDue = false;
 
   constructor(options: SchedulerOptions) {
@@ -162,7 +167,10 @@ export class Scheduler {
       this.#catalog.setStore(place, isLeaving, this.#nowMs);
     }
     this.#planner.setRules(rules, splitKeys);
-    this.#checkAll();
+    const layout = JSON.stringify([stores, rules]);
+    if (layout !== this.#layout) this.#checkAll();
+    this.#layout = layout;
+    this.#roundSoon();
   }
 
   #checkAll(): void {
@@ -239,40 +247,59 @@ export class Scheduler {
     });
   }
 
+  #isFree({ id }: { id: number }): boolean {
+    return !this.#mover.steps.has(id);
+  }
+
+  #startMove(move: Move): void {
+    this.#run(this.#mover.move(move), move.region.id);
+  }
+
   #round(): void {
     if (!this.#leads || this.#version === 0) return;
-    const { state: { merges }, settings } = this.#options;
-    const [planner, mover, { regions }] = [this.#planner, this.#mover, this.#catalog];
-    const start = (move: Move) => this.#run(mover.move(move), move.region.id);
-    const isFree = ({ id }: { id: number }) => !mover.steps.has(id);
-    for (const merge of merges) {
-      const isLeft = isFree({ id: merge.source }) && isFree({ id: merge.target });
-      if (isLeft) this.#run(mover.resume(merge), merge.source, merge.target);
+    for (const merge of this.#options.state.merges) {
+      const isLeft = this.#isFree({ id: merge.source }) && this.#isFree({ id: merge.target });
+      if (isLeft) this.#run(this.#mover.resume(merge), merge.source, merge.target);
     }
-    for (const key of planner.boundaries) {
-      const region = regions.at(keyBytes(key));
-      if (region === undefined || region.report.start === key || !isFree(region)) continue;
-      this.#run(mover.split(region, key), region.id);
-    }
-    for (const id of [SCHEDULER_GROUP, ...this.#unchecked]) {
-      const region = this.#region(id);
-      if (region !== undefined && !isFree(region)) continue;
-      const move = region && planner.repair(region, this.#ruleFor(region));
-      if (move === undefined) this.#unchecked.delete(id);
-      else if (planner.hasRoom(move)) start(move);
-    }
+    this.#repair();
+    // The rest looks at all regions, so a large cluster does it less often.
+    if (this.#nowMs - this.#surveyedMs < this.#catalog.regions.items.length * SURVEY_MS) return;
+    this.#surveyedMs = this.#nowMs;
+    this.#splitAtBoundaries();
     // Sizes are wrong while reports are missing.
-    if (!this.#catalog.isComplete) return;
+    if (this.#catalog.isComplete) this.#balance();
+  }
+
+  #repair(): void {
+    for (const id of [SCHEDULER_GROUP, ...this.#unchecked]) {
+      const region = this.#isFree({ id }) ? this.#region(id) : undefined;
+      const move = region && this.#planner.repair(region, this.#ruleFor(region));
+      if (move === undefined) this.#unchecked.delete(id);
+      else if (this.#planner.hasRoom(move)) this.#startMove(move);
+    }
+  }
+
+  #splitAtBoundaries(): void {
+    for (const key of this.#planner.boundaries) {
+      const region = this.#catalog.regions.at(keyBytes(key));
+      if (region === undefined || region.report.start === key || !this.#isFree(region)) continue;
+      this.#run(this.#mover.split(region, key), region.id);
+    }
+  }
+
+  #balance(): void {
+    const { regionLoad, mergeDelayMs } = this.#options.settings;
+    const [planner, mover] = [this.#planner, this.#mover];
+    const isFree = (region: RegionView) => this.#isFree(region);
     const isIdle = (region: RegionView) =>
-      isFree(region) && region.report.load < settings.regionLoad / 8 &&
-      this.#nowMs - region.sinceMs >= settings.mergeDelayMs;
-    const isMerging = [...mover.steps.values()].includes("merge");
-    const pair = isMerging ? undefined : planner.smallPair(isIdle);
+      isFree(region) && region.report.load < regionLoad / 8 &&
+      this.#nowMs - region.sinceMs >= mergeDelayMs;
+    const pair = mover.isMerging ? undefined : planner.smallPair(isIdle);
     if (pair !== undefined) this.#run(mover.merge(...pair), pair[0].id, pair[1].id);
-    for (let move; (move = planner.balanceReplicas(isFree)) !== undefined;) start(move);
-    for (let i = mover.steps.size, move; i < MAX_TRANSFERS_PER_ROUND; i++) {
+    for (let move; (move = planner.balanceReplicas(isFree)) !== undefined;) this.#startMove(move);
+    for (let i = 0, move; i < MAX_TRANSFERS_PER_ROUND; i++) {
       if ((move = planner.balanceLeaders(isFree)) === undefined) break;
-      start(move);
+      this.#startMove(move);
     }
   }
 

@@ -6,7 +6,7 @@ import { type Clock, sleep } from "../../../_internal/time.ts";
 import { jsonBytes, parseJson, Reader } from "../../multi/_reader.ts";
 import type { Callee } from "../../multi/link.ts";
 import { storeOf } from "../../multi/members.ts";
-import type { CallError } from "../../multi/network.ts";
+import { CallError } from "../../multi/network.ts";
 import { realRuntime, type Runtime } from "../../multi/runtime.ts";
 import { TcpNetwork } from "../../multi/tcp_network.ts";
 import { ClientLinks } from "./_client_links.ts";
@@ -41,7 +41,7 @@ import { ShardedError, type ShardedErrorCode } from "./sharded_error.ts";
 
 const DEFAULT_TIMEOUT_MS = 15_000;
 /** What may be repeated is sent elsewhere after this long. */
-const ATTEMPT_MS = 2_000;
+const ATTEMPT_MS = POLL_MS + 1_000;
 /** Long enough for a leader to move off a full disk. */
 const FULL_DISK_MS = 3_000;
 const MAX_REPLICAS = 9;
@@ -192,14 +192,14 @@ export class Router implements Regions, Administration, AsyncDisposable {
     { id, address }: Pick<StoreAddress, "id" | "address">,
     method: number,
     request: Uint8Array,
-    timeoutMs: number,
+    mayRepeat: boolean,
     signal: AbortSignal | undefined,
   ): Promise<Uint8Array> {
     if (this.#closing.signal.aborted) throw new ShardedError("closed", "The client is closed");
-    return abortable(
-      this.#setup.dialler.callee(address, id).call(method, request, timeoutMs),
-      signal,
-    );
+    const callee = this.#setup.dialler.callee(address, id);
+    if (callee.isSuspect) throw new CallError("unsent", `The store at ${address} does not answer`);
+    const timeoutMs = mayRepeat ? ATTEMPT_MS : this.#timeoutMs;
+    return abortable(callee.call(method, request, timeoutMs, mayRepeat), signal);
   }
 
   #nextStore(): Pick<StoreAddress, "id" | "address"> {
@@ -219,7 +219,7 @@ export class Router implements Regions, Administration, AsyncDisposable {
     for (let redirects = 0;;) {
       const target = this.#scheduler ??= this.#nextStore();
       try {
-        return await this.#call(target, method, request, ATTEMPT_MS, attempts.signal);
+        return await this.#call(target, method, request, true, attempts.signal);
       } catch (thrown) {
         const error = thrown as CallError;
         if (this.#scheduler === target && error.code !== "busy" && !attempts.signal?.aborted) {
@@ -338,7 +338,6 @@ export class Router implements Regions, Administration, AsyncDisposable {
   ): Promise<Uint8Array> {
     const attempts = this.#begin(options);
     const mayRepeat = method === READ || options.idempotent === true;
-    const timeoutMs = !mayRepeat ? this.#timeoutMs : ATTEMPT_MS + (options.after ? POLL_MS : 0);
     let lateCode: ShardedErrorCode = "unavailable";
     for (;;) {
       const route = this.#routes.get(wanted.id) ??
@@ -352,10 +351,8 @@ export class Router implements Regions, Administration, AsyncDisposable {
       const store = options.asOf && attempts.count === 0 ? this.#nearest(route) : route.leader;
       try {
         const place = this.#book.stores[store - 1];
-        if (place === undefined || this.#setup.dialler.callee(place.address, store).isSuspect) {
-          throw { code: "unsent", message: `Store ${store} does not answer` };
-        }
-        const answer = await this.#call(place, method, request(), timeoutMs, options.signal);
+        if (place === undefined) throw new CallError("unsent", `Store ${store} is not known yet`);
+        const answer = await this.#call(place, method, request(), mayRepeat, options.signal);
         this.#staleRoutes = 0;
         return answer;
       } catch (thrown) {
@@ -434,7 +431,7 @@ export class Router implements Regions, Administration, AsyncDisposable {
       const route = await this.locate(key);
       if (compareKeys(route.start, key) === 0) return;
       this.#routes.delete(route as CachedRoute);
-      const error = { code: "busy", message: "The region has not been split yet" } as CallError;
+      const error = new CallError("busy", "The region has not been split yet");
       await this.#retry(attempts, error, "unavailable");
     }
   }

@@ -133,14 +133,14 @@ export class Store {
    * Opens a store's folder, and starts to join its cluster.
    * Rejects with a `ShardedError` if the folder is in use, damaged, or holds something else.
    */
-  static open(options: StoreOptions): Promise<Store> {
+  static async open(options: StoreOptions): Promise<Store> {
     const { token, clusterSecret: secret = token, tls } = options;
     const isInMemory = options.path === undefined;
     const defaults = isInMemory ? { logBytes: MEMORY_LOG_BYTES } : {};
     const settings = storeSettings({ ...defaults, ...options.settings });
     const path = isInMemory ? "/store" : absolutePath(options.path!);
     const fileSystem = isInMemory ? new MemoryFileSystem({ record: false }) : new RealFileSystem();
-    return Store.openOn({ ...options, settings }, {
+    return await Store.openOn({ ...options, settings }, {
       path,
       fileSystem,
       runtime: realRuntime(options.clock),

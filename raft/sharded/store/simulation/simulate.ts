@@ -7,6 +7,8 @@ import type { StoreSettings } from "../settings.ts";
 import type { Process } from "./_process.ts";
 import { type Machine, World } from "./world.ts";
 
+const CALM_MS = 500;
+
 /** The clients' behaviour, and the check of their history. */
 export interface Workload {
   /** Loops until the signal aborts. Some clients are stopped for good at any point. A rejection is a violation. */
@@ -173,12 +175,17 @@ async function experiment(
     },
   };
   while (clientCount < (options.clients ?? 3)) scene.addClient();
+  // Regions get a moment to fill and split before the first fault.
+  await world.sleep(CALM_MS);
+  let due: Fault[] = [];
   for (const endMs = world.nowMs + durationMs; world.nowMs < endMs;) {
+    if (due.length === 0) due = random.shuffled(faults);
+    const fault = due.pop();
+    if (fault !== undefined) {
+      counts[fault] = (counts[fault] ?? 0) + 1;
+      FAULTS[fault](scene);
+    }
     await world.sleep(random.below(800));
-    if (faults.length === 0) continue;
-    const fault = random.pick(faults);
-    counts[fault] = (counts[fault] ?? 0) + 1;
-    FAULTS[fault](scene);
   }
   ending.abort();
   world.heal();
