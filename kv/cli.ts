@@ -11,11 +11,13 @@ import {
   printable,
   readArguments,
   readNumber,
+  readPort,
   UsageError,
   VERSION,
 } from "../_internal/command_line.ts";
 import { commandName, seeHelp } from "../_internal/command_name.ts";
 import { turn } from "../_internal/event_loop.ts";
+import { consoleLog } from "../_internal/log.ts";
 import { Utf8Stream } from "../_internal/text_file.ts";
 import { onStopSignal } from "../_internal/platform.ts";
 import { DEFAULT_WORKLOADS, type Workload, WORKLOADS } from "./_workloads.ts";
@@ -53,6 +55,9 @@ Commands:
   --db DIR export [FILE]             Write entries as JSON Lines, to standard output without FILE.
   --db DIR import [FILE]             Read JSON Lines, from standard input without FILE.
   --db DIR bench [WORKLOAD...]       Measure db_bench's workloads in the new folder DIR.
+  --db DIR serve                     Serve the folder to Deno.openKv(url), with the token in
+                                     DENO_KV_ACCESS_TOKEN.
+  --db DIR query SQL                 Query namespaces with SQL; see "groundwork kv query --help".
 
 Options:
   --db <dir>          The folder of the database.
@@ -71,6 +76,8 @@ Options:
                       repair: it was made so, where its manifest cannot tell any more.
   --num <number>      bench: entries.                                        [default: 100000]
   --value-size <n>    bench: bytes of a value.                                  [default: 100]
+  --port <number>     serve: the port.                                         [default: 4512]
+  --host <address>    serve: the address to listen on.                    [default: 127.0.0.1]
   --help              Show this.
 
 Arguments that begin with a dash stand behind "--". A line of export is {"key": "text", "value":
@@ -80,7 +87,8 @@ entry whose life ends has "expires" in milliseconds since the epoch. import take
 Exit codes: 0; 1 when it failed; 2 for arguments that make no sense.
 get, scan, stats, verify, backup and export take no lock: a program may have the database open.
 
-Permissions: --allow-read for DIR; --allow-write for DIR where it is changed, for TARGET and FILE
+Permissions: --allow-read for DIR; --allow-write for DIR where it is changed, for TARGET and FILE;
+serve also needs --allow-net and --allow-env
 `;
 
 export { UsageError };
@@ -110,6 +118,8 @@ interface Command {
   readonly lifetimes: boolean;
   readonly num: number;
   readonly valueSize: number;
+  readonly port: number;
+  readonly hostname: string;
 }
 
 const FORMATS = ["text", "hex", "json"];
@@ -127,6 +137,7 @@ const ARITY: Record<string, readonly [least: number, most: number]> = {
   export: [0, 1],
   import: [0, 1],
   bench: [0, Infinity],
+  serve: [0, 0],
 };
 
 function parseBytes(text: string, hex: boolean): Uint8Array {
@@ -139,7 +150,19 @@ function parseBytes(text: string, hex: boolean): Uint8Array {
 
 function parse(args: readonly string[]): { name: string; command: Command } | "help" | "version" {
   const read = readArguments(args, {
-    text: ["db", "format", "from", "to", "prefix", "limit", "ttl", "num", "value-size"],
+    text: [
+      "db",
+      "format",
+      "from",
+      "to",
+      "prefix",
+      "limit",
+      "ttl",
+      "num",
+      "value-size",
+      "port",
+      "host",
+    ],
     flags: ["hex", "lifetimes", "reverse", "sync"],
     mayBeEmpty: ["from", "to", "prefix"],
   });
@@ -150,6 +173,10 @@ function parse(args: readonly string[]): { name: string; command: Command } | "h
   const commands = Object.keys(ARITY);
   if (name === undefined) {
     throw new UsageError(`No command is given; there are ${commands.join(", ")}`);
+  }
+  // The SQL engine is in a module that this one may not import.
+  if (name === "query") {
+    throw new UsageError(`"query" needs the SQL engine: run "groundwork kv query"`);
   }
   const arity = Object.hasOwn(ARITY, name) ? ARITY[name] : undefined;
   if (!arity) throw new UsageError(`Unknown command "${name}".${didYouMean(name, commands)}`);
@@ -186,6 +213,8 @@ function parse(args: readonly string[]): { name: string; command: Command } | "h
       lifetimes: flags.lifetimes,
       num: number("num") ?? 100_000,
       valueSize: number("value-size") ?? 100,
+      port: readPort("port", text.port) ?? 4512,
+      hostname: text.host ?? "127.0.0.1",
     },
   };
 }
@@ -394,6 +423,27 @@ class Run {
       onProgress: this.#progress("Imported"),
     });
     this.#streams.error(`Imported ${describe(result)}`);
+    return 0;
+  }
+
+  async serve(): Promise<number> {
+    const { db: path, port, hostname } = this.#command;
+    const token = Deno.env.get("DENO_KV_ACCESS_TOKEN");
+    if (!token) {
+      throw new UsageError("Set DENO_KV_ACCESS_TOKEN to the token that clients must know");
+    }
+    const { KvConnectServer } = await import("./connect/mod.ts");
+    const log = consoleLog({ format: "text" });
+    const server = await KvConnectServer.start({
+      path,
+      token,
+      port,
+      hostname,
+      log,
+      signal: this.#signal,
+    });
+    this.#print(`Listening on ${server.url}`);
+    await server.finished;
     return 0;
   }
 

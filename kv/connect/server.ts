@@ -1,0 +1,121 @@
+import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
+import { checkOptions, type OptionRules, pickOptions } from "../../_internal/options.ts";
+import { systemClock } from "../../_internal/time.ts";
+import { http2 } from "../../web/http2/mod.ts";
+import { type HttpServer, serve, type TlsOptions } from "../../web/server/mod.ts";
+import { Database } from "../database.ts";
+import { DatabaseNotFoundError } from "../errors.ts";
+import { FolderBackend } from "./_folder_backend.ts";
+import {
+  HANDLER_RULES,
+  KvConnectHandler,
+  type KvConnectOptions,
+  type KvConnectStats,
+} from "./handler.ts";
+
+/** Options of {@linkcode KvConnectServer.start}. */
+export interface KvConnectServerOptions extends KvConnectOptions {
+  /** The folder of a `kv` database, which is created if it is missing. Default: in memory. */
+  path?: string;
+  /** Default: 4512. 0 picks a free port. */
+  port?: number;
+  /** Default: 127.0.0.1. */
+  hostname?: string;
+  /** A certificate and its key, as PEM text. */
+  tls?: TlsOptions;
+  /** Closes the server when it aborts. */
+  signal?: AbortSignal;
+}
+
+const LISTEN_RULES = {
+  port: "port",
+  hostname: "string",
+  tls: "object",
+  signal: "signal",
+  log: "function",
+  clock: "clock",
+} as const;
+const RULES: OptionRules<KvConnectServerOptions> = {
+  ...HANDLER_RULES,
+  ...LISTEN_RULES,
+  path: "string",
+};
+
+async function openDatabase({ path, clock = systemClock }: KvConnectServerOptions) {
+  if (path === undefined) {
+    return await Database.open("memory", { ttl: true, clock, fileSystem: new MemoryFileSystem() });
+  }
+  return await Database.open(path, { clock, createIfMissing: false }).catch((error) => {
+    if (!(error instanceof DatabaseNotFoundError)) throw error;
+    return Database.open(path, { clock, ttl: true });
+  });
+}
+
+/** Serves one `kv` folder to `Deno.openKv(url)`. */
+export class KvConnectServer implements AsyncDisposable {
+  /** The URL for `Deno.openKv()`. */
+  readonly url: string;
+  /** The address that it listens on. */
+  readonly hostname: string;
+  /** The port that it listens on. */
+  readonly port: number;
+  /** Resolves once the server has stopped and the folder is closed. */
+  readonly finished: Promise<void>;
+  readonly #server: HttpServer;
+  readonly #handler: KvConnectHandler;
+
+  private constructor(db: Database, options: KvConnectServerOptions) {
+    const backend = new FolderBackend(db, options.clock ?? systemClock);
+    const handler = new KvConnectHandler(backend, pickOptions(options, HANDLER_RULES));
+    const { log, clock, ...place } = pickOptions(options, LISTEN_RULES);
+    const server = serve(
+      { port: 4512, ...place, ...log && { log }, ...clock && { clock }, http2: http2() },
+      handler,
+    );
+    [this.#server, this.#handler] = [server, handler];
+    [this.url, this.hostname, this.port] = [server.url, server.hostname, server.port];
+    const endWatches = () => handler.endWatches();
+    options.signal?.addEventListener("abort", endWatches);
+    this.finished = server.finished.then(() => {
+      options.signal?.removeEventListener("abort", endWatches);
+      return db.close();
+    });
+  }
+
+  /**
+   * Opens the folder and starts to listen.
+   *
+   * @throws {DatabaseLockedError} If the folder is open elsewhere.
+   * @throws {ListenError} If the port is taken.
+   */
+  static async start(options: KvConnectServerOptions): Promise<KvConnectServer> {
+    options = checkOptions("KvConnectServer.start()", options, RULES, {
+      required: ["token"],
+      guards: ["path"],
+    });
+    const db = await openDatabase(options);
+    try {
+      return new KvConnectServer(db, options);
+    } catch (error) {
+      await db.close();
+      throw error;
+    }
+  }
+
+  /** Returns the counters of requests. */
+  stats(): KvConnectStats {
+    return this.#handler.stats();
+  }
+
+  /** Ends watches, lets other requests finish, and closes the folder. */
+  async close(): Promise<void> {
+    this.#handler.endWatches();
+    await this.#server.close();
+    await this.finished;
+  }
+
+  /** Calls {@linkcode KvConnectServer.close}. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.close();
+  }
+}
