@@ -270,13 +270,16 @@ export async function serveConnection(
   options = checkOptions("serveConnection()", options, CONNECTION_RULES);
   const host = new HttpHost(options, handler);
   const { signal } = options;
-  const onAbort = (): void => void host.shutdown();
+  let shutdown: Promise<void> | undefined;
+  const onAbort = (): void => void (shutdown = host.shutdown());
   if (signal?.aborted) onAbort();
   else signal?.addEventListener("abort", onAbort, { once: true });
   try {
     await host.serve(stream);
   } finally {
     signal?.removeEventListener("abort", onAbort);
+    // Its last wait for a request would outlive the connection.
+    await shutdown;
   }
 }
 
