@@ -1,7 +1,12 @@
 // Makes the caller's data and functions known to SQL. The catalog holds only their names in the cluster.
 import { checkOptions, either } from "../../_internal/options.ts";
 import { rowsOfNamespace } from "./external/namespaces.ts";
-import { describeObjects, type OpenObjects, tableScanOf } from "./external/objects.ts";
+import {
+  describeObjects,
+  type Objects,
+  type OpenObjects,
+  tableScanOf,
+} from "./external/objects.ts";
 import { quoteLiteral } from "./functions/mod.ts";
 import { LocalSession } from "./local_session.ts";
 import { POLICY } from "./options.ts";
@@ -14,7 +19,7 @@ import type { AttachOptions, HostFunction, TableSource } from "./table_source.ts
 function adapt(
   source: TableSource,
   { key }: AttachOptions,
-): { open: OpenObjects; sample?: Iterable<object> } {
+): { open: OpenObjects; sample?: Objects } {
   if (Object(source) === source && "encodeKey" in source) {
     return {
       open: ({ filters }) => rowsOfNamespace(source, key ?? "key", filters),
@@ -40,6 +45,15 @@ function adapt(
   };
 }
 
+const REMOTE_SAMPLE_SIZE = 1_000;
+
+async function firstOf(objects: Objects): Promise<Iterable<object>> {
+  if (Symbol.iterator in objects) return objects;
+  const sample: object[] = [];
+  for await (const object of objects) if (sample.push(object) === REMOTE_SAMPLE_SIZE) break;
+  return sample;
+}
+
 const ATTACH_RULES = { columns: "object", key: either("string", "strings") } as const;
 
 export async function attach(
@@ -50,7 +64,9 @@ export async function attach(
 ): Promise<void> {
   options = checkOptions("attach()", options, ATTACH_RULES, POLICY);
   const { open, sample = [] } = adapt(source, options);
-  const columns = options.columns ? Object.entries(options.columns) : describeObjects(sample);
+  const columns = options.columns
+    ? Object.entries(options.columns)
+    : describeObjects(await firstOf(sample));
   if (columns.length === 0) {
     throw new TypeError(`Cannot infer the columns of "${name}": give the columns option`);
   }

@@ -1,4 +1,4 @@
-import type { Namespace } from "../../kv/mod.ts";
+import type { Namespace, NamespaceRange } from "../../kv/mod.ts";
 
 /** A query's request to an attached table. A source may use it to skip columns and rows. */
 export interface TableScan {
@@ -15,7 +15,13 @@ export type TableSource =
   | Iterable<object>
   | AsyncIterable<object>
   | ((scan: TableScan) => Iterable<object> | AsyncIterable<object> | Promise<Iterable<object>>)
-  | Pick<Namespace<unknown, unknown>, "iterator" | "encodeKey">;
+  | Pick<Namespace<unknown, unknown>, "iterator" | "encodeKey">
+  | {
+    encodeKey(key: unknown): Uint8Array;
+    iterator(
+      range: NamespaceRange<unknown> & { limit?: number },
+    ): AsyncIterable<[unknown, unknown]>;
+  };
 
 /** Options of {@linkcode Engine.attach}. */
 export interface AttachOptions {

@@ -4,9 +4,13 @@ import { type Codec, codecs, type Namespace, type NamespaceRange } from "../../.
 import * as t from "../types/mod.ts";
 import { type Filter, ordersAlike } from "./source.ts";
 
-type Entries = Pick<Namespace<unknown, unknown>, "iterator" | "encodeKey">;
+type Entry = [key: unknown, value: unknown];
+type Encoder = Pick<Namespace<unknown, unknown>, "encodeKey">;
 type KeyColumns = string | readonly string[];
 type Range = NamespaceRange<unknown>;
+type Entries = Encoder & {
+  iterator(options: Range & { limit?: number }): Iterable<Entry> | AsyncIterable<Entry>;
+};
 
 const BOUNDS = { "=": ["gte", "lte"], "<": ["lt"], "<=": ["lte"], ">": ["gt"], ">=": ["gte"] };
 const ORDERED_CODECS: Record<string, Codec<unknown>> = {
@@ -52,7 +56,7 @@ function tupleRange(
 }
 
 /** Whether the namespace encodes this key with one of the codecs that preserve order. */
-function keepsOrder(entries: Entries, key: unknown): boolean {
+function keepsOrder(entries: Encoder, key: unknown): boolean {
   try {
     const bytes = ORDERED_CODECS[typeof key]!.encode(key);
     return Buffer.compare(entries.encodeKey(key).subarray(-bytes.length), bytes) === 0;
@@ -61,29 +65,48 @@ function keepsOrder(entries: Entries, key: unknown): boolean {
   }
 }
 
-/** The first key shows which JavaScript types the keys have. */
-function rangeOf(entries: Entries, columns: KeyColumns, filters: readonly Filter[]): Range {
-  const [[sample] = []] = entries.iterator({ limit: 1 });
+/** `sample`, the first key, shows which JavaScript types the keys have. */
+function rangeOf(
+  entries: Encoder,
+  sample: unknown,
+  columns: KeyColumns,
+  filters: readonly Filter[],
+): Range {
   if (!keepsOrder(entries, sample)) return {};
   if (typeof columns === "string") return boundsOf(filters, columns, sample);
   return Array.isArray(sample) ? tupleRange(filters, columns, sample) : {};
 }
 
-/** Each entry as its key and the properties of its value, or a column `value` if that is not a plain object. */
-export function* rowsOfNamespace(
+/** The key and the properties of the value, or a column `value` if that is not a plain object. */
+function rowOf([key, value]: Entry, columns: KeyColumns): object {
+  const isPlain = value && Object.getPrototypeOf(value) === Object.prototype;
+  if (typeof columns !== "string" && !Array.isArray(key)) {
+    throw new TypeError("the key is not a tuple");
+  }
+  const parts = typeof columns === "string"
+    ? { [columns]: key }
+    : Object.fromEntries(columns.map((name, i) => [name, (key as unknown[])[i]]));
+  // The key comes first, and wins over a property of the same name.
+  return { ...parts, ...isPlain ? value : { value }, ...parts };
+}
+
+/** A row for each entry: at once from a folder, and asynchronously from a cluster. */
+export function rowsOfNamespace(
   entries: Entries,
   columns: KeyColumns,
   filters: readonly Filter[] = [],
-): Generator<object> {
-  for (const [key, value] of entries.iterator(rangeOf(entries, columns, filters))) {
-    const isPlain = value && Object.getPrototypeOf(value) === Object.prototype;
-    if (typeof columns !== "string" && !Array.isArray(key)) {
-      throw new TypeError("the key is not a tuple");
-    }
-    const parts = typeof columns === "string"
-      ? { [columns]: key }
-      : Object.fromEntries(columns.map((name, i) => [name, (key as unknown[])[i]]));
-    // The key comes first, and wins over a property of the same name.
-    yield { ...parts, ...isPlain ? value : { value }, ...parts };
+): Iterable<object> | AsyncIterable<object> {
+  const rest = ([sample]: Entry) => entries.iterator(rangeOf(entries, sample, columns, filters));
+  function* now(): Generator<object> {
+    const [first] = entries.iterator({ limit: 1 }) as Iterable<Entry>;
+    for (const entry of first ? rest(first) as Iterable<Entry> : []) yield rowOf(entry, columns);
   }
+  async function* later(): AsyncGenerator<object> {
+    for await (const first of entries.iterator({ limit: 1 })) {
+      for await (const entry of rest(first)) yield rowOf(entry, columns);
+    }
+  }
+  const probe = entries.iterator({ limit: 0 });
+  (probe as Partial<Disposable>)[Symbol.dispose]?.();
+  return Symbol.iterator in probe ? now() : later();
 }
