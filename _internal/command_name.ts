@@ -40,8 +40,9 @@ export function commandName(module: string, subcommand?: string): string {
   }
   const task = TASKS.includes(subcommand ?? "")
     ? subcommand!
-    : words.replace(/^(?:logs|ml|parser|tsdb)$/, "groundwork $&");
-  const launcher = launcherOf(`${module.replace(/^(?:logs|ml|tsdb)$/, "kv/$&")}/cli`, task);
+    : words.replace(/^(?:logs|ml|parser|sharded|tsdb)$/, "groundwork $&");
+  const folder = module.replace(/^(?:logs|ml|tsdb)$/, "kv/$&").replace(/^sharded$/, "raft/$&");
+  const launcher = launcherOf(`${folder}/cli`, task);
   return launcher.startsWith("deno task") || subcommand === undefined
     ? launcher
     : `${launcher} ${subcommand}`;

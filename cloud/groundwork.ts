@@ -26,9 +26,11 @@ const MODULES = {
   rpc: new URL("../rpc/cli.ts", import.meta.url),
   run: new URL("./testing/cli.ts", import.meta.url),
   search: new URL("../kv/search/cli.ts", import.meta.url),
+  sharded: new URL("../raft/sharded/cli.ts", import.meta.url),
   tsdb: new URL("../kv/tsdb/cli.ts", import.meta.url),
   web: new URL("../web/cli.ts", import.meta.url),
 };
+const KV_QUERY = new URL("./_kv_query.ts", import.meta.url);
 
 /** A command: a module's whole command line if it has the module's name, otherwise its subcommand of this name. */
 type Command = [name: string, module: keyof typeof MODULES, summary: string];
@@ -50,6 +52,7 @@ const GROUPS: Readonly<Record<string, readonly Command[]>> = {
     ["redis", "cache", "Run a Redis server"],
     ["sql", "orm", "Open a PostgreSQL-compatible database; `sql serve` serves it"],
     ["etcd", "raft", "Run an etcd member, with etcd's flags"],
+    ["sharded", "sharded", "Run and manage a sharded store for Deno.openKv(): `sharded node`"],
     ["tsdb", "tsdb", "Query a Prometheus-compatible database; `tsdb serve` serves it"],
     ["logs", "logs", "Collect and search logs: `logs server`, `logs agent`, `logs search`"],
     ["search", "search", "Index and search text; `search serve` serves Elasticsearch's API"],
@@ -70,7 +73,7 @@ const GROUPS: Readonly<Record<string, readonly Command[]>> = {
   ],
   "Modules, each with commands of its own": [
     ["web", "web", "File server, proxy, crawler and rate limiters"],
-    ["kv", "kv", "Read, write, check and copy a key-value store"],
+    ["kv", "kv", "Read, write, query, serve and copy a key-value store"],
     ["orm", "orm", "Migrations, introspection and SQL shells"],
     ["rpc", "rpc", "Calls, the service registry and types from .proto files"],
     ["raft", "raft", "Nodes and clients of the replicated store"],
@@ -116,6 +119,14 @@ function usage(program: string): string {
   ].join("\n\n");
 }
 
+/** Whether the command of `kv` is `query`, all of whose options take a value. */
+function isQuery(args: readonly string[]): boolean {
+  const isValue = (index: number) => /^--[^=]+$/.test(args[index - 1] ?? "");
+  const command = args.findIndex((arg, index) => !arg.startsWith("-") && !isValue(index));
+  return args[command] === "query" &&
+    !args.slice(0, command).some((arg) => /^(?:get|set|del)$/.test(arg));
+}
+
 async function main([word, ...args]: readonly string[]): Promise<number> {
   const typed = typedCommand();
   if (typed !== undefined) stopWithParent();
@@ -139,7 +150,9 @@ async function main([word, ...args]: readonly string[]): Promise<number> {
   }
   const subcommand = word === module ? undefined : word;
   setInvocation({ program, word, module, subcommand });
-  const { runProgram } = await import(MODULES[module].href);
+  const { runProgram } = await import(
+    (word === "kv" && isQuery(args) ? KV_QUERY : MODULES[module]).href
+  );
   return await runProgram(subcommand === undefined ? args : [subcommand, ...args]);
 }
 

@@ -1,0 +1,181 @@
+import {
+  DatabaseClosedError,
+  DatabaseOptionsError,
+  type DeleteOperation,
+  type Operation,
+  type PutOperation,
+} from "../../kv/mod.ts";
+import {
+  type Access,
+  copyOperations,
+  hasTtl,
+  mutationOf,
+  type PageSource,
+  type ShardedReadOptions,
+} from "./_access.ts";
+import { checkLimit, checkSizes, conflictOf, type Coordinator } from "./_coordinator.ts";
+import { compare, holds, isEmpty, textOf } from "./_keys.ts";
+import { spanOf } from "./_layout.ts";
+import type { Entry } from "./_requests.ts";
+import type { Page, Snapshot } from "./_snapshot.ts";
+import { SHARDED_LIMITS } from "./limits.ts";
+import type { Span } from "./store/contract.ts";
+
+export interface DraftOptions {
+  readonly isSerializable: boolean;
+  readonly readOnly: boolean;
+  readonly signal: AbortSignal | undefined;
+}
+
+/** A transaction before its commit: a snapshot, the writes on top of it, and what it has read. */
+export class Draft implements Access, PageSource {
+  readonly #coordinator: Coordinator;
+  readonly #snapshot: Snapshot;
+  readonly #options: DraftOptions;
+  readonly #tracksReads: boolean;
+  readonly #writes = new Map<string, PutOperation | DeleteOperation>();
+  readonly #cleared: Span[] = [];
+  readonly #readKeys = new Map<string, Uint8Array>();
+  readonly #readSpans: Span[] = [];
+  /** Calls of `update()` that the caller may not have awaited. */
+  readonly #updates: Promise<void>[] = [];
+  #hasEnded = false;
+
+  constructor(coordinator: Coordinator, snapshot: Snapshot, options: DraftOptions) {
+    this.#coordinator = coordinator;
+    this.#snapshot = snapshot;
+    this.#options = options;
+    this.#tracksReads = options.isSerializable && !options.readOnly;
+  }
+
+  #usable(options: ShardedReadOptions = {}): void {
+    if (this.#hasEnded) throw new DatabaseClosedError("transaction");
+    options.signal?.throwIfAborted();
+    if (options.maxStalenessMs === undefined) return;
+    throw new DatabaseOptionsError(
+      "A transaction reads its own snapshot: leave out maxStalenessMs",
+    );
+  }
+
+  #entryOf(own: PutOperation | DeleteOperation): Entry | undefined {
+    if (own.type === "delete") return undefined;
+    const { key, value, expiresAt } = mutationOf(own, this.#snapshot.readTs);
+    return { key: key.slice(), value: value.slice(), expiresAt, version: 0 };
+  }
+
+  #isOwn(key: Uint8Array): boolean {
+    return this.#writes.has(textOf(key)) || this.#cleared.some((span) => holds(span, key));
+  }
+
+  #own(key: Uint8Array): Entry | undefined {
+    const own = this.#writes.get(textOf(key));
+    return own && this.#entryOf(own);
+  }
+
+  async getMany(
+    keys: readonly Uint8Array[],
+    options: ShardedReadOptions,
+  ): Promise<(Entry | undefined)[]> {
+    this.#usable(options);
+    const own = keys.map((key) => this.#isOwn(key) ? { entry: this.#own(key) } : undefined);
+    const others = keys.filter((_, index) => own[index] === undefined);
+    if (this.#tracksReads) { for (const key of others) this.#readKeys.set(textOf(key), key); }
+    const stored = (await this.#snapshot.getMany(others)).values();
+    return own.map((known) => known ? known.entry : stored.next().value);
+  }
+
+  pages(options: ShardedReadOptions): Promise<PageSource> {
+    this.#usable(options);
+    return Promise.resolve(this);
+  }
+
+  async page(span: Span, reverse: boolean, limit: number): Promise<Page> {
+    this.#usable();
+    const { entries, rest } = await this.#snapshot.page(span, reverse, limit);
+    const seen = rest === undefined
+      ? span
+      : reverse
+      ? { start: rest.end, end: span.end }
+      : { start: span.start, end: rest.start };
+    if (this.#tracksReads && !isEmpty(seen)) this.#readSpans.push(seen);
+    if (this.#writes.size + this.#cleared.length === 0) return { entries, rest };
+    const merged = entries.filter(({ key }) => !this.#isOwn(key));
+    for (const own of this.#writes.values()) {
+      if (own.type === "put" && holds(seen, own.key)) merged.push(this.#entryOf(own)!);
+    }
+    return { entries: merged.sort((a, b) => compare(a.key, b.key) * (reverse ? -1 : 1)), rest };
+  }
+
+  #set(operation: PutOperation | DeleteOperation): void {
+    checkSizes([mutationOf(operation, 0)]);
+    const { size } = this.#writes.set(textOf(operation.key), operation);
+    checkLimit("number of keys in a transaction", size, SHARDED_LIMITS.transactionKeys);
+  }
+
+  write(operations: readonly Operation[]): Promise<void> {
+    this.#usable();
+    if (this.#options.readOnly) throw new TypeError("Cannot write: the transaction is read-only");
+    for (const operation of copyOperations(operations)) {
+      if (operation.type !== "deleteRange") this.#set(operation);
+      else {
+        const span = spanOf(operation.from, operation.to);
+        for (const [text, { key }] of this.#writes) if (holds(span, key)) this.#writes.delete(text);
+        this.#cleared.push(span);
+      }
+    }
+    return Promise.resolve();
+  }
+
+  update(key: Uint8Array, change: (old: Uint8Array | undefined) => Uint8Array): Promise<void> {
+    const updated = this.getMany([key], {}).then(([stored]) => {
+      const old = this.#isOwn(key) ? this.#own(key) : stored;
+      return this.write([{
+        type: "put",
+        key,
+        value: change(old?.value),
+        expires: old?.expiresAt || undefined,
+      }]);
+    });
+    this.#updates.push(updated);
+    return updated;
+  }
+
+  end(): void {
+    this.#hasEnded = true;
+  }
+
+  /** Turns the ranges to delete into the keys that the snapshot has in them. */
+  async #expandRanges(): Promise<void> {
+    for (const span of this.#cleared) {
+      for await (const entries of this.#snapshot.pages(span)) {
+        for (const { key } of entries) {
+          if (!this.#writes.has(textOf(key))) this.#set({ type: "delete", key: key.slice() });
+        }
+      }
+      // At either level, a key that appears meanwhile must not outlive the deletion.
+      if (!isEmpty(span)) this.#readSpans.push(span);
+    }
+  }
+
+  /** @throws {TransactionConflictError} If another attempt may succeed. */
+  async commit(): Promise<void> {
+    if (this.#updates.length > 0) await Promise.allSettled(this.#updates);
+    this.end();
+    if (this.#cleared.length > 0) await this.#expandRanges();
+    if (this.#writes.size === 0) return;
+    const operations = [...this.#writes.values()];
+    const startTs = this.#snapshot.readTs;
+    const nowTs = operations.some(hasTtl) ? await this.#coordinator.regions.timestamp() : startTs;
+    const keys = [...this.#readKeys].flatMap(([text, key]) => this.#writes.has(text) ? [] : [key]);
+    const outcome = await this.#coordinator.commit({
+      startTs,
+      writer: startTs,
+      isBlind: false,
+      isNamedByStart: false,
+      mutations: operations.map((operation) => mutationOf(operation, nowTs)),
+      reads: { keys, spans: this.#readSpans },
+      signal: this.#options.signal,
+    });
+    if (typeof outcome !== "number") throw conflictOf(outcome, operations[0]!.key);
+  }
+}

@@ -1,0 +1,26 @@
+/**
+ * A key-value store that grows by adding machines: ranges of keys replicated by Raft, distributed
+ * transactions, and a port that `Deno.openKv()` connects to.
+ *
+ * @module
+ */
+export type { ShardedReadOptions } from "./_access.ts";
+export type { TransferOptions, TransferProgress } from "./_transfer.ts";
+export { SHARDED_LIMITS, type ShardedLimits } from "./limits.ts";
+export type { ShardedAdmin } from "./sharded_admin.ts";
+export { ShardedClient, type ShardedClientOptions } from "./sharded_client.ts";
+export { ShardedCluster, type ShardedClusterOptions } from "./sharded_cluster.ts";
+export type { ShardedIterator } from "./sharded_iterator.ts";
+export type { ShardedNamespace } from "./sharded_namespace.ts";
+export { ShardedNode, type ShardedNodeOptions, type ShardedNodeStats } from "./sharded_node.ts";
+export type { ShardedIteratorOptions, ShardedReader } from "./sharded_reader.ts";
+export type { ShardedTransaction } from "./sharded_transaction.ts";
+export type {
+  ClusterStatus,
+  PlacementRule,
+  RegionStatus,
+  Span,
+  StoreStatus,
+} from "./store/contract.ts";
+export type { StoreSettings } from "./store/settings.ts";
+export { ShardedError, type ShardedErrorCode } from "./store/sharded_error.ts";

@@ -1,0 +1,135 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { join } from "@std/path";
+import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { exposedPaths, temporaryFolder } from "../../_internal/testing/folders.ts";
+import { ConnectClient, TOKEN } from "../../_internal/testing/kv_connect.ts";
+import { CONNECT_CASES } from "../../_internal/testing/kv_connect_cases.ts";
+import { grpcClient, GrpcError, status } from "../../rpc/grpc/mod.ts";
+import { loadSchema } from "./_grpc.ts";
+import { ShardedClient, ShardedCluster, ShardedError, ShardedNode } from "./mod.ts";
+
+const bytes = (text: string) => new TextEncoder().encode(text);
+
+async function codeOf(call: () => Promise<unknown>): Promise<string> {
+  return (await assertRejects(call, ShardedError)).code;
+}
+
+Deno.test("a cluster passes the cases of every KV Connect backend", async (t) => {
+  await using cluster = await ShardedCluster.start({ token: TOKEN });
+  await using db = await cluster.connect();
+  for (const key of "hp") await db.admin.split(bytes(`!deno!=${key}`));
+  await using client = new ConnectClient(cluster.urls[1]!);
+  for (const [name, run] of Object.entries(CONNECT_CASES)) await t.step(name, () => run(client));
+});
+
+Deno.test("gRPC clients share keys and timestamps with `ShardedClient`, and need the token", async () => {
+  await using cluster = await ShardedCluster.start({ stores: 1 });
+  await using db = await cluster.connect();
+  const { TinyKv, Timestamps } = await loadSchema();
+  const options = { call: { metadata: { authorization: `Bearer ${cluster.token}` } } };
+  await using kv = grpcClient(TinyKv, cluster.urls[0]!, options);
+  await using clock = grpcClient(Timestamps, cluster.urls[0]!, options);
+  const now = async () => (await clock.get({})).timestamp;
+  const [key, value] = [bytes("k"), bytes("v")];
+  await kv.rawPut({ key, value, cf: "users" });
+  assertEquals(await db.namespace("users").get(key), value);
+  const startVersion = await now();
+  await kv.kvPrewrite({
+    mutations: [{ key, value }],
+    primaryLock: key,
+    startVersion,
+    lockTtl: 60_000n,
+  });
+  assertEquals(
+    (await kv.kvGet({ key, version: await now() })).error.locked.lockVersion,
+    startVersion,
+  );
+  await kv.kvCommit({ keys: [key], startVersion, commitVersion: await now() });
+  assertEquals(await db.get(key), value);
+  const statusOf = async (call: () => Promise<unknown>) =>
+    (await assertRejects(call, GrpcError)).code;
+  assertEquals(
+    await statusOf(() => kv.rawPut({ key: new Uint8Array(5_000) })),
+    status.RESOURCE_EXHAUSTED,
+  );
+  assertEquals(await statusOf(() => kv.rawGet({ key, cf: "a!b" })), status.INVALID_ARGUMENT);
+  assertEquals(
+    await statusOf(() => kv.rawDelete({ key }, { metadata: { authorization: "Bearer no" } })),
+    status.UNAUTHENTICATED,
+  );
+});
+
+Deno.test("writes go on while a store is stopped, and it returns with its folder", async () => {
+  using folder = temporaryFolder();
+  await using cluster = await ShardedCluster.start({ path: folder.path, settings: { tickMs: 20 } });
+  await using db = await cluster.connect();
+  const counts = db.namespace("n", { keyEncoding: "utf8", valueEncoding: "number" });
+  await counts.sum("k", 1);
+  await cluster.stop(1);
+  await counts.sum("k", 1);
+  await cluster.restart(1);
+  await cluster.stop(2);
+  assertEquals(await counts.sum("k", 1), 3);
+  assert([1, 2, 3, undefined].includes(await counts.get("k", { maxStalenessMs: 1_000 })));
+});
+
+Deno.test("nodes and clients connect with TLS, and only with the right secrets", async () => {
+  const tls = await makeCertificates();
+  const options = {
+    port: 0,
+    token: TOKEN,
+    clusterSecret: "secret",
+    tls: { ca: tls.ca, cert: tls.cert, key: tls.key },
+  };
+  await using first = await ShardedNode.start(options);
+  await using second = await ShardedNode.start({ ...options, join: first.url });
+  await using db = await ShardedClient.connect(second.url, { token: TOKEN, ca: tls.ca });
+  assertEquals((await db.admin.status()).stores.length, 2);
+  assertEquals(
+    await codeOf(() => ShardedClient.connect(first.url, { token: "wrong", ca: tls.ca })),
+    "unauthorized",
+  );
+  assertEquals(
+    await codeOf(() => ShardedNode.start({ ...options, clusterSecret: TOKEN, join: first.url })),
+    "unauthorized",
+  );
+  for (const urls of [[], "ftp://a", "http://a/path", "http://a,https://b"]) {
+    assertEquals(
+      await codeOf(() => ShardedClient.connect(urls, { token: TOKEN })),
+      "invalid_argument",
+    );
+  }
+});
+
+Deno.test("a backup holds one moment, and a damaged one restores nothing", async () => {
+  using folder = temporaryFolder();
+  const file = join(folder.path, "backup");
+  await using source = await ShardedCluster.start({ stores: 1 });
+  await using target = await ShardedCluster.start({ stores: 1 });
+  await using from = await source.connect();
+  await using to = await target.connect();
+  await from.admin.split(bytes("m"));
+  await from.put(bytes("a"), bytes("1"), { ttlMs: 3_600_000 });
+  await from.put(bytes("z"), bytes("1"));
+  const before = await Array.fromAsync(from.iterator());
+  const writes: Promise<void>[] = [];
+  const onProgress = () => void writes.push(from.put(bytes("z"), bytes("2")));
+  assertEquals(await from.admin.backup(file, { onProgress }), { entries: 2, sizeBytes: 4 });
+  await Promise.all(writes);
+  assertEquals([exposedPaths(file), await codeOf(() => from.admin.backup(file))], [
+    [],
+    "invalid_argument",
+  ]);
+  const saved = Deno.readFileSync(file);
+  for (
+    const damaged of [saved.subarray(0, -11), saved.with(-13, saved.at(-13)! ^ 1), bytes("text")]
+  ) {
+    Deno.writeFileSync(`${file}.bad`, damaged);
+    assertEquals(await codeOf(() => to.admin.restore(`${file}.bad`)), "corrupted");
+  }
+  await to.admin.restore(file);
+  assertEquals(await Array.fromAsync(to.iterator()), before);
+  assertEquals(await codeOf(() => from.admin.restore(file)), "invalid_argument");
+  await from.admin.restore(file, { overwrite: true });
+  assertEquals(await Array.fromAsync(from.iterator()), before);
+});

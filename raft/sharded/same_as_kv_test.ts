@@ -1,0 +1,244 @@
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import {
+  Database,
+  DatabaseClosedError,
+  DatabaseOptionsError,
+  LimitError,
+  MemoryFileSystem,
+  TransactionConflictError,
+} from "../../kv/mod.ts";
+import { type ShardedClient, ShardedCluster } from "./mod.ts";
+
+const bytes = (text: string) => new TextEncoder().encode(text);
+const text = (value: Uint8Array | undefined) => value && new TextDecoder().decode(value);
+const UTF8 = { keyEncoding: "utf8", valueEncoding: "utf8" } as const;
+const NUMBERS = { keyEncoding: "utf8", valueEncoding: "number" } as const;
+
+async function fill(db: ShardedClient, letters: string): Promise<void> {
+  await db.write(
+    [...letters].map((key) => ({ type: "put", key: bytes(key), value: bytes(key.toUpperCase()) })),
+  );
+}
+
+async function keysOf(keys: AsyncIterable<Uint8Array>): Promise<string> {
+  return (await Array.fromAsync(keys, text)).join("");
+}
+
+/** Each starts on an empty store. In the cluster, regions begin at "c", "e" and in the middle of each namespace. */
+const CASES: Record<string, (db: ShardedClient) => Promise<void>> = {
+  async "puts, gets and deletes"(db) {
+    await db.put(bytes("a"), bytes("1"));
+    await db.put(bytes("a"), bytes("2"), { sync: true });
+    await db.put(bytes("f"), bytes(""));
+    assertEquals((await db.getMany(["f", "b", "a", "f"].map(bytes))).map(text), [
+      "",
+      undefined,
+      "2",
+      "",
+    ]);
+    await db.delete(bytes("a"));
+    assertEquals([await db.get(bytes("a")), await db.has(bytes("a")), await db.has(bytes("f"))], [
+      undefined,
+      false,
+      true,
+    ]);
+  },
+  async "orders keys with zeros, and the empty key"(db) {
+    const keys = [[], [0], [0, 0], [0, 1], [0, 255], [1], [255], [255, 255]].map((key) =>
+      new Uint8Array(key)
+    );
+    for (const key of keys.toReversed()) await db.put(key, key);
+    assertEquals(await Array.fromAsync(db.values()), keys);
+    assertEquals(await Array.fromAsync(db.keys({ prefix: Uint8Array.of(255), reverse: true })), [
+      keys[7],
+      keys[6],
+    ]);
+    assertEquals(await Array.fromAsync(db.keys({ lt: keys[0] })), []);
+  },
+  async "copies buffers that the caller reuses"(db) {
+    const buffer = bytes("a");
+    const written = db.put(buffer, buffer);
+    buffer[0] = 0x62;
+    await written;
+    assertEquals(text(await db.get(bytes("a"))), "a");
+  },
+  async "iterates over ranges"(db) {
+    await fill(db, "abcdefg");
+    assertEquals(await keysOf(db.keys({ from: bytes("b"), to: bytes("f") })), "bcde");
+    assertEquals(await keysOf(db.keys({ gt: bytes("b"), lte: bytes("f"), reverse: true })), "fedc");
+    assertEquals(await keysOf(db.values({ reverse: true, limit: 4 })), "GFED");
+    assertEquals(await keysOf(db.keys({ limit: 0 })), "");
+    assertEquals(await keysOf(db.keys({ gte: bytes("f"), lt: bytes("b") })), "");
+  },
+  async "seeks"(db) {
+    await fill(db, "abdfg");
+    for (const [reverse, rest] of [[false, "fg"], [true, "dba"]] as const) {
+      using iterator = db.keys({ reverse });
+      await iterator.next();
+      iterator.seek(bytes("e"));
+      assertEquals(await keysOf(iterator), rest);
+    }
+  },
+  async "iterates over one snapshot"(db) {
+    await fill(db, "adf");
+    using iterator = db.values();
+    await iterator.next();
+    await db.write([{ type: "delete", key: bytes("d") }, {
+      type: "put",
+      key: bytes("g"),
+      value: bytes("G"),
+    }]);
+    for (let round = 0; round < 12; round++) await db.put(bytes("f"), bytes(`${round}`));
+    assertEquals(await keysOf(iterator), "DF");
+    assertEquals([await keysOf(db.keys()), await keysOf(db.keys({ reverse: true }))], [
+      "afg",
+      "gfa",
+    ]);
+  },
+  async "applies a batch in order"(db) {
+    await fill(db, "abcdefg");
+    await db.write([
+      { type: "put", key: bytes("cc"), value: bytes("") },
+      { type: "deleteRange", from: bytes("b"), to: bytes("g") },
+      { type: "put", key: bytes("e"), value: bytes("") },
+    ]);
+    assertEquals(await keysOf(db.keys()), "aeg");
+    await db.deleteRange({ gt: bytes("a") });
+    assertEquals(await keysOf(db.keys()), "a");
+  },
+  async "keeps namespaces apart"(db) {
+    const scores = db.namespace("n", { keyEncoding: "tuple", valueEncoding: "json" });
+    const inner = scores.namespace("inner", UTF8);
+    await db.write([
+      scores.putOperation(["go", 2], [2]),
+      scores.putOperation(["go", 10], [10]),
+      inner.putOperation("k", "v"),
+    ]);
+    await scores.put(["gone", 1], null);
+    assertEquals(await Array.fromAsync(scores.iterator({ prefix: ["go"] })), [[["go", 2], [2]], [[
+      "go",
+      10,
+    ], [10]]]);
+    await scores.deleteRange({ prefix: ["go"] });
+    assertEquals([await Array.fromAsync(scores.keys()), await inner.get("k"), inner.path], [
+      [["gone", 1]],
+      "v",
+      ["n", "inner"],
+    ]);
+    await scores.clear();
+    assertEquals(await keysOf(db.keys()), "");
+  },
+  async "adds numbers atomically"(db) {
+    const counts = db.namespace("n", NUMBERS);
+    await Promise.all(Array.from({ length: 8 }, () => counts.sum("a", 2)));
+    assertEquals([await counts.min("a", 20), await counts.max("a", 17), await counts.min("z", 3)], [
+      16,
+      17,
+      3,
+    ]);
+    await assertRejects(() => counts.sum("a", Number.MAX_SAFE_INTEGER), LimitError);
+  },
+  async "lets entries expire"(db) {
+    await db.put(bytes("a"), bytes("1"), { ttlMs: 3_600_000 });
+    await db.put(bytes("d"), bytes("1"), { expires: 1 });
+    assertEquals([await db.get(bytes("d")), await keysOf(db.keys())], [undefined, "a"]);
+  },
+  async "shows a transaction its own writes"(db) {
+    await fill(db, "abdf");
+    const seen = await db.transaction(async (tx) => {
+      tx.deleteRange(bytes("b"), bytes("e"));
+      tx.put(bytes("c"), bytes("C"));
+      tx.put(bytes("z"), bytes("Z"));
+      tx.delete(bytes("a"));
+      assertEquals([
+        await keysOf(db.keys()),
+        await tx.get(bytes("d")),
+        text(await tx.get(bytes("c"))),
+      ], ["abdf", undefined, "C"]);
+      return await keysOf(tx.values({ reverse: true }));
+    });
+    assertEquals([seen, await keysOf(db.keys())], ["ZFC", "cfz"]);
+  },
+  async "drops the writes of a transaction that throws, and closes it"(db) {
+    let kept!: { get(key: Uint8Array): Promise<unknown> };
+    await assertRejects(() =>
+      db.transaction((tx) => {
+        (kept = tx).put(bytes("a"), bytes("1"));
+        throw new RangeError("no");
+      }), RangeError);
+    assertEquals(await keysOf(db.keys()), "");
+    await assertRejects(() => kept.get(bytes("a")), DatabaseClosedError);
+    await assertRejects(
+      () => db.transaction((tx) => tx.delete(bytes("a")), { readOnly: true }),
+      TypeError,
+    );
+  },
+  async "loses no update"(db) {
+    const accounts = db.namespace("n", NUMBERS);
+    await Promise.all(Array.from({ length: 8 }, (_, index) =>
+      db.transaction(async (tx) => {
+        const inside = tx.namespace(accounts);
+        for (const key of index % 2 ? ["a", "z"] : ["z", "a"]) {
+          await inside.put(key, (await inside.get(key) ?? 0) + 1);
+        }
+      }, { isolation: index < 4 ? "snapshot" : "serializable" })));
+    assertEquals(await accounts.getMany(["a", "z"]), [8, 8]);
+  },
+  async "refuses write skew and phantoms only if it is serializable"(db) {
+    for (const other of ["b", "f"]) {
+      for (const byRange of [false, true]) {
+        const skew = (isolation: "snapshot" | "serializable") =>
+          db.transaction(async (tx) => {
+            await (byRange ? keysOf(tx.keys({ prefix: bytes(other) })) : tx.get(bytes(other)));
+            await db.put(bytes(other), bytes("1"));
+            tx.put(bytes("a"), bytes(isolation));
+          }, { isolation, retries: 0 });
+        await db.delete(bytes(other));
+        assertEquals(
+          (await assertRejects(() => skew("serializable"), TransactionConflictError)).use,
+          "read",
+        );
+        await skew("snapshot");
+        assertEquals(text(await db.get(bytes("a"))), "snapshot");
+      }
+    }
+  },
+  async "refuses wrong arguments"(db) {
+    const [key, wrong] = [bytes("a"), (value: unknown) => value as never];
+    for (
+      const call of [
+        () => db.put(key, wrong("text")),
+        () => db.put(key, key, wrong({ expireIn: 5 })),
+        () => db.put(key, key, { ttlMs: 0 }),
+        () => db.write([wrong({ type: "del", key })]),
+        () => db.deleteRange({ gte: undefined }),
+        () => db.get(key, wrong({ snapshoot: 1 })),
+        () => db.keys(wrong({ start: key })),
+        () => db.transaction(() => {}, wrong({ isolaton: "snapshot" })),
+      ]
+    ) await assertRejects(async () => await call(), DatabaseOptionsError, undefined, String(call));
+    await assertRejects(() => db.put(new Uint8Array(2 ** 20 + 1), key), LimitError);
+    assert(!await db.has(key));
+  },
+};
+
+async function runCases(t: Deno.TestContext, db: ShardedClient): Promise<void> {
+  for (const [name, run] of Object.entries(CASES)) {
+    await db.deleteRange({ gte: new Uint8Array() });
+    await t.step(name, () => run(db));
+  }
+  await db.close();
+  await assertRejects(() => db.get(bytes("a")), DatabaseClosedError);
+}
+
+Deno.test("the shared cases pass on a folder", async (t) => {
+  await using db = await Database.open("db", { fileSystem: new MemoryFileSystem(), ttl: true });
+  await runCases(t, db as unknown as ShardedClient);
+});
+
+Deno.test("the shared cases pass on a cluster", async (t) => {
+  await using cluster = await ShardedCluster.start({ stores: 3 });
+  await using db = await cluster.connect();
+  for (const key of ["!n!=m", "c", "e"]) await db.admin.split(bytes(key));
+  await runCases(t, db);
+});
