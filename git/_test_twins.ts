@@ -288,7 +288,12 @@ export class Twins implements AsyncDisposable {
     const { code, out, err } = await this.#run(`${this.#root}/ours/r`, "git fsck --no-dangling");
     // A `rebase --root` by Git leaves a commit without its empty tree.
     const damage = (out + err).replace(/^(missing tree 4b825dc|notice: ).*\n/gm, "");
-    if (code !== 0 && damage !== "") return `fsck: ${damage}`;
+    if (code !== 0 && damage !== "") {
+      // A stash that fails can leave broken trees, which come here with a copy of Git's side.
+      const real = await this.#run(`${this.#root}/real/r`, "git fsck --no-dangling");
+      const own = damage.split("\n").filter((line) => !(real.out + real.err).includes(line));
+      if (own.length > 0) return `fsck: ${own.join("\n")}`;
+    }
     return stateDifferences(await status("real"), await status("ours"))[0];
   }
 

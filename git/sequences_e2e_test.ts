@@ -185,6 +185,8 @@ const SAME: Record<string, string> = {
     "!line d/b 2 w3; add -A; stash --staged; cherry-pick -m 1 topic main~; stash apply --index",
   "stash -u removes empty folders beside ignored files":
     "mv d m; !line d/e/z 2 w12; commit -a --amend --no-edit; !line d/i.log 10 w14; stash -u",
+  "diff shows the commit of a conflicted submodule":
+    "checkout sub; submodule update --init; -c 'sequence.editor=sed -Ezi \"s/pick (\\w)/fixup \\1/2\"' rebase -i -r side; r/lib: !line b 6 w1; r/lib: commit -am w2; add -A; rebase --continue; diff",
 };
 
 test("differences that random sequences have found stay mended", async (twins, t) => {

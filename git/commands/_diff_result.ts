@@ -8,7 +8,7 @@ import { formatCombined } from "../diff/combined_diff.ts";
 import type { DiffPair } from "../diff/tree_diff.ts";
 import type { DiffOutput } from "../verbs/_diff_output.ts";
 import type { Cli } from "./_cli.ts";
-import { readWorktreeFile, worktreeMode } from "../status.ts";
+import { readWorktreeFile, submoduleHead, worktreeMode } from "../status.ts";
 
 export function diffResult(
   cli: Cli,
@@ -65,8 +65,9 @@ export function showUnmerged(cli: Cli, d: DiffOutput, pairs: DiffPair[]): number
       continue;
     }
     const info = lstat(repo.worktreePath(path));
+    const commit = info?.isDirectory ? submoduleHead(repo.worktreePath(path)) : undefined;
     const data = info === undefined || info.isDirectory
-      ? new Uint8Array(0)
+      ? new TextEncoder().encode(commit === undefined ? "" : `Subproject commit ${commit}\n`)
       : readWorktreeFile(repo, path, worktreeMode(info, ours.mode, true));
     cli.out(formatCombined(
       repo.objects,
