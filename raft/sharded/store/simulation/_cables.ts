@@ -40,7 +40,7 @@ class End implements Channel {
 
   send(packet: Uint8Array): void {
     if (this.isClosed || this.process.hasEnded) return;
-    this.#cables.packets++;
+    this.#cables.count(this.other.process.address);
     if (!this.#cables.loses()) this.#put(packet.slice());
   }
 
@@ -79,12 +79,19 @@ export class Cables {
   loss = 0;
   latencyMs = 2;
   packets = 0;
+  /** The packets that were sent to each address. */
+  readonly received = new Map<string, number>();
   /** Tells whether packets from one address to another are held up. */
   cut: (from: string, to: string) => boolean = () => false;
   readonly #random: Random;
 
   constructor(random: Random) {
     this.#random = random;
+  }
+
+  count(address: string): void {
+    this.packets++;
+    this.received.set(address, (this.received.get(address) ?? 0) + 1);
   }
 
   loses(): boolean {
