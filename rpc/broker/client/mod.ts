@@ -3,6 +3,7 @@
  *
  * @module
  */
+export type { ClientTls } from "../../../_internal/net/dial.ts";
 export { KafkaError } from "../kafka/protocol/kafka_error.ts";
 export type { SaslMechanism } from "../kafka/protocol/sasl.ts";
 export type { Compression } from "../log/compression.ts";

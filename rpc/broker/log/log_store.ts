@@ -209,6 +209,7 @@ export class LogStore implements AsyncDisposable {
     })();
   }
 
+  /** Calls {@linkcode LogStore.close}. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.close();
   }

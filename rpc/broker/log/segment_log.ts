@@ -127,7 +127,7 @@ export class SegmentLog implements WritableLog {
     return this.#segments.reduce((sum, segment) => sum + segment.sizeBytes, 0);
   }
 
-  /** The segments, oldest first. All but the last are sealed. */
+  /** @internal The segments, oldest first. All but the last are sealed. */
   get segments(): readonly Pick<
     Segment,
     "baseOffset" | "endOffset" | "sizeBytes" | "maxTimestamp"
@@ -343,7 +343,7 @@ export class SegmentLog implements WritableLog {
   }
 
   /**
-   * Rewrites the sealed segments that start before `end`, each at once. `edit` returns a batch's own
+   * @internal Rewrites the sealed segments that start before `end`, each at once. `edit` returns a batch's own
    * bytes, those of a smaller one, or nothing. One call may run at a time.
    */
   async rewrite(end: number, edit: (batch: RecordBatch) => Uint8Array | undefined): Promise<void> {
