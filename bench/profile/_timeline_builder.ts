@@ -105,7 +105,9 @@ export class TimelineBuilder {
       times.set(tick.stack, (times.get(tick.stack) ?? 0) + tick.durationUs);
     }
     const [stack = -1] = [...times].sort((a, b) => b[1] - a[1])[0] ?? [];
-    const details = framesOf(this.#builder, stack).map((id) => labelOf(this.#builder.frames[id]!));
+    const details = framesOf(this.#builder, stack).map((id) => labelOf(this.#builder.frames[id]!))
+      // A recursion is one line.
+      .filter((label, at, all) => label !== all[at - 1]);
     const name = details[0] ?? "(waiting for the processor)";
     this.#keep({ kind: "stall", name, startMs, durationMs: endMs - startMs, details });
   }
