@@ -1,0 +1,3 @@
+/** @type {(n: number) => number} */
+const fibonacci = (n) => n < 2 ? n : fibonacci(n - 1) + fibonacci(n - 2);
+export default fibonacci;

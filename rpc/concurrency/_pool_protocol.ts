@@ -1,0 +1,22 @@
+/** The messages between a pool and its workers. A worker has one call at a time, so they need no ids. */
+import type { Transferable } from "node:worker_threads";
+import type { ErrorData } from "../_errors.ts";
+
+export const CALL = 0, CANCEL = 1, READY = 2, RESULT = 3, FAILURE = 4;
+
+export type ToWorker = [typeof CALL, method: string, args: unknown[]] | [typeof CANCEL];
+export type FromWorker = [typeof READY] | [typeof RESULT, unknown] | [typeof FAILURE, ErrorData];
+
+/** The buffers that `transfer()` has attached to values. */
+export const transfers: WeakMap<object, Transferable[]> = new WeakMap();
+
+export function takeTransfers(values: readonly unknown[]): Transferable[] | undefined {
+  let all: Transferable[] | undefined;
+  for (const value of values) {
+    const own = transfers.get(value as object);
+    if (own === undefined) continue;
+    transfers.delete(value as object);
+    all = [...new Set([...all ?? [], ...own])];
+  }
+  return all;
+}

@@ -1,0 +1,31 @@
+import process from "node:process";
+import { callContext } from "../../context.ts";
+import { serveWorker, SharedChannel, SharedMutex, transfer } from "../mod.ts";
+
+export const service = {
+  add: (a: number, b: number) => a + b,
+  fail() {
+    throw Object.assign(new RangeError("planned"), { code: "E_PLAN" });
+  },
+  unclonable: () => () => {},
+  reverse: (bytes: Uint8Array<ArrayBuffer>) => transfer(bytes.reverse(), [bytes.buffer]),
+  untilCancelled() {
+    const { signal } = callContext();
+    return new Promise((resolve) => signal.addEventListener("abort", resolve)).then(() => {});
+  },
+  spin() {
+    for (;;);
+  },
+  die: () => process.exit(7),
+  /** Counts without atomics, and reports each step through the channel. */
+  async count(locks: SharedArrayBuffer, log: SharedArrayBuffer, cell: Int32Array, rounds: number) {
+    const [mutex, channel] = [new SharedMutex(locks), new SharedChannel(log)];
+    for (let round = 0; round < rounds; round++) {
+      using _lock = await mutex.lock();
+      const seen = cell[0]!;
+      await channel.send(new TextEncoder().encode(String(seen)));
+      cell[0] = seen + 1;
+    }
+  },
+};
+serveWorker(service);
