@@ -22,6 +22,8 @@ export interface MemberFile {
   /** A random name of each member's folder, as far as they have met. */
   readonly folders: Record<number, string>;
   groups: readonly StoredGroup[];
+  /** Set by a graceful shutdown, after which `groups` is level with the logs. */
+  isStopped?: boolean;
 }
 
 export function saveMemberFile(disk: FileSystem, folder: string, contents: MemberFile): void {
@@ -40,13 +42,14 @@ export function saveMemberFile(disk: FileSystem, folder: string, contents: Membe
 export function openMemberFile(
   disk: FileSystem,
   folder: string,
-  { id, members }: Pick<MemberFile, "id" | "members">,
+  { id, members, fromCopy }: Pick<MemberFile, "id" | "members"> & { fromCopy: boolean },
   hasLogs: boolean,
 ): MemberFile {
   const refuse = (reason: string) =>
     new RaftError("invalid_argument", `Cannot open ${folder}: ${reason}`);
   if (!disk.list(folder).includes("member.json")) {
     if (hasLogs) throw refuse("it belongs to a single broker");
+    if (fromCopy) throw refuse("it is not a copy of a broker's folder");
     const made = { version: 1, id, members, folders: { [id]: randomUUID() }, groups: [] } as const;
     saveMemberFile(disk, folder, made);
     return made;
@@ -63,8 +66,18 @@ export function openMemberFile(
     file.close();
   }
   if (found.version !== 1) throw refuse("it is from a newer version");
-  if (found.id !== id || `${found.members}` !== `${members}`) {
+  if (found.id !== id && !fromCopy || `${found.members}` !== `${members}`) {
     throw refuse(`it belongs to broker ${found.id} of the brokers ${found.members.join(", ")}`);
   }
-  return found;
+  if (found.id !== id) {
+    if (!found.isStopped) {
+      throw refuse(`broker ${found.id} had not been shut down when it was copied`);
+    }
+    // The votes and the unapplied entries are the other broker's. This one goes on from the logs.
+    for (const name of disk.list(`${folder}/raft`)) disk.remove(`${folder}/raft/${name}`);
+    disk.syncDirectory(`${folder}/raft`);
+  }
+  const opened = { ...found, id, isStopped: false };
+  if (found.isStopped) saveMemberFile(disk, folder, opened);
+  return opened;
 }

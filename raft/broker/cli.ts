@@ -27,6 +27,7 @@ Usage: ${commandName("brokers")} --id N --peers LIST --data FOLDER [options]
   --peers LIST         ID=HOST:PORT of every broker, with commas between them. The brokers
                        talk to each other there, and prove that they know ${SECRET}.
   --data FOLDER        Where it keeps its logs.
+  --from-copy          FOLDER is a fresh copy of another broker's, since its own is lost.
   --peer-host ADDRESS  The address to listen on for them. Default: its own in --peers.
   --peer-cert FILE --peer-key FILE [--peer-ca FILE]
                        Use TLS between the brokers.
@@ -43,7 +44,7 @@ function split(args: readonly string[]): { own: string[]; rest: string[] } {
     const arg = args[i]!;
     if (OWN.some((name) => arg === `--${name}`)) own.push(...args.slice(i, ++i + 1));
     else if (OWN.some((name) => arg.startsWith(`--${name}=`))) own.push(arg);
-    else (["--help", "-h", "--version"].includes(arg) ? own : rest).push(arg);
+    else (["--from-copy", "--help", "-h", "--version"].includes(arg) ? own : rest).push(arg);
   }
   return { own, rest };
 }
@@ -64,7 +65,7 @@ function readPeers(list: string): Record<number, string> {
 export function runProgram(args: readonly string[]): Promise<number> {
   return runCommand(async () => {
     const { own, rest } = split(args);
-    const read = readArguments(own, { text: OWN, words: [0, 0] });
+    const read = readArguments(own, { text: OWN, flags: ["from-copy"], words: [0, 0] });
     if (typeof read === "string") {
       console.log(read === "help" ? usage() : VERSION);
       return 0;
@@ -83,6 +84,7 @@ export function runProgram(args: readonly string[]): Promise<number> {
     const pem = (file: string) => Deno.readTextFileSync(file);
     await using replication = await RaftReplication.start({
       ...{ id, peers, path, secret },
+      fromCopy: read.flags["from-copy"],
       hostname: read.text["peer-host"],
       tls: cert && key
         ? { cert: pem(cert), key: pem(key), caCerts: ca ? [pem(ca)] : [] }

@@ -45,6 +45,8 @@ export interface RaftReplicationOptions {
   secret: string;
   /** This broker's data folder. */
   path: string;
+  /** Takes the place of a broker whose folder is lost: `path` is a fresh copy of another's. See the manual. */
+  fromCopy?: boolean | undefined;
   /** The address to listen on. Default: this broker's host in `peers`. */
   hostname?: string | undefined;
   /** Encrypts the traffic between brokers: this one's certificate, and the authorities of the others. */
@@ -64,6 +66,7 @@ const RULES = {
   peers: "object",
   secret: "string",
   path: "string",
+  fromCopy: "boolean",
   hostname: "string",
   tls: "object",
   tickMs: "positive",
@@ -127,7 +130,11 @@ export class RaftReplication implements Replication, AsyncDisposable {
     [this.store, this.self, this.members] = [store, id, members];
     this.finished = this.#end.promise;
     this.finished.catch(() => {});
-    this.#file = openMemberFile(this.#disk, path, { id, members }, store.names().length > 0);
+    this.#file = openMemberFile(this.#disk, path, {
+      id,
+      members,
+      fromCopy: options.fromCopy ?? false,
+    }, store.names().length > 0);
     this.#owner = {
       ...{ self: id, store, clock, proposedBytes: 0 },
       admit: (name, sizeBytes) => this.#admit(name, sizeBytes),
@@ -251,11 +258,12 @@ export class RaftReplication implements Replication, AsyncDisposable {
   }
 
   /** Makes the logs durable, and then stores how far each group had got. */
-  #sync(): Promise<void> {
+  #sync(isLast = false): Promise<void> {
     const synced = this.#syncing.then(async () => {
       const groups = [...this.#groups.values()].map(({ stored }) => stored);
       await this.store.sync();
       this.#file.groups = groups.filter(({ name }) => this.#groups.has(name));
+      this.#file.isStopped = isLast;
       saveMemberFile(this.#disk, this.#options.path, this.#file);
     });
     this.#syncing = synced.catch(() => {});
@@ -381,7 +389,7 @@ export class RaftReplication implements Replication, AsyncDisposable {
       for (const machine of this.#groups.values()) machine.stop();
       await Promise.all([stopped, this.#listener?.close()]);
       // Without this, the next start applies Raft's log once more.
-      await (isSound ? this.#sync().catch(() => {}) : this.#syncing);
+      await (isSound ? this.#sync(true).catch(() => {}) : this.#syncing);
       await this.store.close();
       this.#end.resolve();
     })();

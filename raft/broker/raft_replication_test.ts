@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { cpSync } from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { sleep } from "../../_internal/time.ts";
 import {
@@ -31,12 +32,13 @@ async function startCluster(logBytes?: number) {
   const cluster = {
     members,
     path: (id: number) => `${folder.path}/${id}`,
-    async start(id: number, path = `${folder.path}/${id}`) {
+    async start(id: number, path = `${folder.path}/${id}`, fromCopy = false) {
       const member = await RaftReplication.start({
         id,
         peers,
         path,
         secret: "s",
+        fromCopy,
         tickMs: 20,
         logBytes,
       });
@@ -119,4 +121,22 @@ Deno.test("a folder serves only its own broker, and a broker only with its own f
   const empty = await cluster.start(2, cluster.path(3));
   await assertRejects(() => empty.finished, RaftError, "with another data folder");
   assertEquals(contents(await cluster.write("a", 1, "two")), ["one", "two"]);
+});
+
+Deno.test("a broker whose folder is lost comes back from a copy of another's", async () => {
+  await using cluster = await startCluster();
+  await cluster.write("a", 0, "one");
+  await until(() => cluster.members.get(2)!.store.log("a").endOffset === 1);
+  await cluster.stop(2);
+  await cluster.write("a", 1, "two");
+  await until(() => cluster.members.get(1)!.catchUp("a").then(() => true, () => false));
+  cpSync(cluster.path(1), cluster.path(3), { recursive: true });
+  await assertRejects(() => cluster.start(2, cluster.path(3), true), RaftError, "shut down");
+  await cluster.stop(1);
+  cpSync(cluster.path(1), cluster.path(4), { recursive: true });
+  await cluster.start(2, cluster.path(4), true);
+  await cluster.write("a", 2, "three");
+  await cluster.stop(0);
+  await cluster.start(1);
+  assertEquals(contents(await cluster.write("a", 3, "four")), ["one", "two", "three", "four"]);
 });
