@@ -22,7 +22,8 @@ Services, and the environment variables that the command gets:
   etcd           ETCD_ENDPOINTS, ETCDCTL_ENDPOINTS
   prometheus     PROMETHEUS_URL
   elasticsearch  ELASTICSEARCH_URL
-  logs        GROUNDWORK_LOGS_URL, LOKI_URL
+  logs           GROUNDWORK_LOGS_URL, LOKI_URL
+  denokv         DENO_KV_URL, DENO_KV_ACCESS_TOKEN
 
 Options:
   --migrations FOLDER  Run the numbered SQL files of this folder first

@@ -21,6 +21,8 @@ export interface GlobalSetupOptions {
   elasticsearch?: boolean;
   /** Starts the log server, which shippers take for Loki. */
   logs?: boolean;
+  /** Starts a server for `Deno.openKv(url)`. */
+  denokv?: boolean;
 }
 
 const RULES = {
@@ -30,6 +32,7 @@ const RULES = {
   prometheus: "boolean",
   elasticsearch: "boolean",
   logs: "boolean",
+  denokv: "boolean",
 } as const;
 
 /**

@@ -30,6 +30,7 @@ const THREADS: Readonly<Record<ServiceName, () => URL>> = {
   etcd: () => new URL("./_etcd_thread.ts", import.meta.url),
   prometheus: () => new URL("./_prometheus_thread.ts", import.meta.url),
   elasticsearch: () => new URL("./_elasticsearch_thread.ts", import.meta.url),
+  denokv: () => new URL("./_denokv_thread.ts", import.meta.url),
   logs: () => new URL("./_logs_thread.ts", import.meta.url),
 };
 
@@ -119,6 +120,15 @@ export async function startEtcd(...none: []): Promise<TestService> {
 export async function startPrometheus(...none: []): Promise<TestService> {
   refuseArguments("startPrometheus()", none);
   return await startThread("prometheus");
+}
+
+/**
+ * Starts a server for `Deno.openKv(url)` in memory, on a free port and a thread of its own. Its access
+ * token is in `env`. It does not keep the process alive.
+ */
+export async function startDenoKv(...none: []): Promise<TestService> {
+  refuseArguments("startDenoKv()", none);
+  return await startThread("denokv");
 }
 
 /**

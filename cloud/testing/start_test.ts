@@ -7,8 +7,10 @@ import { PostgresConnection } from "../../orm/postgres/mod.ts";
 import { EtcdClient } from "../../raft/etcd/client.ts";
 import { Handle } from "./_handle.ts";
 import { folderWith } from "./_test_folder.ts";
+import { ConnectClient } from "../../_internal/testing/kv_connect.ts";
 import { LogClient, LogsError } from "../../kv/logs/mod.ts";
 import {
+  startDenoKv,
   startElasticsearch,
   startEtcd,
   startLogs,
@@ -321,4 +323,20 @@ Deno.test("startElasticsearch() forks with its aliases and templates, refuses wr
   assertEquals([await count(fork), await put(fork, "books1/_doc/2", {})], [1, 201]);
   await server.reset();
   assertEquals(await count(server), undefined);
+});
+
+Deno.test("startDenoKv() forks, moves its clock, refuses writes and resets", async () => {
+  await using server = await startDenoKv();
+  assertEquals(server.env, { DENO_KV_URL: server.url, DENO_KV_ACCESS_TOKEN: "test-token" });
+  await using kv = new ConnectClient(server.url);
+  await kv.put("session", "ada", Date.now() + 3_600_000);
+  await using fork = await server.fork();
+  await using copy = new ConnectClient(fork.url);
+  await fork.advanceTime(3_600_000);
+  await copy.put("other", "1");
+  assertEquals([await copy.get("session"), await kv.get("session")], [undefined, "ada"]);
+  await fork.refuseWrites();
+  await assertRejects(() => copy.put("other", "2"), Error, "422");
+  await Promise.all([server.reset(), fork.reset()]);
+  assertEquals([await copy.get("session"), await copy.get("other"), await kv.get("session")], ["ada", undefined, undefined]);
 });

@@ -1,5 +1,5 @@
 /** The name of a service. */
-export type ServiceName = "postgres" | "redis" | "etcd" | "prometheus" | "elasticsearch" | "logs";
+export type ServiceName = "postgres" | "redis" | "etcd" | "prometheus" | "elasticsearch" | "denokv" | "logs";
 
 /** Options of {@linkcode TestService.restart}. */
 export interface RestartOptions {

@@ -17,6 +17,8 @@ import {
 export interface KvConnectServerOptions extends KvConnectOptions {
   /** The folder of a `kv` database, which is created if it is missing. Default: in memory. */
   path?: string;
+  /** An open database to serve in place of a folder. It stays open when the server closes. */
+  database?: Database;
   /** Default: 4512. 0 picks a free port. */
   port?: number;
   /** Default: 127.0.0.1. */
@@ -39,6 +41,7 @@ const RULES: OptionRules<KvConnectServerOptions> = {
   ...HANDLER_RULES,
   ...LISTEN_RULES,
   path: "string",
+  database: "object",
 };
 
 async function openDatabase({ path, clock = systemClock }: KvConnectServerOptions) {
@@ -78,7 +81,7 @@ export class KvConnectServer implements AsyncDisposable {
     options.signal?.addEventListener("abort", endWatches);
     this.finished = server.finished.then(() => {
       options.signal?.removeEventListener("abort", endWatches);
-      return db.close();
+      if (db !== options.database) return db.close();
     });
   }
 
@@ -91,13 +94,16 @@ export class KvConnectServer implements AsyncDisposable {
   static async start(options: KvConnectServerOptions): Promise<KvConnectServer> {
     options = checkOptions("KvConnectServer.start()", options, RULES, {
       required: ["token"],
-      guards: ["path"],
+      guards: ["path", "database"],
     });
-    const db = await openDatabase(options);
+    if (options.database && options.path !== undefined) {
+      throw new TypeError(`Cannot use KvConnectServer.start(): give "path" or "database", not both`);
+    }
+    const db = options.database ?? await openDatabase(options);
     try {
       return new KvConnectServer(db, options);
     } catch (error) {
-      await db.close();
+      if (db !== options.database) await db.close();
       throw error;
     }
   }
