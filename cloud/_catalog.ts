@@ -89,6 +89,15 @@ export const SEARCH = {
 } as const satisfies ServiceOutline;
 export const SEARCH_PORT = 9_200;
 
+export const SHARDED = {
+  name: "sharded",
+  title: "Deno KV",
+  description: "A sharded key-value store on four nodes, for Deno.openKv().",
+  keepsData: true,
+  page: { path: "/sharded", title: "Deno KV", icon: "M4 5h16v14H4zM9.300 5v14M14.700 5v14M4 12h16" },
+} as const satisfies ServiceOutline;
+export const SHARDED_PORT = 4_512;
+
 export const CRAWLER = {
   name: "crawl",
   title: "Crawler",
@@ -126,15 +135,26 @@ export function gitEndpoints({ services }: ServiceContext): Endpoint[] {
   }];
 }
 
-/** Returns the search service's endpoint, on the console's host if it listens on all addresses. */
-export function searchEndpoints(
-  { hostname, services, access }: ServiceContext,
-  port = SEARCH_PORT,
-): Endpoint[] {
+/** Returns a service's URL, on the console's host if it listens on all addresses. */
+function httpUrl({ hostname, services }: ServiceContext, port: number): string {
   const console = services.find((service) => service.page?.path === "/")?.endpoints[0];
-  const url = isAnyAddress(hostname)
+  return isAnyAddress(hostname)
     ? `http://${console ? new URL(console.url).hostname : "127.0.0.1"}:${port}`
     : `http://${authorityOf(hostname, port)}`;
+}
+
+/** The access token of Deno KV in a stack without a password: the protocol needs one. */
+export const OPEN_TOKEN = "groundwork";
+
+/** Returns the sharded store's endpoint. */
+export function shardedEndpoints(context: ServiceContext, port = SHARDED_PORT): Endpoint[] {
+  const token = context.access?.password === undefined ? `"${OPEN_TOKEN}"` : "the password";
+  return [{ label: "Deno KV", url: httpUrl(context, port), hint: `Deno.openKv(); the token is ${token}` }];
+}
+
+/** Returns the search service's endpoint. */
+export function searchEndpoints(context: ServiceContext, port = SEARCH_PORT): Endpoint[] {
+  const [url, { access }] = [httpUrl(context, port), context];
   const command = `curl ${access?.password === undefined ? "" : "-u admin "}${url}/_cat/indices`;
   return [{ label: "Elasticsearch", url, command, hint: "any client" }];
 }
@@ -206,6 +226,14 @@ export const CATALOG: readonly CatalogEntry[] = [
     module: new URL("./raft_service.ts", import.meta.url),
     factory: "raftService",
     portOption: "etcd-port",
+  },
+  {
+    name: "sharded",
+    word: "denokv",
+    module: new URL("./sharded/sharded_service.ts", import.meta.url),
+    factory: "shardedService",
+    portOption: "denokv-port",
+    thread: { outline: SHARDED, firstUse: { defaultPort: SHARDED_PORT, endpoints: shardedEndpoints } },
   },
   {
     name: "prometheus",

@@ -19,6 +19,7 @@ const DEFAULT_PORTS = {
   "sql-port": 5_432,
   "prometheus-port": 9_090,
   "search-port": 9_200,
+  "denokv-port": 4_512,
   "logs-port": 9_000,
 } as const;
 

@@ -33,6 +33,8 @@ export interface StartArguments {
   searchPort?: number;
   /** Port of the log server, if asked for. */
   logsPort?: number;
+  /** Port of the sharded store. */
+  denokvPort?: number;
   /** Address to listen on. */
   hostname: string;
   /** Folder for what is kept. */
@@ -64,6 +66,7 @@ export const START_OPTIONS = [
   "prometheus-port",
   "search-port",
   "logs-port",
+  "denokv-port",
   "host",
   "config",
   "data",
@@ -107,6 +110,7 @@ export function parseStart(args: readonly string[]): StartArguments | "help" | "
     sqlPort: readPort("sql-port", text["sql-port"]),
     prometheusPort: readPort("prometheus-port", text["prometheus-port"]),
     searchPort: readPort("search-port", text["search-port"]),
+    denokvPort: readPort("denokv-port", text["denokv-port"]),
     logsPort: readPort("logs-port", text["logs-port"]),
     password,
     passwordFile,

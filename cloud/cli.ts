@@ -54,6 +54,7 @@ Options of start:
   --etcd-port <number>    Port of etcd.                        [default: 2379]
   --sql-port <number>     Port of PostgreSQL.                  [default: 5432]
   --prometheus-port <n>   Port of Prometheus.                  [default: 9090]
+  --denokv-port <number>  Port for Deno.openKv().              [default: 4512]
   --search-port <number>  Port of Elasticsearch's API.         [default: 9200]
   --logs-port <number>    Port of the log server.              [default: 9000]
                           0 stands for any. A folder's first start takes the

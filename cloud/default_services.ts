@@ -14,6 +14,7 @@ import { redisService } from "./redis_service.ts";
 import { rpcService } from "./rpc_service.ts";
 import { searchService } from "./search/search_service.ts";
 import type { Service } from "./service.ts";
+import { shardedService } from "./sharded/sharded_service.ts";
 import { sqlService } from "./sql_service.ts";
 import { webConsole } from "./web_console.ts";
 
@@ -37,6 +38,8 @@ export interface DefaultServicesOptions {
   searchPort?: number | undefined;
   /** Port of the log server; where another port is 0 and this is left out, any. */
   logsPort?: number | undefined;
+  /** Port for `Deno.openKv()`; 4512 or the next free one unless given. */
+  denokvPort?: number | undefined;
 }
 
 /**
@@ -55,6 +58,7 @@ export function defaultServices(options: DefaultServicesOptions = {}): Service[]
     prometheusPort: rule,
     searchPort: rule,
     logsPort: rule,
+    denokvPort: rule,
   });
   const { port, filesPort, redisPort } = options;
   const isAnywhere = port === 0 || filesPort === 0 || redisPort === 0;
@@ -62,6 +66,7 @@ export function defaultServices(options: DefaultServicesOptions = {}): Service[]
   const etcdPort = options.etcdPort ?? (isAnywhere ? 0 : undefined);
   const sqlPort = options.sqlPort ?? (isAnywhere ? 0 : undefined);
   const prometheusPort = options.prometheusPort ?? (isAnywhere ? 0 : undefined);
+  const denokvPort = options.denokvPort ?? (isAnywhere ? 0 : undefined);
   const logsPort = options.logsPort ?? (isAnywhere ? 0 : undefined);
   const searchPort = options.searchPort ?? (isAnywhere ? 0 : undefined);
   return [
@@ -74,6 +79,7 @@ export function defaultServices(options: DefaultServicesOptions = {}): Service[]
     proxyService(),
     rpcService(grpcPort === undefined ? {} : { port: grpcPort }),
     raftService(etcdPort === undefined ? {} : { port: etcdPort }),
+    shardedService(denokvPort === undefined ? {} : { port: denokvPort }),
     prometheusService(prometheusPort === undefined ? {} : { port: prometheusPort }),
     logsService(logsPort === undefined ? {} : { port: logsPort }),
     searchService(searchPort === undefined ? {} : { port: searchPort }),

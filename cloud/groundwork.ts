@@ -30,7 +30,7 @@ const MODULES = {
   tsdb: new URL("../kv/tsdb/cli.ts", import.meta.url),
   web: new URL("../web/cli.ts", import.meta.url),
 };
-const KV_QUERY = new URL("./_kv_query.ts", import.meta.url);
+const KV_QUERY = new URL("./sharded/_kv_query.ts", import.meta.url);
 
 /** A command: a module's whole command line if it has the module's name, otherwise its subcommand of this name. */
 type Command = [name: string, module: keyof typeof MODULES, summary: string];
@@ -119,12 +119,11 @@ function usage(program: string): string {
   ].join("\n\n");
 }
 
-/** Whether the command of `kv` is `query`, all of whose options take a value. */
+/** Whether the command of `kv` is `query`. */
 function isQuery(args: readonly string[]): boolean {
-  const isValue = (index: number) => /^--[^=]+$/.test(args[index - 1] ?? "");
+  const isValue = (index: number) => /^--(?:db|url|ca|table|format)$/.test(args[index - 1] ?? "");
   const command = args.findIndex((arg, index) => !arg.startsWith("-") && !isValue(index));
-  return args[command] === "query" &&
-    !args.slice(0, command).some((arg) => /^(?:get|set|del)$/.test(arg));
+  return args[command] === "query";
 }
 
 async function main([word, ...args]: readonly string[]): Promise<number> {

@@ -34,6 +34,7 @@ export { type PortChoice, PortMemory, type PortProblem } from "./ports.ts";
 export * from "./prometheus/prometheus_service.ts";
 export * from "./search/index_site.ts";
 export * from "./search/search_service.ts";
+export * from "./sharded/sharded_service.ts";
 export * from "./logs/logs_service.ts";
 export * from "./proxy_service.ts";
 export * from "./raft_service.ts";

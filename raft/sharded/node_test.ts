@@ -71,6 +71,13 @@ Deno.test("writes go on while a store is stopped, and it returns with its folder
   await cluster.stop(2);
   assertEquals(await counts.sum("k", 1), 3);
   assert([1, 2, 3, undefined].includes(await counts.get("k", { maxStalenessMs: 1_000 })));
+  const { port } = cluster.nodes[0]!;
+  await cluster.close();
+  using _taken = Deno.listen({ hostname: "127.0.0.1", port });
+  await using again = await ShardedCluster.start({ path: folder.path, settings: { tickMs: 20 } });
+  await again.stop(2);
+  await using reader = await again.connect();
+  assertEquals(await reader.has(counts.encodeKey("k")), true);
 });
 
 Deno.test("nodes and clients connect with TLS, and only with the right secrets", async () => {

@@ -1,4 +1,7 @@
+import { existsSync } from "node:fs";
 import { join } from "@std/path";
+import { replaceContents } from "../../_internal/disk/replace_contents.ts";
+import { ListenError } from "../../_internal/net/listen_error.ts";
 import { checkOptions, integer, type OptionRules, pickOptions } from "../../_internal/options.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import { sleep } from "../../_internal/time.ts";
@@ -10,11 +13,11 @@ import { ShardedError } from "./store/sharded_error.ts";
 /** Options of {@linkcode ShardedCluster.start}. */
 export interface ShardedClusterOptions
   extends Pick<ShardedNodeOptions, "historyMs" | "settings" | "log" | "clock"> {
-  /** The number of stores. Default: 3. */
+  /** The number of stores of a new cluster. Default: 3. */
   stores?: number;
   /** The access token. Default: a random one. */
   token?: string;
-  /** A folder, in which each store gets one of its own. Default: in memory. */
+  /** A folder, in which each store gets one of its own. If it holds a cluster, that one starts. Default: in memory. */
   path?: string;
 }
 
@@ -32,11 +35,14 @@ const RULES: OptionRules<ShardedClusterOptions> = {
 };
 const POLL_MS = 5;
 
+/** In the cluster's folder: `{ "version": 1, "members": Member[] }`. */
+const MEMBERS_FILE = "members.json";
+
 interface Member {
-  readonly node: ShardedNode;
+  /** The name of its folder. */
   readonly folder: number;
-  readonly place: Partial<ShardedNodeOptions>;
-  isRunning: boolean;
+  readonly port: number;
+  readonly place: Pick<ShardedNodeOptions, "region" | "zone">;
 }
 
 /** A whole cluster in this process, on free ports of 127.0.0.1, for tests. */
@@ -45,7 +51,10 @@ export class ShardedCluster implements AsyncDisposable {
   readonly token: string;
   readonly #options: ShardedClusterOptions;
   readonly #path: string | undefined;
+  /** Keeps a copy of the folder from taking this cluster's nodes for its own. */
+  readonly #secret = crypto.randomUUID();
   readonly #members = new Map<number, Member>();
+  readonly #stores = new Map<number, { node: ShardedNode; folder: number; isRunning: boolean }>();
   #folders = 0;
 
   private constructor(options: ShardedClusterOptions) {
@@ -54,24 +63,19 @@ export class ShardedCluster implements AsyncDisposable {
     this.token = options.token ?? crypto.randomUUID();
   }
 
-  /** Starts the stores of a new cluster, and resolves once its data has up to three replicas. */
+  /** Starts the stores, and resolves once a new cluster's data has up to three replicas. */
   static async start(options: ShardedClusterOptions = {}): Promise<ShardedCluster> {
     options = checkOptions("ShardedCluster.start()", options, RULES, { guards: ["token", "path"] });
     const { stores = 3 } = options;
     const cluster = new ShardedCluster(options);
     try {
-      if (
-        cluster.#path !== undefined &&
-        await Deno.stat(join(cluster.#path, "1")).catch(() => undefined)
-      ) {
-        throw new ShardedError(
-          "invalid_argument",
-          `Cannot start a new cluster in ${cluster.#path}: it holds one`,
-        );
+      const saved = cluster.#saved();
+      if (saved.length > 0) await all(saved.map((member) => cluster.#resume(member)));
+      else {
+        await cluster.add();
+        await all(Array.from({ length: stores - 1 }, () => cluster.add()));
+        await cluster.#untilReplicated(Math.min(stores, 3));
       }
-      await cluster.add();
-      await all(Array.from({ length: stores - 1 }, () => cluster.add()));
-      await cluster.#untilReplicated(Math.min(stores, 3));
       return cluster;
     } catch (error) {
       await cluster.close();
@@ -90,7 +94,7 @@ export class ShardedCluster implements AsyncDisposable {
 
   /** The nodes that run, by id. */
   get nodes(): ShardedNode[] {
-    const running = [...this.#members.values()].filter(({ isRunning }) => isRunning);
+    const running = [...this.#stores.values()].filter(({ isRunning }) => isRunning);
     return running.map(({ node }) => node).sort((a, b) => a.id - b.id);
   }
 
@@ -104,30 +108,52 @@ export class ShardedCluster implements AsyncDisposable {
     return ShardedClient.connect(this.urls, { token: this.token });
   }
 
-  async #startNode(folder: number, own: Partial<ShardedNodeOptions>): Promise<ShardedNode> {
+  #saved(): Member[] {
+    const file = this.#path && join(this.#path, MEMBERS_FILE);
+    if (file === undefined || !existsSync(file)) return [];
+    const { version, members } = JSON.parse(Deno.readTextFileSync(file));
+    if (version !== 1) throw new ShardedError("corrupted", `Cannot read ${file}: it is of another version`);
+    for (const member of members as Member[]) this.#members.set(member.folder, member);
+    this.#folders = Math.max(...this.#members.keys());
+    return members;
+  }
+
+  async #startNode({ folder, port, place }: Member): Promise<ShardedNode> {
     const node = await ShardedNode.start({
       ...pickOptions(this.#options, NODE_RULES),
       ...this.#path !== undefined && { path: join(this.#path, String(folder)) },
-      port: 0,
+      ...place,
+      port,
       token: this.token,
+      clusterSecret: this.#secret,
       join: this.urls,
-      ...own,
     });
-    this.#members.set(node.id, { node, folder, place: own, isRunning: true });
+    this.#stores.set(node.id, { node, folder, isRunning: true });
+    this.#members.set(folder, { folder, port: node.port, place });
+    if (this.#path !== undefined) {
+      const members = [...this.#members.values()];
+      replaceContents(join(this.#path, MEMBERS_FILE), JSON.stringify({ version: 1, members }));
+    }
     return node;
+  }
+
+  /** Starts a store on its old port, where the others look for it, or else on a free one. */
+  #resume(member: Member): Promise<ShardedNode> {
+    return this.#startNode(member).catch((error) => {
+      if (!(error instanceof ListenError)) throw error;
+      return this.#startNode({ ...member, port: 0 });
+    });
   }
 
   /** Starts one more store. */
   async add(options: Pick<ShardedNodeOptions, "region" | "zone"> = {}): Promise<ShardedNode> {
-    return await this.#startNode(
-      ++this.#folders,
-      checkOptions("add()", options, { region: "string", zone: "string" }),
-    );
+    const place = checkOptions("add()", options, { region: "string", zone: "string" });
+    return await this.#startNode({ folder: ++this.#folders, port: 0, place });
   }
 
   /** Stops the store with this id. */
   async stop(id: number): Promise<void> {
-    const member = this.#members.get(id);
+    const member = this.#stores.get(id);
     if (member === undefined) throw new ShardedError("invalid_argument", `There is no store ${id}`);
     member.isRunning = false;
     await member.node.close();
@@ -142,13 +168,12 @@ export class ShardedCluster implements AsyncDisposable {
       );
     }
     await this.stop(id);
-    const { node: { port }, folder, place } = this.#members.get(id)!;
-    return await this.#startNode(folder, { ...place, port });
+    return await this.#resume(this.#members.get(this.#stores.get(id)!.folder)!);
   }
 
   /** Stops all stores. */
   async close(): Promise<void> {
-    await Promise.all([...this.#members.keys()].map((id) => this.stop(id)));
+    await Promise.all([...this.#stores.keys()].map((id) => this.stop(id)));
   }
 
   /** Calls {@linkcode ShardedCluster.close}. */

@@ -5,12 +5,12 @@ import {
   runCommand,
   UsageError,
   VERSION,
-} from "../_internal/command_line.ts";
-import { commandName } from "../_internal/command_name.ts";
-import { decodeText } from "../_internal/text_file.ts";
-import { codecs, type CodecTypes, Database } from "../kv/mod.ts";
-import { Engine, type QueryResult, SqlError } from "../orm/engine/mod.ts";
-import { ShardedClient } from "../raft/sharded/mod.ts";
+} from "../../_internal/command_line.ts";
+import { commandName } from "../../_internal/command_name.ts";
+import { decodeText } from "../../_internal/text_file.ts";
+import { codecs, type CodecTypes, Database } from "../../kv/mod.ts";
+import { Engine, type QueryResult, SqlError } from "../../orm/engine/mod.ts";
+import { ShardedClient } from "../../raft/sharded/mod.ts";
 
 const USAGE =
   `Query the namespaces of a folder or a sharded cluster with SQL. A namespace is the table of the same
