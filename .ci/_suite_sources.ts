@@ -129,6 +129,16 @@ export const SOURCES: readonly Source[] = [
     ]),
   },
   {
+    folder: "deno_kv/deno",
+    origin: "denoland/deno@v2.9.5",
+    paths: below("tests/unit/", ["kv_test.ts"]),
+  },
+  {
+    folder: "deno_kv/denokv",
+    origin: "denoland/denokv@e3f133d31cd92e112873ff93beed6fd947ec29bf",
+    paths: below("npm/src/", ["e2e.ts", "check.ts", "kv_types.ts", "sleep.ts"]),
+  },
+  {
     folder: "lua",
     origin: "tarantool/luajit@5aed55ef1a31503e97f15719611f81e0e6809cb3",
     paths: { "test/PUC-Rio-Lua-5.1-tests": "" },

@@ -53,7 +53,7 @@ Options of node:
   --advertise <host:port>  Where others reach this node; needed with --host 0.0.0.0.
   --region <name>          Its geographic region, for placement.
   --zone <name>            Its zone, for placement.
-  --cert <file>, --key <file>   Serve and connect with TLS.
+  --tls-cert <file>, --tls-key <file>   Serve and connect with TLS.
   --region-size <size>     The size at which a range of keys is split. [default: 64mb]
   --memory <size>          Caches and write buffers. [default: 64mb]
   --store-timeout <s>      The silence after which a store's replicas are replaced. [default: 60]
@@ -100,8 +100,9 @@ function accessToken(): string {
 
 async function runNode({ text }: Parsed, signal: AbortSignal): Promise<void> {
   if (text.data === undefined) throw new UsageError("--data needs the node's folder");
-  if ((text.cert === undefined) !== (text.key === undefined) || text.ca && !text.cert) {
-    throw new UsageError("TLS needs both --cert and --key");
+  const { "tls-cert": cert, "tls-key": key } = text;
+  if ((cert === undefined) !== (key === undefined) || text.ca && !cert) {
+    throw new UsageError("TLS needs both --tls-cert and --tls-key");
   }
   const milliseconds = (name: string) => text[name] && readNumber(name, text[name], 1)! * 1_000;
   const options = {
@@ -114,7 +115,7 @@ async function runNode({ text }: Parsed, signal: AbortSignal): Promise<void> {
     advertise: text.advertise,
     region: text.region,
     zone: text.zone,
-    tls: text.cert && { cert: readPem(text.cert), key: readPem(text.key), ca: readPem(text.ca) },
+    tls: cert && { cert: readPem(cert), key: readPem(key), ca: readPem(text.ca) },
     historyMs: milliseconds("history"),
     settings: {
       regionBytes: readSize("region-size", text["region-size"]),
@@ -206,7 +207,7 @@ function setRule(admin: ShardedAdmin, { words, text, flags }: Parsed): Promise<v
 const COMMANDS: Readonly<Record<string, Command>> = {
   node: {
     text:
-      "data join port host advertise region zone cert key ca region-size memory store-timeout history"
+      "data join port host advertise region zone tls-cert tls-key ca region-size memory store-timeout history"
         .split(" "),
     words: 0,
     run: runNode,

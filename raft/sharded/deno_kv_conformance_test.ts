@@ -12,7 +12,13 @@ const reason = suite ? "" : " (ignored: the suite deno_kv is absent)";
 /** The token that Deno's suite sets. */
 const token = "a".repeat(32);
 const CASES = 136 + 2;
-const FAILING: string[] = [];
+/** Deno's client reports a server's refusal as an `Error`, not a `TypeError`, and refuses to enqueue. */
+const FAILING = [
+  ...["sum", "min", "max"].flatMap((type) =>
+    ["db", "mutation"].map((place) => `atomic mutation type=${type} wrong type in ${place}`)
+  ),
+  "queue large delay",
+];
 const DENOKV_ASSERTIONS =
   "assert assert_equals assert_exists assert_false assert_match assert_not_equals assert_rejects assert_throws assertion_error";
 
@@ -26,6 +32,7 @@ async function runSuites(urls: string[]): Promise<void> {
     ),
   ];
   const imports = Object.fromEntries([
+    ["@deno/kv", "npm:@deno/kv@0.14.0"],
     ...["@std/assert", "@std/path"].map((name) => [name, import.meta.resolve(name)]),
     ...aliases.map((name) => [name, import.meta.resolve("./testdata/suite_imports.ts")]),
   ]);

@@ -24,7 +24,7 @@ await load("deno/kv_test.ts");
 Object.defineProperty(Deno, "openKv", { value: () => openKv(emptyDatabase()) });
 
 const { endToEnd } = await load("denokv/e2e.ts");
-const npm = await import("npm:@deno/kv@0.14.0" as string);
+const npm = await import(import.meta.resolve("@deno/kv"));
 const accessToken = Deno.env.get("DENO_KV_ACCESS_TOKEN");
 cases.push({
   name: "denokv with Deno's client",
@@ -33,7 +33,7 @@ cases.push({
   name: "denokv with npm's client",
   fn: () =>
     endToEnd(
-      { openKv: (url: string) => npm.openKv(url, { accessToken }) },
+      { openKv: (url: string) => npm.openKv(url, { accessToken, implementation: "remote" }) },
       { type: "userland", subtype: "remote", path: emptyDatabase() },
     ),
 });

@@ -1,0 +1,107 @@
+// Needs Deno: it changes the TypeScript source and imports the result.
+import { assert, assertEquals, assertMatch } from "@std/assert";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { findAnomaly, type ListTransaction } from "./_anomalies.ts";
+import { simulateTransactions } from "./_workloads.ts";
+import { loadMutant, SOURCES } from "./store/testdata/mutants.ts";
+
+const soak = Deno.env.has("GROUNDWORK_SOAK");
+const [FIRST_SEED, END_SEED] = (Deno.env.get("GROUNDWORK_SEEDS") ?? (soak ? "0-10000" : "0-2"))
+  .split("-").map(Number);
+
+const MUTANTS = [
+  {
+    name: "a write does not conflict with a later commit",
+    file: "sharded/_write_commands.ts",
+    from: "if (!isBlind && newest && newest.commitTs >= startTs) {",
+    to: "if (false) {",
+  },
+  {
+    name: "a read passes over locks",
+    file: "sharded/_read_commands.ts",
+    from: 'if (pending && pending.lock.startTs <= readTs && pending.content.kind !== "check") {',
+    to: "if (false) {",
+  },
+  {
+    name: "a transaction does not validate what it read in other regions",
+    file: "sharded/_commit.ts",
+    from: "if (changed.length > 0) return changed;",
+    to: "",
+  },
+  {
+    name: "a write whose response is lost is sent again",
+    file: "sharded/_commit.ts",
+    from: "return before.commitTs || [];",
+    to: "return [];",
+  },
+  {
+    name: "a primary commits after it was rolled back",
+    file: "sharded/_write_commands.ts",
+    from: "mutation === mutations[0] && startTs <= head.fenceTs;",
+    to: "false;",
+  },
+  {
+    name: "the collector removes the version that the safe point sees",
+    file: "sharded/_write_commands.ts",
+    from: "let keepsOne = isNewer;",
+    to: "let keepsOne = false;",
+  },
+];
+
+Deno.test("transactions keep their promises in the simulator", async () => {
+  const totals: Record<string, number> = {};
+  for (let seed = FIRST_SEED!; seed < END_SEED!; seed++) {
+    const { violation, counts } = await simulateTransactions(seed);
+    assertEquals(violation, undefined);
+    for (const [name, count] of Object.entries(counts)) totals[name] = (totals[name] ?? 0) + count;
+  }
+  if (soak) console.log(totals);
+  assert(totals.audits! > 0 && totals.commits! > 0);
+});
+
+Deno.test("the planted bugs of transactions fit the sources", () => {
+  for (const { name, file, from } of MUTANTS) {
+    assertEquals(Deno.readTextFileSync(new URL(file, SOURCES)).split(from).length, 2, name);
+  }
+});
+
+for (const mutant of soak ? MUTANTS : MUTANTS.slice(0, 1)) {
+  Deno.test(`the simulator catches: ${mutant.name}`, async () => {
+    using folder = temporaryFolder();
+    const workloads = await (await loadMutant(mutant, folder.path))("sharded/_workloads.ts");
+    for (let seed = 0; seed < 1_000; seed++) {
+      const { violation } = await workloads.simulateTransactions(seed);
+      if (violation === undefined) continue;
+      if (soak) console.log(violation.split("\n")[0].slice(0, 160));
+      return;
+    }
+    throw new Error("A thousand runs had no violation");
+  });
+}
+
+Deno.test("`findAnomaly()` tells write skew from a lost update, a fractured read and a stale one", () => {
+  const run = (
+    reads: [number, number[]][],
+    appends: [number, number][],
+    began = 0,
+  ): ListTransaction => (
+    {
+      reads: new Map(reads),
+      appends: new Map(appends),
+      began,
+      ended: began + 1,
+      outcome: "committed",
+    }
+  );
+  const skew = [run([[0, []], [1, []]], [[0, 1]]), run([[0, []], [1, []]], [[1, 2]])];
+  assertMatch(findAnomaly(skew, [[1], [2]], "serializable")!, /^A cycle/);
+  assertEquals(findAnomaly(skew, [[1], [2]], "snapshot"), undefined);
+  assertMatch(findAnomaly(skew, [[1], []], "snapshot")!, /^Appends are lost/);
+  const both = run([], [[0, 1], [1, 2]]);
+  assertMatch(
+    findAnomaly([both, run([[0, [1]], [1, []]], [])], [[1], [2]], "snapshot")!,
+    /^A cycle/,
+  );
+  assertMatch(findAnomaly([both, run([[0, []]], [], 5)], [[1], [2]], "snapshot")!, /^A cycle/);
+  assertEquals(findAnomaly([both, run([[0, []]], [])], [[1], [2]], "serializable"), undefined);
+});
