@@ -17,7 +17,7 @@ const keyOf = (i: number) => String(i).padStart(4, "0");
 
 async function measure(world: World, stores: number): Promise<Record<string, number>> {
   world.cables.latencyMs = 0.2;
-  for (let i = 0; i < stores; i++) world.add();
+  for (let i = 0; i < stores; i++) world.add().disk.stalls = 0;
   await world.until(() => world.machines.every(({ id }) => id > 0) ? undefined : "joining");
   const regions = stores * REGIONS_PER_STORE;
   // Halving keeps all regions busy with a split at the same time.

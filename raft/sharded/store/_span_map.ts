@@ -26,7 +26,9 @@ export function keyText(key: Uint8Array): string {
 }
 
 export function keyBytes(text: string): Uint8Array {
-  return Uint8Array.from(text, (character) => character.charCodeAt(0));
+  const key = new Uint8Array(text.length);
+  for (let i = 0; i < text.length; i++) key[i] = text.charCodeAt(i);
+  return key;
 }
 
 /** Spans that do not overlap, in order. An item's start must not change while it is in the map. */

@@ -36,6 +36,8 @@ export class Disk {
   files = new MemoryFileSystem();
   rows: Row[] = [];
   freeBytes = Infinity;
+  /** The share of fsyncs that take up to 200 ms instead of up to 4. */
+  stalls = 0.02;
   /** For each batch that is not durable yet, the changes that undo it. */
   #undo: RowChange[][] = [];
   #durableBatches = 0;
@@ -54,7 +56,7 @@ export class Disk {
   }
 
   #syncTime(process: Process): Promise<void> {
-    const isSlow = process.random() < 0.02;
+    const isSlow = process.random() < this.stalls;
     return sleep(process.random() * (isSlow ? 200 : 4), { clock: process });
   }
 

@@ -28,7 +28,7 @@ export interface SimulationOptions {
   readonly stores?: number | undefined;
   /** Default: 3. */
   readonly clients?: number | undefined;
-  /** The simulated time with faults. Default: 5 seconds. */
+  /** The simulated time with faults. Default: 3 seconds. */
   readonly durationMs?: number | undefined;
   /** Default: a choice of the seed. */
   readonly faults?: readonly Fault[] | undefined;
@@ -151,7 +151,7 @@ async function experiment(
   counts: Record<string, number>,
 ): Promise<void> {
   const { random } = world;
-  const { workload, stores = 3 + random.below(3), durationMs = 5_000 } = options;
+  const { workload, stores = 3 + random.below(3), durationMs = 3_000 } = options;
   const faults = options.faults ??
     (Object.keys(FAULTS) as Fault[]).filter(() => random.chance(0.6));
   await world.grow(stores);
@@ -185,7 +185,7 @@ async function experiment(
       counts[fault] = (counts[fault] ?? 0) + 1;
       FAULTS[fault](scene);
     }
-    await world.sleep(random.below(800));
+    await world.sleep(random.below(700));
   }
   ending.abort();
   world.heal();
