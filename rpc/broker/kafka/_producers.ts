@@ -66,6 +66,8 @@ export class Producers {
   /** Saves a checkpoint, if the log has all that was applied. */
   save(log: SegmentLog): void {
     if (this.offset === this.#savedOffset || this.offset > log.durableOffset) return;
+    // Every marker is durable, and without a reader nothing else would forget them.
+    this.#ending = [];
     for (const [id, spans] of this.#aborted) {
       const kept = spans.filter(([, last]) => last >= log.startOffset);
       if (kept.length > 0) this.#aborted.set(id, kept);

@@ -269,12 +269,17 @@ export class LogReplica {
     do {
       const piece = await pull(log.endOffset);
       if (log.signal.aborted) return false;
-      await log.dropBefore(int64At(piece, 0));
+      const startOffset = int64At(piece, 0);
+      // The start may lie inside the first batch, which the log must take whole.
+      await log.dropBefore(
+        piece.length > 8 ? Math.min(startOffset, int64At(piece, 8)) : startOffset,
+      );
       if (piece.length === 8) break;
       for (const batch of batchesOf(piece.subarray(8))) {
         if (!batch.isIntact) return false;
         log.appendBatch(batch.bytes, batch.baseOffset);
       }
+      await log.dropBefore(startOffset);
     } while (log.endOffset < end);
     return log.endOffset >= end;
   }

@@ -1,9 +1,10 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import * as zlib from "node:zlib";
 import { MemoryFileSystem } from "../../../_internal/disk/memory_file_system.ts";
+import { systemClock } from "../../../_internal/time.ts";
 import { compact, retain } from "./cleaner.ts";
 import { COMPRESSIONS } from "./compression.ts";
-import { BrokerLogError, type LogReader, LogStore } from "./mod.ts";
+import { BrokerLogError, type LogReader, LogReplica, LogStore } from "./mod.ts";
 import { encodeBatch, encodeMarker, RecordBatch } from "./record_batch.ts";
 
 const SOAK = Deno.env.get("GROUNDWORK_SOAK") !== undefined;
@@ -151,6 +152,46 @@ Deno.test("compaction keeps the last committed record of each key, and tombstone
   await log.flush();
   await compact(log, { cleanOffset, ...times });
   assertEquals(contents(log), ["2 c=1", "7 a=t"]);
+});
+
+Deno.test("a copy of a log that starts inside a batch survives a restart", async () => {
+  await using leader = LogStore.open();
+  const source = leader.log("t");
+  for (const keys of ["ab", "cde", "f"]) source.append([...keys].map((key) => record(key, "1")));
+  await source.flush();
+  await source.dropBefore(4);
+  const fileSystem = new MemoryFileSystem();
+  {
+    await using store = LogStore.open("data", { fileSystem });
+    const pull = (offset: number) => Promise.resolve(LogReplica.piece(source, offset));
+    assert(await LogReplica.copy(store.log("t"), 6, pull));
+  }
+  await using store = LogStore.open("data", { fileSystem });
+  assertEquals(contents(store.log("t")), ["4 e=1", "5 f=1"]);
+});
+
+Deno.test("a replica ignores the commands that follow a lost one, also when it applies them again", async () => {
+  await using store = LogStore.open();
+  const replica = new LogReplica(store, systemClock);
+  const committed: Uint8Array[] = [];
+  let isLossy = false;
+  const propose = (command: Uint8Array) =>
+    isLossy
+      ? new Promise(() => {})
+      : Promise.resolve(replica.apply(command, committed.push(command)));
+  await replica.lead({ propose, admit() {} }, "t");
+  const log = replica.writable("t")!;
+  for (const key of "abc") {
+    isLossy = key === "b";
+    log.append([record(key, "1")]);
+  }
+  await assertRejects(() => log.flush(), BrokerLogError, "no longer leads");
+  await replica.lead({ propose, admit() {} }, "t");
+  replica.writable("t")!.append([record("d", "1")]);
+  const restarted = new LogReplica(store, systemClock);
+  committed.forEach((command, i) => restarted.apply(command, i + 1));
+  await store.log("t").flush();
+  assertEquals(contents(store.log("t")), ["0 a=1", "1 d=1"]);
 });
 
 Deno.test("no power cut loses an acknowledged record, or brings back what was dropped", async () => {
