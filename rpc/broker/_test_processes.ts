@@ -8,7 +8,7 @@ import { AmqpClient } from "./amqp/_client.ts";
 
 const RABBITMQ = "/usr/lib/rabbitmq/bin/rabbitmq-server";
 export const HAS_RABBITMQ = existsSync(RABBITMQ);
-export const CLI = fromFileUrl(new URL("./cli.ts", import.meta.url));
+const CLI = fromFileUrl(new URL("./cli.ts", import.meta.url));
 
 export interface BrokerProcess extends AsyncDisposable {
   readonly url: string;
@@ -28,7 +28,9 @@ function spawn(program: string, args: string[], env: Record<string, string> = {}
   return {
     pid: child.pid,
     async answers(url: string) {
-      while (!await AmqpClient.connect(url).then((one) => (one[Symbol.dispose](), true), () => false)) {
+      while (
+        !await AmqpClient.connect(url).then((one) => (one[Symbol.dispose](), true), () => false)
+      ) {
         if (hasEnded) throw new Error(`${program} has ended`);
         await sleep(20);
       }
@@ -40,9 +42,15 @@ function spawn(program: string, args: string[], env: Record<string, string> = {}
   };
 }
 
-export async function spawnBroker(folder: string, port = freePort()): Promise<BrokerProcess> {
+export async function spawnBroker(
+  folder: string,
+  port = freePort(),
+  command = [CLI, "serve"],
+): Promise<BrokerProcess> {
   const flags = ["--data", folder, "--amqp-port", `${port}`, "--kafka-port", "0"];
-  const child = spawn(Deno.execPath(), ["run", "-A", ...STD_FLAGS, CLI, "serve", ...flags]);
+  const child = spawn(Deno.execPath(), ["run", "-A", ...STD_FLAGS, ...command, ...flags], {
+    BROKER_SECRET: "s",
+  });
   const url = `amqp://127.0.0.1:${port}`;
   await child.answers(url);
   return { ...child, url };

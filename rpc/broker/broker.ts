@@ -118,7 +118,8 @@ export class Broker implements AsyncDisposable {
       this.#listeners.push(await listen(options, accept));
     }
     // The other brokers of a cluster tell this address too, so it cannot depend on the connection.
-    const own = this.#options.replication && { hostname: this.hostname, port: this.kafkaPort };
+    const isClustered = (this.#options.replication?.members.length ?? 1) > 1;
+    const own = isClustered && { hostname: this.hostname, port: this.kafkaPort };
     const given = Object.entries(advertised ?? {}).filter(([, value]) => value !== undefined);
     this.#kafka.advertised = { ...own, ...Object.fromEntries(given) };
     core.log("info", "the broker is listening", { url: this.url, kafkaUrl: this.kafkaUrl });

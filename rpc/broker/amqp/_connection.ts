@@ -8,7 +8,7 @@ import type { QueueDefinition } from "./_definitions.ts";
 import { type FieldReader, type FieldTable, isTable, NO_FIELDS } from "./_fields.ts";
 import { FrameReader } from "./_frame_reader.ts";
 import { FRAME_MAX, HEARTBEAT_SECONDS, logIn, MIN_FRAME_MAX, START } from "./_handshake.ts";
-import type { AmqpStats, Link } from "./_link.ts";
+import type { Link, Traffic } from "./_link.ts";
 import {
   BODY_FRAME,
   type Fields,
@@ -57,7 +57,7 @@ function closeFields(error: AmqpError, cause: MethodName | undefined): Fields<"c
 /** One client's connection. Its own timers run on real time, whatever the broker's clock is. */
 export class Connection implements Link {
   readonly core: Core;
-  readonly stats: AmqpStats;
+  readonly stats: Traffic;
   readonly id: string = crypto.randomUUID();
   readonly usage: Link["usage"] = { consumers: 0, unacknowledged: 0, uncommittedBytes: 0 };
   readonly exclusiveQueues: Set<QueueDefinition> = new Set();
@@ -84,7 +84,7 @@ export class Connection implements Link {
   #isReading = false;
   #heartbeatMs = 0;
 
-  constructor(stream: ByteStream, core: Core, access: Access, stats: AmqpStats) {
+  constructor(stream: ByteStream, core: Core, access: Access, stats: Traffic) {
     this.#stream = stream;
     this.core = core;
     this.#access = access;

@@ -205,24 +205,33 @@ export class Deliveries {
     else this.#finish(entries, how);
   }
 
+  /**
+   * Like RabbitMQ, settles the messages of `basic.get` one by one and then those of each consumer by
+   * its tag, which decides who gets what next. A closing channel gives all back at once.
+   */
   #finish(entries: readonly Unsettled[], how: Settlement): void {
+    if (entries.length === 1) return this.#settleGroup(entries, how);
+    const tagOf = (group: Unsettled[]) => group[0]!.subscriber?.tag ?? "";
+    const groups = [
+      ...Map.groupBy(entries, ({ source }) => this.#isClosed ? source.port : source).values(),
+    ];
+    groups.sort((a, b) => tagOf(a) < tagOf(b) ? -1 : Number(tagOf(a) > tagOf(b)));
+    for (const group of groups) this.#settleGroup(group, how);
+  }
+
+  #settleGroup(entries: readonly Unsettled[], how: Settlement): void {
     const wasFull = this.#room() <= 0;
     const wasSharedFull = this.sharedPrefetch > 0 && this.#prefetched >= this.sharedPrefetch;
-    const byPort = new Map<QueuePort, { ids: number[]; freed: Set<Consumer> }>();
-    for (const { id, source: { port }, subscriber } of entries) {
-      let group = byPort.get(port);
-      if (group === undefined) byPort.set(port, group = { ids: [], freed: new Set() });
-      group.ids.push(id);
+    for (const { subscriber } of entries) {
       if (subscriber === undefined) continue;
-      group.freed.add(subscriber);
       subscriber.unacknowledged--;
       this.#prefetched--;
     }
     this.#link.usage.unacknowledged -= entries.length;
-    for (const [port, { ids, freed }] of byPort) {
-      // Under a shared prefetch the room goes to whoever has waited longest.
-      port.settle(ids, how, wasSharedFull ? undefined : freed);
-    }
+    const { source, subscriber } = entries[0]!;
+    // Under a shared prefetch the room goes to whoever has waited longest.
+    const freed = subscriber && !wasSharedFull ? [subscriber] : undefined;
+    source.port.settle(entries.map(({ id }) => id), how, freed);
     if (wasFull) this.#link.resume();
     else if (wasSharedFull) this.resume();
   }

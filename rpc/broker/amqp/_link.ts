@@ -11,12 +11,16 @@ export interface AmqpStats {
   published: number;
   /** The messages that clients have been sent. */
   delivered: number;
+  /** Whether publishers must wait for room on the disk. */
+  isBlocked: boolean;
 }
+
+export type Traffic = Pick<AmqpStats, "published" | "delivered">;
 
 /** A connection, as its channels see it. */
 export interface Link {
   readonly core: Core;
-  readonly stats: AmqpStats;
+  readonly stats: Traffic;
   /** The owner of its exclusive queues. */
   readonly id: string;
   readonly host: VirtualHost;

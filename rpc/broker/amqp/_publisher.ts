@@ -12,7 +12,7 @@ import {
   weightOf,
 } from "./_message.ts";
 import { type Method, readBodySize } from "./_methods.ts";
-import type { Outcome } from "./_queue_port.ts";
+import type { Destination, Outcome } from "./_queue_port.ts";
 import { REPLY_QUEUE } from "./_replies.ts";
 import { AmqpError, describe, REPLY_CODES } from "./errors.ts";
 
@@ -20,9 +20,13 @@ interface Publication {
   readonly message: Message;
   readonly headers: FieldTable;
   readonly mandatory: boolean;
+  /** As in RabbitMQ, a transaction routes when it publishes, not when it commits. */
+  readonly destinations: Map<Destination, number>;
 }
 
 const NO_KEYS: readonly string[] = [];
+
+const heldBy = (one: Publication): number => weightOf(one.message) + 64 * one.destinations.size;
 
 const refuse = (message: string): AmqpError => new AmqpError("precondition_failed", message);
 
@@ -136,15 +140,17 @@ export class Publisher {
     const time = core.clock.now();
     const ttlMs = ttlOf(decoded);
     const message = { exchange, routingKey, properties, body, time, dueAt: 0, ttlMs, priority };
+    const destinations = core.route(this.#link.host, message, headers);
+    const publication = { message, headers, mandatory, destinations };
     if (this.mode === "transaction") {
-      this.#hold(weightOf(message));
-      this.#uncommitted.push({ message, headers, mandatory });
-    } else this.#send({ message, headers, mandatory }, this.#expectConfirm());
+      this.#hold(heldBy(publication));
+      this.#uncommitted.push(publication);
+    } else this.#send(publication, this.#expectConfirm());
   }
 
-  #send({ message, headers, mandatory }: Publication, done?: (outcome: Outcome) => void): void {
+  #send(publication: Publication, done?: (outcome: Outcome) => void): void {
     const link = this.#link;
-    const destinations = link.core.route(link.host, message, headers);
+    const { message, headers, mandatory, destinations } = publication;
     if (destinations.size === 0 && mandatory) {
       const { exchange, routingKey, properties, body } = message;
       const reply = { replyCode: REPLY_CODES.no_route, replyText: "NO_ROUTE" };
@@ -180,10 +186,13 @@ export class Publisher {
       for (; this.#unconfirmed.peekFront()?.outcome === outcome; count++) {
         this.#unconfirmed.popFront();
       }
-      this.#link.out().method(this.#channel, outcome === "stored" ? "basic.ack" : "basic.nack", {
+      const name = outcome === "stored" ? "basic.ack" : "basic.nack";
+      const fields = {
         deliveryTag: this.#lastConfirmed += count,
         multiple: count > 1,
-      });
+        requeue: true,
+      };
+      this.#link.out().method(this.#channel, name, fields);
     }
   }
 
@@ -201,7 +210,7 @@ export class Publisher {
   rollback(): Publication[] {
     const publications = this.#uncommitted;
     this.#uncommitted = [];
-    for (const { message } of publications) this.#link.usage.uncommittedBytes -= weightOf(message);
+    for (const one of publications) this.#link.usage.uncommittedBytes -= heldBy(one);
     return publications;
   }
 

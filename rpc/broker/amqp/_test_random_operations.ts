@@ -51,8 +51,11 @@ async function observe(client: AmqpClient, step: Step, expected?: string[]) {
     if (step.channel === TRANSACTIONAL) await client.call(step.channel, "tx.select");
   }
   const end = systemClock.monotonic() + 10_000;
-  for (let last: string[] | undefined;;) {
-    for (const queue of QUEUES) client.send(step.channel, "queue.declare", { queue, passive: true });
+  let last: string[] | undefined;
+  while (true) {
+    for (const queue of QUEUES) {
+      client.send(step.channel, "queue.declare", { queue, passive: true });
+    }
     const counts: string[] = [];
     seen.push(...client.skipped.splice(0));
     while (counts.length < QUEUES.length) {
@@ -60,7 +63,9 @@ async function observe(client: AmqpClient, step: Step, expected?: string[]) {
       if (method.name === "queue.declare-ok") counts.push(describe(method));
       else seen.push(method);
     }
-    const events = seen.toSorted((a, b) => a.channel - b.channel);
+    // Whether a delivery overtakes the response to its cause is left open.
+    const rank = ({ channel, name }: Received) => 2 * channel + Number(name === "basic.deliver");
+    const events = seen.toSorted((a, b) => rank(a) - rank(b));
     const lines = [...errors, ...events.map((one) => `${one.channel} ${describe(one)}`), ...counts];
     const isOver = `${lines}` === `${expected ?? last}` || systemClock.monotonic() > end;
     if (isOver) return { seen, lines };
@@ -204,7 +209,12 @@ class Episode {
       const consumerTag = `${noAck ? "auto" : "manual"}${this.#count++}`;
       const settings = { "x-priority": this.#maybe(4, this.#random(3) - 1) };
       consumers.push(consumerTag);
-      return this.#method(channel, "basic.consume", { queue, consumerTag, noAck, arguments: settings });
+      return this.#method(channel, "basic.consume", {
+        queue,
+        consumerTag,
+        noAck,
+        arguments: settings,
+      });
     }
     if (roll < 57 && consumers.length > 0) {
       const [consumerTag] = consumers.splice(this.#random(consumers.length), 1);
@@ -228,7 +238,8 @@ class Episode {
       unsettled.length = 0;
       return this.#method(channel, "basic.recover", { requeue: true });
     }
-    if (roll < 65 || unsettled.length === 0) return this.#method(channel, "basic.get", { queue });
+    if (roll < 67) return this.#method(channel, "basic.get", { queue });
+    if (unsettled.length === 0) return this.next();
     const place = this.#random(unsettled.length);
     const deliveryTag = unsettled[place]!;
     const name = this.#pick(["basic.ack", "basic.ack", "basic.nack", "basic.reject"] as const);

@@ -1,14 +1,14 @@
 import type { ByteStream } from "../../../_internal/net/byte_stream.ts";
 import { type Access, Connection } from "./_connection.ts";
 import { Core, type CoreOptions } from "./_core.ts";
-import type { AmqpStats } from "./_link.ts";
+import type { AmqpStats, Traffic } from "./_link.ts";
 
 /** Serves AMQP 0-9-1 on byte streams. Its owner listens, and closes the logs after it. */
 export class AmqpServer {
   readonly core: Core;
   readonly #access: Access;
   readonly #connections = new Map<Connection, Promise<void>>();
-  readonly #stats: AmqpStats = { connections: 0, published: 0, delivered: 0 };
+  readonly #stats: Traffic = { published: 0, delivered: 0 };
 
   constructor(options: CoreOptions & Access) {
     this.core = new Core(options);
@@ -24,7 +24,7 @@ export class AmqpServer {
   }
 
   stats(): AmqpStats {
-    return { ...this.#stats, connections: this.#connections.size };
+    return { ...this.#stats, connections: this.#connections.size, isBlocked: this.core.alarm.isOn };
   }
 
   /** Cuts all connections, as a broken network does. */

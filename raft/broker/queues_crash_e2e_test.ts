@@ -1,0 +1,33 @@
+import { fromFileUrl } from "@std/path";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { IS_SOAK } from "../../rpc/broker/_test_helpers.ts";
+import { freePort, spawnBroker } from "../../rpc/broker/_test_processes.ts";
+import { surviveKills } from "../../rpc/broker/amqp/_test_kills.ts";
+
+const CLI = fromFileUrl(new URL("./cli.ts", import.meta.url));
+const IDS = [0, 1, 2];
+const [ROUNDS, KILLS] = IS_SOAK ? [8, 25] : [1, 1];
+
+for (let round = 0; round < ROUNDS; round++) {
+  Deno.test(`A cluster's queues keep what was confirmed through ${KILLS} kills (round ${round + 1})`, async () => {
+    using folder = temporaryFolder();
+    const ports = IDS.map(() => freePort());
+    const peers = IDS.map((id) => `${id}=127.0.0.1:${freePort()}`).join();
+    const start = (id: number) =>
+      spawnBroker(`${folder.path}/${id}`, ports[id], [CLI, "--id", `${id}`, "--peers", peers]);
+    const members = await Promise.all(IDS.map(start));
+    await using stopping = new AsyncDisposableStack();
+    for (const id of IDS) stopping.defer(async () => await members[id]![Symbol.asyncDispose]());
+    const count = await surviveKills(
+      members.map(({ url }) => url),
+      KILLS,
+      round,
+      async (random) => {
+        const id = random(IDS.length);
+        await members[id]![Symbol.asyncDispose]();
+        members[id] = await start(id);
+      },
+    );
+    if (IS_SOAK) console.log(`${count} confirmed`);
+  });
+}
