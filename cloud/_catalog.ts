@@ -28,6 +28,7 @@ export interface CatalogEntry {
     | "retentionBytes"
     | "scrapeStack"
     | "shipStack"
+    | "kafkaPort"
   )[];
   /** Runs it in a thread of its own, unless it is the only service. */
   readonly thread?: {
@@ -94,9 +95,21 @@ export const SHARDED = {
   title: "Deno KV",
   description: "A sharded key-value store on four nodes, for Deno.openKv().",
   keepsData: true,
-  page: { path: "/sharded", title: "Deno KV", icon: "M4 5h16v14H4zM9.300 5v14M14.700 5v14M4 12h16" },
+  page: {
+    path: "/sharded",
+    title: "Deno KV",
+    icon: "M4 5h16v14H4zM9.300 5v14M14.700 5v14M4 12h16",
+  },
 } as const satisfies ServiceOutline;
 export const SHARDED_PORT = 4_512;
+
+export const BROKER = {
+  name: "broker",
+  title: "Broker",
+  description: "Queues and topics for the clients of RabbitMQ and Kafka.",
+  keepsData: true,
+  page: { path: "/broker", title: "Broker", icon: "M3 7h18v10H3zM8 7v10M13 7v10M17 12h4" },
+} as const satisfies ServiceOutline;
 
 export const CRAWLER = {
   name: "crawl",
@@ -149,7 +162,11 @@ export const OPEN_TOKEN = "groundwork";
 /** Returns the sharded store's endpoint. */
 export function shardedEndpoints(context: ServiceContext, port = SHARDED_PORT): Endpoint[] {
   const token = context.access?.password === undefined ? `"${OPEN_TOKEN}"` : "the password";
-  return [{ label: "Deno KV", url: httpUrl(context, port), hint: `Deno.openKv(); the token is ${token}` }];
+  return [{
+    label: "Deno KV",
+    url: httpUrl(context, port),
+    hint: `Deno.openKv(); the token is ${token}`,
+  }];
 }
 
 /** Returns the search service's endpoint. */
@@ -233,7 +250,10 @@ export const CATALOG: readonly CatalogEntry[] = [
     module: new URL("./sharded/sharded_service.ts", import.meta.url),
     factory: "shardedService",
     portOption: "denokv-port",
-    thread: { outline: SHARDED, firstUse: { defaultPort: SHARDED_PORT, endpoints: shardedEndpoints } },
+    thread: {
+      outline: SHARDED,
+      firstUse: { defaultPort: SHARDED_PORT, endpoints: shardedEndpoints },
+    },
   },
   {
     name: "prometheus",
@@ -258,6 +278,15 @@ export const CATALOG: readonly CatalogEntry[] = [
     factory: "searchService",
     portOption: "search-port",
     thread: { outline: SEARCH, firstUse: { defaultPort: SEARCH_PORT, endpoints: searchEndpoints } },
+  },
+  {
+    name: "broker",
+    word: "broker",
+    module: new URL("./broker/broker_service.ts", import.meta.url),
+    factory: "brokerService",
+    portOption: "amqp-port",
+    settings: ["kafkaPort"],
+    thread: { outline: BROKER },
   },
   {
     name: "limiter",

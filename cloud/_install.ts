@@ -21,6 +21,8 @@ const DEFAULT_PORTS = {
   "search-port": 9_200,
   "denokv-port": 4_512,
   "logs-port": 9_000,
+  "amqp-port": 5_672,
+  "kafka-port": 9_092,
 } as const;
 
 type Options = Readonly<Record<typeof START_OPTIONS[number], string | undefined>>;

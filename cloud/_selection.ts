@@ -55,5 +55,9 @@ export async function selectServices(options: StartArguments): Promise<Selection
     const port = given ?? settings.port ?? (follows ? 0 : undefined);
     if (port !== undefined) selection[name] = { ...settings, port };
   }
-  return selection;
+  if (options.kafkaPort === undefined) return selection;
+  if (selection["broker"] === undefined) {
+    throw new UsageError("--kafka-port sets a port of broker, which is not being started");
+  }
+  return { ...selection, broker: { ...selection["broker"], kafkaPort: options.kafkaPort } };
 }

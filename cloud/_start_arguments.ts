@@ -35,6 +35,9 @@ export interface StartArguments {
   logsPort?: number;
   /** Port of the sharded store. */
   denokvPort?: number;
+  /** Ports of the broker, if asked for. */
+  amqpPort?: number;
+  kafkaPort?: number;
   /** Address to listen on. */
   hostname: string;
   /** Folder for what is kept. */
@@ -67,6 +70,8 @@ export const START_OPTIONS = [
   "search-port",
   "logs-port",
   "denokv-port",
+  "amqp-port",
+  "kafka-port",
   "host",
   "config",
   "data",
@@ -112,6 +117,8 @@ export function parseStart(args: readonly string[]): StartArguments | "help" | "
     searchPort: readPort("search-port", text["search-port"]),
     denokvPort: readPort("denokv-port", text["denokv-port"]),
     logsPort: readPort("logs-port", text["logs-port"]),
+    amqpPort: readPort("amqp-port", text["amqp-port"]),
+    kafkaPort: readPort("kafka-port", text["kafka-port"]),
     password,
     passwordFile,
     publicUrl: text["public-url"],

@@ -40,8 +40,8 @@ Commands:
 
 All but crawl take --data <folder>, where everything is kept  [default: data]
 
-Services: postgres redis etcd prometheus logs search sqlite kv git files grpc
-  console
+Services: postgres redis etcd prometheus logs search broker sqlite kv git files
+  grpc console
 Demonstrations: proxy limiter crawl playground
 
 Options of start:
@@ -57,6 +57,8 @@ Options of start:
   --denokv-port <number>  Port for Deno.openKv().              [default: 4512]
   --search-port <number>  Port of Elasticsearch's API.         [default: 9200]
   --logs-port <number>    Port of the log server.              [default: 9000]
+  --amqp-port <number>    Port of the broker for AMQP.         [default: 5672]
+  --kafka-port <number>   Port of the broker for Kafka.        [default: 9092]
                           0 stands for any. A folder's first start takes the
                           next free port where a default is taken; from then on
                           the folder keeps its ports.

@@ -1,4 +1,5 @@
 import { checkOptions, numeric } from "../_internal/options.ts";
+import { brokerService } from "./broker/broker_service.ts";
 import { crawlService } from "./crawl_service.ts";
 import { fileHost } from "./file_host.ts";
 import { gitService } from "./git_service.ts";
@@ -40,6 +41,10 @@ export interface DefaultServicesOptions {
   logsPort?: number | undefined;
   /** Port for `Deno.openKv()`; 4512 or the next free one unless given. */
   denokvPort?: number | undefined;
+  /** The broker's port for AMQP; where another port is 0 and this is left out, any. */
+  amqpPort?: number | undefined;
+  /** The broker's port for Kafka; where that for AMQP is any and this is left out, any. */
+  kafkaPort?: number | undefined;
 }
 
 /**
@@ -59,6 +64,8 @@ export function defaultServices(options: DefaultServicesOptions = {}): Service[]
     searchPort: rule,
     logsPort: rule,
     denokvPort: rule,
+    amqpPort: rule,
+    kafkaPort: rule,
   });
   const { port, filesPort, redisPort } = options;
   const isAnywhere = port === 0 || filesPort === 0 || redisPort === 0;
@@ -69,6 +76,7 @@ export function defaultServices(options: DefaultServicesOptions = {}): Service[]
   const denokvPort = options.denokvPort ?? (isAnywhere ? 0 : undefined);
   const logsPort = options.logsPort ?? (isAnywhere ? 0 : undefined);
   const searchPort = options.searchPort ?? (isAnywhere ? 0 : undefined);
+  const { amqpPort = isAnywhere ? 0 : undefined, kafkaPort } = options;
   return [
     fileHost(filesPort === undefined ? {} : { port: filesPort }),
     redisService(redisPort === undefined ? {} : { port: redisPort }),
@@ -83,6 +91,10 @@ export function defaultServices(options: DefaultServicesOptions = {}): Service[]
     prometheusService(prometheusPort === undefined ? {} : { port: prometheusPort }),
     logsService(logsPort === undefined ? {} : { port: logsPort }),
     searchService(searchPort === undefined ? {} : { port: searchPort }),
+    brokerService({
+      ...amqpPort !== undefined && { port: amqpPort },
+      ...kafkaPort !== undefined && { kafkaPort },
+    }),
     limiterService(),
     crawlService(),
     playgroundService(),

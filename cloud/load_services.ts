@@ -43,6 +43,8 @@ export interface ServiceSettings {
    * @default {true}
    */
   shipStack?: boolean;
+  /** The broker: the port of Kafka, beside `port` for AMQP. */
+  kafkaPort?: number;
 }
 
 const THREAD_SERVICE = new URL("./thread/thread_service.ts", import.meta.url);
@@ -56,11 +58,12 @@ const RULES = {
   scrapeStack: "boolean",
   retentionBytes: "positive",
   shipStack: "boolean",
+  kafkaPort: numeric("port"),
 } as const;
 
 /**
  * Loads the named services and no others, in the order in which a stack starts them. The console is
- * added for a service that has no port of its own. PostgreSQL, Redis, Git, search, the crawler and the playground
+ * added for a service that has no port of its own. PostgreSQL, Redis, Git, search, the broker, the crawler and the playground
  * each get a thread, unless there is only one service.
  *
  * @example

@@ -36,6 +36,7 @@ export * from "./search/index_site.ts";
 export * from "./search/search_service.ts";
 export * from "./sharded/sharded_service.ts";
 export * from "./logs/logs_service.ts";
+export * from "./broker/broker_service.ts";
 export * from "./proxy_service.ts";
 export * from "./raft_service.ts";
 export * from "./redis_service.ts";

@@ -24,6 +24,7 @@ Services, and the environment variables that the command gets:
   elasticsearch  ELASTICSEARCH_URL
   logs           GROUNDWORK_LOGS_URL, LOKI_URL
   denokv         DENO_KV_URL, DENO_KV_ACCESS_TOKEN
+  broker         AMQP_URL, KAFKA_URL, KAFKA_BROKERS
 
 Options:
   --migrations FOLDER  Run the numbered SQL files of this folder first

@@ -23,6 +23,8 @@ export interface GlobalSetupOptions {
   logs?: boolean;
   /** Starts a server for `Deno.openKv(url)`. */
   denokv?: boolean;
+  /** Starts the broker, for the clients of RabbitMQ and Kafka. */
+  broker?: boolean;
 }
 
 const RULES = {
@@ -33,6 +35,7 @@ const RULES = {
   elasticsearch: "boolean",
   logs: "boolean",
   denokv: "boolean",
+  broker: "boolean",
 } as const;
 
 /**

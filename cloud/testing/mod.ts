@@ -21,6 +21,7 @@
 export { globalSetup, type GlobalSetupOptions, sharedService } from "./global_setup.ts";
 export {
   type PostgresOptions,
+  startBroker,
   startDenoKv,
   startElasticsearch,
   startEtcd,

@@ -32,6 +32,7 @@ const THREADS: Readonly<Record<ServiceName, () => URL>> = {
   elasticsearch: () => new URL("./_elasticsearch_thread.ts", import.meta.url),
   denokv: () => new URL("./_denokv_thread.ts", import.meta.url),
   logs: () => new URL("./_logs_thread.ts", import.meta.url),
+  broker: () => new URL("./_broker_thread.ts", import.meta.url),
 };
 
 export const SERVICE_NAMES = Object.keys(THREADS) as readonly ServiceName[];
@@ -138,6 +139,15 @@ export async function startDenoKv(...none: []): Promise<TestService> {
 export async function startLogs(...none: []): Promise<TestService> {
   refuseArguments("startLogs()", none);
   return await startThread("logs");
+}
+
+/**
+ * Starts a message broker in memory, on a thread of its own. One free port serves the clients of both
+ * RabbitMQ and Kafka. It does not keep the process alive.
+ */
+export async function startBroker(...none: []): Promise<TestService> {
+  refuseArguments("startBroker()", none);
+  return await startThread("broker");
 }
 
 /**

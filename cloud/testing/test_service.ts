@@ -1,5 +1,13 @@
 /** The name of a service. */
-export type ServiceName = "postgres" | "redis" | "etcd" | "prometheus" | "elasticsearch" | "denokv" | "logs";
+export type ServiceName =
+  | "postgres"
+  | "redis"
+  | "etcd"
+  | "prometheus"
+  | "elasticsearch"
+  | "denokv"
+  | "logs"
+  | "broker";
 
 /** Options of {@linkcode TestService.restart}. */
 export interface RestartOptions {
@@ -28,7 +36,7 @@ export interface TestService extends AsyncDisposable {
   fork(): Promise<TestService>;
   /**
    * Restores the data and the clock that the server started with, and ends all faults. Connections
-   * stay open, except those of PostgreSQL that are in a transaction or a query.
+   * stay open, except those of PostgreSQL that are in a transaction or a query, and those of the broker.
    */
   reset(): Promise<void>;
   /** Moves the server's clock forward and fires the timers that become due. The clock keeps running. */

@@ -1,0 +1,154 @@
+import { copyFileSync, linkSync, mkdirSync, readdirSync } from "node:fs";
+import { join, resolve } from "@std/path";
+import { turnIfDue } from "../../_internal/event_loop.ts";
+import { authorityOf } from "../../_internal/net/address.ts";
+import { closeStream } from "../../_internal/net/byte_stream.ts";
+import { listen } from "../../_internal/net/listen.ts";
+import { checkOptions, numeric } from "../../_internal/options.ts";
+import { LogStore, standalone } from "../../rpc/broker/log/mod.ts";
+import { Broker } from "../../rpc/broker/mod.ts";
+import { BROKER } from "../_catalog.ts";
+import { reachableAddress } from "../_listen.ts";
+import { ManagedService } from "../_managed_service.ts";
+import { logOf } from "../_service_log.ts";
+import { brokerPage } from "../console/broker.ts";
+import { type PortChoice, PortMemory, portProblemOf } from "../ports.ts";
+import type { ConsolePage, Endpoint, Service, ServiceContext } from "../service.ts";
+
+/** Options of {@linkcode brokerService}. */
+export interface BrokerServiceOptions {
+  /** AMQP's port, which must be free; without it 5672, or the next free one. 0 for any. */
+  port?: number;
+  /** Kafka's port, likewise; without it 9092, or any if `port` is 0. */
+  kafkaPort?: number;
+}
+
+const USER = "admin";
+
+/**
+ * A service with a message broker for the clients of RabbitMQ and Kafka, in the folder `broker` of the
+ * data folder. If the stack has a password, clients log in with it as `admin`.
+ */
+export function brokerService(options: BrokerServiceOptions = {}): Service {
+  const rules = { port: numeric("port"), kafkaPort: numeric("port") };
+  return new BrokerService(checkOptions("brokerService()", options, rules));
+}
+
+/** Tries the ports apart from the broker, whose start would recover its queues for each try. */
+async function choosePorts(context: ServiceContext, choices: PortChoice[]): Promise<number[]> {
+  const { hostname, dataDir, log, ports = new PortMemory(dataDir, log) } = context;
+  await using held = new AsyncDisposableStack();
+  const chosen: number[] = [];
+  for (const choice of choices) {
+    const hold = (port: number) => listen({ hostname, port }, closeStream);
+    const listener = await ports.claim(choice, hold, ({ port }) => port, portProblemOf);
+    chosen.push(held.adopt(listener, () => listener.close()).port);
+  }
+  return chosen;
+}
+
+class BrokerService extends ManagedService {
+  readonly name = BROKER.name;
+  readonly title = BROKER.title;
+  readonly description = BROKER.description;
+  readonly page: ConsolePage = brokerPage(() => this.#running?.broker);
+  readonly #options: BrokerServiceOptions;
+  #running: { folder: string; store: LogStore; broker: Broker } | undefined;
+
+  constructor(options: BrokerServiceOptions) {
+    super();
+    this.#options = { ...options };
+  }
+
+  protected override async open(context: ServiceContext): Promise<Endpoint[]> {
+    const { port: first, kafkaPort: second = first === 0 ? 0 : undefined } = this.#options;
+    const [port, kafkaPort] = await choosePorts(context, [
+      { name: this.name, port: first, defaultPort: 5_672, option: "--amqp-port" },
+      { name: "kafka", port: second, defaultPort: 9_092, option: "--kafka-port" },
+    ]) as [number, number];
+    const { hostname, access: { password } = {} } = context;
+    const folder = join(resolve(context.dataDir), this.name);
+    const log = logOf(context, this.name);
+    const store = LogStore.open(folder, { log });
+    try {
+      // Without a password, the stack has decided whether its address may be open.
+      const login = password ? { users: { [USER]: password } } : { allowAnonymous: true };
+      const options = { hostname, port, kafkaPort, log, replication: standalone(store), ...login };
+      this.#running = { folder, store, broker: await Broker.start(options) };
+    } catch (error) {
+      await store.close();
+      throw error;
+    }
+    const host = reachableAddress(hostname);
+    const user = password ? `${USER}@` : "";
+    return [
+      {
+        label: "AMQP",
+        url: `amqp://${user}${authorityOf(host, port)}`,
+        hint: "RabbitMQ's clients",
+      },
+      {
+        label: "Kafka",
+        url: `kafka://${user}${authorityOf(host, kafkaPort)}`,
+        hint: "Kafka's clients",
+      },
+    ];
+  }
+
+  get #open(): { folder: string; store: LogStore; broker: Broker } {
+    if (this.#running === undefined) throw new Error("the broker does not run");
+    return this.#running;
+  }
+
+  check(): Promise<void> {
+    const isFull = this.#running?.broker.stats().amqp.isBlocked;
+    return isFull ? Promise.reject(new Error("the disk is full")) : Promise.resolve();
+  }
+
+  stats(): Record<string, number> {
+    if (this.#running === undefined) return {};
+    const { amqp, kafka } = this.#running.broker.stats();
+    return {
+      connections: amqp.connections + kafka.connections,
+      topics: kafka.topics,
+      messages_published_total: amqp.published,
+      messages_delivered_total: amqp.delivered,
+      records_written_total: kafka.recordsIn,
+    };
+  }
+
+  /** Copies without yielding, so that all logs are of one moment. Only a log's last segment grows. */
+  backup(target: string): Promise<void> {
+    return Promise.resolve().then(() => {
+      const { folder } = this.#open;
+      for (const entry of readdirSync(folder, { withFileTypes: true })) {
+        if (!entry.isDirectory()) continue;
+        const names = readdirSync(join(folder, entry.name)).sort();
+        const sealed = names.filter((name) => name.endsWith(".log")).slice(0, -1);
+        mkdirSync(join(target, entry.name), { mode: 0o700 });
+        for (const name of names.filter((name) => !name.endsWith(".tmp"))) {
+          const [from, to] = [join(folder, entry.name, name), join(target, entry.name, name)];
+          try {
+            (sealed.includes(name) ? linkSync : copyFileSync)(from, to);
+          } catch {
+            copyFileSync(from, to);
+          }
+        }
+      }
+    });
+  }
+
+  async verify(): Promise<void> {
+    const { store } = this.#open;
+    for (const name of store.names()) {
+      for (const _ of store.log(name).records(0)) await turnIfDue();
+    }
+  }
+
+  protected override async close(): Promise<void> {
+    const running = this.#running;
+    this.#running = undefined;
+    await running?.broker.close();
+    await running?.store.close();
+  }
+}

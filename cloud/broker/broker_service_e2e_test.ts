@@ -1,0 +1,49 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { AmqpClient } from "../../rpc/broker/amqp/_client.ts";
+import { KafkaClient } from "../../rpc/broker/client/mod.ts";
+import { Stack } from "../stack.ts";
+import { brokerService } from "./broker_service.ts";
+
+Deno.test("the stack's broker asks for the password, and its backup opens", async () => {
+  using first = temporaryFolder();
+  using second = temporaryFolder();
+  const password = "open sesame";
+  const start = async (dataDir: string) => {
+    const service = brokerService({ port: 0 });
+    const stack = new Stack([service], { dataDir, password });
+    await stack.start();
+    const urls = service.endpoints.map(({ url }) => url.replace("@", ":open%20sesame@"));
+    return { service, urls, [Symbol.asyncDispose]: () => stack[Symbol.asyncDispose]() };
+  };
+  {
+    await using running = await start(first.path);
+    const [amqpUrl, kafkaUrl] = running.urls as [string, string];
+    await assertRejects(
+      () => AmqpClient.connect(amqpUrl.replace(/\/\/.*@/, "//")),
+      Error,
+      "REFUSED",
+    );
+    using amqp = await AmqpClient.connect(amqpUrl);
+    await using kafka = await KafkaClient.connect(kafkaUrl);
+    await kafka.createTopic("t");
+    await amqp.call(1, "queue.declare", { queue: "q", durable: true });
+    const publish = () => {
+      amqp.publish(1, { routingKey: "q" }, new Uint8Array(9));
+      return amqp.call(1, "queue.declare", { queue: "q", passive: true });
+    };
+    await publish();
+    Deno.mkdirSync(`${second.path}/broker`);
+    await running.service.backup!(`${second.path}/broker`);
+    await publish();
+  }
+  await using restored = await start(second.path);
+  await restored.service.verify!();
+  using amqp = await AmqpClient.connect(restored.urls[0]!);
+  await using kafka = await KafkaClient.connect(restored.urls[1]!);
+  assertEquals(
+    (await amqp.call(1, "queue.declare", { queue: "q", passive: true })).messageCount,
+    1,
+  );
+  assertEquals((await kafka.topics()).map(({ name }) => name), ["t"]);
+});
