@@ -32,7 +32,7 @@ function spawn(program: string, args: string[], env: Record<string, string> = {}
         !await AmqpClient.connect(url).then((one) => (one[Symbol.dispose](), true), () => false)
       ) {
         if (hasEnded) throw new Error(`${program} has ended`);
-        await sleep(20);
+        await sleep(50);
       }
     },
     async [Symbol.asyncDispose]() {
@@ -57,14 +57,23 @@ export async function spawnBroker(
 }
 
 /** Its schedulers do not spin while idle, which would count as its processor time. */
-export async function spawnRabbitMq(): Promise<BrokerProcess> {
+export async function spawnRabbitMq(vhosts = ["/"]): Promise<BrokerProcess> {
   await using parts = new AsyncDisposableStack();
   const { path } = parts.use(temporaryFolder());
   const [port, mapperPort] = [freePort(), `${freePort()}`];
   parts.use(spawn("epmd", ["-address", "127.0.0.1", "-port", mapperPort]));
   Deno.writeTextFileSync(`${path}/plugins`, "[].");
+  const rights = { user: "guest", configure: ".*", read: ".*", write: ".*" };
+  const definitions = {
+    users: [{ name: "guest", password: "guest", tags: "" }],
+    vhosts: vhosts.map((name) => ({ name })),
+    permissions: vhosts.map((vhost) => ({ vhost, ...rights })),
+  };
+  Deno.writeTextFileSync(`${path}/definitions.json`, JSON.stringify(definitions));
+  Deno.writeTextFileSync(`${path}/rabbitmq.conf`, `load_definitions = ${path}/definitions.json\n`);
   const child = parts.use(spawn(RABBITMQ, [], {
     HOME: path,
+    RABBITMQ_CONFIG_FILE: `${path}/rabbitmq.conf`,
     RUNNING_UNDER_SYSTEMD: "true",
     ERL_EPMD_PORT: mapperPort,
     RABBITMQ_NODENAME: "peer@localhost",

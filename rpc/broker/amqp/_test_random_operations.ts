@@ -4,9 +4,12 @@
  *
  * RabbitMQ's queues run concurrently, so each channel consumes from one queue, and each queue has
  * its own dead-letter queue: the order within every stream is then defined.
+ *
+ * Two pairs of features are left out, since RabbitMQ 3.10 only acts on them at the queue's next
+ * operation: cancelling a single active consumer, and an expired message that has the top priority.
  */
 import { assertEquals } from "@std/assert";
-import { systemClock } from "../../../_internal/time.ts";
+import { sleep, systemClock } from "../../../_internal/time.ts";
 import { bytes, seeded, text } from "../_test_helpers.ts";
 import type { AmqpClient, Received } from "./_client.ts";
 import { deathsOf } from "./_dead_letter.ts";
@@ -50,7 +53,7 @@ async function observe(client: AmqpClient, step: Step, expected?: string[]) {
     await client.call(step.channel, "channel.open");
     if (step.channel === TRANSACTIONAL) await client.call(step.channel, "tx.select");
   }
-  const end = systemClock.monotonic() + 10_000;
+  const end = systemClock.monotonic() + 30_000;
   let last: string[] | undefined;
   while (true) {
     for (const queue of QUEUES) {
@@ -69,6 +72,7 @@ async function observe(client: AmqpClient, step: Step, expected?: string[]) {
     const lines = [...errors, ...events.map((one) => `${one.channel} ${describe(one)}`), ...counts];
     const isOver = `${lines}` === `${expected ?? last}` || systemClock.monotonic() > end;
     if (isOver) return { seen, lines };
+    if (expected) await sleep(5);
     last = lines;
   }
 }
@@ -82,6 +86,9 @@ class Episode {
   }));
   readonly #bindings: [MethodName, object][] = [];
   #count = 0;
+  #mayCommit = false;
+  #hasPriorities = false;
+  #singleActive: string[] = [];
 
   constructor(seed: number) {
     this.#random = seeded(seed);
@@ -114,6 +121,9 @@ class Episode {
     }));
     // A transaction with a refused message closes its channel.
     this.#mayCommit = queues.every((one) => !one.arguments["x-overflow"]);
+    this.#hasPriorities = queues.some((one) => one.arguments["x-max-priority"]);
+    this.#singleActive = queues.filter((one) => one.arguments["x-single-active-consumer"])
+      .map(({ queue }) => queue);
     return async (client) => {
       await client.call(CONFIRMING, "channel.close");
       for (let channel = 1; channel < 3 + SOURCES.length; channel++) {
@@ -128,8 +138,6 @@ class Episode {
       for (const channel of [COMMITTING, TRANSACTIONAL]) await client.call(channel, "tx.select");
     };
   }
-
-  #mayCommit = false;
 
   async tearDown(client: AmqpClient): Promise<void> {
     for (let channel = 2; channel < 3 + SOURCES.length; channel++) {
@@ -166,7 +174,7 @@ class Episode {
       headers: { ...this.#headers(), CC: this.#maybe(10, [this.#pick(["a", "q1"])]) },
       priority: this.#maybe(2, this.#random(5)),
       deliveryMode: 1 + this.#random(2),
-      expiration: this.#maybe(12, this.#pick(["0", "900000"])),
+      expiration: this.#maybe(12, this.#pick([this.#hasPriorities ? "800000" : "0", "900000"])),
     };
     const body = bytes(`${this.#count++}`.padEnd(this.#random(20)));
     const title = `publish ${text(body)} ${JSON.stringify([fields, properties])}`;
@@ -217,9 +225,11 @@ class Episode {
       });
     }
     if (roll < 57 && consumers.length > 0) {
+      if (this.#singleActive.includes(queue)) return this.next();
       const [consumerTag] = consumers.splice(this.#random(consumers.length), 1);
       return this.#method(channel, "basic.cancel", { consumerTag: consumerTag! });
     }
+    if (roll < 57) return this.next();
     if (roll < 58) {
       consumers.length = unsettled.length = uncommitted.length = 0;
       const run = (client: AmqpClient) => {

@@ -11,12 +11,21 @@ Deno.test({
   name: `100,000 random operations look as they do on RabbitMQ${obstacle ? ` (${obstacle})` : ""}`,
   ignore: obstacle !== false,
   async fn() {
-    await using peer = await spawnRabbitMq();
-    await using broker = await Broker.start({ port: 0 });
-    using ours = await connect(broker);
-    using theirs = await AmqpClient.connect(peer.url);
-    let deliveries = 0;
-    for (let seed = 0; seed < 200; seed++) deliveries += await compareEpisode(seed, ours, theirs);
+    // Episodes run side by side, since each mostly waits for round trips.
+    const vhosts = Array.from({ length: 20 }, (_, index) => `host${index}`);
+    await using peer = await spawnRabbitMq(["/", ...vhosts]);
+    await using broker = await Broker.start({ port: 0, vhosts });
+    const differences: string[] = [];
+    let [seed, deliveries] = [0, 0];
+    await Promise.all(vhosts.map(async (vhost) => {
+      using ours = await connect(broker, `amqp://localhost/${vhost}`);
+      using theirs = await AmqpClient.connect(`${peer.url}/${vhost}`);
+      while (seed < 200 && differences.length < 5) {
+        await compareEpisode(seed++, ours, theirs)
+          .then((count) => deliveries += count, (error) => differences.push(error.message));
+      }
+    }));
+    assert(differences.length === 0, differences.join("\n"));
     console.log(`${deliveries} deliveries`);
     assert(deliveries > 20_000);
   },

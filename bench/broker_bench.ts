@@ -1,0 +1,126 @@
+/**
+ * The broker beside Debian's RabbitMQ, each as a program of its own with a data folder, and amqplib
+ * as the client of both: 100-byte persistent messages through a durable queue, for a second of the
+ * server's processor time. Linux only. It prints a row of `deno task bench` for each figure that has
+ * a peer, and to stderr the others: kcat's rates, the start, and the memory of a long queue.
+ */
+import { Buffer } from "node:buffer";
+import amqp from "npm:amqplib@2.0.1";
+import { temporaryFolder } from "../_internal/testing/folders.ts";
+import { sleep } from "../_internal/time.ts";
+import { missing } from "../kv/tsdb/http/_test_programs.ts";
+import {
+  type BrokerProcess,
+  HAS_RABBITMQ,
+  spawnBroker,
+  spawnRabbitMq,
+} from "../rpc/broker/_test_processes.ts";
+import { AmqpClient } from "../rpc/broker/amqp/_client.ts";
+import { KafkaClient } from "../rpc/broker/client/mod.ts";
+import { Broker } from "../rpc/broker/mod.ts";
+import { measureKcat } from "./broker/kcat.ts";
+
+const MESSAGES = 40_000, WINDOW = 200, ROUNDS = 3, BACKLOG = 10_000_000;
+const BODY = Buffer.alloc(100, "x");
+const TICKS_PER_SECOND = 100;
+
+const median = (values: number[]) => values.toSorted((a, b) => a - b)[values.length >> 1]!;
+const count = (value: number) => Math.round(value).toLocaleString("en-US");
+
+/** The user and system time of all its threads. */
+function cpuSeconds({ pid }: BrokerProcess): number {
+  const fields = Deno.readTextFileSync(`/proc/${pid}/stat`).split(") ")[1]!.split(" ");
+  return (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND;
+}
+
+/** Fills a queue with 200 unconfirmed at most, then empties it with an acknowledgement for each. */
+async function round(server: BrokerProcess): Promise<[publish: number, deliver: number]> {
+  const connection = await amqp.connect(server.url, { noDelay: true });
+  const channel = await connection.createConfirmChannel();
+  await channel.assertQueue("bench", { durable: true });
+  const rateOf = async (run: (done: () => void) => unknown) => {
+    const before = cpuSeconds(server);
+    await new Promise<void>(run);
+    await channel.checkQueue("bench");
+    // Both write acknowledgements a little later.
+    await sleep(300);
+    return MESSAGES / (cpuSeconds(server) - before);
+  };
+  const publish = await rateOf((done) => {
+    let [sent, confirmed] = [0, 0];
+    const send = () =>
+      sent++ < MESSAGES && channel.sendToQueue("bench", BODY, { persistent: true }, (error) => {
+        if (error) throw error;
+        if (++confirmed === MESSAGES) done();
+        else send();
+      });
+    for (let i = 0; i < WINDOW; i++) send();
+  });
+  await channel.prefetch(WINDOW);
+  const deliver = await rateOf((done) => {
+    let received = 0;
+    return channel.consume("bench", (message) => {
+      channel.ack(message!);
+      if (++received === MESSAGES) done();
+    });
+  });
+  await connection.close();
+  return [publish, deliver];
+}
+
+async function besideRabbitMq(): Promise<void> {
+  using folder = temporaryFolder();
+  await using ours = await spawnBroker(folder.path);
+  await using theirs = await spawnRabbitMq();
+  const rounds = [];
+  for (let i = 0; i < ROUNDS; i++) rounds.push([await round(ours), await round(theirs)] as const);
+  for (const [index, name] of ["confirmed publishes", "acknowledged deliveries"].entries()) {
+    const [ours, peerValue] = [0, 1].map((side) => median(rounds.map((one) => one[side]![index]!)));
+    const row = { group: `broker: ${name}`, unit: "per CPU second", ours, peer: "RabbitMQ" };
+    console.log(JSON.stringify({ ...row, peerValue, ratio: ours! / peerValue! }));
+  }
+}
+
+async function starts(): Promise<void> {
+  const [started, received] = [[] as number[], [] as number[]];
+  for (let i = 0; i < 11; i++) {
+    const begin = performance.now();
+    await using broker = await Broker.start({ port: 0 });
+    started.push(performance.now() - begin);
+    await using client = await KafkaClient.connect(broker.kafkaUrl);
+    await client.createTopic("t");
+    await client.producer().send("t", { value: "first" });
+    await client.consumer({ groupId: "g", topics: ["t"] }).poll();
+    received.push(performance.now() - begin);
+  }
+  const show = (ms: number[]) => `${median(ms).toFixed(1)} ms, the first time ${ms[0]!.toFixed(1)}`;
+  console.error(`broker: start in ${show(started)}; a group's first record after ${show(received)}`);
+}
+
+async function backlog(): Promise<void> {
+  using folder = temporaryFolder();
+  await using server = await spawnBroker(folder.path);
+  using client = await AmqpClient.connect(server.url);
+  const declare = () => client.call(1, "queue.declare", { queue: "long", durable: true });
+  await declare();
+  client.publish(1, { routingKey: "long" }, BODY, { deliveryMode: 2 });
+  const frames = client.writer.copy();
+  for (let sent = 1; sent < BACKLOG; sent++) {
+    client.writer.append(frames);
+    if (sent % 20_000 === 0) await declare();
+  }
+  const { messageCount } = await declare();
+  const peakKib = Number(/VmHWM:\s*(\d+)/.exec(Deno.readTextFileSync(`/proc/${server.pid}/status`))![1]);
+  console.error(`broker: ${count(messageCount)} queued in at most ${count(peakKib * 1.024e-3)} MB`);
+}
+
+await starts();
+if (missing("kcat")) console.error("broker: kcat is not installed");
+else {
+  for (const [name, { perCpuSecond }] of Object.entries(await measureKcat())) {
+    console.error(`broker: kcat's ${name}, ${count(perCpuSecond)} records a CPU second`);
+  }
+}
+await backlog();
+if (HAS_RABBITMQ) await besideRabbitMq();
+else console.error("broker: rabbitmq-server is not installed");
