@@ -1,0 +1,105 @@
+/**
+ * Flags as Go's programs take them, which `readArguments()` does not: short ones in a cluster
+ * (`-it`), and an end at the first word, so that the rest can be a container's command.
+ */
+import { didYouMean } from "../../_internal/did_you_mean.ts";
+
+/** Arguments that cannot be understood. */
+export class FlagError extends Error {
+  override readonly name = "FlagError";
+}
+
+export class Flags {
+  readonly words: string[] = [];
+  readonly #values = new Map<string, string[]>();
+
+  /**
+   * `table` lists the flags as `detach,d name= env,e=`: `=` marks those with a value. Flags end
+   * after `wordsWithFlags` words.
+   */
+  constructor(args: readonly string[], table: string, wordsWithFlags = Infinity) {
+    const known = new Map(
+      `help ${table}`.trim().split(/\s+/).flatMap((entry) => {
+        const names = entry.replace(/=$/, "").split(",");
+        const flag = { name: names[0]!, hasValue: entry.endsWith("=") };
+        return names.map((name) => [name.length === 1 ? `-${name}` : `--${name}`, flag] as const);
+      }),
+    );
+    const rest = [...args];
+    while (rest.length > 0 && this.words.length < wordsWithFlags) {
+      const arg = rest.shift()!;
+      if (arg === "--") break;
+      if (!/^-./.test(arg)) {
+        this.words.push(arg);
+        continue;
+      }
+      const [, typed, tail] = /^(--[^=]*|-.)(.*)$/s.exec(arg)!;
+      const flag = known.get(typed!);
+      if (flag === undefined) {
+        throw new FlagError(`Unknown flag ${typed}.${didYouMean(typed!, [...known.keys()])}`);
+      }
+      let value = tail!.startsWith("=") ? tail!.slice(1) : undefined;
+      if (flag.hasValue) value ??= tail || rest.shift();
+      else if (value === undefined && tail) rest.unshift(`-${tail}`);
+      if (flag.hasValue ? value === undefined : !/^(?:true|false)$/.test(value ?? "true")) {
+        throw new FlagError(`${typed} ${flag.hasValue ? "needs a value" : "is true or false"}.`);
+      }
+      this.#values.set(flag.name, [...this.list(flag.name), value ?? "true"]);
+    }
+    this.words.push(...rest);
+  }
+
+  list(name: string): string[] {
+    return this.#values.get(name) ?? [];
+  }
+
+  text(name: string): string | undefined {
+    return this.list(name).at(-1);
+  }
+
+  has(name: string): boolean {
+    return this.text(name) === "true";
+  }
+
+  number(name: string): number | undefined {
+    const text = this.text(name);
+    if (text === undefined) return undefined;
+    if (!/^-?\d+(?:\.\d+)?$/.test(text)) {
+      throw new FlagError(`--${name} needs a number, not "${text}".`);
+    }
+    return Number(text);
+  }
+
+  /** Reads bytes such as `512m` or `1.5gb`; -1 means no limit. */
+  size(name: string): number | undefined {
+    const text = this.text(name);
+    if (text === undefined) return undefined;
+    const size = parseSize(text);
+    if (size === undefined) {
+      throw new FlagError(`--${name} needs a size such as 512m, not "${text}".`);
+    }
+    return size;
+  }
+
+  /** Returns the words, of which there must be this many. */
+  expect(least: number, most = least): string[] {
+    if (this.words.length < least) throw new FlagError("An argument is missing.");
+    if (this.words.length > most) throw new FlagError(`Unexpected argument "${this.words[most]}".`);
+    return this.words;
+  }
+}
+
+export function parseSize(text: string): number | undefined {
+  const match = /^(-1$|\d+(?:\.\d+)?)([kmgt]?)(?:i?b)?$/i.exec(text);
+  return match
+    ? Math.floor(Number(match[1]) * 1_024 ** " kmgt".indexOf(match[2]!.toLowerCase() || " "))
+    : undefined;
+}
+
+/** Lines with their columns aligned. */
+export function table(rows: readonly (readonly string[])[]): string {
+  const widths = rows[0]!.map((_, column) => Math.max(...rows.map((row) => row[column]!.length)));
+  return rows.map((row) =>
+    row.map((cell, column) => cell.padEnd(widths[column]! + 3)).join("").trimEnd()
+  ).join("\n");
+}

@@ -1,0 +1,339 @@
+/** runc's command line. It is started through `seal.ts`. */
+import { resolve } from "node:path";
+import { systemClock } from "../../../_internal/time.ts";
+import { FlagError, Flags, table } from "../_flags.ts";
+import { ContainerError, messageOf, unsupported } from "../container_error.ts";
+import { sendDescriptor } from "../linux/channel.ts";
+import { AsyncFd } from "../linux/poller.ts";
+import { reap, signalNumber } from "../linux/processes.ts";
+import { removeTree } from "../linux/root_folder.ts";
+import { exists, isInUserNamespace, poll, raw, SIGKILL, sys, writeAll } from "../linux/sys.ts";
+import { resizeTerminal, terminalSize } from "../linux/terminal.ts";
+import { isCgroupV2 } from "./cgroup.ts";
+import { checkStarted, type Launched } from "./launch.ts";
+import { OciContainer } from "./oci_container.ts";
+import {
+  checkResources,
+  exampleSpec,
+  type ProcessSpec,
+  type Resources,
+  type Spec,
+} from "./spec.ts";
+
+const USAGE = `Usage: runtime [--root DIR] [--log FILE] [--log-format text|json] COMMAND
+       runtime --install PATH
+
+An OCI runtime with runc's command line. --install writes an executable for podman --runtime.
+
+  spec [--rootless]                          Write an example config.json
+  create, run [-d] [--keep] ID               With -b BUNDLE, --console-socket PATH, --pid-file FILE
+  start, state, pause, resume ID
+  exec [-d] [-t] [-e A=B] [-u UID] ID ARGS…  With --cwd DIR, or -p process.json
+  kill [-a] ID [SIGNAL]
+  update ID                                  With --memory, --cpu-quota, --pids-limit, or -r FILE
+  delete [-f] ID
+  list [-q] [-f json]
+  ps [-f json] ID [ARGUMENTS OF ps]`;
+
+const ATTACH = "console-socket= pid-file= preserve-fds=";
+const CREATE = `${ATTACH} bundle,b= no-new-keyring`;
+const FORWARDED = ["SIGHUP", "SIGINT", "SIGQUIT", "SIGTERM", "SIGUSR1", "SIGUSR2"] as const;
+
+function readJson<Value>(path: string): Value {
+  const text = Deno.readTextFileSync(path === "-" ? "/dev/stdin" : path);
+  try {
+    return JSON.parse(text, (_, value) => value ?? undefined);
+  } catch (error) {
+    throw new ContainerError("invalid", `Cannot read ${path}: ${messageOf(error)}`);
+  }
+}
+
+function load(root: string, id: string): OciContainer {
+  const container = OciContainer.find(root, id);
+  if (container === undefined) {
+    throw new ContainerError("not_found", `container ${id} does not exist`);
+  }
+  return container;
+}
+
+function checkTerminal(process: ProcessSpec, flags: Flags, isDetached: boolean): void {
+  const needsSocket = !!process?.terminal && isDetached;
+  if (needsSocket !== (flags.text("console-socket") !== undefined)) {
+    throw new FlagError(
+      "--console-socket is needed if, and only if, a detached process has a terminal.",
+    );
+  }
+  if (process?.terminal && !isDetached) process.consoleSize ??= terminalSize(0) ?? terminalSize(1);
+}
+
+/** Passes on the terminal and the pid as the flags ask. */
+function announce({ pid, terminal }: Launched, flags: Flags): void {
+  const socket = flags.text("console-socket"), file = flags.text("pid-file");
+  if (socket !== undefined) sendDescriptor(socket, "/dev/ptmx", terminal!.fd);
+  if (file === undefined) return;
+  Deno.writeTextFileSync(`${file}.new`, String(pid));
+  Deno.renameSync(`${file}.new`, file);
+}
+
+/** Stays in the foreground for a process, and returns its exit code. */
+async function attend({ pid, terminal }: Launched): Promise<number> {
+  using process = new AsyncFd(sys("pidfd_open", pid, 0));
+  for (const name of FORWARDED) {
+    Deno.addSignalListener(name, () => raw("kill", pid, signalNumber(name)));
+  }
+  using cleanup = new DisposableStack();
+  if (terminal !== undefined) {
+    const master = AsyncFd.from(terminal), input = new AsyncFd(0, true);
+    if (Deno.stdin.isTerminal()) {
+      Deno.stdin.setRaw(true);
+      cleanup.defer(() => Deno.stdin.setRaw(false));
+      Deno.addSignalListener("SIGWINCH", () => resizeTerminal(master.fd, terminalSize(0)!));
+    }
+    (async () => {
+      for (let bytes; (bytes = await input.read());) await master.write(bytes);
+    })().catch(() => {});
+    (async () => {
+      for (let bytes; (bytes = await master.read());) writeAll(1, bytes);
+    })().catch(() => {});
+    cleanup.defer(() => {
+      for (let bytes; (bytes = master.readNow());) writeAll(1, bytes);
+    });
+  }
+  while (!poll([process.fd], 0)[0]) await process.readable();
+  return reap(pid);
+}
+
+async function create(root: string, flags: Flags, isRun: boolean): Promise<number> {
+  const [id] = flags.expect(1);
+  const bundle = resolve(flags.text("bundle") ?? ".");
+  const spec = readJson<Spec>(`${bundle}/config.json`);
+  const isDetached = !isRun || flags.has("detach");
+  checkTerminal(spec.process, flags, isDetached);
+  const [container, launched] = OciContainer.create(
+    root,
+    id!,
+    bundle,
+    spec,
+    flags.number("preserve-fds") ?? 0,
+  );
+  try {
+    announce(launched, flags);
+    if (isRun) {
+      container.start();
+      checkStarted(launched.channel);
+    }
+  } catch (error) {
+    container.delete(true);
+    throw error;
+  }
+  if (isDetached) return 0;
+  const code = await attend(launched);
+  if (container.cgroup.wasOomKilled) {
+    console.error("A process of the container was killed: out of memory");
+  }
+  if (!flags.has("keep")) OciContainer.find(root, id!)?.delete(true);
+  return code;
+}
+
+function processOf(container: OciContainer, flags: Flags): ProcessSpec {
+  const file = flags.text("process");
+  if (file !== undefined) return readJson(file);
+  const process = container.process;
+  process.args = flags.expect(2, Infinity).slice(1);
+  process.terminal = flags.has("tty");
+  process.cwd = flags.text("cwd") ?? process.cwd;
+  process.env = [...process.env ?? [], ...flags.list("env")];
+  process.apparmorProfile = flags.text("apparmor") ?? process.apparmorProfile;
+  if (flags.has("no-new-privs")) process.noNewPrivileges = true;
+  const ids = [...flags.text("user")?.split(":") ?? [], ...flags.list("additional-gids")];
+  if (ids.some((id) => !/^\d+$/.test(id))) throw new FlagError("Users and groups are numbers.");
+  const [uid, gid] = flags.text("user")?.split(":").map(Number) ?? [];
+  const additionalGids = [
+    ...process.user?.additionalGids ?? [],
+    ...flags.list("additional-gids").map(Number),
+  ];
+  process.user = {
+    ...process.user,
+    ...uid !== undefined && { uid },
+    ...gid !== undefined && { gid },
+    additionalGids,
+  };
+  for (const set of ["bounding", "effective", "permitted"] as const) {
+    (process.capabilities ??= {})[set] = [...process.capabilities[set] ?? [], ...flags.list("cap")];
+  }
+  return process;
+}
+
+async function exec(root: string, flags: Flags): Promise<number> {
+  const container = load(root, flags.expect(1, Infinity)[0]!);
+  const process = processOf(container, flags);
+  checkTerminal(process, flags, flags.has("detach"));
+  const launched = container.exec(process, flags.number("preserve-fds") ?? 0);
+  try {
+    announce(launched, flags);
+    launched.channel.send({});
+    checkStarted(launched.channel);
+  } catch (error) {
+    raw("kill", launched.pid, SIGKILL);
+    throw error;
+  }
+  return flags.has("detach") ? 0 : await attend(launched);
+}
+
+function isJson(flags: Flags): boolean {
+  const format = flags.text("format") ?? "table";
+  if (format !== "table" && format !== "json") throw new FlagError("--format is table or json.");
+  return format === "json";
+}
+
+function list(root: string, flags: Flags): void {
+  const names = exists(root) ? [...Deno.readDirSync(root)].map(({ name }) => name).sort() : [];
+  const states = names.flatMap((id) => OciContainer.find(root, id)?.state() ?? []);
+  if (flags.has("quiet")) states.forEach(({ id }) => console.log(id));
+  else if (isJson(flags)) console.log(JSON.stringify(states));
+  else {
+    const rows = states.map((
+      { id, pid, status, bundle, created },
+    ) => [`${id}`, `${pid}`, status, bundle, created]);
+    console.log(table([["ID", "PID", "STATUS", "BUNDLE", "CREATED"], ...rows]));
+  }
+}
+
+function ps(root: string, flags: Flags): void {
+  const [id, ...args] = flags.expect(1, Infinity);
+  const pids = load(root, id!).cgroup.pids();
+  if (isJson(flags)) return console.log(JSON.stringify(pids));
+  const { stdout } = new Deno.Command("ps", {
+    args: args.length > 0 ? args : ["-ef"],
+    stderr: "inherit",
+  }).outputSync();
+  const [head = "", ...lines] = new TextDecoder().decode(stdout).split("\n");
+  const column = head.trim().split(/\s+/).indexOf("PID");
+  if (column < 0) throw new Error("The output of ps has no column PID");
+  console.log(
+    [head, ...lines.filter((line) => pids.includes(Number(line.trim().split(/\s+/)[column])))].join(
+      "\n",
+    ),
+  );
+}
+
+function update(root: string, flags: Flags): void {
+  const file = flags.text("resources");
+  const resources: Resources = file !== undefined ? readJson(file) : {
+    memory: {
+      limit: flags.size("memory"),
+      swap: flags.size("memory-swap"),
+      reservation: flags.size("memory-reservation"),
+    },
+    cpu: {
+      shares: flags.number("cpu-share"),
+      quota: flags.number("cpu-quota"),
+      period: flags.number("cpu-period"),
+      cpus: flags.text("cpuset-cpus"),
+      mems: flags.text("cpuset-mems"),
+    },
+    pids: { limit: flags.number("pids-limit") },
+  };
+  checkResources(resources);
+  if (resources.devices?.length) throw unsupported("changing the devices of a container");
+  load(root, flags.expect(1)[0]!).cgroup.update(resources);
+}
+
+function pause(root: string, flags: Flags, isPaused: boolean): void {
+  const container = load(root, flags.expect(1)[0]!);
+  if (isPaused) container.require("pause", "created", "running");
+  else container.require("resume", "paused");
+  container.cgroup.freeze(isPaused);
+}
+
+type Command = [
+  flags: string,
+  run: (root: string, flags: Flags) => void | Promise<number>,
+  wordsWithFlags?: number,
+];
+
+const COMMANDS: Readonly<Record<string, Command>> = {
+  spec: ["bundle,b= rootless", (_, flags) => {
+    const owner = flags.has("rootless") ? { uid: raw("geteuid"), gid: raw("getegid") } : undefined;
+    const text = JSON.stringify(exampleSpec(isCgroupV2(), owner), null, "\t");
+    Deno.writeTextFileSync(`${flags.text("bundle") ?? "."}/config.json`, `${text}\n`, {
+      createNew: true,
+    });
+  }],
+  create: [CREATE, (root, flags) => create(root, flags, false)],
+  run: [`${CREATE} detach,d keep`, (root, flags) => create(root, flags, true)],
+  start: ["", (root, flags) => load(root, flags.expect(1)[0]!).start()],
+  exec: [
+    `${ATTACH} detach,d tty,t cwd= env,e= user,u= additional-gids,g= process,p= apparmor= no-new-privs cap,c=`,
+    exec,
+    1,
+  ],
+  state: [
+    "",
+    (root, flags) => console.log(JSON.stringify(load(root, flags.expect(1)[0]!).state(), null, 2)),
+  ],
+  list: ["format,f= quiet,q", list],
+  ps: ["format,f=", ps, 1],
+  kill: ["all,a", (root, flags) => {
+    const [id, signal = "TERM"] = flags.expect(1, 2);
+    load(root, id!).kill(signalNumber(signal), flags.has("all"));
+  }],
+  pause: ["", (root, flags) => pause(root, flags, true)],
+  resume: ["", (root, flags) => pause(root, flags, false)],
+  update: [
+    `resources,r= memory= memory-swap= memory-reservation= cpu-share= cpu-quota= cpu-period=
+    cpuset-cpus= cpuset-mems= pids-limit=`,
+    update,
+  ],
+  delete: ["force,f", (root, flags) => {
+    const [id] = flags.expect(1);
+    if (!flags.has("force") || OciContainer.find(root, id!)) {
+      return load(root, id!).delete(flags.has("force"));
+    }
+    if (exists(`${root}/${id}`)) removeTree(`${root}/${id}`);
+  }],
+};
+
+function report(flags: Flags | undefined, level: string, message: string): void {
+  const file = flags?.text("log");
+  if (file === undefined || level === "error") {
+    console.error(level === "error" ? message : `level=${level} ${message}`);
+  }
+  if (file === undefined) return;
+  const time = new Date(systemClock.now()).toISOString();
+  const line = flags!.text("log-format") === "json"
+    ? JSON.stringify({ level, msg: message, time })
+    : `time="${time}" level=${level} msg=${JSON.stringify(message)}`;
+  Deno.writeTextFileSync(file, `${line}\n`, { append: true });
+}
+
+async function main(args: readonly string[]): Promise<number> {
+  let global: Flags | undefined;
+  try {
+    global = new Flags(args, "root= log= log-format= debug systemd-cgroup version,v", 1);
+    if (global.has("systemd-cgroup")) throw unsupported("systemd's cgroup driver");
+    if (global.has("version")) {
+      console.log("groundwork's OCI runtime\nspec: 1.0.2");
+      return 0;
+    }
+    const [name = "", ...rest] = global.words;
+    if (name === "checkpoint" || name === "restore") throw unsupported("checkpoints");
+    const command = Object.hasOwn(COMMANDS, name) ? COMMANDS[name] : undefined;
+    const flags = command && new Flags(rest, command[0], command[2]);
+    if (global.has("help") || flags?.has("help")) {
+      console.log(USAGE);
+      return 0;
+    }
+    if (!command) throw new FlagError(`Unknown command "${name}"; see --help`);
+    const isRoot = raw("geteuid") === 0 && !isInUserNamespace();
+    const root = global.text("root") ??
+      `${!isRoot && Deno.env.get("XDG_RUNTIME_DIR") || "/run"}/groundwork-runtime`;
+    if (global.has("debug")) report(global, "debug", `${global.words.join(" ")} in ${root}`);
+    return await command[1](resolve(root), flags!) ?? 0;
+  } catch (error) {
+    report(global, "error", messageOf(error));
+    return global?.words[0] === "exec" ? 255 : 1;
+  }
+}
+
+if (import.meta.main) Deno.exit(await main(Deno.args));
