@@ -1,0 +1,344 @@
+/**
+ * The networks of a data folder, in `networks.json`: `{ format: 1, networks }`. A bridge and its
+ * firewall exist only while containers use them. Without root they lie in a namespace of our own.
+ */
+import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
+import { systemClock } from "../../../_internal/time.ts";
+import { ContainerError, unsupported } from "../container_error.ts";
+import { randomId } from "../images/image_store.ts";
+import { createNetworkNamespace } from "../linux/call_chain.ts";
+import { exists, type Fd, open, readFile, writeControl } from "../linux/sys.ts";
+import { refuseOthers } from "../runtime/spec.ts";
+import {
+  addressBytes,
+  contains,
+  formatAddress,
+  overlap,
+  parseAddress,
+  parseSubnet,
+  sizeOf,
+  type Subnet,
+} from "./addresses.ts";
+import { addFirewall, Links, removeFirewall } from "./netlink.ts";
+
+const MTU_OPTION = "com.docker.network.driver.mtu";
+const BUILT_IN = { bridge: "bridge", host: "host", none: "null" };
+
+interface Pool {
+  Subnet: string;
+  Gateway?: string;
+  IPRange?: string;
+  AuxiliaryAddresses?: Record<string, string>;
+}
+
+/** A network as the Engine API describes it. */
+export interface Network {
+  Id: string;
+  Name: string;
+  Created: string;
+  Driver: string;
+  Internal: boolean;
+  Attachable: boolean;
+  IPAM: { Driver: string; Config: Pool[] };
+  Options: Record<string, string>;
+  Labels: Record<string, string>;
+}
+
+/** A container's place in a network. The address is empty while it does not run. */
+export interface Endpoint {
+  NetworkID: string;
+  EndpointID: string;
+  IPAMConfig?: { IPv4Address?: string; LinkLocalIPs?: string[] } | undefined;
+  Aliases?: string[] | undefined;
+  Links?: string[] | undefined;
+  MacAddress: string;
+  DesiredMacAddress?: string | undefined;
+  IPAddress: string;
+  IPPrefixLen: number;
+  Gateway: string;
+}
+
+const bridgeOf = ({ Id }: Network): string => `gw-${Id.slice(0, 12)}`;
+const vethOf = ({ EndpointID }: Endpoint): string => `gwv${EndpointID.slice(0, 12)}`;
+const macOf = (address: number): string =>
+  [2, 0x42, ...addressBytes(address)].map((byte) => byte.toString(16).padStart(2, "0")).join(":");
+
+export class Networks {
+  /** The namespace of the bridges, unless it is the host's. */
+  readonly #hubPath: string | undefined;
+  readonly #path: string;
+  readonly #networks: Network[];
+  readonly #endpointsOf: (network: Network) => Endpoint[];
+  readonly #raised = new Set<string>();
+  #hub: Fd | undefined;
+
+  constructor(folder: string, isRootless: boolean, endpointsOf: (network: Network) => Endpoint[]) {
+    this.#path = `${folder}/networks.json`;
+    this.#hubPath = isRootless ? `${folder}/network.ns` : undefined;
+    this.#endpointsOf = endpointsOf;
+    this.#networks = exists(this.#path)
+      ? JSON.parse(Deno.readTextFileSync(this.#path)).networks
+      : [];
+    if (this.#networks.length > 0) return;
+    this.#networks.push(...Object.entries(BUILT_IN).map(([Name, Driver]) => blank(Name, Driver)));
+    this.#save();
+  }
+
+  /** The namespace from which containers can be reached. */
+  get hub(): Fd | undefined {
+    if (this.#hubPath === undefined || this.#hub !== undefined) return this.#hub;
+    // An earlier supervisor may have left it mounted, on the file system that all namespaces share.
+    const deviceOf = (path: string) => exists(path) && Deno.statSync(path).dev;
+    if (deviceOf(this.#hubPath) !== deviceOf("/proc/self/ns/net")) {
+      createNetworkNamespace(this.#hubPath);
+    }
+    return this.#hub = open(this.#hubPath);
+  }
+
+  #save(): void {
+    replaceContents(this.#path, JSON.stringify({ format: 1, networks: this.#networks }));
+  }
+
+  list(): readonly Network[] {
+    return this.#networks;
+  }
+
+  get(text: string): Network {
+    const byId = this.#networks.filter(({ Id }) => text !== "" && Id.startsWith(text));
+    const network = this.#networks.find(({ Name }) => Name === text) ??
+      (byId.length === 1 ? byId[0] : undefined);
+    if (network === undefined) throw new ContainerError("not_found", `network ${text} not found`);
+    return network;
+  }
+
+  isBuiltIn({ Name }: Network): boolean {
+    return Object.hasOwn(BUILT_IN, Name);
+  }
+
+  #takenSubnets(except?: Network): Subnet[] {
+    using links = new Links(undefined);
+    const ours = this.#networks.filter((other) => other !== except).flatMap(({ IPAM }) =>
+      IPAM.Config
+    );
+    return [...links.routes(), ...ours.map(({ Subnet }) => parseSubnet(Subnet))];
+  }
+
+  /** 10.0.0.0/24 is kept for the default network. */
+  #freePool(network: Network): Pool {
+    const taken = this.#takenSubnets(network);
+    for (let index = network.Name === "bridge" ? 0 : 1; index < 65_536; index++) {
+      const subnet = { first: parseAddress("10.0.0.0") + index * 256, prefix: 24 };
+      if (!taken.some((other) => overlap(other, subnet))) {
+        return {
+          Subnet: `${formatAddress(subnet.first)}/24`,
+          Gateway: formatAddress(subnet.first + 1),
+        };
+      }
+    }
+    throw new ContainerError(
+      "in_use",
+      "Cannot find a subnet of 10.0.0.0/8 that no route uses: create a network with --subnet",
+    );
+  }
+
+  create(request: Partial<Network> & { EnableIPv6?: boolean; Scope?: string }): Network {
+    const {
+      Name = "",
+      Driver,
+      IPAM,
+      Options = {},
+      Labels = {},
+      Internal = false,
+      Attachable = false,
+    } = request;
+    if (request.EnableIPv6) throw unsupported("IPv6");
+    if (Driver && Driver !== "bridge") throw unsupported(`the network driver "${Driver}"`);
+    if (request.Scope && request.Scope !== "local") throw unsupported("Swarm");
+    if (IPAM?.Driver && IPAM.Driver !== "default") {
+      throw unsupported(`the IPAM driver "${IPAM.Driver}"`);
+    }
+    refuseOthers(
+      "a network's ",
+      request,
+      "Name Driver IPAM Options Labels Internal Attachable Scope CheckDuplicate EnableIPv4",
+    );
+    refuseOthers("the network option ", Options, MTU_OPTION);
+    if (Name.trim() === "" || Name === "default") {
+      throw new ContainerError("invalid", `Invalid network name "${Name}"`);
+    }
+    if (this.#networks.some((other) => other.Name === Name)) {
+      throw new ContainerError("conflict", `network with name ${Name} already exists`);
+    }
+    const network = { ...blank(Name, "bridge"), Options, Labels, Internal, Attachable };
+    const [pool = this.#freePool(network), ...others] = IPAM?.Config ?? [];
+    const subnet = parseSubnet(pool.Subnet ?? "");
+    if (others.length > 0) throw unsupported("several subnets in one network");
+    pool.Gateway ||= formatAddress(subnet.first + 1);
+    const inside = [
+      parseAddress(pool.Gateway),
+      ...pool.IPRange ? [parseSubnet(pool.IPRange).first] : [],
+    ];
+    if (!inside.every((address) => contains(subnet, address))) {
+      throw new ContainerError("invalid", `The gateway and the range must lie in ${pool.Subnet}`);
+    }
+    if (this.#takenSubnets().some((other) => overlap(other, subnet))) {
+      throw new ContainerError(
+        "in_use",
+        `The subnet ${pool.Subnet} overlaps with a network or a route`,
+      );
+    }
+    network.IPAM.Config = [pool];
+    this.#networks.push(network);
+    this.#save();
+    return network;
+  }
+
+  remove(network: Network): void {
+    if (this.isBuiltIn(network)) {
+      throw new ContainerError(
+        "denied",
+        `${network.Name} is a pre-defined network and cannot be removed`,
+      );
+    }
+    if (this.#endpointsOf(network).length > 0) {
+      throw new ContainerError("denied", `The network ${network.Name} has active endpoints`);
+    }
+    this.#lower(network);
+    this.#networks.splice(this.#networks.indexOf(network), 1);
+    this.#save();
+  }
+
+  #lower(network: Network): void {
+    this.#raised.delete(network.Id);
+    if (this.#hubPath !== undefined && !exists(this.#hubPath) || network.IPAM.Config.length === 0) {
+      return;
+    }
+    using links = new Links(this.hub);
+    if (links.indexOf(bridgeOf(network)) === undefined) return;
+    if (this.#hubPath === undefined) removeFirewall(bridgeOf(network));
+    links.remove(bridgeOf(network));
+  }
+
+  /** Takes down the bridges that no container uses. */
+  lowerUnused(): void {
+    for (const network of this.#networks) {
+      if (this.#endpointsOf(network).length === 0) this.#lower(network);
+    }
+  }
+
+  /** Returns the bridge's index. Each step can be repeated, so a kill between them does no harm. */
+  #raise(network: Network, links: Links): number {
+    const name = bridgeOf(network), index = links.indexOf(name);
+    if (index !== undefined && this.#raised.has(network.Id)) return index;
+    if (index === undefined) {
+      const [old] = network.IPAM.Config;
+      const isTaken = !old ||
+        this.#takenSubnets(network).some((other) => overlap(other, parseSubnet(old.Subnet)));
+      if (isTaken && !this.isBuiltIn(network)) {
+        throw new ContainerError(
+          "in_use",
+          `A route now uses the subnet of the network ${network.Name}`,
+        );
+      }
+      if (isTaken) {
+        network.IPAM.Config = [this.#freePool(network)];
+        this.#save();
+      }
+    }
+    const { Subnet, Gateway } = network.IPAM.Config[0]!, subnet = parseSubnet(Subnet);
+    if (index === undefined) links.addBridge(name, macOf(parseAddress(Gateway!)));
+    if (index === undefined || !links.routes().some(({ first }) => first === subnet.first)) {
+      links.addAddress(name, parseAddress(Gateway!), subnet.prefix);
+    }
+    if (this.#hubPath === undefined) {
+      addFirewall(name, subnet, network.Internal);
+      const forwarding = "/proc/sys/net/ipv4/ip_forward";
+      if (!network.Internal && readFile(forwarding)?.[0] !== "1") writeControl(forwarding, 1);
+    }
+    this.#raised.add(network.Id);
+    return links.indexOf(name)!;
+  }
+
+  #freeAddress(network: Network, wanted: string | undefined): number {
+    const { Subnet, IPRange, Gateway, AuxiliaryAddresses = {} } = network.IPAM.Config[0]!;
+    const subnet = parseSubnet(Subnet), range = parseSubnet(IPRange || Subnet);
+    const used = [
+      Gateway!,
+      ...Object.values(AuxiliaryAddresses),
+      ...this.#endpointsOf(network).map(({ IPAddress }) => IPAddress),
+    ];
+    const taken = new Set([
+      subnet.first,
+      subnet.first + sizeOf(subnet) - 1,
+      ...used.map(parseAddress),
+    ]);
+    let address = wanted ? parseAddress(wanted) : range.first;
+    while (!wanted && taken.has(address)) address++;
+    if (!taken.has(address) && contains(wanted ? subnet : range, address)) return address;
+    throw new ContainerError(
+      "in_use",
+      `The network ${network.Name} has no free address ${wanted ?? "left"}`,
+    );
+  }
+
+  /** Gives a container's namespace an interface, and fills in the endpoint. */
+  connect(endpoint: Endpoint, namespace: Fd, mac: string | undefined): void {
+    const network = this.get(endpoint.NetworkID);
+    using outside = new Links(this.hub), inside = new Links(namespace);
+    const bridge = this.#raise(network, outside);
+    const { Subnet, Gateway } = network.IPAM.Config[0]!, { prefix } = parseSubnet(Subnet);
+    const address = this.#freeAddress(network, endpoint.IPAMConfig?.IPv4Address);
+    let number = 0;
+    while (inside.indexOf(`eth${number}`) !== undefined) number++;
+    const name = `eth${number}`;
+    Object.assign(endpoint, {
+      EndpointID: randomId(),
+      IPAddress: formatAddress(address),
+      IPPrefixLen: prefix,
+      Gateway,
+      MacAddress: mac || macOf(address),
+    });
+    try {
+      outside.addVeth(vethOf(endpoint), bridge, Number(network.Options[MTU_OPTION] ?? 1_500), {
+        name,
+        mac: endpoint.MacAddress,
+        namespace,
+      });
+      inside.addAddress(name, address, prefix);
+      for (const extra of endpoint.IPAMConfig?.LinkLocalIPs ?? []) {
+        inside.addAddress(name, parseAddress(extra), 16);
+      }
+      inside.raise(name);
+      if (!network.Internal) inside.addDefaultRoute(parseAddress(Gateway!), number);
+    } catch (error) {
+      this.disconnect(endpoint);
+      throw error;
+    }
+  }
+
+  disconnect(endpoint: Endpoint): void {
+    using links = new Links(this.hub);
+    links.remove(vethOf(endpoint));
+    release(endpoint);
+  }
+}
+
+/** Frees the address. The interfaces end with the container's namespace. */
+export function release(endpoint: Endpoint): void {
+  Object.assign(endpoint, { EndpointID: "", IPAddress: "", IPPrefixLen: 0, Gateway: "" });
+}
+
+function blank(Name: string, Driver: string): Network {
+  const Created = new Date(systemClock.now()).toISOString();
+  return {
+    Id: randomId(),
+    Name,
+    Created,
+    Driver,
+    Internal: false,
+    Attachable: false,
+    IPAM: { Driver: "default", Config: [] },
+    Options: {},
+    Labels: {},
+  };
+}
