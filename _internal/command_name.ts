@@ -40,8 +40,9 @@ export function commandName(module: string, subcommand?: string): string {
   }
   const task = TASKS.includes(subcommand ?? "")
     ? subcommand!
-    : words.replace(/^(?:brokers?|logs|ml|parser|sharded|tsdb)$/, "groundwork $&");
-  const folder = module.replace(/^(?:logs|ml|tsdb)$/, "kv/$&").replace(/^sharded$/, "raft/$&")
+    : words.replace(/^(?:container|brokers?|logs|ml|parser|sharded|tsdb)$/, "groundwork $&");
+  const folder = module.replace(/^container$/, "cloud/$&").replace(/^(?:logs|ml|tsdb)$/, "kv/$&")
+    .replace(/^sharded$/, "raft/$&")
     .replace(/^broker$/, "rpc/$&").replace(/^brokers$/, "raft/broker");
   const launcher = launcherOf(`${folder}/cli`, task);
   return launcher.startsWith("deno task") || subcommand === undefined

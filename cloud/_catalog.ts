@@ -289,6 +289,12 @@ export const CATALOG: readonly CatalogEntry[] = [
     thread: { outline: BROKER },
   },
   {
+    name: "containers",
+    word: "containers",
+    module: new URL("./container/containers_service.ts", import.meta.url),
+    factory: "containersService",
+  },
+  {
     name: "limiter",
     word: "limiter",
     module: new URL("./limiter_service.ts", import.meta.url),

@@ -1,5 +1,6 @@
 import { checkOptions, numeric } from "../_internal/options.ts";
 import { brokerService } from "./broker/broker_service.ts";
+import { containersService } from "./container/containers_service.ts";
 import { crawlService } from "./crawl_service.ts";
 import { fileHost } from "./file_host.ts";
 import { gitService } from "./git_service.ts";
@@ -95,6 +96,7 @@ export function defaultServices(options: DefaultServicesOptions = {}): Service[]
       ...amqpPort !== undefined && { port: amqpPort },
       ...kafkaPort !== undefined && { kafkaPort },
     }),
+    containersService(),
     limiterService(),
     crawlService(),
     playgroundService(),

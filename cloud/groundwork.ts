@@ -15,6 +15,7 @@ const MODULES = {
   brokers: new URL("../raft/broker/cli.ts", import.meta.url),
   cache: new URL("../cache/cli.ts", import.meta.url),
   cloud: new URL("./cli.ts", import.meta.url),
+  container: new URL("./container/cli.ts", import.meta.url),
   git: new URL("../git/cli.ts", import.meta.url),
   kv: new URL("../kv/cli.ts", import.meta.url),
   logs: new URL("../kv/logs/cli.ts", import.meta.url),
@@ -63,6 +64,11 @@ const GROUPS: Readonly<Record<string, readonly Command[]>> = {
   ],
   "Tools": [
     ["git", "git", "Run a Git command; `git serve` hosts repositories"],
+    [
+      "container",
+      "container",
+      "Run containers with Docker's commands; `container serve` is its API",
+    ],
     ["crawl", "cloud", "Put a web site into a search index"],
     ["grpc", "rpc", "List, describe and call gRPC services"],
     ["json", "parser", "Check, query, format and edit JSON"],
@@ -108,7 +114,7 @@ function stopWithParent(): void {
 
 function usage(program: string): string {
   const groups = Object.entries(GROUPS).map(([title, commands]) =>
-    [`${title}:`, ...commands.map(([name, , summary]) => `  ${name.padEnd(9)}${summary}`)].join(
+    [`${title}:`, ...commands.map(([name, , summary]) => `  ${name.padEnd(10)}${summary}`)].join(
       "\n",
     )
   );

@@ -20,6 +20,7 @@
  */
 export { Access, type AccessOptions } from "./access.ts";
 export * from "./backup.ts";
+export * from "./container/containers_service.ts";
 export * from "./crawl_service.ts";
 export * from "./default_services.ts";
 export * from "./file_host.ts";

@@ -1,0 +1,101 @@
+/** Copies between the host and a container, by the rules of `docker cp`. */
+import { Buffer } from "node:buffer";
+import { basename, dirname, resolve } from "node:path";
+import type { EngineClient } from "./_engine_client.ts";
+import { ContainerError } from "./container_error.ts";
+import { type Entry, extract, readEntries } from "./images/extract.ts";
+import { pack, walk } from "./images/pack.ts";
+import { RootFolder } from "./linux/root_folder.ts";
+import { keepLibc } from "./linux/sys.ts";
+
+type Kind = "folder" | "file" | undefined;
+
+async function kindInside(client: EngineClient, id: string, path: string): Promise<Kind> {
+  try {
+    using response = await client.request("HEAD", `/containers/${id}/archive`, { query: { path } });
+    const { mode } = JSON.parse(
+      Buffer.from(response.headers.get("x-docker-container-path-stat")!, "base64").toString(),
+    );
+    return mode >= 2 ** 31 ? "folder" : "file";
+  } catch (error) {
+    if (error instanceof ContainerError && error.code === "not_found") return undefined;
+    throw error;
+  }
+}
+
+/** Returns the folder to unpack into, and the source's name there; `.` for a folder's contents. */
+function place(
+  from: string,
+  fromKind: Kind,
+  to: string,
+  toKind: Kind,
+): [folder: string, name: string] {
+  if (fromKind === undefined) {
+    throw new ContainerError("not_found", `Cannot copy ${from}: it does not exist`);
+  }
+  if (toKind === "folder") return [to, basename(from) || "."];
+  if (fromKind === "folder" ? toKind === "file" : to.endsWith("/")) {
+    throw new ContainerError("invalid", `Cannot copy ${from}: ${to} is not a folder`);
+  }
+  return [dirname(to), basename(to)];
+}
+
+async function* renamed(
+  entries: AsyncIterable<Entry> | Iterable<Entry>,
+  name: string,
+  owner?: { uid: 0; gid: 0 },
+): AsyncGenerator<Entry> {
+  const rename = (path: string): string => path.replace(/^[^/]*/, () => name);
+  for await (const [header, contents] of entries) {
+    yield [{
+      ...header,
+      ...owner,
+      path: rename(header.path),
+      ...header.kind === "hardlink" && { target: rename(header.target!) },
+    }, contents];
+  }
+}
+
+export async function copyIn(
+  client: EngineClient,
+  id: string,
+  from: string,
+  to: string,
+): Promise<void> {
+  using _libc = keepLibc();
+  const source = resolve(from), info = await Deno.lstat(source).catch(() => undefined);
+  const toKind = await kindInside(client, id, `${to}/`);
+  const [path, name] = place(from, info && (info.isDirectory ? "folder" : "file"), to, toKind);
+  using parent = RootFolder.open(dirname(source));
+  const body = ReadableStream.from(
+    pack(renamed(walk(parent, basename(source) || ".", "."), name, { uid: 0, gid: 0 })),
+  );
+  await client.call("PUT", `/containers/${id}/archive`, {
+    query: { path, noOverwriteDirNonDir: true },
+    body,
+  });
+}
+
+export async function copyOut(
+  client: EngineClient,
+  id: string,
+  from: string,
+  to: string,
+): Promise<void> {
+  using _libc = keepLibc();
+  const info = await Deno.stat(to).catch(() => undefined);
+  const [folder, name] = place(
+    from,
+    await kindInside(client, id, from),
+    to,
+    info && (info.isDirectory ? "folder" : "file"),
+  );
+  using root = RootFolder.open(folder);
+  using response = await client.request("GET", `/containers/${id}/archive`, {
+    query: { path: from },
+  });
+  await extract(root, renamed(readEntries(response.body), name), {
+    owner: "self",
+    mayChangeKind: false,
+  });
+}

@@ -1,0 +1,218 @@
+/** The routes of containers, but for their streams. */
+import { Buffer } from "node:buffer";
+import { sleep } from "../../../_internal/time.ts";
+import type { App } from "../../../web/app.ts";
+import { decompressed } from "../_streams.ts";
+import { ContainerError, unsupported } from "../container_error.ts";
+import { type HostConfig, invalid } from "../engine/config.ts";
+import type { CreateRequest, Engine } from "../engine/engine.ts";
+import { filterBy, isTrue, matchesName, parseFilters, parseTime } from "../engine/events.ts";
+import type { ManagedContainer } from "../engine/managed_container.ts";
+import type { ContainerRecord } from "../engine/record.ts";
+import { readEntries } from "../images/extract.ts";
+import { parsePlatform } from "../images/reference.ts";
+import { isSet, refuseOthers } from "../runtime/spec.ts";
+import { inspect, processTable, type Sample, sample, summarize } from "./describe.ts";
+import { bodyOf, type Call, empty, json, messages, queryOf, streamed } from "./http.ts";
+
+const TAR = "application/x-tar", SAMPLE_MS = 1_000;
+
+/** The containers that end with each client's connection, by the name that it has given it. */
+export type Owners = Map<string, Set<ManagedContainer>>;
+
+function containerFilter(
+  engine: Engine,
+  filters: string | undefined,
+): (record: ContainerRecord) => boolean {
+  return filterBy<ContainerRecord>(filters, ({ Config }) => Config.Labels, {
+    id: ({ Id }, value) => Id.startsWith(value),
+    name: ({ Name }, value) => matchesName(Name, value),
+    status: ({ State }, value) => State.Status === value,
+    exited: ({ State }, value) => State.Status === "exited" && State.ExitCode === Number(value),
+    health: ({ State }, value) => (State.Health?.Status ?? "none") === value,
+    ancestor: ({ Image }, value) => engine.images.find(value)?.id === Image,
+    network: ({ Networks }, value) =>
+      Object.entries(Networks).some(([name, { NetworkID }]) =>
+        name === value || NetworkID.startsWith(value)
+      ),
+    volume: ({ Mounts }, value) =>
+      Mounts.some(({ Name, Destination }) => Name === value || Destination === value),
+    before: ({ Created }, value) => Created < engine.get(value).record.Created,
+    since: ({ Created }, value) => Created > engine.get(value).record.Created,
+    until: ({ Created }, value) => Date.parse(Created) < parseTime(value),
+  });
+}
+
+function stopOptions(c: Call): [signal: string | undefined, seconds: number | undefined] {
+  const { signal, t } = queryOf(c);
+  if (t && !/^-?\d+(?:\.\d+)?$/.test(t)) throw invalid(`Invalid timeout "${t}"`);
+  return [signal, t ? Number(t) : undefined];
+}
+
+export function addContainerRoutes(app: App, engine: Engine, owners: Owners): void {
+  type Handler = (
+    container: ManagedContainer,
+    c: Call,
+  ) => Response | void | Promise<Response | void>;
+  const route = (
+    method: "get" | "post" | "put" | "delete",
+    path: string,
+    handler: Handler,
+  ): void => {
+    app.on(
+      method.toUpperCase(),
+      `/containers/:id${path}` as "/containers/:id",
+      async (c) => await handler(engine.get(c.param("id")), c) ?? empty(),
+    );
+  };
+
+  app.get("/containers/json", (c) => {
+    const { all, limit, filters, size } = queryOf(c),
+      count = Number(limit) > 0 ? Number(limit) : Infinity;
+    const isAll = isTrue(all) || count < Infinity || parseFilters(filters).has("status"),
+      matches = containerFilter(engine, filters);
+    const found = [...engine.containers.values()].filter(({ isActive, record }) =>
+      (isAll || isActive) && matches(record)
+    )
+      .reverse().sort((a, b) => b.record.Created.localeCompare(a.record.Created)).slice(0, count);
+    return json(
+      found.map(({ record, files }) => ({
+        ...summarize(record),
+        ...isTrue(size) && { SizeRw: files.changedBytes },
+      })),
+    );
+  });
+  app.post("/containers/create", async (c) => {
+    const { name, owner, platform } = queryOf(c), request = await bodyOf<CreateRequest>(c);
+    if (
+      platform &&
+      engine.images.get(request.Image).config.architecture !== parsePlatform(platform).architecture
+    ) {
+      throw new ContainerError("not_found", `No such image: ${request.Image} for ${platform}`);
+    }
+    const container = await engine.create(request, name, owner !== undefined);
+    if (owner !== undefined && owners.get(owner)?.add(container) === undefined) {
+      await container.remove(true, true);
+      throw new ContainerError("conflict", "The container's owner is not connected");
+    }
+    return json({ Id: container.record.Id, Warnings: [] }, 201);
+  });
+  app.post("/containers/prune", async (c) => {
+    const matches = containerFilter(engine, queryOf(c).filters);
+    const doomed = [...engine.containers.values()].filter(({ isActive, record }) =>
+      !isActive && !record.isOwned && matches(record)
+    );
+    const SpaceReclaimed = doomed.reduce((sum, { files }) => sum + files.changedBytes, 0);
+    for (const container of doomed) await container.remove(false, false);
+    return json({ ContainersDeleted: doomed.map(({ record }) => record.Id), SpaceReclaimed });
+  });
+
+  route("get", "/json", (container) => json(inspect(container)));
+  route("post", "/start", async (container, c) => {
+    if (queryOf(c).checkpoint) throw unsupported("checkpoints");
+    return empty(await container.start() ? 204 : 304);
+  });
+  route(
+    "post",
+    "/stop",
+    async (container, c) => empty(await container.stop(...stopOptions(c)) ? 204 : 304),
+  );
+  route("post", "/restart", (container, c) => container.restart(...stopOptions(c)));
+  route("post", "/kill", (container, c) => container.kill(queryOf(c).signal || "KILL"));
+  route("post", "/pause", (container) => container.pause(true));
+  route("post", "/unpause", (container) => container.pause(false));
+  route("delete", "", (container, c) => {
+    const { force, v, link } = queryOf(c);
+    if (isTrue(link)) throw unsupported("removing links");
+    return container.remove(isTrue(force), isTrue(v));
+  });
+  route("post", "/rename", (container, c) => {
+    const oldName = container.record.Name;
+    container.record.Name = engine.checkName(queryOf(c).name ?? "");
+    container.save();
+    container.emit("rename", { oldName });
+  });
+  route("post", "/update", async (container, c) => {
+    const changes = await bodyOf<HostConfig>(c);
+    refuseOthers(
+      "updating ",
+      changes,
+      "Memory MemorySwap MemoryReservation NanoCpus CpuShares CpuPeriod CpuQuota CpusetCpus CpusetMems PidsLimit RestartPolicy",
+    );
+    await container.update(
+      Object.fromEntries(Object.entries(changes).filter(([, value]) => isSet(value))),
+    );
+    return json({ Warnings: [] });
+  });
+  route("post", "/wait", (container, c) => {
+    const condition = queryOf(c).condition || "not-running", { State } = container.record;
+    if (!/^(?:not-running|next-exit|removed)$/.test(condition)) {
+      throw invalid(`invalid condition: "${condition}"`);
+    }
+    return messages(c, async (send, signal) => {
+      if (condition !== "not-running" || container.isActive) {
+        // A client starts the container only once it has the response's head.
+        send();
+        await container.next(condition === "removed" ? "removal" : "exit", signal);
+      }
+      send({
+        StatusCode: State.ExitCode,
+        Error: null,
+        OOMKilled: State.OOMKilled,
+        TimedOut: State.TimedOut,
+      });
+    });
+  });
+  route("get", "/stats", (container, c) => {
+    const { stream = "1", "one-shot": isOneShot } = queryOf(c);
+    return messages(c, async (send, signal) => {
+      for (
+        let before: Sample | undefined;
+        !signal.aborted && !container.isRemoved;
+        await sleep(SAMPLE_MS, { signal })
+      ) {
+        const isLast = !isTrue(stream) &&
+          (before !== undefined || isTrue(isOneShot) || !container.isActive);
+        const now = before = sample(container, before);
+        if (isTrue(stream) || isLast) send(now);
+        if (isLast) return;
+      }
+    });
+  });
+  route("get", "/top", (container, c) => {
+    if (queryOf(c).ps_args) throw unsupported("arguments for ps");
+    container.requireRunning();
+    return json(processTable(container));
+  });
+  route(
+    "get",
+    "/listening",
+    async ({ network }, c) => json(await network.isListening(Number(queryOf(c).port))),
+  );
+  route("get", "/changes", ({ files }) => json(files.changes()));
+  route("get", "/export", ({ files }) => streamed(files.export(), TAR));
+  route("get", "/archive", ({ files }, c) => {
+    const { path } = queryOf(c);
+    if (!path) throw invalid("The path is missing");
+    const headers = {
+      "x-docker-container-path-stat": Buffer.from(JSON.stringify(files.describe(path))).toString(
+        "base64",
+      ),
+    };
+    return c.req.method === "HEAD"
+      ? new Response(null, { headers })
+      : streamed(files.read(path), TAR, headers);
+  });
+  route("put", "/archive", async (container, c) => {
+    const { path, noOverwriteDirNonDir, copyUIDGID } = queryOf(c);
+    if (!path) throw invalid("The path is missing");
+    const write = () =>
+      container.files.write(path, readEntries(decompressed(c.req.body ?? [])), {
+        mayChangeKind: !isTrue(noOverwriteDirNonDir),
+        owner: isTrue(copyUIDGID) ? container.user() : undefined,
+      });
+    // A stopped container must not start while its overlay is mounted here.
+    await (container.process ? write() : container.lock.run(write));
+    return empty(200);
+  });
+}

@@ -1,0 +1,320 @@
+/** Docker's Engine API, versions 1.41 to 1.44, with the routes of the system, networks and volumes. */
+import { availableParallelism, hostname, release, totalmem } from "node:os";
+import { VERSION } from "../../../_internal/command_line.ts";
+import { TarError } from "../../../_internal/tar.ts";
+import { sleep, systemClock } from "../../../_internal/time.ts";
+import { App } from "../../../web/app.ts";
+import type { ConnectionInfo } from "../../../web/server/mod.ts";
+import {
+  ContainerError,
+  type ContainerErrorCode,
+  messageOf,
+  unsupported,
+} from "../container_error.ts";
+import type { Engine } from "../engine/engine.ts";
+import {
+  type EngineEvent,
+  filterBy,
+  isTrue,
+  matchesName,
+  nowText,
+  parseFilters,
+  parseTime,
+} from "../engine/events.ts";
+import { ANONYMOUS, type Volume } from "../engine/volumes.ts";
+import { digestOf } from "../images/image_store.ts";
+import { treeSize } from "../images/pack.ts";
+import { ARCHITECTURE } from "../images/reference.ts";
+import { O, open } from "../linux/sys.ts";
+import type { Endpoint, Network } from "../network/networks.ts";
+import { Cgroup, isCgroupV2 } from "../runtime/cgroup.ts";
+import { refuseOthers } from "../runtime/spec.ts";
+import { addContainerRoutes, type Owners } from "./container_routes.ts";
+import { bodyOf, empty, json, messages, queryOf } from "./http.ts";
+import { addImageRoutes } from "./image_routes.ts";
+import { addStreamRoutes } from "./stream_routes.ts";
+
+const OLDEST = 41, NEWEST = 44;
+const STATUS: Readonly<Partial<Record<ContainerErrorCode, number>>> = {
+  invalid: 400,
+  unsupported: 400,
+  no_program: 400,
+  not_executable: 400,
+  denied: 403,
+  not_found: 404,
+  conflict: 409,
+};
+const LEFT_OUT: readonly [RegExp, string][] = [
+  [/^\/(?:swarm|nodes|services|tasks|secrets|configs)/, "Swarm"],
+  [/^\/plugins/, "plugins"],
+  [/^\/(?:session|grpc|build\/)/, "BuildKit"],
+  [/\/checkpoints/, "checkpoints"],
+];
+
+function failure(error: unknown): Response {
+  const code = error instanceof ContainerError
+    ? error.code
+    : error instanceof TarError
+    ? "invalid"
+    : "failed";
+  return json({ message: messageOf(error), code }, STATUS[code] ?? 500);
+}
+
+function addSystemRoutes(app: App, engine: Engine): void {
+  app.get(
+    "/_ping",
+    () =>
+      new Response("OK", {
+        headers: {
+          "api-version": `1.${NEWEST}`,
+          "builder-version": "1",
+          ostype: "linux",
+          swarm: "inactive",
+        },
+      }),
+  );
+  app.get("/version", () => {
+    const Details = {
+      ApiVersion: `1.${NEWEST}`,
+      MinAPIVersion: `1.${OLDEST}`,
+      Os: "linux",
+      Arch: ARCHITECTURE,
+      KernelVersion: release(),
+    };
+    return json({
+      Platform: { Name: "groundwork" },
+      Version: VERSION,
+      ...Details,
+      Components: [{ Name: "Engine", Version: VERSION, Details }],
+    });
+  });
+  app.get("/info", () => {
+    const count = (...states: string[]): number =>
+      engine.records().filter(({ State }) => states.includes(State.Status)).length;
+    const can = (controller: string): boolean => Cgroup.locate("probe").offers(controller);
+    return json({
+      ID: digestOf(engine.folder).slice(7, 39),
+      Name: hostname(),
+      ServerVersion: VERSION,
+      OperatingSystem: "Linux",
+      OSType: "linux",
+      Containers: engine.containers.size,
+      ContainersRunning: count("running", "restarting"),
+      ContainersPaused: count("paused"),
+      ContainersStopped: count("created", "exited"),
+      Images: engine.images.list().length,
+      Driver: "overlay2",
+      DriverStatus: [],
+      LoggingDriver: "json-file",
+      KernelVersion: release(),
+      Architecture: Deno.build.arch,
+      NCPU: availableParallelism(),
+      MemTotal: totalmem(),
+      SystemTime: nowText(),
+      CgroupDriver: "cgroupfs",
+      CgroupVersion: isCgroupV2() ? "2" : "1",
+      MemoryLimit: can("memory"),
+      CpuCfsQuota: can("cpu"),
+      PidsLimit: can("pids"),
+      DockerRootDir: engine.folder,
+      IndexServerAddress: "https://index.docker.io/v1/",
+      Labels: [],
+      ExperimentalBuild: false,
+      RegistryConfig: { Mirrors: engine.settings["registry-mirrors"] ?? [] },
+      Swarm: { LocalNodeState: "inactive" },
+      Runtimes: { groundwork: {} },
+      DefaultRuntime: "groundwork",
+      Plugins: { Volume: ["local"], Network: ["bridge", "host", "null"], Log: ["json-file"] },
+      SecurityOptions: [
+        "name=seccomp,profile=builtin",
+        "name=cgroupns",
+        ...engine.isRootless ? ["name=rootless"] : [],
+      ],
+      StartMethod: engine.launcher.method,
+      SupervisorPid: Deno.pid,
+      LauncherPid: Deno.ppid,
+    });
+  });
+  app.get("/events", (c) => {
+    const { since, until, filters } = queryOf(c),
+      untilMs = until ? parseTime(until) : Infinity,
+      sinceMs = since ? parseTime(since) : Infinity;
+    const about = (type: string) => ({ Type, Actor }: EngineEvent, value: string) =>
+      Type === type && (Actor.ID.startsWith(value) || Actor.Attributes.name === value);
+    const matches = filterBy<EngineEvent>(filters, ({ Actor }) => Actor.Attributes, {
+      type: ({ Type }, value) => Type === value,
+      event: ({ Action }, value) => Action === value || Action.startsWith(`${value}:`),
+      image: (event, value) =>
+        about("image")(event, value) || event.Actor.Attributes.image === value,
+      container: about("container"),
+      network: about("network"),
+      volume: about("volume"),
+    });
+    return messages(c, async (send, signal) => {
+      const pass = (event: EngineEvent): void =>
+        void (matches(event) && event.timeNano <= untilMs * 1e6 && send({ ...event }));
+      send();
+      engine.events.recent.filter(({ timeNano }) => timeNano >= sinceMs * 1e6).forEach(pass);
+      engine.events.listeners.add(pass);
+      while (!signal.aborted && systemClock.now() < untilMs) {
+        await sleep(Math.min(untilMs - systemClock.now(), 3_600_000), { signal });
+      }
+      engine.events.listeners.delete(pass);
+    });
+  });
+}
+
+function addNetworkRoutes(app: App, engine: Engine): void {
+  const { networks, events } = engine;
+  const membersOf = ({ Name }: Network) =>
+    engine.records().filter(({ Networks, run }) => run && Object.hasOwn(Networks, Name));
+  const describe = (network: Network): object => ({
+    ...network,
+    Scope: "local",
+    EnableIPv6: false,
+    Ingress: false,
+    ConfigOnly: false,
+    Containers: Object.fromEntries(
+      membersOf(network).map(({ Id, Name, Networks }) => {
+        const { EndpointID, MacAddress, IPAddress, IPPrefixLen } = Networks[network.Name]!;
+        return [Id, {
+          Name,
+          EndpointID,
+          MacAddress,
+          IPv4Address: IPAddress && `${IPAddress}/${IPPrefixLen}`,
+          IPv6Address: "",
+        }];
+      }),
+    ),
+  });
+  const isUnused = (network: Network): boolean =>
+    !networks.isBuiltIn(network) && membersOf(network).length === 0;
+  const find = (filters: string | undefined): Network[] =>
+    networks.list().filter(filterBy<Network>(filters, ({ Labels }) => Labels, {
+      name: ({ Name }, value) => matchesName(Name, value),
+      id: ({ Id }, value) => Id.startsWith(value),
+      driver: ({ Driver }, value) => Driver === value,
+      scope: (_, value) => value === "local",
+      type: (network, value) => networks.isBuiltIn(network) === (value === "builtin"),
+      dangling: (network, value) => isUnused(network) === isTrue(value),
+      until: ({ Created }, value) => Date.parse(Created) < parseTime(value),
+    }));
+  const remove = (network: Network): string => {
+    networks.remove(network);
+    events.emit("network", "destroy", network.Id, { name: network.Name });
+    return network.Name;
+  };
+  app.get("/networks", (c) => json(find(queryOf(c).filters).map(describe)));
+  app.post("/networks/create", async (c) => {
+    const { Id, Name } = networks.create(await bodyOf(c));
+    events.emit("network", "create", Id, { name: Name });
+    return json({ Id, Warning: "" }, 201);
+  });
+  app.post(
+    "/networks/prune",
+    (c) => json({ NetworksDeleted: find(queryOf(c).filters).filter(isUnused).map(remove) }),
+  );
+  app.get("/networks/:id", (c) => json(describe(networks.get(c.param("id")))));
+  app.delete("/networks/:id", (c) => (remove(networks.get(c.param("id"))), empty()));
+  for (const action of ["connect", "disconnect"] as const) {
+    app.post(`/networks/:id/${action}`, async (c) => {
+      const { Container = "", EndpointConfig } = await bodyOf<
+        { Container?: string; EndpointConfig?: Partial<Endpoint> }
+      >(c);
+      await engine[action](networks.get(c.param("id")), engine.get(Container), EndpointConfig);
+      return empty(200);
+    });
+  }
+}
+
+function addVolumeRoutes(app: App, engine: Engine): void {
+  const { volumes } = engine;
+  const isUnused = (volume: Volume): boolean => engine.usersOf(volume).length === 0;
+  const find = (filters: string | undefined): Volume[] =>
+    volumes.list().filter(filterBy<Volume>(filters, ({ Labels }) => Labels, {
+      name: ({ Name }, value) => matchesName(Name, value),
+      driver: (_, value) => value === "local",
+      dangling: (volume, value) => isUnused(volume) === isTrue(value),
+      all: () => true,
+    }));
+  app.get("/volumes", (c) => json({ Volumes: find(queryOf(c).filters), Warnings: null }));
+  app.post("/volumes/create", async (c) => {
+    const request = await bodyOf<
+      { Name?: string; Driver?: string; Labels?: Record<string, string> }
+    >(c);
+    if (request.Driver && request.Driver !== "local") {
+      throw unsupported(`plugins (the volume driver "${request.Driver}")`);
+    }
+    refuseOthers("a volume's ", request, "Name Driver Labels");
+    return json(volumes.create(request.Name, request.Labels), 201);
+  });
+  app.post("/volumes/prune", (c) => {
+    const { filters } = queryOf(c), isAll = isTrue(parseFilters(filters).get("all")?.[0]);
+    const doomed = find(filters).filter((volume) =>
+      isUnused(volume) && (isAll || ANONYMOUS in volume.Labels)
+    );
+    let SpaceReclaimed = 0;
+    for (const volume of doomed) {
+      using folder = open(volume.Mountpoint, O.PATH);
+      SpaceReclaimed += treeSize(folder);
+      volumes.remove(volume);
+    }
+    return json({ VolumesDeleted: doomed.map(({ Name }) => Name), SpaceReclaimed });
+  });
+  app.get("/volumes/:name", (c) => json(volumes.get(c.param("name"))));
+  app.delete("/volumes/:name", (c) => {
+    if (isTrue(queryOf(c).force) && !volumes.list().some(({ Name }) => Name === c.param("name"))) {
+      return empty();
+    }
+    const volume = volumes.get(c.param("name"));
+    if (!isUnused(volume)) {
+      throw new ContainerError(
+        "conflict",
+        `remove ${volume.Name}: volume is in use by ${engine.usersOf(volume)[0]!.Name}`,
+      );
+    }
+    volumes.remove(volume);
+    return empty();
+  });
+}
+
+/** Returns the API, to which routes can be added, and its handler. */
+export function engineApi(
+  engine: Engine,
+  owners: Owners,
+): [App, (request: Request, info: ConnectionInfo) => Response | Promise<Response>] {
+  const app = new App();
+  app.onError(failure);
+  app.notFound((c) => {
+    const { pathname } = new URL(c.req.url),
+      feature = LEFT_OUT.find(([pattern]) => pattern.test(pathname))?.[1];
+    // Clients take 503 to mean that this engine is not part of a swarm.
+    return feature
+      ? json(
+        { message: unsupported(feature).message, code: "unsupported" },
+        feature === "Swarm" ? 503 : 501,
+      )
+      : json({ message: `page not found: ${pathname}` }, 404);
+  });
+  addSystemRoutes(app, engine);
+  addContainerRoutes(app, engine, owners);
+  addStreamRoutes(app, engine);
+  addImageRoutes(app, engine);
+  addNetworkRoutes(app, engine);
+  addVolumeRoutes(app, engine);
+  return [app, (request, info) => {
+    const [prefix, origin, minor] = /^(\w+:\/\/[^/]*)\/v1\.(\d+)(?=\/)/.exec(request.url) ?? [];
+    if (prefix === undefined) return app.fetch(request, info);
+    if (Number(minor) < OLDEST || Number(minor) > NEWEST) {
+      const problem = Number(minor) < OLDEST
+        ? `too old. Minimum supported API version is 1.${OLDEST}`
+        : `too new. Maximum supported API version is 1.${NEWEST}`;
+      return json({ message: `client version 1.${minor} is ${problem}` }, 400);
+    }
+    const { method, headers, body, signal } = request;
+    return app.fetch(
+      new Request(origin + request.url.slice(prefix.length), { method, headers, body, signal }),
+      info,
+    );
+  }];
+}

@@ -1,0 +1,146 @@
+/** The shape of a command, and the ways in which commands print. */
+import { writeAll } from "../../../_internal/net/byte_stream.ts";
+import type { EngineClient, Message } from "../_engine_client.ts";
+import { FlagError, type Flags, table } from "../_flags.ts";
+import { humanSize } from "../_format.ts";
+import type { Chunks } from "../_streams.ts";
+import { messageOf } from "../container_error.ts";
+import { splitPair } from "../images/dockerfile.ts";
+
+export interface Command {
+  /** The arguments, and behind two spaces the summary. */
+  usage: string;
+  /** For {@linkcode Flags}. */
+  flags?: string;
+  /** Whether the flags end at the first word. */
+  takesCommand?: boolean;
+  run(client: EngineClient, flags: Flags): Promise<number | void>;
+}
+
+export type Commands = Readonly<Record<string, Command>>;
+
+/** An answer of the API, which is printed rather than computed with. */
+// deno-lint-ignore no-explicit-any
+export type Described = Record<string, any>;
+
+export function recordOf(entries: readonly string[]): Record<string, string> {
+  return Object.fromEntries(entries.map(splitPair).map(([name, value = ""]) => [name, value]));
+}
+
+export function filtersOf(flags: Flags, ...more: string[]): string {
+  const groups = Map.groupBy([...flags.list("filter"), ...more].map(splitPair), ([name]) => name);
+  return JSON.stringify(
+    Object.fromEntries([...groups].map(([name, pairs]) => [
+      name,
+      pairs.map(([, value = ""]) => value),
+    ])),
+  );
+}
+
+/** Fills in a template with fields such as `{{.State.Pid}}` and `{{json .Config}}`, or prints `json`. */
+export function format(template: string, item: Described): string {
+  if (template === "json") return JSON.stringify(item);
+  return template.replaceAll("\\t", "\t").replace(/\{\{(.*?)\}\}/g, (whole, action: string) => {
+    const [, asJson, path] = /^\s*(json\s+)?(\.[\w.]*)\s*$/.exec(action) ?? [];
+    const value = path?.split(".").filter(Boolean).reduce((inner, name) => inner?.[name], item);
+    if (value === undefined) throw new FlagError(`--format cannot fill in ${whole}.`);
+    return asJson || typeof value === "object" ? JSON.stringify(value) : String(value);
+  });
+}
+
+/** Prints rows as a table, or as `--quiet` and `--format` ask. `columns` maps titles to fields. */
+export function printRows(
+  flags: Flags,
+  rows: readonly Described[],
+  columns: Readonly<Record<string, string>>,
+  key = "ID",
+): void {
+  const template = flags.has("quiet") ? `{{.${key}}}` : flags.text("format");
+  if (template !== undefined) rows.forEach((row) => console.log(format(template, row)));
+  else {console.log(table([
+      Object.keys(columns),
+      ...rows.map((row) => Object.values(columns).map((field) => String(row[field]))),
+    ]));}
+}
+
+/** Does something for each word, goes on after a failure, and returns the exit code. */
+export async function forEach(
+  flags: Flags,
+  action: (word: string) => Promise<unknown>,
+  echoes = true,
+): Promise<number> {
+  let code = 0;
+  for (const word of flags.expect(1, Infinity)) {
+    await action(word).then(() => echoes && console.log(word), (error) => {
+      console.error(messageOf(error));
+      code = 1;
+    });
+  }
+  return code;
+}
+
+export function inspector(...paths: ((name: string) => string)[]): Command {
+  return {
+    usage: "NAME…  Show the details as JSON",
+    flags: "format,f=",
+    async run(client, flags) {
+      const found: Described[] = [], template = flags.text("format");
+      const code = await forEach(flags, async (name) => {
+        const attempts = await Promise.allSettled(
+          paths.map((path) => client.call<Described>("GET", path(name))),
+        );
+        const first = attempts.find(({ status }) => status === "fulfilled") ?? attempts[0]!;
+        if (first.status === "rejected") throw first.reason;
+        found.push(first.value);
+      }, false);
+      console.log(
+        template === undefined
+          ? JSON.stringify(found, null, 4)
+          : found.map((item) => format(template, item)).join("\n"),
+      );
+      return code;
+    },
+  };
+}
+
+export async function printProgress(
+  messages: AsyncIterable<Message>,
+  output: typeof Deno.stdout = Deno.stdout,
+): Promise<void> {
+  for await (const { stream, status, id, progressDetail: { current, total } = {} } of messages) {
+    const isTerminal = output.isTerminal(),
+      line = `${isTerminal ? "\x1b[K" : ""}${id ? `${id}: ` : ""}${status}`;
+    const text = stream ??
+      (!status
+        ? ""
+        : !total
+        ? `${line}\n`
+        : isTerminal
+        ? `${line} ${humanSize(current!)} of ${humanSize(total)}\r`
+        : "");
+    await writeAll(output, new TextEncoder().encode(text));
+  }
+}
+
+/** Writes an archive to the file of `--output`, which appears only when it is whole, or to stdout. */
+export async function writeArchive(flags: Flags, chunks: Chunks): Promise<void> {
+  const path = flags.text("output");
+  if (path === undefined) {
+    if (Deno.stdout.isTerminal()) {
+      throw new FlagError("An archive is not for a terminal: use --output.");
+    }
+    for await (const chunk of chunks) await writeAll(Deno.stdout, chunk);
+    return;
+  }
+  try {
+    await Deno.writeFile(`${path}.part`, ReadableStream.from(chunks), { mode: 0o600 });
+    await Deno.rename(`${path}.part`, path);
+  } catch (error) {
+    await Deno.remove(`${path}.part`).catch(() => {});
+    throw error;
+  }
+}
+
+export async function readArchive(path = "-"): Promise<ReadableStream<Uint8Array>> {
+  return path === "-" ? Deno.stdin.readable : (await Deno.open(path)).readable;
+}

@@ -1,0 +1,318 @@
+/** The commands about images, networks and volumes. */
+import { Buffer } from "node:buffer";
+import { systemClock } from "../../../_internal/time.ts";
+import { allCredentials } from "../_credentials.ts";
+import type { EngineClient } from "../_engine_client.ts";
+import type { Flags } from "../_flags.ts";
+import { humanDuration, humanSize } from "../_format.ts";
+import { splitPair } from "../images/dockerfile.ts";
+import type { Entry } from "../images/extract.ts";
+import { pack, walk } from "../images/pack.ts";
+import { parseIgnore, SENT_DOCKERFILE } from "../images/patterns.ts";
+import { RootFolder } from "../linux/root_folder.ts";
+import {
+  type Command,
+  type Commands,
+  type Described,
+  filtersOf,
+  forEach,
+  inspector,
+  printProgress,
+  printRows,
+  readArchive,
+  recordOf,
+  writeArchive,
+} from "./command.ts";
+
+async function build(client: EngineClient, flags: Flags): Promise<void> {
+  const [folder] = flags.expect(1), file = flags.text("file") ?? `${folder}/Dockerfile`;
+  using context = RootFolder.open(folder!);
+  const ignored = context.readText(".dockerignore") ?? "", isIgnored = parseIgnore(ignored);
+  const entry = (
+    path: string,
+    bytes: Uint8Array,
+  ): Entry => [{ path, kind: "file", sizeBytes: bytes.length, mode: 0o644, mtimeMs: 0 }, [bytes]];
+  const dockerfile = entry(
+    SENT_DOCKERFILE,
+    await Deno.readFile(file === "-" ? "/dev/stdin" : file),
+  );
+  function* entries(): Generator<Entry> {
+    yield* walk(context, ".", "", { skip: isIgnored });
+    yield dockerfile;
+  }
+  const args = flags.list("build-arg").map(splitPair).map((
+    [name, value],
+  ) => [name, value ?? Deno.env.get(name)]);
+  const query = {
+    t: flags.list("tag"),
+    dockerfile: SENT_DOCKERFILE,
+    target: flags.text("target"),
+    nocache: flags.has("no-cache"),
+    pull: flags.has("pull"),
+    networkmode: flags.text("network"),
+    platform: flags.text("platform"),
+    extrahosts: flags.list("add-host"),
+    buildargs: JSON.stringify(Object.fromEntries(args)),
+    labels: JSON.stringify(recordOf(flags.list("label"))),
+  };
+  const headers = {
+    "x-registry-config": Buffer.from(JSON.stringify(await allCredentials())).toString("base64url"),
+  };
+  const messages = client.messages("POST", "/build", {
+    query,
+    headers,
+    body: ReadableStream.from(pack(entries())),
+  });
+  if (!flags.has("quiet")) return await printProgress(messages);
+  for await (const { aux } of messages) if (aux) console.log(aux.ID);
+}
+
+async function images(client: EngineClient, flags: Flags): Promise<void> {
+  const filters = filtersOf(flags, ...flags.expect(0, 1).map((name) => `reference=${name}`));
+  const all = await client.call<Described[]>("GET", "/images/json", {
+    query: { all: flags.has("all"), filters },
+  });
+  printRows(
+    flags,
+    all.flatMap(({ Id, RepoTags, Created, Size }) =>
+      (RepoTags.length > 0 ? RepoTags : ["<none>:<none>"]).map((name: string) => ({
+        Repository: name.replace(/:[^:]*$/, ""),
+        Tag: name.replace(/.*:/, ""),
+        ID: Id.slice(7, 19),
+        Size: humanSize(Size),
+        CreatedSince: `${humanDuration(systemClock.now() - Created * 1_000)} ago`,
+      }))
+    ),
+    {
+      REPOSITORY: "Repository",
+      TAG: "Tag",
+      "IMAGE ID": "ID",
+      CREATED: "CreatedSince",
+      SIZE: "Size",
+    },
+  );
+}
+
+function printRemoval(removal: string | Record<string, string>): void {
+  console.log(
+    typeof removal === "string" ? `Deleted: ${removal}` : Object.entries(removal)[0]!.join(": "),
+  );
+}
+
+function pruner(summary: string, kinds: readonly string[]): Command {
+  const wider: Record<string, string> = { images: "dangling=false", volumes: "all=true" };
+  return {
+    usage: `  ${summary}`,
+    flags: `force,f filter= ${kinds.some((kind) => kind in wider) ? "all,a" : ""}`,
+    async run(client, flags) {
+      flags.expect(0);
+      for (const kind of kinds) {
+        const filters = filtersOf(
+          flags,
+          ...flags.has("all") && kind in wider ? [wider[kind]!] : [],
+        );
+        Object.values(
+          await client.call<Described>("POST", `/${kind}/prune`, { query: { filters } }),
+        ).find(Array.isArray)!.forEach(printRemoval);
+      }
+    },
+  };
+}
+
+function connector(action: string, flags: string): Command {
+  return {
+    usage: `NETWORK CONTAINER  ${
+      action === "connect" ? "Add a container to" : "Take a container out of"
+    } a network`,
+    flags,
+    run(client, given) {
+      const [network, Container] = given.expect(2),
+        EndpointConfig = {
+          Aliases: given.list("alias"),
+          IPAMConfig: { IPv4Address: given.text("ip") },
+        };
+      return client.call("POST", `/networks/${network}/${action}`, {
+        json: { Container, EndpointConfig },
+      });
+    },
+  };
+}
+
+export const IMAGE_COMMANDS: Commands = {
+  images: { usage: "[NAME]  List images", flags: "all,a quiet,q filter,f= format=", run: images },
+  pull: {
+    usage: "IMAGE  Download an image",
+    flags: "platform=",
+    run: (client, flags) =>
+      printProgress(
+        client.transfer("pull", flags.expect(1)[0]!, {
+          query: { platform: flags.text("platform") },
+        }),
+      ),
+  },
+  push: {
+    usage: "IMAGE  Upload an image",
+    run: (client, flags) => printProgress(client.transfer("push", flags.expect(1)[0]!)),
+  },
+  tag: {
+    usage: "IMAGE NAME  Give an image another name",
+    run: (client, flags) =>
+      client.call("POST", `/images/${flags.expect(2)[0]}/tag`, { query: { repo: flags.words[1] } }),
+  },
+  rmi: {
+    usage: "IMAGE…  Remove images",
+    flags: "force,f",
+    run: (client, flags) =>
+      forEach(
+        flags,
+        async (name) =>
+          (await client.call<[]>("DELETE", `/images/${name}`, {
+            query: { force: flags.has("force") },
+          })).forEach(printRemoval),
+        false,
+      ),
+  },
+  build: {
+    usage: "FOLDER  Build an image from a Dockerfile",
+    flags:
+      "tag,t= file,f= build-arg= target= label= no-cache pull network= platform= add-host= quiet,q",
+    run: build,
+  },
+  import: {
+    usage: "FILE [NAME]  Make an image of a tar archive; - is the input",
+    flags: "change,c= message,m=",
+    async run(client, flags) {
+      const [file, repo] = flags.expect(1, 2),
+        query = {
+          fromSrc: "-",
+          repo,
+          changes: flags.list("change"),
+          message: flags.text("message"),
+        };
+      await printProgress(
+        client.messages("POST", "/images/create", { query, body: await readArchive(file) }),
+      );
+    },
+  },
+  save: {
+    usage: "IMAGE…  Write images as an archive",
+    flags: "output,o=",
+    run: async (client, flags) =>
+      writeArchive(
+        flags,
+        (await client.request("GET", "/images/get", {
+          query: { names: flags.expect(1, Infinity) },
+        })).body,
+      ),
+  },
+  load: {
+    usage: "  Read an archive of docker save, or an OCI archive",
+    flags: "input,i=",
+    run: async (client, flags) =>
+      printProgress(
+        client.messages("POST", "/images/load", {
+          body: await readArchive(flags.expect(0)[0] ?? flags.text("input")),
+        }),
+      ),
+  },
+  commit: {
+    usage: "CONTAINER [NAME]  Make an image of a container",
+    flags: "change,c= message,m= author,a=",
+    async run(client, flags) {
+      const [container, repo] = flags.expect(1, 2),
+        query = {
+          container,
+          repo,
+          changes: flags.list("change"),
+          comment: flags.text("message"),
+          author: flags.text("author"),
+        };
+      console.log((await client.call<Described>("POST", "/commit", { query })).Id);
+    },
+  },
+  prune: pruner("Remove stopped containers, unused networks and images without a name", [
+    "containers",
+    "networks",
+    "images",
+  ]),
+  "network create": {
+    usage: "NAME  Create a network",
+    flags: "driver,d= subnet= gateway= ip-range= internal ipv6 label= opt,o=",
+    async run(client, flags) {
+      const pool = {
+        Subnet: flags.text("subnet"),
+        Gateway: flags.text("gateway"),
+        IPRange: flags.text("ip-range"),
+      };
+      const json = {
+        Name: flags.expect(1)[0],
+        Driver: flags.text("driver"),
+        Internal: flags.has("internal"),
+        EnableIPv6: flags.has("ipv6"),
+        IPAM: { Config: Object.values(pool).some(Boolean) ? [pool] : [] },
+        Labels: recordOf(flags.list("label")),
+        Options: recordOf(flags.list("opt")),
+      };
+      console.log((await client.call<Described>("POST", "/networks/create", { json })).Id);
+    },
+  },
+  "network ls": {
+    usage: "  List networks",
+    flags: "quiet,q filter,f= format=",
+    async run(client, flags) {
+      const all = await client.call<Described[]>("GET", "/networks", {
+        query: { filters: filtersOf(flags) },
+      });
+      printRows(flags, all.map((network) => ({ ...network, ID: network.Id.slice(0, 12) })), {
+        "NETWORK ID": "ID",
+        NAME: "Name",
+        DRIVER: "Driver",
+        SCOPE: "Scope",
+      });
+    },
+  },
+  "network inspect": inspector((name) => `/networks/${name}`),
+  "network connect": connector("connect", "alias= ip="),
+  "network disconnect": connector("disconnect", "force,f"),
+  "network rm": {
+    usage: "NETWORK…  Remove networks",
+    run: (client, flags) => forEach(flags, (name) => client.call("DELETE", `/networks/${name}`)),
+  },
+  "network prune": pruner("Remove unused networks", ["networks"]),
+  "volume create": {
+    usage: "[NAME]  Create a volume",
+    flags: "driver,d= label=",
+    async run(client, flags) {
+      const json = {
+        Name: flags.expect(0, 1)[0],
+        Driver: flags.text("driver"),
+        Labels: recordOf(flags.list("label")),
+      };
+      console.log((await client.call<Described>("POST", "/volumes/create", { json })).Name);
+    },
+  },
+  "volume ls": {
+    usage: "  List volumes",
+    flags: "quiet,q filter,f= format=",
+    async run(client, flags) {
+      const { Volumes } = await client.call<Described>("GET", "/volumes", {
+        query: { filters: filtersOf(flags) },
+      });
+      printRows(flags, Volumes, { DRIVER: "Driver", "VOLUME NAME": "Name" }, "Name");
+    },
+  },
+  "volume inspect": inspector((name) => `/volumes/${name}`),
+  "volume rm": {
+    usage: "VOLUME…  Remove volumes",
+    flags: "force,f",
+    run: (client, flags) =>
+      forEach(
+        flags,
+        (name) =>
+          client.call("DELETE", `/volumes/${name}`, { query: { force: flags.has("force") } }),
+      ),
+  },
+  "volume prune": pruner("Remove unused anonymous volumes; with --all, named ones too", [
+    "volumes",
+  ]),
+};

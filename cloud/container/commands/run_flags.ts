@@ -1,0 +1,199 @@
+/** Docker's flags of `run` and `create`, as a request of the Engine API. */
+import { resolve } from "node:path";
+import { decodeText } from "../../../_internal/text_file.ts";
+import { FlagError, type Flags, parseSize } from "../_flags.ts";
+import { unsupported } from "../container_error.ts";
+import type { MountRequest, PortBinding } from "../engine/config.ts";
+import { parseDuration, portKeys, splitPair } from "../images/dockerfile.ts";
+import { recordOf } from "./command.ts";
+
+export const CREATE_FLAGS =
+  `rootfs= cmd= name= rm interactive,i tty,t env,e= env-file= workdir,w= user,u= hostname,h=
+  entrypoint= label,l= volume,v= mount= tmpfs= volumes-from= read-only publish,p= publish-all,P expose= network,net=
+  network-alias= ip= add-host= dns= dns-search= memory,m= memory-swap= memory-reservation= cpus= cpu-shares,c=
+  cpuset-cpus= pids-limit= shm-size= ulimit= sysctl= cap-add= cap-drop= security-opt= privileged device= group-add=
+  pid= ipc= uts= userns= cgroupns= init restart= stop-signal= stop-timeout= health-cmd= health-interval=
+  health-timeout= health-retries= health-start-period= no-healthcheck log-driver= log-opt= gpus= platform= pull=`;
+
+/** The limits of a container made from a folder, unless flags give others. */
+const ROOTFS_MEMORY_BYTES = 512 << 20, ROOTFS_CPUS = 0.5;
+
+function linesOf(path: string): string[] {
+  return decodeText(Deno.readFileSync(path), path).text.split(/\r?\n/).map((line) =>
+    line.trimStart()
+  ).filter((line) => /^[^#]/.test(line));
+}
+
+/** A name alone passes on this process's variable, if it is set. */
+export function envOf(flags: Flags): string[] {
+  return [...flags.list("env-file").flatMap(linesOf), ...flags.list("env")]
+    .flatMap((entry) =>
+      entry.includes("=") ? entry : Deno.env.has(entry) ? `${entry}=${Deno.env.get(entry)}` : []
+    );
+}
+
+function portsOf(flags: Flags): Record<string, PortBinding[]> {
+  const bindings: Record<string, PortBinding[]> = {};
+  for (const text of flags.list("publish")) {
+    if (text.includes("[")) throw unsupported("IPv6");
+    const [inside, outside = "", HostIp = "", ...rest] = text.split(":").reverse();
+    const keys = portKeys(inside!),
+      hostPorts = outside && keys.length > 1 ? portKeys(outside) : undefined;
+    if (rest.length > 0 || hostPorts && hostPorts.length !== keys.length) {
+      throw new FlagError(`Invalid port "${text}".`);
+    }
+    keys.forEach((key, at) =>
+      (bindings[key] ??= []).push({
+        HostIp,
+        HostPort: hostPorts ? String(Number.parseInt(hostPorts[at]!)) : outside,
+      })
+    );
+  }
+  return bindings;
+}
+
+function mountOf(text: string): MountRequest {
+  const mount: MountRequest = {};
+  for (const [key, value = "true"] of text.split(",").map(splitPair)) {
+    if (key === "type") mount.Type = value;
+    else if (/^(?:source|src)$/.test(key)) mount.Source = value;
+    else if (/^(?:target|destination|dst)$/.test(key)) mount.Target = value;
+    else if (/^(?:readonly|ro)$/.test(key)) mount.ReadOnly = !/^(?:false|0)$/.test(value);
+    else if (key === "bind-propagation") mount.BindOptions = { Propagation: value };
+    else if (key === "tmpfs-size" && parseSize(value)) {
+      mount.TmpfsOptions = { SizeBytes: parseSize(value)! };
+    } else throw new FlagError(`--mount cannot use "${key}=${value}".`);
+  }
+  return mount.Type === "bind" && mount.Source
+    ? { ...mount, Source: resolve(mount.Source) }
+    : mount;
+}
+
+function healthOf(flags: Flags): object {
+  const duration = (name: string) => parseDuration(flags.text(`health-${name}`) ?? "0"),
+    command = flags.text("health-cmd");
+  return {
+    Test: flags.has("no-healthcheck") ? ["NONE"] : command ? ["CMD-SHELL", command] : [],
+    Interval: duration("interval"),
+    Timeout: duration("timeout"),
+    StartPeriod: duration("start-period"),
+    Retries: flags.number("health-retries"),
+  };
+}
+
+export function consoleSize(): [height: number, width: number] | undefined {
+  if (!Deno.stdout.isTerminal()) return undefined;
+  const { rows, columns } = Deno.consoleSize();
+  return [rows, columns];
+}
+
+/** With `--rootfs` and `--cmd`, input is attached and a terminal is passed on without being asked for. */
+export function requestOf(
+  flags: Flags,
+): {
+  Image: string | undefined;
+  Tty: boolean;
+  OpenStdin: boolean;
+  HostConfig: Record<string, unknown>;
+} & Record<string, unknown> {
+  if (flags.text("gpus")) throw unsupported("GPUs");
+  const rootfs = flags.text("rootfs"), cmd = flags.text("cmd"), isAttached = !flags.has("detach");
+  const words = [...flags.expect(rootfs ? 0 : 1, Infinity)],
+    Image = rootfs ? undefined : words.shift();
+  const orDefault = (name: string, otherwise: boolean): boolean =>
+    flags.text(name) === undefined ? !!rootfs && isAttached && otherwise : flags.has(name);
+  const OpenStdin = orDefault("interactive", true),
+    Tty = orDefault("tty", Deno.stdin.isTerminal() && Deno.stdout.isTerminal());
+  const networks = flags.list("network"),
+    entrypoint = flags.text("entrypoint"),
+    [policy, retries = "0"] = flags.text("restart")?.split(":") ?? [];
+  const endpoint = {
+    Aliases: flags.list("network-alias"),
+    IPAMConfig: { IPv4Address: flags.text("ip") },
+  };
+  const PortBindings = portsOf(flags);
+  return {
+    Image,
+    Cmd: [...cmd === undefined ? [] : [cmd], ...words],
+    Entrypoint: entrypoint === undefined ? undefined : [entrypoint],
+    Tty,
+    OpenStdin,
+    StdinOnce: OpenStdin && isAttached,
+    Env: envOf(flags),
+    User: flags.text("user"),
+    WorkingDir: flags.text("workdir"),
+    Hostname: flags.text("hostname"),
+    Labels: recordOf(flags.list("label")),
+    Healthcheck: healthOf(flags),
+    StopSignal: flags.text("stop-signal"),
+    StopTimeout: flags.number("stop-timeout"),
+    ExposedPorts: Object.fromEntries(
+      [...flags.list("expose").flatMap(portKeys), ...Object.keys(PortBindings)].map((
+        key,
+      ) => [key, {}]),
+    ),
+    NetworkingConfig: {
+      EndpointsConfig: Object.fromEntries(
+        (networks.length > 0 ? networks : ["default"]).map((
+          name,
+          at,
+        ) => [name, at === 0 ? endpoint : {}]),
+      ),
+    },
+    HostConfig: {
+      Rootfs: rootfs && resolve(rootfs),
+      AutoRemove: orDefault("rm", !policy),
+      NetworkMode: networks[0],
+      PortBindings,
+      PublishAllPorts: flags.has("publish-all"),
+      Binds: flags.list("volume").map((text) =>
+        text.replace(/^\.[^:]*(?=:)/, (path) => resolve(path))
+      ),
+      Mounts: flags.list("mount").map(mountOf),
+      Tmpfs: recordOf(flags.list("tmpfs").map((text) => text.replace(/:|$/, "="))),
+      VolumesFrom: flags.list("volumes-from"),
+      ReadonlyRootfs: flags.has("read-only"),
+      ExtraHosts: flags.list("add-host"),
+      Dns: flags.list("dns"),
+      DnsSearch: flags.list("dns-search"),
+      Memory: flags.size("memory") ?? (rootfs && ROOTFS_MEMORY_BYTES),
+      MemorySwap: flags.size("memory-swap"),
+      MemoryReservation: flags.size("memory-reservation"),
+      NanoCpus: Math.round((flags.number("cpus") ?? (rootfs ? ROOTFS_CPUS : 0)) * 1e9),
+      CpuShares: flags.number("cpu-shares"),
+      CpusetCpus: flags.text("cpuset-cpus"),
+      PidsLimit: flags.number("pids-limit"),
+      ShmSize: flags.size("shm-size"),
+      Sysctls: recordOf(flags.list("sysctl")),
+      Ulimits: flags.list("ulimit").map((text) => {
+        const [, Name, soft, hard = soft] = /^(\w+)=(-?\d+)(?::(-?\d+))?$/.exec(text) ?? [];
+        if (Name === undefined) {
+          throw new FlagError(`--ulimit needs NAME=SOFT[:HARD], not "${text}".`);
+        }
+        return { Name, Soft: Number(soft), Hard: Number(hard) };
+      }),
+      CapAdd: flags.list("cap-add"),
+      CapDrop: flags.list("cap-drop"),
+      Privileged: flags.has("privileged"),
+      GroupAdd: flags.list("group-add"),
+      SecurityOpt: flags.list("security-opt").map((option) =>
+        option.replace(
+          /^seccomp[=:](?!unconfined$|builtin$)(.*)/,
+          (_, path) => `seccomp=${Deno.readTextFileSync(path)}`,
+        )
+      ),
+      Devices: flags.list("device").map((text) => text.split(":")).map((
+        [PathOnHost, PathInContainer, CgroupPermissions],
+      ) => ({ PathOnHost, PathInContainer, CgroupPermissions })),
+      PidMode: flags.text("pid"),
+      IpcMode: flags.text("ipc"),
+      UTSMode: flags.text("uts"),
+      CgroupnsMode: flags.text("cgroupns"),
+      UsernsMode: flags.text("userns") ?? (rootfs && "private"),
+      Init: flags.has("init"),
+      ConsoleSize: consoleSize(),
+      RestartPolicy: { Name: policy ?? "no", MaximumRetryCount: Number(retries) },
+      LogConfig: { Type: flags.text("log-driver"), Config: recordOf(flags.list("log-opt")) },
+    },
+  };
+}

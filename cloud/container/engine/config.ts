@@ -1,0 +1,261 @@
+/** A container's settings in the Engine API's words, and the checks of a request to create one. */
+import { posix } from "node:path";
+import { ContainerError, unsupported } from "../container_error.ts";
+import { mergeEnv, portKeys } from "../images/dockerfile.ts";
+import type { RunConfig } from "../images/formats.ts";
+import { signalNumber } from "../linux/processes.ts";
+import { refuseOthers } from "../runtime/spec.ts";
+
+export interface Config extends RunConfig {
+  Image: string;
+  Hostname?: string;
+  Domainname?: string;
+  Tty?: boolean;
+  OpenStdin?: boolean;
+  StdinOnce?: boolean;
+  NetworkDisabled?: boolean;
+  MacAddress?: string;
+  StopTimeout?: number;
+}
+
+export interface PortBinding {
+  HostIp?: string;
+  HostPort?: string;
+}
+
+export interface MountRequest {
+  Type?: string;
+  Source?: string;
+  Target?: string;
+  ReadOnly?: boolean;
+  BindOptions?: { Propagation?: string; CreateMountpoint?: boolean };
+  VolumeOptions?: { NoCopy?: boolean; Labels?: Record<string, string> };
+  TmpfsOptions?: { SizeBytes?: number; Mode?: number };
+}
+
+/** The type of each field of `HostConfig` that has an effect. The last two are our own. */
+const HOST_FIELDS = {
+  string: [
+    "NetworkMode",
+    "PidMode",
+    "IpcMode",
+    "UTSMode",
+    "UsernsMode",
+    "CgroupnsMode",
+    "CpusetCpus",
+    "CpusetMems",
+    "ContainerIDFile",
+    "VolumeDriver",
+    "Runtime",
+    "Isolation",
+    "Rootfs",
+  ],
+  number: [
+    "Memory",
+    "MemorySwap",
+    "MemoryReservation",
+    "MemorySwappiness",
+    "NanoCpus",
+    "CpuShares",
+    "CpuPeriod",
+    "CpuQuota",
+    "PidsLimit",
+    "ShmSize",
+    "OomScoreAdj",
+    "TimeoutMs",
+  ],
+  boolean: ["AutoRemove", "Privileged", "ReadonlyRootfs", "PublishAllPorts", "Init"],
+  strings: [
+    "Binds",
+    "VolumesFrom",
+    "CapAdd",
+    "CapDrop",
+    "Dns",
+    "DnsOptions",
+    "DnsSearch",
+    "ExtraHosts",
+    "GroupAdd",
+    "Links",
+    "SecurityOpt",
+    "DeviceCgroupRules",
+    "MaskedPaths",
+    "ReadonlyPaths",
+  ],
+  object: [
+    "LogConfig",
+    "PortBindings",
+    "RestartPolicy",
+    "ConsoleSize",
+    "Tmpfs",
+    "Sysctls",
+    "Devices",
+    "Ulimits",
+    "Mounts",
+    "Annotations",
+  ],
+} as const;
+
+const CONFIG_FIELDS = {
+  string: ["Image", "Hostname", "Domainname", "User", "WorkingDir", "MacAddress", "StopSignal"],
+  number: ["StopTimeout"],
+  boolean: [
+    "Tty",
+    "OpenStdin",
+    "StdinOnce",
+    "AttachStdin",
+    "AttachStdout",
+    "AttachStderr",
+    "NetworkDisabled",
+    "ArgsEscaped",
+  ],
+  strings: ["Env", "Cmd", "Entrypoint", "Shell", "OnBuild"],
+  object: ["Labels", "ExposedPorts", "Volumes", "Healthcheck"],
+} as const;
+
+type Fields<Kind extends keyof typeof HOST_FIELDS, Value> = {
+  [Name in typeof HOST_FIELDS[Kind][number]]?: Value;
+};
+
+export interface HostConfig
+  extends
+    Fields<"string", string>,
+    Fields<"number", number>,
+    Fields<"boolean", boolean>,
+    Fields<"strings", string[]> {
+  LogConfig?: { Type?: string; Config?: Record<string, string> };
+  PortBindings?: Record<string, PortBinding[] | undefined>;
+  RestartPolicy?: { Name?: string; MaximumRetryCount?: number };
+  ConsoleSize?: [height: number, width: number];
+  Tmpfs?: Record<string, string>;
+  Sysctls?: Record<string, string>;
+  Devices?: { PathOnHost: string; PathInContainer?: string; CgroupPermissions?: string }[];
+  Ulimits?: { Name: string; Soft: number; Hard: number }[];
+  Mounts?: MountRequest[];
+}
+
+export function invalid(message: string): ContainerError {
+  return new ContainerError("invalid", message);
+}
+
+/** Refuses fields of the wrong type, and unknown ones that are set. */
+export function checkFields(
+  owner: string,
+  given: object,
+  kinds: Readonly<Record<string, readonly string[]>>,
+): void {
+  const known = Object.values(kinds).flat(), fields = given as Record<string, unknown>;
+  // Go reads JSON without regard to case, and clients rely on that.
+  for (const name of Object.keys(fields).filter((name) => !known.includes(name))) {
+    const proper = known.find((other) => other.toLowerCase() === name.toLowerCase());
+    if (proper === undefined) continue;
+    fields[proper] ??= fields[name];
+    delete fields[name];
+  }
+  refuseOthers(owner, given, known.join(" "));
+  for (const [kind, names] of Object.entries(kinds)) {
+    for (const name of names) {
+      const value: unknown = given[name as keyof object];
+      const isList = Array.isArray(value) && value.every((item) => typeof item === "string");
+      const actual: string = typeof value;
+      if (value !== undefined && !(kind === "strings" ? isList : actual === kind)) {
+        throw invalid(
+          `${owner}${name} must be ${
+            kind === "strings" ? "a list of strings" : `of the type ${kind}`
+          }`,
+        );
+      }
+    }
+  }
+}
+
+const MODES: Readonly<Partial<Record<keyof HostConfig, RegExp>>> = {
+  PidMode: /^(?:host|container:.+)$/,
+  IpcMode: /^(?:host|private|shareable|container:.+)$/,
+  UTSMode: /^host$/,
+  UsernsMode: /^(?:host|private)$/,
+  CgroupnsMode: /^(?:host|private)$/,
+  VolumeDriver: /^local$/,
+  Runtime: /^(?:runc|groundwork)$/,
+  Isolation: /^default$/,
+};
+
+export function checkHostConfig(host: HostConfig): void {
+  if ("DeviceRequests" in host && (host.DeviceRequests as unknown[] | undefined)?.length) {
+    throw unsupported("GPUs");
+  }
+  checkFields("HostConfig.", host, HOST_FIELDS);
+  for (const [name, pattern] of Object.entries(MODES)) {
+    const value = host[name as keyof HostConfig];
+    if (value && !pattern.test(String(value))) throw unsupported(`HostConfig.${name} "${value}"`);
+  }
+  const { LogConfig: { Type, Config = {} } = {}, RestartPolicy: { Name } = {} } = host;
+  if (Type && Type !== "json-file" && Type !== "local") {
+    throw unsupported(`log drivers ("${Type}")`);
+  }
+  refuseOthers("the log option ", Config, "max-size max-file");
+  host.LogConfig = { Type: Type || "json-file", Config };
+  if (Name && !/^(?:no|always|unless-stopped|on-failure|on-unhealthy)$/.test(Name)) {
+    throw invalid(`Unknown restart policy "${Name}"`);
+  }
+  if (Name && Name !== "no" && host.AutoRemove) {
+    throw invalid("A container cannot both restart and be removed when it exits");
+  }
+  if (host.NanoCpus && (host.CpuQuota || host.CpuPeriod)) {
+    throw invalid("--cpus cannot be combined with a CPU quota or period");
+  }
+  if (host.NanoCpus && host.NanoCpus < 1e7) throw invalid("A CPU limit must be at least 0.01");
+  if (host.Memory && host.Memory < 6 << 20) throw invalid("A memory limit must be at least 6 MB");
+  for (const [key, bindings = []] of Object.entries(host.PortBindings ?? {})) {
+    if (!portKeys(key)[0]!.endsWith("/tcp")) throw unsupported(`UDP and SCTP ports (${key})`);
+    for (const { HostIp, HostPort } of bindings) {
+      if (HostIp?.includes(":")) throw unsupported("IPv6");
+      if (HostPort) portKeys(HostPort);
+    }
+  }
+}
+
+/** Checks a container's own settings, and fills in the image's. */
+export function mergeConfig(given: Config, image: RunConfig): Config {
+  for (const name of ["Cmd", "Entrypoint"] as const) {
+    if (typeof given[name] === "string") given[name] = [given[name]];
+  }
+  checkFields("", given, CONFIG_FIELDS);
+  const hasEntrypoint = !!given.Entrypoint?.length;
+  const Entrypoint = given.Entrypoint
+    ? given.Entrypoint.filter((word, at) => at > 0 || word !== "")
+    : image.Entrypoint;
+  const health = Object.entries(given.Healthcheck ?? {}).filter(([, value]) =>
+    Array.isArray(value) ? value.length > 0 : value
+  );
+  const config: Config = {
+    ...given,
+    User: given.User || image.User || "",
+    WorkingDir: given.WorkingDir || image.WorkingDir || "",
+    Env: mergeEnv(image.Env, given.Env),
+    Entrypoint: Entrypoint?.length ? Entrypoint : null,
+    Cmd: given.Cmd?.length ? given.Cmd : !hasEntrypoint && image.Cmd || null,
+    Labels: { ...image.Labels, ...given.Labels },
+    ExposedPorts: { ...image.ExposedPorts, ...given.ExposedPorts },
+    Volumes: { ...image.Volumes, ...given.Volumes },
+    StopSignal: given.StopSignal || image.StopSignal || "",
+    ...(image.Healthcheck || health.length > 0) &&
+      { Healthcheck: { ...image.Healthcheck, ...Object.fromEntries(health) } },
+  };
+  if (commandOf(config).length === 0) throw invalid("No command specified");
+  if (config.WorkingDir && !posix.isAbsolute(config.WorkingDir)) {
+    throw invalid(`The working directory "${config.WorkingDir}" must be an absolute path`);
+  }
+  if (config.StopSignal) signalNumber(config.StopSignal);
+  checkMac(config.MacAddress);
+  return config;
+}
+
+export function checkMac(mac: string | undefined): void {
+  if (mac && !/^[0-9a-f]{2}(?::[0-9a-f]{2}){5}$/i.test(mac)) {
+    throw invalid(`Invalid MAC address "${mac}"`);
+  }
+}
+
+export function commandOf({ Entrypoint, Cmd }: RunConfig): string[] {
+  return [...Entrypoint ?? [], ...Cmd ?? []];
+}

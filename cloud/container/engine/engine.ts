@@ -1,0 +1,331 @@
+/** Everything in one data folder: containers, images, networks and volumes. */
+import { hostname } from "node:os";
+import { ContainerError, messageOf, unsupported } from "../container_error.ts";
+import { parseJson } from "../images/formats.ts";
+import { ImageStore, randomId } from "../images/image_store.ts";
+import type { RegistrySettings } from "../images/registry.ts";
+import { removeTree } from "../linux/root_folder.ts";
+import { exists, MNT_DETACH, raw, readFile } from "../linux/sys.ts";
+import { parseAddress } from "../network/addresses.ts";
+import { type Endpoint, type Network, Networks } from "../network/networks.ts";
+import { refuseOthers } from "../runtime/spec.ts";
+import {
+  checkHostConfig,
+  checkMac,
+  type Config,
+  type HostConfig,
+  invalid,
+  mergeConfig,
+} from "./config.ts";
+import { makeScaffold } from "./container_files.ts";
+import type { Launcher } from "./container_process.ts";
+import { Events, nowText } from "./events.ts";
+import { ManagedContainer, type Surroundings } from "./managed_container.ts";
+import { filterOf, resourcesOf } from "./oci_spec.ts";
+import type { ContainerRecord } from "./record.ts";
+import { ANONYMOUS, type Volume, Volumes } from "./volumes.ts";
+
+export interface CreateRequest extends Config {
+  name?: string;
+  platform?: string;
+  Runtime?: string;
+  HostConfig?: HostConfig;
+  NetworkingConfig?: { EndpointsConfig?: Record<string, Partial<Endpoint> | undefined> };
+}
+
+const NEVER = "0001-01-01T00:00:00Z";
+
+export class Engine implements Surroundings {
+  readonly folder: string;
+  readonly isRootless: boolean;
+  readonly launcher: Launcher;
+  readonly events = new Events();
+  readonly containers = new Map<string, ManagedContainer>();
+  readonly networks: Networks;
+  readonly volumes: Volumes;
+  readonly images: ImageStore;
+
+  constructor(folder: string, isRootless: boolean, launcher: Launcher) {
+    this.folder = folder;
+    this.isRootless = isRootless;
+    this.launcher = launcher;
+    makeScaffold(`${folder}/scaffold`);
+    this.volumes = new Volumes(`${folder}/volumes`, this.events);
+    this.networks = new Networks(
+      folder,
+      isRootless,
+      ({ Name }) =>
+        this.records().flatMap(({ Networks }) => Networks[Name]?.IPAddress ? [Networks[Name]] : []),
+    );
+    this.images = new ImageStore(
+      `${folder}/images`,
+      (id) => this.records().find(({ Image }) => Image === id)?.Id,
+    );
+  }
+
+  /** Finds the containers again, and clears away what a kill has left. */
+  async recover(): Promise<void> {
+    Deno.mkdirSync(`${this.folder}/containers`, { recursive: true });
+    for (const { name } of [...Deno.readDirSync(`${this.folder}/containers`)]) {
+      const folder = `${this.folder}/containers/${name}`;
+      // After a power cut, the record of a container that was to be thrown away may be empty.
+      if (
+        exists(`${folder}/container.json`) && Deno.statSync(`${folder}/container.json`).size > 0
+      ) {
+        this.containers.set(
+          name,
+          new ManagedContainer(this, JSON.parse(Deno.readTextFileSync(`${folder}/container.json`))),
+        );
+      } else {
+        raw("umount2", `${folder}/view`, MNT_DETACH);
+        removeTree(folder);
+      }
+    }
+    await Promise.all(
+      [...this.containers.values()].map((container) =>
+        container.recover().catch((error) => console.error(messageOf(error)))
+      ),
+    );
+    this.launcher.forgetUnclaimed();
+    this.networks.lowerUnused();
+  }
+
+  /** The settings in the folder's `daemon.json`, which is read at each use. */
+  get settings(): RegistrySettings {
+    const settings = parseJson<RegistrySettings>(
+      new TextEncoder().encode(readFile(`${this.folder}/daemon.json`) ?? "{}"),
+      "daemon.json",
+    );
+    refuseOthers("in daemon.json, ", settings, "registry-mirrors insecure-registries");
+    return settings;
+  }
+
+  records(): ContainerRecord[] {
+    return [...this.containers.values()].map(({ record }) => record);
+  }
+
+  /** Finds a container by id, by name, or by the start of an id that is unique. */
+  get(text: string): ManagedContainer {
+    const name = text.replace(/^\//, "");
+    const exact = this.containers.get(name) ??
+      this.containers.values().find(({ record }) => record.Name === name);
+    const found = exact
+      ? [exact]
+      : [...this.containers.values()].filter(({ record }) =>
+        name !== "" && record.Id.startsWith(name)
+      );
+    if (found.length > 1) throw invalid(`Several containers have an ID that starts with ${text}`);
+    if (found.length === 0) throw new ContainerError("not_found", `No such container: ${text}`);
+    return found[0]!;
+  }
+
+  /** Returns a name without its slash, if it is valid and free. */
+  checkName(text: string): string {
+    const name = text.replace(/^\//, "");
+    if (!/^[a-zA-Z0-9][\w.-]{0,254}$/.test(name)) throw invalid(`Invalid container name "${text}"`);
+    const other = this.records().find(({ Name }) => Name === name);
+    if (other) {
+      throw new ContainerError(
+        "conflict",
+        `Conflict. The container name "/${name}" is already in use by container "${other.Id}"`,
+      );
+    }
+    return name;
+  }
+
+  #endpointOf(network: Network, request: Partial<Endpoint> = {}): Endpoint {
+    const { IPAMConfig, Aliases, Links, MacAddress = "" } = request;
+    if ((IPAMConfig as { IPv6Address?: string } | undefined)?.IPv6Address) {
+      throw unsupported("IPv6");
+    }
+    refuseOthers(
+      "an endpoint's ",
+      request,
+      "IPAMConfig Aliases Links MacAddress NetworkID EndpointID IPAddress IPPrefixLen Gateway DNSNames",
+    );
+    [IPAMConfig?.IPv4Address || [], IPAMConfig?.LinkLocalIPs ?? []].flat().forEach(parseAddress);
+    checkMac(MacAddress);
+    return {
+      NetworkID: network.Id,
+      EndpointID: "",
+      IPAMConfig,
+      Aliases,
+      Links,
+      MacAddress,
+      DesiredMacAddress: MacAddress,
+      IPAddress: "",
+      IPPrefixLen: 0,
+      Gateway: "",
+    };
+  }
+
+  #networksOf(
+    host: HostConfig,
+    requests: Record<string, Partial<Endpoint> | undefined>,
+  ): Record<string, Endpoint> {
+    const mode = host.NetworkMode!;
+    if (mode.startsWith("container:")) return {};
+    const named = Object.keys(requests).length > 0 && mode === "default"
+      ? requests
+      : { [mode]: undefined, ...requests };
+    const endpoints = Object.entries(named).map(([name, request]) => {
+      const network = this.networks.get(name === "default" ? "bridge" : name);
+      return [network.Name, this.#endpointOf(network, request)] as const;
+    });
+    const alone = endpoints.find(([name]) => name === "host" || name === "none")?.[0];
+    if (alone && endpoints.some(([name]) => name !== alone)) {
+      throw invalid(`The network "${alone}" cannot be combined with others`);
+    }
+    if (alone) host.NetworkMode = alone;
+    return Object.fromEntries(endpoints);
+  }
+
+  async create(
+    request: CreateRequest,
+    name: string | undefined,
+    isOwned = false,
+  ): Promise<ManagedContainer> {
+    // Some clients repeat the query's parameters in the body, or put the runtime there.
+    const {
+      HostConfig: host = {},
+      NetworkingConfig,
+      name: _name,
+      platform: _platform,
+      Runtime,
+      ...given
+    } = request;
+    if (Runtime) host.Runtime ??= Runtime;
+    checkHostConfig(host);
+    filterOf(host);
+    resourcesOf(host);
+    if (host.Rootfs && !(host.Rootfs.startsWith("/") && exists(`${host.Rootfs}/.`))) {
+      throw invalid(`Cannot use ${host.Rootfs} as the root: it is not a folder`);
+    }
+    if (!host.Rootfs && typeof given.Image !== "string") {
+      throw invalid("A container needs an image");
+    }
+    const image = host.Rootfs ? undefined : this.images.get(given.Image);
+    const Id = randomId(),
+      Config = mergeConfig(
+        { ...given, Image: host.Rootfs || given.Image },
+        image?.config.config ?? {},
+      );
+    const Name = this.checkName(name || `container-${Id.slice(0, 12)}`);
+    host.NetworkMode = Config.NetworkDisabled ? "none" : host.NetworkMode || "default";
+    Config.Hostname ||= host.UTSMode === "host"
+      ? hostname()
+      : host.Rootfs
+      ? `container-${Id.slice(0, 12)}`
+      : Id.slice(0, 12);
+    const Networks = this.#networksOf(host, NetworkingConfig?.EndpointsConfig ?? {});
+    const inherited = (host.VolumesFrom ?? []).map((from) => from.split(":")).flatMap((
+      [other, mode],
+    ) =>
+      this.get(other!).record.Mounts.filter(({ Type }) => Type !== "tmpfs").map((mount) => ({
+        ...mount,
+        RW: mount.RW && mode !== "ro",
+      }))
+    );
+    const container = new ManagedContainer(this, {
+      format: 1,
+      Id,
+      Name,
+      Created: nowText(),
+      Image: image?.id ?? "",
+      Config,
+      HostConfig: host,
+      Networks,
+      Mounts: [],
+      State: {
+        Status: "created",
+        ExitCode: 0,
+        OOMKilled: false,
+        TimedOut: false,
+        Error: "",
+        StartedAt: NEVER,
+        FinishedAt: NEVER,
+      },
+      RestartCount: 0,
+      isOwned,
+      isStopped: false,
+    });
+    this.containers.set(Id, container);
+    try {
+      await container.lock.run(async () => {
+        container.record.Mounts = this.volumes.mountsOf(Config, host, inherited);
+        for (const part of ["diff", "merged", "view"]) {
+          Deno.mkdirSync(`${container.folder}/${part}`, { recursive: true });
+        }
+        container.save();
+        await container.files.fillVolumes();
+      });
+    } catch (error) {
+      await container.remove(true, true);
+      throw error;
+    }
+    container.emit("create");
+    return container;
+  }
+
+  usersOf({ Name }: Volume): ContainerRecord[] {
+    return this.records().filter(({ Mounts }) => Mounts.some((mount) => mount.Name === Name));
+  }
+
+  forget({ Id, Mounts }: ContainerRecord, withVolumes: boolean): void {
+    this.containers.delete(Id);
+    for (const volume of withVolumes && Mounts.length > 0 ? this.volumes.list() : []) {
+      const isOwn = ANONYMOUS in volume.Labels && Mounts.some(({ Name }) => Name === volume.Name);
+      if (isOwn && this.usersOf(volume).length === 0) this.volumes.remove(volume);
+    }
+  }
+
+  connect(
+    network: Network,
+    container: ManagedContainer,
+    request: Partial<Endpoint> | undefined,
+  ): Promise<void> {
+    return container.lock.run(() => {
+      const { Networks, HostConfig, Name, Id } = container.record;
+      if (Object.hasOwn(Networks, network.Name)) {
+        throw new ContainerError(
+          "denied",
+          `endpoint with name ${Name} already exists in network ${network.Name}`,
+        );
+      }
+      if (
+        network.Driver !== "bridge" || "none" in Networks ||
+        /^(?:host$|container:)/.test(HostConfig.NetworkMode!)
+      ) {
+        throw invalid(
+          `Cannot connect ${Name} to ${network.Name}: host, none and shared networks cannot be combined with others`,
+        );
+      }
+      Networks[network.Name] = this.#endpointOf(network, request);
+      try {
+        if (container.process) container.network.connect(Networks[network.Name]!);
+      } catch (error) {
+        delete Networks[network.Name];
+        throw error;
+      }
+      container.save();
+      this.events.emit("network", "connect", network.Id, { name: network.Name, container: Id });
+    });
+  }
+
+  disconnect(network: Network, container: ManagedContainer): Promise<void> {
+    return container.lock.run(() => {
+      const { Networks, Id } = container.record, endpoint = Networks[network.Name];
+      if (endpoint === undefined || network.Name === "host") {
+        throw new ContainerError(
+          "denied",
+          `container ${Id} is not connected to network ${network.Name}, or cannot leave it`,
+        );
+      }
+      if (endpoint.IPAddress) this.networks.disconnect(endpoint);
+      delete Networks[network.Name];
+      if (container.process) container.network.writeFiles();
+      container.save();
+      this.events.emit("network", "disconnect", network.Id, { name: network.Name, container: Id });
+    });
+  }
+}

@@ -1,0 +1,596 @@
+/** The life cycle of one container. Whatever changes its state takes its turn in `lock`. */
+import { backoffMs } from "../../../_internal/backoff.ts";
+import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
+import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
+import { Mutex } from "../_streams.ts";
+import { ContainerError, messageOf } from "../container_error.ts";
+import { type ImageStore, randomId } from "../images/image_store.ts";
+import { ARCHITECTURE } from "../images/reference.ts";
+import { resolveUser, type User } from "../images/users.ts";
+import { findProcess, signalNumber } from "../linux/processes.ts";
+import { removeTree } from "../linux/root_folder.ts";
+import { AT, MNT_DETACH, raw, SIGKILL } from "../linux/sys.ts";
+import type { TerminalSize } from "../linux/terminal.ts";
+import type { Networks } from "../network/networks.ts";
+import { Cgroup } from "../runtime/cgroup.ts";
+import { execSpec } from "../runtime/launch.ts";
+import { checkSpec } from "../runtime/spec.ts";
+import { checkHostConfig, type HostConfig, invalid } from "./config.ts";
+import { ContainerFiles } from "./container_files.ts";
+import { ContainerNetwork, parseLink } from "./container_network.ts";
+import type { ContainerProcess, Launcher, Sink } from "./container_process.ts";
+import { type Events, nowText } from "./events.ts";
+import { healthCommand, watchHealth } from "./health.ts";
+import { LogFiles } from "./log_files.ts";
+import { filterOf, namespacesOf, processOf, resourcesOf, specOf } from "./oci_spec.ts";
+import type { ContainerRecord } from "./record.ts";
+
+/** The parts of the engine that a container uses. */
+export interface Surroundings {
+  readonly folder: string;
+  readonly isRootless: boolean;
+  readonly launcher: Launcher;
+  readonly images: ImageStore;
+  readonly networks: Networks;
+  readonly events: Events;
+  records(): ContainerRecord[];
+  get(name: string): { record: ContainerRecord };
+  /** Drops a removed container, perhaps with its anonymous volumes. */
+  forget(record: ContainerRecord, withVolumes: boolean): void;
+}
+
+export interface ExecConfig {
+  Cmd: string[];
+  Env?: string[];
+  User?: string;
+  WorkingDir?: string;
+  Tty?: boolean;
+  AttachStdin?: boolean;
+  ConsoleSize?: [height: number, width: number] | undefined;
+}
+
+const STOP_TIMEOUT_SECONDS = 10;
+/** A container that has run this long restarts at once again. */
+const STABLE_MS = 10_000;
+
+export class ManagedContainer {
+  readonly record: ContainerRecord;
+  readonly folder: string;
+  readonly files: ContainerFiles;
+  readonly network: ContainerNetwork;
+  readonly log: LogFiles;
+  readonly lock = new Mutex();
+  /** The clients that are attached to the output. */
+  readonly sinks = new Set<Sink>();
+  readonly #engine: Surroundings;
+  readonly #waiting = {
+    start: new Set<() => void>(),
+    exit: new Set<() => void>(),
+    removal: new Set<() => void>(),
+  };
+  #process: ContainerProcess | undefined;
+  /** Ends the timers of this run, or the wait for the next. */
+  #timers = new AbortController();
+  #quickRestarts = 0;
+  #isRestarting = false;
+  #isRemoved = false;
+
+  constructor(engine: Surroundings, record: ContainerRecord) {
+    this.#engine = engine;
+    this.record = record;
+    this.folder = `${engine.folder}/containers/${record.Id}`;
+    const { Rootfs } = record.HostConfig, { images } = engine;
+    this.files = new ContainerFiles(
+      record,
+      this.folder,
+      `${engine.folder}/scaffold`,
+      () => Rootfs ? [Rootfs] : images.lowerFolders(images.get(record.Image)),
+    );
+    this.network = new ContainerNetwork(
+      record,
+      this.folder,
+      engine.networks,
+      () => engine.records(),
+    );
+    this.log = new LogFiles(this.folder, record.HostConfig.LogConfig?.Config);
+  }
+
+  get process(): ContainerProcess | undefined {
+    return this.#process;
+  }
+
+  /** Whether it runs, or is about to again. */
+  get isActive(): boolean {
+    return this.#process !== undefined || this.record.State.Status === "restarting";
+  }
+
+  get cgroup(): Cgroup {
+    return new Cgroup(this.record.run?.cgroups ?? {});
+  }
+
+  emit(action: string, details: Record<string, string> = {}): void {
+    const { Id, Name, Config } = this.record;
+    this.#engine.events.emit("container", action, Id, {
+      ...Config.Labels,
+      image: Config.Image,
+      name: Name,
+      ...details,
+    });
+  }
+
+  /** It survives a power cut, unless the container is one to throw away. */
+  save(): void {
+    const path = `${this.folder}/container.json`, text = JSON.stringify(this.record);
+    if (!this.record.isOwned && !this.record.HostConfig.AutoRemove) {
+      return replaceContents(path, text);
+    }
+    Deno.writeTextFileSync(`${path}.new`, text);
+    // An exchange, since ext4 writes a file out at once when it replaces another.
+    const EXCHANGE = 2;
+    if (raw("renameat2", AT.CWD, `${path}.new`, AT.CWD, path, EXCHANGE) === 0) {
+      Deno.removeSync(`${path}.new`);
+    } else Deno.renameSync(`${path}.new`, path);
+  }
+
+  /** Resolves at the next start, exit or removal, or when the signal aborts. Removal counts for all. */
+  next(what: "start" | "exit" | "removal", signal?: AbortSignal): Promise<void> {
+    if (this.#isRemoved || signal?.aborted) return Promise.resolve();
+    return new Promise((resolve) => {
+      const done = (): void => {
+        this.#waiting[what].delete(done);
+        signal?.removeEventListener("abort", done);
+        resolve();
+      };
+      this.#waiting[what].add(done);
+      signal?.addEventListener("abort", done);
+    });
+  }
+
+  #announce(...all: ("start" | "exit" | "removal")[]): void {
+    for (const what of all) for (const done of this.#waiting[what]) done();
+  }
+
+  requireRunning(): ContainerProcess {
+    if (this.#process === undefined) {
+      throw new ContainerError("conflict", `container ${this.record.Id} is not running`);
+    }
+    return this.#process;
+  }
+
+  user(name = this.record.Config.User ?? ""): User {
+    const { GroupAdd = [] } = this.record.HostConfig;
+    if (name === "" && GroupAdd.length === 0) return { uid: 0, gid: 0, additionalGids: [] };
+    using root = this.files.openRunning() ?? this.files.openImage();
+    return resolveUser(root, name, GroupAdd);
+  }
+
+  #pidOf(name: string): number {
+    const pid = this.#engine.get(name).record.run?.process?.pid;
+    if (pid === undefined) throw new ContainerError("conflict", `container ${name} is not running`);
+    return pid;
+  }
+
+  #linkVariables(): string[] {
+    return (this.record.HostConfig.Links ?? []).map(parseLink).flatMap(([name, alias]) => {
+      const prefix = alias.toUpperCase().replaceAll("-", "_"),
+        { Env = [] } = this.#engine.get(name).record.Config;
+      return [
+        `${prefix}_NAME=/${this.record.Name}/${alias}`,
+        ...Env.filter((entry) => !/^(?:PATH|HOME)=/.test(entry)).map((entry) =>
+          `${prefix}_ENV_${entry}`
+        ),
+      ];
+    });
+  }
+
+  #limitSwap({ Memory, MemorySwap }: HostConfig): void {
+    if (Memory && !MemorySwap && this.cgroup.limitsSwap) {
+      this.cgroup.update({ memory: { limit: Memory, swap: Memory } });
+    }
+  }
+
+  async #launch(): Promise<ContainerProcess> {
+    const { record, folder } = this, { HostConfig: host, Config } = record;
+    const { architecture = ARCHITECTURE } = host.Rootfs
+      ? {}
+      : this.#engine.images.get(record.Image).config;
+    if (architecture !== ARCHITECTURE) {
+      throw invalid(
+        `Cannot run ${Config.Image}: it is for the architecture ${architecture}, and this machine is ${ARCHITECTURE}`,
+      );
+    }
+    const user = this.user(), resources = resourcesOf(host), filter = filterOf(host);
+    const spec = specOf(
+      record,
+      folder,
+      user,
+      namespacesOf(record, user, (name) => this.#pidOf(name)),
+      this.#linkVariables(),
+    );
+    checkSpec(spec);
+    const run = record.run = {
+      tag: randomId(),
+      cgroups: Cgroup.locate(`groundwork-${record.Id.slice(0, 12)}`, resources).folders,
+      ports: {},
+    };
+    this.save();
+    this.cgroup.create(resources);
+    this.#limitSwap(host);
+    this.network.writeFiles();
+    const overlay = this.files.prepareOverlay();
+    const launch = {
+      spec,
+      cgroups: run.cgroups,
+      filter,
+      overlay,
+      withReaper: !!host.Init,
+      diesWithParent: record.isOwned,
+    };
+    return await this.#engine.launcher.launch(run.tag, launch, {
+      hasInput: !!Config.OpenStdin,
+      folder,
+    });
+  }
+
+  async #start(): Promise<void> {
+    const { record } = this, { State } = record, before = { ...State };
+    let process: ContainerProcess | undefined;
+    try {
+      process = await this.#launch();
+      this.network.open(process.identity.pid);
+      record.run!.process = process.identity;
+      const Health = healthCommand(record.Config) &&
+        { Status: "starting" as const, FailingStreak: 0, Log: [] };
+      Object.assign(State, {
+        Status: "running",
+        ExitCode: 0,
+        OOMKilled: false,
+        TimedOut: false,
+        Error: "",
+        StartedAt: nowText(),
+        Health,
+      });
+      this.save();
+      await process.start();
+    } catch (error) {
+      await process?.discard();
+      await this.#release();
+      const code = error instanceof ContainerError ? error.code : "";
+      const ExitCode = code === "no_program" ? 127 : code === "not_executable" ? 126 : 128;
+      Object.assign(State, before, {
+        Status: before.Status === "created" ? "created" : "exited",
+        ExitCode,
+        Error: messageOf(error),
+      });
+      this.#saveOrWarn();
+      this.log.close();
+      this.#announce("exit");
+      if (record.HostConfig.AutoRemove) this.#erase(true);
+      throw error;
+    }
+    this.emit("start");
+    this.#watch(process);
+  }
+
+  /** Returns `false` if it already runs. */
+  start(): Promise<boolean> {
+    return this.lock.run(async () => {
+      if (this.#isRemoved) {
+        throw new ContainerError("not_found", `No such container: ${this.record.Id}`);
+      }
+      if (this.#process) return false;
+      this.#timers.abort();
+      [this.record.isStopped, this.record.RestartCount, this.#quickRestarts] = [false, 0, 0];
+      await this.#start();
+      return true;
+    });
+  }
+
+  /** A full disk must not keep a container from ending. */
+  #saveOrWarn(): void {
+    try {
+      this.save();
+    } catch (error) {
+      console.error(`Cannot record the state of ${this.record.Name}: ${messageOf(error)}`);
+    }
+  }
+
+  #watch(process: ContainerProcess): void {
+    const { State, Config, HostConfig: host } = this.record,
+      startedMs = Date.parse(State.StartedAt);
+    const { signal } = this.#timers = new AbortController();
+    this.#process = process;
+    this.#announce("start");
+    if (host.TimeoutMs) {
+      sleep(Math.max(0, startedMs + host.TimeoutMs - systemClock.now()), { signal }).then(() => {
+        if (signal.aborted) return;
+        State.TimedOut = true;
+        this.#signal(SIGKILL);
+      });
+    }
+    if (State.Health) {
+      const health = State.Health;
+      const onChange = (): void => {
+        this.#saveOrWarn();
+        this.emit(`health_status: ${health.Status}`);
+        if (health.Status === "unhealthy" && host.RestartPolicy?.Name === "on-unhealthy") {
+          this.#terminate();
+        }
+      };
+      watchHealth({
+        config: Config,
+        health,
+        startedMs,
+        signal,
+        onChange,
+        isPaused: () => State.Status === "paused",
+        exec: (Cmd) => this.exec({ Cmd }),
+      });
+    }
+    process.run((stream, bytes) => {
+      try {
+        this.log.append(stream, bytes);
+      } catch (error) {
+        State.Error = `Some output is lost. ${messageOf(error)}`;
+      }
+      return Promise.all([...this.sinks].map((sink) => sink(stream, bytes)));
+    }).then((code) => this.lock.run(() => this.#finish(process, code)));
+  }
+
+  async #release(): Promise<void> {
+    try {
+      await this.network.close();
+      this.cgroup.destroy();
+    } catch (error) {
+      console.error(messageOf(error));
+    }
+    this.record.run = undefined;
+  }
+
+  #wantsRestart(): boolean {
+    const {
+      HostConfig: { RestartPolicy: { Name, MaximumRetryCount } = {} },
+      State,
+      RestartCount,
+      isStopped,
+    } = this.record;
+    if (isStopped) return false;
+    if (Name === "always" || Name === "unless-stopped") return true;
+    const hasFailed = State.ExitCode !== 0 ||
+      Name === "on-unhealthy" && State.Health?.Status === "unhealthy";
+    return (Name === "on-failure" || Name === "on-unhealthy") && hasFailed &&
+      RestartCount < (MaximumRetryCount || Infinity);
+  }
+
+  async #finish(process: ContainerProcess, code: number): Promise<void> {
+    const { State, HostConfig } = this.record;
+    this.#timers.abort();
+    Object.assign(State, {
+      ExitCode: code,
+      OOMKilled: this.cgroup.wasOomKilled,
+      FinishedAt: nowText(),
+    });
+    await this.#release();
+    this.#process = undefined;
+    State.Status = this.#wantsRestart() ? "restarting" : "exited";
+    if (State.Health) State.Health.Status = "unhealthy";
+    this.#saveOrWarn();
+    process.close();
+    this.log.close();
+    if (State.OOMKilled) this.emit("oom");
+    this.emit("die", { exitCode: String(code) });
+    this.#announce("exit");
+    if (State.Status === "restarting") this.#restartLater();
+    else if (HostConfig.AutoRemove && !this.#isRestarting) this.#erase(true);
+  }
+
+  async #restartLater(): Promise<void> {
+    const { State } = this.record, { signal } = this.#timers = new AbortController();
+    if (Date.parse(State.FinishedAt) - Date.parse(State.StartedAt) >= STABLE_MS) {
+      this.#quickRestarts = 0;
+    }
+    await sleep(backoffMs(this.#quickRestarts++, { baseMs: 100, maxMs: 60_000, jitter: 0 }), {
+      signal,
+    });
+    await this.lock.run(async () => {
+      if (signal.aborted) return;
+      this.record.RestartCount++;
+      await this.#start();
+    }).catch(() => {/* The reason is in State.Error. */});
+  }
+
+  /** Carries on where an earlier supervisor stopped. */
+  async recover(): Promise<void> {
+    const { record } = this, { run, State } = record, { launcher, isRootless } = this.#engine;
+    raw("umount2", `${this.folder}/view`, MNT_DETACH);
+    if (run?.process) {
+      // Its terminal has ended with its launcher, and a new user namespace cannot reach into the old.
+      const isLost = !launcher.knows(run.tag) && (isRootless || !!record.Config.Tty);
+      const process = launcher.adopt(run.tag, run.process, this.folder, !!record.Config.Tty);
+      this.#watch(process);
+      using living = findProcess(run.process);
+      try {
+        if (isLost) this.#signal(SIGKILL);
+        else if (living && !record.isOwned) this.network.open(run.process.pid);
+      } catch (error) {
+        State.Error = messageOf(error);
+      }
+    } else {
+      await this.#release();
+      if (State.Status === "restarting") this.#restartLater();
+      else if (record.HostConfig.AutoRemove) this.#erase(true);
+    }
+    if (record.isOwned) await this.remove(true, true);
+  }
+
+  #signal(signal: number): void {
+    this.#process?.signal(signal);
+    // In cgroups v1 a frozen process does not even die.
+    if (this.record.State.Status === "paused") this.#freeze(false);
+  }
+
+  async #terminate(signal?: string, seconds?: number): Promise<void> {
+    const { StopSignal, StopTimeout = STOP_TIMEOUT_SECONDS } = this.record.Config,
+      process = this.#process;
+    if (process === undefined) return;
+    const number = signalNumber(signal || StopSignal || "TERM"), exited = this.next("exit");
+    this.#signal(number);
+    this.emit("kill", { signal: String(number) });
+    if ((seconds ??= StopTimeout) >= 0) {
+      await deadline(exited, seconds * 1_000, () => process.signal(SIGKILL));
+    }
+    await exited;
+  }
+
+  /** Returns `false` if it did not run. */
+  async stop(signal?: string, seconds?: number): Promise<boolean> {
+    if (signal) signalNumber(signal);
+    const wasActive = await this.lock.run(() => {
+      if (!this.isActive) return false;
+      this.record.isStopped = true;
+      if (this.#process === undefined) {
+        this.#timers.abort();
+        this.record.State.Status = "exited";
+        this.log.close();
+        this.#announce("exit");
+      }
+      this.#saveOrWarn();
+      return true;
+    });
+    if (!wasActive) return false;
+    await this.#terminate(signal, seconds);
+    this.emit("stop");
+    return true;
+  }
+
+  async kill(name: string): Promise<void> {
+    const signal = signalNumber(name), process = this.requireRunning();
+    if (signal === SIGKILL) return void await this.stop("KILL");
+    if (signal === signalNumber(this.record.Config.StopSignal || "TERM")) {
+      this.record.isStopped = true;
+    }
+    process.signal(signal);
+    this.emit("kill", { signal: String(signal) });
+  }
+
+  async restart(signal?: string, seconds?: number): Promise<void> {
+    this.#isRestarting = true;
+    try {
+      await this.stop(signal, seconds);
+    } finally {
+      this.#isRestarting = false;
+    }
+    await this.start();
+    this.emit("restart");
+  }
+
+  #freeze(isFrozen: boolean): void {
+    this.cgroup.freeze(isFrozen);
+    this.record.State.Status = isFrozen ? "paused" : "running";
+    this.#saveOrWarn();
+    this.emit(isFrozen ? "pause" : "unpause");
+  }
+
+  pause(isPaused: boolean): Promise<void> {
+    return this.lock.run(() => {
+      this.requireRunning();
+      if ((this.record.State.Status === "paused") === isPaused) {
+        throw new ContainerError(
+          "conflict",
+          `container ${this.record.Id} is ${isPaused ? "already" : "not"} paused`,
+        );
+      }
+      this.#freeze(isPaused);
+    });
+  }
+
+  update(changes: HostConfig): Promise<void> {
+    return this.lock.run(() => {
+      const host = { ...this.record.HostConfig, ...changes };
+      checkHostConfig(host);
+      if (this.#process) {
+        const resources = resourcesOf(host);
+        if (changes.PidsLimit !== undefined) resources.pids = { limit: changes.PidsLimit || -1 };
+        if (changes.Memory && !host.MemorySwap && this.cgroup.limitsSwap) {
+          resources.memory!.swap = changes.Memory;
+        }
+        this.cgroup.update(resources);
+      }
+      this.record.HostConfig = host;
+      this.save();
+      this.emit("update");
+    });
+  }
+
+  /** Starts another process in the container. The caller runs and closes it. */
+  exec(config: ExecConfig): Promise<ContainerProcess> {
+    return this.lock.run(async () => {
+      const { record } = this, { identity } = this.requireRunning();
+      if (record.State.Status === "paused") {
+        throw new ContainerError("conflict", `container ${record.Id} is paused`);
+      }
+      const user = this.user(config.User || undefined);
+      const [height = 0, width = 0] = config.ConsoleSize ?? [],
+        consoleSize: TerminalSize = { height, width };
+      const own = processOf(record, user, {
+        args: config.Cmd,
+        env: config.Env ?? [],
+        terminal: !!config.Tty,
+        cwd: config.WorkingDir,
+      });
+      const spec = execSpec({ ...own, consoleSize }, identity.pid);
+      const launch = {
+        spec,
+        isExec: true,
+        cgroups: record.run!.cgroups,
+        filter: filterOf(record.HostConfig),
+      };
+      const process = await this.#engine.launcher.launch(randomId(), launch, {
+        hasInput: !!config.AttachStdin,
+        inside: identity,
+      });
+      try {
+        await process.start();
+      } catch (error) {
+        await process.discard();
+        throw error;
+      }
+      return process;
+    });
+  }
+
+  #erase(withVolumes: boolean): void {
+    if (this.#isRemoved) return;
+    this.#isRemoved = true;
+    try {
+      this.#engine.forget(this.record, withVolumes);
+      // Without its record, the next supervisor removes the rest.
+      removeTree(`${this.folder}/container.json`);
+      removeTree(this.folder);
+    } catch (error) {
+      console.error(messageOf(error));
+    }
+    this.log.close();
+    this.emit("destroy");
+    this.#announce("start", "exit", "removal");
+  }
+
+  get isRemoved(): boolean {
+    return this.#isRemoved;
+  }
+
+  async remove(isForced: boolean, withVolumes: boolean): Promise<void> {
+    while (!this.#isRemoved) {
+      if (isForced) await this.stop("KILL");
+      await this.lock.run(() => {
+        if (!this.isActive) this.#erase(withVolumes);
+        else if (!isForced) {
+          throw new ContainerError(
+            "conflict",
+            `cannot remove container "/${this.record.Name}": it is ${this.record.State.Status}: stop the container before removing or force remove`,
+          );
+        }
+      });
+    }
+  }
+}

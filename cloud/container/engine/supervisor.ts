@@ -1,0 +1,94 @@
+/**
+ * The process that runs a data folder's engine, and answers on `engine.sock` there. The launcher
+ * starts it, and it ends a few seconds after its last client and container.
+ */
+import { systemClock } from "../../../_internal/time.ts";
+import { type HttpServer, serve } from "../../../web/server/mod.ts";
+import { socketPathOf } from "../_socket_path.ts";
+import type { Owners } from "../api/container_routes.ts";
+import { engineApi } from "../api/engine_api.ts";
+import { queryOf } from "../api/http.ts";
+import { messageOf } from "../container_error.ts";
+import { raw } from "../linux/sys.ts";
+import { Launcher } from "./container_process.ts";
+import { Engine } from "./engine.ts";
+
+const IDLE_CHECK_MS = 1_000, IDLE_CHECKS = 4;
+const DAY_MS = 86_400_000;
+/** Clients are trusted, and may pause a stream or send an image. */
+const LIMITS = {
+  requestLineBytes: 1 << 20,
+  headerBytes: 1 << 20,
+  bodyBytes: Infinity,
+  bodyTimeoutMs: DAY_MS,
+  bodyBytesPerSecond: 1e-9,
+  writeTimeoutMs: DAY_MS,
+  idleTimeoutMs: DAY_MS,
+  headTimeoutMs: DAY_MS,
+};
+
+async function main([data, lock, ready, mode, link]: string[]): Promise<void> {
+  for (const fd of [lock, ready, link]) raw("fcntl", Number(fd), 2, 1);
+  // One container's trouble must not end the others' ports and logs.
+  globalThis.addEventListener("unhandledrejection", (event) => {
+    event.preventDefault();
+    console.error(event.reason);
+  });
+  const engine = new Engine(
+    data!,
+    mode === "rootless",
+    new Launcher(Number(link), () => Deno.exit(1)),
+  );
+  await engine.recover();
+  const owners: Owners = new Map();
+  const [app, handler] = engineApi(engine, owners);
+  const listen = (path: string): HttpServer<Deno.UnixAddr> => {
+    const before = raw("umask", 0o177);
+    try {
+      return serve({ path, limits: LIMITS }, handler);
+    } finally {
+      raw("umask", before);
+    }
+  };
+  let idleChecks = 0;
+  // A connection that says nothing: its containers, and its socket for others, end when it does.
+  app.post("/groundwork/lease", (c) => {
+    const { owner = "", socket } = queryOf(c),
+      server = socket === undefined ? undefined : listen(socket);
+    owners.set(owner, new Set());
+    return c.info.upgrade!({ connection: "Upgrade", upgrade: "tcp" }, async (connection) => {
+      await connection.read(new Uint8Array(1)).catch(() => {});
+      const owned = [...owners.get(owner)!];
+      owners.delete(owner);
+      idleChecks = 0;
+      await Promise.allSettled([
+        ...owned.map((container) => container.remove(true, true)),
+        server?.close(),
+      ]);
+      connection.close();
+    });
+  });
+  const server = listen(socketPathOf(data!).path);
+  raw("write", Number(ready), "1", 1);
+  raw("close", Number(ready));
+  systemClock.every(IDLE_CHECK_MS, () => {
+    const isBusy = owners.size > 0 || server.stats().active > 0 ||
+      engine.containers.values().some(({ isActive, record }) =>
+        isActive || record.run || record.isOwned
+      );
+    idleChecks = isBusy ? 0 : idleChecks + 1;
+    if (idleChecks < IDLE_CHECKS) return;
+    try {
+      engine.networks.lowerUnused();
+    } finally {
+      Deno.exit(0);
+    }
+  });
+}
+
+if (import.meta.main) {
+  await main(Deno.args).catch((error) => {
+    console.error(messageOf(error));
+    Deno.exit(1);
+  });
+}

@@ -1,0 +1,206 @@
+/** Volumes: `volumes/NAME/_data` with `volume.json` (format 1) beside it, and the mounts of containers. */
+import { posix } from "node:path";
+import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
+import { ContainerError, unsupported } from "../container_error.ts";
+import { randomId } from "../images/image_store.ts";
+import { removeTree } from "../linux/root_folder.ts";
+import { exists } from "../linux/sys.ts";
+import { refuseOthers } from "../runtime/spec.ts";
+import { type Config, type HostConfig, invalid, type MountRequest } from "./config.ts";
+import { type Events, nowText } from "./events.ts";
+import type { MountPoint } from "./record.ts";
+
+export const ANONYMOUS = "com.docker.volume.anonymous";
+const PROPAGATION = /^r?(?:private|shared|slave)$/;
+
+export interface Volume {
+  Name: string;
+  Driver: "local";
+  Mountpoint: string;
+  CreatedAt: string;
+  Labels: Record<string, string>;
+  Scope: "local";
+  Options: null;
+}
+
+export class Volumes {
+  readonly #folder: string;
+  readonly #events: Events;
+  readonly #volumes = new Map<string, Volume>();
+
+  constructor(folder: string, events: Events) {
+    this.#folder = folder;
+    this.#events = events;
+    Deno.mkdirSync(folder, { recursive: true });
+    for (const { name } of [...Deno.readDirSync(folder)]) {
+      const path = `${folder}/${name}/volume.json`;
+      if (exists(path)) this.#add(name, JSON.parse(Deno.readTextFileSync(path)));
+      else removeTree(`${folder}/${name}`);
+    }
+  }
+
+  #add(Name: string, { CreatedAt, Labels }: Pick<Volume, "CreatedAt" | "Labels">): void {
+    this.#volumes.set(Name, {
+      Name,
+      Driver: "local",
+      Mountpoint: `${this.#folder}/${Name}/_data`,
+      CreatedAt,
+      Labels,
+      Scope: "local",
+      Options: null,
+    });
+  }
+
+  list(): Volume[] {
+    return [...this.#volumes.values()];
+  }
+
+  get(name: string): Volume {
+    const volume = this.#volumes.get(name);
+    if (volume === undefined) throw new ContainerError("not_found", `get ${name}: no such volume`);
+    return volume;
+  }
+
+  /** Returns the volume of this name, made if need be; without a name, an anonymous one. */
+  create(given: string | undefined, labels: Record<string, string> = {}): Volume {
+    const name = given || randomId();
+    if (!/^[a-zA-Z0-9][\w.-]{0,254}$/.test(name)) {
+      throw invalid(`Invalid volume name "${name}"; a folder of the host needs an absolute path`);
+    }
+    if (!this.#volumes.has(name)) {
+      const about = {
+        format: 1,
+        CreatedAt: nowText(),
+        Labels: given ? labels : { ...labels, [ANONYMOUS]: "" },
+      };
+      Deno.mkdirSync(`${this.#folder}/${name}/_data`, { recursive: true });
+      replaceContents(`${this.#folder}/${name}/volume.json`, JSON.stringify(about));
+      this.#add(name, about);
+      this.#events.emit("volume", "create", name, { driver: "local" });
+    }
+    return this.get(name);
+  }
+
+  remove({ Name }: Volume): void {
+    Deno.removeSync(`${this.#folder}/${Name}/volume.json`);
+    this.#volumes.delete(Name);
+    removeTree(`${this.#folder}/${Name}`);
+    this.#events.emit("volume", "destroy", Name, { driver: "local" });
+  }
+
+  #mountOf(request: MountRequest): MountPoint {
+    const {
+      Type = "volume",
+      Source = "",
+      Target = "",
+      ReadOnly,
+      BindOptions = {},
+      VolumeOptions = {},
+      TmpfsOptions = {},
+    } = request;
+    const common = {
+      Destination: posix.resolve(Target),
+      RW: !ReadOnly,
+      Source,
+      Mode: VolumeOptions.NoCopy ? "nocopy" : "",
+      Propagation: "",
+    };
+    if (Type === "volume") {
+      const { Name, Mountpoint } = this.create(Source, VolumeOptions.Labels);
+      return { ...common, Type, Name, Source: Mountpoint, Driver: "local" };
+    }
+    const { SizeBytes, Mode } = TmpfsOptions;
+    if (Type === "tmpfs") {
+      return {
+        ...common,
+        Type,
+        Mode: [SizeBytes && `size=${SizeBytes}`, Mode && `mode=${Mode.toString(8)}`].filter(Boolean)
+          .join(),
+      };
+    }
+    if (BindOptions.CreateMountpoint && !exists(Source)) {
+      Deno.mkdirSync(Source, { recursive: true });
+    }
+    return { ...common, Type: "bind", Propagation: BindOptions.Propagation || "rprivate" };
+  }
+
+  /** Reads all the ways to ask for a mount, and makes the volumes. */
+  mountsOf(config: Config, host: HostConfig, inherited: readonly MountPoint[]): MountPoint[] {
+    const requests = [...(host.Binds ?? []).map(parseBind), ...host.Mounts ?? []];
+    const tmpfs = Object.entries(host.Tmpfs ?? {});
+    const targets = [
+      ...requests.map(checkMount),
+      ...tmpfs.map(([Target]) => checkMount({ Target })),
+    ];
+    const twice = targets.find((target, index) => targets.indexOf(target) !== index);
+    if (twice) throw invalid(`Duplicate mount point: ${twice}`);
+    const kept = inherited.filter(({ Destination }) => !targets.includes(Destination));
+    const anonymous = Object.keys(config.Volumes ?? {}).map((path) => posix.resolve("/", path))
+      .filter((path) =>
+        !targets.includes(path) && !kept.some(({ Destination }) => Destination === path)
+      );
+    return [
+      ...kept,
+      ...[...requests, ...anonymous.map((Target) => ({ Target }))].map((request) =>
+        this.#mountOf(request)
+      ),
+      ...tmpfs.map(([Target, Mode]) => ({ ...this.#mountOf({ Type: "tmpfs", Target }), Mode })),
+    ];
+  }
+}
+
+function parseBind(text: string): MountRequest {
+  const parts = text.split(":");
+  const [Source = "", Target = "", mode = "", ...rest] = parts.length === 1 ? ["", text] : parts;
+  const options = mode.split(",").filter(Boolean);
+  if (options.some((option) => /^z$/i.test(option))) throw unsupported("SELinux labels on mounts");
+  if (
+    rest.length > 0 ||
+    options.some((option) =>
+      !/^(?:ro|rw|nocopy|cached|delegated|consistent)$/.test(option) && !PROPAGATION.test(option)
+    )
+  ) {
+    throw invalid(`Invalid volume "${text}"`);
+  }
+  return {
+    Type: Source.startsWith("/") ? "bind" : "volume",
+    Source,
+    Target,
+    ReadOnly: options.includes("ro"),
+    BindOptions: {
+      Propagation: options.find((option) => PROPAGATION.test(option)) ?? "",
+      CreateMountpoint: true,
+    },
+    VolumeOptions: { NoCopy: options.includes("nocopy") },
+  };
+}
+
+/** Returns the mount's target. */
+function checkMount(request: MountRequest): string {
+  const { Type = "volume", Source = "", Target = "", BindOptions, VolumeOptions, TmpfsOptions } =
+    request;
+  if (!/^(?:bind|volume|tmpfs)$/.test(Type)) throw unsupported(`mounts of the type "${Type}"`);
+  refuseOthers(
+    "a mount's ",
+    request,
+    "Type Source Target ReadOnly Consistency BindOptions VolumeOptions TmpfsOptions",
+  );
+  refuseOthers(
+    "a mount's ",
+    { ...BindOptions, ...VolumeOptions, ...TmpfsOptions },
+    "Propagation CreateMountpoint NoCopy Labels SizeBytes Mode",
+  );
+  if (!posix.isAbsolute(Target) || posix.resolve(Target) === "/") {
+    throw invalid(`Invalid mount point "${Target}": it must be an absolute path below /`);
+  }
+  if (BindOptions?.Propagation && !PROPAGATION.test(BindOptions.Propagation)) {
+    throw invalid(`Invalid propagation "${BindOptions.Propagation}"`);
+  }
+  if (
+    Type === "bind" &&
+    !(posix.isAbsolute(Source) && (BindOptions?.CreateMountpoint || exists(Source)))
+  ) {
+    throw invalid(`bind source path does not exist: ${Source}`);
+  }
+  return posix.resolve(Target);
+}

@@ -1,0 +1,16 @@
+/**
+ * Containers as an import: OCI images under limits, without a daemon to install. Linux only.
+ *
+ * @module
+ */
+export {
+  Container,
+  type ContainerExit,
+  type ContainerMount,
+  type ContainerOptions,
+  type ContainerStats,
+  type ExecOptions,
+  type ExecResult,
+  type Readiness,
+} from "./container.ts";
+export { ContainerError, type ContainerErrorCode } from "./container_error.ts";
