@@ -10,6 +10,8 @@ import { ServerProcess } from "./testdata/node_process.ts";
 
 const soak = Deno.env.has("GROUNDWORK_SOAK");
 const TOTAL_BYTES = Number(Deno.env.get("GROUNDWORK_SHARDED_BYTES") ?? 5e9);
+/** The default size with 5 GB. A smaller run has as many regions. */
+const REGION_BYTES = Math.round(64 * 2 ** 20 * TOTAL_BYTES / 5e9);
 const VALUE_BYTES = 32_000;
 const KILL_MS = 20_000;
 const WRITERS = 4;
@@ -36,6 +38,7 @@ class Stores implements AsyncDisposable {
     const port = this.#ports[id] ??= freePort();
     const process = new ServerProcess([
       ...["node", "--data", `${this.#folder}/${id}`, "--port", `${port}`],
+      ...["--region-size", `${REGION_BYTES}`],
       ...id > 1 ? ["--join", this.urls.join()] : [],
     ]);
     this.#running.set(id, process);
