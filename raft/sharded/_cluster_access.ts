@@ -39,8 +39,8 @@ export class ClusterAccess implements Access {
   #running = 0;
   #onIdle: (() => void) | undefined;
 
-  constructor(regions: Regions) {
-    this.coordinator = new Coordinator(regions);
+  constructor(regions: Regions, lockTtlMs?: number) {
+    this.coordinator = new Coordinator(regions, lockTtlMs);
   }
 
   #usable(): void {

@@ -33,8 +33,6 @@ import {
 import type { Regions, Route, Span, Timestamp } from "./store/contract.ts";
 import { ShardedError } from "./store/sharded_error.ts";
 
-/** How long the locks of a client that has died stay in the way. */
-const LOCK_TTL_MS = 3_000;
 /** Large transactions get more time. */
 const LOCK_BYTES_PER_MS = 1_000;
 const STAMPED = { stamp: true };
@@ -177,7 +175,7 @@ export class Commit {
       startTs,
       primary: this.#primary,
       sinceTs: Math.max(startTs, await this.#regions.recentTimestamp(250)),
-      ttlMs: LOCK_TTL_MS + Math.floor(sizeBytes / LOCK_BYTES_PER_MS),
+      ttlMs: this.#locks.ttlMs + Math.floor(sizeBytes / LOCK_BYTES_PER_MS),
     };
     for (const { key } of mutations) this.#locked.push(key);
     const problems: Problem[] = [];

@@ -55,9 +55,9 @@ export class Coordinator {
   readonly regions: Regions;
   readonly locks: LockResolver;
 
-  constructor(regions: Regions) {
+  constructor(regions: Regions, lockTtlMs?: number) {
     this.regions = regions;
-    this.locks = new LockResolver(regions);
+    this.locks = new LockResolver(regions, lockTtlMs);
   }
 
   /** Takes a snapshot that has every finished write, or else one that the nearest replicas can serve. */

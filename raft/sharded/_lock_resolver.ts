@@ -32,6 +32,8 @@ export function attemptOf(key: Uint8Array, startTs: Timestamp): Attempt {
 
 /** Ends locks, its own client's and those that others have left, as their primary keys decide. */
 export class LockResolver {
+  /** How long this client's locks stay in the way if it dies. */
+  readonly ttlMs: number;
   readonly #regions: Regions;
   /** Recent commits of this client, by their start. */
   readonly #committed = new Map<Timestamp, Timestamp>();
@@ -42,7 +44,8 @@ export class LockResolver {
   #batchBytes = 0;
   #timer: Timer | undefined;
 
-  constructor(regions: Regions) {
+  constructor(regions: Regions, ttlMs = 3_000) {
+    this.ttlMs = ttlMs;
     this.#regions = regions;
   }
 

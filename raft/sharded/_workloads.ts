@@ -15,10 +15,11 @@ import { ShardedError } from "./store/sharded_error.ts";
 import { simulate, type SimulationResult, type Workload } from "./store/simulation/simulate.ts";
 
 const ACCOUNTS = 8;
-const LISTS = 6;
+const LISTS = 4;
 /** Long keys make regions of a few KB split. */
-const KEY_BYTES = 120;
+const KEY_BYTES = 250;
 const EXPECTED_CODES = ["unavailable", "unknown_outcome", "disk_full", "too_old"];
+const LOCK_TTLS_MS = [20, 150, 600];
 const HISTORIES_MS = [300, 1_500, 60_000];
 
 function keyOf(index: number): Uint8Array {
@@ -27,6 +28,11 @@ function keyOf(index: number): Uint8Array {
 
 function below(regions: Regions, limit: number): number {
   return Math.floor(regions.random() * limit);
+}
+
+/** With short locks, others take slow clients for dead. */
+function connect(regions: Regions): ClusterAccess {
+  return new ClusterAccess(regions, LOCK_TTLS_MS[below(regions, LOCK_TTLS_MS.length)]);
 }
 
 /** Runs an operation that faults may end. Any other error is a violation. */
@@ -105,7 +111,7 @@ export class Bank implements Workload {
   }
 
   async client(regions: Regions, _: number, signal: AbortSignal): Promise<void> {
-    const access = new ClusterAccess(regions);
+    const access = connect(regions);
     const backend = new ConnectBackend(access.coordinator);
     while (!signal.aborted) {
       const first = below(regions, ACCOUNTS);
@@ -184,7 +190,12 @@ export class ListAppend implements Workload {
       for (const list of [first, first + 1]) {
         if (list < LISTS) reads.set(list, listOf(found.get(list)));
       }
-    } else reads.set(first, listOf(await tx.get(keyOf(first))));
+    } else {
+      const lists = [first, (first + 2) % LISTS];
+      (await tx.getMany(lists.map(keyOf))).forEach((stored, at) =>
+        reads.set(lists[at]!, listOf(stored))
+      );
+    }
     for (let left = below(regions, 3); left > 0; left--) {
       const list = below(regions, LISTS);
       if (appends.has(list)) continue;
@@ -195,7 +206,7 @@ export class ListAppend implements Workload {
   }
 
   async client(regions: Regions, _: number, signal: AbortSignal): Promise<void> {
-    const access = new ClusterAccess(regions);
+    const access = connect(regions);
     while (!signal.aborted) {
       const one: ListTransaction = {
         reads: new Map(),
@@ -236,7 +247,7 @@ export async function simulateTransactions(seed: number): Promise<SimulationResu
   const workload = kind % 2 === 0
     ? new Bank()
     : new ListAppend(kind === 1 ? "serializable" : "snapshot");
-  const duty = collectGarbage(HISTORIES_MS[Math.floor(seed / 12) % HISTORIES_MS.length]!);
+  const duty = collectGarbage(HISTORIES_MS[Math.floor(seed / 4) % HISTORIES_MS.length]!);
   const result = await simulate({ seed, commands: COMMANDS, workload, duty, clients: 4 });
   if (workload instanceof Bank) result.counts.audits = workload.audits;
   else {result.counts.commits = workload.history.filter(({ outcome }) =>

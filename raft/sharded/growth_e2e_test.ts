@@ -20,7 +20,8 @@ const MAX_SPREAD = 0.15;
 const MAX_PROCESS_BYTES = 500e6;
 
 const POOL = new Uint8Array(65_536);
-const valueOf = (writer: number, index: number) => POOL.subarray((index * WRITERS + writer) % 30_011).subarray(0, VALUE_BYTES);
+const valueOf = (writer: number, index: number) =>
+  POOL.subarray((index * WRITERS + writer) % 30_011).subarray(0, VALUE_BYTES);
 
 class Stores implements AsyncDisposable {
   readonly #folder: string;
@@ -74,7 +75,8 @@ async function patiently<T>(call: () => Promise<T>): Promise<T> {
     try {
       return await call();
     } catch (error) {
-      const isPassing = error instanceof ShardedError && /^(?:unavailable|unknown_outcome)$/.test(error.code);
+      const isPassing = error instanceof ShardedError &&
+        /^(?:unavailable|unknown_outcome)$/.test(error.code);
       if (!isPassing || attempt === 10) throw error;
     }
   }
@@ -85,68 +87,97 @@ function spreadOf({ stores }: ClusterStatus): number {
   return 1 - Math.min(...sizes) / Math.max(...sizes);
 }
 
-Deno.test("three stores grow to five and shrink to three, and no kill loses a write (soak only: it starts many processes)", { ignore: !soak }, async () => {
-  crypto.getRandomValues(POOL);
-  using folder = temporaryFolder();
-  await using stores = new Stores(folder.path);
-  for (const id of [1, 2, 3]) await stores.start(id);
-  await using db = await ShardedClient.connect(stores.urls, { token: TOKEN });
-  const data = db.namespace("data", { keyEncoding: "tuple" });
-  const written = Array<number>(WRITERS).fill(0);
-  const fill = (totalBytes: number) =>
-    Promise.all(written.map(async (_, writer) => {
-      for (; written[writer]! * WRITERS * VALUE_BYTES < totalBytes; written[writer]! += BATCH) {
-        const indexes = Array.from({ length: BATCH }, (_, at) => written[writer]! + at);
-        await patiently(() => db.write(indexes.map((index) => data.putOperation([writer, index], valueOf(writer, index)))));
+Deno.test(
+  "three stores grow to five and shrink to three, and no kill loses a write (soak only: it starts many processes)",
+  { ignore: !soak },
+  async () => {
+    crypto.getRandomValues(POOL);
+    using folder = temporaryFolder();
+    await using stores = new Stores(folder.path);
+    for (const id of [1, 2, 3]) await stores.start(id);
+    await using db = await ShardedClient.connect(stores.urls, { token: TOKEN });
+    const data = db.namespace("data", { keyEncoding: "tuple" });
+    const written = Array<number>(WRITERS).fill(0);
+    const fill = (totalBytes: number) =>
+      Promise.all(written.map(async (_, writer) => {
+        for (; written[writer]! * WRITERS * VALUE_BYTES < totalBytes; written[writer]! += BATCH) {
+          const indexes = Array.from({ length: BATCH }, (_, at) => written[writer]! + at);
+          await patiently(() =>
+            db.write(
+              indexes.map((index) => data.putOperation([writer, index], valueOf(writer, index))),
+            )
+          );
+        }
+      }));
+    const until = async (what: string, holds: (status: ClusterStatus) => boolean) => {
+      for (;; await sleep(2_000)) {
+        const status = await patiently(() => db.admin.status());
+        if (!holds(status)) continue;
+        const sizes = status.stores.map(({ sizeBytes }) => Math.round(sizeBytes / 1e6));
+        console.log(
+          `${what}: ${status.regions.length} regions, ${sizes} MB, ${stores.kills} kills, peak ${stores.peakBytes}`,
+        );
+        return status;
       }
-    }));
-  const until = async (what: string, holds: (status: ClusterStatus) => boolean) => {
-    for (;; await sleep(2_000)) {
-      const status = await patiently(() => db.admin.status());
-      if (!holds(status)) continue;
-      const sizes = status.stores.map(({ sizeBytes }) => Math.round(sizeBytes / 1e6));
-      console.log(`${what}: ${status.regions.length} regions, ${sizes} MB, ${stores.kills} kills, peak ${stores.peakBytes}`);
-      return status;
-    }
-  };
-  await until("replicated", ({ regions }) => regions.length > 0 && regions.every(({ voters }) => voters.length === 3));
+    };
+    await until(
+      "replicated",
+      ({ regions }) => regions.length > 0 && regions.every(({ voters }) => voters.length === 3),
+    );
 
-  // Each of these transactions writes the first region and the last.
-  const ending = new AbortController();
-  const marks = ["a", "z"].map((name) => db.namespace(name, { keyEncoding: "number", valueEncoding: "number" }));
-  let marked = 0;
-  const mark = async () => {
-    for (; !ending.signal.aborted; await sleep(50)) {
-      await patiently(() => db.write(marks.map((side) => side.putOperation(marked, marked))));
-      marked++;
-    }
-  };
-  const change = async () => {
-    await fill(TOTAL_BYTES / 2);
-    await until("half written", () => true);
-    for (const id of [4, 5]) await stores.start(id);
-    await fill(TOTAL_BYTES);
-    await until("written", () => true);
-    await until("balanced on five", (status) => status.stores.length === 5 && spreadOf(status) <= MAX_SPREAD);
-    for (const id of [1, 2]) await patiently(() => db.admin.drain(id));
-    await until("drained", (status) => status.stores.filter(({ state }) => state === "drained").length === 2 && stores.kills > 0);
-  };
-  const work = [change(), mark(), stores.killInTurn(ending.signal)];
-  await Promise.race(work).finally(() => ending.abort());
-  await Promise.all(work);
-  for (const id of [1, 2]) await stores.stop(id);
+    // Each of these transactions writes the first region and the last.
+    const ending = new AbortController();
+    const marks = ["a", "z"].map((name) =>
+      db.namespace(name, { keyEncoding: "number", valueEncoding: "number" })
+    );
+    let marked = 0;
+    const mark = async () => {
+      for (; !ending.signal.aborted; await sleep(50)) {
+        await patiently(() => db.write(marks.map((side) => side.putOperation(marked, marked))));
+        marked++;
+      }
+    };
+    const change = async () => {
+      await fill(TOTAL_BYTES / 2);
+      await until("half written", () => true);
+      for (const id of [4, 5]) await stores.start(id);
+      await fill(TOTAL_BYTES);
+      await until("written", () => true);
+      await until(
+        "balanced on five",
+        (status) => status.stores.length === 5 && spreadOf(status) <= MAX_SPREAD,
+      );
+      for (const id of [1, 2]) {
+        await patiently(() => db.admin.drain(id));
+      }
+      await until(
+        "drained",
+        (status) =>
+          status.stores.filter(({ state }) => state === "drained").length === 2 && stores.kills > 0,
+      );
+    };
+    const work = [change(), mark(), stores.killInTurn(ending.signal)];
+    await Promise.race(work).finally(() => ending.abort());
+    await Promise.all(work);
+    for (const id of [1, 2]) await stores.stop(id);
 
-  await until("balanced on three", (status) => spreadOf(status) <= MAX_SPREAD);
-  for (const [writer, count] of written.entries()) {
-    let next = 0;
-    for await (const [key, value] of data.iterator({ prefix: [writer] })) {
-      assert(key[1] === next && Buffer.compare(value, valueOf(writer, next)) === 0, `[${writer}, ${next}] is lost`);
-      next++;
+    await until("balanced on three", (status) => spreadOf(status) <= MAX_SPREAD);
+    for (const [writer, count] of written.entries()) {
+      let next = 0;
+      for await (const [key, value] of data.iterator({ prefix: [writer] })) {
+        assert(
+          key[1] === next && Buffer.compare(value, valueOf(writer, next)) === 0,
+          `[${writer}, ${next}] is lost`,
+        );
+        next++;
+      }
+      assertEquals(next, count);
     }
-    assertEquals(next, count);
-  }
-  for (const side of marks) assertEquals(await Array.fromAsync(side.values()), [...Array(marked).keys()]);
-  for (const id of [3, 4, 5]) await stores.stop(id);
-  console.log(`${written} values and ${marked} transactions read back; peak ${stores.peakBytes}`);
-  assert(stores.peakBytes < MAX_PROCESS_BYTES, `A process had ${stores.peakBytes} bytes`);
-});
+    for (const side of marks) {
+      assertEquals(await Array.fromAsync(side.values()), [...Array(marked).keys()]);
+    }
+    for (const id of [3, 4, 5]) await stores.stop(id);
+    console.log(`${written} values and ${marked} transactions read back; peak ${stores.peakBytes}`);
+    assert(stores.peakBytes < MAX_PROCESS_BYTES, `A process had ${stores.peakBytes} bytes`);
+  },
+);

@@ -112,7 +112,9 @@ export class ShardedCluster implements AsyncDisposable {
     const file = this.#path && join(this.#path, MEMBERS_FILE);
     if (file === undefined || !existsSync(file)) return [];
     const { version, members } = JSON.parse(Deno.readTextFileSync(file));
-    if (version !== 1) throw new ShardedError("corrupted", `Cannot read ${file}: it is of another version`);
+    if (version !== 1) {
+      throw new ShardedError("corrupted", `Cannot read ${file}: it is of another version`);
+    }
     for (const member of members as Member[]) this.#members.set(member.folder, member);
     this.#folders = Math.max(...this.#members.keys());
     return members;
