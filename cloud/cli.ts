@@ -41,7 +41,7 @@ Commands:
 All but crawl take --data <folder>, where everything is kept  [default: data]
 
 Services: postgres redis etcd prometheus logs search broker sqlite kv git files
-  grpc containers console
+  grpc denokv containers console
 Demonstrations: proxy limiter crawl playground
 
 Options of start:
@@ -64,9 +64,9 @@ Options of start:
                           the folder keeps its ports.
   --host <address>        Address to listen on.                [default: 127.0.0.1]
   --password-file <file>  File with the password for everything: console, files,
-                          Git, Redis, SQL, etcd, gRPC, Prometheus, logs, search.
-                          Without one, anyone who reaches a port can change
-                          everything.
+                          Git, Redis, SQL, etcd, gRPC, Prometheus, logs, search,
+                          Deno KV. Without one, anyone who reaches a port can
+                          change everything.
   --password <text>       The same as an argument, which other users can see.
   --public-url <url>      Where browsers reach the console through a proxy:
                           https://stack.example.com

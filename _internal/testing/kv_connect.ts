@@ -140,6 +140,6 @@ export const connectSubject: Omit<ServerSubject, "name" | "start" | "startOnFold
   },
   notApplicable: {
     "stale socket": "it has no Unix socket",
-    "slow reader": "the HTTP server holds back requests, as its own contract shows",
+    "slow reader": "connections belong to the HTTP servers, which have contracts of their own",
   },
 };

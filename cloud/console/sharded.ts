@@ -27,12 +27,20 @@ async function describe({ cluster, client }: OpenSharded): Promise<object> {
     status: status && {
       ...status,
       rules: undefined,
-      regions: status.regions.map((region) => ({ ...region, start: escapeBytes(region.start.subarray(0, 60)), end: undefined })),
+      regions: status.regions.map((region) => ({
+        ...region,
+        start: escapeBytes(region.start.subarray(0, 60)),
+        end: undefined,
+      })),
     },
   };
 }
 
-async function act({ cluster, client }: OpenSharded, action: string | null, store: number): Promise<unknown> {
+async function act(
+  { cluster, client }: OpenSharded,
+  action: string | null,
+  store: number,
+): Promise<unknown> {
   const sample = client.namespace("sample", { keyEncoding: "utf8" });
   switch (action) {
     case "stop":
@@ -44,7 +52,10 @@ async function act({ cluster, client }: OpenSharded, action: string | null, stor
       throw new Error(`The stack runs at most ${MAX_STORES} stores.`);
     case "fill":
       for (let index = 0; index < SAMPLE_KEYS; index++) {
-        await sample.put(String(index).padStart(3, "0"), crypto.getRandomValues(new Uint8Array(SAMPLE_VALUE_BYTES)));
+        await sample.put(
+          String(index).padStart(3, "0"),
+          crypto.getRandomValues(new Uint8Array(SAMPLE_VALUE_BYTES)),
+        );
       }
       return;
     case "clear":
@@ -59,8 +70,14 @@ export function shardedPage(open: () => OpenSharded | undefined): ConsolePage {
     ...SHARDED.page,
     mount(console) {
       console.template(TEMPLATE);
-      const assets = { styles: [console.asset("sharded.css", STYLE)], scripts: [console.asset("sharded.js", SCRIPT)] };
-      console.get("/", (c) => console.render(c, { command: `await Deno.openKv("${open()?.url ?? ""}")` }, assets));
+      const assets = {
+        styles: [console.asset("sharded.css", STYLE)],
+        scripts: [console.asset("sharded.js", SCRIPT)],
+      };
+      console.get(
+        "/",
+        (c) => console.render(c, { command: `await Deno.openKv("${open()?.url ?? ""}")` }, assets),
+      );
       console.get("/stats", async (c) => {
         const running = open();
         if (running === undefined) return c.text(NOT_RUNNING, 503);

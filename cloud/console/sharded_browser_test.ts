@@ -17,14 +17,18 @@ Deno.test(
   async () => {
     await using cleanup = new AsyncDisposableStack();
     const services = [shardedService({ port: 0 }), webConsole({ port: 0 })];
-    await cleanup.use(new Stack(services, { dataDir: cleanup.use(temporaryFolder()).path })).start();
+    await cleanup.use(new Stack(services, { dataDir: cleanup.use(temporaryFolder()).path }))
+      .start();
     const browser = cleanup.use(await Chromium.launch(executable!));
     const page = await browser.open(`${services[1]!.endpoints[0]!.url}sharded`, 1440, 900);
-    const click = (selector: string) => page.evaluate(`document.querySelector("${selector}").click()`);
+    const click = (selector: string) =>
+      page.evaluate(`document.querySelector("${selector}").click()`);
     await page.waitFor(`document.querySelectorAll(".shard-store").length === 4`);
     await click("[value=fill]");
     await page.waitFor(`document.querySelector("[value=fill]").ariaBusy === "false"`);
-    await page.waitFor(`document.querySelectorAll("#shard-regions tr").length > 2 && ${replicasOn(1)} > 0`);
+    await page.waitFor(
+      `document.querySelectorAll("#shard-regions tr").length > 2 && ${replicasOn(1)} > 0`,
+    );
     await click("[data-store='1']");
     await page.waitFor(`document.querySelector("[data-store='1']").value === "start"`);
     await page.waitFor(`${replicasOn(1)} === 0`);

@@ -84,7 +84,11 @@ class ShardedService extends ManagedService {
     }
     const listener = await (context.ports ?? new PortMemory(dataDir, log)).claim(
       { name: this.name, port: this.#port, defaultPort: SHARDED_PORT, option: "--denokv-port" },
-      (port) => listenSockets({ hostname, port }, (socket) => void this.#relay(cluster, socket).catch(() => socket.destroy())),
+      (port) =>
+        listenSockets(
+          { hostname, port },
+          (socket) => void this.#relay(cluster, socket).catch(() => socket.destroy()),
+        ),
       ({ port }) => port,
       portProblemOf,
     );
@@ -125,7 +129,8 @@ class ShardedService extends ManagedService {
 
   stats(): Record<string, number> {
     const all = this.#running?.cluster.nodes.map((node) => node.stats()) ?? [];
-    const total = (name: "leaders" | "reads" | "writes" | "watches") => all.reduce((sum, one) => sum + one[name], 0);
+    const total = (name: "leaders" | "reads" | "writes" | "watches") =>
+      all.reduce((sum, one) => sum + one[name], 0);
     return {
       nodes_running: all.length,
       regions: total("leaders"),

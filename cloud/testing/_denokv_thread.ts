@@ -17,7 +17,8 @@ await runThread<Entries>({
   async start(data, clock) {
     const fileSystem = new MemoryFileSystem({ record: false });
     const database = await Database.open("denokv", { fileSystem });
-    const puts = (entries: Entries) => entries.map(([key, value]) => ({ type: "put", key, value } as const));
+    const puts = (entries: Entries) =>
+      entries.map(([key, value]) => ({ type: "put", key, value } as const));
     await database.write(puts(data));
     const server = await KvConnectServer.start({ port: 0, token: TOKEN, database, clock });
     return {
@@ -29,7 +30,9 @@ await runThread<Entries>({
           ...puts(entries.slice(0, -1)),
         ]),
       setReadOnly(isReadOnly) {
-        fileSystem.fail = isReadOnly ? ({ name }) => name === "append" ? "short" : undefined : undefined;
+        fileSystem.fail = isReadOnly
+          ? ({ name }) => name === "append" ? "short" : undefined
+          : undefined;
         return Promise.resolve();
       },
       close: () => server.close().then(() => database.close()),

@@ -1,4 +1,5 @@
 import { checkOptions, oneOf, type OptionRules } from "../../_internal/options.ts";
+import { activeSpan, inClientSpan } from "../../_internal/trace/tracer.ts";
 import {
   DatabaseClosedError,
   DatabaseOptionsError,
@@ -32,6 +33,12 @@ const TRANSACTION_RULES: OptionRules<TransactionOptions> = {
 };
 const DEFAULT_RETRIES = 64;
 
+const ATTRIBUTES = { "db.system": "groundwork.sharded" };
+
+function traced<T>(name: string, run: () => Promise<T>): Promise<T> {
+  return activeSpan() === undefined ? run() : inClientSpan(`sharded ${name}`, ATTRIBUTES, run);
+}
+
 /** Reads, writes and transactions on a whole cluster. */
 export class ClusterAccess implements Access {
   readonly coordinator: Coordinator;
@@ -47,14 +54,18 @@ export class ClusterAccess implements Access {
     if (this.#isClosed) throw new DatabaseClosedError("client");
   }
 
-  async getMany(
+  getMany(
     keys: readonly Uint8Array[],
     options: ShardedReadOptions,
   ): Promise<(Entry | undefined)[]> {
     this.#usable();
-    return keys.length === 1 && !options.maxStalenessMs
-      ? [await this.coordinator.get(keys[0]!, options.signal)]
-      : await (await this.coordinator.snapshot(options)).getMany(keys);
+    return traced(
+      "get",
+      async () =>
+        keys.length === 1 && !options.maxStalenessMs
+          ? [await this.coordinator.get(keys[0]!, options.signal)]
+          : await (await this.coordinator.snapshot(options)).getMany(keys),
+    );
   }
 
   pages(options: ShardedReadOptions): Promise<PageSource> {
@@ -67,7 +78,7 @@ export class ClusterAccess implements Access {
     this.#usable();
     this.#running++;
     try {
-      await run();
+      await traced("commit", run);
     } finally {
       if (--this.#running === 0) this.#onIdle?.();
     }

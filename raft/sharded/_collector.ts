@@ -126,7 +126,7 @@ export function collectGarbage(
     while (!signal.aborted) {
       try {
         const nowTs = await regions.timestamp({ signal });
-        await collector.round(Math.max(0, nowTs - historyMs * 1_000));
+        await collector.round(Math.max(0, Math.floor(nowTs - historyMs * 1_000)));
       } catch (error) {
         if (!signal.aborted) {
           log?.(logEntry("warn", "old versions were not collected", { error }, clock));

@@ -1,6 +1,7 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { ManualClock } from "../../_internal/manual_clock.ts";
 import { immediate } from "../../_internal/time.ts";
+import { Tracer } from "../../_internal/trace/tracer.ts";
 import { LimitError } from "../../kv/mod.ts";
 import { ClusterAccess } from "./_cluster_access.ts";
 import { Collector } from "./_collector.ts";
@@ -215,4 +216,17 @@ Deno.test("writes past a limit are refused before anything is sent", async () =>
     ),
     Array(3).fill(valueBytes),
   );
+});
+
+Deno.test("reads and commits inside a trace are spans", async () => {
+  const { access, put } = setUp();
+  const names: string[] = [];
+  await new Tracer({ exporter: { export: ({ name }) => void names.push(name) } }).run(
+    "request",
+    async () => {
+      await put("a", "1");
+      await access.getMany([bytes("a")], {});
+    },
+  );
+  assertEquals(names, ["sharded commit", "sharded get", "request"]);
 });
