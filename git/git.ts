@@ -10,6 +10,7 @@ import {
   type OptionRules,
   truthy,
 } from "../_internal/options.ts";
+import { Mutex } from "../_internal/sync/mutex.ts";
 import { type ByteString, decodeText, encodeText, fromByteString, toByteString } from "./_bytes.ts";
 import { absolutePath, directoryName, exists } from "./_files.ts";
 import { type ProcessOptions, withProcess } from "./_process.ts";
@@ -252,7 +253,7 @@ export class Git {
   readonly directory: string;
   readonly #env: Record<string, string>;
   readonly #settings: GlobalOptions["overrides"];
-  #queue: Promise<unknown> = Promise.resolve();
+  readonly #mutex = new Mutex();
 
   private constructor(directory: string, options: GitOptions) {
     const rules = { config: "object", env: "object", hooks: "boolean" } as const;
@@ -339,7 +340,7 @@ export class Git {
 
   /** Waits for earlier calls, then runs with this instance's directory, environment and settings. */
   #enter<T>(options: Partial<ProcessOptions>, run: () => Promise<T>): Promise<T> {
-    const result = this.#queue.then(() =>
+    return this.#mutex.run(() =>
       withProcess(
         { cwd: this.directory, env: this.#env, input: new Uint8Array(), ...options },
         () => {
@@ -348,8 +349,6 @@ export class Git {
         },
       )
     );
-    this.#queue = result.catch(() => {});
-    return result;
   }
 
   /** Calls a verb in a new context. */

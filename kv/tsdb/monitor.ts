@@ -1,6 +1,7 @@
 import { resolve } from "@std/path";
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { checkOptions, either, integer, oneOf, type OptionRules } from "../../_internal/options.ts";
+import { Mutex } from "../../_internal/sync/mutex.ts";
 import { type Internals, internalsOf } from "./_internals.ts";
 import { toLabelObject } from "./_labels.ts";
 import { type ConfigSource, loadConfig, type MonitorConfig } from "./_monitor_config.ts";
@@ -82,7 +83,7 @@ export class Monitor implements AsyncDisposable {
   #pools = new Map<string, ScrapePool>();
   #config!: MonitorConfig;
   /** Reloads and the close take turns. */
-  #changing: Promise<unknown> = Promise.resolve();
+  readonly #changes = new Mutex();
   #closed: Promise<void> | undefined;
 
   private constructor(db: TimeSeries, options: MonitorOptions) {
@@ -138,8 +139,7 @@ export class Monitor implements AsyncDisposable {
    */
   async reload(): Promise<void> {
     if (this.#closed) throw new TimeSeriesError("closed", "Cannot reload: the monitor is closed");
-    const applied = this.#changing.then(() => this.#apply(loadConfig(this.#source)));
-    this.#changing = applied.catch(() => {});
+    const applied = this.#changes.run(() => this.#apply(loadConfig(this.#source)));
     await applied;
   }
 
@@ -229,7 +229,7 @@ export class Monitor implements AsyncDisposable {
 
   /** Stops scrapes and rules, and gives unsent alerts two seconds. It marks no series stale. */
   close(): Promise<void> {
-    return this.#closed ??= this.#changing.then(async () => {
+    return this.#closed ??= this.#changes.run(async () => {
       this.#signal?.removeEventListener("abort", this.#abort);
       const pools = Array.from(this.#pools.values(), (pool) => pool.close(false));
       await Promise.all([...pools, this.#rules.close()]);

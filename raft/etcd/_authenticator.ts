@@ -1,5 +1,6 @@
 /** Turns passwords into tokens, and tokens and certificates into user names. */
 import { randomBytes } from "node:crypto";
+import { Mutex } from "../../_internal/sync/mutex.ts";
 import { signJwt, verifyJwt } from "../../web/middleware/mod.ts";
 import { type Backend, type Context, INTERNAL } from "./_backend.ts";
 import { hashPassword, verifyPassword } from "./_bcrypt.ts";
@@ -21,7 +22,7 @@ export class Authenticator {
   readonly #backend: Backend;
   readonly #options: EtcdAuthOptions;
   readonly #ttlMs: number;
-  #lastHash: Promise<unknown> = Promise.resolve();
+  readonly #hashes = new Mutex();
   #queuedHashes = 0;
 
   constructor(backend: Backend) {
@@ -39,8 +40,7 @@ export class Authenticator {
   async #inTurn<T>(run: () => Promise<T>): Promise<T> {
     if (this.#queuedHashes >= MAX_QUEUED_HASHES) throw etcdError("too many requests");
     this.#queuedHashes++;
-    const result = this.#lastHash.then(run, run).finally(() => this.#queuedHashes--);
-    this.#lastHash = result;
+    const result = this.#hashes.run(run).finally(() => this.#queuedHashes--);
     return await result;
   }
 

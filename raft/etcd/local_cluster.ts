@@ -1,6 +1,7 @@
 import { join } from "@std/path";
 import type { OptionRules } from "../../_internal/options.ts";
 import { absolutePath } from "../../_internal/platform.ts";
+import { Mutex } from "../../_internal/sync/mutex.ts";
 import { deadline } from "../../_internal/time.ts";
 import { PATH } from "../_options.ts";
 import { RaftError } from "../errors.ts";
@@ -64,7 +65,7 @@ export class LocalCluster implements AsyncDisposable {
   readonly #members = new Map<MemberId, EtcdMember>();
   readonly #partitioned = new Set<MemberId>();
   /** Starts and stops run one after another. */
-  #lastChange: Promise<unknown> = Promise.resolve();
+  readonly #changes = new Mutex();
   #isClosed = false;
 
   private constructor({ onMessage, onFailure, ...options }: LocalClusterOptions) {
@@ -142,7 +143,7 @@ export class LocalCluster implements AsyncDisposable {
 
   #change(id: MemberId, run: () => Promise<void>): Promise<void> {
     checkId(id);
-    return this.#lastChange = this.#lastChange.then(run, run);
+    return this.#changes.run(run);
   }
 
   /** Stops a member. */

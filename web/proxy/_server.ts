@@ -1,5 +1,6 @@
 /** The proxy as the command runs it: with its ports, its certificates and reloads. */
 import type { Log } from "../../_internal/log.ts";
+import { Mutex } from "../../_internal/sync/mutex.ts";
 import { listen } from "../_command_listen.ts";
 import type { Handler, QuicProtocol } from "../handler.ts";
 import { serveTls, type TlsServer } from "../http2/tls_server.ts";
@@ -63,7 +64,7 @@ export class ProxyServer implements AsyncDisposable {
   #tlsServer: TlsServer | undefined;
   #config: ProxyConfig;
   #admin: Handler | undefined;
-  #reloading: Promise<unknown> = Promise.resolve();
+  readonly #reloads = new Mutex();
 
   private constructor(
     config: ProxyConfig,
@@ -186,7 +187,7 @@ export class ProxyServer implements AsyncDisposable {
    * @throws {Error} If the configuration is invalid or has other ports. All of the old one stays then.
    */
   reload(read: () => ProxyConfig): Promise<void> {
-    const reloading = this.#reloading.then(async () => {
+    return this.#reloads.run(async () => {
       this.#certificates.rereadFiles();
       const config = read();
       if (JSON.stringify(portsOf(config)) !== JSON.stringify(portsOf(this.#config))) {
@@ -197,15 +198,13 @@ export class ProxyServer implements AsyncDisposable {
       prepared.commit();
       this.#certificates.keep();
     });
-    this.#reloading = reloading.catch(() => {});
-    return reloading;
   }
 
   /** Closes the ports, and resolves when the requests that run are complete. */
   async close(): Promise<void> {
     await Promise.all(this.#servers.map((server) => server.close()));
     await this.#proxy.close();
-    await this.#reloading;
+    await this.#reloads.run(() => {});
     this.#certificates.close();
   }
 

@@ -1,3 +1,4 @@
+import { Mutex } from "../../_internal/sync/mutex.ts";
 import { systemClock } from "../../_internal/time.ts";
 import type { ConnectionInfo } from "../handler.ts";
 import { HttpError } from "../http_error.ts";
@@ -47,7 +48,7 @@ export class ReverseProxy implements AsyncDisposable {
   #table = new RouteTable();
   #trusted: TrustedProxies | undefined;
   #cache: HttpCache | undefined;
-  #reloading: Promise<void> = Promise.resolve();
+  readonly #reloads = new Mutex();
   #isClosed = false;
 
   private constructor(options: ReverseProxyOptions) {
@@ -158,9 +159,7 @@ export class ReverseProxy implements AsyncDisposable {
    * @throws {TypeError | RangeError} As {@linkcode start} does; the options in use stay then.
    */
   reload(options: ReverseProxyOptions): Promise<void> {
-    const reloading = this.#reloading.then(() => this.#apply(options));
-    this.#reloading = reloading.catch(() => {});
-    return reloading;
+    return this.#reloads.run(() => this.#apply(options));
   }
 
   #prepare(options: ReverseProxyOptions) {
@@ -228,7 +227,7 @@ export class ReverseProxy implements AsyncDisposable {
   /** Ends health checks and pooled connections. Requests that run fail, so shut the server down first. */
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#reloading;
+    await this.#reloads.run(() => {});
     this.#replaceTable(new RouteTable());
     this.#metrics?.close();
     await this.#environment.close();

@@ -1,3 +1,4 @@
+import { Mutex } from "../../_internal/sync/mutex.ts";
 import { sleep } from "../../_internal/time.ts";
 import type { RateLimitStore, RateStateChange } from "./shared_rate_limiter.ts";
 
@@ -56,7 +57,7 @@ export class RedisRateLimitStore implements RateLimitStore {
   readonly #client: RedisLike;
   readonly #send: (name: string, ...args: string[]) => Promise<unknown>;
   #hasScripts = true;
-  #lastTransaction: Promise<unknown> = Promise.resolve();
+  readonly #transactions = new Mutex();
 
   /**
    * Uses a connected client, which stays the caller's to close.
@@ -106,7 +107,7 @@ export class RedisRateLimitStore implements RateLimitStore {
     }
     if ("session" in this.#client) return await swapInSession(this.#client as SessionLender, swap);
     const run = () => this.#swapOnConnection(swap);
-    return await (this.#lastTransaction = this.#lastTransaction.then(run, run));
+    return await this.#transactions.run(run);
   }
 
   async #swapOnConnection({ key, expected, value, ttlMs }: Swap): Promise<boolean> {

@@ -1,5 +1,6 @@
 /** A whole cluster in one process, for tests. */
 import { checkOptions } from "../../../_internal/options.ts";
+import { Mutex } from "../../../_internal/sync/mutex.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import { keySlot, SLOTS } from "../../_key_slot.ts";
 import { checkReserved, RECORD } from "../_configure.ts";
@@ -144,7 +145,7 @@ class ServerCluster implements RedisServerCluster {
   readonly #stopped = new Set<Member>();
   readonly #targets = new Targets();
   /** The end of the last change. */
-  #changed: Promise<unknown> = Promise.resolve();
+  readonly #changes = new Mutex();
 
   constructor(members: readonly Member[]) {
     this.#members = members;
@@ -198,9 +199,7 @@ class ServerCluster implements RedisServerCluster {
   }
 
   #change<T>(run: () => Promise<T>): Promise<T> {
-    const done = this.#changed.then(run);
-    this.#changed = done.catch(() => {});
-    return done;
+    return this.#changes.run(run);
   }
 
   /** Whether a member has the same view of another as that has of itself, and could send it a message. */

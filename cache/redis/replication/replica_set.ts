@@ -1,5 +1,6 @@
 /** A primary, its replicas and a Sentinel in one process, for tests. */
 import { checkOptions } from "../../../_internal/options.ts";
+import { Mutex } from "../../../_internal/sync/mutex.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
 import { checkReserved, RECORD } from "../_configure.ts";
 import type { Engine } from "../_engine.ts";
@@ -92,7 +93,7 @@ class ReplicaSet implements RedisReplicaSet {
   readonly #sentinel: Node;
   #primary: Node;
   /** The end of the last change: they run one at a time. */
-  #changed: Promise<unknown> = Promise.resolve();
+  readonly #changes = new Mutex();
 
   constructor(readonly name: string, sentinel: Node, nodes: readonly Node[]) {
     this.#sentinel = sentinel;
@@ -132,9 +133,7 @@ class ReplicaSet implements RedisReplicaSet {
   }
 
   #change<T>(run: () => Promise<T>): Promise<T> {
-    const done = this.#changed.then(run);
-    this.#changed = done.catch(() => {});
-    return done;
+    return this.#changes.run(run);
   }
 
   /** Points all replicas at the primary, and waits until they follow it. */

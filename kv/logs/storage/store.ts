@@ -5,6 +5,7 @@
  */
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
+import { Mutex } from "../../../_internal/sync/mutex.ts";
 import type { Timer } from "../../../_internal/time.ts";
 import { formatLabels, labelsKey } from "../../tsdb/_labels.ts";
 import { LogsError } from "../errors.ts";
@@ -32,17 +33,6 @@ const MAINTENANCE_MS = 60_000;
 const MAX_HEAD_AGE_MS = 3_600_000;
 const RATE_SECONDS = 5;
 
-/** Runs tasks one after the other. */
-class Serial {
-  #last: Promise<unknown> = Promise.resolve();
-
-  run<Result>(task: () => Result | Promise<Result>): Promise<Result> {
-    const result = this.#last.then(task);
-    this.#last = result.catch(() => {});
-    return result;
-  }
-}
-
 export class Store {
   readonly contents: Contents;
   readonly listeners: Set<Listener> = new Set();
@@ -50,9 +40,9 @@ export class Store {
   readonly #admission: Admission;
   readonly #batchIds = new BatchIds();
   /** Changes to the log and the head. */
-  readonly #writes = new Serial();
+  readonly #writes = new Mutex();
   /** Changes to existing segments. */
-  readonly #rewrites = new Serial();
+  readonly #rewrites = new Mutex();
   readonly #counts = { linesWritten: 0, linesRefused: 0, duplicateBatches: 0 };
   /** The lines that were stored in each of the last seconds. */
   readonly #recent = new Map<number, number>();

@@ -1,5 +1,6 @@
 /** The indexes of this server, with their settings, aliases and templates. */
 import { type Log, logEntry } from "../../../_internal/log.ts";
+import { Mutex } from "../../../_internal/sync/mutex.ts";
 import type { Clock } from "../../../_internal/time.ts";
 import { mappingOf } from "../_internals.ts";
 import { DEFAULT_SEARCH_LIMITS, type SearchLimits } from "../options.ts";
@@ -69,7 +70,7 @@ export class Catalog {
   readonly #entries = new Map<string, Entry | Failure>();
   /** The indexes that are not published yet, each with its definition. */
   readonly #hidden = new Map<string, string>();
-  #changed: Promise<unknown> = Promise.resolve();
+  readonly #changes = new Mutex();
   #isClosed = false;
 
   private constructor(options: CatalogOptions) {
@@ -170,9 +171,7 @@ export class Catalog {
 
   /** Makes changes one after the other. */
   apply(change: Change): Promise<void> {
-    const done = this.#changed.then(() => this.#apply(change));
-    this.#changed = done.catch(() => {});
-    return done;
+    return this.#changes.run(() => this.#apply(change));
   }
 
   #save(changed: Partial<ServerState>): void {
@@ -290,7 +289,7 @@ export class Catalog {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    await this.#changed;
+    await this.#changes.run(() => {});
     const { indexes = {} } = this.#options;
     const closed = await Promise.allSettled(
       [...this.#entries].map(([name, entry]) =>

@@ -1,5 +1,6 @@
 import { createHash } from "node:crypto";
 import { checkOptions, checkValue, either, type OptionPolicy } from "../../../_internal/options.ts";
+import { Mutex } from "../../../_internal/sync/mutex.ts";
 import { SearchError } from "../errors.ts";
 import type { Query } from "../query.ts";
 import type { SearchRequest, SearchResult } from "../request.ts";
@@ -168,7 +169,7 @@ function pageIn(entry: Entry): Page {
 export class PageIndex implements AsyncDisposable {
   readonly #index: SearchIndex<Entry>;
   /** Each write decides by what the earlier ones have left, so they take turns. */
-  #lastWrite: Promise<unknown> = Promise.resolve();
+  readonly #writes = new Mutex();
 
   private constructor(index: SearchIndex<Entry>) {
     this.#index = index;
@@ -296,9 +297,7 @@ export class PageIndex implements AsyncDisposable {
   }
 
   #inTurn<Result>(write: () => Promise<Result>): Promise<Result> {
-    const result = this.#lastWrite.then(write);
-    this.#lastWrite = result.catch(() => {});
-    return result;
+    return this.#writes.run(write);
   }
 
   async #ids(query: Query): Promise<string[]> {
