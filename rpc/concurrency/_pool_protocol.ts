@@ -1,10 +1,20 @@
-/** The messages between a pool and its workers. A worker has one call at a time, so they need no ids. */
-import type { Transferable } from "node:worker_threads";
+/** The messages between a pool and its workers. A worker has one call at a time. */
+import type { MessagePort, Transferable } from "node:worker_threads";
 import type { ErrorData } from "../_errors.ts";
 
 export const CALL = 0, CANCEL = 1, READY = 2, RESULT = 3, FAILURE = 4;
 
-export type ToWorker = [typeof CALL, method: string, args: unknown[]] | [typeof CANCEL];
+/** The `workerData` of a pool's thread. */
+export interface Link {
+  readonly port: MessagePort;
+  /** The number of calls that were posted, on which a worker that has just answered sleeps. */
+  readonly calls: Int32Array;
+}
+
+export type ToWorker = [typeof CALL, method: string, args: unknown[]] | [
+  typeof CANCEL,
+  callNumber: number,
+];
 export type FromWorker = [typeof READY] | [typeof RESULT, unknown] | [typeof FAILURE, ErrorData];
 
 /** The buffers that `transfer()` has attached to values. */

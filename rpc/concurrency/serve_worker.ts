@@ -1,10 +1,21 @@
-import { parentPort } from "node:worker_threads";
+import { receiveMessageOnPort, workerData } from "node:worker_threads";
+import { systemClock } from "../../_internal/time.ts";
 import { describeError } from "../_errors.ts";
 import { offerOf } from "../_methods.ts";
 import { enterContext, type RpcContext } from "../context.ts";
 import { RpcError } from "../rpc_error.ts";
-import { CANCEL, FAILURE, READY, RESULT, takeTransfers, type ToWorker } from "./_pool_protocol.ts";
+import {
+  CANCEL,
+  FAILURE,
+  type Link,
+  READY,
+  RESULT,
+  takeTransfers,
+  type ToWorker,
+} from "./_pool_protocol.ts";
 
+/** For this long a worker takes calls without its event loop, which is slower to wake it. */
+const BURST_MS = 10;
 const NO_METADATA = Object.freeze({});
 
 class Call implements RpcContext {
@@ -40,26 +51,46 @@ class Call implements RpcContext {
  * @throws {TypeError} Outside of a worker.
  */
 export function serveWorker(service: object): void {
-  const port = parentPort;
-  if (!port) throw new TypeError("Cannot use serveWorker(): this thread is not a pool's worker");
+  const { port, calls }: Link = workerData ?? {};
+  if (!port || !calls) {
+    throw new TypeError("Cannot use serveWorker(): this thread is not a pool's worker");
+  }
   const { methods } = offerOf("the worker", service);
   let current: Call | undefined;
+  let started = 0;
   const fail = (error: unknown) => port.postMessage([FAILURE, describeError(error)]);
   const succeed = (value: unknown) => port.postMessage([RESULT, value], takeTransfers([value]));
-  port.on("message", (message: ToWorker) => {
-    if (message[0] === CANCEL) return current?.cancel();
+  /** Tells whether it has answered a call. */
+  const handle = (message: ToWorker): boolean => {
+    if (message[0] === CANCEL) {
+      if (message[1] === started) current?.cancel();
+      return false;
+    }
+    started = started + 1 | 0;
     const [, name, args] = message;
     const outer = enterContext(current = new Call(name, args));
     try {
       const method = methods.get(name);
       if (!method) throw new RpcError("not_found", `The worker has no method ${name}`);
       const result = method.apply(service, args) as PromiseLike<unknown> | undefined;
-      if (typeof result?.then === "function") Promise.resolve(result).then(succeed).catch(fail);
-      else succeed(result);
+      if (typeof result?.then === "function") {
+        Promise.resolve(result).then(succeed).catch(fail);
+        return false;
+      }
+      succeed(result);
     } catch (error) {
       fail(error);
     } finally {
       enterContext(outer);
+    }
+    return true;
+  };
+  port.on("message", (first: ToWorker) => {
+    const endMs = systemClock.monotonic() + BURST_MS;
+    for (let message: ToWorker | undefined = first; message && handle(message);) {
+      const leftMs = endMs - systemClock.monotonic();
+      if (leftMs <= 0 || Atomics.wait(calls, 0, started, leftMs) === "timed-out") return;
+      message = receiveMessageOnPort(port)?.message;
     }
   });
   port.postMessage([READY]);

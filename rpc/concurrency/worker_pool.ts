@@ -1,5 +1,5 @@
 import { availableParallelism } from "node:os";
-import { type Transferable, Worker } from "node:worker_threads";
+import { MessageChannel, type Transferable, Worker } from "node:worker_threads";
 import { checkOptions, either, integer, oneOf } from "../../_internal/options.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import {
@@ -13,7 +13,15 @@ import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
 import { restoreError } from "../_errors.ts";
 import { createStub } from "../_stub.ts";
 import { RpcError } from "../rpc_error.ts";
-import { CALL, CANCEL, FAILURE, type FromWorker, READY, takeTransfers } from "./_pool_protocol.ts";
+import {
+  CALL,
+  CANCEL,
+  FAILURE,
+  type FromWorker,
+  type Link,
+  READY,
+  takeTransfers,
+} from "./_pool_protocol.ts";
 
 /** Options of {@linkcode WorkerPool.start}. */
 export interface WorkerPoolOptions {
@@ -57,7 +65,7 @@ interface Request {
 
 type Call = Waiter<unknown, Request>;
 
-interface Thread {
+interface Thread extends Link {
   readonly worker: Worker;
   call: Call | undefined;
   grace: Timer | undefined;
@@ -138,8 +146,11 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
   }
 
   async #spawn(): Promise<void> {
-    const worker = new Worker(this.#path);
-    const thread: Thread = { worker, call: undefined, grace: undefined };
+    const { port1: port, port2 } = new MessageChannel();
+    const calls = new Int32Array(new SharedArrayBuffer(4));
+    const workerData: Link = { port: port2, calls };
+    const worker = new Worker(this.#path, { workerData, transferList: [port2] });
+    const thread: Thread = { worker, port, calls, call: undefined, grace: undefined };
     const ready = Promise.withResolvers<void>();
     let isReady = false;
     const end = (cause: unknown) => {
@@ -148,13 +159,15 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
     };
     this.#threads.add(thread);
     worker.on("error", end).on("exit", (code) => end(new Error(`It exited with code ${code}`)));
-    worker.on("message", (message: FromWorker) => {
+    port.on("message", (message: FromWorker) => {
       if (!this.#threads.has(thread)) return;
       if (message[0] === READY) ready.resolve(void (isReady = true));
       else if (message[0] === FAILURE) thread.call?.reject(restoreError(message[1]));
       else thread.call?.resolve(message[1]);
       this.#feed(thread);
     });
+    // The worker alone decides whether the pool keeps the process alive.
+    port.unref();
     try {
       await deadline(ready.promise, this.#options.startTimeoutMs, () => {
         throw new Error("It has not called serveWorker() in time");
@@ -180,6 +193,7 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
     if (!this.#threads.delete(thread)) return false;
     if (this.#idle.includes(thread)) this.#idle.splice(this.#idle.indexOf(thread), 1);
     thread.grace?.cancel();
+    thread.port.close();
     const exit = thread.worker.terminate().finally(() => this.#exits.delete(exit));
     this.#exits.add(exit);
     return true;
@@ -203,7 +217,9 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
       const request = thread.call.data;
       request.thread = thread;
       try {
-        return thread.worker.postMessage([CALL, request.method, request.args], request.transfers);
+        thread.port.postMessage([CALL, request.method, request.args], request.transfers);
+        Atomics.add(thread.calls, 0, 1);
+        return void Atomics.notify(thread.calls, 0);
       } catch (error) {
         thread.call.reject(error);
       }
@@ -247,7 +263,7 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
       this.#queued--;
       return this.#onDrained?.();
     }
-    thread.worker.postMessage([CANCEL]);
+    thread.port.postMessage([CANCEL, thread.calls[0]]);
     thread.grace = systemClock.after(this.#options.cancelGraceMs, () => this.#lose(thread, reason));
   }
 
