@@ -45,7 +45,10 @@ export function holdAtEnd(isBench: boolean): string {
     return;
   }
   for (const type of ["error", "unhandledrejection"]) addEventListener(type, () => hold(type));
-  if (${isBench}) addEventListener("unload", () => hold("unload"));
+  // Inside Deno.exit() an evaluation can make Deno panic. At a natural end the recorder has left already.
+  let isNaturalEnd = false;
+  addEventListener("beforeunload", () => isNaturalEnd = !${isBench});
+  addEventListener("unload", () => isNaturalEnd || hold("unload"));
   holdBefore(globalThis.Worker?.prototype, "terminate");
   if (globalThis.WorkerGlobalScope) holdBefore(globalThis, "close");
 `);

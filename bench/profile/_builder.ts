@@ -25,6 +25,13 @@ export function framesOf({ stacks }: Pick<Profile, "stacks">, stack: number): nu
 /** Two numbers below this make one exact key. */
 const KEY_BASE = 2 ** 26;
 
+/** A name with more frames than this, such as that of anonymous functions, gets a table. */
+const MAX_LISTED_FRAMES = 32;
+
+function keyOf(file: string, startLine: number, line: number): string {
+  return `${startLine} ${line} ${file}`;
+}
+
 /** Collects the parts of a profile, within its limits. */
 export class ProfileBuilder {
   readonly frames: Frame[] = [];
@@ -32,8 +39,8 @@ export class ProfileBuilder {
   readonly samples: Sample[] = [];
   readonly #limits: ProfileLimits;
   readonly #depths: number[] = [];
-  /** By file, name and lines: a key joined from the strings would cost more than parsing them did. */
-  readonly #frameIds = new Map<string, Map<string, Map<number, number>>>();
+  /** By name, and then by file and lines: a key joined from them would cost more than parsing did. */
+  readonly #frameIds = new Map<string, number[] | Map<string, number>>();
   readonly #stackIds = new Map<number, number>();
 
   constructor(limits: ProfileLimits) {
@@ -49,12 +56,25 @@ export class ProfileBuilder {
   }
 
   frame(name: string, file = "", startLine = 0, line: number = startLine): number {
-    const names = entryOf(this.#frameIds, file, () => new Map<string, Map<number, number>>());
-    const lines = entryOf(names, name, () => new Map<number, number>());
-    const key = startLine + (line - startLine) * KEY_BASE;
-    let id = lines.get(key);
-    if (id === undefined) {
-      lines.set(key, id = this.append(this.frames, { name, file, startLine, line }));
+    let known = this.#frameIds.get(name);
+    if (known === undefined) this.#frameIds.set(name, known = []);
+    const { frames } = this;
+    if (!Array.isArray(known)) {
+      const add = () => this.append(frames, { name, file, startLine, line });
+      return entryOf(known, keyOf(file, startLine, line), add);
+    }
+    for (let at = 0; at < known.length; at++) {
+      const frame = frames[known[at]!]!;
+      if (frame.line === line && frame.startLine === startLine && frame.file === file) {
+        return known[at]!;
+      }
+    }
+    const id = this.append(frames, { name, file, startLine, line });
+    if (known.push(id) > MAX_LISTED_FRAMES) {
+      const keys = known.map((one) =>
+        keyOf(frames[one]!.file, frames[one]!.startLine, frames[one]!.line)
+      );
+      this.#frameIds.set(name, new Map(known.map((one, at) => [keys[at]!, one])));
     }
     return id;
   }

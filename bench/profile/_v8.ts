@@ -151,20 +151,20 @@ export function addCpuProfile(json: CpuProfile, builder: ProfileBuilder, merging
   }
   const endUs = numberOf(json.endTime, "endTime");
   let timeUs = numberOf(json.startTime, "startTime");
-  const counts = new Float64Array(nodes.length);
-  const timesUs = new Float64Array(nodes.length);
+  // The count and the time of a node share a cache line, since samples visit nodes in any order.
+  const sums = new Float64Array(2 * nodes.length);
   if (samples.length === 0 && !merging) {
-    nodes.forEach((node, index) => counts[index] = numberOf(node.hitCount ?? 0, "hitCount"));
+    const counts = nodes.map((node) => numberOf(node.hitCount ?? 0, "hitCount"));
     const sampleUs = (endUs - timeUs) / (counts.reduce((sum, count) => sum + count, 0) || 1);
-    counts.forEach((count, index) => timesUs[index] = count * sampleUs);
+    counts.forEach((count, index) => sums.set([count, count * sampleUs], 2 * index));
   }
   const maxUs = merging?.maxSampleUs ?? Infinity;
   for (let at = 0; at < samples.length; at++) {
     const index = indexOf(samples[at]!);
     timeUs += numberOf(deltas[at], "timeDeltas");
     const durationUs = Math.max(0, at + 1 < samples.length ? deltas[at + 1]! : endUs - timeUs);
-    counts[index]!++;
-    timesUs[index]! += Math.min(durationUs, maxUs);
+    sums[2 * index]!++;
+    sums[2 * index + 1]! += Math.min(durationUs, maxUs);
     merging?.tick?.(stacks[index]!, timeUs, durationUs);
   }
 
@@ -172,10 +172,10 @@ export function addCpuProfile(json: CpuProfile, builder: ProfileBuilder, merging
     ((stack, count, nanoseconds) => builder.sample(stack, [count, nanoseconds]));
   for (let index = 0; index < nodes.length; index++) {
     const { callFrame, positionTicks } = nodes[index]!;
-    let count = counts[index]!;
+    let count = sums[2 * index]!;
     if (count === 0 || callFrame.functionName === IDLE) continue;
     const stack = stacks[index]!;
-    let nanoseconds = Math.round(timesUs[index]! * 1_000);
+    let nanoseconds = Math.round(sums[2 * index + 1]! * 1_000);
     const lines = stack < 0 ? NO_ITEMS : listOf(positionTicks, "positionTicks");
     let ticksLeft = 0;
     for (const line of lines) ticksLeft += Math.max(0, numberOf(line?.ticks, "ticks"));
