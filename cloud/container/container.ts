@@ -248,18 +248,26 @@ function requestOf(options: ContainerOptions): object {
 
 type Upgraded = NonNullable<Awaited<ReturnType<EngineClient["request"]>>["upgraded"]>;
 
-/** A program need not read its input, so a write that fails is not an error. */
-async function feed(connection: Upgraded, input: ContainerOptions["input"]): Promise<void> {
+/** Sends the input. A program need not read it, so only a failure of the input itself is reported. */
+async function feed(
+  connection: Upgraded,
+  input: ContainerOptions["input"],
+  onError: (error: unknown) => void,
+): Promise<void> {
+  const whole = typeof input === "string"
+    ? new TextEncoder().encode(input)
+    : input instanceof Uint8Array
+    ? Uint8Array.from(input)
+    : undefined;
   try {
     for await (
-      const chunk of input instanceof ReadableStream
-        ? input
-        : [typeof input === "string" ? new TextEncoder().encode(input) : input?.slice()]
+      const chunk of input instanceof ReadableStream ? input : whole?.length ? [whole] : []
     ) {
-      if (chunk?.length) await connection.write(chunk);
+      checkValue("Container", "input", chunk, "bytes");
+      if (await connection.write(chunk).then(() => false, () => true)) break;
     }
-  } catch {
-    // The input ends here.
+  } catch (error) {
+    onError(error);
   }
   await connection.closeWrite().catch(() => {});
 }
@@ -292,6 +300,7 @@ export class Container implements AsyncDisposable {
   readonly #client: EngineClient;
   readonly #hasTerminal: boolean;
   readonly #cleanup = new DisposableStack();
+  readonly #inputErrors: unknown[] = [];
   #ports: Inspection["NetworkSettings"]["Ports"] = {};
   #exit: Promise<ContainerExit> | undefined;
 
@@ -330,7 +339,7 @@ export class Container implements AsyncDisposable {
           headers: UPGRADE,
         });
         container.#cleanup.defer(() => upgraded!.close());
-        feed(upgraded!, input);
+        feed(upgraded!, input, (error) => container!.#inputErrors.push(error));
       }
       await client.call("POST", `/containers/${id}/start`, { signal });
       if (options.ports?.length) {
@@ -448,16 +457,15 @@ export class Container implements AsyncDisposable {
     return Number(published);
   }
 
-  /** Waits until the container's program has ended. */
+  /** Waits until the container's program has ended. It rejects if the stream of `input` has failed. */
   wait(): Promise<ContainerExit> {
     return this.#exit ??= this.#client.call<
       { StatusCode: number; OOMKilled: boolean; TimedOut: boolean }
     >("POST", `/containers/${this.id}/wait`)
-      .then(({ StatusCode, OOMKilled, TimedOut }) => ({
-        code: StatusCode,
-        oomKilled: OOMKilled,
-        timedOut: TimedOut,
-      }));
+      .then(({ StatusCode, OOMKilled, TimedOut }) => {
+        if (this.#inputErrors.length > 0) throw this.#inputErrors[0];
+        return { code: StatusCode, oomKilled: OOMKilled, timedOut: TimedOut };
+      });
   }
 
   /**
@@ -484,8 +492,9 @@ export class Container implements AsyncDisposable {
       (await this.#client.request("POST", `/exec/${Id}/start`, { json: {}, headers: UPGRADE }))
         .upgraded!;
     const texts = ["", ""], decoders = texts.map(() => new TextDecoder());
+    const inputErrors: unknown[] = [];
     try {
-      feed(connection, input);
+      feed(connection, input, (error) => inputErrors.push(error));
       for await (
         const [stream, bytes] of unframe([
           await collect(chunksOf(connection), MAX_OUTPUT_BYTES, "the command's output"),
@@ -496,6 +505,7 @@ export class Container implements AsyncDisposable {
     } finally {
       connection.close();
     }
+    if (inputErrors.length > 0) throw inputErrors[0];
     const { ExitCode } = await this.#client.call<{ ExitCode: number }>("GET", `/exec/${Id}/json`);
     return { code: ExitCode, stdout: texts[0]!, stderr: texts[1]! };
   }

@@ -5,7 +5,7 @@ import { parseJson } from "../images/formats.ts";
 import { ImageStore, randomId } from "../images/image_store.ts";
 import type { RegistrySettings } from "../images/registry.ts";
 import { removeTree } from "../linux/root_folder.ts";
-import { exists, MNT_DETACH, raw, readFile } from "../linux/sys.ts";
+import { exists, isInUserNamespace, MNT_DETACH, raw, readFile } from "../linux/sys.ts";
 import { parseAddress } from "../network/addresses.ts";
 import { type Endpoint, type Network, Networks } from "../network/networks.ts";
 import { refuseOthers } from "../runtime/spec.ts";
@@ -72,10 +72,19 @@ export class Engine implements Surroundings {
       if (
         exists(`${folder}/container.json`) && Deno.statSync(`${folder}/container.json`).size > 0
       ) {
-        this.containers.set(
-          name,
-          new ManagedContainer(this, JSON.parse(Deno.readTextFileSync(`${folder}/container.json`))),
-        );
+        try {
+          this.containers.set(
+            name,
+            new ManagedContainer(
+              this,
+              JSON.parse(Deno.readTextFileSync(`${folder}/container.json`)),
+            ),
+          );
+        } catch (error) {
+          console.error(
+            `Cannot read the container in ${folder}, which is left as it is: ${messageOf(error)}`,
+          );
+        }
       } else {
         raw("umount2", `${folder}/view`, MNT_DETACH);
         removeTree(folder);
@@ -203,6 +212,10 @@ export class Engine implements Surroundings {
     }
     if (!host.Rootfs && typeof given.Image !== "string") {
       throw invalid("A container needs an image");
+    }
+    // Root's layers mark deleted folders in a way that a user namespace cannot read.
+    if (host.UsernsMode === "private" && !host.Rootfs && !isInUserNamespace()) {
+      throw unsupported("a user namespace for an image, as root");
     }
     const image = host.Rootfs ? undefined : this.images.get(given.Image);
     const Id = randomId(),

@@ -313,7 +313,10 @@ export class ManagedContainer {
       const onChange = (): void => {
         this.#saveOrWarn();
         this.emit(`health_status: ${health.Status}`);
-        if (health.Status === "unhealthy" && host.RestartPolicy?.Name === "on-unhealthy") {
+        if (
+          health.Status === "unhealthy" &&
+          this.record.HostConfig.RestartPolicy?.Name === "on-unhealthy"
+        ) {
           this.#terminate();
         }
       };

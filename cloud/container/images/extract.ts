@@ -19,6 +19,7 @@ import {
   stat,
   words,
   writeAll,
+  xattrNames,
 } from "../linux/sys.ts";
 
 export const MAX_UNPACKED_BYTES = 32 * 2 ** 30;
@@ -108,6 +109,14 @@ class Extraction implements Disposable {
     );
     if (stat(file.fd)!.kind !== S.LINK) {
       check(action, raw("fchmodat", AT.CWD, file.path, header.mode & 0o7777));
+    }
+    // A folder that a lower layer has too is described anew.
+    for (
+      const key of this.#options.isLayer && header.kind === "folder"
+        ? xattrNames(`${folder.path}/${name}`)
+        : []
+    ) {
+      if (!RESERVED_XATTR.test(key)) raw("lremovexattr", `${folder.path}/${name}`, key);
     }
     for (const [key, value] of header.xattrs ?? []) {
       if (RESERVED_XATTR.test(key)) continue;

@@ -2,7 +2,7 @@
 import { posix } from "node:path";
 import { tarEnd, type TarHeader, tarHeader, tarPadding } from "../../../_internal/tar.ts";
 import { CHUNK_BYTES, readChunks } from "../_streams.ts";
-import { check, Fd, list, O, raw, readLink, S, stat } from "../linux/sys.ts";
+import { check, Fd, list, O, raw, readLink, S, stat, xattrNames } from "../linux/sys.ts";
 import { type Entry, OPAQUE, RESERVED_XATTR, WHITEOUT } from "./extract.ts";
 
 const KINDS: Readonly<Record<number, TarHeader["kind"]>> = {
@@ -24,12 +24,8 @@ export interface WalkOptions {
 }
 
 function xattrsOf(path: string): Map<string, Uint8Array> {
-  const length = raw("llistxattr", path, buffer, buffer.length);
-  const names = length > 0
-    ? new TextDecoder().decode(buffer.subarray(0, length - 1)).split("\0").sort()
-    : [];
   return new Map(
-    names.map((
+    xattrNames(path).map((
       name,
     ) => [name, buffer.slice(0, Math.max(0, raw("lgetxattr", path, name, buffer, buffer.length)))]),
   );

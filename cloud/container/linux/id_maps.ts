@@ -1,5 +1,5 @@
 /** The ids of a new user namespace. */
-import { userInfo } from "node:os";
+
 import { AT, raw, readFile, writeControl } from "./sys.ts";
 
 export interface IdMapping {
@@ -49,11 +49,8 @@ export function rootlessMaps(): Record<"uid" | "gid", IdMapping[]> {
 }
 
 function userName(): string | undefined {
-  try {
-    return userInfo().username;
-  } catch {
-    return undefined;
-  }
+  const rows = (readFile("/etc/passwd") ?? "").split("\n").map((line) => line.split(":"));
+  return rows.find((fields) => fields[2] === String(raw("geteuid")))?.[0] ?? Deno.env.get("USER");
 }
 
 /** Whether this process's user namespace has only one user, so that files have no other owners. */

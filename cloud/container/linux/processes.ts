@@ -1,5 +1,5 @@
 /** Signals, exit codes, and names for processes that stay true when a pid is used again. */
-import { constants } from "node:os";
+
 import { ContainerError } from "../container_error.ts";
 import { Fd, raw, readFile, sys, words } from "./sys.ts";
 
@@ -8,6 +8,10 @@ export interface ProcessIdentity {
   pid: number;
   started: string;
 }
+
+const SIGNALS =
+  `HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP
+  TSTP TTIN TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS`.split(/\s+/);
 
 let bootId: string | undefined;
 
@@ -54,7 +58,7 @@ export function signalNumber(name: string): number {
     ? (realTime[1] === "MIN" ? 34 : 64) + Number(realTime[2] ?? 0)
     : /^\d+$/.test(bare)
     ? Number(bare)
-    : (constants.signals as unknown as Record<string, number>)[`SIG${bare}`];
+    : SIGNALS.indexOf(bare) + 1 || undefined;
   if (number !== undefined && number <= 64) return number;
   throw new ContainerError("invalid", `Invalid signal: ${name}`);
 }

@@ -1,5 +1,5 @@
 /** Paths that stay inside a folder, whatever `..` and symbolic links say (`openat2(2)`). */
-import { posix } from "node:path";
+import { joinPath, nameOf, parentOf } from "./paths.ts";
 import {
   AT,
   check,
@@ -61,7 +61,7 @@ export class RootFolder extends Fd {
     const rest = path.split("/").reverse();
     let done = "/";
     for (let links = 0; rest.length > 0;) {
-      const next = posix.join(done, rest.pop() || ".");
+      const next = joinPath(done, rest.pop() || ".");
       using entry = this.find(next, O.PATH | O.NOFOLLOW);
       if (entry === undefined || stat(entry.fd)?.kind !== S.LINK) {
         done = next;
@@ -106,7 +106,7 @@ export function removeAt(folder: number, name: string | Uint8Array, depth = 0): 
 }
 
 export function removeTree(path: string): void {
-  if (!exists(posix.dirname(path))) return;
-  using parent = open(posix.dirname(path), O.PATH);
-  removeAt(parent.fd, posix.basename(path));
+  if (!exists(parentOf(path))) return;
+  using parent = open(parentOf(path), O.PATH);
+  removeAt(parent.fd, nameOf(path));
 }

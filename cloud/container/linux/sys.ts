@@ -358,6 +358,13 @@ export function list(folder: number): string[] {
   return listBytes(folder).map((name) => decoder.decode(name)).sort();
 }
 
+/** Returns the names of a path's extended attributes, sorted, without following a link. */
+export function xattrNames(path: string): string[] {
+  const buffer = new Uint8Array(Math.max(0, raw("llistxattr", path, 0, 0)));
+  const length = buffer.length && raw("llistxattr", path, buffer, buffer.length);
+  return length > 0 ? decoder.decode(buffer.subarray(0, length - 1)).split("\0").sort() : [];
+}
+
 export function pipe(): [read: Fd, write: Fd] {
   const ends = new Int32Array(2);
   sys("pipe2", ends, O.CLOEXEC);

@@ -1,6 +1,6 @@
 /** A container's cgroup: one folder in v2, one for each controller in v1. */
-import { posix } from "node:path";
 import { ContainerError } from "../container_error.ts";
+import { joinPath, parentOf } from "../linux/paths.ts";
 import {
   AT,
   check,
@@ -59,14 +59,14 @@ function ownPaths(): Map<string, string> {
 
 /** Where a process sees its own cgroup of v1: in a container, the mount shows only that subtree. */
 function ownFolder(controller: string, path = "/"): string {
-  const folder = posix.join(MOUNT, controller, path);
+  const folder = joinPath(MOUNT, controller, path);
   return exists(folder) ? folder : `${MOUNT}/${controller}`;
 }
 
 /** The highest of this process's cgroups of v2 that is ours: the root, or one that is delegated. */
 function delegatedFolder(path = "/"): string | undefined {
   const names = path.split("/");
-  return names.map((_, index) => posix.join(MOUNT, ...names.slice(0, index + 1)))
+  return names.map((_, index) => joinPath(MOUNT, ...names.slice(0, index + 1)))
     .find((folder) => isWritable(folder) && isWritable(`${folder}/cgroup.procs`));
 }
 
@@ -131,7 +131,7 @@ export class Cgroup {
   /** Finds the place for a cgroup: an absolute path counts from the mount. Nothing is made yet. */
   static locate(path: string, resources: Resources = {}): Cgroup {
     const own = ownPaths();
-    const below = posix.join("/", path);
+    const below = joinPath(path);
     if (below === "/") {
       throw new ContainerError("invalid", "The root cgroup cannot be a container's");
     }
@@ -143,7 +143,7 @@ export class Cgroup {
     for (const name of V1_CONTROLLERS) {
       if (name === "cpuset" && !resources.cpu?.cpus && !resources.cpu?.mems) continue;
       const base = path.startsWith("/") ? `${MOUNT}/${name}` : ownFolder(name, own.get(name));
-      if (isWritable(`${base}/tasks`)) folders[name] = posix.join(Deno.realPathSync(base), below);
+      if (isWritable(`${base}/tasks`)) folders[name] = joinPath(Deno.realPathSync(base), below);
     }
     return new Cgroup(folders);
   }
@@ -161,7 +161,7 @@ export class Cgroup {
   offers(controller: string): boolean {
     const { unified } = this.folders;
     if (unified === undefined) return controller in this.folders;
-    return readFile(`${posix.dirname(unified)}/cgroup.controllers`)?.split(/\s/).includes(
+    return readFile(`${parentOf(unified)}/cgroup.controllers`)?.split(/\s/).includes(
       controller,
     ) ?? false;
   }
@@ -182,7 +182,7 @@ export class Cgroup {
   }
 
   #make(folder: string, controllers: readonly string[]): void {
-    const parent = posix.dirname(folder);
+    const parent = parentOf(folder);
     if (!exists(parent)) this.#make(parent, controllers);
     if (this.folders.unified !== undefined) {
       const enabled = readFile(`${parent}/cgroup.subtree_control`)?.trim().split(" ") ?? [];

@@ -1,5 +1,4 @@
 /** runc's command line. It is started through `seal.ts`. */
-import { resolve } from "node:path";
 import { systemClock } from "../../../_internal/time.ts";
 import { FlagError, Flags, table } from "../_flags.ts";
 import { ContainerError, messageOf, unsupported } from "../container_error.ts";
@@ -7,6 +6,7 @@ import { sendDescriptor } from "../linux/channel.ts";
 import { AsyncFd } from "../linux/poller.ts";
 import { reap, signalNumber } from "../linux/processes.ts";
 import { removeTree } from "../linux/root_folder.ts";
+import { resolvePath } from "../linux/paths.ts";
 import { exists, isInUserNamespace, poll, raw, SIGKILL, sys, writeAll } from "../linux/sys.ts";
 import { resizeTerminal, terminalSize } from "../linux/terminal.ts";
 import { isCgroupV2 } from "./cgroup.ts";
@@ -105,7 +105,7 @@ async function attend({ pid, terminal }: Launched): Promise<number> {
 
 async function create(root: string, flags: Flags, isRun: boolean): Promise<number> {
   const [id] = flags.expect(1);
-  const bundle = resolve(flags.text("bundle") ?? ".");
+  const bundle = resolvePath(flags.text("bundle") ?? ".");
   const spec = readJson<Spec>(`${bundle}/config.json`);
   const isDetached = !isRun || flags.has("detach");
   checkTerminal(spec.process, flags, isDetached);
@@ -329,7 +329,7 @@ async function main(args: readonly string[]): Promise<number> {
     const root = global.text("root") ??
       `${!isRoot && Deno.env.get("XDG_RUNTIME_DIR") || "/run"}/groundwork-runtime`;
     if (global.has("debug")) report(global, "debug", `${global.words.join(" ")} in ${root}`);
-    return await command[1](resolve(root), flags!) ?? 0;
+    return await command[1](resolvePath(root), flags!) ?? 0;
   } catch (error) {
     report(global, "error", messageOf(error));
     return global?.words[0] === "exec" ? 255 : 1;

@@ -3,6 +3,9 @@
 /** With this, V8 has no threads that could hold a lock while the process is cloned. */
 export const QUIET = "--v8-flags=--single-threaded";
 
+/** For a process that is cloned often: each clone would otherwise compile the same functions anew. */
+export const PRECOMPILED = `${QUIET},--no-lazy,--no-flush-bytecode,--no-opt,--no-maglev`;
+
 /** Returns Deno's arguments for a module, which finds its imports where this process does. */
 export function denoArguments(module: string, ...flags: string[]): string[] {
   const ownFile = (path: string): string =>

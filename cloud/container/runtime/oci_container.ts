@@ -2,11 +2,11 @@
  * A container of the runtime's command line. Its folder holds `state.json` (a {@linkcode Stored},
  * format 1) and, until it is started, the FIFO on which its process waits.
  */
-import { resolve } from "node:path";
 import { systemClock } from "../../../_internal/time.ts";
 import { ContainerError, messageOf } from "../container_error.ts";
 import { findProcess, identify, type ProcessIdentity, signalProcess } from "../linux/processes.ts";
 import { removeTree } from "../linux/root_folder.ts";
+import { resolvePath } from "../linux/paths.ts";
 import {
   AT,
   check,
@@ -75,11 +75,11 @@ export class OciContainer {
     preservedFds: number,
   ): [OciContainer, Launched] {
     checkSpec(spec);
-    spec.root.path = Deno.realPathSync(resolve(bundle, spec.root.path));
+    spec.root.path = Deno.realPathSync(resolvePath(spec.root.path, bundle));
     for (const mount of spec.mounts ?? []) {
       const isBind = mount.type === "bind" ||
         mount.options?.some((option) => /^r?bind$/.test(option));
-      if (isBind) mount.source = resolve(bundle, mount.source ?? "");
+      if (isBind) mount.source = resolvePath(mount.source ?? "", bundle);
     }
     const { resources = {}, seccomp, cgroupsPath } = spec.linux;
     const filter = seccomp && compileSeccomp(seccomp);

@@ -1,8 +1,8 @@
 /** Builds a container's file system, in its own mount namespace. */
-import { posix } from "node:path";
 import { ContainerError } from "../container_error.ts";
 import { mountOverlay, type Overlay } from "../linux/overlay.ts";
 import { RootFolder } from "../linux/root_folder.ts";
+import { joinPath, nameOf, parentOf } from "../linux/paths.ts";
 import {
   AT,
   check,
@@ -124,7 +124,7 @@ export class Rootfs {
     }
     // pivot_root() refuses a shared parent, through which the mounts would also reach the host.
     for (let at = path; raw("mount", 0, at, 0, MS.SLAVE, 0) === -E.INVAL && at !== "/";) {
-      at = posix.dirname(at);
+      at = parentOf(at);
     }
     if (overlay) mountOverlay(path, overlay);
     else check(`use ${path} as the root`, raw("mount", path, path, 0, MS.BIND | MS.REC, 0));
@@ -181,7 +181,7 @@ export class Rootfs {
       else flags = flag < 0 ? flags & ~-flag : flags | flag;
     }
     const resolved = this.#root.resolve(destination);
-    if ((type === "proc" || type === "sysfs") && resolved !== posix.resolve("/", destination)) {
+    if ((type === "proc" || type === "sysfs") && resolved !== joinPath(destination)) {
       throw new ContainerError(
         "invalid",
         `Cannot mount ${destination}: ${type} must be mounted on ordinary directory, not through a link`,
@@ -230,8 +230,8 @@ export class Rootfs {
   #makeDevice(
     { path, type, major, minor, fileMode = 0o666, uid = 0, gid = 0, source = path }: Device,
   ): void {
-    using folder = this.#root.make(posix.dirname(path));
-    const name = posix.basename(path);
+    using folder = this.#root.make(parentOf(path));
+    const name = nameOf(path);
     const kind = type === "b" ? S.BLOCK : type === "p" ? S.FIFO : S.CHARACTER;
     const result = raw(
       "mknodat",

@@ -1,0 +1,136 @@
+/** Runs programs in namespaces and cgroups of their own, so that containers never touch the machine's. */
+import { STD_FLAGS } from "../../_internal/testing/deno.ts";
+import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { sleep } from "../../_internal/time.ts";
+import { Cgroup, isCgroupV2 } from "./runtime/cgroup.ts";
+import { keepLibc } from "./linux/sys.ts";
+
+export const BUSYBOX = "/bin/busybox";
+export const CLI: string[] = [
+  Deno.execPath(),
+  "run",
+  "-A",
+  "-q",
+  "--no-check",
+  ...STD_FLAGS,
+  new URL("./cli.ts", import.meta.url).pathname,
+];
+
+export interface Output {
+  code: number;
+  out: string;
+  err: string;
+}
+
+export async function execute(
+  [program, ...args]: string[],
+  options: { input?: string; env?: Record<string, string>; cwd?: string } = {},
+): Promise<Output> {
+  const { input = "", ...rest } = options;
+  const child = new Deno.Command(program!, {
+    args,
+    ...rest,
+    stdin: "piped",
+    stdout: "piped",
+    stderr: "piped",
+  }).spawn();
+  const [{ code, stdout, stderr }] = await Promise.all([
+    child.output(),
+    new Blob([input]).stream().pipeTo(child.stdin).catch(() => {}),
+  ]);
+  return { code, out: new TextDecoder().decode(stdout), err: new TextDecoder().decode(stderr) };
+}
+
+export async function shell(script: string, cwd = "."): Promise<string> {
+  const { code, out, err } = await execute(["sh", "-ec", script], { cwd });
+  if (code !== 0) throw new Error(`${script} ended with ${code}: ${out}${err}`);
+  return out;
+}
+
+export async function has(program: string): Promise<boolean> {
+  return (await execute(["sh", "-c", `command -v ${program}`])).code === 0;
+}
+
+/** Why containers cannot be tested here, if they cannot. */
+export async function obstacle(): Promise<string | undefined> {
+  if (Deno.build.os !== "linux" || Deno.uid() !== 0) return "needs root on Linux";
+  if (!await has(BUSYBOX) || (await execute(["ldd", BUSYBOX])).code === 0) {
+    return "needs busybox-static";
+  }
+  const probe = await execute(["sh", "-c", "unshare -Cmnpuif true && test -w /sys/fs/cgroup"]);
+  return probe.code === 0 ? undefined : "needs namespaces and writable cgroups";
+}
+
+export async function until(condition: () => unknown): Promise<void> {
+  while (!await condition()) await sleep(25);
+}
+
+/** Makes a root file system of BusyBox, with the user `app`. */
+export async function makeRootfs(folder: string): Promise<void> {
+  await shell(
+    `mkdir -p ${folder}; cd ${folder}; mkdir bin etc tmp; chmod 1777 tmp; cp ${BUSYBOX} bin/
+    printf 'root:x:0:0::/root:/bin/sh\\napp:x:1000:1000::/tmp:/bin/sh\\n' > etc/passwd`,
+  );
+  for (const name of (await shell(`${BUSYBOX} --list`)).trim().split("\n")) {
+    if (name !== "busybox") Deno.symlinkSync("busybox", `${folder}/bin/${name}`);
+  }
+}
+
+/** Runs a command in the sandbox, with an empty folder as `$SANDBOX`. All that it starts ends with it. */
+export async function inSandbox(command: string[]): Promise<Output> {
+  using folder = temporaryFolder(), _libc = keepLibc();
+  const name = `groundwork-test-${crypto.randomUUID()}`, resources = { cpu: { mems: "0" } };
+  const cgroup = Cgroup.locate(name, resources);
+  const join = Object.values(cgroup.folders).map((path) => `echo $$ > ${path}/cgroup.procs`).join(
+    "\n",
+  );
+  const cgroups = isCgroupV2()
+    ? "mount -t cgroup2 cgroup2 /sys/fs/cgroup; mkdir /sys/fs/cgroup/tests; for pid in $(cat /sys/fs/cgroup/cgroup.procs); do echo $pid > /sys/fs/cgroup/tests/cgroup.procs || true; done"
+    : `mount -t tmpfs tmpfs /sys/fs/cgroup; for name in ${
+      Object.keys(cgroup.folders).join(" ")
+    }; do mkdir /sys/fs/cgroup/$name
+      mount -t cgroup -o $(grep -E "[:,]$name[:,]" /proc/self/cgroup | cut -d: -f2) cgroup /sys/fs/cgroup/$name; done`;
+  const inside = `${BUSYBOX} ip link set lo up; mount -t sysfs sysfs /sys; ${cgroups}
+    mount -t tmpfs tmpfs /run; echo nameserver 127.0.0.1 > /run/resolv.conf; mount --bind /run/resolv.conf "$(realpath -m /etc/resolv.conf)" || true
+    "$@" & wait $!`;
+  try {
+    cgroup.create({});
+    await Deno.chmod(folder.path, 0o755);
+    const env = {
+      SANDBOX: folder.path,
+      GROUNDWORK_CONTAINER_DATA: `${folder.path}/data`,
+      DOCKER_CONFIG: `${folder.path}/docker`,
+      NO_COLOR: "1",
+    };
+    return await execute([
+      "sh",
+      "-ec",
+      `${join}\nexec unshare -Cmnpuif --kill-child --mount-proc sh -ec "$@"`,
+      "sh",
+      inside,
+      "sh",
+      ...command,
+    ], { env });
+  } finally {
+    cgroup.destroy();
+  }
+}
+
+/** Declares a test that runs the tests of another file in the sandbox. */
+export async function sandboxedTest(name: string, file: URL): Promise<void> {
+  const reason = await obstacle();
+  Deno.test(reason ? `${name} (${reason})` : name, { ignore: reason !== undefined }, async () => {
+    const filter = Deno.env.get("GROUNDWORK_CONTAINER_FILTER");
+    const { code, out, err } = await inSandbox([
+      Deno.execPath(),
+      "test",
+      "-A",
+      "--no-check",
+      ...STD_FLAGS,
+      ...filter ? ["--filter", filter] : [],
+      file.pathname,
+    ]);
+    if (code !== 0) throw new Error(out + err);
+    if (filter) console.log(out);
+  });
+}

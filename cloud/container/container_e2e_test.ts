@@ -1,0 +1,10 @@
+import { sandboxedTest } from "./_test_sandbox.ts";
+
+await sandboxedTest(
+  "Containers run, are limited and are cleared away",
+  new URL("./_test_containers.ts", import.meta.url),
+);
+await sandboxedTest(
+  "Images are unpacked, built, pulled and pushed",
+  new URL("./_test_images.ts", import.meta.url),
+);

@@ -1,0 +1,20 @@
+import { assertEquals, assertThrows } from "@std/assert";
+import { FlagError, Flags } from "./_flags.ts";
+
+Deno.test("`Flags` reads clusters, and ends at the image's name", () => {
+  const known = "tty,t interactive,i env,e= memory,m= rm";
+  const flags = new Flags(
+    ["-ite", "A=1", "--env=B=2", "-m1.5k", "--rm=false", "image", "-t", "--other"],
+    known,
+    1,
+  );
+  assertEquals([flags.has("tty"), flags.has("rm"), flags.list("env"), flags.size("memory")], [
+    true,
+    false,
+    ["A=1", "B=2"],
+    1_536,
+  ]);
+  assertEquals(flags.words, ["image", "-t", "--other"]);
+  assertThrows(() => new Flags(["--memroy"], known), FlagError, "--memory");
+  assertThrows(() => new Flags(["-e"], known), FlagError, "needs a value");
+});
