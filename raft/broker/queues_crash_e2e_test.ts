@@ -6,7 +6,7 @@ import { surviveKills } from "../../rpc/broker/amqp/_test_kills.ts";
 
 const CLI = fromFileUrl(new URL("./cli.ts", import.meta.url));
 const IDS = [0, 1, 2];
-const [ROUNDS, KILLS] = IS_SOAK ? [8, 25] : [1, 1];
+const [ROUNDS, KILLS] = IS_SOAK ? [20, 10] : [1, 1];
 
 for (let round = 0; round < ROUNDS; round++) {
   Deno.test(`A cluster's queues keep what was confirmed through ${KILLS} kills (round ${round + 1})`, async () => {

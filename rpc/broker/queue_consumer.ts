@@ -77,7 +77,8 @@ export class QueueConsumer implements AsyncIterable<ReceivedMessage>, Disposable
       noAck: false,
       exclusive: false,
       priority: 0,
-      room: () => prefetch - this.#unseen.length - this.#unsettled.size - this.#failing,
+      room: () =>
+        this.#isClosed ? 0 : prefetch - this.#unseen.length - this.#unsettled.size - this.#failing,
       deliver: (delivery) => {
         this.#unseen.pushBack(delivery);
         this.#wake();
@@ -183,13 +184,13 @@ export class QueueConsumer implements AsyncIterable<ReceivedMessage>, Disposable
   close(): void {
     this.#isClosed = true;
     this.#options.signal?.removeEventListener("abort", this.#onAbort);
-    this.#port.cancel(this.#consumer);
     const idsOf = (deliveries: Iterable<Delivery>) => [...deliveries].map(({ id }) => id);
     const [seen, unseen] = [idsOf(this.#unsettled), idsOf(this.#unseen)];
     this.#unsettled.clear();
     this.#unseen.clear();
     this.#port.settle(seen, "requeue");
     this.#port.settle(unseen, "release");
+    this.#port.cancel(this.#consumer);
     this.#wake();
   }
 

@@ -274,8 +274,9 @@ export class Deliveries {
   close(): void {
     this.#isClosed = true;
     for (const subscriber of this.#subscribers.values()) subscriber.isActive = false;
-    for (const tag of [...this.#subscribers.keys()]) this.cancel(tag);
     this.rollback();
     this.recover();
+    // Only now, so that the successor of a single active consumer starts with what that one had.
+    for (const tag of [...this.#subscribers.keys()]) this.cancel(tag);
   }
 }

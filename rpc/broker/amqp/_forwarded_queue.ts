@@ -277,6 +277,7 @@ export class ForwardedQueue implements QueuePort {
     const bytes = subscription.bytes + MAX_CALL_BYTES;
     const operation = { verb: "credit", consumer: subscription.number, count, bytes } as const;
     const task = { operation, isBound: true, expiresAt: Infinity };
+    this.#openPublish = undefined;
     this.#tasks.push({ ...task, resolve: ignore, reject: ignore });
   }
 
@@ -320,6 +321,10 @@ export class ForwardedQueue implements QueuePort {
     const ids = ownIds.flatMap((own) => unsettled?.get(own) ?? []);
     for (const own of ownIds) unsettled?.delete(own);
     if (ids.length > 0) {
+      // A consumer that is closing must not be sent what it gives back.
+      for (const consumer of how === "requeue" ? this.#subscriptions.keys() : []) {
+        if (consumer.room() === 0) this.#grant(consumer);
+      }
       const last = this.#tasks.at(-1)?.operation;
       if (last?.verb !== "settle" || last.how !== how || last.ids.length + ids.length > WINDOW) {
         this.#enqueue({ verb: "settle", ids, how }, true);

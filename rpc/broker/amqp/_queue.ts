@@ -384,8 +384,8 @@ export class Queue implements QueuePort {
   settle(ids: readonly number[], how: Settlement, freed?: Iterable<Consumer>): void {
     if (this.#ended) return;
     try {
-      for (const id of ids) {
-        if (!this.#unsettled.delete(id)) continue;
+      const own = ids.filter((id) => this.#unsettled.delete(id));
+      for (const id of how === "reject" ? this.#byPriority(own) : own) {
         if (how === "ack") {
           this.#acknowledged++;
           this.#remove(id);
@@ -398,6 +398,13 @@ export class Queue implements QueuePort {
     }
     if (freed) this.#consumers.resume(freed);
     this.#pump();
+  }
+
+  #byPriority(ids: number[]): number[] {
+    const { maxPriority } = this.#settings;
+    if (maxPriority === 0) return ids;
+    return ids.map((id) => ({ id, priority: Math.min(this.#store.get(id).priority, maxPriority) }))
+      .sort((a, b) => b.priority - a.priority).map(({ id }) => id);
   }
 
   #requeue(id: number): void {

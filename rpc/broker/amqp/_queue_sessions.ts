@@ -204,8 +204,8 @@ class Session {
     this.#hasEnded = true;
     this.#poll?.abort();
     for (const proxy of this.#consumers.values()) proxy.credit = { count: 0, bytes: 0 };
-    for (const proxy of this.#consumers.values()) this.#queue.cancel(proxy);
     this.#queue.settle([...this.#unsettled], "requeue");
+    for (const proxy of this.#consumers.values()) this.#queue.cancel(proxy);
   }
 }
 

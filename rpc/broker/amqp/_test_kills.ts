@@ -9,6 +9,7 @@ import { decodeTable } from "./_fields.ts";
 import { AmqpError } from "./errors.ts";
 
 const WINDOW = 50;
+const SLACK = 2_000;
 
 /** `killOne` also starts the broker again. Returns the number of confirmed messages. */
 export async function surviveKills(
@@ -56,12 +57,14 @@ export async function surviveKills(
   });
   const confirmed: number[] = [];
   const [worked, kept] = [new Set<number>(), new Set<number>()];
-  let [nextId, isPublishing] = [0, true];
+  let [nextId, goal, isPublishing] = [0, 0, true];
   const loops = [
     persist(async (client) => {
       await client.call(1, "confirm.select");
       const firstId = nextId;
       for (let answered = 0; isPublishing;) {
+        // While a member restarts, the load on the others shows nothing new.
+        await until(() => confirmed.length < goal + SLACK || !isPublishing || isOver);
         while (nextId - firstId - answered < WINDOW) {
           const body = bytes(`${nextId++}`.padEnd(random(40)));
           client.publish(1, { exchange: "amq.fanout" }, body, { deliveryMode: 2 });
@@ -77,7 +80,7 @@ export async function surviveKills(
   ];
   const run = async () => {
     for (let kill = 0; kill <= kills && !isOver; kill++) {
-      const goal = confirmed.length + 1 + random(200);
+      goal = confirmed.length + 1 + random(200);
       await until(() => confirmed.length >= goal || isOver);
       if (kill < kills) await killOne(random);
     }

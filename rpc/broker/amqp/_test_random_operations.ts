@@ -212,7 +212,11 @@ class Episode {
     const [channel, queue, state] = [index + 3, SOURCES[index]!, this.#channels[index]!];
     const { consumers, unsettled, uncommitted } = state;
     if (roll < 47) return this.#method(channel, "basic.qos", { prefetchCount: this.#random(4) });
-    if (roll < 51 && consumers.length < 2) {
+    // Among several, the successor of a single active consumer is not defined.
+    const isRival = (other: number) =>
+      this.#singleActive.includes(queue) ? SOURCES[other] === queue : other === index;
+    const rivals = this.#channels.flatMap((one, other) => isRival(other) ? one.consumers : []);
+    if (roll < 51 && rivals.length < 2) {
       const noAck = this.#random(8) === 0;
       const consumerTag = `${noAck ? "auto" : "manual"}${this.#count++}`;
       const settings = { "x-priority": this.#maybe(4, this.#random(3) - 1) };

@@ -4,7 +4,7 @@ import { freePort, spawnBroker } from "../_test_processes.ts";
 import { surviveKills } from "./_test_kills.ts";
 
 /** Each round has a folder of its own, since a start reads the whole backlog. */
-const [ROUNDS, KILLS] = IS_SOAK ? [10, 50] : [1, 3];
+const [ROUNDS, KILLS] = IS_SOAK ? [25, 20] : [1, 3];
 
 for (let round = 0; round < ROUNDS; round++) {
   Deno.test(`Queues keep what was confirmed through ${KILLS} kills (round ${round + 1})`, async () => {

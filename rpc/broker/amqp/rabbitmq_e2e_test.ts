@@ -20,7 +20,7 @@ Deno.test({
     await Promise.all(vhosts.map(async (vhost) => {
       using ours = await connect(broker, `amqp://localhost/${vhost}`);
       using theirs = await AmqpClient.connect(`${peer.url}/${vhost}`);
-      while (seed < 200 && differences.length < 5) {
+      while (seed < 200 && differences.length < 3) {
         await compareEpisode(seed++, ours, theirs)
           .then((count) => deliveries += count, (error) => differences.push(error.message));
       }

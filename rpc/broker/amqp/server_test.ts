@@ -165,6 +165,18 @@ amqpTest("a single active consumer hands over when it is cancelled", async ({ cl
   assertEquals(await turn(), "b");
 });
 
+amqpTest("the successor of a single active consumer starts with what that one had", async (rig) => {
+  const { client, broker } = rig;
+  await client.declare("q", { "x-single-active-consumer": true });
+  for (const body of "12") client.put("q", body);
+  await client.call(1, "basic.qos", { prefetchCount: 1 });
+  await client.call(1, "basic.consume", { queue: "q" });
+  using successor = await connect(broker);
+  await successor.call(1, "basic.consume", { queue: "q" });
+  await client.call(1, "channel.close");
+  assertEquals(text((await successor.expect("basic.deliver")).body), "1");
+});
+
 amqpTest("a shared prefetch bounds the consumers of all queues", async ({ client }) => {
   await client.call(1, "basic.qos", { prefetchCount: 2, global: true });
   for (const queue of "ab") {
