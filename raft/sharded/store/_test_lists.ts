@@ -78,7 +78,12 @@ export function listWorkload(keyCount = 8): Workload & { appended: number } {
 
   async function look(regions: Regions, key: string, isStale: boolean) {
     const [due, seen] = [[...acknowledged.get(key)!], longest.get(key)!];
-    const timestamp = await (isStale ? regions.recentTimestamp(200) : regions.timestamp());
+    // Without a timestamp a read needs no scheduler, and so also reaches a leader that is cut off.
+    const timestamp = isStale
+      ? await regions.recentTimestamp(regions.random() < 0.5 ? 200 : 0)
+      : regions.random() < 0.5
+      ? await regions.timestamp()
+      : 0;
     const list = await read(regions, key, isStale ? { asOf: timestamp } : {});
     reads.push({ key, list, timestamp });
     if (list.length > longest.get(key)!.length) longest.set(key, list);
@@ -93,14 +98,15 @@ export function listWorkload(keyCount = 8): Workload & { appended: number } {
     async client(regions: Regions, index: number, signal: AbortSignal) {
       const pick = (limit: number) => Math.floor(regions.random() * limit);
       for (let step = 0; !signal.aborted; step++) {
-        const key = keys[pick(keyCount)]!;
-        const choice = pick(10);
+        const key = keys[pick(2) * pick(keyCount)]!;
+        // A client that only reads is not held up by a leader that cannot commit.
+        const choice = index === 2 ? 3 + pick(4) : pick(10);
         const filler = choice === 9 || step % 40 < 15
           ? `put ${key}~ ${"x".repeat(900)}`
           : `delete ${key}~`;
         try {
           if (choice < 3) await append(regions, key, `${index}.${step}`);
-          else if (choice < 7) await look(regions, key, choice === 6);
+          else if (choice < 7) await look(regions, key, choice >= 5);
           else await write(regions, filler, { idempotent: true });
         } catch (error) {
           if (!(error instanceof ShardedError) || error.code === "invalid_argument") throw error;

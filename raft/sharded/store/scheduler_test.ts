@@ -108,6 +108,27 @@ Deno.test("emptied regions merge, except at a key where a split was asked for", 
     assertEquals((await read(world.admin, keyOf(0))).length, 200);
   }));
 
+Deno.test("the source of a merge takes no write, until a silent store calls the merge off", () =>
+  inWorld(3, { mergeDelayMs: 0 }, async (world) => {
+    await placeOn(world, 1, 2, 3);
+    await world.admin.setRule({ prefix: bytes("\x7f"), replicas: 3 });
+    await until(world, async () => await regionCount(world) === 3);
+    await world.settle();
+    const regions = () => world.machines[0].store!.replicas!.regions.items;
+    world.admin.deleteRule(bytes("\x7f"));
+    while (!regions().some(({ pinsMembers }) => pinsMembers)) await world.sleep(0.1);
+    const { scheduler, regions: placed } = await world.admin.status();
+    const idle = [2, 3].find((id) => id !== scheduler && placed[1].leader !== id);
+    world.partition([`store-${idle}`]);
+    await until(world, () => regions()[1].isFrozen);
+    await write(world.admin, "put \x7f 1");
+    assertEquals(regions().filter(({ isFrozen }) => isFrozen), []);
+    assertEquals(regions().length, 3);
+    world.heal();
+    await until(world, async () => await regionCount(world) === 1);
+    assertEquals(await read(world.admin, "\x7f"), "1");
+  }));
+
 Deno.test("a small region splits under load, unless the load is on one key", () =>
   inWorld(1, { regionLoad: 200, tickMs: 20 }, async (world) => {
     const hammer = async (keys: number) => {

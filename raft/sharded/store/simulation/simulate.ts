@@ -32,7 +32,7 @@ export interface SimulationOptions {
   readonly durationMs?: number | undefined;
   /** Default: a choice of the seed. */
   readonly faults?: readonly Fault[] | undefined;
-  /** Default: regions of 2 KB that merge at once, a log of a few KB, and ticks of 40 ms. */
+  /** Default: regions, mostly of 2 KB, that merge at once, a log of a few KB, and ticks of 40 ms. */
   readonly settings?: Partial<StoreSettings> | undefined;
 }
 
@@ -59,7 +59,7 @@ function anyMachine({ world }: Scene): Machine {
 function outage(scene: Scene, machine: Machine, isPowerCut: boolean): void {
   const { world } = scene;
   world.kill(machine, isPowerCut);
-  scene.later(2_500, () => machine.process.hasEnded && world.start(machine));
+  scene.later(1_500, () => machine.process.hasEnded && world.start(machine));
 }
 
 const FAULTS = {
@@ -76,16 +76,30 @@ const FAULTS = {
     if (world.random.chance(0.2)) {
       world.cables.cut = (from, to) => addresses.includes(from) && both(from, to);
     }
-    later(2_500, () => world.partition([]));
+    later(1_500, () => world.partition([]));
+  },
+  /** The others notice at once, while the store still takes itself for a leader, and clients reach it. */
+  isolation(scene: Scene): void {
+    const { world } = scene;
+    const { address, process } = anyMachine(scene);
+    const stores = world.machines.map((machine) => machine.address);
+    for (const end of world.cables.ends) {
+      if (end.other.process === process && stores.includes(end.process.address)) end.close();
+    }
+    world.cables.cut = (from, to) =>
+      (from === address) !== (to === address) && stores.includes(from) && stores.includes(to);
+    // A new client has no old routes, and so finds the new leaders.
+    if (scene.clients.length < 5) scene.later(200, scene.addClient);
+    scene.later(1_500, () => world.partition([]));
   },
   loss({ world, later }: Scene): void {
     world.cables.loss = world.random.between(0, 0.1);
-    later(2_000, () => world.cables.loss = 0);
+    later(1_000, () => world.cables.loss = 0);
   },
   reset: (scene: Scene) => scene.world.cables.reset(anyMachine(scene).process),
   pause(scene: Scene): void {
     const { world } = scene;
-    anyMachine(scene).process.pausedUntilMs = world.nowMs + world.random.below(2_000);
+    anyMachine(scene).process.pausedUntilMs = world.nowMs + world.random.below(1_200);
   },
   clockJump(scene: Scene): void {
     const { random } = scene.world;
@@ -97,7 +111,7 @@ const FAULTS = {
     if (scene.world.random.chance(0.5)) {
       machine.disk.files.fail = ({ name }) => name === "append" ? "short" : undefined;
     }
-    scene.later(2_000, () => {
+    scene.later(1_000, () => {
       machine.disk.freeBytes = Infinity;
       machine.disk.files.fail = undefined;
     });
@@ -119,18 +133,27 @@ const FAULTS = {
   },
   /** A rule cuts regions at the edges of its prefix, and without it they merge again. */
   boundary({ world, later }: Scene): void {
-    const keys = storedKeys(world);
-    const prefix = keys.length === 0
-      ? Uint8Array.of(world.random.below(256))
-      : world.random.pick(keys);
+    const prefix = anyKey(world);
     world.admin.setRule({ prefix, replicas: 3 }).catch(() => {});
     later(1_000, () => world.admin.deleteRule(prefix).catch(() => {}));
   },
 };
 
-function storedKeys(world: World): Uint8Array[] {
-  return world.random.pick(world.machines).disk.rows.filter(([row]) => row[0] !== 0)
+/** Keeps regions splitting and merging. */
+async function churn({ world }: Scene, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    const prefix = anyKey(world);
+    await world.admin.setRule({ prefix, replicas: 3 }).catch(() => {});
+    await world.sleep(100);
+    await world.admin.deleteRule(prefix).catch(() => {});
+    await world.sleep(200);
+  }
+}
+
+function anyKey({ random, machines }: World): Uint8Array {
+  const keys = random.pick(machines).disk.rows.filter(([row]) => row[0] !== 0)
     .map(([row]) => keyOf(row)).filter((key) => key.length > 0);
+  return keys.length === 0 ? Uint8Array.of(random.below(256)) : random.pick(keys);
 }
 
 /** Makes a router fail the run if a timestamp is not later than all that were known before the call. */
@@ -155,7 +178,7 @@ async function experiment(
   const faults = options.faults ??
     (Object.keys(FAULTS) as Fault[]).filter(() => random.chance(0.6));
   await world.grow(stores);
-  world.cables.latencyMs = random.pick([4, 8, 16]);
+  world.cables.latencyMs = random.pick([2, 4, 8]);
   const ending = new AbortController();
   const latest = { timestamp: 0 };
   let clientCount = 0;
@@ -164,7 +187,8 @@ async function experiment(
     clients: [],
     ruleChanges: [],
     addClient() {
-      const { router, process } = world.client({ timeoutMs: 3_000 });
+      const { zone } = random.pick(world.machines);
+      const { router, process } = world.client({ timeoutMs: 3_000, zone });
       watchTimestamps(router, latest, world);
       const done = workload.client(router, clientCount++, ending.signal)
         .catch((error) => world.fail(error));
@@ -175,6 +199,7 @@ async function experiment(
     },
   };
   while (clientCount < (options.clients ?? 3)) scene.addClient();
+  if (options.faults === undefined && options.seed % 5 === 0) churn(scene, ending.signal);
   // Regions get a moment to fill and split before the first fault.
   await world.sleep(CALM_MS);
   let due: Fault[] = [];
@@ -185,7 +210,7 @@ async function experiment(
       counts[fault] = (counts[fault] ?? 0) + 1;
       FAULTS[fault](scene);
     }
-    await world.sleep(random.below(700));
+    await world.sleep(random.below(900));
   }
   ending.abort();
   world.heal();
@@ -220,10 +245,10 @@ function countChanges(world: World, counts: Record<string, number>): void {
 /** Runs one seed. The same options give the same run. */
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const settings = {
-    regionBytes: 2_048,
+    regionBytes: options.seed % 5 === 0 ? 2 ** 20 : 2_048,
     logBytes: 4_096 << options.seed % 3 * 2,
     mergeDelayMs: 100,
-    storeTimeoutMs: 1_500,
+    storeTimeoutMs: 1_000,
     tickMs: 40,
     ...options.settings,
   };

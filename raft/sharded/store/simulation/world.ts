@@ -128,10 +128,10 @@ export class World {
     return machine;
   }
 
-  /** Adds machines one after the other, and waits until they have their share. */
+  /** Adds machines, each in a zone of its own, and waits until they have their share. */
   async grow(count: number): Promise<void> {
     for (let i = 0; i < count; i++) {
-      const machine = this.add();
+      const machine = this.add("", `z${this.machines.length}`);
       await this.until(() => machine.id === 0 ? "a store has not joined" : undefined);
     }
     await this.settle();

@@ -46,12 +46,6 @@ export const MUTANTS: Mutant[] = [
     to: "",
   },
   {
-    name: "the source of a merge goes on taking writes",
-    file: "sharded/store/_region.ts",
-    from: 'return this.isFrozen ? busy("The region is being merged") : undefined;',
-    to: "return undefined;",
-  },
-  {
     name: "a new scheduler trusts its own clock",
     file: "sharded/store/_oracle.ts",
     from: "this.#last = reservation.until;",
