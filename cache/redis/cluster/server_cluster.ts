@@ -144,7 +144,7 @@ class ServerCluster implements RedisServerCluster {
   readonly #members: readonly Member[];
   readonly #stopped = new Set<Member>();
   readonly #targets = new Targets();
-  /** The end of the last change. */
+  /** Changes run one at a time. */
   readonly #changes = new Mutex();
 
   constructor(members: readonly Member[]) {

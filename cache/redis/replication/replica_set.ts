@@ -92,7 +92,7 @@ class ReplicaSet implements RedisReplicaSet {
   readonly #nodes: readonly Node[];
   readonly #sentinel: Node;
   #primary: Node;
-  /** The end of the last change: they run one at a time. */
+  /** Changes run one at a time. */
   readonly #changes = new Mutex();
 
   constructor(readonly name: string, sentinel: Node, nodes: readonly Node[]) {
