@@ -43,6 +43,8 @@ export interface TransactionContext extends CoordinatorContext {
 const ID_BLOCK = 1000;
 /** One more is needed to fence the producer. */
 const MAX_EPOCH = 0x7fff - 2;
+/** Kafka looks for expired transactions every ten seconds, so its clients get away with less. */
+const MIN_TIMEOUT_MS = 1000;
 const MARKER_WAIT_MS = 5000;
 const RETRY = { baseMs: 20, maxMs: 500 };
 const NOTHING = { partitions: [], groups: [], offsets: [] };
@@ -81,7 +83,8 @@ export class Transactions {
     this.#all.set(id, transaction);
     this.#timers.get(id)?.cancel();
     this.#timers.delete(id);
-    if (state === "open") this.#abortAfter(id, time + timeoutMs - this.#context.clock.now());
+    const expiry = time + Math.max(timeoutMs, MIN_TIMEOUT_MS);
+    if (state === "open") this.#abortAfter(id, expiry - this.#context.clock.now());
     if (state === "ending") this.#ending.set(id, this.#finish(transaction));
   }
 

@@ -59,7 +59,10 @@ Deno.test("an open transaction holds readers back until it times out, and its la
   await client.createTopic("t");
   const raw = broker.raw();
   const id = { transactionalId: "x" };
-  const { producerId, producerEpoch } = await raw.send("InitProducerId", { ...id, timeoutMs: 500 });
+  const { producerId, producerEpoch } = await raw.send("InitProducerId", {
+    ...id,
+    timeoutMs: 5000,
+  });
   const producer = { ...id, producerId, producerEpoch };
   const nth = (baseSequence: number) =>
     produce(raw, batch("aborted", { ...producer, isTransactional: true, baseSequence }), "x");
@@ -68,7 +71,7 @@ Deno.test("an open transaction holds readers back until it times out, and its la
   assertEquals(await nth(0), 0);
   await client.producer().send("t", { value: "plain" });
   assertEquals(await values(client), []);
-  await clock.advance(501);
+  await clock.advance(5001);
   await until(async () => (await values(client)).length > 0);
   assertEquals(await values(client), ["plain"]);
   assertEquals(await nth(1), "invalid_producer_epoch");
