@@ -371,7 +371,8 @@ export function addImageRoutes(app: App, engine: Engine): void {
       CpusetMems: query.cpusetmems ?? "",
     };
     return messages(c, async (send, signal) => {
-      const print = (stream: string): void => send({ stream });
+      const isQuiet = isTrue(query.q),
+        print = (stream: string): void => send(isQuiet ? undefined : { stream });
       const image = await build(images, c.req.body ?? [], {
         dockerfile: query.dockerfile || "Dockerfile",
         target: query.target,
@@ -388,11 +389,16 @@ export function addImageRoutes(app: App, engine: Engine): void {
           if (local?.config.architecture === wanted.architecture) return local;
           const login = logins.find(([server]) => hostOf(server) === parseReference(name).registry)
             ?.[1];
-          return await pull(name, wanted, transferOf(login ?? {}, send, signal));
+          return await pull(
+            name,
+            wanted,
+            transferOf(login ?? {}, isQuiet ? () => {} : send, signal),
+          );
         },
       });
       for (const name of names) tag(image, name);
       send({ aux: { ID: image.id } });
+      if (isQuiet) send({ stream: `${image.id}\n` });
       print(`Successfully built ${image.id.slice(7, 19)}\n`);
       for (const name of names) print(`Successfully tagged ${parseReference(name).name}\n`);
     });

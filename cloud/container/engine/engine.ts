@@ -1,10 +1,11 @@
 /** Everything in one data folder: containers, images, networks and volumes. */
 import { hostname } from "node:os";
+import { discard } from "../_discard.ts";
 import { ContainerError, messageOf, unsupported } from "../container_error.ts";
 import { parseJson } from "../images/formats.ts";
 import { ImageStore, randomId } from "../images/image_store.ts";
 import type { RegistrySettings } from "../images/registry.ts";
-import { removeTree } from "../linux/root_folder.ts";
+
 import { exists, isInUserNamespace, MNT_DETACH, raw, readFile } from "../linux/sys.ts";
 import { parseAddress } from "../network/addresses.ts";
 import { type Endpoint, type Network, Networks } from "../network/networks.ts";
@@ -87,7 +88,7 @@ export class Engine implements Surroundings {
         }
       } else {
         raw("umount2", `${folder}/view`, MNT_DETACH);
-        removeTree(folder);
+        discard(folder);
       }
     }
     await Promise.all(

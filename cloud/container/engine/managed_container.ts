@@ -2,6 +2,7 @@
 import { backoffMs } from "../../../_internal/backoff.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
+import { discard } from "../_discard.ts";
 import { Mutex } from "../_streams.ts";
 import { ContainerError, messageOf } from "../container_error.ts";
 import { type ImageStore, randomId } from "../images/image_store.ts";
@@ -569,7 +570,7 @@ export class ManagedContainer {
       this.#engine.forget(this.record, withVolumes);
       // Without its record, the next supervisor removes the rest.
       removeTree(`${this.folder}/container.json`);
-      removeTree(this.folder);
+      discard(this.folder);
     } catch (error) {
       console.error(messageOf(error));
     }

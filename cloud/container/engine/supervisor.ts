@@ -4,6 +4,7 @@
  */
 import { systemClock } from "../../../_internal/time.ts";
 import { type HttpServer, serve } from "../../../web/server/mod.ts";
+import { isDiscarding } from "../_discard.ts";
 import { socketPathOf } from "../_socket_path.ts";
 import type { Owners } from "../api/container_routes.ts";
 import { engineApi } from "../api/engine_api.ts";
@@ -72,7 +73,7 @@ async function main([data, lock, ready, mode, link]: string[]): Promise<void> {
   raw("write", Number(ready), "1", 1);
   raw("close", Number(ready));
   systemClock.every(IDLE_CHECK_MS, () => {
-    const isBusy = owners.size > 0 || server.stats().active > 0 ||
+    const isBusy = owners.size > 0 || isDiscarding() || server.stats().active > 0 ||
       engine.containers.values().some(({ isActive, record }) =>
         isActive || record.run || record.isOwned
       );

@@ -1,9 +1,10 @@
 /** Volumes: `volumes/NAME/_data` with `volume.json` (format 1) beside it, and the mounts of containers. */
 import { posix } from "node:path";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
+import { discard } from "../_discard.ts";
 import { ContainerError, unsupported } from "../container_error.ts";
 import { randomId } from "../images/image_store.ts";
-import { removeTree } from "../linux/root_folder.ts";
+
 import { exists } from "../linux/sys.ts";
 import { refuseOthers } from "../runtime/spec.ts";
 import { type Config, type HostConfig, invalid, type MountRequest } from "./config.ts";
@@ -35,7 +36,7 @@ export class Volumes {
     for (const { name } of [...Deno.readDirSync(folder)]) {
       const path = `${folder}/${name}/volume.json`;
       if (exists(path)) this.#add(name, JSON.parse(Deno.readTextFileSync(path)));
-      else removeTree(`${folder}/${name}`);
+      else discard(`${folder}/${name}`);
     }
   }
 
@@ -84,7 +85,7 @@ export class Volumes {
   remove({ Name }: Volume): void {
     Deno.removeSync(`${this.#folder}/${Name}/volume.json`);
     this.#volumes.delete(Name);
-    removeTree(`${this.#folder}/${Name}`);
+    discard(`${this.#folder}/${Name}`);
     this.#events.emit("volume", "destroy", Name, { driver: "local" });
   }
 

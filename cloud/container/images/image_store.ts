@@ -12,6 +12,7 @@
 import { createHash } from "node:crypto";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { systemClock } from "../../../_internal/time.ts";
+import { discard } from "../_discard.ts";
 import { type Chunks, decompressed, readChunks } from "../_streams.ts";
 import { ContainerError } from "../container_error.ts";
 import { openOverlay } from "../linux/overlay.ts";
@@ -150,10 +151,7 @@ export class ImageStore {
         if (needed.has(`${folder}/${name}`)) continue;
         // A kill may have come between mounting an overlay and detaching it.
         if (folder === "tmp") raw("umount2", `${this.#folder}/tmp/${name}/merged`, MNT_DETACH);
-        // Moved first, so that a kill leaves no half layer under its name.
-        const doomed = this.temporaryPath();
-        Deno.renameSync(`${this.#folder}/${folder}/${name}`, doomed);
-        removeTree(doomed);
+        discard(`${this.#folder}/${folder}/${name}`);
       }
     }
   }

@@ -92,7 +92,17 @@ export class RootFolder extends Fd {
 }
 
 /** Removes a name with all below it. It follows no link, and fails rather than enter a mount. */
-export function removeAt(folder: number, name: string | Uint8Array, depth = 0): void {
+export function removeAt(folder: number, name: string): void {
+  for (const _ of removalSteps(folder, name));
+}
+
+/** The same, with a pause before each entry. */
+export function* removalSteps(
+  folder: number,
+  name: string | Uint8Array,
+  depth = 0,
+): Generator<void> {
+  yield;
   const path = typeof name === "string" ? name : Uint8Array.of(...name, 0);
   const action = `remove ${typeof name === "string" ? name : new TextDecoder().decode(name)}`;
   const result = raw("unlinkat", folder, path, 0);
@@ -101,7 +111,7 @@ export function removeAt(folder: number, name: string | Uint8Array, depth = 0): 
   if (raw("unlinkat", folder, path, AT.REMOVEDIR) === 0) return;
   if (depth > MAX_DEPTH) throw new Error(`Cannot ${action}: it is nested too deeply`);
   using inner = new Fd(check(action, openAt(folder, path, O.PATH | O.NOFOLLOW, NO_CROSSING)));
-  for (const child of listBytes(inner.fd)) removeAt(inner.fd, child, depth + 1);
+  for (const child of listBytes(inner.fd)) yield* removalSteps(inner.fd, child, depth + 1);
   check(action, raw("unlinkat", folder, path, AT.REMOVEDIR));
 }
 
