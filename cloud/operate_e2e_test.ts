@@ -131,7 +131,7 @@ Deno.test("a running stack is looked at, reloaded, backed up and stopped by othe
     const restore = await run(["restore", `${folder}/a.tar.gz`, "--data", `${folder}/b`]);
     assertMatch(
       restore.stderr,
-      /^Restored files, redis, kv, orm, sql, git, rpc, raft, prometheus, logs, search, broker to .*; all checked\n$/,
+      /^Restored files, redis, kv, orm, sql, git, rpc, raft, sharded, prometheus, logs, search, broker to .*; all checked\n$/,
     );
     const again = await run(["restore", `${folder}/a.tar.gz`, "--data", `${folder}/b`]);
     assertEquals(again.code, 1);
