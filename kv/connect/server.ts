@@ -97,7 +97,9 @@ export class KvConnectServer implements AsyncDisposable {
       guards: ["path", "database"],
     });
     if (options.database && options.path !== undefined) {
-      throw new TypeError(`Cannot use KvConnectServer.start(): give "path" or "database", not both`);
+      throw new TypeError(
+        `Cannot use KvConnectServer.start(): give "path" or "database", not both`,
+      );
     }
     const db = options.database ?? await openDatabase(options);
     try {
