@@ -29,6 +29,7 @@ import {
 export const SEGMENT_HEADER: Uint8Array = Uint8Array.of(0x47, 0x57, 0x42, 0x4c, 0x4f, 0x47, 0, 1);
 const INDEX_INTERVAL_BYTES = 4096;
 const SCAN_BYTES = 2 ** 20;
+const OFFSET_BYTES = 8;
 const SUMMARY = 3;
 const ENTRY = 3;
 
@@ -129,9 +130,16 @@ export class Segment {
       }
       return true;
     };
+    let gapAt: number | undefined;
     while (has(BATCH_HEADER_BYTES) && has(batchSizeAt(chunk, 0))) {
       const batch = new RecordBatch(chunk.subarray(0, batchSizeAt(chunk, 0)));
-      if (!batch.isIntact || batch.baseOffset < this.endOffset) break;
+      if (!batch.isIntact) break;
+      if (batch.baseOffset < this.endOffset) {
+        // A torn write can lower an offset, but only damage raises one past the next batch.
+        if (gapAt !== undefined) throw this.damage(gapAt);
+        break;
+      }
+      gapAt = batch.baseOffset > this.endOffset ? this.sizeBytes : undefined;
       this.#note(batch.bytes);
       chunk = chunk.subarray(batch.bytes.length);
     }
@@ -167,8 +175,11 @@ export class Segment {
   #loadIndex(): number[] {
     const stored = this.#files.readSmall(this.#indexPath);
     const numbers = stored && new Float64Array(stored.buffer);
-    if (numbers?.[0] === this.#reader().size()) {
-      this.sizeBytes = numbers[0];
+    const fileBytes = this.#reader().size();
+    // A power cut during compaction can leave a file that is longer than its index says, never shorter.
+    if (numbers !== undefined && fileBytes < numbers[0]!) throw this.damage(fileBytes);
+    if (numbers?.[0] === fileBytes) {
+      this.sizeBytes = fileBytes;
       this.endOffset = numbers[1]!;
       this.maxTimestamp = numbers[2]!;
       return this.#index = Array.from(numbers.subarray(SUMMARY));
@@ -214,27 +225,40 @@ export class Segment {
 
   /** Like `LogReader.read()`, for an offset below `endOffset`. */
   read(offset: number, maxBytes: number, end: number): Uint8Array {
-    let position = this.#search(0, offset + 1)[1];
+    let [least, position] = this.#search(0, offset + 1);
     const wanted = INDEX_INTERVAL_BYTES + BATCH_HEADER_BYTES + maxBytes;
     let bytes = this.#read(position, Math.min(wanted, this.sizeBytes - position));
+    // A batch's checksum leaves out its offset and its size, so they must fit its neighbours.
     const sizeAt = (at: number): number => {
       const size = batchSizeAt(bytes, at);
-      if (bytes[at + 16] === 2 && size >= BATCH_HEADER_BYTES) {
-        if (position + at + size <= this.sizeBytes) return size;
+      const fits = size >= BATCH_HEADER_BYTES && position + at + size <= this.sizeBytes;
+      if (fits && bytes[at + 16] === 2 && int64At(bytes, at) >= least) {
+        least = nextOffsetAt(bytes, at);
+        const following = at + size + OFFSET_BYTES <= bytes.length
+          ? int64At(bytes, at + size)
+          : this.endOffset;
+        if (least <= following) return size;
       }
       throw this.damage(position + at);
     };
     let start = 0;
-    while (nextOffsetAt(bytes, start) <= offset) start += sizeAt(start);
-    if (start + sizeAt(start) > bytes.length) {
-      bytes = this.#read(position + start, sizeAt(start));
+    let size = sizeAt(start);
+    while (least <= offset) size = sizeAt(start += size);
+    if (start + size + OFFSET_BYTES > bytes.length && position + bytes.length < this.sizeBytes) {
       position += start;
+      bytes = this.#read(position, Math.min(size + OFFSET_BYTES, this.sizeBytes - position));
       start = 0;
     }
+    const limit = bytes.length - (position + bytes.length < this.sizeBytes ? OFFSET_BYTES : 0);
     let stop = start;
+    least = int64At(bytes, start);
     while (stop + BATCH_HEADER_BYTES <= bytes.length && int64At(bytes, stop) < end) {
       const next = stop + sizeAt(stop);
-      if (next > bytes.length || stop > start && next - start > maxBytes) break;
+      if (next > limit || stop > start && next - start > maxBytes) break;
+      // Recovery has not read a sealed segment, and kafkajs and librdkafka verify no checksum.
+      if (this.#isSealed && !new RecordBatch(bytes.subarray(stop, next)).isIntact) {
+        throw this.damage(position + stop);
+      }
       setInt32(bytes, stop + 12, -1);
       stop = next;
     }

@@ -11,7 +11,13 @@ import { diskError, Files } from "./_files.ts";
 import { VolatileDisk } from "./_volatile_disk.ts";
 import { BrokerLogError } from "./log_error.ts";
 import { groupOf } from "./replication.ts";
-import { type LogContext, readJson, SegmentLog, type SyncMode } from "./segment_log.ts";
+import {
+  type LogContext,
+  type LogMeta,
+  readJson,
+  SegmentLog,
+  type SyncMode,
+} from "./segment_log.ts";
 
 /** Options of {@linkcode LogStore.open}, which the broker has checked. */
 export interface LogStoreOptions {
@@ -43,8 +49,8 @@ function folderOf(name: string): string {
 export class LogStore implements AsyncDisposable {
   readonly #context: LogContext;
   readonly #lock: StorageLock | undefined;
-  /** The start offsets of the logs that were found and are not open yet. */
-  readonly #found = new Map<string, number>();
+  /** The logs that were found and are not open yet. */
+  readonly #found = new Map<string, LogMeta>();
   readonly #logs = new Map<string, SegmentLog>();
   readonly #groups = new Map<string, Set<string>>();
   /** Clients ask again and again, and each recovery would read a whole segment. */
@@ -104,12 +110,12 @@ export class LogStore implements AsyncDisposable {
         this.#erase(folder);
         continue;
       }
-      const meta = readJson<{ name: string; startOffset: number }>(files, `${folder}/meta`);
+      const meta = readJson<LogMeta>(files, `${folder}/meta`);
       if (meta === undefined) {
         const reason = "it is missing, damaged, or from a newer version";
         throw new BrokerLogError("damaged", `Cannot read ${folder}/meta: ${reason}`);
       }
-      this.#found.set(meta.name, meta.startOffset);
+      this.#found.set(meta.name, meta);
       this.#note(meta.name);
     }
   }

@@ -100,6 +100,57 @@ Deno.test("recovery cuts a torn tail, and names damage before it", async () => {
   assertThrows(open, BrokerLogError, "in use");
 });
 
+/** Writes a log of twelve batches of one size, in segments that start at 0, 4 and 8. */
+async function threeSegments() {
+  const fileSystem = new MemoryFileSystem();
+  const open = () => LogStore.open("data", { fileSystem, segmentBytes: 300 });
+  await using store = open();
+  for (const key of "abcdefghijkl") {
+    store.log("t").append([record(key, "1")]);
+    await store.log("t").flush();
+  }
+  const pathOf = (offset: number) =>
+    fileOf(fileSystem, `${offset}.log`.padStart("00000000000000000000.log".length, "0"));
+  return { fileSystem, open, pathOf };
+}
+
+Deno.test("no changed offset, size or value in an older segment is served", async () => {
+  const { fileSystem, open, pathOf } = await threeSegments();
+  const path = pathOf(4);
+  const file = fileSystem.contents(path);
+  for (let batch = 8; batch < file.length; batch += 70) {
+    for (const [at, bit] of [[0, 128], [7, 1], [7, 4], [7, 64], [11, 1], [26, 1], [68, 1]]) {
+      file[batch + at!]! ^= bit!;
+      await using store = open();
+      const readAll = () => [4, 5, 6, 7].map((offset) => store.log("t").read(offset, 1));
+      assertThrows(readAll, BrokerLogError, `${path}: it is damaged`, `byte ${batch + at!}`);
+      file[batch + at!]! ^= bit!;
+    }
+  }
+});
+
+Deno.test("a raised offset in the newest segment is not taken for a torn tail", async () => {
+  const { fileSystem, open, pathOf } = await threeSegments();
+  fileSystem.contents(pathOf(8))[8 + 70 + 7]! ^= 64;
+  await using store = open();
+  assertThrows(() => store.log("t"), BrokerLogError, "damaged at byte 78");
+});
+
+Deno.test("a segment that is shortened or lost is damage, unless it is the oldest", async () => {
+  const cut = await threeSegments();
+  cut.fileSystem.openToAppend(cut.pathOf(4)).truncate!(78);
+  await using shortened = cut.open();
+  assertThrows(() => shortened.log("t"), BrokerLogError, "damaged at byte 78");
+  for (const offset of [0, 4, 8]) {
+    const { fileSystem, open, pathOf } = await threeSegments();
+    const path = pathOf(offset);
+    fileSystem.remove(path);
+    await using store = open();
+    if (offset === 0) assertEquals(store.log("t").startOffset, 4);
+    else assertThrows(() => store.log("t"), BrokerLogError, `${path}: it is missing`);
+  }
+});
+
 Deno.test("a full disk refuses an append and changes nothing; a failed sync ends the log", async () => {
   const fileSystem = new MemoryFileSystem();
   await using store = LogStore.open("data", { fileSystem });

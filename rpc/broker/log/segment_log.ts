@@ -2,10 +2,13 @@
  * A log is a folder, which is made at its first append.
  *
  * ```text
- * meta:        a small file (_files.ts) of JSON: { name, startOffset }
+ * meta:        a small file (_files.ts) of JSON: { name, startOffset, segments? }
  * checkpoint:  a small file of JSON that belongs to the log's user
  * OFFSET.log, OFFSET.index: the segments (_segment.ts)
  * ```
+ *
+ * Compaction leaves gaps between segments, so a lost one shows only in `segments`: the first offsets of
+ * files that must exist. A file is listed after it is made, and removed after it is no longer listed.
  */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { type Clock, immediate, type Timer } from "../../../_internal/time.ts";
@@ -36,6 +39,13 @@ export interface LogContext {
   readonly sync: SyncMode;
   readonly segmentBytes: number;
   warn(message: string, details: object): void;
+}
+
+/** The contents of a log's `meta` file. */
+export interface LogMeta {
+  readonly name: string;
+  readonly startOffset: number;
+  readonly segments?: readonly number[];
 }
 
 const SYNC_INTERVAL_MS = 1000;
@@ -93,13 +103,14 @@ export class SegmentLog implements WritableLog {
   #timer: Timer | undefined;
   #hasWarned = false;
 
-  /** Recovers the log if `startOffset`, that of its `meta` file, is given. */
-  constructor(context: LogContext, name: string, folder: string, startOffset?: number) {
+  /** Recovers the log if its `meta` file is given. */
+  constructor(context: LogContext, name: string, folder: string, meta?: LogMeta) {
     this.#context = context;
     this.name = name;
     this.#folder = folder;
 
-    if (startOffset === undefined) return;
+    if (meta === undefined) return;
+    const { startOffset, segments = [] } = meta;
     const { files } = context;
     try {
       for (const file of files.disk.list(folder).sort()) {
@@ -113,10 +124,25 @@ export class SegmentLog implements WritableLog {
       this.startOffset = startOffset;
       this.endOffset = this.durableOffset = Math.max(startOffset, last?.endOffset ?? 0);
       this.#free();
+      this.#expect(segments);
     } catch (error) {
       for (const segment of this.#segments) files.close(segment.path);
       throw diskError(`open ${name}`, error);
     }
+  }
+
+  /** The oldest segments may be gone, as after a drop on a full disk. Any other loss is damage. */
+  #expect(listed: readonly number[]): void {
+    const found = new Set(this.#segments.map(({ baseOffset }) => baseOffset));
+    const missing = listed.findLast((offset) => !found.has(offset));
+    if (missing === undefined) return;
+    const startOffset = this.#segments[0]?.baseOffset ?? -1;
+    if (missing > startOffset) {
+      const { path } = new Segment(this.#context.files, this.#folder, missing);
+      throw new BrokerLogError("damaged", `Cannot read ${path}: it is missing`);
+    }
+    this.startOffset = Math.max(this.startOffset, startOffset);
+    this.#context.warn("the oldest segments of a log are gone", { name: this.name, startOffset });
   }
 
   get signal(): AbortSignal {
@@ -244,11 +270,15 @@ export class SegmentLog implements WritableLog {
     return () => void this.#listeners.delete(listener);
   }
 
-  #writeMeta(startOffset: number): void {
+  #writeMeta(startOffset: number, without?: Segment): void {
     const { files, root } = this.#context;
     const isNew = this.#segments.length === 0;
     if (isNew) files.disk.makeDirectory(this.#folder);
-    files.writeSmall(`${this.#folder}/meta`, encodeJson({ name: this.name, startOffset }));
+    const segments = this.#segments
+      .filter((segment) => segment !== without && segment.endOffset > startOffset)
+      .map(({ baseOffset }) => baseOffset);
+    const meta: LogMeta = { name: this.name, startOffset, segments };
+    files.writeSmall(`${this.#folder}/meta`, encodeJson(meta));
     files.disk.syncDirectory(this.#folder);
     if (isNew) files.disk.syncDirectory(root);
   }
@@ -270,6 +300,11 @@ export class SegmentLog implements WritableLog {
     this.#orFail(() => files.disk.syncDirectory(this.#folder));
     last?.seal();
     this.#segments.push(segment);
+    try {
+      if (last !== undefined) this.#writeMeta(this.startOffset);
+    } catch {
+      // The segment is sound without its entry, which the next `meta` will have.
+    }
   }
 
   read(offset: number, maxBytes: number, end: number = this.durableOffset): Uint8Array {
@@ -323,6 +358,7 @@ export class SegmentLog implements WritableLog {
         if (diskError("", error).code !== "disk_full" || this.#segments.length < 2) throw error;
         while (this.#segments.length > 1 && this.#segments[0]!.endOffset <= offset) {
           this.#segments.shift()!.remove();
+          this.#context.files.disk.syncDirectory(this.#folder);
           this.startOffset = Math.min(offset, this.#segments[0]!.baseOffset);
         }
         this.#writeMeta(offset);
@@ -366,7 +402,10 @@ export class SegmentLog implements WritableLog {
         if (isChanged) await file.syncLater();
         if (!isChanged || isGone()) continue;
         if (file.size() > SEGMENT_HEADER.length) segment.replace(path, this.#folder);
-        else this.#segments.splice(this.#segments.indexOf(segment), 1)[0]!.remove();
+        else {
+          this.#writeMeta(this.startOffset, segment);
+          this.#segments.splice(this.#segments.indexOf(segment), 1)[0]!.remove();
+        }
         // A later segment may lose the tombstone of a record that this one has lost.
         files.disk.syncDirectory(this.#folder);
       } finally {
