@@ -119,11 +119,22 @@ function isStillAt(path: string, file: Deno.FsFile): boolean {
   }
 }
 
+/**
+ * Removes the last holder's ID. One byte stays, which SQLite takes for an empty file too: ext4 flushes
+ * a file that was cut to nothing, and the next cut waits for the disk (6 ms against 0.04 ms).
+ */
+function clear(file: Deno.FsFile): void {
+  if (file.statSync().size <= 1) return;
+  file.truncateSync(1);
+  file.seekSync(0, Deno.SeekMode.Start);
+  file.writeSync(Uint8Array.of(0x0a));
+}
+
 /** Completes the lock on a file whose `flock` was just taken. */
 function hold(path: string, file: Deno.FsFile, options: LockOptions): StorageLock | number {
   let foreign: DatabaseSync | undefined;
   try {
-    file.truncateSync(0);
+    clear(file);
     const sqlite = options.excludeLevelDb && Deno.build.os === "linux"
       ? process.getBuiltinModule("node:sqlite")
       : undefined;

@@ -2,6 +2,7 @@ import { assert, assertEquals } from "@std/assert";
 import { dirname, join } from "@std/path";
 import { spawnSync } from "node:child_process";
 import ts from "npm:typescript@5.9.3";
+import { temporaryFolder } from "../testing/folders.ts";
 import { isLocked, lockFile, type StorageLock } from "./lock_file.ts";
 
 const works = (command: string, ...args: string[]) => spawnSync(command, args).status === 0;
@@ -160,4 +161,14 @@ Deno.test("`lockFile()` excludes a worker of Deno, and can remove its file", asy
   lock.release();
   assertEquals([isLocked(path), [...Deno.readDirSync(folder)]], [false, []]);
   Deno.removeSync(folder);
+});
+
+Deno.test("`lockFile()` replaces a longer ID, also when it takes LevelDB's lock", () => {
+  using folder = temporaryFolder();
+  const path = join(folder.path, "LOCK");
+  for (const excludeLevelDb of [false, true]) {
+    Deno.writeTextFileSync(path, "123456789012\n");
+    (lockFile(path, { excludeLevelDb }) as StorageLock).release();
+    assertEquals(Deno.readTextFileSync(path), `${Deno.pid}\n`);
+  }
 });
