@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { turn } from "../../_internal/event_loop.ts";
 import {
   Channel,
@@ -242,4 +243,29 @@ Deno.test("`fanIn()` merges and lets go of silent sources, and `fanOut()` copies
     ...outputs.map((one) => Array.fromAsync(one)),
   ]);
   assertEquals(copies, [[1, 2], [1, 2], []]);
+});
+
+Deno.test("a task that waits for a group's limit keeps its `AsyncLocalStorage`", async () => {
+  const user = new AsyncLocalStorage<string>();
+  await using group = new TaskGroup({ limit: 1 });
+  const spawn = () => group.spawn(() => user.getStore());
+  const seen = await Promise.all([user.run("a", spawn), user.run("b", spawn), spawn()]);
+  user.disable();
+  assertEquals(seen, ["a", "b", undefined]);
+});
+
+Deno.test("a group starts tasks in order, and none after it is cancelled", async () => {
+  const started: number[] = [];
+  await TaskGroup.run(async (group) => {
+    const spawn = (id: number) => group.spawn(() => started.push(id));
+    const first = spawn(1);
+    void [spawn(2), spawn(3)];
+    await first;
+    await spawn(4);
+    await group.wait();
+    const [fifth] = [spawn(5), spawn(6), spawn(7)];
+    await fifth;
+    group.cancel();
+  }, { limit: 2 });
+  assertEquals(started, [1, 2, 3, 4, 5, 6]);
 });

@@ -39,10 +39,12 @@ export class TaskGroup implements AsyncDisposable {
   readonly #controller = new AbortController();
   readonly #signal = this.#controller.signal;
   readonly #limit: number;
-  readonly #queue = new WaitList<unknown, Task<unknown>>();
+  readonly #queue = new WaitList<void>();
   readonly #joiners = new WaitList<void>();
   readonly #unlisten: (() => void) | undefined;
   #running = 0;
+  /** The tasks that count as running and start in a microtask. Later ones must not overtake them. */
+  #admitted = 0;
   #failure: { error: unknown } | undefined;
   #isCancelled = false;
   #isFailureSeen = false;
@@ -92,10 +94,30 @@ export class TaskGroup implements AsyncDisposable {
     if (typeof task !== "function") checkValue("TaskGroup.spawn()", "task", task, "function");
     if (this.#isClosed) throw new ConcurrencyError("closed", "Cannot spawn: the group has ended");
     if (observers.length > 0 && !this.#isCancelled) task = this.#observe(task);
-    if (this.#running < this.#limit && !this.#isCancelled) return this.#start(task);
-    const queued = this.#queue.wait(task, this.#isCancelled ? this.#signal : undefined);
+    if (this.#running < this.#limit && this.#admitted === 0 && !this.#isCancelled) {
+      this.#running++;
+      return this.#start(task);
+    }
+    // Started by `then()`, it has its spawner's `AsyncLocalStorage`, not that of the task that ended.
+    const queued = this.#queue.wait(undefined, this.#isCancelled ? this.#signal : undefined)
+      .then(() => this.#resume(task));
     queued.catch(ignore);
-    return queued as Promise<Result>;
+    this.#admit();
+    return queued;
+  }
+
+  #admit(): void {
+    if (this.#running >= this.#limit || this.#queue.first === undefined) return;
+    this.#running++;
+    this.#admitted++;
+    this.#queue.shift()!.resolve();
+  }
+
+  #resume<Result>(task: Task<Result>): Promise<Result> {
+    this.#admitted--;
+    if (!this.#isCancelled) return this.#start(task);
+    this.#onEnd();
+    throw this.#signal.reason;
   }
 
   #observe<Result>(task: Task<Result>): Task<Result> {
@@ -104,7 +126,6 @@ export class TaskGroup implements AsyncDisposable {
   }
 
   #start<Result>(task: Task<Result>): Promise<Result> {
-    this.#running++;
     let result: Promise<Result>;
     try {
       result = Promise.resolve(task(this.#signal));
@@ -117,9 +138,8 @@ export class TaskGroup implements AsyncDisposable {
 
   readonly #onEnd = (): void => {
     this.#running--;
-    const next = this.#queue.shift();
-    if (next !== undefined) this.#start(next.data).then(next.resolve, next.reject);
-    else if (this.#running === 0) { for (let one; (one = this.#joiners.shift());) one.resolve(); }
+    this.#admit();
+    if (this.#running === 0) { for (let one; (one = this.#joiners.shift());) one.resolve(); }
   };
 
   readonly #onError = (error: unknown): void => {

@@ -241,7 +241,13 @@ export class WorkerPool<Service extends object> implements AsyncDisposable {
       ) {
         throw new RpcError("overloaded", `${maxQueue} calls wait already`, { notStarted: true });
       }
-      const request = { method, args, transfers: takeTransfers(args), thread: undefined };
+      let request: Request = { method, args, transfers: takeTransfers(args), thread: undefined };
+      // The caller may change or reuse its objects while the call waits.
+      if (this.#idle.length === 0 && args.some((value) => typeof value === "object")) {
+        request = structuredClone(request, {
+          transfer: (request.transfers ?? []) as ArrayBuffer[],
+        });
+      }
       const unlisten = signal && onAbort(signal, () => this.#cancel(call, signal.reason));
       const call: Call = this.#queue.add(
         request,

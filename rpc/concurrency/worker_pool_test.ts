@@ -29,6 +29,14 @@ Deno.test("`WorkerPool` calls, transfers, bounds its queue, cancels and replaces
     assertEquals(bytes.length, 0);
   });
 
+  await t.step("calls that wait keep their arguments as they were", async () => {
+    const bytes = new Uint8Array([1, 2]);
+    const results = [calls.reverse(bytes), calls.reverse(bytes.fill(3))];
+    results.push(calls.reverse(transfer(bytes.fill(4), [bytes.buffer])));
+    assertEquals(bytes.length, 0);
+    assertEquals((await Promise.all(results)).map((one) => one.join()), ["2,1", "3,3", "4,4"]);
+  });
+
   await t.step("a full queue", async () => {
     const codes = await Promise.all([1, 2, 3, 4].map((n) => codeOf(calls.add(n, n))));
     assertEquals(codes, ["resolved", "resolved", "resolved", "overloaded"]);
