@@ -1,4 +1,5 @@
 /** A profile's samples, filtered and merged by function: the input of every report. */
+import { unescape } from "node:querystring";
 import { either, type OptionRules } from "../../_internal/options.ts";
 import { entryOf } from "./_builder.ts";
 import type { Frame, Profile } from "./profile.ts";
@@ -42,7 +43,8 @@ export interface CallTree {
 }
 
 function baseName(file: string): string {
-  return file.slice(Math.max(file.lastIndexOf("/"), file.lastIndexOf("\\")) + 1);
+  const name = file.slice(Math.max(file.lastIndexOf("/"), file.lastIndexOf("\\")) + 1);
+  return name.includes("%") && /^(?:file|https?):/.test(file) ? unescape(name) : name;
 }
 
 /** Names a function for people: `parse (json.ts:12)`. */

@@ -54,12 +54,12 @@ function numberOf(value: number | undefined, name: string): number {
   throw unreadable("malformed", `"${name}" is not a number`);
 }
 
-function frameOf(builder: ProfileBuilder, callFrame: CallFrame, line?: number): number {
+function frameOf(builder: ProfileBuilder, callFrame: CallFrame): number {
   if (typeof callFrame?.functionName !== "string" || typeof (callFrame.url ?? "") !== "string") {
     throw unreadable("malformed", "a node has no call frame");
   }
   const startLine = Math.max(0, numberOf(callFrame.lineNumber ?? -1, "lineNumber") + 1);
-  return builder.frame(callFrame.functionName || "(anonymous)", callFrame.url, startLine, line);
+  return builder.frame(callFrame.functionName || "(anonymous)", callFrame.url, startLine);
 }
 
 /** Returns a function from a node's id to its index. V8 numbers its nodes densely. */
@@ -123,6 +123,27 @@ function stacksOf(
   return stacks;
 }
 
+/** Sorts samples by their times. V8 writes some out of order, with a negative delta. */
+function inOrder(json: CpuProfile): [samples: readonly number[], deltas: readonly number[]] {
+  const samples = listOf(json.samples, "samples");
+  const deltas = listOf(json.timeDeltas, "timeDeltas");
+  if (samples.length !== deltas.length) {
+    throw unreadable("malformed", `it has ${samples.length} samples and ${deltas.length} times`);
+  }
+  let isSorted = true;
+  for (let at = 0; at < deltas.length; at++) {
+    if (numberOf(deltas[at], "timeDeltas") < 0) isSorted = false;
+  }
+  if (isSorted) return [samples, deltas];
+  let sum = 0;
+  const times = deltas.map((delta) => sum += delta);
+  const order = times.map((_, at) => at).sort((a, b) => times[a]! - times[b]!);
+  return [
+    order.map((from) => samples[from]!),
+    order.map((from, at) => times[from]! - (at > 0 ? times[order[at - 1]!]! : 0)),
+  ];
+}
+
 /** Options of {@linkcode addCpuProfile}, for a recording that consists of many profiles. */
 export interface Merging {
   /** Takes the samples in place of the builder. */
@@ -144,11 +165,7 @@ export function addCpuProfile(json: CpuProfile, builder: ProfileBuilder, merging
     parentsOf(nodes, indexOf),
     (caller, callFrame) => extend(caller, frameOf(builder, callFrame)),
   );
-  const samples = listOf(json.samples, "samples");
-  const deltas = listOf(json.timeDeltas, "timeDeltas");
-  if (samples.length !== deltas.length) {
-    throw unreadable("malformed", `it has ${samples.length} samples and ${deltas.length} times`);
-  }
+  const [samples, deltas] = inOrder(json);
   const endUs = numberOf(json.endTime, "endTime");
   let timeUs = numberOf(json.startTime, "startTime");
   // The count and the time of a node share a cache line, since samples visit nodes in any order.
@@ -161,7 +178,7 @@ export function addCpuProfile(json: CpuProfile, builder: ProfileBuilder, merging
   const maxUs = merging?.maxSampleUs ?? Infinity;
   for (let at = 0; at < samples.length; at++) {
     const index = indexOf(samples[at]!);
-    timeUs += numberOf(deltas[at], "timeDeltas");
+    timeUs += deltas[at]!;
     const durationUs = Math.max(0, at + 1 < samples.length ? deltas[at + 1]! : endUs - timeUs);
     sums[2 * index]!++;
     sums[2 * index + 1]! += Math.min(durationUs, maxUs);
@@ -171,12 +188,16 @@ export function addCpuProfile(json: CpuProfile, builder: ProfileBuilder, merging
   const add = merging?.add ??
     ((stack, count, nanoseconds) => builder.sample(stack, [count, nanoseconds]));
   for (let index = 0; index < nodes.length; index++) {
-    const { callFrame, positionTicks } = nodes[index]!;
     let count = sums[2 * index]!;
-    if (count === 0 || callFrame.functionName === IDLE) continue;
+    if (count === 0) continue;
     const stack = stacks[index]!;
+    // The frame's strings are hashed already and compare by identity, unlike the node's.
+    const own = stack < 0 ? undefined : builder.frames[builder.stacks[stack]!.frame]!;
+    if (own?.name === IDLE) continue;
     let nanoseconds = Math.round(sums[2 * index + 1]! * 1_000);
-    const lines = stack < 0 ? NO_ITEMS : listOf(positionTicks, "positionTicks");
+    const lines = own === undefined
+      ? NO_ITEMS
+      : listOf(nodes[index]!.positionTicks, "positionTicks");
     let ticksLeft = 0;
     for (const line of lines) ticksLeft += Math.max(0, numberOf(line?.ticks, "ticks"));
     if (ticksLeft === 0) add(stack, count, nanoseconds);
@@ -185,7 +206,7 @@ export function addCpuProfile(json: CpuProfile, builder: ProfileBuilder, merging
       if (ticks <= 0) continue;
       const ownCount = Math.round(count * ticks / ticksLeft);
       const ownTime = Math.round(nanoseconds * ticks / ticksLeft);
-      const frame = frameOf(builder, callFrame, numberOf(line, "line"));
+      const frame = builder.frame(own!.name, own!.file, own!.startLine, numberOf(line, "line"));
       add(extend(builder.stacks[stack]!.caller, frame), ownCount, ownTime);
       count -= ownCount;
       nanoseconds -= ownTime;
@@ -276,5 +297,9 @@ export function writeCpuProfile(profile: Profile, column: number): string {
     lastUs = Math.round(exactUs);
     exactUs += values[column]! * scale;
   }
+  // speedscope ends the last sample where it begins, whatever `endTime` says.
+  nodes[0]!.children.push(addNode(IDLE, "", 0));
+  samples.push(nodes.length);
+  timeDeltas.push(Math.round(exactUs) - lastUs);
   return JSON.stringify({ nodes, startTime: 0, endTime: Math.round(exactUs), samples, timeDeltas });
 }

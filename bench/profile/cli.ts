@@ -103,7 +103,9 @@ async function untilStopped<Result>(
   work: (signal: AbortSignal) => Promise<Result>,
 ): Promise<Result> {
   const controller = new AbortController();
-  using _listening = onStopSignal(() => controller.abort(new Error("Interrupted")));
+  const stop = () => controller.abort(new Error("Interrupted"));
+  // A recorded program has a process group of its own, and would outlive a hang-up.
+  using _listening = onStopSignal(stop, { reload: stop });
   return await work(controller.signal);
 }
 

@@ -1,4 +1,6 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import { STD_FLAGS } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { serve } from "../../web/mod.ts";
@@ -114,6 +116,32 @@ Deno.test("Ctrl-C ends an endless loop and saves its profile", OPTIONS, async ()
     await shell(folder.path, "profiler analyze --source spin profile.pb.gz"),
     /ms +6 {4}for/,
   );
+});
+
+for (const signal of ["SIGINT", "SIGHUP"]) {
+  Deno.test(`a terminal's ${signal} reaches the recorder before the program`, OPTIONS, async () => {
+    using folder = temporaryFolder();
+    // A terminal signals the whole process group, which the recorder leads here.
+    const source =
+      `${SPIN}Deno.addSignalListener("SIGTERM", () => (Deno.mkdirSync("ended"), Deno.exit()));
+      spin(); Deno.kill(-Deno.ppid, "${signal}"); setTimeout(spin, 120_000);`;
+    Deno.writeTextFileSync(`${folder.path}/a.ts`, source);
+    const args = [...RUN, `${import.meta.dirname}/cli.ts`, "record", "a.ts"];
+    const child = spawn(Deno.execPath(), args, {
+      cwd: folder.path,
+      detached: true,
+      stdio: "ignore",
+    });
+    assertEquals(await once(child, "exit"), [0, null]);
+    const { functions } = analyze(readProfile(Deno.readFileSync(`${folder.path}/profile.pb.gz`)));
+    assert(functions.some(({ name }) => name === "spin"));
+    assert(Deno.statSync(`${folder.path}/ended`).isDirectory);
+  });
+}
+
+Deno.test("a duration that is shorter than attaching still gives a recording", async () => {
+  const { exit } = await record(["node", "-e", "setTimeout(() => {}, 120_000)"], { durationMs: 1 });
+  assertEquals(exit, undefined);
 });
 
 Deno.test("a trace has the stack of a stall, collections and spans", async () => {

@@ -69,6 +69,23 @@ Deno.test("a .cpuprofile is read by line and without idle time, and survives eac
   );
 });
 
+Deno.test("samples of a .cpuprofile that are out of order count no time twice", () => {
+  const nodes = [node(1, "(root)", { children: [3, 4] }), node(3, "a"), node(4, "b")];
+  const times = { startTime: 0, endTime: 40, timeDeltas: [0, 20, -10, 20] };
+  const profile = readProfile(JSON.stringify({ nodes, samples: [3, 4, 3, 4], ...times }));
+  assertEquals(collapse(profile), "a (app.ts:4) 20000\nb (app.ts:5) 20000\n");
+});
+
+Deno.test("a written .cpuprofile has all its time between samples, where speedscope looks", () => {
+  const bytes = writeProfile(readProfile(STACKS), { format: "cpuprofile" });
+  assertEquals(JSON.parse(new TextDecoder().decode(bytes)).timeDeltas, [0, 6_000, 1_000, 3_000]);
+});
+
+Deno.test("a file's name is shown without the escapes of its URL", () => {
+  const profile = readProfile(CPU.replaceAll("app.ts", "my%20%C3%A9.ts"));
+  assertStringIncludes(collapse(profile), "main (my é.ts:4) 100000");
+});
+
 Deno.test("pprof keeps labels, large and negative values, and many long stacks", () => {
   const names = Array.from({ length: 300 }, (_, index) => `é${index}`);
   const text = names.map((_, index) => `${names.slice(0, index + 1).join(";")} ${index + 1}\n`);

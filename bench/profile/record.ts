@@ -21,7 +21,10 @@ export interface RecordOptions {
   intervalMs?: number | undefined;
   /** The shortest stall of the event loop that a trace shows. Default: 50. */
   stallMs?: number | undefined;
-  /** Ends the recording and the program early. The result has the samples so far. */
+  /**
+   * Ends the recording and the program early. The result has the samples so far. With a signal, the
+   * program is out of the terminal's reach, so abort it on Ctrl-C.
+   */
   signal?: AbortSignal | undefined;
 }
 
@@ -43,7 +46,12 @@ const MAX_MESSAGE_BYTES = 256 * 2 ** 20;
 /** The time that a program has to end after SIGTERM. */
 const GRACE_MS = 5_000;
 
-async function attach(url: string, recorder: Recorder, sockets: Set<() => void>): Promise<void> {
+async function attach(
+  url: string,
+  recorder: Recorder,
+  sockets: Set<() => void>,
+  onAttached: () => void,
+): Promise<void> {
   const socket = await connectWebSocket(url, {
     limits: { maxPayloadBytes: MAX_MESSAGE_BYTES, heartbeatMs: Infinity },
   });
@@ -54,6 +62,7 @@ async function attach(url: string, recorder: Recorder, sockets: Set<() => void>)
   };
   sockets.add(detach);
   void recorder.attach(inspector, detach);
+  onAttached();
   try {
     for await (const text of socket) inspector.receive(JSON.parse(text as string));
   } finally {
@@ -90,10 +99,17 @@ export async function record(
   signal?.throwIfAborted();
   const [program, ...args] = inspectedCommand(command);
   // In a process group of its own, Ctrl-C reaches the program only after its samples are fetched.
-  const child = spawn(program!, args, {
-    stdio: ["inherit", "inherit", "pipe"],
-    detached: !isWindows,
-  });
+  const detached = signal !== undefined && !isWindows();
+  const child = spawn(program!, args, { stdio: ["inherit", "inherit", "pipe"], detached });
+  const kill = (name: NodeJS.Signals) => {
+    if (child.pid === undefined || child.exitCode !== null || child.signalCode !== null) return;
+    if (!detached) return void child.kill(name);
+    try {
+      process.kill(-child.pid, name); // with its children, as the terminal would have done
+    } catch {
+      child.kill(name); // the group has just ended, or signalling it needs a permission
+    }
+  };
   const recorder = new Recorder({
     kind,
     ...settings,
@@ -114,13 +130,13 @@ export async function record(
   const sessions: Promise<void>[] = [];
   let timer: Timer | undefined;
   let failure: unknown;
+  const startTimer = () => timer ??= systemClock.after(durationMs, stop);
   const onLine = (line: string) => {
     if (line.startsWith("Waiting for the debugger")) recorder.releaseEnded();
     const url = LISTENING.exec(line)?.[1];
     if (url === undefined) return void (REMARK.test(line) || process.stderr.write(line, "latin1"));
-    timer ??= systemClock.after(durationMs, stop);
     sessions.push(
-      attach(url, recorder, detachers).catch((error) => {
+      attach(url, recorder, detachers, startTimer).catch((error) => {
         failure = error;
         stop();
       }),
@@ -140,8 +156,8 @@ export async function record(
     const recording = await recorder.finish();
     for (const detach of detachers) detach();
     if (exit === undefined) {
-      child.kill("SIGTERM");
-      await deadline(exited, GRACE_MS, () => (child.kill("SIGKILL"), exited));
+      kill("SIGTERM");
+      await deadline(exited, GRACE_MS, () => (kill("SIGKILL"), exited));
     }
     // A child of the program may hold the pipe open.
     await Promise.all([deadline(printed, GRACE_MS / 10, () => {}), ...sessions]);
@@ -155,6 +171,6 @@ export async function record(
     timer?.cancel();
     signal?.removeEventListener("abort", stop);
     child.stderr!.destroy();
-    if (child.exitCode === null && child.signalCode === null) child.kill("SIGKILL");
+    kill("SIGKILL");
   }
 }
