@@ -5,6 +5,7 @@
  * a peer, and to stderr the others: kcat's rates, the start, and the memory of a long queue.
  */
 import { Buffer } from "node:buffer";
+import process from "node:process";
 import amqp from "npm:amqplib@2.0.1";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { sleep } from "../_internal/time.ts";
@@ -81,20 +82,28 @@ async function besideRabbitMq(): Promise<void> {
   }
 }
 
+/** Times a start in memory, and all up to a group's first record: by the clock and in processor time. */
 async function starts(): Promise<void> {
-  const [started, received] = [[] as number[], [] as number[]];
+  const runs: number[][] = [];
   for (let i = 0; i < 11; i++) {
-    const begin = performance.now();
+    const [begin, cpu] = [performance.now(), process.cpuUsage()];
+    const lap = () => {
+      const { user, system } = process.cpuUsage(cpu);
+      return [performance.now() - begin, (user + system) / 1_000];
+    };
     await using broker = await Broker.start({ port: 0 });
-    started.push(performance.now() - begin);
+    const started = lap();
     await using client = await KafkaClient.connect(broker.kafkaUrl);
     await client.createTopic("t");
     await client.producer().send("t", { value: "first" });
     await client.consumer({ groupId: "g", topics: ["t"] }).poll();
-    received.push(performance.now() - begin);
+    runs.push([...started, ...lap()]);
   }
-  const show = (ms: number[]) => `${median(ms).toFixed(1)} ms, the first time ${ms[0]!.toFixed(1)}`;
-  console.error(`broker: start in ${show(started)}; a group's first record after ${show(received)}`);
+  const names = ["start", "start, CPU", "a group's first record", "a group's first record, CPU"];
+  for (const [index, name] of names.entries()) {
+    const ms = runs.map((run) => run[index]!);
+    console.error(`broker: ${name}: ${median(ms).toFixed(1)} ms, at first ${ms[0]!.toFixed(1)}`);
+  }
 }
 
 async function backlog(): Promise<void> {
@@ -110,7 +119,9 @@ async function backlog(): Promise<void> {
     if (sent % 20_000 === 0) await declare();
   }
   const { messageCount } = await declare();
-  const peakKib = Number(/VmHWM:\s*(\d+)/.exec(Deno.readTextFileSync(`/proc/${server.pid}/status`))![1]);
+  const peakKib = Number(
+    /VmHWM:\s*(\d+)/.exec(Deno.readTextFileSync(`/proc/${server.pid}/status`))![1],
+  );
   console.error(`broker: ${count(messageCount)} queued in at most ${count(peakKib * 1.024e-3)} MB`);
 }
 

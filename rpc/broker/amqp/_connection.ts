@@ -28,7 +28,7 @@ import { AmqpError, isChannelError, REPLY_CODES } from "./errors.ts";
 /** Unwritten bytes at which deliveries pause. */
 const CONGESTED_BYTES = 2 ** 18;
 /** The weight of messages on their way to disk at which a client is no longer read. */
-const MAX_IN_FLIGHT_BYTES = 2 ** 22;
+const MAX_IN_FLIGHT_BYTES = 2 ** 20;
 /** How long a client has to read the broker's last words. */
 const FAREWELL_MS = 1_000;
 

@@ -144,6 +144,13 @@ export function withHeaders(message: Message, headers: FieldTable): Message {
   return { ...message, properties: changeProperties(message.properties, { headers }) };
 }
 
+/** Returns a message to keep. A body that is a view would keep its whole batch or pool alive. */
+export function detached(message: Message): Message {
+  const { body, properties } = message;
+  if (body.buffer.byteLength <= body.length + properties.length) return message;
+  return { ...message, body: new Uint8Array(body), properties: new Uint8Array(properties) };
+}
+
 /** Estimates the memory that a message takes. */
 export function weightOf(message: Message): number {
   return message.body.length + message.properties.length + 400;

@@ -1,11 +1,14 @@
 /** The publishing half of a channel: content frames, returns, confirms and uncommitted messages. */
+import { Buffer } from "node:buffer";
 import { Deque } from "@std/data-structures";
+import { copyRange } from "../../../_internal/bytes/byte_writer.ts";
 import { microtask } from "../../../_internal/time.ts";
 import { type FieldReader, type FieldTable, NO_BYTES, NO_FIELDS } from "./_fields.ts";
 import type { Link } from "./_link.ts";
 import {
   changeProperties,
   decodeProperties,
+  detached,
   MAX_PROPERTY_BYTES,
   type Message,
   ttlOf,
@@ -27,6 +30,13 @@ interface Publication {
 const NO_KEYS: readonly string[] = [];
 
 const heldBy = (one: Publication): number => weightOf(one.message) + 64 * one.destinations.size;
+
+/** Small bodies share the buffers of `Buffer`'s pool: one of their own would take several times as long. */
+function copyOf({ bytes, at, end }: FieldReader): Uint8Array {
+  const copy = Buffer.allocUnsafe(end - at);
+  copyRange(bytes, at, end - at, copy, 0);
+  return copy;
+}
 
 const refuse = (message: string): AmqpError => new AmqpError("precondition_failed", message);
 
@@ -90,9 +100,8 @@ export class Publisher {
     if (this.#properties === undefined || size > this.#missingBytes) {
       throw new AmqpError("unexpected_frame", "a body frame exceeds what its header announced");
     }
-    const piece = frame.bytes.slice(frame.at, frame.end);
-    if (size === this.#bodyBytes) return this.#complete(piece);
-    this.#pieces.push(piece);
+    if (size === this.#bodyBytes) return this.#complete(copyOf(frame));
+    this.#pieces.push(frame.bytes.slice(frame.at, frame.end));
     this.#missingBytes -= size;
     if (this.#missingBytes > 0) return this.#holdIncoming(size + 100);
     const body = new Uint8Array(this.#bodyBytes);
@@ -144,7 +153,7 @@ export class Publisher {
     const publication = { message, headers, mandatory, destinations };
     if (this.mode === "transaction") {
       this.#hold(heldBy(publication));
-      this.#uncommitted.push(publication);
+      this.#uncommitted.push({ ...publication, message: detached(message) });
     } else this.#send(publication, this.#expectConfirm());
   }
 

@@ -1,6 +1,6 @@
 import { microtask } from "../../../_internal/time.ts";
 import type { LogStore } from "../log/mod.ts";
-import { type Message, weightOf } from "./_message.ts";
+import { detached, type Message, weightOf } from "./_message.ts";
 import {
   type DiskAlarm,
   firstBatch,
@@ -13,13 +13,6 @@ import { OffsetSet } from "./_offset_set.ts";
 /** The heap that transient queues may still fill. */
 export interface HeapBudget {
   freeBytes: number;
-}
-
-/** A message that was read from a log is a view, which would keep its whole batch alive. */
-function detached(message: Message): Message {
-  const { body, properties } = message;
-  if (body.buffer.byteLength <= body.length + properties.length) return message;
-  return { ...message, body: new Uint8Array(body), properties: new Uint8Array(properties) };
 }
 
 /**
