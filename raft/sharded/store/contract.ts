@@ -76,8 +76,8 @@ export interface RegionReadOptions extends CallOptions {
 export interface RegionWriteOptions extends CallOptions {
   /**
    * Makes the leader take a timestamp for `Commands.apply()`, which otherwise gets 0. It is later
-   * than the stamps of all earlier writes to these keys, and than every timestamp that had been
-   * handed out when a read of them that missed this write began: a commit in one round.
+   * than every timestamp that had been handed out when `write()` was called, or when a read of
+   * the region that missed this write began: a commit in one round.
    */
   stamp?: boolean | undefined;
   /** Whether the request may run twice. It is then repeated when its outcome is not known. */
