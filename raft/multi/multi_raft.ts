@@ -13,7 +13,7 @@ import type { Peers } from "./peers.ts";
 import type { Runtime } from "./runtime.ts";
 
 /** Each sleeping group checks on its leader once in so many ticks, in case a notice was lost. */
-const ROUND_TICKS = 600;
+const ROUND_TICKS = 1_200;
 const MAX_INCOMING_SNAPSHOTS = 2;
 const SNAPSHOT_RETRY_TICKS = 3;
 /** A tombstone that covers every member of a group. */
@@ -358,9 +358,8 @@ export class MultiRaft {
     if (ticks % SNAPSHOT_RETRY_TICKS === 0) this.#refused.clear();
     if (ticks % 10 === 0) {
       for (const group of this.#groups.values()) {
-        if (group.isAsleep && (ticks / 10 + group.id) % (ROUND_TICKS / 10) === 0) {
-          group.askForLeader();
-        }
+        const isDue = (ticks / 10 + group.id) % (ROUND_TICKS / 10) === 0;
+        if (isDue && group.isAsleep && !group.isLeader) group.askForLeader();
       }
     }
     for (const group of this.#awake) {

@@ -86,8 +86,9 @@ export class ShardedCluster implements AsyncDisposable {
   async #untilReplicated(replicas: number): Promise<void> {
     await using client = await this.connect();
     for (;;) {
-      const { regions } = await client.admin.status();
-      if (regions.length > 0 && regions.every(({ voters }) => voters.length >= replicas)) return;
+      const { regions, schedulerVoters } = await client.admin.status();
+      const groups = [schedulerVoters, ...regions.map(({ voters }) => voters)];
+      if (regions.length > 0 && groups.every(({ length }) => length >= replicas)) return;
       await sleep(POLL_MS);
     }
   }

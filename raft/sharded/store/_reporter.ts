@@ -5,7 +5,7 @@ import type { Doubt, Heartbeat, HeartbeatReply, Report } from "./_protocol.ts";
 import type { Replicas } from "./_replicas.ts";
 
 /** Every so many heartbeats name all regions, in case the scheduler has dropped one. */
-const FULL_EVERY = 30;
+const FULL_EVERY = 60;
 
 export interface ReporterOptions {
   readonly replicas: Replicas;

@@ -33,6 +33,7 @@ import type { StoreSettings } from "./settings.ts";
 /** Stores send a heartbeat, and the scheduler looks around, once in so many ticks. */
 export const HEARTBEAT_TICKS = 10;
 const SILENT_HEARTBEATS = 3;
+const QUIET_LOOKS = 5;
 const ORDER_MS = 5_000;
 /** The rules and split keys travel with every change of the scheduler's state. */
 const MAX_BOUNDARIES = 10_000;
@@ -95,6 +96,9 @@ export class Scheduler {
   #layout = "";
   #surveyedMs = -Infinity;
   #isRoundDue = false;
+  /** Whether the last round has left something undone, or work has ended since. */
+  #isRoundOwed = true;
+  #quietLooks = 0;
 
   constructor(options: SchedulerOptions) {
     const { group, state, runtime, settings } = options;
@@ -223,7 +227,8 @@ export class Scheduler {
       this.#options.peers.callee(store.place.id).call(INTRODUCE, jsonBytes(this.#book(0)), ORDER_MS)
         .catch(() => {});
     }
-    this.#round();
+    // While nothing happens, only the passing of `mergeDelayMs` can call for a round.
+    if (this.#isRoundOwed || ++this.#quietLooks % QUIET_LOOKS === 0) this.#round();
   }
 
   #roundSoon(): void {
@@ -242,6 +247,7 @@ export class Scheduler {
         .map((report) => `${report?.version}/${report?.members.epoch}/${report?.leader}`).join();
     const before = summary();
     work.then(() => {
+      this.#isRoundOwed = true;
       for (const id of ids) this.#unchecked.add(id);
       if (summary() !== before) this.#roundSoon();
     });
@@ -262,9 +268,11 @@ export class Scheduler {
       if (isLeft) this.#run(this.#mover.resume(merge), merge.source, merge.target);
     }
     this.#repair();
+    this.#isRoundOwed = true;
     // The rest looks at all regions, so a large cluster does it less often.
     if (this.#nowMs - this.#surveyedMs < this.#catalog.regions.items.length * SURVEY_MS) return;
     this.#surveyedMs = this.#nowMs;
+    this.#isRoundOwed = this.#unchecked.size > 0;
     this.#splitAtBoundaries();
     // Sizes are wrong while reports are missing.
     if (this.#catalog.isComplete) this.#balance();
