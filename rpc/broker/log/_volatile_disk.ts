@@ -4,7 +4,10 @@ import type { Disk } from "./_files.ts";
 
 const failure = (code: string, text: string): Error => Object.assign(new Error(text), { code });
 
-/** Files in memory, up to a size. Unlike `MemoryFileSystem` it keeps no history of them. */
+/**
+ * Files in memory, up to a size. `MemoryFileSystem` has no limit and lists a folder by a pass over all
+ * files; with both mended, it still took half as long again to create and delete logs.
+ */
 export class VolatileDisk implements Disk {
   readonly #folders = new Map<string, Map<string, ByteWriter>>();
   #freeBytes: number;
