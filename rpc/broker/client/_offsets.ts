@@ -1,6 +1,6 @@
 /** The requests that consumers share with the client's own calls. */
 import { READ_COMMITTED, type Response } from "../kafka/protocol/apis.ts";
-import { check, refusal } from "../kafka/protocol/kafka_error.ts";
+import { check, KafkaError, refusal } from "../kafka/protocol/kafka_error.ts";
 import { batchesOf } from "../log/record_batch.ts";
 import { byTopic, checkPartitions, type Cluster } from "./_cluster.ts";
 import type { KafkaRecord, TopicOffset, TopicPartition } from "./records.ts";
@@ -30,6 +30,13 @@ export async function fetchFrom(
   const response = await cluster.send(broker, "Fetch", request, options);
   check("fetch", response);
   return response;
+}
+
+/** Names the record at which a user's function has thrown, so that it can be skipped. */
+export function recordError(action: string, record: TopicOffset, cause: unknown): KafkaError {
+  const place = `offset ${record.offset} in partition ${record.partition} of ${record.topic}`;
+  const reason = cause instanceof Error ? cause.message : cause;
+  return new KafkaError("invalid_record", `Cannot ${action} ${place}: ${reason}`, { cause });
 }
 
 /** Decodes a fetch from a position, without markers and aborted records. */

@@ -114,3 +114,20 @@ Deno.test("wrong arguments are refused, and spoil a transaction even if their er
   await client.close();
   assert((await assertRejects(() => waiting, KafkaError)).code === "closed");
 });
+
+Deno.test("a consumer yields the records before one that it cannot decode, and names that", async () => {
+  await using broker = testBroker();
+  const { client } = broker;
+  await client.producer().send("t", [{ value: "1" }, { value: "{" }, { value: "3" }]);
+  const options = { groupId: "g", topics: ["t"], value: codecs.json };
+  const values: unknown[] = [];
+  const read = async () => {
+    await using consumer = client.consumer(options);
+    for await (const { value } of consumer) if (values.push(value) === 2) break;
+  };
+  await assertRejects(read, KafkaError, "Cannot decode offset 1 in partition 0 of t");
+  assertEquals(await client.committed("g"), [{ topic: "t", partition: 0, offset: 1 }]);
+  await client.commit("g", [{ topic: "t", partition: 0, offset: 2 }]);
+  await read();
+  assertEquals(values, [1, 3]);
+});

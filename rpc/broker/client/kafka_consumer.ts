@@ -11,6 +11,7 @@ import {
   type FetchedPartition,
   fetchFrom,
   listOffset,
+  recordError,
 } from "./_offsets.ts";
 import type { KafkaCodecs, KafkaRecord, TopicOffset, TopicPartition } from "./records.ts";
 
@@ -157,9 +158,19 @@ export class KafkaConsumer<Key = Uint8Array, Value = Uint8Array> implements Asyn
     return !byLeader.has(-1);
   }
 
-  /** Decodes what has been fetched. Positions move only if all of it can be. */
-  async #take(positions: Map<string, TopicOffset>): Promise<KafkaRecord<Key, Value>[]> {
+  /** Applies the codecs to a record, in place. */
+  #decode(record: KafkaRecord<unknown, unknown>): void {
     const { key, value } = this.#options;
+    try {
+      if (key && record.key) record.key = key.decode(record.key as Uint8Array);
+      if (value && record.value) record.value = value.decode(record.value as Uint8Array);
+    } catch (cause) {
+      throw recordError("decode", record, cause);
+    }
+  }
+
+  /** Decodes what has been fetched. A partition stops before a record that a codec refuses. */
+  async #take(positions: Map<string, TopicOffset>): Promise<KafkaRecord<Key, Value>[]> {
     const moved = new Map<string, TopicOffset>();
     const taken: KafkaRecord<unknown, unknown>[] = [];
     for (const { position, part } of this.#fetched.splice(0)) {
@@ -169,17 +180,19 @@ export class KafkaConsumer<Key = Uint8Array, Value = Uint8Array> implements Asyn
         moved.set(place, await this.#startOf(position));
         continue;
       }
+      let { offset } = position;
       try {
         const { records, nextOffset } = decodeFetched(position, part);
-        if (nextOffset > position.offset) moved.set(place, { ...position, offset: nextOffset });
-        for (const record of records) taken.push(record);
+        for (const record of records) {
+          this.#decode(record);
+          taken.push(record);
+          offset = record.offset + 1;
+        }
+        offset = nextOffset;
       } catch (error) {
         this.#failure = error;
       }
-    }
-    for (const record of taken) {
-      if (key && record.key) record.key = key.decode(record.key as Uint8Array);
-      if (value && record.value) record.value = value.decode(record.value as Uint8Array);
+      if (offset > position.offset) moved.set(place, { ...position, offset });
     }
     // A partition that has moved goes last, so that none starves when responses are full.
     for (const [place, position] of moved) {

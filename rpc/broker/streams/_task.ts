@@ -4,19 +4,43 @@
  * ```text
  * "streams1" NUL job NUL partition NUL "s" KEY  -> JSON
  * "streams1" NUL job NUL partition NUL "o"      -> JSON: the changelog's offset that the state has reached
+ * "streams1" NUL job NUL partition NUL "t"      -> JSON: when it did, in epoch milliseconds
  * KEY: step NUL parts, separated by NUL; times have 16 digits, and records' keys are JSON
  * ```
  *
  * The changelog is a compacted topic of the same KEYs and values, and is what counts after a crash.
  */
+import { systemClock } from "../../../_internal/time.ts";
 import type { Transaction } from "../../../kv/mod.ts";
 import type { KafkaMessage, KafkaRecord } from "../client/records.ts";
 
+/** The default of `delete.retention.ms`. */
+const TOMBSTONE_MS = 86_400_000;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 export const toJson = (value: unknown): Uint8Array => encoder.encode(JSON.stringify(value ?? null));
 export const fromJson = <Value>(bytes: Uint8Array): Value => JSON.parse(decoder.decode(bytes));
+
+/** Like {@linkcode toJson}, for a value that the job reads back: it must come back the same. */
+export function toExactJson(value: unknown): Uint8Array {
+  // This refuses cycles, so the walk ends.
+  const bytes = toJson(value);
+  for (const parts = [value]; parts.length > 0;) {
+    const part = parts.pop();
+    if (typeof part === "number" && !Number.isFinite(part)) throw notJson(String(part));
+    if (typeof part !== "object" || part === null) continue;
+    const prototype = Object.getPrototypeOf(part);
+    if (!Array.isArray(part) && prototype !== null && prototype !== Object.prototype) {
+      throw notJson(`an object of type ${prototype.constructor?.name}`);
+    }
+    for (const member of Object.values(part)) parts.push(member);
+  }
+  return bytes;
+}
+
+const notJson = (what: string): TypeError =>
+  new TypeError(`Cannot keep ${what} as JSON: use plain objects, arrays, text and finite numbers`);
 
 /** Writes a time so that texts sort like times. */
 export const sortable = (time: number): string => String(Math.max(0, time)).padStart(16, "0");
@@ -48,6 +72,13 @@ export class Task {
 
   set changelogOffset(offset: number) {
     this.#transaction.put(encoder.encode(`${this.#prefix}o`), toJson(offset));
+    this.#transaction.put(encoder.encode(`${this.#prefix}t`), toJson(systemClock.now()));
+  }
+
+  /** Whether compaction may have removed deletions that the state has not seen. */
+  get isStale(): boolean {
+    const stored = this.#transaction.getSync(encoder.encode(`${this.#prefix}t`));
+    return stored !== undefined && systemClock.now() - fromJson<number>(stored) >= TOMBSTONE_MS;
   }
 
   get<Value>(key: string): Value | undefined {
@@ -62,7 +93,7 @@ export class Task {
 
   /** `undefined` deletes. */
   set(key: string, value: unknown): void {
-    const bytes = value === undefined ? null : toJson(value);
+    const bytes = value === undefined ? null : toExactJson(value);
     this.#write(key, bytes);
     this.#changes.set(key, bytes);
   }

@@ -3,6 +3,7 @@ import { systemClock } from "../../../_internal/time.ts";
 import type { Database } from "../../../kv/mod.ts";
 import { isTransient } from "../client/_cluster.ts";
 import { isRebalance } from "../client/_membership.ts";
+import { recordError } from "../client/_offsets.ts";
 import type { KafkaClient } from "../client/kafka_client.ts";
 import type { KafkaConsumer } from "../client/kafka_consumer.ts";
 import type { KafkaProducer } from "../client/kafka_producer.ts";
@@ -49,7 +50,7 @@ function* byTime(records: readonly KafkaRecord[]): Generator<KafkaRecord> {
  * the new offsets are one transaction, so each record has its effect exactly once.
  */
 export class StreamJob implements AsyncDisposable {
-  /** Resolves after `close()`. Rejects if a step throws; nothing of its batch is committed then. */
+  /** Resolves after `close()`. If a step throws, it rejects with `invalid_record`, and nothing of that batch is committed. */
   readonly finished: Promise<void>;
   readonly #client: KafkaClient;
   readonly #plan: Plan;
@@ -166,6 +167,7 @@ export class StreamJob implements AsyncDisposable {
         // The database has outlived its cluster.
         if (task.changelogOffset > end) task.clear();
         if (task.changelogOffset === end) return end;
+        if (task.isStale) task.clear();
         const from = { ...place, offset: task.changelogOffset };
         const { records, nextOffset } = await this.#client.read(from, { waitMs: RESTORE_WAIT_MS });
         for (const record of records) task.replay(record);
@@ -184,7 +186,11 @@ export class StreamJob implements AsyncDisposable {
         const task = new Task(transaction, id, partition);
         tasks.push(task);
         for (const record of byTime(records)) {
-          for (const step of this.#plan.sources.get(record.topic)!) await step(record, task);
+          try {
+            for (const step of this.#plan.sources.get(record.topic)!) await step(record, task);
+          } catch (cause) {
+            throw recordError("process", record, cause);
+          }
         }
       }
       const send = async (task: Task) => {

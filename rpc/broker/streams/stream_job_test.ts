@@ -1,7 +1,7 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { codecs, Database, MemoryFileSystem } from "../../../kv/mod.ts";
 import type { KafkaClient } from "../client/mod.ts";
-import { readAll, testBroker, text, until } from "../kafka/_test_broker.ts";
+import { bytes, readAll, testBroker, text, until } from "../kafka/_test_broker.ts";
 import { StreamJob, Topology } from "./mod.ts";
 
 const newState = () => Database.open("/state", { fileSystem: new MemoryFileSystem() });
@@ -108,4 +108,36 @@ Deno.test("counts are exact after a step has thrown, a rebalance, and a second p
   await until(async () => (await contents(client, "counts")).length >= 12);
   const counts = (await contents(client, "counts")).map(([word, count]) => word + count);
   assertEquals(counts.sort().join(" "), "a1 a2 b1 b2 b3 b4 b5 b6 c1 c2 c3 c4");
+});
+
+Deno.test("state that JSON would change stops the job, which names the record", async () => {
+  for (const state of [NaN, { least: Infinity }, [new Date(0)], new Set([1])]) {
+    await using broker = testBroker();
+    const topology = new Topology();
+    topology.stream("in").aggregate<unknown>(0, (_, value) => value ? state : 0).to("out");
+    await send(broker.client, "in", [["a", 0], ["a", 1]]);
+    const message = "offset 1 in partition 0 of in: Cannot keep";
+    await assertRejects(() => run(broker.client, topology, 2), Error, message);
+  }
+});
+
+Deno.test("a database that has missed deletions for a day is rebuilt", async () => {
+  await using broker = testBroker();
+  const { client } = broker;
+  const topology = new Topology();
+  topology.stream("in").joinTable("table").to("out");
+  await client.createTopic("in");
+  await send(client, "table", [["a", "old"]]);
+  await using state = await newState();
+  const runOnState = async () => {
+    await using job = await StreamJob.start(client, topology, { id: "job", state });
+    await until(() => job.stats().processed > 0);
+  };
+  await runOnState();
+  // Stands for a row whose record and tombstone compaction has taken from the changelog.
+  await state.put(bytes('streams1\0job\x000\0s0\0"b"'), bytes('"deleted"'));
+  await state.put(bytes("streams1\0job\x000\0t"), bytes(`${Date.now() - 86_400_000}`));
+  await send(client, "in", [["a", 1], ["b", 2]]);
+  await runOnState();
+  assertEquals(await contents(client, "out"), [["a", [1, "old"]], ["b", [2, null]]]);
 });

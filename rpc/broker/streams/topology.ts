@@ -9,7 +9,7 @@ import {
   window,
   type Windowed,
 } from "./_operators.ts";
-import { fromJson, type Task, toJson } from "./_task.ts";
+import { fromJson, type Task, toExactJson, toJson } from "./_task.ts";
 
 /** Options of {@linkcode Topology.stream}. */
 export interface SourceOptions<Value> {
@@ -141,7 +141,7 @@ export class Stream<Value> {
     this.#plan.shuffles.add(topic);
     this.#steps.push(({ key, value, time }, task) => {
       const next = checkValue("groupBy()", "key", keyOf(value, key), "string");
-      task.send(topic, { key: next, value: toJson(value), timestamp: time });
+      task.send(topic, { key: next, value: toExactJson(value), timestamp: time });
     });
     return source(this.#plan, topic, {});
   }
