@@ -17,9 +17,9 @@ async function startCluster() {
     /** Returns the leader of the only durable queue. */
     leader() {
       const { replication } = [...members.values()][0]!;
-      return replication.leader(
-        replication.store.names().find((n) => n.startsWith("amqp:queue"))!,
-      )!;
+      // A follower has the log only once it has applied the first message.
+      const log = replication.store.names().find((name) => name.startsWith("amqp:queue"));
+      return (log === undefined ? undefined : replication.leader(log))!;
     },
     async start(id: number) {
       const path = `${folder.path}/${id}`;
