@@ -2,8 +2,8 @@ import { assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { AmqpClient } from "../../rpc/broker/amqp/_client.ts";
 import { KafkaClient } from "../../rpc/broker/client/mod.ts";
-import { Stack } from "../stack.ts";
-import { brokerService } from "./broker_service.ts";
+import { Stack } from "../../cloud/stack.ts";
+import { brokerService } from "../../cloud/broker/broker_service.ts";
 
 Deno.test("the stack's broker asks for the password, and its backup opens", async () => {
   using first = temporaryFolder();
