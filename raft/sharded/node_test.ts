@@ -1,12 +1,20 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
 import { join } from "@std/path";
+import { ManualClock } from "../../_internal/manual_clock.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { exposedPaths, temporaryFolder } from "../../_internal/testing/folders.ts";
 import { ConnectClient, TOKEN } from "../../_internal/testing/kv_connect.ts";
 import { CONNECT_CASES } from "../../_internal/testing/kv_connect_cases.ts";
+import { sleep } from "../../_internal/time.ts";
 import { grpcClient, GrpcError, status } from "../../rpc/grpc/mod.ts";
 import { loadSchema } from "./_grpc.ts";
-import { ShardedClient, ShardedCluster, ShardedError, ShardedNode } from "./mod.ts";
+import {
+  ShardedClient,
+  ShardedCluster,
+  ShardedError,
+  ShardedNode,
+  type ShardedNodeOptions,
+} from "./mod.ts";
 
 const bytes = (text: string) => new TextEncoder().encode(text);
 
@@ -139,4 +147,64 @@ Deno.test("a backup holds one moment, and a damaged one restores nothing", async
   assertEquals(await codeOf(() => from.admin.restore(file)), "invalid_argument");
   await from.admin.restore(file, { overwrite: true });
   assertEquals(await Array.fromAsync(from.iterator()), before);
+});
+
+Deno.test("a first node that lost its folder starts no second cluster, and a foreign folder joins none", async () => {
+  using folder = temporaryFolder();
+  const start = (name: string, options: Partial<ShardedNodeOptions> = {}) =>
+    ShardedNode.start({
+      ...{ token: TOKEN, port: 0, path: join(folder.path, name), ...options },
+      settings: { tickMs: 20, reserveBytes: 0 },
+    });
+  await using first = await start("first");
+  await using second = await start("second", { join: first.url });
+  await using _third = await start("third", { join: first.url });
+  await using db = await ShardedClient.connect(second.url, { token: TOKEN });
+  await db.put(bytes("k"), bytes("v"));
+  for (;; await sleep(10)) {
+    const { regions, schedulerVoters } = await db.admin.status();
+    if (regions[0]?.voters.length === 3 && schedulerVoters.length === 3) break;
+  }
+  await first.close();
+  const { port } = first;
+  // On a busy machine the others may dial it only after it has started.
+  const refounded = () => start("empty", { port }).then((node) => node.finished);
+  await assertRejects(refounded, ShardedError, "another cluster expects one of its stores");
+  const foreign = () => start("empty", { join: second.url });
+  await assertRejects(foreign, ShardedError, "is store 1 of another cluster");
+  await using replacement = await start("new", { port, join: second.url });
+  assertEquals([replacement.id, await db.get(bytes("k"))], [4, bytes("v")]);
+});
+
+Deno.test("a node that is cut off from its cluster fails the health check", async () => {
+  const options = { token: TOKEN, port: 0 };
+  await using first = await ShardedNode.start(options);
+  const clock = new ManualClock();
+  const health = async (url: string) => {
+    const response = await fetch(`${url}/health`);
+    await response.body?.cancel();
+    return response.status;
+  };
+  assertEquals(await health(first.url), 200);
+  const ticking = setInterval(() => clock.advance(100), 10);
+  try {
+    await using node = await ShardedNode.start({ ...options, join: first.url, clock });
+    await first.close();
+    assertEquals(await health(node.url), 503);
+  } finally {
+    clearInterval(ticking);
+  }
+});
+
+Deno.test("a misspelt rule or database is refused", async () => {
+  using folder = temporaryFolder();
+  await using cluster = await ShardedCluster.start({ stores: 1 });
+  await using db = await cluster.connect();
+  await db.admin.setRule({ prefix: bytes("a"), replicas: 1 });
+  await db.admin.deleteRule(bytes("a"));
+  assertEquals(await codeOf(() => db.admin.deleteRule(bytes("a"))), "invalid_argument");
+  if (!await import("node:sqlite").catch(() => false)) return;
+  const exported = () => db.admin.exportDenoKv(join(folder.path, "x"), { database: "typo" });
+  assertEquals(await codeOf(exported), "invalid_argument");
+  assertEquals([...Deno.readDirSync(folder.path)], []);
 });

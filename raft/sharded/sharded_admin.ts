@@ -1,3 +1,4 @@
+import { equals } from "@std/bytes";
 import { checkOptions, checkValue } from "../../_internal/options.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import { databasePrefix } from "../../kv/connect/mod.ts";
@@ -8,6 +9,7 @@ import { ALL_KEYS } from "./_keys.ts";
 import { BYTES } from "./_layout.ts";
 import { Transfer, type TransferOptions, type TransferProgress } from "./_transfer.ts";
 import type { Administration, ClusterStatus, PlacementRule } from "./store/contract.ts";
+import { ShardedError } from "./store/sharded_error.ts";
 
 const RULES = { signal: "signal", onProgress: "function" } as const;
 
@@ -42,9 +44,15 @@ export class ShardedAdmin {
     return this.#cluster.setRule(rule);
   }
 
-  /** Removes the placement rule with this prefix. */
-  deleteRule(prefix: Uint8Array): Promise<void> {
-    return this.#cluster.deleteRule(prefix);
+  /** Removes the placement rule with this prefix. Throws `invalid_argument` if there is none. */
+  async deleteRule(prefix: Uint8Array): Promise<void> {
+    checkValue("deleteRule()", "prefix", prefix, "bytes");
+    // The scheduler cannot tell: it may get the same request twice.
+    const { rules } = await this.#cluster.status();
+    if (!rules.some((rule) => equals(rule.prefix, prefix))) {
+      throw new ShardedError("invalid_argument", "Cannot delete the rule: none has this prefix");
+    }
+    await this.#cluster.deleteRule(prefix);
   }
 
   /** Writes all entries, as of one timestamp, to a new file. Writes go on meanwhile. */
@@ -91,7 +99,10 @@ export class ShardedAdmin {
     return transfer.progress;
   }
 
-  /** Writes a Deno KV database, as of one timestamp, to a new file that `Deno.openKv(path)` opens. */
+  /**
+   * Writes a Deno KV database, as of one timestamp, to a new file that `Deno.openKv(path)` opens.
+   * A `database` without entries is refused with `invalid_argument`, since its name may be misspelt.
+   */
   async exportDenoKv(
     path: string,
     options: TransferOptions & { database?: string | undefined } = {},
@@ -99,10 +110,14 @@ export class ShardedAdmin {
     options = checkOptions("exportDenoKv()", options, { ...RULES, database: "string" });
     const prefix = databasePrefix(options.database ?? "");
     const transfer = new Transfer(this.#coordinator, options);
-    await createFile(
-      absolutePath(path),
-      (partial) => writeDenoFile(partial, prefix, transfer.read(BYTES.spanOf({ prefix }))),
-    );
+    await createFile(absolutePath(path), async (partial) => {
+      await writeDenoFile(partial, prefix, transfer.read(BYTES.spanOf({ prefix })));
+      if (!options.database || transfer.progress.entries > 0) return;
+      throw new ShardedError(
+        "invalid_argument",
+        `Cannot export the database "${options.database}": it has no entries`,
+      );
+    });
     return transfer.progress;
   }
 }

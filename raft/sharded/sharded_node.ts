@@ -108,6 +108,7 @@ function openStore(options: ShardedNodeOptions, { hostname, port }: Listener): P
   return Store.open({
     ...{ path, token, clusterSecret, region, zone, settings, clock, log },
     address: parseAddresses(advertise ?? authorityOf(hostname, port)).addresses[0]!,
+    hasFixedAddress: path !== undefined && options.port !== 0,
     join: seeds?.addresses,
     tls: tls && (tls.ca === undefined ? {} : { caCerts: [tls.ca] }),
     commands: COMMANDS,
@@ -157,15 +158,14 @@ export class ShardedNode implements AsyncDisposable {
       entrance.close();
       await this.#coordinator.locks.flush();
     });
-    this.finished.catch((error) =>
-      log?.(logEntry("error", "the node has failed", { error }, clock))
-    );
+    this.finished.catch(() => {});
   }
 
   /**
    * Starts a node, and resolves once it belongs to a cluster.
    *
-   * @throws {ShardedError} If the folder is in use, damaged or another cluster's, or the cluster refuses the secret.
+   * @throws {ShardedError} If the folder is in use, damaged or another cluster's, if the cluster refuses the secret,
+   * or if the node would start a new cluster at the address of a running cluster's store.
    * @throws {ListenError} If the port is taken.
    */
   static async start(options: ShardedNodeOptions): Promise<ShardedNode> {
@@ -189,8 +189,13 @@ export class ShardedNode implements AsyncDisposable {
       const node = new ShardedNode(options, listener, entrance, store);
       const connect = node.#connect;
       const grpc = await grpcServer(node.#coordinator, (header) => connect.isAuthorized(header));
-      entrance.open({ store, connect, grpc });
-      await store.ready;
+      const settled = store.settle();
+      entrance.open({ store, connect, grpc, admits: settled.then(() => true, () => false) });
+      await settled;
+      // A failure before this point reaches the caller instead.
+      node.finished.catch((error) =>
+        log?.(logEntry("error", "the node has failed", { error }, clock))
+      );
       return node;
     } catch (error) {
       entrance.close();

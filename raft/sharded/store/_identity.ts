@@ -2,7 +2,7 @@
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
 import { FIRST_POSITION } from "../../multi/machine.ts";
 import { firstMembers } from "../../multi/members.ts";
-import type { Network } from "../../multi/network.ts";
+import type { Greeting, Network } from "../../multi/network.ts";
 import type { Runtime } from "../../multi/runtime.ts";
 import { ClientLinks } from "./_client_links.ts";
 import { type ClusterRecord, firstClusterState } from "./_cluster_machine.ts";
@@ -24,6 +24,7 @@ import { ShardedError } from "./sharded_error.ts";
 const FIRST_REGION = 2;
 /** The stores of a cluster are often started together, in any order. */
 const JOIN_MS = 60_000;
+const SEED_CHECK_MS = 3_000;
 
 function randomId(runtime: Runtime): string {
   return Array.from({ length: 4 }, () => Math.floor(runtime.random() * 2 ** 32).toString(36)).join(
@@ -99,6 +100,29 @@ export async function found(
     putJson(IDENTITY, identity),
   ]);
   return identity;
+}
+
+/** Refuses the folder of one cluster if a seed belongs to another. Seeds that do not answer pass. */
+export async function checkSeeds(
+  self: Greeting,
+  seeds: readonly string[],
+  { network, runtime, path }: { network: Network; runtime: Runtime; path: string },
+): Promise<void> {
+  if (seeds.length === 0) return;
+  const timeout = new AbortController();
+  const timer = runtime.clock.after(SEED_CHECK_MS, () => timeout.abort());
+  const clusters = await Promise.all(seeds.map(async (seed) => {
+    const channel = await network.dial(seed, { ...self, store: 0 }, timeout.signal).catch(() => {});
+    channel?.close();
+    return channel?.remote.cluster ?? self.cluster;
+  }));
+  timer.cancel();
+  const foreign = seeds.find((_, index) => clusters[index] !== self.cluster);
+  if (foreign === undefined) return;
+  throw new ShardedError(
+    "invalid_argument",
+    `Cannot join ${foreign}: ${path} is store ${self.store} of another cluster. Join with an empty folder`,
+  );
 }
 
 /** Asks the cluster at one of these addresses for an id. */

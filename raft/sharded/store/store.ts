@@ -13,7 +13,7 @@ import { Peers } from "../../multi/peers.ts";
 import { realRuntime, type Runtime } from "../../multi/runtime.ts";
 import { TcpNetwork } from "../../multi/tcp_network.ts";
 import { ClientLinks } from "./_client_links.ts";
-import { checkFolder, found, join, loadIdentity } from "./_identity.ts";
+import { checkFolder, checkSeeds, found, join, loadIdentity } from "./_identity.ts";
 import type { AddressBook, StoreAddress } from "./_protocol.ts";
 import { ADDRESS_BOOK, getJson, type Identity } from "./_records.ts";
 import { needsRoom, openRowStore, type RowStore } from "./_row_store.ts";
@@ -26,6 +26,8 @@ import { ShardedError } from "./sharded_error.ts";
 export { LINK_FIRST_BYTE } from "../../multi/tcp_network.ts";
 
 const REOPEN_MS = 1_000;
+/** Stores dial a missing member every three ticks. */
+const SETTLE_TICKS = 10;
 const MEMORY_LOG_BYTES = 8 * 2 ** 20;
 
 /** Options of {@linkcode Store.open}. */
@@ -34,6 +36,8 @@ export interface StoreOptions {
   path?: string | undefined;
   /** The `host:port` at which other stores and clients reach this one. */
   address: string;
+  /** Whether it has the same address at each start, so that a cluster can expect it there. */
+  hasFixedAddress?: boolean | undefined;
   /** Stores of the cluster to join. Without any, an empty folder starts a new cluster. */
   join?: readonly string[] | undefined;
   /** What clients prove that they know. */
@@ -103,6 +107,7 @@ export class Store {
   #peers: Peers | undefined;
   #running: RunningStore | undefined;
   #seedLinks: ClientLinks | undefined;
+  #conflict: ShardedError | undefined;
 
   private constructor(setup: Setup, machinery: Machinery, rows: RowStore, identity: Identity) {
     this.#setup = setup;
@@ -123,7 +128,9 @@ export class Store {
     });
     const ready = Promise.withResolvers<void>();
     this.ready = ready.promise;
-    this.finished = this.#run(ready.resolve);
+    this.finished = this.#run(ready.resolve).then(() => {
+      if (this.#conflict !== undefined) throw this.#conflict;
+    });
     const closed = () => new ShardedError("closed", "The store was closed before it had joined");
     this.finished.then(() => ready.reject(closed()), ready.reject);
     this.ready.catch(() => {});
@@ -179,6 +186,35 @@ export class Store {
     return this.#running?.replicas;
   }
 
+  /** Whether it might be a cluster's first store that has lost its folder and founded a second cluster. */
+  get #mayBeRefounded(): boolean {
+    const { stores } = this.replicas?.cluster?.state ?? this.router.book;
+    return this.#setup.hasFixedAddress === true && stores.length === 1;
+  }
+
+  /**
+   * Resolves once clients may be let in. A store that is alone in its cluster first gives the
+   * stores of another one the time to dial it, so that it acknowledges no write that would be lost.
+   */
+  async settle(): Promise<void> {
+    await this.ready;
+    if (!this.#mayBeRefounded) return;
+    const { signal } = this.#closing;
+    await sleep(SETTLE_TICKS * this.#setup.settings.tickMs, { signal });
+    if (signal.aborted) await this.finished;
+  }
+
+  /** Stops this store if it has taken the place of a member of the caller's cluster. */
+  #checkCaller({ cluster, store, address }: Greeting): void {
+    if (store === 0 || cluster === this.#identity.cluster || !this.#mayBeRefounded) return;
+    this.#conflict ??= new ShardedError(
+      "invalid_argument",
+      `Cannot run a new cluster at ${this.#setup.address}: another cluster expects one of its stores here. ` +
+        `Join ${address} with an empty folder, or stop that cluster`,
+    );
+    void this.close();
+  }
+
   get #place(): Omit<StoreAddress, "id"> {
     const { address, region = "", zone = "" } = this.#setup;
     return { address, region, zone };
@@ -219,7 +255,13 @@ export class Store {
     const { join: seeds = [] } = this.#setup;
     const { signal } = this.#closing;
     const rows = this.#rows!;
-    if (this.#identity.store === 0) {
+    if (this.#identity.store !== 0) {
+      // A stranger at a member's address must not keep the other members from starting.
+      const known = getJson<AddressBook>(rows, ADDRESS_BOOK)?.stores ?? [];
+      const unknown = seeds.filter((seed) => known.every(({ address }) => address !== seed));
+      await checkSeeds(this.greeting, unknown, this.#machinery);
+      signal.throwIfAborted();
+    } else {
       this.#identity = seeds.length === 0
         ? await found(rows, this.#identity, this.#place, runtime)
         : await join(rows, this.#identity, this.#place, seeds, { network, runtime, signal });
@@ -272,6 +314,7 @@ export class Store {
 
   /** Takes a connection whose handshake is done. */
   adopt(channel: Channel): void {
+    this.#checkCaller(channel.remote);
     if (this.#peers === undefined) channel.close();
     else this.#peers.adopt(channel);
   }
