@@ -84,6 +84,11 @@ export async function copyOut(
 ): Promise<void> {
   using _libc = keepLibc();
   const info = await Deno.stat(to).catch(() => undefined);
+  // Unpacking replaces what is there, which must not be a device or a link such as /dev/stdout.
+  if (info?.isFile) to = await Deno.realPath(to);
+  else if (info && !info.isDirectory) {
+    throw new ContainerError("invalid", `Cannot copy ${from}: ${to} is not a file or a folder`);
+  }
   const [folder, name] = place(
     from,
     await kindInside(client, id, from),

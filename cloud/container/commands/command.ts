@@ -132,11 +132,18 @@ export async function writeArchive(flags: Flags, chunks: Chunks): Promise<void> 
     for await (const chunk of chunks) await writeAll(Deno.stdout, chunk);
     return;
   }
+  // A rename would put a file in the place of a device, a pipe or a link such as /dev/stdout.
+  if ((await Deno.lstat(path).catch(() => undefined))?.isFile === false) {
+    using file = await Deno.open(path, { write: true, create: true, truncate: true, mode: 0o600 });
+    for await (const chunk of chunks) await writeAll(file, chunk);
+    return;
+  }
+  const part = `${path}.${crypto.randomUUID().slice(0, 8)}.part`;
   try {
-    await Deno.writeFile(`${path}.part`, ReadableStream.from(chunks), { mode: 0o600 });
-    await Deno.rename(`${path}.part`, path);
+    await Deno.writeFile(part, ReadableStream.from(chunks), { mode: 0o600, createNew: true });
+    await Deno.rename(part, path);
   } catch (error) {
-    await Deno.remove(`${path}.part`).catch(() => {});
+    await Deno.remove(part).catch(() => {});
     throw error;
   }
 }
