@@ -1,4 +1,5 @@
 /** The console's page that lists containers, with the usage of each and the log of one. */
+import { stripVTControlCharacters } from "node:util";
 import { commandName } from "../../_internal/command_name.ts";
 import { shellWord } from "../_program.ts";
 import { EngineClient } from "../container/_engine_client.ts";
@@ -63,9 +64,8 @@ async function logOf(client: EngineClient, id: string): Promise<string> {
     query: { stdout: 1, stderr: 1, tail: LOG_LINES },
   });
   const chunks = Config.Tty ? body : await Array.fromAsync(unframe(body), ([, bytes]) => bytes);
-  return new TextDecoder().decode(
-    (await collect(chunks, Infinity, "the log")).subarray(-MAX_LOG_LENGTH),
-  );
+  const bytes = await collect(chunks, Infinity, "the log");
+  return stripVTControlCharacters(new TextDecoder().decode(bytes.subarray(-MAX_LOG_LENGTH)));
 }
 
 async function viewOf(data: string, id: string | null): Promise<object> {

@@ -29,12 +29,16 @@ async function askHelper(helper: string, registry: string): Promise<Credentials 
       args: ["get"],
       stdin: "piped",
       stdout: "piped",
-      stderr: "null",
+      stderr: "piped",
     }).spawn();
     await new Blob([registry === DOCKER_HUB ? "https://index.docker.io/v1/" : registry]).stream()
       .pipeTo(child.stdin).catch(() => {});
-    const { success, stdout } = await child.output();
-    if (!success) return undefined;
+    const { success, code, stdout, stderr } = await child.output();
+    if (!success) {
+      const reason = Buffer.concat([stdout, stderr]).toString().trim();
+      if (reason.includes("credentials not found")) return undefined;
+      throw new Error(reason.split("\n")[0]!.slice(0, 200) || `it exited with ${code}`);
+    }
     const { Username, Secret } = JSON.parse(new TextDecoder().decode(stdout));
     return Username === "<token>"
       ? { identitytoken: Secret }
@@ -49,24 +53,31 @@ async function askHelper(helper: string, registry: string): Promise<Credentials 
   }
 }
 
-export async function credentialsFor(registry: string): Promise<Credentials> {
+/** A helper that fails is only reported to `onFailure`, since a public image needs no login. */
+export async function credentialsFor(
+  registry: string,
+  onFailure: (message: string) => void,
+): Promise<Credentials> {
   const { auths = {}, credsStore, credHelpers = {} } = await readConfig();
   const find = <Value>(table: Record<string, Value>) =>
     Object.entries(table).find(([server]) => hostOf(server) === registry)?.[1];
-  const helper = find(credHelpers) ?? (find(auths) && credsStore);
+  const helper = find(credHelpers) ?? credsStore;
   const { auth, ...rest } = find(auths) ?? {};
   const [username = "", ...password] = Buffer.from(auth ?? "", "base64").toString().split(":");
-  return helper && await askHelper(helper, registry) ||
+  return helper &&
+      await askHelper(helper, registry).catch((error) => void onFailure(messageOf(error))) ||
     { ...rest, ...auth && { username, password: password.join(":") } };
 }
 
 /** The logins for all registries, since a build may name any. */
-export async function allCredentials(): Promise<Record<string, Credentials>> {
+export async function allCredentials(
+  onFailure: (message: string) => void,
+): Promise<Record<string, Credentials>> {
   const { auths, credHelpers } = await readConfig();
   const registries = Object.keys({ ...auths, ...credHelpers }).map(hostOf);
   return Object.fromEntries(
     await Promise.all(
-      registries.map(async (registry) => [registry, await credentialsFor(registry)]),
+      registries.map(async (registry) => [registry, await credentialsFor(registry, onFailure)]),
     ),
   );
 }

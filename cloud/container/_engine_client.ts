@@ -219,17 +219,27 @@ export class EngineClient implements AsyncDisposable {
     name: string,
     { query, ...options }: CallOptions = {},
   ): AsyncGenerator<Message> {
-    const credentials = await credentialsFor(parseReference(name).registry);
+    let helperFailure: string | undefined;
+    const credentials = await credentialsFor(
+      parseReference(name).registry,
+      (message) => helperFailure = message,
+    );
     const headers = {
       "x-registry-auth": Buffer.from(JSON.stringify(credentials)).toString("base64url"),
     };
-    yield* action === "pull"
+    const messages = action === "pull"
       ? this.messages("POST", "/images/create", {
         ...options,
         headers,
         query: { ...query, fromImage: name },
       })
       : this.messages("POST", `/images/${name}/push`, { ...options, headers });
+    try {
+      yield* messages;
+    } catch (error) {
+      if (helperFailure === undefined || !(error instanceof ContainerError)) throw error;
+      throw new ContainerError(error.code, `${error.message}. ${helperFailure}`);
+    }
   }
 
   /** Creates a container, after `pull` if its image is missing, and returns its id. */

@@ -283,8 +283,39 @@ Deno.test("Restart policies restart, and logs rotate", async () => {
   for (const path of [failing, sick, noisy]) await api("DELETE", `${path}?force=1`);
 });
 
+Deno.test("A container that has removed itself still has its exit code", async () => {
+  const path = await detached("exit 3", { AutoRemove: true });
+  await until(() => api("GET", `${path}/json`).then(() => false, () => true));
+  assertEquals((await api("POST", `${path}/wait`)).StatusCode, 3);
+});
+
+Deno.test("Output that has rotated away and a wrong `tail` are named", async () => {
+  await using container = await start("head -c 32000000 /dev/zero");
+  await container.wait();
+  await assertRejects(() => text(container.stdout), ContainerError, "rotated");
+  await assertRejects(
+    () => api("GET", `/containers/${container.id}/logs?stdout=1&tail=x`),
+    ContainerError,
+    "Invalid tail",
+  );
+});
+
+Deno.test("Archives and copies replace no device and no link", async () => {
+  await using container = await start("echo new > /tmp/file");
+  await container.wait();
+  await shell("mknod /run/full c 1 7; echo old > linked; ln -s linked link", SANDBOX);
+  assertStringIncludes((await cli("export", "-o", "/run/full", container.id)).err, "No space left");
+  await assertRejects(
+    () => container.copy(":/tmp/file", "/run/full"),
+    ContainerError,
+    "not a file",
+  );
+  await container.copy(":/tmp/file", `${SANDBOX}/link`);
+  assertEquals(await shell("test -c /run/full; test -L link; cat linked", SANDBOX), "new\n");
+});
+
 Deno.test("The console lists containers with their logs", async () => {
-  await using container = await start("echo '<b>'; sleep 1000", {
+  await using container = await start("printf '\\033[31m<b>\\n'; sleep 1000", {
     name: "shown",
     waitFor: { log: "<b>" },
   });
@@ -294,7 +325,7 @@ Deno.test("The console lists containers with their logs", async () => {
   try {
     assertMatch(
       await (await fetch(`${web.endpoints[0]!.url}containers?id=${container.id}`)).text(),
-      />shown<.*\d[KM]iB.*&lt;b&gt;/s,
+      />shown<.*\d[KM]iB.*"Log">&lt;b&gt;/s,
     );
   } finally {
     await stack.stop();

@@ -3,6 +3,7 @@ import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/
 import { Buffer } from "node:buffer";
 import { gzipSync, zstdCompressSync } from "node:zlib";
 import type { TarHeader } from "../../_internal/tar.ts";
+import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { serve } from "../../web/server/mod.ts";
 import { EngineClient } from "./_engine_client.ts";
 import { collect } from "./_streams.ts";
@@ -280,6 +281,42 @@ Deno.test("A pull logs in, resumes, checks digests, and keeps credentials from o
   await Promise.all([pull(), pull()]);
   assertEquals(seen, ["null 0", "null 1000"]);
   assertStringIncludes((await treeOf(client, `${host}/app`))[0]!, "noise file");
+});
+
+Deno.test("A registry over HTTPS is trusted through `certs.d`, and a helper gives the login", {
+  sanitizeResources: false,
+}, async () => {
+  const { blobs, top } = await imageOf([[entry("private")]]), { ca, ...tls } = makeCertificates();
+  await using registry = serve(
+    { port: 0, tls },
+    ({ url, headers }) =>
+      url.includes("/public/") || headers.get("authorization") === `Basic ${btoa("ada:pw")}`
+        ? new Response(new Uint8Array(blobs.get(url.split("/").at(-1)!) ?? blobs.get(top.digest)!))
+        : new Response(null, { status: 401, headers: { "www-authenticate": "Basic" } }),
+  );
+  const host = `127.0.0.1:${registry.port}`, folder = `${SANDBOX}/tls`;
+  await shell(`mkdir -p ${folder}/data/certs.d/${host}; cd ${folder}; echo {} > data/daemon.json
+    echo '{"credsStore":"test"}' > config.json`);
+  const pull = async (name: string, helper: string) => {
+    Deno.writeTextFileSync(`${folder}/docker-credential-test`, `#!/bin/sh\n${helper}`, {
+      mode: 0o755,
+    });
+    const { code, err } = await execute([
+      ...CLI,
+      "--data",
+      `${folder}/data`,
+      "pull",
+      `${host}/${name}`,
+    ], {
+      env: { DOCKER_CONFIG: folder, PATH: `${folder}:${Deno.env.get("PATH")}` },
+    });
+    return `${code} ${err}`;
+  };
+  const working = `echo '{"Username":"ada","Secret":"pw"}'`, locked = "echo it is locked; exit 1";
+  assertStringIncludes(await pull("app", working), `certs.d/${host}/ca.crt`);
+  Deno.writeTextFileSync(`${folder}/data/certs.d/${host}/ca.crt`, ca);
+  assertStringIncludes(await pull("app", locked), "docker-credential-test: it is locked");
+  assertEquals([await pull("public", locked), await pull("app", working)], ["0 ", "0 "]);
 });
 
 Deno.test("A full disk leaves no half image", async () => {

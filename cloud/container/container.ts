@@ -362,11 +362,11 @@ export class Container implements AsyncDisposable {
   }
 
   async *#output(query: Record<string, number>, signal?: AbortSignal): AsyncGenerator<Uint8Array> {
-    using response = await this.#client.request("GET", `/containers/${this.id}/logs`, {
-      query,
-      signal,
-    });
     try {
+      using response = await this.#client.request("GET", `/containers/${this.id}/logs`, {
+        query,
+        signal,
+      });
       if (this.#hasTerminal) return yield* response.body;
       for await (const [, bytes] of unframe(response.body)) yield bytes;
     } catch (cause) {

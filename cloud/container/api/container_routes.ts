@@ -15,7 +15,7 @@ import { isSet, refuseOthers } from "../runtime/spec.ts";
 import { inspect, processTable, type Sample, sample, summarize } from "./describe.ts";
 import { bodyOf, type Call, empty, json, messages, queryOf, streamed } from "./http.ts";
 
-const TAR = "application/x-tar", SAMPLE_MS = 1_000;
+const TAR = "application/x-tar", SAMPLE_MS = 1_000, MAX_REMEMBERED_EXITS = 1_000;
 
 /** The containers that end with each client's connection, by the name that it has given it. */
 export type Owners = Map<string, Set<ManagedContainer>>;
@@ -108,8 +108,14 @@ export function addContainerRoutes(app: App, engine: Engine, owners: Owners): vo
   });
 
   route("get", "/json", (container) => json(inspect(container)));
+  // Clients such as dockerode wait only after the start, when a quick container has removed itself.
+  const selfRemoving = new Map<string, ContainerRecord["State"]>();
   route("post", "/start", async (container, c) => {
     if (queryOf(c).checkpoint) throw unsupported("checkpoints");
+    const { Id, HostConfig, State } = container.record;
+    if (HostConfig.AutoRemove && selfRemoving.set(Id, State).size > MAX_REMEMBERED_EXITS) {
+      selfRemoving.delete(selfRemoving.keys().next().value!);
+    }
     return empty(await container.start() ? 204 : 304);
   });
   route(
@@ -144,13 +150,16 @@ export function addContainerRoutes(app: App, engine: Engine, owners: Owners): vo
     );
     return json({ Warnings: [] });
   });
-  route("post", "/wait", (container, c) => {
-    const condition = queryOf(c).condition || "not-running", { State } = container.record;
+  app.post("/containers/:id/wait", (c) => {
+    const id = c.param("id"), condition = queryOf(c).condition || "not-running";
+    const last = engine.containers.has(id) ? undefined : selfRemoving.get(id);
+    const container = last?.Status === "exited" ? undefined : engine.get(id);
+    const State = container?.record.State ?? last!;
     if (!/^(?:not-running|next-exit|removed)$/.test(condition)) {
       throw invalid(`invalid condition: "${condition}"`);
     }
     return messages(c, async (send, signal) => {
-      if (condition !== "not-running" || container.isActive) {
+      if (container && (condition !== "not-running" || container.isActive)) {
         // A client starts the container only once it has the response's head.
         send();
         await container.next(condition === "removed" ? "removal" : "exit", signal);

@@ -49,6 +49,7 @@ const LEFT_OUT: readonly [RegExp, string][] = [
   [/^\/plugins/, "plugins"],
   [/^\/(?:session|grpc|build\/)/, "BuildKit"],
   [/\/checkpoints/, "checkpoints"],
+  [/^\/system\/df/, "system df"],
 ];
 
 function failure(error: unknown): Response {

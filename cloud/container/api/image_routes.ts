@@ -111,7 +111,14 @@ export function addImageRoutes(app: App, engine: Engine): void {
     progress: Progress,
     signal: AbortSignal,
   ): Transfer => (
-    { store: images, settings: engine.settings, credentials, progress, signal }
+    {
+      store: images,
+      settings: engine.settings,
+      certificates: `${engine.folder}/certs.d`,
+      credentials,
+      progress,
+      signal,
+    }
   );
   const tag = (image: Image, name: string): void => {
     if (parseReference(name).digest) throw invalid("A tag cannot have a digest");

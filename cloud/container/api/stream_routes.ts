@@ -257,6 +257,9 @@ export function addStreamRoutes(app: App, engine: Engine): void {
     if (!isTrue(query.stdout) && !isTrue(query.stderr)) {
       throw invalid("Bad parameters: you must choose at least one stream");
     }
+    if (!/^(?:all|-?\d+)?$/.test(query.tail ?? "")) {
+      throw invalid(`Invalid tail "${query.tail}": it must be a number or "all"`);
+    }
     const range = [parseTime(query.since || "0"), parseTime(query.until || "0") || Infinity];
     return streamed(logs(container, query, c.req.signal, range), typeOf(container));
   });

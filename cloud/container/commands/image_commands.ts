@@ -56,7 +56,9 @@ async function build(client: EngineClient, flags: Flags): Promise<void> {
     labels: JSON.stringify(recordOf(flags.list("label"))),
   };
   const headers = {
-    "x-registry-config": Buffer.from(JSON.stringify(await allCredentials())).toString("base64url"),
+    "x-registry-config": Buffer.from(JSON.stringify(await allCredentials(console.error))).toString(
+      "base64url",
+    ),
   };
   const messages = client.messages("POST", "/build", {
     query,

@@ -20,13 +20,15 @@ import {
 import { denoArguments, ownEnvironment } from "../runtime/deno_command.ts";
 
 const MARK = "groundwork containers, format 1\n";
+/** What a user may put into the folder before its first use. */
+const SETTINGS = ["daemon.json", "certs.d"];
 const LOCK_WITHOUT_WAITING = 6;
 
 function boot(data: string): void {
   Deno.mkdirSync(data, { recursive: true, mode: 0o700 });
   // The engine removes what it does not know in its own folder, so it must be sure that this is one.
   const names = [...Deno.readDirSync(data)].map(({ name }) => name);
-  if (names.length > 0 && !names.includes("engine.lock")) {
+  if (names.some((name) => !SETTINGS.includes(name)) && !names.includes("engine.lock")) {
     throw new Error("it has other files in it");
   }
   const lock = open(`${data}/engine.lock`, O.RDWR | O.CREAT);

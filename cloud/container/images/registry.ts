@@ -37,14 +37,21 @@ type Request = Omit<HttpClientRequestInit, "headers" | "body"> & {
 };
 
 export class Registry implements AsyncDisposable {
-  readonly #client = new HttpClient();
+  readonly #client: HttpClient;
   readonly #base: URL;
   readonly #repository: string;
   readonly #credentials: Credentials;
   readonly #signal: AbortSignal;
   #authorization: string | undefined;
 
-  constructor(origin: string, repository: string, credentials: Credentials, signal: AbortSignal) {
+  constructor(
+    origin: string,
+    repository: string,
+    credentials: Credentials,
+    caCerts: string[],
+    signal: AbortSignal,
+  ) {
+    this.#client = new HttpClient(caCerts.length > 0 ? { tls: { caCerts } } : {});
     this.#base = new URL(`${origin.replace(/\/$/, "")}/v2/${repository}/`);
     this.#repository = repository;
     this.#credentials = credentials;

@@ -34,6 +34,8 @@ export type Progress = (message: Record<string, unknown>) => void;
 export interface Transfer {
   store: ImageStore;
   settings: RegistrySettings;
+  /** A folder like Docker's `certs.d`: `HOST/*.crt` are the authorities to trust for that host. */
+  certificates: string;
   credentials: Credentials;
   signal: AbortSignal;
   progress: Progress;
@@ -42,10 +44,16 @@ export interface Transfer {
 /** Downloads in progress, by file: two pulls must not write the same one. */
 const downloads = new Map<string, Promise<void>>();
 
+function authoritiesIn(folder: string): string[] {
+  return (exists(folder) ? [...Deno.readDirSync(folder)] : [])
+    .filter(({ name }) => name.endsWith(".crt"))
+    .map(({ name }) => Deno.readTextFileSync(`${folder}/${name}`));
+}
+
 /** Tries the mirrors, without credentials, and then the registry, until `first` succeeds. */
 export async function openRegistry<Result>(
   reference: Reference,
-  { settings, credentials, signal }: Omit<Transfer, "store" | "progress">,
+  { settings, certificates, credentials, signal }: Omit<Transfer, "store" | "progress">,
   first: (registry: Registry) => Promise<Result>,
   usesMirrors = true,
 ): Promise<[Registry, Result]> {
@@ -60,12 +68,25 @@ export async function openRegistry<Result>(
       origin,
       reference.repository,
       index < mirrors.length ? {} : credentials,
+      authoritiesIn(`${certificates}/${new URL(origin).host}`),
       signal,
     );
     try {
       return [registry, await first(registry)];
     } catch (error) {
       await registry[Symbol.asyncDispose]();
+      // This server speaks TLS, so trying plain HTTP would only hide the reason.
+      if (
+        index >= mirrors.length && !(error instanceof ContainerError) &&
+        /certificate/i.test(messageOf(error))
+      ) {
+        failure = `${
+          messageOf(error)
+        }. A private authority's certificate belongs in ${certificates}/${
+          new URL(origin).host
+        }/ca.crt`;
+        break;
+      }
       // A server's answer says more than a connection that failed.
       if (error instanceof ContainerError || !(failure instanceof ContainerError)) failure = error;
       if (error instanceof ContainerError && index >= mirrors.length) break;
