@@ -73,8 +73,8 @@ async function besideRabbitMq(): Promise<void> {
   using folder = temporaryFolder();
   await using ours = await spawnBroker(folder.path);
   await using theirs = await spawnRabbitMq();
-  const rounds = [];
-  for (let i = 0; i < ROUNDS; i++) rounds.push([await round(ours), await round(theirs)] as const);
+  const rounds: Awaited<ReturnType<typeof round>>[][] = [];
+  for (let i = 0; i < ROUNDS; i++) rounds.push([await round(ours), await round(theirs)]);
   for (const [index, name] of ["confirmed publishes", "acknowledged deliveries"].entries()) {
     const [ours, peerValue] = [0, 1].map((side) => median(rounds.map((one) => one[side]![index]!)));
     const row = { group: `broker: ${name}`, unit: "per CPU second", ours, peer: "RabbitMQ" };

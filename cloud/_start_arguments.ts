@@ -35,8 +35,9 @@ export interface StartArguments {
   logsPort?: number;
   /** Port of the sharded store. */
   denokvPort?: number;
-  /** Ports of the broker, if asked for. */
+  /** Port of the broker for AMQP, if asked for. */
   amqpPort?: number;
+  /** Port of the broker for Kafka, if asked for. */
   kafkaPort?: number;
   /** Address to listen on. */
   hostname: string;

@@ -3,7 +3,7 @@ import dgram from "node:dgram";
 import { EventEmitter } from "node:events";
 import net from "node:net";
 import { CallSite } from "./_call_site.ts";
-import { type AnyFunction, patch } from "./_patch.ts";
+import { type AnyFunction, patch, type Undo } from "./_patch.ts";
 
 /** The kinds of things that {@linkcode leaks} finds. */
 export type LeakKind = "task" | "timer" | "listener" | "socket";
@@ -19,7 +19,7 @@ type Track = (tracked: Tracked) => void;
 
 /** Calls `see` after each call of a method, with its result. */
 function spy(
-  undo: DisposableStack,
+  undo: Undo,
   owner: object | undefined,
   name: string,
   // deno-lint-ignore no-explicit-any -- the built-ins' own types differ between runtimes
@@ -34,7 +34,7 @@ function spy(
   });
 }
 
-export function trackTimers(undo: DisposableStack, track: Track): void {
+export function trackTimers(undo: Undo, track: Track): void {
   for (const kind of ["Timeout", "Interval"]) {
     spy(undo, globalThis, `set${kind}`, (timer, _, [, delayMs = 0]) => {
       const description = `${kind.toLowerCase()} of ${delayMs} ms`;
@@ -45,7 +45,7 @@ export function trackTimers(undo: DisposableStack, track: Track): void {
   }
 }
 
-export function trackListeners(undo: DisposableStack, track: Track): void {
+export function trackListeners(undo: Undo, track: Track): void {
   const keys = new WeakMap<object, WeakMap<object, Map<string, object>>>();
   const keysOf = (target: object, listener: object) => {
     if (!keys.has(target)) keys.set(target, new WeakMap());
@@ -96,7 +96,7 @@ function placeOf(address: Deno.Addr): string {
   return path ?? `${hostname}:${port}`;
 }
 
-function trackDenoSockets(undo: DisposableStack, track: Track): void {
+function trackDenoSockets(undo: Undo, track: Track): void {
   const deno = Reflect.get(globalThis, "Deno");
   if (deno === undefined) return;
   // A connection also closes with its streams, which only the runtime's table of resources shows.
@@ -132,7 +132,7 @@ function trackDenoSockets(undo: DisposableStack, track: Track): void {
   });
 }
 
-export function trackSockets(undo: DisposableStack, track: Track): void {
+export function trackSockets(undo: Undo, track: Track): void {
   const add = (description: string, isOpen: () => boolean) =>
     track({ kind: "socket", description, site: new CallSite(), isOpen });
   trackDenoSockets(undo, track);

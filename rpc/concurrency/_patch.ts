@@ -1,9 +1,15 @@
 // deno-lint-ignore no-explicit-any -- it stands for any built-in function
 export type AnyFunction = (this: any, ...args: any[]) => any;
 
+/** The part of a `DisposableStack` that is needed, since a program's types may lack that class. */
+export interface Undo {
+  readonly disposed: boolean;
+  defer(undo: () => void): void;
+}
+
 /** Replaces a method or a class, if the owner has it, until the stack is disposed of. */
 export function patch(
-  undo: DisposableStack,
+  undo: Undo,
   owner: object | undefined,
   name: string,
   handler: ProxyHandler<AnyFunction>,

@@ -1,6 +1,6 @@
 /** The timers and the clock of one schedule. */
 import { CallSite } from "./_call_site.ts";
-import { patch } from "./_patch.ts";
+import { patch, type Undo } from "./_patch.ts";
 
 /** Ids that the runtime's own timers do not reach. */
 const FIRST_ID = 2 ** 30;
@@ -96,7 +96,7 @@ export class VirtualTime {
 
 /** Redirects the global timers and clocks for callers that have a virtual time. */
 export function installVirtualTime(
-  undo: DisposableStack,
+  undo: Undo,
   current: () => VirtualTime | undefined,
   bind: (run: () => void) => () => void,
 ): void {
