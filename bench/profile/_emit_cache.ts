@@ -31,7 +31,8 @@ export class EmitCache {
 
   /** Returns the URL, and the line in the source counted from 1. */
   find([url, line, column]: Position): [string, number] | null {
-    if (!/^file:.*\.(?:[cm]?ts|[jt]sx)$/.test(url)) return null;
+    // Deno takes a script without an extension for TypeScript.
+    if (!url.startsWith("file:") || /\.[cm]?js$/.test(url)) return null;
     if (!this.#maps.has(url)) this.#maps.set(url, this.#read(url));
     const entry = this.#maps.get(url)?.findEntry(line, column) as
       | Partial<SourceMapping>
