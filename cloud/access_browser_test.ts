@@ -23,7 +23,9 @@ Deno.test(`a page under another name reaches no port of the stack${reason}`, {
   await stack.start();
   const files = new URL(stack.services[0]!.endpoints[0]!.url);
   const console = new URL(stack.services.at(-1)!.endpoints[0]!.url);
-  const urls = services.flatMap(({ endpoints }) => endpoints.map(({ url }) => url));
+  const denoKv = services.find(({ name }) => name === "sharded")!;
+  const urls = services.filter((service) => service !== denoKv)
+    .flatMap(({ endpoints }) => endpoints.map(({ url }) => url));
   const ports = [
     ...new Set(urls.filter((url) => url.startsWith("http:")).map((url) => new URL(url).port)),
   ];
@@ -72,6 +74,13 @@ Deno.test(`a page under another name reaches no port of the stack${reason}`, {
       assert(statuses.length >= 2, `the browser sends them to ${target}`);
       assertEquals(statuses.filter((status) => status !== 403), [], target);
     }
+  });
+
+  await t.step("nor Deno KV, whose token is no secret without a password", async () => {
+    const { port } = new URL(denoKv.endpoints[0]!.url);
+    const page = await browser.open(`http://other.example:${port}/`, 800, 600);
+    const options = `{ method: "POST", headers: { authorization: "Bearer groundwork" } }`;
+    assertEquals(await page.evaluate(`fetch("/", ${options}).then(({ status }) => status)`), 403);
   });
 
   await t.step("nor Redis, whose port takes no command from a request", async () => {

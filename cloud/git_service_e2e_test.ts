@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertMatch, assertStringIncludes } from "@std/assert";
+import { succeeds } from "../_internal/testing/programs.ts";
 import { encodeText, formatCommit, formatTree, type ObjectId, Repository } from "../git/mod.ts";
 import { gitService } from "./git_service.ts";
 import { Stack } from "./stack.ts";
@@ -127,10 +128,7 @@ Deno.test("The Git page answers 404 for what is no repository, and tells of what
   });
 });
 
-const hasGit = await new Deno.Command("git", { args: ["--version"], stdout: "null" }).output().then(
-  (output) => output.success,
-  () => false,
-);
+const hasGit = succeeds("git", "--version");
 
 Deno.test(
   `git pushes to the console's port and clones from it${

@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { succeeds } from "../_internal/testing/programs.ts";
 import { randomBytes } from "node:crypto";
 import { temporaryFolder } from "../_internal/testing/folders.ts";
 import { sleep } from "../_internal/time.ts";
@@ -207,8 +208,7 @@ Deno.test("`start redis` loads no other service, and its backup has the whole fo
   assertEquals(namesIn(`${folder.path}/new`), ["kv", "redis", "stack.lock"]);
 });
 
-const hasGit = await new Deno.Command("git", { args: ["--version"] }).output()
-  .then(() => true, () => false);
+const hasGit = succeeds("git", "--version");
 
 Deno.test(`Git takes a push and serves a clone from its thread${hasGit ? "" : " (needs git)"}`, {
   ignore: !hasGit,

@@ -1,4 +1,5 @@
 import { assert, assertEquals } from "@std/assert";
+import { succeeds } from "../_internal/testing/programs.ts";
 import type { ConsolePage, Service } from "./service.ts";
 import { Stack } from "./stack.ts";
 import { webConsole } from "./web_console.ts";
@@ -12,10 +13,7 @@ interface Restartable {
   stop(): Promise<void>;
 }
 
-const nginx = await new Deno.Command("nginx", { args: ["-v"], stderr: "null" }).output().then(
-  ({ success }) => success,
-  () => false,
-);
+const nginx = succeeds("nginx", "-v");
 /** Restarts of each server; all 500 take a few minutes. */
 const RESTARTS = Deno.env.has("GROUNDWORK_SOAK") ? 500 : 20;
 const CLIENTS = 10;

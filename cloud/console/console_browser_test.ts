@@ -60,17 +60,18 @@ Deno.test(`the console works in a browser${reason}`, {
 
   await t.step("the keyboard reaches everything", async () => {
     const seen: string[] = [];
-    for (let i = 0; i < 9; i++) {
+    for (let i = 0; i < 10; i++) {
       await page.press("Tab");
       seen.push(
         await page.evaluate(`document.activeElement.id || document.activeElement.textContent`),
       );
     }
-    assertEquals(seen.slice(0, 8), [
+    assertEquals(seen.slice(0, 9), [
       "Skip to content",
       "groundwork",
       "Overview",
       "Files",
+      "Profiler",
       "theme",
       "rate-chart",
       "latency-chart",

@@ -118,7 +118,8 @@ Deno.test(`on a phone every page is a touch away${reason}`, {
     const { left, right, top, bottom, height } = link.getBoundingClientRect();
     return left >= 0 && right <= innerWidth && top >= 0 && bottom <= innerHeight && height >= 44;
   })`);
-  assertEquals(boxes, Array(services.filter((service) => service.page).length).fill(true));
+  // The console adds the profiler's page to those of the services.
+  assertEquals(boxes, Array(services.filter((service) => service.page).length + 1).fill(true));
   await page.evaluate(`${links}.find((link) => link.pathname === "/playground").click()`);
   await page.waitFor(`document.querySelector("h1").textContent === "Playground"`);
   await stack.stop();

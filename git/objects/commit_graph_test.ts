@@ -1,4 +1,5 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
+import { succeeds } from "../../_internal/testing/programs.ts";
 import { CommitGraph, formatCommitGraph } from "./commit_graph.ts";
 import { GitError } from "../errors.ts";
 import { SHA1, SHA256 } from "./hash_algorithm.ts";
@@ -92,10 +93,7 @@ Deno.test("`MultiPackIndex` finds objects, with offsets over 32 bits, and refuse
   }
 });
 
-const hasGit = await new Deno.Command("git", { args: ["--version"], stdout: "null" }).output().then(
-  (output) => output.success,
-  () => false,
-);
+const hasGit = succeeds("git", "--version");
 
 Deno.test(
   `git verifies our commit-graph and multi-pack-index, and we read git's (e2e)${

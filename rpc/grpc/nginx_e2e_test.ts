@@ -1,11 +1,11 @@
 import { assertEquals } from "@std/assert";
 import { retry } from "@std/async";
+import { succeeds } from "../../_internal/testing/programs.ts";
 import { Items } from "./_test_service.ts";
 import { grpcClient, GrpcServer } from "./mod.ts";
 
 const CALLS = Deno.env.has("GROUNDWORK_SOAK") ? 5000 : 1500;
-const hasNginx = await new Deno.Command("nginx", { args: ["-v"], stderr: "null" }).output()
-  .then(({ success }) => success, () => false);
+const hasNginx = succeeds("nginx", "-v");
 
 // By default nginx ends a connection after 1,000 requests.
 Deno.test(

@@ -1,5 +1,6 @@
 /** Chains with intermediates and their revocation lists, made by OpenSSL. */
 import { assert, assertEquals } from "@std/assert";
+import { succeeds } from "../../_internal/testing/programs.ts";
 import { makeCertificates } from "../../_internal/testing/certificates.ts";
 import { Http2Client } from "./client.ts";
 import { http2 } from "./server.ts";
@@ -26,8 +27,7 @@ issue cyd 5 FALSE good
 revoke root revoked
 revoke good cyd`;
 
-const hasOpenSsl = await new Deno.Command("openssl", { args: ["version"] }).output()
-  .then(() => true, () => false);
+const hasOpenSsl = succeeds("openssl", "version");
 
 Deno.test("serveTls() checks each certificate of a chain against its issuer's list", {
   ignore: !hasOpenSsl || Deno.build.os === "windows",
