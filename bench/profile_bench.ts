@@ -79,7 +79,7 @@ function largeProfile(): string {
   await report(
     "a program that is being recorded",
     "the same program alone",
-    () => record(["deno", ...args]).then(read),
+    () => record(["deno", ...args]).then(({ exit }) => (assertEquals(exit, 0), read())),
     () => new Deno.Command(Deno.execPath(), { args }).output().then(read),
   );
 }

@@ -44,8 +44,6 @@ export function holdAtEnd(isBench: boolean): string {
     process.execArgv = process.execArgv?.filter((flag) => !flag.startsWith("--inspect"));
     return;
   }
-  // Mapping lines needs it later, in an interrupt. Loading it while Deno loads another built-in ends the program.
-  process.getBuiltinModule("node:vm");
   for (const type of ["error", "unhandledrejection"]) addEventListener(type, () => hold(type));
   // Inside Deno.exit() an evaluation can make Deno panic. At a natural end the recorder has left already.
   let isNaturalEnd = false;

@@ -5,6 +5,9 @@ import { ProfileError } from "./profile_error.ts";
 const ADDRESS = "127.0.0.1:0";
 /** The session's secret URL goes to the recorder's pipe alone, and is not listed over HTTP. */
 const UNLISTED = "--inspect-publish-uid=stderr";
+/** Mapping lines needs `node:vm` in an interrupt, and Deno crashes if it is loading a module just then. */
+const PRELOAD_VM = "--preload=data:text/javascript," +
+  encodeURIComponent(`process.getBuiltinModule("node:vm");`);
 /** `deno bench` ignores the inspector's flags. */
 const OPEN_INSPECTOR = "--preload=data:text/javascript," +
   encodeURIComponent(`import { open } from "node:inspector"; open(0, "127.0.0.1", true);`);
@@ -46,7 +49,7 @@ export function inspectedCommand(command: readonly string[]): string[] {
   const [verb, ...others] = args;
   if (verb === "bench") return [deno, verb, OPEN_INSPECTOR, ...others];
   if (verb === "run" || verb === "test" || verb === "serve") {
-    return [deno, verb, `--inspect-wait=${ADDRESS}`, UNLISTED, ...others];
+    return [deno, verb, `--inspect-wait=${ADDRESS}`, UNLISTED, PRELOAD_VM, ...others];
   }
   throw new ProfileError(
     "run_failed",
