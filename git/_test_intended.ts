@@ -93,7 +93,7 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
   "stash saves a folder in place of a file outside a sparse checkout": (step) =>
     /unable to unlink '.*': Is a directory/.test(step.git.err) &&
     /^(Saved working|Created autostash)/m.test(step.git.out) && step.git.code === step.ours.code &&
-    differsOnly(step, /^\S*(refs\/stash|rebase-merge): /),
+    differsOnly(step, /^\S*(refs\/stash|rebase-merge|REBASE_HEAD): /),
   "a second autostash does not replace the first": (step) =>
     step.ours.err.includes("Autostash exists") && !step.git.err.includes("Autostash exists") &&
     has(step.before, /MERGE_AUTOSTASH$/, /./) && differsOnly(step, /^\S*refs\/stash: /),
@@ -118,6 +118,10 @@ const INTENDED: Record<string, (step: Case) => boolean> = {
   "a submodule is not checked out over other files": (step) =>
     step.line.startsWith("submodule update") && step.git.code === 0 &&
     refused(step, /is not an empty directory/) && has(step.before, /^[rw]\/lib\/\w$/, /./),
+  "a clean submodule outside a sparse checkout can be deinitialised": (step) =>
+    step.line.startsWith("submodule deinit") && step.ours.code === 0 &&
+    /outside of your sparse-checkout[^]*contains local modifications/.test(step.git.err) &&
+    step.askGit("status", "--porcelain", "--", "lib") === "",
   "an octopus merge treats files as other merges do": ({ git }) =>
     git.out.includes("Simple merge did not work") && /^(ERROR|fatal): /m.test(git.err),
   "a failed merge changes nothing": (step) =>

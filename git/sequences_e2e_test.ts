@@ -238,6 +238,8 @@ const FAULTS_OF_GIT: Record<string, string> = {
     "!line a 10 w2; commit -a -m w1; !line a 10 w3; stash -u; -c 'sequence.editor=sed -Ezi \"s/pick (\\w)/fixup \\1/2\"' rebase -i --autosquash topic; !write .gitattributes 'a merge=union'; add -A; rebase --continue; stash pop; switch -m topic",
   "untracked files are not overwritten":
     "switch --orphan fix/z; !line b 10 w4; sparse-checkout set d/e m; merge -X ours origin/feature",
+  "a clean submodule outside a sparse checkout can be deinitialised":
+    "checkout sub; submodule update --init; sparse-checkout set --no-cone /a d/; submodule deinit lib",
 };
 
 test("each rule for a fault of Git accepts the steps that show it", async (twins, t) => {
