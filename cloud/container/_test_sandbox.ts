@@ -90,7 +90,9 @@ export async function inSandbox(command: string[]): Promise<Output> {
       Object.keys(cgroup.folders).join(" ")
     }; do mkdir /sys/fs/cgroup/$name
       mount -t cgroup -o $(grep -E "[:,]$name[:,]" /proc/self/cgroup | cut -d: -f2) cgroup /sys/fs/cgroup/$name; done`;
-  const inside = `${BUSYBOX} ip link set lo up; mount -t sysfs sysfs /sys; ${cgroups}
+  // runc looks for controllers in the table of mounts, so this namespace must not list the outer ones.
+  const inside =
+    `${BUSYBOX} ip link set lo up; umount -l /sys/fs/cgroup; mount -t sysfs sysfs /sys; ${cgroups}
     mount -t tmpfs tmpfs /run; echo nameserver 127.0.0.1 > /run/resolv.conf; mount --bind /run/resolv.conf "$(realpath -m /etc/resolv.conf)" || true
     "$@" & wait $!`;
   try {
