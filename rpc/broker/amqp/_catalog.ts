@@ -39,6 +39,7 @@ export class Catalog {
   #last: Promise<unknown> = Promise.resolve();
   #isSweeping = false;
   #isClosed = false;
+  readonly #closing = new AbortController();
 
   constructor(topology: Topology, replication: Replication, isPersistent: boolean) {
     this.#topology = topology;
@@ -119,7 +120,7 @@ export class Catalog {
 
   async #patiently(attempt: () => Promise<void>): Promise<void> {
     const end = systemClock.monotonic() + PATIENCE_MS;
-    for (;; await sleep(RETRY_MS)) {
+    for (;; await sleep(RETRY_MS, { signal: this.#closing.signal })) {
       try {
         return await attempt();
       } catch (error) {
@@ -211,6 +212,7 @@ export class Catalog {
 
   async close(): Promise<void> {
     this.#isClosed = true;
+    this.#closing.abort();
     await this.#last;
   }
 }

@@ -1,5 +1,5 @@
 import { Deque } from "@std/data-structures";
-import { microtask, sleep, systemClock } from "../../../_internal/time.ts";
+import { microtask, systemClock, type Timer } from "../../../_internal/time.ts";
 import { PATIENCE_MS, RETRY_MS, type Service } from "./_calls.ts";
 import type { QueueDefinition } from "./_definitions.ts";
 import { type Message, weightOf } from "./_message.ts";
@@ -77,6 +77,7 @@ export class ForwardedQueue implements QueuePort {
   #lastNumber = 0;
   #isDue = false;
   #ended: AmqpError | undefined;
+  #retry: Timer | undefined;
 
   constructor(
     definition: QueueDefinition,
@@ -116,7 +117,7 @@ export class ForwardedQueue implements QueuePort {
       this.#isDue = false;
       this.#send();
     };
-    if (delayMs > 0) sleep(delayMs).then(run);
+    if (delayMs > 0) this.#retry = systemClock.after(delayMs, run);
     else microtask(run);
   }
 
@@ -360,6 +361,7 @@ export class ForwardedQueue implements QueuePort {
   }
 
   close(isDeleted: boolean): void {
+    this.#retry?.cancel();
     const { vhost, name } = this.#definition;
     const error = this.#ended = isDeleted ? notFound("queue", vhost, name) : this.#unavailable();
     this.#session = this.#openPublish = undefined;
