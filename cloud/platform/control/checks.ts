@@ -1,0 +1,186 @@
+/** The checks of a deployment that need nothing but the deployment. Each message has the field's name in quotes. */
+import {
+  checkOptions,
+  type CustomRule,
+  either,
+  integer,
+  oneOf,
+  type OptionPolicy,
+  type OptionRules,
+} from "../../../_internal/options.ts";
+import { PLATFORM_LIMITS } from "../limits.ts";
+import { PlatformError } from "../platform_error.ts";
+import type {
+  Artifact,
+  Autoscaling,
+  Deployment,
+  HealthCheck,
+  PublishedPort,
+  Secret,
+  VolumeMount,
+} from "../spec.ts";
+
+const LABEL = "[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?";
+const DAY_MS = 86_400_000;
+
+export const POLICY: OptionPolicy = {
+  error: (message) => new PlatformError("invalid_argument", message),
+};
+
+function matching(expected: string, pattern: RegExp): CustomRule {
+  return { expected, test: (value) => typeof value === "string" && pattern.test(value) };
+}
+
+function listOf(expected: string, rule: CustomRule): CustomRule {
+  return {
+    expected,
+    test: (value) => Array.isArray(value) && value.every((item) => rule.test(item)),
+  };
+}
+
+function between(least: number, most: number): CustomRule {
+  return {
+    expected: `a number from ${least} to ${most}`,
+    test: (value) => typeof value === "number" && value >= least && value <= most,
+  };
+}
+
+/** The room that is left of a DNS label is for the replica's number. */
+const NAME = matching(
+  "a DNS label of at most 56 lower-case letters, digits and hyphens that starts with a letter",
+  /^[a-z](?:[a-z0-9-]{0,54}[a-z0-9])?$/,
+);
+const PORT = integer(1, 65_535);
+const TEXT = matching("a text without NUL", /^[^\0]*$/);
+const WORDS = listOf("a list of words", TEXT);
+export const COMMAND: CustomRule = {
+  expected: "a program with its arguments",
+  test: (value) => WORDS.test(value) && Boolean((value as string[])[0]),
+};
+const FILE_NAME = matching(
+  "a name of letters, digits, dots, hyphens and underscores",
+  /^\w[\w.-]{0,99}$/,
+);
+const PATH = matching(`a path without ".."`, /^(?!(?:.*[\\/])?\.\.(?:[\\/]|$))(?![./]+$)[^\0]+$/s);
+const ENV: CustomRule = {
+  expected: "variables, each with a name and a text",
+  test: (value) =>
+    Object.prototype.toString.call(value) === "[object Object]" &&
+    Object.entries(value as object).every(([name, text]) =>
+      /^[^=\0]+$/.test(name) && (text === null || TEXT.test(text))
+    ),
+};
+export const REPLICAS: CustomRule = integer(0, PLATFORM_LIMITS.replicas);
+
+const RULES: OptionRules<Deployment> = {
+  name: NAME,
+  artifact: "object",
+  command: WORDS,
+  entrypoint: WORDS,
+  env: ENV,
+  port: PORT,
+  worker: "boolean",
+  expose: listOf("a list of ports", PORT),
+  ports: "array",
+  health: "object",
+  memoryBytes: either(oneOf(0), integer(6 << 20)),
+  cpus: either(oneOf(0), between(0.01, 4_096)),
+  constraints: listOf("a list of label=value or label!=value", matching("", /^[\w.\/-]+!?=[^=]+$/)),
+  domains: listOf(
+    "a list of host names in lower case, outside .local and .localhost",
+    matching("", new RegExp(`^(?=.{1,253}$)(?:${LABEL}\\.)+(?!local(?:host)?$)${LABEL}$`)),
+  ),
+  volumes: "array",
+  restart: oneOf("always", "on-failure", "no"),
+  stopTimeoutMs: integer(0, DAY_MS),
+  secrets: "array",
+  removeSecrets: "strings",
+  replicas: REPLICAS,
+  autoscaling: "object",
+  before: COMMAND,
+  dependsOn: "strings",
+  timeoutMs: integer(1, DAY_MS),
+  replace: "boolean",
+  note: matching("a text of at most 200 characters", /^.{0,200}$/su),
+};
+const ARTIFACT: OptionRules<Artifact> = {
+  kind: oneOf("folder", "rootfs", "image"),
+  digest: matching("a SHA-256 digest", /^sha256:[0-9a-f]{64}$/),
+  sizeBytes: integer(0, PLATFORM_LIMITS.releaseBytes),
+  name: "string",
+  exposed: listOf("a list of ports", PORT),
+};
+const HEALTH: OptionRules<HealthCheck> = {
+  path: matching("a path that starts with a slash", /^\/[!-~]*$/),
+  command: COMMAND,
+  intervalMs: integer(10, DAY_MS),
+  timeoutMs: integer(1, DAY_MS),
+  retries: integer(1),
+  startPeriodMs: integer(0, DAY_MS),
+};
+const PUBLISHED: OptionRules<PublishedPort> = {
+  published: PORT,
+  target: PORT,
+  hostname: matching("an IP address", /^[\da-f.:]+$/i),
+};
+// A dot and a number mark the volume of a further replica.
+const VOLUME: OptionRules<VolumeMount> = {
+  name: matching("a name of letters, digits, hyphens and underscores", /^\w[\w-]{0,99}$/),
+  target: PATH,
+  readOnly: "boolean",
+};
+const SECRET: OptionRules<Secret> = { name: FILE_NAME, target: PATH, value: "bytes" };
+const AUTOSCALING: OptionRules<Autoscaling> = {
+  min: integer(1, PLATFORM_LIMITS.replicas),
+  max: integer(1, PLATFORM_LIMITS.replicas),
+  requests: between(0.01, 1e6),
+  cpuPercent: between(1, 1e4),
+};
+
+/** Throws a `PlatformError` for the first mistake in a deployment. */
+export function checkDeployment(
+  deployment: Omit<Deployment, "artifact"> & { artifact?: Artifact },
+): void {
+  checkOptions("a deployment", deployment, RULES, { ...POLICY, required: ["name"] });
+  const { name, artifact, health, autoscaling, ports = [], volumes = [], secrets = [] } =
+    deployment;
+  const refuse = (field: string, problem: string): never => {
+    throw new PlatformError("invalid_argument", `Cannot deploy ${name}: "${field}" ${problem}`);
+  };
+  const check = (field: string, value: object, rules: object, ...required: string[]) =>
+    checkOptions(`"${field}" of ${name}`, value, rules as OptionRules<object>, {
+      ...POLICY,
+      required,
+    });
+  const distinct = (field: string, values: readonly unknown[]) => {
+    const twice = values.find((value, index) => values.indexOf(value) !== index);
+    if (twice !== undefined) refuse(field, `has ${twice} twice`);
+  };
+  if (artifact) check("artifact", artifact, ARTIFACT, "kind", "digest", "sizeBytes", "name");
+  if (health) check("health", health, HEALTH);
+  if (health?.path && health.command) refuse("health", "has a path or a command, not both");
+  if (autoscaling) check("autoscaling", autoscaling, AUTOSCALING, "min", "max");
+  if (autoscaling && autoscaling.min > autoscaling.max) {
+    refuse("autoscaling", "has a minimum above its maximum");
+  }
+  for (
+    const [field, list] of Object.entries({
+      ports,
+      volumes,
+      secrets,
+      domains: deployment.domains ?? [],
+    })
+  ) {
+    if (list.length > 100) refuse(field, "has more than 100 entries");
+  }
+  for (const port of ports) check("ports", port, PUBLISHED, "published", "target");
+  for (const volume of volumes) check("volumes", volume, VOLUME, "name", "target");
+  for (const secret of secrets) check("secrets", secret, SECRET, "name", "value");
+  const empty = secrets.find(({ value }) => value.length === 0);
+  if (empty) refuse("secrets", `has no value for ${empty.name}`);
+  distinct("ports", ports.map(({ published }) => published));
+  distinct("volumes", volumes.map(({ name }) => name));
+  distinct("volumes", volumes.map(({ target }) => target));
+  distinct("secrets", secrets.map(({ name }) => name));
+  distinct("domains", deployment.domains ?? []);
+}

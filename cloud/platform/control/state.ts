@@ -1,0 +1,240 @@
+/**
+ * The state of a cluster, format 1: JSON values in etcd, at `<prefix><table>/<name>`.
+ *
+ * | table      | name          | written by                                          |
+ * | ---------- | ------------- | --------------------------------------------------- |
+ * | `cluster`  | none          | the first node; again by each request to the API    |
+ * | `turn`     | none          | each transaction of the controller                  |
+ * | `nodes`    | node          | its node; the controller marks it as lost           |
+ * | `beats`    | node          | its node, every second                              |
+ * | `reports`  | node          | its node                                            |
+ * | `apps`     | application   | the API and the controller                          |
+ * | `releases` | `APP/NUMBER`  | the API; the controller adds a failure              |
+ * | `replicas` | ID            | the controller; the API adds jobs                   |
+ * | `status`   | replica's ID  | its node                                            |
+ * | `volumes`  | volume        | the controller                                      |
+ * | `events`   | sorts by time | all                                                 |
+ */
+import type { PlatformEvent } from "../api.ts";
+import type { Driver, NodeAddresses, ReplicaStatus } from "../contract.ts";
+import type { Artifact, Autoscaling, ReleaseSettings } from "../spec.ts";
+
+export const STATE_FORMAT = 1;
+
+export interface ClusterRecord {
+  format: number;
+  nodeTimeoutMs: number;
+}
+
+export interface Resources {
+  memoryBytes: number;
+  cpus: number;
+}
+
+export interface NodeRecord extends Resources {
+  name: string;
+  driver: Driver;
+  host: string;
+  addresses: NodeAddresses;
+  labels: Record<string, string>;
+  isDraining: boolean;
+  isLost: boolean;
+}
+
+export interface Beat {
+  /** Requests in flight, by autoscaled application. */
+  inFlight: Record<string, number>;
+  /** Cores in use, by replica of an autoscaled application. */
+  cpus: Record<string, number>;
+  storageBytes: number;
+  problems: string[];
+}
+
+/** What an application should run. */
+export interface Goal {
+  /** 0 for none. */
+  release: number;
+  wanted: number;
+  autoscaling?: Autoscaling;
+}
+
+export interface App extends Goal {
+  name: string;
+  lastRelease: number;
+  /** An update that may still be rolled back. `before` is there until that command has succeeded. */
+  rollout?: { previous: Goal; before?: string[] };
+  isRemoved?: boolean;
+}
+
+export interface SealedSecret {
+  name: string;
+  target?: string;
+  sealed: string;
+}
+
+export interface Release {
+  app: string;
+  number: number;
+  digest: string;
+  createdMs: number;
+  note: string;
+  /** The request that made it, which can then be repeated safely. */
+  request: string;
+  artifact: Artifact;
+  settings: ReleaseSettings;
+  secrets: SealedSecret[];
+  timeoutMs: number;
+  failure?: { reason: string; replica: string };
+}
+
+/** A phase only ever moves to the right. Only `serving` gets requests. */
+export type Phase = "starting" | "serving" | "draining" | "stopping";
+
+export interface Replica extends Resources {
+  id: string;
+  app: string;
+  /** The number in its name; 0 for a job. */
+  slot: number;
+  /** Higher than that of the replicas that its slot had when it was made. */
+  serial: number;
+  release: number;
+  /** Empty until it is placed, and then never changed. */
+  node: string;
+  phase: Phase;
+  volumes: string[];
+  /** Why it has no node. */
+  waitsFor?: string;
+  job?: { kind: "run" | "before"; command: string[] };
+}
+
+interface Tables {
+  cluster: ClusterRecord;
+  turn: true;
+  nodes: NodeRecord;
+  beats: Beat;
+  /** The draining replicas at which the node's proxy has no requests any more. */
+  reports: { idle: string[] };
+  apps: App;
+  releases: Release;
+  replicas: Replica;
+  status: ReplicaStatus;
+  volumes: { node: string };
+  events: PlatformEvent;
+}
+
+/** A write, or without a value a deletion. */
+export interface Change {
+  key: string;
+  value?: unknown;
+}
+
+/** Changes that are made together. A list of actions may be cut off after any of them. */
+export interface Action {
+  changes: Change[];
+  event?: Omit<PlatformEvent, "timeMs">;
+}
+
+/** Changes that are made only if each guard's key was last written at that revision, or for 0 is absent. */
+export interface Transaction {
+  guards: [key: string, revision: number][];
+  changes: Change[];
+}
+
+export function put<Table extends keyof Tables>(
+  table: Table,
+  name: string,
+  value: Tables[Table],
+): Change {
+  return { key: name ? `${table}/${name}` : table, value };
+}
+
+export function drop(table: keyof Tables, name: string): Change {
+  return { key: `${table}/${name}` };
+}
+
+export function nameOf({ app, slot, job }: Replica): string {
+  return `${app}-${job?.kind ?? slot}`;
+}
+
+export function isLeaving({ phase }: Replica): boolean {
+  return phase === "draining" || phase === "stopping";
+}
+
+/** A copy of the state at one revision. Its values are replaced, never changed. */
+export class State {
+  readonly cluster = new Map<string, Tables["cluster"]>();
+  readonly nodes = new Map<string, Tables["nodes"]>();
+  readonly beats = new Map<string, Tables["beats"]>();
+  readonly reports = new Map<string, Tables["reports"]>();
+  readonly apps = new Map<string, Tables["apps"]>();
+  readonly releases = new Map<string, Tables["releases"]>();
+  readonly replicas = new Map<string, Tables["replicas"]>();
+  readonly status = new Map<string, Tables["status"]>();
+  readonly volumes = new Map<string, Tables["volumes"]>();
+  readonly events = new Map<string, Tables["events"]>();
+  readonly #revisions = new Map<string, number>();
+  revision = 0;
+  /** The revision of the last change that was more than a heartbeat or an event. */
+  shapeRevision = 0;
+
+  apply({ key, value }: Change, revision: number): void {
+    const slash = key.indexOf("/"), table = slash < 0 ? key : key.slice(0, slash);
+    const rows: unknown = Reflect.get(this, table), name = key.slice(table.length + 1);
+    if (value === undefined) this.#revisions.delete(key);
+    else this.#revisions.set(key, revision);
+    this.revision = Math.max(this.revision, revision);
+    if (!(rows instanceof Map)) return;
+    if (value === undefined) rows.delete(name);
+    else rows.set(name, value);
+    if (table !== "beats" && table !== "events") this.shapeRevision = this.revision;
+  }
+
+  revisionOf(key: string): number {
+    return this.#revisions.get(key) ?? 0;
+  }
+
+  release(app: string, number: number): Release | undefined {
+    return this.releases.get(`${app}/${number}`);
+  }
+
+  /** Returns an application's releases, the newest first. */
+  releasesOf(app: string): Release[] {
+    return [...this.releases.values()].filter((release) => release.app === app)
+      .sort((a, b) => b.number - a.number);
+  }
+
+  replicasOf(app: string): Replica[] {
+    return [...this.replicas.values()].filter((replica) => replica.app === app);
+  }
+
+  /** Whether a replica is on a node that responds. */
+  isReachable(replica: Replica): boolean {
+    return this.nodes.get(replica.node)?.isLost === false;
+  }
+
+  /** Whether a replica gets requests. */
+  isServing(replica: Replica): boolean {
+    return replica.phase === "serving" && this.isReachable(replica) &&
+      this.status.get(replica.id)?.state === "ready";
+  }
+
+  /** Whether a replica has ended for good, as its restart policy allows. */
+  isFinished(replica: Replica): boolean {
+    const status = this.status.get(replica.id);
+    if (status?.state !== "exited") return false;
+    const restart = this.release(replica.app, replica.release)?.settings.restart;
+    return restart === "no" || restart === "on-failure" && status.exitCode === 0;
+  }
+
+  /** Turns actions into a transaction that fails if any key that they write has changed since this revision. */
+  transaction(actions: readonly Action[], writer: string, nowMs: number): Transaction {
+    const changes = actions.flatMap((action) => action.changes);
+    const guards = changes.map(({ key }): [string, number] => [key, this.revisionOf(key)]);
+    for (const [index, { event }] of actions.entries()) {
+      if (!event) continue;
+      const order = String(this.revision * 1_000 + index).padStart(16, "0");
+      changes.push(put("events", `${order}-${writer}`, { timeMs: nowMs, ...event }));
+    }
+    return { guards, changes };
+  }
+}
