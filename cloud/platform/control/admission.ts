@@ -36,7 +36,7 @@ export interface Proposal {
   goal: Goal;
   /** Its number is that of the current release if nothing of it changes. */
   release: Release;
-  before?: string[];
+  before?: string[] | undefined;
 }
 
 export function appOf(state: State, name: string): App {
@@ -70,7 +70,8 @@ function mergeSettings(deployment: Deployment, base: Release | undefined): Relea
   const { artifact } = deployment, settings = { ...base?.settings ?? DEFAULT_SETTINGS };
   // A command belongs to its kind of files.
   if (artifact && base && artifact.kind !== base.artifact.kind) {
-    settings.command = settings.entrypoint = undefined;
+    delete settings.command;
+    delete settings.entrypoint;
   }
   const env = Object.entries({ ...settings.env, ...deployment.env }).filter(([, value]) =>
     value !== null

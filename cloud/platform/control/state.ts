@@ -55,14 +55,14 @@ export interface Goal {
   /** 0 for none. */
   release: number;
   wanted: number;
-  autoscaling?: Autoscaling;
+  autoscaling?: Autoscaling | undefined;
 }
 
 export interface App extends Goal {
   name: string;
   lastRelease: number;
   /** An update that may still be rolled back. `before` is there until that command has succeeded. */
-  rollout?: { previous: Goal; before?: string[] };
+  rollout?: { previous: Goal; before?: string[] | undefined } | undefined;
   isRemoved?: boolean;
 }
 
@@ -84,7 +84,7 @@ export interface Release {
   settings: ReleaseSettings;
   secrets: SealedSecret[];
   timeoutMs: number;
-  failure?: { reason: string; replica: string };
+  failure?: { reason: string; replica: string } | undefined;
 }
 
 /** A phase only ever moves to the right. Only `serving` gets requests. */
@@ -103,7 +103,7 @@ export interface Replica extends Resources {
   phase: Phase;
   volumes: string[];
   /** Why it has no node. */
-  waitsFor?: string;
+  waitsFor?: string | undefined;
   job?: { kind: "run" | "before"; command: string[] };
 }
 
