@@ -1,0 +1,218 @@
+/** The keys of a Compose service that need nothing else from the file, in their short and long forms. */
+import type { Autoscaling, HealthCheck, PublishedPort, ReleaseSettings } from "../spec.ts";
+import type { Field } from "./_field.ts";
+import type { Scope } from "./_variables.ts";
+
+const MAX_PORTS = 100;
+/** Docker's defaults. A test that was written for them may be too slow or too costly for the platform's. */
+const TEST_INTERVAL_MS = 30_000, TEST_TIMEOUT_MS = 30_000;
+const WORD_PART = /(\s+)|'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|([^\s'"\\;&|<>()`]+)|([^])/g;
+const CONTROLS: Readonly<Record<string, string>> = { n: "\n", t: "\t" };
+
+/** Leaves out the properties that are undefined. */
+export function defined<Value extends object>(
+  value: Value,
+): { [Key in keyof Value]?: Exclude<Value[Key], undefined> } {
+  return Object.fromEntries(Object.entries(value).filter(([, one]) => one !== undefined)) as never;
+}
+
+/** Reads a list of words, or a string that is split as a shell would split it. */
+export function readCommand(field: Field): string[] {
+  if (field.isList) return field.items().map((item) => item.text());
+  const words: string[] = [];
+  const unescape = (letter: string) => CONTROLS[letter] ?? letter;
+  let isInWord = false;
+  for (const [, space, single, double, escaped, plain, other] of field.text().matchAll(WORD_PART)) {
+    if (other !== undefined) {
+      // Compose drops the rest of a command at an operator, without a word.
+      field.fail(
+        `'"\\`.includes(other)
+          ? `a ${other} is not closed`
+          : `no shell reads the "${other}"; put it in quotes, or write sh -c '…'`,
+      );
+    }
+    if (space === undefined) {
+      const part = single ?? plain ??
+        double?.replace(/\\([^])/g, (_, letter) => unescape(letter)) ?? unescape(escaped!);
+      words.push((isInWord ? words.pop() : "") + part);
+    }
+    isInWord = space === undefined;
+  }
+  return words;
+}
+
+/** Reads `environment` or `build.args`. A name without a value takes that of the scope, if it has one. */
+export function readPairs(field: Field, scope: Scope): [string, string | undefined][] {
+  if (!field.isList) {
+    return field.entries().map((one) => [one.key, one.isSet ? one.text() : scope.get(one.key)]);
+  }
+  return field.items().map((item) => {
+    const [, name, value] = /^([^=]*)(?:=(.*))?$/s.exec(item.text())!;
+    return [name!, value ?? scope.get(name!)];
+  });
+}
+
+function portRange(field: Field, text: string): number[] {
+  const [, from, to = from] = /^(\d+)(?:-(\d+))?$/.exec(text) ?? [];
+  const first = Number(from), last = Number(to);
+  if (!(first >= 1 && first <= last && last <= 65_535)) {
+    field.fail(`expected a port from 1 to 65535 or a range, not "${text}"`);
+  }
+  if (last - first >= MAX_PORTS) field.fail(`a range has at most ${MAX_PORTS} ports`, "too_large");
+  return Array.from({ length: last - first + 1 }, (_, index) => first + index);
+}
+
+function withoutProtocol(field: Field): string {
+  const text = field.text().replace(/\/tcp$/i, "");
+  if (text.includes("/")) field.fail("only TCP is supported", "unsupported");
+  return text;
+}
+
+function portParts(field: Field): (string | undefined)[] {
+  if (!field.isMapping) {
+    const text = withoutProtocol(field);
+    return /^(?:(?:(.*):)?([^:]*):)?([^:]*)$/s.exec(text)!.slice(1);
+  }
+  const keys = field.keys("target", "published", "host_ip", "protocol", "mode");
+  keys.protocol.allow("tcp");
+  keys.mode.allow("ingress");
+  const text = (one: Field) => one.text();
+  return [keys.host_ip.optional(text), keys.published.optional(text), `${keys.target.integer()}`];
+}
+
+/** Reads `ports` and `expose`: all of the application's ports in their order, and those that nodes forward. */
+export function readPorts(
+  published: Field,
+  exposed: Field,
+): { targets: number[]; ports: PublishedPort[] } {
+  const targets = new Set<number>(), ports: PublishedPort[] = [];
+  const add = (item: Field, range: number[]) => {
+    for (const target of range) targets.add(target);
+    if (Math.max(targets.size, ports.length) > MAX_PORTS) {
+      item.fail(`a service has at most ${MAX_PORTS} ports`, "too_large");
+    }
+  };
+  for (const item of published.items()) {
+    const [address, outer, inner] = portParts(item);
+    const range = portRange(item, inner!);
+    if (outer) {
+      const numbers = portRange(item, outer);
+      if (numbers.length !== range.length) item.fail("the two ranges must be of the same length");
+      const host = defined({ hostname: address?.replace(/^\[(.*)\]$/, "$1") || undefined });
+      ports.push(...range.map((target, at) => ({ published: numbers[at]!, target, ...host })));
+    } else if (address) item.fail("an address needs a published port", "unsupported");
+    add(item, range);
+  }
+  for (const item of exposed.items()) add(item, portRange(item, withoutProtocol(item)));
+  return { targets: [...targets], ports };
+}
+
+function readTest(test: Field): string[] | undefined {
+  if (!test.isList) return ["/bin/sh", "-c", test.text()];
+  const kind = test.get(0).oneOf("CMD", "CMD-SHELL", "NONE");
+  if (kind === "NONE") return undefined;
+  const words = readCommand(test).slice(1);
+  if (words.length === 0) test.fail(`${kind} needs a command`);
+  return kind === "CMD" ? words : ["/bin/sh", "-c", ...words];
+}
+
+/** Reads `healthcheck`, and the path of `x-platform`, which takes the place of its test. */
+export function readHealth(field: Field, path: Field): HealthCheck {
+  const keys = field.keys("test", "interval", "timeout", "retries", "start_period", "disable");
+  const test = keys.test.optional(readTest);
+  const isDisabled = keys.disable.optional((one) => one.boolean());
+  const command = path.isSet || isDisabled ? undefined : test;
+  // Docker takes 0 for the default.
+  const duration = (one: Field) => one.optional(() => one.durationMs()) || undefined;
+  return defined({
+    path: path.optional(() => path.text()),
+    command,
+    intervalMs: duration(keys.interval) ?? (command && TEST_INTERVAL_MS),
+    timeoutMs: duration(keys.timeout) ?? (command && TEST_TIMEOUT_MS),
+    retries: keys.retries.optional((one) => one.integer()) || undefined,
+    startPeriodMs: duration(keys.start_period),
+  });
+}
+
+function readConstraint(field: Field): string {
+  const [, label, operator, value] = /^node\.(?:hostname|labels\.([\w.-]+?))\s*([=!])=\s*(\S.*)$/
+    .exec(field.text().trim()) ?? [];
+  if (value === undefined || label === "name") {
+    field.fail("expected node.hostname or node.labels.LABEL, == or !=, and a value", "unsupported");
+  }
+  return `${label ?? "name"}${operator === "!" ? "!=" : "="}${value}`;
+}
+
+/** One figure is both reserved and enforced, which honours any reservation up to the limit. */
+function readResource(limit: Field, reservation: Field, read: (field: Field) => number) {
+  const amount = limit.optional(read);
+  if ((reservation.optional(read) ?? 0) > (amount ?? 0)) {
+    reservation.fail("a replica reserves its limit: set a limit of at least this", "unsupported");
+  }
+  return amount;
+}
+
+/** Reads `deploy`, and `restart`, over which its `restart_policy` wins. */
+export function readDeploy(
+  field: Field,
+  restart: Field,
+): Partial<ReleaseSettings> & { replicas?: number } {
+  const keys = field
+    .keys("replicas", "resources", "placement", "restart_policy", "update_config", "mode");
+  keys.mode.allow("replicated");
+  const update = keys.update_config.keys("parallelism", "order", "failure_action");
+  update.parallelism.allow("1");
+  update.failure_action.allow("rollback");
+  const resources = keys.resources.keys("limits", "reservations");
+  const limits = resources.limits.keys("cpus", "memory");
+  const reserved = resources.reservations.keys("cpus", "memory");
+  const word = restart.optional(() =>
+    restart.oneOf("always", "unless-stopped", "on-failure", "no")
+  );
+  const condition = keys.restart_policy.keys("condition").condition
+    .optional((one) => one.oneOf("any", "on-failure", "none"));
+  const policy = condition ?? word;
+  return defined({
+    replicas: keys.replicas.optional((one) => one.integer()),
+    cpus: readResource(limits.cpus, reserved.cpus, (one) => one.number()),
+    memoryBytes: readResource(limits.memory, reserved.memory, (one) => one.bytes()),
+    constraints: keys.placement.keys("constraints").constraints
+      .optional((list) => list.items().map(readConstraint)),
+    restart: policy && ({
+      "always": "always",
+      "any": "always",
+      "unless-stopped": "always",
+      "on-failure": "on-failure",
+      "no": "no",
+      "none": "no",
+    } as const)[policy],
+  });
+}
+
+/** Reads `depends_on`. Either condition waits until the other service is ready. */
+export function readDependencies(field: Field): [name: string, field: Field][] {
+  if (field.isList) return field.items().map((item) => [item.text(), item]);
+  return field.entries().map((entry) => {
+    const { condition, required, restart } = entry.keys("condition", "required", "restart");
+    if (condition.optional(() => condition.text()) === "service_completed_successfully") {
+      condition.fail("put the command that must succeed first in x-platform.before", "unsupported");
+    }
+    condition.allow("service_started", "service_healthy");
+    required.allow("true");
+    restart.allow("false");
+    return [entry.key, entry];
+  });
+}
+
+/** Reads `x-platform.autoscaling`. */
+export function readAutoscaling(field: Field): Autoscaling {
+  const keys = field.keys("min", "max", "requests", "cpu_percent");
+  return {
+    min: keys.min.optional((one) => one.integer()) ?? 1,
+    max: keys.max.integer(),
+    ...defined({
+      requests: keys.requests.optional((one) => one.number()),
+      cpuPercent: keys.cpu_percent.optional((one) => one.number()),
+    }),
+  };
+}

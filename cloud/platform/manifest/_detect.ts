@@ -1,0 +1,61 @@
+/** Decides what the files of a commit deploy. */
+import { decodeText } from "../../../_internal/text_file.ts";
+import { parse } from "../../../parser/json/mod.ts";
+import { PlatformError } from "../platform_error.ts";
+import type { SourcedDeployment } from "../spec.ts";
+import { COMPOSE_NAMES, Files } from "./_files.ts";
+import { readCompose } from "./compose.ts";
+
+type Settings = Record<string, Record<string, unknown> | undefined> | null;
+
+const START_TASKS = [
+  ["deno.json", "tasks", ["deno", "task", "start"]],
+  ["deno.jsonc", "tasks", ["deno", "task", "start"]],
+  ["package.json", "scripts", ["npm", "start"]],
+] as const;
+
+function readSettings(files: Files, name: string): Settings {
+  if (files.find(name, "file") === undefined) return null;
+  try {
+    const { text } = decodeText(files.read(name), name);
+    return parse(text, { dialect: "jsonc" }) as Settings;
+  } catch (cause) {
+    const message = `Cannot read ${name}: ${(cause as Error).message}`;
+    throw new PlatformError("invalid_argument", message, { cause });
+  }
+}
+
+/** Returns the services of the compose file, else the application `name` from a Dockerfile or a `start` task. */
+export async function detect(
+  name: string,
+  path: string,
+  say: (line: string) => void,
+): Promise<SourcedDeployment[]> {
+  const files = new Files(path, path);
+  const compose = COMPOSE_NAMES.find((file) => files.find(file, "file"));
+  if (compose !== undefined) {
+    say(`Found ${compose}`);
+    const override = COMPOSE_NAMES.map((file) => file.replace(".", ".override."))
+      .find((file) => files.find(file, "file"));
+    if (override !== undefined) say(`${override} is taken to be for development, and is not read`);
+    return await readCompose(path, { env: {}, root: path, warn: say });
+  }
+  if (files.find("Dockerfile", "file")) {
+    say("Found a Dockerfile");
+    files.find(".dockerignore", "file");
+    return [{ name, source: { kind: "build", path } }];
+  }
+  for (const [file, key, command] of START_TASKS) {
+    const settings = readSettings(files, file);
+    if (!settings?.[key]?.start) continue;
+    say(`Found a start task in ${file}`);
+    if (Object.keys(settings.dependencies ?? {}).length && !files.find("node_modules", "folder")) {
+      say('Its dependencies are not installed for you: add "prestart": "npm ci" to its scripts');
+    }
+    return [{ name, source: { kind: "folder", path }, command: [...command] }];
+  }
+  throw new PlatformError(
+    "not_found",
+    "Nothing to deploy: commit a compose.yaml, a Dockerfile, or a start task in deno.json or package.json",
+  );
+}
