@@ -1,0 +1,98 @@
+/** What a host needs of a driver. */
+import { isWindows } from "../../../_internal/platform.ts";
+import type { Assignment, ContainerNetwork, Listener } from "../contract.ts";
+import type { ReleaseSettings, Secret } from "../spec.ts";
+import { checkName, PRIVATE_FOLDER, removeTree } from "./_files.ts";
+
+/** How a run ended. The code is missing if nothing has recorded it. */
+export interface Exit {
+  code?: number | undefined;
+  isOutOfMemory?: boolean;
+}
+
+/** Output in files that are numbered from 0. Only the last one grows, and the oldest may be gone. */
+export interface OutputFiles {
+  folder: string;
+  prefix: string;
+  /** Splits bytes into whole records, and returns how many bytes they take. Without it, the files are plain. */
+  decode?: (bytes: Uint8Array) => [{ timeMs: number; bytes: Uint8Array }[], number];
+}
+
+/** The use of resources since the start of a run. */
+export interface Sample {
+  cpuMs: number;
+  memoryBytes: number;
+}
+
+/** One run of a replica's program. */
+export interface Run {
+  /** JSON with which `adopt()` finds it again. */
+  readonly handle: object;
+  readonly output: OutputFiles;
+  readonly warnings: string[];
+  /** Complete after `start()`. */
+  readonly listeners: Listener[];
+  /** Lets the program begin. The handle is on disk by then, so nothing runs that a restarted node would not find. */
+  start(): Promise<void>;
+  /** Resolves when nothing of it runs any more. It rejects only after `detach()`. */
+  wait(): Promise<Exit>;
+  signal(name: "SIGTERM" | "SIGKILL"): Promise<void>;
+  /** Runs a health check's command beside the program, and returns its exit code. */
+  check(command: string[], signal: AbortSignal): Promise<number>;
+  sample(): Promise<Sample>;
+  /** Records a CPU profile. */
+  profile(durationMs: number, signal: AbortSignal): Promise<Uint8Array>;
+  /** Lets go of it, whether or not it still runs. */
+  detach(): Promise<void>;
+  /** Deletes what it has left, with its output. */
+  remove(): Promise<void>;
+}
+
+export interface Runner {
+  readonly network: ContainerNetwork | undefined;
+  /** Prepares a run in the replica's folder. Its artifact is on this node. */
+  create(
+    assignment: Assignment,
+    folder: string,
+    variables: Record<string, string>,
+    signal: AbortSignal,
+  ): Promise<Run>;
+  adopt(handle: object, folder: string): Promise<Run>;
+  /** Deletes what it has made of other artifacts than these. */
+  prune(digests: ReadonlySet<string>): Promise<void>;
+  removeVolume(name: string): Promise<void>;
+  /** The folders of its volumes. */
+  volumeFolders(): Promise<string[]>;
+  close(hasReplicas: boolean): Promise<void>;
+}
+
+/** Returns the ports that a replica serves, the main one first. */
+export function targetsOf({ isJob, settings }: Pick<Assignment, "isJob" | "settings">): number[] {
+  const { worker, port, expose, ports } = settings;
+  return isJob || worker ? [] : [...new Set([port, ...expose, ...ports.map((it) => it.target)])];
+}
+
+/** Returns `PORT`, `PORT_<number>` and `VOLUME_<NAME>`. The `.2` of a second replica's volume is not in the name. */
+export function placeVariables(
+  ports: readonly (readonly [target: number, port: number])[],
+  volumes: readonly (readonly [volume: ReleaseSettings["volumes"][number], path: string])[],
+): Record<string, string> {
+  return Object.fromEntries([
+    ...ports.slice(0, 1).map(([, port]) => ["PORT", `${port}`]),
+    ...ports.map(([target, port]) => [`PORT_${target}`, `${port}`]),
+    ...volumes.map(([{ name }, path]) => [
+      `VOLUME_${name.replace(/\.\d+$/, "").replace(/\W/g, "_").toUpperCase()}`,
+      path,
+    ]),
+  ]);
+}
+
+/** Any user of a container may read them; on the machine, the replica's private folder is around them. */
+export async function writeSecrets(folder: string, secrets: readonly Secret[]): Promise<void> {
+  await removeTree(folder);
+  Deno.mkdirSync(folder, PRIVATE_FOLDER);
+  if (!isWindows()) Deno.chmodSync(folder, 0o755);
+  for (const { name, value } of secrets) {
+    Deno.writeFileSync(`${folder}/${checkName(name)}`, value, { mode: 0o444 });
+  }
+}

@@ -1,0 +1,324 @@
+/** Runs replicas as plain processes, each in a fresh copy of its release and below a keeper. */
+import { type ChildProcess, spawn } from "node:child_process";
+import { once } from "node:events";
+import { posix } from "node:path";
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+import { authorityOf } from "../../../_internal/net/address.ts";
+import type { Listener as Claim } from "../../../_internal/net/listen.ts";
+import { isWindows } from "../../../_internal/platform.ts";
+import { sleep, systemClock } from "../../../_internal/time.ts";
+import { denoArguments } from "../../container/runtime/deno_command.ts";
+import type { Assignment, Listener } from "../contract.ts";
+import type { Artifacts } from "./_artifacts.ts";
+import {
+  type Exit,
+  type OutputFiles,
+  placeVariables,
+  type Run,
+  type Runner,
+  type Sample,
+  targetsOf,
+  writeSecrets,
+} from "./_driver.ts";
+import { checkName, PRIVATE_FOLDER, removeTree, statOf, textOf } from "./_files.ts";
+import { keeperScript } from "./_keeper.ts";
+import { claimPort, freePort } from "./_ports.ts";
+import {
+  familyOf,
+  markedWith,
+  outputOf,
+  type ProcessRow,
+  processTable,
+  send,
+} from "./_process_table.ts";
+import { unpack } from "./_unpack.ts";
+
+/** What programs need to find other programs, caches and certificates. Nothing else of the node's gets in. */
+const INHERITED =
+  /^(?:PATH|HOME|USER|LOGNAME|LANG|LC_\w+|TZ|TMPDIR|DENO_DIR|DENO_CERT|SSL_CERT_(?:FILE|DIR)|SystemRoot|SystemDrive|windir|ComSpec|PATHEXT|TEMP|TMP|USERPROFILE|(?:LOCAL)?APPDATA|ProgramData|ProgramFiles)$/i;
+const WATCH_MS = 1_000, STOPPING_WATCH_MS = 20, TABLE_MS = 500;
+
+interface Handle {
+  /** The keeper, which leads the process group. */
+  pid: number;
+  mark: string;
+  env: Record<string, string>;
+  listeners: Listener[];
+  warnings: string[];
+  memoryBytes: number;
+}
+
+function warningsOf({ settings, artifact, secrets }: Assignment): string[] {
+  const { cpus, memoryBytes, volumes } = settings;
+  return [
+    cpus > 0 && "The process driver reserves CPU time but does not limit it.",
+    memoryBytes > 0 &&
+    (isWindows()
+      ? "The process driver reserves memory but does not limit it on Windows."
+      : "The process driver checks the memory limit once a second, so a replica can pass it briefly."),
+    artifact.kind === "rootfs" &&
+    "The process driver does not isolate a root file system: its program sees the machine's files.",
+    volumes.some(({ readOnly }) => readOnly) &&
+    "The process driver cannot make a volume read-only.",
+    volumes.some(({ target }) => posix.isAbsolute(target)) &&
+    "The process driver cannot mount a volume at an absolute path: read VOLUME_<NAME>.",
+    secrets.some(({ target }) => target) &&
+    "The process driver cannot put a secret at an absolute path: read SECRETS_DIR.",
+  ].filter((text) => text !== false);
+}
+
+function commandOf({ artifact, settings }: Assignment, files: string): string[] {
+  const given = [...settings.entrypoint ?? [], ...settings.command ?? []];
+  const isRootfs = artifact.kind === "rootfs",
+    [program = isRootfs ? "/start" : "", ...args] = given;
+  if (program === "") throw new Error("the release has no command");
+  if (isRootfs && program.startsWith("/") && statOf(files + program)) {
+    return [files + program, ...args];
+  }
+  return [program, ...args];
+}
+
+function spawnKeeper(folder: string, command: string[], { env, mark }: Handle): ChildProcess {
+  const odd = Object.entries(env).filter(([name]) => !/^[a-z_]\w*$/i.test(name))
+    .map((pair, index) => [`GROUNDWORK_ENV_${index}`, pair.join("=")] as const);
+  const module = new URL("./_keeper.ts", import.meta.url);
+  const [program, ...args] = !isWindows()
+    ? ["/bin/sh", "-c", keeperScript(odd.map(([name]) => name)), env.INSTANCE!]
+    : [
+      process.execPath,
+      ...process.versions.deno ? denoArguments(module.href) : [fileURLToPath(module)],
+      "--keep",
+      mark,
+    ];
+  return spawn(program!, [...args, `${folder}/output`, ...command], {
+    cwd: `${folder}/files`,
+    env: { ...env, ...Object.fromEntries(odd) },
+    stdio: ["pipe", "ignore", "ignore"],
+    detached: true,
+    windowsHide: true,
+  });
+}
+
+class ProcessRun implements Run {
+  readonly handle: Handle;
+  readonly output: OutputFiles;
+  readonly #folder: string;
+  readonly #claims: Claim[];
+  readonly #table: () => Promise<ProcessRow[]>;
+  /** Missing if an earlier node has started it. */
+  readonly #child: ChildProcess | undefined;
+  #wake = new AbortController();
+  #isAlive = true;
+  #isDetached = false;
+  #isStopping = false;
+
+  constructor(
+    handle: Handle,
+    folder: string,
+    claims: Claim[],
+    table: () => Promise<ProcessRow[]>,
+    child?: ChildProcess,
+  ) {
+    this.handle = handle;
+    this.output = { folder: `${folder}/output`, prefix: "" };
+    this.#folder = folder;
+    this.#claims = claims;
+    this.#table = table;
+    this.#child = child;
+    child?.stdin?.on("error", () => {});
+    child?.on("exit", () => (this.#isAlive = false, this.#wake.abort()));
+  }
+
+  get listeners(): Listener[] {
+    return this.handle.listeners;
+  }
+
+  get warnings(): string[] {
+    return this.handle.warnings;
+  }
+
+  start(): Promise<void> {
+    return new Promise((resolve) => this.#child!.stdin!.end("\n", resolve));
+  }
+
+  /** Outside Linux the mark costs a program's start, so between signals the process ID must do. */
+  async isAlive(isSure: boolean): Promise<boolean> {
+    const { pid, mark } = this.handle;
+    if (this.#child || !this.#isAlive) return this.#isAlive;
+    if (!isSure && process.platform !== "linux") return this.#isAlive = send(pid, 0);
+    return this.#isAlive = (await markedWith(mark, pid)).length > 0;
+  }
+
+  async wait(): Promise<Exit> {
+    const { pid, mark, memoryBytes } = this.handle, isWatched = memoryBytes > 0 && !isWindows();
+    let isOutOfMemory = false;
+    while (await this.isAlive(false)) {
+      if (this.#isDetached) throw new Error("The node has let go of the replica");
+      const delayMs = this.#child && !isWatched ? Infinity : this.#isStopping
+        ? STOPPING_WATCH_MS
+        // On the full second, so that all replicas wake the node together and share one table.
+        : WATCH_MS - systemClock.monotonic() % WATCH_MS;
+      await sleep(delayMs, { signal: this.#wake.signal });
+      this.#wake = new AbortController();
+      if (!isWatched || this.#isStopping) continue;
+      isOutOfMemory = await this.sample().then((it) => it.memoryBytes > memoryBytes, () => false);
+      if (isOutOfMemory) await this.signal("SIGKILL");
+    }
+    if (this.#child && process.platform !== "win32") send(-pid, "SIGKILL");
+    for (let left; (left = await markedWith(mark).catch(() => [])).length > 0; await sleep(5)) {
+      if (!left.map((one) => send(one, "SIGKILL")).includes(true)) break;
+    }
+    const code = /^\d+/.exec(textOf(`${this.output.folder}/exit`))?.[0];
+    return { code: code === undefined ? undefined : Number(code), isOutOfMemory };
+  }
+
+  async signal(name: "SIGTERM" | "SIGKILL"): Promise<void> {
+    const { pid } = this.handle;
+    this.#isStopping = true;
+    if (await this.isAlive(true)) {
+      if (process.platform !== "win32") send(-pid, name);
+      else {await outputOf("taskkill.exe", "/T", "/F", "/PID", `${pid}`).catch(() =>
+          send(pid, name)
+        );}
+    }
+    this.#wake.abort();
+  }
+
+  async check([program, ...args]: string[], signal: AbortSignal): Promise<number> {
+    const child = spawn(program!, args, {
+      cwd: `${this.#folder}/files`,
+      env: this.handle.env,
+      stdio: "ignore",
+      detached: !isWindows(),
+      windowsHide: true,
+    });
+    try {
+      return (await once(child, "exit", { signal }))[0] ?? 1;
+    } finally {
+      if (child.pid && !send(-child.pid, "SIGKILL")) child.kill("SIGKILL");
+    }
+  }
+
+  async sample(): Promise<Sample> {
+    const family = familyOf(await this.#table(), this.handle.pid);
+    return {
+      cpuMs: family.reduce((sum, { cpuMs }) => sum + cpuMs, 0),
+      memoryBytes: family.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0),
+    };
+  }
+
+  profile(): Promise<Uint8Array> {
+    return Promise.reject(new Error("Profiles are not supported"));
+  }
+
+  async detach(): Promise<void> {
+    this.#isDetached = true;
+    this.#wake.abort();
+    this.#child?.stdin?.destroy();
+    this.#child?.unref();
+    await Promise.all(this.#claims.splice(0).map((claim) => claim.close()));
+  }
+
+  async remove(): Promise<void> {
+    await this.detach();
+    for (const name of ["secrets", "output", "files"]) await removeTree(`${this.#folder}/${name}`);
+  }
+}
+
+export class ProcessDriver implements Runner {
+  readonly network = undefined;
+  readonly #volumes: string;
+  readonly #host: string;
+  readonly #artifacts: Artifacts;
+  #lastTable: { atMs: number; rows: Promise<ProcessRow[]> } | undefined;
+
+  constructor(folder: string, host: string, artifacts: Artifacts) {
+    this.#volumes = `${folder}/volumes`;
+    this.#host = host;
+    this.#artifacts = artifacts;
+  }
+
+  readonly #table = (): Promise<ProcessRow[]> => {
+    const atMs = systemClock.monotonic();
+    if (!this.#lastTable || atMs - this.#lastTable.atMs > TABLE_MS) {
+      this.#lastTable = { atMs, rows: processTable() };
+    }
+    return this.#lastTable.rows;
+  };
+
+  async create(
+    assignment: Assignment,
+    folder: string,
+    variables: Record<string, string>,
+    signal: AbortSignal,
+  ): Promise<Run> {
+    const { artifact, settings } = assignment, files = `${folder}/files`;
+    if (artifact.kind === "image") {
+      throw new Error("an image needs a node with the container driver");
+    }
+    const volumes = settings.volumes.map((it) =>
+      [it, `${this.#volumes}/${checkName(it.name)}`] as const
+    );
+    for (const [, path] of volumes) Deno.mkdirSync(path, PRIVATE_FOLDER);
+    const mounts = new Map(
+      volumes.filter(([{ target }]) => !posix.isAbsolute(target))
+        .map(([{ target }, path]) => [target, path]),
+    );
+    await Promise.all([removeTree(files), removeTree(`${folder}/output`)]);
+    await unpack(this.#artifacts.read(artifact.digest), files, { mounts, signal });
+    await writeSecrets(`${folder}/secrets`, assignment.secrets);
+    Deno.mkdirSync(`${folder}/output`, PRIVATE_FOLDER);
+    // Its space is taken now, so that a full disk loses no exit code.
+    Deno.writeTextFileSync(`${folder}/output/exit`, " ".repeat(16));
+    const command = commandOf(assignment, files), claims: Claim[] = [], listeners: Listener[] = [];
+    try {
+      for (const target of targetsOf(assignment)) {
+        const port = await freePort(this.#host, claims);
+        listeners.push({ target, port, local: authorityOf(this.#host, port) });
+      }
+      const mark = crypto.randomUUID();
+      const env = {
+        ...Object.fromEntries(
+          Object.entries(Deno.env.toObject()).filter(([name]) => INHERITED.test(name)),
+        ),
+        ...variables,
+        HOST: this.#host,
+        ...settings.env,
+        ...placeVariables(listeners.map(({ target, port }) => [target, port]), volumes),
+        INSTANCE: assignment.name,
+        SECRETS_DIR: `${folder}/secrets`,
+        GROUNDWORK_RUN: mark,
+      };
+      const { memoryBytes } = settings, warnings = warningsOf(assignment);
+      const handle = { pid: 0, mark, env, listeners, warnings, memoryBytes };
+      const child = spawnKeeper(folder, command, handle);
+      if (child.pid === undefined) throw (await once(child, "error"))[0];
+      this.#lastTable = undefined;
+      return new ProcessRun({ ...handle, pid: child.pid }, folder, claims, this.#table, child);
+    } catch (error) {
+      await Promise.all(claims.map((claim) => claim.close()));
+      throw error;
+    }
+  }
+
+  async adopt(stored: object, folder: string): Promise<Run> {
+    const handle = stored as Handle;
+    const claims = handle.listeners.flatMap(({ port }) => claimPort(port) ?? []);
+    const run = new ProcessRun(handle, folder, claims, this.#table);
+    await run.isAlive(true);
+    return run;
+  }
+
+  async prune(): Promise<void> {}
+
+  removeVolume(name: string): Promise<void> {
+    return removeTree(`${this.#volumes}/${checkName(name)}`);
+  }
+
+  volumeFolders(): Promise<string[]> {
+    return Promise.resolve([this.#volumes]);
+  }
+
+  async close(): Promise<void> {}
+}

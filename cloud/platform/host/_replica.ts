@@ -1,0 +1,283 @@
+/**
+ * The life of one replica: start, health checks, restarts and stop. Its folder has `replica.json`, a
+ * {@linkcode ReplicaRecord} of format 1, which names a run before the run's program begins.
+ */
+import { backoffMs } from "../../../_internal/backoff.ts";
+import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
+import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
+import { onAbort } from "../../../_internal/sync/wait_list.ts";
+import { deadline, sleep, systemClock } from "../../../_internal/time.ts";
+import type { Assignment, ReplicaStatus, Usage } from "../contract.ts";
+import type { Exit, Run, Runner } from "./_driver.ts";
+import { messageOf } from "./_files.ts";
+import { checkHealth } from "./_health.ts";
+import type { Logs } from "./_logs.ts";
+
+export interface ReplicaRecord extends Omit<Assignment, "secrets"> {
+  format: 1;
+  failures: number;
+  /** The number of runs so far. */
+  runs: number;
+  /** The driver's handle of the last run, until its output is stored. */
+  handle?: object | undefined;
+  /** Whether it will not run again. */
+  isOver?: boolean;
+  exitCode?: number | undefined;
+  reason?: string | undefined;
+}
+
+/** The parts of the host that a replica uses. */
+export interface Surroundings {
+  runner: Runner;
+  logs: Logs;
+  /** Fetches the artifact, and waits until no other replica runs on one of the volumes. */
+  prepare(replica: Replica, signal: AbortSignal): Promise<Record<string, string>>;
+  onChange(): void;
+  warn(message: string): void;
+}
+
+const INTERVAL_MS = 2_000, RETRIES = 3;
+/** A replica that has run this long restarts at once again. */
+const STABLE_MS = 10_000;
+const RESTARTS = { baseMs: 250, maxMs: 30_000, jitter: 0.2 };
+const USAGE_WINDOW_MS = 2_000;
+
+function describe({ code, isOutOfMemory }: Exit): string {
+  if (isOutOfMemory) return "killed for exceeding its memory limit";
+  return code === undefined ? "ended without an exit code" : `exited with code ${code}`;
+}
+
+export class Replica {
+  readonly record: ReplicaRecord;
+  status: ReplicaStatus;
+  /** Whether it has the right to its volumes. */
+  holdsVolumes = false;
+  /** Resolves when it has exited, or the node has let go of it. */
+  finished: Promise<void> = Promise.resolve();
+  readonly #folder: string;
+  readonly #host: Surroundings;
+  readonly #assignment = Promise.withResolvers<Assignment | undefined>();
+  /** Aborts when no further run may start. */
+  readonly #ending = new AbortController();
+  readonly #checked = Promise.withResolvers<void>();
+  #run: Run | undefined;
+  #isLeft = false;
+  #isKilled = false;
+  #samples: { atMs: number; cpuMs: number }[] = [];
+
+  constructor(folder: string, record: ReplicaRecord, host: Surroundings) {
+    this.#folder = folder;
+    this.record = record;
+    this.#host = host;
+    this.status = { state: "starting", listeners: [], failures: record.failures };
+  }
+
+  /** Resolves once an adopted run has been checked, so that a restarted node never reports it as not ready. */
+  async begin(): Promise<void> {
+    const { handle } = this.record;
+    this.holdsVolumes = handle !== undefined;
+    this.#run = handle && await this.#host.runner.adopt(handle, this.#folder);
+    this.finished = this.#live().catch((error) => {
+      if (!this.#isLeft) this.#host.warn(`Cannot run ${this.record.name}: ${messageOf(error)}`);
+    }).finally(this.#checked.resolve);
+    if (handle) await this.#checked.promise;
+  }
+
+  supply(assignment: Assignment): void {
+    this.#assignment.resolve(assignment);
+  }
+
+  #report(state: ReplicaStatus["state"], reason = this.record.reason): void {
+    const { failures, exitCode } = this.record, warnings = this.#run?.warnings ?? [];
+    const status: ReplicaStatus = {
+      state,
+      listeners: this.#run?.listeners ?? [],
+      failures,
+      ...exitCode !== undefined && { exitCode },
+      ...reason !== undefined && { reason },
+      ...warnings.length > 0 && { warnings },
+    };
+    if (JSON.stringify(status) === JSON.stringify(this.status)) return;
+    this.status = status;
+    if (!this.#isLeft) this.#host.onChange();
+  }
+
+  #save(): void {
+    replaceContents(`${this.#folder}/replica.json`, JSON.stringify(this.record));
+  }
+
+  /** A full disk must not keep a replica from ending. */
+  #saveOrWarn(): void {
+    try {
+      makePrivateFolder(this.#folder);
+      this.#save();
+    } catch (error) {
+      this.#host.warn(`Cannot record the state of ${this.record.name}: ${messageOf(error)}`);
+    }
+  }
+
+  async #live(): Promise<void> {
+    const { record } = this, { signal } = this.#ending;
+    for (let quickRestarts = 0; this.#run || !record.isOver; quickRestarts++) {
+      const startedMs = systemClock.monotonic();
+      if (!this.#run) await this.#start();
+      if (this.#run) await this.#supervise(this.#run);
+      this.holdsVolumes = false;
+      if (this.#isLeft) return;
+      this.#saveOrWarn();
+      if (record.isOver) break;
+      this.#report("backoff");
+      this.#checked.resolve();
+      if (systemClock.monotonic() - startedMs > STABLE_MS) quickRestarts = 0;
+      if (quickRestarts > 0) await sleep(backoffMs(quickRestarts - 1, RESTARTS), { signal });
+    }
+    if (!this.#isLeft) this.#report("exited");
+  }
+
+  async #start(): Promise<void> {
+    const { record } = this, { signal } = this.#ending, assignment = await this.#assignment.promise;
+    let run: Run | undefined;
+    try {
+      signal.throwIfAborted();
+      this.#report("starting");
+      const variables = await this.#host.prepare(this, signal);
+      makePrivateFolder(this.#folder);
+      run = await this.#host.runner.create(assignment!, this.#folder, variables, signal);
+      signal.throwIfAborted();
+      Object.assign(record, { handle: run.handle, runs: record.runs + 1 });
+      this.#save();
+      await run.start();
+      this.#samples = [{ atMs: systemClock.monotonic(), cpuMs: 0 }];
+      this.#run = run;
+    } catch (error) {
+      await run?.remove().catch(() => {});
+      record.handle = undefined;
+      if (signal.aborted) return;
+      this.#conclude(undefined, `could not start: ${messageOf(error)}`);
+    }
+  }
+
+  /** Counts an end that nobody has asked for, and applies the restart policy. */
+  #conclude(exitCode: number | undefined, reason: string, isUnhealthy = false): void {
+    const { record } = this, policy = record.isJob ? "no" : record.settings.restart;
+    const hasFailed = exitCode !== 0 || isUnhealthy || policy === "always";
+    if (hasFailed && !isUnhealthy) record.failures++;
+    Object.assign(record, { exitCode, reason });
+    record.isOver ||= policy === "no" || !hasFailed;
+  }
+
+  async #supervise(run: Run): Promise<void> {
+    const { record } = this, watch = new AbortController(), ended = run.wait();
+    const output = this.#host.logs.collect(record, run.output, this.#folder);
+    const forget = onAbort(this.#ending.signal, () => watch.abort());
+    if (this.#ending.signal.aborted || record.isOver) watch.abort();
+    ended.then(() => watch.abort(), () => watch.abort());
+    const problem = await this.#watch(run, watch.signal);
+    forget();
+    if (this.#isLeft) {
+      await run.detach();
+      return await output.close(false);
+    }
+    const wasAsked = record.isOver;
+    if (problem !== undefined) {
+      record.failures++;
+      this.#report("backoff", `unhealthy: ${problem}`);
+    }
+    if (wasAsked) this.#checked.resolve();
+    let exit: Exit;
+    try {
+      exit = problem !== undefined || wasAsked ? await this.#terminate(run, ended) : await ended;
+    } catch {
+      return await output.close(false);
+    }
+    if (wasAsked) Object.assign(record, { exitCode: exit.code, reason: "stopped" });
+    else this.#conclude(exit.code, problem ? `unhealthy: ${problem}` : describe(exit), !!problem);
+    this.#run = undefined;
+    // Traffic must stop now; `exited` waits for the last lines.
+    if (this.status.state === "ready" && !wasAsked) {
+      this.#report(record.isOver ? "starting" : "backoff");
+    }
+    await output.close(true);
+    record.handle = undefined;
+    this.#saveOrWarn();
+    await run.remove().catch((error) => this.#host.warn(messageOf(error)));
+  }
+
+  async #terminate(run: Run, ended: Promise<Exit>): Promise<Exit> {
+    await run.signal(this.#isKilled ? "SIGKILL" : "SIGTERM").catch(() => {});
+    for (let waitMs = this.record.settings.stopTimeoutMs;; waitMs = INTERVAL_MS) {
+      const exit = await deadline(ended, waitMs, () => undefined);
+      if (exit) return exit;
+      await run.signal("SIGKILL").catch(() => {});
+    }
+  }
+
+  /** Returns the problem once the run is unhealthy, or nothing when the signal aborts. */
+  async #watch(run: Run, signal: AbortSignal): Promise<string | undefined> {
+    const { isJob, timeoutMs, settings } = this.record, health = isJob ? {} : settings.health;
+    const { intervalMs = INTERVAL_MS, retries = RETRIES, startPeriodMs = timeoutMs } = health;
+    const hasCheck = run.listeners.length > 0 || health.command !== undefined;
+    const startedMs = systemClock.monotonic();
+    for (let wasReady = false, failed = 0; !signal.aborted;) {
+      const problem = hasCheck
+        ? await checkHealth(run, health, signal)
+        : await sleep(1) ?? undefined;
+      if (signal.aborted) break;
+      const ageMs = systemClock.monotonic() - startedMs;
+      wasReady ||= problem === undefined;
+      // A reason from the last run says more than that the next one does not listen yet.
+      if (!wasReady) this.#report("starting", ageMs < 1_000 && this.record.reason || problem);
+      else this.#report("ready");
+      this.#checked.resolve();
+      const isStarting = !wasReady && ageMs < startPeriodMs;
+      failed = problem === undefined || isStarting ? 0 : failed + 1;
+      if (problem !== undefined && failed >= Math.max(1, retries)) return problem;
+      // Readiness is noticed within a twentieth of the time that the start takes.
+      const soonMs = Math.min(Math.max(health.command ? 50 : 5, ageMs / 20), intervalMs);
+      await sleep(isStarting ? soonMs : hasCheck ? intervalMs : Infinity, { signal });
+    }
+    return undefined;
+  }
+
+  stop(): void {
+    if (this.record.isOver) return;
+    this.record.isOver = true;
+    this.#saveOrWarn();
+    this.#end();
+  }
+
+  #end(): void {
+    this.#ending.abort();
+    this.#assignment.resolve(undefined);
+  }
+
+  /** After `stop` and `kill` it is forgotten, so that the next node starts it afresh; a job has had its one run. */
+  async close(how: "leave" | "stop" | "kill"): Promise<void> {
+    const { record } = this, wasOver = record.isOver, mayRunAgain = !record.isJob || !record.runs;
+    this.#isKilled = how === "kill";
+    if (how === "leave") this.#isLeft = true;
+    else record.isOver = true;
+    this.#end();
+    if (how === "leave") await this.#run?.detach();
+    if (how === "kill") await this.#run?.signal("SIGKILL").catch(() => {});
+    await this.finished;
+    if (how === "leave" || wasOver || !mayRunAgain) return;
+    Object.assign(record, { isOver: false, exitCode: undefined, reason: undefined });
+    this.#saveOrWarn();
+  }
+
+  async usage(): Promise<Usage | undefined> {
+    const sample = await this.#run?.sample().catch(() => undefined);
+    if (sample === undefined) return undefined;
+    const atMs = systemClock.monotonic(), { cpuMs, memoryBytes } = sample, samples = this.#samples;
+    while (samples.length > 1 && atMs - samples[1]!.atMs >= USAGE_WINDOW_MS) samples.shift();
+    const [first] = samples;
+    samples.push({ atMs, cpuMs });
+    const cpus = first ? Math.max(0, cpuMs - first.cpuMs) / Math.max(1, atMs - first.atMs) : 0;
+    return { id: this.record.id, cpus, memoryBytes };
+  }
+
+  get run(): Run | undefined {
+    return this.#run;
+  }
+}

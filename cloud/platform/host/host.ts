@@ -1,0 +1,322 @@
+/**
+ * Runs the replicas of one node. Its folder has `artifacts/`, `logs/`, a folder for each replica in `replicas/`, and
+ * what the driver keeps.
+ */
+import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
+import { type Log, logEntry } from "../../../_internal/log.ts";
+import { absolutePath } from "../../../_internal/platform.ts";
+import { sleep, systemClock } from "../../../_internal/time.ts";
+import type {
+  Assignment,
+  ContainerNetwork,
+  Driver,
+  Host,
+  LogQuery,
+  Peers,
+  ReplicaLine,
+  ReplicaStatus,
+  Usage,
+} from "../contract.ts";
+import { PlatformError } from "../platform_error.ts";
+import type { Artifact, Source } from "../spec.ts";
+import { Artifacts } from "./_artifacts.ts";
+import type { Runner } from "./_driver.ts";
+import { checkName, messageOf, namesIn, removeTree, sizeOfTree, textOf } from "./_files.ts";
+import { Logs } from "./_logs.ts";
+import { mergeLogs } from "./_merge_logs.ts";
+import { ProcessDriver } from "./_process_driver.ts";
+import { Replica, type ReplicaRecord, type Surroundings } from "./_replica.ts";
+import { pack } from "./pack.ts";
+
+/** Options of {@linkcode openHost}. */
+export interface HostOptions {
+  /** The node's folder, whose lock the caller holds. */
+  folder: string;
+  driver: Driver;
+  /** The node's address. */
+  host: string;
+  peers: Peers;
+  /** Variables for every replica, asked for at each start. The release's own take precedence. */
+  variables: () => Promise<Record<string, string>>;
+  /** Called when `statuses` has changed. */
+  onChange: () => void;
+  log: Log;
+}
+
+const STORAGE_AGE_MS = 60_000, VOLUME_POLL_MS = 50;
+const EXITED: ReplicaStatus = { state: "exited", listeners: [], failures: 0 };
+
+class NodeHost implements Host {
+  readonly #options: HostOptions;
+  readonly #folder: string;
+  readonly #closed = new AbortController();
+  readonly #artifacts: Artifacts;
+  readonly #logs: Logs;
+  readonly #replicas = new Map<string, Replica>();
+  /** IDs that were stopped without having run here. */
+  readonly #strangers = new Set<string>();
+  readonly #removals = new Set<Promise<void>>();
+  #runner!: Runner;
+  #storage: { atMs: number; sizeBytes: Promise<number> } | undefined;
+  #closing: Promise<void> | undefined;
+
+  constructor(options: HostOptions) {
+    this.#options = options;
+    this.#folder = absolutePath(options.folder);
+    for (const name of ["artifacts", "replicas"]) makePrivateFolder(`${this.#folder}/${name}`);
+    this.#artifacts = new Artifacts(
+      `${this.#folder}/artifacts`,
+      options.peers,
+      this.#closed.signal,
+    );
+    this.#logs = new Logs(`${this.#folder}/logs`, options.log, this.#warn);
+  }
+
+  readonly #warn = (message: string): void => this.#options.log(logEntry("warn", message, {}));
+
+  async open(): Promise<void> {
+    const { driver, host } = this.#options;
+    const found = namesIn(`${this.#folder}/replicas`).map((id) => {
+      const text = textOf(`${this.#folderOf(id)}/replica.json`);
+      const record: ReplicaRecord | undefined = text ? JSON.parse(text) : undefined;
+      if (!record || record.format === 1) return { id, record };
+      throw new PlatformError(
+        "unsupported",
+        `Cannot open ${this.#folder}: a newer version has made it`,
+      );
+    });
+    if (driver === "process") this.#runner = new ProcessDriver(this.#folder, host, this.#artifacts);
+    else throw new PlatformError("unsupported", "The container driver is not available");
+    await Promise.all(found.map(({ id, record }) =>
+      // Without a record, nothing of it has ever run.
+      record ? this.#add(record).begin() : removeTree(this.#folderOf(id))
+    ));
+    this.#serve();
+  }
+
+  #folderOf(id: string): string {
+    return `${this.#folder}/replicas/${id}`;
+  }
+
+  #add(record: ReplicaRecord): Replica {
+    const surroundings: Surroundings = {
+      runner: this.#runner,
+      logs: this.#logs,
+      prepare: (replica, signal) => this.#prepare(replica, signal),
+      onChange: () => this.#closing || this.#options.onChange(),
+      warn: this.#warn,
+    };
+    const replica = new Replica(this.#folderOf(checkName(record.id)), record, surroundings);
+    this.#replicas.set(record.id, replica);
+    return replica;
+  }
+
+  #userOf(volume: string): Replica | undefined {
+    return [...this.#replicas.values()].find(({ holdsVolumes, record }) =>
+      holdsVolumes && record.settings.volumes.some(({ name }) => name === volume)
+    );
+  }
+
+  async #prepare(replica: Replica, signal: AbortSignal): Promise<Record<string, string>> {
+    const { artifact, settings } = replica.record;
+    await this.#artifacts.ensure(artifact.digest);
+    while (settings.volumes.some(({ name }) => this.#userOf(name))) {
+      await sleep(VOLUME_POLL_MS, { signal });
+      signal.throwIfAborted();
+    }
+    replica.holdsVolumes = true;
+    return await this.#options.variables();
+  }
+
+  #serve(): void {
+    const route = (prefix: string, respond: (name: string, request: Request) => unknown): void =>
+      this.#options.peers.handle(prefix, async (request) => {
+        try {
+          if (this.#closing) throw new PlatformError("unavailable", "The node is stopping");
+          const name = decodeURIComponent(new URL(request.url).pathname.slice(prefix.length));
+          return new Response(await respond(name, request) as BodyInit | undefined);
+        } catch (error) {
+          const code = error instanceof PlatformError ? error.code : "failed";
+          const status = code === "not_found" ? 404 : 500;
+          return new Response(messageOf(error), { status, headers: { "x-error-code": code } });
+        }
+      });
+    route("/artifacts/", (digest, { method, url }) => {
+      if (method === "POST") return this.#artifacts.ensure(digest);
+      if (!this.#artifacts.has(digest)) throw new PlatformError("not_found", "it has no copy");
+      return url.endsWith("?probe") ? undefined : this.#artifacts.read(digest);
+    });
+    route("/logs/", async (_, request) => {
+      const { query, cursor } = await request.json(), gone = new AbortController();
+      const signal = AbortSignal.any([gone.signal, this.#closed.signal]);
+      const groups = this.#logs.read(query, cursor, signal);
+      return new ReadableStream<Uint8Array>({
+        async pull(controller) {
+          const { done, value } = await groups.next();
+          if (done) controller.close();
+          else controller.enqueue(new TextEncoder().encode(`${JSON.stringify(value)}\n`));
+        },
+        async cancel() {
+          gone.abort();
+          await groups.return(undefined);
+        },
+      });
+    });
+    route("/profile/", async (id, request) => {
+      const { durationMs } = await request.json(), run = this.#replicas.get(id)?.run;
+      if (!run) throw new PlatformError("not_found", "Cannot profile the replica: it does not run");
+      return await run.profile(durationMs, AbortSignal.any([request.signal, this.#closed.signal]));
+    });
+    route("/volumes/", async (name) => {
+      const user = this.#userOf(name)?.record.name;
+      if (user) {
+        throw new PlatformError("in_use", `Cannot remove the volume ${name}: ${user} uses it`);
+      }
+      await this.#runner.removeVolume(name);
+      this.#storage = undefined;
+    });
+  }
+
+  async #call(node: string, path: string, init: RequestInit): Promise<Uint8Array> {
+    const response = await this.#options.peers.fetch(node, path, init);
+    if (response.ok) return new Uint8Array(await response.arrayBuffer());
+    const code = response.headers.get("x-error-code") as PlatformError["code"] | null;
+    throw new PlatformError(code ?? "unavailable", await response.text());
+  }
+
+  get network(): ContainerNetwork | undefined {
+    return this.#runner.network;
+  }
+
+  get statuses(): ReadonlyMap<string, ReplicaStatus> {
+    return new Map([
+      ...[...this.#strangers].map((id) => [id, EXITED] as const),
+      ...[...this.#replicas].map(([id, { status }]) => [id, status] as const),
+    ]);
+  }
+
+  run(assignment: Assignment): void {
+    if (this.#closing || this.#strangers.has(assignment.id)) return;
+    const known = this.#replicas.get(assignment.id);
+    if (known) return known.supply(assignment);
+    const { secrets: _, ...rest } = assignment;
+    const replica = this.#add({ format: 1, ...rest, failures: 0, runs: 0 });
+    replica.supply(assignment);
+    replica.begin();
+  }
+
+  stop(id: string): void {
+    if (this.#closing || this.#strangers.has(id)) return;
+    if (this.#replicas.has(id)) return this.#replicas.get(id)!.stop();
+    this.#strangers.add(id);
+    this.#options.onChange();
+  }
+
+  forget(id: string): void {
+    this.#strangers.delete(id);
+    if (this.#closing || this.#replicas.get(id)?.status.state !== "exited") return;
+    this.#replicas.delete(id);
+    const removal = removeTree(this.#folderOf(id)).catch((error) => this.#warn(messageOf(error)))
+      .finally(() => this.#removals.delete(removal));
+    this.#removals.add(removal);
+  }
+
+  async usage(): Promise<Usage[]> {
+    const all = await Promise.all([...this.#replicas.values()].map((replica) => replica.usage()));
+    return all.filter((usage) => usage !== undefined);
+  }
+
+  async receive(
+    kind: Artifact["kind"],
+    name: string,
+    archive: AsyncIterable<Uint8Array>,
+  ): Promise<Artifact> {
+    const stored = await this.#artifacts.write(archive);
+    this.#storage = undefined;
+    return { kind, name, ...stored };
+  }
+
+  async store(
+    source: Source,
+    progress: (line: string) => void,
+    signal: AbortSignal,
+  ): Promise<Artifact> {
+    if (source.kind === "image") throw new PlatformError("unsupported", "Images are not available");
+    const name = absolutePath(source.path).split("/").at(-1)!;
+    if (source.kind !== "build") {
+      return await this.receive(source.kind, name, pack(source.path, source.kind));
+    }
+    const archive = pack(source.path, "folder", source.dockerfile ?? "Dockerfile");
+    return await this.build(await this.receive("folder", name, archive), source, progress, signal);
+  }
+
+  build(..._: Parameters<Host["build"]>): Promise<Artifact> {
+    throw new PlatformError("unsupported", "Images are not available");
+  }
+
+  async copyTo(node: string, { digest }: Artifact): Promise<void> {
+    if (node === this.#options.peers.name) return await this.#artifacts.ensure(digest);
+    await this.#call(node, `/artifacts/${digest}`, { method: "POST", signal: this.#closed.signal });
+  }
+
+  async prune(digests: ReadonlySet<string>): Promise<void> {
+    const remaining = await this.#artifacts.prune((digest) =>
+      digests.has(digest) ||
+      [...this.#replicas.values()].some(({ record }) => record.artifact.digest === digest)
+    );
+    for (const { record } of this.#replicas.values()) remaining.add(record.artifact.digest);
+    await this.#runner.prune(remaining);
+  }
+
+  logs(
+    query: LogQuery,
+    signal: AbortSignal,
+    warn: (text: string) => void,
+  ): AsyncIterable<ReplicaLine> {
+    return mergeLogs(
+      this.#options.peers,
+      query,
+      AbortSignal.any([signal, this.#closed.signal]),
+      warn,
+    );
+  }
+
+  profile(node: string, id: string, durationMs: number, signal: AbortSignal): Promise<Uint8Array> {
+    const body = JSON.stringify({ durationMs });
+    return this.#call(node, `/profile/${checkName(id)}`, { method: "POST", body, signal });
+  }
+
+  async removeVolume(node: string, name: string): Promise<void> {
+    await this.#call(node, `/volumes/${checkName(name)}`, { method: "POST" });
+  }
+
+  storageBytes(): Promise<number> {
+    const atMs = systemClock.monotonic();
+    const measure = async (): Promise<number> => {
+      const own = ["artifacts", "logs"].map((name) => `${this.#folder}/${name}`);
+      const folders = [...own, ...await this.#runner.volumeFolders().catch(() => [])];
+      return (await Promise.all(folders.map(sizeOfTree))).reduce((sum, size) => sum + size, 0);
+    };
+    if (!this.#storage || atMs - this.#storage.atMs > STORAGE_AGE_MS) {
+      this.#storage = { atMs, sizeBytes: measure() };
+    }
+    return this.#storage.sizeBytes;
+  }
+
+  close(replicas: "leave" | "stop" | "kill"): Promise<void> {
+    return this.#closing ??= (async () => {
+      const all = [...this.#replicas.values()].map((replica) => replica.close(replicas));
+      this.#closed.abort(new PlatformError("unavailable", "The node is stopping"));
+      await Promise.all([...all, ...this.#removals]);
+      await this.#logs.close();
+      await this.#runner.close(replicas === "leave");
+    })();
+  }
+}
+
+/** Opens a node's folder, and adopts the replicas that an earlier run has left. */
+export async function openHost(options: HostOptions): Promise<Host> {
+  const host = new NodeHost(options);
+  await host.open();
+  return host;
+}
