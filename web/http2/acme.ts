@@ -19,6 +19,7 @@ const RULES: OptionRules<AcmeOptions> = {
   contact: "string",
   agreesToTerms: "boolean",
   caCerts: PEM_TEXTS,
+  onChallenge: "function",
 };
 const POLICY = { required: ["folder"], aliases: { directory: "directoryUrl", email: "contact" } };
 
@@ -39,6 +40,11 @@ export interface AcmeOptions {
   agreesToTerms: boolean;
   /** Further root certificates to trust for the connection to the authority, as PEM text. */
   caCerts?: string[];
+  /**
+   * Awaited before the authority checks a name, for a name that leads to several servers: each must respond to
+   * `/.well-known/acme-challenge/TOKEN` with the text.
+   */
+  onChallenge?: (token: string, text: string) => void | Promise<void>;
 }
 
 /** A refusal by the authority. `code` is the end of its problem type, such as `rateLimited`. */
@@ -250,8 +256,10 @@ export class AcmeClient {
       throw new AcmeError("unsupported", `${body.identifier.value} can't be checked over HTTP`);
     }
     const thumbprint = createHash("sha256").update(JSON.stringify(this.#jwk())).digest("base64url");
-    this.#challenges.set(challenge.token, `${challenge.token}.${thumbprint}`);
+    const text = `${challenge.token}.${thumbprint}`;
+    this.#challenges.set(challenge.token, text);
     try {
+      await this.#options.onChallenge?.(challenge.token, text);
       await this.#post(challenge.url, {});
       await this.#poll(url, ["pending"]);
     } finally {

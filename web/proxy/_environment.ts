@@ -7,7 +7,7 @@ import type { ReverseProxyOptions } from "./options.ts";
 export class Environment {
   readonly counts = { requests: 0, retries: 0, failures: 0 };
   readonly clock: Clock;
-  readonly options: Pick<ReverseProxyOptions, "log" | "resolve" | "dial">;
+  readonly options: Pick<ReverseProxyOptions, "log" | "resolve" | "dial" | "onActive">;
   /** The pools of upstreams that are gone. They finish their requests, then time out. */
   #draining: Transport[] = [];
 

@@ -106,6 +106,7 @@ export const PROXY_RULES: OptionRules<ReverseProxyOptions> = {
   clock: "clock",
   resolve: "function",
   dial: "function",
+  onActive: "function",
 };
 export const ROUTE_RULES: OptionRules<ProxyRoute> = {
   ...FORWARD_RULES,

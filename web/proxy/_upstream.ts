@@ -102,6 +102,7 @@ export class Upstream implements Candidate {
     const { preserveHost, failureStatuses, requestHeaders } = this.#settings;
     this.#counts.requests++;
     this.#counts.active++;
+    this.#environment.options.onActive?.(this.target.url, 1);
     this.health.started();
     try {
       const host = requestHeaders.host ?? (preserveHost ? request.host : this.target.origin.host);
@@ -156,6 +157,7 @@ export class Upstream implements Candidate {
 
   #ended(error?: unknown): void {
     this.#counts.active--;
+    this.#environment.options.onActive?.(this.target.url, -1);
     // A client that leaves, or sends a broken body, says nothing about the upstream.
     if (error instanceof HttpClientError && !OVERLOAD_CODES.includes(error.code)) {
       this.#record(error.message);

@@ -24,6 +24,8 @@ export class UpstreamGroup {
   readonly #environment: Environment;
   #timer: Timer | undefined;
   #isRetired = false;
+  /** The group that a reload has put in its place, which has the choice for requests that still run. */
+  #heir: UpstreamGroup | undefined;
 
   constructor(settings: RouteSettings, environment: Environment) {
     this.#settings = settings;
@@ -74,10 +76,11 @@ export class UpstreamGroup {
 
   /** Chooses an upstream that was not tried yet: a healthy one, else a backup, else an ejected one. */
   pick(key: string | undefined, tried: readonly Upstream[]): Upstream | undefined {
+    if (this.#heir !== undefined) return this.#latest().pick(key, tried);
     const { balance, circuitBreaker } = this.#settings;
     const left = tried.length === 0
       ? this.members
-      : this.members.filter((each) => !tried.includes(each));
+      : this.members.filter((each) => !tried.some(({ id }) => id === each.id));
     let candidates = left.filter(({ health, target }) => health.isAvailable && !target.backup);
     if (candidates.length === 0) candidates = left.filter(({ health }) => health.isAvailable);
     if (candidates.length === 0 && !circuitBreaker.failFast) {
@@ -86,9 +89,18 @@ export class UpstreamGroup {
     return candidates.length === 0 ? undefined : STRATEGIES[balance](candidates, key);
   }
 
-  retire(): void {
+  #latest(): UpstreamGroup {
+    let group = this.#heir!;
+    while (group.#heir !== undefined) group = group.#heir;
+    return group;
+  }
+
+  retire(heir: UpstreamGroup | undefined): void {
+    this.#heir = heir;
     this.#isRetired = true;
     this.#timer?.cancel();
     for (const member of this.members) member.retire();
+    // A long request holds on to this group, and through it to all later ones.
+    if (heir !== undefined) this.members = [];
   }
 }

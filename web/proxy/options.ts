@@ -201,4 +201,9 @@ export interface ReverseProxyOptions extends ForwardOptions {
   resolve?: Resolver;
   /** Opens connections. @default {sockets of the system} */
   dial?: Dialer;
+  /**
+   * Called with an upstream's URL and 1 when a request is sent there, and with -1 when its response or tunnel
+   * has ended, also after a reload has removed the upstream: a server can be stopped once its sum is 0.
+   */
+  onActive?: (upstream: string, change: 1 | -1) => void;
 }

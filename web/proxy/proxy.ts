@@ -153,8 +153,9 @@ export class ReverseProxy implements AsyncDisposable {
   }
 
   /**
-   * Replaces the options, but for `log`, `metrics`, `resolve` and `dial`. Requests and tunnels that run go on, and
-   * upstreams keep their health and connections. The cache and rate limits stay unless their options change.
+   * Replaces the options, but for `log`, `metrics`, `resolve`, `dial` and `onActive`. Requests and tunnels that
+   * run go on, and their retries go to the new upstreams. Those that stay keep their health and connections. The
+   * cache and rate limits stay unless their options change.
    *
    * @throws {TypeError | RangeError} As {@linkcode start} does; the options in use stay then.
    */
@@ -191,7 +192,9 @@ export class ReverseProxy implements AsyncDisposable {
   }
 
   #replaceTable(table: RouteTable): void {
-    for (const { upstreams } of this.#table.routes) upstreams.retire();
+    for (const { name, upstreams } of this.#table.routes) {
+      upstreams.retire(table.named(name)?.upstreams);
+    }
     this.#table = table;
   }
 

@@ -18,6 +18,10 @@ class Buckets {
     this.last = Math.max(this.last, index);
   }
 
+  addRange({ offset, counts }: BucketRange): void {
+    for (const [i, count] of counts.entries()) if (count > 0) this.add(offset + i, count);
+  }
+
   /** Adds buckets whose scale is finer by `shift`. */
   merge(other: Buckets, shift: number): this {
     for (const [index, count] of other.counts) this.add(index >> shift, count);
@@ -62,6 +66,19 @@ export class ExponentialHistogram {
    */
   constructor(maxBuckets = 160) {
     this.#maxBuckets = checkValue("ExponentialHistogram", "maxBuckets", maxBuckets, whole(4));
+  }
+
+  /** Makes a histogram from the result of {@linkcode snapshot}, such as one that another process has sent. */
+  static from(point: ExponentialPoint): ExponentialHistogram {
+    const histogram = new ExponentialHistogram();
+    histogram.#positive.addRange(point.positive);
+    histogram.#negative.addRange(point.negative);
+    histogram.#scale = point.scale;
+    histogram.#zeroCount = point.zeroCount;
+    histogram.#count = point.count;
+    histogram.#sum = point.sum;
+    histogram.#fit();
+    return histogram;
   }
 
   /** The number of observations. */
