@@ -1,0 +1,139 @@
+/**
+ * The addresses at which replicas reach applications. Containers get an IP address for each application. Processes
+ * get a loopback port, which must survive a restart of the node, as they do:
+ *
+ *     ports.json    {"version":1,"ports":{"APPLICATION":PORT}}
+ */
+import { createHash } from "node:crypto";
+import { join } from "@std/path";
+import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
+import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
+import { startOnFreePort } from "../../../_internal/net/free_port.ts";
+import type { ContainerNetwork, Route } from "../contract.ts";
+import { PLATFORM_LIMITS } from "../limits.ts";
+import type { Forwarding, Ports } from "./_ports.ts";
+
+const LOOPBACK = "127.0.0.1";
+/** Below the range from which systems take the ports of outgoing connections. */
+const FIRST_PORT = 20_000, PORT_COUNT = 6_000;
+
+export interface Addresses {
+  /** Why an application has no address, or not its old one. */
+  readonly problems: readonly string[];
+  /** Returns the forwardings of each route, that of its main port first. */
+  assign(routes: readonly Route[]): Promise<Forwarding[][]>;
+}
+
+export class ContainerAddresses implements Addresses {
+  problems: readonly string[] = [];
+  readonly #network: ContainerNetwork;
+  #known = new Map<string, string>();
+
+  constructor(network: ContainerNetwork) {
+    this.#network = network;
+  }
+
+  async assign(routes: readonly Route[]): Promise<Forwarding[][]> {
+    const known = new Map<string, string>(), problems: string[] = [], all: Forwarding[][] = [];
+    for (const { app, targets } of routes) {
+      try {
+        const hostname = this.#known.get(app) ?? await this.#network.addressFor(app);
+        known.set(app, hostname);
+        all.push(targets.map((port) => ({ hostname, port, app, target: port })));
+      } catch (error) {
+        problems.push(`Containers have no address for ${app}: ${(error as Error).message}`);
+      }
+    }
+    this.#known = known;
+    this.problems = problems;
+    return all;
+  }
+}
+
+export class LoopbackAddresses implements Addresses {
+  readonly #folder: string;
+  readonly #ports: Ports;
+  /** With those of removed applications, which may return while their callers still run. The oldest come first. */
+  readonly #assigned: Map<string, number>;
+  readonly #moved = new Map<string, string>();
+  #open = new Set<string>();
+  #failures: string[] = [];
+  #isSaved = true;
+
+  constructor(folder: string, ports: Ports) {
+    this.#folder = folder;
+    this.#ports = ports;
+    this.#assigned = readPorts(join(folder, "ports.json"));
+  }
+
+  get problems(): string[] {
+    return [
+      ...this.#failures,
+      ...[...this.#moved].filter(([app]) => this.#open.has(app)).map(([, text]) => text),
+    ];
+  }
+
+  async assign(routes: readonly Route[]): Promise<Forwarding[][]> {
+    const open = new Set<string>(), failures: string[] = [];
+    for (const { app } of routes) {
+      try {
+        if (!this.#open.has(app)) await this.#openFor(app);
+        open.add(app);
+      } catch (error) {
+        failures.push(`${app} has no port for other applications. ${(error as Error).message}`);
+      }
+    }
+    this.#open = open;
+    try {
+      this.#save();
+    } catch (error) {
+      failures.push(`Cannot save the applications' ports: ${(error as Error).message}`);
+    }
+    this.#failures = failures;
+    return [...open].map((app) => [{ hostname: LOOPBACK, port: this.#assigned.get(app)!, app }]);
+  }
+
+  async #openFor(app: string): Promise<void> {
+    const before = this.#assigned.get(app);
+    // Nodes that share a machine must not all begin at the same port.
+    const hash = createHash("sha256").update(`${this.#folder}\n${app}`).digest().readUInt32BE();
+    const others = new Set(this.#assigned.values());
+    others.delete(before!);
+    const port = await startOnFreePort(before ?? FIRST_PORT + hash % PORT_COUNT, async (port) => {
+      if (others.has(port)) throw new Error(`Port ${port} is that of another application`);
+      await this.#ports.open({ hostname: LOOPBACK, port });
+      return port;
+    }, { isTaken: () => true });
+    if (port === before) return;
+    this.#assigned.set(app, port);
+    this.#isSaved = false;
+    if (before === undefined) return;
+    this.#moved.set(
+      app,
+      `Another program has taken port ${before} of ${app}: restart the applications that call it`,
+    );
+  }
+
+  #save(): void {
+    if (this.#isSaved) return;
+    for (const app of this.#assigned.keys()) {
+      if (this.#assigned.size > 2 * PLATFORM_LIMITS.applications && !this.#open.has(app)) {
+        this.#assigned.delete(app);
+      }
+    }
+    makePrivateFolder(this.#folder);
+    const text = JSON.stringify({ version: 1, ports: Object.fromEntries(this.#assigned) });
+    replaceContents(join(this.#folder, "ports.json"), text);
+    this.#isSaved = true;
+  }
+}
+
+/** Without the file, most applications find their old ports again by their hashes. */
+function readPorts(path: string): Map<string, number> {
+  try {
+    const { version, ports } = JSON.parse(Deno.readTextFileSync(path));
+    return new Map(version === 1 ? Object.entries(ports) : []);
+  } catch {
+    return new Map();
+  }
+}

@@ -1,0 +1,190 @@
+/** A node's HTTP and HTTPS ports, which find a request's application by its host. */
+import type { Log } from "../../../_internal/log.ts";
+import { isAnyAddress } from "../../../_internal/net/address.ts";
+import type { ByteStream } from "../../../_internal/net/byte_stream.ts";
+import { Mutex } from "../../../_internal/sync/mutex.ts";
+import { http2, serveTls, type TlsServer } from "../../../web/http2/mod.ts";
+import {
+  type ConnectionInfo,
+  type Handler,
+  type HttpServer,
+  serve,
+  serveConnection,
+  type ServeConnectionOptions,
+} from "../../../web/server/mod.ts";
+import type { Member } from "../contract.ts";
+import { Certificates, type MeshAcmeOptions } from "./_certificates.ts";
+import type { Forwarding } from "./_ports.ts";
+import type { Protocol, Service } from "./_service.ts";
+
+const SHUTDOWN_TIMEOUT_MS = 2_000;
+/** A gRPC stream may be silent for hours, so pings find the clients that have vanished. */
+const HTTP2 = http2({
+  limits: { bodyTimeoutMs: Infinity, stallTimeoutMs: Infinity, keepaliveMs: 60_000 },
+});
+const HOSTNAME = /^\w+:\/\/(?:[^/?#]*@)?(\[[^\]]*\]|[^:/?#]*)/;
+const CHALLENGE = /^http:\/\/[^/]*\/\.well-known\/acme-challenge\/([\w-]{1,256})$/;
+
+interface IngressOptions {
+  member: Member;
+  httpHostname: string;
+  httpPort: number;
+  httpsPort?: number | undefined;
+  acme?: MeshAcmeOptions | undefined;
+  log: Log;
+}
+
+type Serve = (
+  request: Request,
+  info: ConnectionInfo,
+  protocol: Protocol,
+) => Response | Promise<Response>;
+
+function hostnameIn({ url }: Request): string {
+  const hostname = HOSTNAME.exec(url)![1]!.toLowerCase();
+  return hostname.endsWith(".") ? hostname.slice(0, -1) : hostname;
+}
+
+function notFound(name: string): Response {
+  return new Response(`No application is at ${name}\n`, { status: 404 });
+}
+
+export class Ingress {
+  readonly #options: IngressOptions;
+  readonly #certificates: Certificates | undefined;
+  readonly #changes = new Mutex();
+  readonly #closing = new AbortController();
+  readonly #connections = new Set<Promise<void>>();
+  #services: ReadonlyMap<string, Service> = new Map();
+  #byHost = new Map<string, Service>();
+  /** The applications whose address for containers has the number of the HTTP port. */
+  #byAddress = new Map<string, string>();
+  #http: HttpServer | undefined;
+  #https: TlsServer | undefined;
+  #httpsProblem: string | undefined;
+
+  constructor(options: IngressOptions) {
+    const { member, acme, log } = this.#options = options;
+    this.#certificates = acme && new Certificates(member, acme, log, () => this.#useCertificates());
+  }
+
+  /** Opens the HTTP port, and returns it. */
+  listen(): number {
+    const { httpHostname: hostname, httpPort: port } = this.#options;
+    const [options, handler] = this.#serverOf(this.#serve);
+    this.#http = serve({ ...options, hostname, port }, handler);
+    return this.#http.port;
+  }
+
+  /** Only requests of HTTP/2 can be gRPC, which spares all others a look at their fields. */
+  #serverOf(serve: Serve): [ServeConnectionOptions, Handler] {
+    const handler: Handler = (request, info) => {
+      const isGrpc = /^application\/grpc(?:$|[+;])/.test(request.headers.get("content-type") ?? "");
+      return serve(request, info, isGrpc ? "h2c" : "http");
+    };
+    const options: ServeConnectionOptions = {
+      log: this.#options.log,
+      shutdownTimeoutMs: SHUTDOWN_TIMEOUT_MS,
+      limits: { bodyTimeoutMs: 60_000 },
+      http2: (stream, server, first) => HTTP2(stream, { ...server, handler }, first),
+    };
+    return [options, (request, info) => serve(request, info, "http")];
+  }
+
+  readonly #serve: Serve = (request, info, protocol) => {
+    const app = this.#byAddress.size > 0 &&
+      this.#byAddress.get((info.localAddr as Deno.NetAddr).hostname);
+    if (app) return this.#services.get(app)?.fetch(request, info, protocol) ?? notFound(app);
+    const hostname = hostnameIn(request);
+    const service = this.#byHost.get(hostname) ?? this.#byHost.get(hostname.replace(/^[^.]+/, "*"));
+    if (this.#certificates === undefined || info.secure) {
+      return service?.fetch(request, info, protocol) ?? notFound(hostname);
+    }
+    if (service === undefined) return notFound(hostname);
+    const forward = () =>
+      this.#https && this.#certificates!.has(hostname)
+        ? this.#redirect(request)
+        : service.fetch(request, info, protocol);
+    const token = CHALLENGE.exec(request.url)?.[1];
+    if (token === undefined) return forward();
+    return this.#certificates.challenge(token).then((text) =>
+      text === undefined ? forward() : new Response(text)
+    );
+  };
+
+  #redirect(request: Request): Response {
+    const url = new URL(request.url);
+    url.protocol = "https:";
+    // A client that has come by port 80 expects 443, also where a router maps them to others.
+    if (url.port !== "") url.port = String(this.#https!.port);
+    return new Response(null, { status: 308, headers: { location: url.href } });
+  }
+
+  /** Serves a connection whose requests are all for one application, whatever their host. */
+  async serveConnection(stream: ByteStream, find: () => Service | undefined): Promise<void> {
+    const [options, handler] = this.#serverOf((request, info, protocol) =>
+      find()?.fetch(request, info, protocol) ?? notFound("this port")
+    );
+    const served = serveConnection(stream, { ...options, signal: this.#closing.signal }, handler);
+    this.#connections.add(served);
+    await served.finally(() => this.#connections.delete(served));
+  }
+
+  setServices(services: ReadonlyMap<string, Service>): void {
+    const byHost = new Map<string, Service>();
+    for (const service of services.values()) {
+      for (const domain of service.route.domains) byHost.set(domain.toLowerCase(), service);
+    }
+    this.#certificates?.setDomains([...byHost.keys()].filter((domain) => !domain.startsWith("*")));
+    for (const [app, service] of services) {
+      byHost.set(`${app}.local`, service).set(`${app}.localhost`, service);
+    }
+    this.#services = services;
+    this.#byHost = byHost;
+  }
+
+  /** Takes the forwardings whose port the HTTP server has on all addresses, and returns the others. */
+  adopt(forwardings: readonly Forwarding[]): Forwarding[] {
+    const isCovered = ({ port }: Forwarding) =>
+      isAnyAddress(this.#options.httpHostname) && port === this.#http!.port;
+    this.#byAddress = new Map(
+      forwardings.filter(isCovered).map(({ hostname, app }) => [hostname, app]),
+    );
+    return forwardings.filter((each) => !isCovered(each));
+  }
+
+  #useCertificates(): void {
+    void this.#changes.run(async () => {
+      const certificates = this.#certificates!.current;
+      const { httpHostname: hostname, httpsPort: port = 443 } = this.#options;
+      this.#httpsProblem = undefined;
+      if (certificates.length === 0 || this.#closing.signal.aborted) return;
+      try {
+        const [options, handler] = this.#serverOf(this.#serve);
+        if (this.#https !== undefined) this.#https.setCertificates(certificates);
+        else this.#https = await serveTls({ ...options, hostname, port, certificates }, handler);
+      } catch (error) {
+        this.#httpsProblem = `HTTPS is not served. ${(error as Error).message}`;
+      }
+    });
+  }
+
+  tick(): void {
+    this.#certificates?.tick();
+    if (this.#httpsProblem !== undefined) this.#useCertificates();
+  }
+
+  problems(): string[] {
+    return [
+      ...this.#certificates?.problems() ?? [],
+      ...this.#httpsProblem ? [this.#httpsProblem] : [],
+    ];
+  }
+
+  async close(): Promise<void> {
+    this.#closing.abort();
+    await this.#certificates?.close();
+    await this.#changes.run(() => {});
+    await Promise.allSettled([this.#http?.close(), this.#https?.close(), ...this.#connections]);
+  }
+}

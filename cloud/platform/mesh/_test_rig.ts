@@ -1,0 +1,139 @@
+/** Meshes and replicas in this process, all on 127.0.0.1. */
+import { retry } from "@std/async";
+import { assert } from "@std/assert";
+import { type ByteStream, closeStream } from "../../../_internal/net/byte_stream.ts";
+import { listen } from "../../../_internal/net/listen.ts";
+import { TestAuthority } from "../../../_internal/testing/certificates.ts";
+import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { http2 } from "../../../web/http2/mod.ts";
+import { HttpClient, type HttpClientRequestInit } from "../../../web/http_client/mod.ts";
+import { type Handler, serve } from "../../../web/server/mod.ts";
+import type { Endpoint, Member, Route } from "../contract.ts";
+import { type MeasuredMesh, type MeshOptions, openMesh } from "./mesh.ts";
+
+export function portOf(authority: string): number {
+  return Number(authority.split(":").at(-1));
+}
+
+export async function until(holds: () => unknown): Promise<void> {
+  const patiently = { minTimeout: 20, maxTimeout: 20, jitter: 0, maxAttempts: 3_000 };
+  await retry(async () => assert(await holds(), `Never true: ${holds}`), patiently);
+}
+
+export function freePort(): number {
+  using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+  return listener.addr.port;
+}
+
+export function routeOf(app: string, endpoints: Endpoint[], more: Partial<Route> = {}): Route {
+  return { app, domains: [], targets: [8080], ports: [], endpoints, ...more };
+}
+
+export class Rig implements AsyncDisposable {
+  readonly authority = new TestAuthority();
+  readonly meshes = new Map<string, MeasuredMesh>();
+  readonly client = new HttpClient();
+  readonly removed = new Set<string>();
+  readonly folder = temporaryFolder();
+  readonly #cleanUps: (() => unknown)[] = [];
+  #serial = 0;
+
+  static async start(nodes: number): Promise<Rig> {
+    const rig = new Rig();
+    for (let number = 1; number <= nodes; number++) await rig.open(`node-${number}`);
+    return rig;
+  }
+
+  async open(
+    name: string,
+    options: Partial<MeshOptions> = {},
+    more: Partial<Member> = {},
+  ): Promise<MeasuredMesh> {
+    const member = {
+      name,
+      folder: `${this.folder.path}/${name}`,
+      host: "127.0.0.1",
+      prefix: "/test/",
+      secretKey: new Uint8Array(32).fill(7),
+      tls: { ...this.authority.issue(name, ["127.0.0.1"]), ca: this.authority.cert },
+      isNode: (commonName) => commonName.startsWith("node-") && !this.removed.has(commonName),
+      ...more,
+    } as Member;
+    const ports = { httpHostname: "127.0.0.1", httpPort: 0, meshPort: 0, dnsPort: 0 };
+    const mesh = await openMesh({
+      member,
+      peers: { name },
+      network: undefined,
+      log() {},
+      ...ports,
+      ...options,
+    });
+    this.meshes.set(name, mesh);
+    return mesh;
+  }
+
+  mesh(node = "node-1"): MeasuredMesh {
+    return this.meshes.get(node)!;
+  }
+
+  endpoint(node: string, port: number, target = 8080): Endpoint {
+    const name = `app-${++this.#serial}`,
+      listeners = [{ target, local: `127.0.0.1:${port}`, port }];
+    return {
+      id: `id.${name}`,
+      name,
+      node,
+      host: "127.0.0.1",
+      mesh: this.mesh(node).addresses.mesh,
+      listeners,
+    };
+  }
+
+  httpReplica(node: string, handler: Handler): Endpoint {
+    const server = serve({ port: 0, http2: http2(), shutdownTimeoutMs: 100, log() {} }, handler);
+    this.#cleanUps.push(() => server.close());
+    return this.endpoint(node, server.port);
+  }
+
+  async tcpReplica(
+    node: string,
+    handle: (client: ByteStream) => Promise<unknown>,
+    target?: number,
+  ): Promise<Endpoint> {
+    const listener = await listen({}, (client) => {
+      this.#cleanUps.push(() => closeStream(client));
+      handle(client).catch(() => {}).finally(() => closeStream(client));
+    });
+    this.#cleanUps.push(() => listener.close());
+    return this.endpoint(node, listener.port, target);
+  }
+
+  /** Gives every node the routes, and its own replicas of them and of `draining`. */
+  update(routes: Route[], draining: Endpoint[] = []): void {
+    const all = [...routes.flatMap(({ endpoints }) => endpoints), ...draining];
+    for (const [name, mesh] of this.meshes) {
+      mesh.update(
+        routes,
+        all.filter(({ node }) => node === name),
+      );
+    }
+  }
+
+  request(host: string, init: HttpClientRequestInit & { path?: string; node?: string } = {}) {
+    const { path = "/", node, ...rest } = init;
+    const url = `http://${this.mesh(node).addresses.http}${path}`;
+    return this.client.request(url, { ...rest, headers: { host, ...rest.headers as object } });
+  }
+
+  async text(...args: Parameters<Rig["request"]>): Promise<string> {
+    const response = await this.request(...args);
+    return `${response.status} ${await response.text()}`;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.client.close();
+    await Promise.all([...this.meshes.values()].map((mesh) => mesh[Symbol.asyncDispose]()));
+    for (const cleanUp of this.#cleanUps) await cleanUp();
+    this.folder[Symbol.dispose]();
+  }
+}

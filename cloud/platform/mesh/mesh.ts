@@ -1,0 +1,266 @@
+/** A node's ways in to all applications: its proxy, forwarded ports and DNS server. */
+import { getServers } from "node:dns";
+import { BlockList, isIPv4 } from "node:net";
+import { networkInterfaces } from "node:os";
+import { join } from "@std/path";
+import { type Log, logEntry } from "../../../_internal/log.ts";
+import { authorityOf, hostnameOf, isAnyAddress } from "../../../_internal/net/address.ts";
+import { Mutex } from "../../../_internal/sync/mutex.ts";
+import { systemClock, type Timer } from "../../../_internal/time.ts";
+import type { ContainerNetwork, Endpoint, Member, Mesh, Peers, Route } from "../contract.ts";
+import { type Addresses, ContainerAddresses, LoopbackAddresses } from "./_addresses.ts";
+import type { MeshAcmeOptions } from "./_certificates.ts";
+import { DnsServer } from "./_dns_server.ts";
+import { HopClient, HopServer } from "./_hop.ts";
+import { Ingress } from "./_ingress.ts";
+import { type Forwarding, Ports } from "./_ports.ts";
+import { Replicas } from "./_replicas.ts";
+import { Service } from "./_service.ts";
+import type { Traffic } from "./_traffic.ts";
+
+export type { MeshAcmeOptions, Traffic };
+
+/** Options of {@linkcode openMesh}. A port of 0 picks a free one. */
+export interface MeshOptions {
+  member: Member;
+  peers: Pick<Peers, "name">;
+  network: ContainerNetwork | undefined;
+  /** The address of the proxy and the DNS server, and the default one of published ports. */
+  httpHostname: string;
+  httpPort: number;
+  /** It opens with the first certificate. [default: 443] */
+  httpsPort?: number | undefined;
+  meshPort: number;
+  dnsPort: number;
+  /** Gets certificates for the applications' own domains. */
+  acme?: MeshAcmeOptions | undefined;
+  log: Log;
+}
+
+export interface MeasuredMesh extends Mesh {
+  /** The requests that have entered the cluster at this node, by application. */
+  traffic(): Traffic[];
+}
+
+const TICK_MS = 1_000;
+/** How often ports that could not be opened are tried again. */
+const RETRY_TICKS = 2;
+
+/**
+ * Opens the ports, without routes.
+ *
+ * @throws {ListenError} If the HTTP, mesh or DNS port is taken.
+ */
+export async function openMesh(options: MeshOptions): Promise<MeasuredMesh> {
+  const mesh = new NodeMesh(options);
+  try {
+    await mesh.listen();
+    return mesh;
+  } catch (error) {
+    await mesh[Symbol.asyncDispose]();
+    throw error;
+  }
+}
+
+class NodeMesh implements MeasuredMesh {
+  readonly addresses = { mesh: "", http: "", dns: "" };
+  readonly #options: MeshOptions;
+  readonly #hopClient: HopClient;
+  readonly #hopServer: HopServer;
+  readonly #replicas: Replicas;
+  readonly #ingress: Ingress;
+  readonly #ports: Ports;
+  readonly #appAddresses: Addresses;
+  readonly #services = new Map<string, Service>();
+  /** Those of removed applications, until their last requests have ended. */
+  readonly #removed = new Map<Service, Service["members"]>();
+  readonly #changes = new Mutex();
+  /** The address of each application's main port for this node's replicas. */
+  #mainPorts = new Map<string, Forwarding>();
+  #portsSignature = "";
+  #dns: DnsServer | undefined;
+  #gatewayDns: DnsServer | undefined;
+  #gatewayProblems: string[] = [];
+  #ticker: Timer | undefined;
+  #ticks = 0;
+  #isClosed = false;
+
+  constructor(options: MeshOptions) {
+    const { member, peers, network } = this.#options = options;
+    this.#hopClient = new HopClient(member, () => {
+      for (const service of this.#services.values()) service.update(service.route);
+    });
+    this.#hopServer = new HopServer(member);
+    this.#replicas = new Replicas(peers.name, this.#hopClient);
+    this.#ingress = new Ingress(options);
+    this.#ports = new Ports(async (client, { app, target }) => {
+      const find = () => this.#services.get(app);
+      await find()?.accept(client, target, (stream) => this.#ingress.serveConnection(stream, find));
+    });
+    this.#appAddresses = network
+      ? new ContainerAddresses(network)
+      : new LoopbackAddresses(join(member.folder, "mesh"), this.#ports);
+  }
+
+  async listen(): Promise<void> {
+    const { member, httpHostname: hostname, meshPort, dnsPort } = this.#options;
+    const host = isAnyAddress(hostname) ? member.host : hostname;
+    this.addresses.http = authorityOf(host, this.#ingress.listen());
+    this.addresses.mesh = authorityOf(member.host, await this.#hopServer.listen(meshPort));
+    const zone = { routeOf: (app: string) => this.#services.get(app)?.route };
+    this.#dns = await DnsServer.start({ hostname, port: dnsPort, zone });
+    this.addresses.dns = authorityOf(host, this.#dns.port);
+    this.#ticker = systemClock.every(TICK_MS, () => this.#tick());
+  }
+
+  update(routes: readonly Route[], local: readonly Endpoint[]): void {
+    if (this.#isClosed) return;
+    const names = new Set(routes.map(({ app }) => app));
+    for (const [app, service] of this.#services) {
+      if (names.has(app)) continue;
+      this.#services.delete(app);
+      this.#removed.set(service, service.members);
+      service.update({ ...service.route, endpoints: [] });
+    }
+    for (const route of routes) {
+      const service = this.#services.get(route.app) ??
+        new Service(route, this.#replicas, this.#options.log);
+      this.#services.set(route.app, service);
+      service.update(route);
+    }
+    this.#hopServer.replicas = new Map(local.map((endpoint) => [endpoint.id, endpoint]));
+    this.#ingress.setServices(this.#services);
+    const signature = JSON.stringify(
+      routes.map(({ app, targets, ports }) => [app, targets, ports]),
+    );
+    if (signature !== this.#portsSignature) this.#changePorts();
+    this.#portsSignature = signature;
+  }
+
+  #changePorts(): void {
+    this.#changes.run(async () => {
+      if (this.#isClosed) return;
+      const { httpHostname } = this.#options;
+      const routes = [...this.#services.values()].map(({ route }) => route);
+      const own = await this.#appAddresses.assign(
+        routes.filter(({ targets }) => targets.length > 0),
+      );
+      const published = routes.flatMap(({ app, ports }) =>
+        ports.map(({ hostname = httpHostname, published: port, target }) => ({
+          hostname,
+          port,
+          app,
+          target,
+        }))
+      );
+      this.#mainPorts = new Map(own.map(([main]) => [main!.app, main!]));
+      await this.#ports.set([...this.#ingress.adopt(own.flat()), ...published]);
+      if (routes.length > 0) await this.#serveGateway();
+    }).catch((error) => this.#options.log(logEntry("error", "ports were not changed", { error })));
+  }
+
+  async #serveGateway(): Promise<void> {
+    const { network } = this.#options;
+    if (network === undefined || this.#gatewayDns !== undefined) return;
+    try {
+      const containers = subnetOf(network.gateway);
+      this.#gatewayDns = await DnsServer.start({
+        hostname: network.gateway,
+        port: 53,
+        zone: {
+          routeOf: (app) => this.#services.get(app)?.route,
+          addressOf: (app) => this.#mainPorts.get(app)?.hostname,
+        },
+        resolversFor: (client) => containers.check(client) ? getServers().map(resolverOf) : [],
+      });
+      this.#gatewayProblems = [];
+    } catch (error) {
+      this.#gatewayProblems = [`Containers have no DNS server. ${(error as Error).message}`];
+    }
+  }
+
+  #tick(): void {
+    const services = [...this.#services.values()];
+    const routed = new Set(services.flatMap(({ members }) => members));
+    for (const service of services) service.traffic.tick();
+    for (const [service, members] of this.#removed) {
+      if (members.every(({ active }) => active === 0) && this.#removed.delete(service)) {
+        void service.close();
+      }
+    }
+    this.#replicas.prune(routed);
+    this.#hopClient.tick((address) =>
+      [...routed].some(({ endpoint }) => endpoint.mesh === address)
+    );
+    this.#hopServer.tick();
+    this.#ingress.tick();
+    if (++this.#ticks % RETRY_TICKS === 0 && this.#portProblems().length > 0) this.#changePorts();
+  }
+
+  async idle(id: string, signal: AbortSignal): Promise<void> {
+    await Promise.all(
+      [...this.#services.values(), ...this.#removed.keys()].map(({ settled }) => settled),
+    );
+    await this.#replicas.withId(id)?.idle(signal);
+  }
+
+  variables(): Promise<Record<string, string>> {
+    return this.#changes.run(() =>
+      Object.fromEntries([...this.#mainPorts].map(([app, { hostname, port }]) => [
+        `${app.toUpperCase().replaceAll("-", "_")}_URL`,
+        `http://${authorityOf(hostname, port)}`,
+      ]))
+    );
+  }
+
+  inFlight(): Record<string, number> {
+    return Object.fromEntries(
+      [...this.#services].map(([app, { traffic }]) => [app, traffic.inFlight]),
+    );
+  }
+
+  traffic(): Traffic[] {
+    return [...this.#services].map(([app, { traffic }]) => traffic.snapshot(app));
+  }
+
+  #portProblems(): string[] {
+    return [...this.#ports.problems, ...this.#appAddresses.problems, ...this.#gatewayProblems];
+  }
+
+  problems(): string[] {
+    return [...this.#portProblems(), ...this.#ingress.problems()];
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (this.#isClosed) return;
+    this.#isClosed = true;
+    this.#ticker?.cancel();
+    await this.#changes.run(() => {});
+    await this.#ingress.close();
+    await Promise.all(
+      [this.#ports, this.#hopServer, this.#dns, this.#gatewayDns].map((each) => each?.close()),
+    );
+    await Promise.all(
+      [...this.#services.values(), ...this.#removed.keys()].map((each) => each.close()),
+    );
+    this.#hopClient.close();
+  }
+}
+
+/** Returns the network of the interface that has an address. */
+function subnetOf(address: string): BlockList {
+  const cidr = Object.values(networkInterfaces()).flat().find((each) => each?.address === address)
+    ?.cidr;
+  const subnet = new BlockList();
+  subnet.addSubnet(address, Number(cidr?.split("/")[1] ?? 24));
+  return subnet;
+}
+
+/** Reads an address of `getServers()`, which has a port only if that is not 53. */
+function resolverOf(server: string): { hostname: string; port: number } {
+  if (!server.startsWith("[") && !isIPv4(server.split(":")[0]!)) {
+    return { hostname: server, port: 53 };
+  }
+  const url = new URL(`dns://${server}`);
+  return { hostname: hostnameOf(url), port: Number(url.port || 53) };
+}
