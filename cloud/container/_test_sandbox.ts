@@ -76,6 +76,14 @@ export async function makeRootfs(folder: string): Promise<void> {
   }
 }
 
+/** A `/dev` of the sandbox's own: a test that replaces or removes a device must not reach the machine's. */
+const OWN_DEVICES = `mkdir /run/dev; mount -t tmpfs -o mode=755 tmpfs /run/dev
+  (cd /run/dev; mkdir pts shm; mount -t tmpfs tmpfs shm
+  mount -t devpts -o newinstance,ptmxmode=666 devpts pts; ln -s pts/ptmx /proc/self/fd .
+  ln -s fd/0 stdin; ln -s fd/1 stdout; ln -s fd/2 stderr
+  for node in "null c 1 3" "zero c 1 5" "full c 1 7" "random c 1 8" "urandom c 1 9" "tty c 5 0"; do mknod -m 666 $node; done)
+  while umount -l /dev 2>&-; do :; done; mount --move /run/dev /dev; rmdir /run/dev`;
+
 /** Runs a command in the sandbox, with an empty folder as `$SANDBOX`. All that it starts ends with it. */
 export async function inSandbox(command: string[]): Promise<Output> {
   using folder = temporaryFolder(), _libc = keepLibc();
@@ -94,6 +102,7 @@ export async function inSandbox(command: string[]): Promise<Output> {
   const inside =
     `${BUSYBOX} ip link set lo up; umount -l /sys/fs/cgroup; mount -t sysfs sysfs /sys; ${cgroups}
     mount -t tmpfs tmpfs /run; echo nameserver 127.0.0.1 > /run/resolv.conf; mount --bind /run/resolv.conf "$(realpath -m /etc/resolv.conf)" || true
+    ${OWN_DEVICES}
     "$@" & wait $!`;
   try {
     cgroup.create({});
