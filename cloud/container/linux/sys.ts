@@ -9,6 +9,8 @@ const WORD = "i64";
 const SEVEN_WORDS = [WORD, WORD, WORD, WORD, WORD, WORD, WORD] as const;
 const SYMBOLS = {
   syscall: { parameters: SEVEN_WORDS, result: WORD },
+  /** Its result is not a BigInt, so a call allocates nothing. */
+  narrow: { name: "syscall", parameters: SEVEN_WORDS, result: "i32" },
   blocking: { name: "syscall", parameters: SEVEN_WORDS, result: WORD, nonblocking: true },
   __errno_location: { parameters: [], result: "pointer" },
   strerror: { parameters: ["i32"], result: "pointer" },

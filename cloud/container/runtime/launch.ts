@@ -1,7 +1,7 @@
 /**
  * Creates a container's process, in one of two ways. `clone` lets JavaScript go on in a copy of this
  * process, which takes a few milliseconds but leans on V8's internals. `spawn` starts a new Deno in
- * the namespaces. Every clone first proves that it lives; if one does not, `spawn` takes over.
+ * the namespaces. Every clone first proves that it lives; if three in a row do not, `spawn` takes over.
  *
  * Call it only from a process that `seal.ts` has started.
  */
@@ -14,6 +14,8 @@ import {
   check,
   CLONE,
   Fd,
+  lastErrno,
+  libc,
   memoryFile,
   NAMESPACE,
   O,
@@ -24,6 +26,7 @@ import {
   SIGKILL,
   stat,
   sys,
+  syscallNumber,
   SystemError,
   writeControl,
 } from "../linux/sys.ts";
@@ -34,7 +37,7 @@ import { Cgroup } from "./cgroup.ts";
 import { setLimits } from "./privileges.ts";
 import type { Namespace, Spec } from "./spec.ts";
 
-const SELF_TEST_MS = 5_000, STEP_TIMEOUT_MS = 120_000;
+const SELF_TEST_MS = 5_000, STEP_TIMEOUT_MS = 120_000, CLONE_ATTEMPTS = 3;
 const PROC_NAMES = { mount: "mnt", network: "net" } as Readonly<Record<string, string>>;
 
 export type ChildChannel = Channel<Report, { pid?: number }>;
@@ -54,7 +57,7 @@ interface Entry {
 }
 
 let canClone = Deno.env.get("GROUNDWORK_CONTAINER_START") !== "spawn";
-let ranges: [start: bigint, end: bigint][] | undefined;
+let ranges: { start: bigint; length: bigint }[] | undefined;
 let sharedPid: { address: bigint; value: Int32Array } | undefined;
 
 /** Memory through which an intermediate process reports the pid of the one that it makes. */
@@ -70,18 +73,26 @@ function pidSlot(): NonNullable<typeof sharedPid> {
 
 /** V8 keeps its pages from children. `madvise()` undoes that, but stops at the kernel's own. */
 function cloneSelf(flags: number, pidAddress = 0n): number {
-  const MADV_DOFORK = 11;
+  const MADV_DOFORK = 11n;
   if (ranges === undefined) {
     const edges = [
       ...readFile("/proc/self/maps")!.matchAll(/^(\w+)-(\w+) .*\[(?:vvar\w*|stack)\]$/gm),
     ]
       .flatMap(([, start, end]) => [BigInt(`0x${start}`), BigInt(`0x${end}`)]);
     ranges = edges.flatMap((edge, index) =>
-      index % 2 === 0 ? [[edges[index - 1] ?? 0n, edge]] : []
+      index % 2 === 0
+        ? [{ start: edges[index - 1] ?? 0n, length: edge - (edges[index - 1] ?? 0n) }]
+        : []
     );
   }
-  for (const [start, end] of ranges) raw("madvise", start, end - start, MADV_DOFORK);
-  return raw("clone", flags | SIGCHLD, 0, pidAddress, 0, 0);
+  const { narrow } = libc(), all = BigInt(flags | SIGCHLD);
+  const madvise = BigInt(syscallNumber("madvise")), clone = BigInt(syscallNumber("clone"));
+  for (const { start, length } of ranges.slice(1)) raw("madvise", start, length, MADV_DOFORK);
+  // V8's heap comes last. The child would lack a page that V8 maps between these two calls, so
+  // nothing there allocates, loops or calls JavaScript, any of which can also set off a compiler.
+  narrow(madvise, 0n, ranges[0]!.length, MADV_DOFORK, 0n, 0n, 0n);
+  const pid = narrow(clone, all, 0n, pidAddress, 0n, 0n, 0n);
+  return pid < 0 ? -lastErrno() : pid;
 }
 
 function finishJoin(helper: number, slot: Int32Array): number {
@@ -215,7 +226,7 @@ export function launch(request: Launch, stdio: readonly number[], gate?: number)
   }
   const userLast = raw("geteuid") === 0 ? 1 : -1;
   joined.sort((a, b) => userLast * (Number(a.type === "user") - Number(b.type === "user")));
-  for (;;) {
+  for (let attempt = 1;; attempt++) {
     const [channel, theirs] = Channel.pair<Report, { pid?: number }>();
     const plan: Plan = { ...request, channel: theirs.fd, stdio, gate, entrances, late };
     let pid: number | undefined, launched: Launched | undefined;
@@ -226,7 +237,7 @@ export function launch(request: Launch, stdio: readonly number[], gate?: number)
       if (!canClone) channel.send({});
       launched = guide(request, pid, channel, canClone);
       if (launched) return launched;
-      canClone = false;
+      canClone = attempt < CLONE_ATTEMPTS;
     } finally {
       theirs.close();
       if (!launched) channel.close();
