@@ -93,6 +93,30 @@ Deno.test("The Deno that starts containers runs from a read-only mount", async (
   assertEquals((await execute(["test", "-w", `/proc/${LauncherPid}/exe`])).code, 1);
 });
 
+Deno.test("The installed runtime seals Deno, also without its sealer, and starts without the right to mount", async () => {
+  const bundle = `${SANDBOX}/it's sealed`;
+  Deno.mkdirSync(bundle);
+  await shell(`${CLI.join(" ")} runtime --install runtime; ./runtime spec`, bundle);
+  const spec = JSON.parse(Deno.readTextFileSync(`${bundle}/config.json`));
+  Object.assign(spec.process, { terminal: false, args: ["true"] });
+  spec.root.path = rootfs;
+  const check = "test -x /proc/$PPID/exe && ! test -w /proc/$PPID/exe && echo sealed >> $0";
+  spec.hooks = { prestart: [{ path: "/bin/sh", args: ["sh", "-c", check, `${bundle}/log`] }] };
+  Deno.writeTextFileSync(`${bundle}/config.json`, JSON.stringify(spec));
+  assertEquals(
+    await shell(
+      `./runtime run a; setpriv --bounding-set -sys_admin ./runtime list
+      rm runtime.seal; ./runtime run a; cat log`,
+      bundle,
+    ),
+    "ID   PID   STATUS   BUNDLE   CREATED\nsealed\nsealed\n",
+  );
+});
+
+Deno.test("The sandbox has a `/dev` of its own", async () => {
+  assertEquals(await shell("grep ' /dev ' /proc/mounts | cut -d' ' -f3"), "tmpfs\n");
+});
+
 Deno.test("Input that breaks off is an error", async () => {
   const input = new ReadableStream({ pull: (controller) => controller.error(new Error("broken")) });
   await using container = await start("cat", { input });

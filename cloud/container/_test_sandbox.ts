@@ -112,6 +112,7 @@ export async function inSandbox(command: string[]): Promise<Output> {
       GROUNDWORK_CONTAINER_DATA: `${folder.path}/data`,
       DOCKER_CONFIG: `${folder.path}/docker`,
       NO_COLOR: "1",
+      DENO_NO_UPDATE_CHECK: "1",
     };
     return await execute([
       "sh",

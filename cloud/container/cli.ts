@@ -23,7 +23,7 @@ import { CONTAINER_COMMANDS } from "./commands/container_commands.ts";
 import { doctor } from "./commands/doctor.ts";
 import { IMAGE_COMMANDS } from "./commands/image_commands.ts";
 import { ContainerError, messageOf } from "./container_error.ts";
-import { denoArguments } from "./runtime/deno_command.ts";
+import { install } from "./runtime/install.ts";
 import { executeSealed } from "./runtime/seal.ts";
 
 const COMMANDS: Commands = { ...CONTAINER_COMMANDS, ...IMAGE_COMMANDS };
@@ -51,16 +51,7 @@ function runtime(args: readonly string[]): number {
   const command = new URL("./runtime/command.ts", import.meta.url).href;
   if (args[0] !== "--install") return executeSealed(command, args);
   if (args.length !== 2) throw new UsageError("--install needs a path.");
-  const words = [
-    Deno.execPath(),
-    ...denoArguments(new URL("./runtime/seal.ts", import.meta.url).href),
-    command,
-  ];
-  Deno.writeTextFileSync(
-    args[1]!,
-    `#!/bin/sh\nexec ${words.map((word) => `'${word.replaceAll("'", `'\\''`)}'`).join(" ")} "$@"\n`,
-    { mode: 0o755 },
-  );
+  install(args[1]!, command);
   return 0;
 }
 

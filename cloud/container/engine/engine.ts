@@ -267,7 +267,7 @@ export class Engine implements Surroundings {
     try {
       await container.lock.run(async () => {
         container.record.Mounts = this.volumes.mountsOf(Config, host, inherited);
-        for (const part of ["diff", "merged", "view"]) {
+        for (const part of ["diff", "view"]) {
           Deno.mkdirSync(`${container.folder}/${part}`, { recursive: true });
         }
         container.save();

@@ -319,7 +319,8 @@ export function specOf(
       ...processOf(record, user, { args: commandOf(Config), env, terminal: !!Config.Tty }),
       consoleSize: { height, width },
     },
-    root: { path: `${folder}/merged`, readonly: !!host.ReadonlyRootfs },
+    // In the container's own namespace the overlay covers its upper folder, which saves a folder.
+    root: { path: `${folder}/diff`, readonly: !!host.ReadonlyRootfs },
     ...isNew("uts") && { hostname: Config.Hostname, domainname: Config.Domainname },
     mounts: mountsOf(record, folder),
     linux: {

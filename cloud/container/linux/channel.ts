@@ -6,6 +6,7 @@ const MSG_NOSIGNAL = 0x4000, MSG_CMSG_CLOEXEC = 0x40000000;
 const MAX_FDS = 16;
 /** A longer message travels in a file, as the last descriptor, behind this byte. */
 const MAX_INLINE_BYTES = 32_768, IN_FILE = 0;
+const inbox = new Uint8Array(MAX_INLINE_BYTES);
 
 /** The control message that passes descriptors (`SCM_RIGHTS`). */
 export function rights(fds: readonly number[]): Int32Array {
@@ -58,8 +59,7 @@ export class Channel<Incoming = unknown, Outgoing = unknown> extends Fd {
   /** Blocks until a message comes; `undefined` once the other end is closed. */
   receive(timeoutMs = -1): { message: Incoming; fds: number[] } | "timeout" | undefined {
     if (!poll([this.fd], timeoutMs)[0]) return "timeout";
-    const bytes = new Uint8Array(MAX_INLINE_BYTES);
-    const control = new Int32Array(4 + MAX_FDS);
+    const bytes = inbox, control = new Int32Array(4 + MAX_FDS);
     let length = transfer("recvmsg", this.fd, bytes, control, MSG_CMSG_CLOEXEC);
     // A reset is reported once, ahead of messages that are still queued.
     if (length < 0 && length !== -E.AGAIN) {

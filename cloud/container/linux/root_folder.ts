@@ -18,14 +18,18 @@ import {
   words,
 } from "./sys.ts";
 
-const NO_CROSSING = 1, NO_MAGIC_LINKS = 2, IN_ROOT = 0x10;
+const NO_CROSSING = 1, NO_MAGIC_LINKS = 2, NO_LINKS = 4, IN_ROOT = 0x10;
 const MAX_LINKS = 40;
 const MAX_DEPTH = 1_000;
+/** `struct open_how`: flags, mode, and how to resolve. */
+const how = words(0, 0, 0);
 
 function openAt(folder: number, path: string | Uint8Array, flags: number, resolve: number): number {
+  how[0] = BigInt(flags | O.CLOEXEC);
+  how[2] = BigInt(resolve);
   // The kernel gives up when something is renamed or mounted meanwhile.
   for (let attempt = 0;; attempt++) {
-    const fd = raw("openat2", folder, path, words(flags | O.CLOEXEC, 0, resolve), 24);
+    const fd = raw("openat2", folder, path, how, 24);
     if (fd !== -E.AGAIN || attempt === 1_000) return fd;
   }
 }
@@ -59,6 +63,11 @@ export class RootFolder extends Fd {
   /** Returns the absolute path without links and `..`; its end need not exist. */
   resolve(path: string): string {
     const rest = path.split("/").reverse();
+    if (!rest.includes("..")) {
+      // One call shows that the usual path has no link as far as it exists.
+      using plain = new Fd(openAt(this.fd, path, O.PATH, IN_ROOT | NO_LINKS));
+      if (plain.fd >= 0 || plain.fd === -E.NOENT) return joinPath(path);
+    }
     let done = "/";
     for (let links = 0; rest.length > 0;) {
       const next = joinPath(done, rest.pop() || ".");
@@ -80,8 +89,10 @@ export class RootFolder extends Fd {
     const found = this.find(path);
     if (found !== undefined) return found;
     const names = this.resolve(path).split("/").slice(1);
-    for (const [index, name] of names.entries()) {
-      using parent = this.open(names.slice(0, index).join("/"));
+    using last = this.find(names.slice(0, -1).join("/"));
+    for (let index = last ? names.length - 1 : 0; index < names.length; index++) {
+      using opened = last ? undefined : this.open(names.slice(0, index).join("/"));
+      const parent = last ?? opened!, name = names[index]!;
       const result = kind === "file" && index === names.length - 1
         ? raw("mknodat", parent.fd, name, S.FILE | 0o644, 0)
         : raw("mkdirat", parent.fd, name, 0o755);

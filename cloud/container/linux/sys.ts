@@ -122,6 +122,10 @@ let library: Deno.DynamicLibrary<typeof SYMBOLS> | undefined;
 let errno: Deno.UnsafePointerView;
 /** Keeps the buffers of the call at hand from being collected. */
 const pinned: ArrayBufferView[] = [];
+const TEXT_BYTES = 1_024;
+/** Buffers are used again: in a cloned child, every page that is touched costs a copy. */
+const texts: { bytes: Uint8Array; address: bigint }[] = [];
+const scratch = new Uint8Array(16_384), status = new DataView(new ArrayBuffer(256));
 
 /** Returns libc's functions, and loads it on first use. */
 export function libc(): Deno.DynamicLibrary<typeof SYMBOLS>["symbols"] {
@@ -156,9 +160,25 @@ export function addressOf(view: ArrayBufferView): bigint {
   return BigInt(Deno.UnsafePointer.value(Deno.UnsafePointer.of(view as Uint8Array<ArrayBuffer>)));
 }
 
-function word(argument: Argument | undefined): bigint {
+/** Copies a short string to the buffer of its position, which takes a quarter of a new buffer's time. */
+function placeText(text: string, position: number): bigint | undefined {
+  if (text.length * 3 >= TEXT_BYTES || text.includes("\0")) return undefined;
+  const { bytes, address } = texts[position] ??= newText();
+  bytes[encoder.encodeInto(text, bytes).written] = 0;
+  return address;
+}
+
+function newText(): (typeof texts)[number] {
+  const bytes = new Uint8Array(TEXT_BYTES);
+  return { bytes, address: addressOf(bytes) };
+}
+
+function word(args: readonly Argument[], position: number): bigint {
+  const argument = args[position];
   if (argument === undefined) return 0n;
   if (typeof argument === "number" || typeof argument === "bigint") return BigInt(argument);
+  const placed = typeof argument === "string" ? placeText(argument, position) : undefined;
+  if (placed !== undefined) return placed;
   const view = typeof argument === "string" ? cString(argument) : argument;
   pinned.push(view);
   return addressOf(view);
@@ -175,12 +195,12 @@ export function raw(name: string, ...args: Argument[]): number {
     pinned.length = 0;
     const result = syscall(
       BigInt(syscallNumber(name)),
-      word(args[0]),
-      word(args[1]),
-      word(args[2]),
-      word(args[3]),
-      word(args[4]),
-      word(args[5]),
+      word(args, 0),
+      word(args, 1),
+      word(args, 2),
+      word(args, 3),
+      word(args, 4),
+      word(args, 5),
     );
     if (result !== -1n) return Number(result);
     const number = errno.getInt32();
@@ -205,7 +225,9 @@ export function sys(name: string, ...args: Argument[]): number {
 
 /** Words of 64 bits, of which most of the kernel's structures are made. */
 export function words(...values: (number | bigint)[]): BigInt64Array<ArrayBuffer> {
-  return BigInt64Array.from(values, BigInt);
+  const all = new BigInt64Array(values.length);
+  for (let at = 0; at < values.length; at++) all[at] = BigInt(values[at]!);
+  return all;
 }
 
 /** A list of C strings that ends in NULL, with the strings behind it in the same buffer. */
@@ -268,13 +290,12 @@ export function writeAll(fd: number, data: Uint8Array | string, name = "a file")
 
 /** Reads from a descriptor to its end, or to `maxBytes`. */
 export function readText(fd: number, maxBytes = 16 << 20): string {
-  const buffer = new Uint8Array(16_384);
   const stream = new TextDecoder();
   let text = "";
   while (text.length < maxBytes) {
-    const length = sys("read", fd, buffer, buffer.length);
+    const length = sys("read", fd, scratch, scratch.length);
     if (length === 0) break;
-    text += stream.decode(buffer.subarray(0, length), { stream: true });
+    text += stream.decode(scratch.subarray(0, length), { stream: true });
   }
   return text;
 }
@@ -316,21 +337,20 @@ export interface Stat {
 
 /** Describes a name in a folder without following a link, or the descriptor itself. */
 export function stat(fd: number, name = ""): Stat | undefined {
-  const view = new DataView(new ArrayBuffer(256));
-  const result = raw("statx", fd, name, AT.NOFOLLOW | AT.EMPTY_PATH, 0x7ff, view);
+  const result = raw("statx", fd, name, AT.NOFOLLOW | AT.EMPTY_PATH, 0x7ff, status);
   if (result === -E.NOENT) return undefined;
   check(`inspect ${name}`, result);
-  const at = (offset: number): number => view.getUint32(offset, true);
-  const mode = view.getUint16(28, true);
+  const at = (offset: number): number => status.getUint32(offset, true);
+  const mode = status.getUint16(28, true);
   return {
     kind: mode & S.MASK,
     mode: mode & 0o7777,
     links: at(16),
     uid: at(20),
     gid: at(24),
-    identity: `${at(136)}:${at(140)}:${view.getBigUint64(32, true)}`,
-    sizeBytes: Number(view.getBigUint64(40, true)),
-    mtimeMs: Number(view.getBigInt64(112, true)) * 1_000 + Math.floor(at(120) / 1e6),
+    identity: `${at(136)}:${at(140)}:${status.getBigUint64(32, true)}`,
+    sizeBytes: Number(status.getBigUint64(40, true)),
+    mtimeMs: Number(status.getBigInt64(112, true)) * 1_000 + Math.floor(at(120) / 1e6),
     device: [at(128), at(132)],
   };
 }
@@ -344,11 +364,10 @@ export function listBytes(folder: number): Uint8Array[] {
   using file = new Fd(
     check("list a folder", raw("openat", folder, ".", O.DIRECTORY | O.CLOEXEC)),
   );
-  const buffer = new Uint8Array(32_768);
   const names: Uint8Array[] = [];
-  for (let length; (length = sys("getdents64", file.fd, buffer, buffer.length)) > 0;) {
-    for (let at = 0; at < length; at += buffer[at + 16]! | buffer[at + 17]! << 8) {
-      const name = buffer.slice(at + 19, buffer.indexOf(0, at + 19));
+  for (let length; (length = sys("getdents64", file.fd, scratch, scratch.length)) > 0;) {
+    for (let at = 0; at < length; at += scratch[at + 16]! | scratch[at + 17]! << 8) {
+      const name = scratch.slice(at + 19, scratch.indexOf(0, at + 19));
       if (name.length > 2 || name.some((byte) => byte !== 46)) names.push(name);
     }
   }

@@ -17,6 +17,7 @@ import {
   S,
   SIGKILL,
   stat,
+  writeAll,
   writeControl,
 } from "../linux/sys.ts";
 import { attachDeviceFilter } from "./device_filter.ts";
@@ -217,9 +218,11 @@ export class Cgroup {
   #restrictDevices(rules: readonly DeviceRule[]): void {
     if (this.folders.unified !== undefined) return attachDeviceFilter(this.folders.unified, rules);
     const number = (value = -1) => value < 0 ? "*" : value;
-    const files = [this.#file("devices.deny"), this.#file("devices.allow")];
+    using denied = open(this.#file("devices.deny"), O.WRONLY);
+    using allowed = open(this.#file("devices.allow"), O.WRONLY);
     for (const { allow, type = "a", major, minor, access = "rwm" } of rules) {
-      writeControl(files[Number(allow)]!, `${type} ${number(major)}:${number(minor)} ${access}`);
+      const rule = `${type} ${number(major)}:${number(minor)} ${access}`;
+      writeAll((allow ? allowed : denied).fd, rule, `the device rule "${rule}"`);
     }
   }
 
@@ -312,7 +315,9 @@ export class Cgroup {
 
   /** Kills what is left in it, and removes it. */
   destroy(): void {
-    for (const folder of this.#all.flatMap((path) => this.#tree(path))) {
+    // Most are empty by now, and need no search for cgroups below them.
+    const left = this.#all.filter((path) => raw("unlinkat", AT.CWD, path, AT.REMOVEDIR) !== 0);
+    for (const folder of left.flatMap((path) => this.#tree(path))) {
       for (let waitedMs = 0;; waitedMs += STEP_MS) {
         const result = raw("unlinkat", AT.CWD, folder, AT.REMOVEDIR);
         if (result === 0 || result === -E.NOENT) break;

@@ -1,10 +1,12 @@
 /** Command lines that run another file of this package. */
 
-/** With this, V8 has no threads that could hold a lock while the process is cloned. */
-export const QUIET = "--v8-flags=--single-threaded";
-
-/** For a process that is cloned often: each clone would otherwise compile the same functions anew. */
-export const PRECOMPILED = `${QUIET},--no-lazy,--no-flush-bytecode,--no-opt,--no-maglev`;
+/**
+ * V8's flags for a process that is cloned. It has no threads that could hold a lock at that moment.
+ * All bytecode comes from Deno's cache, which holds one set of flags, and nothing is compiled later:
+ * each clone would do that anew, for code that it runs once.
+ */
+export const QUIET =
+  "--v8-flags=--single-threaded,--no-lazy,--no-flush-bytecode,--no-opt,--no-maglev,--no-sparkplug";
 
 /** Returns Deno's arguments for a module, which finds its imports where this process does. */
 export function denoArguments(module: string, ...flags: string[]): string[] {

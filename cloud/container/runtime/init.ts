@@ -226,7 +226,7 @@ function prepare(plan: Plan, parent: Parent, isClone: boolean): never {
   if (plan.diesWithParent) sys("prctl", PR_SET_PDEATHSIG, SIGKILL);
   const path = findProgram(process.args[0]!, env);
   const args = plan.withReaper ? ["init", path, ...process.args] : process.args;
-  const reaper = plan.withReaper ? memoryFile("init", reaperProgram(args.length)) : undefined;
+  const reaper = plan.withReaper ? memoryFile("init", reaperProgram()) : undefined;
   const argv = stringList(args), envp = stringList(env);
   parent.send({ step: "ready" });
   if (plan.gate === undefined) awaitParent(parent);

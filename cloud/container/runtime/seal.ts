@@ -18,7 +18,7 @@ import {
   sys,
   words,
 } from "../linux/sys.ts";
-import { denoArguments, ownEnvironment, PRECOMPILED, QUIET } from "./deno_command.ts";
+import { denoArguments, ownEnvironment, QUIET } from "./deno_command.ts";
 
 function sealedExecutable(): Fd {
   const OPEN_TREE_CLONE = 1, F_ADD_SEALS = 1033, ALL_SEALS = 15;
@@ -40,7 +40,7 @@ function sealedExecutable(): Fd {
 export function executeSealed(module: string, args: readonly string[]): never {
   const argv = stringList([
     "deno",
-    ...denoArguments(module, /launcher\.\w+$/.test(module) ? PRECOMPILED : QUIET),
+    ...denoArguments(module, QUIET),
     ...args,
   ]);
   const result = raw(
