@@ -11,6 +11,7 @@ import {
 } from "../../_internal/options.ts";
 import { DEFAULT_HTTP2_LIMITS } from "../../web/http2/mod.ts";
 import { INT64, OPERATION_RULES, POLICY, requiring } from "../_options.ts";
+import { RaftError } from "../errors.ts";
 import type { Comparison, EtcdClientOptions, ListOptions, WatchOptions } from "./client.ts";
 
 const CLIENT_RULES: OptionRules<EtcdClientOptions> = {
@@ -19,6 +20,7 @@ const CLIENT_RULES: OptionRules<EtcdClientOptions> = {
   connectTimeoutMs: numeric("nonNegative"),
   user: "object",
   timeoutMs: "number",
+  lazy: "boolean",
 };
 const USER_RULES = { name: "string", password: "string" } as const;
 const HTTP2_LIMIT_RULES = Object.fromEntries(
@@ -79,6 +81,9 @@ export function checkClientOptions(given: EtcdClientOptions): EtcdClientOptions 
   const { tls, user, http2Limits } = options;
   if (typeof tls === "object") {
     options.tls = checkOptions(ownerOf("tls"), tls, CLIENT_TLS_RULES, POLICY);
+  }
+  if (user && options.lazy) {
+    throw new RaftError("invalid_argument", "A client that signs in as a user cannot be lazy");
   }
   if (user) options.user = checkOptions(ownerOf("user"), user, USER_RULES, requiring("name"));
   if (http2Limits) {

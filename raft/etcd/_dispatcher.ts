@@ -36,6 +36,8 @@ type GrpcCall = ServerCall<AnyMessage, AnyMessage>;
  * leases alive for longer than a token lasts.
  */
 const PUBLIC_METHODS = new Set(["status", "memberList", "leaseKeepAlive"]);
+/** The methods of `readOnlyUsers`. Their roles decide on the steps of a transaction. */
+const READING_METHODS = new Set(["range", "txn", "watch"]);
 const READ_PATHS = new Set(["/etcdserverpb.KV/Range", "/etcdserverpb.KV/Txn"]);
 /** Methods that tell about a member itself, and so are served even if its disk is full. */
 const LOCAL_METHODS = new Set(["status", "alarm", "memberList", "hash", "hashKV", "defragment"]);
@@ -164,7 +166,12 @@ export class Dispatcher {
       return new CallContext(undefined, caller, backend);
     }
     return this.authenticator.identify(caller, PUBLIC_METHODS.has(method))
-      .then((user) => new CallContext(user, caller, backend));
+      .then((user) => {
+        const isReadOnly = user !== undefined &&
+          backend.options.auth?.readOnlyUsers?.includes(user);
+        if (isReadOnly && !READING_METHODS.has(method)) throw etcdError("permission denied");
+        return new CallContext(user, caller, backend);
+      });
   }
 
   /**

@@ -89,7 +89,7 @@ function isProven({ proven, channel }: Server): boolean {
 }
 
 export class Endpoints {
-  readonly #targets: readonly string[];
+  #targets: readonly string[];
   readonly #options: GrpcChannelOptions;
   readonly #user: { name: string; password: string } | undefined;
   readonly #servers = new Map<string, Server>();
@@ -127,6 +127,15 @@ export class Endpoints {
   /** The server that is asked first. */
   get current(): string {
     return this.#targets[this.#current]!;
+  }
+
+  /** Replaces the servers. Calls on those that are left out end as if the server was lost. */
+  async replace(targets: readonly string[]): Promise<void> {
+    this.#current = Math.max(0, targets.indexOf(this.current));
+    this.#targets = targets;
+    const dropped = [...this.#servers.values()].filter(({ target }) => !targets.includes(target));
+    for (const { target } of dropped) this.#servers.delete(target);
+    await Promise.all(dropped.map(({ channel }) => channel.close()));
   }
 
   /** Gets a new token, if there is a user; concurrent callers share it. */

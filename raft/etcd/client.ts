@@ -40,6 +40,8 @@ export interface EtcdClientOptions extends GrpcChannelOptions {
   user?: { name: string; password: string };
   /** Milliseconds for each call that does not say otherwise. Default: 5000. */
   timeoutMs?: number;
+  /** Connects at the first call, for a program that must start while all servers are down. Not with `user`. Default: false. */
+  lazy?: boolean;
 }
 
 /** Bounds of a call. */
@@ -209,6 +211,13 @@ function rangeOf(range: KeyRange): { key: Uint8Array; rangeEnd?: Uint8Array } {
   };
 }
 
+function targetsOf(owner: string, endpoints: string | readonly string[]): string[] {
+  checkValue(owner, "endpoints", endpoints, either("string", "array"), POLICY);
+  const targets = typeof endpoints === "string" ? endpoints.split(",") : [...endpoints];
+  if (targets.length === 0) throw new RaftError("invalid_argument", "No server was named");
+  return targets;
+}
+
 function toComparison(comparison: Comparison): EtcdMessage {
   const { key, target, is, to } = checkOptions(
     "a comparison",
@@ -258,7 +267,7 @@ export class EtcdClient implements AsyncDisposable {
 
   private constructor(endpoints: readonly string[], options: EtcdClientOptions) {
     this.#options = options;
-    const { user, timeoutMs: _, ...channel } = options;
+    const { user, timeoutMs: _, lazy: __, ...channel } = options;
     this.#endpoints = new Endpoints(endpoints, channel, user);
   }
 
@@ -267,14 +276,12 @@ export class EtcdClient implements AsyncDisposable {
     endpoints: string | readonly string[],
     options: EtcdClientOptions = {},
   ): Promise<EtcdClient> {
-    checkValue("EtcdClient.connect()", "endpoints", endpoints, either("string", "array"), POLICY);
+    const targets = targetsOf("EtcdClient.connect()", endpoints);
     options = checkClientOptions(options);
-    const targets = typeof endpoints === "string" ? endpoints.split(",") : endpoints;
-    if (targets.length === 0) throw new RaftError("invalid_argument", "No server was named");
     const client = new EtcdClient(targets, options);
     try {
       await client.#endpoints.open(options);
-      await client.call("Maintenance", "status", {}, {}, true);
+      if (!options.lazy) await client.call("Maintenance", "status", {}, {}, true);
     } catch (error) {
       await client.close();
       throw error;
@@ -285,6 +292,11 @@ export class EtcdClient implements AsyncDisposable {
   /** The server that is asked at the moment. */
   get endpoint(): string {
     return this.#endpoints.current;
+  }
+
+  /** Replaces the servers, as when the cluster's members change. Watches and leases move along. */
+  async setEndpoints(endpoints: string | readonly string[]): Promise<void> {
+    await this.#endpoints.replace(targetsOf("EtcdClient.setEndpoints()", endpoints));
   }
 
   /** Calls any method of etcd's services, with and for messages as `rpc/protobuf` has them. */

@@ -48,6 +48,8 @@ export interface EtcdAuthOptions {
   jwt?: { algorithm: JwtAlgorithm; verificationKey: JwtKey; signingKey?: JwtKey };
   /** Takes the common name of a verified client certificate as the user. Default: false. */
   commonNames?: boolean;
+  /** Users who are kept from compacting, taking leases and the like, which etcd allows every user. */
+  readOnlyUsers?: readonly string[];
   /** A password of the program that embeds the member. */
   external?: ExternalAuth;
 }
@@ -151,6 +153,7 @@ const AUTH_RULES: OptionRules<EtcdAuthOptions> = {
   tokenTtlMs: "positive",
   jwt: "object",
   commonNames: "boolean",
+  readOnlyUsers: "strings",
   external: "object",
 };
 const JWT_RULES = { algorithm: "string", verificationKey: "any", signingKey: "any" } as const;
