@@ -1,0 +1,229 @@
+import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { join } from "@std/path";
+import { Buffer } from "node:buffer";
+import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { PlatformError } from "../platform_error.ts";
+import { ENV, PROJECTS, type Tree, web, writeTree } from "./_test_projects.ts";
+import { readCompose } from "./compose.ts";
+
+async function read(tree: Tree, warn = (_: string) => {}) {
+  using folder = temporaryFolder();
+  writeTree(folder.path, tree);
+  return await readCompose(folder.path, { env: ENV, root: folder.path, warn });
+}
+
+async function mistakeOf(tree: Tree): Promise<string> {
+  return (await assertRejects(() => read(tree), PlatformError)).message;
+}
+
+Deno.test("`readCompose()` makes a deployment of each service", async () => {
+  const [site, mailer, db] = await read(PROJECTS["a shop with a database and a worker"]!);
+  assertEquals([site!.port, site!.worker, site!.replicas, site!.source!.kind], [
+    3000,
+    false,
+    3,
+    "build",
+  ]);
+  assertEquals(site!.ports, [{ published: 8000, target: 3000 }]);
+  assertEquals([mailer!.command, mailer!.dependsOn], [["node", "mailer.js"], ["db", "web"]]);
+  assertEquals(["port" in mailer!, "worker" in mailer!], [false, false]);
+  assertEquals(db, {
+    name: "db",
+    replace: true,
+    note: "shop",
+    source: { kind: "image", reference: "postgres:15" },
+    env: {},
+    port: 5432,
+    worker: false,
+    expose: [],
+    ports: [],
+    health: {
+      command: ["/bin/sh", "-c", "pg_isready -U shop"],
+      intervalMs: 5_000,
+      timeoutMs: 30_000,
+    },
+    volumes: [{ name: "db_data", target: "/var/lib/postgresql/data" }],
+    secrets: [],
+    dependsOn: [],
+  });
+});
+
+Deno.test("`readCompose()` reads `x-platform`, whose folder wins over the image", async () => {
+  const [{ source, ...one }] = await read({
+    ...web(`
+command: deno task start
+healthcheck: { test: curl localhost, retries: 2 }
+x-platform:
+  dir: app
+  port: 3000
+  domains: [shop.example.com]
+  health: /ready
+  autoscaling: { min: 2, max: 5, cpu_percent: 70 }
+  before: deno task migrate
+  timeout: 2m`),
+    "app/main.ts": "",
+  }) as [Awaited<ReturnType<typeof read>>[0]];
+  assert(source!.kind === "folder" && source!.path.endsWith("app"));
+  assertEquals([one.port, one.domains, one.health, one.autoscaling, one.before, one.timeoutMs], [
+    3000,
+    ["shop.example.com"],
+    { path: "/ready", retries: 2 },
+    { min: 2, max: 5, cpuPercent: 70 },
+    ["deno", "task", "migrate"],
+    120_000,
+  ]);
+  assertEquals((await read(web("command: a\nx-platform: { dir: . }")))[0]!.worker, true);
+});
+
+Deno.test("`readCompose()` replaces variables from `env` and `.env` alone, and warns of the unset", async () => {
+  const warnings: string[] = [];
+  const [one] = await read({
+    ...web(
+      "environment: { A: '$TAG ${B:-c} $$ $D [$PATH$PATH$constructor]', PATH: , __proto__: x }",
+    ),
+    ".env": 'TAG=loses\nD="d\\n${TAG}" # comment',
+  }, (line) => warnings.push(line));
+  assertEquals(Object.entries(one!.env!), [["A", "1.2 c $ d\n1.2 []"], ["__proto__", "x"]]);
+  assertEquals(warnings.map((line) => line.split(" ")[2]), ["PATH", "constructor"]);
+});
+
+Deno.test("`readCompose()` reads files as Windows saves them", async () => {
+  const text = web("command: |\n  say 'é 🌱'\nenvironment: [A]")["compose.yaml"];
+  const save = (text: string) => Buffer.from(`\ufeff${text.replaceAll("\n", "\r\n")}`, "utf16le");
+  const [one] = await read({ "compose.yaml": save(text), ".env": save("A=1\n") });
+  assertEquals([one!.command, one!.env], [["say", "é 🌱"], { A: "1" }]);
+});
+
+const VOLUME = "volumes: { data: }";
+const doubling = Array.from({ length: 40 }, () => "A=$A$A").join("\n");
+
+/** A project, the start of its message after `compose.yaml:`, and words of the rest. */
+const MISTAKES: [Tree, string, string][] = [
+  [web("networks: [a]"), "4: services.web.networks:", "not supported"],
+  [web("enviroment: {}"), "4: services.web.enviroment:", 'Did you mean "environment"?'],
+  [web("x-platfrom: {}"), "4: services.web.x-platfrom:", 'Did you mean "x-platform"?'],
+  [web("x-platform:\n  domain: a.b"), "5: services.web.x-platform.domain:", '"domains"'],
+  [web("", "configs: {}"), "5: configs:", "not supported"],
+  [web("", "x-platform: {}"), "5: x-platform:", "belongs in a service"],
+  [web("deploy:\n  mode: global"), "5: services.web.deploy.mode:", "use replicated"],
+  [web("deploy:\n  replicas: -1"), "5: services.web.deploy.replicas:", "a number"],
+  [web("deploy:\n  replicas: 5000"), "5: services.web.deploy.replicas:", "1000"],
+  [web("deploy: { resources: { limits: { memory: 1k } } }"), "4: services.web.deploy.", "memory"],
+  [web("deploy: { resources: { reservations: { cpus: 1 } } }"), "4: services.web.", "a limit"],
+  [web("deploy: { placement: { constraints: [node.role==manager] } }"), "4:", "node.labels"],
+  [web("restart: on-failure:3"), "4: services.web.restart:", "not supported"],
+  [web("ports:\n  - 53\n  - 53:53/udp"), "6: services.web.ports[1]:", "only TCP"],
+  [web("ports:\n  - 7000\n  - 70000"), "6: services.web.ports[1]:", "65535"],
+  [
+    web("ports:\n  - target: 1\n  - target: 2\n    mode: host"),
+    "7: services.web.ports[1].",
+    "host",
+  ],
+  [web("ports:\n  - target: 1\n  - published: 2"), "6: services.web.ports[1].target:", "needs"],
+  [web("ports: [8000-8005:80]"), "4: services.web.ports[0]:", "same length"],
+  [web("ports: [1-65535]"), "4: services.web.ports[0]:", "at most 100"],
+  [web("ports: [80:1, 80:2]"), "4: services.web.ports:", "80 twice"],
+  [web("ports: 80"), "4: services.web.ports:", "expected a list"],
+  [web("command: a && b"), "4: services.web.command:", "sh -c"],
+  [web(`command: a "b`), "4: services.web.command:", "not closed"],
+  [web("environment:\n  A: 1\n  DAY: 2026-01-01"), "6: services.web.environment.DAY:", "quotes"],
+  [web("environment:\n  ID: 12345678901234567890"), "5: services.web.environment.ID:", "quotes"],
+  [web("environment:\n  - A: 1"), "5: services.web.environment[0]:", "single value"],
+  [web("environment:\n  - A=${ABSENT:?set it}"), "5:", "ABSENT needs a value: set it"],
+  [web("environment:\n  A: ${TAG"), "5: services.web.environment.A:", "not closed"],
+  [web(`command: ${"${A:-".repeat(5_000)}${"}".repeat(5_000)}`), "4:", "nested"],
+  [web("expose: [80]\nenvironment:\n  PORT: 81"), "6: services.web.environment.PORT:", "differs"],
+  [web("env_file: absent.env"), "4: services.web.env_file:", 'no file "absent.env"'],
+  [{ ...web("env_file: a.env"), "a.env": "A=1\nB='2" }, "4:", "a.env:2: the quote of B"],
+  [{ ...web("env_file: a.env"), "a.env": `A=a\n${doubling}` }, "4:", "longer than"],
+  [web("healthcheck:\n  interval: 5"), "5: services.web.healthcheck.interval:", "duration"],
+  [web("healthcheck:\n  test: [curl, a]"), "5: services.web.healthcheck.test[0]:", "CMD"],
+  [web("x-platform:\n  health: ready"), "5: services.web.x-platform.health:", "slash"],
+  [web("x-platform:\n  autoscaling: { min: 3, max: 2 }"), "5:", "minimum above"],
+  [web("x-platform: { dir: . }"), "2: services.web:", "needs a command"],
+  [web("volumes:\n  - ./src:/src"), "5: services.web.volumes[0]:", "can't be mounted"],
+  [web("volumes: [/data]"), "4: services.web.volumes[0]:", "a name"],
+  [web("volumes: [dta:/data]", VOLUME), "4: services.web.volumes[0]:", 'Did you mean "data"?'],
+  [web("volumes: [data:/a]", `  db: { image: a, volumes: [data:/b] }\n${VOLUME}`), "5:", "share"],
+  [web("", "volumes:\n  data:\n    external: true"), "7: volumes.data.external:", "not supported"],
+  [web("secrets: [a]", "secrets:\n  a: { environment: ABSENT }"), "6: secrets.a.env", "not set"],
+  [web("depends_on: [db]"), "4: services.web.depends_on[0]:", "not among"],
+  [web("depends_on: [db]", "  db: { image: a, depends_on: [web] }"), "5:", "web → db → web"],
+  [web("depends_on: { a: { condition: service_completed_successfully } }"), "4:", "before"],
+  [web("build: ."), "4: services.web.build:", 'no file "Dockerfile"'],
+  [web("build: https://example.com/a.git"), "4: services.web.build:", "not a URL"],
+  [web("", "  my_db: { image: a }"), "5: services.my_db:", "DNS label"],
+  [web("", "  db: { image: 'a:${ABSENT}' }"), "5: services.db.image:", "not the name"],
+  [web("", "  db:"), "5: services.db:", "needs image"],
+  [web("image: twice"), "4:", "duplicated key"],
+  [web("environment:\n\tA: 1"), "5:", "tab"],
+  [{ "compose.yaml": "" }, "1: services:", "at least one"],
+  [{ "compose.yaml": "- a" }, "1:", "expected a mapping"],
+  [{ "compose.yaml": "[".repeat(100_000) }, "1:", ""],
+  [{ "compose.yaml": "#".repeat(300_000) }, "", "larger than"],
+  [{ "compose.yaml": Uint8Array.of(0x23, 0xe9, 0x20) }, "", "not UTF-8"],
+  [
+    {
+      "compose.yaml": `x-a: &a
+  image: a
+  restart: never
+  user: root
+services:
+  web:
+    <<: *a
+    user: other`,
+    },
+    "8: services.web.user:",
+    "not supported",
+  ],
+  [
+    { "compose.yaml": "x-a: &a\n  image: a\n  restart: never\nservices:\n  web: { <<: *a }" },
+    "3: services.web.restart:",
+    '"never"',
+  ],
+];
+
+Deno.test("`readCompose()` names file, line and key of each mistake", async () => {
+  for (const [tree, place, words] of MISTAKES) {
+    const message = await mistakeOf(tree);
+    assert(message.startsWith(`compose.yaml:${place}`), `${message}, not at ${place}`);
+    assertStringIncludes(message, words);
+  }
+  assertEquals(await mistakeOf({ ...web(""), ".env": "\nA B" }), ".env:2: expected NAME=value");
+  assertStringIncludes(await mistakeOf({}), "has no compose.yaml");
+});
+
+Deno.test("`readCompose()` keeps the values of variables out of its messages", async () => {
+  for (const value of ["[hunter2", "hunter2${", '"hunter2\\0"', "[hunter2]"]) {
+    const message = await mistakeOf(web(`environment:\n  A: ${value}`));
+    assert(!message.includes("hunter2"), message);
+  }
+});
+
+Deno.test("`readCompose()` lets no path or link lead out of `root`", async () => {
+  using folder = temporaryFolder();
+  const root = join(folder.path, "root"), outside = join(folder.path, "root-2");
+  writeTree(outside, { "a": "A=1", "Dockerfile": "" });
+  writeTree(root, { "app/Dockerfile": "" });
+  Deno.symlinkSync(outside, join(root, "link"));
+  Deno.symlinkSync(join(outside, "a"), join(root, "Dockerfile"));
+  const refuses = async (tree: Tree) => {
+    writeTree(root, tree);
+    const { message } = await assertRejects(
+      () => readCompose(root, { env: {}, root }),
+      PlatformError,
+    );
+    assert(/outside the repository|out of the repository/.test(message), message);
+    assertEquals((await readCompose(root, { env: {} })).length, 1);
+  };
+  for (const path of [outside, "../root-2", "link"]) {
+    await refuses(web(`build: ${path}`));
+    await refuses(web(`env_file: { path: ${path}/a, required: false }`));
+    await refuses(web("secrets: [a]", `secrets: { a: { file: ${path}/a } }`));
+    await refuses(web(`command: a\nx-platform: { dir: ${path} }`));
+    await refuses(web(`x-platform: { rootfs: ${path} }`));
+  }
+  await refuses(web("build: ."));
+  Deno.symlinkSync(join(outside, "a"), join(root, ".env"));
+  await refuses(web(""));
+});
