@@ -2,7 +2,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { serve } from "../server/http1.ts";
 import { AcmeClient, AcmeError } from "./acme.ts";
-import { hasPebble, Pebble } from "./_test_pebble.ts";
+import { hasPebble, Pebble } from "../../_internal/testing/pebble.ts";
 import { serveTls } from "./tls_server.ts";
 
 const ignore = !await hasPebble();

@@ -379,3 +379,23 @@ Deno.test("`ReverseProxy` runs on `Deno.serve`, and middleware changes fields bo
     );
   }
 });
+
+Deno.test("`onActive` counts at an upstream that a reload has removed, and retries go to the new ones", async () => {
+  const changes: string[] = [];
+  const dial = dialerOf({
+    1: "hangs up",
+    2: () => new Response("old"),
+    3: () => new Response("new"),
+  });
+  let reloaded: Promise<void> | undefined;
+  await using rig = await startRig({
+    upstreams: ["10.0.0.1:80", "10.0.0.2:80"],
+    onActive: (upstream, change) => changes.push(`${upstream} ${change}`),
+    async dial(target) {
+      await (reloaded ??= rig.proxy.reload({ upstreams: ["10.0.0.3:80"] }));
+      return dial(target);
+    },
+  });
+  assertEquals(await rig.text(), "new");
+  assertEquals(changes, ["10.0.0.1:80 1", "10.0.0.1:80 -1", "10.0.0.3:80 1", "10.0.0.3:80 -1"]);
+});

@@ -5,7 +5,7 @@ import { Agent, request } from "node:https";
 import type { TLSSocket } from "node:tls";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { command } from "../_test_cli.ts";
-import { freePorts, hasPebble, PATIENTLY, Pebble } from "../http2/_test_pebble.ts";
+import { freePorts, hasPebble, PATIENTLY, Pebble } from "../../_internal/testing/pebble.ts";
 
 const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 const RELOADS = IS_SOAK ? 100 : 10;

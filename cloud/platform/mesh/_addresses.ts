@@ -14,8 +14,8 @@ import { PLATFORM_LIMITS } from "../limits.ts";
 import type { Forwarding, Ports } from "./_ports.ts";
 
 const LOOPBACK = "127.0.0.1";
-/** Below the range from which systems take the ports of outgoing connections. */
-const FIRST_PORT = 20_000, PORT_COUNT = 6_000;
+/** Below the ports of replicas, and those that systems give to outgoing connections. */
+const FIRST_PORT = 12_400, PORT_COUNT = 3_000;
 
 export interface Addresses {
   /** Why an application has no address, or not its old one. */

@@ -63,7 +63,7 @@ export class Certificates {
   readonly #prefix: string;
   readonly #cipherKey: Uint8Array;
   readonly #entries = new Map<string, Entry>();
-  readonly #challenges = new Map<string, string>();
+
   readonly #closing = new AbortController();
   #domains: readonly string[] = [];
   #watching: Promise<void> | undefined;
@@ -116,10 +116,10 @@ export class Certificates {
 
   /** Returns the response to a challenge of any node. */
   async challenge(token: string): Promise<string | undefined> {
-    // The watch may lag behind the authority.
-    return this.#challenges.get(token) ??
-      (await this.#member.etcd.get(`${this.#prefix}challenges/${token}`).catch(() => undefined))
-        ?.text();
+    const found = this.#member.etcd.get(`${this.#prefix}challenges/${token}`, {
+      timeoutMs: ETCD_RETRY_MS,
+    });
+    return (await found.catch(() => undefined))?.text();
   }
 
   async #watch(): Promise<void> {
@@ -188,7 +188,6 @@ export class Certificates {
     if (!this.#isDue(domain)) return;
     await using lease = await etcd.lease({ signal });
     using client = this.#newClient(async (token, text) => {
-      this.#challenges.set(token, text);
       await etcd.put(`${this.#prefix}challenges/${token}`, text, { lease: lease.id, signal });
     });
     const before = this.#entries.get(domain)?.stored;
@@ -204,8 +203,6 @@ export class Certificates {
         ...before,
         failure: { count: count + 1, retryMs: systemClock.now() + waitMs, reason },
       };
-    } finally {
-      this.#challenges.clear();
     }
     await etcd.put(key, JSON.stringify(stored), { signal });
     const details = { domain, reason: stored.failure?.reason };

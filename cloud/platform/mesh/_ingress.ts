@@ -100,11 +100,11 @@ export class Ingress {
     if (this.#certificates === undefined || info.secure) {
       return service?.fetch(request, info, protocol) ?? notFound(hostname);
     }
-    if (service === undefined) return notFound(hostname);
+
     const forward = () =>
       this.#https && this.#certificates!.has(hostname)
         ? this.#redirect(request)
-        : service.fetch(request, info, protocol);
+        : service?.fetch(request, info, protocol) ?? notFound(hostname);
     const token = CHALLENGE.exec(request.url)?.[1];
     if (token === undefined) return forward();
     return this.#certificates.challenge(token).then((text) =>

@@ -8,8 +8,10 @@ import { temporaryFolder } from "../../../_internal/testing/folders.ts";
 import { http2 } from "../../../web/http2/mod.ts";
 import { HttpClient, type HttpClientRequestInit } from "../../../web/http_client/mod.ts";
 import { type Handler, serve } from "../../../web/server/mod.ts";
-import type { Endpoint, Member, Route } from "../contract.ts";
+import type { StatusReport } from "../api.ts";
+import type { Endpoint, Handler as PeerHandler, Member, Route } from "../contract.ts";
 import { type MeasuredMesh, type MeshOptions, openMesh } from "./mesh.ts";
+import { openMetrics, type PlatformMetrics } from "./metrics.ts";
 
 export function portOf(authority: string): number {
   return Number(authority.split(":").at(-1));
@@ -117,6 +119,43 @@ export class Rig implements AsyncDisposable {
         all.filter(({ node }) => node === name),
       );
     }
+  }
+
+  /** Opens the metrics of every node, each of which has one replica of `app`. Returns those of the first. */
+  metrics(): PlatformMetrics {
+    const handlers = new Map<string, PeerHandler>(), names = [...this.meshes.keys()];
+    const status = {
+      nodes: names.map((name) => ({
+        name,
+        state: "healthy",
+        memoryBytes: 9,
+        reservedMemoryBytes: 1,
+        storageBytes: 2,
+      })),
+      apps: [{ name: "app", wanted: 3, ready: 2, replicas: [{ failures: 1 }] }],
+    } as StatusReport;
+    const all = names.map((name, index) =>
+      openMetrics({
+        folder: `${this.folder.path}/${name}`,
+        peers: {
+          name,
+          others: () => [...names, "node-down"].filter((each) => each !== name),
+          fetch: async (node, path) =>
+            await handlers.get(node)!(new Request(`https://${node}${path}`)),
+          handle: (_, handler) => void handlers.set(name, handler),
+        },
+        mesh: this.mesh(name),
+        usage: () =>
+          Promise.resolve(
+            ["own", "job"].map((id) => ({ id, cpus: index / 2, memoryBytes: 100 * (index + 1) })),
+          ),
+        status: () => status,
+        appOf: (id) => id === "own" ? "app" : undefined,
+        log() {},
+      })
+    );
+    this.#cleanUps.push(...all.map((each) => each.close));
+    return all[0]!;
   }
 
   request(host: string, init: HttpClientRequestInit & { path?: string; node?: string } = {}) {

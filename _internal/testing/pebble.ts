@@ -1,6 +1,6 @@
 /** Let's Encrypt's test authority and its name server, both on 127.0.0.1. */
 import { retry } from "@std/async";
-import { makeCertificates } from "../../_internal/testing/certificates.ts";
+import { makeCertificates } from "./certificates.ts";
 
 const QUIET = { stdin: "null", stdout: "null", stderr: "null" } as const;
 export const PATIENTLY = { minTimeout: 50, maxTimeout: 50, maxAttempts: 2_000 };

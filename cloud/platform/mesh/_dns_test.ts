@@ -1,0 +1,114 @@
+import { assertEquals, assertRejects } from "@std/assert";
+import { Resolver } from "node:dns/promises";
+import type { Endpoint } from "../contract.ts";
+import { readQuestion, TYPES, writeAnswer } from "./_dns_message.ts";
+import { DnsServer } from "./_dns_server.ts";
+import { routeOf } from "./_test_rig.ts";
+import { lookUp } from "./_zone.ts";
+
+function endpoint(node: number, port: number): Endpoint {
+  const listeners = [{ target: 8080, local: "", port }, {
+    target: 9090,
+    local: "",
+    port: port + 1,
+  }];
+  return {
+    id: `${port}`,
+    name: "shop-1",
+    node: `node-${node}`,
+    host: `10.0.0.${node}`,
+    mesh: "",
+    listeners,
+  };
+}
+
+const shop = routeOf("shop", [endpoint(1, 2000), endpoint(1, 2002), endpoint(2, 2004)]);
+const zone = {
+  routeOf: (app: string) => [shop, routeOf("empty", [])].find((each) => each.app === app),
+};
+
+async function start(options: Partial<Parameters<typeof DnsServer.start>[0]> = {}) {
+  const server = await DnsServer.start({ hostname: "127.0.0.1", port: 0, zone, ...options });
+  const resolver = new Resolver({ tries: 1, timeout: 30_000 });
+  resolver.setServers([`127.0.0.1:${server.port}`]);
+  return { resolver, port: server.port, [Symbol.asyncDispose]: () => server.close() };
+}
+
+Deno.test("DNS lists the ready replicas, and refuses the names of others", async () => {
+  await using dns = await start();
+  const { resolver } = dns;
+  assertEquals((await resolver.resolve4("Shop.local")).sort(), ["10.0.0.1", "10.0.0.2"]);
+  assertEquals(await resolver.resolve4("node-2.shop.local"), ["10.0.0.2"]);
+  const services = async (name: string) =>
+    (await resolver.resolveSrv(name)).map((each) => `${each.name}:${each.port}`).sort();
+  assertEquals(await services("_http._tcp.shop.local"), [
+    "node-1.shop.local:2000",
+    "node-1.shop.local:2002",
+    "node-2.shop.local:2004",
+  ]);
+  assertEquals((await services("_9090._tcp.shop.local"))[0], "node-1.shop.local:2001");
+  for (const name of ["empty.local", "other.local", "node-3.shop.local", "example.test"]) {
+    await assertRejects(() => resolver.resolve4(name));
+  }
+});
+
+Deno.test("an application's name hides no domain that ends in it", () => {
+  assertEquals(lookUp({ name: "example.shop", type: TYPES.a }, zone), undefined);
+  assertEquals(lookUp({ name: "shop.example", type: TYPES.a }, zone), undefined);
+  assertEquals(lookUp({ name: "shop", type: TYPES.aaaa }, zone), { code: 0, records: [] });
+});
+
+Deno.test("DNS for containers gives the application's address, and passes on other names for them only", async () => {
+  await using machine = await start({
+    zone: { routeOf: (app) => app === "outside" ? shop : undefined },
+  });
+  let isContainer = true;
+  await using dns = await start({
+    zone: { ...zone, addressOf: () => "10.9.0.7" },
+    resolversFor: () => isContainer ? [{ hostname: "127.0.0.1", port: machine.port }] : [],
+  });
+  assertEquals(await dns.resolver.resolve4("empty"), ["10.9.0.7"]);
+  assertEquals(await dns.resolver.resolve4("node-2.outside.local"), ["10.0.0.2"]);
+  isContainer = false;
+  await assertRejects(() => dns.resolver.resolve4("node-1.outside.local"));
+});
+
+Deno.test("a query that is cut off or changed anywhere is ignored or answered within its size", () => {
+  const query = Uint8Array.of(
+    0,
+    1,
+    1,
+    0,
+    0,
+    1,
+    0,
+    0,
+    0,
+    0,
+    0,
+    0,
+    4,
+    115,
+    104,
+    111,
+    112,
+    0,
+    0,
+    33,
+    0,
+    1,
+  );
+  const large = {
+    routeOf: () => routeOf("shop", Array.from({ length: 50 }, (_, i) => endpoint(1, i))),
+  };
+  for (let at = 0; at < query.length; at++) {
+    assertEquals(readQuestion(query.subarray(0, at)), undefined);
+    for (const byte of [0, 63, 0xc0, 0xff]) {
+      const question = readQuestion(query.with(at, byte)),
+        answer = question && lookUp(question, large);
+      if (answer) assertEquals(writeAnswer(question, answer, 512, false).length <= 512, true);
+    }
+  }
+  const question = readQuestion(query)!;
+  assertEquals(writeAnswer(question, lookUp(question, large)!, 512, false)[2]! & 2, 2);
+});

@@ -1,0 +1,45 @@
+import { assertEquals } from "@std/assert";
+import { type ByteStream, closeStream, writeAll } from "../../../_internal/net/byte_stream.ts";
+import { dial } from "../../../_internal/net/dial.ts";
+import { HopClient } from "./_hop.ts";
+import { readSome } from "./_streams.ts";
+import { portOf, Rig, routeOf, until } from "./_test_rig.ts";
+
+Deno.test("a node that falls silent is avoided, then its tunnels are closed, until it is back", async () => {
+  await using rig = await Rig.start(1);
+  const replica = await rig.tcpReplica("node-1", readSome);
+  rig.update([routeOf("app", [replica])]);
+  let isCut = false;
+  async function copy(from: ByteStream, to: ByteStream): Promise<void> {
+    for (let bytes; (bytes = await readSome(from)).length > 0;) {
+      if (!isCut) await writeAll(to, bytes);
+    }
+  }
+  const cable = await rig.tcpReplica("node-1", async (near) => {
+    const far = await dial({ hostname: "127.0.0.1", port: portOf(replica.mesh) });
+    await Promise.race([copy(near, far), copy(far, near)]).finally(() => closeStream(far));
+  });
+  const mesh = cable.listeners[0]!.local,
+    tls = { ...rig.authority.issue("node-2"), ca: rig.authority.cert };
+  const suspicions: boolean[] = [];
+  const hop = new HopClient(
+    { host: "", tls, isNode: () => true },
+    () => suspicions.push(hop.isSuspect(mesh)),
+  );
+  try {
+    const tunnel = await hop.connect({ ...replica, mesh }, 8080);
+    isCut = true;
+    const tick = (count: number) => Array.from({ length: count }, () => hop.tick(() => true));
+    tick(2);
+    assertEquals(suspicions, []);
+    tick(1);
+    assertEquals(suspicions, [true]);
+    tick(6);
+    assertEquals((await readSome(tunnel)).length, 0);
+    isCut = false;
+    await until(() => tick(1) && suspicions.length > 1);
+    assertEquals(suspicions[1], false);
+  } finally {
+    hop.close();
+  }
+});
