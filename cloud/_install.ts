@@ -1,6 +1,6 @@
 /** What `install --print` prints: a systemd unit and a Dockerfile that start the stack directly. */
 import { resolve } from "@std/path";
-import { denoArguments, IS_LOCAL, shellWord } from "./_program.ts";
+import { denoArguments, IS_LOCAL, shellWord, unitSetting, unitWord } from "./_program.ts";
 import { findConfigFile } from "./_selection.ts";
 import { START_OPTIONS } from "./_start_arguments.ts";
 
@@ -26,17 +26,6 @@ const DEFAULT_PORTS = {
 } as const;
 
 type Options = Readonly<Record<typeof START_OPTIONS[number], string | undefined>>;
-
-/** Quotes a word of a unit's setting, in which `%` begins a specifier. */
-function setting(text: string): string {
-  const escaped = text.replaceAll("%", "%%");
-  return /^[\w./:=@%+-]+$/.test(text) ? escaped : JSON.stringify(escaped);
-}
-
-/** Quotes a word of a unit's command, in which `$` also begins a variable. */
-function quote(text: string): string {
-  return setting(text.replaceAll("$", "$$$$"));
-}
 
 /** Options of `start` as they were given, but for those that each form sets itself. */
 function passedOn(given: Options): string[] {
@@ -74,9 +63,9 @@ export function formatInstallation(given: Options, services: readonly string[]):
     given[name] ?? DEFAULT_PORTS[name]
   );
   const start = [
-    ...command.map(quote),
+    ...command.map(unitWord),
     "--password-file %d/password --log -",
-    ...options.map(quote),
+    ...options.map(unitWord),
   ].join(" ");
   const dockerCommand = ["run", "-A", PACKAGE, "start", "--data", "/data", "--host", "0.0.0.0"];
   return `# /etc/systemd/system/groundwork.service
@@ -93,7 +82,7 @@ Wants=network-online.target
 [Service]
 User=groundwork
 LoadCredential=password:/etc/groundwork.password
-Environment=${setting(`DENO_DIR=${folder}/.deno`)} NO_COLOR=1
+Environment=${unitSetting(`DENO_DIR=${folder}/.deno`)} NO_COLOR=1
 ExecStart=${start}
 ExecReload=/bin/kill -HUP $MAINPID
 Restart=on-failure
@@ -101,7 +90,7 @@ TimeoutStopSec=90
 LimitNOFILE=65536
 NoNewPrivileges=yes
 ProtectSystem=strict
-ReadWritePaths=${setting(folder)}
+ReadWritePaths=${unitSetting(folder)}
 PrivateTmp=yes
 
 [Install]

@@ -24,3 +24,14 @@ export function shellWord(word: string): string {
 export function shellCommand(module: string, ...args: string[]): string {
   return ["deno", ...denoArguments(module), ...args].map(shellWord).join(" ");
 }
+
+/** Quotes a word of a systemd unit's setting, in which `%` begins a specifier. */
+export function unitSetting(text: string): string {
+  const escaped = text.replaceAll("%", "%%");
+  return /^[\w./:=@%+-]+$/.test(text) ? escaped : JSON.stringify(escaped);
+}
+
+/** Quotes a word of a systemd unit's command, in which `$` also begins a variable. */
+export function unitWord(text: string): string {
+  return unitSetting(text.replaceAll("$", "$$$$"));
+}

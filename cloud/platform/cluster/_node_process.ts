@@ -1,0 +1,212 @@
+/** A node as a process: running it in this one, starting it in the background, and stopping it. */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import * as fs from "node:fs";
+import process from "node:process";
+import { isLocked } from "../../../_internal/disk/lock_file.ts";
+import { openPrivateFile } from "../../../_internal/disk/private_files.ts";
+import { formatTextLog, type Log, logEntry } from "../../../_internal/log.ts";
+import { onStopSignal } from "../../../_internal/platform.ts";
+import { sleep, systemClock } from "../../../_internal/time.ts";
+import { denoArguments } from "../../_program.ts";
+import type { Driver } from "../contract.ts";
+import { PlatformError } from "../platform_error.ts";
+import { callNode, connectNode } from "./_dial.ts";
+import type { NodeOptions } from "./_flags.ts";
+import { ownFolder, prepareFolder, readNodeFile } from "./_folder.ts";
+import { type Connection, localConnection } from "./connection.ts";
+import type { ClusterMember } from "./member.ts";
+
+/** The fate of a node's replicas when it ends. */
+export type Ending = "leave" | "stop";
+
+/** Starts the rest of a node on its member, which the caller closes. */
+export type StartNode = (member: ClusterMember, log: Log) => Promise<{
+  readonly httpUrl: string;
+  /** `failed` asks for the process to end at once. */
+  readonly finished: Promise<"stopped" | "failed">;
+  close(replicas: Ending): Promise<void>;
+}>;
+
+/** A node that has started. */
+export interface Ready {
+  name: string;
+  address: string;
+  etcdUrls: readonly string[];
+  httpUrl: string;
+}
+
+const MAX_LOG_BYTES = 4 * 2 ** 20;
+const TAIL_LINES = 10;
+const EXIT_WAIT_MS = 30_000;
+const POLL_MS = 50;
+
+export const isRunning = (folder: string): boolean => isLocked(`${folder}/node.lock`);
+
+/** Logs to stderr, which is `node.log`. It is copied and cut, since the runtime's own messages go there too. */
+export function folderLog(folder: string): Log {
+  const path = `${folder}/node.log`;
+  return (entry) => {
+    try {
+      if (fs.statSync(path).size > MAX_LOG_BYTES) {
+        fs.copyFileSync(path, `${path}.1`);
+        fs.truncateSync(path);
+      }
+      fs.writeSync(2, `${formatTextLog(entry)}\n`);
+    } catch {
+      // A full disk must not stop the node.
+    }
+  };
+}
+
+/** Runs a node until it is told to end. Ctrl-C stops its replicas; SIGTERM leaves them to the next start. */
+export async function runNode(
+  options: NodeOptions,
+  start: StartNode,
+  log: Log,
+  onReady: (ready: Ready) => void | Promise<void>,
+): Promise<Ending> {
+  const { openMember } = await import("./member.ts");
+  await using member = await openMember({ ...options, log });
+  const asked = Promise.withResolvers<Ending>();
+  const ended = Promise.withResolvers<void>();
+  using _signals = onStopSignal((signal) => asked.resolve(signal === "SIGTERM" ? "leave" : "stop"));
+  member.handleAdmin("POST /cluster/stop", async ({ url }) => {
+    asked.resolve(new URL(url).searchParams.get("replicas") === "leave" ? "leave" : "stop");
+    await ended.promise;
+    return new Response(member.name);
+  });
+  try {
+    const node = await Promise.race([start(member, log), asked.promise, member.failure]);
+    if (node instanceof Error) throw node;
+    if (typeof node === "string") return node;
+    const finished = node.finished.then((how) =>
+      how === "failed" ? process.exit(1) : "stop" as const
+    );
+    let end: Ending | Error;
+    try {
+      const { name, address, etcdUrls } = member;
+      await onReady({ name, address, etcdUrls, httpUrl: node.httpUrl });
+      end = await Promise.race([asked.promise, member.failure, finished]);
+    } catch (error) {
+      end = error as Error;
+    }
+    const isRemoved = end instanceof PlatformError && end.code === "unauthorized";
+    await node.close(typeof end === "string" ? end : isRemoved ? "stop" : "leave");
+    if (typeof end !== "string") throw end;
+    log(logEntry("info", "the node has stopped", { replicas: end }));
+    return end;
+  } finally {
+    ended.resolve();
+  }
+}
+
+/** Returns the command that runs a folder's node in the foreground. */
+export function nodeCommand(folder: string): string[] {
+  return [Deno.execPath(), ...denoArguments("cloud/platform"), "init", "--data", folder];
+}
+
+/** Starts a node that outlives this process. Its options go through a pipe, where other users can't see a token. */
+export async function detachNode(options: NodeOptions, signal: AbortSignal): Promise<Ready> {
+  const { folder } = options;
+  prepareFolder(folder);
+  const path = `${folder}/node.log`;
+  const output = openPrivateFile(path, "a");
+  const { size } = fs.fstatSync(output);
+  const [program, ...args] = nodeCommand(folder);
+  const { GROUNDWORK_PLATFORM_TOKEN: _, ...env } = process.env;
+  const child = spawn(program!, [...args, "--detached"], {
+    cwd: folder,
+    env: { ...env, NO_COLOR: "1" },
+    detached: true,
+    windowsHide: true,
+    stdio: ["pipe", "pipe", output],
+  });
+  fs.closeSync(output);
+  const abort = () => child.kill();
+  signal.addEventListener("abort", abort);
+  try {
+    await once(child, "spawn");
+    child.stdin!.on("error", () => {}).end(JSON.stringify(options));
+    let text = "";
+    for await (const chunk of child.stdout!) {
+      const line = /^(\{"name".*)\n/m.exec(text += chunk)?.[1];
+      if (line !== undefined) return JSON.parse(line);
+    }
+  } finally {
+    signal.removeEventListener("abort", abort);
+    child.unref();
+  }
+  signal.throwIfAborted();
+  const lines = fs.readFileSync(path).subarray(size).toString().trim().split("\n");
+  const reason = lines.pop() || `The node of ${folder} ended while it started`;
+  throw new PlatformError("failed", [reason, ...lines.slice(-TAIL_LINES)].join("\n  "));
+}
+
+/** Asks a node to end, and returns its name once its replicas are dealt with. */
+export async function askToStop(
+  { target, channelOptions, token }: Connection,
+  ending: Ending,
+  signal: AbortSignal,
+): Promise<string> {
+  const tls = { authorities: channelOptions.tls.caCerts };
+  await using client = (await connectNode(target, tls, signal)).client;
+  const init = { method: "POST", signal };
+  return await (await callNode(client, token, `stop?replicas=${ending}`, init)).text();
+}
+
+/** Stops the replicas that a node has left running, and returns whether there were any. */
+async function stopLeftReplicas(folder: string): Promise<boolean> {
+  const records = `${folder}/replicas`;
+  if (!fs.existsSync(records) || fs.readdirSync(records).length === 0) return false;
+  const { openHost } = await import("../host/host.ts");
+  const lock = ownFolder(folder);
+  try {
+    const { name, host: address, settings } = readNodeFile(folder)!;
+    const fetch = () => Promise.reject(new PlatformError("unavailable", "The node is stopped"));
+    const host = await openHost({
+      folder,
+      driver: settings["driver"] as Driver ?? "process",
+      host: address,
+      peers: { name, others: () => [], fetch, handle() {} },
+      variables: () => Promise.resolve({}),
+      onChange() {},
+      log() {},
+    });
+    const isAny = [...host.statuses.values()].some(({ state }) => state !== "exited");
+    await host.close("stop");
+    return isAny;
+  } finally {
+    lock.release();
+  }
+}
+
+/** Stops a folder's node through its API, so that no process ID is ever signalled, and says what it did. */
+export async function stopNode(
+  folder: string,
+  ending: Ending,
+  signal: AbortSignal,
+): Promise<string> {
+  const file = readNodeFile(folder)!;
+  const wasRunning = isRunning(folder);
+  if (wasRunning) {
+    // A node that is ending already does not respond, but lets go of its folder all the same.
+    const failure = await askToStop(localConnection(file), ending, signal).catch((error) => error);
+    const end = systemClock.monotonic() + EXIT_WAIT_MS;
+    for (; isRunning(folder); await sleep(POLL_MS)) {
+      signal.throwIfAborted();
+      if (systemClock.monotonic() < end) continue;
+      throw new PlatformError(
+        "failed",
+        `Cannot stop ${file.name}, whose process ID is in ${folder}/node.lock: ${
+          failure.message ?? "it does not exit"
+        }`,
+      );
+    }
+  }
+  const hadReplicas = ending === "stop" && await stopLeftReplicas(folder);
+  if (wasRunning) {
+    return `Stopped ${file.name}${ending === "leave" ? "; its replicas keep running" : ""}.`;
+  }
+  return `${file.name} was not running${hadReplicas ? "; stopped its replicas" : ""}.`;
+}
