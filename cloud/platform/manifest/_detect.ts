@@ -42,8 +42,7 @@ export async function detect(
   }
   if (files.find("Dockerfile", "file")) {
     say("Found a Dockerfile");
-    files.find(".dockerignore", "file");
-    return [{ name, source: { kind: "build", path } }];
+    return [{ name, source: { kind: "build", path: files.context(".") } }];
   }
   for (const [file, key, command] of START_TASKS) {
     const settings = readSettings(files, file);
@@ -52,7 +51,7 @@ export async function detect(
     if (Object.keys(settings.dependencies ?? {}).length && !files.find("node_modules", "folder")) {
       say('Its dependencies are not installed for you: add "prestart": "npm ci" to its scripts');
     }
-    return [{ name, source: { kind: "folder", path }, command: [...command] }];
+    return [{ name, source: { kind: "folder", path: files.context(".") }, command: [...command] }];
   }
   throw new PlatformError(
     "not_found",

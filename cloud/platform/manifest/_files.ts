@@ -1,5 +1,5 @@
 /** The files that a manifest names. */
-import { isAbsolute, relative, resolve, SEPARATOR } from "@std/path";
+import { isAbsolute, join, relative, resolve, SEPARATOR } from "@std/path";
 import { PlatformError } from "../platform_error.ts";
 
 /** The most bytes of a compose file, an env file or a `package.json`. */
@@ -53,6 +53,13 @@ export class Files {
   require(name: string, kind: "file" | "folder"): string {
     const path = this.find(name, kind);
     if (path === undefined) throw new PlatformError("not_found", `there is no ${kind} "${name}"`);
+    return path;
+  }
+
+  /** Like `require()`, for a folder that will be packed, which reads its `.dockerignore`. */
+  context(name: string): string {
+    const path = this.require(name, "folder");
+    this.find(join(name, ".dockerignore"), "file");
     return path;
   }
 

@@ -69,9 +69,9 @@ const ORIGINS: { readonly [Name in keyof SourcedDeployment]?: readonly string[] 
   timeoutMs: ["x-platform.timeout"],
 };
 
-function findPath(field: Field, kind: "file" | "folder", files: Files): string {
+function findFolder(field: Field, files: Files): string {
   const name = field.text();
-  return field.blame(() => files.require(name, kind));
+  return field.blame(() => files.context(name));
 }
 
 function readBuild(field: Field, { files, scope }: Project): Source {
@@ -79,13 +79,12 @@ function readBuild(field: Field, { files, scope }: Project): Source {
   const context = keys?.context ?? field;
   const folder = context.optional(() => context.text()) ?? ".";
   if (/^(?:\w+:\/\/|git@)/.test(folder)) context.fail("must be a folder, not a URL", "unsupported");
-  const path = context.blame(() => files.require(folder, "folder"));
+  const path = context.blame(() => files.context(folder));
   const named = keys?.dockerfile.optional((one) => one.text());
   const file = resolve(path, named ?? "Dockerfile");
   (keys?.dockerfile ?? field).blame(() => {
     if (!isInside(path, file)) throw new PlatformError("unsupported", "must be in the context");
     files.require(join(folder, relative(path, file)), "file");
-    files.find(join(folder, ".dockerignore"), "file");
   });
   const args = keys?.args.optional((one) => defined(Object.fromEntries(readPairs(one, scope))));
   return {
@@ -103,8 +102,8 @@ function readBuild(field: Field, { files, scope }: Project): Source {
 function readSource(service: Field, project: Project): Source {
   const own = service.get("x-platform"), dir = own.get("dir"), rootfs = own.get("rootfs");
   if (dir.isSet && rootfs.isSet) rootfs.fail("give either dir or rootfs");
-  if (dir.isSet) return { kind: "folder", path: findPath(dir, "folder", project.files) };
-  if (rootfs.isSet) return { kind: "rootfs", path: findPath(rootfs, "folder", project.files) };
+  if (dir.isSet) return { kind: "folder", path: findFolder(dir, project.files) };
+  if (rootfs.isSet) return { kind: "rootfs", path: findFolder(rootfs, project.files) };
   const build = service.get("build"), image = service.get("image");
   if (build.isSet) return readBuild(build, project);
   if (!image.isSet) service.fail("needs image, build or x-platform.dir");

@@ -224,6 +224,8 @@ Deno.test("`readCompose()` lets no path or link lead out of `root`", async () =>
     await refuses(web(`x-platform: { rootfs: ${path} }`));
   }
   await refuses(web("build: ."));
+  Deno.symlinkSync(join(outside, "a"), join(root, "app/.dockerignore"));
+  await refuses(web("command: a\nx-platform: { dir: app }"));
   Deno.symlinkSync(join(outside, "a"), join(root, ".env"));
   await refuses(web(""));
 });
