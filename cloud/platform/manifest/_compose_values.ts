@@ -6,7 +6,8 @@ import type { Scope } from "./_variables.ts";
 const MAX_PORTS = 100;
 /** Docker's defaults. A test that was written for them may be too slow or too costly for the platform's. */
 const TEST_INTERVAL_MS = 30_000, TEST_TIMEOUT_MS = 30_000;
-const WORD_PART = /([ \t\r\n]+)|'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|([^ \t\r\n'"\\;&|<>()`]+)|([^])/g;
+const WORD_PART =
+  /([ \t\r\n]+)|'([^']*)'|"((?:[^"\\]|\\[^])*)"|\\([^])|([^ \t\r\n'"\\;&|<>()`]+)|([^])/g;
 const CONTROLS: Readonly<Record<string, string>> = { n: "\n", t: "\t" };
 
 /** Leaves out the properties that are undefined. */
