@@ -22,6 +22,7 @@ const MODULES = {
   ml: new URL("../kv/ml/cli.ts", import.meta.url),
   orm: new URL("../orm/cli.ts", import.meta.url),
   parser: new URL("../parser/cli.ts", import.meta.url),
+  platform: new URL("./platform/cli.ts", import.meta.url),
   profile: new URL("../bench/profile/cli.ts", import.meta.url),
   raft: new URL("../raft/cli.ts", import.meta.url),
   rpc: new URL("../rpc/cli.ts", import.meta.url),
@@ -61,6 +62,11 @@ const GROUPS: Readonly<Record<string, readonly Command[]>> = {
     ["brokers", "brokers", "Run a member of a cluster of brokers"],
     ["serve", "web", "Serve a folder over HTTP"],
     ["proxy", "web", "Run a reverse proxy"],
+    [
+      "platform",
+      "platform",
+      "Deploy applications as replicas on one to ten machines: `platform init`",
+    ],
   ],
   "Tools": [
     ["git", "git", "Run a Git command; `git serve` hosts repositories"],

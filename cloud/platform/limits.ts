@@ -7,7 +7,7 @@ export const PLATFORM_LIMITS = {
   /** Applications. */
   applications: 200,
   /** Applications that one request deploys, such as the services of a Compose file. */
-  applicationsPerDeploy: 40,
+  applicationsPerDeploy: 30,
   /** Replicas of all applications together. */
   replicas: 1_000,
   /** The files or the image of one release. */

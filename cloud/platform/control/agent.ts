@@ -83,7 +83,7 @@ export class Agent {
    * that is no older than any that this node has acted on, also before a restart.
    */
   step(state: State): Action[] {
-    const { name, host } = this.#options, actions: Action[] = [];
+    const { name, host } = this.#options, { statuses } = host, actions: Action[] = [];
     this.#watchLeaving(state);
     const hasStrays = this.#clearStrays(state);
     for (const replica of state.replicas.values()) {
@@ -97,7 +97,7 @@ export class Agent {
         this.#assigned.add(id);
         host.run(this.#assignment(replica, state.release(replica.app, replica.release)!));
       }
-      const action = this.#report(state, replica);
+      const action = this.#report(state, replica, statuses.get(id));
       if (action) actions.push(action);
     }
     const idle = [...this.#leaving].filter(([, { isIdle }]) => isIdle).map(([id]) => id);
@@ -170,9 +170,8 @@ export class Agent {
     };
   }
 
-  #report(state: State, replica: Replica): Action | undefined {
-    const status = this.#options.host.statuses.get(replica.id),
-      stored = state.status.get(replica.id);
+  #report(state: State, replica: Replica, status: ReplicaStatus | undefined): Action | undefined {
+    const stored = state.status.get(replica.id);
     if (!status || status === stored || JSON.stringify(status) === JSON.stringify(stored)) return;
     const changes = [put("status", replica.id, status)];
     if (status.failures <= (stored?.failures ?? 0) || replica.job || isLeaving(replica)) {

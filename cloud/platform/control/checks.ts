@@ -137,6 +137,12 @@ const AUTOSCALING: OptionRules<Autoscaling> = {
   cpuPercent: between(1, 1e4),
 };
 
+/** Checks an artifact that a client names, whose digest becomes the name of a file. */
+export function checkArtifact(artifact: Artifact): Artifact {
+  const required = ["kind", "digest", "sizeBytes", "name"];
+  return checkOptions(`"artifact"`, artifact ?? {}, ARTIFACT, { ...POLICY, required });
+}
+
 /** Throws a `PlatformError` for the first mistake in a deployment. */
 export function checkDeployment(
   deployment: Omit<Deployment, "artifact"> & { artifact?: Artifact },
@@ -156,7 +162,7 @@ export function checkDeployment(
     const twice = values.find((value, index) => values.indexOf(value) !== index);
     if (twice !== undefined) refuse(field, `has ${twice} twice`);
   };
-  if (artifact) check("artifact", artifact, ARTIFACT, "kind", "digest", "sizeBytes", "name");
+  if (artifact) checkArtifact(artifact);
   if (health) check("health", health, HEALTH);
   if (health?.path && health.command) refuse("health", "has a path or a command, not both");
   if (autoscaling) check("autoscaling", autoscaling, AUTOSCALING, "min", "max");
@@ -183,4 +189,43 @@ export function checkDeployment(
   distinct("volumes", volumes.map(({ target }) => target));
   distinct("secrets", secrets.map(({ name }) => name));
   distinct("domains", deployment.domains ?? []);
+}
+
+/** Checks the deployments of one request, and groups them so that each comes after those that it depends on. */
+export function wavesOf<Item extends Omit<Deployment, "artifact">>(
+  deployments: readonly Item[],
+): Item[][] {
+  const limit = PLATFORM_LIMITS.applicationsPerDeploy;
+  if (!Array.isArray(deployments) || deployments.length === 0) {
+    throw new PlatformError(
+      "invalid_argument",
+      "There is nothing to deploy: give a list of applications",
+    );
+  }
+  if (deployments.length > limit) {
+    throw new PlatformError("too_large", `One request deploys at most ${limit} applications`);
+  }
+  deployments.forEach(checkDeployment);
+  const names = deployments.map(({ name }) => name), waves: Item[][] = [];
+  for (const [index, { name, dependsOn }] of (deployments as Item[]).entries()) {
+    const unknown = dependsOn?.find((other) => !names.includes(other));
+    const problem = unknown
+      ? `"dependsOn" has ${unknown}, which is not in this request`
+      : names.indexOf(name) < index && "it is named twice";
+    if (problem) throw new PlatformError("invalid_argument", `Cannot deploy ${name}: ${problem}`);
+  }
+  for (let left: readonly Item[] = deployments; left.length > 0;) {
+    const wave = left.filter(({ dependsOn }) =>
+      !left.some(({ name }) => dependsOn?.includes(name))
+    );
+    if (wave.length === 0) {
+      throw new PlatformError(
+        "invalid_argument",
+        `Cannot deploy ${left.map(({ name }) => name).join(", ")}: "dependsOn" has a cycle`,
+      );
+    }
+    waves.push(wave);
+    left = left.filter((item) => !wave.includes(item));
+  }
+  return waves;
 }

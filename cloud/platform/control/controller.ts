@@ -8,6 +8,7 @@ import { endRollout, runBefore } from "./rollout.ts";
 import {
   type Action,
   type App,
+  batch,
   drop,
   isLeaving,
   type NodeRecord,
@@ -145,4 +146,13 @@ export function plan(state: State, { timers, unique, isSilent }: PlanOptions): A
   }
   prune(pass);
   return pass.actions;
+}
+
+/**
+ * Returns the next transaction's actions. All of them write one key, so of two that were planned on the same state, as
+ * after a timeout or a change of leader, only one takes effect.
+ */
+export function nextTurn(state: State, options: PlanOptions): Action[] {
+  const actions = batch(plan(state, options));
+  return actions.length > 0 ? [...actions, { changes: [put("turn", "", true)] }] : [];
 }

@@ -5,6 +5,7 @@
  * | ---------- | ------------- | --------------------------------------------------- |
  * | `cluster`  | none          | the first node; again by each request to the API    |
  * | `turn`     | none          | each transaction of the controller                  |
+ * | `leader`   | lease         | etcd's election; the value is the candidate's name  |
  * | `nodes`    | node          | its node; the controller marks it as lost           |
  * | `beats`    | node          | its node, every second                              |
  * | `reports`  | node          | its node                                            |
@@ -20,6 +21,7 @@ import type { Driver, NodeAddresses, ReplicaStatus } from "../contract.ts";
 import type { Artifact, Autoscaling, ReleaseSettings } from "../spec.ts";
 
 export const STATE_FORMAT = 1;
+const MAX_OPERATIONS = 120;
 
 export interface ClusterRecord {
   format: number;
@@ -110,6 +112,7 @@ export interface Replica extends Resources {
 interface Tables {
   cluster: ClusterRecord;
   turn: true;
+  leader: string;
   nodes: NodeRecord;
   beats: Beat;
   /** The draining replicas at which the node's proxy has no requests any more. */
@@ -163,6 +166,7 @@ export function isLeaving({ phase }: Replica): boolean {
 /** A copy of the state at one revision. Its values are replaced, never changed. */
 export class State {
   readonly cluster = new Map<string, Tables["cluster"]>();
+  readonly leader = new Map<string, Tables["leader"]>();
   readonly nodes = new Map<string, Tables["nodes"]>();
   readonly beats = new Map<string, Tables["beats"]>();
   readonly reports = new Map<string, Tables["reports"]>();
@@ -176,6 +180,11 @@ export class State {
   revision = 0;
   /** The revision of the last change that was more than a heartbeat or an event. */
   shapeRevision = 0;
+
+  /** Whether a key belongs to a table. Other parts of a node keep theirs under the same prefix. */
+  static holds(key: string): boolean {
+    return Reflect.get(EMPTY, key.split("/", 1)[0]!) instanceof Map;
+  }
 
   apply({ key, value }: Change, revision: number): void {
     const slash = key.indexOf("/"), table = slash < 0 ? key : key.slice(0, slash);
@@ -226,6 +235,19 @@ export class State {
     return restart === "no" || restart === "on-failure" && status.exitCode === 0;
   }
 
+  /** Returns the node that runs the controller: the oldest candidate. */
+  controller(): string | undefined {
+    const age = ([lease]: [string, string]) => this.revisionOf(`leader/${lease}`);
+    return [...this.leader].sort((a, b) => age(a) - age(b))[0]?.[1];
+  }
+
+  /** Returns the changes that end the candidacies of a node that is known to be dead. */
+  unseat(node: string): Change[] {
+    return [...this.leader].filter(([, name]) => name === node).map(([lease]) =>
+      drop("leader", lease)
+    );
+  }
+
   /** Turns actions into a transaction that fails if any key that they write has changed since this revision. */
   transaction(actions: readonly Action[], writer: string, nowMs: number): Transaction {
     const changes = actions.flatMap((action) => action.changes);
@@ -237,4 +259,15 @@ export class State {
     }
     return { guards, changes };
   }
+}
+
+const EMPTY = new State();
+
+/** Returns the first actions that fit one transaction of etcd, whose default limit is 128 operations. */
+export function batch(actions: readonly Action[]): Action[] {
+  let operations = 0;
+  const end = actions.findIndex(({ changes }) =>
+    (operations += changes.length + 1) > MAX_OPERATIONS
+  );
+  return actions.slice(0, end < 0 ? undefined : Math.max(1, end));
 }

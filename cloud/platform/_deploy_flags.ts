@@ -1,0 +1,162 @@
+/** Reads the options of `deploy`. */
+import { readFileSync, statSync } from "node:fs";
+import process from "node:process";
+import { type Arguments, readNumber, readSize, UsageError } from "../../_internal/command_line.ts";
+import { PLATFORM_LIMITS } from "./limits.ts";
+import type { Autoscaling, Secret, Source, SourcedDeployment } from "./spec.ts";
+
+export type Parsed = Arguments<string, string, string>;
+
+export const DEPLOY_OPTIONS = {
+  text:
+    "image dir build replicas health memory cpus port min max requests cpu-percent before timeout stop-timeout note"
+      .split(" "),
+  lists: "env unset-env secret unset-secret domain publish expose volume constraint".split(" "),
+  flags: ["worker", "no-worker", "dry-run"],
+  mayBeEmpty: "health domain publish expose volume constraint".split(" "),
+};
+
+/** Reads seconds, or a number with `ms`, `s`, `m`, `h` or `d`, as milliseconds. */
+export function readDuration(option: string, value: string | undefined): number | undefined {
+  if (value === undefined) return undefined;
+  const [, amount, unit = "s"] = /^(\d{1,9}(?:\.\d+)?)(ms|s|m|h|d)?$/.exec(value) ?? [];
+  if (amount === undefined) {
+    throw new UsageError(`--${option} needs a time such as 30s, not "${value}"`);
+  }
+  return Math.round(Number(amount) * { ms: 1, s: 1e3, m: 6e4, h: 3.6e6, d: 8.64e7 }[unit]!);
+}
+
+function readFraction(option: string, value: string | undefined): number | undefined {
+  if (value === undefined || /^\d*\.?\d+$/.test(value)) {
+    return value === undefined ? value : Number(value);
+  }
+  throw new UsageError(`--${option} needs a number, not "${value}"`);
+}
+
+function readSource({ image, dir, build }: Parsed["text"]): Source | undefined {
+  if ([image, dir, build].filter(Boolean).length > 1) {
+    throw new UsageError("Give one of --image, --dir and --build");
+  }
+  if (dir) return { kind: "folder", path: dir };
+  if (build) return { kind: "build", path: build };
+  if (!image) return undefined;
+  // An image's name never looks like a path, and a folder in the current one does not hide the image of its name.
+  return /^(?:[.\\/]|[a-z]:[\\/])/i.test(image)
+    ? { kind: "rootfs", path: image }
+    : { kind: "image", reference: image };
+}
+
+function split(text: string): [string, string | undefined] {
+  const at = text.indexOf("=");
+  return at < 0 ? [text, undefined] : [text.slice(0, at), text.slice(at + 1)];
+}
+
+function inherited(option: string, name: string): string {
+  const value = process.env[name];
+  if (value === undefined) {
+    throw new UsageError(`--${option} ${name} needs that variable, which is not set`);
+  }
+  return value;
+}
+
+function readSecret(text: string): Secret {
+  const [name, source] = split(text);
+  if (source === undefined) {
+    return { name, value: new TextEncoder().encode(inherited("secret", name)) };
+  }
+  // A value on the command line would be in the shell's history and the list of processes.
+  if (!source.startsWith("@")) {
+    throw new UsageError(`--secret needs ${name}=@FILE, or ${name} for that variable's value`);
+  }
+  if (statSync(source.slice(1)).size > PLATFORM_LIMITS.settingsBytes) {
+    throw new UsageError(`--secret ${name} has more than ${PLATFORM_LIMITS.settingsBytes} bytes`);
+  }
+  return { name, value: readFileSync(source.slice(1)) };
+}
+
+function readAutoscaling(text: Parsed["text"]): Autoscaling | undefined {
+  const autoscaling = {
+    min: readNumber("min", text.min, 1),
+    max: readNumber("max", text.max, 1),
+    requests: readFraction("requests", text.requests),
+    cpuPercent: readFraction("cpu-percent", text["cpu-percent"]),
+  };
+  if (Object.values(autoscaling).every((value) => value === undefined)) return undefined;
+  if (autoscaling.max === undefined) throw new UsageError("Autoscaling needs --max");
+  return { ...autoscaling, min: autoscaling.min ?? 1 } as Autoscaling;
+}
+
+function fields(
+  option: string,
+  form: string,
+  pattern: RegExp,
+  text: string,
+): (string | undefined)[] {
+  const match = pattern.exec(text);
+  if (match) return match.slice(1);
+  throw new UsageError(`--${option} needs ${form}, not "${text}"`);
+}
+
+/** Splits a command at blanks. Quotes group words, and nothing else of a shell applies. */
+function wordsOf(text: string): string[] {
+  const words = text.match(/(?:[^\s"']+|"[^"]*"|'[^']*'|["'])+/g) ?? [];
+  if (/["'|&;<>$`]/.test(text.replace(/"[^"]*"|'[^']*'/g, ""))) {
+    throw new UsageError(`--before is not run by a shell: write --before "sh -c '…'"`);
+  }
+  return words.map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"));
+}
+
+export function readDeployment(
+  { words: [name, ...command], text, flags, lists }: Parsed,
+): SourcedDeployment {
+  /** A list that is given replaces the old one, and an empty value empties it. */
+  const list = <Item>(option: string, read: (text: string) => Item) =>
+    lists[option]!.length > 0 ? lists[option]!.filter(Boolean).map(read) : undefined;
+  if (flags.worker && flags["no-worker"]) {
+    throw new UsageError("Give one of --worker and --no-worker");
+  }
+  const deployment = {
+    name,
+    source: readSource(text),
+    command: command.length > 0 ? command : undefined,
+    replicas: readNumber("replicas", text.replicas),
+    autoscaling: readAutoscaling(text),
+    env: Object.fromEntries([
+      ...lists["unset-env"]!.map((name) => [name, null]),
+      ...lists.env!.map(split).map(([name, value]) => [name, value ?? inherited("env", name)]),
+    ]),
+    secrets: list("secret", readSecret),
+    removeSecrets: list("unset-secret", String),
+    health: text.health === undefined ? undefined : text.health ? { path: text.health } : {},
+    memoryBytes: readSize("memory", text.memory),
+    cpus: readFraction("cpus", text.cpus),
+    port: readNumber("port", text.port, 1, 65_535),
+    worker: flags.worker || (flags["no-worker"] ? false : undefined),
+    domains: list("domain", (domain) => domain.toLowerCase()),
+    expose: list("expose", (port) => readNumber("expose", port, 1, 65_535)),
+    ports: list("publish", (port) => {
+      const [hostname, published, target] = fields(
+        "publish",
+        "[ADDRESS:]PORT:TARGET",
+        /^(?:\[?(.+?)\]?:)?(\d+):(\d+)$/,
+        port,
+      );
+      return { published: Number(published), target: Number(target), hostname };
+    }),
+    volumes: list("volume", (volume) => {
+      const [name, target, readOnly] = fields(
+        "volume",
+        "NAME:PATH[:ro]",
+        /^([^:]+):([^:]+)(:ro)?$/,
+        volume,
+      );
+      return { name, target, readOnly: readOnly ? true : undefined };
+    }),
+    constraints: list("constraint", (constraint) => constraint.replace("==", "=")),
+    before: text.before && wordsOf(text.before),
+    timeoutMs: readDuration("timeout", text.timeout),
+    stopTimeoutMs: readDuration("stop-timeout", text["stop-timeout"]),
+    note: text.note,
+  };
+  return deployment as SourcedDeployment;
+}
