@@ -166,6 +166,7 @@ export function isLeaving({ phase }: Replica): boolean {
 /** A copy of the state at one revision. Its values are replaced, never changed. */
 export class State {
   readonly cluster = new Map<string, Tables["cluster"]>();
+  readonly turn = new Map<string, Tables["turn"]>();
   readonly leader = new Map<string, Tables["leader"]>();
   readonly nodes = new Map<string, Tables["nodes"]>();
   readonly beats = new Map<string, Tables["beats"]>();
