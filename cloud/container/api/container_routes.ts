@@ -198,6 +198,14 @@ export function addContainerRoutes(app: App, engine: Engine, owners: Owners): vo
     "/listening",
     async ({ network }, c) => json(await network.isListening(Number(queryOf(c).port))),
   );
+  // Our own: it lasts as long as the request.
+  route("post", "/relay", (container, c) =>
+    messages(c, async (send, signal) => {
+      const listener = container.network.relay(Number(queryOf(c).port));
+      send({ port: listener.port });
+      await container.next("exit", signal);
+      await listener.close();
+    }));
   route("get", "/changes", ({ files }) => json(files.changes()));
   route("get", "/export", ({ files }) => streamed(files.export(), TAR));
   route("get", "/archive", ({ files }, c) => {

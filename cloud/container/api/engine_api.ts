@@ -217,6 +217,10 @@ function addNetworkRoutes(app: App, engine: Engine): void {
   );
   app.get("/networks/:id", (c) => json(describe(networks.get(c.param("id")))));
   app.delete("/networks/:id", (c) => (remove(networks.get(c.param("id"))), empty()));
+  app.post("/groundwork/networks/:id/addresses", (c) => {
+    networks.addHostAddress(networks.get(c.param("id")), queryOf(c).address ?? "");
+    return empty();
+  });
   for (const action of ["connect", "disconnect"] as const) {
     app.post(`/networks/:id/${action}`, async (c) => {
       const { Container = "", EndpointConfig } = await bodyOf<

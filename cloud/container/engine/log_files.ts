@@ -28,7 +28,7 @@ export interface ReadOptions {
 }
 
 /** The records at the start of some bytes, and how many bytes they take. */
-function decode(bytes: Uint8Array): [LogRecord[], number] {
+export function decode(bytes: Uint8Array): [LogRecord[], number] {
   const view = new DataView(bytes.buffer), records: LogRecord[] = [];
   let at = 0;
   while (at + HEAD_BYTES <= bytes.length && bytes[at] === FORMAT) {

@@ -7,7 +7,7 @@ type Bytes = readonly number[];
 
 const AF_NETLINK = 16, SOCK_RAW = 3, AF_INET = 2;
 const REQUEST = 1, ACK = 4, DUMP = 0x300, CREATE = 0x400, EXCLUSIVE = 0x200, APPEND = 0x800;
-const ERROR = 2, DONE = 3;
+const REPLACE = 0x100, ERROR = 2, DONE = 3;
 const NEW_LINK = 16,
   DELETE_LINK = 17,
   GET_LINK = 18,
@@ -148,7 +148,7 @@ export class Links implements Disposable {
     this.#change(
       `give ${name} an address`,
       NEW_ADDRESS,
-      CREATE,
+      CREATE | REPLACE,
       [AF_INET, prefix, 0, 0],
       u32(this.indexOf(name)!),
       attribute(1, bytes),

@@ -259,6 +259,18 @@ export class Networks {
     return links.indexOf(name)!;
   }
 
+  /** Raises a bridge, and gives the host one more address on it, or only the gateway's. It lasts as long as the bridge. */
+  addHostAddress(network: Network, address: string): void {
+    const [pool] = network.IPAM.Config, subnet = parseSubnet(pool?.Subnet ?? "");
+    if (!contains(subnet, parseAddress(address))) {
+      throw new ContainerError("invalid", `The address ${address} must lie in ${pool!.Subnet}`);
+    }
+    using links = new Links(this.hub);
+    this.#raise(network, links);
+    if (address === pool!.Gateway) return;
+    links.addAddress(bridgeOf(network), parseAddress(address), subnet.prefix);
+  }
+
   #freeAddress(network: Network, wanted: string | undefined): number {
     const { Subnet, IPRange, Gateway, AuxiliaryAddresses = {} } = network.IPAM.Config[0]!;
     const subnet = parseSubnet(Subnet), range = parseSubnet(IPRange || Subnet);
