@@ -32,6 +32,8 @@ export interface Run {
   readonly warnings: string[];
   /** Complete after `start()`. */
   readonly listeners: Listener[];
+  /** Whether it was found to have ended when it was started or adopted. */
+  readonly hasEnded: boolean;
   /** Lets the program begin. The handle is on disk by then, so nothing runs that a restarted node would not find. */
   start(): Promise<void>;
   /** Resolves when nothing of it runs any more. It rejects only after `detach()`. */
@@ -93,6 +95,7 @@ export async function writeSecrets(folder: string, secrets: readonly Secret[]): 
   Deno.mkdirSync(folder, PRIVATE_FOLDER);
   if (!isWindows()) Deno.chmodSync(folder, 0o755);
   for (const { name, value } of secrets) {
-    Deno.writeFileSync(`${folder}/${checkName(name)}`, value, { mode: 0o444 });
+    Deno.writeFileSync(`${folder}/${checkName(name)}`, value);
+    if (!isWindows()) Deno.chmodSync(`${folder}/${name}`, 0o444);
   }
 }

@@ -10,7 +10,7 @@ export function messageOf(error: unknown): string {
 
 /** Returns a name that is to be one part of a path. */
 export function checkName(name: string): string {
-  if (/^\w[\w.-]{0,199}$/.test(name)) return name;
+  if (/^(?!\.+$)[\w.-]{1,255}$/.test(name)) return name;
   throw new PlatformError("invalid_argument", `Cannot use "${name}" as the name of a file`);
 }
 

@@ -16,11 +16,12 @@ const FILE_BYTES = 4 << 20, FILES = 32;
 
 /**
  * Returns the script, whose arguments are the folder of its files and the command. `dd` passes on each read at once.
- * Shells drop variables with names such as `a.b`, so those come as the values of `carriers`.
+ * Shells drop variables with names such as `a.b`, so those come as the values of `carriers`. macOS hides a shell's
+ * environment, so the run's mark is in the script too.
  */
-export function keeperScript(carriers: readonly string[]): string {
+export function keeperScript(mark: string, carriers: readonly string[]): string {
   const env = carriers.map((name) => ` "$${name}"`).join("");
-  return `trap : TERM; read -r _go || exit
+  return `: ${mark}; trap : TERM; read -r _go || exit
 {
   trap _stops=1 TERM
   (shift; exec ${env && `/usr/bin/env${env} `}"$@") </dev/null 2>&1

@@ -8,7 +8,7 @@ import { type Listener, listenSync } from "../../../_internal/net/listen.ts";
 
 const FIRST_PORT = 20_000, PAIRS = 6_000, MAX_TRIES = 200;
 
-function tryListen(hostname: string, port: number): Listener | undefined {
+export function tryListen(hostname: string, port: number): Listener | undefined {
   try {
     return listenSync({ hostname, port }, closeStream);
   } catch (error) {

@@ -84,7 +84,7 @@ function spawnKeeper(folder: string, command: string[], { env, mark }: Handle): 
     .map((pair, index) => [`GROUNDWORK_ENV_${index}`, pair.join("=")] as const);
   const module = new URL("./_keeper.ts", import.meta.url);
   const [program, ...args] = !isWindows()
-    ? ["/bin/sh", "-c", keeperScript(odd.map(([name]) => name)), env.INSTANCE!]
+    ? ["/bin/sh", "-c", keeperScript(mark, odd.map(([name]) => name)), env.INSTANCE!]
     : [
       process.execPath,
       ...process.versions.deno ? denoArguments(module.href) : [fileURLToPath(module)],
@@ -136,6 +136,10 @@ class ProcessRun implements Run {
 
   get warnings(): string[] {
     return this.handle.warnings;
+  }
+
+  get hasEnded(): boolean {
+    return !this.#isAlive;
   }
 
   start(): Promise<void> {
@@ -208,8 +212,9 @@ class ProcessRun implements Run {
     };
   }
 
-  profile(): Promise<Uint8Array> {
-    return Promise.reject(new Error("Profiles are not supported"));
+  async profile(durationMs: number, signal: AbortSignal): Promise<Uint8Array> {
+    const { recordProfile } = await import("./_profile.ts");
+    return await recordProfile(this.handle.pid, durationMs, signal);
   }
 
   async detach(): Promise<void> {

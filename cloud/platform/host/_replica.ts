@@ -21,7 +21,7 @@ export interface ReplicaRecord extends Omit<Assignment, "secrets"> {
   /** The driver's handle of the last run, until its output is stored. */
   handle?: object | undefined;
   /** Whether it will not run again. */
-  isOver?: boolean;
+  isOver?: boolean | undefined;
   exitCode?: number | undefined;
   reason?: string | undefined;
 }
@@ -61,8 +61,7 @@ export class Replica {
   readonly #ending = new AbortController();
   readonly #checked = Promise.withResolvers<void>();
   #run: Run | undefined;
-  #isLeft = false;
-  #isKilled = false;
+  #closing: "leave" | "stop" | "kill" | undefined;
   #samples: { atMs: number; cpuMs: number }[] = [];
 
   constructor(folder: string, record: ReplicaRecord, host: Surroundings) {
@@ -78,7 +77,7 @@ export class Replica {
     this.holdsVolumes = handle !== undefined;
     this.#run = handle && await this.#host.runner.adopt(handle, this.#folder);
     this.finished = this.#live().catch((error) => {
-      if (!this.#isLeft) this.#host.warn(`Cannot run ${this.record.name}: ${messageOf(error)}`);
+      this.#host.warn(`Cannot run ${this.record.name}: ${messageOf(error)}`);
     }).finally(this.#checked.resolve);
     if (handle) await this.#checked.promise;
   }
@@ -99,7 +98,7 @@ export class Replica {
     };
     if (JSON.stringify(status) === JSON.stringify(this.status)) return;
     this.status = status;
-    if (!this.#isLeft) this.#host.onChange();
+    this.#host.onChange();
   }
 
   #save(): void {
@@ -123,7 +122,7 @@ export class Replica {
       if (!this.#run) await this.#start();
       if (this.#run) await this.#supervise(this.#run);
       this.holdsVolumes = false;
-      if (this.#isLeft) return;
+      if (this.#closing) return;
       this.#saveOrWarn();
       if (record.isOver) break;
       this.#report("backoff");
@@ -131,7 +130,7 @@ export class Replica {
       if (systemClock.monotonic() - startedMs > STABLE_MS) quickRestarts = 0;
       if (quickRestarts > 0) await sleep(backoffMs(quickRestarts - 1, RESTARTS), { signal });
     }
-    if (!this.#isLeft) this.#report("exited");
+    this.#report("exited");
   }
 
   async #start(): Promise<void> {
@@ -140,7 +139,10 @@ export class Replica {
     try {
       signal.throwIfAborted();
       this.#report("starting");
-      const variables = await this.#host.prepare(this, signal);
+      const aborted = Promise.withResolvers<never>();
+      const forget = onAbort(signal, () => aborted.reject(signal.reason));
+      const variables = await Promise.race([this.#host.prepare(this, signal), aborted.promise])
+        .finally(forget);
       makePrivateFolder(this.#folder);
       run = await this.#host.runner.create(assignment!, this.#folder, variables, signal);
       signal.throwIfAborted();
@@ -170,15 +172,15 @@ export class Replica {
     const { record } = this, watch = new AbortController(), ended = run.wait();
     const output = this.#host.logs.collect(record, run.output, this.#folder);
     const forget = onAbort(this.#ending.signal, () => watch.abort());
-    if (this.#ending.signal.aborted || record.isOver) watch.abort();
+    if (this.#ending.signal.aborted || record.isOver || run.hasEnded) watch.abort();
     ended.then(() => watch.abort(), () => watch.abort());
     const problem = await this.#watch(run, watch.signal);
     forget();
-    if (this.#isLeft) {
+    if (this.#closing === "leave") {
       await run.detach();
       return await output.close(false);
     }
-    const wasAsked = record.isOver;
+    const wasAsked = record.isOver || this.#closing !== undefined;
     if (problem !== undefined) {
       record.failures++;
       this.#report("backoff", `unhealthy: ${problem}`);
@@ -192,6 +194,7 @@ export class Replica {
     }
     if (wasAsked) Object.assign(record, { exitCode: exit.code, reason: "stopped" });
     else this.#conclude(exit.code, problem ? `unhealthy: ${problem}` : describe(exit), !!problem);
+    record.isOver ||= record.isJob;
     this.#run = undefined;
     // Traffic must stop now; `exited` waits for the last lines.
     if (this.status.state === "ready" && !wasAsked) {
@@ -204,7 +207,7 @@ export class Replica {
   }
 
   async #terminate(run: Run, ended: Promise<Exit>): Promise<Exit> {
-    await run.signal(this.#isKilled ? "SIGKILL" : "SIGTERM").catch(() => {});
+    await run.signal(this.#closing === "kill" ? "SIGKILL" : "SIGTERM").catch(() => {});
     for (let waitMs = this.record.settings.stopTimeoutMs;; waitMs = INTERVAL_MS) {
       const exit = await deadline(ended, waitMs, () => undefined);
       if (exit) return exit;
@@ -219,9 +222,7 @@ export class Replica {
     const hasCheck = run.listeners.length > 0 || health.command !== undefined;
     const startedMs = systemClock.monotonic();
     for (let wasReady = false, failed = 0; !signal.aborted;) {
-      const problem = hasCheck
-        ? await checkHealth(run, health, signal)
-        : await sleep(1) ?? undefined;
+      const problem = hasCheck ? await checkHealth(run, health, signal) : undefined;
       if (signal.aborted) break;
       const ageMs = systemClock.monotonic() - startedMs;
       wasReady ||= problem === undefined;
@@ -251,19 +252,13 @@ export class Replica {
     this.#assignment.resolve(undefined);
   }
 
-  /** After `stop` and `kill` it is forgotten, so that the next node starts it afresh; a job has had its one run. */
+  /** After `stop` and `kill` the next node starts it again, unless it is a job that has had its one run. */
   async close(how: "leave" | "stop" | "kill"): Promise<void> {
-    const { record } = this, wasOver = record.isOver, mayRunAgain = !record.isJob || !record.runs;
-    this.#isKilled = how === "kill";
-    if (how === "leave") this.#isLeft = true;
-    else record.isOver = true;
+    this.#closing = how;
     this.#end();
     if (how === "leave") await this.#run?.detach();
     if (how === "kill") await this.#run?.signal("SIGKILL").catch(() => {});
     await this.finished;
-    if (how === "leave" || wasOver || !mayRunAgain) return;
-    Object.assign(record, { isOver: false, exitCode: undefined, reason: undefined });
-    this.#saveOrWarn();
   }
 
   async usage(): Promise<Usage | undefined> {

@@ -86,7 +86,10 @@ class NodeHost implements Host {
       );
     });
     if (driver === "process") this.#runner = new ProcessDriver(this.#folder, host, this.#artifacts);
-    else throw new PlatformError("unsupported", "The container driver is not available");
+    else {
+      const { ContainerDriver } = await import("./_container_driver.ts");
+      this.#runner = await ContainerDriver.open(this.#folder, host, this.#artifacts);
+    }
     await Promise.all(found.map(({ id, record }) =>
       // Without a record, nothing of it has ever run.
       record ? this.#add(record).begin() : removeTree(this.#folderOf(id))
@@ -120,10 +123,10 @@ class NodeHost implements Host {
   async #prepare(replica: Replica, signal: AbortSignal): Promise<Record<string, string>> {
     const { artifact, settings } = replica.record;
     await this.#artifacts.ensure(artifact.digest);
-    while (settings.volumes.some(({ name }) => this.#userOf(name))) {
+    while (!signal.aborted && settings.volumes.some(({ name }) => this.#userOf(name))) {
       await sleep(VOLUME_POLL_MS, { signal });
-      signal.throwIfAborted();
     }
+    signal.throwIfAborted();
     replica.holdsVolumes = true;
     return await this.#options.variables();
   }
@@ -241,7 +244,10 @@ class NodeHost implements Host {
     progress: (line: string) => void,
     signal: AbortSignal,
   ): Promise<Artifact> {
-    if (source.kind === "image") throw new PlatformError("unsupported", "Images are not available");
+    if (source.kind === "image") {
+      const { storeImage } = await import("./_images.ts");
+      return await storeImage(this.#artifacts, source.reference, progress, signal);
+    }
     const name = absolutePath(source.path).split("/").at(-1)!;
     if (source.kind !== "build") {
       return await this.receive(source.kind, name, pack(source.path, source.kind));
@@ -250,8 +256,9 @@ class NodeHost implements Host {
     return await this.build(await this.receive("folder", name, archive), source, progress, signal);
   }
 
-  build(..._: Parameters<Host["build"]>): Promise<Artifact> {
-    throw new PlatformError("unsupported", "Images are not available");
+  async build(...parameters: Parameters<Host["build"]>): Promise<Artifact> {
+    const { buildImage } = await import("./_images.ts");
+    return await buildImage(this.#artifacts, ...parameters);
   }
 
   async copyTo(node: string, { digest }: Artifact): Promise<void> {

@@ -1,6 +1,15 @@
 import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import {
+  canMountSmallDisk,
+  fillDisk,
+  onSmallDisk,
+  temporaryFolder,
+} from "../../../_internal/testing/folders.ts";
 import { send } from "./_process_table.ts";
-import { textOf } from "./_files.ts";
+import { namesIn, statOf, textOf } from "./_files.ts";
+import { keeperScript } from "./_keeper.ts";
 import { assignment, linesOf, reaches, TestHosts, until } from "./_test_hosts.ts";
 
 const ignore = Deno.build.os !== "linux";
@@ -214,4 +223,51 @@ Deno.test(
     }
     assertEquals(seen, ["app-1 1", "app-2 2", "app-3 3"]);
   },
+);
+
+Deno.test(
+  "A program never starts if its node dies before it has recorded the run",
+  { ignore },
+  async () => {
+    using folder = temporaryFolder();
+    const args = [
+      "-c",
+      keeperScript("mark", []),
+      "name",
+      folder.path,
+      "touch",
+      `${folder.path}/ran`,
+    ];
+    const keeper = spawn("/bin/sh", args, { stdio: ["pipe", "ignore", "ignore"], detached: true });
+    keeper.stdin.end();
+    await once(keeper, "exit");
+    assertEquals(namesIn(folder.path), []);
+  },
+);
+
+const FULL = "A full disk fails no write of a replica, and its log says what happened";
+Deno.test(
+  FULL,
+  { ignore: ignore || !canMountSmallDisk() },
+  () =>
+    onSmallDisk(FULL, async (disk) => {
+      await using hosts = new TestHosts();
+      const host = await hosts.open("one", "process", disk), gate = `${hosts.folder.path}/gate`;
+      const after = (step: string) => `until [ -e ${gate}${step} ]; do sleep 0.02; done`;
+      const script = `set -e; ${after("1")}; seq 30000; touch ${gate}2; ${
+        after("3")
+      }; echo; echo alive`;
+      host.run(assignment("job", await hosts.store(host), sh(script), JOB));
+      await reaches(host, "job", "ready");
+      {
+        using _ = fillDisk(disk);
+        Deno.writeTextFileSync(`${gate}1`, "");
+        await until(() => statOf(`${gate}2`));
+      }
+      Deno.writeTextFileSync(`${gate}3`, "");
+      assertEquals((await reaches(host, "job", "exited")).exitCode, 0);
+      const lines = await linesOf(host, "job");
+      assert(lines.includes("groundwork: Some output was dropped: the disk was full"));
+      assert(lines.includes("alive"));
+    }),
 );

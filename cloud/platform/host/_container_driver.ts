@@ -1,0 +1,368 @@
+/** Runs replicas in containers, one for each run. The engine's launcher is their parent, so they outlive the node. */
+import { posix } from "node:path";
+import { sleep } from "../../../_internal/time.ts";
+import type { CallOptions } from "../../container/_engine_client.ts";
+import { decode } from "../../container/engine/log_files.ts";
+import type { Assignment, Listener } from "../contract.ts";
+import { PlatformError } from "../platform_error.ts";
+import type { Artifact } from "../spec.ts";
+import type { Artifacts } from "./_artifacts.ts";
+import { Bridge } from "./_bridge.ts";
+import {
+  type Exit,
+  type OutputFiles,
+  placeVariables,
+  type Run,
+  type Runner,
+  type Sample,
+  targetsOf,
+  writeSecrets,
+} from "./_driver.ts";
+import { checkName, namesIn, PRIVATE_FOLDER, removeTree, statOf, textOf } from "./_files.ts";
+import { unlessMissing } from "./_images.ts";
+import { unpack } from "./_unpack.ts";
+
+const SECRETS = "/run/secrets", APP = "/app";
+/** What a folder's container sees of the machine, read-only, beside the folders of `PATH`. */
+const MACHINE_PATHS = [
+  ...["/usr", "/bin", "/sbin", "/lib", "/lib64"],
+  ...[
+    "alternatives",
+    "ld.so.cache",
+    "ssl/certs",
+    "pki/tls/certs",
+    "pki/ca-trust",
+    "passwd",
+    "group",
+  ]
+    .map((name) => `/etc/${name}`),
+];
+/** The engine's exit code for a container whose parent was lost. */
+const UNKNOWN_EXIT = 255;
+const RETRY_MS = 200;
+
+interface Inspection {
+  LogPath: string;
+  Config: { StopSignal: string };
+  State: { Status: string; Pid: number };
+  NetworkSettings: {
+    Ports: Record<string, { HostPort: string }[] | null>;
+    Networks: Record<string, { IPAddress: string }>;
+  };
+}
+
+interface Handle {
+  id: string;
+  targets: number[];
+}
+
+class ContainerRun implements Run {
+  readonly handle: Handle;
+  readonly warnings = [];
+  output: OutputFiles = { folder: "", prefix: "log.", decode };
+  listeners: Listener[] = [];
+  readonly #bridge: Bridge;
+  readonly #folder: string;
+  readonly #detached = new AbortController();
+  #inspection: Inspection | undefined;
+  #isAdopted = true;
+
+  constructor(handle: Handle, folder: string, bridge: Bridge) {
+    this.handle = handle;
+    this.#folder = folder;
+    this.#bridge = bridge;
+  }
+
+  async #call<Result>(method: string, path: string, options?: CallOptions): Promise<Result> {
+    const client = await this.#bridge.client();
+    return await client.call(method, `/containers/${this.handle.id}${path}`, options);
+  }
+
+  async inspect(): Promise<void> {
+    this.#inspection = await this.#call<Inspection>("GET", "/json").catch(unlessMissing);
+    if (this.#inspection === undefined) return;
+    const { LogPath, NetworkSettings: { Ports, Networks } } = this.#inspection;
+    const address = Networks[this.#bridge.name]?.IPAddress;
+    this.output.folder = posix.dirname(LogPath);
+    this.listeners = !address ? [] : this.handle.targets.map((target) => ({
+      target,
+      local: `${address}:${target}`,
+      port: Number(Ports[`${target}/tcp`]?.[0]?.HostPort ?? 0),
+    }));
+  }
+
+  async start(): Promise<void> {
+    this.#isAdopted = false;
+    await this.#call("POST", "/start");
+    await this.inspect();
+  }
+
+  get hasEnded(): boolean {
+    return !this.#inspection?.State.Pid;
+  }
+
+  async wait(): Promise<Exit> {
+    const { signal } = this.#detached;
+    // The supervisor may be restarted meanwhile.
+    for (; this.#inspection?.State.Status !== "created"; await sleep(RETRY_MS, { signal })) {
+      signal.throwIfAborted();
+      const exit = await this.#call<{ StatusCode: number; OOMKilled: boolean }>("POST", "/wait", {
+        signal,
+      })
+        .catch(unlessMissing).catch(() => null);
+      if (exit === undefined) break;
+      if (!exit) continue;
+      const isUnknown = this.#isAdopted && exit.StatusCode === UNKNOWN_EXIT;
+      const code = isUnknown ? undefined : exit.StatusCode;
+      return { code, isOutOfMemory: exit.OOMKilled && code !== 0 };
+    }
+    return {};
+  }
+
+  async signal(name: "SIGTERM" | "SIGKILL"): Promise<void> {
+    const signal = name === "SIGTERM" && this.#inspection?.Config.StopSignal || name;
+    await this.#call("POST", "/kill", { query: { signal } });
+  }
+
+  async check(Cmd: string[], signal: AbortSignal): Promise<number> {
+    const client = await this.#bridge.client();
+    const { Id } = await this.#call<{ Id: string }>("POST", "/exec", { json: { Cmd }, signal });
+    const inspect = () =>
+      client.call<{ ExitCode: number; Running: boolean; Pid: number }>("GET", `/exec/${Id}/json`);
+    try {
+      await client.call("POST", `/exec/${Id}/start`, { json: {}, signal });
+    } catch (error) {
+      const { Running, Pid } = await inspect();
+      if (Running && Pid > 0) Deno.kill(Pid, "SIGKILL");
+      throw error;
+    }
+    return (await inspect()).ExitCode;
+  }
+
+  async sample(): Promise<Sample> {
+    const { memory_stats, cpu_stats } = await this.#call<{
+      memory_stats: { usage: number; stats: { inactive_file: number } };
+      cpu_stats: { cpu_usage: { total_usage: number } };
+    }>("GET", "/stats", { query: { stream: 0, "one-shot": 1 } });
+    return {
+      memoryBytes: Math.max(0, memory_stats.usage - memory_stats.stats.inactive_file),
+      cpuMs: cpu_stats.cpu_usage.total_usage / 1e6,
+    };
+  }
+
+  async profile(durationMs: number, signal: AbortSignal): Promise<Uint8Array> {
+    const { INSPECTOR_PORT: port, recordProfile } = await import("./_profile.ts");
+    return await recordProfile(this.#inspection!.State.Pid, durationMs, signal, async () => {
+      const client = await this.#bridge.client(), path = `/containers/${this.handle.id}/relay`;
+      const relay = client.messages<{ port: number }>("POST", path, { query: { port } });
+      const { value } = await relay.next();
+      return { port: value.port, close: async () => void await relay.return(undefined) };
+    });
+  }
+
+  detach(): Promise<void> {
+    return Promise.resolve(this.#detached.abort());
+  }
+
+  async remove(): Promise<void> {
+    await this.detach();
+    await this.#call("DELETE", "", { query: { force: 1, v: 1 } }).catch(unlessMissing);
+    await removeTree(`${this.#folder}/secrets`);
+  }
+}
+
+function machineMounts(): object[] {
+  const folders = [posix.dirname(Deno.execPath()), ...(Deno.env.get("PATH") ?? "").split(":")]
+    .filter((path) => /^\/./.test(path)).map((path) => posix.resolve(path));
+  const paths = [...new Set([...MACHINE_PATHS, ...folders])].filter(statOf);
+  return paths.filter((path) => !paths.some((outer) => path.startsWith(`${outer}/`)))
+    .map((path) => ({ Type: "bind", Source: path, Target: path, ReadOnly: true }));
+}
+
+export class ContainerDriver implements Runner {
+  readonly network: Bridge;
+  readonly #roots: string;
+  readonly #host: string;
+  readonly #artifacts: Artifacts;
+  /** Unpacked files are not flushed, so they count only until the machine restarts. */
+  readonly #boot = textOf("/proc/sys/kernel/random/boot_id").slice(0, 8);
+  readonly #preparing = new Map<string, Promise<string>>();
+
+  private constructor(folder: string, host: string, artifacts: Artifacts) {
+    this.network = new Bridge(folder);
+    this.#roots = `${folder}/roots`;
+    this.#host = host;
+    this.#artifacts = artifacts;
+    Deno.mkdirSync(this.#roots, PRIVATE_FOLDER);
+  }
+
+  static async open(folder: string, host: string, artifacts: Artifacts): Promise<ContainerDriver> {
+    if (Deno.build.os !== "linux" || Deno.uid() !== 0) {
+      const advice = "it needs root on Linux; use --driver process";
+      throw new PlatformError("unsupported", `Cannot use the container driver: ${advice}`);
+    }
+    const driver = new ContainerDriver(folder, host, artifacts);
+    await driver.network.client();
+    return driver;
+  }
+
+  async #load(digest: string): Promise<string> {
+    const client = await this.network.client(), repo = this.network.name, tag = digest.slice(7);
+    if (!await client.call<object>("GET", `/images/${repo}:${tag}/json`).catch(unlessMissing)) {
+      const body = this.#artifacts.read(digest);
+      const [first] = await Array.fromAsync(client.messages("POST", "/images/load", { body }));
+      const image = first?.stream?.trim().split(" ").at(-1);
+      await client.call("POST", `/images/${image}/tag`, { query: { repo, tag } });
+    }
+    return `${repo}:${tag}`;
+  }
+
+  async #unpack({ kind, digest }: Artifact): Promise<string> {
+    const root = `${this.#roots}/${this.#boot}-${kind}-${digest.slice(7)}`, part = `${root}.part`;
+    if (statOf(root)) return root;
+    await removeTree(part);
+    await unpack(this.#artifacts.read(digest), kind === "folder" ? part + APP : part, {
+      isRoot: true,
+    });
+    if (kind === "folder") {
+      Deno.mkdirSync(`${part}/tmp`);
+      Deno.chmodSync(`${part}/tmp`, 0o1777);
+      Deno.chmodSync(part, 0o755);
+    }
+    Deno.renameSync(part, root);
+    return root;
+  }
+
+  /** Returns the image's name or the root's path. Replicas share it below their overlays. */
+  #prepare(artifact: Artifact): Promise<string> {
+    const key = artifact.kind + artifact.digest;
+    const prepared = this.#preparing.get(key) ??
+      (artifact.kind === "image" ? this.#load(artifact.digest) : this.#unpack(artifact))
+        .finally(() => this.#preparing.delete(key));
+    this.#preparing.set(key, prepared);
+    return prepared;
+  }
+
+  async create(
+    assignment: Assignment,
+    folder: string,
+    variables: Record<string, string>,
+  ): Promise<Run> {
+    const { id, artifact, settings, secrets } = assignment, { network } = this, { kind } = artifact;
+    const source = await this.#prepare(artifact), targets = targetsOf(assignment);
+    await writeSecrets(`${folder}/secrets`, secrets);
+    const volumes = settings.volumes.map((volume) =>
+      [volume, posix.resolve(kind === "folder" ? APP : "/", volume.target)] as const
+    );
+    const env = {
+      ...kind === "folder" && { PATH: Deno.env.get("PATH") ?? "/usr/bin:/bin", HOME: "/tmp" },
+      ...variables,
+      HOST: "0.0.0.0",
+      ...settings.env,
+      ...placeVariables(targets.map((target) => [target, target]), volumes),
+      INSTANCE: assignment.name,
+      SECRETS_DIR: SECRETS,
+    };
+    const bind = (Source: string, Target: string) => ({
+      Type: "bind",
+      Source,
+      Target,
+      ReadOnly: true,
+    });
+    const json = {
+      Image: kind === "image" ? source : undefined,
+      Entrypoint: settings.entrypoint,
+      Cmd: settings.command ?? (kind === "rootfs" && !settings.entrypoint ? ["/start"] : undefined),
+      WorkingDir: kind === "folder" ? APP : undefined,
+      Hostname: assignment.name.slice(0, 63),
+      Env: Object.entries(env).map((pair) => pair.join("=")),
+      Healthcheck: { Test: ["NONE"] },
+      HostConfig: {
+        Rootfs: kind === "image" ? undefined : source,
+        NetworkMode: network.name,
+        Dns: [network.gateway],
+        // A first process that has no handler for SIGTERM would ignore it.
+        Init: true,
+        Memory: settings.memoryBytes,
+        NanoCpus: Math.round(settings.cpus * 1e9),
+        Ulimits: [{ Name: "nofile", Soft: openFilesLimit(), Hard: openFilesLimit() }],
+        LogConfig: { Config: { "max-size": "2m", "max-file": "32" } },
+        PortBindings: Object.fromEntries(
+          targets.map((port) => [`${port}/tcp`, [{ HostIp: this.#host }]]),
+        ),
+        Mounts: [
+          ...kind === "folder" ? machineMounts() : [],
+          ...secrets.length > 0 ? [bind(`${folder}/secrets`, SECRETS)] : [],
+          ...secrets.filter(({ name, target }) => target && target !== `${SECRETS}/${name}`)
+            .map(({ name, target }) => bind(`${folder}/secrets/${name}`, target!)),
+          ...volumes.map(([{ name, readOnly }, Target]) => (
+            {
+              Type: "volume",
+              Source: `${network.name}-${checkName(name)}`,
+              Target,
+              ReadOnly: readOnly,
+            }
+          )),
+        ],
+      },
+    };
+    const client = await network.client(), name = `${network.name}-${id}`;
+    // A node may have died between making a container and recording it.
+    await client.call("DELETE", `/containers/${name}`, { query: { force: 1, v: 1 } }).catch(
+      unlessMissing,
+    );
+    const { Id } = await client.call<{ Id: string }>("POST", "/containers/create", {
+      json,
+      query: { name },
+    });
+    return new ContainerRun({ id: Id, targets }, folder, network);
+  }
+
+  async adopt(handle: object, folder: string): Promise<Run> {
+    const run = new ContainerRun(handle as Handle, folder, this.network);
+    await run.inspect();
+    return run;
+  }
+
+  async prune(digests: ReadonlySet<string>): Promise<void> {
+    const isWanted = (name: string): boolean => digests.has(`sha256:${/[\da-f]{64}/.exec(name)}`);
+    for (const name of namesIn(this.#roots)) {
+      if (!name.startsWith(this.#boot) || !isWanted(name)) {
+        await removeTree(`${this.#roots}/${name}`);
+      }
+    }
+    const client = await this.network.client();
+    const images = await client.call<{ RepoTags: string[] }[]>("GET", "/images/json");
+    for (const tag of images.flatMap(({ RepoTags }) => RepoTags)) {
+      if (!tag.startsWith(`${this.network.name}:`) || isWanted(tag)) continue;
+      // Somebody's own container may use it.
+      await client.call("DELETE", `/images/${tag}`).catch(() => {});
+    }
+  }
+
+  async removeVolume(name: string): Promise<void> {
+    const client = await this.network.client();
+    await client.call("DELETE", `/volumes/${this.network.name}-${checkName(name)}`).catch(
+      unlessMissing,
+    );
+  }
+
+  async volumeFolders(): Promise<string[]> {
+    const client = await this.network.client();
+    const { Volumes } = await client.call<{ Volumes: { Name: string; Mountpoint: string }[] }>(
+      "GET",
+      "/volumes",
+    );
+    return Volumes.filter(({ Name }) => Name.startsWith(`${this.network.name}-`))
+      .map(({ Mountpoint }) => Mountpoint);
+  }
+
+  close(hasReplicas: boolean): Promise<void> {
+    return this.network.close(hasReplicas);
+  }
+}
+
+/** The node's own, since the engine's default of 1,024 is too few for a server. */
+function openFilesLimit(): number {
+  return Number(/^Max open files\s+(\d+)/m.exec(textOf("/proc/self/limits"))?.[1] ?? 1_024);
+}

@@ -1,0 +1,87 @@
+/** Turns images of this machine's container engine into artifacts. */
+import { Buffer } from "node:buffer";
+import { allCredentials } from "../../container/_credentials.ts";
+import { EngineClient, type Message } from "../../container/_engine_client.ts";
+import { ContainerError } from "../../container/container_error.ts";
+import type { Host } from "../contract.ts";
+import { PlatformError } from "../platform_error.ts";
+import type { Artifact } from "../spec.ts";
+import type { Artifacts } from "./_artifacts.ts";
+
+interface Image {
+  Id: string;
+  Config: { ExposedPorts?: Record<string, object> | null };
+}
+
+/** For `catch()`: what is not there gives `undefined`. */
+export function unlessMissing(error: unknown): undefined {
+  if (!(error instanceof ContainerError && error.code === "not_found")) throw error;
+}
+
+/** Returns the ID that a build reports. Counts of bytes are for a terminal's bars, and are left out. */
+async function report(messages: AsyncIterable<Message>, progress: (line: string) => void) {
+  let id = "";
+  for await (const { aux, stream, status, id: layer, progressDetail } of messages) {
+    id = aux?.ID ?? id;
+    const text = stream ??
+      (progressDetail?.current ? "" : [layer, status].filter(Boolean).join(": "));
+    // deno-lint-ignore no-control-regex
+    for (const line of text.replace(/\x1b\[\d+m/g, "").split("\n")) if (line.trim()) progress(line);
+  }
+  return id;
+}
+
+/** It is saved by its ID, without names, so that loading it moves no tag on another machine. */
+async function withEngine(
+  artifacts: Artifacts,
+  name: string,
+  signal: AbortSignal,
+  resolve: (client: EngineClient) => Promise<string>,
+): Promise<Artifact> {
+  try {
+    await using client = await EngineClient.connect(undefined);
+    const { Id, Config } = await client.call<Image>("GET", `/images/${await resolve(client)}/json`);
+    using archive = await client.request("GET", "/images/get", { query: { names: Id }, signal });
+    const exposed = Object.keys(Config.ExposedPorts ?? {}).filter((key) => !/udp|sctp/.test(key))
+      .map((key) => Number.parseInt(key));
+    return { kind: "image", name, exposed, ...await artifacts.write(archive.body) };
+  } catch (cause) {
+    if (!(cause instanceof ContainerError)) throw cause;
+    const code = cause.code === "not_found" || cause.code === "unsupported" ? cause.code : "failed";
+    throw new PlatformError(code, `Cannot get the image of ${name}: ${cause.message}`, { cause });
+  }
+}
+
+export function storeImage(
+  artifacts: Artifacts,
+  reference: string,
+  progress: (line: string) => void,
+  signal: AbortSignal,
+): Promise<Artifact> {
+  if (!/^\w[\w.:/@-]*$/.test(reference) || reference.includes("..")) {
+    throw new PlatformError("invalid_argument", `Invalid image name "${reference}"`);
+  }
+  return withEngine(artifacts, reference, signal, async (client) => {
+    if (!await client.call<Image>("GET", `/images/${reference}/json`).catch(unlessMissing)) {
+      await report(client.transfer("pull", reference, { signal }), progress);
+    }
+    return reference;
+  });
+}
+
+export function buildImage(
+  artifacts: Artifacts,
+  ...[context, { dockerfile, args = {}, target }, progress, signal]: Parameters<Host["build"]>
+): Promise<Artifact> {
+  return withEngine(artifacts, context.name, signal, async (client) => {
+    await artifacts.ensure(context.digest);
+    const logins = Buffer.from(JSON.stringify(await allCredentials(progress)));
+    const messages = client.messages("POST", "/build", {
+      query: { dockerfile, target, buildargs: JSON.stringify(args) },
+      headers: { "x-registry-config": logins.toString("base64url") },
+      body: artifacts.read(context.digest),
+      signal,
+    });
+    return await report(messages, progress);
+  });
+}

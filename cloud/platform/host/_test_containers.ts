@@ -1,0 +1,119 @@
+/** The container driver's tests, which `containers_e2e_test.ts` runs in the sandbox. */
+import { assert, assertEquals, assertMatch, assertNotEquals, assertRejects } from "@std/assert";
+import { analyze, readProfile } from "../../../bench/profile/mod.ts";
+import { serve } from "../../../web/server/mod.ts";
+import { makeRootfs } from "../../container/_test_sandbox.ts";
+import type { Host } from "../contract.ts";
+import { assignment, linesOf, reaches, TestHosts, until } from "./_test_hosts.ts";
+
+const SANDBOX = Deno.env.get("SANDBOX")!, ROOTFS = `${SANDBOX}/rootfs`;
+const { signal } = new AbortController(), JOB = { isJob: true };
+const sh = (script: string) => ({ command: ["sh", "-c", script] });
+const get = async (address: string) => await (await fetch(`http://${address}/`)).text();
+await makeRootfs(ROOTFS);
+Deno.writeTextFileSync(
+  `${ROOTFS}/start`,
+  "#!/bin/sh\necho $INSTANCE >> /tmp/index.html; echo started; exec httpd -f -p $PORT -h /tmp\n",
+  { mode: 0o755 },
+);
+
+async function outputOf(host: Host, job: ReturnType<typeof assignment>): Promise<string[]> {
+  host.run(job);
+  const { exitCode, reason } = await reaches(host, job.id, "exited"),
+    lines = await linesOf(host, job.app);
+  assertEquals(exitCode, 0, `${reason}: ${lines}`);
+  return lines;
+}
+
+Deno.test("A root file system serves on two nodes of one machine, and is adopted", async () => {
+  await using hosts = new TestHosts();
+  let one = await hosts.open("one", "container");
+  const two = await hosts.open("two", "container");
+  assertNotEquals(one.network!.gateway, two.network!.gateway);
+  const artifact = await one.store({ kind: "rootfs", path: ROOTFS }, () => {}, signal);
+  const first = assignment("web-1", artifact, { memoryBytes: 32 << 20, cpus: 0.5 });
+  one.run(first);
+  two.run(
+    assignment("web-2", artifact, {
+      health: { command: ["test", "-e", "/tmp/index.html"], path: "/" },
+    }),
+  );
+  const { listeners: [main] } = await reaches(one, "web-1", "ready");
+  assertEquals(main, { target: 8_080, local: "10.128.0.2:8080", port: main!.port });
+  assertEquals(await get(`127.0.0.1:${main!.port}`), "web-1\n");
+  assertEquals(await get((await reaches(two, "web-2", "ready")).listeners[0]!.local), "web-2\n");
+
+  const address = await one.network!.addressFor("db");
+  await using db = serve({ hostname: address, port: 0 }, () => new Response("from the node"));
+  const call = assignment("call", artifact, sh(`wget -qO- http://${address}:${db.port}/`), JOB);
+  assertEquals(await outputOf(one, call), ["from the node"]);
+
+  await one.close("leave");
+  one = await hosts.open("one", "container");
+  assertEquals(one.statuses.get("web-1"), { state: "ready", listeners: [main!], failures: 0 });
+  assertEquals(await one.network!.addressFor("db"), address);
+  assert((await one.usage())[0]!.memoryBytes > 0);
+  one.stop("web-1");
+  assertEquals((await reaches(one, "web-1", "exited")).exitCode, 143);
+  assertEquals(await linesOf(one, "web"), ["started", "started"]);
+  assertEquals(hosts.warnings, []);
+});
+
+Deno.test("A built image goes to another node, with secrets, volumes and a memory limit", async () => {
+  await using hosts = new TestHosts();
+  const one = await hosts.open("one", "container"), two = await hosts.open("two", "container");
+  Deno.writeTextFileSync(
+    `${SANDBOX}/Dockerfile`,
+    "FROM scratch\nCOPY rootfs /\nRUN mkdir /data && chown app /data\nUSER app\nEXPOSE 80\n",
+  );
+  Deno.writeTextFileSync(`${SANDBOX}/.dockerignore`, "*\n!rootfs\n");
+  const steps: string[] = [];
+  const image = await one.store(
+    { kind: "build", path: SANDBOX },
+    (line) => steps.push(line),
+    signal,
+  );
+  assertEquals([image.kind, image.exposed], ["image", [80]]);
+  const reference = /^Successfully built (\w+)/.exec(steps.at(-1)!)![1]!;
+  assertEquals(
+    (await two.store({ kind: "image", reference }, () => {}, signal)).digest,
+    image.digest,
+  );
+
+  const volumes = [{ name: "data", target: "/data" }], value = new TextEncoder().encode("s3cret\n");
+  const secrets = [{ name: "key", target: "/etc/key", value }];
+  const script = sh("cat $SECRETS_DIR/key /etc/key >> $VOLUME_DATA/file; wc -l < /data/file");
+  const job = (id: string) => assignment(id, image, { ...script, volumes }, { ...JOB, secrets });
+  assertEquals([await outputOf(two, job("a")), await outputOf(two, job("b"))], [["2"], ["4"]]);
+  await one.removeVolume("two", "data");
+  assertEquals(await outputOf(two, job("c")), ["2"]);
+
+  two.run(assignment("hog", image, { command: ["tail", "/dev/zero"], memoryBytes: 8 << 20 }, JOB));
+  two.run(assignment("missing", image, { command: ["nothing"] }, JOB));
+  assertEquals(
+    (await reaches(two, "hog", "exited")).reason,
+    "killed for exceeding its memory limit",
+  );
+  assertMatch((await reaches(two, "missing", "exited")).reason!, /^could not start: .*nothing/);
+});
+
+for (const driver of ["process", "container"] as const) {
+  Deno.test(`A folder runs with the machine's Deno and is profiled, with the ${driver} driver`, async () => {
+    await using hosts = new TestHosts();
+    const host = await hosts.open("one", driver);
+    const artifact = await hosts.store(host, {
+      "main.js": `setInterval(function spin() { for (let i = 0; i < 3e6; i++) Math.sqrt(i); }, 20);
+        Deno.serve({ port: +Deno.env.get("PORT"), hostname: Deno.env.get("HOST") }, async () =>
+          new Response(String((await import("node:inspector")).url())));`,
+    });
+    host.run(assignment("web-1", artifact, { command: [Deno.execPath(), "run", "-A", "main.js"] }));
+    host.run(assignment("other", artifact, { ...sh("sleep 600"), worker: true }));
+    const { listeners: [main] } = await reaches(host, "web-1", "ready");
+    await until(async () => {
+      const { functions } = analyze(readProfile(await host.profile("one", "web-1", 200, signal)));
+      return functions.some(({ name }) => name === "spin");
+    });
+    assertEquals(await get(main!.local), "undefined");
+    await assertRejects(() => host.profile("one", "other", 1, signal), Error, "does not run Deno");
+  });
+}

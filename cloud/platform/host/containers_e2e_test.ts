@@ -1,0 +1,6 @@
+import { sandboxedTest } from "../../container/_test_sandbox.ts";
+
+await sandboxedTest(
+  "Replicas run in containers, and are profiled",
+  new URL("./_test_containers.ts", import.meta.url),
+);

@@ -1,0 +1,111 @@
+import { assertEquals, assertNotEquals, assertRejects } from "@std/assert";
+import { tarEnd, type TarHeader, tarHeader, TarReader } from "../../../_internal/tar.ts";
+import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { PlatformError } from "../platform_error.ts";
+import { namesIn } from "./_files.ts";
+import { TestHosts } from "./_test_hosts.ts";
+import { unpack } from "./_unpack.ts";
+import { pack } from "./pack.ts";
+
+function write(folder: string, files: Record<string, string>): void {
+  for (const [path, text] of Object.entries(files)) {
+    Deno.mkdirSync(`${folder}/${path}`.replace(/\/[^/]*$/, ""), { recursive: true });
+    Deno.writeTextFileSync(`${folder}/${path}`, text);
+  }
+}
+
+async function pathsOf(archive: AsyncIterable<Uint8Array>): Promise<string[]> {
+  const reader = new TarReader(ReadableStream.from(archive)), paths: string[] = [];
+  for (let header; (header = await reader.next());) paths.push(header.path);
+  return paths;
+}
+
+Deno.test("`pack()` gives the same bytes for the same files, and keeps modes and links", async () => {
+  using folder = temporaryFolder();
+  const [a, b] = [`${folder.path}/a`, `${folder.path}/b`];
+  write(a, { "z 😀": "x".repeat(600_000), [`${"long/".repeat(30)}file`]: "", "run": "#!/bin/sh" });
+  Deno.chmodSync(`${a}/run`, 0o751);
+  Deno.symlinkSync("/etc/hosts", `${a}/link`);
+  Deno.utimeSync(`${a}/run`, 5, 5);
+  await unpack(ReadableStream.from(pack(a, "folder")), b);
+  const bytesOf = async (path: string) =>
+    await new Response(ReadableStream.from(pack(path, "folder"))).text();
+  assertEquals(await bytesOf(b), await bytesOf(a));
+  assertEquals([Deno.statSync(`${b}/run`).mode! & 0o777, Deno.readLinkSync(`${b}/link`)], [
+    0o751,
+    "/etc/hosts",
+  ]);
+  Deno.chmodSync(`${b}/run`, 0o644);
+  assertNotEquals(await bytesOf(b), await bytesOf(a));
+});
+
+Deno.test("`pack()` leaves out .git and what .dockerignore lists, but not of a root file system", async () => {
+  using folder = temporaryFolder();
+  const ignored = "\ufeffDockerfile\r\ntmp\r\n!tmp/keep\r\n";
+  write(folder.path, {
+    ".git/HEAD": "",
+    ".dockerignore": ignored,
+    "Dockerfile": "",
+    "tmp/a": "",
+    "tmp/keep": "",
+  });
+  assertEquals(await pathsOf(pack(folder.path, "folder")), [".dockerignore", "tmp/keep"]);
+  assertEquals((await pathsOf(pack(folder.path, "folder", "./Dockerfile")))[1], "Dockerfile");
+  assertEquals((await pathsOf(pack(folder.path, "rootfs"))).length, 7);
+});
+
+Deno.test("`pack()` refuses a folder that is missing, empty or too large before its first byte", async () => {
+  using folder = temporaryFolder();
+  const codeOf = async (path: string) =>
+    (await assertRejects(() => pack(path, "folder")[Symbol.asyncIterator]().next(), PlatformError))
+      .code;
+  assertEquals(await codeOf(`${folder.path}/missing`), "not_found");
+  assertEquals(await codeOf(folder.path), "invalid_argument");
+  write(folder.path, { sparse: "" });
+  Deno.truncateSync(`${folder.path}/sparse`, 2 ** 30);
+  assertEquals(await codeOf(folder.path), "too_large");
+});
+
+Deno.test("`unpack()` writes nothing outside its folder", async () => {
+  using folder = temporaryFolder();
+  const outside = `${folder.path}/outside`;
+  write(outside, { kept: "" });
+  const link = { path: "link", kind: "link", target: outside } as const;
+  const archives: Partial<TarHeader>[][] = [
+    [{ path: "../outside/file" }],
+    [{ path: `${outside}/file` }],
+    [link, { path: "link/file" }],
+    [link, { ...link, path: "link/inner" }],
+    [link, { path: "hard", kind: "hardlink", target: "link/kept" }],
+    [{ path: "hard", kind: "hardlink", target: "../outside/kept" }],
+  ];
+  for (const [index, entries] of archives.entries()) {
+    const headers = entries.map((entry) =>
+      tarHeader({ path: "", kind: "file", sizeBytes: 0, mode: 0o644, mtimeMs: 0, ...entry })
+    );
+    await assertRejects(() =>
+      unpack(ReadableStream.from([...headers, tarEnd()]), `${folder.path}/${index}`)
+    );
+    assertEquals(namesIn(outside), ["kept"]);
+  }
+});
+
+Deno.test("`copyTo()` passes over a damaged copy, and `prune()` keeps what is listed or recent", async () => {
+  await using hosts = new TestHosts();
+  const [one, , three] = [await hosts.open(), await hosts.open("two"), await hosts.open("three")];
+  const artifact = await hosts.store(one), other = await hosts.store(three, { other: "" });
+  const pathOf = (node: string, { digest } = artifact) =>
+    `${hosts.folder.path}/${node}/artifacts/${digest.replace(":", "-")}.tar`;
+  await one.copyTo("two", artifact);
+  Deno.writeTextFileSync(pathOf("one"), "damage");
+  await one.copyTo("three", artifact);
+  assertEquals(Deno.readFileSync(pathOf("three")), Deno.readFileSync(pathOf("two")));
+  assertEquals(await three.storageBytes(), artifact.sizeBytes + other.sizeBytes);
+  const count = async (...digests: string[]) => {
+    await three.prune(new Set(digests));
+    return namesIn(`${hosts.folder.path}/three/artifacts`).length;
+  };
+  Deno.utimeSync(pathOf("three", other), 0, 0);
+  assertEquals([await count(other.digest), await count()], [2, 1]);
+  await assertRejects(() => three.copyTo("one", other), PlatformError, "no node has them");
+});
