@@ -2,7 +2,7 @@
  * The addresses at which replicas reach applications. Containers get an IP address for each application. Processes
  * get a loopback port, which must survive a restart of the node, as they do:
  *
- *     ports.json    {"version":1,"ports":{"APPLICATION":PORT}}
+ *     ports.json    {"version":1,"ports":{"APP":PORT,"APP:FURTHER_PORT":PORT}}
  */
 import { createHash } from "node:crypto";
 import { join } from "@std/path";
@@ -20,8 +20,8 @@ const FIRST_PORT = 12_400, PORT_COUNT = 3_000;
 export interface Addresses {
   /** Why an application has no address, or not its old one. */
   readonly problems: readonly string[];
-  /** Returns the forwardings of each route, that of its main port first. */
-  assign(routes: readonly Route[]): Promise<Forwarding[][]>;
+  /** Returns a forwarding for each port of each route. */
+  assign(routes: readonly Route[]): Promise<Forwarding[]>;
 }
 
 export class ContainerAddresses implements Addresses {
@@ -33,13 +33,20 @@ export class ContainerAddresses implements Addresses {
     this.#network = network;
   }
 
-  async assign(routes: readonly Route[]): Promise<Forwarding[][]> {
-    const known = new Map<string, string>(), problems: string[] = [], all: Forwarding[][] = [];
+  async assign(routes: readonly Route[]): Promise<Forwarding[]> {
+    const known = new Map<string, string>(), problems: string[] = [], all: Forwarding[] = [];
     for (const { app, targets } of routes) {
       try {
         const hostname = this.#known.get(app) ?? await this.#network.addressFor(app);
         known.set(app, hostname);
-        all.push(targets.map((port) => ({ hostname, port, app, target: port })));
+        all.push(
+          ...targets.map((port, i) => ({
+            hostname,
+            port,
+            app,
+            target: i === 0 ? undefined : port,
+          })),
+        );
       } catch (error) {
         problems.push(`Containers have no address for ${app}: ${(error as Error).message}`);
       }
@@ -69,18 +76,22 @@ export class LoopbackAddresses implements Addresses {
   get problems(): string[] {
     return [
       ...this.#failures,
-      ...[...this.#moved].filter(([app]) => this.#open.has(app)).map(([, text]) => text),
+      ...[...this.#moved].filter(([name]) => this.#open.has(name)).map(([, text]) => text),
     ];
   }
 
-  async assign(routes: readonly Route[]): Promise<Forwarding[][]> {
-    const open = new Set<string>(), failures: string[] = [];
-    for (const { app } of routes) {
-      try {
-        if (!this.#open.has(app)) await this.#openFor(app);
-        open.add(app);
-      } catch (error) {
-        failures.push(`${app} has no port for other applications. ${(error as Error).message}`);
+  async assign(routes: readonly Route[]): Promise<Forwarding[]> {
+    const open = new Set<string>(), failures: string[] = [], all: Forwarding[] = [];
+    for (const { app, targets: [, ...others] } of routes) {
+      for (const target of [undefined, ...others]) {
+        const name = target === undefined ? app : `${app}:${target}`;
+        try {
+          if (!this.#open.has(name)) await this.#openFor(name);
+          open.add(name);
+          all.push({ hostname: LOOPBACK, port: this.#assigned.get(name)!, app, target });
+        } catch (error) {
+          failures.push(`Other applications cannot reach ${name}. ${(error as Error).message}`);
+        }
       }
     }
     this.#open = open;
@@ -90,13 +101,13 @@ export class LoopbackAddresses implements Addresses {
       failures.push(`Cannot save the applications' ports: ${(error as Error).message}`);
     }
     this.#failures = failures;
-    return [...open].map((app) => [{ hostname: LOOPBACK, port: this.#assigned.get(app)!, app }]);
+    return all;
   }
 
-  async #openFor(app: string): Promise<void> {
-    const before = this.#assigned.get(app);
+  async #openFor(name: string): Promise<void> {
+    const before = this.#assigned.get(name);
     // Nodes that share a machine must not all begin at the same port.
-    const hash = createHash("sha256").update(`${this.#folder}\n${app}`).digest().readUInt32BE();
+    const hash = createHash("sha256").update(`${this.#folder}\n${name}`).digest().readUInt32BE();
     const others = new Set(this.#assigned.values());
     others.delete(before!);
     const port = await startOnFreePort(before ?? FIRST_PORT + hash % PORT_COUNT, async (port) => {
@@ -105,20 +116,20 @@ export class LoopbackAddresses implements Addresses {
       return port;
     }, { isTaken: () => true });
     if (port === before) return;
-    this.#assigned.set(app, port);
+    this.#assigned.set(name, port);
     this.#isSaved = false;
     if (before === undefined) return;
     this.#moved.set(
-      app,
-      `Another program has taken port ${before} of ${app}: restart the applications that call it`,
+      name,
+      `Another program has taken port ${before} of ${name}: restart the applications that call it`,
     );
   }
 
   #save(): void {
     if (this.#isSaved) return;
-    for (const app of this.#assigned.keys()) {
-      if (this.#assigned.size > 2 * PLATFORM_LIMITS.applications && !this.#open.has(app)) {
-        this.#assigned.delete(app);
+    for (const name of this.#assigned.keys()) {
+      if (this.#assigned.size > 2 * PLATFORM_LIMITS.applications && !this.#open.has(name)) {
+        this.#assigned.delete(name);
       }
     }
     makePrivateFolder(this.#folder);

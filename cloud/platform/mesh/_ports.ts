@@ -9,8 +9,8 @@ export interface Forwarding {
   hostname: string;
   port: number;
   app: string;
-  /** The application's port. [default: the main one] */
-  target?: number;
+  /** The application's port, or nothing for its main one. */
+  target: number | undefined;
 }
 
 const MAX_CONNECTIONS = 16_384;

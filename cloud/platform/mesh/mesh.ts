@@ -75,8 +75,8 @@ class NodeMesh implements MeasuredMesh {
   /** Those of removed applications, until their last requests have ended. */
   readonly #removed = new Map<Service, Service["members"]>();
   readonly #changes = new Mutex();
-  /** The address of each application's main port for this node's replicas. */
-  #mainPorts = new Map<string, Forwarding>();
+  /** The addresses at which this node's replicas reach applications. */
+  #forReplicas: readonly Forwarding[] = [];
   #portsSignature = "";
   #dns: DnsServer | undefined;
   #gatewayDns: DnsServer | undefined;
@@ -153,8 +153,8 @@ class NodeMesh implements MeasuredMesh {
           target,
         }))
       );
-      this.#mainPorts = new Map(own.map(([main]) => [main!.app, main!]));
-      await this.#ports.set([...this.#ingress.adopt(own.flat()), ...published]);
+      this.#forReplicas = own;
+      await this.#ports.set([...this.#ingress.adopt(own), ...published]);
       if (routes.length > 0) await this.#serveGateway();
     }).catch((error) => this.#options.log(logEntry("error", "ports were not changed", { error })));
   }
@@ -169,7 +169,7 @@ class NodeMesh implements MeasuredMesh {
         port: 53,
         zone: {
           routeOf: (app) => this.#services.get(app)?.route,
-          addressOf: (app) => this.#mainPorts.get(app)?.hostname,
+          addressOf: (app) => this.#forReplicas.find((each) => each.app === app)?.hostname,
         },
         resolversFor: (client) => containers.check(client) ? getServers().map(resolverOf) : [],
       });
@@ -206,8 +206,8 @@ class NodeMesh implements MeasuredMesh {
 
   variables(): Promise<Record<string, string>> {
     return this.#changes.run(() =>
-      Object.fromEntries([...this.#mainPorts].map(([app, { hostname, port }]) => [
-        `${app.toUpperCase().replaceAll("-", "_")}_URL`,
+      Object.fromEntries(this.#forReplicas.map(({ app, target, hostname, port }) => [
+        `${app.toUpperCase().replaceAll("-", "_")}_URL${target === undefined ? "" : `_${target}`}`,
         `http://${authorityOf(hostname, port)}`,
       ]))
     );

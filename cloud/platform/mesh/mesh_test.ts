@@ -278,6 +278,20 @@ Deno.test("NAME_URL survives a restart, and moves only if its port is taken", as
   assertEquals(await (await rig.client.request(moved)).text(), "ok");
 });
 
+Deno.test("a further port has a variable of its own, and HTTP passes it unchanged", async () => {
+  await using rig = await Rig.start(2);
+  const replica = await rig.tcpReplica(
+    "node-2",
+    async (client) => await send(client, await next(client)),
+    9090,
+  );
+  rig.update([routeOf("app", [replica], { targets: [8080, 9090] })]);
+  const client = await dialPort(portOf((await rig.mesh().variables()).APP_URL_9090!));
+  await send(client, "GET / HTTP/1.1\r\n\r\n");
+  assertEquals(await rest(client), "GET / HTTP/1.1\r\n\r\n");
+  client.close();
+});
+
 Deno.test("inFlight() reports the requests that entered here", async () => {
   await using rig = await Rig.start(2);
   const release = Promise.withResolvers<void>();
