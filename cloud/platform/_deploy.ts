@@ -101,7 +101,8 @@ export async function rollOut(
     error.message = [error, ...more].map(({ message }) => message).join("\n");
     throw error;
   }
-  const removed = names.find((name) => parts.store.state.apps.get(name)?.isRemoved ?? true);
+  const { apps } = parts.store.state;
+  const removed = names.find((name) => !apps.has(name) || apps.get(name)!.isRemoved);
   if (removed) throw new PlatformError("failed", `${removed} was removed during its update`);
   // An update that has begun meanwhile is somebody else's to wait for.
   const mine = releases.filter(({ app, number }) =>
