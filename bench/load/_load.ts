@@ -48,6 +48,8 @@ export interface WrkOptions {
   seconds: number;
   /** Requests that are sent before the answers are awaited. */
   pipeline?: number;
+  /** The `Host` of the requests. */
+  host?: string;
 }
 
 /** Loads a URL and returns the requests a second; fails on answers other than 2xx and on errors. */
@@ -61,6 +63,7 @@ export async function runWrk(
   options: WrkOptions,
 ): Promise<{ requests: number; perSecond: number }> {
   const args = ["-t1", `-c${options.connections}`, `-d${options.seconds}s`];
+  if (options.host !== undefined) args.push("-H", `Host: ${options.host}`);
   let script: string | undefined;
   if (options.pipeline !== undefined) {
     script = await Deno.makeTempFile({ suffix: ".lua" });

@@ -8,7 +8,7 @@ import type {
 import type { StatusReport } from "../api.ts";
 import type { Traffic } from "./_traffic.ts";
 
-/** What one node has measured. */
+/** The measurements of one node. */
 export interface Reading {
   node: string;
   traffic: Traffic[];

@@ -1,0 +1,84 @@
+/** No request fails while `wrk` posts to an application that dies at once on SIGTERM. */
+import { assert, assertEquals, assertRejects } from "@std/assert";
+import { temporaryFolder } from "../../../_internal/testing/folders.ts";
+import { has } from "../../container/_test_sandbox.ts";
+import { Platform, PlatformError } from "../mod.ts";
+import { until } from "./_test_rig.ts";
+
+const [UPDATES, BROKEN_RELEASES] = Deno.env.has("GROUNDWORK_SOAK") ? [20, 5] : [1, 1];
+/** Each request takes a while, so that a replica always has some. */
+const PROGRAM = `
+const fault = Deno.env.get("FAULT");
+if (fault === "exit") Deno.exit(3);
+Deno.serve({ hostname: "127.0.0.1", port: +Deno.env.get("PORT") }, async (request) => {
+  if (fault === "unhealthy") return new Response("", { status: 500 });
+  if (request.method === "POST" && await request.text() !== "order") return new Response("", { status: 400 });
+  await new Promise((resolve) => setTimeout(resolve, 40));
+  return new Response(Deno.env.get("VERSION"));
+});`;
+
+function startWrk(url: string, script: string): { stop(): Promise<string> } {
+  const args = ["-t1", "-c8", "-d1h", "--timeout=60s", "-H", "Host: app.local", "-s", script, url];
+  const child = new Deno.Command("wrk", { args, stdin: "null", stdout: "piped" }).spawn();
+  return {
+    async stop() {
+      child.kill("SIGINT");
+      return new TextDecoder().decode((await child.output()).stdout);
+    },
+  };
+}
+
+const ignore = !await has("wrk");
+
+Deno.test(
+  `no POST fails in updates, broken releases, scaling and a drain${
+    ignore ? " (ignored: needs wrk)" : ""
+  }`,
+  { ignore },
+  async () => {
+    using folder = temporaryFolder();
+    const { path } = folder;
+    Deno.writeTextFileSync(`${path}/main.js`, PROGRAM);
+    Deno.writeTextFileSync(`${path}/post.lua`, 'wrk.method = "POST"\nwrk.body = "order"\n');
+    await using platform = await Platform.start({ nodes: 3 });
+    await platform.deploy([{
+      name: "app",
+      source: { kind: "folder", path },
+      command: [Deno.execPath(), "run", "-A", "main.js"],
+      health: { path: "/" },
+      replicas: 3,
+    }]);
+    const { nodes } = await platform.status();
+    const loads = nodes.map(({ url }) => startWrk(url, `${path}/post.lua`));
+    let reports: string[];
+    try {
+      await until(async () => (await platform.metrics("app"))[0]!.requestsPerSecond > 0);
+      for (let update = 1; update <= UPDATES; update++) {
+        await platform.deploy([{ name: "app", env: { VERSION: `${update}` } }]);
+      }
+      for (let release = 0; release < BROKEN_RELEASES; release++) {
+        const env = { FAULT: release % 2 === 0 ? "exit" : "unhealthy" };
+        await assertRejects(
+          () => platform.deploy([{ name: "app", env, timeoutMs: 3_000 }]),
+          PlatformError,
+        );
+      }
+      for (const replicas of [5, 1, 3]) await platform.scale("app", replicas);
+      await platform.drain("node-2");
+    } finally {
+      reports = await Promise.all(loads.map((load) => load.stop()));
+    }
+    for (const report of reports) {
+      assert(/ [1-9]\d* requests in/.test(report) && !/Non-2xx|Socket errors/.test(report), report);
+    }
+    const { ready, replicas } = (await platform.status()).apps[0]!;
+    assertEquals([ready, replicas.some(({ node }) => node === "node-2")], [3, false]);
+    const failed = (await platform.releases("app")).filter(({ state }) => state === "failed");
+    assertEquals(failed.length, BROKEN_RELEASES);
+    console.log(
+      `${
+        reports.map((report) => /(\d+) requests in/.exec(report)![1]).join(" + ")
+      } POSTs, none failed`,
+    );
+  },
+);
