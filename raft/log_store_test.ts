@@ -2,7 +2,7 @@ import { promisify } from "node:util";
 import { assertEquals } from "@std/assert";
 import { DurableLogStore } from "./_log_store.ts";
 import { SimulatedDisk } from "./simulation/_disk.ts";
-import { Random } from "./simulation/_random.ts";
+import { Random } from "../_internal/random.ts";
 import { EMPTY_CONF_STATE, type Entry, NO_BYTES } from "./types.ts";
 
 Deno.test("a write that is torn while a snapshot replaces the log commits none of the replaced entries", async () => {

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { RaftError } from "./errors.ts";
 import { SimulatedDisk } from "./simulation/_disk.ts";
-import { Random } from "./simulation/_random.ts";
+import { Random } from "../_internal/random.ts";
 import type { Entry } from "./types.ts";
 import { type WalContents, WriteAheadLog } from "./_wal.ts";
 

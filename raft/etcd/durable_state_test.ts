@@ -5,7 +5,7 @@ import { dirname } from "@std/path";
 import { Database, MemoryFileSystem } from "../../kv/mod.ts";
 import { etcdApi } from "./_etcd_api.ts";
 import { RaftError } from "../errors.ts";
-import { Random } from "../simulation/_random.ts";
+import { Random } from "../../_internal/random.ts";
 import { bytes, connect, temporaryFolder, withServer } from "../testdata/cluster.ts";
 import OLD_FOLDERS from "../testdata/folders_without_database.json" with { type: "json" };
 import { eventually } from "../testdata/processes.ts";

@@ -1,5 +1,5 @@
 import { assertEquals } from "@std/assert";
-import { Random } from "../simulation/_random.ts";
+import { Random } from "../../_internal/random.ts";
 import { bytes, temporaryFolder } from "../testdata/cluster.ts";
 import { EtcdMember, restoreBackup } from "./mod.ts";
 

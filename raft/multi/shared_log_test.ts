@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertThrows } from "@std/assert";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import { RaftError } from "../errors.ts";
-import { Random } from "../simulation/_random.ts";
+import { Random } from "../../_internal/random.ts";
 import type { Entry } from "../types.ts";
 import { SharedLog } from "./_shared_log.ts";
 

@@ -7,7 +7,7 @@ import type { SimulatedDisk } from "./_disk.ts";
 import { FAULTS } from "./_faults.ts";
 import { SimulatedMember, type Surroundings } from "./_member.ts";
 import { type Envelope, SimulatedNetwork } from "./_network.ts";
-import { Random } from "./_random.ts";
+import { Random } from "../../_internal/random.ts";
 import { type Command, registerModel } from "./_register_machine.ts";
 import {
   checkLinearizability,

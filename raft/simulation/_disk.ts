@@ -4,7 +4,7 @@
  * have reached it. Names are durable in the order of their changes, as in a journal.
  */
 import type { Disk, DiskFile, Synced } from "../disk.ts";
-import type { Random } from "./_random.ts";
+import type { Random } from "../../_internal/random.ts";
 
 const SECTOR_BYTES = 512;
 

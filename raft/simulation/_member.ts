@@ -8,7 +8,7 @@ import { Replica, type ReplicaOptions } from "../_replica.ts";
 import type { Clock } from "./_clock.ts";
 import { SimulatedDisk } from "./_disk.ts";
 import type { Envelope } from "./_network.ts";
-import type { Random } from "./_random.ts";
+import type { Random } from "../../_internal/random.ts";
 import { RegisterMachine } from "./_register_machine.ts";
 import type { Entry, MemberId } from "../types.ts";
 

@@ -1,7 +1,7 @@
 /** A network that delays, loses, repeats and reorders messages, and can be cut between any two members. */
 import type { MemberId, Message } from "../types.ts";
 import type { Clock } from "./_clock.ts";
-import type { Random } from "./_random.ts";
+import type { Random } from "../../_internal/random.ts";
 
 /** A message with the roster of its sender. */
 export interface Envelope {

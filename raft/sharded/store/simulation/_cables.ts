@@ -1,6 +1,6 @@
 import { sleep } from "../../../../_internal/time.ts";
 import { CallError, type Channel, type Greeting, type Network } from "../../../multi/network.ts";
-import type { Random } from "../../../simulation/_random.ts";
+import type { Random } from "../../../../_internal/random.ts";
 import type { Process } from "./_process.ts";
 
 const RESEND_MS = 200;

@@ -1,7 +1,7 @@
 import type { FileSystem, StorageFile } from "../../../../_internal/disk/file_system.ts";
 import { MemoryFileSystem } from "../../../../_internal/disk/memory_file_system.ts";
 import { sleep } from "../../../../_internal/time.ts";
-import type { Random } from "../../../simulation/_random.ts";
+import type { Random } from "../../../../_internal/random.ts";
 import type { Row, RowChange, RowStore } from "../_row_store.ts";
 import { compareKeys } from "../_span_map.ts";
 import type { RowIterator } from "../contract.ts";

@@ -1,7 +1,7 @@
 import { equals } from "@std/bytes";
 import { immediate, sleep } from "../../../../_internal/time.ts";
 import { Clock as Agenda } from "../../../simulation/_clock.ts";
-import { Random } from "../../../simulation/_random.ts";
+import { Random } from "../../../../_internal/random.ts";
 import { ClientLinks } from "../_client_links.ts";
 import type { Duty } from "../_running_store.ts";
 import { compareKeys } from "../_span_map.ts";
