@@ -3,6 +3,7 @@ import { writeFileSync } from "node:fs";
 import process from "node:process";
 import { printable, readNumber, UsageError } from "../../_internal/command_line.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
+import { systemClock } from "../../_internal/time.ts";
 import { DEPLOY_OPTIONS, type Parsed, readDeployment, readDuration } from "./_deploy_flags.ts";
 import { eventsText, metricsText, releasesText, replicasText, statusText } from "./_report_text.ts";
 import type { AppReport, ProgressOptions } from "./api.ts";
@@ -23,7 +24,7 @@ export interface Command {
 
 type Call = (client: PlatformClient, options: Required<ProgressOptions>) => Promise<unknown>;
 
-/** What replicas print must not steer the terminal. Colours are all that is let through. */
+/** The output of replicas must not steer the terminal. Colours are all that is let through. */
 function print(line: string): void {
   // deno-lint-ignore no-control-regex -- escape sequences
   console.log(
@@ -151,7 +152,7 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     const query = {
       follow: flags.follow!,
       tail: tail ?? (agoMs === undefined ? 100 : 100_000),
-      ...agoMs !== undefined && { sinceMs: Math.max(0, Date.now() - agoMs) },
+      ...agoMs !== undefined && { sinceMs: Math.max(0, systemClock.now() - agoMs) },
     };
     return async (client, { signal }) => {
       for await (

@@ -109,6 +109,11 @@ export class PlatformNode {
     return `http://${this.#mesh!.addresses.http}`;
   }
 
+  /** Returns the URL that replicas here find in `NAME_URL`, or nothing for a worker or after `node failure`. */
+  async urlOf(app: string): Promise<string | undefined> {
+    return (await this.#mesh?.variables())?.[`${app.toUpperCase().replaceAll("-", "_")}_URL`];
+  }
+
   async #start(): Promise<void> {
     const member = this.#member,
       store = this.#store,

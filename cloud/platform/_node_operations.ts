@@ -133,7 +133,12 @@ export async function removeNode({ store, member }: Parts, name: string): Promis
   await member.remove(name);
   await store.update((state) =>
     !state.nodes.has(name) ? [] : [{
-      changes: [drop("nodes", name), drop("reports", name), ...state.unseat(name)],
+      changes: [
+        drop("nodes", name),
+        drop("reports", name),
+        drop("beats", name),
+        ...state.unseat(name),
+      ],
       event: { app: "", subject: name, kind: "removed", message: "Removed on request" },
     }]
   );

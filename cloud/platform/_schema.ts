@@ -2,8 +2,7 @@
 import { type MessageType, parseProto, type ServiceType } from "../../rpc/protobuf/mod.ts";
 
 const SCHEMA = `syntax = "proto3";
-package groundwork.platform.v1;
-import "google/protobuf/struct.proto";
+package groundwork.platform.v1; import "google/protobuf/struct.proto";
 
 service Platform {
   rpc Upload(stream Chunk) returns (Artifact);

@@ -98,7 +98,7 @@ export interface ReplicaStatus {
   warnings?: string[];
 }
 
-/** What a replica uses at the moment, with its children. */
+/** The usage of a replica at the moment, with its children. */
 export interface Usage {
   id: string;
   /** The average of the last seconds, in cores. */

@@ -9,6 +9,7 @@ import { type ClusterMember, openMember } from "./cluster/member.ts";
 import { POLICY } from "./control/checks.ts";
 import { PLATFORM_LIMITS } from "./limits.ts";
 import { PlatformClient } from "./platform_client.ts";
+import { PlatformError } from "./platform_error.ts";
 
 /** Options of {@linkcode Platform.start}. */
 export interface PlatformOptions {
@@ -64,12 +65,14 @@ async function closeAll(folder: string, running: readonly Running[]): Promise<vo
 export class Platform extends PlatformClient {
   /** The URL of the first node's proxy, which picks the application by the request's `Host`. */
   readonly url: string;
+  readonly #nodes: readonly PlatformNode[];
   readonly #stop: () => Promise<void>;
   #closed: Promise<void> | undefined;
 
-  private constructor(reached: unknown, url: string, stop: () => Promise<void>) {
+  private constructor(reached: unknown, nodes: readonly PlatformNode[], stop: () => Promise<void>) {
     super(reached);
-    this.url = url;
+    this.url = nodes[0]!.httpUrl;
+    this.#nodes = nodes;
     this.#stop = stop;
   }
 
@@ -98,12 +101,14 @@ export class Platform extends PlatformClient {
         const entry: Running = { member };
         running.push(entry);
         entry.node = await PlatformNode.start(member, log);
-        entry.node.finished.then((how) => how === "failed" ? member.close() : undefined).catch(() => {});
+        entry.node.finished.then((how) => how === "failed" ? member.close() : undefined).catch(
+          () => {},
+        );
       }
-      const { member: { address, token }, node } = running[0]!;
+      const { address, token } = running[0]!.member;
       const reached = await PlatformClient.reach({ server: address, token });
       const close = () => void platform.close().catch(() => {});
-      const platform = new Platform(reached, node!.httpUrl, () => {
+      const platform = new Platform(reached, running.map(({ node }) => node!), () => {
         signal?.removeEventListener("abort", close);
         return closeAll(folder, running);
       });
@@ -114,6 +119,19 @@ export class Platform extends PlatformClient {
       await closeAll(folder, running);
       throw error;
     }
+  }
+
+  /**
+   * Returns a URL on which the proxy of a live node serves one application, whatever the `Host`.
+   *
+   * @throws {PlatformError} `not_found` if there is no such application, or if it is a worker.
+   */
+  async urlOf(app: string): Promise<string> {
+    for (const node of this.#nodes) {
+      const url = await node.urlOf(String(app));
+      if (url) return url;
+    }
+    throw new PlatformError("not_found", `There is no application "${app}" that listens`);
   }
 
   /** Stops the replicas and the nodes, and deletes their folder. */

@@ -38,9 +38,10 @@ function demandOf(
         : [];
     });
     if (percents.length === 0) return demands.find(([demand]) => demand > app.wanted);
-    const average = percents.reduce((sum, percent) => sum + percent) / percents.length;
+    const total = percents.reduce((sum, percent) => sum + percent),
+      average = total / percents.length;
     demands.push([
-      serving.length * average / cpuPercent,
+      total / cpuPercent,
       `CPU is at ${Math.round(average)} %, for a goal of ${cpuPercent} %`,
     ]);
   }

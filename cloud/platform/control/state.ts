@@ -52,7 +52,7 @@ export interface Beat {
   problems: string[];
 }
 
-/** What an application should run. */
+/** The release and the count that an application should run. */
 export interface Goal {
   /** 0 for none. */
   release: number;

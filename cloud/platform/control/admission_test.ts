@@ -1,0 +1,117 @@
+import { assertEquals, assertNotEquals, assertThrows } from "@std/assert";
+import { seal, unseal } from "../_secrets.ts";
+import { PlatformError } from "../platform_error.ts";
+import { World } from "./_test_world.ts";
+import { wavesOf } from "./checks.ts";
+
+function deployed(...deployments: Parameters<World["deploy"]>[0][]): World {
+  const world = new World(1, [1_000]);
+  for (const deployment of deployments) {
+    world.deploy(deployment);
+    world.run(20_000);
+  }
+  return world;
+}
+
+Deno.test("what a deployment does not repeat stays, unless it is a manifest's", () => {
+  const first = { name: "web", replicas: 3, env: { A: "1", B: "2" }, domains: ["a.example"] };
+  const { state } = deployed(first, { name: "web", env: { B: null, C: "3" } }, {
+    name: "web",
+    replace: true,
+    env: { D: "4" },
+  });
+  const summary = (
+    number: number,
+  ) => [state.release("web", number)!.settings.env, state.release("web", number)!.settings.domains];
+  assertEquals([summary(2), summary(3)], [[{ A: "1", C: "3" }, ["a.example"]], [{ D: "4" }, []]]);
+  assertEquals(state.apps.get("web")!.wanted, 3);
+});
+
+Deno.test("the same settings in another order make no new release", () => {
+  const { state } = deployed({ name: "web", env: { A: "1", B: "2" }, replace: true }, {
+    name: "web",
+    env: { B: "2", A: "1" },
+    replace: true,
+    replicas: 2,
+  });
+  assertEquals([state.releasesOf("web").length, state.apps.get("web")!.wanted], [1, 2]);
+});
+
+Deno.test("a domain, a port and a volume belong to one application, and the cluster has its limits", () => {
+  const claims = {
+    domains: ["a.example"],
+    ports: [{ published: 5_432, target: 1 }],
+    volumes: [{ name: "data", target: "/d" }],
+  };
+  const world = deployed({ name: "web", ...claims });
+  for (const [field, value] of Object.entries(claims)) {
+    assertThrows(
+      () => world.deploy({ name: "other", [field]: value }),
+      PlatformError,
+      "belongs to web",
+    );
+  }
+  assertThrows(
+    () => world.deploy({ name: "other", autoscaling: { min: 1, max: 1_000 } }),
+    PlatformError,
+    "1001 replicas",
+  );
+  assertThrows(
+    () => world.deploy({ name: "other", env: { A: "a".repeat(70_000) } }),
+    PlatformError,
+    "exceed 65536 bytes",
+  );
+  assertThrows(
+    () => world.deploy({ name: "other", env: { PORT: "3000" } }),
+    PlatformError,
+    "can't set PORT",
+  );
+  assertThrows(() => world.deploy({ name: "web", worker: true }), PlatformError, "has no domains");
+});
+
+Deno.test("a mistake in a deployment is refused by its field's name", () => {
+  const mistakes = {
+    name: "My_App",
+    replica: 2,
+    replicas: "3",
+    env: new Map(),
+    command: "node app.js",
+    memoryBytes: 512,
+    cpus: NaN,
+    domains: ["web.local"],
+    health: { path: "health" },
+    constraints: ["zone"],
+    before: [],
+    dependsOn: ["db"],
+    volumes: [{ name: "data", target: "../data" }],
+    secrets: [{ name: "key", value: new Uint8Array() }],
+    autoscaling: { min: 3, max: 2 },
+    artifact: { kind: "folder", digest: "../x", sizeBytes: 1, name: "" },
+  };
+  for (const [field, value] of Object.entries(mistakes)) {
+    assertThrows(() => wavesOf([{ name: "web", [field]: value }]), PlatformError, `"${field}"`);
+  }
+});
+
+Deno.test("applications are deployed after those that they depend on", () => {
+  const waves = wavesOf([{ name: "web", dependsOn: ["api"] }, { name: "api", dependsOn: ["db"] }, {
+    name: "db",
+  }, { name: "cache" }]);
+  assertEquals(waves.map((wave) => wave.map(({ name }) => name)), [["db", "cache"], ["api"], [
+    "web",
+  ]]);
+  assertThrows(
+    () => wavesOf([{ name: "a", dependsOn: ["b"] }, { name: "b", dependsOn: ["a"] }]),
+    PlatformError,
+    "cycle",
+  );
+});
+
+Deno.test("a secret opens only with the cluster's key, and equal values seal alike", () => {
+  const key = new Uint8Array(32).fill(1),
+    secret = { name: "password", value: Uint8Array.of(1, 2, 3) };
+  const sealed = seal(key, secret);
+  assertEquals([seal(key, secret), [...unseal(key, sealed).value]], [sealed, [1, 2, 3]]);
+  assertNotEquals(seal(key, { ...secret, name: "other" }).sealed, sealed.sealed);
+  assertThrows(() => unseal(new Uint8Array(32), sealed));
+});

@@ -1,0 +1,12 @@
+import { assertEquals } from "@std/assert";
+import { simulate } from "./_test_simulation.ts";
+
+const SEEDS = Deno.env.has("GROUNDWORK_SOAK") ? 10_000 : 30;
+
+Deno.test(`${SEEDS} simulated clusters converge after kills, partitions and pauses`, () => {
+  const seen = new Set<string>();
+  for (let seed = 1; seed <= SEEDS; seed++) for (const kind of simulate(seed)) seen.add(kind);
+  const kinds =
+    "crashed deployed deploying lost placed ready removed returned rolled_back scaled stopping succeeded waiting";
+  assertEquals([...seen].sort(), kinds.split(" "));
+});
