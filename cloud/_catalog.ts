@@ -295,6 +295,12 @@ export const CATALOG: readonly CatalogEntry[] = [
     factory: "containersService",
   },
   {
+    name: "platform",
+    word: "platform",
+    module: new URL("./platform/console/platform_service.ts", import.meta.url),
+    factory: "platformService",
+  },
+  {
     name: "limiter",
     word: "limiter",
     module: new URL("./limiter_service.ts", import.meta.url),

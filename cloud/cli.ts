@@ -41,7 +41,7 @@ Commands:
 All but crawl take --data <folder>, where everything is kept  [default: data]
 
 Services: postgres redis etcd prometheus logs search broker sqlite kv git files
-  grpc denokv containers console
+  grpc denokv containers platform console
 Demonstrations: proxy limiter crawl playground
 
 Options of start:

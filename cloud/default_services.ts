@@ -8,6 +8,7 @@ import { kvService } from "./kv_service.ts";
 import { limiterService } from "./limiter_service.ts";
 import { logsService } from "./logs/logs_service.ts";
 import { ormService } from "./orm_service.ts";
+import { platformService } from "./platform/console/platform_service.ts";
 import { playgroundService } from "./playground_service.ts";
 import { prometheusService } from "./prometheus/prometheus_service.ts";
 import { proxyService } from "./proxy_service.ts";
@@ -97,6 +98,7 @@ export function defaultServices(options: DefaultServicesOptions = {}): Service[]
       ...kafkaPort !== undefined && { kafkaPort },
     }),
     containersService(),
+    platformService(),
     limiterService(),
     crawlService(),
     playgroundService(),

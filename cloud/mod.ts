@@ -30,6 +30,7 @@ export * from "./limiter_service.ts";
 export { loadServices, type ServiceSettings } from "./load_services.ts";
 export * from "./log.ts";
 export * from "./metrics.ts";
+export * from "./platform/console/platform_service.ts";
 export * from "./playground_service.ts";
 export { type PortChoice, PortMemory, type PortProblem } from "./ports.ts";
 export * from "./prometheus/prometheus_service.ts";

@@ -1,5 +1,8 @@
 /** Writes the files of a pushed commit to a folder. */
 import { join } from "@std/path";
+import { createReadStream, createWriteStream } from "node:fs";
+import { mkdir, stat, symlink, writeFile } from "node:fs/promises";
+import { pipeline } from "node:stream/promises";
 import { isWindows } from "../../../_internal/platform.ts";
 import {
   decodeText,
@@ -51,7 +54,7 @@ export async function checkOut(
     if (isGitlinkMode(mode)) throw refuse("submodules are not fetched; commit its files instead");
     const path = join(folder, name), parent = join(path, ".."), content = readBlob(store, id);
     const large = isLinkMode(mode) ? undefined : largeFile(content, gitDir);
-    const size = large === undefined ? content.length : await Deno.stat(large).then(
+    const size = large === undefined ? content.length : await stat(large).then(
       ({ size }) => size,
       () => Promise.reject(refuse("Git LFS has not uploaded it; run git lfs push --all")),
     );
@@ -59,15 +62,15 @@ export async function checkOut(
     if (sizeBytes > PLATFORM_LIMITS.releaseBytes) {
       throw tooLarge(`${PLATFORM_LIMITS.releaseBytes} bytes`);
     }
-    if (!made.has(parent)) await Deno.mkdir(parent, { recursive: true });
+    if (!made.has(parent)) await mkdir(parent, { recursive: true });
     made.add(parent);
     if (isLinkMode(mode)) {
       links.push([new TextDecoder().decode(content), path]);
       continue;
     }
-    const data = large === undefined ? content : (await Deno.open(large)).readable;
-    const options = { createNew: true, mode: mode === MODE_EXECUTABLE ? 0o755 : 0o644 };
-    await Deno.writeFile(path, data, options);
+    const options = { flag: "wx", mode: mode === MODE_EXECUTABLE ? 0o755 : 0o644 };
+    await writeFile(path, large === undefined ? content : "", options);
+    if (large !== undefined) await pipeline(createReadStream(large), createWriteStream(path));
   }
-  for (const [target, path] of links) await Deno.symlink(target, path);
+  for (const [target, path] of links) await symlink(target, path);
 }

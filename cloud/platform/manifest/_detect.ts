@@ -35,9 +35,6 @@ export async function detect(
   const compose = COMPOSE_NAMES.find((file) => files.find(file, "file"));
   if (compose !== undefined) {
     say(`Found ${compose}`);
-    const override = COMPOSE_NAMES.map((file) => file.replace(".", ".override."))
-      .find((file) => files.find(file, "file"));
-    if (override !== undefined) say(`${override} is taken to be for development, and is not read`);
     return await readCompose(path, { env: {}, root: path, warn: say });
   }
   if (files.find("Dockerfile", "file")) {

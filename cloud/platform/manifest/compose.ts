@@ -26,7 +26,7 @@ export interface ComposeOptions {
   env: Readonly<Record<string, string | undefined>>;
   /** A folder that no path or link may lead out of. Messages name files from there. */
   root?: string;
-  /** Receives a line about each variable that is used but not set. */
+  /** Receives a line about each variable that is used but not set, and about an override file. */
   warn?: (line: string) => void;
 }
 
@@ -323,6 +323,9 @@ export async function readCompose(
     const inFolder = new Files(path, options.root);
     const name = COMPOSE_NAMES.find((name) => inFolder.find(name, "file"));
     if (name === undefined) throw new PlatformError("not_found", `${path} has no compose.yaml`);
+    const override = COMPOSE_NAMES.map((name) => name.replace(".", ".override."))
+      .find((name) => inFolder.find(name, "file"));
+    if (override) options.warn?.(`${override} is taken to be for development, and is not read.`);
     path = join(path, name);
   }
   const { file, files, scope } = open(path, options);

@@ -158,7 +158,10 @@ export function createGitOps({ folder, api, log }: GitOpsOptions): GitOps {
     const band = new SideBand(request, signal);
     const done = queue.turn.run(() => {
       queue.band = band;
-      return band.finish(() => host(band.request));
+      // Someone who has given up waiting does not expect a deploy.
+      return band.finish(async () =>
+        request.signal.aborted ? new Response(null, { status: 408 }) : await host(band.request)
+      );
     }).finally(() => {
       queue.pushes.delete(done);
       if (queue.pushes.size === 0) queues.delete(name);
