@@ -357,9 +357,11 @@ export class MultiRaft {
     this.#outgoing.tick();
     if (ticks % SNAPSHOT_RETRY_TICKS === 0) this.#refused.clear();
     if (ticks % 10 === 0) {
-      for (const group of this.#groups.values()) {
-        const isDue = (ticks / 10 + group.id) % (ROUND_TICKS / 10) === 0;
-        if (isDue && group.isAsleep && !group.isLeader) group.askForLeader();
+      // By id, since reading a thousand idle groups costs a cache miss each.
+      for (const id of this.#groups.keys()) {
+        if ((ticks / 10 + id) % (ROUND_TICKS / 10) !== 0) continue;
+        const group = this.#groups.get(id)!;
+        if (group.isAsleep && !group.isLeader) group.askForLeader();
       }
     }
     for (const group of this.#awake) {

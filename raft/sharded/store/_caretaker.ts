@@ -23,6 +23,8 @@ import { compareKeys, contains, keyBytes, keyText } from "./_span_map.ts";
 import { keyOf, rowOf, rowsOf } from "./row_keys.ts";
 import type { StoreSettings } from "./settings.ts";
 
+/** Without requests, only a change of leader can bring work, so only one in so many looks reads all regions. */
+const IDLE_LOOKS = 5;
 const HOT_LOOKS = 10;
 const SAMPLES = 64;
 const SCAN_STEP_BYTES = 2 ** 20;
@@ -49,6 +51,7 @@ export class Caretaker {
   readonly #options: CaretakerOptions;
   readonly #loads = new Map<Region, Load>();
   #lookedMs: number;
+  #idleLooks = 0;
   #isTending = false;
 
   constructor(options: CaretakerOptions) {
@@ -79,6 +82,7 @@ export class Caretaker {
     const { runtime, settings } = this.#options;
     const elapsedMs = runtime.clock.monotonic() - this.#lookedMs;
     this.#lookedMs += elapsedMs;
+    if (this.#loads.size === 0 && ++this.#idleLooks % IDLE_LOOKS !== 0) return;
     for (const [region, load] of this.#loads) {
       load.perSecond = Math.round(load.requests * 1000 / Math.max(1, elapsedMs));
       load.hotLooks = load.perSecond >= settings.regionLoad ? load.hotLooks + 1 : 0;
