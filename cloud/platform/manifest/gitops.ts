@@ -4,6 +4,7 @@
  * The folder has `repositories/NAME.git`, which are bare Git repositories, and during a deploy `checkouts/NAME`.
  */
 import { join, resolve } from "@std/path";
+import { mkdir, rm } from "node:fs/promises";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { type Log, logEntry } from "../../../_internal/log.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
@@ -51,12 +52,6 @@ function defaultBranch(repository: Repository, commands: readonly PushCommand[])
     .find((name) => name && (pushed.includes(name) || repository.refs.id(name) !== undefined));
 }
 
-async function removeAll(path: string): Promise<void> {
-  await Deno.remove(path, { recursive: true }).catch((error) => {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  });
-}
-
 /**
  * Hosts repositories and deploys each push to a default branch before the branch moves, so that a deploy that fails
  * also fails the push. The pushes to one repository take turns.
@@ -81,14 +76,14 @@ export function createGitOps({ folder, api, log }: GitOpsOptions): GitOps {
       .replace(/\p{C}/gu, " ").trim();
     const path = join(checkouts, name);
     say(`Deploying ${note}`);
-    await removeAll(path);
+    await rm(path, { recursive: true, force: true });
     try {
-      await Deno.mkdir(path);
+      await mkdir(path);
       await checkOut(store, commit, join(root, `${name}.git`), path);
       const deployments = (await detect(name, path, say)).map((one) => ({ ...one, note }));
       await api.deploy(deployments, { progress: say, signal });
     } finally {
-      await removeAll(path);
+      await rm(path, { recursive: true, force: true });
     }
   }
 
