@@ -1,4 +1,4 @@
-/** What a host needs of a driver. */
+/** The interface between a host and its driver. */
 import { isWindows } from "../../../_internal/platform.ts";
 import type { Assignment, ContainerNetwork, Listener } from "../contract.ts";
 import type { ReleaseSettings, Secret } from "../spec.ts";

@@ -17,7 +17,7 @@ const FILE_BYTES = 4 << 20, FILES = 32;
 /**
  * Returns the script, whose arguments are the folder of its files and the command. `dd` passes on each read at once.
  * Shells drop variables with names such as `a.b`, so those come as the values of `carriers`. macOS hides a shell's
- * environment, so the run's mark is in the script too.
+ * environment, so the run's mark is in the script too. A numbered file shows that the copying half ignores SIGTERM.
  */
 export function keeperScript(mark: string, carriers: readonly string[]): string {
   const env = carriers.map((name) => ` "$${name}"`).join("");
@@ -26,7 +26,8 @@ export function keeperScript(mark: string, carriers: readonly string[]): string 
   trap _stops=1 TERM
   (shift; exec ${env && `/usr/bin/env${env} `}"$@") </dev/null 2>&1
   echo $? 1<>"$1/exit"; exec >/dev/null; PATH=/usr/bin:/bin:$PATH
-  [ "$_stops" ] || { kill -TERM 0; sleep 1; kill -KILL 0; }
+  set -- "$1"/[0-9]*
+  [ "$_stops" ] || { [ ! -e "$1" ] || kill -TERM 0; sleep 1; kill -KILL 0; }
 } | {
   trap '' TERM; PATH=/usr/bin:/bin:$PATH; n=0
   while :; do
@@ -68,7 +69,7 @@ function keep(folder: string, program: string, args: string[]): void {
   child.on("exit", (code) => setTimeout(end, 1_000, code ?? 1));
 }
 
-if (process.argv[2] === "--keep") {
-  const [, folder, program, ...args] = process.argv.slice(3);
+if (import.meta.main) {
+  const [_mark, folder, program, ...args] = process.argv.slice(2);
   process.stdin.once("data", () => keep(folder!, program!, args));
 }

@@ -6,7 +6,7 @@
 import type { Log } from "../../../_internal/log.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
 import { sleep, systemClock } from "../../../_internal/time.ts";
-import type { LogStore } from "../../../kv/logs/log_store.ts";
+import type { LogStore } from "../../../kv/logs/mod.ts";
 import type { LogQuery, ReplicaLine } from "../contract.ts";
 import type { OutputFiles } from "./_driver.ts";
 import { messageOf, removeTree, statOf, textOf } from "./_files.ts";

@@ -88,7 +88,6 @@ function spawnKeeper(folder: string, command: string[], { env, mark }: Handle): 
     : [
       process.execPath,
       ...process.versions.deno ? denoArguments(module.href) : [fileURLToPath(module)],
-      "--keep",
       mark,
     ];
   return spawn(program!, [...args, `${folder}/output`, ...command], {
