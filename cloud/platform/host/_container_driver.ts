@@ -286,7 +286,7 @@ export class ContainerDriver implements Runner {
         Memory: settings.memoryBytes,
         NanoCpus: Math.round(settings.cpus * 1e9),
         Ulimits: [{ Name: "nofile", Soft: openFilesLimit(), Hard: openFilesLimit() }],
-        LogConfig: { Config: { "max-size": "2m", "max-file": "32" } },
+        LogConfig: { Config: { "max-size": "1m", "max-file": "64" } },
         PortBindings: Object.fromEntries(
           targets.map((port) => [`${port}/tcp`, [{ HostIp: this.#host }]]),
         ),

@@ -13,7 +13,9 @@ import { messageOf, removeTree, statOf, textOf } from "./_files.ts";
 import { numbersIn, type Position, readOutput } from "./_output.ts";
 
 const RETENTION = { retentionMs: 7 * 86_400_000, retentionBytes: 2 ** 30 };
-const BYTES_PER_SECOND = 128 * 1_024, BURST_BYTES = 8 << 20, LAST_BYTES = 65_536;
+const BYTES_PER_SECOND = 128 * 1_024, BURST_BYTES = 8 << 20;
+/** The newest output that is kept of a flood: each second, and when the run has ended. */
+const LEAST_BYTES = 4_096, LAST_BYTES = 32_768;
 const IDLE_POLL_MS = 1_000, BUSY_POLL_MS = 100;
 
 interface Owner {
@@ -66,53 +68,61 @@ class Collector {
   }
 
   /** Stores what is new, and tells whether there was any. */
-  poll(isLast = false): Promise<boolean> {
+  poll(hasEnded = false): Promise<boolean> {
     return this.#lock.run(async () => {
-      const { id, app, name } = this.#owner, { folder, prefix, decode } = this.#files;
-      const nowMs = systemClock.monotonic();
-      if (!isLast && nowMs - this.#floodedMs < IDLE_POLL_MS) return false;
+      const nowMs = systemClock.monotonic(), before = this.#position;
+      if (!hasEnded && nowMs - this.#floodedMs < IDLE_POLL_MS) return false;
       const earnedBytes = (nowMs - this.#readMs) / 1_000 * BYTES_PER_SECOND;
       this.#allowanceBytes = Math.min(BURST_BYTES, this.#allowanceBytes + earnedBytes);
       this.#readMs = nowMs;
-      const allowanceBytes = this.#allowanceBytes + (isLast ? LAST_BYTES : 0);
-      const read = () => readOutput(this.#files, this.#position, allowanceBytes, isLast);
-      const isLost = statOf(`${folder}/lost`) !== undefined;
-      let batch = read();
-      if (!batch.lines.length && !batch.droppedBytes && !batch.missedFiles && !isLost) return false;
-      const store = await this.#open();
-      if (!this.#isRecovered) {
-        const before = this.#position, query = selector({ app, id });
-        for await (const [last] of store.search({ query, newestFirst: true, limit: 1 })) {
-          if (last?.type === "line") this.#advance(last.fields?.at ?? "");
-        }
-        this.#isRecovered = true;
-        if (this.#position !== before) batch = read();
-      }
-      const { lines, position, droppedBytes, missedFiles } = batch;
-      const time = lines[0]?.time ??
-        (position.timeMs = Math.max(position.timeMs, systemClock.now()));
-      const notes = [
-        isLost && "Some output was dropped: the disk was full",
-        missedFiles > 0 && "Some output was dropped: it was overwritten before the node read it",
-        droppedBytes > 0 &&
-        `${droppedBytes} bytes of output were dropped: the limit is ${
-          BYTES_PER_SECOND / 1_024
-        } KiB a second`,
-      ].flatMap((note) => note ? [{ time, line: `groundwork: ${note}` }] : []);
-      const all = [...notes, ...lines], at = JSON.stringify(position);
-      if (all.length === 0) return false;
-      if (droppedBytes > 0) this.#floodedMs = nowMs;
-      Object.assign(all.at(-1)!, { metadata: { at } });
-      await store.write({ app, source: name, id }, all);
-      this.#allowanceBytes = Math.max(0, this.#allowanceBytes - batch.costBytes);
-      this.#position = position;
-      Deno.writeTextFileSync(this.#path, at, { mode: 0o600 });
-      if (isLost) await removeTree(`${folder}/lost`);
-      for (const number of decode ? [] : numbersIn(this.#files)) {
-        if (number < position.file) await removeTree(`${folder}/${prefix}${number}`);
-      }
-      return true;
+      while (await this.#step(hasEnded));
+      return this.#position !== before;
     });
+  }
+
+  /** Tells whether there is more. */
+  async #step(hasEnded: boolean): Promise<boolean> {
+    const { id, app, name } = this.#owner, { folder, prefix, decode } = this.#files;
+    const allowanceBytes = Math.max(this.#allowanceBytes, hasEnded ? LAST_BYTES : LEAST_BYTES);
+    const { lines, position, costBytes, droppedBytes, missedFiles, hasMore } = readOutput(
+      this.#files,
+      this.#position,
+      allowanceBytes,
+      hasEnded,
+    );
+    const isLost = statOf(`${folder}/lost`) !== undefined;
+    const notes = [
+      isLost && "Some output was dropped: the disk was full",
+      missedFiles > 0 && "Some output was dropped: it was overwritten before the node read it",
+      droppedBytes > 0 &&
+      `${droppedBytes} bytes of output were dropped: the limit is ${
+        BYTES_PER_SECOND / 1_024
+      } KiB a second`,
+    ].filter((note) => note !== false);
+    if (lines.length + notes.length === 0) return false;
+    const store = await this.#open();
+    if (!this.#isRecovered) {
+      const query = selector({ app, id });
+      for await (const [last] of store.search({ query, newestFirst: true, limit: 1 })) {
+        if (last?.type === "line") this.#advance(last.fields?.at ?? "");
+      }
+      return this.#isRecovered = true;
+    }
+    if (lines.length === 0) position.timeMs = Math.max(position.timeMs, systemClock.now());
+    const time = lines[0]?.time ?? position.timeMs, at = JSON.stringify(position);
+    const all = [...notes.map((note) => ({ time, line: `groundwork: ${note}` })), ...lines];
+    Object.assign(all.at(-1)!, { metadata: { at } });
+    if (droppedBytes > 0) this.#floodedMs = systemClock.monotonic();
+    await store.write({ app, source: name, id }, all);
+    this.#allowanceBytes = Math.max(0, this.#allowanceBytes - costBytes);
+    const isNextFile = position.file !== this.#position.file;
+    this.#position = position;
+    if (isLost) await removeTree(`${folder}/lost`);
+    for (const number of isNextFile && !decode ? numbersIn(this.#files) : []) {
+      if (number < position.file) await removeTree(`${folder}/${prefix}${number}`);
+    }
+    await Deno.writeTextFile(this.#path, at, { mode: 0o600 });
+    return hasMore;
   }
 }
 

@@ -24,9 +24,14 @@ export interface Batch {
   droppedBytes: number;
   /** The files that were rotated away unread. */
   missedFiles: number;
+  hasMore: boolean;
 }
 
+type Piece = { timeMs: number; bytes: Uint8Array };
+
 const MAX_LINE_BYTES = 16_384;
+/** A backlog is stored in steps, since the node's proxy waits meanwhile. A step has room for a line. */
+const STEP_BYTES = 32_768, MAX_RECORD_BYTES = 65_536 + 16;
 /** Counted for each line beside its text, since many short lines are more work than few long ones. */
 const LINE_COST_BYTES = 64;
 
@@ -50,12 +55,25 @@ function readRange(path: string, from: number, to: number): Uint8Array {
   return bytes.subarray(0, length);
 }
 
-/** Reads what is new. Beyond the allowance it keeps the end, which tells why a program has crashed. */
+/** Returns the end of the line that begins at `start`, after its line feed, or `start` if it is unfinished. */
+function lineEnd(bytes: Buffer, start: number, isLast: boolean): number {
+  const feed = bytes.subarray(start, start + MAX_LINE_BYTES + 1).indexOf(10);
+  if (feed >= 0) return start + feed + 1;
+  if (bytes.length - start <= MAX_LINE_BYTES) return isLast ? bytes.length : start;
+  let end = start + MAX_LINE_BYTES;
+  for (let back = 0; back < 3 && (bytes[end]! & 0xc0) === 0x80; back++) end--;
+  return end;
+}
+
+/**
+ * Reads the next step of what is new. If more than the allowance waits, it skips to the end, which tells why a
+ * program has crashed.
+ */
 export function readOutput(
   files: OutputFiles,
   from: Position,
   allowanceBytes: number,
-  isLast: boolean,
+  hasEnded: boolean,
 ): Batch {
   const position = { ...from }, nowMs = systemClock.now();
   const unread = numbersIn(files).filter((number) => number >= from.file).flatMap((number) => {
@@ -63,43 +81,46 @@ export function readOutput(
     const start = number === from.file ? from.offset : 0, timeMs = info?.mtime?.getTime() ?? nowMs;
     return info ? [{ number, path, start, end: Math.max(start, info.size), timeMs }] : [];
   });
-  const missedFiles = unread.length > 0 ? unread.at(-1)!.number - from.file + 1 - unread.length : 0;
-  let leftBytes = unread.reduce((sum, { start, end }) => sum + end - start, 0), droppedBytes = 0;
-  const rest = Buffer.from(from.rest, "base64");
-  const pieces: { timeMs: number; bytes: Uint8Array }[] = [{ timeMs: from.timeMs, bytes: rest }];
+  const missedFiles = (unread[0]?.number ?? from.file) - from.file;
+  const unreadBytes = unread.reduce((sum, { start, end }) => sum + end - start, 0);
+  const pieces: Piece[] = [{ timeMs: from.timeMs, bytes: Buffer.from(from.rest, "base64") }];
+  let excess = Math.max(0, Math.floor(unreadBytes - allowanceBytes));
+  let droppedBytes = 0, roomBytes = STEP_BYTES;
   for (const { number, path, start, end, timeMs } of unread) {
-    const excess = Math.max(0, Math.floor(leftBytes - allowanceBytes));
-    const isWhole = excess >= end - start && number !== unread.at(-1)!.number;
-    // Records can only be read from their start.
-    const first = isWhole ? end : files.decode ? start : Math.min(start + excess, end);
-    const bytes = first < end ? readRange(path, first, end) : new Uint8Array();
-    const [records, length] = files.decode?.(bytes) ?? [[{ timeMs, bytes }], bytes.length];
-    for (const record of records) pieces.push(record);
+    if (roomBytes <= 0) break;
+    const skipTo = Math.min(start + excess, end);
+    excess -= skipTo - start;
+    // Records can only be found from a known start.
+    const first = files.decode && skipTo < end ? start : skipTo;
+    const last = Math.min(end, skipTo + roomBytes + (files.decode ? MAX_RECORD_BYTES : 0));
+    const bytes = first < last ? readRange(path, first, last) : new Uint8Array();
     droppedBytes += first - start;
-    leftBytes -= end - start;
-    Object.assign(position, { file: number, offset: first + length });
+    Object.assign(position, { file: number, offset: first });
+    for (const piece of files.decode?.(bytes)[0] ?? [{ timeMs, bytes }]) {
+      if (roomBytes <= 0) break;
+      position.offset = first + piece.bytes.byteOffset + piece.bytes.length;
+      if (position.offset <= skipTo) droppedBytes += piece.bytes.length;
+      else roomBytes -= pieces[pieces.push(piece) - 1]!.bytes.length;
+    }
+    if (position.offset < end) break;
   }
-  const all = Buffer.concat(pieces.map(({ bytes }) => bytes));
-  let end = isLast ? all.length : all.lastIndexOf(10) + 1;
-  if (all.length - end > MAX_LINE_BYTES) end = all.length;
-  position.rest = all.toString("base64", end);
+  const all = Buffer.concat(pieces.map(({ bytes }) => bytes)), hasMore = roomBytes <= 0;
+  // The line in which a gap ends is dropped too.
+  const restBytes = pieces[0]!.bytes.length;
+  let start = droppedBytes + missedFiles > 0 ? all.indexOf(10, restBytes) + 1 || restBytes : 0;
+  droppedBytes += start;
   const lines: Batch["lines"] = [];
-  let costBytes = 0, piece = pieces.length, pieceStart = all.length;
-  while (end > 0) {
-    const textEnd = all[end - 1] === 10 ? end - 1 : end;
-    const start = textEnd === 0 ? 0 : all.lastIndexOf(10, textEnd - 1) + 1;
-    const keptEnd = Math.min(textEnd, start + MAX_LINE_BYTES);
-    if (costBytes + end - start + LINE_COST_BYTES > allowanceBytes) break;
+  let piece = 0, pieceEnd = restBytes, costBytes = 0;
+  for (let end; (end = lineEnd(all, start, hasEnded && !hasMore)) > start; start = end) {
+    while (pieceEnd < end) pieceEnd += pieces[++piece]!.bytes.length;
+    // A clock that is set back must not change the order of one replica's lines.
+    position.timeMs = Math.max(position.timeMs, Math.floor(pieces[piece]!.timeMs));
+    lines.push({
+      time: position.timeMs,
+      line: all.toString("utf8", start, end).replace(/\r?\n$/, ""),
+    });
     costBytes += end - start + LINE_COST_BYTES;
-    while (pieceStart >= end) pieceStart -= pieces[--piece]!.bytes.length;
-    const cut = keptEnd < textEnd ? `… (${textEnd - keptEnd} more bytes)` : "";
-    const line = all.toString("utf8", start, keptEnd).replace(/\r$/, "") + cut;
-    lines.push({ time: Math.floor(pieces[piece]!.timeMs), line });
-    end = start;
   }
-  // A clock that is set back must not change the order of one replica's lines.
-  for (const entry of lines.reverse()) {
-    position.timeMs = entry.time = Math.max(entry.time, position.timeMs);
-  }
-  return { lines, position, costBytes, droppedBytes: droppedBytes + end, missedFiles };
+  position.rest = all.toString("base64", start);
+  return { lines, position, costBytes, droppedBytes, missedFiles, hasMore };
 }

@@ -29,15 +29,18 @@ Deno.test("`readOutput()` gives the same lines wherever writes and files end", (
   }
 });
 
-Deno.test("`readOutput()` cuts long lines, keeps the end of a flood, and counts what is gone", () => {
+Deno.test("`readOutput()` splits long lines, keeps the end of a flood, and counts what is gone", () => {
   using folder = temporaryFolder();
   const files = { folder: folder.path, prefix: "" };
-  Deno.writeTextFileSync(`${folder.path}/2`, `${"x".repeat(20_000)}\n`);
-  Deno.writeTextFileSync(`${folder.path}/3`, "a\nb\n");
-  assertEquals(
-    readOutput(files, START, 1e6, false).lines[0]!.line,
-    `${"x".repeat(16_384)}… (3616 more bytes)`,
-  );
-  const { lines, droppedBytes, missedFiles } = readOutput(files, START, 100, false);
-  assertEquals([lines.map(({ line }) => line), droppedBytes, missedFiles], [["b"], 20_003, 2]);
+  Deno.writeTextFileSync(`${folder.path}/2`, `${"€".repeat(6_000)}\n`);
+  Deno.writeTextFileSync(`${folder.path}/3`, "aaa\nb\n");
+  const whole = readOutput(files, { ...START, file: 2 }, 1e6, false);
+  assertEquals(whole.lines.map(({ line }) => line), [
+    "€".repeat(5_461),
+    "€".repeat(539),
+    "aaa",
+    "b",
+  ]);
+  const { lines, droppedBytes, missedFiles } = readOutput(files, START, 4, false);
+  assertEquals([lines.map(({ line }) => line), droppedBytes, missedFiles], [["b"], 18_005, 2]);
 });
