@@ -104,10 +104,13 @@ async function readState(
     // "0" follows the slash that ends the prefix.
     const entries = await etcd.list({ from, to: `${prefix.slice(0, -1)}0` }, options);
     if (entries.length === 0) return { pages, digests, isStale };
-    pages.push(entries.map(({ name, value }) => [
-      name.slice(prefix.length),
-      Buffer.from(value).toString("base64"),
-    ]));
+    // A key with a lease stands for a running process. Restored without it, a lock would be held for ever.
+    pages.push(
+      entries.filter(({ lease }) => lease === 0n).map(({ name, value }) => [
+        name.slice(prefix.length),
+        Buffer.from(value).toString("base64"),
+      ]),
+    );
     for (const entry of entries.filter(({ name }) => name.startsWith(`${prefix}releases/`))) {
       digests.add((entry.json() as { artifact: { digest: string } }).artifact.digest);
     }
@@ -219,7 +222,7 @@ export async function loadBackup(
   makePrivateFolder(`${folder}/artifacts`);
   await readBackup(path, {
     async page(page) {
-      // One at a time, since a page of large releases is more than etcd takes in a request.
+      // Not in a transaction, since a page of large releases is more than etcd takes in a request.
       const kept = page.filter(([key]) => !TRANSIENT.test(key));
       await Promise.all(
         kept.map(([key, value]) => etcd.put(prefix + key, Buffer.from(value, "base64"))),

@@ -59,7 +59,11 @@ function start({ folder, file, tls, log }: EtcdHome, who: EtcdServerOptions): Pr
     electionMs: 600,
     autoCompaction: { revisions: 2_000 },
     limits: { maxTxnOperations: 2_048, maxRequestBytes: 8 * 2 ** 20 },
-    log: (entry) => entry.level === "debug" || log(entry),
+    log(entry) {
+      const isRoutine = entry.level === "debug" ||
+        entry.level === "info" && !/leader/.test(entry.message);
+      if (!isRoutine) log(entry);
+    },
   });
 }
 
@@ -124,10 +128,11 @@ export async function resumeEtcd(home: EtcdHome): Promise<EtcdServer> {
 
 /** Records the address of a member that is alone, which is the only kind that can move. */
 export async function moveEtcd({ member }: EtcdServer, file: NodeFile): Promise<void> {
-  const [only, other] = await listMembers(member);
+  const { id: ID } = member.node;
+  const own = (await listMembers(member)).find((listed) => listed.ID === ID);
   const peerURLs = [peerUrlOf(file)];
-  if (only === undefined || other !== undefined || only.peerURLs[0] === peerURLs[0]) return;
-  await retry(() => member.call("Cluster", "memberUpdate", { ID: only.ID, peerURLs }));
+  if (present(file.members).length > 1 || own?.peerURLs[0] === peerURLs[0]) return;
+  await retry(() => member.call("Cluster", "memberUpdate", { ID, peerURLs }));
 }
 
 /** Adds this node to etcd as a learner, which has no vote to lose, and waits until it has caught up. */

@@ -63,7 +63,8 @@ export interface NodeFile extends Omit<MemberRecord, "hasSeat" | "state"> {
   settings: Record<string, unknown>;
 }
 
-const BEFORE_A_NODE = ["node.lock", "node.log", "node.log.1", "lost+found", ".deno"];
+const TEMPORARY = /^(?:backup-.*|restore)\.temp$|\.temp-[\da-f]{8}$/;
+const BEFORE_A_NODE = ["node.lock", "node.log", "node.log.1", "lost+found"];
 
 /** Returns undefined for a folder without a node. */
 export function readNodeFile(folder: string): NodeFile | undefined {
@@ -102,7 +103,7 @@ export function prepareFolder(folder: string): void {
   );
 }
 
-/** Takes a folder for this process, and clears what a first start that did not finish has left. */
+/** Takes a folder for this process, and clears what a process that was cut short has left. */
 export function ownFolder(folder: string): StorageLock {
   prepareFolder(folder);
   const lock = lockFile(`${folder}/node.lock`);
@@ -112,9 +113,11 @@ export function ownFolder(folder: string): StorageLock {
   }
   try {
     if (!fs.existsSync(`${folder}/node.json`)) {
-      fs.chmodSync(folder, 0o700);
       fs.writeFileSync(`${folder}/unfinished`, "", { mode: 0o600 });
       fs.rmSync(`${folder}/etcd`, { recursive: true, force: true });
+    }
+    for (const name of fs.readdirSync(folder).filter((name) => TEMPORARY.test(name))) {
+      fs.rmSync(`${folder}/${name}`);
     }
     return lock;
   } catch (error) {

@@ -92,11 +92,21 @@ export function checkMemberOptions(given: MemberOptions): MemberOptions {
     checkOptions("join", join, { url: "string", token: "string" }, requiring("url", "token"));
   }
   if (etcd) {
-    const { urls, cert, key, prefix } = checkOptions("etcd", etcd, ETCD_RULES, requiring("urls"));
+    const { urls, ca, cert, key, prefix } = checkOptions(
+      "etcd",
+      etcd,
+      ETCD_RULES,
+      requiring("urls"),
+    );
     if (join) throw invalid("A node that joins uses the cluster's etcd: leave out --etcd");
     if (etcdPort) throw invalid("--etcd-port has no effect with --etcd");
     if (urls.length === 0 || !urls.every((url) => /^https?:\/\/[^/\s@]+:\d+\/?$/.test(url))) {
       throw invalid("--etcd needs URLs such as https://10.0.0.5:2379");
+    }
+    if (
+      urls.some((url) => url.startsWith("http:")) && (ca || cert || urls.join().includes("https:"))
+    ) {
+      throw invalid("With TLS, all URLs of --etcd begin with https://");
     }
     if (!cert !== !key) throw invalid("--etcd-cert and --etcd-key go together");
     if (prefix !== undefined && !/^\/.+\/$/.test(prefix)) {
@@ -166,10 +176,11 @@ export async function identify(
     : undefined;
   const hostname = options.hostname ?? old?.hostname ??
     (advertise && !isLoopback(advertise) ? "0.0.0.0" : cluster?.localHost ?? "127.0.0.1");
-  const keepsHost = old && (hostname === old.hostname || isAnyAddress(hostname));
-  const host = advertise ?? (keepsHost ? old.host : hostname);
-  const isHidden = isLoopback(hostname) !== isLoopback(host);
-  if (isAnyAddress(host) || isHidden) {
+  const known = old?.host ?? cluster?.localHost;
+  const keepsHost = hostname === old?.hostname ||
+    isAnyAddress(hostname) && !isLoopback(known ?? "");
+  const host = advertise ?? (keepsHost ? known : undefined) ?? hostname;
+  if (isAnyAddress(host) || isLoopback(hostname) && !isLoopback(host)) {
     throw invalid(
       `Cannot listen on ${hostname} as ${host}: --host and --advertise name this machine as others reach it`,
     );

@@ -39,16 +39,16 @@ export interface Ready {
 const MAX_LOG_BYTES = 4 * 2 ** 20;
 const TAIL_LINES = 10;
 const EXIT_WAIT_MS = 30_000;
-const POLL_MS = 50;
+const POLL_MS = 100;
 
 export const isRunning = (folder: string): boolean => isLocked(`${folder}/node.lock`);
 
-/** Logs to stderr, which is `node.log`. It is copied and cut, since the runtime's own messages go there too. */
-export function folderLog(folder: string): Log {
+/** Logs to stderr. Where that is `node.log`, the file is copied and cut, since the runtime's messages go there too. */
+function logOf(folder: string): Log {
   const path = `${folder}/node.log`;
   return (entry) => {
     try {
-      if (fs.statSync(path).size > MAX_LOG_BYTES) {
+      if ((fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0) > MAX_LOG_BYTES) {
         fs.copyFileSync(path, `${path}.1`);
         fs.truncateSync(path);
       }
@@ -63,14 +63,19 @@ export function folderLog(folder: string): Log {
 export async function runNode(
   options: NodeOptions,
   start: StartNode,
-  log: Log,
   onReady: (ready: Ready) => void | Promise<void>,
 ): Promise<Ending> {
-  const { openMember } = await import("./member.ts");
-  await using member = await openMember({ ...options, log });
   const asked = Promise.withResolvers<Ending>();
   const ended = Promise.withResolvers<void>();
-  using _signals = onStopSignal((signal) => asked.resolve(signal === "SIGTERM" ? "leave" : "stop"));
+  let isOpen = false;
+  // A join may wait for long, and can be cut short at any step.
+  using _signals = onStopSignal((signal) =>
+    isOpen ? asked.resolve(signal === "SIGTERM" ? "leave" : "stop") : process.exit(1)
+  );
+  const log = logOf(options.folder);
+  const { openMember } = await import("./member.ts");
+  await using member = await openMember({ ...options, log });
+  isOpen = true;
   member.handleAdmin("POST /cluster/stop", async ({ url }) => {
     asked.resolve(new URL(url).searchParams.get("replicas") === "leave" ? "leave" : "stop");
     await ended.promise;
@@ -189,19 +194,17 @@ export async function stopNode(
 ): Promise<string> {
   const file = readNodeFile(folder)!;
   const wasRunning = isRunning(folder);
-  if (wasRunning) {
-    // A node that is ending already does not respond, but lets go of its folder all the same.
-    const failure = await askToStop(localConnection(file), ending, signal).catch((error) => error);
+  // A node that is starting or ending does not respond.
+  for (
     const end = systemClock.monotonic() + EXIT_WAIT_MS;
-    for (; isRunning(folder); await sleep(POLL_MS)) {
-      signal.throwIfAborted();
-      if (systemClock.monotonic() < end) continue;
-      throw new PlatformError(
-        "failed",
-        `Cannot stop ${file.name}, whose process ID is in ${folder}/node.lock: ${
-          failure.message ?? "it does not exit"
-        }`,
-      );
+    isRunning(folder);
+    await sleep(POLL_MS)
+  ) {
+    const failure = await askToStop(localConnection(file), ending, signal).catch((error) => error);
+    signal.throwIfAborted();
+    if (failure instanceof Error && systemClock.monotonic() > end && isRunning(folder)) {
+      const reason = `Cannot stop ${file.name}, whose process ID is in ${folder}/node.lock`;
+      throw new PlatformError("failed", `${reason}: ${failure.message}`);
     }
   }
   const hadReplicas = ending === "stop" && await stopLeftReplicas(folder);

@@ -52,6 +52,8 @@ Deno.test("a backup has the state, the keys and the artifacts of all nodes, and 
     }),
   });
 
+  await using _lock = await one.etcd.lock(`${one.prefix}acme/lock`);
+
   const path = await save(one, members.newFolder());
   const { artifacts, missing, isStale } = (await readBackup(path)).summary;
   assertEquals([artifacts, missing, isStale], [2, [digestOf(lost)], false]);

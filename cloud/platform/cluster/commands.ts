@@ -3,8 +3,9 @@ import * as fs from "node:fs";
 import { dirname } from "node:path";
 import process from "node:process";
 import { text as readAll } from "node:stream/consumers";
+import { isDeepStrictEqual } from "node:util";
 import { readNumber, UsageError } from "../../../_internal/command_line.ts";
-import { consoleLog } from "../../../_internal/log.ts";
+
 import { absolutePath, replaceFile, syncFolder } from "../../../_internal/platform.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
@@ -16,11 +17,10 @@ import {
   type Parsed,
   readNodeOptions,
 } from "./_flags.ts";
-import { nodeFolders, readNodeFile } from "./_folder.ts";
+import { type NodeFile, nodeFolders, readNodeFile } from "./_folder.ts";
 import {
   askToStop,
   detachNode,
-  folderLog,
   isRunning,
   nodeCommand,
   type Ready,
@@ -95,6 +95,18 @@ function withoutPorts(settings: Record<string, unknown> = {}): Record<string, un
   return Object.fromEntries(Object.entries(settings).filter(([name]) => !(name in FREE_PORTS)));
 }
 
+/** Leaves out the options that a folder remembers already. A port of 0 keeps the one that was picked. */
+function changesTo(file: NodeFile, { folder, settings = {}, ...rest }: NodeOptions): NodeOptions {
+  const changed = (given: object, known: Record<string, unknown>) =>
+    Object.fromEntries(
+      Object.entries(given).filter(([name, value]) =>
+        !isDeepStrictEqual(value, known[name]) && !(value === 0 && name in known)
+      ),
+    );
+  const known = { ...file, advertise: file.host, etcd: file.external };
+  return { ...changed(rest, known), folder, settings: changed(settings, file.settings) };
+}
+
 function printReady(how: "found" | "join" | "resume", ready: Ready, folder: string): void {
   const { name, address, etcdUrls, httpUrl } = ready;
   const etcd = readNodeFile(folder)!.external ? "etcd (external)" : "etcd (raft)";
@@ -139,31 +151,38 @@ async function addNodes(folder: string, count: number, signal: AbortSignal): Pro
 }
 
 async function startNodes(
-  options: NodeOptions,
+  given: NodeOptions,
   { flags, text }: Parsed,
   start: StartNode,
   signal: AbortSignal,
 ): Promise<void> {
-  const { folder, join, settings, ...rest } = options;
+  const { folder } = given;
   const count = readNumber("nodes", text["nodes"], 1, PLATFORM_LIMITS.nodes);
-  const how = readNodeFile(folder) ? "resume" : join ? "join" : "found";
-  const folders = how === "resume" ? nodeFolders(folder) : [folder];
+  const old = readNodeFile(folder);
+  const how = old ? "resume" : given.join ? "join" : "found";
+  const options = old ? { ...given, settings: changesTo(old, given).settings! } : given;
+  const folders = old ? nodeFolders(folder) : [folder];
   if (count !== undefined && count < folders.length) {
     throw new UsageError(`${folder} has ${folders.length} nodes, and --nodes removes none`);
   }
+  const dead = folders.slice(1).filter((path) => !isRunning(path) && !wasRemoved(path));
   const isFirstRunning = isRunning(folder);
-  const isChanged = join !== undefined || Object.keys({ ...rest, ...settings }).length > 0;
-  if (isFirstRunning && (isChanged || flags["foreground"] || how !== "resume")) {
-    throw new PlatformError(
-      "in_use",
-      `The node of ${folder} is running. To start it in another way, run "stop --keep-replicas" first`,
-    );
+  if (isFirstRunning) {
+    const { folder: _, settings, ...rest } = old ? changesTo(old, given) : given;
+    // Any node that starts sets the timeout for the whole cluster.
+    const changes = Object.keys({ ...rest, ...settings })
+      .filter((name) => name !== "nodeTimeoutMs" || dead.length === 0);
+    if (changes.length > 0 || flags["foreground"] || !old) {
+      throw new PlatformError(
+        "in_use",
+        `The node of ${folder} is running. To start it in another way, run "stop --keep-replicas" first`,
+      );
+    }
   }
   // All at once: a node may wait for a quorum.
+  const settings = withoutPorts(given.settings);
   const others = settle(
-    folders.slice(1).filter((path) => !isRunning(path) && !wasRemoved(path)).map(async (path) =>
-      printOther(await detachNode({ folder: path, settings: withoutPorts(settings) }, signal))
-    ),
+    dead.map(async (path) => printOther(await detachNode({ folder: path, settings }, signal))),
   );
   others.catch(() => {});
   const onReady = async (ready?: Ready) => {
@@ -172,10 +191,10 @@ async function startNodes(
     await addNodes(folder, count ?? 1, signal);
   };
   if (isFirstRunning || folders.length > 1 && wasRemoved(folder)) {
-    if (isFirstRunning) console.log(`${readNodeFile(folder)!.name} is running already.`);
+    if (isFirstRunning) console.log(`${old!.name} is running already.`);
     await onReady();
   } else if (flags["foreground"]) {
-    const ending = await runNode(options, start, consoleLog({ format: "text" }), onReady);
+    const ending = await runNode(options, start, onReady);
     const never = new AbortController().signal;
     await settle(nodeFolders(folder).slice(1).map((path) => stopNode(path, ending, never)));
   } else await settle([detachNode(options, signal).then(onReady), others]);
@@ -192,7 +211,7 @@ function wasRemoved(path: string): boolean {
 async function runDetached(start: StartNode): Promise<void> {
   const options: NodeOptions = JSON.parse(await readAll(process.stdin));
   const onReady = (ready: Ready) => console.log(JSON.stringify(ready));
-  await runNode(options, start, folderLog(options.folder), onReady);
+  await runNode(options, start, onReady);
 }
 
 async function stop({ text, flags }: Parsed, signal: AbortSignal): Promise<void> {

@@ -434,7 +434,7 @@ class FolderMember implements ClusterMember {
     if (node === this.name) {
       throw new PlatformError(
         "invalid_argument",
-        `Cannot remove ${node} through its own API. Ask another node, with --server`,
+        `Cannot remove ${node} through its own API: ask another node`,
       );
     }
     await this.#withQuorum(`remove ${node}`, async () => {

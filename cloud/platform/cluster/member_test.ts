@@ -1,12 +1,22 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import * as fs from "node:fs";
-import { exposedPaths } from "../../../_internal/testing/folders.ts";
+import { dial } from "../../../_internal/net/dial.ts";
+import {
+  canMountSmallDisk,
+  exposedPaths,
+  fillDisk,
+  onSmallDisk,
+} from "../../../_internal/testing/folders.ts";
+import { startRelay } from "../../../_internal/testing/relay.ts";
+import { systemClock } from "../../../_internal/time.ts";
 import { EtcdClient } from "../../../raft/etcd/client.ts";
 import { EtcdServer } from "../../../raft/etcd/server.ts";
 import { PlatformError } from "../platform_error.ts";
 import { callNode, connectNode } from "./_dial.ts";
 import { TestMembers, until } from "./_test_members.ts";
 import type { ClusterMember } from "./member.ts";
+
+const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
 
 async function votesOf({ etcd }: ClusterMember): Promise<string[]> {
   const { members } = await etcd.call("Cluster", "memberList", {}, {}, true);
@@ -123,7 +133,10 @@ Deno.test("a join that dies gives way to its next attempt, and the eleventh node
     return (await (await callNode(client, one.joinToken, "join", init)).json()).name;
   };
   assertEquals(await apply({ name: "web", port: 1 }), "web");
-  assertEquals((await members.join(one, { name: "web" })).name, "web");
+  const dead = { peerURLs: ["https://127.0.0.1:0"], isLearner: true };
+  await one.etcd.call("Cluster", "memberAdd", dead);
+  await members.join(one, { name: "web" });
+  assertEquals(await votesOf(one), ["node-1", "web learns"]);
   await refused(apply({ port: "x" }), "invalid_argument", "port");
   await refused(apply({ port: 1, host: "node.example" }), "invalid_argument", "loopback");
   const names = await Promise.all([1, 2, 3, 4, 5, 6, 7, 8].map((port) => apply({ port })));
@@ -153,7 +166,7 @@ Deno.test("discoveryEnv reads registrations and nothing else", async () => {
   ) await assertRejects(call, Error, "permission denied");
 
   const { peerPort } = JSON.parse(fs.readFileSync(`${folder}/node.json`, "utf8"));
-  const { dial } = await import("../../../_internal/net/dial.ts");
+
   const peer = await dial({ hostname: "127.0.0.1", port: peerPort }, { tls });
   await peer.write(new TextEncoder().encode("GET /raft/members HTTP/1.1\r\nHost: a\r\n\r\n"));
   const response = new Uint8Array(12);
@@ -182,17 +195,57 @@ Deno.test("members keep their state in an existing etcd, and open while it is do
 
 Deno.test({
   name: "the sixth node is a client, and takes the seat of a removed one",
-  ignore: !Deno.env.get("GROUNDWORK_SOAK"),
+  ignore: !IS_SOAK,
 }, async () => {
   await using members = new TestMembers();
   const all = [await members.open()];
-  while (all.length < 6) all.push(await members.join(all.at(-1)!));
+  all.push(...await Promise.all([2, 3, 4, 5].map(() => members.join(all[0]!))));
+  all.push(await members.join(all.at(-1)!));
   const [one, six] = [all[0]!, all[5]!];
-  assertEquals(await votesOf(six), [1, 2, 3, 4, 5].map((number) => `node-${number}`));
+  await until(async () => (await votesOf(six)).join() === "node-1,node-2,node-3,node-4,node-5");
   assertEquals(six.etcdUrls.length, 5);
   await one.close();
   await until(() => six.etcd.put("without", "node-1"));
   await six.remove("node-1");
+  const returned = await members.open({ folder: one.folder });
+  assertEquals((await returned.failure).code, "unauthorized");
   await until(async () => (await votesOf(six)).join() === "node-2,node-3,node-4,node-5,node-6");
   assertEquals(six.etcdUrls.length, 1);
 });
+
+Deno.test("a member leaves a silent endpoint of an etcd that it reaches with TLS", async () => {
+  await using members = new TestMembers();
+  const { etcdUrls: [url], tls } = await members.open();
+  await using relay = await startRelay(Number(new URL(url!).port));
+  const urls = [`https://127.0.0.1:${relay.port}`, url!];
+  const { etcd } = await members.open({ etcd: { urls, ...tls, prefix: "/guest/" } });
+  assertEquals(etcd.endpoint, urls[0]);
+  relay.stall();
+  const startMs = systemClock.monotonic();
+  await etcd.get("a", { timeoutMs: 60_000 });
+  assertEquals(etcd.endpoint, url);
+  if (IS_SOAK) console.log(`Left after ${Math.round(systemClock.monotonic() - startMs)} ms`);
+});
+
+const FULL_DISK = "a member with a full disk uses the others, and then its own again";
+
+Deno.test(
+  { name: FULL_DISK, ignore: !IS_SOAK || !canMountSmallDisk() },
+  () =>
+    onSmallDisk(FULL_DISK, async (disk) => {
+      await using members = new TestMembers();
+      const one = await members.open({ folder: `${disk}/node` });
+      const own = one.etcdUrls.join();
+      const [two] = [await members.join(one), await members.join(one)];
+      {
+        using _full = fillDisk(disk);
+        await until(async () => {
+          await two.etcd.put("large", new Uint8Array(2 ** 20));
+          return one.etcdUrls.join() !== own;
+        });
+        await until(() => one.etcd.put("while", "full"));
+      }
+      await until(() => one.etcdUrls.join() === own);
+      assertEquals((await one.etcd.get("while"))?.text(), "full");
+    }),
+);

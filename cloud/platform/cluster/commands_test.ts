@@ -1,0 +1,72 @@
+import { assertEquals, assertRejects, assertStringIncludes, assertThrows } from "@std/assert";
+import { readArguments, UsageError } from "../../../_internal/command_line.ts";
+import { type Parsed, readNodeOptions } from "./_flags.ts";
+import { launchdJob, systemdUnit } from "./_install.ts";
+import { clusterCommands } from "./commands.ts";
+
+const COMMANDS = clusterCommands(() => Promise.reject(new Error("No node may start")));
+
+function parse(line: string): Parsed {
+  const [name, ...args] = line.split(" ");
+  const { text, flags = [], lists = [] } = COMMANDS[name!]!;
+  return readArguments(args, { text, flags, lists }) as Parsed;
+}
+
+Deno.test("readNodeOptions() returns only the options that are given", () => {
+  const read = (line: string) => ({ ...readNodeOptions(parse(line)), folder: "" });
+  assertEquals(read("init --data a"), { folder: "", settings: {} });
+  assertEquals(
+    read(
+      "init --data a --port 0 --label a=b --label c= --cpus 1.5 --memory 2gb --node-timeout 2.5s " +
+        "--acme-agree --acme-email ada@example.com",
+    ),
+    {
+      folder: "",
+      port: 0,
+      settings: {
+        labels: { a: "b", c: "" },
+        cpus: 1.5,
+        memoryBytes: 2 ** 31,
+        nodeTimeoutMs: 2_500,
+        acme: { agreesToTerms: true, contact: "mailto:ada@example.com" },
+      },
+    },
+  );
+  for (
+    const wrong of [
+      "--driver docker",
+      "--label zone",
+      "--memory 512",
+      "--cpus 0",
+      "--node-timeout soon",
+      "--acme-email ada@example.com",
+      "--etcd-prefix /a/",
+    ]
+  ) assertThrows(() => read(`init --data a ${wrong}`), UsageError, "--");
+});
+
+Deno.test("the cluster's commands refuse options that contradict each other", async () => {
+  for (
+    const [line, message] of [
+      ["init --data a --nodes 11", "from 1 to 10"],
+      ["stop --data a --server b", "not both"],
+      ["token --token-file a", "needs --server"],
+      ["install --data a", "add --print"],
+      ["install --data a --print --format runit", "systemd or launchd"],
+    ]
+  ) {
+    const { run } = COMMANDS[line!.split(" ")[0]!]!;
+    await assertRejects(() => run(parse(line!), new AbortController().signal), UsageError, message);
+  }
+});
+
+Deno.test("service definitions quote their folder, and leave replicas running", () => {
+  const folder = "/srv/R&D 100%";
+  const command = ["deno", "--data", folder];
+  const unit = systemdUnit(folder, command);
+  assertStringIncludes(unit, '\nExecStart=deno --data "/srv/R&D 100%%"\n');
+  assertStringIncludes(unit, "\nKillMode=process\n");
+  const job = launchdJob(folder, command);
+  assertStringIncludes(job, "<string>/srv/R&#38;D 100%</string>");
+  assertStringIncludes(job, "<key>AbandonProcessGroup</key><true/>");
+});
