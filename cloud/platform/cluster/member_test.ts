@@ -213,19 +213,22 @@ Deno.test({
   assertEquals(six.etcdUrls.length, 1);
 });
 
-Deno.test("a member leaves a silent endpoint of an etcd that it reaches with TLS", async () => {
-  await using members = new TestMembers();
-  const { etcdUrls: [url], tls } = await members.open();
-  await using relay = await startRelay(Number(new URL(url!).port));
-  const urls = [`https://127.0.0.1:${relay.port}`, url!];
-  const { etcd } = await members.open({ etcd: { urls, ...tls, prefix: "/guest/" } });
-  assertEquals(etcd.endpoint, urls[0]);
-  relay.stall();
-  const startMs = systemClock.monotonic();
-  await etcd.get("a", { timeoutMs: 60_000 });
-  assertEquals(etcd.endpoint, url);
-  if (IS_SOAK) console.log(`Left after ${Math.round(systemClock.monotonic() - startMs)} ms`);
-});
+Deno.test(
+  { name: "a member leaves a silent endpoint of an etcd with TLS", ignore: !IS_SOAK },
+  async () => {
+    await using members = new TestMembers();
+    const { etcdUrls: [url], tls } = await members.open();
+    await using relay = await startRelay(Number(new URL(url!).port));
+    const urls = [`https://127.0.0.1:${relay.port}`, url!];
+    const { etcd } = await members.open({ etcd: { urls, ...tls, prefix: "/guest/" } });
+    assertEquals(etcd.endpoint, urls[0]);
+    relay.stall();
+    const startMs = systemClock.monotonic();
+    await etcd.get("a", { timeoutMs: 60_000 });
+    assertEquals(etcd.endpoint, url);
+    console.log(`Left after ${Math.round(systemClock.monotonic() - startMs)} ms`);
+  },
+);
 
 const FULL_DISK = "a member with a full disk uses the others, and then its own again";
 
