@@ -9,7 +9,7 @@ import { EtcdServer, type EtcdServerOptions } from "../../../raft/etcd/server.ts
 import { PlatformError } from "../platform_error.ts";
 import { ANY_NODE } from "./_dial.ts";
 import type { MemberRecord, NodeFile } from "./_folder.ts";
-import { present, type Roster } from "./_roster.ts";
+import { present, recordOf, type Roster } from "./_roster.ts";
 
 /** The user of replicas. With its dot, no node can have the name. */
 export const DISCOVERY_USER = "replica.discovery";
@@ -173,9 +173,10 @@ export async function enlist(
  * Gives a learner its vote once there are three members. Of two voters, losing either would cost the quorum, so the
  * second member waits for the third, which promotes both.
  */
-export async function promote({ member }: EtcdServer): Promise<void> {
+export async function promote({ member }: EtcdServer, file: NodeFile): Promise<void> {
   const { id } = member.node;
-  const started = (await listMembers(member)).filter(({ name }) => name !== "");
+  const started = (await listMembers(member))
+    .filter(({ name }) => recordOf(file.members, name)?.state === "joined");
   const learners = started.filter(({ isLearner }) => isLearner).map(({ ID }) => ID);
   if (started.length < 3 || !learners.includes(id)) return;
   await member.call("Cluster", "memberPromote", { ID: id });
@@ -185,8 +186,8 @@ export async function promote({ member }: EtcdServer): Promise<void> {
 }
 
 /** Like {@linkcode promote}, but waits for a learner that is still behind. */
-export function promoteSoon(server: EtcdServer): Promise<void> {
-  return retry(() => promote(server));
+export function promoteSoon(server: EtcdServer, file: NodeFile): Promise<void> {
+  return retry(() => promote(server, file));
 }
 
 /** Adds a user who signs in by the common name of a certificate. */

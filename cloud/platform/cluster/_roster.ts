@@ -55,6 +55,16 @@ function place(members: Members, { name, ...node }: Applicant): [string, MemberR
         "none must be on loopback. Set the address with --host",
     );
   }
+  const [former] =
+    present(members).find(([, { state, host, peerPort }]) =>
+      state === "joined" && host === node.host && peerPort === node.peerPort
+    ) ?? [];
+  if (former !== undefined) {
+    throw new PlatformError(
+      "in_use",
+      `Cannot join: ${former} has this address. Start it from its folder, or run "node remove ${former}" first`,
+    );
+  }
   name ??= earlier;
   for (let number = 1; name === undefined; number++) {
     if (!recordOf(members, `node-${number}`)) name = `node-${number}`;

@@ -6,6 +6,7 @@ import { text as readAll } from "node:stream/consumers";
 import { isDeepStrictEqual } from "node:util";
 import { readNumber, UsageError } from "../../../_internal/command_line.ts";
 
+import { listenErrorOf } from "../../../_internal/net/free_port.ts";
 import { absolutePath, replaceFile, syncFolder } from "../../../_internal/platform.ts";
 import { PLATFORM_LIMITS } from "../limits.ts";
 import { PlatformError } from "../platform_error.ts";
@@ -259,6 +260,9 @@ async function backup({ text, words }: Parsed, signal: AbortSignal): Promise<voi
   const { readBackup, saveFile } = await import("./_backup.ts");
   const path = absolutePath(words[0]!);
   if (fs.existsSync(path)) throw new PlatformError("in_use", `Cannot write ${path}: it exists`);
+  if (!fs.existsSync(dirname(path))) {
+    throw new PlatformError("not_found", `Cannot write ${path}: its folder does not exist`);
+  }
   const temporary = `${path}.${process.pid}.temp`;
   try {
     await get(destinationOf(text), "backup", signal, ({ body }) => saveFile(temporary, body!));
@@ -317,6 +321,11 @@ async function install({ text, flags }: Parsed): Promise<void> {
 /** Returns the commands by name. `start` should import the node only when it is called. */
 export function clusterCommands(start: StartNode): Record<string, ClusterCommand> {
   const node = { text: NODE_OPTIONS, flags: ["acme-agree", "foreground"], lists: ["label"] };
+  const explain = (error: Error) => {
+    if (listenErrorOf(error)?.code !== "in_use") throw error;
+    const options = "--port, --http-port, --etcd-port, --dns-port or --mesh-port";
+    throw new PlatformError("in_use", `${error.message}. Choose another with ${options}`);
+  };
   return {
     init: {
       ...node,
@@ -324,9 +333,9 @@ export function clusterCommands(start: StartNode): Record<string, ClusterCommand
       flags: [...node.flags, "detached"],
       words: 0,
       run: (parsed, signal) =>
-        parsed.flags["detached"]
+        (parsed.flags["detached"]
           ? runDetached(start)
-          : startNodes(readNodeOptions(parsed), parsed, start, signal),
+          : startNodes(readNodeOptions(parsed), parsed, start, signal)).catch(explain),
     },
     join: {
       ...node,
@@ -334,7 +343,9 @@ export function clusterCommands(start: StartNode): Record<string, ClusterCommand
       words: 1,
       run(parsed, signal) {
         const join = { url: parsed.words[0]!, token: tokenOf(parsed.text) };
-        return startNodes({ ...readNodeOptions(parsed), join }, parsed, start, signal);
+        return startNodes({ ...readNodeOptions(parsed), join }, parsed, start, signal).catch(
+          explain,
+        );
       },
     },
     stop: { text: CONNECTION_OPTIONS, flags: ["keep-replicas"], words: 0, run: stop },
@@ -345,7 +356,7 @@ export function clusterCommands(start: StartNode): Record<string, ClusterCommand
       text: [...NODE_OPTIONS, ...ETCD_OPTIONS],
       flags: ["acme-agree"],
       words: 1,
-      run: restore,
+      run: (parsed) => restore(parsed).catch(explain),
     },
     install: { text: ["data", "format"], flags: ["print"], words: 0, run: install },
   };

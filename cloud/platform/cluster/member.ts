@@ -170,7 +170,8 @@ class FolderMember implements ClusterMember {
     await this.#connect();
     if (how === "found") {
       const applicant = { ...applicantOf(file), name: this.name };
-      file.members = (await this.#roster.admit(applicant, (it) => this.#refuseOthers(it))).members;
+      const admit = () => this.#roster.admit(applicant, (it) => this.#refuseOthers(it));
+      file.members = (await this.#withQuorum("start a cluster", admit)).members;
       await load?.(this.etcd, this.prefix);
     }
     if (how === "join" && this.#lacksMember) await this.#enlist();
@@ -178,7 +179,7 @@ class FolderMember implements ClusterMember {
     this.#save();
     this.#writeCopies();
     if (how !== "resume") await this.#announce();
-    if (how === "join" && this.#server) await embedded.promoteSoon(this.#server);
+    if (how === "join" && this.#server) await embedded.promoteSoon(this.#server, file);
     this.handleAdmin("GET /cluster/join-token", () => new Response(this.joinToken));
     this.handleAdmin("GET /cluster/backup", async () => {
       const { streamBackup } = await import("./_backup.ts");
@@ -353,7 +354,7 @@ class FolderMember implements ClusterMember {
       try {
         await this.#updateUrls();
         if (this.#lacksMember) await this.#enlist();
-        if (this.#server) await embedded.promote(this.#server);
+        if (this.#server) await embedded.promote(this.#server, this.#file);
       } catch (error) {
         if (!signal.aborted) this.#log(logEntry("warn", "the node cannot vote yet", { error }));
       }
@@ -381,7 +382,9 @@ class FolderMember implements ClusterMember {
       return await run();
     } catch (cause) {
       if (cause instanceof PlatformError) throw cause;
-      const message = `Cannot ${action} without a majority of etcd's members: ${cause}`;
+      const message = `Cannot ${action}, since etcd refuses or has no quorum: ${
+        (cause as Error).message
+      }`;
       throw new PlatformError("unavailable", message, { cause });
     }
   }

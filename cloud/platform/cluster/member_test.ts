@@ -137,6 +137,8 @@ Deno.test("a join that dies gives way to its next attempt, and the eleventh node
   await one.etcd.call("Cluster", "memberAdd", dead);
   await members.join(one, { name: "web" });
   assertEquals(await votesOf(one), ["node-1", "web learns"]);
+  const { peerPort } = JSON.parse(fs.readFileSync(`${one.folder}/node.json`, "utf8"));
+  await refused(apply({ port: 1, peerPort }), "in_use", 'run "node remove node-1" first');
   await refused(apply({ port: "x" }), "invalid_argument", "port");
   await refused(apply({ port: 1, host: "node.example" }), "invalid_argument", "loopback");
   const names = await Promise.all([1, 2, 3, 4, 5, 6, 7, 8].map((port) => apply({ port })));
