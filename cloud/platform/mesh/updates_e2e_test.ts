@@ -6,14 +6,15 @@ import { Platform, PlatformError } from "../mod.ts";
 import { until } from "./_test_rig.ts";
 
 const [UPDATES, BROKEN_RELEASES] = Deno.env.has("GROUNDWORK_SOAK") ? [20, 5] : [1, 1];
-/** Each request takes a while, so that a replica always has some. */
+/** Some requests take longer than the way from the controller to a SIGTERM, also on a busy machine. */
 const PROGRAM = `
 const fault = Deno.env.get("FAULT");
+let count = 0;
 if (fault === "exit") Deno.exit(3);
 Deno.serve({ hostname: "127.0.0.1", port: +Deno.env.get("PORT") }, async (request) => {
   if (fault === "unhealthy") return new Response("", { status: 500 });
   if (request.method === "POST" && await request.text() !== "order") return new Response("", { status: 400 });
-  await new Promise((resolve) => setTimeout(resolve, 40));
+  if (request.method === "POST" && ++count % 10 === 0) await new Promise((done) => setTimeout(done, 700));
   return new Response(Deno.env.get("VERSION"));
 });`;
 
