@@ -187,9 +187,12 @@ export function simulate(seed: number): string[] {
   const { random, state } = world, isCalm = seed % 5 === 0, acknowledged: Acknowledged = new Map();
   try {
     world.lateShare = isCalm ? 0 : random.pick([0, 0.02, 0.1]);
-    let served = false;
+    let served = false, unwantedMs = 0;
     for (let round = 0; round < ROUNDS; round++) {
       if (isCalm || random.chance(0.7)) request(world, acknowledged);
+      // The controller may still act on a count of 0 that the next request has already changed.
+      if (state.apps.get("web")?.wanted === 0) unwantedMs = Infinity;
+      else if (unwantedMs === Infinity) unwantedMs = world.nowMs + 1_000;
       if (!isCalm && random.chance(0.4)) fault(world);
       for (let ticks = random.below(25); ticks > 0; ticks--) {
         world.tick();
@@ -197,7 +200,7 @@ export function simulate(seed: number): string[] {
           serving = isCalm
             ? state.replicasOf("web").filter((replica) => state.isServing(replica))
             : [];
-        const isOwed = isCalm && web && !web.isRemoved && web.wanted > 0 &&
+        const isOwed = isCalm && web && !web.isRemoved && world.nowMs > unwantedMs &&
           state.replicasOf("web").every(({ node }) => node);
         assert(
           !(served && isOwed && serving.length === 0),

@@ -1,5 +1,6 @@
 /** The controller: a function from the state to the next actions. It is called again after each change. */
 import { PLATFORM_LIMITS } from "../limits.ts";
+import type { VolumeMount } from "../spec.ts";
 import { autoscale } from "./autoscaler.ts";
 import { nodeTimeoutMs } from "./liveness.ts";
 import { Pass } from "./pass.ts";
@@ -108,7 +109,9 @@ function tendApp(pass: Pass, app: App, all: readonly Replica[]): void {
     runBefore(pass, app, release, jobs);
     const { previous } = app.rollout, old = state.release(app.name, previous.release);
     // The command gets the first replica's volumes, so that replica stops for it.
-    const first = release.settings.volumes.length > 0 ? 2 : 1;
+    const isShared = ({ name }: VolumeMount) =>
+      release.settings.volumes.some((it) => it.name === name);
+    const first = old?.settings.volumes.some(isShared) ? 2 : 1;
     if (old) new ReplicaSet(pass, old, replicas, first, previous.wanted).reconcile();
     return;
   }

@@ -92,6 +92,31 @@ for (const KIND of ["crashes", "hangs", "crashes when ready"]) {
   });
 }
 
+Deno.test("a command before an update stops a replica only for a volume that both use", () => {
+  const world = cluster(500), volumes = [{ name: "data", target: "/data" }];
+  deploy(world, { name: "web" });
+  const before = world.state.replicasOf("web");
+  deploy(world, { name: "web", volumes, before: ["false"] });
+  assertEquals(world.state.replicasOf("web"), before);
+  deploy(world, { name: "web", volumes });
+  const from = world.events.length;
+  deploy(world, { name: "web", before: ["true"] });
+  assertEquals(world.events.slice(from).filter((event) => /^(stopping|succeeded)/.test(event)), [
+    "stopping web-1: Stopping release 3 on node-1: the command before the update needs its volumes",
+    "succeeded web-before: Exited with code 0",
+  ]);
+});
+
+Deno.test("a replica that gets ready on a drained node serves while its successor waits", () => {
+  const world = cluster(500);
+  world.deploy({ name: "web" });
+  world.tick();
+  const node = world.state.nodes.get("node-1")!;
+  world.commit({ guards: [], changes: [put("nodes", node.name, { ...node, isDraining: true })] });
+  world.run(10_000);
+  assertEquals(placed(world), ["1@!", "1@1"]);
+});
+
 Deno.test("a node that returns keeps its replica until the replacement is ready", () => {
   const world = cluster(500, 500, 500), [, , third] = world.machines;
   deploy(world, { name: "web", replicas: 3 });

@@ -23,6 +23,7 @@ export class ReplicaSet {
   readonly slots: Slot[];
   readonly #pass: Pass;
   readonly #release: Release;
+  readonly #first: number;
   readonly #surplus: Replica[] = [];
   readonly #serving: Replica[];
 
@@ -37,6 +38,7 @@ export class ReplicaSet {
     const { state } = pass;
     this.#pass = pass;
     this.#release = release;
+    this.#first = first;
     this.#serving = replicas.filter((replica) => state.isServing(replica));
     this.slots = Array.from(
       { length: Math.max(0, last - first + 1) },
@@ -57,8 +59,11 @@ export class ReplicaSet {
   #mayStay(replica: Replica): boolean {
     const { state } = this.#pass, node = state.nodes.get(replica.node);
     if (replica.release !== this.#release.number) return false;
-    if (state.status.get(replica.id)?.state === "exited") return state.isFinished(replica);
-    return !node || replica.volumes.length > 0 || !node.isLost && !node.isDraining;
+    const status = state.status.get(replica.id)?.state;
+    if (status === "exited") return state.isFinished(replica);
+    // One that gets ready during a drain serves first, since its successor may have to wait.
+    const isDue = node?.isDraining && (replica.phase !== "starting" || status !== "ready");
+    return !node || replica.volumes.length > 0 || !node.isLost && !isDue;
   }
 
   /** Whether a slot's keeper serves, or has done its work. */
@@ -70,6 +75,14 @@ export class ReplicaSet {
   /** Whether a replica of a slot that is not its keeper still gets requests. */
   isCovered({ others }: Slot): boolean {
     return others.some((other) => this.#pass.state.isServing(other));
+  }
+
+  /** Whether a replica of the right release serves in a slot, even one that must leave a drained node. */
+  isCurrent(slot: Slot): boolean {
+    return this.isSettled(slot) ||
+      slot.others.some((other) =>
+        other.release === this.#release.number && this.#pass.state.isServing(other)
+      );
   }
 
   /** Whether a slot is between two replicas. No other healthy slot is touched meanwhile. */
@@ -107,7 +120,11 @@ export class ReplicaSet {
       );
     for (const replica of this.#surplus) {
       if (!isStarting || !this.#serving.includes(replica)) {
-        this.#pass.retire(replica, "fewer replicas are wanted");
+        const isLent = replica.slot < this.#first;
+        this.#pass.retire(
+          replica,
+          isLent ? "the command before the update needs its volumes" : "fewer replicas are wanted",
+        );
       }
     }
   }
@@ -148,7 +165,10 @@ export class ReplicaSet {
   }
 
   #whyItGoes(slot: Slot, other: Replica): string | undefined {
-    if (this.isSettled(slot)) return "its replacement is ready";
+    const hasFailed = this.#pass.state.release(other.app, other.release)?.failure !== undefined;
+    if (other.release === this.#release.number ? this.isSettled(slot) : this.isCurrent(slot)) {
+      return hasFailed ? "its release has failed" : "its replacement is ready";
+    }
     if (this.#pass.state.status.get(other.id)?.state === "exited") return "it has exited";
     if (!other.node || other.phase === "starting" && other.release !== this.#release.number) {
       return "it is not needed any more";

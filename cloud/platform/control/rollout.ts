@@ -83,11 +83,11 @@ export function endRollout(
     }
   }
   const isProven = app.rollout!.previous.release === 0 ||
-    set.slots.some((slot) => set.isSettled(slot));
+    set.slots.some((slot) => set.isCurrent(slot));
   let isDone = true;
   for (const slot of set.slots) {
     const { keeper } = slot;
-    if (set.isSettled(slot)) continue;
+    if (set.isCurrent(slot)) continue;
     // A replica that merely has no room does not hold up a release that has shown that it works.
     if (keeper && !keeper.node && isProven && !slot.isClearing && !set.isCovered(slot)) continue;
     isDone = false;
