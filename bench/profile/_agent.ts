@@ -54,6 +54,21 @@ export function holdAtEnd(isBench: boolean): string {
 `);
 }
 
+/**
+ * The end of a module that Deno loads before the program. Deno goes on as soon as a session has
+ * connected, so this holds the program back until {@linkcode BEGIN}.
+ */
+export const AWAIT_BEGIN: string = `
+  const state = ${STATE} ??= {};
+  for (let ms = 0; ms < ${MAX_HOLD_MS} && !state.hasBegun && !globalThis.WorkerGlobalScope; ms++) {
+    // floor-ignore: this runs in the recorded program
+    await new Promise((resolve) => setTimeout(resolve, 1));
+    state.isWaiting = true;
+  }`;
+/** Touches none of the globals that Deno loads lazily, which would break a load that it interrupts. */
+export const IS_WAITING: string = script(`return ${STATE}?.isWaiting === true`);
+export const BEGIN: string = script(`${STATE}.hasBegun = true`);
+
 export const ACKNOWLEDGE: string = script(`Atomics.store(${STATE}.gate, 0, 1)`);
 export const RELEASE: string = script(`Atomics.store(${STATE}.gate, 0, 2)`);
 

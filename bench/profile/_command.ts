@@ -1,18 +1,21 @@
 /** Turns what the user wants to record into a command whose runtime waits for an inspector. */
 import { basename } from "@std/path";
+import { AWAIT_BEGIN } from "./_agent.ts";
 import { ProfileError } from "./profile_error.ts";
 
 const ADDRESS = "127.0.0.1:0";
 /** The session's secret URL goes to the recorder's pipe alone, and is not listed over HTTP. */
 const UNLISTED = "--inspect-publish-uid=stderr";
 /** Mapping lines needs `node:vm` in an interrupt, and Deno crashes if it is loading a module just then. */
-const PRELOAD_VM = "--preload=data:text/javascript," +
-  encodeURIComponent(`process.getBuiltinModule("node:vm");`);
+const LOAD_VM = `process.getBuiltinModule("node:vm");`;
 /** `deno bench` ignores the inspector's flags. */
-const OPEN_INSPECTOR = "--preload=data:text/javascript," +
-  encodeURIComponent(`import { open } from "node:inspector"; open(0, "127.0.0.1", true);`);
+const OPEN_INSPECTOR = `process.getBuiltinModule("node:inspector").open(0, "127.0.0.1", true);`;
 
-function runtimeOf(program: string): string | undefined {
+function preload(source: string): string {
+  return `--preload=data:text/javascript,${encodeURIComponent(LOAD_VM + source + AWAIT_BEGIN)}`;
+}
+
+export function runtimeOf(program: string): string | undefined {
   return /^(deno|node)(?:js)?(?:\.exe)?$/.exec(basename(program))?.[1];
 }
 
@@ -47,9 +50,9 @@ export function inspectedCommand(command: readonly string[]): string[] {
   }
   const deno = program === "deno" && "Deno" in globalThis ? Deno.execPath() : program!;
   const [verb, ...others] = args;
-  if (verb === "bench") return [deno, verb, OPEN_INSPECTOR, ...others];
+  if (verb === "bench") return [deno, verb, preload(OPEN_INSPECTOR), ...others];
   if (verb === "run" || verb === "test" || verb === "serve") {
-    return [deno, verb, `--inspect-wait=${ADDRESS}`, UNLISTED, PRELOAD_VM, ...others];
+    return [deno, verb, `--inspect-wait=${ADDRESS}`, UNLISTED, preload(""), ...others];
   }
   throw new ProfileError(
     "run_failed",

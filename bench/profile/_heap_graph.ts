@@ -16,6 +16,9 @@ export interface ClassTotal {
 /** Objects of these types are grouped by their name, all others by their type. */
 const NAMED_TYPES = ["object", "native", "closure", "synthetic"];
 const INDEXED_EDGES = ["element", "hidden"];
+/** They hold whatever the running code has just used, so any other path says more, however long. */
+const PASSING_ROOTS = ["(Handle scope)", "(Stack roots)", "(Relocatable)"];
+const MAX_ROOTS = 64;
 const MAX_EXAMPLES = 32;
 const MAX_CLASSES = 500_000;
 const MAX_PATH_STEPS = 20_000;
@@ -143,11 +146,33 @@ export class HeapGraph implements Disposable {
       this.#targets.push(record[type] === weak ? 0 : target);
       this.#edgeNames.push(isIndexed[record[type]!] ? NONE : record[name]!);
     });
-    if (nodes.count > 0) this.#queue.push(0);
-    for (let at = 0; at < this.#queue.length; at++) {
-      this.#visit(this.#queue.at(at));
-      if (at % 4_096 === 0) await turnIfDue(4_096);
-    }
+    if (nodes.count === 0) return;
+    const passing = this.#passingRoots();
+    const postponed: number[] = [];
+    let at = 0;
+    const search = async () => {
+      for (; at < this.#queue.length; at++) {
+        const node = this.#queue.at(at);
+        if (passing.has(node)) postponed.push(node);
+        else this.#visit(node);
+        if (at % 4_096 === 0) await turnIfDue(4_096);
+      }
+    };
+    this.#visit(0);
+    await search();
+    for (const node of postponed) this.#visit(node);
+    await search();
+  }
+
+  /** Finds the {@linkcode PASSING_ROOTS}, which V8 lists right after the root. */
+  #passingRoots(): Set<number> {
+    const length = Math.min(this.#classes.length, MAX_ROOTS);
+    const nodes = Array.from({ length }, (_, node) => node);
+    const synthetic = this.#file.nodes.types.indexOf("synthetic");
+    const nameOf = (node: number) => Math.floor(this.#classes.at(node) / TYPE_SLOTS);
+    const roots = nodes.filter((node) => this.#classes.at(node) % TYPE_SLOTS === synthetic);
+    const names = this.#file.strings(new Set(roots.map(nameOf)));
+    return new Set(roots.filter((node) => PASSING_ROOTS.includes(names.get(nameOf(node))!)));
   }
 
   #visit(node: number): void {

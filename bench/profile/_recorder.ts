@@ -2,7 +2,7 @@
  * Records the threads of a program through their inspectors. Samples are fetched in stretches while
  * it runs, so a program that is killed loses only its last one.
  */
-import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
+import { deadline, sleep, systemClock, type Timer } from "../../_internal/time.ts";
 import * as agent from "./_agent.ts";
 import { CPU_TYPES, entryOf, ProfileBuilder } from "./_builder.ts";
 import { type Inspector, InspectorError } from "./_inspector.ts";
@@ -21,6 +21,8 @@ export interface RecorderSettings {
   stallMs?: number | undefined;
   /** Whether the program was started for this recording, and may be held and hooked into. */
   isLaunched: boolean;
+  /** Whether it has loaded {@linkcode agent.AWAIT_BEGIN}, as a launched Deno program does. */
+  awaitsBegin?: boolean;
   /** `deno bench` alone ends without waiting for its inspector. */
   isBench?: boolean;
 }
@@ -35,11 +37,22 @@ const CPU_STRETCH_MS = 1_000;
 const HEAP_STRETCH_MS = 10_000;
 /** A thread in a blocking system call does not answer. */
 const ANSWER_MS = 5_000;
+const START_POLL_MS = 5;
+const MAX_START_POLLS = 2_000;
 const MAX_SAMPLE_INTERVALS = 3;
 const OWN_FILES = [agent.AGENT_URL, "node:inspector", "ext:deno_node/inspector.js"];
 
 function ignoreEnd(error: unknown): void {
   if (!(error instanceof InspectorError)) throw error;
+}
+
+/** Waits until Deno has started up, and holds the program back. */
+async function untilWaiting(inspector: Inspector): Promise<void> {
+  await inspector.post("Runtime.runIfWaitingForDebugger");
+  for (let polls = 0; polls < MAX_START_POLLS; polls++) {
+    if (await inspector.evaluate<boolean>(agent.IS_WAITING)) return;
+    await sleep(START_POLL_MS);
+  }
 }
 
 function nodesOf(head: HeapNode): HeapNode[] {
@@ -188,6 +201,7 @@ export class Recorder {
 
   /** Records a main thread and its workers. `detach` lets a thread that has finished exit. */
   async attach(inspector: Inspector, detach: () => void): Promise<void> {
+    if (this.#settings.awaitsBegin) await untilWaiting(inspector).catch(ignoreEnd);
     const family: RecordedThread[] = [];
     await Promise.all([
       inspector.followWorkers(this.#settings.isLaunched, (worker, detachWorker) => {
@@ -229,6 +243,7 @@ export class Recorder {
       inspector.post("Runtime.addBinding", { name: agent.BINDING }),
       inspector.evaluate(agent.holdAtEnd(isMain && settings.isBench === true)),
       thread.start(),
+      inspector.evaluate(agent.BEGIN),
       inspector.post("Runtime.runIfWaitingForDebugger"),
     ].map((step) => step.catch(ignoreEnd)));
   }

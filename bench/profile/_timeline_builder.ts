@@ -11,6 +11,7 @@ export interface Tick {
   durationUs: number;
 }
 
+const PROGRAM = "(program)";
 const MAX_EVENTS = 200_000;
 /** A loop that never turns keeps its ticks: about a quarter of an hour of them. */
 const MAX_TICKS = 1_000_000;
@@ -61,22 +62,27 @@ export class TimelineBuilder {
     this.#ticks = this.#ticks.filter((tick) => this.#timeOf(tick) >= neededMs);
   }
 
-  /** Adds the stall that no turn of the event loop has ended, if the program ended in one. */
+  /** Adds the stalls that no turn of the event loop has reported, if the program ended in one. */
   finish(stallMs: number): void {
     for (const stall of this.#stalls) this.#addStall(...stall);
-    const ticks = this.#ticks.filter((tick) => this.#timeOf(tick) >= this.#beatMs);
-    const last = ticks.findLastIndex((tick) => ![IDLE, "(program)"].includes(this.#nameOf(tick)!));
-    if (last < 0) return;
-    const first = ticks.slice(0, last).findLastIndex((tick) => this.#nameOf(tick) === IDLE) + 1;
-    const [startMs, endMs] = [this.#timeOf(ticks[first]!), this.#timeOf(ticks[last]!)];
-    if (endMs - startMs >= stallMs) this.#addStall(startMs, endMs);
+    // The runtime may idle after the program's last task, and then run code of its own.
+    const runs: [startMs: number, endMs: number][] = [];
+    let startMs: number | undefined;
+    for (const tick of this.#ticks) {
+      const [timeMs, name] = [this.#timeOf(tick), this.#nameOf(tick)];
+      if (timeMs < this.#beatMs) continue;
+      if (name === IDLE) startMs = undefined;
+      else if (startMs === undefined) runs.push([startMs = timeMs, timeMs]);
+      else if (name !== PROGRAM) runs.at(-1)![1] = timeMs;
+    }
+    for (const run of runs) if (run[1] - run[0] >= stallMs) this.#addStall(...run);
   }
 
   #timeOf({ timeUs }: Tick): number {
     return timeUs / 1_000 + this.#offsetMs;
   }
 
-  #nameOf({ stack }: Tick): string | undefined {
+  #nameOf({ stack }: Pick<Tick, "stack">): string | undefined {
     return this.#builder.frames[this.#builder.stacks[stack]?.frame ?? -1]?.name;
   }
 
@@ -104,8 +110,14 @@ export class TimelineBuilder {
       if (timeMs < startMs || timeMs > endMs || this.#nameOf(tick) === IDLE) continue;
       times.set(tick.stack, (times.get(tick.stack) ?? 0) + tick.durationUs);
     }
-    const [stack = -1] = [...times].sort((a, b) => b[1] - a[1])[0] ?? [];
-    const details = framesOf(this.#builder, stack).map((id) => labelOf(this.#builder.frames[id]!))
+    const stacks = [...times].sort((a, b) => b[1] - a[1]).map(([stack]) => stack);
+    // V8 gives a collection no callers, so the costliest code is shown as its cause.
+    const shown = stacks.slice(
+      0,
+      this.#nameOf({ stack: stacks[0] ?? -1 }) === GARBAGE_COLLECTOR ? 2 : 1,
+    );
+    const details = shown.flatMap((stack) => framesOf(this.#builder, stack))
+      .map((id) => labelOf(this.#builder.frames[id]!))
       // A recursion is one line.
       .filter((label, at, all) => label !== all[at - 1]);
     const name = details[0] ?? "(waiting for the processor)";

@@ -12,13 +12,16 @@ const RUN = ["run", "-A", "--no-check", ...STD_FLAGS];
 const CLI = [Deno.execPath(), ...RUN, `${import.meta.dirname}/cli.ts`].map((word) => `"${word}"`);
 const OPTIONS = { ignore: Deno.build.os === "windows" };
 
-/** `spin` is on line 4, and on line 1 once the types are gone. It burns CPU time, whatever the load. */
+/**
+ * `spin` is on line 4, and on line 1 once the types are gone. It counts, so that it gets CPU time on
+ * a busy machine, and watches the clock, so that it lasts for many samples on a fast one.
+ */
 const SPIN = `interface Unused {
   field: number;
 }
 function spin() {
-  const kept = [];
-  for (let i = 0; i < 2e7; i++) if (i % 100 === 0) kept.push({ i, root: Math.sqrt(i) });
+  const kept = [], end = Date.now() + 150;
+  for (let i = 0; i < 1e7 || i % 1e6 > 0 || Date.now() < end; i++) if (i % 100 === 0) kept.push({ i, root: Math.sqrt(i) });
   return kept.length;
 }
 `;
@@ -114,7 +117,7 @@ Deno.test("Ctrl-C ends an endless loop and saves its profile", OPTIONS, async ()
   await shell(folder.path, "profiler record a.ts");
   assertMatch(
     await shell(folder.path, "profiler analyze --source spin profile.pb.gz"),
-    /ms +6 {4}for/,
+    /\d m?s +6 {4}for/,
   );
 });
 
@@ -149,12 +152,15 @@ Deno.test("a trace has the stack of a stall, collections and spans", async () =>
   Deno.writeTextFileSync(
     `${folder.path}/a.ts`,
     `${SPIN}import { Tracer } from "${import.meta.resolve("../../_internal/trace/tracer.ts")}";
-     setTimeout(() => new Tracer().run("job", () => spin() + spin(), { attributes: { id: 7 } }), 20);`,
+     // Collections are found by sampling, so these last for many samples.
+     for (const end = Date.now() + 50; Date.now() < end;) gc();
+     setTimeout(() => new Tracer().run("job", spin, { attributes: { id: 7 } }), 20);`,
   );
-  const command = ["deno", ...RUN, `${folder.path}/a.ts`];
+  const command = ["deno", ...RUN, "--v8-flags=--expose-gc", `${folder.path}/a.ts`];
   const { events } = (await record(command, { kind: "trace", stallMs: 10 })).timeline;
   assertEquals(events.find(({ name }) => name === "job")?.details[0], "id: 7");
-  assert(events.some(({ kind, details }) => kind === "stall" && details.includes("spin (a.ts:4)")));
+  const stalls = events.filter(({ kind }) => kind === "stall").map(({ details }) => details);
+  assert(stalls.some((details) => details.includes("spin (a.ts:4)")), JSON.stringify(stalls));
   assert(events.some(({ kind }) => kind === "gc"));
 });
 
@@ -167,7 +173,8 @@ Deno.test(
     let served = new Uint8Array();
     const burnForPprof = () => {
       let sum = 0;
-      for (let i = 0; i < 2e7; i++) sum += Math.sqrt(i);
+      const end = Date.now() + 150;
+      for (let i = 0; i < 1e7 || i % 1e6 > 0 || Date.now() < end; i++) sum += Math.sqrt(i);
       return sum;
     };
     await using server = serve({ port: 0 }, async (request: Request) => {

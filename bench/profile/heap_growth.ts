@@ -17,7 +17,10 @@ export interface ClassGrowth {
   readonly addedCount: number;
   /** The change in their own size. */
   readonly addedBytes: number;
-  /** The last references on the shortest path from the root to most of its new objects. */
+  /**
+   * The last references on the shortest path from the root to most of its new objects. A path through
+   * the stack or V8's handles is given only if there is no other.
+   */
   readonly heldBy: readonly string[];
 }
 

@@ -21,6 +21,26 @@ Deno.test("`heapGrowth()` names what grew and what holds it", async () => {
   });
 });
 
+for (const root of ["(Handle scope)", "(Stack roots)"]) {
+  Deno.test(`\`heapGrowth()\` names ${root} only where nothing else holds an object`, async () => {
+    using folder = temporaryFolder();
+    const [before, after] = [`${folder.path}/a`, `${folder.path}/b`];
+    writeSnapshot(before, 1);
+    const strings = ["", root, "Global", "Registry", "Session", "Local", "next"];
+    const targets = [[1, 2], [4, 5], [3], [4], [], []];
+    const nodes = targets.map(({ length }, at) => [at < 2 ? 0 : 1, at, 101 + 2 * at, 8, length]);
+    const edges = targets.flat().map((target) => [0, 6, 5 * target]);
+    const { meta } = JSON.parse(Deno.readTextFileSync(before)).snapshot;
+    const snapshot = { meta, node_count: nodes.length, edge_count: edges.length };
+    const json = { snapshot, nodes: nodes.flat(), edges: edges.flat(), strings };
+    Deno.writeTextFileSync(after, JSON.stringify(json));
+    const { classes } = await heapGrowth(before, after);
+    const holderOf = (wanted: string) => classes.find(({ name }) => name === wanted)!.heldBy;
+    assertEquals(holderOf("Session"), ["Global.next", "Registry.next"]);
+    assertEquals(holderOf("Local"), [`${root}.next`]);
+  });
+}
+
 Deno.test("`heapGrowth()` refuses a snapshot that is cut off or inconsistent", async () => {
   using folder = temporaryFolder();
   const [good, bad] = [`${folder.path}/a`, `${folder.path}/b`];

@@ -7,7 +7,9 @@ import {
 } from "@std/assert";
 import { gunzipSync, gzipSync } from "node:zlib";
 import { figuresOf } from "./_bench_output.ts";
+import { ProfileBuilder } from "./_builder.ts";
 import { compareSamples } from "./_statistics.ts";
+import { TimelineBuilder } from "./_timeline_builder.ts";
 import {
   analyze,
   diffProfiles,
@@ -19,6 +21,7 @@ import {
   timelinePage,
   writeProfile,
 } from "./mod.ts";
+import { DEFAULT_PROFILE_LIMITS } from "./profile.ts";
 
 const STACKS = "main;parse;parse;lex 6\nmain;parse 1\nmain;print 3\n";
 const collapse = (profile: Profile) =>
@@ -184,6 +187,31 @@ Deno.test("drawings escape names, and colour changes", () => {
     !timelinePage({ startMs: 0, durationMs: 1, dropped: 0, events: [event] }).includes("<img"),
   );
   assertStringIncludes(flameGraph(readProfile(STACKS), { focus: "nothing" }), "No samples");
+});
+
+/** Returns the stalls of a program that ended after these samples, a millisecond apart. */
+function lastStalls(names: string[]): string[][] {
+  const builder = new ProfileBuilder(DEFAULT_PROFILE_LIMITS);
+  const timeline = new TimelineBuilder("main", builder);
+  const ticks = names.map((name, at) => ({
+    stack: builder.stack(-1, builder.frame(name, "", 0)),
+    timeUs: 1_000 * at,
+    durationUs: 1_000,
+  }));
+  timeline.calibrate(0, 0);
+  timeline.add(ticks, 1_000 * names.length);
+  timeline.finish(2);
+  return timeline.events.filter(({ kind }) => kind === "stall").map(({ details }) => [...details]);
+}
+
+Deno.test("a program's last stall is kept when the runtime idles and runs again after it", () => {
+  assertEquals(lastStalls(["(idle)", "work", "work", "work", "(idle)", "unload"]), [["work"]]);
+  assertEquals(lastStalls(["work", "(program)", "(program)", "(idle)", "work"]), []);
+});
+
+Deno.test("a stall that is mostly garbage collection also names the code that ran", () => {
+  const collector = "(garbage collector)";
+  assertEquals(lastStalls(["work", collector, collector]), [[collector, "work"]]);
 });
 
 Deno.test("`compareSamples()` gives the exact p-value and interval of the U test", () => {

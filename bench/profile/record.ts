@@ -4,7 +4,7 @@ import { checkOptions, checkValue, oneOf } from "../../_internal/options.ts";
 import { isWindows } from "../../_internal/platform.ts";
 import { deadline, systemClock, type Timer } from "../../_internal/time.ts";
 import { connectWebSocket } from "../../web/websocket/mod.ts";
-import { inspectedCommand } from "./_command.ts";
+import { inspectedCommand, runtimeOf } from "./_command.ts";
 import { Inspector } from "./_inspector.ts";
 import { Recorder, type RecordingKind } from "./_recorder.ts";
 import type { Profile } from "./profile.ts";
@@ -114,6 +114,7 @@ export async function record(
     kind,
     ...settings,
     isLaunched: true,
+    awaitsBegin: runtimeOf(program!) === "deno",
     isBench: args[0] === "bench",
   });
   const exited = new Promise<number | string>((resolve, reject) => {
