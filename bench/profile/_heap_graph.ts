@@ -16,8 +16,8 @@ export interface ClassTotal {
 /** Objects of these types are grouped by their name, all others by their type. */
 const NAMED_TYPES = ["object", "native", "closure", "synthetic"];
 const INDEXED_EDGES = ["element", "hidden"];
-/** They hold whatever the running code has just used, so any other path says more, however long. */
-const PASSING_ROOTS = ["(Handle scope)", "(Stack roots)", "(Relocatable)"];
+/** They hold what the running code or the compiler is using, so any other path says more. */
+const PASSING_ROOTS = ["(Handle scope)", "(Stack roots)", "(Strong roots)", "(Relocatable)"];
 const MAX_ROOTS = 64;
 const MAX_EXAMPLES = 32;
 const MAX_CLASSES = 500_000;

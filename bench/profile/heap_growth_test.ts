@@ -21,7 +21,7 @@ Deno.test("`heapGrowth()` names what grew and what holds it", async () => {
   });
 });
 
-for (const root of ["(Handle scope)", "(Stack roots)"]) {
+for (const root of ["(Handle scope)", "(Stack roots)", "(Strong roots)"]) {
   Deno.test(`\`heapGrowth()\` names ${root} only where nothing else holds an object`, async () => {
     using folder = temporaryFolder();
     const [before, after] = [`${folder.path}/a`, `${folder.path}/b`];
