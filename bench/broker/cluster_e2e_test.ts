@@ -7,8 +7,6 @@ import { freePort } from "../../raft/testdata/real_etcd.ts";
 import { RaftReplication } from "../../raft/broker/mod.ts";
 
 const IDS = [0, 1, 2];
-/** When all members stop at once, a timer can briefly outlive them. */
-const OPTIONS = { sanitizeOps: false };
 
 async function startCluster() {
   const folder = temporaryFolder();
@@ -43,7 +41,7 @@ async function startCluster() {
   return cluster;
 }
 
-Deno.test("A consumer and a publisher go on when their queue's leader stops", OPTIONS, async () => {
+Deno.test("A consumer and a publisher go on when their queue's leader stops", async () => {
   await using cluster = await startCluster();
   await cluster.broker(0).amqp.declareQueue("q");
   await cluster.broker(1).amqp.publish("q", "first");
@@ -72,29 +70,25 @@ Deno.test("A consumer and a publisher go on when their queue's leader stops", OP
   await consumer.expect("basic.cancel");
 });
 
-Deno.test(
-  "Transient queues, direct replies and dead letters work across brokers",
-  OPTIONS,
-  async () => {
-    await using cluster = await startCluster();
-    using owner = await connect(cluster.broker(0));
-    using other = await connect(cluster.broker(1));
-    const { queue } = await owner.call(1, "queue.declare", { exclusive: true });
-    await assertRejects(() => other.get(queue), AmqpError, "RESOURCE_LOCKED");
-    await other.call(1, "channel.open");
-    await owner.call(1, "basic.consume", { queue, noAck: true });
+Deno.test("Transient queues, direct replies and dead letters work across brokers", async () => {
+  await using cluster = await startCluster();
+  using owner = await connect(cluster.broker(0));
+  using other = await connect(cluster.broker(1));
+  const { queue } = await owner.call(1, "queue.declare", { exclusive: true });
+  await assertRejects(() => other.get(queue), AmqpError, "RESOURCE_LOCKED");
+  await other.call(1, "channel.open");
+  await owner.call(1, "basic.consume", { queue, noAck: true });
 
-    const dead = { "x-dead-letter-exchange": "", "x-dead-letter-routing-key": queue };
-    await other.declare("expiring", { ...dead, "x-message-ttl": 0 });
-    await other.call(1, "basic.consume", { queue: "amq.rabbitmq.reply-to", noAck: true });
-    other.put("expiring", "ping", { replyTo: "amq.rabbitmq.reply-to" });
-    const { replyTo } = decodeProperties((await owner.expect("basic.deliver")).properties);
-    owner.publish(1, { routingKey: replyTo! }, bytes("pong"));
-    assertEquals(text((await other.expect("basic.deliver")).body), "pong");
+  const dead = { "x-dead-letter-exchange": "", "x-dead-letter-routing-key": queue };
+  await other.declare("expiring", { ...dead, "x-message-ttl": 0 });
+  await other.call(1, "basic.consume", { queue: "amq.rabbitmq.reply-to", noAck: true });
+  other.put("expiring", "ping", { replyTo: "amq.rabbitmq.reply-to" });
+  const { replyTo } = decodeProperties((await owner.expect("basic.deliver")).properties);
+  owner.publish(1, { routingKey: replyTo! }, bytes("pong"));
+  assertEquals(text((await other.expect("basic.deliver")).body), "pong");
 
-    await cluster.stop(0);
-    await cluster.start(0);
-    const isGone = () => cluster.broker(2).amqp.publish({ exchange: "", routingKey: queue }, "");
-    await until(() => isGone().then((count) => count === 0, () => false));
-  },
-);
+  await cluster.stop(0);
+  await cluster.start(0);
+  const isGone = () => cluster.broker(2).amqp.publish({ exchange: "", routingKey: queue }, "");
+  await until(() => isGone().then((count) => count === 0, () => false));
+});

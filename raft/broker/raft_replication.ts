@@ -27,6 +27,7 @@ import { CallError, type Channel, type Greeting } from "../multi/network.ts";
 import { Peers } from "../multi/peers.ts";
 import { realRuntime } from "../multi/runtime.ts";
 import { TcpNetwork } from "../multi/tcp_network.ts";
+import { Handshakes } from "./_handshakes.ts";
 import { groupIdOf, type GroupOwner, LogGroup, type SnapshotHeader } from "./_log_group.ts";
 import {
   type MemberFile,
@@ -109,7 +110,7 @@ export class RaftReplication implements Replication, AsyncDisposable {
   readonly #options: RaftReplicationOptions;
   readonly #disk = new RealFileSystem();
   readonly #file: MemberFile;
-  readonly #network: TcpNetwork;
+  readonly #handshakes: Handshakes;
   readonly #greeting: Introduction;
   readonly #peers: Peers;
   readonly #raft: MultiRaft;
@@ -144,10 +145,10 @@ export class RaftReplication implements Replication, AsyncDisposable {
     const { folders } = this.#file;
     const [address, runtime] = [options.peers[id]!, realRuntime()];
     this.#greeting = { cluster: "broker", store: storeOf(id), address, isPeer: true, folders };
-    this.#network = new TcpNetwork({ secret, tls });
+    this.#handshakes = new Handshakes(new TcpNetwork({ secret, tls }));
     this.#peers = new Peers({
       self: this.#greeting,
-      network: { dial: async (...given) => this.#recognise(await this.#network.dial(...given)) },
+      network: { dial: async (...given) => this.#recognise(await this.#handshakes.dial(...given)) },
       runtime,
       addressOf: (store) => options.peers[store - 1],
       call: (method, request, from) => this.#answer(method, request, from.store - 1),
@@ -195,7 +196,7 @@ export class RaftReplication implements Replication, AsyncDisposable {
       const { hostname = own.hostname } = options;
       const place = { ...own, hostname, tls: tls && { cert: tls.cert, key: tls.key } };
       made.#listener = await listen(place, (stream) => {
-        made.#network.accept(stream, made.#greeting)
+        made.#handshakes.accept(stream, made.#greeting)
           .then((channel) => made.#peers.adopt(made.#recognise(channel))).catch(() => {});
       });
       return made;
@@ -385,9 +386,10 @@ export class RaftReplication implements Replication, AsyncDisposable {
     return this.#closed ??= (async () => {
       this.#timer.cancel();
       const stopped = this.#raft.close();
+      const greeted = this.#handshakes.close();
       this.#peers.close();
       for (const machine of this.#groups.values()) machine.stop();
-      await Promise.all([stopped, this.#listener?.close()]);
+      await Promise.all([stopped, greeted, this.#listener?.close()]);
       // Without this, the next start applies Raft's log once more.
       await (isSound ? this.#sync(true).catch(() => {}) : this.#syncing);
       await this.store.close();

@@ -1,7 +1,7 @@
 import { assert, assertEquals, assertRejects, assertThrows } from "@std/assert";
 import { cpSync } from "node:fs";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
-import { sleep } from "../../_internal/time.ts";
+import { deadline, sleep } from "../../_internal/time.ts";
 import {
   BrokerLogError,
   type LogReader,
@@ -139,4 +139,18 @@ Deno.test("a broker whose folder is lost comes back from a copy of another's", a
   await cluster.stop(0);
   await cluster.start(1);
   assertEquals(contents(await cluster.write("a", 3, "four")), ["one", "two", "three", "four"]);
+});
+
+Deno.test("`close()` ends a connection that has not finished its greeting", async () => {
+  using folder = temporaryFolder();
+  const port = freePort();
+  const peers = { 0: `127.0.0.1:${port}` };
+  const member = await RaftReplication.start({ id: 0, peers, path: folder.path, secret: "s" });
+  using stream = await Deno.connect({ hostname: "127.0.0.1", port });
+  // The prefix, and a nonce with an empty greeting, to which the broker answers with its nonce.
+  await stream.write(Uint8Array.of(0xf7, 1, 18, 0, 0, 0, ...new Uint8Array(16), 0x7b, 0x7d));
+  assertEquals(await stream.read(new Uint8Array(64)), 20);
+  await member.close();
+  const read = stream.read(new Uint8Array(1)).catch(() => null);
+  assertEquals(await deadline(read, 5_000, () => "still open"), null);
 });

@@ -129,6 +129,7 @@ export class DurableStore implements MessageStore {
   }
 
   #note(runs: Runs, id: number): void {
+    if (this.#isClosed) return;
     runs.add(id);
     this.#timer ??= systemClock.after(NOTE_DELAY_MS, () => this.#write());
   }

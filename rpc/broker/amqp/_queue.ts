@@ -1,6 +1,6 @@
 import { BinaryHeap } from "@std/data-structures";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { type Clock, immediate, microtask, sleep, type Timer } from "../../../_internal/time.ts";
+import { type Clock, immediate, microtask, type Timer } from "../../../_internal/time.ts";
 import { type QueueSettings, queueSettings } from "./_arguments.ts";
 import { Consumers } from "./_consumers.ts";
 import { deadLetter, type DeathReason } from "./_dead_letter.ts";
@@ -255,7 +255,7 @@ export class Queue implements QueuePort {
   }
 
   #wakeBy(time: number): void {
-    if (time >= this.#wakeAt) return;
+    if (time >= this.#wakeAt || this.#ended) return;
     const { clock } = this.#context;
     this.#wakeTimer?.cancel();
     this.#wakeAt = time;
@@ -341,7 +341,7 @@ export class Queue implements QueuePort {
 
   /** Waits until what is expired or over the limit has gone. */
   async #tidy(): Promise<void> {
-    while (!this.#pump() && !this.#ended) await sleep(1);
+    while (!this.#pump() && !this.#ended) await new Promise<void>(immediate);
     if (this.#ended) throw this.#ended;
   }
 

@@ -96,6 +96,7 @@ class Session {
   }
 
   async poll(): Promise<Result[]> {
+    this.#checkOpen();
     this.#heardAt = systemClock.monotonic();
     this.#poll = new AbortController();
     if (this.#outbox.length === 0) await sleep(POLL_MS, { signal: this.#poll.signal });

@@ -33,6 +33,7 @@ export class Queues {
   readonly #stopListening: () => void;
   /** The recoveries of a single broker's start. */
   #starting: Promise<Queue>[] | undefined;
+  #isClosed = false;
 
   constructor(
     replication: Replication,
@@ -103,7 +104,7 @@ export class Queues {
   }
 
   #serve(entry: Entry, queue: Queue): void {
-    if (entry.local !== queue) return;
+    if (entry.local !== queue || this.#isClosed) return;
     entry.sessions = this.#service && new QueueSessions(queue);
     queue.start();
   }
@@ -150,11 +151,14 @@ export class Queues {
   }
 
   close(): void {
+    this.#isClosed = true;
     this.#stopListening();
     for (const entry of this.#entries.values()) {
       entry.forwarded?.close(false);
       entry.local?.close(false);
       entry.sessions?.sweep(true);
+      // Other brokers still reach this one, and must not begin new sessions.
+      entry.sessions = undefined;
     }
   }
 }
