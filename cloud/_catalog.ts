@@ -3,8 +3,11 @@
  * {@linkcode CATALOG}; with `thread.firstUse` it costs nothing until it is used.
  */
 import { authorityOf, isAnyAddress } from "../_internal/net/address.ts";
+import { reachableAddress } from "./_reachable_address.ts";
+import type { ServiceSettings } from "./load_services.ts";
+import type { PortChoice } from "./ports.ts";
 import type { Endpoint, ServiceContext } from "./service.ts";
-import type { ServiceOutline } from "./thread/thread_service.ts";
+import type { FirstUse, ServiceOutline } from "./thread/thread_service.ts";
 
 /** A service that `start` can run. */
 export interface CatalogEntry {
@@ -36,8 +39,8 @@ export interface CatalogEntry {
     readonly firstUse?: {
       /** For a service with a `portOption`. */
       readonly defaultPort?: number;
-      endpoints?(context: ServiceContext, port: number | undefined): readonly Endpoint[];
-    };
+      secondPort?(settings: ServiceSettings): PortChoice;
+    } & Pick<FirstUse, "endpoints" | "hasWork">;
   };
 }
 
@@ -110,6 +113,10 @@ export const BROKER = {
   keepsData: true,
   page: { path: "/broker", title: "Broker", icon: "M3 7h18v10H3zM8 7v10M13 7v10M17 12h4" },
 } as const satisfies ServiceOutline;
+export const AMQP_PORT = 5_672;
+const KAFKA_PORT = 9_092;
+/** The broker's user in a stack with a password. */
+export const BROKER_USER = "admin";
 
 export const CRAWLER = {
   name: "crawl",
@@ -174,6 +181,36 @@ export function searchEndpoints(context: ServiceContext, port = SEARCH_PORT): En
   const [url, { access }] = [httpUrl(context, port), context];
   const command = `curl ${access?.password === undefined ? "" : "-u admin "}${url}/_cat/indices`;
   return [{ label: "Elasticsearch", url, command, hint: "any client" }];
+}
+
+/** Returns the choice of the broker's port for Kafka, which is any if that for AMQP is. */
+export function kafkaPortOf({ port, kafkaPort }: ServiceSettings): PortChoice {
+  const asked = kafkaPort ?? (port === 0 ? 0 : undefined);
+  return { name: "kafka", port: asked, defaultPort: KAFKA_PORT, option: "--kafka-port" };
+}
+
+/** Returns the broker's endpoints. */
+export function brokerEndpoints(
+  { hostname, access }: ServiceContext,
+  port = AMQP_PORT,
+  kafkaPort = KAFKA_PORT,
+): Endpoint[] {
+  const user = access?.password ? `${BROKER_USER}@` : "";
+  const at = (port: number) => user + authorityOf(reachableAddress(hostname), port);
+  return [
+    { label: "AMQP", url: `amqp://${at(port)}`, hint: "RabbitMQ's clients" },
+    { label: "Kafka", url: `kafka://${at(kafkaPort)}`, hint: "Kafka's clients" },
+  ];
+}
+
+/** Whether the broker has logs, whose messages expire also while no client is connected. */
+function brokerHasLogs({ dataDir }: ServiceContext): boolean {
+  try {
+    return [...Deno.readDirSync(`${dataDir}/${BROKER.name}`)].some(({ name }) => name !== "LOCK");
+  } catch (error) {
+    // The broker reports any other problem with its folder.
+    return !(error instanceof Deno.errors.NotFound);
+  }
 }
 
 /** In the order in which they start: the console comes last, so that it shows the others running. */
@@ -286,7 +323,15 @@ export const CATALOG: readonly CatalogEntry[] = [
     factory: "brokerService",
     portOption: "amqp-port",
     settings: ["kafkaPort"],
-    thread: { outline: BROKER },
+    thread: {
+      outline: BROKER,
+      firstUse: {
+        defaultPort: AMQP_PORT,
+        secondPort: kafkaPortOf,
+        endpoints: brokerEndpoints,
+        hasWork: brokerHasLogs,
+      },
+    },
   },
   {
     name: "containers",

@@ -1,8 +1,8 @@
 /** One way of listening for all HTTP services of the stack, and the addresses that are shown for it. */
-import { authorityOf, isAnyAddress } from "../_internal/net/address.ts";
+import { authorityOf } from "../_internal/net/address.ts";
 import type { ProtocolHandler } from "../web/mod.ts";
 import { type Handler, type HttpServer, serve } from "../web/server/mod.ts";
-import { isLoopback } from "./access.ts";
+import { reachableAddress } from "./_reachable_address.ts";
 import { type PortChoice, PortMemory, portProblemOf } from "./ports.ts";
 import type { ServiceContext } from "./service.ts";
 
@@ -46,26 +46,6 @@ export function httpStats(server: HttpServer | undefined): Record<string, number
   if (server === undefined) return {};
   const { connections, active, refused } = server.stats();
   return { connections, requests_active: active, connections_refused: refused };
-}
-
-/** Interfaces that lead to containers and virtual machines, not to other people. */
-const VIRTUAL = /^(?:docker|br-|veth|virbr|vmnet|cni|flannel|utun)/;
-
-/**
- * The address under which others reach what listens on `hostname`: for all addresses the machine's own
- * in its network, or the loopback one where it has none or may not say.
- */
-export function reachableAddress(hostname: string): string {
-  if (!isAnyAddress(hostname)) return hostname;
-  let interfaces: Deno.NetworkInterfaceInfo[];
-  try {
-    interfaces = Deno.networkInterfaces();
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotCapable)) throw error;
-    interfaces = [];
-  }
-  const own = interfaces.filter(({ family, address }) => family === "IPv4" && !isLoopback(address));
-  return (own.find(({ name }) => !VIRTUAL.test(name)) ?? own[0])?.address ?? "127.0.0.1";
 }
 
 /** The URL of a server, as somebody who may reach it would write it. */

@@ -1,5 +1,6 @@
 import { assert, assertEquals, assertRejects } from "@std/assert";
-import { listenHttp, reachableAddress, urlOf } from "./_listen.ts";
+import { listenHttp, urlOf } from "./_listen.ts";
+import { reachableAddress } from "./_reachable_address.ts";
 import { RequestMetrics } from "./metrics.ts";
 import type { ServiceContext } from "./service.ts";
 

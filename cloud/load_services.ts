@@ -124,9 +124,9 @@ async function load(
   const all = { ...(settings?.includes("samples") && { samples: false }), ...given };
   const options = Object.keys(all).length > 0 ? all : undefined;
   if (thread === undefined || isAlone) return (await import(module.href))[factory](options);
-  const { defaultPort, endpoints } = thread.firstUse ?? {};
+  const { defaultPort, secondPort, endpoints, hasWork } = thread.firstUse ?? {};
   const port = defaultPort && { name, port: given.port, defaultPort, option: `--${portOption}` };
   const { threadService } = await import(THREAD_SERVICE.href);
-  const firstUse = thread.firstUse && { port, endpoints };
+  const firstUse = thread.firstUse && { port, secondPort: secondPort?.(given), endpoints, hasWork };
   return threadService({ ...thread.outline, module, factory, options, firstUse });
 }

@@ -6,7 +6,7 @@ import { sleep } from "../_internal/time.ts";
 import { RedisServer, RespErrorReply } from "../cache/redis/mod.ts";
 import { linkOrCopy } from "./_copy.ts";
 import { redisPage } from "./console/redis.ts";
-import { reachableAddress } from "./_listen.ts";
+import { reachableAddress } from "./_reachable_address.ts";
 import { REDIS } from "./_catalog.ts";
 import { ManagedService } from "./_managed_service.ts";
 import { PortMemory, portProblemOf } from "./ports.ts";

@@ -4,7 +4,7 @@ import { checkOptions, numeric } from "../_internal/options.ts";
 import type { Span } from "../_internal/trace/span.ts";
 import { Tracer } from "../_internal/trace/tracer.ts";
 import { Engine, EngineServer } from "../orm/engine/mod.ts";
-import { reachableAddress } from "./_listen.ts";
+import { reachableAddress } from "./_reachable_address.ts";
 import { POSTGRES } from "./_catalog.ts";
 import { ManagedService } from "./_managed_service.ts";
 import { EngineView, sqlPage } from "./console/sql.ts";

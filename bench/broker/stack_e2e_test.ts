@@ -1,7 +1,9 @@
 import { assertEquals, assertRejects } from "@std/assert";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { sleep } from "../../_internal/time.ts";
 import { AmqpClient } from "../../rpc/broker/amqp/_client.ts";
 import { KafkaClient } from "../../rpc/broker/client/mod.ts";
+import { loadServices } from "../../cloud/load_services.ts";
 import { Stack } from "../../cloud/stack.ts";
 import { brokerService } from "../../cloud/broker/broker_service.ts";
 
@@ -46,4 +48,32 @@ Deno.test("the stack's broker asks for the password, and its backup opens", asyn
     1,
   );
   assertEquals((await kafka.topics()).map(({ name }) => name), ["t"]);
+});
+
+Deno.test("the stack's broker waits for its first client, unless it has data", async () => {
+  using folder = temporaryFolder();
+  const start = async () => {
+    const services = await loadServices({ broker: { port: 0 }, files: { port: 0 } });
+    const service = services.find(({ name }) => name === "broker")!;
+    const stack = new Stack([service], { dataDir: folder.path });
+    await stack.start();
+    const urls = service.endpoints.map(({ url }) => url) as [string, string];
+    const topics = async () => (await service.stats!())["topics"];
+    return { urls, topics, [Symbol.asyncDispose]: () => stack[Symbol.asyncDispose]() };
+  };
+  {
+    await using idle = await start();
+    assertEquals(await idle.topics(), undefined);
+    using _amqp = await AmqpClient.connect(idle.urls[0]);
+  }
+  {
+    await using running = await start();
+    assertEquals(await running.topics(), undefined);
+    await using kafka = await KafkaClient.connect(running.urls[1]);
+    await kafka.createTopic("t");
+    using _amqp = await AmqpClient.connect(running.urls[0]);
+  }
+  await using restarted = await start();
+  while (await restarted.topics() === undefined) await sleep(10);
+  assertEquals(await restarted.topics(), 1);
 });

@@ -1,14 +1,12 @@
 import { copyFileSync, linkSync, mkdirSync, readdirSync } from "node:fs";
 import { join, resolve } from "@std/path";
 import { turnIfDue } from "../../_internal/event_loop.ts";
-import { authorityOf } from "../../_internal/net/address.ts";
-import { closeStream } from "../../_internal/net/byte_stream.ts";
+import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
 import { listen } from "../../_internal/net/listen.ts";
 import { checkOptions, numeric } from "../../_internal/options.ts";
 import { LogStore, standalone } from "../../rpc/broker/log/mod.ts";
 import { Broker } from "../../rpc/broker/mod.ts";
-import { BROKER } from "../_catalog.ts";
-import { reachableAddress } from "../_listen.ts";
+import { AMQP_PORT, BROKER, BROKER_USER, brokerEndpoints, kafkaPortOf } from "../_catalog.ts";
 import { ManagedService } from "../_managed_service.ts";
 import { logOf } from "../_service_log.ts";
 import { brokerPage } from "../console/broker.ts";
@@ -23,8 +21,6 @@ export interface BrokerServiceOptions {
   kafkaPort?: number;
 }
 
-const USER = "admin";
-
 /**
  * A service with a message broker for the clients of RabbitMQ and Kafka, in the folder `broker` of the
  * data folder. If the stack has a password, clients log in with it as `admin`.
@@ -34,13 +30,21 @@ export function brokerService(options: BrokerServiceOptions = {}): Service {
   return new BrokerService(checkOptions("brokerService()", options, rules));
 }
 
+/** A client that connected while the ports were being chosen. */
+type EarlyClient = [protocol: "amqp" | "kafka", stream: ByteStream];
+
 /** Tries the ports apart from the broker, whose start would recover its queues for each try. */
-async function choosePorts(context: ServiceContext, choices: PortChoice[]): Promise<number[]> {
+async function choosePorts(
+  context: ServiceContext,
+  choices: [EarlyClient[0], PortChoice][],
+  early: EarlyClient[],
+): Promise<number[]> {
   const { hostname, dataDir, log, ports = new PortMemory(dataDir, log) } = context;
   await using held = new AsyncDisposableStack();
   const chosen: number[] = [];
-  for (const choice of choices) {
-    const hold = (port: number) => listen({ hostname, port }, closeStream);
+  for (const [protocol, choice] of choices) {
+    const hold = (port: number) =>
+      listen({ hostname, port }, (stream) => void early.push([protocol, stream]));
     const listener = await ports.claim(choice, hold, ({ port }) => port, portProblemOf);
     chosen.push(held.adopt(listener, () => listener.close()).port);
   }
@@ -61,38 +65,29 @@ class BrokerService extends ManagedService {
   }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
-    const { port: first, kafkaPort: second = first === 0 ? 0 : undefined } = this.#options;
-    const [port, kafkaPort] = await choosePorts(context, [
-      { name: this.name, port: first, defaultPort: 5_672, option: "--amqp-port" },
-      { name: "kafka", port: second, defaultPort: 9_092, option: "--kafka-port" },
-    ]) as [number, number];
     const { hostname, access: { password } = {} } = context;
     const folder = join(resolve(context.dataDir), this.name);
     const log = logOf(context, this.name);
     const store = LogStore.open(folder, { log });
+    const early: EarlyClient[] = [];
     try {
+      const { name } = this;
+      const [port, kafkaPort] = await choosePorts(context, [
+        ["amqp", { name, port: this.#options.port, defaultPort: AMQP_PORT, option: "--amqp-port" }],
+        ["kafka", kafkaPortOf(this.#options)],
+      ], early) as [number, number];
       // Without a password, the stack has decided whether its address may be open.
-      const login = password ? { users: { [USER]: password } } : { allowAnonymous: true };
+      const login = password ? { users: { [BROKER_USER]: password } } : { allowAnonymous: true };
       const options = { hostname, port, kafkaPort, log, replication: standalone(store), ...login };
-      this.#running = { folder, store, broker: await Broker.start(options) };
+      const broker = await Broker.start(options);
+      this.#running = { folder, store, broker };
+      for (const client of early) void broker.serve(...client);
+      return brokerEndpoints(context, port, kafkaPort);
     } catch (error) {
+      for (const [, stream] of early) closeStream(stream);
       await store.close();
       throw error;
     }
-    const host = reachableAddress(hostname);
-    const user = password ? `${USER}@` : "";
-    return [
-      {
-        label: "AMQP",
-        url: `amqp://${user}${authorityOf(host, port)}`,
-        hint: "RabbitMQ's clients",
-      },
-      {
-        label: "Kafka",
-        url: `kafka://${user}${authorityOf(host, kafkaPort)}`,
-        hint: "Kafka's clients",
-      },
-    ];
   }
 
   get #open(): { folder: string; store: LogStore; broker: Broker } {

@@ -20,8 +20,16 @@ export interface ServiceOutline
 export interface FirstUse {
   /** The port that it claims. The stack holds it until the first client connects. */
   readonly port?: PortChoice;
-  /** Returns its endpoints, loaded or not. `port` is the one that the stack has claimed for it. */
-  endpoints?(context: ServiceContext, port: number | undefined): readonly Endpoint[];
+  /** The port of a second protocol, held in the same way. */
+  readonly secondPort?: PortChoice;
+  /** Returns its endpoints, loaded or not. The ports are those that the stack has claimed for it. */
+  endpoints?(
+    context: ServiceContext,
+    port: number | undefined,
+    secondPort: number | undefined,
+  ): readonly Endpoint[];
+  /** Returns whether it has work that needs no client, such as data to expire. It then loads at once. */
+  hasWork?(context: ServiceContext): boolean;
 }
 
 /** Options of {@linkcode threadService}. */
@@ -79,7 +87,7 @@ export function threadService(options: ThreadServiceOptions): Service {
 interface Run {
   readonly context: ServiceContext;
   readonly ports: PortMemory;
-  standby?: Standby;
+  readonly standbys: Standby[];
   thread?: ServiceThread;
   loading?: Promise<ServiceThread>;
   /** Set once the service has started. */
@@ -92,7 +100,7 @@ class ThreadService extends ManagedService {
   readonly description: string;
   readonly #options: ThreadServiceOptions;
   #run: Run | undefined;
-  #port: number | undefined;
+  #claimed: (number | undefined)[] = [];
   /** After a failure the next start loads at once, so that the stack sees and reports the reason. */
   #wasUsed = false;
 
@@ -106,24 +114,42 @@ class ThreadService extends ManagedService {
   override get endpoints(): readonly Endpoint[] {
     const run = this.#run;
     if (run === undefined || this.state !== "running") return [];
-    return this.#options.firstUse?.endpoints?.(run.context, this.#port) ?? run.endpoints ?? [];
+    const [port, secondPort] = this.#claimed;
+    return this.#options.firstUse?.endpoints?.(run.context, port, secondPort) ?? run.endpoints ??
+      [];
   }
 
   protected override async open(context: ServiceContext): Promise<Endpoint[]> {
-    const { hostname, dataDir, log, ports = new PortMemory(dataDir, log) } = context;
+    const { dataDir, log, ports = new PortMemory(dataDir, log) } = context;
     const { firstUse } = this.#options;
-    const run: Run = this.#run = { context, ports, stats: {} };
-    if (firstUse === undefined || this.#wasUsed) await this.#load();
-    else if (firstUse.port !== undefined) {
-      run.standby = await ports.claim(
-        firstUse.port,
-        (port) => Standby.listen(hostname, port, () => this.#load()),
-        ({ port }) => port,
-        portProblemOf,
-      );
-      this.#port = run.standby.port;
+    const run: Run = this.#run = { context, ports, standbys: [], stats: {} };
+    if (firstUse === undefined || this.#wasUsed) {
+      await this.#load();
+      return [];
+    }
+    try {
+      this.#claimed = [
+        await this.#hold(run, firstUse.port),
+        await this.#hold(run, firstUse.secondPort),
+      ];
+      if (firstUse.hasWork?.(context)) await this.#load();
+    } catch (error) {
+      this.#release(run);
+      throw error;
     }
     return [];
+  }
+
+  async #hold(run: Run, choice: PortChoice | undefined): Promise<number | undefined> {
+    if (choice === undefined) return undefined;
+    const standby = await run.ports.claim(
+      choice,
+      (port) => Standby.listen(run.context.hostname, port, () => this.#load()),
+      ({ port }) => port,
+      portProblemOf,
+    );
+    run.standbys.push(standby);
+    return standby.port;
   }
 
   #load(): Promise<ServiceThread> {
@@ -141,7 +167,7 @@ class ThreadService extends ManagedService {
     try {
       const thread = run.thread = new ServiceThread(this.name, {
         ...run,
-        releasePort: (port) => void (port === run.standby?.port && run.standby.release()),
+        releasePort: (port) => run.standbys.find((standby) => standby.port === port)?.release(),
         ended,
       });
       run.endpoints = await thread.start({ module: String(module), factory, options });
@@ -154,7 +180,7 @@ class ThreadService extends ManagedService {
 
   /** Frees all that a run holds, and returns whether it was the current one. */
   #release(run: Run): boolean {
-    run.standby?.close();
+    for (const standby of run.standbys) standby.close();
     run.thread?.terminate();
     if (this.#run !== run) return false;
     this.#run = undefined;
