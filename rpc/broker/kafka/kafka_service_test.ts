@@ -240,7 +240,7 @@ Deno.test("a damaged partition is named once and refused, and the others are ser
     await using broker = testBroker({ fileSystem });
     for (const topic of ["t", "t", "u"]) await broker.client.producer().send(topic, { value: "1" });
   }
-  const folder = fileSystem.list("data").find((name) => name.startsWith("topic_t"));
+  const folder = fileSystem.list("data").find((name) => /^topic_t[^.]*$/.test(name));
   fileSystem.contents(`data/${folder}/${"0".repeat(20)}.log`)[70]! ^= 1;
   await using broker = testBroker({ fileSystem });
   assertEquals(await codeOf(values(broker.client)), "kafka_storage_error");

@@ -12,11 +12,13 @@ import { VolatileDisk } from "./_volatile_disk.ts";
 import { BrokerLogError } from "./log_error.ts";
 import { groupOf } from "./replication.ts";
 import {
+  addWitness,
   type LogContext,
   type LogMeta,
   readJson,
   SegmentLog,
   type SyncMode,
+  WITNESS,
 } from "./segment_log.ts";
 
 /** Options of {@linkcode LogStore.open}, which the broker has checked. */
@@ -93,7 +95,7 @@ export class LogStore implements AsyncDisposable {
     const files = new Files(fileSystem);
     const store = new LogStore({ files, root, clock, sync, segmentBytes, warn }, lock);
     try {
-      store.#find();
+      store.#find(options.isReplica ?? false);
     } catch (error) {
       lock.release();
       throw diskError(`open ${root}`, error);
@@ -101,9 +103,14 @@ export class LogStore implements AsyncDisposable {
     return store;
   }
 
-  #find(): void {
+  #find(isReplica: boolean): void {
     const { files, root } = this.#context;
-    for (const entry of files.disk.list(root).filter((entry) => LOG_FOLDER.test(entry))) {
+    const entries = files.disk.list(root);
+    const expected = new Set(
+      entries.filter((entry) => entry.endsWith(WITNESS))
+        .map((entry) => entry.slice(0, -WITNESS.length)),
+    );
+    for (const entry of entries.filter((entry) => LOG_FOLDER.test(entry))) {
       const folder = `${root}/${entry}`;
       const names = files.disk.list(folder);
       if (names.includes("deleted") || names.every((name) => name.endsWith(".tmp"))) {
@@ -117,7 +124,14 @@ export class LogStore implements AsyncDisposable {
       }
       this.#found.set(meta.name, meta);
       this.#note(meta.name);
+      if (!expected.delete(entry)) addWitness(files, folder);
     }
+    const [lost] = [...expected].filter((entry) => LOG_FOLDER.test(entry));
+    if (lost === undefined) return;
+    const remedy = isReplica
+      ? "replace this broker's folder with a copy of another's"
+      : `restore it, or delete ${lost}${WITNESS} to go on without its records`;
+    throw new BrokerLogError("damaged", `Cannot read ${root}/${lost}: it is missing; ${remedy}`);
   }
 
   /** A folder whose `meta` has become `deleted` loses that file last. */
@@ -173,7 +187,7 @@ export class LogStore implements AsyncDisposable {
 
   /** Deletes a log durably. Its name then stands for a new, empty one. */
   delete(name: string): void {
-    const { files: { disk }, root } = this.#context;
+    const { files, files: { disk }, root } = this.#context;
     const folder = `${root}/${folderOf(name)}`;
     this.#logs.get(name)?.close();
     this.#logs.delete(name);
@@ -182,7 +196,9 @@ export class LogStore implements AsyncDisposable {
     const group = this.#groups.get(groupOf(name));
     if (group?.delete(name) && group.size === 0) this.#groups.delete(groupOf(name));
     try {
+      files.remove(folder + WITNESS);
       if (!disk.list(folder).includes("meta")) return;
+      disk.syncDirectory(root);
       disk.rename(`${folder}/meta`, `${folder}/deleted`);
       disk.syncDirectory(folder);
       this.#erase(folder);

@@ -17,7 +17,7 @@ const record = (key: string, value: string | null) => ({
 const contents = (log: LogReader) =>
   [...log.records(0)].map(({ offset, key, value }) => `${offset} ${text(key)}=${text(value)}`);
 const fileOf = (disk: MemoryFileSystem, ending: string) => {
-  const folder = `data/${disk.list("data").find((name) => name !== "LOCK")}`;
+  const folder = `data/${disk.list("data").find((name) => /-[\da-f]{24}$/.test(name))}`;
   return `${folder}/${disk.list(folder).sort().find((name) => name.endsWith(ending))}`;
 };
 
@@ -149,6 +149,29 @@ Deno.test("a segment that is shortened or lost is damage, unless it is the oldes
     if (offset === 0) assertEquals(store.log("t").startOffset, 4);
     else assertThrows(() => store.log("t"), BrokerLogError, `${path}: it is missing`);
   }
+});
+
+Deno.test("a store does not open without the folder of a log, unless that was deleted", async () => {
+  const fileSystem = new MemoryFileSystem();
+  const open = () => LogStore.open("data", { fileSystem });
+  {
+    await using store = open();
+    for (const name of ["lost", "deleted"]) store.log(name).append([record("a", "1")]);
+    await store.sync();
+    store.delete("deleted");
+  }
+  const witness = `data/${fileSystem.list("data").find((name) => name.endsWith(".exists"))}`;
+  const folder = witness.slice(0, -".exists".length);
+  // A backup, or the folder of an earlier version, gets the file at its first start.
+  fileSystem.remove(witness);
+  await open().close();
+  for (const name of fileSystem.list(folder)) fileSystem.remove(`${folder}/${name}`);
+  fileSystem.removeDirectory(folder);
+  const error = assertThrows(open, BrokerLogError, `${folder}: it is missing`);
+  assertEquals(error.code, "damaged");
+  fileSystem.remove(witness);
+  await using store = open();
+  assertEquals(store.names(), []);
 });
 
 Deno.test("a full disk refuses an append and changes nothing; a failed sync ends the log", async () => {

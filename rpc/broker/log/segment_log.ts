@@ -7,6 +7,9 @@
  * OFFSET.log, OFFSET.index: the segments (_segment.ts)
  * ```
  *
+ * Beside the folder is an empty file, `FOLDER.exists`, by which the loss of the whole folder shows. It
+ * is made once `meta` is durable, and removed before the log is deleted.
+ *
  * Compaction leaves gaps between segments, so a lost one shows only in `segments`: the first offsets of
  * files that must exist. A file is listed after it is made, and removed after it is no longer listed.
  */
@@ -52,6 +55,18 @@ const SYNC_INTERVAL_MS = 1000;
 const CHUNK_BYTES = 2 ** 18;
 const EMPTY = new Uint8Array(0);
 const encodeJson = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
+
+/** The end of the name of the file that says that a log's folder must exist. */
+export const WITNESS = ".exists";
+
+/** Makes that file if it can. The log is sound without it, and the next start tries again. */
+export function addWitness({ disk }: Files, folder: string): void {
+  try {
+    disk.create(folder + WITNESS).close();
+  } catch {
+    // The disk is full, which the next append reports.
+  }
+}
 
 /** Reads a small file of JSON. */
 export function readJson<Value>(files: Files, path: string): Value | undefined {
@@ -280,7 +295,9 @@ export class SegmentLog implements WritableLog {
     const meta: LogMeta = { name: this.name, startOffset, segments };
     files.writeSmall(`${this.#folder}/meta`, encodeJson(meta));
     files.disk.syncDirectory(this.#folder);
-    if (isNew) files.disk.syncDirectory(root);
+    if (!isNew) return;
+    files.disk.syncDirectory(root);
+    addWitness(files, this.#folder);
   }
 
   /** Seals the last segment, unless it is empty, so that it can be compacted. */
