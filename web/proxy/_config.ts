@@ -50,7 +50,7 @@ interface SiteEntry extends Omit<ProxyRoute, "path" | "rewrite"> {
   redirectToHttps?: boolean;
 }
 
-interface AcmeEntry extends Omit<AcmeOptions, "caCerts"> {
+interface AcmeEntry extends Omit<AcmeOptions, "caCerts" | "onChallenge"> {
   caFile?: string;
 }
 
