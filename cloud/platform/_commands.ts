@@ -24,12 +24,14 @@ export interface Command {
 
 type Call = (client: PlatformClient, options: Required<ProgressOptions>) => Promise<unknown>;
 
+// deno-lint-ignore no-control-regex -- an escape sequence
+const COLOUR = /(\x1b\[[\d;]*m)/;
+
 /** The output of replicas must not steer the terminal. Colours are all that is let through. */
 function print(line: string): void {
-  // deno-lint-ignore no-control-regex -- escape sequences
   console.log(
     "%s",
-    line.split(/(\x1b\[[\d;]*m)/).map((part, index) => index % 2 ? part : printable(part)).join(""),
+    line.split(COLOUR).map((part, index) => index % 2 ? part : printable(part)).join(""),
   );
 }
 

@@ -134,7 +134,7 @@ Deno.test("A cluster deploys, updates, rolls back and moves applications", async
     await assertRejects(() => platform.run("db", ["true"]), PlatformError, "scale it to 0");
     await assertRejects(() => platform.removeVolume("data"), PlatformError, "db uses it");
     await platform.remove("db");
-    const [{ node: home }] = (await platform.status()).volumes;
+    const home = (await platform.status()).volumes[0]!.node;
     await platform.deploy([db]);
     await platform.scale("web", 3);
     const lines: string[] = [];

@@ -139,6 +139,10 @@ export function propose(state: State, deployment: Deployment, request: Request):
       throw new PlatformError("not_found", `Cannot deploy ${name}: it has no secret "${secret}"`);
     }
   }
+  for (const [variable, text] of Object.entries(deployment.env ?? {})) {
+    if (text !== null || Object.hasOwn(base?.settings.env ?? {}, variable)) continue;
+    throw new PlatformError("not_found", `Cannot deploy ${name}: it has no variable "${variable}"`);
+  }
   for (const secret of deployment.secrets ?? []) secrets.set(secret.name, request.seal(secret));
   const content = {
     settings: mergeSettings({ ...deployment, artifact }, base),
@@ -152,7 +156,7 @@ export function propose(state: State, deployment: Deployment, request: Request):
     number: isSame ? current.number : (app?.lastRelease ?? 0) + 1,
     digest: `sha256:${hash}`,
     createdMs: request.nowMs,
-    note: deployment.note ?? "",
+    note: deployment.note ?? (isSame ? current.note : ""),
     request: request.id,
     artifact,
     ...content,
@@ -241,6 +245,11 @@ export function admit(state: State, { goal, release, before }: Proposal): Action
     const changes = [
       put("apps", name, { ...app, ...goal, rollout: previous && { ...app.rollout, previous } }),
     ];
+    // These two are no part of the digest, and change without an update.
+    const current = state.release(name, number)!, { note, timeoutMs } = release;
+    if (note !== current.note || timeoutMs !== current.timeoutMs) {
+      changes.push(put("releases", `${name}/${number}`, { ...current, note, timeoutMs }));
+    }
     if (goal.wanted === app.wanted) return { changes };
     const message = `Scaled from ${app.wanted} to ${goal.wanted} replicas on request`;
     return { changes, event: { app: name, subject: name, kind: "scaled", message } };

@@ -37,6 +37,27 @@ Deno.test("the same settings in another order make no new release", () => {
   assertEquals([state.releasesOf("web").length, state.apps.get("web")!.wanted], [1, 2]);
 });
 
+Deno.test("a timeout or a note alone is kept, and a variable that is not there can't be removed", () => {
+  const world = deployed({ name: "web" }, { name: "web", timeoutMs: 90_000, note: "slow" });
+  assertEquals(world.state.releasesOf("web").map(({ timeoutMs, note }) => [timeoutMs, note]), [[
+    90_000,
+    "slow",
+  ]]);
+  assertThrows(
+    () => world.deploy({ name: "web", env: { TYPO: null } }),
+    PlatformError,
+    `no variable "TYPO"`,
+  );
+});
+
+Deno.test("a domain may have a wildcard, and a wrong one is shown", () => {
+  assertThrows(
+    () => wavesOf([{ name: "web", domains: ["*.a.example", "a.*.example"] }]),
+    PlatformError,
+    `not "a.*.example"`,
+  );
+});
+
 Deno.test("a domain, a port and a volume belong to one application, and the cluster has its limits", () => {
   const claims = {
     domains: ["a.example"],

@@ -1,6 +1,7 @@
 /** The checks of a deployment that need nothing but the deployment. Each message has the field's name in quotes. */
 import {
   checkOptions,
+  checkValue,
   type CustomRule,
   either,
   integer,
@@ -63,13 +64,18 @@ const FILE_NAME = matching(
 );
 const PATH = matching(`a path without ".."`, /^(?!(?:.*[\\/])?\.\.(?:[\\/]|$))(?![./]+$)[^\0]+$/s);
 const ENV: CustomRule = {
-  expected: "variables, each with a name and a text",
-  test: (value) =>
-    Object.prototype.toString.call(value) === "[object Object]" &&
-    Object.entries(value as object).every(([name, text]) =>
-      /^[^=\0]+$/.test(name) && (text === null || TEXT.test(text))
-    ),
+  expected: "an object of variables",
+  test: (value) => Object.prototype.toString.call(value) === "[object Object]",
 };
+/** The entries of lists are checked one by one, so that a message shows the wrong one. */
+const ENTRIES = {
+  expose: PORT,
+  constraints: matching("label=value or label!=value", /^[\w.\/-]+!?=[^=]+$/),
+  domains: matching(
+    "a host name in lower case, outside .local and .localhost",
+    new RegExp(`^(?=.{1,253}$)(?:\\*\\.)?(?:${LABEL}\\.)+(?!local(?:host)?$)${LABEL}$`),
+  ),
+} as const;
 export const REPLICAS: CustomRule = integer(0, PLATFORM_LIMITS.replicas);
 
 const RULES: OptionRules<Deployment> = {
@@ -80,16 +86,13 @@ const RULES: OptionRules<Deployment> = {
   env: ENV,
   port: PORT,
   worker: "boolean",
-  expose: listOf("a list of ports", PORT),
+  expose: "array",
   ports: "array",
   health: "object",
   memoryBytes: either(oneOf(0), integer(6 << 20)),
   cpus: either(oneOf(0), between(0.01, 4_096)),
-  constraints: listOf("a list of label=value or label!=value", matching("", /^[\w.\/-]+!?=[^=]+$/)),
-  domains: listOf(
-    "a list of host names in lower case, outside .local and .localhost",
-    matching("", new RegExp(`^(?=.{1,253}$)(?:${LABEL}\\.)+(?!local(?:host)?$)${LABEL}$`)),
-  ),
+  constraints: "array",
+  domains: "array",
   volumes: "array",
   restart: oneOf("always", "on-failure", "no"),
   stopTimeoutMs: integer(0, DAY_MS),
@@ -162,6 +165,17 @@ export function checkDeployment(
     const twice = values.find((value, index) => values.indexOf(value) !== index);
     if (twice !== undefined) refuse(field, `has ${twice} twice`);
   };
+  for (const [field, rule] of Object.entries(ENTRIES)) {
+    for (const entry of deployment[field as keyof typeof ENTRIES] ?? []) {
+      checkValue(`the deployment of ${name}`, field, entry, rule, POLICY);
+    }
+  }
+  for (const [variable, text] of Object.entries(deployment.env ?? {})) {
+    if (!/^[^=\0]+$/.test(variable)) refuse("env", `has the invalid name "${variable}"`);
+    if (text !== null && !TEXT.test(text)) {
+      refuse("env", `needs a text without NUL for ${variable}`);
+    }
+  }
   if (artifact) checkArtifact(artifact);
   if (health) check("health", health, HEALTH);
   if (health?.path && health.command) refuse("health", "has a path or a command, not both");
