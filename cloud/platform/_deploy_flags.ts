@@ -127,7 +127,13 @@ export function readDeployment(
     ]),
     secrets: list("secret", readSecret),
     removeSecrets: list("unset-secret", String),
-    health: text.health === undefined ? undefined : text.health ? { path: text.health } : {},
+    health: text.health === undefined
+      ? undefined
+      : text.health === "none"
+      ? { ignoresImage: true }
+      : text.health
+      ? { path: text.health }
+      : {},
     memoryBytes: readSize("memory", text.memory),
     cpus: readFraction("cpus", text.cpus),
     port: readNumber("port", text.port, 1, 65_535),

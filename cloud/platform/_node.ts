@@ -1,10 +1,11 @@
 /** A running node: its parts, and the loops that keep them in step with the cluster's state. */
 import { type Log, logEntry } from "../../_internal/log.ts";
 import { sleep, systemClock } from "../../_internal/time.ts";
+import { Discovery } from "./_discovery.ts";
 import { httpRoutes, type Routes } from "./_http_routes.ts";
 import { grpcService } from "./_grpc_service.ts";
 import { lead } from "./_leader.ts";
-import { capacityOf, checkNodeSettings, type NodeSettings } from "./_node_settings.ts";
+import { capacityOf, checkNodeSettings, type NodeSettings, portsOf } from "./_node_settings.ts";
 import { Operations } from "./_operations.ts";
 import { keepersOf } from "./_parts.ts";
 import { Registry } from "./_registry.ts";
@@ -34,7 +35,6 @@ import { type MeasuredMesh, openMesh } from "./mesh/mesh.ts";
 import { openMetrics, type PlatformMetrics } from "./mesh/metrics.ts";
 import { PlatformError } from "./platform_error.ts";
 
-const DEFAULT_HTTP_PORT = 8_080;
 /** How long a start waits for a quorum, before it goes on with what it knows. */
 const QUORUM_WAIT_MS = 5_000;
 const KEEP_MS = 30_000;
@@ -57,6 +57,7 @@ export class PlatformNode {
   /** Resolves when the proxy has its first routes, which a replica needs for its variables. */
   readonly #routed = Promise.withResolvers<void>();
   #host: Host | undefined;
+  #discovery: Discovery | undefined;
   #mesh: MeasuredMesh | undefined;
   #metrics: PlatformMetrics | undefined;
   #httpRoutes: Routes | undefined;
@@ -123,9 +124,6 @@ export class PlatformNode {
     const {
       driver = "process",
       httpHostname = member.hostname,
-      httpPort = DEFAULT_HTTP_PORT,
-      meshPort = 0,
-      dnsPort = 0,
       httpsPort,
       acme,
     } = this.#settings;
@@ -139,27 +137,28 @@ export class PlatformNode {
       peers,
       variables: () =>
         this.#routed.promise.then(async () => ({
-          ...member.discoveryEnv,
+          ...await this.#discovery?.variables(),
           ...await this.#mesh?.variables(),
         })),
       onChange: () => this.#changed(),
       log,
     });
     const { network } = host;
+    this.#discovery = new Discovery(member, network);
+    // Adopted containers use its ports already.
+    await this.#discovery.variables();
+    const { loosePorts, ...ports } = await portsOf(member, this.#settings);
     const mesh = this.#mesh = await openMesh({
       member,
       peers,
       network,
       httpHostname,
-      httpPort,
+      ...ports,
       httpsPort,
-      meshPort,
-      dnsPort,
       acme,
       log,
     });
-    const portOf = (name: keyof typeof mesh.addresses) => Number(/\d+$/.exec(mesh.addresses[name]));
-    member.remember({ httpPort: portOf("http"), meshPort: portOf("mesh"), dnsPort: portOf("dns") });
+    member.remember({ ...ports, loosePorts });
     const metrics = this.#metrics = openMetrics({
       folder,
       peers,
@@ -255,7 +254,8 @@ export class PlatformNode {
   }
 
   async #register(mesh: MeasuredMesh): Promise<void> {
-    const member = this.#member, { name, host } = member, settings = this.#settings;
+    const member = this.#member, { name } = member, settings = this.#settings;
+    const host = this.#host!.network?.replicaHost ?? member.host;
     const { driver = "process", labels = {}, nodeTimeoutMs } = settings;
     const cluster = (state: State) => ({
       format: STATE_FORMAT,
@@ -360,6 +360,7 @@ export class PlatformNode {
     await Promise.all([
       meshClosed,
       this.#host?.close(replicas),
+      this.#discovery?.close(),
       this.#httpRoutes?.close(),
       this.#metrics?.close(),
       ...this.#loops,

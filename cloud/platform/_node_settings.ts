@@ -1,6 +1,9 @@
 import { availableParallelism, totalmem } from "node:os";
 import process from "node:process";
 import { checkOptions, integer, oneOf, type OptionRules } from "../../_internal/options.ts";
+import { DEFAULT_PORT } from "./cluster/_dial.ts";
+import { lastingPort } from "./cluster/_lasting_ports.ts";
+import type { ClusterMember } from "./cluster/member.ts";
 import type { Driver } from "./contract.ts";
 import { POLICY } from "./control/checks.ts";
 import type { Resources } from "./control/state.ts";
@@ -14,11 +17,15 @@ export interface NodeSettings extends Partial<Resources> {
   httpsPort?: number;
   dnsPort?: number;
   meshPort?: number;
+  /** The mesh and DNS ports that were picked, and are picked again if they are taken. */
+  loosePorts?: number[];
   labels?: Record<string, string>;
   /** Sets it for the whole cluster, once. */
   nodeTimeoutMs?: number;
   acme?: MeshAcmeOptions;
 }
+
+const HTTP_PORT = 8_080, MESH_PORT = 8_444, DNS_PORT = 8_053;
 
 export const NODE_RULES: OptionRules<NodeSettings> = {
   driver: oneOf("process", "container"),
@@ -27,6 +34,7 @@ export const NODE_RULES: OptionRules<NodeSettings> = {
   httpsPort: "port",
   dnsPort: "port",
   meshPort: "port",
+  loosePorts: { expected: "a list of ports", test: Array.isArray },
   labels: {
     expected: `texts by names of letters, digits and . / - _, other than "name"`,
     test: (labels) =>
@@ -43,6 +51,27 @@ export const NODE_RULES: OptionRules<NodeSettings> = {
 
 export function checkNodeSettings(settings: object): NodeSettings {
   return checkOptions("a node", settings as NodeSettings, NODE_RULES, POLICY);
+}
+
+/** Returns the ports to open and to remember. The node with the API's default port gets the other defaults too. */
+export async function portsOf(
+  { hostname, address }: Pick<ClusterMember, "hostname" | "address">,
+  settings: NodeSettings,
+): Promise<Required<Pick<NodeSettings, "httpPort" | "meshPort" | "dnsPort" | "loosePorts">>> {
+  const { httpHostname = hostname, httpPort = HTTP_PORT } = settings, loosePorts: number[] = [];
+  const isFirst = address.endsWith(`:${DEFAULT_PORT}`);
+  async function choose(at: string, known: number | undefined, usual: number): Promise<number> {
+    if (known && !settings.loosePorts?.includes(known)) return known;
+    const port = await lastingPort(at, known === undefined && isFirst ? usual : known || undefined);
+    if (port !== usual) loosePorts.push(port);
+    return port;
+  }
+  return {
+    httpPort: httpPort || await lastingPort(httpHostname),
+    meshPort: await choose(hostname, settings.meshPort, MESH_PORT),
+    dnsPort: await choose(httpHostname, settings.dnsPort, DNS_PORT),
+    loosePorts,
+  };
 }
 
 /** Returns what a node offers: by default the whole machine, or what its cgroup allows. */

@@ -56,7 +56,8 @@ Options of deploy. Those marked * may be repeated, and "" empties a list:
   --dir <folder>           A folder in which COMMAND runs.
   --build <folder>         A folder with a Dockerfile.
   --replicas <number>      [default: 1]
-  --health <path>          A replica is ready when this path responds. [default: when its port does]
+  --health <path>          A replica is ready when this path responds. [default: the image's check, or its port]
+                           "none" leaves out the image's check.
   --env <name[=value]> *, --unset-env <name> *
   --secret <name[=@file]> *, --unset-secret <name> *   From a file, or from the variable of that name.
   --memory <size>, --cpus <number>   Reserved for each replica, and its limit.

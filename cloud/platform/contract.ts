@@ -132,6 +132,8 @@ export interface ReplicaLine {
 export interface ContainerNetwork {
   /** The node's address as containers see it. They ask port 53 there for names. */
   gateway: string;
+  /** Where replicas' ports are published, if that is not the node's own address. */
+  readonly replicaHost?: string | undefined;
   /** Gives the node one more address that containers reach, always the same for one application. */
   addressFor(app: string): Promise<string>;
 }

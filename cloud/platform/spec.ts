@@ -14,12 +14,17 @@ export interface Artifact {
   exposed?: number[];
 }
 
-/** A check that decides whether a replica gets requests. Without `path` or `command`, its port must accept connections. */
+/**
+ * A check that decides whether a replica gets requests. Without `path` or `command`, the image's
+ * `HEALTHCHECK` must pass, or if there is none its port must accept connections.
+ */
 export interface HealthCheck {
   /** A path that responds to GET with a status below 400. */
   path?: string;
   /** A command that exits with 0. */
   command?: string[];
+  /** Whether the image's `HEALTHCHECK` is left out. */
+  ignoresImage?: boolean;
   /** The time between checks of a replica that has been ready. [default: 2,000] */
   intervalMs?: number;
   /** The time for one check. [default: 2,000] */

@@ -54,6 +54,8 @@ export interface NodeFile extends Omit<MemberRecord, "hasSeat" | "state"> {
   name: string;
   /** The address that it listens on; `host` is the one that it advertises. */
   hostname: string;
+  /** Whether the API's port was picked at a join, and is picked again if it is taken. */
+  isPortLoose?: boolean | undefined;
   keys: ClusterKeys;
   external?: ExternalEtcd | undefined;
   /** The IDs of its etcd member, in decimal, once that has a log. */

@@ -2,8 +2,6 @@
 import { randomBytes } from "node:crypto";
 import { isIP } from "node:net";
 import { isAnyAddress } from "../../../_internal/net/address.ts";
-import { isPortTaken } from "../../../_internal/net/free_port.ts";
-import { listenSync } from "../../../_internal/net/listen.ts";
 import { checkOptions, type OptionRules } from "../../../_internal/options.ts";
 import type { Log } from "../../../_internal/log.ts";
 import { timeoutSignal } from "../../../_internal/time.ts";
@@ -12,6 +10,7 @@ import { PlatformError } from "../platform_error.ts";
 import { createAuthority } from "./_certificates.ts";
 import { callNode, connectNode, DEFAULT_PORT, fetchAuthority, isLoopback } from "./_dial.ts";
 import type { ClusterKeys, ExternalEtcd, NodeFile } from "./_folder.ts";
+import { lastingPort, onLastingPort, probePort } from "./_lasting_ports.ts";
 import { type Applicant, checkNodeName, present } from "./_roster.ts";
 import { createToken, fingerprintIn, fingerprintOf } from "./_tokens.ts";
 
@@ -43,7 +42,7 @@ export interface MemberOptions {
 
 /** A node's response to a join. */
 export type Admission = Pick<NodeFile, "name" | "keys" | "external" | "members">;
-type Place = Pick<NodeFile, "hostname" | "host" | "port" | "etcdPort" | "peerPort">;
+type Place = Pick<NodeFile, "hostname" | "host" | "port" | "isPortLoose" | "etcdPort" | "peerPort">;
 
 const ETCD_PORT = 2_379;
 const JOIN_TIMEOUT_MS = 30_000;
@@ -129,25 +128,10 @@ export function applicantOf(
   return { id, host, port, etcdPort, peerPort };
 }
 
-/** Binds ports for a moment, and returns their numbers. */
-async function tryPorts(hostname: string, ports: readonly number[]): Promise<number[]> {
-  const listeners = [];
-  try {
-    for (const port of ports) listeners.push(listenSync({ hostname, port }, (it) => it.close()));
-    return listeners.map(({ port }) => port);
-  } finally {
-    await Promise.all(listeners.map((listener) => listener.close()));
-  }
-}
-
 async function pickEtcdPorts(hostname: string, wanted: number | undefined): Promise<number[]> {
-  const first = wanted ?? ETCD_PORT;
-  try {
-    return await tryPorts(hostname, first === 0 ? [0, 0] : [first, first + 1]);
-  } catch (error) {
-    if (wanted === undefined && isPortTaken(error)) return await tryPorts(hostname, [0, 0]);
-    throw error;
-  }
+  if (wanted) return [await probePort(hostname, wanted), await probePort(hostname, wanted + 1)];
+  const port = await lastingPort(hostname, wanted === 0 ? undefined : ETCD_PORT);
+  return [port, await lastingPort(hostname, port === ETCD_PORT ? port + 1 : undefined)];
 }
 
 /** Refuses options that contradict what a folder holds. */
@@ -185,11 +169,22 @@ export async function identify(
       `Cannot listen on ${hostname} as ${host}: --host and --advertise name this machine as others reach it`,
     );
   }
-  const port = await bind(hostname, options.port || old?.port || (options.port ?? DEFAULT_PORT));
+  const wanted = options.port || old?.port || (options.port ?? DEFAULT_PORT);
+  const isPortLoose = old ? old.isPortLoose && !options.port : join && wanted === 0;
+  const port = wanted === 0 || isPortLoose
+    ? await onLastingPort(wanted || undefined, (port) => bind(hostname, port))
+    : await bind(hostname, wanted);
   const [etcdPort, peerPort] = old && (options.etcdPort || old.etcdPort) === old.etcdPort
     ? [old.etcdPort, old.peerPort]
     : await pickEtcdPorts(hostname, etcd ? 0 : options.etcdPort);
-  const place: Place = { hostname, host, port, etcdPort: etcdPort!, peerPort: peerPort! };
+  const place: Place = {
+    hostname,
+    host,
+    port,
+    isPortLoose,
+    etcdPort: etcdPort!,
+    peerPort: peerPort!,
+  };
   const settings = { ...old?.settings, ...JSON.parse(JSON.stringify(options.settings ?? {})) };
   if (old) {
     const isMoved = host !== old.host || etcdPort !== old.etcdPort;

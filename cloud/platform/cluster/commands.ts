@@ -65,7 +65,9 @@ export const CLUSTER_OPTIONS_USAGE = `Options of init, join and restore, which t
   --advertise <host>       Where others reach this machine; needed with --host 0.0.0.0.
   --port <number>          The API's port. For all ports, 0 picks a free one. [default: 8443]
   --etcd-port <number>     etcd's port for clients; members use the next. [default: 2379 if free]
-  --http-port, --https-port, --dns-port, --mesh-port <number>   The proxy's and the DNS server's ports.
+  --http-port, --https-port <number>   The proxy's ports. [default: 8080, 443]
+  --mesh-port <number>     The port for traffic between proxies. [default: 8444 beside 8443, if free]
+  --dns-port <number>      The DNS server's port. [default: 8053 beside 8443, if free]
   --http-host <address>    The address that the proxy listens on.
   --driver <name>          process or container. [default: process]
   --memory <size>, --cpus <number>   What replicas may reserve. [default: the machine's]
@@ -151,6 +153,11 @@ async function addNodes(folder: string, count: number, signal: AbortSignal): Pro
   }
 }
 
+/** Runs before anything is written, or the folder would remember a driver with which it cannot start. */
+async function checkDriverOf({ driver }: Record<string, unknown>): Promise<void> {
+  if (driver === "container") (await import("../host/_driver.ts")).checkDriver(driver);
+}
+
 async function startNodes(
   given: NodeOptions,
   { flags, text }: Parsed,
@@ -160,6 +167,7 @@ async function startNodes(
   const { folder } = given;
   const count = readNumber("nodes", text["nodes"], 1, PLATFORM_LIMITS.nodes);
   const old = readNodeFile(folder);
+  await checkDriverOf({ ...old?.settings, ...given.settings });
   const how = old ? "resume" : given.join ? "join" : "found";
   const options = old ? { ...given, settings: changesTo(old, given).settings! } : given;
   const folders = old ? nodeFolders(folder) : [folder];
@@ -292,6 +300,7 @@ async function restore(parsed: Parsed): Promise<void> {
   const { header: { keys, settings }, summary } = await readBackup(path);
   // The other settings describe the old machine.
   const { driver, labels, nodeTimeoutMs, acme } = settings;
+  await checkDriverOf({ driver, ...options.settings });
   await using member = await openMember({
     ...options,
     settings: { driver, labels, nodeTimeoutMs, acme, ...options.settings },

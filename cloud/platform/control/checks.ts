@@ -116,6 +116,7 @@ const ARTIFACT: OptionRules<Artifact> = {
 const HEALTH: OptionRules<HealthCheck> = {
   path: matching("a path that starts with a slash", /^\/[!-~]*$/),
   command: COMMAND,
+  ignoresImage: "boolean",
   intervalMs: integer(10, DAY_MS),
   timeoutMs: integer(1, DAY_MS),
   retries: integer(1),

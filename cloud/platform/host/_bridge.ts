@@ -8,6 +8,7 @@ import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { EngineClient } from "../../container/_engine_client.ts";
 import { ContainerError } from "../../container/container_error.ts";
 import { formatAddress, parseAddress } from "../../container/network/addresses.ts";
+import { isLoopback } from "../cluster/_dial.ts";
 import type { ContainerNetwork } from "../contract.ts";
 import { textOf } from "./_files.ts";
 import { unlessMissing } from "./_images.ts";
@@ -16,11 +17,13 @@ const FIRST = parseAddress("10.128.0.0"), SUBNETS = 2_048, SIZE = 4_096, MAX_APP
 
 export class Bridge implements ContainerNetwork {
   readonly #path: string;
+  readonly #isLoopback: boolean;
   readonly #state: { format: 1; name: string; subnet: number; apps: string[] };
   #client: Promise<EngineClient> | undefined;
   #isClosed = false;
 
-  constructor(folder: string) {
+  constructor(folder: string, host: string) {
+    this.#isLoopback = isLoopback(host);
     this.#path = `${folder}/containers.json`;
     const text = textOf(this.#path), name = `platform-${crypto.randomUUID().slice(0, 8)}`;
     this.#state = text ? JSON.parse(text) : { format: 1, name, subnet: 0, apps: [] };
@@ -42,6 +45,11 @@ export class Bridge implements ContainerNetwork {
 
   get gateway(): string {
     return this.#address(1);
+  }
+
+  /** A container does not reach the machine's loopback address, but both reach the gateway. */
+  get replicaHost(): string | undefined {
+    return this.#isLoopback ? this.gateway : undefined;
   }
 
   async #createNetwork(client: EngineClient): Promise<void> {

@@ -3,12 +3,13 @@ import { posix } from "node:path";
 import { sleep } from "../../../_internal/time.ts";
 import type { CallOptions } from "../../container/_engine_client.ts";
 import { decode } from "../../container/engine/log_files.ts";
+import { ANY_NODE } from "../cluster/_dial.ts";
 import type { Assignment, Listener } from "../contract.ts";
-import { PlatformError } from "../platform_error.ts";
-import type { Artifact } from "../spec.ts";
+import type { Artifact, HealthCheck } from "../spec.ts";
 import type { Artifacts } from "./_artifacts.ts";
 import { Bridge } from "./_bridge.ts";
 import {
+  checkDriver,
   type Exit,
   type OutputFiles,
   placeVariables,
@@ -19,7 +20,7 @@ import {
   writeSecrets,
 } from "./_driver.ts";
 import { checkName, namesIn, PRIVATE_FOLDER, removeTree, statOf, textOf } from "./_files.ts";
-import { unlessMissing } from "./_images.ts";
+import { healthOf, unlessMissing } from "./_images.ts";
 import { unpack } from "./_unpack.ts";
 
 const SECRETS = "/run/secrets", APP = "/app";
@@ -54,6 +55,7 @@ interface Inspection {
 interface Handle {
   id: string;
   targets: number[];
+  health?: HealthCheck | undefined;
 }
 
 class ContainerRun implements Run {
@@ -95,6 +97,10 @@ class ContainerRun implements Run {
     this.#isAdopted = false;
     await this.#call("POST", "/start");
     await this.inspect();
+  }
+
+  get health(): HealthCheck | undefined {
+    return this.handle.health;
   }
 
   get hasEnded(): boolean {
@@ -189,7 +195,7 @@ export class ContainerDriver implements Runner {
   readonly #preparing = new Map<string, Promise<string>>();
 
   private constructor(folder: string, host: string, artifacts: Artifacts) {
-    this.network = new Bridge(folder);
+    this.network = new Bridge(folder, host);
     this.#roots = `${folder}/roots`;
     this.#host = host;
     this.#artifacts = artifacts;
@@ -197,10 +203,7 @@ export class ContainerDriver implements Runner {
   }
 
   static async open(folder: string, host: string, artifacts: Artifacts): Promise<ContainerDriver> {
-    if (Deno.build.os !== "linux" || Deno.uid() !== 0) {
-      const advice = "it needs root on Linux; use --driver process";
-      throw new PlatformError("unsupported", `Cannot use the container driver: ${advice}`);
-    }
+    checkDriver("container");
     const driver = new ContainerDriver(folder, host, artifacts);
     await driver.network.client();
     return driver;
@@ -276,11 +279,13 @@ export class ContainerDriver implements Runner {
       WorkingDir: kind === "folder" ? APP : undefined,
       Hostname: assignment.name.slice(0, 63),
       Env: Object.entries(env).map((pair) => pair.join("=")),
+      // The node runs the checks itself.
       Healthcheck: { Test: ["NONE"] },
       HostConfig: {
         Rootfs: kind === "image" ? undefined : source,
         NetworkMode: network.name,
         Dns: [network.gateway],
+        ExtraHosts: [`${ANY_NODE}:${network.gateway}`],
         // A first process that has no handler for SIGTERM would ignore it.
         Init: true,
         Memory: settings.memoryBytes,
@@ -288,7 +293,7 @@ export class ContainerDriver implements Runner {
         Ulimits: [{ Name: "nofile", Soft: openFilesLimit(), Hard: openFilesLimit() }],
         LogConfig: { Config: { "max-size": "1m", "max-file": "64" } },
         PortBindings: Object.fromEntries(
-          targets.map((port) => [`${port}/tcp`, [{ HostIp: this.#host }]]),
+          targets.map((port) => [`${port}/tcp`, [{ HostIp: network.replicaHost ?? this.#host }]]),
         ),
         Mounts: [
           ...kind === "folder" ? machineMounts() : [],
@@ -307,6 +312,7 @@ export class ContainerDriver implements Runner {
       },
     };
     const client = await network.client(), name = `${network.name}-${id}`;
+    const health = kind === "image" ? await healthOf(client, source) : undefined;
     // A node may have died between making a container and recording it.
     await client.call("DELETE", `/containers/${name}`, { query: { force: 1, v: 1 } }).catch(
       unlessMissing,
@@ -315,7 +321,7 @@ export class ContainerDriver implements Runner {
       json,
       query: { name },
     });
-    return new ContainerRun({ id: Id, targets }, folder, network);
+    return new ContainerRun({ id: Id, targets, health }, folder, network);
   }
 
   async adopt(handle: object, folder: string): Promise<Run> {

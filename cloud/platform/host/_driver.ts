@@ -1,7 +1,8 @@
 /** The interface between a host and its driver. */
 import { isWindows } from "../../../_internal/platform.ts";
-import type { Assignment, ContainerNetwork, Listener } from "../contract.ts";
-import type { ReleaseSettings, Secret } from "../spec.ts";
+import type { Assignment, ContainerNetwork, Driver, Listener } from "../contract.ts";
+import { PlatformError } from "../platform_error.ts";
+import type { HealthCheck, ReleaseSettings, Secret } from "../spec.ts";
 import { checkName, PRIVATE_FOLDER, removeTree } from "./_files.ts";
 
 /** How a run ended. The code is missing if nothing has recorded it. */
@@ -30,6 +31,8 @@ export interface Run {
   readonly handle: object;
   readonly output: OutputFiles;
   readonly warnings: string[];
+  /** The check that its image has. */
+  readonly health?: HealthCheck | undefined;
   /** Complete after `start()`. */
   readonly listeners: Listener[];
   /** Whether it was found to have ended when it was started or adopted. */
@@ -66,6 +69,16 @@ export interface Runner {
   /** The folders of its volumes. */
   volumeFolders(): Promise<string[]>;
   close(hasReplicas: boolean): Promise<void>;
+}
+
+/** Refuses a driver that this machine or user cannot have. */
+export function checkDriver(driver: Driver | undefined): void {
+  if (driver !== "container" || Deno.build.os === "linux" && Deno.uid() === 0) return;
+  const advice = Deno.build.os === "linux" ? "root. Run it with sudo, or use" : "Linux. Use";
+  throw new PlatformError(
+    "unsupported",
+    `Cannot use the container driver: it needs ${advice} --driver process`,
+  );
 }
 
 /** Returns the ports that a replica serves, the main one first. */

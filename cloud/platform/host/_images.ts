@@ -5,17 +5,44 @@ import { EngineClient, type Message } from "../../container/_engine_client.ts";
 import { ContainerError } from "../../container/container_error.ts";
 import type { Host } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
-import type { Artifact } from "../spec.ts";
+import type { Artifact, HealthCheck } from "../spec.ts";
 import type { Artifacts } from "./_artifacts.ts";
 
 interface Image {
   Id: string;
-  Config: { ExposedPorts?: Record<string, object> | null };
+  Config: {
+    ExposedPorts?: Record<string, object> | null;
+    Shell?: string[] | null;
+    /** Times are in nanoseconds, and 0 stands for the default. */
+    Healthcheck?:
+      | { Test?: string[]; Interval?: number; Timeout?: number; Retries?: number }
+      | null;
+  };
 }
+
+/** Docker's default for both the interval and the timeout of a check. */
+const CHECK_MS = 30_000;
 
 /** For `catch()`: what is not there gives `undefined`. */
 export function unlessMissing(error: unknown): undefined {
   if (!(error instanceof ContainerError && error.code === "not_found")) throw error;
+}
+
+/** Returns an image's `HEALTHCHECK`. Its start period is left out, since the deployment's timeout takes that place. */
+export async function healthOf(
+  client: EngineClient,
+  image: string,
+): Promise<HealthCheck | undefined> {
+  const { Shell, Healthcheck } = (await client.call<Image>("GET", `/images/${image}/json`)).Config;
+  const { Test, Interval = 0, Timeout = 0, Retries } = Healthcheck ?? {},
+    [kind, ...words] = Test ?? [];
+  if (kind !== "CMD" && kind !== "CMD-SHELL") return undefined;
+  return {
+    command: kind === "CMD" ? words : [...Shell ?? ["/bin/sh", "-c"], ...words],
+    intervalMs: Math.ceil(Interval / 1e6) || CHECK_MS,
+    timeoutMs: Math.ceil(Timeout / 1e6) || CHECK_MS,
+    ...Retries ? { retries: Retries } : {},
+  };
 }
 
 /** Returns the ID that a build reports. Counts of bytes are for a terminal's bars, and are left out. */

@@ -217,7 +217,9 @@ export class Replica {
 
   /** Returns the problem once the run is unhealthy, or nothing when the signal aborts. */
   async #watch(run: Run, signal: AbortSignal): Promise<string | undefined> {
-    const { isJob, timeoutMs, settings } = this.record, health = isJob ? {} : settings.health;
+    const { isJob, timeoutMs, settings } = this.record, own = settings.health;
+    const inherited = own.path || own.command || own.ignoresImage ? undefined : run.health;
+    const health = isJob ? {} : { ...inherited, ...own };
     const { intervalMs = INTERVAL_MS, retries = RETRIES, startPeriodMs = timeoutMs } = health;
     const hasCheck = run.listeners.length > 0 || health.command !== undefined;
     const startedMs = systemClock.monotonic();

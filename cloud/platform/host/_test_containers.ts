@@ -3,6 +3,8 @@ import { assert, assertEquals, assertMatch, assertNotEquals, assertRejects } fro
 import { analyze, readProfile } from "../../../bench/profile/mod.ts";
 import { serve } from "../../../web/server/mod.ts";
 import { makeRootfs } from "../../container/_test_sandbox.ts";
+import { Discovery } from "../_discovery.ts";
+import { TestMembers } from "../cluster/_test_members.ts";
 import type { Host } from "../contract.ts";
 import { assignment, linesOf, reaches, TestHosts, until } from "./_test_hosts.ts";
 
@@ -40,7 +42,7 @@ Deno.test("A root file system serves on two nodes of one machine, and is adopted
   );
   const { listeners: [main] } = await reaches(one, "web-1", "ready");
   assertEquals(main, { target: 8_080, local: "10.128.0.2:8080", port: main!.port });
-  assertEquals(await get(`127.0.0.1:${main!.port}`), "web-1\n");
+  assertEquals(await get(`${one.network!.replicaHost}:${main!.port}`), "web-1\n");
   assertEquals(await get((await reaches(two, "web-2", "ready")).listeners[0]!.local), "web-2\n");
 
   const address = await one.network!.addressFor("db");
@@ -64,7 +66,7 @@ Deno.test("A built image goes to another node, with secrets, volumes and a memor
   const one = await hosts.open("one", "container"), two = await hosts.open("two", "container");
   Deno.writeTextFileSync(
     `${SANDBOX}/Dockerfile`,
-    "FROM scratch\nCOPY rootfs /\nRUN mkdir /data && chown app /data\nUSER app\nEXPOSE 80\n",
+    "FROM scratch\nCOPY rootfs /\nRUN mkdir /data && chown app /data\nUSER app\nEXPOSE 80\nHEALTHCHECK CMD exit 7\n",
   );
   Deno.writeTextFileSync(`${SANDBOX}/.dockerignore`, "*\n!rootfs\n");
   const steps: string[] = [];
@@ -95,6 +97,32 @@ Deno.test("A built image goes to another node, with secrets, volumes and a memor
     "killed for exceeding its memory limit",
   );
   assertMatch((await reaches(two, "missing", "exited")).reason!, /^could not start: .*nothing/);
+
+  const worker = { ...sh("sleep 600"), worker: true };
+  two.run(assignment("checked", image, worker));
+  two.run(assignment("unchecked", image, { ...worker, health: { ignoresImage: true } }));
+  await until(() => two.statuses.get("checked")!.reason === "the health check exited with code 7");
+  await reaches(two, "unchecked", "ready");
+});
+
+Deno.test("A container reaches the etcd of a node on the loopback address", async () => {
+  await using members = new TestMembers(), hosts = new TestHosts();
+  const member = await members.open(), host = await hosts.open("one", "container");
+  const discovery = new Discovery(member, host.network);
+  try {
+    const { DISCOVERY_ENDPOINTS: url, ...pem } = await discovery.variables();
+    const artifact = await hosts.store(host, {
+      "main.js": `const { hostname, port } = new URL(Deno.args[0]), env = Deno.env.toObject();
+        const tls = { caCerts: [env.DISCOVERY_CA], cert: env.DISCOVERY_CERT, key: env.DISCOVERY_KEY };
+        const connection = await Deno.connectTls({ hostname, port: +port, ...tls, alpnProtocols: ["h2"] });
+        console.log((await connection.handshake()).alpnProtocol);`,
+    });
+    const command = [Deno.execPath(), "run", "-A", "main.js", url!];
+    const job = assignment("dial", artifact, { command, env: pem }, JOB);
+    assertEquals(await outputOf(host, job), ["h2"]);
+  } finally {
+    await discovery.close();
+  }
 });
 
 for (const driver of ["process", "container"] as const) {

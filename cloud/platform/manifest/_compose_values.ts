@@ -128,6 +128,7 @@ export function readHealth(field: Field, path: Field): HealthCheck {
   return defined({
     path: path.optional(() => path.text()),
     command,
+    ignoresImage: isDisabled || keys.test.isSet && test === undefined || undefined,
     intervalMs: duration(keys.interval) ?? (command && TEST_INTERVAL_MS),
     timeoutMs: duration(keys.timeout) ?? (command && TEST_TIMEOUT_MS),
     retries: keys.retries.optional((one) => one.integer()) || undefined,

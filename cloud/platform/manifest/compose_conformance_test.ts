@@ -55,6 +55,7 @@ function theirs(service: Json, project: Json): Json {
     )),
     health: {
       command,
+      ignoresImage: health.disable || kind === "NONE" || undefined,
       intervalMs: milliseconds(health.interval ?? (command && "30s")),
       timeoutMs: milliseconds(health.timeout ?? (command && "30s")),
       retries: health.retries,

@@ -73,6 +73,10 @@ x-platform:
     120_000,
   ]);
   assertEquals((await read(web("command: a\nx-platform: { dir: . }")))[0]!.worker, true);
+  for (const off of ["disable: true", "test: [NONE]"]) {
+    const [{ health }] = await read(web(`healthcheck: { ${off} }`)) as [typeof one];
+    assertEquals(health, { ignoresImage: true });
+  }
 });
 
 Deno.test("`readCompose()` replaces variables from `env` and `.env` alone, and warns of the unset", async () => {
