@@ -13,6 +13,7 @@ import { statusReport } from "./_reports.ts";
 import { unseal } from "./_secrets.ts";
 import { RETRY_MS, Store } from "./_store.ts";
 import type { PlatformApi } from "./api.ts";
+import { diskProblem } from "./cluster/_folder.ts";
 import type { ClusterMember } from "./cluster/member.ts";
 import type { Host, Peers, Route } from "./contract.ts";
 import { Agent } from "./control/agent.ts";
@@ -64,7 +65,7 @@ export class PlatformNode {
   #routes: Route[] = [];
   /** Counts the changes of replicas and requests here, which the state does not show. */
   #localChanges = 0;
-  #measured: Pick<Beat, "cpus" | "storageBytes"> = { cpus: {}, storageBytes: 0 };
+  #measured: Omit<Beat, "inFlight"> = { cpus: {}, storageBytes: 0, problems: [] };
   #measuring: Promise<void> | undefined;
   #isRegistered = false;
   #closed: Promise<void> | undefined;
@@ -292,7 +293,8 @@ export class PlatformNode {
   async #beat(host: Host, mesh: MeasuredMesh): Promise<void> {
     const store = this.#store, { state } = store, intervalMs = beatIntervalMs(state);
     const pause = sleep(intervalMs, { signal: this.#closing.signal });
-    const beat: Beat = { ...this.#measured, inFlight: {}, problems: mesh.problems().slice(0, 20) };
+    const problems = [...this.#measured.problems, ...mesh.problems()].slice(0, 20);
+    const beat: Beat = { ...this.#measured, inFlight: {}, problems };
     for (const [app, count] of Object.entries(mesh.inFlight())) {
       if (state.apps.get(app)?.autoscaling) beat.inFlight[app] = count;
     }
@@ -312,7 +314,12 @@ export class PlatformNode {
     const cpus = Object.fromEntries(
       usage.filter(({ id }) => isWatched(id)).map(({ id, cpus }) => [id, cpus]),
     );
-    this.#measured = { cpus, storageBytes: await host.storageBytes() };
+    const full = diskProblem(this.#member.folder);
+    this.#measured = {
+      cpus,
+      storageBytes: await host.storageBytes(),
+      problems: full ? [full] : [],
+    };
   }
 
   /** Fetches the artifacts that this node is a keeper of, and deletes those that no release has. */

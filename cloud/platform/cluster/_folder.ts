@@ -65,6 +65,7 @@ export interface NodeFile extends Omit<MemberRecord, "hasSeat" | "state"> {
   settings: Record<string, unknown>;
 }
 
+const MIN_FREE_BYTES = 2 ** 20;
 const TEMPORARY = /^(?:backup-.*|restore)\.temp$|\.temp-[\da-f]{8}$/;
 const BEFORE_A_NODE = ["node.lock", "node.log", "node.log.1", "lost+found"];
 
@@ -87,9 +88,23 @@ export function readNodeFile(folder: string): NodeFile | undefined {
   );
 }
 
+/** A start that changes nothing must work on a full disk. */
+export function writeIfChanged(path: string, text: string): void {
+  if (!fs.existsSync(path) || fs.readFileSync(path, "utf8") !== text) replaceContents(path, text);
+}
+
 export function writeNodeFile(folder: string, file: NodeFile): void {
-  replaceContents(`${folder}/node.json`, `${JSON.stringify(file, undefined, 2)}\n`);
+  writeIfChanged(`${folder}/node.json`, `${JSON.stringify(file, undefined, 2)}\n`);
   fs.rmSync(`${folder}/unfinished`, { force: true });
+}
+
+/** Returns a sentence if a folder's disk has no room to speak of. */
+export function diskProblem(folder: string): string | undefined {
+  const { bavail, bsize, blocks } = fs.statfsSync(folder);
+  // Some file systems report no size at all.
+  return blocks > 0 && bavail * bsize < MIN_FREE_BYTES
+    ? `The disk of ${folder} is full`
+    : undefined;
 }
 
 /** Creates a folder, or checks that it is empty or a node's. */

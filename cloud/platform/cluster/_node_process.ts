@@ -13,7 +13,7 @@ import type { Driver } from "../contract.ts";
 import { PlatformError } from "../platform_error.ts";
 import { callNode, connectNode } from "./_dial.ts";
 import type { NodeOptions } from "./_flags.ts";
-import { ownFolder, prepareFolder, readNodeFile } from "./_folder.ts";
+import { diskProblem, ownFolder, prepareFolder, readNodeFile } from "./_folder.ts";
 import { type Connection, localConnection } from "./connection.ts";
 import type { ClusterMember } from "./member.ts";
 
@@ -144,7 +144,9 @@ export async function detachNode(options: NodeOptions, signal: AbortSignal): Pro
   }
   signal.throwIfAborted();
   const lines = fs.readFileSync(path).subarray(size).toString().trim().split("\n");
-  const reason = lines.pop() || `The node of ${folder} ended while it started`;
+  // A full disk cuts off the log.
+  const reason = diskProblem(folder) ??
+    (lines.pop() || `The node of ${folder} ended while it started`);
   throw new PlatformError("failed", [reason, ...lines.slice(-TAIL_LINES)].join("\n  "));
 }
 

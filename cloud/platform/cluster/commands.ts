@@ -188,6 +188,13 @@ async function startNodes(
       );
     }
   }
+  // One driver cannot adopt what another has left running, and both would write to the volumes.
+  for (const path of old && given.settings?.["driver"] ? folders : []) {
+    const { driver = "process" } = readNodeFile(path)!.settings;
+    if (driver !== given.settings!["driver"] && !isRunning(path)) {
+      await stopNode(path, "stop", signal);
+    }
+  }
   // All at once: a node may wait for a quorum.
   const settings = withoutPorts(given.settings);
   const others = settle(

@@ -1,9 +1,8 @@
 /** A node's membership of a cluster: its identity, its connection to etcd, and its API port. */
 import { Buffer } from "node:buffer";
-import * as fs from "node:fs";
+import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { StorageLock } from "../../../_internal/disk/lock_file.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
-import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { type Log, logEntry } from "../../../_internal/log.ts";
 import { authorityOf, isAnyAddress } from "../../../_internal/net/address.ts";
 import { absolutePath } from "../../../_internal/platform.ts";
@@ -16,7 +15,13 @@ import { ApiPort, type Services } from "./_api_port.ts";
 import { issue } from "./_certificates.ts";
 import { ANY_NODE, PeerConnections } from "./_dial.ts";
 import * as embedded from "./_etcd_member.ts";
-import { type NodeFile, ownFolder, readNodeFile, writeNodeFile } from "./_folder.ts";
+import {
+  type NodeFile,
+  ownFolder,
+  readNodeFile,
+  writeIfChanged,
+  writeNodeFile,
+} from "./_folder.ts";
 import {
   type Admission,
   applicantOf,
@@ -287,11 +292,13 @@ class FolderMember implements ClusterMember {
       "tls/node.pem": this.tls.cert,
       "tls/node-key.pem": this.tls.key,
     };
-    for (const [name, text] of Object.entries(copies)) {
-      const path = `${this.folder}/${name}`;
-      if (!fs.existsSync(path) || fs.readFileSync(path, "utf8") !== text) {
-        replaceContents(path, text);
+    try {
+      for (const [name, text] of Object.entries(copies)) {
+        writeIfChanged(`${this.folder}/${name}`, text);
       }
+    } catch (error) {
+      // The node's certificate is new at each start, and the copy of the last one stays valid.
+      if (!isDiskFull(error)) throw error;
     }
   }
 

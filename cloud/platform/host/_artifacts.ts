@@ -3,6 +3,7 @@
  * is complete and flushed, and is checked again whenever it is read.
  */
 import { createHash } from "node:crypto";
+import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import { replaceFile, syncFolder } from "../../../_internal/platform.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import type { Peers } from "../contract.ts";
@@ -74,7 +75,9 @@ export class Artifacts {
       return { digest, sizeBytes };
     } catch (error) {
       await removeTree(part);
-      throw error;
+      if (!isDiskFull(error)) throw error;
+      const message = `Cannot store the release: the disk of ${this.#peers.name} is full`;
+      throw new PlatformError("failed", message, { cause: error });
     }
   }
 
@@ -135,6 +138,7 @@ export class Artifacts {
       try {
         return await this.#downloadFrom(node, digest);
       } catch (error) {
+        if (isDiskFull(error)) throw error;
         reasons.push(`${node}: ${messageOf(error)}`);
       }
     }

@@ -1,6 +1,6 @@
 /**
  * A node's place in the machine's container engine, which other nodes and `groundwork container` share. It is in
- * `containers.json`: `{ format: 1, name, subnet, apps }`. Its network has that random name, and its containers, volumes
+ * `containers.json`: `{ format: 1, name, subnet, apps }`. Its network has that random name, and its containers
  * and images begin with it. The subnet is a /20 of 10.128.0.0/9: containers have the lower half, and the node has an
  * address in the upper half for each of `apps`, by position.
  */

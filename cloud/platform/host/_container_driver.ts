@@ -1,5 +1,6 @@
 /** Runs replicas in containers, one for each run. The engine's launcher is their parent, so they outlive the node. */
 import { posix } from "node:path";
+import { syncFolder } from "../../../_internal/platform.ts";
 import { sleep } from "../../../_internal/time.ts";
 import type { CallOptions } from "../../container/_engine_client.ts";
 import { decode } from "../../container/engine/log_files.ts";
@@ -41,10 +42,13 @@ const MACHINE_PATHS = [
 /** The engine's exit code for a container whose parent was lost. */
 const UNKNOWN_EXIT = 255;
 const RETRY_MS = 200;
+/** With the container's anonymous volumes. */
+const REMOVAL = { query: { force: 1, v: 1 } };
 
 interface Inspection {
   LogPath: string;
   Config: { StopSignal: string };
+  Mounts: { Source: string; Destination: string }[];
   State: { Status: string; Pid: number };
   NetworkSettings: {
     Ports: Record<string, { HostPort: string }[] | null>;
@@ -172,7 +176,7 @@ class ContainerRun implements Run {
 
   async remove(): Promise<void> {
     await this.detach();
-    await this.#call("DELETE", "", { query: { force: 1, v: 1 } }).catch(unlessMissing);
+    await this.#call("DELETE", "", REMOVAL).catch(unlessMissing);
     await removeTree(`${this.#folder}/secrets`);
   }
 }
@@ -188,6 +192,7 @@ function machineMounts(): object[] {
 export class ContainerDriver implements Runner {
   readonly network: Bridge;
   readonly #roots: string;
+  readonly #volumes: string;
   readonly #host: string;
   readonly #artifacts: Artifacts;
   /** Unpacked files are not flushed, so they count only until the machine restarts. */
@@ -197,6 +202,7 @@ export class ContainerDriver implements Runner {
   private constructor(folder: string, host: string, artifacts: Artifacts) {
     this.network = new Bridge(folder, host);
     this.#roots = `${folder}/roots`;
+    this.#volumes = `${folder}/volumes`;
     this.#host = host;
     this.#artifacts = artifacts;
     Deno.mkdirSync(this.#roots, PRIVATE_FOLDER);
@@ -244,6 +250,46 @@ export class ContainerDriver implements Runner {
         .finally(() => this.#preparing.delete(key));
     this.#preparing.set(key, prepared);
     return prepared;
+  }
+
+  async #createContainer(name: string, json: object): Promise<string> {
+    const client = await this.network.client();
+    // A node may have died between making a container and recording it.
+    await client.call("DELETE", `/containers/${name}`, REMOVAL).catch(unlessMissing);
+    const options = { json, query: { name } };
+    return (await client.call<{ Id: string }>("POST", "/containers/create", options)).Id;
+  }
+
+  #volumeAt(name: string): string {
+    return `${this.#volumes}/${checkName(name)}`;
+  }
+
+  /**
+   * Makes a volume from what an image has at a path, with its owners. The engine fills only volumes of its own, but a
+   * node's are in its folder, where they are backed up and restored. So a container that never runs gets one to copy.
+   */
+  async #makeVolume(
+    path: string,
+    container: string,
+    { Image, Rootfs }: { Image: string | undefined; Rootfs: string | undefined },
+    Target: string,
+  ): Promise<void> {
+    const client = await this.network.client(), part = `${path}~`;
+    const HostConfig = { Rootfs, NetworkMode: "none", Mounts: [{ Type: "volume", Target }] };
+    const id = await this.#createContainer(container, { Image, Cmd: ["none"], HostConfig });
+    try {
+      const { Mounts } = await client.call<Inspection>("GET", `/containers/${id}/json`);
+      const { Source } = Mounts.find(({ Destination }) => Destination === Target)!;
+      Deno.mkdirSync(this.#volumes, PRIVATE_FOLDER);
+      await removeTree(part);
+      const { success, stderr } = await new Deno.Command("cp", { args: ["-a", Source, part] })
+        .output();
+      if (!success) throw new Error(new TextDecoder().decode(stderr).split("\n")[0]);
+      Deno.renameSync(part, path);
+      syncFolder(this.#volumes);
+    } finally {
+      await client.call("DELETE", `/containers/${id}`, REMOVAL);
+    }
   }
 
   async create(
@@ -300,27 +346,19 @@ export class ContainerDriver implements Runner {
           ...secrets.length > 0 ? [bind(`${folder}/secrets`, SECRETS)] : [],
           ...secrets.filter(({ name, target }) => target && target !== `${SECRETS}/${name}`)
             .map(({ name, target }) => bind(`${folder}/secrets/${name}`, target!)),
-          ...volumes.map(([{ name, readOnly }, Target]) => (
-            {
-              Type: "volume",
-              Source: `${network.name}-${checkName(name)}`,
-              Target,
-              ReadOnly: readOnly,
-            }
+          ...volumes.map(([{ name, readOnly = false }, target]) => (
+            { ...bind(this.#volumeAt(name), target), ReadOnly: readOnly }
           )),
         ],
       },
     };
     const client = await network.client(), name = `${network.name}-${id}`;
     const health = kind === "image" ? await healthOf(client, source) : undefined;
-    // A node may have died between making a container and recording it.
-    await client.call("DELETE", `/containers/${name}`, { query: { force: 1, v: 1 } }).catch(
-      unlessMissing,
-    );
-    const { Id } = await client.call<{ Id: string }>("POST", "/containers/create", {
-      json,
-      query: { name },
-    });
+    for (const [volume, target] of volumes) {
+      const path = this.#volumeAt(volume.name), { Image, HostConfig: { Rootfs } } = json;
+      if (!statOf(path)) await this.#makeVolume(path, name, { Image, Rootfs }, target);
+    }
+    const Id = await this.#createContainer(name, json);
     return new ContainerRun({ id: Id, targets, health }, folder, network);
   }
 
@@ -346,21 +384,8 @@ export class ContainerDriver implements Runner {
     }
   }
 
-  async removeVolume(name: string): Promise<void> {
-    const client = await this.network.client();
-    await client.call("DELETE", `/volumes/${this.network.name}-${checkName(name)}`).catch(
-      unlessMissing,
-    );
-  }
-
-  async volumeFolders(): Promise<string[]> {
-    const client = await this.network.client();
-    const { Volumes } = await client.call<{ Volumes: { Name: string; Mountpoint: string }[] }>(
-      "GET",
-      "/volumes",
-    );
-    return Volumes.filter(({ Name }) => Name.startsWith(`${this.network.name}-`))
-      .map(({ Mountpoint }) => Mountpoint);
+  removeVolume(name: string): Promise<void> {
+    return removeTree(this.#volumeAt(name));
   }
 
   close(hasReplicas: boolean): Promise<void> {

@@ -66,8 +66,6 @@ export interface Runner {
   /** Deletes what it has made of other artifacts than these. */
   prune(digests: ReadonlySet<string>): Promise<void>;
   removeVolume(name: string): Promise<void>;
-  /** The folders of its volumes. */
-  volumeFolders(): Promise<string[]>;
   close(hasReplicas: boolean): Promise<void>;
 }
 

@@ -320,9 +320,5 @@ export class ProcessDriver implements Runner {
     return removeTree(`${this.#volumes}/${checkName(name)}`);
   }
 
-  volumeFolders(): Promise<string[]> {
-    return Promise.resolve([this.#volumes]);
-  }
-
   async close(): Promise<void> {}
 }

@@ -87,6 +87,7 @@ Deno.test("A built image goes to another node, with secrets, volumes and a memor
   const script = sh("cat $SECRETS_DIR/key /etc/key >> $VOLUME_DATA/file; wc -l < /data/file");
   const job = (id: string) => assignment(id, image, { ...script, volumes }, { ...JOB, secrets });
   assertEquals([await outputOf(two, job("a")), await outputOf(two, job("b"))], [["2"], ["4"]]);
+  assertEquals(Deno.statSync(`${hosts.folder.path}/two/volumes/data`).uid, 1_000);
   await one.removeVolume("two", "data");
   assertEquals(await outputOf(two, job("c")), ["2"]);
 

@@ -1,6 +1,6 @@
 /**
- * Runs the replicas of one node. Its folder has `artifacts/`, `logs/`, a folder for each replica in `replicas/`, and
- * what the driver keeps.
+ * Runs the replicas of one node. Its folder has `artifacts/`, `logs/`, `volumes/`, a folder for each replica in
+ * `replicas/`, and what the driver keeps.
  */
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { type Log, logEntry } from "../../../_internal/log.ts";
@@ -300,8 +300,7 @@ class NodeHost implements Host {
   storageBytes(): Promise<number> {
     const atMs = systemClock.monotonic();
     const measure = async (): Promise<number> => {
-      const own = ["artifacts", "logs"].map((name) => `${this.#folder}/${name}`);
-      const folders = [...own, ...await this.#runner.volumeFolders().catch(() => [])];
+      const folders = ["artifacts", "logs", "volumes"].map((name) => `${this.#folder}/${name}`);
       return (await Promise.all(folders.map(sizeOfTree))).reduce((sum, size) => sum + size, 0);
     };
     if (!this.#storage || atMs - this.#storage.atMs > STORAGE_AGE_MS) {
