@@ -1,5 +1,5 @@
 /**
- * Free ports that a folder will remember. The system's own choice is no good for that: it lies in the range of
+ * Free ports that a folder will remember. The system's own choice does not suit that: it lies in the range of
  * outgoing connections, any of which may hold the port at the next start.
  */
 import { closeStream } from "../../../_internal/net/byte_stream.ts";

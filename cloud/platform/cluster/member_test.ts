@@ -239,7 +239,7 @@ Deno.test(
   () =>
     onSmallDisk(FULL_DISK, async (disk) => {
       await using members = new TestMembers();
-      const one = await members.open({ folder: `${disk}/node` });
+      let one = await members.open({ folder: `${disk}/node` });
       const own = one.etcdUrls.join();
       const [two] = [await members.join(one), await members.join(one)];
       {
@@ -249,6 +249,8 @@ Deno.test(
           return one.etcdUrls.join() !== own;
         });
         await until(() => one.etcd.put("while", "full"));
+        await one.close();
+        one = await members.open({ folder: one.folder });
       }
       await until(() => one.etcdUrls.join() === own);
       assertEquals((await one.etcd.get("while"))?.text(), "full");

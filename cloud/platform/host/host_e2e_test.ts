@@ -10,6 +10,7 @@ import {
 import { send } from "./_process_table.ts";
 import { namesIn, statOf, textOf } from "./_files.ts";
 import { keeperScript } from "./_keeper.ts";
+import { diskProblem } from "../cluster/_folder.ts";
 import { assignment, linesOf, reaches, TestHosts, until } from "./_test_hosts.ts";
 
 const ignore = Deno.build.os !== "linux";
@@ -261,6 +262,8 @@ Deno.test(
       await reaches(host, "job", "ready");
       {
         using _ = fillDisk(disk);
+        assertEquals(diskProblem(disk), `The disk of ${disk} is full`);
+        await assertRejects(() => hosts.store(host, { a: "b" }), Error, "the disk of one is full");
         Deno.writeTextFileSync(`${gate}1`, "");
         await until(() => statOf(`${gate}2`));
       }
