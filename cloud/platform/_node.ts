@@ -318,6 +318,7 @@ export class PlatformNode {
     this.#measured = {
       cpus,
       storageBytes: await host.storageBytes(),
+      isFull: full !== undefined,
       problems: full ? [full] : [],
     };
   }

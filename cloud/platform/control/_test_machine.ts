@@ -26,6 +26,8 @@ export class Machine {
   readonly lingering = new Map<string, number>();
   routes: readonly Route[] = [];
   state = new State();
+  /** Whether its disk is full, so that no program gets ready. */
+  isFull = false;
   downUntilMs = 0;
   pausedUntilMs = 0;
   cutUntilMs = 0;
@@ -102,7 +104,7 @@ export class Machine {
       program.isRunning = false;
       this.#set(id, { state: "exited", exitCode: command![0] === "false" ? 1 : 0 }, NEVER);
     } else if (state === "backoff") this.#launch(id);
-    else if (env.KIND === "crashes" || state === "ready") this.crash(id);
+    else if (env.KIND === "crashes" || this.isFull || state === "ready") this.crash(id);
     else if (env.KIND === "hangs") program.nextMs = NEVER;
     else this.#set(id, { state: "ready" }, env.KIND === "crashes when ready" ? 300 : NEVER);
   }

@@ -72,7 +72,7 @@ export class World {
     const cpus = this.cpus
       ? Object.fromEntries(this.running(machine).map(({ id }) => [id, this.cpus]))
       : {};
-    return { inFlight, cpus, storageBytes: 0, problems: [] };
+    return { inFlight, cpus, storageBytes: 0, isFull: machine.isFull, problems: [] };
   }
 
   catchUp(state: State): void {

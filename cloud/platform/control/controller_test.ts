@@ -117,6 +117,18 @@ Deno.test("a replica that gets ready on a drained node serves while its successo
   assertEquals(placed(world), ["1@!", "1@1"]);
 });
 
+Deno.test("a node with a full disk keeps what runs, gets nothing new, and loses what can't restart", () => {
+  const world = cluster(500, 500), second = world.machines[1]!;
+  deploy(world, { name: "web", replicas: 2 });
+  second.isFull = true;
+  world.run(2_000);
+  deploy(world, { name: "web", replicas: 4 });
+  assertEquals(placed(world), ["1@1", "2@2", "3@1", "4@1"]);
+  second.crash([...second.programs.keys()][0]!);
+  world.run(10_000);
+  assertEquals(placed(world), ["1@1", "2@1", "3@1", "4@1"]);
+});
+
 Deno.test("a node that returns keeps its replica until the replacement is ready", () => {
   const world = cluster(500, 500, 500), [, , third] = world.machines;
   deploy(world, { name: "web", replicas: 3 });

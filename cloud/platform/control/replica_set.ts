@@ -63,7 +63,9 @@ export class ReplicaSet {
     if (status === "exited") return state.isFinished(replica);
     // One that gets ready during a drain serves first, since its successor may have to wait.
     const isDue = node?.isDraining && (replica.phase !== "starting" || status !== "ready");
-    return !node || replica.volumes.length > 0 || !node.isLost && !isDue;
+    const isStuck = state.beats.get(replica.node)?.isFull && status !== "ready" &&
+      state.status.get(replica.id)?.failures;
+    return !node || replica.volumes.length > 0 || !node.isLost && !isDue && !isStuck;
   }
 
   /** Whether a slot's keeper serves, or has done its work. */
@@ -161,7 +163,7 @@ export class ReplicaSet {
     const node = this.#pass.state.nodes.get(other.node);
     return node?.isLost || node?.isDraining
       ? `${other.node} is ${node.isLost ? "lost" : "drained"}`
-      : "its predecessor has exited";
+      : "its predecessor can't run any more";
   }
 
   #whyItGoes(slot: Slot, other: Replica): string | undefined {

@@ -106,6 +106,9 @@ export class Scheduler {
     if (elsewhere >= 0) return `does not have the volume ${volumes[elsewhere]}`;
     if (node.isLost) return "is lost";
     if (node.isDraining && !homes.includes(node.name)) return "is drained";
+    if (this.#state.beats.get(node.name)?.isFull && !homes.includes(node.name)) {
+      return "has a full disk";
+    }
     if (release.artifact.kind === "image" && node.driver !== "container") {
       return "runs no images (its driver is process)";
     }

@@ -49,6 +49,8 @@ export interface Beat {
   /** Cores in use, by replica of an autoscaled application. */
   cpus: Record<string, number>;
   storageBytes: number;
+  /** Whether its disk has no room for another replica. */
+  isFull?: boolean;
   problems: string[];
 }
 
