@@ -25,7 +25,11 @@ Deno.test("`portsOf()` picks outside the ephemeral range, and moves only what it
 
 Deno.test("A node that has joined with port 0 moves its API if the port is taken", async () => {
   await using members = new TestMembers();
-  const joined = await members.join(await members.open()), { folder } = joined;
+  const folder = members.newFolder();
+  // As after a restore, its volumes are there first.
+  Deno.mkdirSync(`${folder}/volumes/data`, { recursive: true });
+  const joined = await members.join(await members.open(), { folder });
+  assert(Deno.statSync(`${folder}/volumes/data`).isDirectory);
   const { port, etcdPort, peerPort } = readNodeFile(folder)!;
   assert([port, etcdPort, peerPort].every(isLasting));
   await joined.close();

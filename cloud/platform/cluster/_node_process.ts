@@ -143,7 +143,8 @@ export async function detachNode(options: NodeOptions, signal: AbortSignal): Pro
     child.unref();
   }
   signal.throwIfAborted();
-  const lines = fs.readFileSync(path).subarray(size).toString().trim().split("\n");
+  const lines = fs.readFileSync(path).subarray(size).toString().trim().split("\n")
+    .filter((line) => !/^\s+at /.test(line));
   // A full disk cuts off the log.
   const reason = diskProblem(folder) ??
     (lines.pop() || `The node of ${folder} ended while it started`);
