@@ -1,10 +1,18 @@
 /** The commands that call a running cluster. */
-import { writeFileSync } from "node:fs";
+import { existsSync, writeFileSync } from "node:fs";
+import { dirname } from "node:path";
 import process from "node:process";
 import { printable, readNumber, UsageError } from "../../_internal/command_line.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
 import { systemClock } from "../../_internal/time.ts";
-import { DEPLOY_OPTIONS, type Parsed, readDeployment, readDuration } from "./_deploy_flags.ts";
+import {
+  DEPLOY_OPTIONS,
+  type Parsed,
+  readAutoscaling,
+  readDeployment,
+  readDuration,
+  readSince,
+} from "./_deploy_flags.ts";
 import { eventsText, metricsText, releasesText, replicasText, statusText } from "./_report_text.ts";
 import type { AppReport, ProgressOptions } from "./api.ts";
 import { CONNECTION_OPTIONS, destinationOf } from "./cluster/connection.ts";
@@ -91,9 +99,14 @@ function subcommands(
 
 export const COMMANDS: Readonly<Record<string, Command>> = {
   deploy: command({ ...DEPLOY_OPTIONS, aliases: { e: "env" }, words: [1, Infinity] }, (parsed) => {
-    const deployment = readDeployment(parsed);
-    return (client, options) =>
-      client.deploy([deployment], { ...options, dryRun: parsed.flags["dry-run"]! });
+    const deployment = readDeployment(parsed), autoscaling = readAutoscaling(parsed.text);
+    return async (client, options) => {
+      if (autoscaling) {
+        const app = (await client.status()).apps.find(({ name }) => name === deployment.name);
+        deployment.autoscaling = autoscaling(app?.autoscaling);
+      }
+      await client.deploy([deployment], { ...options, dryRun: parsed.flags["dry-run"]! });
+    };
   }),
   apply: command(
     { text: ["file"], flags: ["dry-run"], aliases: { f: "file" }, words: 0 },
@@ -150,11 +163,11 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     words: 1,
   }, ({ words, text, flags }) => {
     const tail = readNumber("tail", text.tail, 0, 100_000),
-      agoMs = readDuration("since", text.since);
+      sinceMs = readSince(text.since, systemClock.now());
     const query = {
       follow: flags.follow!,
-      tail: tail ?? (agoMs === undefined ? 100 : 100_000),
-      ...agoMs !== undefined && { sinceMs: Math.max(0, systemClock.now() - agoMs) },
+      tail: tail ?? (sinceMs === undefined ? 100 : 100_000),
+      ...sinceMs !== undefined && { sinceMs },
     };
     return async (client, { signal }) => {
       for await (
@@ -173,6 +186,8 @@ export const COMMANDS: Readonly<Record<string, Command>> = {
     ({ words: [replica], text }) => {
       const durationMs = readDuration("duration", text.duration) ?? 10_000,
         path = text.output ?? `${replica}.pb.gz`;
+      // Found out after the recording, this would lose it.
+      if (!existsSync(dirname(path))) throw new UsageError(`There is no folder "${dirname(path)}"`);
       return async (client, { signal }) => {
         print(`Recording ${replica} for ${durationMs / 1_000} s...`);
         writeFileSync(path, await client.profile(replica!, { durationMs, signal }));

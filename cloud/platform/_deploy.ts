@@ -8,7 +8,7 @@ import { seal } from "./_secrets.ts";
 import type { ProgressOptions } from "./api.ts";
 import { admit, checkCluster, type Proposal, propose, type Request } from "./control/admission.ts";
 import { wavesOf } from "./control/checks.ts";
-import type { State } from "./control/state.ts";
+import type { App, State } from "./control/state.ts";
 import { PlatformError } from "./platform_error.ts";
 import type { Artifact, Deployment } from "./spec.ts";
 
@@ -85,6 +85,10 @@ export async function rollOut(
   const releases = (await begin(parts, names, request, proposalsOf, follower)).map(({ release }) =>
     release
   );
+  for (const { app, number } of releases) {
+    if (parts.store.state.release(app, number)?.request === request.id) continue;
+    follower.print(`  ${app} stays at release ${number}: its files and settings are the same`);
+  }
   await follower.until((state) =>
     releases.every(({ app, number }) =>
       !state.apps.get(app)?.rollout || state.apps.get(app)!.release !== number
@@ -105,13 +109,9 @@ export async function rollOut(
   const removed = names.find((name) => !apps.has(name) || apps.get(name)!.isRemoved);
   if (removed) throw new PlatformError("failed", `${removed} was removed during its update`);
   // An update that has begun meanwhile is somebody else's to wait for.
-  const mine = releases.filter(({ app, number }) =>
-    parts.store.state.apps.get(app)!.release === number
-  );
-  requireReady(
-    `${names.join(", ")} is deployed`,
-    await follower.settle(mine.map(({ app }) => app)),
-  );
+  const isMine = ({ name, release }: App) =>
+    releases.some(({ app, number }) => app === name && number === release);
+  requireReady(`${names.join(", ")} is deployed`, await follower.settle(names, undefined, isMine));
 }
 
 /** Deploys applications whose artifacts are stored, each after those that it depends on. */

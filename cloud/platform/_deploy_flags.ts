@@ -13,7 +13,7 @@ export const DEPLOY_OPTIONS = {
       .split(" "),
   lists: "env unset-env secret unset-secret domain publish expose volume constraint".split(" "),
   flags: ["worker", "no-worker", "dry-run"],
-  mayBeEmpty: "health domain publish expose volume constraint".split(" "),
+  mayBeEmpty: "health requests cpu-percent domain publish expose volume constraint".split(" "),
 };
 
 /** Reads seconds, or a number with `ms`, `s`, `m`, `h` or `d`, as milliseconds. */
@@ -24,6 +24,13 @@ export function readDuration(option: string, value: string | undefined): number 
     throw new UsageError(`--${option} needs a time such as 30s, not "${value}"`);
   }
   return Math.round(Number(amount) * { ms: 1, s: 1e3, m: 6e4, h: 3.6e6, d: 8.64e7 }[unit]!);
+}
+
+/** Reads a time before `nowMs`, or a date and time of ISO 8601, as epoch milliseconds. */
+export function readSince(value: string | undefined, nowMs: number): number | undefined {
+  if (value === undefined) return undefined;
+  const timeMs = /^\d{4}-\d\d-\d\dT/.test(value) ? Date.parse(value) : NaN;
+  return Math.max(0, Number.isNaN(timeMs) ? nowMs - readDuration("since", value)! : timeMs);
 }
 
 function readFraction(option: string, value: string | undefined): number | undefined {
@@ -68,22 +75,46 @@ function readSecret(text: string): Secret {
   if (!source.startsWith("@")) {
     throw new UsageError(`--secret needs ${name}=@FILE, or ${name} for that variable's value`);
   }
-  if (statSync(source.slice(1)).size > PLATFORM_LIMITS.settingsBytes) {
+  const path = source.slice(1), info = statSync(path, { throwIfNoEntry: false });
+  if (!info || info.isDirectory()) {
+    throw new UsageError(`--secret ${name} needs a file, and "${path}" is not one`);
+  }
+  if (info.size > PLATFORM_LIMITS.settingsBytes) {
     throw new UsageError(`--secret ${name} has more than ${PLATFORM_LIMITS.settingsBytes} bytes`);
   }
-  return { name, value: readFileSync(source.slice(1)) };
+  return { name, value: readFileSync(path) };
 }
 
-function readAutoscaling(text: Parsed["text"]): Autoscaling | undefined {
-  const autoscaling = {
+/** Returns a function that applies the options of autoscaling to what an application has, if any is given. */
+export function readAutoscaling(
+  text: Parsed["text"],
+): ((current: Autoscaling | undefined) => Autoscaling) | undefined {
+  const goal = (option: string) => text[option] === "" ? null : readFraction(option, text[option]);
+  const given = Object.entries({
     min: readNumber("min", text.min, 1),
     max: readNumber("max", text.max, 1),
-    requests: readFraction("requests", text.requests),
-    cpuPercent: readFraction("cpu-percent", text["cpu-percent"]),
+    requests: goal("requests"),
+    cpuPercent: goal("cpu-percent"),
+  }).filter(([, value]) => value !== undefined);
+  if (given.length === 0) return undefined;
+  if (text.replicas !== undefined) {
+    throw new UsageError("--replicas ends autoscaling: give --min instead");
+  }
+  return (current) => {
+    const all = Object.entries({ min: 1, ...current, ...Object.fromEntries(given) });
+    const next: Partial<Autoscaling> = Object.fromEntries(
+      all.filter(([, value]) => value !== null),
+    );
+    if (next.max === undefined) throw new UsageError("Autoscaling needs --max");
+    return next as Autoscaling;
   };
-  if (Object.values(autoscaling).every((value) => value === undefined)) return undefined;
-  if (autoscaling.max === undefined) throw new UsageError("Autoscaling needs --max");
-  return { ...autoscaling, min: autoscaling.min ?? 1 } as Autoscaling;
+}
+
+function readMemory(value: string | undefined): number | undefined {
+  if (/^[1-9]\d{0,5}$/.test(value ?? "")) {
+    throw new UsageError(`--memory needs a unit, such as ${value}mb`);
+  }
+  return readSize("memory", value);
 }
 
 function fields(
@@ -106,6 +137,7 @@ function wordsOf(text: string): string[] {
   return words.map((word) => word.replace(/"([^"]*)"|'([^']*)'/g, "$1$2"));
 }
 
+/** Reads all options but those of {@linkcode readAutoscaling}. */
 export function readDeployment(
   { words: [name, ...command], text, flags, lists }: Parsed,
 ): SourcedDeployment {
@@ -120,7 +152,6 @@ export function readDeployment(
     source: readSource(text),
     command: command.length > 0 ? command : undefined,
     replicas: readNumber("replicas", text.replicas),
-    autoscaling: readAutoscaling(text),
     env: Object.fromEntries([
       ...lists["unset-env"]!.map((name) => [name, null]),
       ...lists.env!.map(split).map(([name, value]) => [name, value ?? inherited("env", name)]),
@@ -134,7 +165,7 @@ export function readDeployment(
       : text.health
       ? { path: text.health }
       : {},
-    memoryBytes: readSize("memory", text.memory),
+    memoryBytes: readMemory(text.memory),
     cpus: readFraction("cpus", text.cpus),
     port: readNumber("port", text.port, 1, 65_535),
     worker: flags.worker || (flags["no-worker"] ? false : undefined),

@@ -78,16 +78,18 @@ export class Follower {
 
   /**
    * Waits until applications have the replicas that they should have and no others, or no more can be done. `isDue`
-   * picks further replicas that must go. Returns a line for each replica that is not ready.
+   * picks further replicas that must go, and `isMine` the applications that are still worth waiting for. Returns a
+   * line for each replica that is not ready.
    */
   async settle(
     names: readonly string[],
     isDue: (replica: Replica) => boolean = () => false,
+    isMine: (app: App) => boolean = () => true,
   ): Promise<string[]> {
     let shape = "", sinceMs = 0;
     const problems = await this.until((state) => {
       const apps = names.flatMap((name) => state.apps.get(name) ?? []).filter((app) =>
-        app.release && !app.isRemoved
+        app.release && !app.isRemoved && isMine(app)
       );
       const replicas = apps.flatMap((app) => state.replicasOf(app.name)).filter(({ job }) => !job);
       if (replicas.some((replica) => isLeaving(replica) && state.isReachable(replica))) {
@@ -160,8 +162,8 @@ export class Follower {
 
   /** Returns the error for a release that was rolled back, with the last lines of the replica that failed. */
   async failure(app: string, number: number): Promise<PlatformError> {
-    const { host, store } = this.#parts,
-      { reason, replica: id } = store.state.release(app, number)!.failure!;
+    const { host, store } = this.#parts, { failure, settings } = store.state.release(app, number)!;
+    const { reason, replica: id } = failure!;
     const release = store.state.apps.get(app)?.release, lines: string[] = [];
     await this.until((state) =>
       !state.replicas.has(id) || !state.isReachable(state.replicas.get(id)!)
@@ -181,6 +183,12 @@ export class Follower {
       }
     } catch (error) {
       lines.push(`Its output can't be read: ${(error as Error).message}`);
+    }
+    const targets = [...settings.ports.map(({ target }) => target), ...settings.expose];
+    if (
+      reason.includes("nothing accepts") && targets.length > 0 && !targets.includes(settings.port)
+    ) {
+      lines.push(`If ${targets[0]} is its only port, say so with --port ${targets[0]}.`);
     }
     const outcome = release ? `rolled back to release ${release}` : "stopped";
     return new PlatformError(

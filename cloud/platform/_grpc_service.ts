@@ -2,11 +2,12 @@
 import { Buffer } from "node:buffer";
 import { GrpcError, GrpcServer, ReflectionService, type ServerCall } from "../../rpc/grpc/mod.ts";
 import { loadService, messageOf, plain, STATUS_CODES } from "./_schema.ts";
+import { requireContainers } from "./_sources.ts";
 import type { LogOptions, PlatformApi, ProgressOptions } from "./api.ts";
 import type { Host } from "./contract.ts";
 import { checkArtifact } from "./control/checks.ts";
 import { PlatformError } from "./platform_error.ts";
-import type { Artifact, Deployment } from "./spec.ts";
+import type { Artifact, SourcedDeployment } from "./spec.ts";
 
 /** Lines that wait for a slow client. Beyond these, it is told how many it has missed. */
 const MAX_WAITING_LINES = 200_000;
@@ -23,10 +24,23 @@ interface Chunk {
   data: Uint8Array;
 }
 
-function withBytes(deployment: Deployment): Deployment {
+function decode(value: unknown): Uint8Array {
+  if (typeof value !== "string") return value as Uint8Array;
+  // `Buffer` would skip what is not base64, and so store another secret.
+  const bytes = Buffer.from(value, "base64");
+  if (bytes.toString("base64") === value) return bytes;
+  throw new PlatformError("invalid_argument", `A secret's "value" must be base64, with padding`);
+}
+
+function fromWire(deployment: SourcedDeployment): SourcedDeployment {
+  // The caller means a folder of its own, and the node would read another.
+  if (deployment.source && deployment.source.kind !== "image") {
+    throw new PlatformError(
+      "invalid_argument",
+      `A call can't name a folder as "source": send it with Upload, and give the result as "artifact"`,
+    );
+  }
   if (!Array.isArray(deployment.secrets)) return deployment;
-  const decode = (value: unknown) =>
-    typeof value === "string" ? Buffer.from(value, "base64") : value as Uint8Array;
   return {
     ...deployment,
     secrets: deployment.secrets.map((secret) => ({ ...secret, value: decode(secret?.value) })),
@@ -36,14 +50,16 @@ function withBytes(deployment: Deployment): Deployment {
 function methodsOf(api: PlatformApi, host: Host): Record<string, Method> {
   const only = ({ progress, signal }: Context) => ({ progress, signal });
   return {
-    pull: async ({ name }, { progress, signal }) => ({
-      artifact: await host.store({ kind: "image", reference: name }, progress, signal),
-    }),
-    build: async ({ context, ...options }, { progress, signal }) => ({
-      artifact: await host.build(checkArtifact(context), options, progress, signal),
-    }),
+    async pull({ name }, { progress, signal }) {
+      requireContainers((await api.status()).nodes);
+      return { artifact: await host.store({ kind: "image", reference: name }, progress, signal) };
+    },
+    async build({ context, ...options }, { progress, signal }) {
+      requireContainers((await api.status()).nodes);
+      return { artifact: await host.build(checkArtifact(context), options, progress, signal) };
+    },
     deploy: ({ deployments, dryRun }, context) =>
-      api.deploy(deployments.map(withBytes), { ...only(context), dryRun }),
+      api.deploy(deployments.map(fromWire), { ...only(context), dryRun }),
     scale: ({ name, replicas }, context) => api.scale(name, replicas, only(context)),
     rollback: ({ name, release }, context) => api.rollback(name, { ...only(context), release }),
     restart: ({ name }, context) => api.restart(name, only(context)),

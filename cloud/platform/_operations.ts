@@ -5,7 +5,7 @@ import { drain, failNode, removeNode, removeVolume } from "./_node_operations.ts
 import type { Parts } from "./_parts.ts";
 import { releaseReports, statusReport } from "./_reports.ts";
 import { run } from "./_run.ts";
-import { storeSources } from "./_sources.ts";
+import { requireContainers, storeSources } from "./_sources.ts";
 import type {
   AppMetrics,
   LogOptions,
@@ -47,10 +47,10 @@ export class Operations implements PlatformApi {
     options: ProgressOptions & { dryRun?: boolean } = {},
   ): Promise<void> {
     const { progress = () => {}, signal = NEVER } = options;
-    const deployments = await storeSources(
-      sourced,
-      (source) => this.#parts.host.store(source, progress, signal),
-    );
+    const deployments = await storeSources(sourced, async (source) => {
+      if (/^(?:image|build)$/.test(source.kind)) requireContainers((await this.status()).nodes);
+      return await this.#parts.host.store(source, progress, signal);
+    });
     await deploy(this.#parts, deployments, options);
   }
 
@@ -191,16 +191,20 @@ export class Operations implements PlatformApi {
     const { tail = 100, follow = false, sinceMs, signal = NEVER, progress = () => {} } = options;
     checkValue("logs", "tail", tail, integer(0, 100_000), POLICY);
     const state = await this.#state(), owner = /^(.+)-(?:\d+|run|before)$/.exec(name)?.[1];
-    const whose = owner && !state.apps.has(name) && state.apps.has(owner)
-      ? { app: owner, name }
-      : { app: name };
+    const events = [...state.events.values()];
     // The lines of an application that was removed can be read for as long as its events are kept.
-    if (![...state.events.values()].some(({ app }) => app === whose.app)) appOf(state, whose.app);
-    yield* this.#parts.host.logs(
-      { ...whose, tail, follow, ...sinceMs !== undefined && { sinceMs } },
-      signal,
-      progress,
-    );
+    const isKnown = (app: string) =>
+      state.apps.has(app) || events.some((event) => event.app === app);
+    const whose = owner && !isKnown(name) && isKnown(owner) ? { app: owner, name } : { app: name };
+    if (!isKnown(whose.app)) appOf(state, whose.app);
+    let isFound = name === whose.app || events.some(({ subject }) => subject === name) ||
+      state.replicasOf(whose.app).some((replica) => nameOf(replica) === name);
+    const query = { ...whose, tail, follow, ...sinceMs !== undefined && { sinceMs } };
+    for await (const line of this.#parts.host.logs(query, signal, progress)) {
+      isFound = true;
+      yield line;
+    }
+    if (!isFound && !follow) throw new PlatformError("not_found", `There is no replica "${name}"`);
   }
 
   async profile(

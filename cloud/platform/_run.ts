@@ -9,6 +9,9 @@ import { drop, put, type Replica, type State } from "./control/state.ts";
 import { PlatformError } from "./platform_error.ts";
 
 const ALL_LINES = 100_000;
+/** How a node says that it has not stored some output, and that it has not sent some. */
+const DROPPED = /^groundwork: .*output (?:was|were) dropped/;
+const LEFT_OUT = /were left out|Only the last/;
 
 /** Runs a job, and returns its exit code. A caller that leaves stops it. */
 export async function run(
@@ -29,31 +32,34 @@ export async function run(
     return state.replicas.has(job.id) ? [] : [{ changes: [put("replicas", job.id, job)] }];
   });
   const { id } = job, ended = new AbortController();
-  const query = { app, id, tail: ALL_LINES };
-  let printed = 0;
-  const print = async (lines: AsyncIterable<ReplicaLine>, skip: number) => {
-    for await (const { text } of lines) {
-      if (skip-- > 0) continue;
-      follower.print(text);
-      printed++;
-    }
+  // Asking for more than there can be makes the logs say when they leave lines out.
+  const query = { app, id, tail: ALL_LINES + 1 };
+  /** The time of the last line that was printed, and how many have had that time. */
+  let sinceMs = 0, printed = 0, isCut = false;
+  const print = ({ timeMs, text }: ReplicaLine) => {
+    [sinceMs, printed] = [timeMs, timeMs === sinceMs ? printed + 1 : 1];
+    isCut ||= DROPPED.test(text);
+    follower.print(text);
   };
-  const following = print(host.logs({ ...query, follow: true }, ended.signal, () => {}), 0).catch(
-    () => {},
-  );
+  const following = (async () => {
+    const warn = (text: string) => void (isCut ||= LEFT_OUT.test(text));
+    for await (const line of host.logs({ ...query, follow: true }, ended.signal, warn)) print(line);
+  })().catch(() => {});
   try {
     const { exitCode, reason } = await follower.until((state) => outcomeOf(state, id));
     ended.abort();
     await following;
     // All lines are stored by now, also those that were still on their way.
-    if (printed < ALL_LINES) {
-      await print(
-        host.logs(
-          { ...query, follow: false },
-          options.signal ?? new AbortController().signal,
-          follower.print,
-        ),
-        printed,
+    const signal = options.signal ?? new AbortController().signal;
+    const rest = await Array.fromAsync(
+      host.logs({ ...query, sinceMs, follow: false }, signal, follower.print),
+    );
+    isCut ||= rest.length >= ALL_LINES;
+    rest.slice(printed).forEach(print);
+    if (isCut && exitCode === 0) {
+      throw new PlatformError(
+        "too_large",
+        "The command exited with 0, but its output exceeds the limits of logs and is incomplete: write it to a file",
       );
     }
     if (exitCode === undefined) {

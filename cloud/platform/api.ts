@@ -194,7 +194,11 @@ export interface PlatformApi {
   restart(name: string, options?: ProgressOptions): Promise<void>;
   /** Stops an application and forgets its releases. Its volumes stay. */
   remove(name: string, options?: ProgressOptions): Promise<void>;
-  /** Runs a command once with the current release, gives its output to `progress`, and returns its exit code. */
+  /**
+   * Runs a command once with the current release, gives its output to `progress`, and returns its exit code.
+   *
+   * @throws {PlatformError} `too_large` instead of 0 if some output was dropped for the limits of logs.
+   */
   run(name: string, command: readonly string[], options?: ProgressOptions): Promise<number>;
   /** Moves a node's replicas to others and places none there, or with `undo` opens it again. */
   drain(node: string, options?: ProgressOptions & { undo?: boolean }): Promise<void>;

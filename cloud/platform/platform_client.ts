@@ -50,6 +50,12 @@ function translate(error: unknown, signal: AbortSignal | undefined): unknown {
   return new PlatformError(code as PlatformErrorCode, error.details, { cause: error });
 }
 
+function checked(call: string, request: object): object {
+  const { name } = request as { name?: unknown };
+  if (name !== undefined) checkValue(`${call}()`, "name", name, "string", POLICY);
+  return request;
+}
+
 function withoutEmpty(artifact: Artifact): Artifact {
   if (artifact.exposed?.length === 0) delete artifact.exposed;
   return artifact;
@@ -102,7 +108,7 @@ export class PlatformClient implements PlatformApi, AsyncDisposable {
   async #ask<Result>(name: string, request: object): Promise<Result> {
     const { input, output } = this.#service.method(name)!;
     try {
-      return plain(output, await this.#stub[name]!(messageOf(input, request), {}));
+      return plain(output, await this.#stub[name]!(messageOf(input, checked(name, request)), {}));
     } catch (error) {
       throw translate(error, undefined);
     }
@@ -114,8 +120,9 @@ export class PlatformClient implements PlatformApi, AsyncDisposable {
     { progress, signal }: ProgressOptions,
   ): AsyncGenerator<Progress> {
     const { input, output } = this.#service.method(name)!;
+    const sent = messageOf(input, checked(name, request));
     try {
-      for await (const message of this.#stub[name]!(messageOf(input, request), { signal })) {
+      for await (const message of this.#stub[name]!(sent, { signal })) {
         const step: Progress = plain(output, message);
         if (step.failure) throw new PlatformError(step.failure.code, step.failure.message);
         if (step.line !== undefined) progress?.(step.line);

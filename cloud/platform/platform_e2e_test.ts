@@ -9,6 +9,8 @@ import {
 import { get } from "node:http";
 import { text } from "node:stream/consumers";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
+import { grpcClient } from "../../rpc/grpc/mod.ts";
+import { loadService, messageOf } from "./_schema.ts";
 import { Platform, PlatformError, type SourcedDeployment } from "./mod.ts";
 
 const SERVER = `const { env } = process, fs = require("fs");
@@ -105,6 +107,42 @@ Deno.test("A cluster deploys, updates, rolls back and moves applications", async
       await platform.run("web", command, { progress: (line) => lines.push(line) }),
       lines,
     ], [7, ["1", "2", "2"]]);
+  });
+
+  await t.step({
+    name: "`run()` does not report success with a part of the output (soak: it stores 8 MiB)",
+    ignore: !Deno.env.get("GROUNDWORK_SOAK"),
+    async fn() {
+      const command = node(`require("fs").writeSync(1, "x".repeat(9 << 20) + "\\nend\\n")`);
+      await assertRejects(() => platform.run("web", command), PlatformError, "is incomplete");
+    },
+  });
+
+  await t.step("a request without effect says so", async () => {
+    const lines: string[] = [];
+    await platform.deploy([{ name: "web" }], { progress: (line) => lines.push(line) });
+    assertEquals(lines[1], "  web stays at release 4: its files and settings are the same");
+    await assertRejects(() => Array.fromAsync(platform.logs("web-9")), PlatformError, "no replica");
+    const source = { kind: "image", reference: `${new URL(platform.url).host}/web` } as const;
+    const deploy = () => platform.deploy([{ name: "web", source }]);
+    await assertRejects(deploy, PlatformError, "No node runs images");
+  });
+
+  await t.step("a secret that is not bytes is refused, and not quoted", async () => {
+    const secrets = [{ name: "key", value: "hunter 4!" as never }];
+    const error = await assertRejects(
+      () => platform.deploy([{ name: "web", secrets }]),
+      PlatformError,
+    );
+    assert(!error.message.includes("hunter"));
+    const service = await loadService(), { input } = service.method("deploy")!;
+    await using stub = grpcClient(service, new URL(platform.apiUrl).host, {
+      call: { metadata: { authorization: `Bearer ${platform.token}` } },
+    }) as unknown as AsyncDisposable & { deploy(request: unknown): AsyncIterable<unknown> };
+    const call = (fields: object) =>
+      Array.fromAsync(stub.deploy(messageOf(input, { deployments: [{ name: "web", ...fields }] })));
+    await assertRejects(() => call({ secrets }), Error, "must be base64");
+    await assertRejects(() => call({ source: app.source }), Error, "send it with Upload");
   });
 
   await t.step("a mistake in one application deploys none", async () => {
