@@ -245,7 +245,7 @@ export function admit(state: State, { goal, release, before }: Proposal): Action
     const changes = [
       put("apps", name, { ...app, ...goal, rollout: previous && { ...app.rollout, previous } }),
     ];
-    // These two are no part of the digest, and change without an update.
+    // The digest leaves these two out, so they change without an update.
     const current = state.release(name, number)!, { note, timeoutMs } = release;
     if (note !== current.note || timeoutMs !== current.timeoutMs) {
       changes.push(put("releases", `${name}/${number}`, { ...current, note, timeoutMs }));
