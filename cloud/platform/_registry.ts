@@ -1,3 +1,4 @@
+import { authorityOf } from "../../_internal/net/address.ts";
 import type { EtcdClient, Lease, Step } from "../../raft/etcd/client.ts";
 import type { Route } from "./contract.ts";
 
@@ -24,7 +25,7 @@ export class Registry {
     for (const { app, endpoints } of routes) {
       for (const { node, name, host, listeners } of endpoints) {
         if (node !== this.#node) continue;
-        const url = `http://${host.includes(":") ? `[${host}]` : host}:${listeners[0]!.port}`;
+        const url = `http://${authorityOf(host, listeners[0]!.port)}`;
         const Metadata = { zone: node, metadata: { instance: name } };
         wanted.set(`${app}/${url}`, JSON.stringify({ Op: 0, Addr: url, Metadata }));
       }

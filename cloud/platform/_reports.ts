@@ -1,4 +1,5 @@
 /** The state as users see it. */
+import { authorityOf } from "../../_internal/net/address.ts";
 import type { AppReport, NodeReport, ReleaseReport, ReplicaReport, StatusReport } from "./api.ts";
 import { appOf } from "./control/admission.ts";
 import {
@@ -26,7 +27,7 @@ function replicaReport(state: State, replica: Replica): ReplicaReport {
     release,
     node,
     state: stateOf(),
-    address: port ? `${host.includes(":") ? `[${host}]` : host}:${port}` : "",
+    address: port ? authorityOf(host, port) : "",
     failures: status?.failures ?? 0,
     reason: waitsFor ?? status?.reason ?? "",
   };

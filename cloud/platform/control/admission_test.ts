@@ -132,6 +132,7 @@ Deno.test("a secret opens only with the cluster's key, and equal values seal ali
   const key = new Uint8Array(32).fill(1),
     secret = { name: "password", value: Uint8Array.of(1, 2, 3) };
   const sealed = seal(key, secret);
+  assertEquals(sealed.sealed, "uKouf/fcOg94qVrnGj71mmO+HJkfseq/WpiJ+SrQiA=="); // format 1
   assertEquals([seal(key, secret), [...unseal(key, sealed).value]], [sealed, [1, 2, 3]]);
   assertNotEquals(seal(key, { ...secret, name: "other" }).sealed, sealed.sealed);
   assertThrows(() => unseal(new Uint8Array(32), sealed));

@@ -6,17 +6,10 @@
  *     acme/challenges/TOKEN    the response to a challenge, for as long as its order runs
  *     acme/lock/
  *
- * SEALED is the base64 of a 12-byte nonce, the key encrypted with AES-256-GCM, and the tag. The domain is the
- * associated data, and the cipher's key is derived from the cluster's secret key.
+ * SEALED is the key as sealing.ts encrypts it, with a random nonce and the domain as the associated data.
  */
 import { Buffer } from "node:buffer";
-import {
-  createCipheriv,
-  createDecipheriv,
-  createHmac,
-  randomBytes,
-  X509Certificate,
-} from "node:crypto";
+import { randomBytes, X509Certificate } from "node:crypto";
 import { abortable } from "@std/async";
 import { join } from "@std/path";
 import { backoffMs } from "../../../_internal/backoff.ts";
@@ -27,10 +20,11 @@ import { sleep, systemClock } from "../../../_internal/time.ts";
 import type { KeyValue } from "../../../raft/etcd/client.ts";
 import { AcmeClient, AcmeError, type AcmeOptions } from "../../../web/http2/mod.ts";
 import type { Member } from "../contract.ts";
+import { decrypt, deriveKey, encrypt, NONCE_BYTES } from "../sealing.ts";
 
 export type MeshAcmeOptions = Omit<AcmeOptions, "folder" | "onChallenge">;
 
-const NONCE_BYTES = 12, TAG_BYTES = 16, ETCD_RETRY_MS = 5_000, HOUR_MS = 3_600_000;
+const ETCD_RETRY_MS = 5_000, HOUR_MS = 3_600_000;
 const AFTER_OUTAGE = { baseMs: 5_000, maxMs: HOUR_MS, jitter: 0.25 };
 /** Let's Encrypt allows five failed validations of a name in an hour. */
 const AFTER_REFUSAL = { baseMs: 60_000, maxMs: HOUR_MS, multiplier: 4, jitter: 0 };
@@ -76,7 +70,7 @@ export class Certificates {
     this.#log = log;
     this.#onChange = onChange;
     this.#prefix = `${member.prefix}acme/`;
-    this.#cipherKey = createHmac("sha256", member.secretKey).update("certificates").digest();
+    this.#cipherKey = deriveKey(member.secretKey, "certificates");
     // Wrong options fail the start of the node, not its first order.
     this.#newClient()[Symbol.dispose]();
   }
@@ -216,20 +210,11 @@ export class Certificates {
   }
 
   #seal(domain: string, text: string): string {
-    const nonce = randomBytes(NONCE_BYTES);
-    const cipher = createCipheriv("aes-256-gcm", this.#cipherKey, nonce).setAAD(
-      Buffer.from(domain),
-    );
-    return Buffer.concat([nonce, cipher.update(text), cipher.final(), cipher.getAuthTag()])
-      .toString("base64");
+    return encrypt(this.#cipherKey, randomBytes(NONCE_BYTES), Buffer.from(text), domain);
   }
 
   #unseal(domain: string, sealed: string): string {
-    const bytes = Buffer.from(sealed, "base64");
-    const cipher = createDecipheriv("aes-256-gcm", this.#cipherKey, bytes.subarray(0, NONCE_BYTES));
-    cipher.setAAD(Buffer.from(domain)).setAuthTag(bytes.subarray(-TAG_BYTES));
-    return Buffer.concat([cipher.update(bytes.subarray(NONCE_BYTES, -TAG_BYTES)), cipher.final()])
-      .toString();
+    return decrypt(this.#cipherKey, sealed, domain).toString();
   }
 
   async close(): Promise<void> {
