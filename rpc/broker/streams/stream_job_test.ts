@@ -18,8 +18,9 @@ async function run(client: KafkaClient, topology: Topology, count: number) {
   await using state = await newState();
   await using job = await StreamJob.start(client, topology, { id: "job", state });
   let isOver = false;
-  await Promise.race([until(() => isOver || job.stats().processed >= count), job.finished])
-    .finally(() => isOver = true);
+  const polling = until(() => isOver || job.stats().processed >= count);
+  // If the job fails first, the last poll's timer must still end within the test.
+  await Promise.race([polling, job.finished]).finally(() => (isOver = true, polling));
   return job.stats();
 }
 
