@@ -7,7 +7,7 @@ import { constants, createGunzip, type Gunzip } from "node:zlib";
 export interface FileStatus {
   /** The device and the inode: `2049:131`. */
   readonly inode: string;
-  /** Changes with every write. */
+  /** The size and the time of the last write. */
   readonly version: string;
   readonly sizeBytes: number;
   readonly modifiedMs: number;

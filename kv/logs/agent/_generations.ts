@@ -52,6 +52,8 @@ const MAX_MISSING = 1000, MAX_MISSING_MS = 7 * 86_400_000;
 const LOSS_DELAY_MS = 10_000;
 /** A copy that has not changed for so long is not followed by a truncation. */
 const FRESH_COPY_MS = 30_000;
+/** The coarsest step of file times. Within it, a file can be overwritten and keep its version. */
+const TIME_STEP_MS = 2_000;
 
 /** Live files first, since a rotated one may be a copy of them; compressed ones last, likewise. */
 function compareUnknown(a: FoundFile, b: FoundFile): number {
@@ -161,16 +163,24 @@ export class Generations<Source extends FileRules> {
         continue;
       }
       this.#attach(file, found, source!);
-      const { version } = found.status;
-      if (version !== position.finished && version !== file.verified) {
-        if (await this.read(file, 0)) file.verified = version;
-        if (file.found === undefined) continue;
-        if (position.isSkipped) file.update({ finished: version });
-      }
+      await this.#verify(file, found);
+      if (file.found === undefined) continue;
       unknown.delete(inode);
       taken.add(inode);
     }
     return vanished;
+  }
+
+  /** Compares a file that may have changed with its fingerprint, and detaches it if they differ. */
+  async #verify(file: FollowedFile, { status, isRotated, isCompressed }: FoundFile): Promise<void> {
+    const { version, modifiedMs } = status, isFinished = version === file.position.finished;
+    if (version === file.verified || (isFinished && (isRotated || isCompressed))) return;
+    const isFresh = Math.abs(this.#options.clock.now() - modifiedMs) < TIME_STEP_MS;
+    const wasClosed = file.content === undefined;
+    if (await this.read(file, 0) && !isFresh) file.verified = version;
+    if (file.found === undefined) return;
+    if (isFinished && wasClosed) file.close();
+    if (file.position.isSkipped) file.update({ finished: version });
   }
 
   /** Looks in its folder for a file that was renamed to something that no pattern matches. */

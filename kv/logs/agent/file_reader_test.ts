@@ -120,6 +120,19 @@ Deno.test("FileReader notices new contents, also beyond the offset and behind a 
   }
 });
 
+Deno.test("FileReader notices new contents of the same size and time", async () => {
+  for (const mustRestart of [false, true]) {
+    using rig = new Rig();
+    const seconds = Math.floor(rig.clock.now() / 1000);
+    for (const word of ["old", "new", "3rd"]) {
+      fs.writeFileSync(rig.path("app.log"), `${word}\n`);
+      fs.utimesSync(rig.path("app.log"), seconds, seconds);
+      assertEquals([await rig.read(), await rig.read()], [[word], []]);
+      if (mustRestart) rig.stop();
+    }
+  }
+});
+
 Deno.test("FileReader tells equal files apart, and knows a file that was copied over itself", async () => {
   using rig = new Rig("**/*.log", { exclude: ["debug*"] });
   for (const name of ["a.log", "b c.log", "x/y/a.log", "debug.log", "a.txt"]) {
