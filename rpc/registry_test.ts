@@ -171,6 +171,9 @@ Deno.test("fileResolver() reads lists and JSON, and follows changes", async () =
     url: "tcp://d:1",
     weight: 3,
   }]);
+  await Deno.writeTextFile(path, "tcp://e:1");
+  await Deno.utime(path, 1, 1);
+  assertEquals((await changes.next()).value, [{ url: "tcp://e:1" }]);
   stop.abort();
   await changes.next();
   await Deno.remove(path);

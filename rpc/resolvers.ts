@@ -21,7 +21,7 @@ export function staticResolver(endpoints: readonly (string | Endpoint)[]): Resol
 }
 
 /**
- * Endpoints in a file: a JSON array of URLs and endpoints, or a URL a line, with `#` before comments. Changes are seen by time, so that
+ * Endpoints in a file: a JSON array of URLs and endpoints, or a URL a line, with `#` before comments. It is read every `pollMs`, so that
  * files which are replaced work as well. Needs `--allow-read`.
  */
 export function fileResolver(path: string | URL, options: { pollMs?: number } = {}): Resolver {
@@ -36,14 +36,13 @@ export function fileResolver(path: string | URL, options: { pollMs?: number } = 
   return {
     resolve,
     async *watch(signal) {
-      let last: number | undefined;
+      let last: string | undefined;
       while (!signal.aborted) {
-        const modified = await Deno.stat(path).then((info) => info.mtime?.getTime(), () => last);
-        if (modified !== last) {
-          last = modified;
-          // A file that is half written is read again when it has changed.
-          const endpoints = await resolve().catch(() => undefined);
-          if (endpoints !== undefined) yield endpoints;
+        // The file's time would not do: two writes can share one. A half-written file is skipped.
+        const endpoints = await resolve().catch(() => undefined);
+        if (endpoints !== undefined && JSON.stringify(endpoints) !== last) {
+          last = JSON.stringify(endpoints);
+          yield endpoints;
         }
         await sleep(pollMs, { signal });
       }
