@@ -104,9 +104,7 @@ export class Exchange implements RequestSource {
   }
 
   get completed(): Promise<void> {
-    this.#completed ??= Promise.withResolvers();
-    this.#completed.promise.catch(() => {});
-    return this.#completed.promise;
+    return (this.#completed ??= Promise.withResolvers()).promise;
   }
 
   get trailers(): Promise<Headers> {
@@ -127,7 +125,11 @@ export class Exchange implements RequestSource {
 
   complete(error?: unknown): void {
     if (error === undefined) this.#completed?.resolve();
-    else this.#completed?.reject(error);
+    else if (this.#completed !== undefined) {
+      // A handler may have asked for the promise without waiting for it.
+      this.#completed.promise.catch(() => {});
+      this.#completed.reject(error);
+    }
     if (!this.bodyDone && this.bodyError === undefined) {
       this.#fail(new TypeError("Cannot read a request's body after its answer was sent"));
     }

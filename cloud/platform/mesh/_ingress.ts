@@ -22,7 +22,7 @@ const SHUTDOWN_TIMEOUT_MS = 2_000;
 const HTTP2 = http2({
   limits: { bodyTimeoutMs: Infinity, stallTimeoutMs: Infinity, keepaliveMs: 60_000 },
 });
-const HOSTNAME = /^\w+:\/\/(?:[^/?#]*@)?(\[[^\]]*\]|[^:/?#]*)/;
+const ROOT = /^\w+:\/\/(?:[^/?#]*@)?(\[[^\]/]*\]|[^:/?#]*)[^/?#]*\/?/;
 const CHALLENGE = /^http:\/\/[^/]*\/\.well-known\/acme-challenge\/([\w-]{1,256})$/;
 
 interface IngressOptions {
@@ -40,9 +40,11 @@ type Serve = (
   protocol: Protocol,
 ) => Response | Promise<Response>;
 
-function hostnameIn({ url }: Request): string {
-  const hostname = HOSTNAME.exec(url)![1]!.toLowerCase();
-  return hostname.endsWith(".") ? hostname.slice(0, -1) : hostname;
+/** The application at the URLs that begin with `root`. */
+interface Site {
+  readonly root: string;
+  readonly hostname: string;
+  readonly service: Service | undefined;
 }
 
 function notFound(name: string): Response {
@@ -59,6 +61,8 @@ export class Ingress {
   #byHost = new Map<string, Service>();
   /** The applications whose address for containers has the number of the HTTP port. */
   #byAddress = new Map<string, string>();
+  /** That of the last request, which the next one often shares. */
+  #lastSite: Site | undefined;
   #http: HttpServer | undefined;
   #https: TlsServer | undefined;
   #httpsProblem: string | undefined;
@@ -95,8 +99,7 @@ export class Ingress {
     const app = this.#byAddress.size > 0 &&
       this.#byAddress.get((info.localAddr as Deno.NetAddr).hostname);
     if (app) return this.#services.get(app)?.fetch(request, info, protocol) ?? notFound(app);
-    const hostname = hostnameIn(request);
-    const service = this.#byHost.get(hostname) ?? this.#byHost.get(hostname.replace(/^[^.]+/, "*"));
+    const { hostname, service } = this.#siteOf(request.url);
     if (this.#certificates === undefined || info.secure) {
       return service?.fetch(request, info, protocol) ?? notFound(hostname);
     }
@@ -111,6 +114,16 @@ export class Ingress {
       text === undefined ? forward() : new Response(text)
     );
   };
+
+  #siteOf(url: string): Site {
+    if (this.#lastSite !== undefined && url.startsWith(this.#lastSite.root)) return this.#lastSite;
+    const [root, host] = ROOT.exec(url)!, hostname = host!.toLowerCase().replace(/\.$/, "");
+    const service = this.#byHost.get(hostname) ?? this.#byHost.get(hostname.replace(/^[^.]+/, "*"));
+    const site = { root, hostname, service };
+    // Without its slash, a root is also the start of longer names.
+    if (root.endsWith("/")) this.#lastSite = site;
+    return site;
+  }
 
   #redirect(request: Request): Response {
     const url = new URL(request.url);
@@ -141,6 +154,7 @@ export class Ingress {
     }
     this.#services = services;
     this.#byHost = byHost;
+    this.#lastSite = undefined;
   }
 
   /** Takes the forwardings whose port the HTTP server has on all addresses, and returns the others. */

@@ -40,11 +40,16 @@ export class Replica {
   }
 }
 
+/** A URL is looked up twice for each request, and cutting the hostname out of it would cost more than that. */
+function namesOf({ hostname }: Replica): string[] {
+  return [hostname, `http://${hostname}`, `h2c://${hostname}`];
+}
+
 export class Replicas {
   readonly #node: string;
   readonly #hop: HopClient;
   readonly #byId = new Map<string, Replica>();
-  readonly #byHostname = new Map<string, Replica>();
+  readonly #byName = new Map<string, Replica>();
   #serial = 0;
 
   constructor(node: string, hop: HopClient) {
@@ -56,8 +61,9 @@ export class Replicas {
     return this.#byId.get(id);
   }
 
-  withHostname(hostname: string): Replica | undefined {
-    return this.#byHostname.get(hostname);
+  /** Takes a replica's hostname, or the URL of its upstream. */
+  withName(name: string): Replica | undefined {
+    return this.#byName.get(name);
   }
 
   /** Returns an endpoint's replica, which takes its present addresses. */
@@ -66,7 +72,7 @@ export class Replicas {
     if (replica === undefined) {
       replica = new Replica(`replica-${++this.#serial}`, endpoint);
       this.#byId.set(endpoint.id, replica);
-      this.#byHostname.set(replica.hostname, replica);
+      for (const name of namesOf(replica)) this.#byName.set(name, replica);
     }
     replica.endpoint = endpoint;
     return replica;
@@ -87,7 +93,7 @@ export class Replicas {
     for (const [id, replica] of this.#byId) {
       if (replica.active > 0 || routed.has(replica)) continue;
       this.#byId.delete(id);
-      this.#byHostname.delete(replica.hostname);
+      for (const name of namesOf(replica)) this.#byName.delete(name);
     }
   }
 }

@@ -78,21 +78,20 @@ export class Service {
 
   async #start(protocol: Protocol): Promise<ReverseProxy> {
     const { ReverseProxy } = await import("../../../web/proxy/mod.ts");
-    const replicas = this.#replicas, skipped = `${protocol}://`.length;
+    const replicas = this.#replicas;
     return await ReverseProxy.start({
       routes: [this.#proxyRoute(protocol)],
       // The names stand for replicas, so this address is never dialled.
       resolve: () => ["0.0.0.0"],
-      dial: ({ hostname }) =>
-        replicas.dial(replicas.withHostname(hostname)!, this.#mainPort(hostname)),
-      onActive: (url, change) => replicas.withHostname(url.slice(skipped))?.count(change),
+      dial: ({ hostname }) => replicas.dial(replicas.withName(hostname)!, this.#mainPort(hostname)),
+      onActive: (url, change) => replicas.withName(url)?.count(change),
       log: (entry) => this.#report(entry),
     });
   }
 
   /** During an update that changes the port, old and new replicas differ in it. */
   #mainPort(hostname: string): number {
-    return this.#replicas.withHostname(hostname)!.endpoint.listeners[0]?.target ?? 0;
+    return this.#replicas.withName(hostname)!.endpoint.listeners[0]?.target ?? 0;
   }
 
   /** Logs at most one entry a second, with the replicas' real names. */
@@ -103,13 +102,13 @@ export class Service {
     const named = (value: unknown) =>
       typeof value !== "string" ? value : value.replace(
         /(?:\w+:\/\/)?(replica-\d+)(?: \(0\.0\.0\.0\))?/g,
-        (_, hostname) => this.#replicas.withHostname(hostname)?.endpoint.name ?? hostname,
+        (_, hostname) => this.#replicas.withName(hostname)?.endpoint.name ?? hostname,
       );
     const fields = Object.entries(entry).map(([name, value]) => [name, named(value)]);
     this.#log({ ...Object.fromEntries(fields), app: this.route.app });
   }
 
-  async fetch(request: Request, info: ConnectionInfo, protocol: Protocol): Promise<Response> {
+  fetch(request: Request, info: ConnectionInfo, protocol: Protocol): Response | Promise<Response> {
     const startMs = this.traffic.begin();
     let status = 500;
     const end = () => this.traffic.end(startMs, status);
@@ -122,15 +121,18 @@ export class Service {
       });
     }
     const proxy = this.#proxies[protocol] ??= { started: this.#start(protocol) };
-    if (proxy.ready === undefined) {
-      proxy.ready = await proxy.started;
-      await this.settled;
-    }
     // If the client leaves, the request ends before the proxy has a response.
     status = 499;
-    const response = await proxy.ready.fetch(request, info);
-    status = response.status;
-    return response;
+    const responded = proxy.ready?.fetch(request, info) ??
+      this.#whenReady(proxy).then((ready) => ready.fetch(request, info));
+    responded.then((response) => status = response.status, () => status = 500);
+    return responded;
+  }
+
+  async #whenReady(proxy: Proxy): Promise<ReverseProxy> {
+    proxy.ready = await proxy.started;
+    await this.settled;
+    return proxy.ready;
   }
 
   /**
