@@ -9,7 +9,7 @@ export type Parsed = Arguments<string, string, string>;
 
 export const DEPLOY_OPTIONS = {
   text:
-    "image dir build replicas health memory cpus port min max requests cpu-percent before timeout stop-timeout note"
+    "image dir build replicas health memory cpus port min max requests cpu-percent before timeout settle stop-timeout note"
       .split(" "),
   lists: "env unset-env secret unset-secret domain publish expose volume constraint".split(" "),
   flags: ["worker", "no-worker", "dry-run"],
@@ -192,6 +192,7 @@ export function readDeployment(
     constraints: list("constraint", (constraint) => constraint.replace("==", "=")),
     before: text.before && wordsOf(text.before),
     timeoutMs: readDuration("timeout", text.timeout),
+    settleMs: readDuration("settle", text.settle),
     stopTimeoutMs: readDuration("stop-timeout", text["stop-timeout"]),
     note: text.note,
   };

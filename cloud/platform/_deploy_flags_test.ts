@@ -26,6 +26,7 @@ Deno.test("`readDeployment()` sets what is given, and nothing else", () => {
     [["--env", "A=b=c", "--env", "B=", "--unset-env", "C"], { env: { A: "b=c", B: "", C: null } }],
     [["--replicas", "0", "--no-worker"], { replicas: 0, worker: false }],
     [["--memory", "64mb", "--cpus", ".5"], { memoryBytes: 64 << 20, cpus: 0.5 }],
+    [["--settle", "0"], { settleMs: 0 }],
     [["--timeout", "1.5m", "--stop-timeout", "0"], { timeoutMs: 90_000, stopTimeoutMs: 0 }],
     [["--domain", "", "--health", ""], { domains: [], health: {} }],
     [["--publish", "[::1]:80:8080"], { ports: [{ hostname: "::1", published: 80, target: 8080 }] }],

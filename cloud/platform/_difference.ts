@@ -4,7 +4,7 @@ import { DEFAULT_SETTINGS } from "./spec.ts";
 
 /** Returns each setting as a text, by its name. A secret's is only compared, never shown. */
 function flatten(
-  { artifact, settings: { env, ...settings }, secrets, timeoutMs }: Release,
+  { artifact, settings: { env, ...settings }, secrets, timeoutMs, settleMs }: Release,
   goal: Goal,
 ): Map<string, string> {
   const isDefault = ([name, value]: [string, unknown]) =>
@@ -13,6 +13,7 @@ function flatten(
     [artifact.kind, `${artifact.digest.slice(0, 19)}`],
     ["replicas", goal.wanted],
     ["timeoutMs", timeoutMs],
+    ["settleMs", settleMs],
     ["autoscaling", goal.autoscaling],
     ...Object.entries(settings).filter((entry) => !isDefault(entry)),
     ...Object.entries(env).map(([name, value]): [string, unknown] => [`env ${name}`, value]),

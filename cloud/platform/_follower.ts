@@ -2,6 +2,7 @@ import { systemClock, timeoutSignal } from "../../_internal/time.ts";
 import type { Parts } from "./_parts.ts";
 import { appReport } from "./_reports.ts";
 import type { PlatformEvent, ProgressOptions } from "./api.ts";
+import { settleMsOf } from "./control/replica_set.ts";
 import { type App, isLeaving, nameOf, type Replica, type State } from "./control/state.ts";
 import { PlatformError } from "./platform_error.ts";
 
@@ -106,9 +107,10 @@ export class Follower {
       if (next !== shape) [shape, sinceMs] = [next, systemClock.monotonic()];
       // Where all that is missing has no room, a moment is enough for the controller to make some, if it can.
       const waits = missing.some(({ waits }) => waits) && !missing.some(({ starts }) => starts);
+      const releases = apps.map((app) => state.release(app.name, app.release)!);
       const limitMs = waits
         ? POLL_MS
-        : Math.max(...apps.map((app) => state.release(app.name, app.release)!.timeoutMs));
+        : Math.max(...releases.map((release) => release.timeoutMs + settleMsOf(release)));
       if (systemClock.monotonic() - sinceMs >= limitMs) return missing.map(({ text }) => text);
     });
     await this.#syncProxies();

@@ -133,6 +133,8 @@ export interface Deployment extends Partial<Omit<ReleaseSettings, "env">> {
   dependsOn?: string[];
   /** The time in which each new replica must be ready, or the release is rolled back. [default: 60,000] */
   timeoutMs?: number;
+  /** How long a worker, and the first replica of an update, must stay ready before it is relied on. [default: 1,000] */
+  settleMs?: number;
   /** Whether settings that are left out return to their defaults, as with a manifest. The replica count still stays. */
   replace?: boolean;
   /** Where it comes from, such as a commit, for the list of releases. */

@@ -161,6 +161,7 @@ export function propose(state: State, deployment: Deployment, request: Request):
     artifact,
     ...content,
     timeoutMs: deployment.timeoutMs ?? base?.timeoutMs ?? DEFAULT_TIMEOUT_MS,
+    settleMs: deployment.settleMs ?? base?.settleMs,
   };
   const keepsScaling = deployment.autoscaling === undefined && deployment.replicas === undefined &&
     !deployment.replace;
@@ -245,10 +246,10 @@ export function admit(state: State, { goal, release, before }: Proposal): Action
     const changes = [
       put("apps", name, { ...app, ...goal, rollout: previous && { ...app.rollout, previous } }),
     ];
-    // The digest leaves these two out, so they change without an update.
-    const current = state.release(name, number)!, { note, timeoutMs } = release;
-    if (note !== current.note || timeoutMs !== current.timeoutMs) {
-      changes.push(put("releases", `${name}/${number}`, { ...current, note, timeoutMs }));
+    // The digest leaves these out, so they change without an update.
+    const current = state.release(name, number)!, { note, timeoutMs, settleMs } = release;
+    if (note !== current.note || timeoutMs !== current.timeoutMs || settleMs !== current.settleMs) {
+      changes.push(put("releases", `${name}/${number}`, { ...current, note, timeoutMs, settleMs }));
     }
     if (goal.wanted === app.wanted) return { changes };
     const message = `Scaled from ${app.wanted} to ${goal.wanted} replicas on request`;

@@ -103,6 +103,7 @@ const RULES: OptionRules<Deployment> = {
   before: COMMAND,
   dependsOn: "strings",
   timeoutMs: integer(1, DAY_MS),
+  settleMs: integer(0, DAY_MS),
   replace: "boolean",
   note: matching("a text of at most 200 characters", /^.{0,200}$/su),
 };

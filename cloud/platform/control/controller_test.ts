@@ -63,6 +63,19 @@ Deno.test("an update starts one replica, and stops the old one when that is read
   ]);
 });
 
+Deno.test("the first new replica settles for the time that was set, also beyond the timeout", () => {
+  const world = cluster(500, 500);
+  const served = () =>
+    world.state.replicasOf("web").filter((replica) => world.state.isServing(replica))
+      .map(({ release }) => release);
+  deploy(world, { name: "web", replicas: 2 });
+  deploy(world, { name: "web", settleMs: 60_000 });
+  deploy(world, { name: "web", env: { V: "2" } }, 55_000);
+  assertEquals(served(), [1, 1]);
+  world.run(30_000);
+  assertEquals(served(), [2, 2]);
+});
+
 Deno.test("a full cluster updates by stopping one replica first, but never the last", () => {
   for (const [replicas, release] of [[3, 2], [1, 1]] as const) {
     const world = cluster(...Array(replicas).fill(100));

@@ -5,8 +5,10 @@
 import { newReplica, type Pass } from "./pass.ts";
 import { isLeaving, type Release, type Replica } from "./state.ts";
 
-/** How long a worker, and the first replica of an update, must stay ready before it is relied on. */
-export const SETTLE_MS = 1_000;
+/** Returns how long a worker, and the first replica of an update, must stay ready before it is relied on. */
+export function settleMsOf({ settleMs = 1_000 }: Release): number {
+  return settleMs;
+}
 
 export interface Slot {
   readonly number: number;
@@ -151,9 +153,8 @@ export class ReplicaSet {
     const isFirst = this.#serving.length > 0 &&
       this.#serving.every((other) => other.release !== release.number);
     const mustSettle = isFirst || release.settings.worker;
-    if (!mustSettle || pass.timers.hasLasted(`ready ${keeper.id} ${status.failures}`, SETTLE_MS)) {
-      pass.promote(keeper);
-    }
+    const condition = `ready ${keeper.id} ${status.failures}`;
+    if (!mustSettle || pass.timers.hasLasted(condition, settleMsOf(release))) pass.promote(keeper);
     return false;
   }
 

@@ -88,6 +88,7 @@ export interface Release {
   settings: ReleaseSettings;
   secrets: SealedSecret[];
   timeoutMs: number;
+  settleMs?: number | undefined;
   failure?: { reason: string; replica: string } | undefined;
 }
 

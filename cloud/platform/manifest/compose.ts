@@ -46,7 +46,7 @@ const SERVICE_KEYS = [
   "x-platform",
 ] as const;
 const PLATFORM_KEYS = [
-  ...["dir", "rootfs", "port", "domains", "health", "autoscaling", "before", "timeout"],
+  ...["dir", "rootfs", "port", "domains", "health", "autoscaling", "before", "timeout", "settle"],
 ] as const;
 
 /** The keys from which a field of a deployment may come. */
@@ -67,6 +67,7 @@ const ORIGINS: { readonly [Name in keyof SourcedDeployment]?: readonly string[] 
   autoscaling: ["x-platform.autoscaling"],
   before: ["x-platform.before"],
   timeoutMs: ["x-platform.timeout"],
+  settleMs: ["x-platform.settle"],
 };
 
 function findFolder(field: Field, files: Files): string {
@@ -226,6 +227,7 @@ function readService(service: Field, project: Project): SourcedDeployment {
       autoscaling: own.autoscaling.optional(readAutoscaling),
       before: own.before.optional(readCommand),
       timeoutMs: own.timeout.optional((one) => one.durationMs()),
+      settleMs: own.settle.optional((one) => one.durationMs()),
     }),
   };
 }

@@ -60,10 +60,12 @@ x-platform:
   health: /ready
   autoscaling: { min: 2, max: 5, cpu_percent: 70 }
   before: deno task migrate
+  settle: 5s
   timeout: 2m`),
     "app/main.ts": "",
   }) as [Awaited<ReturnType<typeof read>>[0]];
   assert(source!.kind === "folder" && source!.path.endsWith("app"));
+  assertEquals(one.settleMs, 5_000);
   assertEquals([one.port, one.domains, one.health, one.autoscaling, one.before, one.timeoutMs], [
     3000,
     ["shop.example.com"],
