@@ -32,7 +32,9 @@ import { HttpClient } from "../web/http_client/mod.ts";
 import { serve } from "../web/server/mod.ts";
 import { printRow, runWrk } from "./load/_load.ts";
 
-const DENO = [Deno.execPath(), "run", "-A", "-q", "--no-check", ...STD_FLAGS];
+/** With the flag that the `groundwork` command has. */
+const FLAGS = ["--unstable-lazy-dynamic-imports", ...STD_FLAGS];
+const DENO = [Deno.execPath(), "run", "-A", "-q", "--no-check", ...FLAGS];
 const pathOf = (file: string) => new URL(`../${file}`, import.meta.url).pathname;
 const CLI = [...DENO, pathOf("cloud/platform/cli.ts")];
 const TURNS = 5, IDLE_MS = 30_000, PATIENCE_MS = 120_000, MIB = 2 ** 20;
@@ -261,6 +263,8 @@ interface Orchestrator {
   deploy(app: string): Promise<unknown>;
   scale(app: string): Promise<unknown>;
   update(app: string): Promise<unknown>;
+  /** Like `update`, without a wait to see that the first new replica stays up. Swarm never waits. */
+  hurry(app: string): Promise<unknown>;
   remove(app: string): Promise<unknown>;
   /** Returns the pages of replicas that have responded. */
   ask(app: string): Promise<string[]>;
@@ -296,12 +300,13 @@ async function timeLifeCycle(side: Orchestrator, app: string): Promise<number[]>
   const deployMs = await time(3, () => side.deploy(app), 3);
   await time(2, () => side.scale(app), 5);
   const updateMs = await time(5, () => side.update(app), 5);
+  const hurryMs = await time(5, () => side.hurry(app), 5);
   // Swarm takes a death in the first seconds for a failed update.
   await sleep(6_000);
   const [pid] = replicaPids(), returnMs = await time(1, () => Deno.kill(pid!, "SIGKILL"), 5);
   await side.remove(app);
   await until(() => replicaPids().length === 0, 100);
-  return [deployMs, updateMs, returnMs];
+  return [deployMs, updateMs, hurryMs, returnMs];
 }
 
 async function swarmInside(folder: string): Promise<void> {
@@ -342,6 +347,7 @@ async function swarmInside(folder: string): Promise<void> {
       ),
     scale: (app) => docker(`service scale -d ${app}=5`),
     update: (app) => docker(`service update -d --no-resolve-image --env-add VERSION=2 ${app}`),
+    hurry: (app) => docker(`service update -d --no-resolve-image --env-add VERSION=3 ${app}`),
     remove: (app) => docker(`service rm ${app}`),
     ask: () => Promise.resolve(pages.splice(0)),
   };
@@ -360,11 +366,16 @@ async function swarmInside(folder: string): Promise<void> {
       ),
     scale: (app) => node.cli("scale", app, "--replicas", "5"),
     update: (app) => node.cli("deploy", app, "--env", "VERSION=2"),
+    hurry: (app) => node.cli("deploy", app, "--env", "VERSION=3", "--settle", "0"),
     remove: (app) => node.cli("remove", app),
     async ask(app) {
-      const response = await client.request(node.url, { headers: { host: `${app}.local` } });
-      const page = await response.text();
-      return response.status === 200 ? [page] : [];
+      // The proxy takes the replicas in turn, so a repeated page ends the round.
+      for (const pages: string[] = [];;) {
+        const response = await client.request(node.url, { headers: { host: `${app}.local` } });
+        const page = await response.text();
+        if (response.status !== 200 || pages.includes(page)) return pages;
+        pages.push(page);
+      }
     },
   };
   const here: number[][] = [], there: number[][] = [];
@@ -372,7 +383,12 @@ async function swarmInside(folder: string): Promise<void> {
     here.push(await timeLifeCycle(ours, `app${turn}`));
     there.push(await timeLifeCycle(swarm, `app${turn}`));
   }
-  ["3 replicas responding", "an update of 5", "a killed replica's return"].forEach(
+  [
+    "3 replicas responding",
+    "an update of 5",
+    "the same with --settle 0",
+    "a killed replica's return",
+  ].forEach(
     (group, index) => {
       const [own, peer] = [here, there].map((turns) => median(turns.map((times) => times[index]!)));
       report(group, "ms", own!, "Docker Swarm", peer!);
