@@ -76,12 +76,21 @@ export function localConnection({ hostname, port, keys }: NodeFile): Connection 
 }
 
 /**
+ * Deno's first handshake blocks for 40 ms while the generator of random numbers is seeded. Making a key seeds it on
+ * another thread, and the caller can do other work meanwhile.
+ */
+async function seedTls(): Promise<void> {
+  await crypto.subtle.generateKey({ name: "ECDSA", namedCurve: "P-256" }, false, ["sign"]);
+}
+
+/**
  * Finds a node that responds. Of a folder with several nodes, it prefers the first.
  *
  * @throws {PlatformError} `not_found` for a folder without a node, `unavailable` if none responds, `unauthorized` if
  * the token is not an admin token of the server's cluster.
  */
 export async function connection(destination: Destination): Promise<Connection> {
+  await seedTls();
   if ("server" in destination) {
     const { server, token } = destination;
     const { hostname, port } = parseServer(server);
