@@ -83,8 +83,9 @@ function container(name: string, release: ReleaseReport, claims: Map<string, str
   const { command, entrypoint } = settings;
   const mountPath = (target: string) => target.startsWith("/") ? target : `/app/${target}`;
   const variables = {
+    HOST: "0.0.0.0",
     ...!settings.worker && { PORT: settings.port },
-    ...Object.fromEntries(settings.expose.map((port) => [`PORT_${port}`, port])),
+    ...Object.fromEntries(targetsOf(settings).map((port) => [`PORT_${port}`, port])),
     ...secrets.length > 0 && { SECRETS_DIR: "/run/secrets" },
     ...Object.fromEntries(settings.volumes.map((volume) => [
       `VOLUME_${volume.name.toUpperCase().replace(/\W/g, "_")}`,

@@ -32,7 +32,18 @@ Deno.test("`exportManifests()` keeps commands and variables as they are", () => 
   assertEquals(containerOf("command").command, ["tini", "--", "sh", "-c", "echo $$(date) $$$"]);
   assertEquals(containerOf("rootfs").command, ["/start"]);
   const { env } = containerOf("variables");
-  assertEquals(env.slice(2, -1).map(({ value }: { value: string }) => value), ODD_TEXTS);
+  assertEquals(env.slice(4, -1).map(({ value }: { value: string }) => value), ODD_TEXTS);
+});
+
+Deno.test("`exportManifests()` tells a program where to listen, as a container of the platform does", () => {
+  const [_instance, ...env]: { name: string; value: string }[] = containerOf("ports").env;
+  assertEquals(env.map(({ name, value }) => `${name}=${value}`), [
+    "HOST=0.0.0.0",
+    "PORT=80",
+    "PORT_80=80",
+    "PORT_9100=9100",
+    "PORT_22=22",
+  ]);
 });
 
 Deno.test("`exportManifests()` refers to secrets, and says what is missing", () => {
