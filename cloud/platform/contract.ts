@@ -134,8 +134,11 @@ export interface ContainerNetwork {
   gateway: string;
   /** Where replicas' ports are published, if that is not the node's own address. */
   readonly replicaHost?: string | undefined;
-  /** Gives the node one more address that containers reach, always the same for one application. */
-  addressFor(app: string): Promise<string>;
+  /**
+   * Gives the node one more address that containers reach, always the same for one application. When none is left, it
+   * takes that of a name which is not among the `present` applications.
+   */
+  addressFor(app: string, present: readonly string[]): Promise<string>;
 }
 
 /** Runs replicas on one machine, and keeps their files, volumes and logs. */

@@ -102,11 +102,12 @@ export class Bridge implements ContainerNetwork {
     });
   }
 
-  async addressFor(app: string): Promise<string> {
+  async addressFor(app: string, present: readonly string[]): Promise<string> {
     const { apps } = this.#state;
     if (!apps.includes(app)) {
-      if (apps.length === MAX_APPS) throw new Error(`A node has addresses for ${MAX_APPS} names`);
-      apps.push(app);
+      // A cluster has far fewer applications than addresses, so some name is always gone.
+      const isFull = apps.length === MAX_APPS;
+      apps[isFull ? apps.findIndex((name) => !present.includes(name)) : apps.length] = app;
       this.#save();
     }
     const client = await this.client(), address = this.#address(SIZE / 2 + apps.indexOf(app));

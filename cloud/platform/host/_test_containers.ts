@@ -6,6 +6,7 @@ import { makeRootfs } from "../../container/_test_sandbox.ts";
 import { Discovery } from "../_discovery.ts";
 import { TestMembers } from "../cluster/_test_members.ts";
 import type { Host } from "../contract.ts";
+import { Bridge } from "./_bridge.ts";
 import { assignment, linesOf, reaches, TestHosts, until } from "./_test_hosts.ts";
 
 const SANDBOX = Deno.env.get("SANDBOX")!, ROOTFS = `${SANDBOX}/rootfs`;
@@ -45,7 +46,7 @@ Deno.test("A root file system serves on two nodes of one machine, and is adopted
   assertEquals(await get(`${one.network!.replicaHost}:${main!.port}`), "web-1\n");
   assertEquals(await get((await reaches(two, "web-2", "ready")).listeners[0]!.local), "web-2\n");
 
-  const address = await one.network!.addressFor("db");
+  const address = await one.network!.addressFor("db", ["db"]);
   await using db = serve({ hostname: address, port: 0 }, () => new Response("from the node"));
   const call = assignment("call", artifact, sh(`wget -qO- http://${address}:${db.port}/`), JOB);
   assertEquals(await outputOf(one, call), ["from the node"]);
@@ -53,12 +54,29 @@ Deno.test("A root file system serves on two nodes of one machine, and is adopted
   await one.close("leave");
   one = await hosts.open("one", "container");
   assertEquals(one.statuses.get("web-1"), { state: "ready", listeners: [main!], failures: 0 });
-  assertEquals(await one.network!.addressFor("db"), address);
+  assertEquals(await one.network!.addressFor("db", ["db"]), address);
   assert((await one.usage())[0]!.memoryBytes > 0);
   one.stop("web-1");
   assertEquals((await reaches(one, "web-1", "exited")).exitCode, 143);
   assertEquals(await linesOf(one, "web"), ["started", "started"]);
   assertEquals(hosts.warnings, []);
+});
+
+Deno.test("A node that has given out all its addresses takes back that of a removed application", async () => {
+  const folder = Deno.makeTempDirSync({ dir: SANDBOX });
+  const apps = Array.from({ length: 2_047 }, (_, index) => `app${index}`);
+  const state = { format: 1, name: "platform-full", subnet: 0, apps };
+  Deno.writeTextFileSync(`${folder}/containers.json`, JSON.stringify(state));
+  const bridge = new Bridge(folder, "127.0.0.1"), present = ["app0", "new"];
+  try {
+    await bridge.client();
+    const kept = await bridge.addressFor("app0", present);
+    const freed = await bridge.addressFor("app1", present);
+    assertEquals(await bridge.addressFor("new", present), freed);
+    assertEquals(await bridge.addressFor("app0", present), kept);
+  } finally {
+    await bridge.close(false);
+  }
 });
 
 Deno.test("A built image goes to another node, with secrets, volumes and a memory limit", async () => {

@@ -35,9 +35,10 @@ export class ContainerAddresses implements Addresses {
 
   async assign(routes: readonly Route[]): Promise<Forwarding[]> {
     const known = new Map<string, string>(), problems: string[] = [], all: Forwarding[] = [];
+    const present = routes.map(({ app }) => app);
     for (const { app, targets } of routes) {
       try {
-        const hostname = this.#known.get(app) ?? await this.#network.addressFor(app);
+        const hostname = this.#known.get(app) ?? await this.#network.addressFor(app, present);
         known.set(app, hostname);
         all.push(
           ...targets.map((port, i) => ({
