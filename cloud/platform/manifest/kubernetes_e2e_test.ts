@@ -79,7 +79,7 @@ Deno.test(
       assertEquals(items.length, text.match(/^kind:/gm)!.length);
       if (name !== "variables") continue;
       const { env } = items[0].spec.template.spec.containers[0];
-      assertEquals(env.slice(2, -1).map(({ value = "" }) => value), ODD_TEXTS);
+      assertEquals(env.slice(4, -1).map(({ value = "" }) => value), ODD_TEXTS);
     }
     assert(!(await apply(exportOf({}).replace("maxSurge", "maxSurges"))).success);
   },
