@@ -56,7 +56,7 @@ async function detached(script: string, host: object = {}, config: object = {}):
 /** The containers' folders, cgroups, mounts, interfaces and processes. */
 function leftovers(): Promise<string> {
   return shell(
-    `ls -A ${DATA}/containers; find /sys/fs/cgroup -name 'groundwork-*'; grep ${SANDBOX} /proc/mounts || true
+    `ls -A ${DATA}/containers; find /sys/fs/cgroup -name 'groundwork-*' 2>&1 || true; grep ${SANDBOX} /proc/mounts || true
     busybox ip -o link | grep gwv || true; for p in /proc/[0-9]*; do n=$(readlink $p/ns/pid) && [ $n != $(readlink /proc/1/ns/pid) ] && echo $p; done; true`,
   );
 }
