@@ -10,6 +10,8 @@ const UNLISTED = "--inspect-publish-uid=stderr";
 const LOAD_VM = `process.getBuiltinModule("node:vm");`;
 /** `deno bench` ignores the inspector's flags. */
 const OPEN_INSPECTOR = `process.getBuiltinModule("node:inspector").open(0, "127.0.0.1", true);`;
+const QUIET = /^(?:--quiet|-[A-Za-z]*q[A-Za-z]*)$/;
+const TAKES_VALUE = /^(?:-c|--(?:config|import-map|cert|location|seed|ext|preload|port|host))$/;
 
 function preload(source: string): string {
   return `--preload=data:text/javascript,${encodeURIComponent(LOAD_VM + source + AWAIT_BEGIN)}`;
@@ -42,6 +44,16 @@ function commandOfFile(path: string, args: readonly string[]): string[] {
     : ["deno", "run", "-A", ...basename(path).includes(".") ? [] : ["--ext=ts"], path, ...args];
 }
 
+/** Tells whether Deno is asked to be quiet. Under `run` and `serve`, what follows the file is the program's. */
+function isQuiet(verb: string | undefined, args: readonly string[]): boolean {
+  const end = args.findIndex((arg, index) =>
+    arg === "--" ||
+    (verb === "run" || verb === "serve") && !arg.startsWith("-") &&
+      !TAKES_VALUE.test(args[index - 1] ?? "")
+  );
+  return args.slice(0, end < 0 ? undefined : end).some((arg) => QUIET.test(arg));
+}
+
 export function inspectedCommand(command: readonly string[]): string[] {
   const [first, ...rest] = command as [string, ...string[]];
   const [program, ...args] = runtimeOf(first) ? command : commandOfFile(first, rest);
@@ -50,6 +62,10 @@ export function inspectedCommand(command: readonly string[]): string[] {
   }
   const deno = program === "deno" && "Deno" in globalThis ? Deno.execPath() : program!;
   const [verb, ...others] = args;
+  if (isQuiet(verb, others)) {
+    const reason = "it hides the inspector's address, and Deno would wait for ever";
+    throw new ProfileError("run_failed", `Cannot record with --quiet: ${reason}`);
+  }
   if (verb === "bench") return [deno, verb, preload(OPEN_INSPECTOR), ...others];
   if (verb === "run" || verb === "test" || verb === "serve") {
     return [deno, verb, `--inspect-wait=${ADDRESS}`, UNLISTED, preload(""), ...others];

@@ -47,10 +47,23 @@ function ignoreEnd(error: unknown): void {
 }
 
 /** Waits until Deno has started up, and holds the program back. */
-async function untilWaiting(inspector: Inspector): Promise<void> {
+async function untilDenoWaits(inspector: Inspector): Promise<void> {
   await inspector.post("Runtime.runIfWaitingForDebugger");
   for (let polls = 0; polls < MAX_START_POLLS; polls++) {
     if (await inspector.evaluate<boolean>(agent.IS_WAITING)) return;
+    await sleep(START_POLL_MS);
+  }
+}
+
+/**
+ * Node.js takes messages a moment before it waits for them, and aborts if code was evaluated in between. Versions
+ * that can't tell refuse the first call.
+ */
+async function untilNodeWaits(inspector: Inspector): Promise<void> {
+  let isWaiting = false;
+  inspector.on("NodeRuntime.waitingForDebugger", () => isWaiting = true);
+  await inspector.post("NodeRuntime.enable");
+  for (let polls = 0; polls < MAX_START_POLLS && !isWaiting && !inspector.isClosed; polls++) {
     await sleep(START_POLL_MS);
   }
 }
@@ -201,10 +214,13 @@ export class Recorder {
 
   /** Records a main thread and its workers. `detach` lets a thread that has finished exit. */
   async attach(inspector: Inspector, detach: () => void): Promise<void> {
-    if (this.#settings.awaitsBegin) await untilWaiting(inspector).catch(ignoreEnd);
+    const { isLaunched, awaitsBegin } = this.#settings;
+    if (isLaunched) {
+      await (awaitsBegin ? untilDenoWaits : untilNodeWaits)(inspector).catch(ignoreEnd);
+    }
     const family: RecordedThread[] = [];
     await Promise.all([
-      inspector.followWorkers(this.#settings.isLaunched, (worker, detachWorker) => {
+      inspector.followWorkers(isLaunched, (worker, detachWorker) => {
         void this.#record(worker, `worker ${++this.#workerCount}`, family, detachWorker);
       }).catch(ignoreEnd),
       this.#record(inspector, "main", family, detach),
