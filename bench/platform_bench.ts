@@ -264,7 +264,7 @@ interface Orchestrator {
   scale(app: string): Promise<unknown>;
   update(app: string): Promise<unknown>;
   /** Like `update`, without a wait to see that the first new replica stays up. Swarm never waits. */
-  hurry(app: string): Promise<unknown>;
+  updateAtOnce(app: string): Promise<unknown>;
   remove(app: string): Promise<unknown>;
   /** Returns the pages of replicas that have responded. */
   ask(app: string): Promise<string[]>;
@@ -300,13 +300,13 @@ async function timeLifeCycle(side: Orchestrator, app: string): Promise<number[]>
   const deployMs = await time(3, () => side.deploy(app), 3);
   await time(2, () => side.scale(app), 5);
   const updateMs = await time(5, () => side.update(app), 5);
-  const hurryMs = await time(5, () => side.hurry(app), 5);
+  const unsettledMs = await time(5, () => side.updateAtOnce(app), 5);
   // Swarm takes a death in the first seconds for a failed update.
   await sleep(6_000);
   const [pid] = replicaPids(), returnMs = await time(1, () => Deno.kill(pid!, "SIGKILL"), 5);
   await side.remove(app);
   await until(() => replicaPids().length === 0, 100);
-  return [deployMs, updateMs, hurryMs, returnMs];
+  return [deployMs, updateMs, unsettledMs, returnMs];
 }
 
 async function swarmInside(folder: string): Promise<void> {
@@ -347,7 +347,8 @@ async function swarmInside(folder: string): Promise<void> {
       ),
     scale: (app) => docker(`service scale -d ${app}=5`),
     update: (app) => docker(`service update -d --no-resolve-image --env-add VERSION=2 ${app}`),
-    hurry: (app) => docker(`service update -d --no-resolve-image --env-add VERSION=3 ${app}`),
+    updateAtOnce: (app) =>
+      docker(`service update -d --no-resolve-image --env-add VERSION=3 ${app}`),
     remove: (app) => docker(`service rm ${app}`),
     ask: () => Promise.resolve(pages.splice(0)),
   };
@@ -366,7 +367,7 @@ async function swarmInside(folder: string): Promise<void> {
       ),
     scale: (app) => node.cli("scale", app, "--replicas", "5"),
     update: (app) => node.cli("deploy", app, "--env", "VERSION=2"),
-    hurry: (app) => node.cli("deploy", app, "--env", "VERSION=3", "--settle", "0"),
+    updateAtOnce: (app) => node.cli("deploy", app, "--env", "VERSION=3", "--settle", "0"),
     remove: (app) => node.cli("remove", app),
     async ask(app) {
       // The proxy takes the replicas in turn, so a repeated page ends the round.

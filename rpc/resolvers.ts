@@ -38,7 +38,7 @@ export function fileResolver(path: string | URL, options: { pollMs?: number } = 
     async *watch(signal) {
       let last: string | undefined;
       while (!signal.aborted) {
-        // The file's time would not do: two writes can share one. A half-written file is skipped.
+        // Contents are compared, since two writes can share a time. A file that can't be parsed is skipped.
         const endpoints = await resolve().catch(() => undefined);
         if (endpoints !== undefined && JSON.stringify(endpoints) !== last) {
           last = JSON.stringify(endpoints);

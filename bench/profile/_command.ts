@@ -63,7 +63,7 @@ export function inspectedCommand(command: readonly string[]): string[] {
   const deno = program === "deno" && "Deno" in globalThis ? Deno.execPath() : program!;
   const [verb, ...others] = args;
   if (isQuiet(verb, others)) {
-    const reason = "it hides the inspector's address, and Deno would wait for ever";
+    const reason = "it hides the inspector's address, and Deno would wait forever";
     throw new ProfileError("run_failed", `Cannot record with --quiet: ${reason}`);
   }
   if (verb === "bench") return [deno, verb, preload(OPEN_INSPECTOR), ...others];

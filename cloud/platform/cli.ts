@@ -70,7 +70,7 @@ Options of deploy. Those marked * may be repeated, and "" empties a list:
   --min, --max <number>    Autoscale, to --requests in flight [default: 10] or --cpu-percent for each replica.
   --before <command>       Must succeed, with the new release, before any replica is replaced.
   --timeout <time>         For each new replica to be ready, or the release is rolled back. [default: 60s]
-  --settle <time>          For which the first new replica must stay ready before it gets requests. [default: 1s]
+  --settle <time>          How long the first new replica must stay ready before it gets requests. [default: 1s]
   --stop-timeout <time>    From SIGTERM to SIGKILL. [default: 10s]
   --note <text>            Shown by releases.
   --dry-run                Show the difference, and change nothing.
