@@ -797,6 +797,28 @@ Deno.test("A client that takes nothing is cut off", async () => {
   assertInstanceOf(await ended.promise, Error);
 });
 
+Deno.test("`completed` may fail without anyone waiting for it", async () => {
+  const asked = Promise.withResolvers<{ completed: Promise<void> }>();
+  const left = Promise.withResolvers<unknown>();
+  {
+    await using server = serve({ port: 0, onError: report }, async (request, info) => {
+      asked.resolve({ completed: info.completed! });
+      request.signal.addEventListener("abort", left.resolve);
+      await left.promise;
+      return new Response("late");
+    });
+    {
+      using client = await Client.connect(server);
+      await client.send(`POST / HTTP/1.1\r\n${HOST}Content-Length: 9\r\n\r\n`);
+      await asked.promise;
+    }
+    await left.promise;
+  }
+  // An unhandled rejection would have ended the test by the next turn.
+  await new Promise((resolve) => setTimeout(resolve));
+  await assertRejects(async () => await (await asked.promise).completed);
+});
+
 Deno.test("Connections beyond the limits are refused with 503", async () => {
   for (const limits of [{ connections: 2 }, { connectionsPerAddress: 2 }]) {
     await using server = serve({ port: 0, limits }, () => new Response("ok"));

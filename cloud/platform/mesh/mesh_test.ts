@@ -45,6 +45,14 @@ Deno.test("the mesh finds an application by any of its hosts", async () => {
   assertMatch(await rig.text("shop.local"), /^404/);
 });
 
+Deno.test("a request is not routed by the one before it", async () => {
+  await using rig = await Rig.start(1);
+  assertMatch(await rig.text("shop.local"), /^404/);
+  rig.update([routeOf("shop", [rig.httpReplica("node-1", say("shop"))])]);
+  assertEquals(await rig.text("shop.local"), "200 shop");
+  assertMatch(await rig.text("shop.local.test"), /^404/);
+});
+
 Deno.test("a replica on another node sees the client's request as a local one does", async () => {
   await using rig = await Rig.start(2);
   const mirror = async (request: Request) =>
