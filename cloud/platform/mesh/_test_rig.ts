@@ -91,6 +91,14 @@ export class Rig implements AsyncDisposable {
     };
   }
 
+  /** Returns a port that refuses connections. It is the end of an open one, so no listener is given it meanwhile. */
+  async deadPort(): Promise<number> {
+    using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
+    const [client, server] = await Promise.all([Deno.connect(listener.addr), listener.accept()]);
+    this.#cleanUps.push(() => [client, server].forEach(closeStream));
+    return client.localAddr.port;
+  }
+
   httpReplica(node: string, handler: Handler): Endpoint {
     const server = serve({ port: 0, http2: http2(), shutdownTimeoutMs: 100, log() {} }, handler);
     this.#cleanUps.push(() => server.close());

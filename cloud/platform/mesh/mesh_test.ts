@@ -82,9 +82,9 @@ Deno.test("a POST is retried where it has not reached a replica, and only there"
   await using rig = await Rig.start(3);
   const good = rig.httpReplica("node-2", async (request) => new Response(await request.text()));
   const unknown = rig.httpReplica("node-2", say("not this node's"));
-  const dead = [rig.endpoint("node-1", freePort()), rig.endpoint("node-2", freePort())];
-  const lost = rig.httpReplica("node-3", say("lost"));
-  await rig.mesh("node-3")[Symbol.asyncDispose]();
+  const deadPort = await rig.deadPort();
+  const dead = [rig.endpoint("node-1", deadPort), rig.endpoint("node-2", deadPort)];
+  const lost = { ...rig.httpReplica("node-3", say("lost")), mesh: `127.0.0.1:${deadPort}` };
   rig.update([routeOf("app", [...dead, lost, unknown, good])]);
   rig.mesh("node-2").update([], [good, dead[1]!]);
   for (const body of ["a", "b".repeat(100_000), "c"]) {
@@ -118,7 +118,7 @@ Deno.test("update() keeps the connections and the breakers of what stays", async
   const good = rig.httpReplica("node-1", (_, { remoteAddr }) => Response.json(remoteAddr));
   const seen = new Set<string>();
   for (let turn = 0; turn < 40; turn++) {
-    const changing = turn % 2 === 0 ? [rig.endpoint("node-1", freePort())] : [];
+    const changing = turn % 2 === 0 ? [rig.endpoint("node-1", await rig.deadPort())] : [];
     rig.update(structuredClone([routeOf("app", [failing, good, ...changing])]));
     seen.add(await rig.text("app.local"));
   }
@@ -227,7 +227,7 @@ Deno.test("a published port carries any protocol, and one that is taken is a pro
     await send(client, (await rest(client)).toUpperCase());
   });
   const published = freePort();
-  const route = routeOf("db", [rig.endpoint("node-1", freePort()), replica], {
+  const route = routeOf("db", [rig.endpoint("node-1", await rig.deadPort()), replica], {
     ports: [{ published, target: 8080 }],
   });
   rig.mesh().update([route], []);
