@@ -1,3 +1,4 @@
+import { callSafely } from "./call_safely.ts";
 import { describeError, escapeControls, formatTime } from "./log_text.ts";
 import { writeLine } from "./line_writer.ts";
 import { checkOptions, oneOf } from "./options.ts";
@@ -38,7 +39,7 @@ export interface LogEntry {
   [detail: string]: unknown;
 }
 
-/** Takes the entries of a log. It must not throw, nor wait. */
+/** Takes the entries of a log. Nobody waits for it, and an entry for which it fails is dropped. */
 export type Log = (entry: LogEntry) => void;
 
 /** An entry whose level has another program's names, as those of the Redis server have. */
@@ -57,6 +58,22 @@ export function logEntry<Details extends object>(
   const span = activeSpan();
   const ids = span && { traceId: span.traceId, spanId: span.spanId };
   return { time: new Date(clock.now()), level, message, ...ids, ...details } as LogEntry & Details;
+}
+
+/** Wraps a user's `log`, so that its throwing or rejecting neither fails a request nor ends the process. */
+export function safeLog<Entry>(log: (entry: Entry) => unknown): (entry: Entry) => void;
+export function safeLog<Entry>(
+  log: ((entry: Entry) => unknown) | undefined,
+): ((entry: Entry) => void) | undefined;
+export function safeLog<Entry>(
+  log: ((entry: Entry) => unknown) | undefined,
+): ((entry: Entry) => void) | undefined {
+  return log && ((entry) => callSafely(() => log(entry)));
+}
+
+/** Logs that the incomplete end of a file, which no client was told to be stored, has been cut off. */
+export function logTornTail(log: Log | undefined, file: string, droppedBytes: number): void {
+  log?.(logEntry("warn", "cut off the incomplete end of a file", { file, droppedBytes }));
 }
 
 /**

@@ -13,6 +13,7 @@
 import * as fs from "node:fs";
 import process from "node:process";
 import type { DatabaseSync } from "node:sqlite";
+import { absolutePath } from "../platform.ts";
 import { isWindows } from "../platform_rules.ts";
 import { PRIVATE_FILE_MODE } from "./private_files.ts";
 
@@ -20,6 +21,8 @@ import { PRIVATE_FILE_MODE } from "./private_files.ts";
 export interface StorageLock {
   /** Releases the lock. */
   release(): void;
+  /** Tells whether the locked file was deleted, moved or replaced, so that it keeps nobody out. */
+  isLost?(): boolean;
 }
 
 /** Options of {@linkcode lockFile}. */
@@ -157,12 +160,21 @@ function hold(path: string, file: Deno.FsFile, options: LockOptions): StorageLoc
   const id = identify(path);
   if (id !== undefined) held.add(id);
   let isReleased = false;
+  const absolute = absolutePath(path);
+  const isLost = (): boolean => {
+    try {
+      return identify(absolute) !== id;
+    } catch (error) {
+      return (error as { code?: string }).code === "ENOTDIR";
+    }
+  };
   return {
+    isLost,
     release() {
       if (isReleased) return;
       isReleased = true;
       if (id !== undefined) held.delete(id);
-      if (options.removeOnRelease) removeQuietly(path);
+      if (options.removeOnRelease && !isLost()) removeQuietly(path);
       foreign?.close();
       // A process that is being started holds a copy of the file for a moment: closing ours would not let go.
       file.unlockSync();

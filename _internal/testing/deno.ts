@@ -29,3 +29,39 @@ export async function runWithHeap(heapMib: number, source: string): Promise<stri
   if (!success) throw new Error(`The program failed: ${decoder.decode(stderr).slice(0, 2_000)}`);
   return decoder.decode(stdout).trim();
 }
+
+/**
+ * Starts the running test file again, with only the test of this name.
+ *
+ * @throws {Error} With the child's output, unless that test passes.
+ */
+export async function runTestAgain(
+  testName: string,
+  options: { wrapper?: string[]; flags?: string[]; env: Record<string, string> },
+): Promise<void> {
+  const [program, ...args] = [
+    ...options.wrapper ?? [],
+    ...[Deno.execPath(), "test", "-A", "--no-check", ...STD_FLAGS, ...options.flags ?? []],
+    ...[`--filter=${testName}`, Deno.mainModule],
+  ];
+  const env = { ...options.env, NO_COLOR: "1" };
+  const { stdout, stderr } = await new Deno.Command(program!, { args, env }).output();
+  const output = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
+  if (!/^ok \| 1 passed/m.test(output)) throw new Error(output);
+}
+
+const SMALL_HEAP = "GROUNDWORK_SMALL_HEAP";
+
+/** Runs a test in a process of its own with a heap of `heapMib`. */
+export async function onSmallHeap(
+  testName: string,
+  heapMib: number,
+  run: () => Promise<void>,
+): Promise<void> {
+  if (Deno.env.get(SMALL_HEAP) !== undefined) return await run();
+  const flags = [`--max-old-space-size=${heapMib}`, ...COLLECTOR_FLAGS];
+  await runTestAgain(testName, {
+    flags: [`--v8-flags=${flags.join()}`],
+    env: { [SMALL_HEAP]: "1" },
+  });
+}

@@ -1,6 +1,6 @@
 /** Folders for tests. */
 import { join } from "@std/path";
-import { STD_FLAGS } from "./deno.ts";
+import { runTestAgain } from "./deno.ts";
 
 /** Makes a temporary folder, which its disposal removes. */
 export function temporaryFolder(): Disposable & { readonly path: string } {
@@ -44,13 +44,10 @@ export async function onSmallDisk(
   const mounted = Deno.env.get(SMALL_DISK);
   if (mounted !== undefined) return await run(mounted);
   using folder = temporaryFolder();
-  const test = ["test", "-A", "--no-check", ...STD_FLAGS, `--filter=${testName}`, Deno.mainModule];
-  const { stdout, stderr } = await new Deno.Command("unshare", {
-    args: ["-rm", "sh", "-c", MOUNT, folder.path, Deno.execPath(), ...test],
-    env: { [SMALL_DISK]: folder.path, NO_COLOR: "1" },
-  }).output();
-  const output = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
-  if (!/^ok \| 1 passed/m.test(output)) throw new Error(output);
+  await runTestAgain(testName, {
+    wrapper: ["unshare", "-rm", "sh", "-c", MOUNT, folder.path],
+    env: { [SMALL_DISK]: folder.path },
+  });
 }
 
 /** Fills a file system with one file, which its disposal removes. */

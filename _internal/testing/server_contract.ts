@@ -10,6 +10,7 @@ import {
   assertMatch,
   assertNotEquals,
   assertRejects,
+  assertStringIncludes,
 } from "@std/assert";
 import { join } from "@std/path";
 import { FakeTime } from "@std/testing/time";
@@ -18,7 +19,7 @@ import { formatJsonLog, type LogEntry } from "../log.ts";
 import { ManualClock } from "../manual_clock.ts";
 import { collectGarbage } from "../memory.ts";
 import { isWindows } from "../platform_rules.ts";
-import { deadline, sleep, systemClock } from "../time.ts";
+import { deadline, sleep } from "../time.ts";
 import { makeCertificates } from "./certificates.ts";
 import {
   canMountSmallDisk,
@@ -29,6 +30,7 @@ import {
 } from "./folders.ts";
 import { startRelay } from "./relay.ts";
 import type { CaseName, CommonOptions, CommonServer, ServerSubject } from "./server_subject.ts";
+import { until } from "./until.ts";
 
 export type {
   CommonOptions,
@@ -49,6 +51,16 @@ interface Case {
 const LOCAL = { port: 0, hostname: "127.0.0.1" };
 const MIB = 2 ** 20;
 
+const SECRET = "hunter2";
+
+function failNow(): never {
+  throw new Error(`connect ECONNREFUSED postgres://app:${SECRET}@db`);
+}
+
+function failLater(): Promise<never> {
+  return Promise.resolve().then(failNow);
+}
+
 /** Installs the fake timers that the runtime's users have. */
 async function fakeTimers(now: Date): Promise<Disposable> {
   if ("Deno" in globalThis) return new FakeTime(now);
@@ -66,14 +78,6 @@ async function roundTrip(subject: ServerSubject, url: string, ca?: string): Prom
 /** Returns the error with which a start fails; a server that starts after all is closed. */
 function refusal(start: () => AsyncDisposable | Promise<AsyncDisposable>): Promise<Error> {
   return assertRejects(async () => await (await start())[Symbol.asyncDispose](), Error);
-}
-
-async function eventually(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-  const endMs = systemClock.monotonic() + 60_000;
-  while (!await holds()) {
-    assert(systemClock.monotonic() < endMs, `Never happened: ${what}`);
-    await sleep(10);
-  }
 }
 
 function assertPortIsFree(port: number): void {
@@ -168,7 +172,7 @@ const CASES: Record<CaseName, Case> = {
       await using server = await subject.start({ ...LOCAL, log: (entry) => entries.push(entry) });
       await roundTrip(subject, server.url);
       await subject.provokeLog?.(server);
-      await eventually("an entry", () => entries.length > 0);
+      await until("an entry", () => entries.length > 0);
       for (const entry of entries) {
         assertInstanceOf(entry.time, Date);
         assertEquals([typeof entry.level, typeof entry.message], ["string", "string"]);
@@ -276,7 +280,7 @@ const CASES: Record<CaseName, Case> = {
       await clock.advance(50_000);
       assertEquals(await hasEnded(), false);
       await clock.advance(10_000);
-      await eventually("the end of the minute", async () => {
+      await until("the end of the minute", async () => {
         await clock.advance(500);
         return await hasEnded() || clock.monotonic() > 180_000;
       });
@@ -366,6 +370,48 @@ const CASES: Record<CaseName, Case> = {
         }
         await client.put("after", "yes");
       }),
+  },
+  "digits": {
+    title: "keeps the digits of numbers",
+    needs: "echoJson",
+    async run(subject) {
+      await using server = await subject.start(LOCAL);
+      const members = { id: "1234567890123456789", low: "-9007199254740993", price: "10.0" };
+      const json = `{${Object.entries(members).map(([name, text]) => `"${name}":${text}`).join()}}`;
+      const echoes = await subject.echoJson(server, json);
+      assert(echoes.length > 0);
+      for (const echo of echoes) {
+        for (const text of Object.values(members)) assertStringIncludes(echo, text);
+      }
+    },
+  },
+  "failing log": {
+    title: "goes on when its `log` throws or rejects",
+    async run(subject) {
+      for (const log of [failNow, failLater]) {
+        await using server = await subject.start({ ...LOCAL, log });
+        await roundTrip(subject, server.url);
+        await subject.provokeLog?.(server);
+        await roundTrip(subject, server.url);
+      }
+    },
+  },
+  "failing callbacks": {
+    title: "outlives a callback that throws or rejects, and keeps its message from the client",
+    needs: "withFailingCallbacks",
+    async run(subject) {
+      for (const fail of [failNow, failLater]) {
+        let calls = 0;
+        const told = await subject.withFailingCallbacks(() => {
+          calls++;
+          return fail();
+        });
+        assert(calls > 0, "No callback was reached");
+        assertEquals(told.filter((text) => text.includes(SECRET)), []);
+        // An unhandled rejection fails the test at the next turn of the event loop.
+        await sleep(1);
+      }
+    },
   },
   "close": {
     title: "leaves nothing running after `close()`, with clients still connected",

@@ -48,6 +48,9 @@ export type CaseName =
   | "two owners"
   | "private files"
   | "full disk"
+  | "digits"
+  | "failing log"
+  | "failing callbacks"
   | "close";
 
 /** A server, and how to speak to it. A case whose member is missing must be in `notApplicable`. */
@@ -80,6 +83,16 @@ export interface ServerSubject<Server extends CommonServer = CommonServer> {
   flood?(url: string, stall: () => void): Promise<AsyncDisposable>;
   /** Starts the server on a data folder, so that an acknowledged `put()` is on disk. */
   startOnFolder?(folder: string): Promise<Server>;
+  /**
+   * Sends a JSON object through the server, by every way on which it is parsed (stored and updated,
+   * filtered, converted), and returns the text that comes back on each.
+   */
+  echoJson?(server: Server, json: string): Promise<string[]>;
+  /**
+   * Starts the server with `fail` as each callback that its user can supply, makes a client reach
+   * each, and returns all that the client was told.
+   */
+  withFailingCallbacks?(fail: () => Promise<never>): Promise<string[]>;
   /** The cases that cannot apply, each with its reason. They are reported as skipped. */
   notApplicable?: Partial<Record<CaseName, string>>;
 }

@@ -1,0 +1,309 @@
+/**
+ * The cases that everything with a data folder passes. A store joins with one call of
+ * {@linkcode storeContract}, in a `contract_test.ts` beside it.
+ */
+import { assert, assertEquals, assertMatch, assertRejects } from "@std/assert";
+import { basename, dirname, join } from "@std/path";
+import * as fs from "node:fs";
+import { formatJsonLog, type Log, type LogEntry } from "../log.ts";
+import { isWindows } from "../platform_rules.ts";
+import { onSmallHeap } from "./deno.ts";
+import { canMountSmallDisk, fillDisk, onSmallDisk, temporaryFolder } from "./folders.ts";
+import { until } from "./until.ts";
+
+/** An open store, or a server on a folder together with a client. Its disposal closes both. */
+export interface OpenStore extends AsyncDisposable {
+  /** Stores a value under a new key, and resolves once that is acknowledged. It does not retry for long. */
+  put(key: string, value: string): Promise<unknown>;
+  /** Returns a stored value, or `undefined` if there is none. */
+  get(key: string): Promise<string | undefined>;
+  /** What the health check says. */
+  isHealthy(): boolean | Promise<boolean>;
+  /** Moves what was written to files of the other kinds: tables, segments, blocks, snapshots. */
+  settle?(): Promise<unknown>;
+  /**
+   * Asks for everything at once, in each way that there is: scans, copies, exports, huge pages. A request
+   * may be refused, but one way at least must work. It keeps no response in memory.
+   */
+  readEverything?(): Promise<unknown>;
+}
+
+/** The short names of the contract's cases. */
+export type StoreCaseName =
+  | "damage after close"
+  | "damage after kill"
+  | "torn tail"
+  | "vanished folder"
+  | "refused write"
+  | "bounded reads";
+
+/** A store, and how to look after its folder. */
+export interface StoreSubject {
+  /** The store's name, with which the tests' names begin. */
+  name: string;
+  /** Opens the store, and creates the folder if necessary. */
+  open(folder: string, log: Log): Promise<OpenStore>;
+  /** Matches the way to repair in a refusal, such as `/kv repair/`. */
+  advice: RegExp;
+  /** Follows that advice, given the refusal's message. */
+  repair(folder: string, refusal: string): unknown;
+  /** Runs the store's `verify` or `check`, if it has one, and tells whether that finds the folder sound. */
+  verify?(folder: string): boolean | Promise<boolean>;
+  /** Appends the beginning of a record to the file that takes writes; returns its path and how many bytes. */
+  tear?(folder: string): { path: string; sizeBytes: number };
+  /** The cases that cannot apply, each with its reason. They are reported as skipped. */
+  notApplicable?: Partial<Record<StoreCaseName, string>>;
+}
+
+interface Case {
+  title: string;
+  /** Why this machine cannot run the case, if so. */
+  obstacle?(): string | false;
+  run(subject: StoreSubject, testName: string): Promise<void>;
+}
+
+const IS_SOAK = Boolean(Deno.env.get("GROUNDWORK_SOAK"));
+const ROUNDS = 3;
+const KEYS_PER_ROUND = 6;
+const KEYS = Array.from({ length: ROUNDS * KEYS_PER_ROUND }, (_, index) => `key${index}`);
+const DAMAGES: Record<string, (path: string) => void> = {
+  "deleted": (path) => fs.rmSync(path),
+  "emptied": (path) => fs.truncateSync(path, 0),
+  "cut in half": (path) => fs.truncateSync(path, fs.statSync(path).size >> 1),
+};
+
+const ignore: Log = () => {};
+
+function valueOf(key: string): string {
+  return `The value of ${key}. `.repeat(8);
+}
+
+/** Text that does not compress, and that takes two bytes a character on the heap. */
+function largeValue(length: number): string {
+  const bytes = crypto.getRandomValues(new Uint8Array(length / 2));
+  return `€${Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;
+}
+
+/** Lists the files below a folder, relative to it. */
+function filesOf(folder: string, below = ""): string[] {
+  return fs.readdirSync(join(folder, below), { withFileTypes: true }).flatMap((entry) => {
+    const name = join(below, entry.name);
+    return entry.isDirectory() ? filesOf(folder, name) : entry.isFile() ? [name] : [];
+  });
+}
+
+/** Copies a folder without giving its store a turn, and again if one of its threads changed it meanwhile. */
+function copyFolder(from: string, to: string): void {
+  const state = () =>
+    filesOf(from).map((name) => [name, fs.statSync(join(from, name)).size]).join();
+  for (let attemptsLeft = 100;; attemptsLeft--) {
+    try {
+      const before = state();
+      fs.rmSync(to, { recursive: true, force: true });
+      fs.cpSync(from, to, { recursive: true, filter: (path) => !fs.lstatSync(path).isSocket() });
+      assertEquals(state(), before);
+      return;
+    } catch (error) {
+      if (attemptsLeft === 0) throw error;
+    }
+  }
+}
+
+/** Writes `KEYS` in several lives of the store, and copies the folder as `kill -9` or `close()` leaves it. */
+async function fill(subject: StoreSubject, data: string, copy: string, isKilled: boolean) {
+  for (let round = 0; round < ROUNDS; round++) {
+    await using store = await subject.open(data, ignore);
+    for (const key of KEYS.slice(round * KEYS_PER_ROUND, (round + 1) * KEYS_PER_ROUND)) {
+      await store.put(key, valueOf(key));
+    }
+    if (round < ROUNDS - 1) await store.settle?.();
+    else if (isKilled) copyFolder(data, copy);
+  }
+  if (!isKilled) copyFolder(data, copy);
+}
+
+async function assertWhole(store: OpenStore): Promise<void> {
+  for (const key of KEYS) assert(await store.get(key) === valueOf(key), `${key} is lost`);
+}
+
+/** Checks a folder in which the file `name` is damaged. */
+async function checkDamaged(subject: StoreSubject, data: string, name: string): Promise<void> {
+  const isSound = await subject.verify?.(data);
+  const opened = await subject.open(data, ignore).catch((error: Error) => error);
+  if (!(opened instanceof Error)) {
+    await using store = opened;
+    await assertWhole(store);
+    assert(isSound !== false, "The store opens whole, but the check fails");
+    return;
+  }
+  assert(opened.message.includes(basename(name)), `The file is not named: ${opened.message}`);
+  assertMatch(opened.message, subject.advice);
+  assert(isSound !== true, `The check passes, but: ${opened.message}`);
+  // A supervisor starts it again, and the first attempt must not have removed the evidence.
+  await assertRejects(async () => await (await subject.open(data, ignore))[Symbol.asyncDispose]());
+  await subject.repair(data, opened.message);
+  {
+    await using repaired = await subject.open(data, ignore);
+    await repaired.put("after", "yes");
+  }
+  assert(await subject.verify?.(data) !== false, "The check fails after the repair");
+  await using reopened = await subject.open(data, ignore);
+  assertEquals(await reopened.get("after"), "yes");
+}
+
+async function damageEachFile(subject: StoreSubject, isKilled: boolean): Promise<void> {
+  using folder = temporaryFolder();
+  const data = join(folder.path, "data");
+  const copy = join(folder.path, "copy");
+  await fill(subject, data, copy, isKilled);
+  const failures: string[] = [];
+  for (const name of filesOf(copy)) {
+    const isEmpty = fs.statSync(join(copy, name)).size === 0;
+    for (const [how, damage] of Object.entries(DAMAGES).slice(0, isEmpty ? 1 : undefined)) {
+      copyFolder(copy, data);
+      damage(join(data, name));
+      await checkDamaged(subject, data, name).catch((error: Error) => {
+        failures.push(`${name} ${how}: ${error.message}`);
+      });
+    }
+  }
+  assert(failures.length === 0, failures.join("\n"));
+}
+
+function isRefused(write: Promise<unknown>): Promise<boolean> {
+  return write.then(() => false, () => true);
+}
+
+const CASES: Record<StoreCaseName, Case> = {
+  "damage after close": {
+    title: "has all data or names the file, when one of a closed folder is missing or short (e2e)",
+    run: (subject) => damageEachFile(subject, false),
+  },
+  "damage after kill": {
+    title: "has all data or names the file, when one is missing or short after a kill (e2e)",
+    obstacle: () => isWindows() && "copies locked files",
+    run: (subject) => damageEachFile(subject, true),
+  },
+  "torn tail": {
+    title: "cuts off a torn tail, and logs its size",
+    obstacle: () => isWindows() && "copies locked files",
+    async run(subject) {
+      assert(subject.tear, 'The subject lacks "tear"');
+      using folder = temporaryFolder();
+      const data = join(folder.path, "data");
+      const copy = join(folder.path, "copy");
+      await fill(subject, data, copy, true);
+      copyFolder(copy, data);
+      const { path, sizeBytes } = subject.tear(data);
+      assert(await subject.verify?.(data) !== false, "The check takes a torn tail for damage");
+      const entries: LogEntry[] = [];
+      await using store = await subject.open(data, (entry) => entries.push(entry));
+      await assertWhole(store);
+      const lines = entries.map((entry) => formatJsonLog({ ...entry, time: new Date(0) }));
+      const size = new RegExp(`\\b${sizeBytes}\\b`);
+      assert(
+        lines.some((line) => line.includes(basename(path)) && size.test(line)),
+        `No entry has ${path} and ${sizeBytes}:\n${lines.join("\n")}`,
+      );
+    },
+  },
+  "vanished folder": {
+    title: "refuses writes and turns unhealthy when its folder vanishes, and spares the next one",
+    obstacle: () => isWindows() && "Windows keeps a folder that is in use",
+    async run(subject) {
+      using folder = temporaryFolder();
+      const data = join(folder.path, "data");
+      const remove = () => fs.rmSync(data, { recursive: true, maxRetries: 10 });
+      {
+        await using idle = await subject.open(data, ignore);
+        await idle.put("before", "yes");
+        assertEquals(await idle.isHealthy(), true);
+        remove();
+        await until("an unhealthy store", async () => !await idle.isHealthy());
+        assert(await isRefused(idle.put("after", "yes")), "A write was acknowledged");
+      }
+      assertEquals(fs.readdirSync(dirname(data)).filter((name) => name === "data"), []);
+      {
+        const replaced = await subject.open(data, ignore);
+        await using disposer = new AsyncDisposableStack();
+        disposer.use(replaced);
+        await replaced.put("before", "yes");
+        remove();
+        await using next = await subject.open(data, ignore);
+        await next.put("next", "yes");
+        let count = 0;
+        await until("a refused write", () => isRefused(replaced.put(`late${count++}`, "yes")));
+        await disposer.disposeAsync();
+        await next.put("last", "yes");
+      }
+      await using store = await subject.open(data, ignore);
+      const values = [];
+      for (const key of ["before", "late0", "next", "last"]) values.push(await store.get(key));
+      assertEquals(values, [undefined, undefined, "yes", "yes"]);
+    },
+  },
+  "refused write": {
+    title: "shows nothing of the writes that it refuses on a full disk (e2e)",
+    obstacle: () => !canMountSmallDisk() && "needs mount namespaces",
+    run: (subject, testName) =>
+      onSmallDisk(testName, async (disk) => {
+        const data = join(disk, "data");
+        const outcomes = new Map<string, string | undefined>([["before", "yes"]]);
+        const check = async (store: OpenStore, when: string) => {
+          for (const [key, value] of outcomes) {
+            const fault = value === undefined ? "was refused, but is there" : "is lost";
+            assert(await store.get(key) === value, `${key} ${fault} ${when}`);
+          }
+        };
+        {
+          await using store = await subject.open(data, ignore);
+          await store.put("before", "yes");
+          {
+            using _ballast = fillDisk(disk);
+            for (let refused = 0; refused < 3;) {
+              assert(outcomes.size < 5_000, "No write was refused");
+              const key = `key${outcomes.size}`;
+              const value = largeValue(50_000);
+              const wasRefused = await isRefused(store.put(key, value));
+              outcomes.set(key, wasRefused ? undefined : value);
+              if (wasRefused) refused++;
+            }
+            await check(store, "while the disk is full");
+          }
+          if (!await isRefused(store.put("after", "yes"))) outcomes.set("after", "yes");
+          await check(store, "once there is room");
+        }
+        await using store = await subject.open(data, ignore);
+        await check(store, "after a restart");
+      }),
+  },
+  "bounded reads": {
+    title: "outlives reads of more than its heap holds (e2e)",
+    run: (subject, testName) =>
+      onSmallHeap(testName, IS_SOAK ? 256 : 128, async () => {
+        using folder = temporaryFolder();
+        await using store = await subject.open(join(folder.path, "data"), ignore);
+        assert(store.readEverything, 'The store lacks "readEverything"');
+        await store.put("small", "yes");
+        const value = largeValue(50_000);
+        // A store that keeps its data in memory refuses the rest.
+        for (let index = 0; index < (IS_SOAK ? 6_000 : 1_500); index++) {
+          if (await isRefused(store.put(`key${index}`, `${index}${value}`))) {
+            assert(index > 100, `Only ${index} values were stored`);
+            break;
+          }
+        }
+        await store.readEverything();
+        assertEquals(await store.get("small"), "yes");
+      }),
+  },
+};
+
+/** Registers a test for each case. One that does not apply is reported as skipped, with the reason. */
+export function storeContract(subject: StoreSubject): void {
+  for (const [name, { title, obstacle, run }] of Object.entries(CASES)) {
+    const reason = subject.notApplicable?.[name as StoreCaseName] ?? (obstacle?.() || undefined);
+    const testName = `${subject.name} ${title}${reason === undefined ? "" : ` (${reason})`}`;
+    Deno.test(testName, { ignore: reason !== undefined }, () => run(subject, testName));
+  }
+}
