@@ -2,6 +2,7 @@
  * The check of options objects. `deno run` checks no types, and an option that is misspelt or of the
  * wrong type would otherwise be ignored, even one that guards something.
  */
+import { callSafely } from "./call_safely.ts";
 import { didYouMean } from "./did_you_mean.ts";
 
 /** A rule of one's own. */
@@ -35,6 +36,20 @@ function range(expected: string, test: (value: number) => boolean): CustomRule {
   return { expected, isRange: true, test: (value) => typeof value === "number" && test(value) };
 }
 
+const safeLogs = new WeakSet<object>();
+
+/** A `log`, which is wrapped so that its failure neither fails a request nor ends the process. */
+const LOG: CustomRule = {
+  expected: "a function",
+  test: (value) => safeLogs.has(value as object),
+  convert(log) {
+    if (typeof log !== "function") return log;
+    const safe = (...details: unknown[]) => callSafely(() => log(...details));
+    safeLogs.add(safe);
+    return safe;
+  },
+};
+
 const RULES = {
   any: { expected: "anything", test: () => true },
   null: { expected: "null", test: (value) => value === null },
@@ -42,6 +57,8 @@ const RULES = {
   boolean: ofType("boolean", "true or false"),
   bigint: ofType("bigint", "a bigint"),
   function: ofType("function", "a function"),
+  /** Go on with the options that the check returns: they have the safe form. */
+  log: LOG,
   object: { expected: "an object", test: isObject },
   array: { expected: "an array", test: Array.isArray },
   strings: {

@@ -66,7 +66,7 @@ const RULES: OptionRules<StackOptions> = {
   dataDir: "string",
   memoryBytes: numeric("positive"),
   stopTimeoutMs: numeric("nonNegative"),
-  log: "function",
+  log: "log",
   journal: "object",
 };
 

@@ -204,6 +204,7 @@ export class Compactor {
     const inputBytes = picked.inputs.reduce((sum, table) => sum + table.sizeBytes, 0);
     this.counters.jobs++;
     this.counters.readBytes += inputBytes;
+    host.guard("a compaction", () => host.files.assertPresent());
     if (host.options.worker && !this.#remoteFailed && inputBytes >= REMOTE_BYTES) {
       this.#remote = this.#runRemote(picked, inputBytes);
       return;

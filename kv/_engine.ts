@@ -24,6 +24,7 @@ import { LevelCursor } from "./_level_cursor.ts";
 import { GroupCommit } from "./_group_commit.ts";
 import { LookUp } from "./_look_up.ts";
 import { BATCH_HEADER, CHUNK_BYTES, LogWriter } from "./_log.ts";
+import { logName, manifestName } from "./_losses.ts";
 import { Memtable } from "./_memtable.ts";
 import { prepare, readableValue, sizeOfBatch } from "./_operations.ts";
 import { RowCache } from "./_row_cache.ts";
@@ -75,6 +76,8 @@ const FLUSH_PACE = 2;
 const FLUSH_SLICES = 64;
 /** How full the memtable is when a background sync of its log starts, which leaves little for the one at the end. */
 const SYNC_AHEAD_FROM = 0.75;
+/** Writes without a sync reach the inventory in steps of at most this, since each costs as much as a write. */
+const RECORD_EVERY_BYTES = 16_384;
 
 /** A full memtable on its way to tables, and the log that holds its batches until then. */
 interface Frozen {
@@ -140,6 +143,8 @@ export class Engine {
   /** Up to where the log and its batches are with the operating system. */
   #settledBytes = 0;
   #settledSequence = 0;
+  /** The size of the log from which the inventory is next told of writes without a sync. */
+  #recordAtBytes = 0;
   /** Resolves once a close that is under way is done, whatever came of it. */
   #closeDone: Promise<void> | undefined;
 
@@ -190,6 +195,12 @@ export class Engine {
     if (this.closing) throw new DatabaseClosedError("database");
     if (this.readOnly) throw new ReadOnlyError(what, undefined);
     if (this.poison !== undefined) throw new ReadOnlyError(what, this.poison);
+  }
+
+  /** Ends writing if the folder has vanished. */
+  checkFolder(): void {
+    const vanished = this.files.inventory?.vanished();
+    if (vanished !== undefined) this.poison ??= new Error(vanished);
   }
 
   // Reads
@@ -335,6 +346,7 @@ export class Engine {
       throw error;
     }
     this.#syncing(() => manifest.file.sync());
+    this.files.inventory!.synced(manifestName(this.manifestNumber), manifest.sizeBytes);
     const old = this.version;
     this.version = old.apply(edit);
     this.unref(old);
@@ -342,6 +354,7 @@ export class Engine {
 
   /** Creates the next log, which starts with a durable mark. */
   createLog(): { log: LogWriter; number: number } {
+    this.files.assertPresent();
     const number = this.files.next++;
     const name = this.files.nameOf(number, "log");
     const log = new LogWriter(this.files.fs.create(name));
@@ -386,6 +399,7 @@ export class Engine {
     const old = this.log!;
     // Otherwise a power cut could keep batches of the new log and lose earlier ones.
     this.#syncing(() => old.file.sync());
+    this.recordSynced(old.sizeBytes);
     const { log, number } = this.createLog();
     this.#frozen = {
       flush: new Flush(this, this.memtable),
@@ -400,6 +414,8 @@ export class Engine {
     this.settle();
     old.file.close();
     this.#syncing(() => this.files.fs.syncDirectory(this.files.path));
+    this.recordSynced(log.sizeBytes);
+    this.#recordAtBytes = 0;
   }
 
   /** Writes some of the frozen memtable; after the last of it, tables take its place. */
@@ -419,6 +435,7 @@ export class Engine {
       this.#spare = flush.memtable;
     }
     this.counters.flushes++;
+    this.files.inventory!.release(logName(log.number));
     this.oldLogs.push(log);
     this.trimLogs();
     this.compactor.wake();
@@ -466,6 +483,7 @@ export class Engine {
       return step();
     } catch (error) {
       if (error instanceof CorruptionError) this.poison ??= error;
+      this.checkFolder();
       if (this.poison !== undefined) throw new ReadOnlyError(what, this.poison);
       throw error instanceof WriteError ? error : new WriteError(what, error);
     }
@@ -480,12 +498,25 @@ export class Engine {
   /** Hands batches to the log's file, or undoes those that have not got there. */
   drainLog(): void {
     try {
+      const vanished = this.files.inventory!.vanished();
+      if (vanished !== undefined) throw new Error(vanished);
       this.log!.drain();
     } catch (error) {
       this.#undo(error);
       throw error;
     }
     this.settle();
+  }
+
+  recordWritten(): void {
+    const sizeBytes = this.#settledBytes;
+    if (sizeBytes < this.#recordAtBytes) return;
+    this.#recordAtBytes = sizeBytes + Math.min(RECORD_EVERY_BYTES, sizeBytes / 8);
+    this.files.inventory!.written(logName(this.logNumber), sizeBytes);
+  }
+
+  recordSynced(sizeBytes: number): void {
+    this.files.inventory!.synced(logName(this.logNumber), sizeBytes);
   }
 
   /**
@@ -641,6 +672,7 @@ export class Engine {
     for (const { file } of this.replayedLogs) file.close();
     this.log?.file.close();
     this.manifest?.file.close();
+    this.files.inventory?.close();
     this.#lock.release();
   }
 
@@ -651,6 +683,7 @@ export class Engine {
     this.#closeDone = promise;
     try {
       await this.compactor.pause();
+      this.checkFolder();
       if (this.closed || this.readOnly || this.poison !== undefined) return;
       if (this.durable !== this.sequence || this.#commits.syncing) await this.#commits.syncSoon();
       if (!this.closed) this.#paceFlush(Infinity);

@@ -5,6 +5,7 @@ import { TableReader } from "./_table_reader.ts";
 import type { Table } from "./_version.ts";
 import { CorruptionError } from "./errors.ts";
 import type { FileSystem, StorageFile } from "../_internal/disk/file_system.ts";
+import type { Inventory } from "../_internal/disk/inventory.ts";
 
 /** How much of the tables stays in memory. */
 export interface FileLimits {
@@ -29,6 +30,8 @@ export class DatabaseFiles {
   readonly fs: FileSystem;
   readonly blockCache: BlockCache;
   readonly tableCache: TableCache<TableReader>;
+  /** Absent while the database is only read. */
+  inventory: Inventory | undefined;
   /** The number of the next file. */
   next = 2;
   /** The tables of a database that is only read, which may be gone from its folder. */
@@ -128,7 +131,14 @@ export class DatabaseFiles {
     }
   }
 
+  /** Throws if the folder was deleted or replaced: its path may now be another database's. */
+  assertPresent(): void {
+    const vanished = this.inventory?.vanished(true);
+    if (vanished !== undefined) throw new Error(vanished);
+  }
+
   createTable(): { number: number; file: StorageFile } {
+    this.assertPresent();
     const number = this.next++;
     return { number, file: this.fs.create(this.nameOf(number, "ldb")) };
   }
@@ -147,6 +157,7 @@ export class DatabaseFiles {
   /** Removes a file that is not needed. Failing is harmless: the next open tries again. */
   remove(name: string): void {
     try {
+      this.assertPresent();
       this.fs.remove(name);
     } catch {
       // still there, or called `.sst`

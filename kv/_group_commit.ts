@@ -34,6 +34,10 @@ export interface CommitHost {
   guard<T>(what: string, step: () => T): T;
   /** Hands what was written to the operating system. */
   drainLog(): void;
+  /** Tells the inventory what the operating system has of the log. */
+  recordWritten(): void;
+  /** Tells the inventory how much of the log is durable. */
+  recordSynced(sizeBytes: number): void;
 }
 
 /** The way of batches to the disk. */
@@ -69,6 +73,7 @@ export class GroupCommit {
     this.#drained = undefined;
     if (host.poison !== undefined) throw new ReadOnlyError("a write", host.poison);
     host.guard("a write", () => host.drainLog());
+    host.recordWritten();
   }
 
   /** Rejects the promises of batches that were undone; later ones have nothing to do with it. */
@@ -117,7 +122,7 @@ export class GroupCommit {
         host.guard("a write", () => host.drainLog());
         const { sequence, logNumber } = host;
         host.counters.syncs++;
-        const { file } = host.log!;
+        const { file, sizeBytes } = host.log!;
         const started = systemClock.monotonic();
         try {
           // Handing a sync to another thread and back costs more than a short one takes.
@@ -129,7 +134,10 @@ export class GroupCommit {
           throw new ReadOnlyError("an fsync", error);
         }
         // A log that was left meanwhile needs no mark: it was synced then.
-        if (logNumber === host.logNumber) host.durable = Math.max(host.durable, sequence);
+        if (logNumber === host.logNumber) {
+          host.durable = Math.max(host.durable, sequence);
+          host.recordSynced(sizeBytes);
+        }
         group.resolve();
       } catch (error) {
         group.reject(error);

@@ -97,6 +97,7 @@ function install(engine: Engine, tables: Table[], sequence: number): void {
     throw new LimitError("number of writes during an ingest", AHEAD, engine.sequence - sequence);
   }
   engine.guard("an ingest", () => {
+    engine.files.assertPresent();
     // The memtable is looked up first, and what is in it is older than the run.
     engine.flush();
     const first = userKey(tables[0]!.smallest);

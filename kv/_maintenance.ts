@@ -5,6 +5,7 @@ import { type Picked, scoreOf, widen } from "./_compaction.ts";
 import type { Engine } from "./_engine.ts";
 import { TRAILER_BYTES } from "./_internal_key.ts";
 import { LogWriter } from "./_log.ts";
+import { errorOfLoss, logName } from "./_losses.ts";
 import { writeManifest } from "./_recovery.ts";
 import { boundsOf } from "./_range.ts";
 import { compareUser } from "./_table_builder.ts";
@@ -12,6 +13,7 @@ import { TableReader } from "./_table_reader.ts";
 import { compareInternal, LEVELS, type Table } from "./_version.ts";
 import { CorruptionError, DatabaseExistsError } from "./errors.ts";
 import type { FileSystem, StorageFile } from "../_internal/disk/file_system.ts";
+import { Inventory } from "../_internal/disk/inventory.ts";
 import type { KeyRange } from "./iterator.ts";
 
 const BREATH_MS = 10;
@@ -223,9 +225,9 @@ export async function checkpoint(
     }
     const { comparator } = engine;
     for (const { number, file, end } of engine.replayedLogs) {
-      copyFile(fs, file, end, `${path}/${String(number).padStart(6, "0")}.log`);
+      copyFile(fs, file, end, `${path}/${logName(number)}`);
     }
-    const log = new LogWriter(fs.create(`${path}/${String(nextFile).padStart(6, "0")}.log`));
+    const log = new LogWriter(fs.create(`${path}/${logName(nextFile)}`));
     try {
       log.mark(sequence);
       log.drain();
@@ -241,9 +243,23 @@ export async function checkpoint(
       lastSequence: sequence,
       version,
     }).file.close();
+    if (engine.replayedLogs.length > 0) recordCopiedLogs(engine, path);
   } finally {
     engine.unref(version);
   }
+}
+
+/** Gives a copy that has batches in logs an inventory of them. */
+function recordCopiedLogs(engine: Engine, folder: string): void {
+  const lock = { release() {} };
+  const inventory = Inventory.open({
+    folder,
+    fileSystem: engine.files.fs,
+    lock,
+    refuse: errorOfLoss,
+  });
+  for (const { number, end } of engine.replayedLogs) inventory.synced(logName(number), end);
+  inventory.close();
 }
 
 /** Writes a durable copy of a file's first bytes. */

@@ -4,10 +4,18 @@
  * quicker, everything is read anew.
  */
 import { Engine, type EngineOptions } from "./_engine.ts";
-import { type ManifestState, readManifest, replayLogs } from "./_recovery.ts";
+import { errorOfLoss, inventoryPlace } from "./_losses.ts";
+import {
+  type ManifestState,
+  readManifest,
+  refuseMissing,
+  refuseOrphans,
+  replayLogs,
+} from "./_recovery.ts";
 import { Version } from "./_version.ts";
 import { CorruptionError, DatabaseNotFoundError } from "./errors.ts";
 import type { FileSystem, StorageFile } from "../_internal/disk/file_system.ts";
+import { Inventory } from "../_internal/disk/inventory.ts";
 
 const TRIES = 20;
 
@@ -19,17 +27,23 @@ export function openToRead(
   check: (state: ManifestState) => string,
 ): Engine {
   for (let attempt = 1;; attempt++) {
-    if (!fs.list(path).includes("CURRENT")) throw new DatabaseNotFoundError(path);
+    if (!fs.list(path).includes("CURRENT")) {
+      refuseOrphans(fs, path);
+      throw new DatabaseNotFoundError(path);
+    }
     let state: ManifestState | undefined;
     let engine: Engine | undefined;
     try {
       state = readManifest(fs, path);
+      const [loss] = Inventory.losses(inventoryPlace(fs, path, state));
+      if (loss !== undefined) throw errorOfLoss(loss);
       engine = new Engine(path, fs, { release() {} }, options, check(state));
       engine.readOnly = true;
       engine.compactor.stopped = true;
       engine.version = new Version(state.tables);
       engine.version.check(`${path}/${state.name}`);
       holdTables(engine);
+      refuseMissing(engine.files, state);
       replayLogs(engine, state);
       if (isUnchanged(fs, path, state)) return engine;
     } catch (error) {

@@ -6,6 +6,7 @@ import { visitBatch } from "./_batch_format.ts";
 import type { Engine } from "./_engine.ts";
 import { Flush, type FlushHost } from "./_flush.ts";
 import { isMark, LogWriter, readLog, refuseLoss } from "./_log.ts";
+import { logName, manifestName } from "./_losses.ts";
 import { Memtable } from "./_memtable.ts";
 import {
   decodeEdit,
@@ -124,20 +125,14 @@ export function recover(engine: RecoveryTarget, state: ManifestState | undefined
     const number = Number(manifest ?? file ?? 0);
     if (number < MAX_FILE) engine.files.next = Math.max(engine.files.next, number + 1);
   }
-  if (state === undefined) refuseOrphans(fs, path, names);
-  else {
+  if (state !== undefined) {
     engine.sequence = state.lastSequence;
     engine.logNumber = state.logNumber;
     engine.files.next = Math.max(engine.files.next, state.nextFile);
     engine.manifestNumber = Number(state.name.slice(9));
     engine.version = new Version(state.tables);
     engine.version.check(`${path}/${state.name}`);
-    for (const { number } of engine.version.all()) {
-      const base = String(number).padStart(6, "0");
-      if (!names.includes(`${base}.ldb`) && !names.includes(`${base}.sst`)) {
-        throw new CorruptionError(engine.files.nameOf(number, "ldb"), 0, "the table is missing");
-      }
-    }
+    refuseMissing(engine.files, state);
   }
   const logs = state === undefined ? [] : names.filter((name) => /^\d+\.log$/.test(name))
     .map((name) => parseInt(name, 10)).sort((a, b) => a - b);
@@ -161,6 +156,12 @@ export function recover(engine: RecoveryTarget, state: ManifestState | undefined
     openManifest(engine, state);
   } else start(engine, state, replay, logs);
   engine.settle();
+  engine.files.inventory!.written(manifestName(engine.manifestNumber), engine.manifest!.sizeBytes);
+  engine.files.inventory!.written(logName(engine.logNumber), engine.log!.sizeBytes);
+  const current = [manifestName(engine.manifestNumber), logName(engine.logNumber)];
+  for (const name of engine.files.inventory!.names()) {
+    if (!current.includes(name)) engine.files.inventory!.release(name);
+  }
   removeObsolete(engine);
   engine.trimLogs();
 }
@@ -180,8 +181,25 @@ export function replayLogs(engine: RecoveryTarget, state: ManifestState): void {
   }
 }
 
+/** Throws unless the tables and the first log that the manifest names are there, the tables in full. */
+export function refuseMissing(files: Engine["files"], state: ManifestState): void {
+  for (const { number, sizeBytes } of state.tables.flat()) {
+    const { name, file } = files.openTable(number);
+    const foundBytes = file.size();
+    file.close();
+    if (foundBytes !== sizeBytes) {
+      throw new CorruptionError(name, foundBytes, "the size is not that of the manifest");
+    }
+  }
+  // LevelDB gives the number 0 to a log that it has yet to create.
+  if (state.logNumber > 0 && !files.fs.list(files.path).includes(logName(state.logNumber))) {
+    throw new CorruptionError(files.nameOf(state.logNumber, "log"), 0, "the file is missing");
+  }
+}
+
 /** Without `CURRENT` there must be nothing that a user could miss. */
-function refuseOrphans(fs: FileSystem, path: string, names: string[]): void {
+export function refuseOrphans(fs: FileSystem, path: string): void {
+  const names = fs.list(path);
   const missing = (what: string) =>
     new CorruptionError(`${path}/CURRENT`, 0, `it is missing but ${what} are there`);
   if (names.some((name) => /^\d+\.(ldb|sst)$/.test(name))) throw missing("tables");
@@ -329,7 +347,7 @@ export function writeManifest(
   },
 ): LogWriter {
   const { comparator, logNumber, nextFile, lastSequence, version } = state;
-  const name = `MANIFEST-${String(number).padStart(6, "0")}`;
+  const name = manifestName(number);
   const added = version.levels.flatMap((tables, level) =>
     tables.map((table) => ({ level, table }))
   );

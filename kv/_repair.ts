@@ -3,6 +3,7 @@ import { visitBatch } from "./_batch_format.ts";
 import { CompactionJob } from "./_compaction.ts";
 import type { Cursor } from "./_cursor.ts";
 import { isMark, LOG_BLOCK, LogWriter, readLog } from "./_log.ts";
+import { errorOfLoss, inventoryPlace } from "./_losses.ts";
 import { Memtable } from "./_memtable.ts";
 import { turn } from "../_internal/event_loop.ts";
 import { type ManifestState, readManifest, writeManifest } from "./_recovery.ts";
@@ -17,6 +18,7 @@ import {
 } from "./_version.ts";
 import { CorruptionError } from "./errors.ts";
 import type { FileSystem } from "../_internal/disk/file_system.ts";
+import { Inventory } from "../_internal/disk/inventory.ts";
 
 const FILE = /^(?:CURRENT|MANIFEST-\d+|\d+\.(?:ldb|sst|log|dbtmp))$/;
 const LOST = "lost";
@@ -52,6 +54,12 @@ export async function repair(
     else note(new CorruptionError(`${path}/CURRENT`, 0, "it is missing"));
   } catch (error) {
     note(error);
+  }
+  comparator = state?.comparator ?? comparator;
+  for (const loss of Inventory.losses(inventoryPlace(fs, path, state))) {
+    note(errorOfLoss(loss));
+    // What is left of a manifest names tables that are gone, and lacks those that took their place.
+    if (loss.name === state?.name) state = undefined;
   }
   if (!state) refuseForeignOrder(fs, path, names);
   const numbersOf = (pattern: RegExp) =>
@@ -128,12 +136,13 @@ export async function repair(
     }
     const manifest = nextFile++;
     writeManifest(fs, path, manifest, {
-      comparator: state?.comparator ?? comparator ?? LEVELDB_COMPARATOR,
+      comparator: comparator ?? LEVELDB_COMPARATOR,
       logNumber,
       nextFile,
       lastSequence: sequence,
       version: new Version(levels),
     }).file.close();
+    Inventory.discard(path, fs);
     fs.makeDirectory(`${path}/${LOST}`);
     for (const name of names) {
       if (FILE.test(name) && name !== "CURRENT") {
@@ -210,6 +219,7 @@ function salvageLog(
 
 /** Removes the files of a database, and its directory where nothing else is in it. */
 export function destroy(fs: FileSystem, path: string): void {
+  Inventory.discard(path, fs);
   for (const name of fs.list(path)) if (FILE.test(name)) fs.remove(`${path}/${name}`);
   if (fs.list(path).includes(LOST)) {
     for (const name of fs.list(`${path}/${LOST}`)) {

@@ -17,7 +17,7 @@ import {
 } from "../_internal/command_line.ts";
 import { commandName, seeHelp } from "../_internal/command_name.ts";
 import { turn } from "../_internal/event_loop.ts";
-import { consoleLog } from "../_internal/log.ts";
+import { consoleLog, formatTextLog, type Log } from "../_internal/log.ts";
 import { Utf8Stream } from "../_internal/text_file.ts";
 import { onStopSignal } from "../_internal/platform.ts";
 import { DEFAULT_WORKLOADS, type Workload, WORKLOADS } from "./_workloads.ts";
@@ -266,7 +266,8 @@ class Run {
   }
 
   #open(createIfMissing = false): Promise<Database> {
-    return Database.open(this.#command.db, { createIfMissing });
+    const log: Log = (entry) => this.#streams.error(formatTextLog(entry));
+    return Database.open(this.#command.db, { createIfMissing, log });
   }
 
   /** Neither locks nor changes anything: a program may have it open. */
@@ -506,7 +507,8 @@ function explain(error: unknown): string {
     return `Cannot open database ${error.path}: it does not exist; check --db, or make it with "set" or "import"`;
   }
   if (error instanceof DatabaseExistsError) return `${message}; name a new folder`;
-  if (error instanceof CorruptionError) {
+  // An error of opening has its own advice.
+  if (error instanceof CorruptionError && message.endsWith(error.reason)) {
     return `${message}; "verify" lists what is damaged, "repair" keeps what can be read`;
   }
   if (error instanceof EncodingError && error.codec === "json lines") {

@@ -7,6 +7,9 @@ import { turnIfDue } from "../_internal/event_loop.ts";
 import { checkOptions, integer, numeric, oneOf, type OptionRules } from "../_internal/options.ts";
 import { absolutePath } from "../_internal/platform.ts";
 import { callerClock, type Clock } from "../_internal/time.ts";
+import { Inventory } from "../_internal/disk/inventory.ts";
+import { type Log, logTornTail } from "../_internal/log.ts";
+import { errorOfLoss, inventoryPlace, withAdvice } from "./_losses.ts";
 import { loggedBatches } from "./_log_changes.ts";
 import {
   approximateSize,
@@ -18,7 +21,7 @@ import {
   type VerifyReport,
 } from "./_maintenance.ts";
 import { openToRead } from "./_read_only.ts";
-import { type ManifestState, readManifest, recover } from "./_recovery.ts";
+import { type ManifestState, readManifest, recover, refuseOrphans } from "./_recovery.ts";
 import { destroy, repair, type RepairReport } from "./_repair.ts";
 import { KeySource, PairSource, ValueSource } from "./_scan.ts";
 import { LEVELDB_COMPARATOR, OWN_COMPARATOR, TTL_COMPARATOR } from "./_version.ts";
@@ -37,6 +40,7 @@ import {
   DatabaseLockedError,
   DatabaseNotFoundError,
   DatabaseOptionsError,
+  ReadOnlyError,
 } from "./errors.ts";
 import {
   type FileSystem,
@@ -123,6 +127,8 @@ export interface DatabaseOptions {
   readonly fileSystem?: FileSystem;
   /** The clock by which entries expire. Default: `Date.now()`, also where fake timers replace it. */
   readonly clock?: Clock | undefined;
+  /** Is told of a torn tail that opening cuts off, and of a folder that is deleted while in use. */
+  readonly log?: Log | undefined;
 }
 
 /** Options of an operation that takes long. */
@@ -148,6 +154,7 @@ const OPEN_RULES: OptionRules<DatabaseOptions> = {
   compaction: oneOf("thread", "worker"),
   fileSystem: "object",
   clock: "clock",
+  log: "log",
 };
 const LONG_RULES: OptionRules<LongOptions> = { signal: "signal" };
 const DESTROY_RULES = { fileSystem: "object" } as const;
@@ -207,6 +214,42 @@ function folderOf(folder: string | URL, fs: FileSystem): string {
   return fs.shared || typeof folder !== "string" ? absolutePath(folder) : folder;
 }
 
+/** Locks a folder and recovers its database, or creates one. */
+function openToWrite(
+  path: string,
+  fs: FileSystem,
+  settings: EngineOptions,
+  options: DatabaseOptions,
+): Engine {
+  const missing = () => !fs.list(path).includes("CURRENT");
+  if (missing() && options.createIfMissing === false) {
+    refuseOrphans(fs, path);
+    throw new DatabaseNotFoundError(path);
+  }
+  fs.makeDirectory(path);
+  const lock = fs.lock(`${path}/LOCK`);
+  if (typeof lock === "number") throw new DatabaseLockedError(path, lock < 0 ? undefined : lock);
+  let engine: Engine | undefined;
+  try {
+    const exists = !missing();
+    if (exists && options.errorIfExists) throw new DatabaseExistsError(path);
+    if (!exists) refuseOrphans(fs, path);
+    const state = exists ? readManifest(fs, path) : undefined;
+    engine = new Engine(path, fs, lock, settings, comparatorOf(options, state));
+    const place = inventoryPlace(fs, path, state);
+    const { log } = options;
+    engine.files.inventory = Inventory.open({ ...place, lock, log, refuse: errorOfLoss });
+    recover(engine, state);
+    for (const { file, droppedBytes } of engine.cuts) logTornTail(log, file, droppedBytes);
+    engine.compactor.wake();
+    return engine;
+  } catch (error) {
+    if (engine) engine.closeFiles();
+    else lock.release();
+    throw error;
+  }
+}
+
 /** Takes the lock of a directory that has files of a database. */
 function lockExisting(
   folder: string | URL,
@@ -259,7 +302,7 @@ export class Database implements AsyncDisposable {
    * Opens the database in a directory, given as a path or a `file:` URL, and replays its log. Throws `DatabaseLockedError`
    * when it is open elsewhere, `DatabaseNotFoundError` or `DatabaseExistsError` as the options
    * say, `DatabaseOptionsError` when they contradict what it was created with, and
-   * `CorruptionError` for a file that is damaged or missing.
+   * `CorruptionError` for a file that is damaged, cut short or missing.
    *
    * A crash may have torn the end of the newest log. That end is cut, and {@linkcode
    * Database.cuts} says so, unless something behind it proves that a batch was lost which had
@@ -271,28 +314,14 @@ export class Database implements AsyncDisposable {
     const settings = engineOptions(options);
     const fs = options.fileSystem ?? new RealFileSystem();
     const path = folderOf(folder, fs);
-    if (options.readOnly) {
-      return new Database(openToRead(path, fs, settings, (state) => comparatorOf(options, state)));
-    }
-    const missing = () => !fs.list(path).includes("CURRENT");
-    if (missing() && options.createIfMissing === false) throw new DatabaseNotFoundError(path);
-    fs.makeDirectory(path);
-    const lock = fs.lock(`${path}/LOCK`);
-    if (typeof lock === "number") throw new DatabaseLockedError(path, lock < 0 ? undefined : lock);
-    let engine: Engine | undefined;
     try {
-      const exists = !missing();
-      if (exists && options.errorIfExists) throw new DatabaseExistsError(path);
-      const state = exists ? readManifest(fs, path) : undefined;
-      const comparator = comparatorOf(options, state);
-      engine = new Engine(path, fs, lock, settings, comparator);
-      recover(engine, state);
-      engine.compactor.wake();
-      return new Database(engine);
+      return new Database(
+        options.readOnly
+          ? openToRead(path, fs, settings, (state) => comparatorOf(options, state))
+          : openToWrite(path, fs, settings, options),
+      );
     } catch (error) {
-      if (engine) engine.closeFiles();
-      else lock.release();
-      throw error;
+      throw withAdvice(error, path);
     }
   }
 
@@ -352,6 +381,16 @@ export class Database implements AsyncDisposable {
   /** What opening cut off logs that a crash had torn. */
   get cuts(): readonly CutLog[] {
     return this.#engine.cuts;
+  }
+
+  /**
+   * Why the database takes no more writes until it is opened again, such as a failed sync or a folder
+   * that was deleted; undefined while it does. It is cheap enough for a health check.
+   */
+  get failure(): Error | undefined {
+    const engine = this.#engine;
+    if (!engine.closing) engine.checkFolder();
+    return engine.poison === undefined ? undefined : new ReadOnlyError("a write", engine.poison);
   }
 
   /** The value of a key, in a copy of its own, or undefined. Throws `CorruptionError`. */

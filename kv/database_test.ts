@@ -70,6 +70,9 @@ Deno.test("`Database.open()` cuts a torn tail and refuses damage in the middle",
   const error = await assertRejects(() => Database.open(path), CorruptionError);
   assertEquals([error.file, error.offset], [`${path}/${name}`, 0]);
   Deno.writeFileSync(`${path}/${name}`, log.subarray(0, log.length - 3));
+  await assertRejects(() => Database.open(path), CorruptionError, `of its ${log.length} bytes`);
+  // Without the inventory, as in a folder of LevelDB, nothing says that the end was acknowledged.
+  Deno.removeSync(`${path}/INVENTORY`);
   Deno.writeFileSync(`${path}/999998.log`, log.subarray(0, 19 + 7 + 12 + 10));
   await assertRejects(() => Database.open(path), CorruptionError);
   Deno.writeFileSync(`${path}/999998.log`, new Uint8Array(0));

@@ -36,12 +36,15 @@ export class CorruptionError extends KvError {
   readonly file: string;
   /** Byte offset in the file at which the damage was found. */
   readonly offset: number;
+  /** What is wrong with the file. */
+  readonly reason: string;
 
   /** Makes the error for `reason` at `offset` bytes into `file`. */
   constructor(file: string, offset: number, reason: string) {
     super(`Corrupted database file ${file} at byte ${offset}: ${reason}`);
     this.file = file;
     this.offset = offset;
+    this.reason = reason;
   }
 }
 
@@ -153,8 +156,8 @@ export class WriteError extends KvError {
 }
 
 /**
- * An fsync failed earlier, or a write that could not be undone, so the database accepts no more
- * writes. Reads go on. What is
+ * An fsync failed earlier, a write could not be undone, or the folder was deleted, so the database
+ * accepts no more writes. Reads go on. What is
  * on disk is decided by opening it again: an fsync is never retried, because after a failed one
  * the operating system may report success for pages that it dropped.
  */

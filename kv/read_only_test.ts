@@ -104,6 +104,8 @@ Deno.test("`Database.open()` with `readOnly` takes a torn log for its whole part
   const log = fileSystem.list("/db").find((name) => name.endsWith(".log"))!;
   const contents = fileSystem.contents(`/db/${log}`).slice();
   fileSystem.create(`/db/${log}`).append(contents.subarray(0, contents.length - 3));
+  await assertRejects(() => Database.open("/db", { fileSystem, readOnly: true }), CorruptionError);
+  fileSystem.remove("/db/INVENTORY");
   const before = fileSystem.changes;
   const reader = await Database.open("/db", { fileSystem, readOnly: true });
   assertEquals([[...reader.keys()].map(text), reader.cuts.length], [["a"], 1]);

@@ -26,7 +26,7 @@ export const AMOUNT: CustomRule = numeric("nonNegative");
 
 /** The rules of the options that a database has whatever its driver. */
 export const DATABASE_RULES = {
-  log: "function",
+  log: "log",
   slowMs: AMOUNT,
   checkStoredValues: truthy,
 } as const;

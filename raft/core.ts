@@ -148,7 +148,7 @@ const RULES: OptionRules<CoreOptions> = {
   maxUncommittedBytes: numeric("nonNegative"),
   maxInflightMessages: numeric("positive"),
   maxInflightBytes: numeric("nonNegative"),
-  log: "function",
+  log: "log",
 };
 
 function settingsOf(options: CoreOptions): Settings {

@@ -117,7 +117,7 @@ const RULES: OptionRules<RaftNodeOptions<unknown>> = {
   memberContext: "function",
   onRequest: "function",
   onStatus: "function",
-  log: "function",
+  log: "log",
   clock: "clock",
 };
 

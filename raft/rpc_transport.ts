@@ -55,7 +55,7 @@ const RULES: OptionRules<RpcTransportOptions> = {
   listen: "string",
   limits: "object",
   connect: "function",
-  log: "function",
+  log: "log",
 };
 const LIMIT_RULES: OptionRules<TransportLimits> = { maxQueuedBytes: numeric("positive") };
 

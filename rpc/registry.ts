@@ -81,7 +81,7 @@ const SERVICE_NAME = /^[\w.$-]{1,255}$/;
 const RULES = {
   token: "string",
   limits: "object",
-  log: "function",
+  log: "log",
   clock: "clock",
   tracer: TRACER,
 } as const;
@@ -194,7 +194,7 @@ export class RpcRegistry implements AsyncDisposable {
     options.signal?.throwIfAborted();
     const registry = new RpcRegistry(pickOptions(options, RULES));
     const { port = 9_999, hostname = "127.0.0.1", tls } = options;
-    const shared = pickOptions(options, { log: "function", clock: "clock" });
+    const shared = pickOptions(options, { log: "log", clock: "clock" });
     const server = serve(
       { port, hostname, ...shared, ...tls !== undefined && { tls } },
       registry.fetch,

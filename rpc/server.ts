@@ -109,7 +109,7 @@ const SERVER_RULES = {
       value === true || Array.isArray(value) && value.every((name) => typeof name === "string"),
   },
   limits: "object",
-  log: "function",
+  log: "log",
   clock: "clock",
   tracer: TRACER,
 } as const;

@@ -32,7 +32,7 @@ export type { Context };
 const RULES: OptionRules<AppOptions> = {
   ...ROUTER_RULES,
   logError: "function",
-  log: "function",
+  log: "log",
   maxInflatedBytes: numeric("nonNegative"),
   cookieKeys: "array",
   trustedProxies: LIST,

@@ -3,7 +3,7 @@ import { checkOptions } from "../_internal/options.ts";
 import { describeError, formatTime } from "../_internal/log_text.ts";
 import { type Log, logEntry } from "../_internal/log.ts";
 
-const RULES = { log: "function" } as const;
+const RULES = { log: "log" } as const;
 
 /**
  * Ends the program in order when an error was thrown that nobody can catch: a promise that a handler

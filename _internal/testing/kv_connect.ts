@@ -75,7 +75,7 @@ export class ConnectClient implements AsyncDisposable {
     });
   }
 
-  /** Yields the values of the keys that have changed, `-` for a missing one, whenever some have. */
+  /** Yields the values in each frame, `-` for a missing one. */
   async *watch(...keys: string[]): AsyncGenerator<string> {
     let bytes = Buffer.alloc(0);
     for await (
@@ -140,6 +140,8 @@ export const connectSubject: Omit<ServerSubject, "name" | "start" | "startOnFold
   },
   notApplicable: {
     "stale socket": "it has no Unix socket",
+    "digits": "values are opaque bytes",
+    "failing callbacks": "its only callback is `log`",
     "slow reader": "connections belong to the HTTP servers, which have contracts of their own",
   },
 };

@@ -106,8 +106,9 @@ export const CONNECT_CASES: Record<string, (client: ConnectClient) => Promise<vo
     await until("a6=1 z6=1");
     await client.put("z6", "2", systemClock.now() + 60);
     const { value } = await watch.next();
-    if (value === "z6=2") await until("z6=-");
-    else assertEquals(value, "z6=-");
+    // Clients take a key that a frame leaves out for deleted.
+    if (value === "a6=1 z6=2") await until("a6=1 z6=-");
+    else assertEquals(value, "a6=1 z6=-");
     await watch.return(undefined);
   },
   async "keeps the databases of different paths apart"(client) {

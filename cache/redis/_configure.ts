@@ -28,7 +28,7 @@ const RULES: OptionRules<RedisServerOptions> = {
   parameters: RECORD,
   configFile: "string",
   onLoading: "function",
-  log: "function",
+  log: "log",
   signal: "signal",
   tls: "object",
   limits: RECORD,

@@ -35,7 +35,7 @@ const RULES: OptionRules<PlatformOptions> = {
   ...SETTINGS,
   nodes: integer(1, PLATFORM_LIMITS.nodes),
   signal: "signal",
-  log: "function",
+  log: "log",
 };
 
 interface Running {

@@ -60,6 +60,10 @@ export class FolderBackend implements KvConnectBackend {
     return this.#decode(key, this.#db.getSync(key));
   }
 
+  failure(): Error | undefined {
+    return this.#db.failure;
+  }
+
   async read(ranges: readonly KvConnectRange[]): Promise<KvConnectEntry[][]> {
     const found = ranges.map(({ start, end, limit, reverse }) => {
       const entries: Entry[] = [];

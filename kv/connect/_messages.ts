@@ -1,4 +1,5 @@
 /** The messages of KV Connect's data path: `proto/schema/datapath.proto` in denoland/denokv. */
+import { varintSize } from "../../_internal/bytes/byte_writer.ts";
 import { ProtobufReader } from "../../_internal/bytes/protobuf_reader.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
 import { EMPTY } from "../_bytes.ts";
@@ -18,6 +19,11 @@ export const BYTES = 3;
 
 const SUCCESS = 1;
 const CHECK_FAILURE = 2;
+/** Field 1, with a length. */
+const RANGE_TAG = 0x0a;
+const VERSIONSTAMP_BYTES = 10;
+/** The tag and the value of an entry's encoding. */
+const ENCODING_BYTES = 2;
 
 export interface Mutation {
   readonly key: Uint8Array;
@@ -141,19 +147,38 @@ function writeEntry(out: ProtobufWriter, entry: KvConnectEntry, prefixBytes: num
   out.bytesField(4, versionstampOf(entry.version));
 }
 
-export function encodeRanges(
+/** The size of the pieces of a large response. */
+const PIECE_BYTES = 256 * 1024;
+
+function fieldSize(lengthBytes: number): number {
+  return 1 + varintSize(lengthBytes) + lengthBytes;
+}
+
+/** The size of what `writeEntry()` writes. */
+function entrySize({ key, value }: KvConnectEntry, prefixBytes: number): number {
+  return fieldSize(key.length - prefixBytes) + fieldSize(Math.max(0, value.length - 1)) +
+    ENCODING_BYTES + fieldSize(VERSIONSTAMP_BYTES);
+}
+
+/** Encodes a `SnapshotReadOutput` in pieces. A small one is a single piece. */
+export function* encodeRanges(
   ranges: readonly KvConnectEntry[][],
   prefixBytes: number,
-): Uint8Array<ArrayBuffer> {
-  const out = new ProtobufWriter(256);
+): Generator<Uint8Array<ArrayBuffer>> {
+  let out = new ProtobufWriter(256);
   for (const entries of ranges) {
-    out.messageField(1, () => {
-      for (const entry of entries) out.messageField(1, () => writeEntry(out, entry, prefixBytes));
-    });
+    out.tag(RANGE_TAG);
+    out.varint(entries.reduce((sum, entry) => sum + fieldSize(entrySize(entry, prefixBytes)), 0));
+    for (const entry of entries) {
+      out.messageField(1, () => writeEntry(out, entry, prefixBytes));
+      if (out.length < PIECE_BYTES) continue;
+      yield out.view();
+      out = new ProtobufWriter(PIECE_BYTES);
+    }
   }
   out.uintField(4, 1);
   out.uintField(8, SUCCESS);
-  return out.view();
+  yield out.view();
 }
 
 export function encodeCommitted(version: number): Uint8Array<ArrayBuffer> {
@@ -167,18 +192,19 @@ export function encodeFailedChecks(indexes: readonly number[]): Uint8Array<Array
   return out.view();
 }
 
-/** Encodes a `WatchOutput` behind its length. */
+/**
+ * Encodes a `WatchOutput` behind its length. Every key counts as changed: the protocol lets a server
+ * leave the others out, but Deno's client and npm's then report them as deleted.
+ */
 export function encodeWatchFrame(
   entries: readonly (KvConnectEntry | undefined)[],
-  changed: readonly boolean[],
   prefixBytes: number,
 ): Uint8Array {
   const out = new ProtobufWriter(256);
   out.append(new Uint8Array(4));
   out.uintField(1, SUCCESS);
-  for (const [index, entry] of entries.entries()) {
+  for (const entry of entries) {
     out.messageField(2, () => {
-      if (!changed[index]) return;
       out.uintField(1, 1);
       if (entry !== undefined) out.messageField(2, () => writeEntry(out, entry, prefixBytes));
     });

@@ -56,6 +56,8 @@ export interface KvConnectBackend {
   read(ranges: readonly KvConnectRange[]): Promise<KvConnectEntry[][]>;
   /** Applies all changes durably and returns their version, or applies none and returns keys whose checks failed. */
   write(write: KvConnectWrite): Promise<{ version: number } | { failed: Uint8Array[] }>;
+  /** Says why the storage takes no more writes, if so. `/health` then answers 503. */
+  failure?(): Error | undefined;
   /** Yields a snapshot of the keys now, and again when they may have changed, until the signal aborts. */
   watch(
     keys: readonly Uint8Array[],

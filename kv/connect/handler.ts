@@ -3,6 +3,7 @@ import { type Log, logEntry } from "../../_internal/log.ts";
 import { checkLimits, checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Clock, deadline, systemClock } from "../../_internal/time.ts";
 import { compareBytes, concatBytes } from "../_bytes.ts";
+import { KvError } from "../errors.ts";
 import {
   decodeRead,
   decodeWatch,
@@ -14,6 +15,7 @@ import {
   invalid,
 } from "./_messages.ts";
 import { checkLimit, planWrite } from "./_plan_write.ts";
+import { ResponseBudget } from "./_response_budget.ts";
 import type { KvConnectBackend } from "./backend.ts";
 import { databasePrefix } from "./database_prefix.ts";
 import { KvConnectError } from "./kv_connect_error.ts";
@@ -47,7 +49,7 @@ export const HANDLER_RULES: OptionRules<KvConnectOptions> = {
     test: (value) => typeof value === "string" && /^[!-~]+$/.test(value),
   },
   limits: "object",
-  log: "function",
+  log: "log",
   clock: "clock",
 };
 const DATA_PATH = /^(?:\/([^/]+))?\/data\/(snapshot_read|atomic_write|watch)$/;
@@ -58,6 +60,8 @@ const KEEP_ALIVE_MS = 5_000;
 const WARN_INTERVAL_MS = 60_000;
 /** Covers the tags, lengths and versionstamp of a check or a mutation. */
 const FRAMING_BYTES = 64;
+/** Responses up to this size take nothing from the budget, so that they never wait behind large ones. */
+const SMALL_RESPONSE_BYTES = 2 ** 20;
 const STATUSES = { invalid_argument: 400, too_large: 413, disk_full: 422, unavailable: 503 };
 const PROTOBUF = { headers: { "content-type": "application/x-protobuf" } };
 
@@ -108,6 +112,7 @@ export class KvConnectHandler {
   readonly #limits: KvConnectLimits;
   readonly #log: Log | undefined;
   readonly #clock: Clock;
+  readonly #budget: ResponseBudget;
   readonly #watches = new Set<AbortController>();
   #reads = 0;
   #writes = 0;
@@ -122,6 +127,7 @@ export class KvConnectHandler {
     this.#limits = checkLimits("the limits", DEFAULT_KV_CONNECT_LIMITS, options.limits);
     this.#log = options.log;
     this.#clock = options.clock ?? systemClock;
+    this.#budget = new ResponseBudget(this.#limits.responseBytes, this.#clock);
   }
 
   /** Tells whether the value of an `Authorization` header holds the token. */
@@ -139,7 +145,10 @@ export class KvConnectHandler {
     const { headers, method } = request;
     const url = new URL(request.url);
     if (headers.has("origin")) return refusal(403, "Web pages may not use the store");
-    if (method === "GET" && url.pathname === "/health") return new Response("ok\n");
+    if (method === "GET" && url.pathname === "/health") {
+      const isHealthy = this.#backend.failure?.() === undefined;
+      return isHealthy ? new Response("ok\n") : refusal(503, "The store takes no more writes\n");
+    }
     if (!this.isAuthorized(headers.get("authorization") ?? "")) {
       return refusal(401, "The access token is wrong or missing: set DENO_KV_ACCESS_TOKEN");
     }
@@ -160,7 +169,8 @@ export class KvConnectHandler {
     } catch (error) {
       if (error instanceof KvConnectError) return refusal(STATUSES[error.code], error.message);
       this.#log?.(logEntry("error", "request failed", { path: url.pathname, error }, this.#clock));
-      const reason = error instanceof Error ? error.message : String(error);
+      // The backend may be the user's own, whose errors are not for clients.
+      const reason = error instanceof KvError ? error.message : "The server's log has the cause";
       return operation === "atomic_write"
         ? refusal(409, `Unknown outcome: the write may or may not have taken effect. ${reason}`)
         : refusal(500, reason);
@@ -186,20 +196,40 @@ export class KvConnectHandler {
     return concatBytes(prefix, key);
   }
 
-  async #read(body: Uint8Array, prefix: Uint8Array): Promise<Uint8Array<ArrayBuffer>> {
+  async #read(body: Uint8Array, prefix: Uint8Array): Promise<BodyInit> {
     const ranges = decodeRead(body);
     checkLimit("ranges", ranges.length, this.#limits.ranges);
     if (ranges.some(({ limit }) => limit < 1)) {
       throw invalid("The limit of a range must be positive");
     }
-    checkLimit("entries", ranges.reduce((sum, { limit }) => sum + limit, 0), this.#limits.entries);
-    this.#reads++;
-    const found = await this.#backend.read(ranges.map((range) => ({
+    const { entries, keyBytes, valueBytes } = this.#limits;
+    const count = ranges.reduce((sum, { limit }) => sum + limit, 0);
+    checkLimit("entries", count, entries);
+    const stored = ranges.map((range) => ({
       ...range,
       start: this.#storedKey(prefix, range.start),
       end: this.#storedKey(prefix, range.end),
-    })));
-    return encodeRanges(found, prefix.length);
+    }));
+    this.#reads++;
+    // A client takes a short page for the last, so a read cannot stop early: it reserves the most.
+    const mostBytes = Math.min(count * (keyBytes + valueBytes), Number.MAX_SAFE_INTEGER / 1_024);
+    const reservation = mostBytes > SMALL_RESPONSE_BYTES
+      ? await this.#budget.reserve(Math.floor(mostBytes))
+      : undefined;
+    let sizeBytes = 0;
+    try {
+      const found = await this.#backend.read(stored);
+      const pieces = encodeRanges(found, prefix.length);
+      const foundBytes = found.flat().reduce((sum, it) => sum + it.key.length + it.value.length, 0);
+      if (reservation === undefined || foundBytes <= SMALL_RESPONSE_BYTES) {
+        const all = [...pieces];
+        return all.length === 1 ? all[0]! : concatBytes(...all);
+      }
+      sizeBytes = foundBytes;
+      return this.#budget.stream(pieces, reservation);
+    } finally {
+      reservation?.shrink(sizeBytes);
+    }
   }
 
   async #write(body: Uint8Array, prefix: Uint8Array): Promise<Uint8Array<ArrayBuffer>> {
@@ -223,8 +253,8 @@ export class KvConnectHandler {
     let sent: number[] | undefined;
     for await (const entries of this.#backend.watch(keys, signal)) {
       const versions = entries.map((entry) => entry?.version ?? 0);
-      const changed = versions.map((version, index) => version !== sent?.[index]);
-      if (!sent || changed.includes(true)) yield encodeWatchFrame(entries, changed, prefixBytes);
+      const hasChanged = versions.some((version, index) => version !== sent?.[index]);
+      if (!sent || hasChanged) yield encodeWatchFrame(entries, prefixBytes);
       sent = versions;
     }
   }

@@ -18,6 +18,8 @@ export interface KvConnectLimits {
   watchedKeys: number;
   /** The watches that are open at once. */
   watches: number;
+  /** What the responses to large reads may hold together. Further ones wait for their turn. */
+  responseBytes: number;
 }
 
 /** The default limits. Those on a single request are the ones that Deno's client enforces. */
@@ -31,4 +33,5 @@ export const DEFAULT_KV_CONNECT_LIMITS: Readonly<KvConnectLimits> = Object.freez
   writeBytes: 819_200,
   watchedKeys: 10,
   watches: 10_000,
+  responseBytes: 128 * 2 ** 20,
 });

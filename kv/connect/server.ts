@@ -34,7 +34,7 @@ const LISTEN_RULES = {
   hostname: "string",
   tls: "object",
   signal: "signal",
-  log: "function",
+  log: "log",
   clock: "clock",
 } as const;
 const RULES: OptionRules<KvConnectServerOptions> = {
@@ -44,13 +44,13 @@ const RULES: OptionRules<KvConnectServerOptions> = {
   database: "object",
 };
 
-async function openDatabase({ path, clock = systemClock }: KvConnectServerOptions) {
+async function openDatabase({ path, log, clock = systemClock }: KvConnectServerOptions) {
   if (path === undefined) {
     return await Database.open("memory", { ttl: true, clock, fileSystem: new MemoryFileSystem() });
   }
-  return await Database.open(path, { clock, createIfMissing: false }).catch((error) => {
+  return await Database.open(path, { clock, log, createIfMissing: false }).catch((error) => {
     if (!(error instanceof DatabaseNotFoundError)) throw error;
-    return Database.open(path, { clock, ttl: true });
+    return Database.open(path, { clock, log, ttl: true });
   });
 }
 

@@ -90,7 +90,7 @@ export const LOG_STORE_RULES: OptionRules<LogStoreOptions> = {
   whenFull: oneOf("drop_oldest", "refuse"),
   compression: oneOf("zstd", "deflate"),
   limits: "object",
-  log: "function",
+  log: "log",
   clock: "clock",
   fileSystem: "object",
 };

@@ -44,7 +44,7 @@ const RULES: OptionRules<SearchIndexOptions> = {
   sync: "boolean",
   dynamicField: "function",
   repair: "boolean",
-  log: "function",
+  log: "log",
   clock: "clock",
   fileSystem: "object",
 };

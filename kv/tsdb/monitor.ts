@@ -48,7 +48,7 @@ const RULES: OptionRules<MonitorOptions> = {
   catchUpMs: "nonNegative",
   outageToleranceMs: "nonNegative",
   signal: "signal",
-  log: "function",
+  log: "log",
 };
 
 function sourceOf({ configFile, config }: MonitorOptions): ConfigSource {

@@ -84,7 +84,7 @@ export const TIME_SERIES_RULES: OptionRules<TimeSeriesOptions> = {
   lookbackMs: "positive",
   repair: "boolean",
   limits: "object",
-  log: "function",
+  log: "log",
   clock: "clock",
 };
 

@@ -84,7 +84,7 @@ const RULES: OptionRules<EngineServerOptions> = {
   maxConnections: "any",
   loginTimeoutMs: "any",
   signal: "signal",
-  log: "function",
+  log: "log",
   clock: "clock",
   tracer: "object",
 };

@@ -73,7 +73,7 @@ const RULES = {
   tickMs: "positive",
   logBytes: "positive",
   clock: "clock",
-  log: "function",
+  log: "log",
 } as const;
 const [SERVICE_METHOD, PIECE_METHOD] = [1, 2];
 /** A call may wait for records, or for the members of a group. */

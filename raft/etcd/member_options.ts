@@ -144,7 +144,7 @@ export const ETCD_RULES: OptionRules<EtcdOptions> = {
   limits: "object",
   interceptors: "array",
   onStatus: "function",
-  log: "function",
+  log: "log",
   clock: "clock",
   tracer: "object",
 };

@@ -24,7 +24,7 @@ export interface ShardedClusterOptions
 const NODE_RULES = {
   historyMs: "positive",
   settings: "object",
-  log: "function",
+  log: "log",
   clock: "clock",
 } as const;
 const RULES: OptionRules<ShardedClusterOptions> = {

@@ -84,7 +84,7 @@ const RULES: OptionRules<ShardedNodeOptions> = {
   settings: "object",
   limits: "object",
   signal: "signal",
-  log: "function",
+  log: "log",
   clock: "clock",
 };
 const POLICY = { required: ["token"], guards: ["clusterSecret", "path"] };

@@ -54,7 +54,7 @@ const RULES: OptionRules<SimulationOptions> = {
   members: numeric("positive"),
   faults: numeric("nonNegative"),
   kinds: "strings",
-  log: "function",
+  log: "log",
 };
 
 /** The kinds of faults that a simulation can inject. */

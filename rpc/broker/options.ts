@@ -93,7 +93,7 @@ const RULES: OptionRules<BrokerOptions> = {
   replication: "object",
   tls: "object",
   limits: "object",
-  log: "function",
+  log: "log",
   clock: "clock",
   signal: "signal",
 };

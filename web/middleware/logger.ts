@@ -7,7 +7,7 @@ import { finalResponse, requestIds } from "../_request_labels.ts";
 import type { Middleware } from "../context.ts";
 import { type Log, logEntry } from "../../_internal/log.ts";
 
-const RULES: OptionRules<LoggerOptions> = { write: "function", log: "function" };
+const RULES: OptionRules<LoggerOptions> = { write: "function", log: "log" };
 
 /** Options of {@linkcode logger}. */
 export interface LoggerOptions {

@@ -101,7 +101,7 @@ export const PROXY_RULES: OptionRules<ReverseProxyOptions> = {
   routes: "array",
   trustedProxies: LIST,
   cache: either(truthy, "object"),
-  log: "function",
+  log: "log",
   metrics: "object",
   clock: "clock",
   resolve: "function",

@@ -29,7 +29,7 @@ export const CONNECTION_RULES: OptionRules<ServeConnectionOptions> = {
   limits: "object",
   shutdownTimeoutMs: "nonNegative",
   onError: "function",
-  log: "function",
+  log: "log",
   clock: "clock",
   tracer: "object",
   trustedProxies: LIST,

@@ -16,7 +16,7 @@ const RULES: OptionRules<ServeWorkersOptions> = {
   limits: "object",
   shutdownTimeoutMs: "nonNegative",
   trustedProxies: LIST,
-  log: "function",
+  log: "log",
   signals: truthy,
   onListen: "function",
   workers: whole(1),

@@ -67,7 +67,7 @@ export class Metrics {
 
   /** Makes an empty registry. `log` takes the failures of collectors; standard output by default. */
   constructor(options: { log?: Log } = {}) {
-    options = checkOptions("Metrics", options, { log: "function" });
+    options = checkOptions("Metrics", options, { log: "log" });
     this.#log = options.log ?? consoleLog();
   }
 

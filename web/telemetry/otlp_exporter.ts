@@ -24,7 +24,7 @@ const RULES: OptionRules<OtlpExporterOptions> = {
   intervalMs: whole(1),
   timeoutMs: whole(1),
   maxQueuedSpans: whole(1),
-  log: "function",
+  log: "log",
 };
 const POLICY = { required: ["url", "serviceName"] };
 

@@ -30,7 +30,7 @@ const RULES = {
   replicas: wholeNumber(0),
   password: "string",
   parameters: RECORD,
-  log: "function",
+  log: "log",
 } as const;
 
 /** Options of {@linkcode RedisServer.startCluster}. */

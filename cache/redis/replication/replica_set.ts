@@ -22,7 +22,7 @@ const RULES = {
   },
   password: "string",
   parameters: RECORD,
-  log: "function",
+  log: "log",
 } as const;
 
 /** Options of {@linkcode RedisServer.startReplicaSet}. */

@@ -62,7 +62,7 @@ const RULES: OptionRules<MemberOptions> = {
   join: "object",
   settings: "object",
   restore: "object",
-  log: "function",
+  log: "log",
 };
 const ETCD_RULES: OptionRules<ExternalEtcd> = {
   urls: "strings",

@@ -56,7 +56,7 @@ const RULES: OptionRules<LogAgentOptions> = {
   config: either("string", "object"),
   stdin: { expected: "a ReadableStream", test: (value) => value instanceof ReadableStream },
   signal: "signal",
-  log: "function",
+  log: "log",
   clock: "clock",
 };
 const PREFIX = "to-";

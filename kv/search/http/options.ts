@@ -58,6 +58,6 @@ export const HANDLER_RULES: OptionRules<SearchHandlerOptions> = {
   node: integer(0),
   nodeTls: "object",
   limits: "object",
-  log: "function",
+  log: "log",
   clock: "clock",
 };

@@ -38,7 +38,7 @@ export interface TimeSeriesHandler extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-const RULES = { ...API_RULES, monitor: "object", limits: "object", log: "function" } as const;
+const RULES = { ...API_RULES, monitor: "object", limits: "object", log: "log" } as const;
 const PREFLIGHT = {
   "access-control-allow-methods": "GET, POST, PUT",
   "access-control-allow-headers": "authorization, content-encoding, content-type, last-event-id",
