@@ -10,22 +10,32 @@ const { process } = globalThis;
 
 const VARIABLE = "GROUNDWORK_TEST_SERVICES";
 
-type Descriptors = Partial<Record<ServiceName, Descriptor>>;
+/** The services of one project of a run, which come before the others. */
+export const PROJECT_VARIABLE = "GROUNDWORK_TEST_PROJECT_SERVICES";
+
+export type Descriptors = Partial<Record<ServiceName, Descriptor>>;
 
 /** Running services, and the environment variables that lead to them. */
 export interface SharedServices {
+  servers: Descriptors;
   env: Record<string, string>;
   stop(): Promise<void>;
 }
 
-function envOf(servers: Descriptors): Record<string, string> {
-  const variables = Object.values(servers).map(({ env }) => env);
-  return Object.assign({ [VARIABLE]: JSON.stringify(servers) }, ...variables);
+/** Returns the variables by which applications find the servers, such as `DATABASE_URL`. */
+export function variablesOf(servers: Descriptors): Record<string, string> {
+  return Object.assign({}, ...Object.values(servers).map(({ env }) => env));
+}
+
+/** Returns those, and the variable by which {@linkcode readShared} finds them. */
+export function envOf(servers: Descriptors): Record<string, string> {
+  return { [VARIABLE]: JSON.stringify(servers), ...variablesOf(servers) };
 }
 
 /** Returns the services that this process has been told of. */
 export function readShared(): Descriptors {
-  return JSON.parse(process.env[VARIABLE] || "{}");
+  const read = (name: string): Descriptors => JSON.parse(process.env[name] || "{}");
+  return { ...read(VARIABLE), ...read(PROJECT_VARIABLE) };
 }
 
 export function notStartedError(name: string): TestServiceError {
@@ -48,9 +58,11 @@ export async function startShared(
     await stop();
     throw result.reason;
   }
-  const servers = handles.map((handle, index) => [names[index], Handle.descriptorOf(handle)]);
+  const servers: Descriptors = Object.fromEntries(
+    handles.map((handle, index) => [names[index], Handle.descriptorOf(handle)]),
+  );
   // Those of an enclosing `groundwork run` stay in reach.
-  return { env: envOf({ ...readShared(), ...Object.fromEntries(servers) }), stop };
+  return { servers, env: envOf({ ...readShared(), ...servers }), stop };
 }
 
 /** Points the environment at a worker's own forks of the shared services, in their first state. */
@@ -61,5 +73,6 @@ export async function claimForks(workerVariable: string): Promise<void> {
   const forks = await Promise.all(
     shared.map(async ([name, server]) => [name, await send(server, { name: "claim", worker })]),
   );
+  delete process.env[PROJECT_VARIABLE];
   Object.assign(process.env, envOf(Object.fromEntries(forks)));
 }

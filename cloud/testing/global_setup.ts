@@ -1,11 +1,9 @@
 import { checkOptions, checkValue, either, oneOf } from "../../_internal/options.ts";
 import { Handle } from "./_handle.ts";
+import { projectOf, publish, refuseOverlap } from "./_projects.ts";
 import { notStartedError, readShared, startShared } from "./_shared.ts";
 import { type PostgresOptions, SERVICE_NAMES } from "./start.ts";
 import type { ServiceName, TestService } from "./test_service.ts";
-
-// Importing `node:process` would open the standard streams, which takes 5 ms.
-const { process } = globalThis;
 
 /** The services that {@linkcode globalSetup} starts; at least one. */
 export interface GlobalSetupOptions {
@@ -42,6 +40,7 @@ const RULES = {
  * Returns the global set-up for Vitest or Jest. It starts the services, migrates once, sets their
  * environment variables, and resolves to its teardown. With `@groundwork/std/testing/vitest` or
  * `@groundwork/std/testing/jest` in `setupFiles`, each worker gets forks of its own.
+ * In a run of several projects, each has the services of its own set-up.
  *
  * @throws {TypeError} For an option that is unknown or of the wrong type, or if no service is named.
  */
@@ -52,29 +51,21 @@ export function globalSetup(options: GlobalSetupOptions): () => Promise<() => Pr
     throw new TypeError("Cannot use globalSetup(): name a service, as in { postgres: true }");
   }
   const postgres = typeof checked.postgres === "object" ? checked.postgres : {};
-  let tearDown: (() => Promise<void>) | undefined;
-  return async () => {
+  const tearDowns = new Map<unknown, () => Promise<void>>();
+  return async (...runner: unknown[]) => {
+    const project = projectOf(runner);
     // Jest ignores the teardown, and in watch mode sets up again for each run.
-    await tearDown?.();
-    const { env, stop } = await startShared(names, postgres);
-    const restoreEnv = overrideEnv(env);
-    return tearDown = () => {
-      tearDown = undefined;
-      restoreEnv();
+    await tearDowns.get(project.id)?.();
+    refuseOverlap(project, names);
+    const { servers, stop } = await startShared(names, postgres);
+    const withdraw = publish(project, servers);
+    const tearDown = (): Promise<void> => {
+      tearDowns.delete(project.id);
+      withdraw();
       return stop();
     };
-  };
-}
-
-/** Sets environment variables, and returns the function that restores them. */
-function overrideEnv(env: Record<string, string>): () => void {
-  const before = Object.keys(env).map((name) => [name, process.env[name]] as const);
-  Object.assign(process.env, env);
-  return () => {
-    for (const [name, value] of before) {
-      if (value === undefined) delete process.env[name];
-      else process.env[name] = value;
-    }
+    tearDowns.set(project.id, tearDown);
+    return tearDown;
   };
 }
 

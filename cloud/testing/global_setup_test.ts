@@ -1,7 +1,7 @@
 import { assertEquals, assertNotEquals, assertRejects, assertThrows } from "@std/assert";
 import process from "node:process";
 import { PostgresConnection } from "../../orm/postgres/mod.ts";
-import { claimForks } from "./_shared.ts";
+import { claimForks, PROJECT_VARIABLE } from "./_shared.ts";
 import { globalSetup, sharedService, TestServiceError } from "./mod.ts";
 
 const WORKER_ID = "GROUNDWORK_TEST_WORKER_ID";
@@ -40,4 +40,30 @@ Deno.test("globalSetup() migrates once, and gives each worker a fresh fork for e
 Deno.test("globalSetup() refuses an unknown service, and none", () => {
   assertThrows(() => globalSetup({ postgress: true } as never), TypeError, "postgres");
   assertThrows(() => globalSetup({ redis: false }), TypeError, "name a service");
+});
+
+Deno.test("globalSetup() gives each project of a run its own services", async () => {
+  const setUp = () => globalSetup({ redis: true });
+  const portIn = (env) => JSON.parse(env[PROJECT_VARIABLE]).redis.port;
+  const jestProject = (id: string, setupFiles = ["/std/dist/cloud/testing/jest.js"]) => ({
+    id,
+    globals: {},
+    setupFiles,
+  });
+  const [users, orders] = [{ config: {} }, { config: {} }] as { config: { env? } }[];
+  const [left, right] = [jestProject("left"), jestProject("right")];
+  await using stack = new AsyncDisposableStack();
+  stack.defer(await setUp()(users));
+  assertEquals(sharedService("redis").port, portIn(users.config.env));
+  stack.defer(await setUp()(orders));
+  stack.defer(await setUp()({}, left));
+  stack.defer(await setUp()({}, right));
+  const envs = [users.config.env, orders.config.env, left.globals, right.globals];
+  assertEquals(new Set(envs.map(portIn)).size, 4);
+  assertEquals(envs.map(({ REDIS_URL }) => Number(new URL(REDIS_URL).port)), envs.map(portIn));
+  // A project without a set-up gets none of them.
+  assertThrows(() => sharedService("redis"), TestServiceError);
+  for (const runner of [[], [users], [{}, jestProject("third", [])]]) {
+    await assertRejects(() => setUp()(...runner), TestServiceError, "another globalSetup()");
+  }
 });

@@ -1,0 +1,122 @@
+/** Several projects in one run of Vitest or Jest: each has the services of its own global set-up. */
+import { type Descriptors, envOf, PROJECT_VARIABLE, readShared, variablesOf } from "./_shared.ts";
+import { TestServiceError } from "./test_service_error.ts";
+
+// Importing `node:process` would open the standard streams, which takes 5 ms.
+const { process } = globalThis;
+
+type Env = Record<string, string | undefined>;
+
+/** The project for which a runner calls a global set-up. */
+export interface Project {
+  /** The same for all set-ups of one project. */
+  readonly id: unknown;
+  /** Whether the set-up may be that of the whole run, which serves projects without their own. */
+  readonly isRoot: boolean;
+  /** Where the runner takes values from that it gives only this project's workers. */
+  readonly workerEnv?: Env;
+}
+
+interface VitestProject {
+  config: { env?: Env };
+  isRootProject?(): boolean;
+}
+
+interface JestConfig {
+  id?: string;
+  globalSetup?: string | null;
+  globals?: Env;
+  setupFiles?: string[];
+}
+
+const JEST_SETUP_FILE = /testing[\\/]jest\.\w+$/;
+
+/** Reads the arguments with which Vitest, Jest or anybody else calls a global set-up. */
+export function projectOf([first, second]: readonly unknown[]): Project {
+  const vitest = first as Partial<VitestProject> | undefined;
+  if (vitest?.config !== undefined) {
+    const isRoot = vitest.isRootProject?.() ?? false;
+    return { id: vitest.config, isRoot, ...!isRoot && { workerEnv: vitest.config.env ??= {} } };
+  }
+  const { id, globals, setupFiles = [] } = second as JestConfig | undefined ?? {};
+  if (globals === undefined) return { id: undefined, isRoot: false };
+  // Jest has no variables for one project: its set-up file copies them from the project's globals.
+  const isReached = setupFiles.some((path) => JEST_SETUP_FILE.test(path));
+  const isRoot = Boolean((first as JestConfig).globalSetup);
+  return { id, isRoot, ...isReached && { workerEnv: globals } };
+}
+
+interface SetUp {
+  readonly project: Project;
+  readonly servers: Descriptors;
+}
+
+interface State {
+  setUps: SetUp[];
+  /** Takes the variables of all set-ups back. */
+  restores: (() => void)[];
+}
+
+/** A runner may load this module once for each project. */
+const STATE: unique symbol = Symbol.for("groundwork.testing.projects") as never;
+const state: State = (globalThis as { [STATE]?: State })[STATE] ??= { setUps: [], restores: [] };
+
+/** @throws {TestServiceError} If a worker could not tell these services from those of an earlier set-up. */
+export function refuseOverlap(project: Project, names: readonly string[]): void {
+  const isToldApart = ({ isRoot, workerEnv }: Project): boolean => isRoot || Boolean(workerEnv);
+  for (const other of state.setUps) {
+    const name = names.find((name) => name in other.servers);
+    const isOtherProject = other.project.id !== project.id || project.isRoot;
+    if (name === undefined) continue;
+    if (isOtherProject && isToldApart(project) && isToldApart(other.project)) continue;
+    throw new TestServiceError(
+      "failed",
+      `Cannot start ${name}: another globalSetup() of this run has started it, and tests could ` +
+        "not tell the two apart. Use one set-up for each project of Vitest or Jest; in Jest, " +
+        'each also needs "@groundwork/std/testing/jest" in its setupFiles',
+    );
+  }
+}
+
+/** Makes services known to the workers of a project, and returns the function that undoes it. */
+export function publish(project: Project, servers: Descriptors): () => void {
+  const setUp = { project, servers };
+  state.setUps.push(setUp);
+  setVariables();
+  return () => {
+    state.setUps = state.setUps.filter((other) => other !== setUp);
+    setVariables();
+  };
+}
+
+function setVariables(): void {
+  for (const restore of state.restores.splice(0).reverse()) restore();
+  if (state.setUps.length === 0) return;
+  const common: Descriptors = {};
+  const own = new Map<Env, Descriptors>();
+  for (const setUp of state.setUps) {
+    const { project: { isRoot, workerEnv }, servers } = setUp;
+    if (workerEnv) own.set(workerEnv, { ...servers, ...own.get(workerEnv) });
+    // A project without a set-up gets no service of which several projects have their own.
+    const isOnly = (name: string): boolean =>
+      state.setUps.every((other) => other === setUp || !(name in other.servers));
+    const offered = Object.entries(servers).filter(([name]) => isRoot || isOnly(name));
+    Object.assign(common, Object.fromEntries(offered));
+  }
+  // Those of an enclosing `groundwork run` stay in reach.
+  override(process.env, envOf({ ...readShared(), ...common }));
+  for (const [env, servers] of own) {
+    override(env, { ...variablesOf(servers), ...env, [PROJECT_VARIABLE]: JSON.stringify(servers) });
+  }
+}
+
+function override(target: Env, values: Env): void {
+  const before = Object.keys(values).map((name) => [name, target[name]] as const);
+  Object.assign(target, values);
+  state.restores.push(() => {
+    for (const [name, value] of before) {
+      if (value === undefined) delete target[name];
+      else target[name] = value;
+    }
+  });
+}
