@@ -1,3 +1,4 @@
+import { createHash } from "node:crypto";
 import { systemClock, type Timer } from "../time.ts";
 import { loadCertificates, type TlsFiles } from "./server_tls.ts";
 
@@ -30,11 +31,10 @@ export class CertificateWatch {
   hasChanged(): boolean {
     const { certFile, keyFile } = this.#files;
     try {
-      // Links are followed: renewals often switch one.
-      const version = [certFile, keyFile].map((file) => {
-        const info = Deno.statSync(file);
-        return `${info.dev}:${info.ino}:${info.size}:${info.mtime?.getTime()}`;
-      }).join(" ");
+      // By contents: size and time miss a file that is overwritten within one step of the clock.
+      const hash = createHash("sha256");
+      for (const file of [certFile, keyFile]) hash.update(Deno.readFileSync(file));
+      const version = hash.digest("hex");
       if (version === this.#version) return false;
       const expiry = new Date(loadCertificates(this.#files)[0]!.leaf.validTo);
       this.#version = version;

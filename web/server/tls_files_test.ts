@@ -15,8 +15,11 @@ Deno.test({
     const folder = await Deno.makeTempDir();
     const files = { certFile: join(folder, "cert.pem"), keyFile: join(folder, "key.pem") };
     const write = async (cert: string, key: string) => {
-      await Deno.writeTextFile(files.certFile, cert);
-      await Deno.writeTextFile(files.keyFile, key);
+      // Size and time stay the same, as when files are overwritten within one step of the clock.
+      for (const [path, text] of [[files.certFile, cert], [files.keyFile, key]]) {
+        await Deno.writeTextFile(path, text.padEnd(8_000, "\n"));
+        Deno.utimeSync(path, 1_000, 1_000);
+      }
     };
     await write(first.cert, first.key);
     const entries: LogEntry[] = [];

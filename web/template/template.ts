@@ -13,6 +13,8 @@ import {
   truthy,
 } from "../../_internal/options.ts";
 import { absolutePath } from "../../_internal/platform.ts";
+import { crc32c } from "../../_internal/bytes/crc32c.ts";
+import { systemClock } from "../../_internal/time.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { compile, type Environment, type RunLimits } from "./_compile.ts";
 import { TemplateError, type TemplateErrorCode } from "./_error.ts";
@@ -312,11 +314,21 @@ export class TemplateSet {
   }
 }
 
+/** The coarsest step of a file's time, which is FAT's. */
+const TIME_STEP_MS = 2_000;
+
 interface Folder {
   root: string;
   extensions: readonly string[];
   /** The identity of the content that was read, by name. */
   versions: Map<string, string>;
+}
+
+/** Identifies a file's contents. A recent one may change again within the same step of its time. */
+function versionOf(path: string, { ino, size, mtime }: Deno.FileInfo): string {
+  const mtimeMs = mtime?.getTime() ?? Infinity;
+  const isRecent = systemClock.now() - mtimeMs < TIME_STEP_MS;
+  return `${ino}:${size}:${mtimeMs}:${isRecent ? crc32c(Deno.readFileSync(path)) : ""}`;
 }
 
 function readVersions({ root, extensions }: Folder): Map<string, string> {
@@ -337,7 +349,7 @@ function readVersions({ root, extensions }: Folder): Map<string, string> {
         );
       }
       const info = Deno.statSync(join(root, path));
-      if (info.isFile) versions.set(path, `${info.ino}:${info.size}:${info.mtime?.getTime()}`);
+      if (info.isFile) versions.set(path, versionOf(join(root, path), info));
     }
   }
   return versions;

@@ -431,6 +431,13 @@ Deno.test("`loadTemplates()` reads a folder, and again when it changes", () => {
     assertEquals(live.render("pages/a.html"), "mended");
     write("b.html", "new");
     assertEquals(live.render("b.html"), "new");
+    // Overwritten with the same size within one step of the file's time.
+    const time = new Date(Date.now() + 600_000);
+    for (const text of ["one", "two"]) {
+      write("b.html", text);
+      Deno.utimeSync(join(folder, "b.html"), time, time);
+      assertEquals(live.render("b.html"), text);
+    }
     Deno.removeSync(join(folder, "b.html"));
     assertThrows(() => live.render("b.html"), TemplateError, 'there is no template "b.html"');
   } finally {
