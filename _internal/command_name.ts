@@ -38,10 +38,14 @@ export function commandName(module: string, subcommand?: string): string {
     const rest = isTyped ? invocation.word : words.replace(/^cloud ?/, "");
     return `${invocation.program} ${rest}`.trimEnd();
   }
-  const task = TASKS.includes(subcommand ?? "")
-    ? subcommand!
-    : words.replace(/^(?:container|brokers?|logs|ml|parser|sharded|tsdb)$/, "groundwork $&");
-  const folder = module.replace(/^container$/, "cloud/$&").replace(/^(?:logs|ml|tsdb)$/, "kv/$&")
+  const task = TASKS.includes(subcommand ?? "") ? subcommand! : words.replace(
+    /^(?:container|brokers?|logs|ml|parser|platform|sharded|tsdb)$/,
+    "groundwork $&",
+  );
+  const folder = module.replace(/^(?:container|platform)$/, "cloud/$&").replace(
+    /^(?:logs|ml|tsdb)$/,
+    "kv/$&",
+  )
     .replace(/^sharded$/, "raft/$&")
     .replace(/^broker$/, "rpc/$&").replace(/^brokers$/, "raft/broker");
   const launcher = launcherOf(`${folder}/cli`, task);

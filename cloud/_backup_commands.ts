@@ -1,11 +1,13 @@
 /** `backup` and `restore`. */
 import { format as formatBytes } from "@std/fmt/bytes";
-import { join } from "@std/path";
-import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "@std/path";
+import { printable } from "../_internal/command_line.ts";
+import { holdAsReader } from "../_internal/disk/lock_file.ts";
 import { replaceFile } from "../_internal/platform.ts";
 import { PORTS_FILE } from "./ports.ts";
-import { BackupError, restoreBackup, type RestoreReport } from "./backup.ts";
-import { CATALOG, type CatalogEntry } from "./_catalog.ts";
+import { BackupError, createBackup, restoreBackup, type RestoreReport } from "./backup.ts";
+import { describeLeftOut, holdStore, keptIn, leftOutOf, PLAIN_FOLDERS } from "./_backup_scope.ts";
+import { copyFolder, copyIfThere, linkOrCopy } from "./_copy.ts";
 import { loadServices, type ServiceSettings } from "./load_services.ts";
 import { ask, findRunning, FolderLock, LOCK_FILE } from "./_running.ts";
 import { Stack, StackError } from "./stack.ts";
@@ -16,11 +18,6 @@ const UNTOUCHED: Readonly<Record<string, ServiceSettings>> = {
   prometheus: { retentionDays: Infinity, scrapeStack: false },
   logs: { retentionDays: Infinity, retentionBytes: Infinity, shipStack: false },
 };
-
-/** Returns the services that have a folder. Starting another would use up its first start. */
-function keptIn(dataDir: string): CatalogEntry[] {
-  return CATALOG.filter(({ name }) => existsSync(join(dataDir, name)));
-}
 
 /** The services that keep something, on ports and with a password that nobody knows. */
 async function quietStack(dataDir: string): Promise<Stack> {
@@ -69,14 +66,59 @@ export function backup(dataDir = DEFAULT_DATA, file: string): Promise<number> {
       const response = await ask(running, "GET", "/backup").catch((error) => {
         throw new BackupError(error.message, { cause: error });
       });
-      return await save(response.body!, file);
+      return await save(response.body!, file) + warnings(dataDir, leftOutOf(dataDir), file);
     }
     if (!await isFolder(dataDir)) throw new BackupError(`There is no folder ${dataDir}`);
     if (!await holdsStack(dataDir)) {
       throw new BackupError(`There is no stack's data in ${dataDir}; name its folder with --data`);
     }
-    return await withQuietStack(dataDir, async (stack) => await save(await stack.backup(), file));
+    const leftOut = leftOutOf(dataDir);
+    return await saveStopped(dataDir, leftOut, file) + warnings(dataDir, leftOut, file);
   });
+}
+
+/** Services write as they open their data, so they get a copy: the folder may be another user's. */
+async function saveStopped(dataDir: string, leftOut: string[], file: string): Promise<string> {
+  const place = { prefix: ".backup-", ...file !== "-" && { dir: dirname(resolve(file)) } };
+  const copy = await Deno.makeTempDir(place).catch((error) => {
+    throw new BackupError(`Cannot write ${file}: ${error.message}`, { cause: error });
+  });
+  try {
+    await copyStopped(dataDir, copy);
+    return await withQuietStack(
+      copy,
+      async ({ services }) => await save(await createBackup(services, copy, leftOut), file),
+    );
+  } catch (error) {
+    if (error instanceof Error) error.message = error.message.replaceAll(copy, resolve(dataDir));
+    throw error;
+  } finally {
+    await Deno.remove(copy, { recursive: true });
+  }
+}
+
+async function copyStopped(dataDir: string, copy: string): Promise<void> {
+  const lock = holdAsReader(join(dataDir, LOCK_FILE));
+  if (lock === undefined) throw new BackupError(`Another stack has just taken ${dataDir}`);
+  try {
+    for (const { name } of keptIn(dataDir)) {
+      using _store = holdStore(dataDir, name);
+      await Deno.mkdir(join(copy, name));
+      const copyFile = PLAIN_FOLDERS.includes(name) ? linkOrCopy : copyIfThere;
+      await copyFolder(join(dataDir, name), join(copy, name), undefined, copyFile);
+    }
+  } catch (error) {
+    if (error instanceof BackupError) throw error;
+    throw new BackupError(`Cannot copy ${dataDir}: ${(error as Error).message}`, { cause: error });
+  } finally {
+    lock.release();
+  }
+}
+
+/** Lines that name what an archive lacks, other than the archive itself. */
+function warnings(dataDir: string, leftOut: readonly string[], file: string): string {
+  return leftOut.filter((name) => resolve(dataDir, name) !== resolve(file))
+    .map((name) => `\n${describeLeftOut(dataDir, name)}`).join("");
 }
 
 async function isFolder(path: string): Promise<boolean> {
@@ -133,9 +175,12 @@ export function restore(dataDir = DEFAULT_DATA, file: string): Promise<number> {
         });
       }
     });
-    const { services, files, sizeBytes, createdAt } = restored;
+    const { services, files, sizeBytes, createdAt, leftOut = [] } = restored;
     return `Restored ${services.join(", ")} to ${dataDir}: ${files} files, ` +
-      `${formatBytes(sizeBytes, { binary: true })}, as of ${createdAt.toISOString()}; all checked`;
+      `${formatBytes(sizeBytes, { binary: true })}, as of ${createdAt.toISOString()}; all checked` +
+      (leftOut.length === 0
+        ? ""
+        : `\nNot in the backup, and so not restored: ${printable(leftOut.join(", "))}`);
   });
 }
 

@@ -80,6 +80,37 @@ export const GIT = {
   },
 } as const satisfies ServiceOutline;
 
+export const ETCD = {
+  name: "raft",
+  title: "etcd",
+  description: "A replicated key-value store on three nodes, with etcd's API.",
+  memoryShare: 1,
+  keepsData: true,
+  page: {
+    path: "/raft",
+    title: "etcd",
+    icon:
+      "M9.500 6a2.500 2.500 0 1 0 5 0a2.500 2.500 0 1 0-5 0M3 18a2.500 2.500 0 1 0 5 0a2.500 2.500 0 1 0-5 0M16 18a2.500 2.500 0 1 0 5 0a2.500 2.500 0 1 0-5 0M10.700 8.400l-4 7.200M13.300 8.400l4 7.200M8 18h8",
+  },
+} as const satisfies ServiceOutline;
+
+export const PROMETHEUS = {
+  name: "prometheus",
+  title: "Prometheus",
+  description: "A time-series database with PromQL, which holds the stack's own metrics.",
+  memoryShare: 1,
+  keepsData: true,
+  page: { path: "/prometheus", title: "Prometheus", icon: "M4 4v16h16M7 15l4-5 3 3 6-7" },
+} as const satisfies ServiceOutline;
+
+export const LOGS = {
+  name: "logs",
+  title: "Logs",
+  description: "Search and tail over the logs of the stack and of your servers.",
+  keepsData: true,
+  page: { path: "/logs", title: "Logs", icon: "M4 6h2M9 6h11M4 12h2M9 12h8M4 18h2M9 18h10" },
+} as const satisfies ServiceOutline;
+
 export const SEARCH = {
   name: "search",
   title: "Search",
@@ -280,6 +311,7 @@ export const CATALOG: readonly CatalogEntry[] = [
     module: new URL("./raft_service.ts", import.meta.url),
     factory: "raftService",
     portOption: "etcd-port",
+    thread: { outline: ETCD },
   },
   {
     name: "sharded",
@@ -299,6 +331,7 @@ export const CATALOG: readonly CatalogEntry[] = [
     factory: "prometheusService",
     portOption: "prometheus-port",
     settings: ["config", "retentionDays", "scrapeStack"],
+    thread: { outline: PROMETHEUS },
   },
   {
     name: "logs",
@@ -307,6 +340,7 @@ export const CATALOG: readonly CatalogEntry[] = [
     factory: "logsService",
     portOption: "logs-port",
     settings: ["retentionDays", "retentionBytes", "shipStack"],
+    thread: { outline: LOGS },
   },
   {
     name: "search",

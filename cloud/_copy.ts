@@ -12,6 +12,7 @@ export async function copyFolder(
   from: string,
   to: string,
   includes: EntryFilter = () => true,
+  copyFile: (from: string, to: string) => Promise<void> = linkOrCopy,
 ): Promise<void> {
   const folders = [""];
   for (let path = folders.pop(); path !== undefined; path = folders.pop()) {
@@ -24,7 +25,7 @@ export async function copyFolder(
       } else if (entry.isSymlink) {
         await Deno.symlink(await Deno.readLink(join(from, inner)), join(to, inner));
       } else if (entry.isFile) {
-        await linkOrCopy(join(from, inner), join(to, inner));
+        await copyFile(join(from, inner), join(to, inner));
       }
     }
   }
@@ -46,10 +47,15 @@ export async function linkOrCopy(from: string, to: string): Promise<void> {
   } catch (error) {
     const { NotFound, AlreadyExists } = Deno.errors;
     if (error instanceof NotFound || error instanceof AlreadyExists) return;
-    try {
-      await Deno.copyFile(from, to);
-    } catch (failed) {
-      if (!(failed instanceof NotFound)) throw failed;
-    }
+    await copyIfThere(from, to);
+  }
+}
+
+/** Copies a file, unless it is gone. */
+export async function copyIfThere(from: string, to: string): Promise<void> {
+  try {
+    await Deno.copyFile(from, to);
+  } catch (error) {
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
   }
 }

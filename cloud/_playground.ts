@@ -80,7 +80,7 @@ export function describeJson(text: string): JsonReport {
   const begin = systemClock.monotonic();
   let value: unknown;
   try {
-    value = parse(text);
+    value = parse(text, { numbers: "source" });
   } catch (error) {
     if (!(error instanceof JsonSyntaxError)) throw error;
     const { line, column, offset } = error;

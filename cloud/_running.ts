@@ -67,6 +67,11 @@ export class FolderLock implements Disposable {
     return undefined;
   }
 
+  /** Whether the folder or its lock file has been deleted or replaced. */
+  get isLost(): boolean {
+    return this.#lock.isLost?.() ?? false;
+  }
+
   /** Tells other commands how to reach the stack. */
   publish(info: RunningInfo): void {
     replaceContents(this.#infoPath, JSON.stringify(info));
@@ -74,7 +79,7 @@ export class FolderLock implements Disposable {
 
   [Symbol.dispose](): void {
     try {
-      Deno.removeSync(this.#infoPath);
+      if (!this.isLost) Deno.removeSync(this.#infoPath);
     } catch {
       // It was never published.
     }

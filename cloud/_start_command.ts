@@ -1,17 +1,19 @@
 /** `start`: a stack in the foreground, from its first line to "Stopped.". */
 import { join, resolve } from "@std/path";
-import { existsSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { UsageError } from "../_internal/command_line.ts";
 import { decodeText } from "../_internal/text_file.ts";
 import { isWindows, onStopSignal } from "../_internal/platform.ts";
 import { systemClock } from "../_internal/time.ts";
 import { createBackup } from "./backup.ts";
-import { CATALOG } from "./_catalog.ts";
+import { holdStore, keptIn, leftOutOf } from "./_backup_scope.ts";
+import { REDIS } from "./_catalog.ts";
+import { removePassword } from "./_redis_config.ts";
 import { copyFolder } from "./_copy.ts";
 import { loadServices } from "./load_services.ts";
 import { formatLogEntry, Log } from "./log.ts";
 import { openSink } from "./_log_sink.ts";
-import { ControlServer, findRunning, FolderLock } from "./_running.ts";
+import { ControlServer, findRunning, FolderLock, LOCK_FILE } from "./_running.ts";
 import { selectServices } from "./_selection.ts";
 import type { Service } from "./service.ts";
 import { formatServices } from "./_services_table.ts";
@@ -22,6 +24,7 @@ import type { StartArguments } from "./_start_arguments.ts";
 const PASSWORD_VARIABLE = "GROUNDWORK_PASSWORD";
 const LOG_FILE = "stack.log";
 const TABLE_COLUMNS = 80;
+const LOCK_CHECK_MS = 500;
 /** Ends the process when somebody insists. */
 const FORCED_EXIT = 130;
 
@@ -95,13 +98,18 @@ function isExposed(dataDir: string, services: readonly Service[]): boolean {
     services.some(({ name }) => isOpen(join(dataDir, name)));
 }
 
-/** A backup holds the whole data folder: services that were not started are copied as they lie. */
+/** A backup also holds the services that were not started: they are copied as they lie. */
 function backUpFolder(services: readonly Service[], dataDir: string): ReturnType<Stack["backup"]> {
-  const resting = CATALOG
+  const resting = keptIn(dataDir)
     .filter(({ name }) => !services.some((service) => service.name === name))
-    .filter(({ name }) => existsSync(join(dataDir, name)))
-    .map(({ name }) => ({ name, backup: (to: string) => copyFolder(join(dataDir, name), to) }));
-  return createBackup([...services, ...resting], dataDir);
+    .map(({ name }) => ({ name, backup: (to: string) => copyResting(dataDir, name, to) }));
+  return createBackup([...services, ...resting], dataDir, leftOutOf(dataDir));
+}
+
+async function copyResting(dataDir: string, name: string, to: string): Promise<void> {
+  using _store = holdStore(dataDir, name);
+  await copyFolder(join(dataDir, name), to);
+  if (name === REDIS.name) removePassword(to);
 }
 
 function describeRunning(dataDir: string): string {
@@ -185,7 +193,17 @@ export async function start(options: StartArguments): Promise<number> {
       console.log(formatServices([...services].reverse(), { columns: TABLE_COLUMNS }));
       console.log(`Data is kept in ${dataDir}. Ctrl-C stops everything.`);
     }
+    // Without its lock file, `stop` would not find the stack, and a second one could start.
+    const watch = systemClock.every(LOCK_CHECK_MS, () => {
+      if (!lock.isLost) return;
+      watch.cancel();
+      const message = `The stack stops: ${join(dataDir, LOCK_FILE)} was deleted or replaced`;
+      journal.write({ level: "error", service: "stack", message });
+      log(message);
+      end(1);
+    });
     const code = await ended;
+    watch.cancel();
     say("Stopping …");
     await stack.stop();
     await control[Symbol.asyncDispose]();

@@ -8,6 +8,10 @@ import type { LogLevel } from "./log.ts";
 export interface SupervisorHost {
   /** Starts a service that has failed; what it holds is gone. */
   start(service: Service): Promise<void>;
+  /** Stops a service, with the stack's deadline. */
+  stop(service: Service): Promise<void>;
+  /** The service's folder, and whether that is there. */
+  folderOf(service: Service): { path: string; exists: boolean };
   report(level: LogLevel, service: string, message: string): void;
   /** Whether what services keep finds no room. */
   isDiskFull(): boolean;
@@ -36,6 +40,8 @@ interface Watched {
   startedAtMs: number;
   nextCheckMs: number;
   isBusy: boolean;
+  /** Whether it has a folder, or has lost the one that it had. */
+  folder: "none" | "present" | "lost";
   /** Figures that count what was refused, when they were last looked at. */
   refused: Record<string, number>;
   quietUntilMs: Record<string, number>;
@@ -57,6 +63,7 @@ export class Supervisor {
       startedAtMs: systemClock.monotonic(),
       nextCheckMs: 0,
       isBusy: false,
+      folder: "none",
       refused: {},
       quietUntilMs: {},
     }));
@@ -64,6 +71,7 @@ export class Supervisor {
 
   /** Begins to watch. The timer keeps no process alive. */
   start(): void {
+    for (const watched of this.#watched) this.#lookAtFolder(watched);
     this.#timer = systemClock.every(WATCH_MS, () => this.#tick()).unref();
   }
 
@@ -97,14 +105,38 @@ export class Supervisor {
   #tick(): void {
     const nowMs = systemClock.monotonic();
     for (const watched of this.#watched) {
-      if (watched.isBusy) continue;
+      if (watched.isBusy || !this.#lookAtFolder(watched)) continue;
       const { state } = watched.service;
-      if (state === "failed") this.#handleFailure(watched, nowMs);
-      else if (state === "running" && nowMs >= watched.nextCheckMs) {
+      if (state === "failed" || watched.restartAtMs !== undefined) {
+        this.#handleFailure(watched, nowMs);
+      } else if (state === "running" && nowMs >= watched.nextCheckMs) {
         watched.nextCheckMs = nowMs + CHECK_MS;
         this.#run(watched, () => this.#check(watched));
       }
     }
+  }
+
+  /**
+   * Stops a service whose folder has vanished, and starts it only when that is back: it would otherwise
+   * acknowledge writes that nobody keeps, or begin afresh. Returns whether the usual watch goes on.
+   */
+  #lookAtFolder(watched: Watched): boolean {
+    const { service, folder } = watched;
+    if (service.backup === undefined) return true;
+    const { path, exists } = this.#host.folderOf(service);
+    if (folder === "lost") {
+      if (!exists) return false;
+      watched.folder = "present";
+      watched.restartAtMs = 0;
+      return true;
+    }
+    if (exists) watched.folder = "present";
+    if (exists || folder === "none") return true;
+    watched.folder = "lost";
+    watched.problem = `its folder ${path} was deleted; put it back, or restart the stack`;
+    this.#host.report("error", service.name, `It is stopped: ${watched.problem}`);
+    this.#run(watched, () => this.#host.stop(service));
+    return false;
   }
 
   #handleFailure(watched: Watched, nowMs: number): void {

@@ -38,6 +38,8 @@ export interface RestoreReport {
   readonly sizeBytes: number;
   /** When the backup was taken. */
   readonly createdAt: Date;
+  /** The entries of the data folder that the backup did not take, such as `platform`. */
+  readonly leftOut?: readonly string[];
 }
 
 /**
@@ -46,11 +48,13 @@ export interface RestoreReport {
  *
  * What has to be copied is gathered in the data folder first, which needs room for the databases.
  *
+ * @param leftOut Entries of the data folder that the caller knows to be missing, for the manifest.
  * @throws {BackupError} If a service cannot be copied.
  */
 export async function createBackup(
   services: readonly Pick<Service, "name" | "backup">[],
   dataDir: string,
+  leftOut: readonly string[] = [],
 ): Promise<ReadableStream<Uint8Array<ArrayBuffer>>> {
   await removeLeftovers(dataDir);
   const folder = await Deno.makeTempDir({ dir: dataDir, prefix: GATHERED });
@@ -72,7 +76,12 @@ export async function createBackup(
     await Deno.remove(folder, { recursive: true });
     throw error;
   }
-  const manifest = { format: FORMAT, createdAt, services: kept.map(({ name }) => name) };
+  const manifest = {
+    format: FORMAT,
+    createdAt,
+    services: kept.map(({ name }) => name),
+    ...leftOut.length > 0 && { leftOut },
+  };
   return ReadableStream.from(archive(folder, `${JSON.stringify(manifest, null, 2)}\n`, createdAt));
 }
 
@@ -205,7 +214,7 @@ async function inflated(source: ReadableStream<Uint8Array>): Promise<ReadableStr
 async function extract(reader: TarReader, dataDir: string): Promise<RestoreReport> {
   const first = await reader.next();
   if (first?.path !== MANIFEST) throw new BackupError("Cannot restore: it is not a stack's backup");
-  const { format, createdAt, services } = readManifest(await readText(reader));
+  const { format, createdAt, ...contents } = readManifest(await readText(reader));
   if (format > FORMAT) {
     throw new BackupError(`Cannot restore: a newer version has made it (format ${format})`);
   }
@@ -248,7 +257,7 @@ async function extract(reader: TarReader, dataDir: string): Promise<RestoreRepor
   if (expected === undefined) throw new BackupError("Cannot restore: the archive is cut off");
   if (found !== expected) throw new BackupError("Cannot restore: files differ from their sums");
   for (const { path, target } of links) await Deno.symlink(target, path);
-  return { services, files: sums.size, sizeBytes, createdAt: new Date(createdAt) };
+  return { ...contents, files: sums.size, sizeBytes, createdAt: new Date(createdAt) };
 }
 
 async function readText(reader: TarReader): Promise<string> {
@@ -262,11 +271,17 @@ async function readText(reader: TarReader): Promise<string> {
   return await new Blob(chunks).text();
 }
 
-function readManifest(text: string): { format: number; createdAt: string; services: string[] } {
+interface Manifest extends Pick<RestoreReport, "services" | "leftOut"> {
+  readonly format: number;
+  readonly createdAt: string;
+}
+
+function readManifest(text: string): Manifest {
   try {
-    const { format, createdAt, services } = JSON.parse(text);
+    const { format, createdAt, services, leftOut } = JSON.parse(text);
     if (Number.isInteger(format) && typeof createdAt === "string" && Array.isArray(services)) {
-      return { format, createdAt, services: services.map(String) };
+      const missing = Array.isArray(leftOut) && { leftOut: leftOut.map(String) };
+      return { format, createdAt, services: services.map(String), ...missing };
     }
   } catch {
     // Said below.

@@ -33,7 +33,7 @@ Commands:
   status                  What runs where, and whether it works.
   stop                    Shut the running stack down gracefully.
   logs [--follow]         What its log says, the last lines first.
-  backup <file>           Copy everything into a tar archive, while it runs or not.
+  backup <file>           Copy the services' data into a tar archive, while it runs or not.
   restore <file>          Fill a new data folder from such an archive, and check it.
   install --print         Print a systemd unit and a Dockerfile.
   crawl <url>             Put a web site into a search index, or bring it up to date.

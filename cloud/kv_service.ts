@@ -1,9 +1,9 @@
 import { join, resolve } from "@std/path";
 import { checkOptions } from "../_internal/options.ts";
-import { CorruptionError, Database, DatabaseLockedError, ReadOnlyError } from "../kv/mod.ts";
+import { Database, DatabaseLockedError } from "../kv/mod.ts";
 import { kvPage } from "./console/kv.ts";
 import { ManagedService } from "./_managed_service.ts";
-import { shellCommand } from "./_program.ts";
+import { logOf } from "./_service_log.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "./service.ts";
 
 /** Options of {@linkcode kvService}. */
@@ -44,17 +44,12 @@ class KvService extends ManagedService {
     let db: Database;
     try {
       const { memoryBytes, isMemoryChosen } = context;
-      db = await Database.open(path, isMemoryChosen && memoryBytes ? { memoryBytes } : {});
+      const log = logOf(context, this.name);
+      db = await Database.open(path, { log, ...isMemoryChosen && memoryBytes && { memoryBytes } });
     } catch (error) {
       if (error instanceof DatabaseLockedError) {
         const holder = error.pid === undefined ? "another process" : `process ${error.pid}`;
         throw new Error(`${holder} has ${path} open; stop it, or choose another folder`, {
-          cause: error,
-        });
-      }
-      if (error instanceof CorruptionError) {
-        const repair = shellCommand("kv", "--db", path, "repair");
-        throw new Error(`${error.message}; "${repair}" keeps the rest`, {
           cause: error,
         });
       }
@@ -77,16 +72,12 @@ class KvService extends ManagedService {
   /** After a failed sync the store takes no writes until it is opened again, which the stack does. */
   async check(): Promise<void> {
     const open = this.#open;
-    if (open === undefined) return;
-    try {
-      await open.db.write([]);
-    } catch (error) {
-      if (!(error instanceof ReadOnlyError) || this.#open !== open) throw error;
-      this.#open = undefined;
-      await open.db.close().catch(() => {});
-      this.ended();
-      throw error;
-    }
+    const failure = open?.db.failure;
+    if (open === undefined || failure === undefined) return;
+    this.#open = undefined;
+    await open.db.close().catch(() => {});
+    this.ended();
+    throw failure;
   }
 
   stats(): Record<string, number> {

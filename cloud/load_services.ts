@@ -63,8 +63,8 @@ const RULES = {
 
 /**
  * Loads the named services and no others, in the order in which a stack starts them. The console is
- * added for a service that has no port of its own. PostgreSQL, Redis, Git, search, the broker, the crawler and the playground
- * each get a thread, unless there is only one service.
+ * added for a service that has no port of its own. Each database server, Git, the crawler and the playground
+ * get a thread, unless there is only one service.
  *
  * @example
  * ```ts

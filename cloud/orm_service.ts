@@ -1,4 +1,6 @@
 import { join, resolve } from "@std/path";
+import { statSync } from "node:fs";
+import { Inventory, type Loss } from "../_internal/disk/inventory.ts";
 import { makePrivateFolder } from "../_internal/disk/private_files.ts";
 import { checkOptions } from "../_internal/options.ts";
 import { type Column, type Database, integer, sql, sqlite, table, text } from "../orm/mod.ts";
@@ -71,10 +73,17 @@ class OrmService extends ManagedService {
     await runFirstStart({ folder, init, extension: ".sql", fill: runScripts, log: context.log });
     makePrivateFolder(folder);
     const path = join(folder, FILE_NAME);
+    const inventory = openInventory(folder);
+    using _closed = { [Symbol.dispose]: () => inventory.close() };
     // In a thread of its own: the page of a large table must not stop the other services.
     const db = sqlite(path, { workers: 1 });
     try {
       if (samples) await fill(db);
+      // SQLite notices a file that is cut short when it first reads it.
+      await db.query(sql`SELECT 1 FROM sqlite_master LIMIT 1`).catch((cause) => {
+        throw new Error(`Cannot read ${path}: ${cause.message}; restore a backup`, { cause });
+      });
+      if (statSync(path, { throwIfNoEntry: false })?.size) inventory.synced(FILE_NAME, 1);
     } catch (error) {
       await db.close();
       throw error;
@@ -111,6 +120,16 @@ class OrmService extends ManagedService {
     this.#open = undefined;
     await open?.db.close();
   }
+}
+
+/** SQLite takes a missing or empty file for a new database. Other programs may change its size. */
+function openInventory(folder: string): Inventory {
+  const refuse = ({ path, foundBytes }: Loss): Error =>
+    new Error(
+      `${path} is ${foundBytes === undefined ? "missing" : "empty"}; restore a backup, ` +
+        `or remove ${folder} to begin with a new database`,
+    );
+  return Inventory.open({ folder, lock: { release() {} }, refuse });
 }
 
 async function runScripts(folder: string, scripts: readonly Script[]): Promise<void> {

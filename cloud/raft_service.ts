@@ -14,6 +14,7 @@ import type { HttpServer, RouteHandler } from "../web/mod.ts";
 import { http2 } from "../web/http2/mod.ts";
 import { Access } from "./access.ts";
 import { MessageCounts, type OpenRaft, raftPage } from "./console/raft.ts";
+import { ETCD } from "./_catalog.ts";
 import { httpStats, listenHttp, urlOf } from "./_listen.ts";
 import { ManagedService } from "./_managed_service.ts";
 import { serviceApp } from "./service_app.ts";
@@ -44,10 +45,10 @@ export function raftService(options: RaftServiceOptions = {}): Service {
 }
 
 class RaftService extends ManagedService {
-  readonly name = "raft";
-  readonly title = "etcd";
-  readonly description = "A replicated key-value store on three nodes, with etcd's API.";
-  readonly memoryShare = 1;
+  readonly name = ETCD.name;
+  readonly title = ETCD.title;
+  readonly description = ETCD.description;
+  readonly memoryShare = ETCD.memoryShare;
   readonly page: ConsolePage = raftPage(() => this.#open);
   readonly #port: number | undefined;
   #open: OpenRaft | undefined;

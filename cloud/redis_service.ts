@@ -12,6 +12,7 @@ import { ManagedService } from "./_managed_service.ts";
 import { PortMemory, portProblemOf } from "./ports.ts";
 import { type OpenRedis, OwnUse, RedisSession } from "./_redis_session.ts";
 import { runFirstStart } from "./_first_start.ts";
+import { CONFIG_FILE, configOf, removePassword } from "./_redis_config.ts";
 import { fillRedis } from "./_redis_setup.ts";
 import { reportCommands } from "./_traffic.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "./service.ts";
@@ -25,8 +26,6 @@ export interface RedisServiceOptions {
 }
 
 const DEFAULT_PORT = 6379;
-/** What CONFIG REWRITE writes, and the next start reads. */
-const CONFIG_FILE = "redis.conf";
 const APPEND_FILE = "appendonly.aof";
 const APPEND_FOLDER = "appendonlydir";
 const SNAPSHOT_FILE = "dump.rdb";
@@ -80,7 +79,7 @@ class RedisService extends ManagedService {
     });
     makePrivateFolder(dir);
     const configFile = join(dir, CONFIG_FILE);
-    const config = await configOf(configFile, context);
+    const config = configOf(dir, context);
     const ports = context.ports ?? new PortMemory(dataDir, log);
     const server = this.#server = await ports.claim(
       { name: this.name, port: this.#port, defaultPort: DEFAULT_PORT, option: "--redis-port" },
@@ -192,6 +191,7 @@ class RedisService extends ManagedService {
       `file ${base} seq 1 type b\nfile ${increments} seq 1 type i\n`,
     );
     await linkOrCopy(join(this.#folder, CONFIG_FILE), join(folder, CONFIG_FILE));
+    removePassword(folder);
   }
 
   async #takeSnapshot(): Promise<void> {
@@ -215,31 +215,4 @@ class RedisService extends ManagedService {
     this.#forget();
     await server?.close();
   }
-}
-
-/**
- * What the server is configured with: the stack's defaults, what CONFIG REWRITE has kept, and what the
- * stack was told, in this order, as the last line of a name counts.
- */
-async function configOf(path: string, context: ServiceContext): Promise<string> {
-  const { memoryBytes, isMemoryChosen, access } = context;
-  const memory = memoryBytes === undefined ? [] : [`maxmemory ${memoryBytes}`];
-  let kept = "";
-  try {
-    kept = await Deno.readTextFile(path);
-  } catch (error) {
-    if (!(error instanceof Deno.errors.NotFound)) throw error;
-  }
-  return [
-    ...memory,
-    kept,
-    ...(isMemoryChosen ? memory : []),
-    requirePassword(access?.password ?? ""),
-  ].join("\n");
-}
-
-/** The line of redis.conf that asks for a password, in its UTF-8 bytes, as clients send it. */
-function requirePassword(password: string): string {
-  const bytes = new TextEncoder().encode(password);
-  return `requirepass "${bytes.toHex().replaceAll(/../g, "\\x$&")}"`;
 }

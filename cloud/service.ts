@@ -34,7 +34,7 @@
  *
  * @module
  */
-import type { Context, RouteHandler } from "../web/mod.ts";
+import type { Context, MetricSnapshot, RouteHandler } from "../web/mod.ts";
 import type { Access } from "./access.ts";
 import type { LogEntry } from "./log.ts";
 import type { RequestMetrics } from "./metrics.ts";
@@ -85,6 +85,8 @@ export interface ServiceContext {
   readonly followLog?: (follow: (entry: LogEntry) => void) => Disposable;
   /** Whether the stack can do its work. */
   readonly health?: () => HealthReport;
+  /** Collects the figures of `/metrics`, but for those whose `stats()` have a cost. */
+  readonly collectMetrics?: () => Promise<MetricSnapshot[]>;
   /** Memory that this service may fill with what it keeps, by its {@linkcode Service.memoryShare}. */
   readonly memoryBytes?: number;
   /** Whether somebody has chosen that memory, so that it overrides what the service has kept. */

@@ -3,9 +3,11 @@
  *
  * @module
  */
-import { resolve } from "@std/path";
+import { join, resolve } from "@std/path";
+import { existsSync } from "node:fs";
 import { checkOptions, either, numeric, type OptionRules } from "../_internal/options.ts";
 import { systemClock, type Timer } from "../_internal/time.ts";
+import type { Metrics } from "../web/mod.ts";
 import { Access } from "./access.ts";
 import { createBackup } from "./backup.ts";
 import { formatLogEntry, type Log, type LogEntry } from "./log.ts";
@@ -87,6 +89,8 @@ export class StackError extends Error {
   }
 }
 
+/** A URL, since Deno reads all that a literal `import()` leads to before the program starts. */
+const STACK_METRICS = new URL("./_stack_metrics.ts", import.meta.url);
 const EXTRA_STOP_MS = 1_000;
 const MAX_UNFOLLOWED = 1_000;
 const OPEN_WARNING =
@@ -130,6 +134,7 @@ export class Stack implements AsyncDisposable {
   readonly #followers = new Set<(entry: LogEntry) => void>();
   readonly #unfollowed: LogEntry[] = [];
   readonly #supervisor: Supervisor;
+  #ownMetrics: Metrics | undefined;
   #starting: Promise<void> | undefined;
   #stopping: Promise<void> | undefined;
 
@@ -179,11 +184,20 @@ export class Stack implements AsyncDisposable {
         return { [Symbol.dispose]: () => void this.#followers.delete(follow) };
       },
       health: () => this.health(),
+      collectMetrics: async () => {
+        const { stackMetrics } = await import(STACK_METRICS.href);
+        return await (this.#ownMetrics ??= stackMetrics(this.#context, "limits")).collect();
+      },
       isMemoryChosen: options.memoryBytes !== undefined,
       stopTimeoutMs: options.stopTimeoutMs ?? 5_000,
     };
     this.#supervisor = new Supervisor(this.services, {
       start: (service) => service.start(this.#contextOf(service)),
+      stop: (service) => this.#stopAll([service]),
+      folderOf: ({ name }) => ({
+        path: join(dataDir, name),
+        exists: existsSync(join(dataDir, name)),
+      }),
       report: (level, service, message) => {
         this.#write({ level, service, message });
         this.#tellOperator(`${service}: ${message}`);
@@ -210,7 +224,7 @@ export class Stack implements AsyncDisposable {
         this.#started.push(service);
       } catch (error) {
         this.#controller.abort();
-        await this.#stopStarted();
+        await this.#stopAll(this.#started);
         throw new StackError(service.name, error);
       }
     }
@@ -268,10 +282,11 @@ export class Stack implements AsyncDisposable {
     // A start in progress notices the signal and undoes itself.
     await this.#starting?.catch(() => {});
     await this.#supervisor.stop();
-    await this.#stopStarted();
+    await this.#stopAll(this.#started);
   }
 
-  async #stopStarted(): Promise<void> {
+  /** Stops services from the last to the first, and takes them out of the list. */
+  async #stopAll(services: Service[]): Promise<void> {
     const { stopTimeoutMs, log } = this.#context;
     const deadline = new AbortController();
     const timer = systemClock.after(
@@ -279,8 +294,8 @@ export class Stack implements AsyncDisposable {
       () => deadline.abort(new DOMException("The deadline has passed", "TimeoutError")),
     );
     try {
-      while (this.#started.length > 0) {
-        const service = this.#started.pop()!;
+      while (services.length > 0) {
+        const service = services.pop()!;
         try {
           await withGrace(service.stop(deadline.signal), deadline.signal);
         } catch (error) {

@@ -101,14 +101,36 @@ export function lockFile(path: string, options: LockOptions = {}): StorageLock |
 
 /**
  * Tells whether a lock file is held, without creating or changing it. It holds a free lock for a
- * moment, so whoever takes that lock should try more than once. Not for locks that exclude LevelDB.
+ * moment, so whoever takes that lock should try more than once.
  */
 export function isLocked(path: string): boolean {
-  if (!fs.existsSync(path)) return false;
-  using file = open(path, false);
-  if (!file?.tryLockSync(true)) return true;
-  file.unlockSync();
-  return false;
+  const lock = holdAsReader(path);
+  lock?.release();
+  return lock === undefined;
+}
+
+/**
+ * Keeps others from taking a lock, without creating or changing its file; undefined if it is held.
+ * A file that this process has locked is not opened, since closing it would release LevelDB's lock.
+ */
+export function holdAsReader(path: string): StorageLock | undefined {
+  const known = identify(path);
+  if (known !== undefined && held.has(known)) return undefined;
+  if (!fs.existsSync(path)) return { release() {} };
+  let file: Deno.FsFile | undefined;
+  try {
+    // On NFS an exclusive lock needs a file that is open for writing.
+    file = open(path, false);
+  } catch {
+    file = Deno.openSync(path);
+  }
+  if (!file?.tryLockSync(true)) return void file?.close();
+  return {
+    release() {
+      file.unlockSync();
+      file.close();
+    },
+  };
 }
 
 function isStillAt(path: string, file: Deno.FsFile): boolean {

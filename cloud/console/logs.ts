@@ -1,6 +1,7 @@
 /** The console's page for logs: live tail, search, a histogram, fields, context and agents. */
 import { commandName } from "../../_internal/command_name.ts";
 import type { LogHandler } from "../../kv/logs/mod.ts";
+import { LOGS } from "../_catalog.ts";
 import type { ConsolePage } from "../service.ts";
 import { SCRIPT, STYLE, TEMPLATE } from "./_logs_assets.ts";
 
@@ -16,9 +17,7 @@ const READS = ["search", "tail", "histogram", "facets", "context", "agents"];
 /** The page `/logs`. `opened` returns the service while it runs. */
 export function logsPage(opened: () => OpenLogs | undefined): ConsolePage {
   return {
-    path: "/logs",
-    title: "Logs",
-    icon: "M4 6h2M9 6h11M4 12h2M9 12h8M4 18h2M9 18h10",
+    ...LOGS.page,
     mount(console) {
       const styles = [console.asset("logs.css", STYLE)],
         scripts = [console.asset("logs.js", SCRIPT)];

@@ -10,6 +10,7 @@ import {
   type TimeSeries,
   TimeSeriesError,
 } from "../../kv/tsdb/mod.ts";
+import { PROMETHEUS } from "../_catalog.ts";
 import type { ConsolePage } from "../service.ts";
 import { COLORS, SCRIPT, STYLE } from "./_prometheus_assets.ts";
 import { TEMPLATE } from "./_prometheus_template.ts";
@@ -28,7 +29,7 @@ export interface OpenPrometheus {
   ruleGroups(): readonly RuleGroupStatus[];
 }
 
-const PATH = "/prometheus";
+const PATH = PROMETHEUS.page.path;
 const VIEWS = ["Graph", "Table", "Rules", "Targets", "Cardinality"];
 const RANGE_MINUTES = {
   "5m": 5,
@@ -242,9 +243,7 @@ async function contentOf(
 /** The page `/prometheus`. `opened` returns the service while it runs. */
 export function prometheusPage(opened: () => OpenPrometheus | undefined): ConsolePage {
   return {
-    path: PATH,
-    title: "Prometheus",
-    icon: "M4 4v16h16M7 15l4-5 3 3 6-7",
+    ...PROMETHEUS.page,
     mount(console) {
       const styles = [console.asset("prometheus.css", STYLE)];
       const script = console.asset("prometheus.js", SCRIPT);

@@ -2,6 +2,7 @@
 import type { EtcdMember, LocalCluster, LocalNode } from "../../raft/etcd/mod.ts";
 import type { KeyValue } from "../../raft/etcd/client.ts";
 import { GrpcError } from "../../rpc/grpc/mod.ts";
+import { ETCD } from "../_catalog.ts";
 import type { ConsolePage } from "../service.ts";
 import { SCRIPT, STYLE, TEMPLATE } from "./raft_view.ts";
 
@@ -99,10 +100,7 @@ async function act(cluster: LocalCluster, field: (name: string) => string): Prom
 /** The page `/raft` of the cluster that `open` gives, which is undefined while it does not run. */
 export function raftPage(open: () => OpenRaft | undefined): ConsolePage {
   return {
-    path: "/raft",
-    title: "etcd",
-    icon:
-      "M9.500 6a2.500 2.500 0 1 0 5 0a2.500 2.500 0 1 0-5 0M3 18a2.500 2.500 0 1 0 5 0a2.500 2.500 0 1 0-5 0M16 18a2.500 2.500 0 1 0 5 0a2.500 2.500 0 1 0-5 0M10.700 8.400l-4 7.200M13.300 8.400l4 7.200M8 18h8",
+    ...ETCD.page,
     mount(console) {
       console.template(TEMPLATE);
       const assets = {

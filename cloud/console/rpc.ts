@@ -1,5 +1,6 @@
 /** The console's page for gRPC and the registry: what runs where, and a form that calls any method. */
 import { systemClock } from "../../_internal/time.ts";
+import { parse } from "../../parser/json/mod.ts";
 import {
   GrpcChannel,
   grpcClient,
@@ -203,7 +204,7 @@ async function call(
   const outcomeOf = (what: string): string =>
     `${what}, ${Math.round(systemClock.monotonic() - start)} ms`;
   try {
-    const given = JSON.parse(text);
+    const given = parse(text, { numbers: "bigint" }) as Parameters<MessageType["fromJson"]>[0];
     const requests = (method.clientStreaming && Array.isArray(given) ? given : [given]).map((one) =>
       method.input.fromJson(one)
     );

@@ -10,6 +10,7 @@ import type { HttpServer, RouteHandler } from "../../web/mod.ts";
 import { upgradeWebSocket } from "../../web/websocket/mod.ts";
 import { logsPage } from "../console/logs.ts";
 import { copyFolder } from "../_copy.ts";
+import { LOGS } from "../_catalog.ts";
 import { httpStats, listenHttp, urlOf } from "../_listen.ts";
 import { ManagedService } from "../_managed_service.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../service.ts";
@@ -74,9 +75,9 @@ interface Running {
 }
 
 class LogsService extends ManagedService {
-  readonly name = "logs";
-  readonly title = "Logs";
-  readonly description = "Search and tail over the logs of the stack and of your servers.";
+  readonly name = LOGS.name;
+  readonly title = LOGS.title;
+  readonly description = LOGS.description;
   readonly page: ConsolePage = logsPage(() => this.#running);
   readonly #options: LogsServiceOptions;
   #running: Running | undefined;

@@ -1,9 +1,9 @@
 /** Stores the stack's own metrics. It reads them in the process, so it needs no console and no password. */
 import { systemClock, type Timer } from "../../_internal/time.ts";
 import { type MetricsRecorder, recordMetrics, type TimeSeries } from "../../kv/tsdb/mod.ts";
+import { Metrics } from "../../web/mod.ts";
 import type { Target } from "../console/prometheus.ts";
 import type { ServiceContext } from "../service.ts";
-import { stackMetrics } from "../_stack_metrics.ts";
 
 const INTERVAL_MS = 15_000;
 const STARTUP_POLL_MS = 200;
@@ -28,7 +28,8 @@ export class StackScraper implements AsyncDisposable {
 
   constructor(context: ServiceContext, db: TimeSeries) {
     // The figures with a cost would put a command into Redis's MONITOR and SLOWLOG at each scrape.
-    const metrics = stackMetrics(context, "limits");
+    const metrics = new Metrics();
+    metrics.register(() => context.collectMetrics?.() ?? []);
     metrics.gauge("up", { help: "Whether the target could be scraped." }).set(1);
     this.#recorder = recordMetrics(db, metrics, {
       labels: LABELS,

@@ -13,6 +13,7 @@ import {
 } from "../../kv/tsdb/mod.ts";
 import type { HttpServer, RouteHandler } from "../../web/mod.ts";
 import { type OpenPrometheus, prometheusPage } from "../console/prometheus.ts";
+import { PROMETHEUS } from "../_catalog.ts";
 import { httpStats, listenHttp, urlOf } from "../_listen.ts";
 import { ManagedService } from "../_managed_service.ts";
 import type { ConsolePage, Endpoint, Service, ServiceContext } from "../service.ts";
@@ -74,10 +75,10 @@ interface Running extends OpenPrometheus {
 }
 
 class PrometheusService extends ManagedService {
-  readonly name = "prometheus";
-  readonly title = "Prometheus";
-  readonly description = "A time-series database with PromQL, which holds the stack's own metrics.";
-  readonly memoryShare = 1;
+  readonly name = PROMETHEUS.name;
+  readonly title = PROMETHEUS.title;
+  readonly description = PROMETHEUS.description;
+  readonly memoryShare = PROMETHEUS.memoryShare;
   readonly page: ConsolePage = prometheusPage(() => this.#running);
   readonly #options: PrometheusServiceOptions;
   #running: Running | undefined;

@@ -37,6 +37,13 @@ export function gateService(cells: Int32Array): Service {
         this.ended();
         return c.text("failed");
       });
+      app.get("/fill", () => {
+        for (const kept = [];;) kept.push(new Array(100_000).fill(0.5));
+      });
+      app.get("/forget", (c) => {
+        Promise.reject(new Error("forgotten"));
+        return c.text("forgot");
+      });
       const server = this.#server = await listenHttp(context, GATE_PORT, app.fetch);
       return [{ label: "HTTP", url: `http://127.0.0.1:${server.port}/` }];
     }

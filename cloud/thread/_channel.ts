@@ -1,9 +1,9 @@
 /** Calls in both directions between two threads, and byte streams that are read across them. */
 
-/** The part of a worker, or of a worker's global scope, that carries messages. */
+/** The part of a worker, or of its `parentPort`, that carries messages. */
 export interface Port {
   postMessage(message: unknown): void;
-  onmessage: ((event: MessageEvent) => void) | null;
+  on(event: "message", listener: (message: Message) => void): unknown;
 }
 
 // deno-lint-ignore no-explicit-any
@@ -30,7 +30,7 @@ export class Channel<Remote extends Methods<Remote>> {
       readStream: (id: number) => this.#read(id),
       cancelStream: (id: number) => this.takeBack(id),
     };
-    port.onmessage = ({ data }) => void this.#receive(data);
+    port.on("message", (message) => void this.#receive(message));
   }
 
   /** Calls a method of the other end. Arguments, results and errors are copied. */
@@ -117,6 +117,7 @@ export class Channel<Remote extends Methods<Remote>> {
       this.#pending.delete(id);
       return "error" in message ? reply?.reject(message.error) : reply?.resolve(message.value);
     }
+    if (this.#closedBy !== undefined) return;
     const run = () => this.#methods[message.method]!(...message.args);
     if (id === 0) return void run();
     try {

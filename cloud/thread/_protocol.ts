@@ -1,4 +1,5 @@
 /** The calls between the stack and the thread of a service. */
+import type { MetricSnapshot } from "../../web/mod.ts";
 import type { AccessOptions } from "../access.ts";
 import type { LogEntry } from "../log.ts";
 import type { RequestRecord } from "../metrics.ts";
@@ -60,6 +61,8 @@ export interface ThreadMethods {
   fetch(request: PageRequest): Promise<PageReply>;
   /** Aborts the signal of a request whose client has left. */
   abort(request: number): void;
+  /** An entry of the stack's log, once the thread follows it. */
+  logged(entry: LogEntry): void;
 }
 
 /** The calls that the stack takes. */
@@ -74,4 +77,7 @@ export interface StackMethods {
   /** The service has ended by itself. */
   ended(): void;
   unhandled(error: Error): void;
+  collectMetrics(): Promise<MetricSnapshot[]>;
+  followLog(): void;
+  neighbors(): ServiceSnapshot[];
 }

@@ -1,4 +1,6 @@
 /** A service's thread, as the stack drives it. */
+import type { Worker } from "node:worker_threads";
+import { startThread } from "./_heap.ts";
 import type { PortChoice, PortMemory, PortProblem } from "../ports.ts";
 import type { Endpoint, ServiceContext } from "../service.ts";
 import { Channel } from "./_channel.ts";
@@ -33,10 +35,11 @@ export class ServiceThread {
   readonly #ready = Promise.withResolvers<void>();
   readonly #onStopping = (): void => this.channel.notify("stopping");
   #nextRequest = 0;
+  #following: Disposable | undefined;
 
   constructor(name: string, host: ThreadHost) {
     const { context } = this.#host = host;
-    this.#worker = new Worker(new URL("./_worker.ts", import.meta.url), { type: "module", name });
+    this.#worker = startThread(new URL("./_worker.ts", import.meta.url), { name });
     const methods: StackMethods = {
       ready: this.#ready.resolve,
       claim: (claim, choice) => this.#claim(claim, choice),
@@ -45,14 +48,15 @@ export class ServiceThread {
       request: (request) => context.metrics.record(request),
       commands: (service, count) => context.metrics.countCommands(service, count),
       ended: host.ended,
-      unhandled: (error) => reportError(error),
+      unhandled: (error) => this.#fail(name, "An error that nobody handled", error),
+      collectMetrics: async () => await context.collectMetrics?.() ?? [],
+      followLog: () => {
+        this.#following ??= context.followLog?.((entry) => this.channel.notify("logged", entry));
+      },
+      neighbors: () => this.#snapshots(),
     };
     this.channel = new Channel(this.#worker, methods);
-    this.#worker.onerror = (event) => {
-      event.preventDefault();
-      this.terminate(new Error(event.message));
-      host.ended();
-    };
+    this.#worker.on("error", (error: Error) => this.#fail(name, "Its thread has ended", error));
     context.signal.addEventListener("abort", this.#onStopping);
   }
 
@@ -102,9 +106,18 @@ export class ServiceThread {
   /** Ends the thread at once, and fails what waits for it. */
   terminate(reason = new Error("its thread has ended")): void {
     this.#host.context.signal.removeEventListener("abort", this.#onStopping);
+    this.#following?.[Symbol.dispose]();
     this.#ready.resolve();
     this.channel.close(reason);
-    this.#worker.terminate();
+    void this.#worker.terminate();
+  }
+
+  /** The state of the thread is unknown, so it ends as in a crash. The stack starts the service again. */
+  #fail(service: string, what: string, error: Error): void {
+    const message = `${what}: ${error.message}`;
+    this.#host.context.record?.({ level: "error", service, message, stack: error.stack ?? "" });
+    this.terminate(error);
+    this.#host.ended();
   }
 
   async #claim(claim: number, choice: PortChoice): Promise<void> {

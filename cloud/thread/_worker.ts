@@ -1,11 +1,15 @@
 /** The thread of one service: it gives the service a context whose effects reach the stack. */
+import process from "node:process";
+import { parentPort } from "node:worker_threads";
 import { profileWorker } from "../../_internal/inspector_relay.ts";
+import { watchHeap } from "./_heap.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { Access } from "../access.ts";
+import type { LogEntry } from "../log.ts";
 import { RequestMetrics } from "../metrics.ts";
 import { type PortChoice, PortMemory, type PortProblem } from "../ports.ts";
 import type { Service, ServiceContext } from "../service.ts";
-import { Channel, type Port, portable } from "./_channel.ts";
+import { Channel, portable } from "./_channel.ts";
 import type { PageHost } from "./_page_host.ts";
 import type { Launch, ServiceSnapshot, StackMethods, ThreadMethods } from "./_protocol.ts";
 
@@ -14,6 +18,7 @@ const PAGE_HOST = new URL("./_page_host.ts", import.meta.url);
 const WATCH_MS = 250;
 
 profileWorker();
+watchHeap();
 
 const stopping = new AbortController();
 const deadline = new AbortController();
@@ -21,6 +26,7 @@ const requests = new Map<number, AbortController>();
 const claims: ((port: number) => Promise<number | PortProblem>)[] = [];
 /** Changed in place, since the context holds it. */
 const neighbors: Service[] = [];
+const followers = new Set<(entry: LogEntry) => void>();
 let service: Service;
 let context: ServiceContext;
 let pageHost: Promise<PageHost> | undefined;
@@ -81,9 +87,19 @@ async function start({ module, factory, options, access, services, ...settings }
     ports: new ForwardedPorts(settings.dataDir),
     record: (entry) => stack.notify("record", entry),
     log: (line) => stack.notify("log", line),
+    collectMetrics: () => stack.call("collectMetrics"),
+    followLog(follow) {
+      followers.add(follow);
+      stack.notify("followLog");
+      return { [Symbol.dispose]: () => void followers.delete(follow) };
+    },
   };
   await service.start(context);
   const watch = systemClock.every(WATCH_MS, () => {
+    // Those that start later have no endpoints yet.
+    if (neighbors.some(({ state }) => state === "stopped" || state === "starting")) {
+      stack.call("neighbors").then(updateNeighbors, () => {});
+    }
     if (service.state !== "failed") return;
     watch.cancel();
     stack.notify("ended");
@@ -106,6 +122,7 @@ const methods: ThreadMethods = {
   backup: async (folder) => await service.backup!(folder),
   verify: async () => await service.verify?.(),
   abort: (id) => requests.get(id)?.abort(),
+  logged: (entry) => followers.forEach((follow) => follow(entry)),
   async fetch({ id, url, method, headers, body, services }) {
     if (service.page === undefined) return undefined;
     updateNeighbors(services);
@@ -126,13 +143,9 @@ const methods: ThreadMethods = {
   },
 };
 
-const stack: Channel<StackMethods> = new Channel(self as unknown as Port, methods);
+const stack: Channel<StackMethods> = new Channel(parentPort!, methods);
 
-// The thread stays, so that the stack can still stop the service in order.
-function passOn(event: ErrorEvent | PromiseRejectionEvent): void {
-  event.preventDefault();
-  stack.notify("unhandled", portable("reason" in event ? event.reason : event.error));
-}
-addEventListener("error", passOn);
-addEventListener("unhandledrejection", passOn);
+const passOn = (error: unknown): void => stack.notify("unhandled", portable(error));
+process.on("uncaughtException", passOn);
+process.on("unhandledRejection", passOn);
 stack.notify("ready");

@@ -50,7 +50,8 @@ const STATS_MS = 500;
 const GRACE_MS = 900;
 
 /**
- * Runs a service in a thread of its own, so that its synchronous work delays no other service.
+ * Runs a service in a thread of its own, so that its synchronous work delays no other service. If it
+ * fills its heap or leaves an error unhandled, only that thread ends, and the stack starts it again.
  *
  * Its page, log entries, traffic, ports, checks and backups work as in the stack's thread. Its context
  * has no `health`, its `services` are read-only copies, and `/metrics` exports its `stats()` but not

@@ -1,4 +1,5 @@
 import { assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
+import { onSmallHeap } from "../../_internal/testing/deno.ts";
 import { temporaryFolder } from "../../_internal/testing/folders.ts";
 import { sleep } from "../../_internal/time.ts";
 import { Stack, StackError } from "../stack.ts";
@@ -101,3 +102,26 @@ Deno.test("`threadService()` fails the start with the thread's reason", async ()
   await using stack = new Stack([gate({ factory: "none" }).service], { dataDir: folder.path });
   await assertRejects(() => stack.start(), StackError, 'exports no function "none"');
 });
+
+const ALONE = "`threadService()` starts a service again that fills its heap or forgets an error";
+Deno.test(ALONE, () =>
+  onSmallHeap(ALONE, 96, async () => {
+    using folder = temporaryFolder();
+    const { cells, service } = gate();
+    const lines: string[] = [];
+    const log = (line: string) => lines.push(line);
+    await using stack = new Stack([service], { dataDir: folder.path, log });
+    await stack.start();
+    const { url } = service.endpoints[0]!;
+    for (
+      const [index, [path, reason]] of [["fill", "out of memory"], ["forget", "forgotten"]]
+        .entries()
+    ) {
+      lines.length = 0;
+      await text(url + path).catch(() => {});
+      await until(() => service.state === "failed");
+      await until(() => stack.reload() ?? lines.includes("gate: It runs again"));
+      assertStringIncludes(lines[0], reason);
+      assertEquals([await text(url), cells[STARTS]], ["hello", index + 2]);
+    }
+  }));
