@@ -27,7 +27,7 @@ Deno.test("`describeJson()` gives the tree's lines in coloured pieces", () => {
 Deno.test("`describeJson()` keeps the digits of numbers", () => {
   const report = JSON.stringify(describeJson('{"id": 1234567890123456789, "price": 10.0}'));
   assertMatch(report, /"1234567890123456789".*"10\.0"/);
-  assertEquals(describeJson("1.50").type, "number");
+  assertEquals(describeJson("1.50").type, "Number");
 });
 
 Deno.test("`describeJson()` says where a text is wrong, and shows no more lines than it may", () => {
