@@ -74,23 +74,30 @@ class BrokerBackend implements Backend<Data> {
 
   async restore(data: Data): Promise<void> {
     await this.#stop();
+    await using previous = this.#openStore();
     const disk = this.#disk = new MemoryFileSystem({ record: false });
     for (const [folder, files] of data) {
       disk.makeDirectory(folder);
       for (const [name, bytes] of files) disk.create(`${folder}/${name}`).append(bytes);
     }
-    await this.#start();
+    const store = this.#openStore();
+    await Broker.takeOver(store, previous);
+    await this.#start(store);
   }
 
   async afterRestart(): Promise<void> {
     await this.#stop();
-    await this.#start();
+    await this.#start(this.#openStore());
   }
 
-  async #start(): Promise<void> {
+  #openStore(): LogStore {
     const [clock, fileSystem] = [this.#clock, this.#disk];
     fileSystem.fail = undefined;
-    const store = LogStore.open(ROOT, { fileSystem, clock, sync: "never", segmentBytes: 2 ** 22 });
+    return LogStore.open(ROOT, { fileSystem, clock, sync: "never", segmentBytes: 2 ** 22 });
+  }
+
+  async #start(store: LogStore): Promise<void> {
+    const [clock, fileSystem] = [this.#clock, this.#disk];
     const advertised = { hostname: HOSTNAME, port: this.#port };
     const broker = await Broker.start({
       port: 0,

@@ -8,6 +8,7 @@ import type { AmqpStats } from "./amqp/_link.ts";
 import { AmqpServer } from "./amqp/server.ts";
 import { AmqpHost } from "./amqp_host.ts";
 import type { KafkaClient } from "./client/mod.ts";
+import { takeOver } from "./kafka/_take_over.ts";
 import { type KafkaListener, KafkaService, type KafkaStats } from "./kafka/mod.ts";
 import { LogStore, standalone } from "./log/mod.ts";
 import { type BrokerOptions, checkBrokerOptions } from "./options.ts";
@@ -104,6 +105,11 @@ export class Broker implements AsyncDisposable {
     }
     signal?.addEventListener("abort", broker.#onAbort);
     return broker;
+  }
+
+  /** @internal Prepares an earlier copy of a broker's logs for the clients of the logs that it replaces. */
+  static takeOver(restored: LogStore, previous: LogStore | undefined): Promise<void> {
+    return takeOver(restored, previous);
   }
 
   readonly #onAbort = (): void => void this.close();

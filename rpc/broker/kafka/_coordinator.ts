@@ -1,6 +1,6 @@
 import type { WritableLog } from "../log/log.ts";
 import type { Replication } from "../log/replication.ts";
-import { COORDINATOR_LOG, type Entry, readEntries } from "./_entries.ts";
+import { COORDINATOR_LOG, latestEntries } from "./_entries.ts";
 import { Groups } from "./_groups.ts";
 import { refusal } from "./protocol/kafka_error.ts";
 import { type TransactionContext, Transactions } from "./_transactions.ts";
@@ -28,11 +28,7 @@ export class Coordinator {
     const log = this.#replication.writable(COORDINATOR_LOG);
     if (log === undefined || log.signal.aborted) return this.#current = undefined;
     if (log === this.#current?.log) return this.#current;
-    const latest = new Map<string, Entry>();
-    for (const entry of readEntries(log, 0)) {
-      if (entry[1] === null) latest.delete(JSON.stringify(entry[0]));
-      else latest.set(JSON.stringify(entry[0]), entry);
-    }
+    const latest = latestEntries(log);
     const ended = new AbortController();
     for (const signal of [log.signal, this.#context.signal]) {
       signal.addEventListener("abort", () => ended.abort(), { signal: ended.signal });

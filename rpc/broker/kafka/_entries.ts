@@ -35,6 +35,16 @@ export function appendEntries(log: WritableLog, entries: readonly Entry[]): void
   })));
 }
 
+/** Returns the last entry of each key that is not deleted, by the JSON of the key. */
+export function latestEntries(log: LogReader): Map<string, Entry> {
+  const latest = new Map<string, Entry>();
+  for (const entry of readEntries(log, 0)) {
+    if (entry[1] === null) latest.delete(JSON.stringify(entry[0]));
+    else latest.set(JSON.stringify(entry[0]), entry);
+  }
+  return latest;
+}
+
 export function* readEntries(log: LogReader, offset: number): Generator<Entry> {
   for (const record of log.records(offset)) {
     const [version, ...key] = JSON.parse(decoder.decode(record.key!));

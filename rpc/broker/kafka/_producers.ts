@@ -85,6 +85,12 @@ export class Producers {
     this.#savedOffset = this.offset;
   }
 
+  /** Makes it accept any sequence as each producer's next. */
+  forgetSequences(): void {
+    for (const producer of this.#producers.values()) producer.batches = [];
+    this.#savedOffset = -1;
+  }
+
   isOpen(producerId: number): boolean {
     return this.#open.has(producerId);
   }

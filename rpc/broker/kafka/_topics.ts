@@ -16,6 +16,8 @@ export interface Topic {
 
 const PARTITION_LOG = /^topic:.+-\d+:([0-9a-f]{32})$/;
 
+export const isPartitionLog = (name: string): boolean => PARTITION_LOG.test(name);
+
 export const logNameOf = (topic: Topic, partition: number): string =>
   `topic:${topic.name}-${partition}:${topic.id}`;
 

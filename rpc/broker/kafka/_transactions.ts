@@ -1,5 +1,5 @@
 import { backoffMs } from "../../../_internal/backoff.ts";
-import { deadline, sleep, type Timer } from "../../../_internal/time.ts";
+import { deadline, sleep, systemClock, type Timer } from "../../../_internal/time.ts";
 import type { Marker } from "../log/record_batch.ts";
 import { appendEntries, type Entry } from "./_entries.ts";
 import type { Committed, CoordinatorContext, Groups } from "./_groups.ts";
@@ -19,7 +19,7 @@ export interface Enlistment extends Producer {
 }
 
 /** A transactional id with its latest transaction, as the log has it. */
-interface Transaction extends Readonly<Producer> {
+export interface Transaction extends Readonly<Producer> {
   /** The epoch whose holder may still ask for this one: it asked before, or its time ran out. */
   readonly lastEpoch: number;
   readonly timeoutMs: number;
@@ -48,6 +48,16 @@ const MIN_TIMEOUT_MS = 1000;
 const MARKER_WAIT_MS = 5000;
 const RETRY = { baseMs: 20, maxMs: 500 };
 const NOTHING = { partitions: [], groups: [], offsets: [] };
+
+/** Gives an earlier copy of a transactional id, if there is one, the latest epoch and no open transaction. */
+export function carriedOver(latest: Transaction, earlier: Transaction | undefined): Transaction {
+  if (earlier?.state !== "open" && earlier?.state !== "ending") {
+    return { ...latest, ...NOTHING, state: "idle" };
+  }
+  const isCommit = earlier.state === "ending" && earlier.isCommit;
+  const { producerEpoch } = latest.producerId === earlier.producerId ? latest : earlier;
+  return { ...earlier, producerEpoch, state: "ending", isCommit, offsets: [] };
+}
 
 /** The transaction coordinator. Memory is ahead of the disk, so answers wait for a flush. */
 export class Transactions {
@@ -143,10 +153,16 @@ export class Transactions {
     return transaction;
   }
 
+  /**
+   * Blocks of ids follow the time of day, since a producer may outlive the log's memory of it: in a
+   * broker without a folder, or after a backup is restored. One that shared its id would lose records.
+   */
   newProducerId(): number {
     if (this.#nextId === this.#reservedId) {
-      appendEntries(this.#context.log, [[["producers"], this.#reservedId + ID_BLOCK]]);
-      this.#reservedId += ID_BLOCK;
+      const first = Math.max(this.#reservedId, Math.floor(systemClock.now()) * ID_BLOCK);
+      appendEntries(this.#context.log, [[["producers"], first + ID_BLOCK]]);
+      this.#nextId = first;
+      this.#reservedId = first + ID_BLOCK;
     }
     return this.#nextId++;
   }
