@@ -82,7 +82,7 @@ class Link implements TopicLink {
 
   publish(message: Message, done: (outcome: Outcome) => void): void {
     // A topic cannot hold a record back.
-    if (message.dueAt > 0) return done("rejected");
+    if (message.dueAt > message.time) return done("rejected");
     const properties = decodeProperties(message.properties);
     const headers = Object.fromEntries([
       ...Object.entries(properties.headers ?? {}).map(([name, value]) => [name, headerOf(value)]),

@@ -55,7 +55,7 @@ export type PublishTarget = string | { exchange: string; routingKey?: string | u
 
 /** Options of {@linkcode AmqpHost.publish}: the message's properties, and its delay. */
 export interface PublishOptions extends MessageProperties {
-  /** How long queues hold it back. */
+  /** How long an exchange of the type `x-delayed-message`, or else its queues, hold it back. */
   delayMs?: number | undefined;
 }
 
@@ -183,6 +183,7 @@ export class AmqpHost {
 
   /**
    * Publishes a message, and resolves with the number of queues and topics once they have stored it.
+   * For one that an exchange holds back, it is the number that are bound now.
    *
    * @throws {AmqpError} `not_found` for an unknown queue or exchange; `resource_error` if the disk
    * is full or a queue refuses it, in which case others may have it.
@@ -220,12 +221,13 @@ export class AmqpHost {
     const headers = properties.headers ?? NO_FIELDS;
     const destinations = core.route(host, message, headers);
     if (destinations.size === 0 && typeof target === "string") host.queue(target, "");
+    const count = core.reach(host, message, headers, destinations);
     await this.#send(destinations, message, headers);
     await turnIfDue();
-    return destinations.size;
+    return count;
   }
 
-  async #send(to: Map<Destination, number>, message: Message, headers: FieldTable): Promise<void> {
+  async #send(to: Set<Destination>, message: Message, headers: FieldTable): Promise<void> {
     const core = this.#core;
     if (core.alarm.isOn) throw new AmqpError("resource_error", "Cannot publish: the disk is full");
     const outcome = await new Promise<Outcome>((done) => core.send(to, message, headers, done));
@@ -273,7 +275,7 @@ export class AmqpHost {
         else {
           const reset = { [RETRIES_HEADER]: undefined, [ERROR_HEADER]: undefined };
           const message = { ...withHeaders(got.message, reset), time: this.#core.clock.now() };
-          const to = new Map([[this.#core.queues.port(origin), 0]]);
+          const to = new Set([this.#core.queues.port(origin)]);
           sending.push(
             this.#send(to, message, NO_FIELDS).then(() => {
               count++;

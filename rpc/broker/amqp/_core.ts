@@ -5,9 +5,10 @@ import type { Replication } from "../log/mod.ts";
 import { BRIDGE_TYPE, DELAYED_TYPE } from "./_arguments.ts";
 import { Catalog } from "./_catalog.ts";
 import { cycleOf, keysIn } from "./_dead_letter.ts";
-import { type ExchangeDefinition, type QueueDefinition, routingTypeOf } from "./_definitions.ts";
+import { type ExchangeDefinition, logNameOf, type QueueDefinition, routingTypeOf } from "./_definitions.ts";
+import { delayOf, delayQueue, DueMessages, type Holder, holdIn } from "./_delays.ts";
 import { type FieldTable, NO_FIELDS } from "./_fields.ts";
-import { decodeProperties, MAX_TTL_MS, type Message, withHeaders } from "./_message.ts";
+import { decodeProperties, type Message, withHeaders } from "./_message.ts";
 import type { DiskAlarm } from "./_message_store.ts";
 import type { Destination, Outcome, QueueCounts } from "./_queue_port.ts";
 import { Queues } from "./_queues.ts";
@@ -71,11 +72,8 @@ class Alarm implements DiskAlarm {
   }
 }
 
-/** Returns the wait that the header `x-delay` asks for; clients send it as a number or as text. */
-function delayOf(headers: FieldTable): number {
-  const value = headers["x-delay"];
-  const delayMs = typeof value === "number" || typeof value === "string" ? Number(value) : 0;
-  return delayMs > 0 ? Math.min(Math.ceil(delayMs), MAX_TTL_MS) : 0;
+function withoutBcc(message: Message, headers: FieldTable): Message {
+  return headers.BCC === undefined ? message : withHeaders(message, { BCC: undefined });
 }
 
 export class Core {
@@ -98,6 +96,7 @@ export class Core {
   readonly #topics = new Map<ExchangeDefinition, TopicLink>();
   /** The queues whose deletion has failed, and is tried again. */
   readonly #undeleted = new Set<QueueDefinition>();
+  readonly #delayQueue: QueueDefinition;
   #timer: Timer | undefined;
 
   constructor(options: CoreOptions) {
@@ -107,6 +106,7 @@ export class Core {
     this.limits = limits;
     this.topology = new Topology(limits, (edit) => this.#observe(edit));
     this.catalog = new Catalog(this.topology, replication, isPersistent);
+    this.#delayQueue = delayQueue(replication.self, this.catalog.run);
     this.replies = new Replies(replication);
     this.queues = new Queues(replication, {
       clock,
@@ -126,6 +126,11 @@ export class Core {
   async start(): Promise<void> {
     try {
       this.catalog.open();
+      const { members, store } = this.#options.replication;
+      // In a cluster, the others need this broker's vote even if it has none of the messages.
+      if (members.length > 1 || store.names().includes(logNameOf(this.#delayQueue))) {
+        this.#openDelayQueue();
+      }
     } finally {
       await this.queues.recovered().finally(this.#start.resolve);
     }
@@ -145,12 +150,31 @@ export class Core {
 
   #observe({ exists, definition }: Edit): void {
     if (definition.kind === "queue") this.queues[exists ? "add" : "remove"](definition);
-    if (definition.kind !== "exchange" || definition.type !== BRIDGE_TYPE) return;
+    if (definition.kind !== "exchange") return;
+    if (definition.type === DELAYED_TYPE) this.#openDelayQueue();
+    if (definition.type !== BRIDGE_TYPE) return;
     if (exists) this.#topics.set(definition, this.#options.bridge.link(definition, this));
     else {
       this.#topics.get(definition)!.close();
       this.#topics.delete(definition);
     }
+  }
+
+  #openDelayQueue(): void {
+    if (this.queues.has(this.#delayQueue)) return;
+    const { release } = new DueMessages({
+      refresh: () => this.started.then(() => this.catalog.refresh()),
+      route: (holder, message) => this.#routeDue(holder, message),
+      now: () => this.clock.now(),
+    });
+    this.queues.add(this.#delayQueue, { release });
+  }
+
+  #routeDue({ vhost, name }: Holder, message: Message) {
+    const { headers = NO_FIELDS } = decodeProperties(message.properties);
+    const host = this.topology.host(vhost);
+    const destinations = this.route(host, { ...message, exchange: name }, headers, false);
+    return { destinations, message: withoutBcc(message, headers) };
   }
 
   async declareExchange(definition: ExchangeDefinition): Promise<void> {
@@ -214,23 +238,26 @@ export class Core {
       .sort((a, b) => a.vhost.localeCompare(b.vhost) || a.name.localeCompare(b.name));
   }
 
-  /** Returns the destinations of a message, each with its delay. */
-  route(host: VirtualHost, message: Message, headers: FieldTable): Map<Destination, number> {
-    const found = new Map<Destination, number>();
+  /** Returns the destinations of a message; without `mayHold`, those that it has if no exchange delays it. */
+  route(host: VirtualHost, message: Message, headers: FieldTable, mayHold = true): Set<Destination> {
+    const found = new Set<Destination>();
     const first = host.exchanges.get(message.exchange);
     if (first === undefined) return found;
     const keys = headers === NO_FIELDS
       ? [message.routingKey]
       : [message.routingKey, ...keysIn(headers.CC), ...keysIn(headers.BCC)];
-    const exchanges = new Map<ExchangeDefinition, number>().set(first, 0);
-    for (let [exchange, delayMs] of exchanges) {
-      if (exchange.type === DELAYED_TYPE) delayMs = delayOf(headers);
-      else if (exchange.type === BRIDGE_TYPE) found.set(this.#topics.get(exchange)!, delayMs);
+    const exchanges = new Set<ExchangeDefinition>().add(first);
+    for (const exchange of exchanges) {
+      if (exchange.type === DELAYED_TYPE && mayHold && delayOf(message, headers) > 0) {
+        found.add(holdIn(this.queues.port(this.#delayQueue), exchange, headers));
+        continue;
+      }
+      if (exchange.type === BRIDGE_TYPE) found.add(this.#topics.get(exchange)!);
       const reach = (target: "queue" | "exchange", name: string) => {
         const next = target === "exchange" ? host.exchanges.get(name) : undefined;
-        if (next !== undefined && !exchanges.has(next)) exchanges.set(next, delayMs);
+        if (next !== undefined) exchanges.add(next);
         const queue = target === "queue" ? host.queues.get(name) : undefined;
-        if (queue !== undefined) found.set(this.queues.port(queue), delayMs);
+        if (queue !== undefined) found.add(this.queues.port(queue));
       };
       const bindings = host.bindings.get(exchange.name);
       const type = routingTypeOf(exchange);
@@ -238,7 +265,7 @@ export class Core {
       // The key plays no part in the other types.
       for (const key of type === "direct" || type === "topic" ? keys : [""]) {
         if (exchange.name === "") {
-          if (key.startsWith(`${REPLY_QUEUE}.`)) found.set(this.replies.destination(key), 0);
+          if (key.startsWith(`${REPLY_QUEUE}.`)) found.add(this.replies.destination(key));
           else reach("queue", key);
         }
         for (const { target, destination } of bindings?.match(type, key, headers) ?? []) {
@@ -252,25 +279,27 @@ export class Core {
     return found;
   }
 
+  /** Counts the queues and topics that a routed message reaches, or would if its delay ended now. */
+  reach(host: VirtualHost, message: Message, headers: FieldTable, routed: Set<Destination>): number {
+    return (delayOf(message, headers) > 0 ? this.route(host, message, headers, false) : routed).size;
+  }
+
   /** Gives a message to its destinations, and `done` the worst of their outcomes. */
   send(
-    destinations: Map<Destination, number>,
+    destinations: Set<Destination>,
     message: Message,
     headers: FieldTable,
     done: (outcome: Outcome) => void,
   ): void {
     if (destinations.size === 0) return done("stored");
-    if (headers.BCC !== undefined) message = withHeaders(message, { BCC: undefined });
+    message = withoutBcc(message, headers);
     let left = destinations.size;
     let worst: Outcome = "stored";
     const one = left === 1 ? done : (outcome: Outcome) => {
       if (outcome !== "stored" && worst !== "failed") worst = outcome;
       if (--left === 0) done(worst);
     };
-    for (const [destination, delayMs] of destinations) {
-      const copy = delayMs > 0 ? { ...message, dueAt: message.time + delayMs } : message;
-      destination.publish(copy, one);
-    }
+    for (const destination of destinations) destination.publish(message, one);
   }
 
   /** Routes a dead letter. One that reaches no queue is `rejected`. */

@@ -75,7 +75,7 @@ export interface Message {
   readonly body: Uint8Array;
   /** When it was published, in epoch milliseconds. */
   readonly time: number;
-  /** When it may be delivered; 0 for at once. */
+  /** When it may be delivered; 0 for at once. It equals `time` once a delay has ended. */
   readonly dueAt: number;
   /** Its own TTL; `Infinity` for none. */
   readonly ttlMs: number;

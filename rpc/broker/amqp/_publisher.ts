@@ -24,7 +24,7 @@ interface Publication {
   readonly headers: FieldTable;
   readonly mandatory: boolean;
   /** As in RabbitMQ, a transaction routes when it publishes, not when it commits. */
-  readonly destinations: Map<Destination, number>;
+  readonly destinations: Set<Destination>;
 }
 
 const NO_KEYS: readonly string[] = [];
@@ -160,7 +160,7 @@ export class Publisher {
   #send(publication: Publication, done?: (outcome: Outcome) => void): void {
     const link = this.#link;
     const { message, headers, mandatory, destinations } = publication;
-    if (destinations.size === 0 && mandatory) {
+    if (mandatory && link.core.reach(link.host, message, headers, destinations) === 0) {
       const { exchange, routingKey, properties, body } = message;
       const reply = { replyCode: REPLY_CODES.no_route, replyText: "NO_ROUTE" };
       link.out().method(this.#channel, "basic.return", { ...reply, exchange, routingKey });

@@ -11,6 +11,7 @@ import { OffsetSet } from "./_offset_set.ts";
 import type {
   Consumer,
   Delivery,
+  Destination,
   Outcome,
   QueueCounts,
   QueuePort,
@@ -31,6 +32,8 @@ export interface QueueContext {
   readonly limits: AmqpLimits;
   /** Routes a dead letter. One that reaches no queue is `rejected`. */
   forward(vhost: string, message: Message, done: (outcome: Outcome) => void): void;
+  /** Takes the messages whose delay has ended, in place of the queue's tail. */
+  readonly release?: (message: Message, reached: Set<Destination>) => Promise<Outcome>;
   /** Deletes a queue that has expired or lost its last consumer. */
   discard(queue: QueueDefinition): void;
   warn(message: string, details: object): void;
@@ -40,6 +43,7 @@ export interface QueueContext {
 interface Move {
   readonly id: number;
   readonly reason?: DeathReason;
+  reached?: Set<Destination>;
 }
 
 /** A queue, on the broker that has its messages. It knows them by their ids in the store. */
@@ -105,11 +109,13 @@ export class Queue implements QueuePort {
 
   publish(message: Message, done: (outcome: Outcome) => void): void {
     if (this.#ended) return done(this.#lateOutcome());
-    if (message.dueAt > 0 && this.#delayed.length >= this.#context.limits.maxDelayedMessages) {
+    const isDelayed = message.dueAt > message.time;
+    if (isDelayed && this.#delayed.length >= this.#context.limits.maxDelayedMessages) {
       return done("rejected");
     }
     this.#published++;
-    this.#add(message, done);
+    if (isDelayed || message.dueAt === 0) this.#add(message, done);
+    else this.#add({ ...message, dueAt: 0 }, done, true);
   }
 
   /** A message for a deleted queue is confirmed, like one that was in it. */
@@ -317,7 +323,9 @@ export class Queue implements QueuePort {
         this.#scheduleMoves();
       };
       const now = this.#context.clock.now();
-      if (reason === undefined) this.#add({ ...message, time: now, dueAt: 0 }, done, true);
+      const { release } = this.#context;
+      if (release) release(message, move.reached ??= new Set()).then(done, () => done("failed"));
+      else if (reason === undefined) this.#add({ ...message, time: now, dueAt: 0 }, done, true);
       else {
         const { name: queue, vhost } = this.#definition;
         const { deadLetterExchange: exchange, deadLetterRoutingKey: key } = this.#settings;

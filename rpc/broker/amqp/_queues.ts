@@ -11,6 +11,7 @@ import { type HeapBudget, TransientStore } from "./_transient_store.ts";
 
 interface Entry {
   readonly definition: QueueDefinition;
+  readonly context: QueueContext;
   /** In a cluster, also where this broker leads the queue. */
   readonly forwarded: ForwardedQueue | undefined;
   /** The queue, while this broker has its messages. */
@@ -84,7 +85,12 @@ export class Queues {
     return forwarded ?? local!;
   }
 
-  add(definition: QueueDefinition): void {
+  has(definition: QueueDefinition): boolean {
+    return this.#entries.has(definition.id);
+  }
+
+  add(definition: QueueDefinition, own?: Pick<QueueContext, "release">): void {
+    const context = { ...this.#context, ...own };
     const name = logNameOf(definition);
     const isLogged = isLasting(definition) && this.#isPersistent;
     const isHere = !isLogged && definition.run === this.#run;
@@ -92,14 +98,14 @@ export class Queues {
     const forwarded = this.#service && !isHere
       ? new ForwardedQueue(definition, this.#service, leader)
       : undefined;
-    const entry: Entry = { definition, forwarded };
+    const entry: Entry = { definition, context, forwarded };
     this.#entries.set(definition.id, entry);
     if (isLogged) {
       this.#replication.join(name);
       this.#lead(entry);
     } else if (isHere) {
       const store = new TransientStore(this.#replication.store, name, this.#budget, this.#alarm);
-      this.#serve(entry, entry.local = new Queue(definition, store, this.#context));
+      this.#serve(entry, entry.local = new Queue(definition, store, context));
     }
   }
 
@@ -114,7 +120,7 @@ export class Queues {
     const log = entry.local ? undefined : this.#replication.writable(logNameOf(entry.definition));
     if (log === undefined || log.signal.aborted) return;
     const store = new DurableStore(log, this.#alarm);
-    const queue = entry.local = new Queue(entry.definition, store, this.#context);
+    const queue = entry.local = new Queue(entry.definition, store, entry.context);
     log.signal.addEventListener("abort", () => {
       if (entry.forwarded === undefined) queue.fail(log.signal.reason);
       else if (entry.local === queue) this.#stop(entry, false);

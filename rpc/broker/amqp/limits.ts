@@ -14,7 +14,7 @@ export interface AmqpLimits {
   maxQueues: number;
   /** The exchanges and bindings, counted together. */
   maxBindings: number;
-  /** The delayed messages of one queue. More are refused with `basic.nack`. */
+  /** The delayed messages of one queue, and those of all exchanges together. More are refused with `basic.nack`. */
   maxDelayedMessages: number;
   /** The heap that all transient queues share. Further messages go to the log. */
   maxTransientBytes: number;
