@@ -96,6 +96,8 @@ class BrokerService extends ManagedService {
   }
 
   check(): Promise<void> {
+    const failure = this.#running?.store.failure;
+    if (failure !== undefined) return Promise.reject(failure);
     const isFull = this.#running?.broker.stats().amqp.isBlocked;
     return isFull ? Promise.reject(new Error("the disk is full")) : Promise.resolve();
   }

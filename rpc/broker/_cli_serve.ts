@@ -1,4 +1,5 @@
 import {
+  printable,
   readArguments,
   readNumber,
   readPort,
@@ -88,5 +89,18 @@ export const SERVE: Command = {
       signal: context.signal,
     });
     await broker.finished;
+  },
+};
+
+export const REPAIR: Command = {
+  summary: "Make a damaged data folder usable again, with what is left.",
+  help: `FOLDER
+
+The broker must be stopped. Each segment is cut at its first damage, and kept whole as NAME.damaged.`,
+  async run(args, context) {
+    const read = readArguments(args, { words: [1, 1] });
+    if (typeof read === "string") return read;
+    const changes = await Broker.repair(read.words[0]!);
+    await context.write([...changes.map(printable), "The folder can be used.\n"].join("\n"));
   },
 };

@@ -2,8 +2,9 @@ import { authorityOf, isAnyAddress, urlOf } from "../../_internal/net/address.ts
 import { type ByteStream, closeStream } from "../../_internal/net/byte_stream.ts";
 import { listen, type Listener } from "../../_internal/net/listen.ts";
 import { checkValue, oneOf } from "../../_internal/options.ts";
-import { systemClock } from "../../_internal/time.ts";
+import { systemClock, type Timer } from "../../_internal/time.ts";
 import { bridgeTo } from "./_bridge.ts";
+import { repairBroker } from "./_repair.ts";
 import type { AmqpStats } from "./amqp/_link.ts";
 import { AmqpServer } from "./amqp/server.ts";
 import { AmqpHost } from "./amqp_host.ts";
@@ -12,6 +13,8 @@ import { takeOver } from "./kafka/_take_over.ts";
 import { type KafkaListener, KafkaService, type KafkaStats } from "./kafka/mod.ts";
 import { LogStore, standalone } from "./log/mod.ts";
 import { type BrokerOptions, checkBrokerOptions } from "./options.ts";
+
+const FOLDER_CHECK_MS = 500;
 
 /** The counts of a broker, since its start. */
 export interface BrokerStats {
@@ -44,7 +47,7 @@ export class Broker implements AsyncDisposable {
   readonly amqp: AmqpHost;
   /** A client of the topics, without a socket. */
   readonly kafka: KafkaClient;
-  /** Resolves when the broker has closed. */
+  /** Resolves when the broker has closed. Rejects if it has stopped because its data folder was deleted. */
   readonly finished: Promise<void>;
   readonly #options: ReturnType<typeof checkBrokerOptions>;
   readonly #store: LogStore | undefined;
@@ -56,6 +59,7 @@ export class Broker implements AsyncDisposable {
   readonly #listeners: Listener[] = [];
   readonly #end = Promise.withResolvers<void>();
   #connections = 0;
+  #folderTimer: Timer | undefined;
   #closed: Promise<void> | undefined;
 
   private constructor(options: BrokerOptions, store: LogStore | undefined) {
@@ -78,6 +82,7 @@ export class Broker implements AsyncDisposable {
     this.amqp = this.vhost("/");
     this.kafka = this.#kafka.connect();
     this.finished = this.#end.promise;
+    this.finished.catch(() => {});
   }
 
   /**
@@ -104,7 +109,27 @@ export class Broker implements AsyncDisposable {
       throw error;
     }
     signal?.addEventListener("abort", broker.#onAbort);
+    broker.#watchFolder(store ?? replication!.store);
     return broker;
+  }
+
+  /**
+   * Makes a damaged data folder usable again, with the messages and records that are left. Topics and queues whose
+   * declarations are lost are declared again, the queues as `recovered-ID`.
+   *
+   * @returns A sentence for each loss and each change.
+   * @throws {BrokerLogError} `in_use` if a broker has the folder, or it belongs to a member of a cluster.
+   */
+  static async repair(path: string): Promise<string[]> {
+    return await repairBroker(checkValue("Broker.repair()", "path", path, "string"));
+  }
+
+  #watchFolder(store: LogStore): void {
+    this.#folderTimer = systemClock.every(FOLDER_CHECK_MS, () => {
+      const { failure } = store;
+      if (failure === undefined) return;
+      this.#closed ??= this.#close(failure);
+    }).unref();
   }
 
   /** @internal Prepares an earlier copy of a broker's logs for the clients of the logs that it replaces. */
@@ -207,16 +232,20 @@ export class Broker implements AsyncDisposable {
 
   /** Closes the ports and the connections, and syncs the logs. */
   close(): Promise<void> {
-    return this.#closed ??= (async () => {
-      this.#options.signal?.removeEventListener("abort", this.#onAbort);
-      try {
-        await Promise.all([...this.#listeners.map((one) => one.close()), this.#amqp.close()]);
-        await this.#kafka.close();
-        await this.#store?.close();
-      } finally {
-        this.#end.resolve();
-      }
-    })();
+    return this.#closed ??= this.#close();
+  }
+
+  async #close(failure?: Error): Promise<void> {
+    this.#options.signal?.removeEventListener("abort", this.#onAbort);
+    this.#folderTimer?.cancel();
+    try {
+      await Promise.all([...this.#listeners.map((one) => one.close()), this.#amqp.close()]);
+      await this.#kafka.close();
+      await this.#store?.close();
+    } finally {
+      if (failure === undefined) this.#end.resolve();
+      else this.#end.reject(failure);
+    }
   }
 
   /** Calls {@linkcode Broker.close}. */

@@ -8,12 +8,14 @@ import { commandName } from "../../_internal/command_name.ts";
 import { onStopSignal } from "../../_internal/platform.ts";
 import { CLIENT_COMMANDS } from "./_cli_client.ts";
 import { type Command, type CommandContext, processContext } from "./_cli_context.ts";
-import { SERVE } from "./_cli_serve.ts";
+import { REPAIR, SERVE } from "./_cli_serve.ts";
 import type { Replication } from "./log/mod.ts";
 
 export type { CommandContext };
 
-const COMMANDS = new Map<string, Command>(Object.entries({ serve: SERVE, ...CLIENT_COMMANDS }));
+const COMMANDS = new Map<string, Command>(
+  Object.entries({ serve: SERVE, ...CLIENT_COMMANDS, repair: REPAIR }),
+);
 
 function usage(): string {
   const name = commandName("broker");

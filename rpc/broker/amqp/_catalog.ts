@@ -6,9 +6,10 @@
  * A single broker logs only what is durable. In a cluster the log's leader makes every change.
  */
 import { sleep, systemClock } from "../../../_internal/time.ts";
-import { BrokerLogError, type NewRecord, type Replication } from "../log/mod.ts";
+import { BrokerLogError, type LogStore, type NewRecord, type Replication } from "../log/mod.ts";
 import { PATIENCE_MS, RETRY_MS, Service } from "./_calls.ts";
 import { type Definition, isLasting, keyOf, logNameOf } from "./_definitions.ts";
+import { delayQueue } from "./_delays.ts";
 import { decodeTable, encodeTable } from "./_fields.ts";
 import type { Change, Edit, Topology } from "./_topology.ts";
 import { AmqpError } from "./errors.ts";
@@ -22,6 +23,26 @@ const VISIT_MS = 2_000;
 const MAX_MISSED_SWEEPS = 10;
 
 const recordOf = (edit: Edit): NewRecord => ({ key: VERSION, value: encodeTable(edit) });
+
+/** Declares a queue `recovered-ID` for each queue's log that the topology does not know. Returns a sentence for each. */
+export function recoverQueues(store: LogStore): string[] {
+  const log = store.log(LOG);
+  const template = delayQueue(1, "");
+  const known = new Set([logNameOf(template)]);
+  for (const { value } of log.records(0)) {
+    const { definition } = decodeTable(value!) as Edit;
+    if (definition.kind === "queue") known.add(logNameOf(definition));
+  }
+  const orphans = store.names().filter((name) =>
+    name.startsWith("amqp:queue:") && !known.has(name)
+  );
+  return orphans.map((logName) => {
+    const id = logName.slice("amqp:queue:".length);
+    const name = `recovered-${id}`;
+    log.append([recordOf({ exists: true, definition: { ...template, id, name } })]);
+    return `The messages of a queue whose declaration is lost are in ${name}`;
+  });
+}
 
 export class Catalog {
   /** Tells this run of the broker from its earlier ones. */

@@ -5,7 +5,12 @@ import type { Replication } from "../log/mod.ts";
 import { BRIDGE_TYPE, DELAYED_TYPE } from "./_arguments.ts";
 import { Catalog } from "./_catalog.ts";
 import { cycleOf, keysIn } from "./_dead_letter.ts";
-import { type ExchangeDefinition, logNameOf, type QueueDefinition, routingTypeOf } from "./_definitions.ts";
+import {
+  type ExchangeDefinition,
+  logNameOf,
+  type QueueDefinition,
+  routingTypeOf,
+} from "./_definitions.ts";
 import { delayOf, delayQueue, DueMessages, type Holder, holdIn } from "./_delays.ts";
 import { type FieldTable, NO_FIELDS } from "./_fields.ts";
 import { decodeProperties, type Message, withHeaders } from "./_message.ts";
@@ -239,7 +244,12 @@ export class Core {
   }
 
   /** Returns the destinations of a message; without `mayHold`, those that it has if no exchange delays it. */
-  route(host: VirtualHost, message: Message, headers: FieldTable, mayHold = true): Set<Destination> {
+  route(
+    host: VirtualHost,
+    message: Message,
+    headers: FieldTable,
+    mayHold = true,
+  ): Set<Destination> {
     const found = new Set<Destination>();
     const first = host.exchanges.get(message.exchange);
     if (first === undefined) return found;
@@ -280,8 +290,14 @@ export class Core {
   }
 
   /** Counts the queues and topics that a routed message reaches, or would if its delay ended now. */
-  reach(host: VirtualHost, message: Message, headers: FieldTable, routed: Set<Destination>): number {
-    return (delayOf(message, headers) > 0 ? this.route(host, message, headers, false) : routed).size;
+  reach(
+    host: VirtualHost,
+    message: Message,
+    headers: FieldTable,
+    routed: Set<Destination>,
+  ): number {
+    return (delayOf(message, headers) > 0 ? this.route(host, message, headers, false) : routed)
+      .size;
   }
 
   /** Gives a message to its destinations, and `done` the worst of their outcomes. */

@@ -1,6 +1,7 @@
 import { randomBytes } from "node:crypto";
+import type { LogStore } from "../log/log_store.ts";
 import type { Replication } from "../log/replication.ts";
-import { appendEntries, type Entry, METADATA_LOG, readEntries } from "./_entries.ts";
+import { appendEntries, type Entry, latestEntries, METADATA_LOG, readEntries } from "./_entries.ts";
 import type { Configs } from "./_topic_config.ts";
 import { refusal } from "./protocol/kafka_error.ts";
 
@@ -14,7 +15,7 @@ export interface Topic {
   readonly leaders?: Readonly<Record<number, number>> | undefined;
 }
 
-const PARTITION_LOG = /^topic:.+-\d+:([0-9a-f]{32})$/;
+const PARTITION_LOG = /^topic:(?<name>.+)-(?<partition>\d+):(?<id>[0-9a-f]{32})$/;
 
 export const isPartitionLog = (name: string): boolean => PARTITION_LOG.test(name);
 
@@ -23,6 +24,32 @@ export const logNameOf = (topic: Topic, partition: number): string =>
 
 export const logNamesOf = (topic: Topic): string[] =>
   Array.from({ length: topic.partitions }, (_, partition) => logNameOf(topic, partition));
+
+/**
+ * Declares the topics and partitions that only their logs still tell of, which the broker would delete otherwise.
+ * Their configs are lost, so they keep all records. Returns a sentence for each.
+ */
+export function recoverTopics(store: LogStore): string[] {
+  const log = store.log(METADATA_LOG);
+  const known = new Map(
+    [...latestEntries(log).values()].map(([[, name], one]) => [name, one as Topic]),
+  );
+  const recovered = new Map<string, Topic>();
+  for (const logName of store.names().filter(isPartitionLog)) {
+    const { name, partition, id } = PARTITION_LOG.exec(logName)!.groups as Record<
+      "name" | "partition" | "id",
+      string
+    >;
+    const old = recovered.get(name) ?? known.get(name);
+    if (old?.id === id && old.partitions > Number(partition)) continue;
+    const configs = old?.id === id ? old.configs : { "retention.ms": "-1" };
+    recovered.set(name, { name, id, partitions: Number(partition) + 1, configs });
+  }
+  appendEntries(log, [...recovered].map(([name, topic]) => [["topic", name], topic]));
+  return [...recovered.keys()].map((name) =>
+    `The topic ${name} was declared again; check its partitions and configs`
+  );
+}
 
 /** The topics, as this broker's copy of the metadata log has them. */
 export class Topics {
@@ -47,11 +74,12 @@ export class Topics {
   /** Deletes the logs that a crash has left behind after their topic's deletion. */
   async sweep(): Promise<void> {
     const isOrphan = (name: string) => {
-      const id = PARTITION_LOG.exec(name)?.[1];
+      const id = PARTITION_LOG.exec(name)?.groups!.id;
       return id !== undefined && !this.#byId.has(id);
     };
     const suspects = this.#replication.store.names().filter(isOrphan);
-    if (suspects.length === 0) return;
+    // Without any metadata, it is the metadata that is lost.
+    if (suspects.length === 0 || this.#offset === 0) return;
     // This broker's copy of the metadata may be behind its other logs.
     await this.#replication.catchUp(METADATA_LOG);
     for (const name of suspects.filter(isOrphan)) await this.#replication.remove(name);

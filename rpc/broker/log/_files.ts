@@ -25,8 +25,18 @@ export function diskError(action: string, cause: unknown): BrokerLogError {
   return new BrokerLogError(isDiskFull(cause) ? "disk_full" : "io_error", message, { cause });
 }
 
+export function encodeJson(value: unknown): Uint8Array {
+  return new TextEncoder().encode(JSON.stringify(value));
+}
+
+/** Reads a small file of JSON. */
+export function readJson<Value>(files: Files, path: string): Value | undefined {
+  const bytes = files.readSmall(path);
+  return bytes && JSON.parse(new TextDecoder().decode(bytes));
+}
+
 export class Files {
-  readonly disk: Disk;
+  disk: Disk;
   /** Oldest first. A sync covers a file's writes through any descriptor, so any may be closed. */
   readonly #open = new Map<string, { file: StorageFile; onClose: (() => void) | undefined }>();
 
@@ -84,16 +94,22 @@ export class Files {
 
   /** Reads a small file; `undefined` if it is missing, damaged or of another version. */
   readSmall(path: string): Uint8Array | undefined {
+    const bytes = this.readWhole(path);
+    const isIntact = bytes.length >= 8 && int32At(bytes, 0) === MAGIC &&
+      int32At(bytes, 4) >>> 0 === crc32c(bytes, 8);
+    return isIntact ? bytes.slice(8) : undefined;
+  }
+
+  /** Reads a file; one that is missing is empty. */
+  readWhole(path: string): Uint8Array {
     let file: StorageFile | undefined;
     try {
       file = this.disk.open(path);
       const bytes = new Uint8Array(file.size());
       file.read(bytes, 0);
-      const isIntact = bytes.length >= 8 && int32At(bytes, 0) === MAGIC &&
-        int32At(bytes, 4) >>> 0 === crc32c(bytes, 8);
-      return isIntact ? bytes.slice(8) : undefined;
+      return bytes;
     } catch (error) {
-      if ((error as { code?: string }).code === "ENOENT") return undefined;
+      if ((error as { code?: string }).code === "ENOENT") return new Uint8Array(0);
       throw error;
     } finally {
       file?.close();

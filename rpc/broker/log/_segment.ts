@@ -165,6 +165,37 @@ export class Segment {
     return tornBytes;
   }
 
+  /** Whether the file has the size that its index, if it has one, says. */
+  fitsIndex(): boolean {
+    const stored = this.#files.readSmall(this.#indexPath);
+    const fits = stored !== undefined &&
+      new Float64Array(stored.buffer)[0] === this.#reader().size();
+    this.#files.close(this.path);
+    return fits;
+  }
+
+  /** Cuts the file at its first damage, after copying it under a name with this ending. Returns the bytes cut. */
+  salvage(ending: string): number {
+    const fileBytes = this.#reader().size();
+    try {
+      this.#scan();
+    } catch (error) {
+      if (!(error instanceof BrokerLogError)) throw error;
+    }
+    this.#files.remove(this.#indexPath);
+    const cutBytes = Math.max(0, fileBytes - this.sizeBytes);
+    if (cutBytes > 0) {
+      const copy = this.#files.disk.create(this.path + ending);
+      copy.append(this.#read(0, fileBytes));
+      copy.sync();
+      copy.close();
+      this.writer().truncate!(this.sizeBytes);
+      this.writer().sync();
+    }
+    this.#files.close(this.path);
+    return cutBytes;
+  }
+
   /** Opens a segment that is not the last. */
   load(): void {
     this.#isSealed = true;

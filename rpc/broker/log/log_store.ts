@@ -5,9 +5,13 @@ import {
   RealFileSystem,
   type StorageLock,
 } from "../../../_internal/disk/file_system.ts";
-import { type Log, logEntry } from "../../../_internal/log.ts";
+import { commandName } from "../../../_internal/command_name.ts";
+import { Inventory, INVENTORY_FILE } from "../../../_internal/disk/inventory.ts";
+import { type Log, logEntry, safeLog } from "../../../_internal/log.ts";
 import { type Clock, systemClock } from "../../../_internal/time.ts";
-import { diskError, Files } from "./_files.ts";
+import { diskError, Files, readJson } from "./_files.ts";
+import { guarded, openInventory } from "./_losses.ts";
+import { repairLogFolder } from "./_repair.ts";
 import { VolatileDisk } from "./_volatile_disk.ts";
 import { BrokerLogError } from "./log_error.ts";
 import { groupOf } from "./replication.ts";
@@ -15,7 +19,6 @@ import {
   addWitness,
   type LogContext,
   type LogMeta,
-  readJson,
   SegmentLog,
   type SyncMode,
   WITNESS,
@@ -47,6 +50,16 @@ function folderOf(name: string): string {
   return `${name.replace(/[^\w.-]/g, "_").slice(0, 64)}-${hash}`;
 }
 
+function lockFolder(fileSystem: FileSystem, root: string, isReplica: boolean): StorageLock {
+  if (!isReplica && fileSystem.list(root).includes("member.json")) {
+    throw new BrokerLogError("in_use", `Cannot open ${root}: it belongs to a member of a cluster`);
+  }
+  const lock = fileSystem.lock(`${root}/LOCK`);
+  if (typeof lock !== "number") return lock;
+  const owner = lock > 0 ? `process ${lock}` : "another broker";
+  throw new BrokerLogError("in_use", `Cannot open ${root}: it is in use by ${owner}`);
+}
+
 /** Named logs in a folder, or in memory. Opening it reads no segment. */
 export class LogStore implements AsyncDisposable {
   readonly #context: LogContext;
@@ -57,6 +70,7 @@ export class LogStore implements AsyncDisposable {
   readonly #groups = new Map<string, Set<string>>();
   /** Clients ask again and again, and each recovery would read a whole segment. */
   readonly #damaged = new Map<string, unknown>();
+  #isReplica = false;
   #closed: Promise<void> | undefined;
 
   private constructor(context: LogContext, lock?: StorageLock) {
@@ -67,10 +81,12 @@ export class LogStore implements AsyncDisposable {
   /**
    * Opens a store, in memory without a path.
    *
-   * @throws {BrokerLogError} `in_use` if the folder has another owner, or `damaged`.
+   * @throws {BrokerLogError} `in_use` if the folder has another owner, or `damaged` if a file
+   * is missing or shorter than what was acknowledged.
    */
   static open(path?: string, options: LogStoreOptions = {}): LogStore {
-    const { clock = systemClock, sync = "always", log } = options;
+    const { clock = systemClock, sync = "always", isReplica = false } = options;
+    const log = safeLog(options.log);
     const warn = (message: string, details: object) =>
       log?.(logEntry("warn", message, { ...details }, clock));
     if (path === undefined) {
@@ -81,35 +97,97 @@ export class LogStore implements AsyncDisposable {
     const { fileSystem = new RealFileSystem(), segmentBytes = 2 ** 26 } = options;
     const root = options.fileSystem ? path : resolve(path);
     fileSystem.makeDirectory(root);
-    if (!options.isReplica && fileSystem.list(root).includes("member.json")) {
-      throw new BrokerLogError(
-        "in_use",
-        `Cannot open ${root}: it belongs to a member of a cluster`,
-      );
-    }
-    const lock = fileSystem.lock(`${root}/LOCK`);
-    if (typeof lock === "number") {
-      const owner = lock > 0 ? `process ${lock}` : "another broker";
-      throw new BrokerLogError("in_use", `Cannot open ${root}: it is in use by ${owner}`);
-    }
+    const lock = lockFolder(fileSystem, root, isReplica);
     const files = new Files(fileSystem);
     const store = new LogStore({ files, root, clock, sync, segmentBytes, warn }, lock);
+    store.#isReplica = isReplica;
     try {
-      store.#find(options.isReplica ?? false);
+      const metas = store.#find();
+      // Only the machine's own files can be deleted from outside.
+      if (lock.isLost === undefined) return store;
+      const isFirstTime = !fileSystem.list(root).includes(INVENTORY_FILE);
+      const inventory = openInventory({ files, fileSystem, root, metas }, lock, log);
+      store.#context.inventory = inventory;
+      for (const [entry, { name }] of isFirstTime ? metas : []) {
+        addWitness(files, `${root}/${entry}`, name);
+      }
+      files.disk = guarded(fileSystem, inventory);
     } catch (error) {
       lock.release();
-      throw diskError(`open ${root}`, error);
+      throw store.#withAdvice(diskError(`open ${root}`, error));
     }
     return store;
   }
 
-  #find(isReplica: boolean): void {
+  /**
+   * Makes a damaged folder usable again, with the records that are left. Each segment is cut at its first damage, and
+   * kept whole as `NAME.damaged`. Offsets that were lost at the end of a log are given out again.
+   *
+   * @returns A sentence for each loss and each change.
+   * @throws {BrokerLogError} `in_use` if the folder is open or belongs to a member of a cluster; `io_error` if it has no logs.
+   */
+  static repair(path: string): string[] {
+    const [root, fileSystem] = [resolve(path), new RealFileSystem()];
+    const entries = new Set(
+      fileSystem.list(root).map((entry) => entry.replace(/\.exists$/, ""))
+        .filter((entry) => LOG_FOLDER.test(entry)),
+    );
+    if (entries.size === 0) throw diskError(`repair ${root}`, "it has no logs");
+    const lock = lockFolder(fileSystem, root, false);
+    try {
+      const files = new Files(fileSystem);
+      const changes = Inventory.losses({ folder: root })
+        .map(({ path, reason }) => `${path}: ${reason}`);
+      for (const entry of entries) {
+        changes.push(
+          ...repairLogFolder(files, `${root}/${entry}`, (name) => folderOf(name) === entry),
+        );
+      }
+      Inventory.discard(root);
+      fileSystem.syncDirectory(root);
+      return changes;
+    } catch (error) {
+      throw diskError(`repair ${root}`, error);
+    } finally {
+      lock.release();
+    }
+  }
+
+  /** Why no log takes writes any more: the folder was deleted or replaced. It is cheap enough for a health check. */
+  get failure(): BrokerLogError | undefined {
+    const reason = this.#closed ? undefined : this.#context.inventory?.vanished();
+    return reason === undefined ? undefined : diskError("write", reason);
+  }
+
+  /** @internal Throws if the folder was deleted or replaced by now. Call it before writing a file beside the logs. */
+  checkFolder(): void {
+    const reason = this.#context.inventory?.vanished(true);
+    if (reason !== undefined) throw diskError("write", reason);
+  }
+
+  /** @internal The way out of damage to this store's folder, as a sentence. */
+  get advice(): string {
+    const repair = `run "${commandName("broker")} repair ${this.#context.root}"`;
+    return this.#isReplica
+      ? "Replace the folder with a copy of another broker's, and start with --from-copy. If none is " +
+        `left, delete member.json and ${repair} to go on as a single broker`
+      : `Restore the file, or ${repair} to go on with what is left`;
+  }
+
+  #withAdvice(error: BrokerLogError): BrokerLogError {
+    if (error.code !== "damaged") return error;
+    return new BrokerLogError("damaged", `${error.message}. ${this.advice}`, { cause: error });
+  }
+
+  /** Returns the `meta` of each folder. */
+  #find(): Map<string, LogMeta> {
     const { files, root } = this.#context;
     const entries = files.disk.list(root);
     const expected = new Set(
       entries.filter((entry) => entry.endsWith(WITNESS))
         .map((entry) => entry.slice(0, -WITNESS.length)),
     );
+    const metas = new Map<string, LogMeta>();
     for (const entry of entries.filter((entry) => LOG_FOLDER.test(entry))) {
       const folder = `${root}/${entry}`;
       const names = files.disk.list(folder);
@@ -124,14 +202,12 @@ export class LogStore implements AsyncDisposable {
       }
       this.#found.set(meta.name, meta);
       this.#note(meta.name);
-      if (!expected.delete(entry)) addWitness(files, folder);
+      metas.set(entry, meta);
+      if (!expected.delete(entry)) addWitness(files, folder, meta.name);
     }
     const [lost] = [...expected].filter((entry) => LOG_FOLDER.test(entry));
-    if (lost === undefined) return;
-    const remedy = isReplica
-      ? "replace this broker's folder with a copy of another's"
-      : `restore it, or delete ${lost}${WITNESS} to go on without its records`;
-    throw new BrokerLogError("damaged", `Cannot read ${root}/${lost}: it is missing; ${remedy}`);
+    if (lost === undefined) return metas;
+    throw new BrokerLogError("damaged", `Cannot read ${root}/${lost}: it is missing`);
   }
 
   /** A folder whose `meta` has become `deleted` loses that file last. */
@@ -174,8 +250,9 @@ export class LogStore implements AsyncDisposable {
     if (this.#damaged.has(name)) throw this.#damaged.get(name);
     try {
       log = new SegmentLog(this.#context, name, folder, this.#found.get(name));
-    } catch (error) {
-      if ((error as BrokerLogError).code === "damaged") this.#damaged.set(name, error);
+    } catch (cause) {
+      const error = this.#withAdvice(cause as BrokerLogError);
+      if (error.code === "damaged") this.#damaged.set(name, error);
       this.#context.warn("cannot open a log", { name, error });
       throw error;
     }
@@ -197,7 +274,9 @@ export class LogStore implements AsyncDisposable {
     if (group?.delete(name) && group.size === 0) this.#groups.delete(groupOf(name));
     try {
       files.remove(folder + WITNESS);
-      if (!disk.list(folder).includes("meta")) return;
+      const names = disk.list(folder);
+      if (!names.includes("meta")) return;
+      this.#context.inventory?.forget(names.map((file) => `${folderOf(name)}/${file}`));
       disk.syncDirectory(root);
       disk.rename(`${folder}/meta`, `${folder}/deleted`);
       disk.syncDirectory(folder);
@@ -227,6 +306,7 @@ export class LogStore implements AsyncDisposable {
       const logs = [...this.#logs.values()];
       await Promise.allSettled(logs.map((log) => log.flush().then(() => log.sync())));
       for (const log of logs) log.close();
+      this.#context.inventory?.close();
       this.#lock?.release();
     })();
   }

@@ -7,15 +7,17 @@
  * OFFSET.log, OFFSET.index: the segments (_segment.ts)
  * ```
  *
- * Beside the folder is an empty file, `FOLDER.exists`, by which the loss of the whole folder shows. It
- * is made once `meta` is durable, and removed before the log is deleted.
+ * Beside the folder is the file `FOLDER.exists`, by which the loss of the whole folder shows. It is made
+ * once `meta` is durable, and removed before the log is deleted. It may hold the log's name, for a repair.
+ * The store's inventory has the acknowledged size of each segment that has records.
  *
  * Compaction leaves gaps between segments, so a lost one shows only in `segments`: the first offsets of
  * files that must exist. A file is listed after it is made, and removed after it is no longer listed.
  */
+import type { Inventory } from "../../../_internal/disk/inventory.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { type Clock, immediate, type Timer } from "../../../_internal/time.ts";
-import { diskError, type Files } from "./_files.ts";
+import { diskError, encodeJson, type Files, readJson } from "./_files.ts";
 import { Segment, SEGMENT_HEADER } from "./_segment.ts";
 import type { LogReader, WritableLog } from "./log.ts";
 import { BrokerLogError } from "./log_error.ts";
@@ -41,6 +43,8 @@ export interface LogContext {
   readonly clock: Clock;
   readonly sync: SyncMode;
   readonly segmentBytes: number;
+  /** That of a store on the machine's file system. */
+  inventory?: Inventory;
   warn(message: string, details: object): void;
 }
 
@@ -54,24 +58,24 @@ export interface LogMeta {
 const SYNC_INTERVAL_MS = 1000;
 const CHUNK_BYTES = 2 ** 18;
 const EMPTY = new Uint8Array(0);
-const encodeJson = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value));
 
 /** The end of the name of the file that says that a log's folder must exist. */
 export const WITNESS = ".exists";
 
 /** Makes that file if it can. The log is sound without it, and the next start tries again. */
-export function addWitness({ disk }: Files, folder: string): void {
+export function addWitness({ disk }: Files, folder: string, name: string): void {
   try {
-    disk.create(folder + WITNESS).close();
+    const file = disk.create(folder + WITNESS);
+    using _file = { [Symbol.dispose]: () => file.close() };
+    file.append(new TextEncoder().encode(name));
   } catch {
     // The disk is full, which the next append reports.
   }
 }
 
-/** Reads a small file of JSON. */
-export function readJson<Value>(files: Files, path: string): Value | undefined {
-  const bytes = files.readSmall(path);
-  return bytes && JSON.parse(new TextDecoder().decode(bytes));
+/** Returns the name in that file; empty if there is none. */
+export function readWitness(files: Files, folder: string): string {
+  return new TextDecoder().decode(files.readWhole(folder + WITNESS));
 }
 
 /** Iterates over a log's batches, from the one that holds `offset`, and checks their checksums. */
@@ -135,11 +139,14 @@ export class SegmentLog implements WritableLog {
       for (const segment of this.#segments.slice(0, -1)) segment.load();
       const last = this.#segments.at(-1);
       const sizeBytes = last?.recover() ?? 0;
-      if (sizeBytes > 0) context.warn("cut the torn tail of a log", { name, sizeBytes });
+      if (sizeBytes > 0) {
+        context.warn("cut the torn tail of a log", { name, file: last!.path, sizeBytes });
+      }
       this.startOffset = startOffset;
       this.endOffset = this.durableOffset = Math.max(startOffset, last?.endOffset ?? 0);
       this.#free();
       this.#expect(segments);
+      for (const segment of this.#segments) this.#record("synced", segment, segment.sizeBytes);
     } catch (error) {
       for (const segment of this.#segments) files.close(segment.path);
       throw diskError(`open ${name}`, error);
@@ -158,6 +165,22 @@ export class SegmentLog implements WritableLog {
     }
     this.startOffset = Math.max(this.startOffset, startOffset);
     this.#context.warn("the oldest segments of a log are gone", { name: this.name, startOffset });
+  }
+
+  #nameOf({ path }: Segment): string {
+    return path.slice(this.#context.root.length + 1);
+  }
+
+  #record(state: "synced" | "written", segment: Segment, sizeBytes: number): void {
+    const { inventory } = this.#context;
+    if (inventory === undefined || segment.isEmpty) return;
+    inventory[state](this.#nameOf(segment), sizeBytes);
+  }
+
+  /** Removes a segment that `meta` no longer needs. */
+  #remove(segment: Segment): void {
+    this.#context.inventory?.release(this.#nameOf(segment));
+    segment.remove();
   }
 
   get signal(): AbortSignal {
@@ -183,6 +206,8 @@ export class SegmentLog implements WritableLog {
   /** A replica passes the batch's offset, which may lie beyond the end of a compacted log. */
   appendBatch(batch: Uint8Array, offset: number = this.endOffset): number {
     if (this.#failure) throw this.#failure;
+    const vanished = this.#context.inventory?.vanished();
+    if (vanished !== undefined) throw this.#fail(new Error(vanished));
     let segment = this.#segments.at(-1);
     const maxBytes = this.segmentBytes ?? this.#context.segmentBytes;
     if (!segment || !segment.isEmpty && segment.sizeBytes + batch.length > maxBytes) {
@@ -241,6 +266,10 @@ export class SegmentLog implements WritableLog {
         group.reject(error);
         break;
       }
+      const last = this.#segments.at(-1);
+      if (sync !== "always" && last && !this.#failure) {
+        this.#record("written", last, last.sizeBytes);
+      }
       if (sync === "interval") {
         this.#timer ??= clock.after(SYNC_INTERVAL_MS, () => {
           this.#timer = undefined;
@@ -266,6 +295,10 @@ export class SegmentLog implements WritableLog {
       throw this.#fail(error);
     }
     segment.syncedBytes = Math.max(segment.syncedBytes, sizeBytes);
+    // Meanwhile the log may have been deleted, or the segment sealed, which records it, and compacted.
+    if (!this.#failure && segment === this.#segments.at(-1)) {
+      this.#record("synced", segment, sizeBytes);
+    }
   }
 
   #syncNow(): void {
@@ -273,6 +306,7 @@ export class SegmentLog implements WritableLog {
     if (segment === undefined || segment.syncedBytes === segment.sizeBytes) return;
     this.#orFail(() => segment.writer().sync());
     segment.syncedBytes = segment.sizeBytes;
+    this.#record("synced", segment, segment.sizeBytes);
   }
 
   flush(): Promise<void> {
@@ -297,7 +331,7 @@ export class SegmentLog implements WritableLog {
     files.disk.syncDirectory(this.#folder);
     if (!isNew) return;
     files.disk.syncDirectory(root);
-    addWitness(files, this.#folder);
+    addWitness(files, this.#folder, this.name);
   }
 
   /** Seals the last segment, unless it is empty, so that it can be compacted. */
@@ -374,6 +408,7 @@ export class SegmentLog implements WritableLog {
         // Dropping is the way out of a full disk, so the segments go first there.
         if (diskError("", error).code !== "disk_full" || this.#segments.length < 2) throw error;
         while (this.#segments.length > 1 && this.#segments[0]!.endOffset <= offset) {
+          this.#context.inventory?.forget([this.#nameOf(this.#segments[0]!)]);
           this.#segments.shift()!.remove();
           this.#context.files.disk.syncDirectory(this.#folder);
           this.startOffset = Math.min(offset, this.#segments[0]!.baseOffset);
@@ -391,7 +426,7 @@ export class SegmentLog implements WritableLog {
 
   #free(): void {
     while (this.#segments.length > 0 && this.#segments[0]!.endOffset <= this.startOffset) {
-      this.#segments.shift()!.remove();
+      this.#remove(this.#segments.shift()!);
     }
   }
 
@@ -418,13 +453,17 @@ export class SegmentLog implements WritableLog {
         }
         if (isChanged) await file.syncLater();
         if (!isChanged || isGone()) continue;
-        if (file.size() > SEGMENT_HEADER.length) segment.replace(path, this.#folder);
-        else {
+        this.#context.inventory?.forget([this.#nameOf(segment)]);
+        // The folder is synced: a later segment may lose the tombstone of a record that this one has lost.
+        if (file.size() > SEGMENT_HEADER.length) {
+          segment.replace(path, this.#folder);
+          files.disk.syncDirectory(this.#folder);
+          this.#record("synced", segment, segment.sizeBytes);
+        } else {
           this.#writeMeta(this.startOffset, segment);
           this.#segments.splice(this.#segments.indexOf(segment), 1)[0]!.remove();
+          files.disk.syncDirectory(this.#folder);
         }
-        // A later segment may lose the tombstone of a record that this one has lost.
-        files.disk.syncDirectory(this.#folder);
       } finally {
         file.close();
         files.remove(path);

@@ -32,6 +32,12 @@ function advance(task: Task, clock: string, time: number): [before: number, now:
   return [before, Math.max(before, time)];
 }
 
+/** Returns a callback's result. If that is a promise, which its caller refuses, its rejection is not left unhandled. */
+export function notAwaited<Result>(result: Result): Result {
+  if (result instanceof Promise) result.catch(() => {});
+  return result;
+}
+
 function fold<State, Value>(
   task: Task,
   key: string,
@@ -45,7 +51,7 @@ function fold<State, Value>(
     record.value,
     record.key,
   );
-  if (state === undefined || state instanceof Promise) {
+  if (state === undefined || notAwaited(state) instanceof Promise) {
     throw new TypeError("Cannot aggregate: the function must return the new state, at once");
   }
   task.set(key, state);

@@ -13,34 +13,12 @@
 import { systemClock } from "../../../_internal/time.ts";
 import type { Transaction } from "../../../kv/mod.ts";
 import type { KafkaMessage, KafkaRecord } from "../client/records.ts";
+import { fromJson, toExactJson, toJson } from "./_json.ts";
 
 /** The default of `delete.retention.ms`. */
 const TOMBSTONE_MS = 86_400_000;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
-
-export const toJson = (value: unknown): Uint8Array => encoder.encode(JSON.stringify(value ?? null));
-export const fromJson = <Value>(bytes: Uint8Array): Value => JSON.parse(decoder.decode(bytes));
-
-/** Like {@linkcode toJson}, for a value that the job reads back: it must come back the same. */
-export function toExactJson(value: unknown): Uint8Array {
-  // This refuses cycles, so the walk ends.
-  const bytes = toJson(value);
-  for (const parts = [value]; parts.length > 0;) {
-    const part = parts.pop();
-    if (typeof part === "number" && !Number.isFinite(part)) throw notJson(String(part));
-    if (typeof part !== "object" || part === null) continue;
-    const prototype = Object.getPrototypeOf(part);
-    if (!Array.isArray(part) && prototype !== null && prototype !== Object.prototype) {
-      throw notJson(`an object of type ${prototype.constructor?.name}`);
-    }
-    for (const member of Object.values(part)) parts.push(member);
-  }
-  return bytes;
-}
-
-const notJson = (what: string): TypeError =>
-  new TypeError(`Cannot keep ${what} as JSON: use plain objects, arrays, text and finite numbers`);
 
 /** Writes a time so that texts sort like times. */
 export const sortable = (time: number): string => String(Math.max(0, time)).padStart(16, "0");

@@ -73,6 +73,8 @@ export class StreamJob implements AsyncDisposable {
     });
     this.#producer = this.#newProducer();
     this.finished = this.#run();
+    // A step that fails ends the job, and not the process that it may share with a broker.
+    this.finished.catch(() => {});
   }
 
   /**

@@ -4,12 +4,14 @@ import type { KafkaRecord } from "../client/records.ts";
 import {
   aggregate,
   joinSide,
+  notAwaited,
   type Step,
   type StreamRecord,
   window,
   type Windowed,
 } from "./_operators.ts";
-import { fromJson, type Task, toExactJson, toJson } from "./_task.ts";
+import { fromJson, toExactJson, toJson } from "./_json.ts";
+import type { Task } from "./_task.ts";
 
 /** Options of {@linkcode Topology.stream}. */
 export interface SourceOptions<Value> {
@@ -73,7 +75,7 @@ function source<Value>(plan: Plan, topic: string, options: SourceOptions<Value>)
     const time = checkValue(
       "stream()",
       "time",
-      timeOf ? timeOf(value) : record.timestamp,
+      timeOf ? notAwaited(timeOf(value)) : record.timestamp,
       integer(0),
     );
     return stream.push({ key: record.key && decoder.decode(record.key), value, time }, task);
@@ -140,7 +142,7 @@ export class Stream<Value> {
   groupBy(keyOf: (value: Value, key: string | null) => string, topic: string): Stream<Value> {
     this.#plan.shuffles.add(topic);
     this.#steps.push(({ key, value, time }, task) => {
-      const next = checkValue("groupBy()", "key", keyOf(value, key), "string");
+      const next = checkValue("groupBy()", "key", notAwaited(keyOf(value, key)), "string");
       task.send(topic, { key: next, value: toExactJson(value), timestamp: time });
     });
     return source(this.#plan, topic, {});
