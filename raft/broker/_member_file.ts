@@ -4,6 +4,7 @@
  */
 import { randomUUID } from "node:crypto";
 import type { FileSystem } from "../../_internal/disk/file_system.ts";
+import { Inventory } from "../../_internal/disk/inventory.ts";
 import type { ReplicaState } from "../../rpc/broker/log/mod.ts";
 import { RaftError } from "../errors.ts";
 import type { GroupState } from "../multi/machine.ts";
@@ -48,6 +49,9 @@ export function openMemberFile(
   const refuse = (reason: string) =>
     new RaftError("invalid_argument", `Cannot open ${folder}: ${reason}`);
   if (!disk.list(folder).includes("member.json")) {
+    if (disk.list(`${folder}/raft`).length > 0) {
+      throw new RaftError("corrupted", `Cannot read ${folder}/member.json: the file is missing`);
+    }
     if (hasLogs) throw refuse("it belongs to a single broker");
     if (fromCopy) throw refuse("it is not a copy of a broker's folder");
     const made = { version: 1, id, members, folders: { [id]: randomUUID() }, groups: [] } as const;
@@ -61,7 +65,7 @@ export function openMemberFile(
     file.read(bytes, 0);
     found = JSON.parse(new TextDecoder().decode(bytes));
   } catch (cause) {
-    throw new RaftError("corrupted", `Cannot read ${folder}/member.json`, { cause });
+    throw new RaftError("corrupted", `Cannot read ${folder}/member.json: it is damaged`, { cause });
   } finally {
     file.close();
   }
@@ -74,6 +78,7 @@ export function openMemberFile(
       throw refuse(`broker ${found.id} had not been shut down when it was copied`);
     }
     // The votes and the unapplied entries are the other broker's. This one goes on from the logs.
+    Inventory.discard(`${folder}/raft`);
     for (const name of disk.list(`${folder}/raft`)) disk.remove(`${folder}/raft/${name}`);
     disk.syncDirectory(`${folder}/raft`);
   }

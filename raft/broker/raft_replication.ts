@@ -162,7 +162,8 @@ export class RaftReplication implements Replication, AsyncDisposable {
     };
     const [fileSystem, peers] = [this.#disk, this.#peers];
     const shared = { fileSystem, peers, runtime, application, tickMs, logBytes };
-    this.#raft = new MultiRaft({ path: `${path}/raft`, ...shared });
+    const mustExist = this.#file.groups.length > 0 && !options.fromCopy;
+    this.#raft = new MultiRaft({ path: `${path}/raft`, ...shared, log: options.log, mustExist });
     for (const stored of this.#file.groups) this.#start(stored);
     this.#timer = systemClock.every(DISK_CHECK_MS, () => this.#checkDisk()).unref();
   }
@@ -170,7 +171,7 @@ export class RaftReplication implements Replication, AsyncDisposable {
   /**
    * Opens a broker's folder, and listens for the others. They need not be up yet.
    *
-   * @throws {RaftError} `invalid_argument` if the folder is another broker's.
+   * @throws {RaftError} `invalid_argument` if the folder is another broker's; `corrupted` if it has lost data.
    */
   static async start(options: RaftReplicationOptions): Promise<RaftReplication> {
     const owner = "RaftReplication.start()";
@@ -202,7 +203,8 @@ export class RaftReplication implements Replication, AsyncDisposable {
       return made;
     } catch (error) {
       await (replication ?? store).close();
-      throw error;
+      if (!(error instanceof RaftError) || error.code !== "corrupted") throw error;
+      throw new RaftError("corrupted", `${error.message}. ${store.advice}`, { cause: error });
     }
   }
 
@@ -214,7 +216,7 @@ export class RaftReplication implements Replication, AsyncDisposable {
     if (this.members.includes(broker) && !differs(broker) && !differs(this.self) && !this.#closed) {
       if (!(broker in known)) {
         known[broker] = folders[broker]!;
-        saveMemberFile(this.#disk, this.#options.path, this.#file);
+        this.#save();
       }
       return channel;
     }
@@ -231,6 +233,7 @@ export class RaftReplication implements Replication, AsyncDisposable {
   }
 
   #checkDisk(): void {
+    if (this.store.failure !== undefined) return this.#fail(this.store.failure);
     try {
       const { bavail, bsize } = statfsSync(this.#options.path);
       this.#isFull = bavail * bsize < RESERVED_BYTES;
@@ -251,6 +254,11 @@ export class RaftReplication implements Replication, AsyncDisposable {
     }
   }
 
+  #save(): void {
+    this.store.checkFolder();
+    saveMemberFile(this.#disk, this.#options.path, this.#file);
+  }
+
   #start(stored: StoredGroup): LogGroup {
     const machine = new LogGroup(this.#owner, stored);
     this.#groups.set(stored.name, machine);
@@ -265,7 +273,7 @@ export class RaftReplication implements Replication, AsyncDisposable {
       await this.store.sync();
       this.#file.groups = groups.filter(({ name }) => this.#groups.has(name));
       this.#file.isStopped = isLast;
-      saveMemberFile(this.#disk, this.#options.path, this.#file);
+      this.#save();
     });
     this.#syncing = synced.catch(() => {});
     return synced;
@@ -331,7 +339,7 @@ export class RaftReplication implements Replication, AsyncDisposable {
     // A restart must not go on from a position whose logs are gone.
     if (this.#file.groups.some((stored) => stored.name === name)) {
       this.#file.groups = this.#file.groups.filter((stored) => stored.name !== name);
-      saveMemberFile(this.#disk, this.#options.path, this.#file);
+      this.#save();
     }
     this.store.deleteGroup(name);
   }

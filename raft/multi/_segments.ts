@@ -7,16 +7,39 @@
  * ```
  *
  * Each number has four bytes, little-endian. A bad record in the last file is the torn end of a
- * write, unless a later record says that it had been durable: then the file is damaged.
+ * write, unless a later record says that it had been durable: then the file is damaged. On the
+ * machine's file system, an inventory has the synced sizes, by which a file that was deleted or cut short shows.
  */
 import { writeFixed32 } from "../../_internal/bytes/byte_writer.ts";
 import { crc32c } from "../../_internal/bytes/crc32c.ts";
-import type { FileSystem, StorageFile } from "../../_internal/disk/file_system.ts";
+import {
+  type FileSystem,
+  RealFileSystem,
+  type StorageFile,
+} from "../../_internal/disk/file_system.ts";
+import { Inventory } from "../../_internal/disk/inventory.ts";
+import { lockFile, type StorageLock } from "../../_internal/disk/lock_file.ts";
+import { type Log, logTornTail } from "../../_internal/log.ts";
 import { RaftError } from "../errors.ts";
 
 export const HEADER_BYTES = 16;
 /** A place is the number of a file times this, plus an offset. */
 export const FILE_PLACES = 2 ** 32;
+
+function nameOf(number: number): string {
+  return `${String(number).padStart(6, "0")}.log`;
+}
+
+/** Returns the names that a folder's inventory has. */
+function recordedIn(folder: string): Set<string> {
+  const names = new Set<string>();
+  const collect = (name: string) => {
+    names.add(name);
+    return false;
+  };
+  Inventory.losses({ folder, isNeeded: collect });
+  return names;
+}
 
 /** Returns the length of the record at an offset; 0 if there is no sound one. */
 function recordAt(bytes: Uint8Array, view: DataView, at: number): number {
@@ -40,6 +63,8 @@ export class Segments {
   readonly #files: { number: number; reader: StorageFile; sizeBytes: number }[] = [];
   #writer: StorageFile | undefined;
   #durableBytes = 0;
+  #lock: StorageLock | undefined;
+  #inventory: Inventory | undefined;
 
   constructor(fs: FileSystem, folder: string) {
     this.#fs = fs;
@@ -47,14 +72,42 @@ export class Segments {
   }
 
   #pathOf(number: number): string {
-    return `${this.#folder}/${String(number).padStart(6, "0")}.log`;
+    return `${this.#folder}/${nameOf(number)}`;
+  }
+
+  #openInventory(numbers: readonly number[], log: Log | undefined): void {
+    const folder = this.#folder;
+    const lock = lockFile(`${folder}/LOCK`);
+    if (typeof lock === "number") throw new RaftError("locked", `The log in ${folder} is in use`);
+    this.#lock = lock;
+    const recorded = recordedIn(folder);
+    // An earlier release has written here since, and has removed old files without a word.
+    const isOutdated = numbers.length > 0 && !recorded.has(nameOf(numbers.at(-1)!));
+    this.#inventory = Inventory.open({
+      ...{ folder, lock, log, fileSystem: this.#fs },
+      isNeeded: (name) => !isOutdated || parseInt(name) >= numbers[0]!,
+      refuse: ({ path, reason }) => new RaftError("corrupted", `Cannot read ${path}: ${reason}`),
+    });
+  }
+
+  /** Throws if the files were deleted or replaced: writes to them would succeed, and be lost. */
+  check(isUrgent = false): void {
+    const reason = this.#inventory?.vanished(isUrgent);
+    if (reason !== undefined) throw new RaftError("disk", reason);
+  }
+
+  #noteDurable(sizeBytes: number): void {
+    this.#durableBytes = sizeBytes;
+    const last = this.#files.at(-1);
+    if (last !== undefined) this.#inventory?.synced(nameOf(last.number), sizeBytes);
   }
 
   /** Hands over the body of each record, with its place, and cuts off a torn end. */
-  replay(take: (body: Uint8Array, place: number) => void): void {
+  replay(take: (body: Uint8Array, place: number) => void, log?: Log): void {
     this.#fs.makeDirectory(this.#folder);
     const numbers = this.#fs.list(this.#folder).filter((name) => /^\d+\.log$/.test(name))
       .map((name) => parseInt(name)).sort((a, b) => a - b);
+    if (this.#fs instanceof RealFileSystem) this.#openInventory(numbers, log);
     let buffer = new Uint8Array(0);
     for (const [i, number] of numbers.entries()) {
       const path = this.#pathOf(number);
@@ -77,12 +130,19 @@ export class Segments {
         throw new RaftError("corrupted", `The log file ${path} is damaged at byte ${at}`);
       }
       file.sizeBytes = at;
-      if (!isLast) continue;
+      if (!isLast) {
+        this.#inventory?.synced(nameOf(number), at);
+        continue;
+      }
       this.#writer = this.#fs.openToAppend(path);
-      if (at < size) this.#writer.truncate!(at);
+      if (at < size) {
+        this.#writer.truncate!(at);
+        logTornTail(log, path, size - at);
+      }
       // A process that was killed may have left records that are only in the system's cache.
       this.#writer.sync();
-      this.#durableBytes = at;
+      if (this.#inventory !== undefined) this.#fs.syncDirectory(this.#folder);
+      this.#noteDurable(at);
     }
   }
 
@@ -112,6 +172,7 @@ export class Segments {
 
   /** Appends a record, whose first {@linkcode HEADER_BYTES} are filled in here. */
   append(record: Uint8Array): void {
+    this.check();
     const last = this.#files.at(-1)!;
     writeFixed32(record, 4, record.length - HEADER_BYTES);
     writeFixed32(record, 8, last.sizeBytes);
@@ -125,24 +186,25 @@ export class Segments {
     const writer = this.#writer!;
     const sizeBytes = this.lastBytes;
     await writer.syncLater();
-    if (writer === this.#writer) this.#durableBytes = Math.max(this.#durableBytes, sizeBytes);
+    if (writer === this.#writer) this.#noteDurable(Math.max(this.#durableBytes, sizeBytes));
   }
 
   syncNow(): void {
     this.#writer?.sync();
-    this.#durableBytes = this.lastBytes;
+    this.#noteDurable(this.lastBytes);
   }
 
   /** Starts the next file. */
   rotate(): void {
+    this.check(true);
     this.syncNow();
     const number = (this.#files.at(-1)?.number ?? 0) + 1;
     const writer = this.#fs.create(this.#pathOf(number));
     this.#writer?.close();
     this.#writer = writer;
     this.#files.push({ number, reader: this.#fs.open(this.#pathOf(number)), sizeBytes: 0 });
-    this.#durableBytes = 0;
     this.#fs.syncDirectory(this.#folder);
+    this.#noteDurable(0);
   }
 
   read(place: number, length: number): Uint8Array {
@@ -154,8 +216,10 @@ export class Segments {
   }
 
   removeOldest(): void {
+    this.check(true);
     const { number, reader } = this.#files.shift()!;
     reader.close();
+    this.#inventory?.forget([nameOf(number)]);
     this.#fs.remove(this.#pathOf(number));
     this.#fs.syncDirectory(this.#folder);
   }
@@ -163,5 +227,7 @@ export class Segments {
   close(): void {
     this.#writer?.close();
     for (const { reader } of this.#files) reader.close();
+    this.#inventory?.close();
+    this.#lock?.release();
   }
 }

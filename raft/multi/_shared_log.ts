@@ -15,6 +15,8 @@
  */
 import { ByteWriter } from "../../_internal/bytes/byte_writer.ts";
 import type { FileSystem } from "../../_internal/disk/file_system.ts";
+import type { Log } from "../../_internal/log.ts";
+import { NEWER_FORMAT } from "../_damage.ts";
 import { RaftError } from "../errors.ts";
 import type { Entry } from "../types.ts";
 import { GroupLog, type LogSpace } from "./_group_log.ts";
@@ -34,6 +36,13 @@ const MAX_FILE_BYTES = 32 * 2 ** 20;
 const MAX_ENTRIES = 1_000_000;
 const KEPT_BUFFER_BYTES = 4 * 2 ** 20;
 
+export interface SharedLogOptions {
+  /** Whether the store has had a log, so that an empty folder means a loss. */
+  mustExist?: boolean | undefined;
+  /** Hears of a torn tail. */
+  log?: Log | undefined;
+}
+
 export class SharedLog implements LogSpace {
   readonly segments: Segments;
   cachedBytes = 0;
@@ -46,12 +55,15 @@ export class SharedLog implements LogSpace {
   /** The size of the current file after its first record. */
   #headBytes = 0;
 
-  constructor(fs: FileSystem, folder: string, maxBytes: number) {
+  constructor(fs: FileSystem, folder: string, maxBytes: number, options: SharedLogOptions = {}) {
     this.#maxBytes = maxBytes;
     this.segments = new Segments(fs, folder);
     this.#out.length = HEADER_BYTES;
     try {
-      this.segments.replay((body, place) => this.#replay(new Reader(body), place));
+      this.segments.replay((body, place) => this.#replay(new Reader(body), place), options.log);
+      if (options.mustExist && this.segments.count === 0) {
+        throw new RaftError("corrupted", `Cannot read ${folder}: its files *.log are missing`);
+      }
       if (this.segments.count === 0) this.segments.rotate();
       if (this.segments.lastBytes === 0) this.#writeHead();
     } catch (error) {
@@ -66,7 +78,9 @@ export class SharedLog implements LogSpace {
       const first = reader.varint();
       if (operation === FORMAT) {
         if (first === FORMAT_VERSION) continue;
-        throw new RaftError("corrupted", `The log has format ${first}, from a newer release`);
+        throw new RaftError("corrupted", `The log has format ${first}, from a newer release`, {
+          cause: NEWER_FORMAT,
+        });
       } else if (operation === STATE) {
         const log = this.#logOf(first, reader.varint());
         const term = reader.varint();

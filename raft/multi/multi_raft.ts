@@ -3,7 +3,7 @@ import type { Timer } from "../../_internal/time.ts";
 import type { Message } from "../types.ts";
 import type { GroupLog } from "./_group_log.ts";
 import { type Envelope, GONE, readMessage, WAKE, writeMessage } from "./_messages.ts";
-import { SharedLog } from "./_shared_log.ts";
+import { SharedLog, type SharedLogOptions } from "./_shared_log.ts";
 import { OpenSnapshots, pullSnapshot } from "./_snapshots.ts";
 import { Group, type GroupHost } from "./group.ts";
 import type { Application, GroupMachine, GroupState, IncomingSnapshot } from "./machine.ts";
@@ -20,7 +20,7 @@ const SNAPSHOT_RETRY_TICKS = 3;
 const ALL_MEMBERS = Number.MAX_SAFE_INTEGER;
 
 /** Options of {@linkcode MultiRaft}. */
-export interface MultiRaftOptions {
+export interface MultiRaftOptions extends SharedLogOptions {
   /** The folder of the shared log. The caller makes sure that nobody else has it open. */
   path: string;
   /** Where that folder is. */
@@ -95,7 +95,12 @@ export class MultiRaft {
     this.#peers = peers;
     this.#runtime = runtime;
     this.#application = options.application;
-    this.#log = new SharedLog(options.fileSystem, options.path, options.logBytes ?? 256 * 2 ** 20);
+    this.#log = new SharedLog(
+      options.fileSystem,
+      options.path,
+      options.logBytes ?? 256 * 2 ** 20,
+      options,
+    );
     this.#outgoing = new OpenSnapshots(runtime.random());
     const isFull = () => this.isFull;
     this.#host = {
@@ -352,6 +357,7 @@ export class MultiRaft {
   }
 
   #tick(): void {
+    this.#log.segments.check();
     const ticks = ++this.#ticks;
     this.#peers.tick((store) => this.#isNeighbour(store));
     this.#outgoing.tick();

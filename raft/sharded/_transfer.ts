@@ -37,7 +37,9 @@ export class Transfer {
   #count(entries: readonly Saved[]): void {
     this.progress.entries += entries.length;
     for (const { key, value } of entries) this.progress.sizeBytes += key.length + value.length;
-    this.#options.onProgress?.({ ...this.progress });
+    // Nobody waits for an async callback, so its rejection would end the process.
+    const returned: unknown = this.#options.onProgress?.({ ...this.progress });
+    if (returned instanceof Promise) returned.catch(() => {});
     this.#options.signal?.throwIfAborted();
   }
 

@@ -23,6 +23,7 @@ import { sleep } from "../../_internal/time.ts";
 import { escapeBytes } from "../../kv/mod.ts";
 import { statusText } from "./_status_text.ts";
 import {
+  repairStore,
   type ShardedAdmin,
   ShardedClient,
   ShardedNode,
@@ -42,6 +43,7 @@ Commands:
   rule PREFIX          Set or delete the placement rule of the keys with this prefix.
   backup FILE          Write all entries, as of one timestamp, to a new file.
   restore FILE         Fill an empty cluster from a backup.
+  repair DIR           Make a stopped node's damaged folder usable again.
   import FILE          Copy a Deno KV file into an empty database.
   export FILE          Write a database to a new file that Deno.openKv(FILE) opens.
 
@@ -218,6 +220,11 @@ const COMMANDS: Readonly<Record<string, Command>> = {
       value instanceof Uint8Array ? escapeBytes(value) : value;
     console.log(flags.json ? JSON.stringify(status, withText) : statusText(status));
   }),
+  repair: {
+    text: [],
+    words: 1,
+    run: async ({ words }) => console.log(await repairStore(words[0]!)),
+  },
   drain: onCluster(1, {}, drain),
   rule: onCluster(1, { text: RULE_OPTIONS, flags: ["delete"] }, setRule),
   backup: onCluster(

@@ -22,5 +22,6 @@ export type {
   Span,
   StoreStatus,
 } from "./store/contract.ts";
+export { repairStore } from "./store/repair.ts";
 export type { StoreSettings } from "./store/settings.ts";
 export { ShardedError, type ShardedErrorCode } from "./store/sharded_error.ts";

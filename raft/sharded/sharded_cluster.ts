@@ -1,4 +1,4 @@
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "@std/path";
 import { replaceContents } from "../../_internal/disk/replace_contents.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
@@ -8,6 +8,7 @@ import { sleep } from "../../_internal/time.ts";
 import { all } from "./_region_calls.ts";
 import { ShardedClient } from "./sharded_client.ts";
 import { ShardedNode, type ShardedNodeOptions } from "./sharded_node.ts";
+import { placeIn } from "./store/repair.ts";
 import { ShardedError } from "./store/sharded_error.ts";
 
 /** Options of {@linkcode ShardedCluster.start}. */
@@ -45,6 +46,29 @@ interface Member {
   readonly place: Pick<ShardedNodeOptions, "region" | "zone">;
 }
 
+function readJson(file: string): { version: number; members: Member[] } | undefined {
+  if (!existsSync(file)) return undefined;
+  const text = Deno.readTextFileSync(file);
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Asks the stores' folders what a file of members that is missing or damaged would have said. */
+async function membersIn(path: string): Promise<Member[]> {
+  const members: Member[] = [];
+  for (const name of existsSync(path) ? readdirSync(path) : []) {
+    const known = /^\d+$/.test(name) ? await placeIn(join(path, name)) : undefined;
+    if (known === undefined) continue;
+    const { address, region, zone } = known;
+    const place = { ...region && { region }, ...zone && { zone } };
+    members.push({ folder: Number(name), port: Number(address.split(":").at(-1)), place });
+  }
+  return members;
+}
+
 /** A whole cluster in this process, on free ports of 127.0.0.1, for tests. */
 export class ShardedCluster implements AsyncDisposable {
   /** The access token. */
@@ -69,8 +93,8 @@ export class ShardedCluster implements AsyncDisposable {
     const { stores = 3 } = options;
     const cluster = new ShardedCluster(options);
     try {
-      const saved = cluster.#saved();
-      if (saved.length > 0) await all(saved.map((member) => cluster.#resume(member)));
+      const saved = await cluster.#saved();
+      if (saved.length > 0) await cluster.#resumeAll(saved);
       else {
         await cluster.add();
         await all(Array.from({ length: stores - 1 }, () => cluster.add()));
@@ -109,15 +133,16 @@ export class ShardedCluster implements AsyncDisposable {
     return ShardedClient.connect(this.urls, { token: this.token });
   }
 
-  #saved(): Member[] {
-    const file = this.#path && join(this.#path, MEMBERS_FILE);
-    if (file === undefined || !existsSync(file)) return [];
-    const { version, members } = JSON.parse(Deno.readTextFileSync(file));
+  async #saved(): Promise<Member[]> {
+    if (this.#path === undefined) return [];
+    const file = join(this.#path, MEMBERS_FILE);
+    const { version, members } = readJson(file) ??
+      { version: 1, members: await membersIn(this.#path) };
     if (version !== 1) {
       throw new ShardedError("corrupted", `Cannot read ${file}: it is of another version`);
     }
-    for (const member of members as Member[]) this.#members.set(member.folder, member);
-    this.#folders = Math.max(...this.#members.keys());
+    for (const member of members) this.#members.set(member.folder, member);
+    this.#folders = Math.max(0, ...this.#members.keys());
     return members;
   }
 
@@ -138,6 +163,13 @@ export class ShardedCluster implements AsyncDisposable {
       replaceContents(join(this.#path, MEMBERS_FILE), JSON.stringify({ version: 1, members }));
     }
     return node;
+  }
+
+  /** A store with an empty folder joins the others, once they run: alone it would start a new cluster. */
+  async #resumeAll(saved: readonly Member[]): Promise<void> {
+    const isEmpty = ({ folder }: Member) => !existsSync(join(this.#path!, String(folder), "rows"));
+    await all(saved.filter((member) => !isEmpty(member)).map((member) => this.#resume(member)));
+    for (const member of saved.filter(isEmpty)) await this.#resume({ ...member, port: 0 });
   }
 
   /** Starts a store on its old port, where the others look for it, or else on a free one. */

@@ -19,7 +19,7 @@ import {
 } from "./_records.ts";
 import type { RowChange, RowStore } from "./_row_store.ts";
 import { Router } from "./router.ts";
-import { ShardedError } from "./sharded_error.ts";
+import { damagedStore, ShardedError } from "./sharded_error.ts";
 
 const FIRST_REGION = 2;
 /** The stores of a cluster are often started together, in any order. */
@@ -42,7 +42,7 @@ export function checkFolder(fs: FileSystem, path: string): void {
   const names = fs.list(path).filter((name) => !name.startsWith(".") && name !== "lost+found");
   if (names.includes("rows")) return;
   if (names.includes("log") && fs.list(`${path}/log`).some((name) => /^\d+\.log$/.test(name))) {
-    throw new ShardedError("corrupted", `Cannot open the store in ${path}: rows/ is missing`);
+    throw damagedStore(path, "rows/ is missing");
   }
   if (names.length === 0) return;
   throw new ShardedError(
@@ -58,12 +58,12 @@ export async function loadIdentity(
   path: string,
   runtime: Runtime,
 ): Promise<Identity> {
-  const damaged = (reason: string) =>
-    new ShardedError("corrupted", `Cannot open the store in ${path}: ${reason}`);
+  const damaged = (reason: string) => damagedStore(path, reason);
   const stored = getJson<Identity>(rows, IDENTITY);
   if (stored !== undefined) {
     if (stored.format !== FORMAT) {
-      throw damaged(`a newer release wrote it (format ${stored.format})`);
+      const reason = `a newer release wrote it (format ${stored.format})`;
+      throw new ShardedError("corrupted", `Cannot open the store in ${path}: ${reason}`);
     }
     // A store that has forgotten its votes could elect a second leader.
     if (!fs.list(path).includes("log")) throw damaged("log/ is missing");

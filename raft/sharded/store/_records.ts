@@ -11,6 +11,7 @@
  * ```
  */
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
+import { RaftError } from "../../errors.ts";
 import { jsonBytes, parseJson, Reader, textBytes } from "../../multi/_reader.ts";
 import type { Members } from "../../multi/members.ts";
 import type { RowChange, RowStore } from "./_row_store.ts";
@@ -105,7 +106,11 @@ export function readRegions(rows: RowStore): [Descriptor, Progress][] {
   using records = rows.rows(textBytes("\0r"), SCHEDULER);
   for (let record; (record = records.nextSync()) !== undefined;) {
     const descriptor = parseJson<Descriptor>(record[1]);
-    const reader = new Reader(rows.get(progressRow(descriptor.id))!);
+    const progress = rows.get(progressRow(descriptor.id));
+    if (progress === undefined) {
+      throw new RaftError("corrupted", `Region ${descriptor.id} is incomplete`);
+    }
+    const reader = new Reader(progress);
     regions.push([descriptor, {
       index: reader.varint(),
       term: reader.varint(),

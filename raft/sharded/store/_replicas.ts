@@ -1,6 +1,12 @@
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
+import type { Log } from "../../../_internal/log.ts";
 import { Reader } from "../../multi/_reader.ts";
-import type { Application, GroupMachine, IncomingSnapshot } from "../../multi/machine.ts";
+import {
+  type Application,
+  FIRST_POSITION,
+  type GroupMachine,
+  type IncomingSnapshot,
+} from "../../multi/machine.ts";
 import { MultiRaft } from "../../multi/multi_raft.ts";
 import type { Peers } from "../../multi/peers.ts";
 import type { Runtime } from "../../multi/runtime.ts";
@@ -36,6 +42,7 @@ export interface ReplicasOptions {
   readonly runtime: Runtime;
   readonly commands: Commands;
   readonly settings: StoreSettings;
+  readonly log?: Log | undefined;
   /** Tells that a group's span, members or leader have changed. */
   changed(): void;
   failed(error: unknown): void;
@@ -77,7 +84,9 @@ export class Replicas implements Application, RegionHome {
     const record = getJson<ClusterRecord>(rows, SCHEDULER);
     const path = options.logPath;
     const application = this as Application;
-    this.raft = new MultiRaft({ path, fileSystem, peers, runtime, application, tickMs, logBytes });
+    const mustExist = regions.some(([, { index }]) => index > FIRST_POSITION.index);
+    const shared = { fileSystem, peers, runtime, tickMs, logBytes, log: options.log };
+    this.raft = new MultiRaft({ ...shared, path, application, mustExist });
     if (record !== undefined) {
       this.cluster = new ClusterMachine(this, record.cluster);
       if (this.raft.start(record.state, this.cluster) === undefined) this.removed(SCHEDULER_GROUP);

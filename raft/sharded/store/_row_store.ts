@@ -1,9 +1,16 @@
 import { equals } from "@std/bytes";
+import { dirname } from "@std/path";
+import type { Log } from "../../../_internal/log.ts";
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
-import { type CommittedOperation, Database, DatabaseLockedError } from "../../../kv/mod.ts";
+import {
+  type CommittedOperation,
+  CorruptionError,
+  Database,
+  DatabaseLockedError,
+} from "../../../kv/mod.ts";
 import type { RowIterator } from "./contract.ts";
-import { ShardedError } from "./sharded_error.ts";
+import { damagedStore, ShardedError } from "./sharded_error.ts";
 
 export type RowChange = CommittedOperation;
 export type Row = readonly [name: Uint8Array, value: Uint8Array];
@@ -30,9 +37,13 @@ export async function openRowStore(
   path: string,
   fileSystem: FileSystem,
   memoryBytes: number,
+  log?: Log,
 ): Promise<RowStore> {
-  const options = { fileSystem, memoryBytes, retainLogBytes: 0 };
+  const options = { fileSystem, memoryBytes, retainLogBytes: 0, log };
   const database = await Database.open(path, options).catch((cause) => {
+    if (cause instanceof CorruptionError) {
+      throw damagedStore(dirname(path), `${cause.file}: ${cause.reason}`, cause);
+    }
     if (!(cause instanceof DatabaseLockedError)) throw cause;
     throw new ShardedError("in_use", `Cannot open the store: ${cause.message}`, { cause });
   });

@@ -1,3 +1,5 @@
+import { commandName } from "../../../_internal/command_name.ts";
+
 /** The kinds of {@linkcode ShardedError}. */
 export type ShardedErrorCode =
   | "stale_route"
@@ -25,4 +27,12 @@ export class ShardedError extends Error {
     super(message, options);
     this.code = code;
   }
+}
+
+/** Returns the error for a store's folder that has lost data, with the way to repair it. */
+export function damagedStore(path: string, reason: string, cause?: unknown): ShardedError {
+  const message =
+    `Cannot open the store in ${path}: ${reason}. Run "${commandName("sharded")} repair ` +
+    `${path}": a store that is alone goes on with what is left, and one of several joins anew`;
+  return new ShardedError("corrupted", message, { cause });
 }

@@ -6,6 +6,7 @@ import { type ByteStream, closeStream } from "../../../_internal/net/byte_stream
 import type { ClientTls } from "../../../_internal/net/dial.ts";
 import { absolutePath } from "../../../_internal/platform.ts";
 import { type Clock, sleep } from "../../../_internal/time.ts";
+import { NEWER_FORMAT } from "../../_damage.ts";
 import { RaftError } from "../../errors.ts";
 import type { MultiRaftStats } from "../../multi/multi_raft.ts";
 import { CallError, type Channel, type Greeting, type Network } from "../../multi/network.ts";
@@ -21,7 +22,7 @@ import { type Duty, RunningStore } from "./_running_store.ts";
 import type { Commands } from "./contract.ts";
 import { Router } from "./router.ts";
 import { type StoreSettings, storeSettings } from "./settings.ts";
-import { ShardedError } from "./sharded_error.ts";
+import { damagedStore, ShardedError } from "./sharded_error.ts";
 
 export { LINK_FIRST_BYTE } from "../../multi/tcp_network.ts";
 
@@ -152,7 +153,7 @@ export class Store {
       fileSystem,
       runtime: realRuntime(options.clock),
       network: new TcpNetwork({ token, secret, tls }),
-      openRows: () => openRowStore(`${path}/rows`, fileSystem, settings.memoryBytes),
+      openRows: () => openRowStore(`${path}/rows`, fileSystem, settings.memoryBytes, options.log),
       freeBytes: () => isInMemory ? Infinity : freeBytesIn(path),
     });
   }
@@ -243,6 +244,9 @@ export class Store {
     } catch (error) {
       if (signal.aborted) return;
       if (!(error instanceof RaftError && error.code === "corrupted")) throw error;
+      if (error.cause !== NEWER_FORMAT) {
+        throw damagedStore(this.#machinery.path, error.message, error);
+      }
       throw new ShardedError("corrupted", error.message, { cause: error });
     } finally {
       this.#disconnect();
