@@ -76,12 +76,15 @@ export class Identity {
   #isWriting = false;
   #onIdle: (() => void) | undefined;
   #maySave = false;
+  /** Whether it has a log, but had no identity. */
+  readonly #wasMissing: boolean;
   #saveFailure: string | undefined;
 
   /** Reads the file, unless the log has just been created: then the file is left over from a log that is gone. */
   constructor(host: IdentityHost, storage: Storage, isLogNew: boolean) {
     const stored = isLogNew ? undefined : host.file?.read();
     this.#host = host;
+    this.#wasMissing = !isLogNew && stored === undefined;
     this.#directory = stored?.directory ?? UNKNOWN;
     this.roster = stored?.roster ?? new Roster();
     this.#savedStamp = this.stamp = this.roster.encode();
@@ -178,10 +181,11 @@ export class Identity {
     const members = host.members();
     const opponents = [...this.#refused.keys()].filter((id) => members.has(id));
     if (opponents.length * 2 <= members.size) return;
+    const remedy = this.#wasMissing
+      ? "Its file member/identity was missing; remove it from the cluster and add it again"
+      : "Check its data directory and its list of members";
     const message = `Member ${hex(host.id)} belongs to another cluster than members ` +
-      `${
-        opponents.map(hex).join(", ")
-      }: ${reason}. Check its data directory and its list of members`;
+      `${opponents.map(hex).join(", ")}: ${reason}. ${remedy}`;
     host.stop(new RaftError("wrong_cluster", message));
   }
 

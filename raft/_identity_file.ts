@@ -9,6 +9,7 @@
 import { concat } from "@std/bytes";
 import { crc32c } from "../_internal/bytes/crc32c.ts";
 import { ProtobufWriter } from "../_internal/bytes/protobuf_writer.ts";
+import { NEWER_FORMAT } from "./_damage.ts";
 import { ProtoReader } from "./_protobuf.ts";
 import { Roster, UNKNOWN } from "./_roster.ts";
 import type { Disk, DiskFile, Synced } from "./disk.ts";
@@ -49,7 +50,9 @@ export class IdentityFile {
     const version = reader.uint();
     if (version !== VERSION) {
       const reason = `format ${version} needs a newer version`;
-      throw new RaftError("corrupted", `Cannot open ${this.#path}: ${reason}`);
+      throw new RaftError("corrupted", `Cannot open ${this.#path}: ${reason}`, {
+        cause: NEWER_FORMAT,
+      });
     }
     for (let field = reader.next(); field !== 0; field = reader.next()) {
       if (field === 2) identity.directory = reader.uint64();

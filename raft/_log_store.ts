@@ -3,7 +3,10 @@
  * of etcd's data directory. What the core reads of it is in memory: the entries behind the snapshot
  * before the last, and no snapshot's data.
  */
-import type { Disk, Synced } from "./disk.ts";
+import { Inventory } from "../_internal/disk/inventory.ts";
+import type { Log } from "../_internal/log.ts";
+import { listSegments } from "./_wal_reader.ts";
+import type { Disk, DiskLock, Synced } from "./disk.ts";
 import { RaftError } from "./errors.ts";
 import { SnapshotFiles } from "./_snapshot_files.ts";
 import { MemoryStorage } from "./storage.ts";
@@ -26,6 +29,7 @@ export interface LogStoreOptions {
   directory: string;
   metadata: WalMetadata;
   segmentBytes: number;
+  log?: Log | undefined;
 }
 
 export interface LogStore {
@@ -37,6 +41,10 @@ export interface LogStore {
   readonly isNew: boolean;
   /** Whether something was added that a response may promise, and is not durable yet. */
   readonly needsSync: boolean;
+  /** Tells why the files are no longer this member's, if they were deleted or replaced. */
+  vanished?(isUrgent?: boolean): string | undefined;
+  /** Sets room aside for entries of this size. Throws if the disk has none. */
+  reserve?(sizeBytes: number): void;
   /** Adds to what the next {@linkcode write} writes. */
   append(state: HardState | undefined, entries: readonly Entry[]): void;
   /** Throws where the disk takes nothing more; then it can be called again. */
@@ -85,13 +93,47 @@ export class VolatileLogStore implements LogStore {
   close(): void {}
 }
 
+/** The lock of a data directory and, on the machine's file system, the inventory of its log. */
+class Claim {
+  readonly inventory: Inventory | undefined;
+  /** The last segment that the inventory has from before the oldest one. A snapshot should stand for it. */
+  absent: string | undefined;
+  readonly #unlock: DiskLock;
+
+  constructor(disk: Disk, directory: string, log: Log | undefined) {
+    const release = this.#unlock = disk.lock(`${directory}/LOCK`);
+    const { isLost } = release;
+    if (isLost === undefined) return;
+    const folder = `${directory}/member/wal`;
+    try {
+      const oldest = listSegments(disk, folder)[0]?.name ?? "";
+      this.inventory = Inventory.open({
+        ...{ folder, log, lock: { release, isLost } },
+        isNeeded: (name) => {
+          if (name < oldest) this.absent = `${folder}/${name}`;
+          return name >= oldest;
+        },
+        refuse: ({ path, reason }) => new RaftError("corrupted", `Cannot read ${path}: ${reason}`),
+      });
+    } catch (error) {
+      release();
+      throw error;
+    }
+  }
+
+  release(): void {
+    this.inventory?.close();
+    this.#unlock();
+  }
+}
+
 export class DurableLogStore implements LogStore {
   readonly storage: MemoryStorage;
   readonly isNew: boolean;
   restored: Snapshot | undefined;
   readonly #log: WriteAheadLog;
   readonly #files: SnapshotFiles;
-  readonly #release: () => void;
+  readonly #claim: Claim;
   /** The newest snapshots; a start can fall back on the one before the last. */
   #marks: SnapshotMark[] = [];
 
@@ -99,34 +141,35 @@ export class DurableLogStore implements LogStore {
     log: WriteAheadLog,
     contents: WalContents | undefined,
     files: SnapshotFiles,
-    release: () => void,
+    claim: Claim,
   ) {
     this.#log = log;
     this.#files = files;
-    this.#release = release;
+    this.#claim = claim;
     this.storage = new PositionStorage();
     if (contents !== undefined) this.#load(contents);
     this.isNew = contents?.hardState === undefined && this.restored === undefined;
+    if (claim.inventory !== undefined) log.recordIn(claim.inventory);
   }
 
   static open(
-    { disk, directory, metadata, segmentBytes }: LogStoreOptions,
+    { disk, directory, metadata, segmentBytes, log: report }: LogStoreOptions,
     done: (error: Error | undefined, store?: DurableLogStore) => void,
   ): void {
-    let release = () => {};
+    let claim: Claim | undefined;
     const fail = (error: unknown) => {
-      release();
+      claim?.release();
       done(error as Error);
     };
     try {
       const wal = `${directory}/member/wal`;
       disk.makeDirectory(wal);
-      release = disk.lock(`${directory}/LOCK`);
+      claim = new Claim(disk, directory, report);
       const files = new SnapshotFiles(disk, `${directory}/member/snap`);
       if (!WriteAheadLog.exists(disk, wal)) {
         return WriteAheadLog.create(disk, wal, metadata, segmentBytes, (error, log) => {
           if (error !== undefined) return fail(error);
-          done(undefined, new DurableLogStore(log, undefined, files, release));
+          done(undefined, new DurableLogStore(log, undefined, files, claim!));
         });
       }
       const contents = WriteAheadLog.open(disk, wal, segmentBytes, (error, log) => {
@@ -134,13 +177,13 @@ export class DurableLogStore implements LogStore {
         let store: DurableLogStore;
         try {
           checkOwner(directory, metadata, contents.metadata);
-          store = new DurableLogStore(log, contents, files, release);
+          store = new DurableLogStore(log, contents, files, claim!);
         } catch (error) {
           log.close();
           return fail(error);
         }
         done(undefined, store);
-      });
+      }, report);
     } catch (error) {
       fail(error);
     }
@@ -161,8 +204,10 @@ export class DurableLogStore implements LogStore {
     const start = this.restored?.index ?? 0;
     // An older snapshot, or none, will do where the log still reaches back to it.
     if (start + 1 < (entries[0]?.index ?? (failures.length > 0 ? Infinity : 0))) {
+      const { absent } = this.#claim;
+      const reason = `The entries from ${start + 1} on are missing in the log`;
       throw failures[0] ??
-        new RaftError("corrupted", `The entries from ${start + 1} on are missing in the log`);
+        new RaftError("corrupted", absent ? `${reason}: ${absent} is gone` : reason);
     }
     if (this.restored !== undefined) this.storage.applySnapshot(this.restored);
     this.storage.append(entries);
@@ -170,6 +215,14 @@ export class DurableLogStore implements LogStore {
       this.storage.setHardState({ ...hardState, commit: Math.max(committed, start) });
     }
     this.#marks = usable.slice(-2);
+  }
+
+  vanished(isUrgent = false): string | undefined {
+    return this.#claim.inventory?.vanished(isUrgent);
+  }
+
+  reserve(sizeBytes: number): void {
+    this.#log.reserve(sizeBytes);
   }
 
   get needsSync(): boolean {
@@ -191,7 +244,9 @@ export class DurableLogStore implements LogStore {
   }
 
   saveSnapshot(snapshot: Snapshot, done: Synced): void {
-    this.#files.save(snapshot, done);
+    const reason = this.vanished(true);
+    if (reason === undefined) this.#files.save(snapshot, done);
+    else done(new RaftError("disk", reason));
   }
 
   markSnapshot(snapshot: Snapshot): void {
@@ -214,13 +269,14 @@ export class DurableLogStore implements LogStore {
 
   compact(index: number): void {
     this.storage.compact(index);
+    if (this.vanished(true)) return;
     this.#log.release(this.#marks.length < 2 ? 0 : this.#marks[0]!.index);
     this.#files.prune(this.#marks);
   }
 
   close(): void {
     this.#log.close();
-    this.#release();
+    this.#claim.release();
   }
 }
 
@@ -232,7 +288,8 @@ function checkOwner(directory: string, expected: WalMetadata, found: WalMetadata
         `member ${found.memberId.toString(16)}`,
     );
   }
-  if (expected.clusterId !== found.clusterId) {
+  // A repair writes 0 if the id is lost.
+  if (expected.clusterId !== found.clusterId && found.clusterId !== 0n) {
     throw new RaftError(
       "wrong_cluster",
       `Cannot start in cluster ${expected.clusterId.toString(16)}: ${directory} belongs to ` +

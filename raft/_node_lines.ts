@@ -1,4 +1,5 @@
 /** What `raft node` prints of its member: who leads, and how far it has caught up. */
+import type { LogEntry } from "../_internal/log.ts";
 import type { NodeStatus } from "./node_options.ts";
 
 export class NodeLines {
@@ -57,4 +58,12 @@ export class NodeLines {
     );
     this.#print(`[FOLLOWER] Caught up! Leader is node ${leader}`);
   }
+}
+
+/** The message of a log entry, with the file that it is about. */
+export function textOf(entry: LogEntry): string {
+  const { message, droppedBytes } = entry;
+  const path = entry.file ?? entry.path;
+  if (path === undefined) return message;
+  return `${message}: ${path}${droppedBytes === undefined ? "" : `, ${droppedBytes} bytes`}`;
 }

@@ -70,6 +70,8 @@ export interface ReplicaOptions<Result> {
 const READ_RETRY_HEARTBEATS = 3;
 /** Ticks between attempts to write to a full disk. */
 const WRITE_RETRY_TICKS = 10;
+/** What the log needs for an entry beside its data, with a hard state. */
+const ENTRY_OVERHEAD_BYTES = 128;
 /** Results of entries that are kept for proposals whose position is not known here yet. */
 const MAX_RECENT_RESULTS = 4096;
 /** Heartbeats for which the log is kept for a member that has taken a snapshot, and is catching up. */
@@ -95,6 +97,8 @@ export class Replica<Result> {
   #writing: Job[] = [];
   #syncing = false;
   #writeRetryTicks = 0;
+  /** The size for which the disk had no room when it was last asked. */
+  #wantedBytes = 0;
   /** Why the disk takes nothing at the moment. */
   diskError: Error | undefined;
 
@@ -209,7 +213,9 @@ export class Replica<Result> {
   /** Lets a tick of time pass. */
   tick(): void {
     this.#guard(() => {
+      this.#checkFiles();
       this.#ticks++;
+      if (this.#wantedBytes > 0 && this.#ticks % WRITE_RETRY_TICKS === 0) this.#retryReserve();
       this.core.tick();
       if (this.#writeRetryTicks > 0 && --this.#writeRetryTicks === 0) this.#write();
       const retryTicks = READ_RETRY_HEARTBEATS * (this.#options.core.heartbeatTicks ?? 1);
@@ -237,6 +243,31 @@ export class Replica<Result> {
   propose(entry: Pick<Entry, "type" | "data">, placed: Settled<Position>): void {
     if (this.#stopped) placed(new RaftError("closed", "The member has stopped"));
     else this.#proposals.push({ entry, placed });
+  }
+
+  /** Sets room aside for a proposal, so that one which a full disk refuses never gets into the log. */
+  reserve(sizeBytes: number): boolean {
+    if (this.#stopped) return true;
+    try {
+      this.#store.reserve?.(sizeBytes + ENTRY_OVERHEAD_BYTES);
+      return true;
+    } catch (error) {
+      this.#wantedBytes = sizeBytes;
+      this.#noteDiskError(error as Error);
+      return false;
+    }
+  }
+
+  #retryReserve(): void {
+    if (!this.reserve(this.#wantedBytes)) return;
+    this.#wantedBytes = 0;
+    if (this.#writeRetryTicks === 0) this.diskError = undefined;
+  }
+
+  /** Writes to files that were deleted would succeed, and be lost. */
+  #checkFiles(): void {
+    const reason = this.#store.vanished?.();
+    if (reason !== undefined) throw new RaftError("disk", reason);
   }
 
   /** Does what has been asked for since the last event. */
@@ -347,8 +378,9 @@ export class Replica<Result> {
     }
   }
 
-  #fail(error: Error): void {
+  #fail(thrown: unknown): void {
     if (this.#stopped) return;
+    const error = thrown instanceof Error ? thrown : new Error(String(thrown));
     this.stop(
       new RaftError("outcome_unknown", `The member has stopped: ${error.message}`, {
         cause: error,
@@ -465,12 +497,13 @@ export class Replica<Result> {
     if (first.kind === "append" && first.message.snapshot !== undefined) {
       return this.#saveLeaderSnapshot(first.message, first.message.snapshot);
     }
+    this.#checkFiles();
     try {
       this.#store.write();
     } catch (error) {
       return this.#retryWrite(error as Error);
     }
-    this.diskError = undefined;
+    if (this.#wantedBytes === 0) this.diskError = undefined;
     const promised = (job: Job) => job.kind === "mark" || job.message.responses.length > 0;
     if (this.#store.needsSync && this.#writing.some(promised)) this.#sync();
     else this.#written();
@@ -495,11 +528,15 @@ export class Replica<Result> {
 
   /** A full disk can have room again. Nothing was acknowledged, so the others see a slow member. */
   #retryWrite(error: Error): void {
+    this.#noteDiskError(error);
+    this.#writeRetryTicks = WRITE_RETRY_TICKS;
+  }
+
+  #noteDiskError(error: Error): void {
     if (this.diskError === undefined) {
       this.#options.core.log?.("error", `cannot write, trying again: ${error.message}`);
     }
     this.diskError = error;
-    this.#writeRetryTicks = WRITE_RETRY_TICKS;
   }
 
   #sync(): void {
@@ -612,7 +649,9 @@ export class Replica<Result> {
     this.#confState = this.core.applyConfChange(change);
     this.#options.membersChanged?.(entry, before, this.#confState);
     const { index, term } = entry;
-    this.#machine.changeMembership?.(change, { index, term, confState: this.#confState });
+    const at = { index, term, confState: this.#confState };
+    const returned: unknown = this.#machine.changeMembership?.(change, at);
+    if (returned instanceof Promise) returned.catch((error) => this.#fail(error));
   }
 
   /** Tells whoever waits for an entry. */

@@ -6,6 +6,7 @@ import { concat } from "@std/bytes";
 import { crc32c } from "../_internal/bytes/crc32c.ts";
 import type { Disk, DiskFile, Synced } from "./disk.ts";
 import { ProtobufWriter } from "../_internal/bytes/protobuf_writer.ts";
+import { unlessDamaged } from "./_damage.ts";
 import { ProtoReader } from "./_protobuf.ts";
 import { readSnapshot, writeSnapshot } from "./_raftpb.ts";
 import { RaftError } from "./errors.ts";
@@ -109,10 +110,14 @@ export class SnapshotFiles {
     const reader = new ProtoReader(this.#disk.read(path));
     let crc = 0;
     let data: Uint8Array | undefined;
-    for (let field = reader.next(); field !== 0; field = reader.next()) {
-      if (field === 1) crc = reader.uint();
-      else if (field === 2) data = reader.bytes();
-      else reader.skip();
+    try {
+      for (let field = reader.next(); field !== 0; field = reader.next()) {
+        if (field === 1) crc = reader.uint();
+        else if (field === 2) data = reader.bytes();
+        else reader.skip();
+      }
+    } catch (error) {
+      fail((error as Error).message);
     }
     if (data === undefined || crc32c(data) !== crc) return fail("wrong checksum");
     const snapshot = readSnapshot(data);
@@ -120,6 +125,18 @@ export class SnapshotFiles {
       fail(`it is of entry ${snapshot.index} of term ${snapshot.term}`);
     }
     return snapshot;
+  }
+
+  /** Reads the newest snapshot that is sound, whether or not the log refers to it. */
+  newest(): Snapshot | undefined {
+    for (const name of this.#disk.list(this.#directory).sort().reverse()) {
+      const [, term, index] = /^([0-9a-f]{16})-([0-9a-f]{16})\.snap$/.exec(name) ?? [];
+      if (index === undefined) continue;
+      const mark = { term: parseInt(term!, 16), index: parseInt(index, 16) };
+      const snapshot = unlessDamaged(() => this.load(mark));
+      if (snapshot !== undefined) return snapshot;
+    }
+    return undefined;
   }
 
   /** Removes all files but those of `keep`, leftovers of a crash included. */

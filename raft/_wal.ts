@@ -18,9 +18,12 @@
  *
  * A crash can lose any 512-byte sector that was not synchronized, and leaves zeros there. So a record
  * of the last segment that does not check and has a sector full of zeros was never acknowledged, and
- * the log ends before it. Any other damage is an error.
+ * the log ends before it. Any other damage is an error. An inventory beside the segments has their
+ * synced sizes, by which a segment that was deleted or cut short shows.
  */
 import { crc32c } from "../_internal/bytes/crc32c.ts";
+import type { Inventory } from "../_internal/disk/inventory.ts";
+import { type Log, logTornTail } from "../_internal/log.ts";
 import type { Disk, DiskFile, Synced } from "./disk.ts";
 import { ProtobufWriter } from "../_internal/bytes/protobuf_writer.ts";
 import { writeConfState, writeEntry, writeHardState } from "./_raftpb.ts";
@@ -43,6 +46,8 @@ export type { SnapshotMark, WalContents, WalMetadata } from "./_wal_reader.ts";
 
 const FIRST_ALLOCATION_BYTES = 64 * 1024;
 const MAX_ALLOCATION_BYTES = 4 * 1024 * 1024;
+/** Room that is kept for the records that go with entries. */
+const SPARE_BYTES = 4096;
 /** The size from which on a segment is followed by the next, as in etcd. */
 export const SEGMENT_BYTES = 64 * 1024 * 1024;
 
@@ -54,6 +59,7 @@ function segmentName(sequence: number, index: number): string {
 export class WriteAheadLog {
   /** Whether more than the commit index has been added since the last sync. That one can be learnt again. */
   needsSync = false;
+  #inventory: Inventory | undefined;
   readonly #disk: Disk;
   readonly #directory: string;
   readonly #metadata: Uint8Array;
@@ -62,6 +68,8 @@ export class WriteAheadLog {
   #file: DiskFile;
   #position: number;
   #allocated: number;
+  /** The room for entries that are accepted, and have not been written yet. */
+  #reserved = 0;
   #checksum: number;
   #lastIndex: number;
   #state: HardState | undefined;
@@ -126,6 +134,7 @@ export class WriteAheadLog {
     directory: string,
     segmentBytes: number,
     done: (error: Error | undefined, log: WriteAheadLog) => void,
+    report?: Log,
   ): WalContents {
     const reader = new WalReader(disk, directory);
     const { contents, segments } = reader;
@@ -139,6 +148,8 @@ export class WriteAheadLog {
     log.#state = contents.hardState;
     // What a lost write has left behind the end must be gone before there is a record again.
     log.#allocated = log.#position;
+    const { tornBytes } = reader;
+    if (tornBytes > 0) logTornTail(report, `${directory}/${last.name}`, tornBytes);
     file.truncate(log.#position);
     file.write(reader.lastSegment.subarray(0, log.#position), 0);
     file.sync((error) => {
@@ -146,6 +157,13 @@ export class WriteAheadLog {
       disk.syncDirectory(directory, (error) => done(error, log));
     });
     return contents;
+  }
+
+  /** Keeps an inventory up to date from now on. All that has been written must be synced. */
+  recordIn(inventory: Inventory): void {
+    this.#inventory = inventory;
+    const names = this.#segments.map(({ name }) => name);
+    for (const name of names) inventory.synced(name, name === names.at(-1) ? this.#position : 0);
   }
 
   #add(type: number, data: Uint8Array | undefined): void {
@@ -211,27 +229,39 @@ export class WriteAheadLog {
     this.#lastIndex = Math.max(this.#lastIndex, index);
   }
 
+  /** Makes sure that a later write has room for this many more bytes, or throws. */
+  reserve(sizeBytes: number): void {
+    const end = this.#position + this.#frames.length + this.#reserved + sizeBytes + SPARE_BYTES;
+    if (end > this.#allocated) this.#allocate(this.#allocated, end);
+    this.#reserved += sizeBytes;
+  }
+
+  /** Writes zeros from a position to some way behind `end`. */
+  #allocate(from: number, end: number): void {
+    const more = Math.min(Math.max(end, FIRST_ALLOCATION_BYTES), MAX_ALLOCATION_BYTES);
+    const zeros = Math.min(more, Math.max(this.#segmentBytes - end, 0));
+    this.#file.write(new Uint8Array(end - from + zeros), from);
+    this.#allocated = end + zeros;
+  }
+
   /** Writes what was added. After an error it can be called again. */
   write(): void {
     const frames = this.#frames.view();
     if (frames.length === 0) return;
     const end = this.#position + frames.length;
-    if (end > this.#allocated) {
-      const more = Math.min(Math.max(end, FIRST_ALLOCATION_BYTES), MAX_ALLOCATION_BYTES);
-      const zeros = Math.min(more, Math.max(this.#segmentBytes - end, 0));
-      this.#file.write(new Uint8Array(zeros), end);
-      this.#allocated = end + zeros;
-    }
+    if (end > this.#allocated) this.#allocate(end, end);
     this.#file.write(frames, this.#position);
     this.#position = end;
-    this.#frames.length = 0;
+    this.#frames.length = this.#reserved = 0;
   }
 
   /** Makes everything written durable. Nothing may be written until it calls back. */
   sync(done: Synced): void {
     this.needsSync = false;
     this.#file.sync((error) => {
-      if (error !== undefined || this.#position < this.#segmentBytes) done(error);
+      if (error !== undefined) return done(error);
+      this.#inventory?.synced(this.#segments.at(-1)!.name, this.#position);
+      if (this.#position < this.#segmentBytes || this.#inventory?.vanished(true)) done();
       else this.#cut(done);
     });
   }
@@ -271,7 +301,11 @@ export class WriteAheadLog {
       try {
         this.#disk.rename(temporary, `${this.#directory}/${segment.name}`);
         this.#segments.push(segment);
-        this.#disk.syncDirectory(this.#directory, done);
+        const sizeBytes = this.#position;
+        this.#disk.syncDirectory(this.#directory, (error) => {
+          if (error === undefined) this.#inventory?.synced(segment.name, sizeBytes);
+          done(error);
+        });
       } catch (error) {
         done(error as Error);
       }
@@ -281,11 +315,14 @@ export class WriteAheadLog {
   /** Removes the segments that a start from the snapshot at `index` does not need. */
   release(index: number): void {
     while (this.#segments.length > 1 && this.#segments[1]!.index <= index) {
-      this.#disk.remove(`${this.#directory}/${this.#segments.shift()!.name}`);
+      const { name } = this.#segments.shift()!;
+      this.#inventory?.release(name);
+      this.#disk.remove(`${this.#directory}/${name}`);
     }
   }
 
   close(): void {
+    this.#inventory?.close();
     this.#file.close();
   }
 }

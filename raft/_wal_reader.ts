@@ -48,11 +48,16 @@ function parseSegmentName(name: string): { sequence: number; index: number } | u
   return { sequence: Number.parseInt(match[1]!, 16), index: Number.parseInt(match[2]!, 16) };
 }
 
-export function segmentsIn(disk: Disk, directory: string): Segment[] {
-  const segments = disk.list(directory).sort().flatMap((name) => {
+export function listSegments(disk: Disk, directory: string): Segment[] {
+  return disk.list(directory).sort().flatMap((name) => {
     const parsed = parseSegmentName(name);
     return parsed === undefined ? [] : [{ name, ...parsed }];
   });
+}
+
+/** Lists the segments, and throws if one between them is missing. */
+export function segmentsIn(disk: Disk, directory: string): Segment[] {
+  const segments = listSegments(disk, directory);
   segments.forEach(({ name, sequence }, i) => {
     if (i > 0 && sequence !== segments[i - 1]!.sequence + 1) {
       throw new RaftError("corrupted", `The segment before ${directory}/${name} is missing`);
@@ -63,10 +68,10 @@ export function segmentsIn(disk: Disk, directory: string): Segment[] {
 
 /** The owner of a log, from its last segment alone; undefined where there is no log. */
 export function readWalOwner(disk: Disk, directory: string): WalMetadata | undefined {
-  const last = segmentsIn(disk, directory).slice(-1);
+  const last = listSegments(disk, directory).slice(-1);
   return last.length === 0
     ? undefined
-    : new WalReader(disk, directory, last, true).contents.metadata;
+    : new WalReader(disk, directory, last, "metadata").contents.metadata;
 }
 
 /** Reads all segments of a log. */
@@ -83,6 +88,9 @@ export class WalReader {
   checksum = 0;
   /** The end of the last record, in the last segment. */
   position = 0;
+  /** The number of segments that it has looked at, and whether it has stopped at damage in the last. */
+  segmentsRead = 0;
+  isDamaged = false;
   #path = "";
 
   readonly #stopsAtMetadata: boolean;
@@ -91,11 +99,30 @@ export class WalReader {
     disk: Disk,
     directory: string,
     segments = segmentsIn(disk, directory),
-    stopsAtMetadata = false,
+    extent: "all" | "metadata" | "until damage" = "all",
   ) {
     this.segments = segments;
-    this.#stopsAtMetadata = stopsAtMetadata;
+    this.#stopsAtMetadata = extent === "metadata";
+    try {
+      this.#readSegments(disk, directory);
+    } catch (error) {
+      if (extent !== "until damage" || !(error instanceof RaftError)) throw error;
+      this.isDamaged = true;
+      // A segment that does not continue the one before can still begin another run.
+      if (this.position === 0 && this.segmentsRead > 1) this.segmentsRead--;
+    }
+  }
+
+  /** The size of what follows the last record, without the zeros around it. */
+  get tornBytes(): number {
+    const tail = this.lastSegment.subarray(this.position);
+    const first = tail.findIndex((byte) => byte !== 0);
+    return first < 0 ? 0 : tail.findLastIndex((byte) => byte !== 0) + 1 - first;
+  }
+
+  #readSegments(disk: Disk, directory: string): void {
     for (const segment of this.segments) {
+      this.segmentsRead++;
       this.#path = `${directory}/${segment.name}`;
       this.lastSegment = disk.read(this.#path);
       this.#readSegment(this.lastSegment, segment === this.segments.at(-1));
@@ -104,11 +131,8 @@ export class WalReader {
   }
 
   #fail(reason: string): never {
-    throw new RaftError(
-      "corrupted",
-      `Corrupted log ${this.#path} at byte ${this.position}: ${reason}. ` +
-        "Restore the member from a backup, or remove it from the cluster and add it again",
-    );
+    const message = `Corrupted log ${this.#path} at byte ${this.position}: ${reason}`;
+    throw new RaftError("corrupted", message);
   }
 
   #readSegment(bytes: Uint8Array, isLast: boolean): void {

@@ -19,9 +19,11 @@ import { defined } from "./_defined.ts";
 import { endProcessTree } from "./_end_process_tree.ts";
 import { runEtcd } from "./etcd/_etcd_command.ts";
 import { readText, readVariable } from "./etcd/_flags.ts";
-import { EtcdServer, restoreBackup } from "./etcd/mod.ts";
+import { EtcdServer, repairEtcd, restoreBackup } from "./etcd/mod.ts";
+import { RealDisk } from "./disk.ts";
+import { repairLog } from "./repair_log.ts";
 import { RaftError } from "./errors.ts";
-import { NodeLines } from "./_node_lines.ts";
+import { NodeLines, textOf } from "./_node_lines.ts";
 import { parseAddress } from "./_address.ts";
 import { drawHistory, FAULT_KINDS, simulate } from "./simulation/mod.ts";
 
@@ -35,6 +37,7 @@ A key-value store that is replicated on several nodes, with etcd's API.
       --data-dir FOLDER               where its data lie [default: node-N.raft]
       --snapshot-count N              entries between snapshots [default: 10000]
   restore FILE --id N --cluster …     make that folder from a backup, for each node
+  repair FOLDER …                     rebuild damaged folders from what is left; give those of all nodes
   etcd [FLAGS]                        run a node with etcd's flags: TLS, quota, compaction; see etcd --help
   set KEY VALUE                       write a value
   get KEY                             read it
@@ -169,6 +172,19 @@ class Command {
     return 0;
   }
 
+  async repair(): Promise<number> {
+    const folders = this.#options.words.slice(1);
+    if (folders.length === 0) throw new UsageError("FOLDER is missing.");
+    const names = new RealDisk().list(`${folders[0]}/member`);
+    const isOwnMachine = folders.length === 1 && names.length > 0 && !names.includes("state");
+    const { lastIndex, keptIn } =
+      await (isOwnMachine ? repairLog(folders[0]!) : repairEtcd(folders));
+    this.#streams.output(
+      `Rebuilt up to entry ${lastIndex}; the old files are in ${keptIn.join(", ")}`,
+    );
+    return 0;
+  }
+
   async node(): Promise<number> {
     this.#words();
     const { id, members, dataDir } = this.#readNode();
@@ -188,8 +204,8 @@ class Command {
       signal: this.#signal,
       ...defined({ snapshotEntries, peerSecret: readVariable("RAFT_PEER_SECRET") }),
       onStatus: (status) => lines.show(status),
-      log: ({ level, message }) => {
-        if (level === "error") this.#streams.error(message);
+      log: (entry) => {
+        if (entry.level === "error" || "file" in entry) this.#streams.error(textOf(entry));
       },
     });
     const { lastIndex } = server.status();
@@ -353,7 +369,7 @@ class Command {
 }
 
 const COMMANDS = [
-  ...["node", "restore", "simulate"] as const,
+  ...["node", "restore", "repair", "simulate"] as const,
   ...["set", "get", "watch", "lock", "elect", "status", "members"] as const,
 ];
 

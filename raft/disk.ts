@@ -21,6 +21,16 @@ export interface DiskFile {
   close(): void;
 }
 
+/** Releases a lock when it is called. */
+export interface DiskLock {
+  (): void;
+  /**
+   * Tells whether the lock file was deleted or replaced. Only locks of the machine's file system have it, and
+   * only there does a member notice files that vanish or are cut short.
+   */
+  isLost?(): boolean;
+}
+
 /** The file operations that a member needs. Simulations replace it with one that fails. */
 export interface Disk {
   /** Creates a directory and its parents. */
@@ -40,7 +50,7 @@ export interface Disk {
   /** Calls back once creations, renames and removals in a directory are durable. */
   syncDirectory(path: string, done: Synced): void;
   /** Takes a lock file, and gives a function that lets go of it. Throws a `RaftError` (`locked`). */
-  lock(path: string): () => void;
+  lock(path: string): DiskLock;
   /** Resolves when no sync is under way. */
   idle?(): Promise<void>;
 }
@@ -178,12 +188,12 @@ export class RealDisk implements Disk {
     return this.#pending.idle();
   }
   /** Takes a lock file with `flock`, which ends with the process. */
-  lock(path: string): () => void {
+  lock(path: string): DiskLock {
     const lock = lockFile(path);
     if (typeof lock === "number") {
       const holder = lock < 0 ? "another process" : `process ${lock}`;
       throw new RaftError("locked", `Cannot open ${path}: the lock file is held by ${holder}`);
     }
-    return () => lock.release();
+    return Object.assign(() => lock.release(), { isLost: () => lock.isLost!() });
   }
 }

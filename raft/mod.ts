@@ -37,6 +37,8 @@ export * from "./errors.ts";
 export * from "./node.ts";
 export type { NodeLogEntry, NodeStatus, RaftNodeOptions } from "./node_options.ts";
 export type { Outcome, Position } from "./_replica.ts";
+export type { RaftRepairReport } from "./_remains.ts";
+export * from "./repair_log.ts";
 export * from "./state_machine.ts";
 export * from "./storage.ts";
 export * from "./rpc_transport.ts";

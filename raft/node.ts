@@ -1,5 +1,7 @@
 import { randomBytes } from "node:crypto";
+import { callSafely } from "../_internal/call_safely.ts";
 import { logEntry } from "../_internal/log.ts";
+import { INVENTORY_FILE } from "../_internal/disk/inventory.ts";
 import { checkOptions, checkValue, numeric, oneOf } from "../_internal/options.ts";
 import {
   type Clock,
@@ -14,6 +16,7 @@ import { absolutePath } from "../_internal/platform.ts";
 import { withAddresses } from "./_change_addresses.ts";
 import { encodeConfChange, encodeConfChangeV1 } from "./conf_change.ts";
 import { CONF_CHANGE_TYPES } from "./_conf_change_types.ts";
+import { withAdvice } from "./_damage.ts";
 import { Deadline, type LateCode, type OperationOptions } from "./_deadline.ts";
 import { type Disk, RealDisk } from "./disk.ts";
 import { RaftError } from "./errors.ts";
@@ -257,7 +260,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       });
     } catch (error) {
       await this.close();
-      throw error;
+      const { dataDir } = this.#options;
+      throw withAdvice(error, dataDir && absolutePath(dataDir));
     }
     this.#timer = this.#clock.every(this.#tickMs, () => this.#tick());
     // A single voter need not wait for an election timeout.
@@ -288,6 +292,11 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     return id === this.id || silentMs <= 2 * (this.#options.electionMs ?? 150);
   }
 
+  /** @internal Sets room aside on the disk for a proposal. If there is none, `diskError` says so. */
+  reserve(sizeBytes: number): boolean {
+    return this.#replica.reserve(sizeBytes);
+  }
+
   /** Starts an election without waiting for the timeout. A leader that has its quorum stays. */
   campaign(): void {
     this.#assertOpen();
@@ -316,7 +325,12 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   /** Leaves leadership to a better member: one that is preferred, or any if this one cannot write. */
   #handOver(): void {
-    const { isPreferredLeader = () => true } = this.#options;
+    const isPreferredLeader = (id: MemberId): boolean => {
+      let isPreferred = true;
+      const { isPreferredLeader: ask = () => true } = this.#options;
+      this.#call("isPreferredLeader", () => isPreferred = ask(id));
+      return isPreferred;
+    };
     const canWrite = this.diskError === undefined;
     if (canWrite && isPreferredLeader(this.id)) return;
     const { core } = this.#replica;
@@ -349,6 +363,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     const file = directory === undefined ? undefined : new IdentityFile(disk, directory);
     const isLogNew = directory === undefined ||
       !WriteAheadLog.exists(disk, `${directory}/member/wal`);
+    if (isLogNew && !join && members.size === 1) refuseLostLog(disk, directory);
     return new Promise((resolve, reject) => {
       Replica.open({
         core: {
@@ -372,6 +387,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
           directory,
           metadata: { memberId: id, clusterId: this.clusterId },
           segmentBytes: SEGMENT_BYTES,
+          log: log && ((entry) => log({ ...entry, time: new Date(this.#clock.now()) })),
         },
         stateMachine,
         snapshotEntries,
@@ -487,6 +503,11 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     this.#options.log?.(logEntry(level, message, {}, this.#clock));
   }
 
+  /** Calls a function of the options, whose failure only gets into the log. */
+  #call(name: string, run: () => unknown): void {
+    callSafely(run, (error) => this.#log("error", `${name}() has failed: ${error}`));
+  }
+
   #changed(): void {
     const { lead } = this.#replica.core;
     // Nobody knows whether the former leader has appended what it was sent.
@@ -502,7 +523,8 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       this.#leaderWaiters.clear();
     }
     const { onStatus } = this.#options;
-    if (onStatus !== undefined) microtask(() => this.#closed || onStatus(this.status()));
+    if (onStatus === undefined) return;
+    microtask(() => this.#call("onStatus", () => this.#closed || onStatus(this.status())));
   }
 
   /** Lets the replica work after this turn of the event loop, for all that has come up in it. */
@@ -619,6 +641,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   #append(type: EntryType, data: Uint8Array, deadline: Deadline): Promise<Outcome<Result>> {
     return deadline.wait((settled) => {
+      if (!this.reserve(data.length)) return settled(diskFullError());
       this.#replica.propose({ type, data }, (error, position) => {
         if (position === undefined) settled(error);
         else this.#replica.await(position, settled);
@@ -790,9 +813,11 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
 
   #serve(from: MemberId, number: number, purpose: Purpose, data: Uint8Array): void {
     const fail = (error: unknown) => {
-      const known = error instanceof RaftError
-        ? error
-        : new RaftError("protocol", (error as Error).message);
+      if (!(error instanceof RaftError)) this.#log("error", `onRequest() has failed: ${error}`);
+      const known = error instanceof RaftError ? error : new RaftError(
+        "protocol",
+        `Member ${this.id.toString(16)} has failed to answer; see its log`,
+      );
       this.#transport.send(from, encodeError(number, known));
     };
     if (purpose === "ask") {
@@ -804,6 +829,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
       this.#greet(from, false);
       return fail(removedError(from));
     }
+    if (!this.reserve(data.length)) return fail(diskFullError());
     const entry: Pick<Entry, "type" | "data"> = {
       type: ENTRY_TYPES[data[0] ?? 0] ?? "EntryNormal",
       data: data.subarray(1),
@@ -872,7 +898,7 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
     await this.#importing?.catch(() => {});
     const { stateMachine } = this.#options;
     if ("open" in stateMachine) {
-      await stateMachine.close().catch((error) => this.#failure ??= error);
+      await (async () => await stateMachine.close())().catch((error) => this.#failure ??= error);
     }
     await this.#disk?.idle?.();
     if (this.#failure === undefined) this.#finish.resolve();
@@ -883,6 +909,18 @@ export class RaftNode<Result = unknown> implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }
+}
+
+/** Nobody else can tell a member that is alone that it once had a log. */
+function refuseLostLog(disk: Disk, directory: string | undefined): void {
+  if (directory === undefined || !disk.list(`${directory}/member`).includes("identity")) return;
+  // The inventory names the segment.
+  if (disk.list(`${directory}/member/wal`).includes(INVENTORY_FILE)) return;
+  throw new RaftError("corrupted", `Cannot read ${directory}/member/wal: its segments are missing`);
+}
+
+function diskFullError(): RaftError {
+  return new RaftError("proposal_dropped", "The leader's disk is full");
 }
 
 function removedError(id: MemberId): RaftError {

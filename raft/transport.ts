@@ -1,3 +1,4 @@
+import { callSafely } from "../_internal/call_safely.ts";
 import { immediate } from "../_internal/time.ts";
 import { kindOf } from "./_frames.ts";
 import { RaftError } from "./errors.ts";
@@ -65,7 +66,7 @@ export class MemoryNetwork {
     const reach = (to: MemberId, frame: Uint8Array): TransportHandler | undefined => {
       const isCut = this.#isolated.has(id) || this.#isolated.has(to);
       const handler = isCut ? undefined : this.#handlers.get(to);
-      if (handler !== undefined) this.#observe?.(id, to, kindOf(frame));
+      if (handler !== undefined) callSafely(() => this.#observe?.(id, to, kindOf(frame)));
       return handler;
     };
     return {

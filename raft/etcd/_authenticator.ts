@@ -48,11 +48,21 @@ export class Authenticator {
     return this.#inTurn(() => hashPassword(password, this.#options.bcryptCost ?? 10));
   }
 
+  /** Calls a method of `auth.external`. A failure lets nobody in, and only the log has its message. */
+  async #ask<Result>(call: () => Result): Promise<Result> {
+    try {
+      return await call();
+    } catch (error) {
+      this.#backend.log("error", `auth.external has failed: ${error}`);
+      throw etcdError("internal error");
+    }
+  }
+
   /** Checks a password, and returns a token. */
   async authenticate(name: string, password: string, context: Context): Promise<string> {
     const { state } = this.#backend;
     const { external, jwt } = this.#options;
-    const token = external?.authenticate(password);
+    const token = await this.#ask(() => external?.authenticate(password));
     if (token !== undefined) return token;
     await this.#backend.synchronize(context);
     if (!state.auth.enabled) {
@@ -88,7 +98,9 @@ export class Authenticator {
   ): Promise<string | undefined> {
     const { external, jwt } = this.#options;
     if (isPublic && external === undefined) return undefined;
-    if (token !== undefined && external?.verify(token)) return ROOT;
+    if (token !== undefined && external && await this.#ask(() => external.verify(token))) {
+      return ROOT;
+    }
     const { enabled } = this.#backend.state.auth;
     if (token === undefined) {
       if (enabled && this.#options.commonNames && commonName !== undefined) return commonName;

@@ -1,6 +1,6 @@
 /** What the services share: the node, its state, and the way of a request through the log. */
 import { randomBytes } from "node:crypto";
-import { type LogEntry, logEntry } from "../../_internal/log.ts";
+import { type Log, type LogEntry, logEntry } from "../../_internal/log.ts";
 import { heapGuard } from "../../_internal/memory.ts";
 import { type Clock, sleep, systemClock } from "../../_internal/time.ts";
 import { absolutePath } from "../../_internal/platform.ts";
@@ -15,6 +15,7 @@ import { StateFolder } from "./_state_folder.ts";
 import { Latencies } from "./_latencies.ts";
 import { Lessor } from "./_lessor.ts";
 import { type AnyMessage, NO_SPACE } from "./_messages.ts";
+import { ReadBudget } from "./_read_budget.ts";
 import type { Outlet } from "./_response_backlog.ts";
 import { WatchHub } from "./_watch_hub.ts";
 import { type Applied, EtcdState, takesSpace } from "./_state.ts";
@@ -86,6 +87,7 @@ export class Backend {
   /** Keeps the state on disk, where there is a data directory. */
   readonly durable: DurableState | undefined;
   readonly hub = new WatchHub();
+  readonly reads = new ReadBudget();
   readonly latencies = new Latencies();
   readonly lessor: Lessor;
   readonly closing = new AbortController();
@@ -115,6 +117,7 @@ export class Backend {
       folder: new StateFolder(absolutePath(options.dataDir)),
       memoryBytes: Math.min(MAX_DATABASE_MEMORY_BYTES, Math.ceil(this.limits.quotaBytes / 2)),
       clock: this.clock,
+      log: options.log as Log | undefined,
       commits: this.latencies.backendCommits,
     });
   }
@@ -174,7 +177,9 @@ export class Backend {
     while (this.durable?.isBacklogged && takesSpace(kind, body) && !closing.signal.aborted) {
       await sleep(BACKLOG_PAUSE_MS, { signal: closing.signal });
     }
-    if (node.diskError !== undefined) throw etcdError("mvcc: database space exceeded");
+    if (node.diskError !== undefined || !node.reserve(data.length)) {
+      throw etcdError("mvcc: database space exceeded");
+    }
     if (state.store.sizeBytes + data.length > limits.quotaBytes && takesSpace(kind, body)) {
       const alarm = { action: "ACTIVATE", memberID: node.id, alarm: NO_SPACE };
       if (!state.isFull) await this.propose("alarm", alarm, INTERNAL);

@@ -134,7 +134,10 @@ export class Dispatcher {
     this.grpc = new GrpcServer({
       clock: backend.clock,
       ...(tracer && { tracer }),
-      interceptors: [first, ...backend.options.interceptors ?? []],
+      interceptors: [
+        first,
+        ...backend.options.interceptors?.map((one) => this.#discreet(one)) ?? [],
+      ],
       limits: {
         receiveMessageBytes: backend.limits.maxRequestBytes + GRPC_OVERHEAD_BYTES,
         sendMessageBytes: 2 ** 31 - 1,
@@ -145,11 +148,26 @@ export class Dispatcher {
     }
   }
 
+  /** Keeps the message of an interceptor's own failure from the client. A `GrpcError` is meant for it. */
+  #discreet(interceptor: ServerInterceptor): ServerInterceptor {
+    return async (call, next) => {
+      try {
+        await interceptor(call, next);
+      } catch (error) {
+        if (error instanceof GrpcError) throw error;
+        this.#backend.log("error", `an interceptor has failed: ${error}`);
+        throw etcdError("internal error");
+      }
+    };
+  }
+
   /** Serves an HTTP/2 stream if it is a gRPC call, and tells whether it was. */
   onStream(stream: Http2ServerStream, connection: ByteStream): boolean {
     if (READ_PATHS.has(stream.request.path)) {
       let backlog = this.#backlogs.get(connection);
-      if (backlog === undefined) this.#backlogs.set(connection, backlog = new ResponseBacklog());
+      if (backlog === undefined) {
+        this.#backlogs.set(connection, backlog = new ResponseBacklog(this.#backend.reads));
+      }
       this.#arriving = { stream, backlog };
     }
     const isServed = this.grpc.onStream(stream, connection);

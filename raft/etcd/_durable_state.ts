@@ -6,11 +6,13 @@
  *
  * Between members the state travels as chunks of protobuf fields: 1 is a key of the database, 2 its value.
  */
+import type { Log } from "../../_internal/log.ts";
 import { type Clock, systemClock, type Timer } from "../../_internal/time.ts";
 import { CorruptionError, Database, DatabaseNotFoundError, type Operation } from "../../kv/mod.ts";
 import type { Histogram } from "../../web/telemetry/mod.ts";
 import type { EtcdApi } from "./_etcd_api.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
+import { NEWER_FORMAT, unlessDamaged } from "../_damage.ts";
 import { ProtoReader } from "../_protobuf.ts";
 import { RaftError } from "../errors.ts";
 import type { DurableStateMachine, SnapshotPosition, StateExport } from "../state_machine.ts";
@@ -52,10 +54,17 @@ export interface DurableStateOptions {
   commits?: Histogram;
   /** The clock of the database. Default: the system's. */
   clock?: Clock;
+  /** Hears of a torn tail of the database. */
+  log?: Log | undefined;
 }
 
 function noteOf(index: number): Uint8Array {
   return fromText(`state 1 ${index}`);
+}
+
+/** Returns the format and the index; null for no snapshot, or one that holds a bbolt file. */
+function readNote(snapshot: Snapshot | undefined): RegExpExecArray | null {
+  return /^state (\d+) (\d+)$/.exec(toText(snapshot?.data.subarray(0, 64) ?? NO_BYTES));
 }
 
 async function* decodeChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<StateRecord[]> {
@@ -121,14 +130,16 @@ export class DurableState implements DurableStateMachine<Applied> {
     if (current !== undefined) await this.#load(current);
     const { index } = this.#state;
     if (isNew && index > 0) throw this.#corrupted("its log is missing");
-    const note = /^state (\d+) (\d+)$/.exec(toText(snapshot?.data.subarray(0, 64) ?? NO_BYTES));
+    const note = readNote(snapshot);
     if (note !== null && note[1] !== "1") {
       throw new RaftError(
         "corrupted",
         `Cannot open ${folder.path}: format ${note[1]} needs a newer version`,
+        { cause: NEWER_FORMAT },
       );
     }
     if (note !== null && index < Number(note[2])) {
+      if (current === undefined) throw this.#corrupted("the file CURRENT is missing");
       throw this.#corrupted(`it ends at entry ${index}, but the log needs it up to ${note[2]}`);
     }
     if (note === null && snapshot && index < snapshot.index) {
@@ -138,11 +149,30 @@ export class DurableState implements DurableStateMachine<Applied> {
   }
 
   #corrupted(reason: string): RaftError {
-    return new RaftError(
-      "corrupted",
-      `Corrupted state ${this.#options.folder.path}: ${reason}. ` +
-        "Restore the member from a backup, or remove it from the cluster and add it again",
-    );
+    return new RaftError("corrupted", `Corrupted state ${this.#options.folder.path}: ${reason}`);
+  }
+
+  /**
+   * Opens what is left of the state, to be read. It stays empty if the database is damaged and the log, which has
+   * all entries up to `replayableIndex`, can take its place. Returns false if something may be missing.
+   */
+  async salvage(snapshot: Snapshot | undefined, replayableIndex: number): Promise<boolean> {
+    const { folder } = this.#options;
+    const number = unlessDamaged(() => folder.current()) ?? folder.numbers()[0];
+    const isLoaded = number !== undefined && await this.#load(number).then(() => true, (error) => {
+      if (error.code !== "corrupted") throw error;
+      return false;
+    });
+    if (snapshot && this.#state.index < snapshot.index && !readNote(snapshot)) {
+      this.#state.restore(snapshot.data, snapshot);
+      return true;
+    }
+    if (isLoaded || replayableIndex > 0 && replayableIndex >= (snapshot?.index ?? 0)) return true;
+    if (number === undefined) return false;
+    await this.#database?.close();
+    await Database.repair(`${folder.path}/${number}`);
+    await this.#load(number);
+    return false;
   }
 
   async #openDatabase(number: number, createIfMissing: boolean): Promise<StateDatabase> {
@@ -159,6 +189,7 @@ export class DurableState implements DurableStateMachine<Applied> {
       clock,
       compression: "none",
       retainLogBytes: 0,
+      log: this.#options.log,
     });
     return new StateDatabase(database, this.#api, this.#options.commits);
   }
@@ -168,8 +199,8 @@ export class DurableState implements DurableStateMachine<Applied> {
       this.#database = await this.#openDatabase(number, false);
       this.#adopt(await this.#database.load());
     } catch (error) {
-      const isDamage = error instanceof CorruptionError || error instanceof DatabaseNotFoundError;
-      throw isDamage ? this.#corrupted(error.message) : error;
+      if (error instanceof CorruptionError) throw this.#corrupted(`${error.file}: ${error.reason}`);
+      throw error instanceof DatabaseNotFoundError ? this.#corrupted(error.message) : error;
     }
   }
 

@@ -41,6 +41,7 @@ const CODES = {
   "with authentication, members need a peer secret or ports of their own":
     status.FAILED_PRECONDITION,
   "the members of this cluster are fixed": status.FAILED_PRECONDITION,
+  "internal error": status.INTERNAL,
   "no leader": status.UNAVAILABLE,
   "not leader": status.FAILED_PRECONDITION,
   "request timed out": status.UNAVAILABLE,

@@ -1,6 +1,7 @@
 /** `raft etcd`: a member that is started, and logs, like etcd. */
 import { logEntry } from "../../_internal/log.ts";
 import { VERSION } from "../../_internal/command_line.ts";
+import { textOf } from "../_node_lines.ts";
 import type { RaftStreams } from "../cli.ts";
 import { ETCD_USAGE, Flags, serverOptionsOf } from "./_flags.ts";
 import { CLUSTER_VERSION, ETCD_VERSION } from "./_messages.ts";
@@ -26,9 +27,10 @@ export async function runEtcd(
   const least = flags.isOn("debug")
     ? 0
     : LEVELS.indexOf(flags.choice("log-level", "info", ...LEVELS));
-  const log = ({ time, level, message }: NodeLogEntry): void => {
+  const log = (entry: NodeLogEntry): void => {
+    const { time, level } = entry;
     if (LEVELS.indexOf(level) >= least) {
-      streams.error(`${time.toISOString()} ${level} ${message}`);
+      streams.error(`${time.toISOString()} ${level} ${textOf(entry)}`);
     }
   };
   const file = flags.text("config-file");

@@ -8,6 +8,7 @@ import type { AnyMessage } from "./_messages.ts";
 import type { Backend } from "./_backend.ts";
 import { commonNameOf, type Dispatcher } from "./_dispatcher.ts";
 import { etcdError } from "./_errors.ts";
+import { isLarge, jsonPieces, sizeOfMessage, toJsonText } from "./_json_pieces.ts";
 
 /** Paths below `/v3/`, with service and method. */
 const ROUTES: Record<string, [service: string, method: string]> = {
@@ -82,6 +83,8 @@ function errorBody(error: unknown): { body: AnyMessage; httpStatus: number } {
   return { body: { error: text, message: text, code }, httpStatus: HTTP_STATUS[code] ?? 500 };
 }
 
+const JSON_HEADERS = { "content-type": "application/json" };
+const RESULT_LINE: [string, string] = ['{"result":', "}\n"];
 /** JSON with base 64 is longer than the request that it stands for. */
 const JSON_EXPANSION = 4;
 
@@ -182,7 +185,6 @@ export class Gateway {
         throw new GrpcError(status.INVALID_ARGUMENT, (error as Error).message);
       }
     };
-    const toJson = (message: AnyMessage) => schema.output.toJson(message, { protoNames: true });
     try {
       const cancelled = new AbortController();
       const context = await this.#dispatcher.admit(method, {
@@ -199,31 +201,57 @@ export class Gateway {
       if (unary[method] !== undefined) {
         let first: string | undefined;
         for await (const text of objects) first ??= text;
-        return Response.json(toJson(await unary[method](toRequest(first ?? "{}"), context)));
+        return this.#respond(schema.output, await unary[method](toRequest(first ?? "{}"), context));
       }
       const requests = async function* () {
         for await (const text of objects) yield toRequest(text);
       };
-      return this.#stream(streaming![method]!(requests(), context), toJson, cancelled);
+      return this.#stream(streaming![method]!(requests(), context), schema.output, cancelled);
     } catch (error) {
       const { body, httpStatus } = errorBody(error);
       return Response.json(body, { status: httpStatus });
     }
   }
 
+  #respond(type: MessageType, message: AnyMessage): Response {
+    if (!isLarge(message)) {
+      return new Response(toJsonText(type, message), { headers: JSON_HEADERS });
+    }
+    const { reads } = this.#backend;
+    const pieces = jsonPieces(type, message);
+    let heldBytes = sizeOfMessage(message);
+    reads.unsentBytes += heldBytes;
+    const release = () => {
+      reads.unsentBytes -= heldBytes;
+      heldBytes = 0;
+    };
+    const body = new ReadableStream<Uint8Array>({
+      pull(controller) {
+        const { done, value } = pieces.next();
+        if (!done) return controller.enqueue(value);
+        release();
+        controller.close();
+      },
+      cancel: release,
+    });
+    return new Response(body, { headers: JSON_HEADERS });
+  }
+
   #stream(
     responses: AsyncIterable<AnyMessage>,
-    toJson: (message: AnyMessage) => AnyMessage,
+    type: MessageType,
     cancelled: AbortController,
   ): Response {
     const encoder = new TextEncoder();
-    const iterator = responses[Symbol.asyncIterator]();
+    const iterator = (async function* () {
+      for await (const message of responses) yield* jsonPieces(type, message, RESULT_LINE);
+    })();
     const body = new ReadableStream<Uint8Array>({
       async pull(controller) {
         try {
           const { done, value } = await iterator.next();
           if (done) return controller.close();
-          controller.enqueue(encoder.encode(`${JSON.stringify({ result: toJson(value) })}\n`));
+          controller.enqueue(value);
         } catch (error) {
           if (cancelled.signal.aborted) return;
           const { body: { code, message }, httpStatus } = errorBody(error);
@@ -234,9 +262,9 @@ export class Gateway {
       },
       async cancel() {
         cancelled.abort();
-        await iterator.return?.();
+        await iterator.return();
       },
     });
-    return new Response(body, { headers: { "content-type": "application/json" } });
+    return new Response(body, { headers: JSON_HEADERS });
   }
 }

@@ -13,6 +13,7 @@ import type {
   RangeRequest,
   RangeResponse,
 } from "./_messages.ts";
+import type { Admit } from "./_read_budget.ts";
 import { SortedKeys } from "./_sorted_keys.ts";
 
 /** A put or a deletion of a key. */
@@ -81,6 +82,10 @@ export function isInRange(key: string, from: string, end: string | null | undefi
 
 export function sizeOf({ key, valueBytes }: Version): number {
   return key.length + valueBytes + VERSION_BYTES;
+}
+
+export function valueBytesOf(versions: readonly Version[]): number {
+  return versions.reduce((sum, { valueBytes }) => sum + valueBytes, 0);
 }
 
 function unlessDeleted(version: Version | undefined): Version | undefined {
@@ -222,7 +227,7 @@ export class MvccStore {
   }
 
   /** The versions of a range, in the order of their keys. */
-  #findAll({ key, rangeEnd }: Pick<RangeRequest, "key" | "rangeEnd">, revision = 0): Version[] {
+  findAll({ key, rangeEnd }: Pick<RangeRequest, "key" | "rangeEnd">, revision = 0): Version[] {
     const [from, end] = [toText(key), endOf(rangeEnd)];
     const found: Version[] = [];
     for (const text of end === undefined ? [from] : this.#keys.range(from, end ?? undefined)) {
@@ -271,7 +276,7 @@ export class MvccStore {
   }
 
   delete(request: DeleteRangeRequest): { deleted: bigint; prevKvs: KeyValue[] } {
-    const found = this.#findAll(request);
+    const found = this.findAll(request);
     for (const { key } of found) this.#add(key, 0, 0, 0n, NO_BYTES);
     this.deletes++;
     return {
@@ -289,17 +294,20 @@ export class MvccStore {
   }
 
   /** Reads only the values that it returns, unless it has to sort by them. */
-  range(request: RangeRequest): RangeResponse {
+  range(request: RangeRequest, admit?: Admit): RangeResponse {
     const revision = Number(request.revision);
     this.checkRevision(revision);
-    const found = this.#findAll(request, revision);
+    const found = this.findAll(request, revision);
     const count = BigInt(found.length);
     if (request.countOnly) return { kvs: [], more: false, count };
-    const versions = this.#sorted(found.filter(filterOf(request)), SORT_FIELDS[request.sortTarget]);
+    const field = SORT_FIELDS[request.sortTarget];
+    if (field === "value") admit?.(found.length, valueBytesOf(found));
+    const versions = this.#sorted(found.filter(filterOf(request)), field);
     if (request.sortOrder === DESCEND) versions.reverse();
     const limit = Number(request.limit);
     const more = limit > 0 && versions.length > limit;
     if (more) versions.length = limit;
+    admit?.(versions.length, request.keysOnly ? 0 : valueBytesOf(versions));
     return { kvs: versions.map((one) => this.read(one, request.keysOnly)), more, count };
   }
 

@@ -27,6 +27,12 @@ export class StateFolder {
     return Number(text);
   }
 
+  /** The numbers of the databases that are there, lowest first. */
+  numbers(): number[] {
+    const names = this.fileSystem.list(this.path).filter((name) => /^\d+$/.test(name));
+    return names.map(Number).sort((a, b) => a - b);
+  }
+
   /** Makes room for another database, and returns its number. */
   async next(): Promise<number> {
     this.fileSystem.makeDirectory(this.path);
@@ -52,9 +58,7 @@ export class StateFolder {
   async removeUnused(): Promise<void> {
     const { fileSystem } = this;
     const current = this.current();
-    const unused = fileSystem.list(this.path).filter((name) =>
-      /^\d+$/.test(name) && Number(name) !== current
-    );
+    const unused = this.numbers().filter((number) => number !== current);
     // A process that was killed in `commit()` may have left its rename unsynced.
     fileSystem.syncDirectory(this.path);
     for (const folder of unused.map((name) => `${this.path}/${name}`)) {

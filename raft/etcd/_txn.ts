@@ -30,26 +30,14 @@ function holds(kv: KeyValue | undefined, compare: Compare): boolean {
   }
 }
 
-const EVERYTHING = {
-  limit: 0n,
-  revision: 0n,
-  sortOrder: 0,
-  sortTarget: 0,
-  serializable: true,
-  countOnly: false,
-  minModRevision: 0n,
-  maxModRevision: 0n,
-  minCreateRevision: 0n,
-  maxCreateRevision: 0n,
-};
-
 function compareAll(store: MvccStore, compares: readonly Compare[]): boolean {
   return compares.every((compare) => {
     const { key, rangeEnd } = compare;
     const keysOnly = TARGETS[compare.target] !== "value";
     if (rangeEnd.length === 0) return holds(store.get(key, keysOnly), compare);
-    const { kvs } = store.range({ ...EVERYTHING, key, rangeEnd, keysOnly });
-    return kvs.length === 0 ? holds(undefined, compare) : kvs.every((kv) => holds(kv, compare));
+    const found = store.findAll({ key, rangeEnd });
+    if (found.length === 0) return holds(undefined, compare);
+    return found.every((version) => holds(store.read(version, keysOnly), compare));
   });
 }
 

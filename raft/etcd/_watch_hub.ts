@@ -1,5 +1,6 @@
 /** Brings changes to those who watch: by key where they watch one, by going through the rest. */
 import type { Event, KeyValue } from "./_messages.ts";
+import type { Admit } from "./_read_budget.ts";
 import {
   type Change,
   endOf,
@@ -11,6 +12,9 @@ import {
 
 /** Changes that wait for a watcher before it has to read them from the store again. */
 const MAX_WAITING = 10_000;
+const MAX_WAITING_BYTES = 16 * 1024 * 1024;
+/** What an event counts for beside its values. */
+const EVENT_BYTES = 512;
 /** Revisions that a watcher goes through at a time, as in etcd. */
 const BATCH_REVISIONS = 1000;
 /** A batch ends with the revision that fills it, so that clients with a limit on messages can take it. */
@@ -32,7 +36,8 @@ export class Watcher {
   /** The first revision that it has not been given. */
   #next: number;
   /** Changes that wait for it; undefined while it has to catch up from the store. */
-  #waiting: { revision: number; events: Event[] }[] | undefined;
+  #waiting: { revision: number; events: Event[]; sizeBytes: number }[] | undefined;
+  #waitingBytes = 0;
   readonly #wantsPrevious: boolean;
   readonly #wake: () => void;
 
@@ -50,6 +55,14 @@ export class Watcher {
 
   #select({ versions }: Change): Version[] {
     return versions.filter(({ key }) => isInRange(key, this.from, this.end));
+  }
+
+  #sizeOf(versions: readonly Version[]): number {
+    let sizeBytes = 0;
+    for (const { valueBytes, previous } of versions) {
+      sizeBytes += EVENT_BYTES + valueBytes + (this.#wantsPrevious && previous?.valueBytes || 0);
+    }
+    return sizeBytes;
   }
 
   #eventsOf(versions: readonly Version[], read: (version: Version) => KeyValue): Event[] {
@@ -70,24 +83,29 @@ export class Watcher {
     const { revision } = change;
     const versions = this.#select(change);
     if (revision < this.#next || versions.length === 0) return;
-    const count = this.#waiting?.push({ revision, events: this.#eventsOf(versions, read) }) ?? 0;
-    if (count > MAX_WAITING) this.restart(revision);
-    else this.#wake();
+    if (this.#waiting === undefined) return this.#wake();
+    const sizeBytes = this.#sizeOf(versions);
+    this.#waitingBytes += sizeBytes;
+    const isFull = this.#waiting.length >= MAX_WAITING || this.#waitingBytes > MAX_WAITING_BYTES;
+    if (isFull) return this.restart(revision - 1);
+    this.#waiting.push({ revision, events: this.#eventsOf(versions, read), sizeBytes });
+    this.#wake();
   }
 
   /** The next batch of events, of whole revisions; undefined if they were compacted. */
-  take(store: MvccStore): Event[] | undefined {
+  take(store: MvccStore, admit: Admit): Event[] | undefined {
     const waiting = this.#waiting;
     if (waiting === undefined && this.#next < store.compactRevision) return undefined;
     const events: Event[] = [];
-    const read = (version: Version) => store.read(version);
+    const readEvents = (change: Change) => {
+      const versions = this.#select(change);
+      admit(versions.length * (this.#wantsPrevious ? 2 : 1), this.#sizeOf(versions));
+      return this.#eventsOf(versions, (version) => store.read(version));
+    };
     let [count, bytes] = [0, 0];
     for (const change of waiting ?? store.changesFrom(this.#next)) {
-      for (
-        const event of "events" in change
-          ? change.events
-          : this.#eventsOf(this.#select(change), read)
-      ) {
+      if ("events" in change) this.#waitingBytes -= change.sizeBytes;
+      for (const event of "events" in change ? change.events : readEvents(change)) {
         events.push(event);
         bytes += eventBytes(event);
       }
@@ -106,6 +124,7 @@ export class Watcher {
       this.#next = this.#waiting[0]?.revision ?? Math.max(this.#next, revision + 1);
     }
     this.#waiting = undefined;
+    this.#waitingBytes = 0;
     this.#wake();
   }
 }

@@ -1,4 +1,5 @@
 import { immediate } from "../../_internal/time.ts";
+import { GrpcError } from "../../rpc/grpc/mod.ts";
 import type { Backend, Context, Requests, ServiceMethods } from "./_backend.ts";
 import type { AnyMessage, Event } from "./_messages.ts";
 import { eventBytes, Watcher } from "./_watch_hub.ts";
@@ -92,7 +93,7 @@ class WatchStream {
       if (progressRequest) this.#isProgressRequested = true;
       done();
     }
-    for (const watch of [...this.#pending]) yield* this.#take(watch);
+    for (const watch of [...this.#pending]) yield* this.#takeOrCancel(watch);
     // Progress promises that no earlier event will follow.
     if (this.#isProgressRequested && this.#pending.size === 0) {
       this.#isProgressRequested = false;
@@ -175,6 +176,16 @@ class WatchStream {
     return this.#response(watch.id, { canceled: true, ...fields });
   }
 
+  /** The events of a revision travel together, so one that is too large for the memory ends the watch. */
+  #takeOrCancel(watch: Watch): AnyMessage[] {
+    try {
+      return this.#take(watch);
+    } catch (error) {
+      if (!(error instanceof GrpcError)) throw error;
+      return [this.#cancel(watch, { cancelReason: error.details })];
+    }
+  }
+
   #take(watch: Watch): AnyMessage[] {
     const { id, watcher, request } = watch;
     const { store, auth } = this.#backend.state;
@@ -182,7 +193,8 @@ class WatchStream {
       return [this.#cancel(watch, { cancelReason: PERMISSION_DENIED })];
     }
     watch.authRevision = auth.revision;
-    const events = watcher.take(store)?.filter(({ type }) => !request.filters.includes(type));
+    const events = watcher.take(store, this.#backend.reads.check)
+      ?.filter(({ type }) => !request.filters.includes(type));
     if (events === undefined) {
       return [this.#cancel(watch, { compactRevision: BigInt(store.compactRevision) })];
     }

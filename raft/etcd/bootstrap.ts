@@ -1,9 +1,13 @@
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
+import { Inventory } from "../../_internal/disk/inventory.ts";
+import { absolutePath } from "../../_internal/platform.ts";
 import { checkOptions, type OptionRules, truthy } from "../../_internal/options.ts";
 import { requiring } from "../_options.ts";
-import { readWalOwner } from "../_wal_reader.ts";
+import { withAdvice } from "../_damage.ts";
+import { readWalOwner, type WalMetadata } from "../_wal_reader.ts";
 import { RealDisk } from "../disk.ts";
+import { RaftError } from "../errors.ts";
 import type { MemberId } from "../types.ts";
 import { adoptRestoredDirectory } from "./_adopt.ts";
 import { forceNewCluster } from "./_force_new_cluster.ts";
@@ -87,6 +91,21 @@ function checkInitialCluster({ name, peerUrls, initialCluster }: BootstrapOption
   if (new Set(urls).size < urls.length) throw invalidOption("the initial cluster has a URL twice");
 }
 
+/** Readies a data directory for the start, and returns whose it is; undefined if it has no log. */
+async function prepare(options: BootstrapOptions): Promise<WalMetadata | undefined> {
+  const { dataDir } = options;
+  const folder = `${dataDir}/member/wal`;
+  const owner = readWalOwner(new RealDisk(), folder);
+  if (owner === undefined) {
+    const [loss] = Inventory.losses({ folder }).slice(-1);
+    if (loss) throw new RaftError("corrupted", `Cannot read ${loss.path}: ${loss.reason}`);
+    return undefined;
+  }
+  await adoptRestoredDirectory(dataDir);
+  if (options.forceNewCluster) await forceNewCluster(dataDir, owner);
+  return owner;
+}
+
 /**
  * Finds a member's ids as etcd does: in its data directory, else from the running cluster, else from the URLs of
  * a new one. A directory that `etcdctl snapshot restore` made is converted on the way.
@@ -100,13 +119,14 @@ export async function bootstrap(options: BootstrapOptions): Promise<MemberIdenti
   const { dataDir, name, initialCluster, isExisting } = options;
   const address = addressOf(options.peerUrls);
   const fresh = founder(options);
-  const owner = readWalOwner(new RealDisk(), `${dataDir}/member/wal`);
+  const owner = await prepare(options).catch((error) => {
+    throw withAdvice(error, absolutePath(dataDir));
+  });
   if (owner !== undefined) {
-    await adoptRestoredDirectory(dataDir);
-    const { memberId: id, clusterId } = owner;
-    if (options.forceNewCluster) await forceNewCluster(dataDir, owner);
+    // A repair writes 0 if the cluster's id is lost.
+    const [id, clusterId] = [owner.memberId, owner.clusterId || fresh.clusterId];
     // A founder's first start may have been cut short.
-    else if (id === fresh.id && clusterId === fresh.clusterId) return fresh;
+    if (!options.forceNewCluster && id === fresh.id && clusterId === fresh.clusterId) return fresh;
     return { id, clusterId, members: new Map([[id, address]]), join: true };
   }
   checkInitialCluster(options);

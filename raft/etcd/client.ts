@@ -1,3 +1,4 @@
+import { JsonNumber, parse } from "../../parser/json/mod.ts";
 import { checkOptions, checkValue, either } from "../../_internal/options.ts";
 import { deadline, sleep } from "../../_internal/time.ts";
 import type { GrpcChannelOptions } from "../../rpc/grpc/mod.ts";
@@ -112,9 +113,11 @@ export class KeyValue {
     return decoder.decode(this.value);
   }
 
-  /** The value, parsed as JSON. */
+  /** The value, parsed as JSON. An integer that a double would round, such as a 64-bit id, is a `JsonNumber`. */
   json(): unknown {
-    return JSON.parse(this.text());
+    const text = this.text();
+    const value = JSON.parse(text);
+    return /\d{16}/.test(text) ? parse(text, { numbers: "source", reviver: unlessRounded }) : value;
   }
 }
 
@@ -532,4 +535,9 @@ export class EtcdClient implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }
+}
+
+function unlessRounded(_key: string, value: unknown): unknown {
+  if (!(value instanceof JsonNumber)) return value;
+  return /^-?\d+$/.test(value.source) && !Number.isSafeInteger(+value) ? value : +value;
 }

@@ -1,4 +1,5 @@
 import { join } from "@std/path";
+import { callSafely } from "../../_internal/call_safely.ts";
 import type { OptionRules } from "../../_internal/options.ts";
 import { absolutePath } from "../../_internal/platform.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
@@ -131,7 +132,7 @@ export class LocalCluster implements AsyncDisposable {
     this.#members.set(id, member);
     member.finished.catch((error) => {
       this.#members.delete(id);
-      this.#onFailure?.(id, error);
+      callSafely(() => this.#onFailure?.(id, error));
     });
   }
 

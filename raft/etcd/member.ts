@@ -260,14 +260,14 @@ export class EtcdMember implements AsyncDisposable {
     return false;
   }
 
-  #statusChanged(status: NodeStatus): void {
+  #statusChanged(status: NodeStatus): unknown {
     const backend = this.#backend;
     if (status.leader !== undefined && status.term !== this.#leaderTerm) {
       this.#leaderTerm = status.term;
       backend.leaderChanges++;
       if (status.role === "leader") backend.restartLeases();
     }
-    backend.options.onStatus?.(status);
+    return backend.options.onStatus?.(status);
   }
 
   #tick(): void {

@@ -27,5 +27,6 @@ export {
   type EtcdOptions,
   type ExternalAuth,
 } from "./member_options.ts";
+export * from "./repair.ts";
 export * from "./restore.ts";
 export * from "./server.ts";

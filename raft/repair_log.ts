@@ -1,0 +1,88 @@
+import { promisify } from "node:util";
+import { checkOptions, checkValue, integer } from "../_internal/options.ts";
+import { absolutePath } from "../_internal/platform.ts";
+import { unlessDamaged } from "./_damage.ts";
+import { membersOf } from "./_identity.ts";
+import { IdentityFile } from "./_identity_file.ts";
+import { DurableLogStore } from "./_log_store.ts";
+import { PATH, POLICY } from "./_options.ts";
+import {
+  lockForRepair,
+  notAlone,
+  type RaftRepairReport,
+  readRemains,
+  replaceMember,
+} from "./_remains.ts";
+import { SnapshotFiles } from "./_snapshot_files.ts";
+import { SEGMENT_BYTES } from "./_wal.ts";
+import { decodeConfChange } from "./conf_change.ts";
+import { RealDisk } from "./disk.ts";
+import { type Entry, type MemberId, NO_BYTES, NO_MEMBER, type Snapshot } from "./types.ts";
+
+/** Options of {@linkcode repairLog}. */
+export interface RepairLogOptions {
+  /**
+   * The last entry that a `DurableStateMachine` has in its own storage. The log is filled up to there with empty
+   * entries, or the machine would pass over new proposals. Default: 0.
+   */
+  appliedIndex?: number;
+}
+
+function membersAfter(snapshot: Snapshot | undefined, entries: readonly Entry[]): Set<MemberId> {
+  const members = new Set(snapshot && membersOf(snapshot.confState));
+  for (const entry of entries.filter(({ type }) => type !== "EntryNormal")) {
+    for (const { type, nodeId } of decodeConfChange(entry).changes) {
+      members[type === "ConfChangeRemoveNode" ? "delete" : "add"](nodeId);
+    }
+  }
+  return members;
+}
+
+/**
+ * Makes the damaged `dataDir` of a `RaftNode` that is alone in its group usable again. It keeps the newest sound
+ * snapshot and the entries that follow it without a gap; later ones are lost. The old files are moved aside.
+ *
+ * Rejects with a `RaftError`: `locked` while the node runs, and `invalid_argument` for one member of several,
+ * which must be replaced instead.
+ */
+export async function repairLog(
+  dataDir: string,
+  options: RepairLogOptions = {},
+): Promise<RaftRepairReport> {
+  const rules = { appliedIndex: integer(0) };
+  const { appliedIndex = 0 } = checkOptions("repairLog()", options, rules, POLICY);
+  dataDir = absolutePath(checkValue("repairLog()", "dataDir", dataDir, PATH, POLICY));
+  const disk = new RealDisk();
+  using _lock = lockForRepair(disk, dataDir);
+  const remains = readRemains(disk, dataDir);
+  const snapshot = new SnapshotFiles(disk, `${dataDir}/member/snap`).newest();
+  const entries = remains.after(snapshot?.index ?? 0);
+  const members = membersAfter(snapshot, entries);
+  const seats = unlessDamaged(() => new IdentityFile(disk, dataDir).read())?.roster.seats ?? [];
+  const count = Math.max(members.size, [...seats].filter(([, seat]) => !seat.isRemoved).length);
+  if (count > 1) throw notAlone(dataDir, count);
+
+  const lastIndex = entries.at(-1)?.index ?? snapshot?.index ?? 0;
+  const term = Math.max(remains.term, entries.at(-1)?.term ?? snapshot?.term ?? 0) + 1;
+  for (let index = lastIndex + 1; index <= appliedIndex; index++) {
+    entries.push({ index, term, type: "EntryNormal", data: NO_BYTES });
+  }
+  const keptIn = await replaceMember(dataDir, async (directory) => {
+    const [memberId] = members;
+    // With nothing left, the member founds its group again.
+    if (memberId === undefined) return disk.makeDirectory(`${directory}/member`);
+    const metadata = { ...remains.metadata, memberId };
+    const place = { disk, directory, metadata, segmentBytes: SEGMENT_BYTES };
+    const store = (await promisify(DurableLogStore.open)(place))!;
+    using _store = { [Symbol.dispose]: () => store.close() };
+    const state = { term, vote: NO_MEMBER, commit: Math.max(lastIndex, appliedIndex) };
+    if (snapshot !== undefined) {
+      await promisify(store.saveSnapshot.bind(store))(snapshot);
+      store.replaceLog(snapshot, state);
+    }
+    store.append(state, entries);
+    store.write();
+    await promisify(store.sync.bind(store))();
+  });
+  return { lastIndex, keptIn: [keptIn] };
+}
