@@ -916,7 +916,7 @@ function refuseLostLog(disk: Disk, directory: string | undefined): void {
   if (directory === undefined || !disk.list(`${directory}/member`).includes("identity")) return;
   // The inventory names the segment.
   if (disk.list(`${directory}/member/wal`).includes(INVENTORY_FILE)) return;
-  throw new RaftError("corrupted", `Cannot read ${directory}/member/wal: its segments are missing`);
+  throw new RaftError("corrupted", `Cannot read ${directory}/member/wal: the log is missing`);
 }
 
 function diskFullError(): RaftError {

@@ -10,6 +10,8 @@ export type FetchedPartition = Response<"Fetch">["topics"][number]["partitions"]
 const PARTITION_BYTES = 2 ** 20;
 const FETCH_BYTES = 2 ** 23;
 const MAX_EXPANDED_BYTES = 2 ** 28;
+/** A record of a few bytes takes 300 on the heap, so a read ends with the batch that reaches this many. */
+export const MAX_RECORDS = 100_000;
 
 /** Fetches committed records from one leader, once. */
 export async function fetchFrom(
@@ -50,6 +52,7 @@ export function decodeFetched(
   const records: KafkaRecord[] = [];
   let nextOffset = from;
   for (const batch of batchesOf(part.records)) {
+    if (records.length >= MAX_RECORDS) break;
     if (!batch.isIntact) {
       throw refusal("corrupt_message", `Cannot read ${topic}: offset ${nextOffset} is damaged`);
     }

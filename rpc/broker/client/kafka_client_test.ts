@@ -3,6 +3,7 @@ import { makeCertificates } from "../../../_internal/testing/certificates.ts";
 import { startRelay } from "../../../_internal/testing/relay.ts";
 import { codecs } from "../../../kv/mod.ts";
 import { bytes, readAll, testBroker, text, until } from "../kafka/_test_broker.ts";
+import { Broker } from "../mod.ts";
 import { KafkaClient, KafkaError } from "./mod.ts";
 
 Deno.test("KafkaClient logs in by each mechanism over TLS, and is refused with a wrong password", async () => {
@@ -130,4 +131,20 @@ Deno.test("a consumer yields the records before one that it cannot decode, and n
   await client.commit("g", [{ topic: "t", partition: 0, offset: 2 }]);
   await read();
   assertEquals(values, [1, 3]);
+});
+
+Deno.test("a poll of tiny records is bounded, and the next ones bring the rest in order", async () => {
+  await using broker = await Broker.start({ port: 0 });
+  const { kafka } = broker;
+  const [partitions, each] = [3, 70_000];
+  await kafka.createTopic("t", { partitions });
+  const values = (_: unknown, index: number) => ({ partition: index % partitions, value: "" });
+  await kafka.producer().send("t", Array.from({ length: partitions * each }, values));
+  await using consumer = kafka.consumer({ groupId: "g", topics: ["t"] });
+  const next = [0, 0, 0];
+  while (next.some((offset) => offset < each)) {
+    const records = await consumer.poll();
+    assert(records.length < partitions * each);
+    assert(records.every(({ partition, offset }) => offset === next[partition]!++));
+  }
 });

@@ -11,6 +11,7 @@ import {
   type FetchedPartition,
   fetchFrom,
   listOffset,
+  MAX_RECORDS,
   recordError,
 } from "./_offsets.ts";
 import type { KafkaCodecs, KafkaRecord, TopicOffset, TopicPartition } from "./records.ts";
@@ -176,6 +177,10 @@ export class KafkaConsumer<Key = Uint8Array, Value = Uint8Array> implements Asyn
     for (const { position, part } of this.#fetched.splice(0)) {
       const place = placeOf(position);
       if (positions.get(place) !== position || moved.has(place)) continue;
+      if (taken.length >= MAX_RECORDS) {
+        this.#fetched.push({ position, part });
+        continue;
+      }
       if (part.error === ERRORS.offset_out_of_range) {
         moved.set(place, await this.#startOf(position));
         continue;
