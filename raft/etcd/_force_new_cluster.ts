@@ -4,7 +4,7 @@ import type { WalMetadata } from "../_wal.ts";
 import { decodeConfChange } from "../conf_change.ts";
 import { EMPTY_CONF_STATE } from "../types.ts";
 import { DurableState } from "./_durable_state.ts";
-import { replaceLog } from "./_replace_log.ts";
+import { replaceLog } from "../_replace_log.ts";
 import { EtcdState } from "./_state.ts";
 import { StateFolder } from "./_state_folder.ts";
 import { invalidOption } from "./member_options.ts";

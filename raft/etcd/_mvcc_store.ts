@@ -13,7 +13,7 @@ import type {
   RangeRequest,
   RangeResponse,
 } from "./_messages.ts";
-import type { Admit } from "./_read_budget.ts";
+import type { Admit } from "./_response_backlog.ts";
 import { SortedKeys } from "./_sorted_keys.ts";
 
 /** A put or a deletion of a key. */

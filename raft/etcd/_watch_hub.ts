@@ -1,6 +1,6 @@
 /** Brings changes to those who watch: by key where they watch one, by going through the rest. */
 import type { Event, KeyValue } from "./_messages.ts";
-import type { Admit } from "./_read_budget.ts";
+import type { Admit } from "./_response_backlog.ts";
 import {
   type Change,
   endOf,

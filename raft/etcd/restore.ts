@@ -13,7 +13,7 @@ import { checkHash, openBackup } from "./_backup.ts";
 import { type BoltSource, decodeBolt, sourceOf } from "./_bolt.ts";
 import { initialMember } from "./_cluster_member.ts";
 import { DurableState } from "./_durable_state.ts";
-import { replaceLog } from "./_replace_log.ts";
+import { replaceLog } from "../_replace_log.ts";
 import { EtcdState } from "./_state.ts";
 import { StateFolder } from "./_state_folder.ts";
 

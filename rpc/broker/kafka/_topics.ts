@@ -74,7 +74,7 @@ export class Topics {
   /** Deletes the logs that a crash has left behind after their topic's deletion. */
   async sweep(): Promise<void> {
     const isOrphan = (name: string) => {
-      const id = PARTITION_LOG.exec(name)?.groups!.id;
+      const id = PARTITION_LOG.exec(name)?.groups?.id;
       return id !== undefined && !this.#byId.has(id);
     };
     const suspects = this.#replication.store.names().filter(isOrphan);

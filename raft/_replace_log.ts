@@ -1,9 +1,9 @@
 import { promisify } from "node:util";
-import { absolutePath } from "../../_internal/platform.ts";
-import { DurableLogStore, type LogStore } from "../_log_store.ts";
-import { SEGMENT_BYTES, type WalMetadata } from "../_wal.ts";
-import { RealDisk } from "../disk.ts";
-import { NO_MEMBER, type Snapshot } from "../types.ts";
+import { absolutePath } from "../_internal/platform.ts";
+import { DurableLogStore, type LogStore } from "./_log_store.ts";
+import { SEGMENT_BYTES, type WalMetadata } from "./_wal.ts";
+import { RealDisk } from "./disk.ts";
+import { NO_MEMBER, type Snapshot } from "./types.ts";
 
 /** Opens or creates the log of a member that is not running, and replaces it by a snapshot. */
 export async function replaceLog(
