@@ -20,7 +20,7 @@ import { endProcessTree } from "./_end_process_tree.ts";
 import { runEtcd } from "./etcd/_etcd_command.ts";
 import { readText, readVariable } from "./etcd/_flags.ts";
 import { EtcdServer, repairEtcd, restoreBackup } from "./etcd/mod.ts";
-import { RealDisk } from "./disk.ts";
+import { hasOtherMachine } from "./etcd/_durable_state.ts";
 import { repairLog } from "./repair_log.ts";
 import { RaftError } from "./errors.ts";
 import { NodeLines, textOf } from "./_node_lines.ts";
@@ -175,8 +175,7 @@ class Command {
   async repair(): Promise<number> {
     const folders = this.#options.words.slice(1);
     if (folders.length === 0) throw new UsageError("FOLDER is missing.");
-    const names = new RealDisk().list(`${folders[0]}/member`);
-    const isOwnMachine = folders.length === 1 && names.length > 0 && !names.includes("state");
+    const isOwnMachine = folders.length === 1 && hasOtherMachine(folders[0]!);
     const { lastIndex, keptIn } =
       await (isOwnMachine ? repairLog(folders[0]!) : repairEtcd(folders));
     this.#streams.output(

@@ -14,6 +14,8 @@ import type { EtcdApi } from "./_etcd_api.ts";
 import { ProtobufWriter } from "../../_internal/bytes/protobuf_writer.ts";
 import { NEWER_FORMAT, unlessDamaged } from "../_damage.ts";
 import { ProtoReader } from "../_protobuf.ts";
+import { SnapshotFiles } from "../_snapshot_files.ts";
+import { RealDisk } from "../disk.ts";
 import { RaftError } from "../errors.ts";
 import type { DurableStateMachine, SnapshotPosition, StateExport } from "../state_machine.ts";
 import { type ConfChange, type Entry, NO_BYTES, type Snapshot } from "../types.ts";
@@ -65,6 +67,14 @@ function noteOf(index: number): Uint8Array {
 /** Returns the format and the index; null for no snapshot, or one that holds a bbolt file. */
 function readNote(snapshot: Snapshot | undefined): RegExpExecArray | null {
   return /^state (\d+) (\d+)$/.exec(toText(snapshot?.data.subarray(0, 64) ?? NO_BYTES));
+}
+
+/** Whether a data directory is that of a `RaftNode` with another state machine than this one. */
+export function hasOtherMachine(dataDir: string): boolean {
+  const disk = new RealDisk();
+  const names = disk.list(`${dataDir}/member`);
+  if (names.length === 0 || names.includes("state")) return false;
+  return readNote(new SnapshotFiles(disk, `${dataDir}/member/snap`).newest()) === null;
 }
 
 async function* decodeChunks(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<StateRecord[]> {

@@ -39,9 +39,10 @@ Deno.test("`raft repair` gives a LocalCluster all its keys back after one node h
   }
 });
 
-Deno.test("`repairEtcd()` keeps what either the log or the database has", async () => {
+Deno.test("`raft repair` keeps what either the log or the database has", async () => {
   const removeDatabase = (path: string) => fs.rmSync(`${path}/member/state/1/CURRENT`);
-  for (const damage of [removeLog, removeDatabase]) {
+  const removeState = (path: string) => fs.rmSync(`${path}/member/state`, { recursive: true });
+  for (const damage of [removeLog, removeDatabase, removeState]) {
     using folder = temporaryFolder();
     const options = { dataDir: folder.path, id: 7n, clusterId: 9n, snapshotEntries: 8 };
     {
@@ -50,7 +51,7 @@ Deno.test("`repairEtcd()` keeps what either the log or the database has", async 
     }
     damage(folder.path);
     await assertRejects(() => EtcdMember.start(options), RaftError, "raft repair");
-    await repairEtcd(folder.path);
+    assertEquals(await main(["repair", folder.path], { output() {}, error: console.error }), 0);
     await using member = await EtcdMember.start(options);
     assertEquals((await member.call("KV", "range", ALL)).count, 20n);
   }
