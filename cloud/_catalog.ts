@@ -2,6 +2,7 @@
  * The services that `start` knows, without their code. A new service joins by one entry in
  * {@linkcode CATALOG}; with `thread.firstUse` it costs nothing until it is used.
  */
+import { INVENTORY_FILE } from "../_internal/disk/inventory.ts";
 import { authorityOf, isAnyAddress } from "../_internal/net/address.ts";
 import { reachableAddress } from "./_reachable_address.ts";
 import type { ServiceSettings } from "./load_services.ts";
@@ -237,7 +238,8 @@ export function brokerEndpoints(
 /** Whether the broker has logs, whose messages expire also while no client is connected. */
 function brokerHasLogs({ dataDir }: ServiceContext): boolean {
   try {
-    return [...Deno.readDirSync(`${dataDir}/${BROKER.name}`)].some(({ name }) => name !== "LOCK");
+    const entries = [...Deno.readDirSync(`${dataDir}/${BROKER.name}`)];
+    return entries.some(({ name }) => name !== "LOCK" && name !== INVENTORY_FILE);
   } catch (error) {
     // The broker reports any other problem with its folder.
     return !(error instanceof Deno.errors.NotFound);
