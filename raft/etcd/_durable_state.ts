@@ -149,7 +149,9 @@ export class DurableState implements DurableStateMachine<Applied> {
       );
     }
     if (note !== null && index < Number(note[2])) {
-      if (current === undefined) throw this.#corrupted("its file CURRENT is missing, and the log needs it");
+      if (current === undefined) {
+        throw this.#corrupted("its file CURRENT is missing, and the log needs it");
+      }
       throw this.#corrupted(`it ends at entry ${index}, but the log needs it up to ${note[2]}`);
     }
     if (note === null && snapshot && index < snapshot.index) {
