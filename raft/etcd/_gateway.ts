@@ -82,6 +82,8 @@ function errorBody(error: unknown): { body: AnyMessage; httpStatus: number } {
   return { body: { error: text, message: text, code }, httpStatus: HTTP_STATUS[code] ?? 500 };
 }
 
+const JSON_HEADERS = { "content-type": "application/json" };
+const RESULT_LINE: [string, string] = ['{"result":', "}\n"];
 /** JSON with base 64 is longer than the request that it stands for. */
 const JSON_EXPANSION = 4;
 
@@ -139,6 +141,69 @@ function readRequest(type: MessageType, text: string): AnyMessage {
   }
 }
 
+/** A larger response is written in pieces: its base 64 might not fit on the heap. */
+const PIECE_BYTES = 256 * 1024;
+const OBJECT_BYTES = 64;
+
+/** Returns what is left of a number of bytes after a value. It stops counting below 0. */
+function spend(value: unknown, leftBytes: number): number {
+  if (value instanceof Uint8Array) return leftBytes - value.length;
+  if (typeof value !== "object" || value === null) return leftBytes;
+  leftBytes -= OBJECT_BYTES;
+  for (const part of Array.isArray(value) ? value : Object.values(value)) {
+    if (leftBytes < 0) break;
+    leftBytes = spend(part, leftBytes);
+  }
+  return leftBytes;
+}
+
+function sizeOfMessage(message: AnyMessage): number {
+  return Number.MAX_SAFE_INTEGER - spend(message, Number.MAX_SAFE_INTEGER);
+}
+
+function isLarge(message: AnyMessage): boolean {
+  return spend(message, PIECE_BYTES) < 0;
+}
+
+function toJsonText(type: MessageType, message: AnyMessage): string {
+  return JSON.stringify(type.toJson(message, { protoNames: true }));
+}
+
+function* textsOf(type: MessageType, message: AnyMessage): Generator<string> {
+  if (!isLarge(message)) return yield toJsonText(type, message);
+  const large = type.fields.filter((field) => field.message && isLarge(message[field.localName]));
+  const rest = { ...message };
+  for (const { localName } of large) delete rest[localName];
+  const head = toJsonText(type, rest).slice(0, -1);
+  yield head;
+  for (const [index, field] of large.entries()) {
+    yield `${index > 0 || head !== "{" ? "," : ""}"${field.name}":${field.repeated ? "[" : ""}`;
+    for (const [place, item] of [message[field.localName]].flat().entries()) {
+      if (place > 0) yield ",";
+      yield* textsOf(field.message!, item);
+    }
+    if (field.repeated) yield "]";
+  }
+  yield "}";
+}
+
+/** Yields the bytes of a message's JSON, between two texts. */
+function* jsonPieces(
+  type: MessageType,
+  message: AnyMessage,
+  [before, after] = ["", ""],
+): Generator<Uint8Array> {
+  const encoder = new TextEncoder();
+  let piece = before;
+  for (const text of textsOf(type, message)) {
+    piece += text;
+    if (piece.length < PIECE_BYTES) continue;
+    yield encoder.encode(piece);
+    piece = "";
+  }
+  yield encoder.encode(piece + after);
+}
+
 export class Gateway {
   readonly #backend: Backend;
   readonly #dispatcher: Dispatcher;
@@ -182,7 +247,6 @@ export class Gateway {
         throw new GrpcError(status.INVALID_ARGUMENT, (error as Error).message);
       }
     };
-    const toJson = (message: AnyMessage) => schema.output.toJson(message, { protoNames: true });
     try {
       const cancelled = new AbortController();
       const context = await this.#dispatcher.admit(method, {
@@ -199,31 +263,57 @@ export class Gateway {
       if (unary[method] !== undefined) {
         let first: string | undefined;
         for await (const text of objects) first ??= text;
-        return Response.json(toJson(await unary[method](toRequest(first ?? "{}"), context)));
+        return this.#respond(schema.output, await unary[method](toRequest(first ?? "{}"), context));
       }
       const requests = async function* () {
         for await (const text of objects) yield toRequest(text);
       };
-      return this.#stream(streaming![method]!(requests(), context), toJson, cancelled);
+      return this.#stream(streaming![method]!(requests(), context), schema.output, cancelled);
     } catch (error) {
       const { body, httpStatus } = errorBody(error);
       return Response.json(body, { status: httpStatus });
     }
   }
 
+  #respond(type: MessageType, message: AnyMessage): Response {
+    if (!isLarge(message)) {
+      return new Response(toJsonText(type, message), { headers: JSON_HEADERS });
+    }
+    const { reads } = this.#backend;
+    const pieces = jsonPieces(type, message);
+    let heldBytes = sizeOfMessage(message);
+    reads.unsentBytes += heldBytes;
+    const release = () => {
+      reads.unsentBytes -= heldBytes;
+      heldBytes = 0;
+    };
+    const body = new ReadableStream<Uint8Array>({
+      pull(controller) {
+        const { done, value } = pieces.next();
+        if (!done) return controller.enqueue(value);
+        release();
+        controller.close();
+      },
+      cancel: release,
+    });
+    return new Response(body, { headers: JSON_HEADERS });
+  }
+
   #stream(
     responses: AsyncIterable<AnyMessage>,
-    toJson: (message: AnyMessage) => AnyMessage,
+    type: MessageType,
     cancelled: AbortController,
   ): Response {
     const encoder = new TextEncoder();
-    const iterator = responses[Symbol.asyncIterator]();
+    const iterator = (async function* () {
+      for await (const message of responses) yield* jsonPieces(type, message, RESULT_LINE);
+    })();
     const body = new ReadableStream<Uint8Array>({
       async pull(controller) {
         try {
           const { done, value } = await iterator.next();
           if (done) return controller.close();
-          controller.enqueue(encoder.encode(`${JSON.stringify({ result: toJson(value) })}\n`));
+          controller.enqueue(value);
         } catch (error) {
           if (cancelled.signal.aborted) return;
           const { body: { code, message }, httpStatus } = errorBody(error);
@@ -234,9 +324,9 @@ export class Gateway {
       },
       async cancel() {
         cancelled.abort();
-        await iterator.return?.();
+        await iterator.return();
       },
     });
-    return new Response(body, { headers: { "content-type": "application/json" } });
+    return new Response(body, { headers: JSON_HEADERS });
   }
 }
