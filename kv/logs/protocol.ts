@@ -102,6 +102,11 @@ export interface PushBody {
     stream: Record<string, string>;
     /** Epoch nanoseconds in decimal, the line, and its structured metadata. */
     values: [timeNs: string, line: string, metadata?: Record<string, string>][];
+    /**
+     * Whether the sender has guessed the times. A line that is older than its retention then gets its
+     * time of arrival, and is not refused. Loki ignores it.
+     */
+    guessed_times?: boolean;
   }[];
 }
 

@@ -62,12 +62,28 @@ export function readAggregator(settings: Settings): AggregatorSettings {
 export type Outcome =
   | { readonly kind: "stored" }
   /** Some lines were refused for good; the others are stored. */
-  | { readonly kind: "refused"; readonly reason: string }
+  | { readonly kind: "refused"; readonly reason: string; readonly text: string }
   | { readonly kind: "too_large"; readonly reason: string }
   /** `isBusy`: the server is there, and asks for a pause. */
   | { readonly kind: "retry"; readonly reason: string; afterMs: number; isBusy: boolean };
 
 const MAX_REASON_LENGTH = 500, MAX_RETRY_AFTER_MS = 60_000;
+
+/** Loki names each refused line. */
+const MAX_TEXT_BYTES = 8 * 2 ** 20;
+
+async function readStart(
+  response: { read(): Promise<Uint8Array | null | undefined> },
+): Promise<string> {
+  const parts: Uint8Array[] = [];
+  for (let sizeBytes = 0; sizeBytes < MAX_TEXT_BYTES;) {
+    const part = await response.read();
+    if (!part) break;
+    parts.push(Buffer.from(part));
+    sizeBytes += part.length;
+  }
+  return Buffer.concat(parts).toString();
+}
 
 export class Aggregator {
   readonly #settings: AggregatorSettings;
@@ -103,17 +119,17 @@ export class Aggregator {
       using response = await this.#client.request(url, { method: "POST", headers, body });
       const { status } = response;
       if (status === 204) return { kind: "stored" };
-      const text = Buffer.from(await response.read() ?? []).toString("utf8", 0, MAX_REASON_LENGTH);
+      const text = await readStart(response), start = text.slice(0, MAX_REASON_LENGTH).trim();
       // A login page or a site's catch-all route responds with 200, or 400, and stores nothing.
       const isPage = /html/.test(response.headers.get("content-type") ?? "");
-      const reason = `status ${status}: ${isPage ? "a web page; check the URL" : text.trim()}`;
+      const reason = `status ${status}: ${isPage ? "a web page; check the URL" : start}`;
       if (status === 413) return { kind: "too_large", reason };
       // Loki answers a heartbeat, which has no streams, with 422.
       if (!isPage && (status < 300 || (lines === 0 && status === 422))) return { kind: "stored" };
       if (
         !isPage && (status === 422 || (status === 400 && !/HTTPS|SSL|TLS/.test(text.slice(0, 60))))
       ) {
-        return { kind: "refused", reason };
+        return { kind: "refused", reason, text };
       }
       const afterMs = Math.min(
         Number(response.headers.get("retry-after")) * 1000,

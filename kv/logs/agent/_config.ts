@@ -7,20 +7,21 @@ import { TimeSeriesError } from "../../tsdb/errors.ts";
 import { readText, Settings, toTree, type Tree } from "../../tsdb/scrape/settings.ts";
 import { parseYaml } from "../_yaml.ts";
 import { LogsError } from "../errors.ts";
+import { stripEscapes } from "../format_line.ts";
 import { AGGREGATOR_KEYS, type AggregatorSettings, readAggregator } from "./_aggregator.ts";
-import type { EntryRules, LineParser, Pairs } from "./_entries.ts";
+import { type EntryRules, type LineParser, type Pairs, parse } from "./_entries.ts";
 import type { ReadRules } from "./_file_reader.ts";
+import type { MultilineRule } from "./_joiner.ts";
 import { TIME_FIELDS } from "./_line_time.ts";
-import type { MultilineRule } from "./_records.ts";
+import type { RecordRules } from "./_records.ts";
 
 export interface FileSource extends EntryRules, ReadRules {
   readonly kind: "path";
 }
 
-export interface StdinSource extends EntryRules {
+export interface StdinSource extends EntryRules, RecordRules {
   readonly kind: "stdin";
   readonly format: "lines" | "journal";
-  readonly multiline: MultilineRule | undefined;
 }
 
 export interface SyslogSource extends EntryRules {
@@ -62,6 +63,9 @@ const SOURCE_KEYS = {
 } as const;
 const LIMIT_KEYS = "max_line_size max_batch_size max_spool_size max_open_files poll_interval " +
   "line_timeout idle_timeout deleted_timeout request_timeout max_backoff";
+/** A multi-line pattern sees a line without its colours, unless it asks for them. */
+// deno-lint-ignore no-control-regex
+const NAMES_ESCAPE = /\\x\{?0*1b|\\033|\x1b|\\\[[\d;]+m/i;
 const KIB = 1024, MIB = KIB * KIB;
 
 function readSize(settings: Settings, key: string, fallback: number, most: number): number {
@@ -120,9 +124,11 @@ function readMultiline(source: Settings): MultilineRule | undefined {
   const rule = source.child("multiline", "start continue max_lines timeout");
   rule.atMostOne("start", "continue");
   const isStart = !rule.mentions("continue");
-  const pattern = readPattern(rule, isStart ? "start" : "continue");
+  const key = isStart ? "start" : "continue", pattern = readPattern(rule, key);
+  const seesEscapes = NAMES_ESCAPE.test(rule.text(key));
   return {
-    continues: (line) => pattern.test(line) !== isStart,
+    continues: (line) => pattern.test(seesEscapes ? line : stripEscapes(line)) !== isStart,
+    matchesContinuation: !isStart,
     maxLines: readCount(rule, "max_lines", 500),
     timeoutMs: readDuration(rule, "timeout", 1000),
   };
@@ -176,11 +182,13 @@ function readSource(tree: Tree, place: string, top: Settings, stateDir: string):
     const protocol = source.choice("protocol", ["both", "udp", "tcp"]);
     return { kind, ...rules, ...readAddress(source), protocol };
   }
-  const multiline = readMultiline(source);
+  const multiline = readMultiline(source), { parser, isUtc } = rules;
+  const unwrap = parser?.lineField
+    ? (line: string, nowMs: number) => parse(parser, line, nowMs, isUtc)
+    : undefined;
   if (kind === "stdin") {
     const format = source.choice("stdin", ["lines", "journal"]);
-    if (format === "journal" && multiline) source.fail("multiline", "journal entries are whole");
-    return { kind, ...rules, multiline, format };
+    return { kind, ...rules, multiline, unwrap, format };
   }
   const pattern = absolute(source.text("path"), source);
   if (isFolder(pattern)) source.fail("path", `it is a folder; write ${join(pattern, "*.log")}`);
@@ -190,6 +198,7 @@ function readSource(tree: Tree, place: string, top: Settings, stateDir: string):
     kind,
     ...rules,
     multiline,
+    unwrap,
     pattern,
     exclude: [...exclude, join(stateDir, "**")],
     rotatedFolder: source.mentions("rotated_dir") ? source.text("rotated_dir") : undefined,

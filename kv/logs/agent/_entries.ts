@@ -3,15 +3,17 @@ import type { Clock } from "../../../_internal/time.ts";
 import type { Re2 } from "../../../parser/regexp/mod.ts";
 import { parseSyslog, syslogFields, toFieldName } from "../syslog/parse.ts";
 import type { EntrySink } from "./_batch.ts";
+import type { Incomplete } from "./_joiner.ts";
 import {
   findTime,
+  jsonField,
   parseObject,
   readTimeField,
   type Stamp,
   stampOf,
   TIME_FIELDS,
 } from "./_line_time.ts";
-import type { Incomplete } from "./_records.ts";
+import { Timeline } from "./_timeline.ts";
 
 export type Pairs = Readonly<Record<string, string>>;
 
@@ -43,34 +45,41 @@ export interface Details {
   readonly stamp?: Stamp | undefined;
   readonly labels?: Pairs;
   readonly fields?: Pairs;
+  /** Whether the time is the journal's, or from the field that the configuration names. */
+  readonly isTimeStated?: boolean;
+  /** The value of that field, if it is not a time; empty if the field is missing. */
+  readonly unreadableTime?: string | undefined;
   readonly line?: string | undefined;
-  readonly incomplete?: Incomplete | undefined;
+  /** The writer of the line, among several that share the input. */
+  readonly stream?: string;
+  /** Whether the writer's next line is the rest of this one. */
+  readonly isPiece?: boolean;
 }
 
-/** A line without a time that follows this closely on one with a time shares it, as a stack trace does. */
-const INHERIT_MS = 2000;
+/** Logs a problem, unless it was logged lately for the same subject. */
+export type Report = (message: string, details: object, subject: string) => void;
+
 /** Longer values are cut, so that the server does not refuse the line for them. */
 const MAX_VALUE_LENGTH = 512;
+const MAX_SHOWN_LENGTH = 100;
+/** The fields that tell the writers of a shared log apart, beside the labels. */
+const WRITER_FIELDS = {
+  json: ["stream"],
+  syslog: ["hostname", "app", "pid"],
+  logfmt: [],
+  regexp: [],
+};
 const LOGFMT = /(?:^| )([^\s="]+)=(?:"((?:[^"\\]|\\.){0,4096})"|(\S*))/g;
 const NO_DETAILS: Details = {};
-
-function jsonField(object: Record<string, unknown>, name: string): string | undefined {
-  const step = (value: unknown, key: string) =>
-    typeof value === "object" && value !== null && Object.hasOwn(value, key)
-      ? (value as Record<string, unknown>)[key]
-      : undefined;
-  const value = step(object, name) ?? name.split(".").reduce(step, object);
-  return typeof value === "object" || value === undefined ? undefined : String(value);
-}
 
 /** Returns a look-up of the line's fields; `undefined` if the line does not have the format. */
 function fieldsOf(
   { format, pattern }: LineParser,
   line: string,
-): ((name: string) => string | undefined) | undefined {
+): ((name: string, isTime?: boolean) => string | undefined) | undefined {
   if (format === "json") {
     const object = parseObject(line);
-    return object && ((name) => jsonField(object, name));
+    return object && ((name, isTime) => jsonField(line, object, name, isTime));
   }
   const pairs = format === "regexp"
     ? Object.entries(pattern!.exec(line)?.groups ?? {})
@@ -81,7 +90,7 @@ function fieldsOf(
   return fields.size === 0 ? undefined : (name) => fields.get(name);
 }
 
-function parse(parser: LineParser, line: string, nowMs: number, isUtc: boolean): Details {
+export function parse(parser: LineParser, line: string, nowMs: number, isUtc: boolean): Details {
   let get: ReturnType<typeof fieldsOf>, stamp: Stamp | undefined;
   if (parser.format === "syslog") {
     const message = parseSyslog(line, nowMs, isUtc), { hostname, app, text } = message;
@@ -93,17 +102,23 @@ function parse(parser: LineParser, line: string, nowMs: number, isUtc: boolean):
   if (get === undefined) return NO_DETAILS;
   const pick = (names: readonly string[]) =>
     Object.fromEntries(names.map((name) => [toFieldName(name), get(name) ?? ""]));
-  const time = (parser.timeField ? [parser.timeField] : TIME_FIELDS).map(get).find(Boolean);
-  const inner = parser.lineField && get(parser.lineField);
-  // Docker stores a line of over 16 KiB in pieces, of which only the last has the line break.
-  const isPiece = parser.lineField === "log" && inner?.endsWith("\n") === false &&
-    parser.format === "json" && /^std(?:out|err)$/.test(get("stream") ?? "");
+  const { format, timeField, lineField } = parser, labels = pick(parser.labels);
+  const time = (timeField ? [timeField] : TIME_FIELDS).map((name) => get(name, true)).find(Boolean);
+  if (time) stamp = readTimeField(time, nowMs, isUtc);
+  const inner = lineField && get(lineField);
   return {
-    stamp: time ? readTimeField(time, nowMs, isUtc) : stamp,
-    labels: pick(parser.labels),
+    stamp,
+    isTimeStated: Boolean(timeField && time && stamp),
+    unreadableTime: timeField && !stamp ? time ?? "" : undefined,
+    labels,
     fields: pick(parser.fields),
     line: inner?.replace(/\r?\n$/, ""),
-    incomplete: isPiece ? "split" : undefined,
+    stream: inner === undefined
+      ? ""
+      : [...Object.values(labels), ...WRITER_FIELDS[format].map((name) => get(name))].join("\n"),
+    // Docker stores a line of over 16 KiB in pieces, of which only the last has the line break.
+    isPiece: lineField === "log" && inner?.endsWith("\n") === false && format === "json" &&
+      /^std(?:out|err)$/.test(get("stream") ?? ""),
   };
 }
 
@@ -116,49 +131,75 @@ function clean(pairs: Pairs): Pairs {
 
 /** Makes the entries of one log, in order. */
 export class EntryWriter {
-  /** The time of the last entry. */
-  stamp: Stamp;
   readonly #rules: EntryRules;
   readonly #labels: Pairs;
   readonly #labelsJson: string;
   readonly #clock: Clock;
-  /** When the last line with a time of its own was read. */
-  #timedMs = -Infinity;
+  readonly #report: Report;
+  readonly #timeline: Timeline;
 
-  constructor(rules: EntryRules, labels: Pairs, clock: Clock, stamp: Stamp = [0, 0]) {
+  constructor(
+    rules: EntryRules,
+    labels: Pairs,
+    clock: Clock,
+    report: Report,
+    stamp: Stamp = [0, 0],
+  ) {
     this.#rules = rules;
     this.#labels = { ...labels, ...rules.labels };
     this.#labelsJson = JSON.stringify(this.#labels);
     this.#clock = clock;
-    this.stamp = stamp;
+    this.#report = report;
+    this.#timeline = new Timeline(stamp);
   }
 
-  /** @param given What the input knows about the record, such as the header of a syslog message. */
+  /** The time of the last entry. */
+  get stamp(): Stamp {
+    return this.#timeline.stamp;
+  }
+
+  /**
+   * @param given What the input knows about the record, such as the header of a syslog message. If it
+   * has a `line`, the parser has already unwrapped the text.
+   */
   write(sink: EntrySink, text: string, incomplete?: Incomplete, given: Details = NO_DETAILS): void {
     const { parser, usesLineTime, isUtc } = this.#rules, nowMs = this.#clock.now();
-    const parsed = parser ? parse(parser, text, nowMs, isUtc) : NO_DETAILS;
-    const own = usesLineTime
-      ? parsed.stamp ?? given.stamp ?? findTime(text, nowMs, isUtc)
-      : undefined;
-    const [ms, ns] = this.#nextStamp(own, nowMs, given === NO_DETAILS);
+    const parsed = parser && given.line === undefined
+      ? parse(parser, text, nowMs, isUtc)
+      : NO_DETAILS;
+    const timed = parsed.stamp ? parsed : given;
+    const own = usesLineTime ? timed.stamp ?? findTime(text, nowMs, isUtc) : undefined;
+    const isGuess = !usesLineTime || !timed.isTimeStated, timeline = this.#timeline;
+    const [ms, ns] = own && own[0] > 0
+      ? timeline.follow(own, isGuess, nowMs)
+      : given === NO_DETAILS || given.line !== undefined
+      ? timeline.inherit(parsed.line ?? text, nowMs)
+      : timeline.present(nowMs);
+    const unreadableTime = parsed.unreadableTime ?? given.unreadableTime;
+    if (usesLineTime && unreadableTime !== undefined) this.#reportTime(unreadableTime);
     let labels = this.#labelsJson, fields = "";
     if (parsed !== NO_DETAILS || given !== NO_DETAILS || incomplete) {
       const extracted = clean({ ...given.labels, ...parsed.labels });
       labels = JSON.stringify({ ...this.#labels, ...extracted, ...this.#rules.labels });
-      const mark = incomplete ?? parsed.incomplete ?? "";
+      const mark = incomplete ?? (parsed.isPiece ? "split" : "");
       const all = clean({ ...given.fields, ...parsed.fields, incomplete: mark });
       if (Object.keys(all).length > 0) fields = `,${JSON.stringify(all)}`;
+      text = (parsed.line ?? text).toWellFormed();
     }
-    const line = JSON.stringify(parsed.line?.toWellFormed() ?? text);
-    sink.add(labels, `["${ms}${String(ns).padStart(6, "0")}",${line}${fields}]`);
+    const value = `["${ms}${String(ns).padStart(6, "0")}",${JSON.stringify(text)}${fields}]`;
+    sink.add(labels, value, isGuess);
   }
 
-  /** Lines of one millisecond are a nanosecond apart, since Loki drops equal lines with equal times. */
-  #nextStamp(own: Stamp | undefined, nowMs: number, mayInherit: boolean): Stamp {
-    const last = this.stamp;
-    if (own && own[0] > 0) this.#timedMs = nowMs;
-    else own = mayInherit && Math.abs(nowMs - this.#timedMs) < INHERIT_MS ? last : [nowMs, 0];
-    const isTaken = own[0] === last[0] && own[1] <= last[1];
-    return this.stamp = isTaken ? [own[0], Math.min(last[1] + 1, 999_999)] : own;
+  #reportTime(value: string): void {
+    const { filename, input } = this.#labels, from = filename ?? input!;
+    const problem = value === ""
+      ? "a line lacks its time_field"
+      : "cannot read a line's time_field";
+    const details = {
+      from,
+      field: this.#rules.parser!.timeField,
+      value: value.slice(0, MAX_SHOWN_LENGTH),
+    };
+    this.#report(`${problem}; the agent chooses the time`, details, from);
   }
 }

@@ -4,14 +4,14 @@
  */
 import type { Buffer } from "node:buffer";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { binaryLength, followsHole, holeLength, indexOfHole, skipHole } from "./_binary.ts";
 import { GzipContent, statusOf } from "./_content.ts";
 import type { FollowedFile, Position } from "./_followed_file.ts";
 import { type FileRules, Generations, type GenerationsOptions } from "./_generations.ts";
-import { type CutOptions, cutRecords, type MultilineRule, type TakeRecord } from "./_records.ts";
+import type { Flush, MultilineRule, TakeRecord } from "./_joiner.ts";
+import { cutRecords, type RecordRules } from "./_records.ts";
 
-export interface ReadRules extends FileRules {
-  readonly multiline: MultilineRule | undefined;
-}
+export interface ReadRules extends FileRules, RecordRules {}
 
 export interface FileReaderOptions<Source extends ReadRules> extends GenerationsOptions<Source> {
   /** How long a line waits for its end. */
@@ -20,6 +20,8 @@ export interface FileReaderOptions<Source extends ReadRules> extends Generations
   readonly idleTimeoutMs: number;
   /** How long a deleted file with unsent lines stays open. */
   readonly deletedTimeoutMs: number;
+  /** Hears of bytes that are left out because they are not text. */
+  readonly warn?: (message: string, details: { path: string; sizeBytes?: number }) => void;
 }
 
 /** Receives the records of files. */
@@ -41,6 +43,10 @@ export interface PositionChanges {
 const CHUNK_BYTES = 64 * 1024;
 const SPARE_BYTES = 1024;
 const CHUNK_WORK = 1000;
+/** The bytes that one read may pass over. They fill no batch, and would keep it from being sent. */
+const MAX_SKIPPED_BYTES = 16 * 2 ** 20;
+/** A hole is read up to this length. Beyond it, its end is searched for. */
+const MAX_READ_HOLE_BYTES = 64 * 2 ** 20;
 /** The longest time between two listings. A changed folder or file causes one at once. */
 const SCAN_INTERVAL_MS = 2000;
 /** The closed files and folders that one poll looks at; with more, they take turns. */
@@ -63,19 +69,13 @@ function compareAge(a: FollowedFile, b: FollowedFile): number {
     a.position.id - b.position.id;
 }
 
-/** A writer that does not append leaves a hole of zeros after `copytruncate`. */
-function holeLength(bytes: Buffer, { offset, tail }: Position): number {
-  if (bytes[0] !== 0 || (offset > 0 && /[^\0]/.test(tail))) return 0;
-  const end = bytes.findIndex((byte) => byte !== 0);
-  return end < 0 ? bytes.length : offset === 0 && end < 16 ? 0 : end;
-}
-
 export class FileReader<Source extends ReadRules> {
   readonly #options: FileReaderOptions<Source>;
   readonly #generations: Generations<Source>;
   #checks: [path: string, version: string][] = [];
   #nextCheck = 0;
   #turn = 0;
+  #skippedBytes = 0;
   #scannedMs = -Infinity;
   #savedPatterns: number;
 
@@ -131,15 +131,16 @@ export class FileReader<Source extends ReadRules> {
     generations.guard.sample();
   }
 
-  /** Hands over records until the sink is full or none is left. */
-  async read(sink: RecordSink<Source>): Promise<void> {
+  /** Hands over records until the sink is full or none is left, and tells whether it stopped early. */
+  async read(sink: RecordSink<Source>): Promise<boolean> {
     const logs = new Map<string, FollowedFile[]>();
     for (const file of this.#files().filter((file) => this.#isDue(file)).sort(compareAge)) {
       const { path } = file.position;
       logs.set(path, [...logs.get(path) ?? [], file]);
     }
     const queues = [...logs.values()];
-    while (queues.length > 0 && !sink.isFull) {
+    this.#skippedBytes = 0;
+    while (queues.length > 0 && !sink.isFull && this.#skippedBytes < MAX_SKIPPED_BYTES) {
       const index = this.#turn++ % queues.length, queue = queues[index]!;
       const outcome = await this.#readChunk(queue[0]!, sink);
       await turnIfDue(CHUNK_WORK);
@@ -147,6 +148,7 @@ export class FileReader<Source extends ReadRules> {
       // The younger generations wait until a listing has found this one again.
       if (outcome === "lost" || queue.length === 0) queues.splice(index, 1);
     }
+    return queues.length > 0;
   }
 
   takeChanges(): PositionChanges | undefined {
@@ -196,7 +198,7 @@ export class FileReader<Source extends ReadRules> {
       this.#options.clock.monotonic() >= waiting.dueMs;
   }
 
-  #flushOf(file: FollowedFile, multiline: MultilineRule | undefined): CutOptions["flush"] {
+  #flushOf(file: FollowedFile, multiline: MultilineRule | undefined): Flush {
     const { waiting } = file, { clock, lineTimeoutMs } = this.#options;
     if (waiting === undefined || waiting.version !== file.status!.version) return "nothing";
     const waitedMs = clock.monotonic() - waiting.sinceMs;
@@ -204,9 +206,31 @@ export class FileReader<Source extends ReadRules> {
     return multiline && waitedMs >= multiline.timeoutMs ? "group" : "nothing";
   }
 
+  /** Moves past a hole or binary data at the start of some bytes, and tells whether there was any. */
+  #skipNonText(file: FollowedFile, bytes: Buffer): boolean {
+    const { position, content } = file, { place: path, tail, isBinary = false } = position;
+    const { warn } = this.#options, zeros = holeLength(bytes, tail);
+    const isInDoubt = bytes.length > 0 && (isBinary || followsHole(tail));
+    const count = zeros || (isInDoubt ? binaryLength(bytes, isBinary) : 0);
+    if (zeros === 0 && isInDoubt) file.update({ isBinary: count > 0 });
+    if (zeros === 0 && count > 0 && !isBinary) warn?.("skipping a binary file", { path });
+    file.holeBytes = zeros > 0 ? file.holeBytes + zeros : 0;
+    if (count === 0) return false;
+    file.advance(bytes.subarray(0, count));
+    this.#skippedBytes += bytes.length;
+    const isLong = zeros === bytes.length && file.holeBytes >= MAX_READ_HOLE_BYTES;
+    if (isLong && content && !(content instanceof GzipContent)) {
+      const offset = skipHole(content, position.offset);
+      const sizeBytes = file.holeBytes + offset - position.offset;
+      if (!isBinary) warn?.("skipping a hole in a sparse file", { path, sizeBytes });
+      file.update({ offset });
+    }
+    return true;
+  }
+
   async #readChunk(file: FollowedFile, sink: RecordSink<Source>): Promise<"more" | "end" | "lost"> {
     const { clock, maxLineBytes, lineTimeoutMs, complain } = this.#options, { position } = file;
-    const source = this.#generations.sourceOf(file)!, { multiline } = source;
+    const source = this.#generations.sourceOf(file)!, { multiline, unwrap } = source;
     if (file.status === undefined) return "end";
     // The version is older than the bytes, so a later write cannot be taken for read.
     const { version } = file.status, flush = this.#flushOf(file, multiline);
@@ -216,20 +240,24 @@ export class FileReader<Source extends ReadRules> {
     for (let length = Math.min(expected, CHUNK_BYTES);; length *= 4) {
       const bytes = await this.#generations.read(file, length);
       if (bytes === undefined) return this.#generations.isStale ? "lost" : "end";
+      if (this.#skipNonText(file, bytes)) return "more";
       const isAtEnd = bytes.length < length, isStart = position.offset === 0;
-      const count = holeLength(bytes, position) || cutRecords(bytes, {
+      const holeAt = indexOfHole(bytes);
+      const count = cutRecords(holeAt < 0 ? bytes : bytes.subarray(0, holeAt), {
         maxLineBytes,
         multiline,
+        unwrap,
         isStart,
         isMidLine: !isStart && !position.tail.endsWith("\n"),
-        flush: isAtEnd ? flush : "nothing",
+        flush: holeAt >= 0 ? "all" : isAtEnd ? flush : "nothing",
+        nowMs: clock.now(),
       }, take);
       const nowMs = clock.monotonic(), rest = bytes.subarray(count);
       if (count > 0) {
         file.advance(bytes.subarray(0, count));
         file.activeMs = nowMs;
       }
-      if (count > 0 && (!isAtEnd || (rest.length > 0 && bytes[count - 1] === 0))) return "more";
+      if (count > 0 && (!isAtEnd || holeAt >= 0)) return "more";
       if (!isAtEnd) continue;
       if (rest.length > 0) {
         const sinceMs = file.waiting?.version === version ? file.waiting.sinceMs : nowMs;

@@ -41,6 +41,8 @@ export interface Position {
   rescued?: { readonly start: number; readonly text: string } | undefined;
   /** Whether it was rotated before the agent first ran, and nobody has asked for it. */
   isSkipped: boolean;
+  /** Whether the last bytes, holes apart, were not text. */
+  isBinary?: boolean;
 }
 
 /** Tells whether two fingerprints can be of the same bytes. */
@@ -66,6 +68,8 @@ export class FollowedFile {
   waiting: { version: string; sinceMs: number; dueMs: number } | undefined;
   /** When it last grew or was read, on the monotonic clock. */
   activeMs = 0;
+  /** The zeros that were skipped in a row. */
+  holeBytes = 0;
   /** Since when no listing has found it. */
   missingSinceMs: number | undefined;
   /** Whether the position differs from the saved one. */

@@ -1,15 +1,16 @@
 /** The sources that cannot be read a second time: standard input and syslog. They go through spools. */
 import { Buffer } from "node:buffer";
-import { type Clock, sleep } from "../../../_internal/time.ts";
+import { type Clock, sleep, type Timer } from "../../../_internal/time.ts";
 import type { ReceivedMessage } from "../syslog/listener.ts";
 import { syslogFields } from "../syslog/parse.ts";
 import type { EntrySink } from "./_batch.ts";
 import type { AgentConfig, StdinSource, SyslogSource } from "./_config.ts";
-import { EntryWriter } from "./_entries.ts";
+import { EntryWriter, type Report } from "./_entries.ts";
+import { type Flush, Joiner } from "./_joiner.ts";
 import { JournalExportParser } from "./_journal_export.ts";
 import { stampOf } from "./_line_time.ts";
 import type { Pipeline } from "./_pipeline.ts";
-import { type CutOptions, cutRecords } from "./_records.ts";
+import { cutRecords } from "./_records.ts";
 
 /** The surroundings of an input. */
 export interface InputContext {
@@ -17,6 +18,7 @@ export interface InputContext {
   readonly pipelines: readonly Pipeline[];
   readonly clock: Clock;
   readonly signal: AbortSignal;
+  readonly report: Report;
 }
 
 /** Collects entries, and writes them to the spool of each pipeline. */
@@ -25,8 +27,8 @@ class SpoolWriter implements EntrySink {
 
   constructor(readonly context: InputContext) {}
 
-  add(labels: string, value: string): void {
-    this.#lines.push(`${labels}\t${value}\n`);
+  add(labels: string, value: string, isGuess: boolean): void {
+    this.#lines.push(`${labels}\t${isGuess ? "\t" : ""}${value}\n`);
   }
 
   write(): void {
@@ -50,35 +52,46 @@ class SpoolWriter implements EntrySink {
 /** Takes the bytes of a stream. */
 interface Decoder {
   push(chunk: Uint8Array): void;
-  end(): void;
+  /** Writes the finished records, and tells whether others are waiting. */
+  cut(flush: Flush): boolean;
+  end?(): void;
 }
 
 function lineDecoder(source: StdinSource, writer: EntryWriter, spools: SpoolWriter): Decoder {
-  const { clock, config: { limits } } = spools.context, { multiline } = source;
+  const { clock, config: { limits: { maxLineBytes } } } = spools.context;
   let rest: Buffer = Buffer.alloc(0), isStart = true, isMidLine = false;
-  let timers: { cancel(): void }[] = [];
-  const cut = (flush: CutOptions["flush"]) => {
-    const options = { maxLineBytes: limits.maxLineBytes, multiline, isStart, isMidLine, flush };
-    const count = cutRecords(rest, options, (text, mark) => writer.write(spools, text, mark));
-    if (count === 0) return;
-    [isStart, isMidLine, rest] = [false, rest[count - 1] !== 10, rest.subarray(count)];
-    spools.write();
-  };
   return {
     push(chunk) {
-      for (const timer of timers.splice(0)) timer.cancel();
       rest = Buffer.concat([rest, chunk]);
-      cut("nothing");
-      if (rest.length === 0) return;
-      timers = [
-        clock.after(multiline?.timeoutMs ?? Infinity, () => cut("group")),
-        clock.after(limits.lineTimeoutMs, () => cut("all")),
-      ];
     },
-    end() {
-      for (const timer of timers) timer.cancel();
-      cut("all");
+    cut(flush) {
+      const options = { ...source, maxLineBytes, isStart, isMidLine, flush, nowMs: clock.now() };
+      const count = cutRecords(rest, options, (...record) => writer.write(spools, ...record));
+      if (count > 0) {
+        [isStart, isMidLine, rest] = [false, rest[count - 1] !== 10, rest.subarray(count)];
+      }
+      return rest.length > 0;
     },
+  };
+}
+
+/** systemd makes an entry of each line that a service prints, so entries are joined as lines are. */
+function journalDecoder(source: StdinSource, writer: EntryWriter, spools: SpoolWriter): Decoder {
+  const { maxLineBytes } = spools.context.config.limits;
+  const joiner = new Joiner(source.multiline, maxLineBytes);
+  let end = 0;
+  const parser = new JournalExportParser(maxLineBytes, (text, details, isCut) => {
+    const sizeBytes = Buffer.byteLength(text), start = end;
+    end += sizeBytes + 1;
+    joiner.add({ text, sizeBytes, start, end, details, incomplete: isCut ? "cut" : undefined });
+  });
+  return {
+    push: (chunk) => parser.push(chunk),
+    cut(flush) {
+      joiner.take(flush, (...record) => writer.write(spools, ...record));
+      return joiner.restStart !== undefined;
+    },
+    end: () => parser.end(),
   };
 }
 
@@ -90,23 +103,35 @@ export async function readStream(
 ): Promise<void> {
   const { config, clock, signal } = context, spools = new SpoolWriter(context);
   const input = source.format === "journal" ? "journal" : "stdin";
-  const writer = new EntryWriter(source, { source: config.name, input }, clock);
-  const decoder = source.format === "lines"
-    ? lineDecoder(source, writer, spools)
-    : new JournalExportParser(config.limits.maxLineBytes, (message, details, isCut) => {
-      writer.write(spools, message, isCut ? "cut" : undefined, details);
-    });
+  const writer = new EntryWriter(source, { source: config.name, input }, clock, context.report);
+  const decoder = (source.format === "lines" ? lineDecoder : journalDecoder)(
+    source,
+    writer,
+    spools,
+  );
+  let timers: Timer[] = [];
+  const cut = (flush: Flush) => {
+    const hasRest = decoder.cut(flush);
+    spools.write();
+    return hasRest;
+  };
   const reader = stream.getReader(), cancel = () => void reader.cancel().catch(() => {});
   signal.addEventListener("abort", cancel);
   try {
     for (let step; await spools.room(), !(step = await reader.read()).done;) {
+      for (const timer of timers) timer.cancel();
       decoder.push(step.value);
-      spools.write();
+      if (!cut("nothing")) continue;
+      timers = [
+        clock.after(source.multiline?.timeoutMs ?? Infinity, () => cut("group")),
+        clock.after(config.limits.lineTimeoutMs, () => cut("all")),
+      ];
     }
   } finally {
     signal.removeEventListener("abort", cancel);
-    decoder.end();
-    spools.write();
+    for (const timer of timers) timer.cancel();
+    decoder.end?.();
+    cut("all");
   }
 }
 
@@ -116,7 +141,7 @@ export function syslogReceiver(
   context: InputContext,
 ): (messages: ReceivedMessage[]) => Promise<void> {
   const spools = new SpoolWriter(context);
-  const writer = new EntryWriter(source, { input: "syslog" }, context.clock);
+  const writer = new EntryWriter(source, { input: "syslog" }, context.clock, context.report);
   return async (messages) => {
     await spools.room();
     for (const message of messages) {

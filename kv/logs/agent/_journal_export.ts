@@ -10,8 +10,10 @@ import { SEVERITIES } from "../syslog/parse.ts";
 import type { Details } from "./_entries.ts";
 import { stampOf } from "./_line_time.ts";
 
+/** The fields that tell apart the programs whose entries are mixed in the journal. */
+const WRITER = "SYSLOG_IDENTIFIER _COMM _PID _SYSTEMD_UNIT _HOSTNAME CONTAINER_ID".split(" ");
 const KEPT: ReadonlySet<string> = new Set(
-  "MESSAGE PRIORITY SYSLOG_IDENTIFIER _COMM _PID _SYSTEMD_UNIT __REALTIME_TIMESTAMP".split(" "),
+  [..."MESSAGE PRIORITY __REALTIME_TIMESTAMP CONTAINER_PARTIAL_MESSAGE".split(" "), ...WRITER],
 );
 const NAME = /^(\w{1,255})(?:[=\n]|$)/;
 
@@ -44,8 +46,12 @@ export class JournalExportParser {
     const get = (name: string) => this.#fields.get(name) ?? "", time = get("__REALTIME_TIMESTAMP");
     if (this.#fields.has("MESSAGE")) {
       const level = SEVERITIES[parseInt(get("PRIORITY"))] ?? "";
+      const stamp = /^\d{1,16}$/.test(time) ? stampOf(BigInt(time) * 1000n) : undefined;
       this.take(get("MESSAGE"), {
-        stamp: /^\d{1,16}$/.test(time) ? stampOf(BigInt(time) * 1000n) : undefined,
+        stamp,
+        isTimeStated: stamp !== undefined,
+        stream: WRITER.map(get).join("\n"),
+        isPiece: get("CONTAINER_PARTIAL_MESSAGE") === "true",
         labels: { app: get("SYSLOG_IDENTIFIER") || get("_COMM") },
         fields: { level, unit: get("_SYSTEMD_UNIT"), pid: get("_PID") },
       }, this.#isCut);

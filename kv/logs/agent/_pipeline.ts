@@ -14,6 +14,7 @@ import type { AgentConfig, FileSource } from "./_config.ts";
 import { EntryWriter } from "./_entries.ts";
 import { FileReader, type RecordSink } from "./_file_reader.ts";
 import { type Batch, type Change, Journal } from "./_journal.ts";
+import { countRefused, retime } from "./_refusals.ts";
 import { Spool } from "./_spool.ts";
 
 /** The state of an agent's connection to one aggregator. */
@@ -74,7 +75,7 @@ export class Pipeline {
     this.#aggregator = new Aggregator(to, config.name, config.limits.requestTimeoutMs);
     makePrivateFolder(folder);
     const journal = this.#journal = new Journal(folder);
-    if (journal.isDamaged) this.#report("the saved state is damaged; lines may repeat", { folder });
+    if (journal.isDamaged) this.report("the saved state is damaged; lines may repeat", { folder });
     this.#spool = new Spool(folder, journal.spool);
     this.#reader = new FileReader({
       ...config.limits,
@@ -84,8 +85,9 @@ export class Pipeline {
       clock,
       complain: (path, error) => {
         if (this.#unreadable.size < MAX_REMEMBERED) this.#unreadable.add(path);
-        this.#report("cannot read", { path, reason: (error as Error).message ?? error }, path);
+        this.report("cannot read", { path, reason: (error as Error).message ?? error }, path);
       },
+      warn: (message, details) => this.report(message, details, details.path),
       lose: (path, sizeBytes) => {
         this.#counts.lostBytes += sizeBytes;
         this.#say("error", "a file disappeared before it was sent", { path, sizeBytes });
@@ -124,7 +126,7 @@ export class Pipeline {
       this.#spool.append(bytes);
     } catch (error) {
       this.#counts.droppedLines += lines;
-      this.#report("lines are dropped", { to: this.#address, reason: (error as Error).message });
+      this.report("lines are dropped", { to: this.#address, reason: (error as Error).message });
     }
   }
 
@@ -181,13 +183,13 @@ export class Pipeline {
   }
 
   /** Logs a problem, unless it was logged lately. */
-  #report(message: string, details: object, subject = ""): void {
+  readonly report = (message: string, details: object, subject = ""): void => {
     const key = message + subject, nowMs = this.#clock.monotonic();
     if (nowMs - (this.#reported.get(key) ?? -Infinity) < REPEAT_MS) return;
     if (this.#reported.size >= MAX_REMEMBERED) this.#reported.clear();
     this.#reported.set(key, nowMs);
     this.#say("warn", message, details);
-  }
+  };
 
   /** A full disk is when logs matter most, so sending goes on without a saved state. */
   async #save(change: Change): Promise<void> {
@@ -196,7 +198,7 @@ export class Pipeline {
       if (change.spool) this.#spool.trim();
     } catch (error) {
       const reason = (error as Error).message;
-      this.#report("cannot save the state; a restart would repeat lines", { reason });
+      this.report("cannot save the state; a restart would repeat lines", { reason });
     }
   }
 
@@ -210,10 +212,10 @@ export class Pipeline {
       open: (source, position) => {
         const { path: filename, stamp } = position;
         const writer = writers.get(filename) ??
-          new EntryWriter(source, { source: name, filename }, this.#clock, stamp);
+          new EntryWriter(source, { source: name, filename }, this.#clock, this.report, stamp);
         writers.set(filename, writer);
-        return (text, incomplete) => {
-          writer.write(builder, text, incomplete);
+        return (text, incomplete, details) => {
+          writer.write(builder, text, incomplete, details);
           position.stamp = writer.stamp;
         };
       },
@@ -227,7 +229,7 @@ export class Pipeline {
     await this.#reader.poll(mustScan);
     // The spool leaves half of the batch to the files.
     while (builder.length < this.#config.limits.maxBatchBytes / 2 && spool.read(builder));
-    await this.#reader.read(sink);
+    const hasMore = await this.#reader.read(sink);
     while (!sink.isFull && spool.read(builder));
     const changes = this.#reader.takeChanges();
     if (changes || spool.cursor !== cursor || this.#hasUnsavedAck) {
@@ -235,7 +237,7 @@ export class Pipeline {
       const outbox = builder.lines > 0 ? [builder.finish()] : [];
       await this.#save({ ...changes, spool: spool.cursor, outbox });
     }
-    return sink.isFull;
+    return hasMore || sink.isFull;
   }
 
   async #emptyOutbox(): Promise<void> {
@@ -245,14 +247,23 @@ export class Pipeline {
       if (outcome === undefined) return;
       if (outcome.kind === "too_large" && batch.lines > 1) rest.unshift(...halve(batch));
       else if (outcome.kind === "stored") this.#counts.lines += batch.lines;
-      else {
-        const refusedBatches = ++this.#counts.refusedBatches, { reason } = outcome;
-        this.#say("error", "lines were refused", { by: this.#address, reason, refusedBatches });
-      }
+      else rest.unshift(...this.#takeRefusal(batch, outcome));
       // A restart may repeat an acknowledged batch, so that can wait for the next record.
       if (rest.length > 0) await this.#save({ outbox: rest });
       else [this.#journal.outbox, this.#hasUnsavedAck] = [[], true];
     }
+  }
+
+  /** Counts what was stored all the same, and returns the lines that get another try. */
+  #takeRefusal(batch: Batch, { reason, text }: { reason: string; text?: string }): Batch[] {
+    const again = retime(batch, text ?? "", this.#clock.now());
+    const refused = countRefused(text ?? "") ?? (again.lines || batch.lines);
+    this.#counts.lines += Math.max(0, batch.lines - Math.max(refused, again.lines));
+    if (refused > again.lines) {
+      const refusedBatches = ++this.#counts.refusedBatches;
+      this.#say("error", "lines were refused", { by: this.#address, reason, refusedBatches });
+    } else this.report("lines are sent again with the present time", { reason });
+    return again.lines > 0 ? [again] : [];
   }
 
   /** Repeats a batch until the response is final. A heartbeat gives way to lines. */
@@ -271,12 +282,12 @@ export class Pipeline {
         return outcome;
       }
       const details = { address: this.#address, reason: outcome.reason };
-      if (outcome.isBusy) this.#report("the aggregator asks to slow down", details);
+      if (outcome.isBusy) this.report("the aggregator asks to slow down", details);
       // An idle connection that the server has just closed is not an outage.
       else if (attempt > 0 || !this.#isConnected) {
         if (this.#isConnected) this.#reported.clear();
         this.#isConnected = false;
-        this.#report("cannot send; retrying", details, outcome.reason);
+        this.report("cannot send; retrying", details, outcome.reason);
       }
       const waitMs = backoffMs(attempt, {
         baseMs: BASE_BACKOFF_MS,
@@ -311,7 +322,7 @@ export class Pipeline {
       const changes = this.#reader.takeChanges();
       if (changes) await this.#save(changes);
       await this.#spool.sync().catch((error) => {
-        this.#report("cannot sync the spool", { reason: error.message });
+        this.report("cannot sync the spool", { reason: error.message });
       });
     }
     return done?.result;

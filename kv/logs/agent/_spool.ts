@@ -1,6 +1,7 @@
 /**
  * The buffer of inputs that are not files. Segments are named `spool-NUMBER`, and each of their lines
- * is a stream's labels as JSON, a tab, and one value of Loki's push. Each run begins a new segment.
+ * is a stream's labels as JSON, a tab, and one value of Loki's push; with a second tab if its time is a
+ * guess. Each run begins a new segment.
  */
 import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
@@ -90,7 +91,7 @@ export class Spool {
         const tab = line.indexOf("\t"), labels = line.slice(0, tab), value = line.slice(tab + 1);
         // A power cut can leave anything at the end of an earlier run's segment.
         const isWhole = number >= this.#firstOwn || (isJson(labels) && isJson(value));
-        if (tab > 0 && isWhole) sink.add(labels, value);
+        if (tab > 0 && isWhole) sink.add(labels, value.trimStart(), value[0] === "\t");
       }
       this.cursor = [number, offset + length];
       return true;

@@ -219,7 +219,8 @@ export class LogAgent implements AsyncDisposable {
       pipelines.push(pipeline);
       await pipeline.prepare();
     }
-    const context: InputContext = { config, pipelines, clock, signal: this.#stopping.signal };
+    const { signal } = this.#stopping, { report } = pipelines[0]!;
+    const context: InputContext = { config, pipelines, clock, signal, report };
     for (const source of config.sources) {
       if (source.kind !== "syslog") continue;
       // Loaded on demand, to keep the memory of an agent without syslog small.

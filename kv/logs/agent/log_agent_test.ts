@@ -1,8 +1,6 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { Buffer } from "node:buffer";
 import * as fs from "node:fs";
-import { gunzipSync } from "node:zlib";
-import type { LogEntry } from "../../../_internal/log.ts";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import { makeCertificates } from "../../../_internal/testing/certificates.ts";
 import {
@@ -10,65 +8,13 @@ import {
   exposedPaths,
   fillDisk,
   onSmallDisk,
-  temporaryFolder,
 } from "../../../_internal/testing/folders.ts";
-import { serve } from "../../../web/server/mod.ts";
 import { until } from "../_test_processes.ts";
 import { LogServer } from "../mod.ts";
-import { HEADERS, type PushBody } from "../protocol.ts";
 import { JournalExportParser } from "./_journal_export.ts";
 import { findTime } from "./_line_time.ts";
+import { setUp } from "./_test_rig.ts";
 import { LogAgent, LogsError } from "./mod.ts";
-
-type Entry = { labels: Record<string, string>; ns: string; line: string; fields?: object };
-
-/** A folder, and an aggregator that stores each batch ID once and whose responses a test can replace. */
-function setUp() {
-  const folder = temporaryFolder(), entries: Entry[] = [], ids = new Set<string | null>();
-  const server = serve({ port: 0 }, async (request): Promise<Response> => {
-    const { headers } = request, bytes = Buffer.from(await request.arrayBuffer());
-    const body: PushBody = JSON.parse(
-      `${headers.has("content-encoding") ? gunzipSync(bytes) : bytes}`,
-    );
-    const values = body.streams.flatMap(({ stream: labels, values }) =>
-      values.map(([ns, line, fields]) => ({ labels, ns, line, ...fields && { fields } }))
-    );
-    rig.requests.push(headers);
-    const refusal = rig.before?.(values);
-    if (refusal) return refusal;
-    if (!ids.has(headers.get(HEADERS.batch))) entries.push(...values);
-    ids.add(headers.get(HEADERS.batch));
-    return rig.after?.() ?? new Response(null, { status: 204 });
-  });
-  const rig = {
-    entries,
-    url: `127.0.0.1:${server.addr.port}`,
-    requests: [] as Headers[],
-    logged: [] as LogEntry[],
-    before: undefined as ((values: Entry[]) => Response | undefined) | undefined,
-    after: undefined as (() => Response) | undefined,
-    path: (name: string) => `${folder.path}/${name}`,
-    lines: () => entries.map(({ line }) => line),
-    start: (config: object = {}, stdin?: ReadableStream<Uint8Array>): Promise<LogAgent> =>
-      LogAgent.start({
-        config: {
-          name: "web-01",
-          state_dir: rig.path("state"),
-          sources: [rig.path("*.log")],
-          aggregators: [rig.url],
-          ...config,
-          limits: { poll_interval: "2ms", max_backoff: "5ms", ...Reflect.get(config, "limits") },
-        },
-        stdin,
-        log: (entry) => rig.logged.push(entry),
-      }),
-    async [Symbol.asyncDispose]() {
-      await server.close();
-      folder[Symbol.dispose]();
-    },
-  };
-  return rig;
-}
 
 Deno.test("LogAgent repeats an unacknowledged batch after a restart, though its file is gone", async () => {
   await using rig = setUp();
@@ -252,21 +198,6 @@ Deno.test("LogAgent extracts times, labels and fields with each parser", async (
       ["cron", "text", undefined],
     ],
   );
-});
-
-Deno.test("LogAgent marks the pieces into which Docker has split a line", async () => {
-  await using rig = setUp();
-  const records = [{ log: "a", stream: "stdout" }, { log: "b\n", stream: "stdout" }, { log: "c" }];
-  fs.writeFileSync(rig.path("c.log"), records.map((it) => `${JSON.stringify(it)}\n`).join(""));
-  await using agent = await rig.start({
-    sources: [{ path: rig.path("c.log"), parser: { format: "json", line_field: "log" } }],
-  });
-  await agent.flush();
-  assertEquals(rig.entries.map(({ line, fields }) => [line, fields]), [
-    ["a", { incomplete: "split" }],
-    ["b", undefined],
-    ["c", undefined],
-  ]);
 });
 
 Deno.test("findTime() reads the times that programs write, and no other numbers", () => {

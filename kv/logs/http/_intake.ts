@@ -15,6 +15,7 @@ import {
   type Position,
   positionAt,
   type Run,
+  sourceOf,
 } from "../storage/_entry.ts";
 import type { Receipt } from "../storage/store.ts";
 import type { Exchange } from "./_context.ts";
@@ -25,6 +26,7 @@ export type Pairs = (readonly [name: string, value: string])[];
 const RFC_3339 = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:?\d\d)?$/;
 /** The memory of an array or an object that `JSON.parse()` makes. */
 const CONTAINER_BYTES = 64;
+const GUESS_RETENTION_SHARE = 0.99;
 
 export function malformed(reason: string): LogsError {
   return new LogsError("bad_data", reason);
@@ -143,6 +145,13 @@ export class Intake {
     const key = labelsKey(labels);
     if (!this.#runs.has(key)) this.#runs.set(key, { labels, entries: [] });
     return this.#runs.get(key)!.entries;
+  }
+
+  /** The oldest guessed time that a stream keeps. Lines just before their expiry would be lost too. */
+  oldestGuessMs(labels: LabelList): number {
+    const { tokenName, store: { settings } } = this.#exchange;
+    const retentionMs = settings.retentionMsOf(tokenName ?? sourceOf(labels));
+    return settings.clock.now() - retentionMs * GUESS_RETENTION_SHARE;
   }
 
   entry({ timeMs, nanos }: Position, line: string, metadata?: Pairs): Entry {

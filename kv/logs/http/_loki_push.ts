@@ -9,6 +9,7 @@ import {
 } from "../../tsdb/http/_protobuf.ts";
 import { tooLarge } from "../../tsdb/http/_failure.ts";
 import { parseLabels } from "../logql/parse.ts";
+import { restamp } from "../storage/_admission.ts";
 import { type Entry, parseNanoseconds, positionAt } from "../storage/_entry.ts";
 import type { Endpoint } from "./_context.ts";
 import {
@@ -33,17 +34,19 @@ function pairsOf(value: unknown, name: string): Pairs {
 
 function readJson(text: string, intake: Intake): void {
   for (const item of arrayOf(objectOf(parseJson(text), "the body").streams, "streams")) {
-    const { stream, values } = objectOf(item, "a stream");
-    const entries = intake.entriesOf(toLabels(pairsOf(stream, '"stream"')));
+    const { stream, values, guessed_times } = objectOf(item, "a stream");
+    const labels = toLabels(pairsOf(stream, '"stream"')), entries = intake.entriesOf(labels);
+    const oldestMs = guessed_times === true ? intake.oldestGuessMs(labels) : -Infinity;
     for (const value of arrayOf(values, "values")) {
       const [time, line, metadata] = Array.isArray(value) ? value : [];
       const position = typeof time === "string" && parseNanoseconds(time);
       if (!position || typeof line !== "string") {
         throw malformed('each value must be ["nanoseconds since 1970", "line"], both as strings');
       }
-      entries.push(
-        intake.entry(position, line, metadata == null ? undefined : pairsOf(metadata, "metadata")),
-      );
+      const pairs = metadata == null ? undefined : pairsOf(metadata, "metadata");
+      const entry = intake.entry(position, line, pairs);
+      if (entry.timeMs < oldestMs) restamp(entry, intake.now.timeMs);
+      entries.push(entry);
     }
   }
 }

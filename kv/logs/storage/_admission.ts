@@ -54,7 +54,7 @@ function faultOfLabels(labels: LabelList, limits: LogStoreLimits): string | unde
 }
 
 /** Stores a line from a clock that is far off under its time of arrival, and keeps the other time. */
-function restamp(entry: Entry, nowMs: number): void {
+export function restamp(entry: Entry, nowMs: number): void {
   const date = new Date(entry.timeMs);
   const original = Number.isNaN(date.getTime()) ? formatNanoseconds(entry) : date.toISOString();
   entry.metadata = encodeMetadata([...decodeMetadata(entry.metadata), "original_time", original]);
