@@ -3,12 +3,14 @@
  * that it can still be written as a block. Work that gives its memory back may go a little further.
  */
 import { heapGuard } from "../../_internal/memory.ts";
+import type { LabelList } from "./_labels.ts";
 import type { Samples } from "./_samples.ts";
 import { TimeSeriesError } from "./errors.ts";
 import type { NativeHistogram } from "./histogram.ts";
 
 /** The memory that writing a block takes for each of its series. */
 export const WRITING_BYTES = 700;
+const LABEL_BYTES = 32;
 const ALLOWANCE_BYTES = 256 * 1024, MIN_CLAIM_BYTES = 2048;
 
 /** A generous estimate of what work has taken since some was last stopped. */
@@ -16,6 +18,11 @@ let claimedBytes = 0;
 
 export function histogramBytes({ positive, negative }: NativeHistogram): number {
   return 400 + 16 * (positive.counts.length + negative.counts.length);
+}
+
+/** The memory of a series' labels as a key, and as an object in a result. */
+export function labelsBytes(labels: LabelList): number {
+  return labels.reduce((sum, text) => sum + LABEL_BYTES + 2 * text.length, 0);
 }
 
 /** Whether work that is about to take some bytes has to stop, which it does at 75 % of the heap. */

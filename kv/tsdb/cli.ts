@@ -49,7 +49,7 @@ serve:
   --late-window <duration>      How late a sample may be.                       [default: 10m]
   --max-future <duration>       How far ahead of the clock it may be.           [default: 10m]
   --lookback <duration>         How long it stays the current value.             [default: 5m]
-  --repair                      Skip damaged parts of the write-ahead log.
+  --repair                      Start without the samples of missing or damaged files.
   --sync                        Respond to writes only when they are on disk.
   --admin                       Allow deleting series, snapshots and reloads over HTTP.
   --password-file <file>        Require this password; --token-file requires a bearer token.

@@ -8,9 +8,14 @@ async function run(source: string): Promise<string> {
   return await runWithHeap(
     48,
     `
-    import { TimeSeries } from "${import.meta.resolve("./mod.ts")}";
+    import { createHandler, TimeSeries } from "${import.meta.resolve("./mod.ts")}";
     const HOUR = 3_600_000, db = await TimeSeries.open(${JSON.stringify(folder.path)});
     const outcome = (promise) => promise.then(() => "ok", (error) => error.code);
+    const handler = createHandler(db), statusOf = async (path) => {
+      const response = await handler(new Request("http://localhost" + path));
+      await response.body.pipeTo(new WritableStream());
+      return response.status;
+    };
     const indexes = Array.from({ length: 200 }, (_, i) => i);
     const histogram = { count: 200, sum: 1, positive: { indexes, counts: indexes.map(() => 1) } };
     ${source}
@@ -61,4 +66,19 @@ Deno.test("More histograms than fit the heap are imported, and read in parts", a
       console.log(await outcome(db.query("count_over_time(h[" + range + "])", { timeMs: 20_000 })));
     }`);
   assertEquals(output, "20000\nfull\nok");
+});
+
+Deno.test("Reads of long labels that outgrow the heap fail, in the head and in blocks", async () => {
+  const output = await run(`
+    const labels = (id) => ({ __name__: "m", id: id + "€".repeat(8000) });
+    for (let block = 1; block <= 20; block++) {
+      const timeMs = Date.now() - 2 * HOUR * block;
+      await db.import(Array.from({ length: 100 }, (_, id) => ({ labels: labels(block + "-" + id), timeMs, value: 1 })));
+    }
+    console.log(await statusOf("/api/v1/labels"), await statusOf("/api/v1/label/id/values"));
+    await outcome((async () => {
+      for (let id = 0;; id++) db.append(labels(id), Date.now(), 1);
+    })());
+    console.log(await statusOf("/federate?match[]=m"));`);
+  assertEquals(output, "200 503\n503");
 });

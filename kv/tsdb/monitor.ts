@@ -1,5 +1,5 @@
 import { resolve } from "@std/path";
-import { type Log, logEntry } from "../../_internal/log.ts";
+import { type Log, logEntry, safeLog } from "../../_internal/log.ts";
 import { checkOptions, either, integer, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { Mutex } from "../../_internal/sync/mutex.ts";
 import { type Internals, internalsOf } from "./_internals.ts";
@@ -89,7 +89,7 @@ export class Monitor implements AsyncDisposable {
   private constructor(db: TimeSeries, options: MonitorOptions) {
     const { catchUpMs = 86_400_000, outageToleranceMs = 3_600_000 } = options;
     const shared = internalsOf(db), externalUrl = options.externalUrl?.replace(/\/$/, "") ?? "";
-    this.#internals = { ...shared, log: options.log ?? shared.log };
+    this.#internals = { ...shared, log: safeLog(options.log) ?? shared.log };
     this.#source = sourceOf(options);
     this.#signal = options.signal;
     this.#notifier = new Notifier(this.#internals, externalUrl);

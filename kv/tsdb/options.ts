@@ -1,4 +1,4 @@
-import { consoleLog, type Log } from "../../_internal/log.ts";
+import { consoleLog, type Log, safeLog } from "../../_internal/log.ts";
 import { checkLimits, checkOptions, type OptionRules } from "../../_internal/options.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import type { Matcher } from "./_matcher.ts";
@@ -63,7 +63,7 @@ export interface TimeSeriesOptions {
   maxFutureMs?: number | undefined;
   /** How long a sample stays the current value of its series. Default: 5 minutes. */
   lookbackMs?: number | undefined;
-  /** Skips damaged parts of the write-ahead log, and logs them, where opening would fail. */
+  /** Gives up missing or damaged parts of the log and of blocks, and logs them, where opening would fail. */
   repair?: boolean | undefined;
   /** Limits in place of {@linkcode DEFAULT_TIME_SERIES_LIMITS}. */
   limits?: Partial<TimeSeriesLimits> | undefined;
@@ -154,7 +154,7 @@ export function toSettings(given: TimeSeriesOptions, hasFolder: boolean): Settin
     lookbackMs: options.lookbackMs,
     repair: options.repair ?? false,
     limits: checkLimits("the limits of a TimeSeries", DEFAULT_TIME_SERIES_LIMITS, options.limits),
-    log: options.log ?? consoleLog(),
+    log: safeLog(options.log ?? consoleLog()),
     clock: options.clock ?? systemClock,
   };
 }

@@ -18,6 +18,8 @@ export interface TimeSeriesStats {
   readonly appendedSamples: number;
   /** The samples that were refused. */
   readonly refusedSamples: number;
+  /** Set when the folder was deleted or replaced while in use. All writes fail from then on. */
+  readonly failure?: string;
 }
 
 /** A name with its count. */

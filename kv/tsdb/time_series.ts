@@ -2,6 +2,7 @@ import { resolve } from "node:path";
 import { RealFileSystem } from "../../_internal/disk/file_system.ts";
 import { checkOptions, either, integer } from "../../_internal/options.ts";
 import { checkLabels, checkSelectors, checkTime, checkValue, TIME } from "./_arguments.ts";
+import { checkHeap, labelsBytes } from "./_heap.ts";
 import { INTERNALS, type Internals } from "./_internals.ts";
 import { toLabelObject } from "./_labels.ts";
 import { MetadataTable } from "./_metadata.ts";
@@ -203,7 +204,10 @@ export class TimeSeries implements AsyncDisposable {
     return (await view.series(
       checkSelectors(match),
       intervalOf(checkOptions("series()", range, RANGE)),
-    )).map(toLabelObject);
+    )).map((labels) => {
+      checkHeap(labelsBytes(labels));
+      return toLabelObject(labels);
+    });
   }
 
   /** Lists the names of labels, in order. */

@@ -95,7 +95,10 @@ Deno.test("a torn end of the log is accepted, and damage inside it is named", as
     return await valuesOf(db, "count_over_time(up[1m])", 9);
   };
   Deno.writeFileSync(segment, bytes.subarray(0, -3));
-  assertEquals(await count(), [2]);
+  await assertRejects(count, TimeSeriesError, "00000000: the file has only 136 of its 139 bytes");
+  // Without the inventory, nothing says that the last record was ever complete.
+  Deno.removeSync(`${folder.path}/INVENTORY`);
+  assertEquals(await count({ log() {} }), [2]);
   Deno.writeFileSync(segment, bytes.with(-40, bytes.at(-40) ^ 1));
   await assertRejects(count, TimeSeriesError, "00000000: a record is damaged at byte");
   assertEquals(await count({ repair: true, log: (entry) => logged.push(entry.level) }), [1]);

@@ -1,5 +1,6 @@
 /** The latest sample of each selected series, in the text format, for another server to scrape. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { checkHeap, labelsBytes } from "../_heap.ts";
 import { getLabel, type LabelList, labelsKey, METRIC_NAME } from "../_labels.ts";
 import type { Matcher } from "../_matcher.ts";
 import { Samples } from "../_samples.ts";
@@ -42,6 +43,7 @@ async function* lines(selectors: (readonly Matcher[])[], mayQuote: boolean, cont
   for (const matchers of selectors) {
     for (const series of await reader.select({ matchers, minMs, maxMs, warn() {} })) {
       const metric = nameOf(getLabel(series.labels, METRIC_NAME), ILLEGAL_IN_METRIC, mayQuote);
+      checkHeap(labelsBytes(series.labels));
       found.set(labelsKey(series.labels), { metric, series });
     }
     await turnIfDue(found.size);

@@ -1,6 +1,7 @@
 /** Serves remote read. It never asks peers, so servers that name each other do not loop. */
 import { ProtobufWriter } from "../../../_internal/bytes/protobuf_writer.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
+import { checkHeap } from "../_heap.ts";
 import type { LabelList } from "../_labels.ts";
 import { matchesAll } from "../_matcher.ts";
 import { Samples } from "../_samples.ts";
@@ -34,7 +35,10 @@ async function* read(
   const external = externalLabelsOf(monitor), samples = new Samples();
   const matchers = storedMatchers(query.matchers, external);
   const found = (await reader.select({ ...query, matchers, signal, warn() {} }))
-    .map((series) => ({ series, labels: withExternalLabels(series.labels, external) }))
+    .map((series) => {
+      checkHeap(8 * (series.labels.length + external.length));
+      return { series, labels: withExternalLabels(series.labels, external) };
+    })
     .filter(({ labels }) => external.length === 0 || matchesAll(query.matchers, labels))
     .sort(byLabels);
   for (const { series, labels } of found) {

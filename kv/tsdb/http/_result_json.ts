@@ -5,6 +5,9 @@ import type { MatrixSeries, QueryResult, QueryValue } from "../promql/result.ts"
 
 export const TRUNCATED = "results truncated due to limit";
 
+/** One series can have millions of points, whose text would not fit the heap. */
+const PIECE_LENGTH = 65_536, MAX_KNOWN_TIMES = 16_384;
+
 export interface ResultOptions {
   /** The most series. */
   readonly limit: number;
@@ -38,19 +41,28 @@ function* matrixJson(matrix: readonly MatrixSeries[]): Generator<string> {
   // The series of a range query mostly have the same times, so their text is made once.
   const knownMs: number[] = [], openings: string[] = [];
   for (const [index, { labels, timesMs, values }] of matrix.entries()) {
-    let floats = "", histograms = "";
+    let text = `${index > 0 ? "," : ""}{"metric":${JSON.stringify(labels)}`, floats = 0;
     for (let i = 0; i < values.length; i++) {
-      const value = values[i]!, timeMs = timesMs[i]!;
-      if (knownMs[i] !== timeMs) {
-        knownMs[i] = timeMs;
-        openings[i] = ['"],[', timeMs / 1000, ',"'].join("");
+      const value = values[i]!, timeMs = timesMs[i]!, slot = i % MAX_KNOWN_TIMES;
+      if (typeof value !== "number") continue;
+      if (knownMs[slot] !== timeMs) {
+        knownMs[slot] = timeMs;
+        openings[slot] = ['"],[', timeMs / 1000, ',"'].join("");
       }
-      if (typeof value === "number") floats += openings[i] + formatValue(value);
-      else histograms += `,${pointJson(timeMs, value)}`;
+      const opening = floats++ > 0 ? openings[slot] : `,"values":[[${timeMs / 1000},"`;
+      text += opening + formatValue(value);
+      if (text.length < PIECE_LENGTH) continue;
+      yield text;
+      text = "";
     }
-    yield `${index > 0 ? "," : ""}{"metric":${JSON.stringify(labels)}` +
-      (floats && `,"values":[${floats.slice(3)}"]]`) +
-      (histograms && `,"histograms":[${histograms.slice(1)}]`) + "}";
+    yield floats > 0 ? `${text}"]]` : text;
+    let separator = ',"histograms":[';
+    for (let i = 0; floats < values.length && i < values.length; i++) {
+      if (typeof values[i] === "number") continue;
+      yield separator + pointJson(timesMs[i]!, values[i]!);
+      separator = ",";
+    }
+    yield floats < values.length ? "]}" : "}";
   }
 }
 

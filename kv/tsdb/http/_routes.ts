@@ -33,6 +33,9 @@ function write(endpoint: Endpoint, access: Route["access"] = "user"): Route {
 function probe(state: string): Route {
   const endpoint: Endpoint = (call, { store }) => {
     if (store.signal.aborted) throw failureOf("closed", "the database is closed");
+    if (store.folder?.failure()) {
+      throw failureOf("closed", "the data folder was deleted or replaced");
+    }
     return call.whole(TEXT_TYPE, `Prometheus Server is ${state}.\n`);
   };
   return { methods: ["GET", "HEAD"], endpoint, access: "open" };

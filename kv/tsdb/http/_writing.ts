@@ -2,13 +2,17 @@
 import { logEntry } from "../../../_internal/log.ts";
 import { Samples } from "../_samples.ts";
 import { TimeSeriesError, type TimeSeriesErrorCode } from "../errors.ts";
-import type { SeriesRef } from "../storage/store.ts";
+import type { Sender, SeriesRef } from "../storage/store.ts";
 import type { Call } from "./_call.ts";
 import type { Context } from "./_context.ts";
 import { type Failure, failureOf } from "./_failure.ts";
 
 /** Each malformed series costs an exception, so a request that has little else is given up. */
 export const MAX_MALFORMED = 10_000;
+
+function isFull(error: unknown): error is TimeSeriesError {
+  return error instanceof TimeSeriesError && error.code === "full";
+}
 
 /** Appends whatever can be appended, and keeps the reason that the response will give for the rest. */
 export class Writing {
@@ -18,6 +22,7 @@ export class Writing {
   histograms = 0;
   readonly #context: Context;
   readonly #mustSync: boolean;
+  readonly #sender: Sender = { undoneFloats: 0, undoneHistograms: 0 };
   #refused = 0;
   #reason: { code: TimeSeriesErrorCode; message: string } | undefined;
 
@@ -30,7 +35,7 @@ export class Writing {
   append(ref: SeriesRef): boolean {
     const { samples } = this, { length } = samples;
     if (length === 0) return false;
-    const refusal = this.#context.store.append(ref, samples);
+    const refusal = this.#context.store.append(ref, samples, this.#sender);
     const taken = length - (refusal?.count ?? 0);
     if (samples.histograms) this.histograms += taken;
     else this.floats += taken;
@@ -65,9 +70,21 @@ export class Writing {
 
   /** Makes what was taken durable. Returns the failure to respond with, if anything was refused. */
   async finish(): Promise<Failure | undefined> {
-    const { store, counts, log, clock } = this.#context, taken = this.floats + this.histograms;
-    if (this.#mustSync) await store.sync();
-    else store.commit();
+    const { store, counts, log, clock } = this.#context, sender = this.#sender;
+    try {
+      store.commit();
+    } catch (error) {
+      // A full disk concerns this request only if it has cost it samples.
+      if (!isFull(error)) throw error;
+    }
+    const { failure, undoneFloats, undoneHistograms } = sender;
+    if (failure !== undefined) {
+      if (!isFull(failure)) throw failure;
+      this.floats -= undoneFloats;
+      this.histograms -= undoneHistograms;
+      this.refuse(failure, undoneFloats + undoneHistograms);
+    } else if (this.#mustSync) await store.sync();
+    const taken = this.floats + this.histograms;
     counts.samplesWritten += taken;
     counts.samplesRefused += this.#refused;
     if (!this.#reason) return undefined;

@@ -1,7 +1,9 @@
 import { assertEquals } from "@std/assert";
+import * as fs from "node:fs";
 import { writeAll } from "../../../_internal/net/byte_stream.ts";
 import { dial } from "../../../_internal/net/dial.ts";
 import { serverContract } from "../../../_internal/testing/server_contract.ts";
+import { storeContract } from "../../../_internal/testing/store_contract.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
 import { formOf, writeBody } from "./_test_client.ts";
@@ -79,5 +81,76 @@ serverContract({
     return { [Symbol.asyncDispose]: () => Promise.resolve(connection.close()) };
   },
   startOnFolder: (dataDir) => TimeSeriesServer.start({ port: 0, dataDir, log() {} }),
-  notApplicable: { "stale socket": "it listens on TCP only" },
+  notApplicable: {
+    "stale socket": "it listens on TCP only",
+    "digits": "it takes no JSON: labels are text, and values are doubles",
+    "failing callbacks": "`log` is its only callback",
+  },
+});
+
+const READS = [
+  "/api/v1/label/text/values",
+  "/api/v1/series?match[]=stored",
+  "/api/v1/query?query=stored[1h]",
+  "/federate?match[]=stored",
+];
+
+storeContract({
+  name: "TimeSeriesServer",
+  async open(dataDir, log) {
+    const server = await TimeSeriesServer.start({ port: 0, dataDir, log, admin: true });
+    const { db, url } = server, timeMs = START_MS - 12 * 3_600_000;
+    const statusOf = async (path) => {
+      const response = await fetch(url + path, {
+        method: path.includes("admin") ? "POST" : "GET",
+        headers: { "accept-encoding": "identity" },
+      });
+      await response.body.pipeTo(new WritableStream());
+      return response.status;
+    };
+    return {
+      // In labels, a value takes its whole size on the heap.
+      async put(key, value) {
+        const series = value.match(/.{1,15000}/gs).map((text, part) => [
+          ["__name__", "stored", "key", key, "part", `${part}`, "text", text],
+          [START_MS, 1],
+        ]);
+        const response = await fetch(`${url}/api/v1/write`, {
+          method: "POST",
+          body: writeBody(series),
+        });
+        assertEquals([response.status, await response.text()], [204, ""]);
+      },
+      async get(key) {
+        const parts = await db.series(`stored{key="${key}"}`);
+        return parts.map(({ text }) => text).join("") || undefined;
+      },
+      isHealthy: async () => await statusOf("/-/healthy") === 200,
+      async settle() {
+        const labels = { __name__: "old", id: crypto.randomUUID() };
+        await db.import([{ labels, timeMs, value: 1 }]);
+      },
+      async readEverything() {
+        assertEquals(await statusOf(READS[0]), 200);
+        for (const path of READS.slice(1)) await statusOf(path);
+        await statusOf("/api/v1/admin/tsdb/snapshot");
+      },
+      [Symbol.asyncDispose]: () => server.close(),
+    };
+  },
+  smallHeapMib: 192,
+  advice: /tsdb serve --repair/,
+  async repair(dataDir) {
+    await using _server = await TimeSeriesServer.start({
+      port: 0,
+      dataDir,
+      repair: true,
+      log() {},
+    });
+  },
+  tear(folder) {
+    const path = `${folder}/wal/${fs.readdirSync(`${folder}/wal`).sort().at(-1)}`;
+    fs.appendFileSync(path, fs.readFileSync(path).subarray(0, 13));
+    return { path, sizeBytes: 13 };
+  },
 });

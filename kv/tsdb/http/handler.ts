@@ -1,4 +1,4 @@
-import { logEntry } from "../../../_internal/log.ts";
+import { logEntry, safeLog } from "../../../_internal/log.ts";
 import { checkLimits, checkOptions } from "../../../_internal/options.ts";
 import type { ConnectionInfo } from "../../../web/server/mod.ts";
 import { internalsOf } from "../_internals.ts";
@@ -86,7 +86,7 @@ export function createHandler(
   const limits = checkLimits("createHandler()", DEFAULT_TIME_SERIES_HTTP_LIMITS, options.limits);
   const internals = internalsOf(db),
     { clock, store } = internals,
-    log = options.log ?? internals.log;
+    log = safeLog(options.log) ?? internals.log;
   const access = new Access(options), peers = new Peers(options, limits, clock);
   const closing = new AbortController();
   const counts = { requests: 0, samplesWritten: 0, samplesRefused: 0 };

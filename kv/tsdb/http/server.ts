@@ -1,4 +1,5 @@
 import type { Log } from "../../../_internal/log.ts";
+import { safeLog } from "../../../_internal/log.ts";
 import { checkLimits, checkOptions, either, pickOptions } from "../../../_internal/options.ts";
 import type { TlsFiles } from "../../../_internal/net/server_tls.ts";
 import type { HttpServer, TlsOptions } from "../../../web/server/mod.ts";
@@ -180,7 +181,7 @@ export class TimeSeriesServer implements AsyncDisposable {
     });
     const parts: Parts = { db, ownsDb: !options.db };
     try {
-      const { clock } = internalsOf(db), log = options.log ?? internalsOf(db).log;
+      const { clock } = internalsOf(db), log = safeLog(options.log) ?? internalsOf(db).log;
       const httpLimits = {
         connections: limits.maxConnections,
         requestLineBytes: REQUEST_LINE_BYTES,

@@ -1,4 +1,5 @@
 /** Turns the evaluation of a query into its result. */
+import { labelsBytes } from "../_heap.ts";
 import { filterLabels, type LabelList, labelsKey, toLabelObject } from "../_labels.ts";
 import { childrenOf, type Expr, type Selector, stringOf, type Subquery, unwrap } from "./_ast.ts";
 import {
@@ -21,6 +22,11 @@ interface Series {
   readonly labels: LabelList;
   readonly timesMs: number[];
   readonly values: Value[];
+}
+
+function toResultLabels(labels: LabelList): Record<string, string> {
+  claimHeap(labelsBytes(labels));
+  return toLabelObject(labels);
 }
 
 /** Joins series whose labels became equal when their names were dropped. */
@@ -48,7 +54,7 @@ async function seriesOf(evaluation: Evaluation, expr: Expr, grid: Grid): Promise
       : source.labels;
     const key = labelsKey(labels), other = all.get(key), series = { labels, timesMs, values };
     holding.add(values.length);
-    claimHeap(8 * values.length);
+    claimHeap(8 * values.length + 2 * key.length);
     all.set(key, other ? merge(other, series) : series);
   };
   if (expr.type === "matrix") {
@@ -82,7 +88,7 @@ export async function valueOf(evaluation: Evaluation, expr: Expr, grid: Grid): P
   if (grid.stepMs > 0 || expr.type === "matrix") {
     const result = series.sort(byLabels).map((one) => ({
       ...one,
-      labels: toLabelObject(one.labels),
+      labels: toResultLabels(one.labels),
     }));
     return { type: "matrix", result };
   }
@@ -90,7 +96,7 @@ export async function valueOf(evaluation: Evaluation, expr: Expr, grid: Grid): P
     return { type: "scalar", result: { timeMs, value: series[0]!.values[0] as number } };
   }
   const result = series.map(({ labels, values }) => ({
-    labels: toLabelObject(labels),
+    labels: toResultLabels(labels),
     timeMs,
     value: values[0]!,
   }));

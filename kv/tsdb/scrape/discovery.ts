@@ -1,5 +1,6 @@
 /** The targets of `static_configs` and `file_sd_configs`. */
 import { dirname } from "@std/path";
+import { JsonNumber, parse } from "../../../parser/json/mod.ts";
 import { type LabelList, setLabel } from "../_labels.ts";
 import { findFiles, messageOf, readText, Settings, toTree } from "./settings.ts";
 
@@ -78,11 +79,15 @@ export class Discovery {
   }
 }
 
+function toText(_key: string, value: unknown): unknown {
+  return value instanceof JsonNumber ? value.source : value;
+}
+
 function parseFile(path: string, text: string): LabelList[] {
   const origin = { name: path, folder: dirname(path) };
   let source: unknown = text;
   try {
-    if (/\.json$/i.test(path)) source = JSON.parse(text);
+    if (/\.json$/i.test(path)) source = parse(text, { numbers: "source", reviver: toText });
   } catch (error) {
     throw new Error(`Cannot load ${path}: ${messageOf(error)}`);
   }

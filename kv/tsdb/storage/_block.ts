@@ -199,8 +199,12 @@ export class Block {
     );
   }
 
-  /** Marks samples as deleted, durably. */
-  delete(matchers: readonly Matcher[], [minMs, maxMs]: Interval): void {
+  /** Marks samples as deleted, durably. Tells `prepare`, and returns, the size of the new tombstones. */
+  delete(
+    matchers: readonly Matcher[],
+    [minMs, maxMs]: Interval,
+    prepare?: (sizeBytes: number) => void,
+  ): number | undefined {
     const tombstones = new Map(this.tombstones), found = this.select(matchers, [minMs, maxMs]);
     if (found.length === 0) return;
     const deleted: Interval = [
@@ -210,8 +214,11 @@ export class Block {
     for (const { id } of found) {
       tombstones.set(id, joinIntervals([...tombstones.get(id) ?? [], deleted]));
     }
-    replaceFile(this.#files, this.path, "tombstones", encodeTombstones(tombstones));
+    const bytes = encodeTombstones(tombstones);
+    prepare?.(bytes.length);
+    replaceFile(this.#files, this.path, "tombstones", bytes);
     this.#tombstones = tombstones;
+    return bytes.length;
   }
 
   /** Gives its files second names in another folder, or copies them if that is on another file system. */

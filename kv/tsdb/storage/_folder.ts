@@ -4,17 +4,34 @@
  * ```
  * lock, wal/, ULID/   as in Prometheus
  * groundwork.json     the format's version, and the time before which the log's samples are in blocks
+ * INVENTORY           the sizes of the log's and the blocks' files, by which a loss is noticed
  * packed/ULID/        packed blocks
  * 5m/ULID/, 1h/ULID/  downsampled blocks, each for one day
+ * damaged/ULID/       blocks that a repair has set aside
  * ```
  */
 import type { FileSystem, StorageLock } from "../../../_internal/disk/file_system.ts";
+import { Inventory } from "../../../_internal/disk/inventory.ts";
+import { logEntry } from "../../../_internal/log.ts";
 import { TimeSeriesError } from "../errors.ts";
-import { Block, type BlockCaches, META, removeUnfinished, UNFINISHED } from "./_block.ts";
+import type { Matcher } from "../_matcher.ts";
+import type { Settings } from "../options.ts";
+import {
+  Block,
+  type BlockCaches,
+  META,
+  removeUnfinished,
+  segmentName,
+  UNFINISHED,
+} from "./_block.ts";
 import { type BlockContent, writeBlock } from "./_block_writer.ts";
-import { FileCache, readFile, removeFolder, replaceFile } from "./_files.ts";
+import { FileCache, readFile, removeFolder, replaceFile, sizeOf } from "./_files.ts";
+import { guardFiles } from "./_guarded_files.ts";
+import type { Interval } from "./_sample_edits.ts";
+import { encodeTombstones } from "./_tombstones.ts";
 
 const VERSION = 1, STATE = "groundwork.json";
+const DAMAGED = "damaged";
 const ULID = /^[0-9A-HJKMNP-TV-Z]{26}$/;
 /** Prometheus does not take a block with this hint to mean that its log is obsolete up to the block's end. */
 export const LATE_HINT = "from-out-of-order";
@@ -23,6 +40,13 @@ export const LEVEL_FOLDERS: ReadonlyMap<number, string> = new Map([[300_000, "5m
   3_600_000,
   "1h",
 ]]);
+
+/** The error for lost data, which a repair gives up. */
+export function needsRepair(problem: string): TimeSeriesError {
+  const advice =
+    'Restore it from a backup, or open the database without that part: "tsdb serve --repair", or the option "repair"';
+  return new TimeSeriesError("corrupt", `${problem}. ${advice}`);
+}
 
 /** Lists a folder that the user has named, and which may not exist yet. */
 export function namesIn(files: FileSystem, path: string): string[] {
@@ -42,7 +66,16 @@ export class Folder {
   /** The log's samples before this time are in blocks. */
   headMinMs = -Infinity;
 
-  constructor(readonly files: FileSystem, readonly path: string) {
+  /** Refuses changes once the folder has vanished, since its path may be another's by then. */
+  readonly files: FileSystem;
+  readonly #plainFiles: FileSystem;
+  readonly #settings: Settings;
+  #inventory: Inventory | undefined;
+
+  constructor(files: FileSystem, readonly path: string, settings: Settings) {
+    this.#plainFiles = files;
+    this.#settings = settings;
+    this.files = guardFiles(files, () => this.checkPresent(true));
     const names = namesIn(files, path).filter((name) => !/^\.|^lost\+found$/.test(name));
     if (
       names.length > 0 &&
@@ -64,11 +97,12 @@ export class Folder {
       );
     }
     this.#lock = lock;
-    this.#caches = { files: new FileCache(files), indexes: new Map() };
+    this.#caches = { files: new FileCache(this.files), indexes: new Map() };
   }
 
   /** Finds the blocks, and clears away what a crash left. */
   load(): void {
+    this.#openInventory();
     const { files, path } = this,
       state = files.list(path).includes(STATE) ? this.#readState() : undefined;
     const found = ["", PACKED, ...LEVEL_FOLDERS.values()].flatMap((shelf) =>
@@ -77,8 +111,9 @@ export class Folder {
     const replaced = new Set(
       found.flatMap(({ meta }) => meta.compaction.parents?.map(({ ulid }) => ulid) ?? []),
     );
-    for (const block of found) if (replaced.has(block.name)) block.remove();
+    for (const block of found) if (replaced.has(block.name)) this.remove(block);
     this.#set(found.filter(({ name }) => !replaced.has(name)));
+    for (const block of this.#blocks) this.#record(block);
     const ends = this.raw.filter(({ meta }) => !meta.compaction.hints?.includes(LATE_HINT)).map((
       { meta },
     ) => meta.maxTime);
@@ -86,14 +121,107 @@ export class Folder {
     else this.setHeadMin(ends.reduce((a, b) => Math.max(a, b), -Infinity));
   }
 
-  #readState(): { headMinMs: number | null } {
+  get inventory(): Inventory {
+    return this.#inventory!;
+  }
+
+  /** The reason for which nothing can be stored any more: the folder was deleted or replaced. */
+  failure(isUrgent = false): string | undefined {
+    return this.#inventory?.vanished(isUrgent);
+  }
+
+  checkPresent(isUrgent = false): void {
+    const reason = this.failure(isUrgent);
+    if (reason !== undefined) {
+      throw new TimeSeriesError("closed", `Cannot write samples: ${reason}`);
+    }
+  }
+
+  /** Throws, unless this is a repair: then it logs what is given up. */
+  #giveUp(problem: string): void {
+    const { repair, log, clock } = this.#settings;
+    if (!repair) throw needsRepair(problem);
+    log(logEntry("warn", "gave up a damaged part of the database", { reason: problem }, clock));
+  }
+
+  /**
+   * Whether Prometheus, or a version without an inventory, has had the folder since we did. Both remove
+   * segments and blocks without a word, and both begin a new segment.
+   */
+  #hadOtherOwner(): boolean {
+    const { path: folder, files } = this, recorded = new Set<string>();
+    const note = (name: string) => !recorded.add(name);
+    Inventory.losses({ folder, fileSystem: this.#plainFiles, isNeeded: note });
+    const newest = files.list(`${folder}/wal`).filter((name) => /^\d+$/.test(name)).sort().at(-1);
+    const last = [...recorded].filter((name) => /^wal\/\d+$/.test(name)).sort().at(-1) ?? "";
+    return files.list(folder).includes("chunks_head") ||
+      (newest !== undefined && `wal/${newest}` > last);
+  }
+
+  #openInventory(): void {
+    const hadOtherOwner = this.#hadOtherOwner(), fileSystem = this.#plainFiles;
+    const place = { folder: this.path, fileSystem, isNeeded: () => !hadOtherOwner };
+    const losses = Inventory.losses(place);
+    for (const { name, path, reason } of losses) {
+      this.#giveUp(`Cannot read ${path}: ${reason}`);
+      const [, block, file] = /^((?:\w+\/)?\w{26})\/(.+)$/.exec(name) ?? [];
+      if (block !== undefined) this.#repairBlock(`${this.path}/${block}`, file!);
+    }
+    if (losses.length > 0) Inventory.discard(this.path, fileSystem);
+    this.#inventory = Inventory.open({
+      ...place,
+      lock: this.#lock,
+      log: this.#settings.log,
+      refuse: ({ path, reason }) => needsRepair(`Cannot read ${path}: ${reason}`),
+    });
+  }
+
+  /** A block without its tombstones shows deleted samples again. Without any other file it is set aside. */
+  #repairBlock(path: string, damagedFile: string): void {
+    const { files } = this, names = files.list(path), name = path.slice(path.lastIndexOf("/") + 1);
+    if (!files.list(path.slice(0, -name.length - 1)).includes(name)) return;
+    if (damagedFile === "tombstones" && names.includes(META)) {
+      return replaceFile(files, path, damagedFile, encodeTombstones(new Map()));
+    }
+    files.makeDirectory(this.pathOf(DAMAGED));
+    files.rename(path, `${this.pathOf(DAMAGED)}/${name}`);
+    files.syncDirectory(this.pathOf(DAMAGED));
+  }
+
+  #inventoryName(block: Block, file: string): string {
+    return `${block.path.slice(this.path.length + 1)}/${file}`;
+  }
+
+  #record(block: Block): void {
+    // A killed process may have left the last name unsynced.
+    this.files.syncDirectory(block.path);
+    for (const file of block.fileNames) {
+      const sizeBytes = sizeOf(this.files, `${block.path}/${file}`);
+      this.inventory.synced(this.#inventoryName(block, file), sizeBytes);
+    }
+  }
+
+  /** Marks a block's samples as deleted. The new tombstones may take fewer bytes than the old. */
+  delete(block: Block, matchers: readonly Matcher[], interval: Interval): void {
+    const name = this.#inventoryName(block, "tombstones");
+    const sizeBytes = block.delete(matchers, interval, (size) => this.inventory.shrink(name, size));
+    if (sizeBytes !== undefined) this.inventory.synced(name, sizeBytes);
+  }
+
+  remove(block: Block): void {
+    this.inventory.forget(block.fileNames.map((file) => this.#inventoryName(block, file)));
+    block.remove();
+  }
+
+  #readState(): { headMinMs: number | null } | undefined {
     const path = `${this.path}/${STATE}`,
       text = new TextDecoder().decode(readFile(this.files, path));
     let state;
     try {
       state = JSON.parse(text);
-    } catch (cause) {
-      throw new TimeSeriesError("corrupt", `Cannot read ${path}: it is not JSON`, { cause });
+    } catch {
+      this.#giveUp(`Cannot read ${path}: it is not JSON`);
+      return undefined;
     }
     if (state?.version === VERSION) return state;
     throw new TimeSeriesError(
@@ -105,15 +233,33 @@ export class Folder {
   #list(parent: string): Block[] {
     return this.files.list(parent).filter((name) => ULID.test(name)).flatMap((name) => {
       const names = this.files.list(`${parent}/${name}`);
-      if (names.includes(META)) return [new Block(this.#caches, parent, name)];
+      if (names.includes(META)) return this.#openBlock(parent, name) ?? [];
       const isEmpty = names.every((file) => file === "chunks") &&
         this.files.list(`${parent}/${name}/chunks`).length === 0;
       if (!isEmpty && !names.includes(UNFINISHED)) {
-        throw new TimeSeriesError("corrupt", `Cannot read ${parent}/${name}: ${META} is missing`);
-      }
-      removeUnfinished(this.files, parent, name);
+        this.#giveUp(`Cannot read ${parent}/${name}: ${META} is missing`);
+        this.#repairBlock(`${parent}/${name}`, META);
+      } else removeUnfinished(this.files, parent, name);
       return [];
     });
+  }
+
+  /** Checks what can be told without an inventory, as in a folder that comes from Prometheus. */
+  #openBlock(parent: string, name: string): Block | undefined {
+    let problem: string;
+    try {
+      const block = new Block(this.#caches, parent, name), { fileNames, path } = block;
+      const needed = block.meta.stats?.numChunks ? ["index", `chunks/${segmentName(0)}`] : [];
+      const missing = needed.find((file) => !fileNames.includes(file));
+      if (missing === undefined) return block;
+      problem = `Cannot read ${path}/${missing}: the file is missing`;
+    } catch (error) {
+      if (!(error instanceof TimeSeriesError)) throw error;
+      problem = error.message;
+    }
+    this.#giveUp(problem);
+    this.inventory.forget(this.inventory.names().filter((file) => file.includes(`${name}/`)));
+    this.#repairBlock(`${parent}/${name}`, META);
   }
 
   #set(blocks: Block[]): void {
@@ -160,6 +306,7 @@ export class Folder {
     const parent = this.pathOf(shelf), name = await writeBlock(this.files, parent, content);
     const added = name === undefined ? [] : [new Block(this.#caches, parent, name)];
     this.#set([...this.#blocks.filter((block) => !replaced.includes(block)), ...added]);
+    for (const block of added) this.#record(block);
   }
 
   forget(blocks: readonly Block[]): void {
@@ -177,6 +324,7 @@ export class Folder {
 
   close(): void {
     this.#caches.files.close();
+    this.#inventory?.close();
     this.#lock.release();
   }
 }

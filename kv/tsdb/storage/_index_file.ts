@@ -12,6 +12,7 @@ import type { StorageFile } from "../../../_internal/disk/file_system.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import type { LabelList } from "../_labels.ts";
 import { compareText } from "../_text.ts";
+import { checkHeap } from "../_heap.ts";
 import { TimeSeriesError } from "../errors.ts";
 import { type FieldReader, FieldWriter } from "./_binary.ts";
 import type { FileCache } from "./_files.ts";
@@ -113,10 +114,13 @@ function writeSeries(
 }
 
 /** Holds the symbols and the offsets of the postings. Series and postings are read when they are needed. */
+const USUAL_SYMBOL_LENGTH = 64;
+
 export class IndexReader implements PostingsIndex {
   readonly #cache: FileCache;
   readonly #path: string;
   readonly #symbols: string[] = [];
+  #symbolsLength = 0;
   readonly #labels = new Map<string, { values: string[]; offsets: number[] }>();
 
   constructor(cache: FileCache, path: string) {
@@ -137,21 +141,28 @@ export class IndexReader implements PostingsIndex {
     ).checked(CONTENTS_BYTES);
     const places = Array.from({ length: 6 }, () => contents.i64());
     const symbols = cache.record(path, places[0]!, false);
-    for (let count = symbols.u32(); count > 0; count--) this.#symbols.push(symbols.string());
+    for (let count = symbols.u32(); count > 0; count--) {
+      const symbol = symbols.string();
+      checkHeap(2 * symbol.length);
+      this.#symbols.push(symbol);
+      this.#symbolsLength += symbol.length;
+    }
     const table = cache.record(path, places[5]!, false);
     for (let count = table.u32(); count > 0; count--) {
       table.varint();
       const name = table.string();
       const label = this.#labels.get(name) ??
         this.#labels.set(name, { values: [], offsets: [] }).get(name)!;
-      label.values.push(table.string());
+      const value = table.string();
+      checkHeap(2 * value.length);
+      label.values.push(value);
       label.offsets.push(table.varint());
     }
   }
 
-  /** The number of strings that it holds. */
+  /** The number of strings that it holds. A long one counts as several. */
   get size(): number {
-    return this.#symbols.length;
+    return this.#symbols.length + Math.floor(this.#symbolsLength / USUAL_SYMBOL_LENGTH);
   }
 
   names(): string[] {

@@ -5,6 +5,7 @@
  */
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import type { FileSystem, StorageFile } from "../../../_internal/disk/file_system.ts";
+import type { Inventory } from "../../../_internal/disk/inventory.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { Samples } from "../_samples.ts";
 import { TimeSeriesError } from "../errors.ts";
@@ -30,6 +31,8 @@ function numbersIn(names: readonly string[], pattern = /^(\d+)$/): number[] {
 export interface Replay extends RecordHandler {
   /** Is told of damage and lets the replay go on behind it, or throws. */
   damaged(error: TimeSeriesError): void;
+  /** Is told that the half-written end of a segment was cut off. */
+  torn(path: string, droppedBytes: number): void;
 }
 
 export class WriteAheadLog {
@@ -48,7 +51,20 @@ export class WriteAheadLog {
   /** After a failed sync nobody knows what is on disk, so nothing more is acknowledged. */
   #failure: unknown;
 
-  constructor(readonly files: FileSystem, readonly folder: string) {}
+  /** @param owner Records the files of `wal/`. Prometheus' `wbl/`, which is only read, has none. */
+  constructor(
+    readonly files: FileSystem,
+    readonly folder: string,
+    readonly owner?: { readonly inventory: Inventory },
+  ) {}
+
+  #inventoryName(path: string): string {
+    return `wal${path.slice(this.folder.length)}`;
+  }
+
+  #record(kind: "written" | "synced" | "shrink", path: string, sizeBytes: number): void {
+    this.owner?.inventory[kind](this.#inventoryName(path), sizeBytes);
+  }
 
   get sizeBytes(): number {
     return numbersIn(this.files.list(this.folder)).reduce(
@@ -76,7 +92,8 @@ export class WriteAheadLog {
     }
     const numbers = numbersIn(names).filter((number) => number > this.#number);
     for (const number of numbers) {
-      if (this.#number >= 0 && number !== this.#number + 1) {
+      // Without a checkpoint, `wal/` begins with segment 0.
+      if ((this.#number >= 0 || this.owner) && number !== this.#number + 1) {
         replay.damaged(
           new TimeSeriesError(
             "corrupt",
@@ -93,7 +110,7 @@ export class WriteAheadLog {
   }
 
   async #replayFile(path: string, isLast: boolean, replay: Replay): Promise<void> {
-    const file = this.files.open(path);
+    const file = this.files.open(path), sizeBytes = file.size();
     let maxMs = this.#segments.get(this.#number) ?? -Infinity, intactBytes: number | undefined;
     const handler: RecordHandler = {
       series: replay.series,
@@ -120,15 +137,21 @@ export class WriteAheadLog {
       file.close();
     }
     this.#segments.set(this.#number, maxMs);
-    if (!isLast) return;
+    if (!isLast) return this.#record("synced", path, sizeBytes);
     // Only the last segment may be torn, so this one must be whole on disk before another follows it.
     const last = this.files.openToAppend(path);
     try {
-      if (intactBytes !== undefined) last.truncate!(intactBytes);
+      if (intactBytes !== undefined) {
+        this.#record("shrink", path, intactBytes);
+        last.truncate!(intactBytes);
+        replay.torn(path, sizeBytes - intactBytes);
+      }
       last.sync();
     } finally {
       last.close();
     }
+    this.files.syncDirectory(this.folder);
+    this.#record("synced", path, intactBytes ?? sizeBytes);
   }
 
   /** Hands the batch to the operating system. After a failure the batch is kept, and this can be called again. */
@@ -147,6 +170,18 @@ export class WriteAheadLog {
     this.#sizeBytes += this.#out.length;
     this.#segments.set(this.#number, Math.max(this.#segments.get(this.#number)!, maxMs));
     this.batch.clear();
+    this.#record("written", this.#pathOf(this.#number), this.#sizeBytes);
+  }
+
+  /** Drops the batch after a failed `write()`, and whatever that has left of it in the file. */
+  discard(): void {
+    this.batch.clear();
+    try {
+      if (this.#needsCut) this.#file!.truncate!(this.#sizeBytes);
+      this.#needsCut = false;
+    } catch {
+      // The next write tries again.
+    }
   }
 
   #createSegment(): StorageFile {
@@ -159,6 +194,7 @@ export class WriteAheadLog {
       throw error;
     }
     this.#segments.set(++this.#number, -Infinity);
+    this.#record("synced", this.#pathOf(this.#number), 0);
     return file;
   }
 
@@ -169,9 +205,11 @@ export class WriteAheadLog {
       const isDirty = this.#isDirty;
       this.#isDirty = false;
       if (isDirty) {
-        return this.#syncing = this.#file!.syncLater().catch((error) =>
-          void (this.#failure = error)
-        );
+        const path = this.#pathOf(this.#number), sizeBytes = this.#sizeBytes;
+        return this.#syncing = this.#file!.syncLater().then(() => {
+          // A segment that has ended meanwhile may be gone.
+          if (path === this.#pathOf(this.#number)) this.#record("synced", path, sizeBytes);
+        }, (error) => void (this.#failure = error));
       }
     }).then(() => {
       if (this.#failure) throw this.#failure;
@@ -188,6 +226,7 @@ export class WriteAheadLog {
     } catch (error) {
       throw this.#failure = error;
     }
+    this.#record("synced", this.#pathOf(this.#number), this.#sizeBytes);
     this.close();
   }
 
@@ -235,7 +274,15 @@ export class WriteAheadLog {
     }
     frame();
     files.makeDirectory(`${folder}/${name}`);
+    const path = `${folder}/${name}/${nameOf(0)}`;
+    this.#record("shrink", path, out.length);
     replaceFile(files, `${folder}/${name}`, nameOf(0), out.view());
+    this.#record("synced", path, out.length);
+    const isObsolete = (file: string) =>
+      file.startsWith("wal/checkpoint.")
+        ? !file.startsWith(`wal/${name}/`)
+        : Number(/^wal\/(\d+)$/.exec(file)?.[1]) <= last;
+    this.owner?.inventory.forget(this.owner.inventory.names().filter(isObsolete));
     const later = [...this.#segments].filter(([number]) => number > last);
     this.#segments = new Map(hasSamples ? [[last, maxMs], ...later] : later);
     for (const other of files.list(folder)) {

@@ -258,7 +258,7 @@ export class Maintenance {
     if (blocks.length === 0) return;
     this.folder.forget(blocks);
     await this.host.readersGone();
-    for (const block of blocks) block.remove();
+    for (const block of blocks) this.folder.remove(block);
   }
 
   /** Tells which series have wholly expired in a block. `ttlMs` is for those without a rule. */

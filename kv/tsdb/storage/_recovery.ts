@@ -1,8 +1,7 @@
 /** Fills the head from the logs. */
-import { logEntry } from "../../../_internal/log.ts";
+import { logEntry, logTornTail } from "../../../_internal/log.ts";
 import type { Settings } from "../options.ts";
-import { TimeSeriesError } from "../errors.ts";
-import type { Folder } from "./_folder.ts";
+import { type Folder, needsRepair } from "./_folder.ts";
 import type { Head } from "./_head.ts";
 import type { HeadSeries } from "./_head_series.ts";
 import { type Replay, WriteAheadLog } from "./_log.ts";
@@ -36,13 +35,9 @@ export async function recover(
       if (isLate) hasLate = series.hasLateSamples = true;
     },
     tombstone: (id, interval) => byId.get(id)?.remove(interval),
+    torn: (path, droppedBytes) => logTornTail(settings.log, path, droppedBytes),
     damaged(error) {
-      if (!settings.repair) {
-        throw new TimeSeriesError(
-          "corrupt",
-          `${error.message}. The option "repair" opens the database without that part`,
-        );
-      }
+      if (!settings.repair) throw needsRepair(error.message);
       isDamaged = true;
       settings.log(
         logEntry(

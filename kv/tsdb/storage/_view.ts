@@ -1,6 +1,6 @@
 /** The series of the head and of some blocks, as one. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { checkHeap } from "../_heap.ts";
+import { checkHeap, labelsBytes } from "../_heap.ts";
 import { compareLabels, getLabel, type LabelList, labelsKey } from "../_labels.ts";
 import { type Matcher, matchesAll } from "../_matcher.ts";
 import { Samples } from "../_samples.ts";
@@ -159,7 +159,7 @@ export class View implements SeriesReader {
       for (const block of blocks.filter((block) => overlaps(block.interval, interval))) {
         const matching = block.select(matchers, interval);
         for (const series of matching) {
-          checkHeap(SERIES_BYTES);
+          checkHeap(SERIES_BYTES + labelsBytes(series.labels));
           entryOf(series.labels)[field].push([block, series]);
         }
         await turnIfDue(8 + matching.length);
@@ -174,7 +174,10 @@ export class View implements SeriesReader {
         })
       );
     }
-    for (const series of recent) entryOf(series.labels).inHead = series;
+    for (const series of recent) {
+      if (!content.ignoresHeap) checkHeap(SERIES_BYTES + labelsBytes(series.labels));
+      entryOf(series.labels).inHead = series;
+    }
     return [...found.values()].sort((a, b) => compareLabels(a.labels, b.labels));
   }
 
@@ -186,7 +189,7 @@ export class View implements SeriesReader {
     const found = new Map<string, LabelList>();
     for (const matchers of selectors) {
       for (const { labels, isPresent } of await this.find(matchers, interval, this.resolutionsMs)) {
-        checkHeap(SERIES_BYTES);
+        checkHeap(SERIES_BYTES + labelsBytes(labels));
         if (isPresent) found.set(labelsKey(labels), labels);
       }
     }
@@ -215,7 +218,10 @@ export class View implements SeriesReader {
           : relevant
       ) {
         const index = "index" in place ? place.index : place;
-        for (const text of name === undefined ? index.names() : index.values(name)) found.add(text);
+        for (const text of name === undefined ? index.names() : index.values(name)) {
+          checkHeap(text.length);
+          found.add(text);
+        }
         await turnIfDue(64);
       }
     }

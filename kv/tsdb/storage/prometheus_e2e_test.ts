@@ -57,7 +57,7 @@ async function start(program, argsFor) {
   };
 }
 
-async function startPrometheus(folder, config = () => "") {
+async function startPrometheus(folder, config = () => "", ...flags) {
   // Debian's build takes no lock unless it is asked to.
   const lock = /--storage.tsdb.use-lockfile/.exec(await run("prometheus", "--help")) ?? [];
   return await start("prometheus", (address) => {
@@ -68,6 +68,7 @@ async function startPrometheus(folder, config = () => "") {
       `--web.listen-address=${address}`,
       ...storage,
       ...lock,
+      ...flags,
     ];
   });
 }
@@ -165,3 +166,29 @@ await testWith(["prometheus"], "we open the folder of a Prometheus that was kill
   const { result } = await db.query(query, { timeMs });
   assertEquals([result.length, result.map(({ value }) => value)], [1, expected]);
 });
+
+await testWith(
+  ["prometheus"],
+  "our folder opens after Prometheus has removed a block of it",
+  async () => {
+    using folder = temporaryFolder();
+    const path = `${folder.path}/db`, query = 'count_over_time(heat{room="küche"}[7h])';
+    await write(path, false);
+    const blocks = () =>
+      [...Deno.readDirSync(path)].filter(({ name }) => name.length === 26).length;
+    const before = blocks();
+    {
+      await using _prometheus = await startPrometheus(
+        folder.path,
+        undefined,
+        "--storage.tsdb.retention.time=1h",
+      );
+      await until(() => Promise.resolve(blocks() < before));
+    }
+    await using db = await TimeSeries.open(path);
+    assertEquals(
+      (await db.query(query, { timeMs: END })).result.map(({ value }) => value),
+      [121],
+    );
+  },
+);

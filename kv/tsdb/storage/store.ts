@@ -32,6 +32,7 @@ import {
 } from "./_maintenance.ts";
 import { recover } from "./_recovery.ts";
 import type { Interval } from "./_sample_edits.ts";
+import { type Sender, undoBatch } from "./_undo.ts";
 import { Retention, View } from "./_view.ts";
 import {
   histogramFault,
@@ -42,7 +43,7 @@ import {
   seriesLimitFault,
 } from "./admission.ts";
 
-export type { Refusal };
+export type { Refusal, Sender };
 
 const MAINTENANCE_EVERY_MS = 60_000;
 /** A batch is written before it grows beyond this. */
@@ -84,6 +85,8 @@ export class Store implements SeriesSource, Host {
   #isCommitDue = false;
   /** Whether the log has samples that it could not write. No more are taken until it can. */
   #isStuck = false;
+  /** The one whose samples the batch has. Those of others are kept after a failure, for the next try. */
+  #sender: Sender | undefined;
   #appendedSamples = 0;
   #refusedSamples = 0;
 
@@ -93,7 +96,7 @@ export class Store implements SeriesSource, Host {
     readonly settings: Settings,
   ) {
     this.signal = this.#closing.signal;
-    this.#log = folder && new WriteAheadLog(files, `${folder.path}/wal`);
+    this.#log = folder && new WriteAheadLog(folder.files, `${folder.path}/wal`, folder);
     this.#maintenance = folder && new Maintenance(this, folder, this.#log!);
   }
 
@@ -102,7 +105,7 @@ export class Store implements SeriesSource, Host {
     path: string | undefined,
     settings: Settings,
   ): Promise<Store> {
-    const folder = path === undefined ? undefined : new Folder(files, path),
+    const folder = path === undefined ? undefined : new Folder(files, path, settings),
       store = new Store(files, folder, settings);
     try {
       folder?.load();
@@ -124,7 +127,7 @@ export class Store implements SeriesSource, Host {
       await this.compact().catch((error) =>
         this.signal.aborted || this.#report("cannot compact the time-series database", error)
       );
-      if (!this.signal.aborted) this.#scheduleMaintenance();
+      if (!this.signal.aborted && !this.folder?.failure()) this.#scheduleMaintenance();
     }).unref();
   }
 
@@ -155,12 +158,14 @@ export class Store implements SeriesSource, Host {
   }
 
   /** Stores each sample that it can. Returns the first reason for which it refused one. */
-  append(ref: SeriesRef, samples: Samples): Refusal | undefined {
+  append(ref: SeriesRef, samples: Samples, sender?: Sender): Refusal | undefined {
     this.#checkOpen();
+    // It comes first, since undoing a batch can remove the series.
+    const roomFault = this.#roomFault(samples, sender);
     const { head } = this, batch = this.#log?.batch;
     let series = ref.found?.isRemoved === false ? ref.found : head.find(ref.labels),
       refused: Refusal | undefined;
-    const common = this.#roomFault(samples) ?? (series ? undefined : this.#seriesFault(ref.labels));
+    const common = roomFault ?? (series ? undefined : this.#seriesFault(ref.labels));
     const latestMs = Math.min(this.settings.clock.now() + this.settings.maxFutureMs, MAX_TIME_MS);
     for (let i = 0; i < samples.length; i++) {
       const fault = common ?? this.#sampleFault(series, samples, i, latestMs);
@@ -186,7 +191,7 @@ export class Store implements SeriesSource, Host {
     return refused;
   }
 
-  #roomFault(samples: Samples): Fault | undefined {
+  #roomFault(samples: Samples, sender?: Sender): Fault | undefined {
     if (this.head.sizeBytes > this.settings.limits.maxHeadBytes) return NO_MEMORY;
     if (samples.histograms) {
       const sizeBytes = samples.histograms.reduce(
@@ -196,9 +201,12 @@ export class Store implements SeriesSource, Host {
       // With less to spare than new series need, so that those are refused first.
       if (!this.#forHistograms.take(sizeBytes, 0.75 * this.#writingBytes)) return NO_MEMORY;
     }
-    if (!this.#isStuck && (this.#log?.batch.sizeBytes ?? 0) < BATCH_BYTES) return undefined;
+    const joinsBatch = sender === this.#sender && sender?.failure === undefined;
+    if (joinsBatch && !this.#isStuck && (this.#log?.batch.sizeBytes ?? 0) < BATCH_BYTES) return;
     try {
+      if (sender?.failure !== undefined) throw sender.failure;
       this.commit();
+      this.#sender = sender;
     } catch (error) {
       if (!isDiskFull(error)) throw error;
       return ["full", "the disk is full"];
@@ -261,7 +269,7 @@ export class Store implements SeriesSource, Host {
       try {
         if (!this.#isStuck && !this.signal.aborted) this.commit();
       } catch (error) {
-        this.#report("cannot write to the write-ahead log", error);
+        if (!this.folder?.failure()) this.#report("cannot write to the write-ahead log", error);
       }
     });
   }
@@ -271,11 +279,24 @@ export class Store implements SeriesSource, Host {
     this.#checkOpen();
     try {
       this.#isStuck = true;
+      this.folder?.checkPresent();
       this.#log?.write();
       this.#isStuck = false;
     } catch (error) {
+      if (this.#sender) this.#undo(this.#sender, toError(error));
       throw toError(error);
     }
+  }
+
+  #undo(sender: Sender, failure: unknown): void {
+    const before = sender.undoneFloats + sender.undoneHistograms, log = this.#log!;
+    if (log.batch.sizeBytes === 0) return;
+    undoBatch(this.head, log.batch, sender);
+    log.discard();
+    sender.failure = failure;
+    const count = sender.undoneFloats + sender.undoneHistograms - before;
+    this.#appendedSamples -= count;
+    this.#refusedSamples += count;
   }
 
   /** Resolves when all samples so far are on disk. */
@@ -304,9 +325,11 @@ export class Store implements SeriesSource, Host {
   }
 
   #inTurn<Result>(work: () => Promise<Result>): Promise<Result> {
-    const result = this.#work.then(() => (this.#checkOpen(), work())).catch((error) =>
-      Promise.reject(toError(error))
-    );
+    const result = this.#work.then(() => {
+      this.#checkOpen();
+      this.folder?.checkPresent(true);
+      return work();
+    }).catch((error) => Promise.reject(toError(error)));
     this.#work = result.catch(() => {});
     return result;
   }
@@ -329,18 +352,25 @@ export class Store implements SeriesSource, Host {
             [],
           raw = new Set(this.folder?.raw);
         for (const block of blocks.sort((a, b) => Number(raw.has(a)) - Number(raw.has(b)))) {
-          block.delete(matchers, interval);
+          this.folder!.delete(block, matchers, interval);
           await turnIfDue(64);
         }
         // A batch is replayed with its tombstones last, so samples must not share one with them.
         this.commit();
-        for (const series of this.head.select(matchers, interval)) {
+        const found = this.head.select(matchers, interval);
+        for (const series of found) {
           this.#log?.batch.tombstone(series.id, [
             Math.max(interval[0], series.minMs),
             Math.min(interval[1], series.maxMs),
           ]);
-          series.remove(interval);
         }
+        try {
+          this.#log?.write();
+        } catch (error) {
+          this.#log!.discard();
+          throw error;
+        }
+        for (const series of found) series.remove(interval);
         this.head.sweep();
         await this.sync();
       }
@@ -443,6 +473,7 @@ export class Store implements SeriesSource, Host {
 
   stats(): TimeSeriesStats {
     const { series, sizeBytes, minMs, maxMs } = this.head, blocks = this.folder?.blocks ?? [];
+    const failure = this.folder?.failure();
     return {
       headSeries: series.size,
       headChunks: [...series.values()].reduce((sum, { chunkCount }) => sum + chunkCount, 0),
@@ -453,6 +484,7 @@ export class Store implements SeriesSource, Host {
       blockBytes: blocks.reduce((sum, block) => sum + block.sizeBytes, 0),
       appendedSamples: this.#appendedSamples,
       refusedSamples: this.#refusedSamples,
+      ...failure !== undefined && { failure },
     };
   }
 
@@ -470,6 +502,7 @@ export class Store implements SeriesSource, Host {
     try {
       await this.#work;
       await this.readersGone();
+      if (this.folder?.failure(true)) return;
       this.#log?.write();
       await this.#log?.sync();
       await this.#saveLateSamples().catch((error) =>
