@@ -12,6 +12,7 @@ const HELP = `--config <file> [--once]
 
   --config <file>      A YAML file with the sources, labels, aggregators and limits.
   --once               Send what is there, and exit.
+  --repair             Start without the missing or shortened files of the state.
 
 In place of --config:
   --url <url>          The server.     [default: GROUNDWORK_LOGS_URL, or 127.0.0.1:${DEFAULT_PORT}]
@@ -73,7 +74,7 @@ function keepMemorySmall(): Timer {
 }
 
 async function run(args: readonly string[], context: CommandContext) {
-  const read = readArguments(args, { text: ["config", ...SHORT_FLAGS], flags: ["once"] });
+  const read = readArguments(args, { text: ["config", ...SHORT_FLAGS], flags: ["once", "repair"] });
   if (typeof read === "string") return read;
   const { signal } = context, listed = Promise.withResolvers<void>();
   let isStreaming = false;
@@ -84,7 +85,8 @@ async function run(args: readonly string[], context: CommandContext) {
       if (!isStreaming) announce(context, "Streaming...");
       isStreaming = true;
     });
-  await using agent = await LogAgent.start({ ...optionsOf(read.words, read.text, context), log });
+  const options = { ...optionsOf(read.words, read.text, context), repair: read.flags.repair, log };
+  await using agent = await LogAgent.start(options);
   const { sources } = agent.stats(), empty = sources.filter(({ files }) => files === 0);
   if (read.flags.once && empty.length === sources.length) {
     listed.resolve();

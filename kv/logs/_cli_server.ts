@@ -58,6 +58,7 @@ const HELP = `[options]
   --allow-origin <origin>     A site whose pages may use the API. Repeatable.
   --alerts <file>             YAML with "alerts:", a list of name, query, webhook,
                               and optionally interval, for and labels.
+  --repair                    Start without the lines of missing or shortened files.
   --admin                     Allow deleting lines.
 
 Limits, each with a number, a size or a duration:${LIMITS}`;
@@ -114,7 +115,12 @@ function readAlerts(path: string): LogAlertRule[] {
 
 function optionsOf(args: readonly string[], { env }: CommandContext) {
   const lists = ["retain", "allow-origin"] as const;
-  const read = readArguments(args, { text: TEXT_FLAGS, flags: ["admin"], lists, words: [0, 0] });
+  const read = readArguments(args, {
+    text: TEXT_FLAGS,
+    flags: ["admin", "repair"],
+    lists,
+    words: [0, 0],
+  });
   if (typeof read === "string") return read;
   const { text } = read, certFile = text["tls-cert"], keyFile = text["tls-key"];
   if (!certFile !== !keyFile) throw new UsageError("--tls-cert and --tls-key go together.");
@@ -139,6 +145,7 @@ function optionsOf(args: readonly string[], { env }: CommandContext) {
     externalUrl: text["external-url"],
     allowedOrigins: read.lists["allow-origin"],
     alerts: text.alerts === undefined ? undefined : readAlerts(text.alerts),
+    repair: read.flags.repair,
     admin: read.flags.admin,
     limits: readLimits(text),
   } satisfies LogServerOptions;

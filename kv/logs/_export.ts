@@ -100,7 +100,7 @@ async function write(
   if (resumedLines === 0) fs.rmSync(`${path}.resume`, { force: true });
   const fd = openPrivateFile(`${path}.partial`, "a");
   let text = "", lines = 0, cursor = state.cursor;
-  const commit = () => {
+  const commit = async () => {
     const bytes = isGzip ? gzipSync(text) : Buffer.from(text);
     fs.writeFileSync(fd, bytes);
     fs.fdatasyncSync(fd);
@@ -111,7 +111,7 @@ async function write(
     });
     [text, lines] = ["", 0];
     save(path, state);
-    onProgress?.(result());
+    await onProgress?.(result());
   };
   try {
     fs.truncateSync(`${path}.partial`, state.sizeBytes);
@@ -122,9 +122,9 @@ async function write(
         } else if (!state.warnings.includes(event.message)) state.warnings.push(event.message);
         if (event.type === "line") lines++;
       }
-      if (text.length >= PIECE_BYTES) commit();
+      if (text.length >= PIECE_BYTES) await commit();
     }
-    if (lines > 0 || state.lines === 0) commit();
+    if (lines > 0 || state.lines === 0) await commit();
   } catch (error) {
     if (state.lines === 0) fs.rmSync(`${path}.partial`, { force: true });
     throw error;

@@ -14,7 +14,7 @@ import type {
 import { encodeChunk, type EncodedChunk } from "./storage/_chunk.ts";
 import { CHUNK_WORK, type Contents } from "./storage/_contents.ts";
 import { comparePositions, type Entry, shifted, type Stream } from "./storage/_entry.ts";
-import { isSelected, partsOf, readChunk, scanEntries } from "./storage/_scan.ts";
+import { GROUP_BYTES, isSelected, partsOf, readChunk, scanEntries } from "./storage/_scan.ts";
 import { type Chunk, Segment } from "./storage/_segment.ts";
 import type { Store } from "./storage/store.ts";
 
@@ -22,6 +22,19 @@ export type SearchResults = AsyncGenerator<(LogLine | LogWarning)[], void>;
 
 function toContextLine(entry: Entry): LogLine {
   return { ...toLogLine(new Line(entry)), isContext: true };
+}
+
+/** Divides lines into one group at least, each of a size that its reader can afford to copy. */
+function* inGroups(lines: LogLine[]): Generator<LogLine[]> {
+  let start = 0, length = 0;
+  for (const [index, { line }] of lines.entries()) {
+    if (length >= GROUP_BYTES) {
+      yield lines.slice(start, index);
+      [start, length] = [index, 0];
+    }
+    length += line.length;
+  }
+  yield lines.slice(start);
 }
 
 /** Adds the neighbours of each match, as grep does. It has to read every line of the streams. */
@@ -47,7 +60,14 @@ async function* withContext(contents: Contents, selection: Selection, options: S
         owed--;
       } else if (own.recent.push(entry) > leading) own.recent.shift();
     }
-    yield lines;
+    // A slice would keep the text of its whole chunk alive, for each stream.
+    for (const entry of entries) {
+      const { recent } = streams.get(entry.stream)!;
+      if (recent[0] && comparePositions(entry, recent[0]) * (newestFirst ? -1 : 1) >= 0) {
+        new Line(entry).detach();
+      }
+    }
+    yield* inGroups(lines);
     if (left === 0 && owed === 0) return;
   }
 }
@@ -93,6 +113,7 @@ export async function contextOf(
   const take = async (limit: number, changes: Partial<Selection>) => {
     const found: Line[] = [];
     for await (const lines of scanSome(contents, { ...all, ...changes }, limit)) {
+      for (const line of lines) line.detach();
       found.push(...lines);
     }
     return found;

@@ -7,6 +7,7 @@
  */
 import { Deque } from "@std/data-structures";
 import { turnIfDue } from "../../_internal/event_loop.ts";
+import { isHeapSpent } from "../tsdb/_heap.ts";
 import { positionOfId, scanLines, scanSome, type Selection, toLogLine } from "./_selection.ts";
 import type { TailEvent } from "./protocol.ts";
 import { LogsError } from "./errors.ts";
@@ -100,11 +101,13 @@ class Feed {
   }
 
   #examine(mayMiss: boolean): void {
+    const isCrowded = mayMiss && isHeapSpent(SLICE_BYTES);
     for (const entry of this.#pop()) {
       const line = runStages(this.selection.stages, entry);
       if (!line) continue;
-      if (mayMiss && (this.#missed > 0 || this.#readyBytes > this.maxBytes)) this.#missed++;
-      else {
+      if (isCrowded || (mayMiss && (this.#missed > 0 || this.#readyBytes > this.maxBytes))) {
+        this.#missed++;
+      } else {
         this.#ready.push(line);
         this.#readyBytes += sizeOf(entry);
       }

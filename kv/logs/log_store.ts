@@ -1,6 +1,6 @@
 import { resolve } from "node:path";
 import { RealFileSystem } from "../../_internal/disk/file_system.ts";
-import { consoleLog } from "../../_internal/log.ts";
+import { consoleLog, safeLog } from "../../_internal/log.ts";
 import { checkLimits, checkOptions, checkValue } from "../../_internal/options.ts";
 import { systemClock } from "../../_internal/time.ts";
 import { toLabelList } from "../tsdb/_labels.ts";
@@ -70,8 +70,8 @@ export class LogStore implements AsyncDisposable {
   /**
    * Opens the store in a folder, which it creates if necessary; without a path, one in memory.
    *
-   * @throws {LogsError} With the code `locked` if the folder has an owner, and `unsupported` if it
-   * holds something else or needs zstd on a runtime without it.
+   * @throws {LogsError} With the code `locked` if the folder has an owner, `corrupt` if a file is
+   * missing or cut short, and `unsupported` if it holds something else or needs zstd on a runtime without it.
    */
   static async open(path?: string, options: LogStoreOptions = {}): Promise<LogStore> {
     if (path !== undefined) checkValue(OWNER, "path", path, "string");
@@ -84,7 +84,8 @@ export class LogStore implements AsyncDisposable {
       retentionBytes: options.retentionBytes ?? (path === undefined ? IN_MEMORY_BYTES : Infinity),
       dropsOldest: options.whenFull !== "refuse",
       clock: options.clock ?? systemClock,
-      log: options.log ?? consoleLog(),
+      log: safeLog(options.log ?? consoleLog()),
+      repair: options.repair ?? false,
       retentionMsOf: retentionOf(options),
     };
     const folder = path === undefined || fileSystem ? path : resolve(path);

@@ -1,4 +1,4 @@
-import { assertEquals } from "@std/assert";
+import { assertEquals, assertMatch } from "@std/assert";
 import { runWithHeap } from "../../_internal/testing/deno.ts";
 import { EFFORT } from "./_test_helpers.ts";
 
@@ -43,4 +43,40 @@ Deno.test("with a heap of 128 MB, small bodies that would fill it are refused", 
     console.log(statuses.join(" "), logs.stats().lines);`,
   );
   assertEquals(output.trim(), "413 413 413 413 1");
+});
+
+Deno.test("with a heap of 128 MB, a batch that is too long for it is told so", async () => {
+  const output = await runWithHeap(
+    128,
+    `${SET_UP}
+    const init = { method: "POST", body: "a\\n".repeat(70_000) };
+    console.log(await (await createHandler(logs)(new Request("http://localhost/logs/v1/lines", init))).text());`,
+  );
+  assertMatch(output, /more than 65536 lines; the server's heap .* --max-old-space-size/);
+});
+
+Deno.test("with a heap of 64 MB, chunks that all overlap are read in order, or refused", async () => {
+  const output = await runWithHeap(
+    64,
+    `${SET_UP}
+    const padding = "€" + "x".repeat(20_000), startMs = Date.now() - 600_000;
+    for (let host = 0; host < 40; host++) {
+      const lines = Array.from({ length: 40 }, (_, i) => ({ line: 40 * i + host + padding, time: startMs + i }));
+      await logs.write({ source: "web-" + host }, lines);
+    }
+    await logs.flush();
+    const numbersOf = async (search) => {
+      const numbers = [];
+      for await (const events of search) numbers.push(...events.map(({ line }) => parseInt(line)));
+      return numbers;
+    };
+    const stalled = logs.search({ limit: 400 }), { value: first } = await stalled.next();
+    const newest = await numbersOf(logs.search({ newestFirst: true, text: "€x", limit: 200 }));
+    const rest = await numbersOf(stalled), handler = createHandler(logs);
+    console.log(newest.filter((n, i) => n === 1599 - i).length, first.length + rest.filter((n, i) => n === first.length + i).length);
+    for (const limit of [100, 100_000]) {
+      console.log((await handler(new Request("http://localhost/loki/api/v1/query_range?query={}&limit=" + limit))).status);
+    }`,
+  );
+  assertEquals(output, "200 400\n200\n503");
 });

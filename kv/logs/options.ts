@@ -73,6 +73,8 @@ export interface LogStoreOptions {
   whenFull?: "drop_oldest" | "refuse" | undefined;
   /** The codec of new chunks. Default: `"zstd"`, or `"deflate"` on a runtime without it. */
   compression?: "zstd" | "deflate" | undefined;
+  /** Opens a folder that has lost a file or a part of one, without those lines. Default: false. */
+  repair?: boolean | undefined;
   /** Limits in place of {@linkcode DEFAULT_LOG_STORE_LIMITS}. */
   limits?: Partial<LogStoreLimits> | undefined;
   /** Receives damage, evictions and failures. By default they go to the console. */
@@ -89,6 +91,7 @@ export const LOG_STORE_RULES: OptionRules<LogStoreOptions> = {
   retentionBytes: "positive",
   whenFull: oneOf("drop_oldest", "refuse"),
   compression: oneOf("zstd", "deflate"),
+  repair: "boolean",
   limits: "object",
   log: "log",
   clock: "clock",

@@ -407,4 +407,6 @@ export interface LogStoreStats {
   readonly tails: number;
   /** Whether writes are refused for lack of space. */
   readonly isFull: boolean;
+  /** Set when the folder was deleted or replaced while in use. All writes fail from then on. */
+  readonly failure?: string;
 }

@@ -25,7 +25,7 @@ export type TakeRecord = (
   details?: Details,
 ) => void;
 
-/** What has waited long enough: nothing, a group of whole lines, or also a line without its end. */
+/** The part that has waited long enough: nothing, a group of whole lines, or also a line without its end. */
 export type Flush = "nothing" | "group" | "all";
 
 /** A line, or a piece of one. */

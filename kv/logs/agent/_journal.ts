@@ -11,6 +11,7 @@ import * as fs from "node:fs";
 import { join } from "@std/path";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import { RealFileSystem, type StorageFile } from "../../../_internal/disk/file_system.ts";
+import type { Inventory } from "../../../_internal/disk/inventory.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { LogsError } from "../errors.ts";
 import type { Position } from "./_followed_file.ts";
@@ -36,6 +37,8 @@ export interface Change<Item = Batch> {
 type StoredBatch = [id: string, lines: number, sizeBytes: number];
 
 const NAME = "state", MAGIC = "groundwork log agent ", HEADER = `${MAGIC}1\n`;
+export const REPAIR_ADVICE =
+  'to go on without it, which may repeat lines and lose unsent ones, start once with "logs agent --repair" (the option "repair")';
 const MIN_REWRITE_BYTES = 8 * 2 ** 20;
 
 function encode(change: Change): Buffer {
@@ -62,32 +65,40 @@ export class Journal {
   outbox: readonly Batch[] = [];
   /** Whether a record that was written in full has been damaged since. */
   readonly isDamaged: boolean = false;
-  readonly #path: string;
+  /** The bytes after the last whole record, which the next `save()` drops. */
+  readonly tornBytes: number;
+  readonly path: string;
+  /** Records the file's size. Set once the folder has been checked. */
+  inventory: Inventory | undefined;
+  #sizeBytes = 0;
   /** Unset after a failed write, which may have left half a record. */
   #file: StorageFile | undefined;
   #roomBytes = 0;
 
   /** @throws {LogsError} `corrupt` or `unsupported` if the file is not a journal of this version. */
-  constructor(folder: string) {
-    const path = this.#path = join(folder, NAME);
+  constructor(folder: string, repair = false) {
+    const path = this.path = join(folder, NAME);
     for (const name of fs.readdirSync(folder)) {
       if (name.startsWith(`${NAME}.temp-`)) fs.rmSync(join(folder, name));
     }
     const bytes = fs.existsSync(path) ? fs.readFileSync(path) : Buffer.from(HEADER);
     const header = bytes.toString("latin1", 0, HEADER.length);
-    if (header !== HEADER) {
-      const [code, reason] = header.startsWith(MAGIC)
+    const isNewer = header.startsWith(MAGIC) && !HEADER.startsWith(header);
+    if (header !== HEADER && (isNewer || !repair)) {
+      const [code, reason] = isNewer
         ? ["unsupported", "a newer version wrote it"] as const
-        : ["corrupt", "it is damaged; remove it to send all files again"] as const;
+        : ["corrupt", `it is damaged; ${REPAIR_ADVICE}`] as const;
       throw new LogsError(code, `Cannot read ${path}: ${reason}`);
     }
-    for (let at = HEADER.length; at + 8 < bytes.length;) {
+    let at = header === HEADER ? HEADER.length : 0;
+    while (at > 0 && at + 8 < bytes.length) {
       const length = bytes.readUInt32LE(at), end = at + 8 + length;
       if (length === 0 || end > bytes.length) break;
       this.isDamaged = crc32c(bytes, at + 8, length) >>> 0 !== bytes.readUInt32LE(at + 4);
       if (this.isDamaged) break;
       this.#apply(decode(bytes.subarray(at + 8, at = end)));
     }
+    this.tornBytes = bytes.length - at;
   }
 
   /** Applies a change, also if it then fails to be written. A batch is on disk when it resolves. */
@@ -98,8 +109,12 @@ export class Journal {
       const record = encode(change);
       this.#file.append(record);
       this.#roomBytes -= record.length;
+      this.#sizeBytes += record.length;
+      this.inventory?.written(NAME, this.#sizeBytes);
       // Without the other records, the next run repeats a batch or a listing, which does no harm.
-      if (change.outbox?.length) await this.#file.syncLater();
+      if (!change.outbox?.length) return;
+      await this.#file.syncLater();
+      this.inventory?.synced(NAME, this.#sizeBytes);
     } catch {
       this.#rewrite();
     }
@@ -115,8 +130,14 @@ export class Journal {
     this.close();
     const { patterns, spool, outbox } = this;
     const record = encode({ positions: [...this.positions.values()], patterns, spool, outbox });
-    replaceContents(this.#path, Buffer.concat([Buffer.from(HEADER), record]));
-    this.#file = new RealFileSystem().openToAppend(this.#path);
+    const bytes = Buffer.concat([Buffer.from(HEADER), record]),
+      failure = this.inventory?.vanished(true);
+    if (failure !== undefined) throw new Error(failure);
+    this.inventory?.shrink(NAME, bytes.length);
+    replaceContents(this.path, bytes);
+    this.#sizeBytes = bytes.length;
+    this.inventory?.synced(NAME, bytes.length);
+    this.#file = new RealFileSystem().openToAppend(this.path);
     this.#roomBytes = Math.max(MIN_REWRITE_BYTES, 2 * record.length);
   }
 

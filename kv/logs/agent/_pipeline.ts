@@ -4,18 +4,20 @@
  * aggregator has a pipeline and offsets of its own, and one that is down does not delay the others.
  */
 import { backoffMs } from "../../../_internal/backoff.ts";
-import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
+import type { Inventory } from "../../../_internal/disk/inventory.ts";
 import { type Log, type LogEntry, logEntry } from "../../../_internal/log.ts";
 import { type Clock, deadline, sleep } from "../../../_internal/time.ts";
+import { LogsError } from "../errors.ts";
 import { AGENT_TIMEOUT_MS } from "../protocol.ts";
 import { Aggregator, type AggregatorSettings, type Outcome } from "./_aggregator.ts";
 import { BatchBuilder, halve } from "./_batch.ts";
 import type { AgentConfig, FileSource } from "./_config.ts";
 import { EntryWriter } from "./_entries.ts";
 import { FileReader, type RecordSink } from "./_file_reader.ts";
-import { type Batch, type Change, Journal } from "./_journal.ts";
+import type { Batch, Change, Journal } from "./_journal.ts";
 import { countRefused, retime } from "./_refusals.ts";
-import { Spool } from "./_spool.ts";
+import type { Spool } from "./_spool.ts";
+import { openState, type StatePlace } from "./_state_folder.ts";
 
 /** The state of an agent's connection to one aggregator. */
 export interface AggregatorStats {
@@ -54,6 +56,7 @@ export class Pipeline {
   readonly #log: Log;
   readonly #journal: Journal;
   readonly #spool: Spool;
+  readonly #inventory: Inventory;
   readonly #reader: FileReader<FileSource>;
   readonly #aggregator: Aggregator;
   readonly #writers = new Map<string, EntryWriter>();
@@ -67,16 +70,21 @@ export class Pipeline {
   #sentLagBytes = 0;
   #hasUnsavedAck = false;
 
-  constructor(config: AgentConfig, to: AggregatorSettings, folder: string, clock: Clock, log: Log) {
+  constructor(
+    config: AgentConfig,
+    to: AggregatorSettings,
+    place: StatePlace,
+    clock: Clock,
+    log: Log,
+  ) {
     this.#config = config;
     this.#address = to.address;
     this.#clock = clock;
     this.#log = log;
+    const { journal, spool, inventory } = openState(place, log), { folder } = place;
+    [this.#journal, this.#spool, this.#inventory] = [journal, spool, inventory];
     this.#aggregator = new Aggregator(to, config.name, config.limits.requestTimeoutMs);
-    makePrivateFolder(folder);
-    const journal = this.#journal = new Journal(folder);
     if (journal.isDamaged) this.report("the saved state is damaged; lines may repeat", { folder });
-    this.#spool = new Spool(folder, journal.spool);
     this.#reader = new FileReader({
       ...config.limits,
       sources: config.sources.filter((source) => source.kind === "path"),
@@ -140,6 +148,7 @@ export class Pipeline {
   async run(): Promise<void> {
     const { signal } = this.#stopping, clock = this.#clock;
     while (!signal.aborted) {
+      this.#checkPresent();
       const flushes = this.#flushes.length, startMs = clock.monotonic();
       // A batch of an earlier run goes first, and under its old ID.
       const isRepeat = this.#journal.outbox.length > 0;
@@ -171,7 +180,19 @@ export class Pipeline {
     this.#reader.close();
     this.#journal.close();
     await this.#aggregator.close();
-    this.#spool.close();
+    try {
+      this.#spool.close();
+    } finally {
+      this.#inventory.close();
+    }
+  }
+
+  /** Without its state the agent could keep no promise, so it ends and leaves the rest to its supervisor. */
+  #checkPresent(): void {
+    const failure = this.#inventory.vanished();
+    if (failure !== undefined) {
+      throw new LogsError("unavailable", `Cannot keep the state: ${failure}`);
+    }
   }
 
   get #lagBytes(): number {
@@ -316,6 +337,7 @@ export class Pipeline {
         this.#stopping.signal.onabort = wake;
         if (done) wake();
       });
+      this.#checkPresent();
       if (done) break;
       await this.#reader.poll();
       // No offset moves here, but lines that were rescued from a truncation exist nowhere else.

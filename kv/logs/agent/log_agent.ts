@@ -2,7 +2,7 @@ import * as fs from "node:fs";
 import { join } from "@std/path";
 import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
-import { formatTextLog, type Log, logEntry } from "../../../_internal/log.ts";
+import { formatTextLog, type Log, logEntry, safeLog } from "../../../_internal/log.ts";
 import { authorityOf } from "../../../_internal/net/address.ts";
 import { checkOptions, either, type OptionRules } from "../../../_internal/options.ts";
 import { type Clock, systemClock } from "../../../_internal/time.ts";
@@ -23,6 +23,8 @@ export interface LogAgentOptions {
   config?: string | object | undefined;
   /** The stream that a `stdin` source reads. Default: the process's standard input. */
   stdin?: ReadableStream<Uint8Array> | undefined;
+  /** Starts even if a file of the state is missing or cut short, without that part. Default: false. */
+  repair?: boolean | undefined;
   /** Closes the agent when it aborts. */
   signal?: AbortSignal | undefined;
   /** Receives connections, outages and losses. By default, problems go to standard error. */
@@ -55,6 +57,7 @@ const RULES: OptionRules<LogAgentOptions> = {
   configFile: "string",
   config: either("string", "object"),
   stdin: { expected: "a ReadableStream", test: (value) => value instanceof ReadableStream },
+  repair: "boolean",
   signal: "signal",
   log: "log",
   clock: "clock",
@@ -136,15 +139,22 @@ export class LogAgent implements AsyncDisposable {
    * @throws {TypeError} If an option is unknown or of the wrong type.
    */
   static async start(options: LogAgentOptions): Promise<LogAgent> {
-    const { configFile: file, config, stdin, signal, log = logProblems, clock = systemClock } =
-      checkOptions("LogAgent.start()", options ?? {}, RULES);
+    const {
+      configFile: file,
+      config,
+      stdin,
+      signal,
+      repair = false,
+      log = logProblems,
+      clock = systemClock,
+    } = checkOptions("LogAgent.start()", options ?? {}, RULES);
     if ((file === undefined) === (config === undefined)) {
       throw new TypeError('Cannot use LogAgent.start(): give either "configFile" or "config"');
     }
     signal?.throwIfAborted();
     const agent = new LogAgent(loadConfig(file === undefined ? { config } : { file }), signal);
     try {
-      await agent.#start(stdin, log, clock);
+      await agent.#start(stdin, repair, safeLog(log), clock);
       signal?.throwIfAborted();
     } catch (error) {
       await agent.close();
@@ -211,11 +221,22 @@ export class LogAgent implements AsyncDisposable {
     return this.close();
   }
 
-  async #start(stdin: ReadableStream<Uint8Array> | undefined, log: Log, clock: Clock) {
+  async #start(
+    stdin: ReadableStream<Uint8Array> | undefined,
+    repair: boolean,
+    log: Log,
+    clock: Clock,
+  ) {
     const config = this.#config, pipelines = this.#pipelines;
     for (const aggregator of config.aggregators) {
       const folder = join(config.stateDir, PREFIX + aggregator.id);
-      const pipeline = new Pipeline(config, aggregator, folder, clock, log);
+      const pipeline = new Pipeline(
+        config,
+        aggregator,
+        { folder, lock: this.#lock, repair },
+        clock,
+        log,
+      );
       pipelines.push(pipeline);
       await pipeline.prepare();
     }

@@ -9,6 +9,7 @@ import { LogsError } from "../errors.ts";
 import type { LogFormat, SearchOptions, TailEvent, TailOptions } from "../protocol.ts";
 import type { Endpoint, Exchange } from "./_context.ts";
 import { INTERNAL_FAILURE, toErrorBody, toFailure } from "./_failures.ts";
+import { toJsonBytes } from "./_json_body.ts";
 import { respondInParts } from "./_streaming.ts";
 
 const JSON_LINES = { "content-type": "application/x-ndjson" };
@@ -18,6 +19,8 @@ const NUMBER = /^(?:limit|before|after|last|buckets|sample|stepMs)$/;
 const FLAGS = new Map([["true", true], ["false", false]]);
 /** The text of one gzip member of an export. */
 const MEMBER_BYTES = 1 << 20;
+/** The levels above a line or a series. */
+const RESULT_DEPTH = 2;
 const URL_POLICY = { ...POLICY, error: (message: string) => new LogsError("bad_data", message) };
 
 /** Reads options from the URL's parameters. A number for a time is in milliseconds. */
@@ -49,7 +52,7 @@ function whole<Options>(
   return async (exchange) => {
     const { call } = exchange, signal = "signal" in rules && { signal: call.request.signal };
     const result = await run(exchange, { ...optionsOf<Options>(exchange, rules), ...signal });
-    return call.whole("application/json", JSON.stringify(result, withNonFinite));
+    return call.whole("application/json", toJsonBytes(result, RESULT_DEPTH, withNonFinite));
   };
 }
 

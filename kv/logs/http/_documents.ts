@@ -4,6 +4,7 @@
  */
 import { randomUUID } from "node:crypto";
 import { type LabelList, setLabel } from "../../tsdb/_labels.ts";
+import { findInJson } from "../logql/_fields.ts";
 import type { Entry } from "../storage/_entry.ts";
 import type { Endpoint, Exchange } from "./_context.ts";
 import {
@@ -40,7 +41,12 @@ function parseDocument(line: string): Json | undefined {
 /** Adds a line under the time and the host that its document states, if any. */
 function add(intake: Intake, labels: LabelList, line: string, document: Json = {}): Entry {
   let time;
-  for (const name of TIME_FIELDS) time ??= parseDocumentTime(document[name]);
+  for (const name of TIME_FIELDS) {
+    const value = document[name];
+    const mayBeRounded = typeof value === "number" && !Number.isSafeInteger(value);
+    if (mayBeRounded) time ??= parseDocumentTime(findInJson(line, [name]));
+    time ??= parseDocumentTime(value);
+  }
   const host = HOST_FIELDS.map((name) => document[name]).map((it) => isObject(it) ? it.name : it)
     .find((it) => typeof it === "string" && it.length <= 255) as string | undefined;
   const entry = intake.entry(time ?? intake.now, line);
@@ -113,7 +119,8 @@ export const bulk: Endpoint = async (exchange) => {
       );
     }
     const name = typeof target._index === "string" ? target._index : exchange.name ?? "";
-    const item: Item = { action, index: name, id: target._id };
+    const id = typeof target._id === "number" ? findInJson(line, [action, "_id"]) : target._id;
+    const item: Item = { action, index: name, id };
     const source = action === "delete" ? "" : lines.next().value;
     if (source === undefined) throw malformed("The bulk request ends before its last document");
     items.push(item);
@@ -154,5 +161,5 @@ export const clusterInfo: Endpoint = (exchange) =>
 export const clusterHealth: Endpoint = (exchange) =>
   json(exchange, {
     cluster_name: "groundwork-logs",
-    status: exchange.store.stats().isFull ? "red" : "green",
+    status: exchange.store.stats().isFull || exchange.store.failure ? "red" : "green",
   });

@@ -1,6 +1,7 @@
 /** The steps that all ways of sending share. */
 import { Buffer } from "node:buffer";
 import { heapLimitBytes } from "../../../_internal/memory.ts";
+import { JsonNumber, parse, stringify } from "../../../parser/json/mod.ts";
 import { isHeapSpent } from "../../tsdb/_heap.ts";
 import { getLabel, type LabelList, labelsKey, setLabel } from "../../tsdb/_labels.ts";
 import { compareText } from "../../tsdb/_text.ts";
@@ -26,6 +27,8 @@ export type Pairs = (readonly [name: string, value: string])[];
 const RFC_3339 = /^(\d{4}-\d\d-\d\d)[T ](\d\d:\d\d:\d\d)(?:[.,](\d+))?(Z|[+-]\d\d:?\d\d)?$/;
 /** The memory of an array or an object that `JSON.parse()` makes. */
 const CONTAINER_BYTES = 64;
+const MAX_DEPTH = 1000;
+const HEAP_BYTES_PER_LINE = 2048;
 const GUESS_RETENTION_SHARE = 0.99;
 
 export function malformed(reason: string): LogsError {
@@ -33,7 +36,8 @@ export function malformed(reason: string): LogsError {
 }
 
 export function isObject(value: unknown): value is Json {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
+  return typeof value === "object" && value !== null && !Array.isArray(value) &&
+    !(value instanceof JsonNumber);
 }
 
 export function arrayOf(value: unknown, name: string): unknown[] {
@@ -49,16 +53,14 @@ export function objectOf(value: unknown, name: string): Json {
 /** A value of a label or a field. Senders put numbers and objects where Loki wants strings. */
 export function toText(value: unknown): string {
   if (typeof value === "string") return value;
-  try {
-    return value === null || value === undefined ? "" : JSON.stringify(value);
-  } catch {
-    throw malformed("a value is nested too deeply");
-  }
+  if (value === null || value === undefined) return "";
+  return typeof value === "object" ? stringify(value) : String(value);
 }
 
-export function parseJson(text: string): unknown {
+/** With `keepsDigits`, which is slower, each number is a `JsonNumber`. */
+export function parseJson(text: string, keepsDigits = false): unknown {
   try {
-    return JSON.parse(text);
+    return keepsDigits ? parse(text, { numbers: "source", maxDepth: MAX_DEPTH }) : JSON.parse(text);
   } catch (error) {
     throw malformed(`the body is not JSON: ${(error as Error).message.slice(0, 200)}`);
   }
@@ -79,9 +81,9 @@ export function parseDocumentTime(value: unknown): Position | undefined {
   const number = typeof value === "string" || typeof value === "number" ? Number(value) : NaN;
   // A smaller number is a duration, as in `"time": 12`.
   if (!(number >= 1e8 && number < 1e19)) return undefined;
-  if (number >= 1e17) return parseNanoseconds(String(value));
-  const micros = Math.round(number * (number < 1e11 ? 1e6 : number < 1e14 ? 1e3 : 1));
-  return positionAt(Math.floor(micros / 1000), micros % 1000 * 1000);
+  const [whole, fraction = ""] = String(value).split(".") as [string, string?];
+  const finerDigits = number < 1e11 ? 9 : number < 1e14 ? 6 : number < 1e17 ? 3 : 0;
+  return parseNanoseconds(whole + fraction.padEnd(finerDigits, "0").slice(0, finerDigits));
 }
 
 /** Sorts labels and leaves out the empty ones. Duplicates stay, and are refused later. */
@@ -122,7 +124,10 @@ export class Intake {
     const { call, agents, tokenName, info, store, limits } = this.#exchange = exchange;
     const address = info && "hostname" in info.remoteAddr ? info.remoteAddr.hostname : "";
     this.#agent = agents.visit(call, tokenName, address);
-    this.#maxLines = Math.min(limits.maxBatchLines, Math.floor(heapLimitBytes() / 2048));
+    this.#maxLines = Math.min(
+      limits.maxBatchLines,
+      Math.floor(heapLimitBytes() / HEAP_BYTES_PER_LINE),
+    );
     this.now = positionAt(Math.floor(store.settings.clock.now()));
   }
 
@@ -130,10 +135,10 @@ export class Intake {
   count(): void {
     if (++this.#lines % 4096 === 0) checkHeap(4096 * 256);
     if (this.#lines <= this.#maxLines) return;
-    throw new LogsError(
-      "too_large",
-      `the batch has more than ${this.#maxLines} lines; see maxBatchLines`,
-    );
+    const advice = this.#maxLines < this.#exchange.limits.maxBatchLines
+      ? "the server's heap holds no more; send smaller batches, or raise --max-old-space-size"
+      : "see maxBatchLines";
+    throw new LogsError("too_large", `the batch has more than ${this.#maxLines} lines; ${advice}`);
   }
 
   /** The list for the lines of a stream. */

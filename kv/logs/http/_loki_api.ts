@@ -20,12 +20,17 @@ import {
 } from "../storage/_entry.ts";
 import { partsOf } from "../storage/_scan.ts";
 import type { Endpoint, Exchange } from "./_context.ts";
-import { malformed, parseRfc3339 } from "./_intake.ts";
+import { checkHeap, malformed, parseRfc3339 } from "./_intake.ts";
+import { toJsonBytes } from "./_json_body.ts";
 
 const HOUR_MS = 3_600_000;
 const DEFAULT_LIMIT = 100;
 /** A tail lists this many of the lines that it dropped. */
 const MAX_DROPPED_ENTRIES = 1_000;
+/** The levels of a response above one line. */
+const RESULT_DEPTH = 5;
+/** The memory of a line or a label in a response, beside its text. */
+const ITEM_BYTES = 128;
 const CATEGORIZED = "categorize-labels";
 
 /** Nanoseconds; seconds if they have a point or at most ten digits; or RFC 3339. */
@@ -105,6 +110,21 @@ function toStreams(lines: readonly Line[], isCategorized: boolean) {
   return [...streams].sort(([a], [b]) => compareText(a, b)).map(([, stream]) => stream);
 }
 
+/** The memory that `toStreams()` takes for a line. Its labels are copied into a key. */
+function resultBytes(line: Line): number {
+  let sizeBytes = ITEM_BYTES;
+  if (line.isPlain) return sizeBytes;
+  for (const [name, value] of line.labels) {
+    sizeBytes += ITEM_BYTES + 2 * (name.length + value.length);
+  }
+  return sizeBytes;
+}
+
+function respondWith(call: Exchange["call"], data: unknown, warnings: string[] = []): Response {
+  const body = { status: "success", data, ...warnings.length > 0 && { warnings } };
+  return call.whole("application/json", toJsonBytes(body, RESULT_DEPTH));
+}
+
 async function respondWithLines(
   exchange: Exchange,
   parameters: Parameters,
@@ -139,7 +159,8 @@ async function respondWithLines(
     if (found.length === limit) break;
   }
   const flags = isCategorized && { encodingFlags: [CATEGORIZED] };
-  return call.data({
+  checkHeap(found.reduce((sum, line) => sum + resultBytes(line), 0));
+  return respondWith(call, {
     resultType: "streams",
     ...flags,
     result: toStreams(found, isCategorized),
@@ -160,13 +181,12 @@ async function respondWithSeries(
   const point = (timeMs: number, value: unknown) => [timeMs / 1000, formatDecimal(value as number)];
   const encoded = type === "matrix"
     ? result.map(({ labels, timesMs, values }) => ({
-      metric: labels,
-      values: timesMs.map((ms, i) => point(ms, values[i])),
+      toJSON: () => ({ metric: labels, values: timesMs.map((ms, i) => point(ms, values[i])) }),
     }))
     : type === "vector"
     ? result.map(({ labels, timeMs, value }) => ({ metric: labels, value: point(timeMs, value) }))
     : point(result.timeMs, result.value);
-  return call.data({ resultType: type, result: encoded, stats: {} }, [...warnings]);
+  return respondWith(call, { resultType: type, result: encoded, stats: {} }, [...warnings]);
 }
 
 function queryOf({ store }: Exchange, parameters: Parameters) {
@@ -230,14 +250,14 @@ export const labels: Endpoint = async (exchange) => {
   const texts = (await streamsFor(exchange, "query")).flatMap(({ labels, labelObject }) => (
     name === undefined ? Object.keys(labelObject) : getLabel(labels, name) || []
   ));
-  return call.data([...new Set(texts)].sort(compareText));
+  return respondWith(call, [...new Set(texts)].sort(compareText));
 };
 
 export const series: Endpoint = async (exchange) => {
   const streams = (await streamsFor(exchange, "match[]", "match")).sort((a, b) =>
     compareLabels(a.labels, b.labels)
   );
-  return exchange.call.data(streams.map(({ labelObject }) => labelObject));
+  return respondWith(exchange.call, streams.map(({ labelObject }) => labelObject));
 };
 
 export const indexStats: Endpoint = async (exchange) => {

@@ -14,7 +14,9 @@ import { type Entry, parseNanoseconds, positionAt } from "../storage/_entry.ts";
 import type { Endpoint } from "./_context.ts";
 import {
   arrayOf,
+  checkHeap,
   Intake,
+  isObject,
   malformed,
   objectOf,
   type Pairs,
@@ -26,14 +28,31 @@ import {
 
 /** The tags of fields 1 to 3 with a length, and of fields 1 and 2 as varints. */
 const FIRST = 10, SECOND = 18, THIRD = 26, SECONDS = 8, NANOS = 16;
+/** The most that a body takes with its numbers as objects, as in `[1,1,1]`. */
+const DIGITS_BYTES_PER_CHARACTER = 24;
 const MAX_LABELS_LENGTH = 256 * 1024, MAX_METADATA_PAIRS = 16_384;
 
 function pairsOf(value: unknown, name: string): Pairs {
   return Object.entries(objectOf(value, name)).map(([key, item]) => [key, toText(item)]);
 }
 
+/** Whether a stream has labels or metadata that are not text, and so may have numbers. */
+function hasOtherValues(item: unknown): boolean {
+  const isOther = (value: unknown) => typeof value !== "string";
+  const hasOther = (pairs: unknown) => isObject(pairs) && Object.values(pairs).some(isOther);
+  if (!isObject(item) || !Array.isArray(item.values)) return false;
+  return hasOther(item.stream) || item.values.some((value) => hasOther(value?.[2]));
+}
+
 function readJson(text: string, intake: Intake): void {
-  for (const item of arrayOf(objectOf(parseJson(text), "the body").streams, "streams")) {
+  const read = (keepsDigits: boolean) =>
+    arrayOf(objectOf(parseJson(text, keepsDigits), "the body").streams, "streams");
+  let streams = read(false);
+  if (streams.some(hasOtherValues)) {
+    checkHeap(DIGITS_BYTES_PER_CHARACTER * text.length);
+    streams = read(true);
+  }
+  for (const item of streams) {
     const { stream, values, guessed_times } = objectOf(item, "a stream");
     const labels = toLabels(pairsOf(stream, '"stream"')), entries = intake.entriesOf(labels);
     const oldestMs = guessed_times === true ? intake.oldestGuessMs(labels) : -Infinity;

@@ -24,6 +24,9 @@ import { decodeRequest, encodeResponse } from "./_otlp_protobuf.ts";
 const LABEL =
   /^(?:service_(?:name|namespace)|host_name|deployment_environment(?:_name)?|container_name|k8s_(?:cluster|namespace|container|deployment)_name)$/;
 const MAX_DEPTH = 32;
+/** OTLP lets a sender write 64-bit integers without quotes, which `JSON.parse()` would round. */
+const LONG_INTEGER =
+  /("(?:intValue|timeUnixNano|observedTimeUnixNano)"\s*:\s*)(-?\d{16,})(?![\d.eE])/g;
 
 function objectsOf(value: unknown, name: string): Json[] {
   return arrayOf(value ?? [], name).map((item) => objectOf(item, `an item of "${name}"`));
@@ -38,9 +41,7 @@ function plain(value: unknown, depth: number): unknown {
     return objectsOf(arrayValue.values, "values").map((item) => plain(item, depth + 1));
   }
   if (isObject(kvlistValue)) return Object.fromEntries(membersOf(kvlistValue.values, depth + 1));
-  if (typeof intValue === "string" && Number.isSafeInteger(Number(intValue))) {
-    return Number(intValue);
-  }
+  if (typeof intValue === "string" && /^-?\d{1,19}$/.test(intValue)) return BigInt(intValue);
   return value.stringValue ?? intValue ?? value.doubleValue ?? value.boolValue ??
     value.bytesValue ?? null;
 }
@@ -72,7 +73,9 @@ export const pushOtlp: Endpoint = async (exchange) => {
     );
   }
   const bytes = await call.plainBody();
-  const body = isJson ? objectOf(parseJson(textOf(bytes)), "the body") : decodeRequest(bytes);
+  const body = isJson
+    ? objectOf(parseJson(textOf(bytes).replace(LONG_INTEGER, '$1"$2"')), "the body")
+    : decodeRequest(bytes);
   let metadataBytes = 0;
   if (body.resourceLogs === undefined && Object.keys(body).length > 0) {
     throw malformed('"resourceLogs" is missing');

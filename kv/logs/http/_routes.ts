@@ -31,6 +31,11 @@ const BUILD_INFO = {
   goVersion: "",
 };
 
+const ready: Endpoint = ({ store }) =>
+  store.failure === undefined
+    ? new Response("ready\n")
+    : new Response("not ready: the data folder was deleted or replaced\n", { status: 503 });
+
 const TABLE: Readonly<Record<Dialect, readonly Row[]>> = {
   loki: [
     [`${LOKI}/push`, "POST", push, "send"],
@@ -42,7 +47,7 @@ const TABLE: Readonly<Record<Dialect, readonly Row[]>> = {
     [`${LOKI}/index/stats`, "GET POST", indexStats, "read"],
     [`${LOKI}/tail`, "GET", tailBySocket, "read"],
     [`${LOKI}/status/buildinfo`, "GET", () => Response.json(BUILD_INFO), "send"],
-    ["/ready", "GET HEAD", () => new Response("ready\n"), "open"],
+    ["/ready", "GET HEAD", ready, "open"],
   ],
   own: [
     ...Object.entries(READS).map((

@@ -1,6 +1,7 @@
 /** The functions of templates: https://grafana.com/docs/loki/latest/query/template_functions/ */
 import { Buffer } from "node:buffer";
 import { systemClock } from "../../../_internal/time.ts";
+import { parse } from "../../../parser/json/mod.ts";
 import { Re2 } from "../../../parser/regexp/mod.ts";
 import { parseFloat64 } from "../../tsdb/_text.ts";
 import { FUNCTIONS } from "../../tsdb/rules/_template_functions.ts";
@@ -187,7 +188,7 @@ export const LINE_FUNCTIONS: Readonly<Record<string, LineFunction>> = {
   default: (...[fallback, value]) => isTrue(value) ? value : fallback,
   fromJson(value) {
     try {
-      return fromJson(JSON.parse(text(value)), 0);
+      return fromJson(parse(text(value), { numbers: "bigint" }), 0);
     } catch {
       return undefined;
     }

@@ -1,6 +1,7 @@
 /** Evaluates metric queries: https://grafana.com/docs/loki/latest/query/metric_queries/ */
 import { Buffer } from "node:buffer";
 import { detach } from "../../../_internal/detach.ts";
+import { heapLimitBytes } from "../../../_internal/memory.ts";
 import { timeoutSignal } from "../../../_internal/time.ts";
 import { anySignal } from "../../tsdb/_any_signal.ts";
 import {
@@ -50,6 +51,8 @@ interface Window {
 }
 
 const MAX_POINTS = 11_000;
+/** A sample takes 16 bytes in arrays that are copied as they grow, and the heap has other uses. */
+const HEAP_BYTES_PER_SAMPLE = 100;
 const NO_SERIES = { select: () => [], [Symbol.dispose]() {} };
 
 function total({ values, from, to }: Window): number {
@@ -264,7 +267,7 @@ export async function evaluateMetric(
   };
   const evaluation = new LogEvaluation(contents, request, {
     ...settings,
-    maxSamples: limits.maxSamples,
+    maxSamples: Math.min(limits.maxSamples, heapLimitBytes() / HEAP_BYTES_PER_SAMPLE),
   });
   try {
     const value = await valueOf(evaluation, expr, { startMs, stepMs, count });
@@ -278,6 +281,7 @@ export async function evaluateMetric(
     if (timeout.signal.aborted) {
       throw new LogsError("timeout", "the query took longer than queryTimeoutMs");
     }
-    throw error instanceof TimeSeriesError ? new LogsError("bad_data", error.message) : error;
+    if (!(error instanceof TimeSeriesError)) throw error;
+    throw new LogsError(error.code === "full" ? "full" : "bad_data", error.message);
   }
 }

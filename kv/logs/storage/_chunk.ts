@@ -101,23 +101,24 @@ function unpack(codec: Codec, packed: Uint8Array): Uint8Array {
 
 /**
  * Decodes the verified parts of a chunk. Without `text` the lines are empty. Lines that lack
- * one of the needles are left out.
+ * one of the needles are left out. In place of needles, `rows` can name the lines, in ascending order.
  */
 export function decodeChunk(
   { codec, lines: count, textBytes, stream }: ChunkInfo,
   positions: Uint8Array,
   text: Uint8Array | undefined,
   needles: readonly Needle[] = [],
+  rows?: number[],
 ): Entry[] {
   const fields = text ? splitFields(text) : [], field = (i: number) => unpack(codec, fields[i]!);
   const reader = text && new TextReader(field(0), field(1), count);
   const finders = needles.flatMap(({ inTemplates }) => inTemplates ?? []);
-  let rows = finders.length > 0 ? reader?.rowsWhere(finders) : undefined;
+  if (finders.length > 0) rows = reader?.rowsWhere(finders);
   if (rows?.length === 0) return [];
   let lines: string[] | undefined = reader?.read(field(2), textBytes, rows);
   for (const needle of needles) {
     if (!lines || needle.isAllInTemplates) continue;
-    const all: string[] = lines, allRows = rows;
+    const all: string[] = lines, allRows: number[] | undefined = rows;
     [lines, rows] = [[], []];
     for (let i = 0; i < all.length; i++) {
       if (needle.find(all[i]!, 0) < 0) continue;

@@ -15,6 +15,7 @@ import {
 } from "./_chunk.ts";
 import { comparePositions, Stream } from "./_entry.ts";
 import { Head } from "./_head.ts";
+import { ScanMemory } from "./_scan_memory.ts";
 import { type Chunk, Segment, type SegmentFiles } from "./_segment.ts";
 
 export interface Settings {
@@ -22,6 +23,7 @@ export interface Settings {
   readonly codec: Codec;
   readonly retentionBytes: number;
   readonly dropsOldest: boolean;
+  readonly repair: boolean;
   readonly clock: Clock;
   readonly log: Log;
   retentionMsOf(source: string): number;
@@ -46,6 +48,7 @@ export class Contents {
   readonly counts = { linesEvicted: 0, chunksRead: 0, damagedChunks: 0 };
   /** The segments without a usable index. Any result may lack their lines. */
   readonly unreadable: string[] = [];
+  readonly scanMemory: ScanMemory = new ScanMemory();
   readonly #damaged = new WeakSet<object>();
 
   constructor(readonly files: SegmentFiles, readonly settings: Settings) {}

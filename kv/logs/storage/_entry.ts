@@ -59,7 +59,7 @@ export interface Batch {
 export const FIRST: Position = { timeMs: -Infinity, nanos: 0, sequence: 0 };
 export const LAST: Position = { timeMs: Infinity, nanos: 0, sequence: 0 };
 /** The memory that a line takes beside its text. */
-const ENTRY_BYTES = 96;
+export const ENTRY_BYTES = 96;
 
 export function comparePositions(a: Position, b: Position): number {
   if (a.timeMs !== b.timeMs) return a.timeMs < b.timeMs ? -1 : 1;

@@ -3,6 +3,7 @@
  *
  *     FORMAT         "groundwork logs 1"
  *     LOCK           held by the owner
+ *     INVENTORY      the sizes of the other files, by which a lost or shortened one is noticed
  *     00000012.seg   the lines of the logs up to number 12 that no earlier segment has
  *     00000013.wal   the lines since
  *
@@ -11,6 +12,8 @@
  */
 import { Buffer } from "node:buffer";
 import type { FileSystem, StorageFile, StorageLock } from "../../../_internal/disk/file_system.ts";
+import { Inventory, type Loss } from "../../../_internal/disk/inventory.ts";
+import { type Log, logEntry } from "../../../_internal/log.ts";
 import { LogsError } from "../errors.ts";
 import type { SegmentFiles } from "./_segment.ts";
 import { WalWriter } from "./_wal.ts";
@@ -20,11 +23,19 @@ const MAX_OPEN_FILES = 32;
 /** A folder with only these counts as empty. */
 const HARMLESS = /^(?:LOCK.*|FORMAT\.tmp|lost\+found|\..*)$/;
 
+export const REPAIR_ADVICE =
+  'restore it from a backup, or give up its lines with "logs server --repair" (the option "repair")';
+
 type Kind = "seg" | "wal";
+
+function fileName(number: number, kind: Kind): string {
+  return `${String(number).padStart(8, "0")}.${kind}`;
+}
 
 export class Folder implements SegmentFiles {
   readonly #fs: FileSystem;
   readonly #lock: StorageLock;
+  #inventory: Inventory | undefined;
   /** Open segments, the least recently used first. */
   readonly #open = new Map<number, StorageFile>();
 
@@ -33,12 +44,17 @@ export class Folder implements SegmentFiles {
     this.#lock = lock;
   }
 
-  /** @throws {LogsError} If it has an owner, or is not a store of this format. */
-  static async open(fs: FileSystem, path: string): Promise<Folder> {
+  /** @throws {LogsError} If it has an owner, is not a store of this format, or has lost data. */
+  static async open(
+    fs: FileSystem,
+    path: string,
+    { repair, log }: { repair: boolean; log: Log },
+  ): Promise<Folder> {
     const refuse = (code: "locked" | "unsupported", reason: string) =>
       new LogsError(code, `Cannot open the log store in ${path}: ${reason}`);
     const names = fs.list(path), foreign = names.find((name) => !HARMLESS.test(name));
-    if (foreign !== undefined && !names.includes("FORMAT")) {
+    const hasLines = names.some((name) => /^\d{8,}\.wal$/.test(name));
+    if (foreign !== undefined && !names.includes("FORMAT") && !hasLines) {
       throw refuse(
         "unsupported",
         `the folder has other files, such as ${foreign}; use an empty one`,
@@ -51,13 +67,18 @@ export class Folder implements SegmentFiles {
     }
     const folder = new Folder(fs, path, lock);
     try {
-      if (!fs.list(path).includes("FORMAT")) {
-        await folder.#replace(`${path}/FORMAT`, Buffer.from(FORMAT), () => {});
-      }
-      const format = folder.#readAll(`${path}/FORMAT`).toString();
-      if (format !== FORMAT) {
+      const format = fs.list(path).includes("FORMAT")
+        ? folder.#readAll(`${path}/FORMAT`).toString()
+        : "";
+      if (!FORMAT.startsWith(format)) {
         throw refuse("unsupported", `its format is ${JSON.stringify(format.trim().slice(0, 40))}`);
       }
+      if (format !== FORMAT) {
+        const reason = "the file is missing or incomplete";
+        if (hasLines && !repair) throw folder.#lossError({ path: `${path}/FORMAT`, reason });
+        await folder.#replace("FORMAT", Buffer.from(FORMAT), () => {});
+      }
+      folder.#openInventory(repair, log);
       for (const name of fs.list(path)) if (name.endsWith(".tmp")) fs.remove(`${path}/${name}`);
     } catch (error) {
       folder.close();
@@ -66,8 +87,44 @@ export class Folder implements SegmentFiles {
     return folder;
   }
 
+  #lossError({ path, reason }: Pick<Loss, "path" | "reason">): LogsError {
+    return new LogsError(
+      "corrupt",
+      `Cannot open the log store: ${path}: ${reason}; ${REPAIR_ADVICE}`,
+    );
+  }
+
+  #openInventory(repair: boolean, log: Log): void {
+    const segments = this.list("seg"), flushed = segments.at(-1) ?? 0;
+    const isNeeded = (name: string) => !name.endsWith(".wal") || parseInt(name) > flushed;
+    const place = { folder: this.path, fileSystem: this.#fs, isNeeded };
+    const losses = repair ? Inventory.losses(place) : [];
+    for (const { path: file, reason } of losses) {
+      log(logEntry("warn", "gave up the lost lines of a file", { file, reason }));
+    }
+    if (losses.length > 0) Inventory.discard(this.path, this.#fs);
+    const refuse = (loss: Loss) => this.#lossError(loss);
+    this.#inventory = Inventory.open({ ...place, lock: this.#lock, log, refuse });
+    // The files of an earlier version are recorded too, so a killed process must have synced their names.
+    this.#fs.syncDirectory(this.path);
+    for (const number of segments) {
+      this.#inventory.synced(fileName(number, "seg"), this.sizeOf(number));
+    }
+  }
+
+  /** The reason for which nothing can be stored any more: the folder was deleted or replaced. */
+  failure(isUrgent = false): string | undefined {
+    return this.#inventory?.vanished(isUrgent);
+  }
+
+  /** A change by path must be urgent, since the path may have become another store's. */
+  checkPresent(isUrgent = true): void {
+    const reason = this.failure(isUrgent);
+    if (reason !== undefined) throw new LogsError("unavailable", `Cannot store lines: ${reason}`);
+  }
+
   nameOf(number: number, kind: Kind = "seg"): string {
-    return `${this.path}/${String(number).padStart(8, "0")}.${kind}`;
+    return `${this.path}/${fileName(number, kind)}`;
   }
 
   /** The numbers of the files of a kind, in ascending order. */
@@ -86,8 +143,11 @@ export class Folder implements SegmentFiles {
     }
   }
 
-  async #replace(path: string, bytes: Uint8Array, adopt: () => void): Promise<void> {
-    const temporary = `${path}.tmp`, file = this.#fs.create(temporary);
+  async #replace(name: string, bytes: Uint8Array, adopt: () => void): Promise<void> {
+    this.checkPresent();
+    const path = `${this.path}/${name}`,
+      temporary = `${path}.tmp`,
+      file = this.#fs.create(temporary);
     try {
       try {
         file.append(bytes);
@@ -95,13 +155,17 @@ export class Folder implements SegmentFiles {
       } finally {
         file.close();
       }
+      this.checkPresent();
+      this.#inventory?.shrink(name, bytes.length);
       this.#fs.rename(temporary, path);
     } catch (error) {
+      this.checkPresent();
       this.#fs.remove(temporary);
       throw error;
     }
     adopt();
     this.#fs.syncDirectory(this.path);
+    this.#inventory?.synced(name, bytes.length);
   }
 
   #segment(number: number): StorageFile {
@@ -122,7 +186,7 @@ export class Folder implements SegmentFiles {
   }
 
   write(number: number, bytes: Uint8Array, adopt: () => void): Promise<void> {
-    return this.#replace(this.nameOf(number), bytes, () => {
+    return this.#replace(fileName(number, "seg"), bytes, () => {
       this.#forget(number);
       adopt();
     });
@@ -140,6 +204,8 @@ export class Folder implements SegmentFiles {
   }
 
   remove(number: number): void {
+    this.checkPresent();
+    this.#inventory!.forget([fileName(number, "seg")]);
     this.#forget(number);
     if (this.list("seg").includes(number)) this.#fs.remove(this.nameOf(number));
     this.#fs.syncDirectory(this.path);
@@ -151,7 +217,8 @@ export class Folder implements SegmentFiles {
 
   /** Goes on with a log whose whole records end at `sizeBytes`. */
   async continueWal(number: number, sizeBytes: number): Promise<WalWriter> {
-    const wal = new WalWriter(this.#fs.openToAppend(this.nameOf(number, "wal")), sizeBytes);
+    this.#inventory!.shrink(fileName(number, "wal"), sizeBytes);
+    const wal = this.#openWal(number, sizeBytes);
     try {
       // A killed process may have left records unsynced, whose repetitions are now acknowledged.
       await wal.write([]);
@@ -163,21 +230,33 @@ export class Folder implements SegmentFiles {
   }
 
   async createWal(number: number, checkpoint: Uint8Array): Promise<WalWriter> {
-    await this.#replace(this.nameOf(number, "wal"), checkpoint, () => {});
-    return new WalWriter(this.#fs.openToAppend(this.nameOf(number, "wal")), checkpoint.length);
+    await this.#replace(fileName(number, "wal"), checkpoint, () => {});
+    return this.#openWal(number, checkpoint.length);
+  }
+
+  /** Records that a log has so many bytes of whole records. */
+  noteWal(number: number, sizeBytes: number): void {
+    this.#inventory!.synced(fileName(number, "wal"), sizeBytes);
+  }
+
+  #openWal(number: number, sizeBytes: number): WalWriter {
+    return new WalWriter(this.#fs.openToAppend(this.nameOf(number, "wal")), sizeBytes);
   }
 
   removeWalsUpTo(last: number): void {
     const obsolete = this.list("wal").filter((number) => number <= last);
     if (obsolete.length === 0) return;
+    this.checkPresent();
     // The segment that replaces them must be durable first.
     this.#fs.syncDirectory(this.path);
+    this.#inventory!.forget(obsolete.map((number) => fileName(number, "wal")));
     for (const number of obsolete) this.#fs.remove(this.nameOf(number, "wal"));
     this.#fs.syncDirectory(this.path);
   }
 
   close(): void {
     for (const number of [...this.#open.keys()]) this.#forget(number);
+    this.#inventory?.close();
     this.#lock.release();
   }
 }

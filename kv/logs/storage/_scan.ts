@@ -1,17 +1,26 @@
 /**
- * Reads lines in order. Chunks are opened as the scan reaches their time, so its memory depends on
- * how many overlap and not on the length of the result.
+ * Reads lines in order. Chunks are opened as the scan reaches their time. Where more overlap than its
+ * memory holds, it keeps a window of each, and reads the chunk again for the next window.
  *
  * A scan pins no file: if a flush, a deletion or an eviction replaces what it was about to read, it
  * plans again from the last line that it returned.
  */
+import { detach } from "../../../_internal/detach.ts";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { getLabel } from "../../tsdb/_labels.ts";
 import { LogsError } from "../errors.ts";
 import { CHUNK_WORK, type Contents } from "./_contents.ts";
-import { comparePositions, type Entry, type Position, type Stream } from "./_entry.ts";
+import {
+  comparePositions,
+  type Entry,
+  ENTRY_BYTES,
+  type Position,
+  shifted,
+  sizeOf,
+  type Stream,
+} from "./_entry.ts";
 import type { HeadStream } from "./_head.ts";
-import { Merge } from "./_merge.ts";
+import { Merge, type Window } from "./_merge.ts";
 import type { Needle } from "./_needle.ts";
 import type { Chunk, Segment } from "./_segment.ts";
 
@@ -40,7 +49,11 @@ export type Part =
   | { readonly owner: { readonly isGone: boolean }; readonly of: HeadStream };
 
 /** The memory of the lines that are handed over at once. */
-const GROUP_BYTES = 256 * 1024;
+export const GROUP_BYTES = 256 * 1024;
+/** The share of a scan's memory for whole chunks. The rest is divided among all that overlap. */
+const WHOLE_SHARE = 0.25;
+/** A window of recent lines costs a sort of all that their stream has, so there are few. */
+const MAX_HEAD_WINDOWS = 16;
 
 /** The parts that may have lines for a scan. */
 export function partsOf(contents: Contents, scan: Scan): Part[] {
@@ -75,6 +88,7 @@ export function readChunk(
   segment: Segment,
   chunk: Chunk,
   { needles = [], skipsText, warn }: Pick<Scan, "needles" | "skipsText" | "warn">,
+  rows?: number[],
 ): Entry[] {
   const telling = needles.filter((it) =>
     it.hasTokens && !getLabel(chunk.stream.labels, it.label ?? "")
@@ -82,7 +96,12 @@ export function readChunk(
   if (telling.length > 0 && !segment.mayContain(chunk, telling)) return [];
   contents.counts.chunksRead++;
   try {
-    return segment.readEntries(chunk, !skipsText, needles.filter((it) => it.label === undefined));
+    return segment.readEntries(
+      chunk,
+      !skipsText,
+      needles.filter((it) => it.label === undefined),
+      rows,
+    );
   } catch (error) {
     if (!(error instanceof LogsError)) throw error;
     contents.reportDamage(chunk, error.message);
@@ -100,38 +119,165 @@ export function isSelected(
     comparePositions(entry, low) > 0 && comparePositions(entry, high) < 0;
 }
 
-function read(contents: Contents, { owner, of }: Part, scan: Scan): Entry[] {
-  const expiryMs = contents.expiryOf(of.stream);
+/** The memory of a chunk's lines, and none for those that are in memory anyway. */
+function decodedBytes({ of }: Part, { skipsText }: Scan): number {
+  return "entries" in of ? 0 : of.lines * ENTRY_BYTES + (skipsText ? 0 : of.textBytes);
+}
+
+function positionOf(entry: Entry | undefined): Position | undefined {
+  return entry && shifted(entry, 0);
+}
+
+function totalSize(entries: readonly Entry[]): number {
+  return entries.reduce((sum, entry) => sum + sizeOf(entry), 0);
+}
+
+/** The first of some lines that fit, and one at least. */
+function firstOf(all: readonly Entry[], maxBytes: number): Window {
+  let count = 0, sizeBytes = 0;
+  while (count < all.length && (count === 0 || sizeBytes < maxBytes)) {
+    sizeBytes += sizeOf(all[count++]!);
+  }
+  return { entries: all.slice(0, count), sizeBytes, next: positionOf(all[count]) };
+}
+
+/** Reads the first lines of a part that the scan selects, up to about `maxBytes`. */
+function read(contents: Contents, part: Part, scan: Scan, maxBytes: number): Window {
+  const { of } = part, owner = part.owner as Segment, expiryMs = contents.expiryOf(of.stream);
   const counts = (entry: Entry) => entry.timeMs >= expiryMs && isSelected(entry, scan);
-  if (!("entries" in of)) return readChunk(contents, owner as Segment, of, scan).filter(counts);
-  const needle = scan.needles?.find((it) => it.label === undefined);
-  return of.entries.filter((entry) => counts(entry) && (!needle || needle.find(entry.line, 0) >= 0))
-    .sort(comparePositions);
+  const inOrder = <Item>(items: Item[]) => scan.isBackward ? items.reverse() : items;
+  if ("entries" in of) {
+    const needle = scan.needles?.find((it) => it.label === undefined);
+    const all = of.entries
+      .filter((entry) => counts(entry) && (!needle || needle.find(entry.line, 0) >= 0));
+    const leastBytes = totalSize(all) / MAX_HEAD_WINDOWS;
+    return firstOf(inOrder(all.sort(comparePositions)), Math.max(maxBytes, leastBytes));
+  }
+  const wholeBytes = decodedBytes(part, scan);
+  if (wholeBytes <= maxBytes || scan.skipsText || scan.needles?.length) {
+    const all = inOrder(readChunk(contents, owner, of, scan).filter(counts));
+    if (wholeBytes <= maxBytes) return { entries: all, sizeBytes: wholeBytes, next: undefined };
+    const window = firstOf(all, maxBytes);
+    // A slice would keep the text of its whole chunk alive.
+    for (const entry of window.entries) {
+      entry.line = detach(entry.line);
+      entry.metadata = detach(entry.metadata);
+    }
+    return window;
+  }
+  // The positions tell which lines to put together, which is most of the work.
+  const positions = readChunk(contents, owner, of, { warn: scan.warn, skipsText: true });
+  const selected = inOrder([...positions.keys()].filter((row) => counts(positions[row]!)));
+  const rows = inOrder(selected.slice(0, Math.ceil(of.lines * maxBytes / wholeBytes)));
+  const entries = rows.length > 0 ? inOrder(readChunk(contents, owner, of, scan, rows)) : [];
+  return {
+    entries,
+    sizeBytes: totalSize(entries),
+    next: positionOf(positions[selected[rows.length]!]),
+  };
+}
+
+/** One scan's way through the parts. */
+class Reader {
+  readonly #contents: Contents;
+  readonly #sign: number;
+  readonly #open: Merge<Part>;
+  #scan: Scan;
+  /** The parts that were not begun, the next one last. */
+  #waiting: Part[] = [];
+  #last: Position | undefined;
+  #lastRead: Part | undefined;
+  #deliveredBytes = 0;
+
+  constructor(contents: Contents, scan: Scan) {
+    this.#contents = contents;
+    this.#scan = { ...scan, untilSequence: scan.untilSequence ?? contents.sequence };
+    this.#sign = scan.isBackward ? -1 : 1;
+    this.#open = new Merge(this.#sign);
+    this.#plan();
+  }
+
+  get isDone(): boolean {
+    return this.#waiting.length + this.#open.size === 0;
+  }
+
+  /** Returns the next lines, after one read at most. */
+  next(): Entry[] {
+    const open = this.#open, { scanMemory } = this.#contents;
+    // The caller may keep a copy of each line.
+    if (open.sizeBytes > 0) scanMemory.reserve(open, GROUP_BYTES, this.#deliveredBytes);
+    const ready = open.take(this.#horizon, GROUP_BYTES);
+    if (ready.length > 0) return this.#deliver(ready);
+    const due = open.due(this.#horizon), part = due?.part ?? this.#waiting.pop()!;
+    if (part.owner.isGone) {
+      this.#plan();
+      return [];
+    }
+    scanMemory.reserve(open, decodedBytes(part, this.#scan), this.#deliveredBytes);
+    const scan = due ? this.#after(shifted(due.position, -this.#sign)) : this.#scan;
+    const window = read(this.#contents, part, scan, this.#windowBytes(part));
+    if (due) open.resume(window);
+    else open.add(part, window);
+    this.#lastRead = part;
+    // Another scan may take the window away before the next call.
+    return this.#deliver(open.take(this.#horizon, GROUP_BYTES));
+  }
+
+  [Symbol.dispose](): void {
+    this.#contents.scanMemory.leave(this.#open);
+  }
+
+  #deliver(group: Entry[]): Entry[] {
+    this.#last = positionOf(group.at(-1)) ?? this.#last;
+    this.#deliveredBytes += totalSize(group);
+    return group;
+  }
+
+  #startOf({ of }: Part): number {
+    return this.#sign > 0 ? of.minMs : -of.maxMs;
+  }
+
+  get #horizon(): number {
+    const next = this.#waiting.at(-1);
+    return next ? this.#startOf(next) : Infinity;
+  }
+
+  #after(position: Position): Scan {
+    return this.#sign > 0 ? { ...this.#scan, low: position } : { ...this.#scan, high: position };
+  }
+
+  #plan(): void {
+    if (this.#last) this.#scan = this.#after(this.#last);
+    this.#open.clear();
+    this.#waiting = partsOf(this.#contents, this.#scan)
+      .sort((a, b) => this.#startOf(b) - this.#startOf(a));
+  }
+
+  #windowBytes(part: Part): number {
+    const budgetBytes = this.#contents.scanMemory.budgetBytes(this.#deliveredBytes);
+    const wholeBytes = WHOLE_SHARE * budgetBytes, waiting = this.#waiting;
+    // A part that is read twice in a row has had no lines of others in between.
+    if (part === this.#lastRead) return wholeBytes;
+    const end = this.#sign > 0 ? part.of.maxMs : -part.of.minMs;
+    let later = 0;
+    for (let step = 2 ** 30; step >= 1; step /= 2) {
+      const other = waiting[later + step - 1];
+      if (other && this.#startOf(other) > end) later += step;
+    }
+    const overlapping = this.#open.size + waiting.length - later + 1;
+    return Math.max(wholeBytes - this.#open.sizeBytes, (budgetBytes - wholeBytes) / overlapping);
+  }
 }
 
 /** Yields the lines in groups. A group is empty after work that found nothing. */
-export async function* scanEntries(contents: Contents, given: Scan): AsyncGenerator<Entry[], void> {
-  let scan = { ...given, untilSequence: given.untilSequence ?? contents.sequence };
-  const sign = scan.isBackward ? -1 : 1;
-  const startOf = ({ of }: Part) => sign > 0 ? of.minMs : -of.maxMs;
-  const plan = () => partsOf(contents, scan).sort((a, b) => startOf(b) - startOf(a));
-  let open = new Merge(sign);
-  let waiting = plan(), last: Entry | undefined;
+export async function* scanEntries(contents: Contents, scan: Scan): AsyncGenerator<Entry[], void> {
+  using reader = new Reader(contents, scan);
   for (const reason of contents.unreadable) scan.warn(reason);
-  if (waiting.length === 0) yield [];
-  while (waiting.length > 0 || !open.isEmpty) {
+  if (reader.isDone) yield [];
+  while (!reader.isDone) {
     await turnIfDue(CHUNK_WORK);
     scan.signal?.throwIfAborted();
     contents.checkOpen();
-    const next = waiting.at(-1), group = open.take(next ? startOf(next) : Infinity, GROUP_BYTES);
-    last = group.at(-1) ?? last;
-    if (group.length === 0 && next!.owner.isGone) {
-      if (last) scan = sign > 0 ? { ...scan, low: last } : { ...scan, high: last };
-      open = new Merge(sign);
-      waiting = plan();
-    } else if (group.length === 0) {
-      open.add(read(contents, waiting.pop()!, scan));
-    }
-    yield group;
+    yield reader.next();
   }
 }

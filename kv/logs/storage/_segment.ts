@@ -140,7 +140,12 @@ export class Segment {
   }
 
   /** @throws {LogsError} With the code `corrupt`. */
-  readEntries(chunk: Chunk, needsText: boolean, needles: readonly Needle[] = []): Entry[] {
+  readEntries(
+    chunk: Chunk,
+    needsText: boolean,
+    needles: readonly Needle[] = [],
+    rows?: number[],
+  ): Entry[] {
     const { positionsSize, textSize } = chunk, start = chunk.offset + chunk.filterSize;
     const part = (offset: number, size: number) => {
       const read = this.files.read(this.number, offset, size);
@@ -154,7 +159,7 @@ export class Segment {
       );
     };
     const text = needsText ? part(start + positionsSize, textSize) : undefined;
-    return decodeChunk(chunk, part(start, positionsSize), text, needles);
+    return decodeChunk(chunk, part(start, positionsSize), text, needles, rows);
   }
 
   /** The chunk as it is, to be written to another segment. */

@@ -5,16 +5,18 @@
  */
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import type { FileSystem } from "../../../_internal/disk/file_system.ts";
+import { logTornTail } from "../../../_internal/log.ts";
+import { heapLimitBytes } from "../../../_internal/memory.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
 import type { Timer } from "../../../_internal/time.ts";
 import { formatLabels, labelsKey } from "../../tsdb/_labels.ts";
 import { LogsError } from "../errors.ts";
 import type { LogStoreStats } from "../protocol.ts";
 import { Admission, BatchIds, type Refusal } from "./_admission.ts";
-import { requireCodec } from "./_chunk.ts";
+import { chunkSize, requireCodec } from "./_chunk.ts";
 import { Contents, type Settings } from "./_contents.ts";
 import { type Batch, type Run, sourceOf } from "./_entry.ts";
-import { Folder } from "./_folder.ts";
+import { Folder, REPAIR_ADVICE } from "./_folder.ts";
 import { Head } from "./_head.ts";
 import { MemorySegments, Segment } from "./_segment.ts";
 import { encodeBatch, encodeCheckpoint, replay, type WalWriter } from "./_wal.ts";
@@ -31,6 +33,8 @@ export type Listener = (runs: readonly Run[] | undefined) => void;
 const MAINTENANCE_MS = 60_000;
 /** A head is flushed at this age, so that retention reaches the lines of a quiet store. */
 const MAX_HEAD_AGE_MS = 3_600_000;
+/** Two heads with two bytes for each character then take a quarter of the heap. */
+const HEAP_HEAD_BYTES = heapLimitBytes() / 16;
 const RATE_SECONDS = 5;
 
 export class Store {
@@ -72,7 +76,7 @@ export class Store {
     requireCodec(settings.codec);
     let folder: Folder | undefined;
     try {
-      folder = path === undefined ? undefined : await Folder.open(fs, path);
+      folder = path === undefined ? undefined : await Folder.open(fs, path, settings);
       const store = new Store(settings, folder);
       if (folder) await store.#recover(folder);
       store.#timer = settings.clock.every(MAINTENANCE_MS, () => void store.#maintain()).unref();
@@ -86,24 +90,33 @@ export class Store {
 
   async #recover(folder: Folder): Promise<void> {
     const { contents } = this, numbers = folder.list("seg"), flushed = numbers.at(-1) ?? 0;
+    const { repair, log } = this.settings;
     for (const number of numbers) {
       const size = folder.sizeOf(number);
       const segment = Segment.open(folder, number, size, (labels) => contents.streamOf(labels));
-      if (!segment) {
-        const reason = `${folder.nameOf(number)} is unreadable: restore or remove it, and restart`;
+      if (!segment && repair) {
+        contents.report("warn", "removed an unreadable segment", { file: folder.nameOf(number) });
+        folder.remove(number);
+      } else if (!segment) {
+        const reason = `${folder.nameOf(number)} is unreadable: ${REPAIR_ADVICE}`;
         contents.unreadable.push(reason);
         contents.reportDamage({}, reason);
       } else {
         for (const { codec } of segment.chunks) requireCodec(codec);
         contents.add(segment);
         contents.sequence = Math.max(contents.sequence, segment.maxSequence);
+        const lost = segment.chunks.filter((chunk) =>
+          repair && chunk.offset + chunkSize(chunk) > size
+        );
+        await contents.rewrite(segment, new Map(lost.map((chunk) => [chunk, undefined])));
       }
     }
     folder.removeWalsUpTo(flushed);
     const logs = folder.list("wal");
     let lastBytes = 0;
     for (const number of logs) {
-      const { end, damaged } = replay(folder.readWal(number), (record) => {
+      const bytes = folder.readWal(number), name = folder.nameOf(number, "wal");
+      const { end, damaged } = replay(bytes, (record) => {
         if ("runs" in record) return this.#apply(record);
         contents.sequence = Math.max(contents.sequence, record.sequence);
         for (const [agent, ids] of record.batchIds) {
@@ -111,9 +124,10 @@ export class Store {
         }
       });
       for (const offset of damaged) {
-        const name = folder.nameOf(number, "wal");
         contents.reportDamage({}, `a batch is missing: ${name} is damaged at offset ${offset}`);
       }
+      if (end < bytes.length) logTornTail(log, name, bytes.length - end);
+      if (number !== logs.at(-1)) folder.noteWal(number, end);
       contents.head.closedWalBytes += lastBytes;
       lastBytes = end;
     }
@@ -122,6 +136,7 @@ export class Store {
     this.#wal = logs.length > 0
       ? await folder.continueWal(this.#walNumber, lastBytes)
       : await folder.createWal(this.#walNumber, this.#checkpoint());
+    folder.noteWal(this.#walNumber, this.#wal.sizeBytes);
   }
 
   #checkpoint(): Uint8Array {
@@ -236,6 +251,8 @@ export class Store {
   }
 
   #noteFailure(error: unknown): void {
+    // The inventory has logged that, once.
+    if (this.failure !== undefined) return;
     const wasFull = this.#isFull;
     this.#isFull = error instanceof LogsError && error.code === "full";
     if (!this.#isFull) this.contents.report("error", "cannot write to the log store", { error });
@@ -256,7 +273,10 @@ export class Store {
   async #makeRoom(): Promise<void> {
     const { contents } = this, { limits, retentionBytes } = this.settings;
     // Evictions take whole segments, so a small store needs small ones.
-    if (contents.head.memoryBytes >= Math.min(limits.maxHeadBytes, retentionBytes / 4)) {
+    if (
+      contents.head.memoryBytes >=
+        Math.min(limits.maxHeadBytes, HEAP_HEAD_BYTES, retentionBytes / 4)
+    ) {
       await this.#freeze();
       this.#flushFrozen().catch((error) => this.#noteFailure(error));
     }
@@ -269,6 +289,7 @@ export class Store {
   }
 
   async #commit(batches: readonly Batch[]): Promise<void> {
+    this.#folder?.checkPresent(false);
     await this.#makeRoom();
     const runs = batches.flatMap((batch) => batch.runs), before = this.#lastSequence;
     for (const { entries } of runs) {
@@ -277,6 +298,7 @@ export class Store {
     if (this.#wal) {
       const records = batches.map(encodeBatch);
       await this.contents.withRoom(() => this.#wal!.write(records));
+      this.#folder!.noteWal(this.#walNumber, this.#wal.sizeBytes);
     }
     for (const batch of batches) this.#apply(batch);
     const lines = this.#lastSequence - before, second = this.#second;
@@ -350,6 +372,11 @@ export class Store {
     }
   }
 
+  /** The reason for which the store takes no more lines until it is opened again. */
+  get failure(): string | undefined {
+    return this.#folder?.failure();
+  }
+
   stats(): LogStoreStats {
     const { heads, segments, streams, counts } = this.contents, second = this.#second;
     let lines = heads.reduce((sum, head) => sum + head.lines, 0), chunks = 0, recent = 0;
@@ -369,6 +396,7 @@ export class Store {
       ...counts,
       tails: this.listeners.size,
       isFull: this.#isFull,
+      ...this.failure !== undefined && { failure: this.failure },
     };
   }
 

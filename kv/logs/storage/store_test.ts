@@ -190,7 +190,7 @@ Deno.test("damage to any byte of a segment costs one chunk at most, and is repor
     );
   }
   assertEquals([...counts], [10, 5]);
-  overwrite(fileSystem, path, new Uint8Array(50));
+  overwrite(fileSystem, path, new Uint8Array(bytes.length));
   const world = surroundings();
   await using logs = await openStore({ ...world, fileSystem }, "/logs");
   assertStringIncludes(world.logged[0]!.reason as string, `${path} is unreadable`);

@@ -1,0 +1,39 @@
+/** Opens the folder in which a pipeline keeps its journal and its spool, and checks that nothing is lost. */
+import { Inventory, type Loss } from "../../../_internal/disk/inventory.ts";
+import type { StorageLock } from "../../../_internal/disk/lock_file.ts";
+import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
+import { type Log, logEntry, logTornTail } from "../../../_internal/log.ts";
+import { LogsError } from "../errors.ts";
+import { Journal, REPAIR_ADVICE } from "./_journal.ts";
+import { segmentNumber, Spool } from "./_spool.ts";
+
+export interface StatePlace {
+  readonly folder: string;
+  /** The agent's lock on all its state. */
+  readonly lock: StorageLock;
+  /** Whether to go on without what is missing or cut short. */
+  readonly repair: boolean;
+}
+
+function refuse({ path, reason }: Loss): LogsError {
+  return new LogsError("corrupt", `Cannot read ${path}: ${reason}; ${REPAIR_ADVICE}`);
+}
+
+/** @throws {LogsError} `corrupt` or `unsupported`. */
+export function openState(
+  { folder, lock, repair }: StatePlace,
+  log: Log,
+): { journal: Journal; spool: Spool; inventory: Inventory } {
+  makePrivateFolder(folder);
+  const journal = new Journal(folder, repair);
+  const isNeeded = (name: string) => (segmentNumber(name) ?? Infinity) >= journal.spool[0];
+  const losses = repair ? Inventory.losses({ folder, isNeeded }) : [];
+  for (const { path: file, reason } of losses) {
+    log(logEntry("warn", "gave up the lost part of a file", { file, reason }));
+  }
+  if (losses.length > 0) Inventory.discard(folder);
+  const inventory = Inventory.open({ folder, isNeeded, lock, log, refuse });
+  journal.inventory = inventory;
+  if (journal.tornBytes > 0) logTornTail(log, journal.path, journal.tornBytes);
+  return { journal, spool: new Spool(folder, journal.spool, inventory, log), inventory };
+}
