@@ -102,6 +102,11 @@ export interface PushBody {
     stream: Record<string, string>;
     /** Epoch nanoseconds in decimal, the line, and its structured metadata. */
     values: [timeNs: string, line: string, metadata?: Record<string, string>][];
+    /**
+     * Whether the sender has guessed the times. A line that is older than its retention then gets its
+     * time of arrival, and is not refused. Loki ignores it.
+     */
+    guessed_times?: boolean;
   }[];
 }
 
@@ -402,4 +407,6 @@ export interface LogStoreStats {
   readonly tails: number;
   /** Whether writes are refused for lack of space. */
   readonly isFull: boolean;
+  /** Set when the folder was deleted or replaced while in use. All writes fail from then on. */
+  readonly failure?: string;
 }

@@ -4,17 +4,20 @@
  * aggregator has a pipeline and offsets of its own, and one that is down does not delay the others.
  */
 import { backoffMs } from "../../../_internal/backoff.ts";
-import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
+import type { Inventory } from "../../../_internal/disk/inventory.ts";
 import { type Log, type LogEntry, logEntry } from "../../../_internal/log.ts";
 import { type Clock, deadline, sleep } from "../../../_internal/time.ts";
+import { LogsError } from "../errors.ts";
 import { AGENT_TIMEOUT_MS } from "../protocol.ts";
 import { Aggregator, type AggregatorSettings, type Outcome } from "./_aggregator.ts";
 import { BatchBuilder, halve } from "./_batch.ts";
 import type { AgentConfig, FileSource } from "./_config.ts";
 import { EntryWriter } from "./_entries.ts";
 import { FileReader, type RecordSink } from "./_file_reader.ts";
-import { type Batch, type Change, Journal } from "./_journal.ts";
-import { Spool } from "./_spool.ts";
+import type { Batch, Change, Journal } from "./_journal.ts";
+import { countRefused, retime } from "./_refusals.ts";
+import type { Spool } from "./_spool.ts";
+import { openState, type StatePlace } from "./_state_folder.ts";
 
 /** The state of an agent's connection to one aggregator. */
 export interface AggregatorStats {
@@ -53,6 +56,7 @@ export class Pipeline {
   readonly #log: Log;
   readonly #journal: Journal;
   readonly #spool: Spool;
+  readonly #inventory: Inventory;
   readonly #reader: FileReader<FileSource>;
   readonly #aggregator: Aggregator;
   readonly #writers = new Map<string, EntryWriter>();
@@ -66,16 +70,21 @@ export class Pipeline {
   #sentLagBytes = 0;
   #hasUnsavedAck = false;
 
-  constructor(config: AgentConfig, to: AggregatorSettings, folder: string, clock: Clock, log: Log) {
+  constructor(
+    config: AgentConfig,
+    to: AggregatorSettings,
+    place: StatePlace,
+    clock: Clock,
+    log: Log,
+  ) {
     this.#config = config;
     this.#address = to.address;
     this.#clock = clock;
     this.#log = log;
+    const { journal, spool, inventory } = openState(place, log), { folder } = place;
+    [this.#journal, this.#spool, this.#inventory] = [journal, spool, inventory];
     this.#aggregator = new Aggregator(to, config.name, config.limits.requestTimeoutMs);
-    makePrivateFolder(folder);
-    const journal = this.#journal = new Journal(folder);
-    if (journal.isDamaged) this.#report("the saved state is damaged; lines may repeat", { folder });
-    this.#spool = new Spool(folder, journal.spool);
+    if (journal.isDamaged) this.report("the saved state is damaged; lines may repeat", { folder });
     this.#reader = new FileReader({
       ...config.limits,
       sources: config.sources.filter((source) => source.kind === "path"),
@@ -84,8 +93,9 @@ export class Pipeline {
       clock,
       complain: (path, error) => {
         if (this.#unreadable.size < MAX_REMEMBERED) this.#unreadable.add(path);
-        this.#report("cannot read", { path, reason: (error as Error).message ?? error }, path);
+        this.report("cannot read", { path, reason: (error as Error).message ?? error }, path);
       },
+      warn: (message, details) => this.report(message, details, details.path),
       lose: (path, sizeBytes) => {
         this.#counts.lostBytes += sizeBytes;
         this.#say("error", "a file disappeared before it was sent", { path, sizeBytes });
@@ -124,7 +134,7 @@ export class Pipeline {
       this.#spool.append(bytes);
     } catch (error) {
       this.#counts.droppedLines += lines;
-      this.#report("lines are dropped", { to: this.#address, reason: (error as Error).message });
+      this.report("lines are dropped", { to: this.#address, reason: (error as Error).message });
     }
   }
 
@@ -138,6 +148,7 @@ export class Pipeline {
   async run(): Promise<void> {
     const { signal } = this.#stopping, clock = this.#clock;
     while (!signal.aborted) {
+      this.#checkPresent();
       const flushes = this.#flushes.length, startMs = clock.monotonic();
       // A batch of an earlier run goes first, and under its old ID.
       const isRepeat = this.#journal.outbox.length > 0;
@@ -169,7 +180,19 @@ export class Pipeline {
     this.#reader.close();
     this.#journal.close();
     await this.#aggregator.close();
-    this.#spool.close();
+    try {
+      this.#spool.close();
+    } finally {
+      this.#inventory.close();
+    }
+  }
+
+  /** Without its state the agent could keep no promise, so it ends and leaves the rest to its supervisor. */
+  #checkPresent(): void {
+    const failure = this.#inventory.vanished();
+    if (failure !== undefined) {
+      throw new LogsError("unavailable", `Cannot keep the state: ${failure}`);
+    }
   }
 
   get #lagBytes(): number {
@@ -181,13 +204,13 @@ export class Pipeline {
   }
 
   /** Logs a problem, unless it was logged lately. */
-  #report(message: string, details: object, subject = ""): void {
+  readonly report = (message: string, details: object, subject = ""): void => {
     const key = message + subject, nowMs = this.#clock.monotonic();
     if (nowMs - (this.#reported.get(key) ?? -Infinity) < REPEAT_MS) return;
     if (this.#reported.size >= MAX_REMEMBERED) this.#reported.clear();
     this.#reported.set(key, nowMs);
     this.#say("warn", message, details);
-  }
+  };
 
   /** A full disk is when logs matter most, so sending goes on without a saved state. */
   async #save(change: Change): Promise<void> {
@@ -196,7 +219,7 @@ export class Pipeline {
       if (change.spool) this.#spool.trim();
     } catch (error) {
       const reason = (error as Error).message;
-      this.#report("cannot save the state; a restart would repeat lines", { reason });
+      this.report("cannot save the state; a restart would repeat lines", { reason });
     }
   }
 
@@ -210,10 +233,10 @@ export class Pipeline {
       open: (source, position) => {
         const { path: filename, stamp } = position;
         const writer = writers.get(filename) ??
-          new EntryWriter(source, { source: name, filename }, this.#clock, stamp);
+          new EntryWriter(source, { source: name, filename }, this.#clock, this.report, stamp);
         writers.set(filename, writer);
-        return (text, incomplete) => {
-          writer.write(builder, text, incomplete);
+        return (text, incomplete, details) => {
+          writer.write(builder, text, incomplete, details);
           position.stamp = writer.stamp;
         };
       },
@@ -227,7 +250,7 @@ export class Pipeline {
     await this.#reader.poll(mustScan);
     // The spool leaves half of the batch to the files.
     while (builder.length < this.#config.limits.maxBatchBytes / 2 && spool.read(builder));
-    await this.#reader.read(sink);
+    const hasMore = await this.#reader.read(sink);
     while (!sink.isFull && spool.read(builder));
     const changes = this.#reader.takeChanges();
     if (changes || spool.cursor !== cursor || this.#hasUnsavedAck) {
@@ -235,7 +258,7 @@ export class Pipeline {
       const outbox = builder.lines > 0 ? [builder.finish()] : [];
       await this.#save({ ...changes, spool: spool.cursor, outbox });
     }
-    return sink.isFull;
+    return hasMore || sink.isFull;
   }
 
   async #emptyOutbox(): Promise<void> {
@@ -245,14 +268,23 @@ export class Pipeline {
       if (outcome === undefined) return;
       if (outcome.kind === "too_large" && batch.lines > 1) rest.unshift(...halve(batch));
       else if (outcome.kind === "stored") this.#counts.lines += batch.lines;
-      else {
-        const refusedBatches = ++this.#counts.refusedBatches, { reason } = outcome;
-        this.#say("error", "lines were refused", { by: this.#address, reason, refusedBatches });
-      }
+      else rest.unshift(...this.#takeRefusal(batch, outcome));
       // A restart may repeat an acknowledged batch, so that can wait for the next record.
       if (rest.length > 0) await this.#save({ outbox: rest });
       else [this.#journal.outbox, this.#hasUnsavedAck] = [[], true];
     }
+  }
+
+  /** Counts what was stored all the same, and returns the lines that get another try. */
+  #takeRefusal(batch: Batch, { reason, text }: { reason: string; text?: string }): Batch[] {
+    const again = retime(batch, text ?? "", this.#clock.now());
+    const refused = countRefused(text ?? "") ?? (again.lines || batch.lines);
+    this.#counts.lines += Math.max(0, batch.lines - Math.max(refused, again.lines));
+    if (refused > again.lines) {
+      const refusedBatches = ++this.#counts.refusedBatches;
+      this.#say("error", "lines were refused", { by: this.#address, reason, refusedBatches });
+    } else this.report("lines are sent again with the present time", { reason });
+    return again.lines > 0 ? [again] : [];
   }
 
   /** Repeats a batch until the response is final. A heartbeat gives way to lines. */
@@ -271,12 +303,12 @@ export class Pipeline {
         return outcome;
       }
       const details = { address: this.#address, reason: outcome.reason };
-      if (outcome.isBusy) this.#report("the aggregator asks to slow down", details);
+      if (outcome.isBusy) this.report("the aggregator asks to slow down", details);
       // An idle connection that the server has just closed is not an outage.
       else if (attempt > 0 || !this.#isConnected) {
         if (this.#isConnected) this.#reported.clear();
         this.#isConnected = false;
-        this.#report("cannot send; retrying", details, outcome.reason);
+        this.report("cannot send; retrying", details, outcome.reason);
       }
       const waitMs = backoffMs(attempt, {
         baseMs: BASE_BACKOFF_MS,
@@ -305,13 +337,14 @@ export class Pipeline {
         this.#stopping.signal.onabort = wake;
         if (done) wake();
       });
+      this.#checkPresent();
       if (done) break;
       await this.#reader.poll();
       // No offset moves here, but lines that were rescued from a truncation exist nowhere else.
       const changes = this.#reader.takeChanges();
       if (changes) await this.#save(changes);
       await this.#spool.sync().catch((error) => {
-        this.#report("cannot sync the spool", { reason: error.message });
+        this.report("cannot sync the spool", { reason: error.message });
       });
     }
     return done?.result;
