@@ -9,9 +9,10 @@ import {
   openIndex,
   readText,
 } from "./_cli_common.ts";
+import { isIntegerText, parseDocument, parseExact } from "./_exact_json.ts";
 import { SearchError } from "./errors.ts";
 import { DEFAULT_SEARCH_LIMITS } from "./options.ts";
-import type { Schema } from "./schema.ts";
+import type { Schema, SearchDocument } from "./schema.ts";
 import type { WriteOperation } from "./write.ts";
 
 /** The size of the lines that are written together, with one fsync. */
@@ -51,25 +52,28 @@ async function* linesOf(path: string): AsyncGenerator<string[]> {
 
 /** Returns the write for a line, or the reason why there is none. */
 function operationOf(line: string, idField: string | undefined): WriteOperation | string {
-  let document;
+  let document: SearchDocument | null;
   try {
-    document = JSON.parse(line);
+    document = parseDocument(line);
   } catch (error) {
     return `it is not a whole JSON object: ${(error as Error).message}`;
   }
   const id = document?.[idField ?? "id"];
   if (id === undefined && idField === undefined) return { type: "put", document: line };
-  // Two larger numbers could be rounded to the same id.
   if (typeof id === "string" || Number.isSafeInteger(id)) {
     return { type: "put", id: String(id), document: line };
   }
-  return `its "${idField ?? "id"}" must be a string or an integer of up to 15 digits`;
+  const digits = String(parseExact<SearchDocument | null>(line)?.[idField ?? "id"]);
+  if (!Array.isArray(id) && isIntegerText(digits)) {
+    return { type: "put", id: digits, document: line };
+  }
+  return `its "${idField ?? "id"}" must be a string or an integer`;
 }
 
 function readSchema(path: string | undefined, analyzer: string | undefined): Schema {
   let schema: Schema = {};
   try {
-    if (path !== undefined) schema = JSON.parse(readText(path));
+    if (path !== undefined) schema = parseDocument(readText(path));
   } catch (error) {
     throw error instanceof SyntaxError ? new Error(`Cannot read ${path}: ${error.message}`) : error;
   }

@@ -3,6 +3,7 @@ import { format as formatBytes } from "@std/fmt/bytes";
 import { didYouMean, readArguments, readNumber, UsageError } from "../../_internal/command_line.ts";
 import { formatTextLog, type LogEntry } from "../../_internal/log.ts";
 import { type CommandContext, counted, openExisting } from "./_cli_common.ts";
+import { stringifyExact } from "./_exact_json.ts";
 import { mappingOf } from "./_internals.ts";
 import type { SearchIndex } from "./search_index.ts";
 
@@ -82,7 +83,7 @@ export async function inspect(args: readonly string[], context: CommandContext) 
     ? undefined
     : commonestTerms(index, field, text.prefix ?? "", limit);
   if (flags.json) {
-    context.print(JSON.stringify(terms ?? { ...index.stats(), schema: index.schema() }));
+    context.print(stringifyExact(terms ?? { ...index.stats(), schema: index.schema() }));
   } else if (terms === undefined) context.print(overview(index).join("\n"));
   else {context.print(
       table([["term", "documents"], ...terms.map(({ term, documents }) => [term, documents])]).join(

@@ -1,10 +1,12 @@
 /** The command `search`. */
 import { readArguments, readNumber, UsageError } from "../../_internal/command_line.ts";
 import { type CommandContext, counted, openExisting } from "./_cli_common.ts";
+import { parseExact, stringifyExact } from "./_exact_json.ts";
 import { mappingOf } from "./_internals.ts";
 import type { FacetResult } from "./facet.ts";
 import { parseQueryString } from "./query_string/parse_query_string.ts";
 import type { Explanation, Hit } from "./request.ts";
+import type { SearchDocument } from "./schema.ts";
 import type { SearchIndex } from "./search_index.ts";
 
 const PREVIEW_LENGTH = 160;
@@ -31,7 +33,7 @@ function hitLines({ id, score, document, highlights = {}, explanation }: Hit): s
     `${id}  (${score.toFixed(2)})${title}`,
     ...fragments.length > 0
       ? fragments
-      : [`    ${JSON.stringify(document).slice(0, PREVIEW_LENGTH)}`],
+      : [`    ${stringifyExact(document).slice(0, PREVIEW_LENGTH)}`],
     ...explanation ? explanationLines(explanation, "    ") : [],
   ];
 }
@@ -84,7 +86,7 @@ export async function search(args: readonly string[], context: CommandContext) {
     field: fieldFor(index, "sort", name.replace(/^-/, "")),
     descending: name.startsWith("-"),
   }));
-  const result = await index.search({
+  const found = await index.search({
     query: parseQueryString(words, index, {
       ...fields && { fields },
       operator: flags.any ? "or" : "and",
@@ -97,9 +99,15 @@ export async function search(args: readonly string[], context: CommandContext) {
     ),
     highlight: flags.json ? {} : { preTag: "[", postTag: "]", escapeHtml: false, fragments: 2 },
     explain: flags.explain,
+    documents: "text",
     signal: context.signal,
   });
-  if (flags.json) context.print(JSON.stringify(result));
+  const hits = found.hits.map(({ text, ...hit }) => ({
+    ...hit,
+    document: parseExact<SearchDocument>(text!),
+  }));
+  const result = { ...found, hits };
+  if (flags.json) context.print(stringifyExact(result));
   else {
     for (const line of result.hits.flatMap(hitLines)) context.print(line);
     for (const [name, facet] of Object.entries(result.facets)) {

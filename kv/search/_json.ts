@@ -1,5 +1,6 @@
-/** Checks for values that look like JSON to a loose test, and would lose their contents as JSON. */
+/** The values in a document, and checks for those that would lose their contents as JSON. */
 import { type CustomRule, describeValue } from "../../_internal/options.ts";
+import { isContainer } from "./_exact_json.ts";
 
 /** Tells plain objects and instances of a program's classes from `Map`, `Promise`, `Error` and the like. */
 export function isRecord(value: unknown): boolean {
@@ -39,4 +40,14 @@ export function findLoss(document: object): string | undefined {
     }
   }
   return undefined;
+}
+
+/** Lists the values at a path as text, in the order in which they were indexed. Keys may have dots. */
+export function textsAt(value: unknown, path: string): string[] {
+  if (Array.isArray(value)) return value.flatMap((item) => textsAt(item, path));
+  if (value === null || value === undefined) return [];
+  if (!isContainer(value)) return path === "" ? [String(value)] : [];
+  return Object.entries(value).flatMap(([key, inner]) =>
+    path === key || path.startsWith(`${key}.`) ? textsAt(inner, path.slice(key.length + 1)) : []
+  );
 }

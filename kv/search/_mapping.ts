@@ -1,6 +1,7 @@
 /** A schema in the form that the engine uses: a flat table of fields by their full names. It never changes. */
 import { checkOptions, either, integer, oneOf, type OptionRules } from "../../_internal/options.ts";
 import { dateParser } from "./_dates.ts";
+import { copyExact } from "./_exact_json.ts";
 import type { FieldInfo } from "./_field_info.ts";
 import { RECORD } from "./_json.ts";
 import { isNumeric, toIndexed } from "./_values.ts";
@@ -52,6 +53,7 @@ const FIELD_RULES: OptionRules<Field> = {
   ignoreAbove: integer(0),
   format: "string",
   nullValue: either("string", "number", "boolean"),
+  unsigned: "boolean",
   ignoreMalformed: "boolean",
   coerce: "boolean",
   copyTo: "strings",
@@ -76,6 +78,7 @@ const APPLIES_TO: Partial<Record<keyof Field, FieldType[]>> = {
   ignoreAbove: ["keyword"],
   format: ["date"],
   nullValue: ["keyword", ...SCALARS],
+  unsigned: ["long"],
   ignoreMalformed: SCALARS,
   coerce: NUMBERS,
   copyTo: LEAVES,
@@ -142,7 +145,7 @@ export function flatten(fields: Fields, prefix = "", isVariant = false): FieldEn
     if (isVariant && key.includes(".")) throw refusal(name, "a variant's name cannot have a dot");
     const { fields = {}, variants = {}, ...definition } = checkField(name, given, isVariant);
     return [
-      [name, JSON.parse(JSON.stringify(definition)), isVariant],
+      [name, copyExact(definition), isVariant],
       ...flatten(fields, `${name}.`),
       ...flatten(variants, `${name}.`, true),
     ];
@@ -277,7 +280,7 @@ export class Mapping {
 
   /** Returns a copy as a tree. */
   schema(): Schema {
-    const { entries, ...rest } = structuredClone(this.flat);
+    const { entries, ...rest } = copyExact(this.flat);
     const byParent = Map.groupBy(entries, ([name]) => parentOf(name));
     const inside = (parent: string): Fields =>
       Object.fromEntries((byParent.get(parent) ?? []).map(([name, definition]) => {

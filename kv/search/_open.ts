@@ -3,6 +3,7 @@ import { resolve } from "@std/path";
 import { RealFileSystem } from "../../_internal/disk/file_system.ts";
 import { type LogEntry, logEntry } from "../../_internal/log.ts";
 import type { OptionRules } from "../../_internal/options.ts";
+import { copyExact, stringifyExact } from "./_exact_json.ts";
 import { RECORD } from "./_json.ts";
 import {
   analyzerNames,
@@ -31,7 +32,7 @@ export const SCHEMA_RULES: OptionRules<Schema> = {
 };
 
 function isSame(a: unknown, b: unknown): boolean {
-  return JSON.stringify(a) === JSON.stringify(b);
+  return stringifyExact(a) === stringifyExact(b);
 }
 
 /** Joins two sets of analyzers. What terms on disk may depend on cannot change. */
@@ -70,7 +71,7 @@ function extendFlat(old: FlatSchema, schema: Schema, { maxFields }: SearchLimits
     ...dynamic !== undefined && { dynamic },
     ...meta !== undefined && { meta },
   };
-  return JSON.parse(JSON.stringify(flat));
+  return copyExact(flat);
 }
 
 async function mappingFor(flat: FlatSchema): Promise<Mapping> {

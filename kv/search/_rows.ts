@@ -1,6 +1,15 @@
 /** Takes a document apart into the values of each field, and finds the fields that the schema lacks. */
-import { describeValue } from "../../_internal/options.ts";
+import { callSafely } from "../../_internal/call_safely.ts";
 import { dateParser } from "./_dates.ts";
+import {
+  describeJson,
+  isContainer,
+  isIntegerText,
+  JsonNumber,
+  losesDigits,
+  parseExact,
+} from "./_exact_json.ts";
+import { isRounded, longBounds } from "./_longs.ts";
 import {
   type FieldEntry,
   flatten,
@@ -16,22 +25,34 @@ import type { Row } from "./storage/segment_buffer.ts";
 
 const DATE_START = /^\d{4}-\d\d-\d\d/;
 const MAX_ARRAY_DEPTH = 100;
+const MAX_LONG_LENGTH = "-9223372036854775808".length;
+/** Thrown to start again from a document with exact numbers, which few need and which is slower to parse. */
+const NEEDS_DIGITS = Symbol("needs digits");
 
 export interface RowOptions extends Pick<SearchIndexOptions, "dynamicField"> {
   readonly limits: SearchLimits;
 }
 
-function invalid(reason: string): SearchError {
-  return new SearchError("invalid_document", `Cannot index the document: ${reason}`);
+function invalid(reason: string, options?: ErrorOptions): SearchError {
+  return new SearchError("invalid_document", `Cannot index the document: ${reason}`, options);
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
+  return isContainer(value) && !Array.isArray(value);
 }
 
-function usualField(value: unknown): Field {
-  // A first price of 10 does not tell whether the next one is 9.99.
-  if (typeof value === "number") return { type: "double" };
+/** Tells whether a number, as it is written, is an integer that a `long` holds. */
+export function isLongText(digits: string): boolean {
+  const [least, most] = longBounds(false);
+  return digits.length <= MAX_LONG_LENGTH && isIntegerText(digits) && BigInt(digits) >= least &&
+    BigInt(digits) <= most;
+}
+
+function usualField(value: unknown, digits: string | undefined): Field {
+  // A first price of 10 does not tell whether the next one is 9.99, but a double would round an id.
+  if (digits !== undefined) {
+    return { type: isRounded(Number(digits)) && isLongText(digits) ? "long" : "double" };
+  }
   if (typeof value !== "string") return { type: typeof value === "boolean" ? "boolean" : "object" };
   if (DATE_START.test(value) && !Number.isNaN(dateParser()(value))) return { type: "date" };
   return { type: "text", variants: { keyword: { type: "keyword", ignoreAbove: 256 } } };
@@ -48,6 +69,8 @@ export class Rows {
   readonly #options: RowOptions | undefined;
   /** The rows of the enclosing nested objects, outermost first. */
   readonly #open: Row[] = [];
+  /** The document's text, for as long as its numbers may have been rewritten by parsing. */
+  #uncheckedText: string | undefined;
 
   constructor(text: string, mapping: Mapping, options?: RowOptions) {
     this.mapping = mapping;
@@ -58,8 +81,23 @@ export class Rows {
     } catch (error) {
       throw invalid(`it is not JSON (${(error as Error).message})`);
     }
-    if (!isObject(document)) throw invalid(`it is ${describeValue(document)}, not an object`);
-    this.#row(document, undefined, 1);
+    if (!isObject(document)) throw invalid(`it is ${describeJson(document)}, not an object`);
+    this.#uncheckedText = text;
+    try {
+      this.#row(document, undefined, 1);
+    } catch (error) {
+      if (error !== NEEDS_DIGITS) throw error;
+      this.rows.length = 0;
+      this.#open.length = 0;
+      this.#row(parseExact(text), undefined, 1);
+    }
+  }
+
+  /** To be called before the text of a number is used. */
+  #requireDigits(): void {
+    const text = this.#uncheckedText;
+    this.#uncheckedText = undefined;
+    if (text !== undefined && losesDigits(text)) throw NEEDS_DIGITS;
   }
 
   #refuse(error: SearchError): undefined {
@@ -106,7 +144,7 @@ export class Rows {
       if (field.definition.copyTo) this.#copy(field.definition.copyTo, value);
     } else if (value === null || field.definition.enabled === false) return;
     else if (!isObject(value)) {
-      this.#refuse(invalid(`"${name}" must be an object, not ${describeValue(value)}`));
+      this.#refuse(invalid(`"${name}" must be an object, not ${describeJson(value)}`));
     } else if (field.type === "nested") this.#row(value, field, depth + 1);
     else this.#object(value, field, depth + 1);
   }
@@ -132,9 +170,9 @@ export class Rows {
       );
     }
     if (value === null) return undefined;
-    const usual = usualField(value);
+    const definition = this.#choose(name, value, options);
     try {
-      const entries = flatten({ [name]: options.dynamicField?.(name, value, usual) ?? usual });
+      const entries = flatten({ [name]: definition });
       this.mapping = this.mapping.with(entries);
       this.added.push(...entries);
     } catch (error) {
@@ -150,6 +188,23 @@ export class Rows {
     return this.mapping.field(name);
   }
 
+  #choose(name: string, given: unknown, { dynamicField }: RowOptions): Field {
+    const isNumber = typeof given === "number" || given instanceof JsonNumber;
+    if (isNumber) this.#requireDigits();
+    const digits = isNumber ? String(given) : undefined;
+    const usual = usualField(given, digits);
+    try {
+      const chosen = dynamicField?.(name, isNumber ? Number(given) : given, usual, digits);
+      // A promise is refused as a definition, and its rejection must not end the process.
+      callSafely(() => chosen);
+      return chosen ?? usual;
+    } catch (cause) {
+      if (cause instanceof SearchError) throw invalid(cause.message, { cause });
+      // The message of a program's own error is not for the clients of a server.
+      throw invalid(`"dynamicField" failed for "${name}"`, { cause });
+    }
+  }
+
   #leaf(field: MappedField, given: unknown, row: Row): void {
     for (const variant of field.variants) this.#leaf(variant, given, row);
     const { nullValue, ignoreAbove = Infinity, ignoreMalformed, enabled } = field.definition;
@@ -157,17 +212,20 @@ export class Rows {
       field.type !== "date";
     const value = given === null || isBlank ? nullValue : given;
     if (value === undefined || enabled === false) return;
-    if (typeof value === "string" && value.length > ignoreAbove) return;
+    if (typeof value === "number" && (!isNumeric(field.type) || isRounded(value))) {
+      this.#requireDigits();
+    }
+    if (ignoreAbove < Infinity && !isContainer(value) && String(value).length > ignoreAbove) return;
     const indexed = toIndexed(field, value);
     if (indexed !== undefined) {
       const values = row.values.get(field.name);
       if (values === undefined) row.values.set(field.name, { layout: field, values: [indexed] });
       else values.values.push(indexed);
     } else if (!ignoreMalformed) {
-      const hint = field.type === "long" && Math.abs(Number(value)) >= 2 ** 53
-        ? ", which ends at 2^53; use keyword or double"
+      const hint = field.type === "long" && Math.abs(Number(value)) >= 2 ** 63
+        ? ", which has 64 bits; a keyword keeps all digits"
         : "";
-      const reason = `${describeValue(value)} does not fit "${field.name}" of type ${field.type}`;
+      const reason = `${describeJson(value)} does not fit "${field.name}" of type ${field.type}`;
       this.#refuse(invalid(reason + hint));
     }
   }

@@ -1,4 +1,5 @@
 /** One search, from its request to its result. */
+import { callSafely } from "../../_internal/call_safely.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import {
   checkOptions,
@@ -8,6 +9,7 @@ import {
   oneOf,
   type OptionRules,
 } from "../../_internal/options.ts";
+import { parseExact } from "./_exact_json.ts";
 import type { QueryLeaf } from "./_field_info.ts";
 import { RECORD } from "./_json.ts";
 import { INVALID_ARGUMENT } from "./_mapping.ts";
@@ -171,7 +173,7 @@ class Search<Document> {
       if (ranked.features) hit.features = ranked.features;
       if (highlight) {
         hit.highlights = highlight(
-          textsOf(context, this.#leaves, ranked, hit.document ?? JSON.parse(record.text)),
+          textsOf(context, this.#leaves, ranked, parseExact(record.text)),
         );
       }
       return hit;
@@ -196,6 +198,8 @@ class Search<Document> {
         ? rerank.score(ranked.score, own)
         : ranked.score;
       if (Number.isFinite(score)) return { ...ranked, score, ...features && { features: own } };
+      // If it is a promise, its rejection must not end the process.
+      callSafely(() => score);
       throw new SearchError(
         "invalid_argument",
         `Cannot search: "rerank" returned ${score}, not a number`,

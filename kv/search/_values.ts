@@ -1,14 +1,15 @@
 /** Values as fields index them: numbers for numbers, dates and booleans, and terms for the rest. */
 import { parseIp } from "../../_internal/net/parse_ip.ts";
 import { dateParser } from "./_dates.ts";
+import { isContainer, JsonNumber } from "./_exact_json.ts";
 import type { FieldInfo } from "./_field_info.ts";
+import { integersAround, isRounded, type Long, longBounds } from "./_longs.ts";
 import type { FieldType, FieldValue } from "./schema.ts";
 
-const INTEGER_LIMITS: Partial<Record<FieldType, number>> = {
-  long: 2 ** 53,
-  integer: 2 ** 31,
-  short: 2 ** 15,
-  byte: 2 ** 7,
+const INTEGER_BOUNDS: Partial<Record<FieldType, readonly [number, number]>> = {
+  integer: [-(2 ** 31), 2 ** 31 - 1],
+  short: [-(2 ** 15), 2 ** 15 - 1],
+  byte: [-(2 ** 7), 2 ** 7 - 1],
 };
 const DECIMAL = /^\s*[-+]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][-+]?\d+)?\s*$/;
 const BOOLEANS = new Map<unknown, number>([[true, 1], ["true", 1], [false, 0], ["false", 0], [
@@ -23,7 +24,7 @@ export type DateOptions = NonNullable<Parameters<DateParser>[1]> & { format?: st
 const dateParsers = new WeakMap<FieldInfo, DateParser>();
 
 export function isInteger(type: FieldType): boolean {
-  return type in INTEGER_LIMITS;
+  return type === "long" || type in INTEGER_BOUNDS;
 }
 
 /** Tells whether a field's column holds numbers, and not the ordinals of terms. */
@@ -33,7 +34,8 @@ export function isNumeric(type: FieldType): boolean {
 }
 
 /** Reads a value for a numeric field, without rounding it to an integer; NaN if it is not one. */
-export function toNumber(field: FieldInfo, value: unknown, dates?: DateOptions): number {
+export function toNumber(field: FieldInfo, given: unknown, dates?: DateOptions): number {
+  const value = given instanceof JsonNumber || typeof given === "bigint" ? Number(given) : given;
   if (field.type === "boolean") return BOOLEANS.get(value) ?? NaN;
   if (typeof value !== "number" && typeof value !== "string") return NaN;
   if (field.type === "date") {
@@ -46,6 +48,16 @@ export function toNumber(field: FieldInfo, value: unknown, dates?: DateOptions):
   return field.type === "float" ? Math.fround(number) : number;
 }
 
+/**
+ * Reads a value for a numeric field without the rounding of a double, given its {@linkcode toNumber}.
+ * Beyond 2^53 a `long` loses its fraction.
+ */
+export function toExact(field: FieldInfo, value: unknown, nearest: number): Long {
+  if (field.type !== "long" || !isRounded(nearest)) return nearest;
+  const [floor, ceiling] = integersAround(String(value));
+  return nearest < 0 ? ceiling : floor;
+}
+
 /** An address as 32 hexadecimal digits, which sort as addresses do. */
 export function ipTerm(address: bigint): string {
   return address.toString(16).padStart(32, "0");
@@ -53,7 +65,7 @@ export function ipTerm(address: bigint): string {
 
 /** Reads a value for a field with terms; undefined if it is not one. Text is not analyzed. */
 export function toTerm(field: FieldInfo, value: unknown): string | undefined {
-  if (typeof value === "object" || value === undefined) return undefined;
+  if (isContainer(value) || value === null || value === undefined) return undefined;
   if (field.type === "boolean") return BOOLEANS.get(value)?.toString();
   const text = String(value);
   if (field.type === "ip") {
@@ -65,18 +77,18 @@ export function toTerm(field: FieldInfo, value: unknown): string | undefined {
 }
 
 /** Reads a value of a document; undefined if it does not fit the field. */
-export function toIndexed(field: FieldInfo, value: unknown): string | number | undefined {
-  const { type, definition: { coerce = true } } = field;
+export function toIndexed(field: FieldInfo, value: unknown): string | Long | undefined {
+  const { type, definition: { coerce = true, unsigned } } = field;
   if (!isNumeric(type)) return toTerm(field, value);
   const number = toNumber(field, value);
   if (!Number.isFinite(number)) return undefined;
   if (type === "date" || type === "boolean") return number;
   if (!coerce && typeof value === "string") return undefined;
-  const limit = INTEGER_LIMITS[type];
-  if (limit === undefined) return number;
-  const whole = Math.trunc(number) + 0;
-  const fits = whole >= -limit && whole < limit && Number.isSafeInteger(whole);
-  return fits && (coerce || whole === number) ? whole : undefined;
+  if (!isInteger(type)) return number;
+  const whole = toExact(field, value, Math.trunc(number) + 0);
+  const [least, most] = INTEGER_BOUNDS[type] ?? longBounds(unsigned);
+  const fits = whole >= least && whole <= most;
+  return fits && (coerce || Number.isInteger(number)) ? whole : undefined;
 }
 
 function formatIp(term: string): string {
@@ -87,7 +99,8 @@ function formatIp(term: string): string {
 }
 
 /** Turns an indexed value into the one that results show. */
-export function fromIndexed({ type }: FieldInfo, value: string | number): FieldValue {
+export function fromIndexed({ type }: FieldInfo, value: string | Long): FieldValue {
+  if (typeof value === "bigint") return String(value);
   if (type === "boolean") return Number(value) === 1;
   return type === "ip" ? formatIp(value as string) : value;
 }

@@ -1,10 +1,19 @@
 /** Applies writes to a store: their conditions, their versions, and the fields that they add. */
 import { Buffer } from "node:buffer";
+import { callSafely } from "../../_internal/call_safely.ts";
 import { checkOptions, checkValue, either, integer, oneOf } from "../../_internal/options.ts";
+import {
+  JsonNumber,
+  parseDocument,
+  parseExact,
+  stringifyDocument,
+  withOldNumbers,
+} from "./_exact_json.ts";
 import { findLoss } from "./_json.ts";
 import { INVALID_ARGUMENT, type Mapping } from "./_mapping.ts";
 import { type RowOptions, Rows } from "./_rows.ts";
 import { SearchError } from "./errors.ts";
+import type { SearchDocument } from "./schema.ts";
 import { requireHeap } from "./storage/field_buffer.ts";
 import type { Store } from "./storage/store.ts";
 import type { DocumentRecord } from "./storage/stored.ts";
@@ -59,13 +68,17 @@ function checkId(id: string): void {
 export function idIn(document: unknown, field: string): unknown {
   let object = document;
   try {
-    if (typeof document === "string") object = JSON.parse(document);
+    if (typeof document === "string") object = parseDocument(document);
   } catch {
     return undefined;
   }
   const id = Object(object)[field] ?? undefined;
-  // Two larger numbers could have been rounded to the same id.
-  return typeof id === "number" && Math.abs(id) <= Number.MAX_SAFE_INTEGER ? String(id) : id;
+  if (id instanceof JsonNumber) return id.source;
+  if (typeof id !== "number") return id;
+  // Two larger numbers could have been rounded to the same id, unless these very digits were written.
+  const isExact = Math.abs(id) <= Number.MAX_SAFE_INTEGER ||
+    typeof document === "string" && typeof parseExact<SearchDocument>(document)[field] === "number";
+  return isExact ? String(id) : id;
 }
 
 function textOf(document: unknown, maxBytes: number): string {
@@ -73,7 +86,7 @@ function textOf(document: unknown, maxBytes: number): string {
     new SearchError("invalid_document", `Cannot index the document: ${reason}`);
   let text: string;
   try {
-    text = typeof document === "string" ? document : JSON.stringify(document) ?? "null";
+    text = typeof document === "string" ? document : stringifyDocument(document) ?? "null";
   } catch (error) {
     throw refusal((error as Error).message);
   }
@@ -109,10 +122,12 @@ export class Writer {
     const current = operation.id === undefined ? undefined : store.get(id, kind === "update");
     const version = this.#nextVersion(id, current, operation);
     const document = operation.type === "update"
-      ? operation.change(current && JSON.parse(current.text))
+      ? operation.change(current && parseDocument(current.text), current?.text)
       : operation.type === "put"
       ? operation.document
       : null;
+    // A promise is refused as a document, and its rejection must not end the process.
+    if (kind === "update") callSafely(() => document);
     if (document === undefined || document === null && current === undefined && kind === "update") {
       if (current === undefined) return { id, result: "not_found", version: 0, sequence: -1 };
       return { id, result: "unchanged", version: current.version, sequence: current.sequence };
@@ -124,7 +139,10 @@ export class Writer {
       this.#tombstones.set(id, version);
       return { id, result: current ? "deleted" : "not_found", version, sequence };
     }
-    const text = textOf(document, this.#options.limits.maxDocumentBytes);
+    let text = textOf(document, this.#options.limits.maxDocumentBytes);
+    if (kind === "update" && current && typeof document !== "string") {
+      text = withOldNumbers(text, current.text);
+    }
     store.requireMemory();
     if (text.length > LARGE_DOCUMENT_LENGTH) requireHeap(2 * text.length);
     const { rows, added, mapping } = new Rows(text, this.mapping, this.#options);

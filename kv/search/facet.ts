@@ -1,7 +1,7 @@
 /** Facets: counts and statistics over all documents that a search matches. */
 import type { Query } from "./query.ts";
 import type { Hit, Sort } from "./request.ts";
-import type { FieldValue } from "./schema.ts";
+import type { FieldValue, QueryValue } from "./schema.ts";
 
 /** Facets by names of your choice. */
 export type Facets = Record<string, Facet>;
@@ -17,7 +17,7 @@ export interface FieldFacet {
   /** The field. */
   field: string;
   /** The value of documents that have none. */
-  missing?: FieldValue;
+  missing?: QueryValue;
 }
 
 /** A bucket for each of the most frequent values. The counts are exact. */
@@ -34,9 +34,9 @@ export interface TermsFacet extends BucketFacet, FieldFacet {
    */
   order?: { by: "count" | "key" | string[]; descending?: boolean }[];
   /** The values to keep: a list, or a regular expression in Lucene's syntax. */
-  include?: FieldValue[] | string;
+  include?: QueryValue[] | string;
   /** The values to leave out, likewise. */
-  exclude?: FieldValue[] | string;
+  exclude?: QueryValue[] | string;
 }
 
 /** A bucket for each range of numbers, dates or addresses, in the given order. `to` is exclusive. */

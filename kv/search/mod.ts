@@ -87,6 +87,7 @@ export type {
   Fields,
   FieldType,
   FieldValue,
+  QueryValue,
   Schema,
   SearchDocument,
   Similarity,

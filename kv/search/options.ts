@@ -63,8 +63,11 @@ export interface SearchIndexOptions extends Schema {
   refreshIntervalMs?: number;
   /** False acknowledges writes without fsync: they survive the end of the process, but not a power cut. Default true. */
   sync?: boolean;
-  /** Chooses the definition of a field that the schema lacks, given its first value and the usual choice. */
-  dynamicField?: (path: string, value: unknown, usual: Field) => Field;
+  /**
+   * Chooses the definition of a field that the schema lacks, given its first value and the usual choice.
+   * For a number, `digits` is its text in the document, such as `"10.0"`. If it throws, the document is refused.
+   */
+  dynamicField?: (path: string, value: unknown, usual: Field, digits?: string) => Field;
   /** Rebuild damaged segments from their stored documents, and drop what cannot be read. Default false. */
   repair?: boolean;
   /** Bounds on sizes, counts and times. */

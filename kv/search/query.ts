@@ -1,5 +1,5 @@
 /** The queries of the search engine, as plain JSON. They match and score as Lucene's do. */
-import type { FieldValue } from "./schema.ts";
+import type { QueryValue } from "./schema.ts";
 
 /** The part that all queries share. */
 export interface BoostedQuery {
@@ -24,7 +24,7 @@ export interface MatchQuery extends BoostedQuery, FuzzyOptions {
   /** The kind of query. */
   type: "match";
   /** The text. */
-  text: FieldValue;
+  text: QueryValue;
   /** Names or patterns, each with an optional boost: `["title^3", "body.*"]`. Default: all fields. */
   fields?: string[];
   /**
@@ -73,7 +73,7 @@ export interface TermQuery extends BoostedQuery {
   /** The field; `_id` is the document's id. */
   field: string;
   /** The value. */
-  value: FieldValue;
+  value: QueryValue;
   /** Ignore the case of ASCII letters, with a constant score. Default false. */
   caseInsensitive?: boolean;
 }
@@ -85,7 +85,7 @@ export interface TermsQuery extends BoostedQuery {
   /** The field; `_id` is the document's id. */
   field: string;
   /** The values. */
-  values: FieldValue[];
+  values: QueryValue[];
 }
 
 /** Finds terms by a pattern, with a constant score. Matching takes linear time. */
@@ -117,13 +117,13 @@ export interface RangeQuery extends BoostedQuery {
   /** The field. */
   field: string;
   /** Greater than. */
-  gt?: FieldValue;
+  gt?: QueryValue;
   /** At least. */
-  gte?: FieldValue;
+  gte?: QueryValue;
   /** Less than. */
-  lt?: FieldValue;
+  lt?: QueryValue;
   /** At most. */
-  lte?: FieldValue;
+  lte?: QueryValue;
   /** The format of dates, in place of the field's. */
   format?: string;
   /** The time zone of dates that name none. Default UTC. */

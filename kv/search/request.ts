@@ -1,7 +1,7 @@
 /** A search and its result. */
 import type { FacetResult, Facets } from "./facet.ts";
 import type { Query } from "./query.ts";
-import type { FieldValue, SearchDocument } from "./schema.ts";
+import type { FieldValue, QueryValue, SearchDocument } from "./schema.ts";
 import type { HighlightOptions } from "./text/highlight_options.ts";
 
 /** One criterion of an order. */
@@ -11,7 +11,7 @@ export interface Sort {
   /** Default: true for `_score`, otherwise false. */
   descending?: boolean;
   /** The place of documents without a value, or a value for them. Default `"last"`. With it, the index may lack the field. */
-  missing?: "first" | "last" | { value: FieldValue };
+  missing?: "first" | "last" | { value: QueryValue };
   /** The one of several values that counts. Default: `min` ascending, `max` descending. */
   mode?: "min" | "max" | "sum" | "avg" | "median";
 }
@@ -41,7 +41,7 @@ export interface SearchRequest {
   /** Default: by score. Ties are in the order of writing. */
   sort?: Sort[];
   /** Continues behind a hit: its `cursor`. Without the cursor's last item, all hits that tie with it are passed over. */
-  after?: (FieldValue | null)[];
+  after?: (QueryValue | null)[];
   /** Count the matches exactly up to this number. Lower is faster. Default 1,000. */
   countUpTo?: number;
   /** Facets of all matches. */
@@ -85,7 +85,10 @@ export interface StoredDocument<Document = SearchDocument> {
   version: number;
   /** The number of its write among all writes to the index, from 0. */
   sequence: number;
-  /** The document, unless `documents` asked for something else. */
+  /**
+   * The document, unless `documents` asked for something else. An integer that a number would round is
+   * a `JsonNumber` of `parser/json`.
+   */
   document: Document;
   /** The document's JSON as it was written, if `documents` asked for it. */
   text?: string;

@@ -1,15 +1,22 @@
 /** The description of an index's fields. */
+import type { JsonNumber } from "../../parser/json/mod.ts";
 import type { AnalysisSettings } from "./analysis/analyzer.ts";
 
 /** A document: any JSON object. Each field may hold one value or an array of them. */
 export type SearchDocument = Record<string, unknown>;
 
-/** A single value of a field. A date is a string or epoch milliseconds. */
+/**
+ * A single value of a field. A date is a string or epoch milliseconds. Results show a `long` beyond
+ * 2^53 as a string of its digits.
+ */
 export type FieldValue = string | number | boolean;
+
+/** A value in a request. An integer beyond 2^53 keeps its digits as a string, a bigint or a `JsonNumber`. */
+export type QueryValue = FieldValue | bigint | JsonNumber;
 
 /**
  * The type of a field. `text` is split into words, and `keyword` is matched whole. A `long` holds
- * safe integers. The objects of a `nested` array are matched one by one, where `object` mixes their values.
+ * 64-bit integers. The objects of a `nested` array are matched one by one, where `object` mixes their values.
  */
 export type FieldType =
   | "text"
@@ -60,6 +67,8 @@ export interface Field {
   format?: string;
   /** The value that is indexed in place of `null`. */
   nullValue?: FieldValue;
+  /** For `long`: take 0 to 2^64 - 1, in place of -2^63 to 2^63 - 1. Default false. */
+  unsigned?: boolean;
   /** Leave out a value that does not fit, instead of refusing the document. Default false. */
   ignoreMalformed?: boolean;
   /** For numbers: false refuses `"5"`, and fractions in integer fields. Default true. */
@@ -87,7 +96,7 @@ export interface Schema {
   fields?: Fields;
   /**
    * Default true: a new string becomes `text` with the variant `keyword`, or a `date` if it is one in
-   * ISO 8601; a new number becomes `double`.
+   * ISO 8601; a new number becomes `double`, or `long` if it is an integer that needs up to 64 bits.
    */
   dynamic?: Dynamic;
   /** Analyzers and normalizers of your own. */

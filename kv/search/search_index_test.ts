@@ -128,7 +128,7 @@ Deno.test("a document that is refused leaves the earlier one in place", async ()
     const [document, reason] of [
       [{ text: "lost", key: "é".repeat(16_384) }, "more than 32766 bytes"],
       [{ n: 128 }, "128 does not fit"],
-      ['{"big":9007199254740993}', "ends at 2^53"],
+      ['{"big":9223372036854775808}', "has 64 bits"],
       [{ o: 1 }, "must be an object"],
       [{ key: { a: 1 } }, "does not fit"],
       [{ ip: "1.2.3" }, "does not fit"],

@@ -18,11 +18,14 @@ export type WriteOperation<Document = SearchDocument> =
     /** Stores an object, or JSON text exactly as it is. Without an id, one is generated. */
     | { type: "put"; id?: string; document: Document | string }
     | { type: "delete"; id: string }
-    /** Stores what `change` returns for the current document. Null deletes it, and undefined leaves it. */
+    /**
+     * Stores what `change` returns for the current document, which it also gets as JSON text. Null
+     * deletes it, and undefined leaves it. Numbers that do not change stay as they were written.
+     */
     | {
       type: "update";
       id: string;
-      change(current: Document | undefined): Document | string | null | undefined;
+      change(current: Document | undefined, text?: string): Document | string | null | undefined;
     }
   );
 

@@ -2,6 +2,7 @@
 import { didYouMean } from "../../../_internal/did_you_mean.ts";
 import { describeValue } from "../../../_internal/options.ts";
 import type { Re2 } from "../../../parser/regexp/mod.ts";
+import { isIntegerText, JsonNumber } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
 
 /** Reads parameters, and remembers which were asked for, so that the others can be refused. */
@@ -52,7 +53,8 @@ export class Parameters {
 
   integer(name: string, fallback: number, least = 0, most = 0x7fffffff): number {
     const given = this.value(name) ?? fallback;
-    const value = typeof given === "string" && /^-?\d+$/.test(given) ? Number(given) : given;
+    const isText = given instanceof JsonNumber || typeof given === "string" && isIntegerText(given);
+    const value = isText ? Number(given) : given;
     if (typeof value !== "number" || !Number.isInteger(value) || value < least || value > most) {
       throw this.#mismatch(name, `an integer from ${least} to ${most}`);
     }

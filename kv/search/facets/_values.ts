@@ -1,20 +1,23 @@
 /** Reads one field's values for sets of documents, by column. */
+import { JsonNumber } from "../_exact_json.ts";
+import { compareLongs, joinLong, type Long, remainderOf } from "../_longs.ts";
 import type { MappedField } from "../_mapping.ts";
 import { fromIndexed, isNumeric } from "../_values.ts";
 import type { FieldFacet } from "../facet.ts";
 import { invalidQuery } from "../query/_check.ts";
 import type { QueryContext } from "../query/context.ts";
 import { columnField, columnOf } from "../query/top_hits.ts";
-import { numberOf, termOf } from "../query/value_plans.ts";
-import type { FieldValue } from "../schema.ts";
+import { exactOf, termOf } from "../query/value_plans.ts";
+import type { FieldValue, QueryValue } from "../schema.ts";
 import { IntList } from "../storage/_packing.ts";
 import { compareTerms } from "../storage/dictionary.ts";
+import { LongColumn } from "../storage/long_column.ts";
 import type { Segment } from "../storage/segment.ts";
 
 /** For each segment, some of its documents in ascending order. */
 export type Documents = readonly Int32Array[];
 /** A value as it is indexed. */
-export type Key = string | number;
+export type Key = string | Long;
 /** Maps a value to that of its bucket. It must not fall as values rise. */
 export type Rounding = (value: number) => number;
 
@@ -23,7 +26,7 @@ export function countDocuments(documents: Documents): number {
 }
 
 export function compareKeys(a: Key, b: Key): number {
-  return typeof a === "string" ? compareTerms(a, b as string) : a - (b as number);
+  return typeof a === "string" ? compareTerms(a, b as string) : compareLongs(a, b as Long);
 }
 
 /** Different numbers in ascending order, and how often each occurs. */
@@ -62,6 +65,19 @@ function tally(numbers: Float64Array): Tally {
   return { values: numbers.subarray(0, size), counts };
 }
 
+/** Leaves room for the remainders on both sides of a double. */
+const RANK_STEP = 4_096;
+
+function rankOf(sorted: Float64Array, value: number): number {
+  let low = 0;
+  for (let high = sorted.length - 1; low < high;) {
+    const middle = low + high >>> 1;
+    if (sorted[middle]! < value) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
+
 /** In a segment a term is its ordinal. This is the one of a `missing` value that the segment lacks. */
 function placeOf(segment: Segment, field: string, term: string): number {
   const dictionary = segment.dictionary(field);
@@ -92,22 +108,23 @@ export class FieldValues {
     }
   }
 
-  keyOf(value: FieldValue): Key {
+  keyOf(value: QueryValue): Key {
     const { field } = this;
     if (field === undefined) return this.hasTerms ? String(value) : Number(value);
     if (this.hasTerms) return termOf(field, value);
-    const isDate = field.type === "date" && typeof value === "number";
-    return isDate ? value : numberOf(field, value, { nowMs: this.#context.nowMs });
+    const isNumber = typeof value === "number" || value instanceof JsonNumber;
+    if (field.type === "date" && isNumber) return Number(value);
+    return exactOf(field, value, { nowMs: this.#context.nowMs });
   }
 
   shown(key: Key): FieldValue {
-    return this.field ? fromIndexed(this.field, key) : key;
+    return this.field ? fromIndexed(this.field, key) : key as FieldValue;
   }
 
   /** The number that stands for a key in a segment. */
   numberIn(index: number, key: Key): number {
-    return typeof key === "number"
-      ? key
+    return typeof key !== "string"
+      ? Number(key)
       : placeOf(this.#context.view.segments[index]!.segment, this.#name, key);
   }
 
@@ -156,14 +173,13 @@ export class FieldValues {
   ): void {
     const sources = [documents, others].flatMap((sets, isOther) =>
       sets.flatMap((docs, index) => {
-        const own = tally(this.read(index, docs, round ?? (this.hasTerms ? undefined : same)));
+        const own = this.#tally(index, docs, round);
         if (own.values.length === 0) return [];
         return [{
           ...own,
-          index,
           weight: 1 - isOther,
           at: 0,
-          key: this.#keyAt(index, own.values[0]),
+          key: own.keyOf(own.values[0]!) as Key | undefined,
         }];
       })
     );
@@ -177,35 +193,81 @@ export class FieldValues {
       for (const source of sources) {
         if (source.key !== least) continue;
         count += source.weight * source.counts[source.at]!;
-        source.key = this.#keyAt(source.index, source.values[++source.at]);
+        const next = source.values[++source.at];
+        source.key = next === undefined ? undefined : source.keyOf(next);
       }
       this.#context.poll();
       visit(least, count);
     }
   }
 
-  #keyAt(index: number, value: number | undefined): Key | undefined {
-    if (!this.hasTerms || value === undefined) return value;
-    if (!Number.isInteger(value)) return this.#missing;
+  #tally(index: number, docs: Int32Array, round?: Rounding): Tally & { keyOf(value: number): Key } {
+    const longs = round ? undefined : this.#longs(index, docs);
+    if (longs === undefined) {
+      const numbers = this.read(index, docs, round ?? (this.hasTerms ? undefined : same));
+      return { ...tally(numbers), keyOf: (value) => this.#keyAt(index, value) };
+    }
+    // Each value becomes a safe integer in the same order: the rank of its double, and its remainder.
+    const all = this.read(index, docs);
+    const codes = new Float64Array(all.length);
+    const nearest = tally(all).values;
+    let size = 0;
+    for (const [, value] of longs) {
+      codes[size++] = rankOf(nearest, Number(value)) * RANK_STEP + remainderOf(value);
+    }
+    const keyOf = (code: number): Key => {
+      const rank = Math.abs(Math.round(code / RANK_STEP));
+      return joinLong(nearest[rank]!, code - rank * RANK_STEP);
+    };
+    return { ...tally(codes.subarray(0, size)), keyOf };
+  }
+
+  /** Lists each document's different values, unless doubles hold them all. */
+  #longs(index: number, docs: Int32Array): Iterable<[doc: number, value: Long]> | undefined {
+    const { segment } = this.#context.view.segments[index]!;
+    const exact = LongColumn.of(segment, this.#name);
+    const missing = this.#missing === undefined ? [] : [this.#missing as Long];
+    if (exact === undefined && typeof missing[0] !== "bigint") return undefined;
+    const column = segment.column(this.#name);
+    return (function* () {
+      for (const doc of docs) {
+        const count = column?.seek(doc) ?? 0;
+        const values = count === 0
+          ? missing
+          : exact?.valuesOf(doc) ?? column!.values.subarray(column!.start, column!.start + count);
+        for (let i = 0; i < values.length; i++) {
+          if (i === 0 || values[i] !== values[i - 1]) yield [doc, values[i]!];
+        }
+      }
+    })();
+  }
+
+  #keyAt(index: number, value: number): Key {
+    if (!this.hasTerms) return value;
+    if (!Number.isInteger(value)) return this.#missing!;
     return this.#context.view.segments[index]!.segment.dictionary(this.#name)!.term(value);
   }
 
   /** Returns the documents that have each of some values. */
-  partition(documents: Documents, keys: readonly Key[], round: Rounding = same): Documents[] {
+  partition(documents: Documents, keys: readonly Key[], round?: Rounding): Documents[] {
     const bySegment = documents.map((docs, index) => {
-      const lists = new Map<number, number[]>();
+      const lists = new Map<Key, number[]>();
+      const longs = round ? undefined : this.#longs(index, docs);
       const wanted = keys.map((key) => {
         const number = docs.length === 0 ? NaN : this.numberIn(index, key);
         const list: number[] = [];
         if (!this.hasTerms || Number.isInteger(number) || key === this.#missing) {
-          lists.set(number, list);
+          lists.set(typeof key === "bigint" ? key : number, list);
         }
         return list;
       });
-      const owners = new IntList(docs.length);
-      this.read(index, docs, round, owners).forEach((value, i) =>
-        lists.get(value)?.push(owners.values[i]!)
-      );
+      if (longs === undefined) {
+        const owners = new IntList(docs.length);
+        this.read(index, docs, round ?? same, owners).forEach((value, i) =>
+          lists.get(value)?.push(owners.values[i]!)
+        );
+      }
+      for (const [doc, value] of longs ?? []) lists.get(value)?.push(doc);
       return wanted.map((list) => list.length === 0 ? NO_DOCS : new Int32Array(list));
     });
     return keys.map((_, i) => bySegment.map((lists) => lists[i]!));

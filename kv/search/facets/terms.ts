@@ -1,9 +1,10 @@
 /** The facet of the most frequent values. It keeps only as many candidates as it returns. */
 import { checkOptions, either, oneOf } from "../../../_internal/options.ts";
+import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import type { FacetResult, TermsFacet } from "../facet.ts";
 import { INVALID_QUERY, invalidQuery } from "../query/_check.ts";
 import { compilePattern } from "../query/_pattern.ts";
-import type { FieldValue } from "../schema.ts";
+import type { QueryValue } from "../schema.ts";
 import { bucket, type FacetScope, type Runner } from "./_runner.ts";
 import { compareKeys, FieldValues, type Key } from "./_values.ts";
 
@@ -49,7 +50,7 @@ function comparison(
 function membership(
   scope: FacetScope,
   values: FieldValues,
-  given: FieldValue[] | string,
+  given: QueryValue[] | string,
 ): (key: Key) => boolean {
   if (typeof given !== "string") {
     const keys = new Set(given.map((value) => values.keyOf(value)));
@@ -85,6 +86,7 @@ export function termsFacet(scope: FacetScope, facet: TermsFacet): Runner {
       if (isIncluded?.(key) === false || isExcluded?.(key)) return;
       if (count < minCount) return;
       total += count;
+      if (typeof key === "string") requireRoom(CHARACTER_BYTES * key.length);
       const length = candidates.push({ key, count });
       if (needsAll || length <= size) scope.countBuckets(1);
       if (!needsAll && length > 2 * size + SPARE_CANDIDATES) cut();

@@ -3,9 +3,10 @@
  * results of all shards together, so that one shard is just the smallest case of merging.
  */
 import { dateParser, datePrinter } from "../_dates.ts";
+import { JsonNumber } from "../_exact_json.ts";
 import type { Facet, FacetResult, Facets, FieldFacet } from "../facet.ts";
 import type { Query } from "../query.ts";
-import type { FieldValue } from "../schema.ts";
+import type { FieldValue, QueryValue } from "../schema.ts";
 import { Failure, illegal, unsupported } from "./_failure.ts";
 import { type FieldFacts, type ShardContext, type ShardFacts, useColumn } from "./_hits.ts";
 import { dictionary, isObject, type Json, own, type Reader } from "./_reader.ts";
@@ -125,6 +126,7 @@ export function valueAt(bucket: Json, path: string): number | null {
   }
   if (isObject(value)) value = "value" in value ? value.value : value.doc_count;
   if (value === "NaN") return null;
+  if (value instanceof JsonNumber) return Number(value);
   if (typeof value === "number" || value === null) return value;
   throw illegal(`No aggregation with a single number found for the path [${path}]`);
 }
@@ -140,7 +142,7 @@ export function javaDouble(value: number): string {
 export class Source {
   readonly field: string;
   readonly timeZone: string | undefined;
-  readonly #missing: FieldValue | undefined;
+  readonly #missing: QueryValue | undefined;
   readonly #format: string | undefined;
 
   constructor(reader: Reader) {
@@ -167,8 +169,8 @@ export class Source {
     return context.fields[this.field]?.type;
   }
 
-  parseDate(value: FieldValue, context: Pick<RenderContext, "fields" | "nowMs">): number {
-    if (typeof value === "number") return value;
+  parseDate(value: QueryValue, context: Pick<RenderContext, "fields" | "nowMs">): number {
+    if (typeof value === "number" || value instanceof JsonNumber) return Number(value);
     const format = this.#format ?? context.fields[this.field]?.format;
     const ms = dateParser(format)(`${value}`, { timeZone: this.timeZone, nowMs: context.nowMs });
     if (!Number.isNaN(ms)) return ms;

@@ -1,5 +1,6 @@
 /** `_bulk`, which is carried out in batches while its body arrives. */
 import { concat } from "@std/bytes";
+import { stringifyExact } from "../_exact_json.ts";
 import { type Call, type Context, decodeJson, type Endpoint, Reply } from "./_call.ts";
 import { sourceParameter } from "./_documents.ts";
 import { Failure, illegal, invalidRequest, toFailure, unsupported } from "./_failure.ts";
@@ -99,7 +100,7 @@ class Bulk {
       const item = describe(action);
       if (item.error) this.#hasErrors = true;
       else this.#written.add(action.index);
-      return `{"${action.name}":${JSON.stringify(item)}}`;
+      return `{"${action.name}":${stringifyExact(item)}}`;
     });
     const part = encoder.encode((this.done > 0 ? "," : "") + items);
     this.done += actions.length;

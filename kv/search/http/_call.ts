@@ -4,6 +4,7 @@ import { pipeline, Readable } from "node:stream";
 import { createUnzip } from "node:zlib";
 import { heapGuard } from "../../../_internal/memory.ts";
 import type { Clock } from "../../../_internal/time.ts";
+import { stringifyExact } from "../_exact_json.ts";
 import type { Catalog } from "./_catalog.ts";
 import type { Cluster } from "./_cluster.ts";
 import { Failure, illegal, messageOf, overLimit, unsupported } from "./_failure.ts";
@@ -29,7 +30,7 @@ export class Reply {
   ) {}
 
   static of(json: unknown, status: number): Reply {
-    return new Reply(JSON.stringify(json), status);
+    return new Reply(stringifyExact(json), status);
   }
 }
 

@@ -2,6 +2,7 @@
 import { type Log, logEntry } from "../../../_internal/log.ts";
 import { Mutex } from "../../../_internal/sync/mutex.ts";
 import type { Clock } from "../../../_internal/time.ts";
+import { stringifyExact } from "../_exact_json.ts";
 import { mappingOf } from "../_internals.ts";
 import { DEFAULT_SEARCH_LIMITS, type SearchLimits } from "../options.ts";
 import { defined } from "../query_string/_leaves.ts";
@@ -29,8 +30,6 @@ export interface Entry {
   tuning: Tuning;
   limits: SearchLimits;
   dynamicField: ReadMappings["dynamicField"];
-  /** The JSON of the document that is being indexed. */
-  writing?: string | undefined;
 }
 
 /** A change that every server makes. Each can be repeated. */
@@ -120,7 +119,7 @@ export class Catalog {
 
   /** Loads the analyzers of dynamic templates, which a write cannot wait for. */
   async #loadAnalyzers(index: SearchIndex, { dynamic_templates: templates = [] }: Json) {
-    const named = JSON.stringify(templates).matchAll(/"(?:search_)?analyzer":"(\w+)"/g);
+    const named = stringifyExact(templates).matchAll(/"(?:search_)?analyzer":"(\w+)"/g);
     await mappingOf(index).analysis.load([...named].map(([, name]) => name!));
   }
 
@@ -130,12 +129,8 @@ export class Catalog {
       ...schema,
       refreshIntervalMs: tuned.tuning.refreshIntervalMs,
       limits: tuned.limits,
-      dynamicField: (path, value, usual) =>
-        entry.dynamicField(
-          path,
-          typeof value === "number" ? numberField(value) : usual,
-          entry.writing,
-        ),
+      dynamicField: (path, _value, usual, digits) =>
+        entry.dynamicField(path, digits === undefined ? usual : numberField(digits)),
       sync,
       log,
       clock,
@@ -231,7 +226,7 @@ export class Catalog {
 
   async #create({ name, info, mappings, mayExist }: Change & { type: "create" }): Promise<void> {
     const { limits, log, clock } = this.#options;
-    const definition = JSON.stringify([info.settings, mappings]);
+    const definition = stringifyExact([info.settings, mappings]);
     checkIndexName(name);
     if (this.#entries.has(name)) {
       if (mayExist || this.#hidden.get(name) === definition) return;

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import { type Clock, timeoutSignal } from "../../../_internal/time.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
+import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { parseHttpUrl } from "./_access.ts";
 import type { Change } from "./_catalog.ts";
 import { Failure, type FailureJson, illegal, messageOf, toFailure } from "./_failure.ts";
@@ -118,14 +119,14 @@ export class Cluster {
       using response = await this.#client.request(url, {
         method: "POST",
         headers: { "content-type": "application/json", ...secret && { authorization: secret } },
-        body: JSON.stringify({ argument }),
+        body: stringifyExact({ argument }),
         signal: signal ? AbortSignal.any([signal, timeout.signal]) : timeout.signal,
       });
       const text = decoder.decode(await response.bytes());
       if (response.status !== 200) {
         throw new Error(`status ${response.status}: ${text.slice(0, 300)}`);
       }
-      reply = JSON.parse(text);
+      reply = parseExact(text);
     } catch (error) {
       this.failures++;
       const reason = timeout.signal.aborted ? "no response in time" : messageOf(error);

@@ -1,7 +1,7 @@
 /** The `composite` aggregation: pages of all combinations of some fields' values, from facets inside facets. */
 import type { Facet, HistogramFacet } from "../facet.ts";
 import { defined } from "../query_string/_leaves.ts";
-import type { FieldValue } from "../schema.ts";
+import type { QueryValue } from "../schema.ts";
 import {
   type AggregationReader,
   ALL_VALUES,
@@ -17,7 +17,7 @@ import {
   Source,
 } from "./_aggregation.ts";
 import { unsupported } from "./_failure.ts";
-import { compareValues } from "./_hits.ts";
+import { compareValues, jsonValue } from "./_hits.ts";
 import { readDateInterval } from "./_range_aggregations.ts";
 import { dictionary, type Json, readAll, Reader } from "./_reader.ts";
 
@@ -69,18 +69,23 @@ export const readComposite: AggregationReader = (reader, level) => {
   /** `isOnEdge` tells that the keys so far are those of `after`. */
   function* walk(
     parts: Part[],
-    keys: [string, FieldValue][],
+    keys: [string, QueryValue][],
     isOnEdge: boolean,
     context: RenderContext,
   ): Generator<Json> {
     const { name, source, sign, hasFormat } = sources[keys.length]!, type = source.type(context);
     const given = after?.[keys.length], isLast = keys.length + 1 === sources.length;
-    const edge = isOnEdge && type === "date" ? source.parseDate(given!, context) : given;
-    const compare = (one: FieldValue, other: FieldValue) => sign * compareValues(one, other, type);
+    const isText = type === "keyword" || type === "text";
+    const edge = isOnEdge && type === "date"
+      ? source.parseDate(given!, context)
+      : isText
+      ? `${given}`
+      : given;
+    const compare = (one: QueryValue, other: QueryValue) => sign * compareValues(one, other, type);
     for (const [value, shares] of [...byKey(parts)].sort(([one], [other]) => compare(one, other))) {
       const side = isOnEdge ? compare(value, edge!) : 1;
       if (side < 0 || (side === 0 && isLast)) continue;
-      const shown = hasFormat ? source.datePrinter(context)(Number(value)) : value;
+      const shown = hasFormat ? source.datePrinter(context)(Number(value)) : jsonValue(value, type);
       const longer: typeof keys = [...keys, [name, shown]];
       if (isLast) yield { key: dictionary(longer), ...renderBucket(level, shares, context) };
       else yield* walk(innerParts(shares, 0), longer, side === 0, context);

@@ -14,6 +14,7 @@ import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
 import { absolutePath, syncFolder } from "../../../_internal/platform.ts";
+import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
 import type { Json } from "./_reader.ts";
 import type { Settings } from "./_settings.ts";
@@ -104,7 +105,7 @@ export class DataFolder {
     if (!fs.existsSync(path)) this.write(emptyState(node));
     let state: ServerState;
     try {
-      state = JSON.parse(fs.readFileSync(path, "utf8"));
+      state = parseExact(fs.readFileSync(path, "utf8"));
     } catch (error) {
       throw error instanceof SyntaxError ? this.#error("corrupt", `${STATE} is not JSON`) : error;
     }
@@ -125,7 +126,7 @@ export class DataFolder {
   }
 
   write(state: ServerState): void {
-    replaceContents(join(this.#path, STATE), JSON.stringify(state));
+    replaceContents(join(this.#path, STATE), stringifyExact(state));
   }
 
   remove(index: string): void {

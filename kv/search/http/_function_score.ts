@@ -2,7 +2,7 @@
 import type { FunctionQuery, Query, ScoreFunction } from "../query.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { QueryContext } from "./_query_context.ts";
-import { durationMs, readAll, type Reader } from "./_reader.ts";
+import { durationMs, plainValue, readAll, type Reader } from "./_reader.ts";
 
 type Decay = NonNullable<ScoreFunction["decay"]>;
 
@@ -28,11 +28,12 @@ function readDecay(reader: Reader, shape: Decay["shape"], { mapping }: QueryCont
       if (!isDate || typeof options.json[name] !== "string") return options.number(name);
       return durationMs(options.string(name)!, name);
     };
+    const origin = options.value("origin");
     return defined<Decay>({
       field,
       shape,
       origin: isDate
-        ? options.value("origin") as string | number | undefined
+        ? origin === undefined ? undefined : plainValue(origin) as string | number
         : options.number("origin") ?? options.missing("origin"),
       scale: distance("scale") ?? options.missing("scale"),
       offset: distance("offset"),

@@ -1,19 +1,22 @@
 /** The order of hits and their JSON. */
 import { parseIp } from "../../../_internal/net/parse_ip.ts";
 import { dateParser, datePrinter } from "../_dates.ts";
+import { isIntegerText, JsonNumber, stringifyExact } from "../_exact_json.ts";
+import { compareLongs, isRounded, longBounds } from "../_longs.ts";
 import { isInteger } from "../_values.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { Hit, Sort } from "../request.ts";
-import type { FieldType, FieldValue } from "../schema.ts";
+import type { FieldType, FieldValue, QueryValue } from "../schema.ts";
 import { Failure, illegal, unsupported } from "./_failure.ts";
 import type { QueryContext } from "./_query_context.ts";
-import { isObject, type Json, readAll, Reader } from "./_reader.ts";
+import { isObject, type Json, plainValue, readAll, Reader } from "./_reader.ts";
 import { filterSource, readSourceFilter, type SourceFilter, withMember } from "./_source.ts";
 
 /** As much of a field as the server that merges results must know. */
 export interface FieldFacts {
   type: FieldType;
   format: string | undefined;
+  unsigned?: boolean | undefined;
 }
 
 /** The origin of a result. */
@@ -44,8 +47,6 @@ export interface HitOptions {
   hasSequence: boolean;
 }
 
-/** The sort values of documents without a value. They are beyond what a JavaScript number prints. */
-const LONG_MAX = "9223372036854775807", LONG_MIN = "-9223372036854775808";
 export const BY_SCORE: SortKey = {
   sort: { field: "_score", descending: true },
   format: undefined,
@@ -100,14 +101,30 @@ export function useColumn(name: string, context: ShardContext): boolean {
         `aggregated: use a keyword field, or set fielddata=true when you create [${name}].`,
     );
   }
-  context.fields[name] = { type: field.type, format: field.definition.format };
+  const { format, unsigned } = field.definition;
+  context.fields[name] = { type: field.type, format, unsigned };
   return true;
+}
+
+/** The sort value of an integer field in a document without one: the last or the first `long`. */
+function missingLong(sort: Sort, { fields }: ShardFacts): FieldValue {
+  const isHighest = (sort.missing === "first") === sort.descending;
+  return plainValue(longBounds(fields[sort.field]?.unsigned)[Number(isHighest)]!);
+}
+
+/** A `long` can really have that value, so it stands in for a missing one: both must tie in `search_after`. */
+function sortsMissingAsLong(sort: Sort, { fields }: ShardFacts): boolean {
+  return fields[sort.field]?.type === "long" && typeof sort.missing !== "object";
 }
 
 export function sortFor(keys: SortKey[], context: ShardContext): Sort[] {
   return keys.map(({ sort, mayBeUnmapped }) => {
     const { field } = sort;
-    if (field === "_score" || field === "_doc" || useColumn(field, context)) return sort;
+    if (field === "_score" || field === "_doc") return sort;
+    if (useColumn(field, context)) {
+      if (!sortsMissingAsLong(sort, context)) return sort;
+      return { ...sort, missing: { value: missingLong(sort, context) } };
+    }
     if (mayBeUnmapped) return { missing: "last", ...sort };
     const reason = `No mapping found for [${field}] in order to sort on`;
     throw new Failure(400, "query_shard_exception", reason);
@@ -116,22 +133,43 @@ export function sortFor(keys: SortKey[], context: ShardContext): Sort[] {
 
 /** Turns a value of `search_after` into one of a cursor. */
 export function cursorValue(
-  value: FieldValue | null,
+  given: QueryValue | null,
   { sort, format }: SortKey,
-  { fields }: ShardFacts,
-): FieldValue | null {
-  const type = fields[sort.field]?.type;
-  if (value === null || type === "keyword" || type === "text" || type === "ip") return value;
-  if (Math.abs(Number(value)) >= 2 ** 63) return null;
+  shard: ShardFacts,
+): QueryValue | null {
+  const type = shard.fields[sort.field]?.type;
+  if (type === "long") {
+    // A client in JavaScript rounds the value for a missing one, and so sends it back out of range.
+    const [least, most] = longBounds(shard.fields[sort.field]!.unsigned);
+    const isMissing = given === null || Math.abs(Number(given)) >= 2 ** 63 &&
+        (compareValues(given, least, type) < 0 || compareValues(given, most, type) > 0);
+    return isMissing ? missingLong(sort, shard) : given;
+  }
+  if (given === null || type === "keyword" || type === "text" || type === "ip") return given;
+  const value = plainValue(given), magnitude = Math.abs(Number(value));
+  const isFloat = type === "float" || type === "double";
+  if (isFloat ? magnitude === 2 ** 63 || magnitude === Infinity : magnitude >= 2 ** 63) return null;
   if (type === "date" && typeof value === "string" && format) return dateParser(format)(value);
   if (type === "boolean") return value === "true" || Number(value) === 1;
   return typeof value === "string" && /^-?\d+(?:\.\d+)?$/.test(value) ? Number(value) : value;
 }
 
+/** Turns a value of a result into one of a response. A `long` beyond 2^53 travels as its digits. */
+export function jsonValue(value: FieldValue, type: FieldType | undefined): QueryValue {
+  const isLong = type === "long" && typeof value === "string" && isIntegerText(value);
+  return isLong ? new JsonNumber(value) : value;
+}
+
 /** Orders values of a field as the index does: strings by code point, and addresses by number. */
-export function compareValues(one: FieldValue, other: FieldValue, type?: FieldType): number {
+export function compareValues(one: QueryValue, other: QueryValue, type?: FieldType): number {
   if (one === other) return 0;
-  if (typeof one !== "string" || typeof other !== "string") return one < other ? -1 : 1;
+  if (type === "long" || typeof one !== "string" || typeof other !== "string") {
+    const exact = (value: QueryValue) =>
+      isRounded(Number(value)) && isIntegerText(`${value}`) && type === "long"
+        ? BigInt(`${value}`)
+        : Number(value);
+    return compareLongs(exact(one), exact(other));
+  }
   if (type === "ip") return (parseIp(one) ?? 0n) < (parseIp(other) ?? 0n) ? -1 : 1;
   let at = 0;
   while (one[at] === other[at]) at++;
@@ -145,17 +183,25 @@ export interface RankedHit {
   tiebreak: number;
 }
 
+function sortValueOf({ hit, shard }: RankedHit, sort: Sort, at: number): FieldValue | null {
+  const value = hit.cursor[at] ?? null;
+  const mayBeMissing = typeof value === "string" || value === 0;
+  const isMissing = mayBeMissing && sortsMissingAsLong(sort, shard) &&
+    value === missingLong(sort, shard);
+  return isMissing ? null : value;
+}
+
 export function compareHits(keys: SortKey[]): (one: RankedHit, other: RankedHit) => number {
   return (one, other) => {
     if (keys.length === 0) return other.hit.score - one.hit.score || one.tiebreak - other.tiebreak;
     for (const [at, { sort }] of keys.entries()) {
-      const left = one.hit.cursor[at] ?? null, right = other.hit.cursor[at] ?? null;
+      const left = sortValueOf(one, sort, at), right = sortValueOf(other, sort, at);
       if (left === right) continue;
       if (left === null || right === null) {
         return (left === null) === (sort.missing === "first") ? -1 : 1;
       }
       const order = compareValues(left, right, one.shard.fields[sort.field]?.type);
-      return sort.descending ? -order : order;
+      if (order !== 0) return sort.descending ? -order : order;
     }
     return one.tiebreak - other.tiebreak;
   };
@@ -177,10 +223,11 @@ function sortValueJson(value: FieldValue | null, { sort, format }: SortKey, shar
     const isHighest = (sort.missing === "first") === sort.descending;
     if (type === "float" || type === "double") return isHighest ? '"Infinity"' : '"-Infinity"';
     if (!isInteger(type) && type !== "date" && type !== "boolean") return "null";
-    return isHighest ? LONG_MAX : LONG_MIN;
+    return `${missingLong(sort, shard)}`;
   }
   if (type === "date" && format) return JSON.stringify(datePrinter(format)(Number(value)));
   if (type === "float") return `${shortFloat(Number(value))}`;
+  if (shard.fields[sort.field]?.type === "long") return `${value}`;
   return JSON.stringify(typeof value === "boolean" ? Number(value) : value);
 }
 
@@ -193,7 +240,7 @@ export function hitJson(ranked: RankedHit, options: HitOptions, showsTiebreak = 
   if (hit.highlights && Object.keys(hit.highlights).length > 0) head.highlight = hit.highlights;
   if (hit.explanation) head._explanation = hit.explanation;
   const source = hit.text && filterSource(hit.text, options.source);
-  const json = withMember(JSON.stringify(Object.assign(head, hit.extra)), "_source", source);
+  const json = withMember(stringifyExact(Object.assign(head, hit.extra)), "_source", source);
   if (options.sort.length === 0) return json;
   const values = options.sort.map((key, at) => sortValueJson(hit.cursor[at] ?? null, key, shard));
   if (showsTiebreak) values.push(`${ranked.tiebreak}`);

@@ -1,4 +1,5 @@
 /** The endpoints that describe and change indexes. */
+import { stringifyExact } from "../_exact_json.ts";
 import { mappingOf } from "../_internals.ts";
 import { flatten } from "../_mapping.ts";
 import { type AnalysisChain, loadAnalysis } from "../analysis/analyzer.ts";
@@ -148,7 +149,7 @@ export const fieldCapabilities: Endpoint = async (call, context) => {
     const options = { nowMs: context.clock.now(), allowsPartial: false };
     const { results } = await search(plan, shardsOf(call.targets(), context), options, context);
     // As in Elasticsearch, only a range rules an index out.
-    const canRuleOut = JSON.stringify(filter).includes('"range"');
+    const canRuleOut = stringifyExact(filter).includes('"range"');
     if (canRuleOut) {
       indices = indices.filter((name) =>
         results.some((one) => one.index === name && one.total > 0)

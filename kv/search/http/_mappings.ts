@@ -1,7 +1,27 @@
 /** Elasticsearch's mappings as the library's fields, and back. A field's `meta` keeps its own words. */
+import { isIntegerText, parseExact, stringifyExact } from "../_exact_json.ts";
+import { isLongText } from "../_rows.ts";
+import { SearchError } from "../errors.ts";
 import { defined } from "../query_string/_leaves.ts";
-import type { Dynamic, Field, Fields, FieldType, Schema, Similarity } from "../schema.ts";
-import { dictionary, isObject, type Json, own, readAll, type Reader } from "./_reader.ts";
+import type {
+  Dynamic,
+  Field,
+  Fields,
+  FieldType,
+  FieldValue,
+  Schema,
+  Similarity,
+} from "../schema.ts";
+import { messageOf } from "./_failure.ts";
+import {
+  dictionary,
+  isObject,
+  type Json,
+  own,
+  plainValue,
+  readAll,
+  type Reader,
+} from "./_reader.ts";
 import type { Settings } from "./_settings.ts";
 import { matchesAny } from "./_source.ts";
 
@@ -71,6 +91,11 @@ function readText(reader: Reader): Partial<Field> {
   });
 }
 
+function readNullValue(reader: Reader): FieldValue | undefined {
+  const value = reader.value("null_value");
+  return value === undefined ? undefined : plainValue(value);
+}
+
 function readLeaf(reader: Reader, kind: string, settings: Settings): Partial<Field> {
   const type = TYPES[kind]!, isIndexed = reader.boolean("index") !== false;
   // Every field has its column, and its stored value in the document.
@@ -83,10 +108,11 @@ function readLeaf(reader: Reader, kind: string, settings: Settings): Partial<Fie
   const hasTerms = type === "text" || type === "keyword";
   const isNumber = !hasTerms && type !== "date" && type !== "boolean" && type !== "ip";
   return defined({
-    ...type === "text" ? readText(reader) : { nullValue: reader.value("null_value") },
+    ...type === "text" ? readText(reader) : { nullValue: readNullValue(reader) },
     ...type === "text" && !isIndexed && !reader.json.fields && { enabled: false },
     ...type === "keyword" &&
       { normalizer: reader.string("normalizer"), ignoreAbove: reader.integer("ignore_above") },
+    unsigned: kind === "unsigned_long" || undefined,
     format: type === "date" ? reader.string("format") : undefined,
     similarity: hasTerms ? readSimilarity(reader, settings) : undefined,
     ignoreMalformed: hasTerms ? undefined : reader.boolean("ignore_malformed"),
@@ -122,7 +148,7 @@ type Template = (path: string, kind: string, usual: Field) => Field | undefined;
 function readTemplate(json: unknown, settings: Settings): Template {
   const [name, body] = readAll("dynamic_templates", json, (one) => one.only("template"), ERROR);
   return readAll(name, body, (reader): Template => {
-    const mapping = JSON.stringify(reader.object("mapping") ?? reader.missing("mapping"));
+    const mapping = stringifyExact(reader.object("mapping") ?? reader.missing("mapping"));
     const condition = (wanted: string, unwanted: string) => {
       const yes = reader.strings(wanted) ?? ["*"], no = reader.strings(unwanted) ?? [];
       return (text: string) => matchesAny(yes, text) && !matchesAny(no, text);
@@ -133,13 +159,18 @@ function readTemplate(json: unknown, settings: Settings): Template {
     const make = (leaf: string, type: string) => {
       const text = mapping.replaceAll("{dynamic_type}", type)
         .replaceAll("{name}", () => JSON.stringify(leaf).slice(1, -1));
-      return readField(leaf, { type, ...JSON.parse(text) }, settings);
+      return readField(leaf, { type, ...parseExact<Json>(text) }, settings);
     };
     // A template that has its type can be checked before a document needs it.
     if (/^\{.*"type":"\w+"/.test(mapping)) make(name, "text");
     return (path, kind, usual) => {
       const leaf = path.slice(path.lastIndexOf(".") + 1);
-      return byName(leaf) && byPath(path) && byKind(kind) ? make(leaf, usual.type) : undefined;
+      if (!byName(leaf) || !byPath(path) || !byKind(kind)) return undefined;
+      try {
+        return make(leaf, usual.type);
+      } catch (error) {
+        throw new SearchError("invalid_argument", messageOf(error));
+      }
     };
   }, ERROR);
 }
@@ -149,7 +180,7 @@ export interface ReadMappings {
   schema: Schema;
   /** All of it but `properties` and `dynamic`, which the index does not store. */
   root: Json;
-  dynamicField(path: string, usual: Field, document: string | undefined): Field;
+  dynamicField(path: string, usual: Field): Field;
 }
 
 const STRING: Field = {
@@ -159,20 +190,11 @@ const STRING: Field = {
 const KINDS: Readonly<Record<string, string>> = { text: "string", float: "double" };
 
 /** Elasticsearch's choice for a new field with a number, where the library would take `double`. */
-export function numberField(value: number): Field {
-  const isWhole = Number.isInteger(value);
-  return { type: Number.isSafeInteger(value) ? "long" : isWhole ? "double" : "float" };
-}
-
-/** Tells whether a document writes a field as in `20.0`, which parsing makes an integer. */
-function hasFraction(document: string, path: string): boolean {
-  const key = JSON.stringify(path.slice(path.lastIndexOf(".") + 1)).slice(1);
-  const value = /\s*:[\s[]*-?\d+[.eE]/y;
-  for (let at = 0; (at = document.indexOf(key, at + 1)) > 0;) {
-    value.lastIndex = at + key.length;
-    if ('".'.includes(document[at - 1]!) && value.test(document)) return true;
-  }
-  return false;
+export function numberField(digits: string): Field {
+  if (isLongText(digits)) return { type: "long" };
+  // Elasticsearch refuses the numbers that fit neither.
+  const isFloat = !isIntegerText(digits) && Number.isFinite(Math.fround(Number(digits)));
+  return { type: isFloat ? "float" : "double" };
 }
 
 export function readMappings(json: Json, settings: Settings): ReadMappings {
@@ -184,8 +206,7 @@ export function readMappings(json: Json, settings: Settings): ReadMappings {
     reader.choice("numeric_detection", "false");
     reader.inner("_source", (source) => source.choice("enabled", "true"));
     const fields = readFields(reader.object("properties"), settings);
-    const dynamicField = (path: string, usual: Field, document = "") => {
-      if (usual.type === "long" && hasFraction(document, path)) usual = { type: "float" };
+    const dynamicField = (path: string, usual: Field) => {
       if (usual.type === "date" && !detectsDates) usual = STRING;
       for (const template of templates ?? []) {
         const field = template(path, KINDS[usual.type] ?? usual.type, usual);

@@ -1,4 +1,5 @@
 /** The aggregations that compute values. */
+import { parseExact } from "../_exact_json.ts";
 import {
   type AggregationReader,
   type FacetContext,
@@ -176,7 +177,7 @@ export const METRIC_AGGREGATIONS: Readonly<Record<string, AggregationReader>> = 
         const ranked = parts.flatMap(({ shard, result: { hits = [] } }) =>
           hits.map((hit) => ({ hit, shard, tiebreak: hit.sequence }))
         ).sort(compareHits(options.sort));
-        const hits = ranked.slice(from, limit).map((hit) => JSON.parse(hitJson(hit, options)));
+        const hits = ranked.slice(from, limit).map((hit) => parseExact(hitJson(hit, options)));
         const best = options.sort.length === 0 ? ranked[0]?.hit.score ?? null : null;
         const count = { value: total(parts, "count"), relation: "eq" };
         return { hits: { total: count, max_score: best, hits } };

@@ -2,7 +2,7 @@
 import { type CalendarUnit, dateRounding } from "../_dates.ts";
 import type { HistogramFacet, RangeFacet } from "../facet.ts";
 import { defined } from "../query_string/_leaves.ts";
-import type { FieldValue } from "../schema.ts";
+import type { QueryValue } from "../schema.ts";
 import {
   type AggregationReader,
   byKey,
@@ -32,7 +32,7 @@ const CALENDAR: Readonly<Record<CalendarUnit, string>> = {
   year: "1y",
 };
 
-function toNumber(value: FieldValue, source: Source, isDate: boolean, context: Facts): number {
+function toNumber(value: QueryValue, source: Source, isDate: boolean, context: Facts): number {
   const number = isDate ? source.parseDate(value, context) : Number(value);
   if (Number.isNaN(number)) throw illegal(`the bound [${value}] is not a number`);
   return number;
@@ -50,7 +50,7 @@ const readRanges: AggregationReader = (reader, level) => {
   if (given.length === 0) reader.missing("ranges");
   const isDate = (context: Facts) => kind === "date_range" || source.type(context) === "date";
   const resolve = (context: Facts) => {
-    const bound = (value: FieldValue | undefined) =>
+    const bound = (value: QueryValue | undefined) =>
       value === undefined || kind === "ip_range"
         ? value?.toString()
         : toNumber(value, source, isDate(context), context);

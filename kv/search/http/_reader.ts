@@ -1,6 +1,15 @@
 /** Strict reading of a request's JSON and parameters: a name that nothing has read is an error. */
+import {
+  isContainer,
+  isIntegerText,
+  JsonNumber,
+  parseExact,
+  stringifyExact,
+} from "../_exact_json.ts";
+import { isRounded } from "../_longs.ts";
+import { SearchError } from "../errors.ts";
 import { Failure, illegal } from "./_failure.ts";
-import type { FieldValue } from "../schema.ts";
+import type { FieldValue, QueryValue } from "../schema.ts";
 
 export type Json = Record<string, unknown>;
 
@@ -17,11 +26,18 @@ const UNITS_MS: Readonly<Record<string, number>> = {
 };
 
 export function isObject(value: unknown): value is Json {
-  return typeof value === "object" && value !== null && !Array.isArray(value);
+  return isContainer(value) && !Array.isArray(value);
 }
 
-export function isValue(value: unknown): value is FieldValue {
-  return typeof value === "string" || typeof value === "number" || typeof value === "boolean";
+export function isValue(value: unknown): value is QueryValue {
+  return typeof value === "string" || typeof value === "number" || typeof value === "boolean" ||
+    value instanceof JsonNumber;
+}
+
+/** For where the spelling of a number does not matter. An integer beyond 2^53 becomes its digits. */
+export function plainValue(value: QueryValue): FieldValue {
+  if (typeof value !== "object" && typeof value !== "bigint") return value;
+  return isRounded(Number(value)) && isIntegerText(`${value}`) ? `${value}` : Number(value);
 }
 
 /** An object whose keys come from a request, where `__proto__` is a name like any other. */
@@ -50,7 +66,7 @@ export function merged(first: Json, second: Json): Json {
 }
 
 function isTooDeep(value: unknown, depth: number): boolean {
-  if (typeof value !== "object" || value === null) return false;
+  if (!isContainer(value)) return false;
   return depth > MAX_JSON_DEPTH || Object.values(value).some((one) => isTooDeep(one, depth + 1));
 }
 
@@ -58,8 +74,9 @@ function isTooDeep(value: unknown, depth: number): boolean {
 export function parseObject(text: string): Json {
   let value: unknown, reason = "the body is not a JSON object";
   try {
-    value = JSON.parse(text);
+    value = parseExact(text);
   } catch (error) {
+    if (error instanceof SearchError) throw error;
     reason = (error as Error).message;
   }
   if (text.length > 2 * MAX_JSON_DEPTH && isTooDeep(value, 0)) {
@@ -97,7 +114,7 @@ export class Reader {
   }
 
   #expected(name: string, what: string): never {
-    const given = JSON.stringify(this.json[name]).slice(0, 60);
+    const given = stringifyExact(this.json[name]).slice(0, 60);
     throw this.error(`[${name}] must be ${what}, not ${given}`);
   }
 
@@ -112,7 +129,7 @@ export class Reader {
     for (const name of names) this.any(name);
   }
 
-  value(name: string): FieldValue | undefined {
+  value(name: string): QueryValue | undefined {
     const value = this.any(name);
     return value === undefined || isValue(value) ? value : this.#expected(name, "a single value");
   }
@@ -164,7 +181,7 @@ export class Reader {
     return value === undefined || Array.isArray(value) ? value : this.#expected(name, "an array");
   }
 
-  values(name: string): FieldValue[] | undefined {
+  values(name: string): QueryValue[] | undefined {
     const values = this.list(name);
     if (values === undefined || values.every(isValue)) return values;
     this.#expected(name, "a list of single values");

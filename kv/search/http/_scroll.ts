@@ -3,6 +3,7 @@
  * that of a scroll names the server that keeps its cursor, so any server can continue either.
  */
 import { Buffer } from "node:buffer";
+import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { type Context, type Endpoint, Reply } from "./_call.ts";
 import { shardCounts } from "./_cluster.ts";
 import { illegal, invalidRequest } from "./_failure.ts";
@@ -156,7 +157,7 @@ export const clearScroll: Endpoint = async (call, context) => {
 
 export function shardsOfPit(id: string, { cluster }: Context): Shard[] {
   try {
-    const shards: Shard[] = JSON.parse(Buffer.from(id, "base64url").toString());
+    const shards: Shard[] = parseExact(Buffer.from(id, "base64url").toString());
     const isShard = ({ index, node, view }: Shard) =>
       typeof index === "string" && typeof view === "string" && cluster.nodes.includes(node);
     if (shards.every(isShard)) return shards;
@@ -174,7 +175,7 @@ export const openPit: Endpoint = async (call, context) => {
   const keepAliveMs = call.parameters.duration("keep_alive");
   if (keepAliveMs === undefined) throw invalidRequest("[keep_alive] is not specified");
   const shards = await openViews(call.targets(), keepAliveMs, context, "pit");
-  const id = Buffer.from(JSON.stringify(shards)).toString("base64url");
+  const id = Buffer.from(stringifyExact(shards)).toString("base64url");
   const _shards = { ...shardCounts(shards.length, []), skipped: 0 };
   if (!isOpenSearch(call.url)) return { id, _shards };
   return { pit_id: id, _shards, creation_time: context.clock.now() };

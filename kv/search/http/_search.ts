@@ -1,7 +1,8 @@
 /** A search of several shards: their statistics are added up, and then their results merged. */
+import { stringifyExact } from "../_exact_json.ts";
 import { loadAnalysis } from "../analysis/analyzer.ts";
 import type { ScoringStatistics } from "../request.ts";
-import type { FieldValue } from "../schema.ts";
+import type { QueryValue } from "../schema.ts";
 import { type RenderContext, renderLevel } from "./_aggregation.ts";
 import { withTypedKeys } from "./_aggregations.ts";
 import type { Context } from "./_call.ts";
@@ -25,7 +26,7 @@ export interface Shard extends Target {
 export interface SearchOptions {
   nowMs: number;
   /** Sort values and, behind them, a hit's `tiebreak`. Default: those of the plan. */
-  after?: (FieldValue | null)[] | undefined;
+  after?: (QueryValue | null)[] | undefined;
   keepAliveMs?: number | undefined;
   /** Adds up the statistics of different indexes too. Those of one index's shards always are. */
   sharesStatistics?: boolean | undefined;
@@ -92,7 +93,7 @@ async function checkQuery(query: unknown): Promise<void> {
 function firstOfEachGroup(hits: RankedHit[], field: string): RankedHit[] {
   const seen = new Set<unknown>();
   return hits.filter(({ hit }) => {
-    const [value] = (hit.extra!.fields as Json)[field] as unknown[];
+    const value = stringifyExact((hit.extra!.fields as Json)[field]);
     return !seen.has(value) && seen.add(value);
   });
 }
@@ -107,7 +108,9 @@ export async function search(
   const isMerged = shards.length > 1, width = Math.max(1, plan.hits.sort.length);
   const requests = shards.map(({ index, view, filter }, at): ShardRequest => {
     const tiebreak = after?.[width];
-    const sequence = tiebreak == null ? undefined : Math.floor((+tiebreak - at) / shards.length);
+    const sequence = tiebreak == null
+      ? undefined
+      : Math.floor((Number(tiebreak) - at) / shards.length);
     const own = after && { values: after.slice(0, width), sequence };
     return { index, view, keepAliveMs, filter, plan, nowMs, isMerged, after: own };
   });
@@ -199,7 +202,7 @@ export function render(plan: SearchPlan, found: Found, options: RenderOptions, c
   };
   const hits = found.hits.map((hit) => hitJson(hit, plan.hits, plan.pit !== undefined));
   return withMember(
-    JSON.stringify(body),
+    stringifyExact(body),
     "hits",
     withMember(JSON.stringify(summary), "hits", `[${hits}]`),
   );

@@ -1,6 +1,6 @@
 /** The body of a search, read as far as that is possible without an index. */
 import { defined } from "../query_string/_leaves.ts";
-import type { FieldValue } from "../schema.ts";
+import type { QueryValue } from "../schema.ts";
 import type { HighlightOptions, HighlightStyle } from "../text/highlight_options.ts";
 import type { Level } from "./_aggregation.ts";
 import { readLevel } from "./_aggregations.ts";
@@ -87,7 +87,7 @@ export class SearchPlan {
   readonly from: number;
   readonly size: number;
   readonly hits: HitOptions;
-  readonly after: (FieldValue | null)[] | undefined;
+  readonly after: (QueryValue | null)[] | undefined;
   readonly countUpTo: number;
   readonly minScore: number | undefined;
   readonly timeoutMs: number | undefined;

@@ -1,5 +1,6 @@
 /** A search of one index on this server. */
 import { datePrinter } from "../_dates.ts";
+import { parseExact, stringifyExact } from "../_exact_json.ts";
 import type { FieldInfo } from "../_field_info.ts";
 import { mappingOf } from "../_internals.ts";
 import { fromIndexed, toIndexed } from "../_values.ts";
@@ -7,7 +8,7 @@ import type { FacetResult } from "../facet.ts";
 import type { NestedQuery, Query } from "../query.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { ScoringStatistics, SearchRequest, SearchResult } from "../request.ts";
-import type { FieldValue } from "../schema.ts";
+import type { QueryValue } from "../schema.ts";
 import { SearchIndex } from "../search_index.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import { type FacetContext, facetsOf } from "./_aggregation.ts";
@@ -16,6 +17,7 @@ import { illegal, unsupported } from "./_failure.ts";
 import {
   BY_SCORE,
   cursorValue,
+  jsonValue,
   type ShardFacts,
   type ShardHit,
   shortFloat,
@@ -40,7 +42,7 @@ export interface ShardRequest {
   /** With other shards, it returns the hits before `from` too. */
   isMerged: boolean;
   /** The sort values after which to go on, and the last sequence number to pass over among ties. */
-  after?: { values: (FieldValue | null)[]; sequence: number | undefined } | undefined;
+  after?: { values: (QueryValue | null)[]; sequence: number | undefined } | undefined;
   statistics?: ScoringStatistics | undefined;
 }
 
@@ -58,13 +60,14 @@ export interface ShardResult extends ShardFacts {
 const RESCORE = "rescore";
 const COLLAPSE_PAGE = 200;
 
-function fieldValues(document: unknown, field: FieldInfo, format?: string): FieldValue[] {
+function fieldValues(document: unknown, field: FieldInfo, format?: string): QueryValue[] {
   const print = field.type === "date" && datePrinter(format ?? field.definition.format);
   return valuesAt(document, field.sourcePath).flatMap((value) => {
     const indexed = toIndexed(field, value);
     if (indexed === undefined) return [];
     if (print) return print(indexed as number);
-    return field.type === "float" ? shortFloat(indexed as number) : fromIndexed(field, indexed);
+    if (field.type === "float") return shortFloat(indexed as number);
+    return jsonValue(fromIndexed(field, indexed), field.type);
   });
 }
 
@@ -191,9 +194,9 @@ export class ShardSearch {
     const field = this.#context.mapping.field(name)!, groups = new Map<unknown, ShardHit>();
     for (let { hits } = first; hits.length > 0;) {
       for (const hit of hits) {
-        const [value = null] = fieldValues(JSON.parse(hit.text!), field);
-        if (!groups.has(value)) {
-          groups.set(value, { ...hit, extra: { fields: { [name]: [value] } } });
+        const [value = null] = fieldValues(parseExact(hit.text!), field);
+        if (!groups.has(stringifyExact(value))) {
+          groups.set(stringifyExact(value), { ...hit, extra: { fields: { [name]: [value] } } });
         }
         if (groups.size === request.limit) return [...groups.values()];
       }
@@ -211,7 +214,7 @@ export class ShardSearch {
       mapping.matching(pattern).map((field) => ({ field, format }))
     );
     for (const hit of hits) {
-      const extra = hit.extra ??= {}, document = fields.length > 0 && JSON.parse(hit.text!);
+      const extra = hit.extra ??= {}, document = fields.length > 0 && parseExact(hit.text!);
       const matched = [...named.keys()].filter((_, at) => hit.features![at] !== null);
       if (matched.length > 0) extra.matched_queries = matched;
       for (const { field, format } of fields) {
@@ -234,7 +237,7 @@ export class ShardSearch {
       source: readSourceFilter(reader.any("_source")) ?? true,
       highlight: reader.inner("highlight", readHighlight),
     }));
-    const objects = hits.map((hit) => valuesAt(JSON.parse(hit.text!), path));
+    const objects = hits.map((hit) => valuesAt(parseExact(hit.text!), path));
     const limit = objects.reduce((sum, { length }) => sum + length, 0);
     const limits = { ...this.#entry.limits, maxResultWindow: limit + 1 };
     await using scratch = await SearchIndex.open(undefined, {
@@ -246,7 +249,7 @@ export class ShardSearch {
         own.map((one, offset) => ({
           type: "put",
           id: `${at} ${offset}`,
-          document: { [path]: one },
+          document: stringifyExact({ [path]: one }),
         }))
       ),
     );
@@ -255,18 +258,19 @@ export class ShardSearch {
       statistics: this.#request.statistics ?? this.#snapshot.statistics(query),
       limit,
       highlight,
+      documents: "text",
     }));
     const groups = Map.groupBy(found.hits, ({ id }) => parseInt(id));
     for (const [at, hit] of hits.entries()) {
       const own = groups.get(at) ?? [];
-      const shown = own.slice(from, from + size).map(({ id, score, document, highlights }) => {
-        const text = filterSource(JSON.stringify(document), source);
+      const shown = own.slice(from, from + size).map(({ id, score, text: whole, highlights }) => {
+        const text = filterSource(whole!, source);
         return {
           _index: index,
           _id: hit.id,
           _nested: { field: path, offset: Number(id.split(" ")[1]) },
           _score: score,
-          _source: text && JSON.parse(text)[path],
+          _source: text && parseExact<Json>(text)[path],
           highlight: highlights,
         };
       });

@@ -3,12 +3,13 @@
  * calls them over HTTP as this one does directly.
  */
 import type { Clock, Timer } from "../../../_internal/time.ts";
+import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { ScoringStatistics, StoredDocument } from "../request.ts";
 import type { Schema } from "../schema.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
-import type { WriteConditions, WriteOperation, WriteResult } from "../write.ts";
+import type { WriteConditions, WriteResult } from "../write.ts";
 import type { Catalog, Change } from "./_catalog.ts";
 import { Failure, type FailureJson, illegal, overLimit, toFailure } from "./_failure.ts";
 import { type Json, merged } from "./_reader.ts";
@@ -52,10 +53,13 @@ interface Kept {
 function operationOf({ id, conditions, text, update }: Write, found: (text: string) => void) {
   if (text !== undefined) return { type: "put", id, document: text, ...conditions } as const;
   if (update === undefined) return { type: "delete", id, ...conditions } as const;
-  const change = (current: Json | undefined) => {
-    const next = JSON.stringify(current ? merged(current, update.doc) : update.upsert);
+  const change = (_: unknown, currentText: string | undefined) => {
+    const current = currentText === undefined ? undefined : parseExact<Json>(currentText);
+    const document = current ? merged(current, update.doc) : update.upsert;
+    if (document === undefined) return undefined;
+    const next = stringifyExact(document);
     if (update.returnsSource) found(next);
-    return update.detectsNoop && next === JSON.stringify(current) ? undefined : next;
+    return update.detectsNoop && current && next === stringifyExact(current) ? undefined : next;
   };
   return { type: "update", id, change, ...conditions } as const;
 }
@@ -82,20 +86,15 @@ export class Shards {
   }
 
   async write(request: { index: string; writes: Write[]; refresh: boolean }): Promise<Outcome[]> {
-    const entry = this.#catalog.entry(request.index), { index, tuning } = entry;
+    const { index, tuning } = this.#catalog.entry(request.index);
     if (tuning.isReadOnly) {
       const reason = `index [${request.index}] blocked by: [FORBIDDEN/8/index write (api)];`;
       throw new Failure(403, "cluster_block_exception", reason);
     }
     const texts: string[] = [];
-    // The index applies each operation as soon as it has taken it.
-    function* operations(): Generator<WriteOperation> {
-      for (const [at, write] of request.writes.entries()) {
-        entry.writing = write.text;
-        yield operationOf(write, (text) => texts[at] = text);
-      }
-    }
-    const results = await index.bulk(operations()).finally(() => entry.writing = undefined);
+    const results = await index.bulk(
+      request.writes.map((write, at) => operationOf(write, (text) => texts[at] = text)),
+    );
     if (request.refresh) index.refresh();
     return results.map((result, at) => {
       if (result instanceof SearchError) return toFailure(result).json;

@@ -1,4 +1,5 @@
 /** Patterns with `*`, and the parts of documents and responses that they select. */
+import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { fitsPattern } from "../_mapping.ts";
 import { dictionary, isObject, type Json, readAll } from "./_reader.ts";
 
@@ -51,7 +52,7 @@ export function filterSource(text: string, filter: SourceFilter): string | undef
     patterns.some((pattern) => fitsPattern(pattern, path) || path.startsWith(`${pattern}.`));
   const verdict: Verdict = (path, isInside) =>
     covers(excludes, path) ? false : isInside || covers(includes, path) || undefined;
-  return JSON.stringify(prune(JSON.parse(text), "", includes.length === 0, verdict) ?? {});
+  return stringifyExact(prune(parseExact(text), "", includes.length === 0, verdict) ?? {});
 }
 
 /** Applies `filter_path`, where `*` stays within a name, `**` spans any names and `-` excludes. */

@@ -1,4 +1,5 @@
 /** The term, phrase and completion suggesters. */
+import { parseExact } from "../_exact_json.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import { complete, type CompleteOptions } from "../text/complete.ts";
@@ -114,13 +115,13 @@ const KINDS: Readonly<Record<string, (reader: Reader, common: Common) => Suggest
     const options = defined<CompleteOptions>({ field, prefix: text, limit, maxEdits });
     return async (snapshot, index, filter) => {
       const found = (await complete(snapshot, options)).map(async ({ text, score, id }) => {
-        const source = filterSource(JSON.stringify((await snapshot.get(id))!.document), filter);
+        const source = filterSource((await snapshot.get(id, { documents: "text" }))!.text!, filter);
         return {
           text,
           _index: index,
           _id: id,
           _score: score,
-          _source: source && JSON.parse(source),
+          _source: source && parseExact(source),
         };
       });
       return whole(text, await Promise.all(found));

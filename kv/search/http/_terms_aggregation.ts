@@ -1,7 +1,7 @@
 /** The `terms` aggregation, and the order of buckets. */
 import type { TermsFacet } from "../facet.ts";
 import { defined } from "../query_string/_leaves.ts";
-import type { FieldType, FieldValue } from "../schema.ts";
+import type { FieldType, QueryValue } from "../schema.ts";
 import {
   type AggregationReader,
   ALL_VALUES,
@@ -16,7 +16,7 @@ import {
   valueAt,
 } from "./_aggregation.ts";
 import { illegal } from "./_failure.ts";
-import { compareValues } from "./_hits.ts";
+import { compareValues, jsonValue } from "./_hits.ts";
 import { type Json, Reader } from "./_reader.ts";
 
 export type Order = { path: string; descending: boolean }[];
@@ -34,7 +34,7 @@ export function readOrder(reader: Reader): Order | undefined {
 /** Orders rendered buckets. Those without a value come last, and ties are ordered by key. */
 export function compareBuckets(order: Order, type?: FieldType): (one: Json, other: Json) => number {
   return (one, other) => {
-    const byKeys = () => compareValues(one.key as FieldValue, other.key as FieldValue, type);
+    const byKeys = () => compareValues(one.key as QueryValue, other.key as QueryValue, type);
     for (const { path, descending } of order) {
       if (path === "_key") return descending ? -byKeys() : byKeys();
       const left = valueAt(one, path), right = valueAt(other, path);
@@ -62,7 +62,7 @@ function facetOrder(order: Order, level: Level): TermsFacet["order"] {
   return criteria.length === order.length ? criteria : undefined;
 }
 
-function readSelection(reader: Reader, name: string): FieldValue[] | string | undefined {
+function readSelection(reader: Reader, name: string): QueryValue[] | string | undefined {
   return typeof reader.json[name] === "string" ? reader.string(name) : reader.values(name);
 }
 
@@ -96,7 +96,10 @@ export const readTerms: AggregationReader = (reader, level) => {
       const print = source.printer(context), isByValue = order.some(({ path }) => path[0] !== "_");
       const candidates = [...byKey(parts)].map(([value, shares]) => {
         const key = typeof value === "boolean" ? Number(value) : value;
-        const head = { key, ...print && { key_as_string: print(Number(key)) } };
+        const head = {
+          key: jsonValue(key, source.type(context)),
+          ...print && { key_as_string: print(Number(key)) },
+        };
         // Buckets that are only rendered to be compared do not count against the limit.
         const values = isByValue ? renderBucket(level, shares, { ...context }) : {};
         return { head, shares, rank: { ...values, key, doc_count: total(shares, "count") } };

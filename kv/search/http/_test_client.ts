@@ -18,14 +18,14 @@ export class Client {
   }
 
   /** Sends `METHOD /path`. An array becomes a line of JSON for each item. */
-  async send(line: string, body?: unknown, headers = {}): Promise<{ status: number; body: Any }> {
+  #request(line: string, body: unknown, headers = {}): Promise<Response> {
     const [method, path] = line.split(" ") as [string, string];
     const text = Array.isArray(body)
       ? body.map((item) => `${JSON.stringify(item)}\n`).join("")
       : typeof body === "string" || body instanceof Uint8Array
       ? body
       : JSON.stringify(body);
-    const response = await this.#send.call(
+    return this.#send.call(
       undefined,
       new Request(this.#url + path, {
         method,
@@ -33,6 +33,15 @@ export class Client {
         headers: { "content-type": "application/json", ...headers },
       }),
     );
+  }
+
+  /** Returns a response as it is, with the digits of its numbers. */
+  async text(line: string, body?: unknown): Promise<string> {
+    return await (await this.#request(line, body)).text();
+  }
+
+  async send(line: string, body?: unknown, headers = {}): Promise<{ status: number; body: Any }> {
+    const response = await this.#request(line, body, headers);
     const reply = await response.text();
     const isJson = reply !== "" && response.headers.get("content-type")!.includes("json");
     return { status: response.status, body: isJson ? JSON.parse(reply) : reply };

@@ -1,5 +1,6 @@
 /** Takes writes to the servers that own their ids, and describes their outcomes. */
 import { randomBytes } from "node:crypto";
+import { parseExact } from "../_exact_json.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { WriteConditions } from "../write.ts";
 import type { Context } from "./_call.ts";
@@ -137,7 +138,7 @@ export function describe({ index, write, source, outcome }: Item): Json & { stat
     _shards: ONE_SHARD,
     _seq_no: sequence,
     _primary_term: 1,
-    get: shown && { found: true, _source: JSON.parse(shown) },
+    get: shown && { found: true, _source: parseExact(shown) },
     status: STATUSES[result],
   };
 }

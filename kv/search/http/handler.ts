@@ -1,7 +1,8 @@
-import { consoleLog, type Log, logEntry } from "../../../_internal/log.ts";
+import { consoleLog, type Log, logEntry, safeLog } from "../../../_internal/log.ts";
 import { checkLimits, checkOptions, checkValue } from "../../../_internal/options.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import type { ConnectionInfo } from "../../../web/server/mod.ts";
+import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
 import type { SearchIndex } from "../search_index.ts";
 import { Access } from "./_access.ts";
@@ -60,9 +61,9 @@ function reshaped(reply: Reply, { parameters: { json } }: Call): string | Uint8A
   const isPretty = json.pretty !== undefined && json.pretty !== "false", { body } = reply;
   const filters = reply.status < 400 && `${json.filter_path ?? ""}`.split(",").filter(Boolean);
   if (!reply.isJson || (!isPretty && !(filters && filters.length > 0))) return body;
-  const value = JSON.parse(typeof body === "string" ? body : new TextDecoder().decode(body));
+  const value = parseExact(typeof body === "string" ? body : new TextDecoder().decode(body));
   const shown = filters && filters.length > 0 ? filterPaths(value, filters) : value;
-  return isPretty ? `${JSON.stringify(shown, null, 2)}\n` : JSON.stringify(shown);
+  return isPretty ? `${stringifyExact(shown, 2)}\n` : stringifyExact(shown);
 }
 
 /** Without a log of the caller's, failures go to the console. */
@@ -111,7 +112,8 @@ async function indexOf(name: string, context: Context): Promise<SearchIndex> {
 export async function createHandler(options: SearchHandlerOptions = {}): Promise<SearchHandler> {
   options = { ...checkOptions(OWNER, options, HANDLER_RULES, HANDLER_POLICY) };
   const limits = checkLimits(OWNER, DEFAULT_SEARCH_HTTP_LIMITS, options.limits);
-  const { clock = systemClock, log = failureLog() } = options, access = new Access(options);
+  const { clock = systemClock } = options, access = new Access(options);
+  const log = safeLog(options.log ?? failureLog());
   const catalog = await Catalog.open({ ...options, place: placeOf(options), limits, log, clock })
     .catch(asSearchError);
   const shards = new Shards(catalog, limits, clock);

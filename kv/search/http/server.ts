@@ -1,3 +1,4 @@
+import { safeLog } from "../../../_internal/log.ts";
 import type { TlsFiles } from "../../../_internal/net/server_tls.ts";
 import { checkLimits, checkOptions, pickOptions } from "../../../_internal/options.ts";
 import type { HttpServer, TlsOptions } from "../../../web/server/mod.ts";
@@ -106,7 +107,7 @@ export class SearchServer implements AsyncDisposable {
     signal?.throwIfAborted();
     // A program that only opens an index does not load the HTTP server.
     const { serve } = await import("../../../web/server/mod.ts");
-    const log = options.log ?? failureLog();
+    const log = safeLog(options.log ?? failureLog());
     const handler = await createHandler({ ...pickOptions(options, HANDLER_RULES), limits, log });
     try {
       const http = serve({

@@ -8,6 +8,7 @@ import {
   oneOf,
   type Rule,
 } from "../../../_internal/options.ts";
+import { JsonNumber } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
 import type { Query, ScoreFunction } from "../query.ts";
 
@@ -28,7 +29,10 @@ function between(least: number, most: number): CustomRule {
   };
 }
 
-export const VALUE: CustomRule = either("string", "number", "boolean");
+export const VALUE: CustomRule = either("string", "number", "boolean", {
+  expected: "a bigint",
+  test: (value) => typeof value === "bigint" || value instanceof JsonNumber,
+});
 export const FUZZY_RULES = {
   fuzziness: either(oneOf(0, 1, 2), {
     expected: '"auto" or "auto:3,6"',
@@ -182,7 +186,7 @@ export function checkFunction(given: ScoreFunction): ScoreFunction {
 /** Reads Elasticsearch's `minimum_should_match` for a number of clauses. */
 export function requiredClauses(minimum: number | string, clauses: number): number {
   const simple = (text: string): number => {
-    const found = /^(-?\d+)(%?)$/.exec(text);
+    const found = /^(-?\d+)(?:\.0+)?(%?)$/.exec(text);
     if (found === null) throw invalidQuery(`"${minimum}" is not a "minimumShouldMatch"`);
     const share = found[2] ? clauses * Number(found[1]) / 100 : Number(found[1]);
     return Math.max(0, share < 0 ? clauses + Math.trunc(share) : Math.trunc(share));

@@ -1,5 +1,7 @@
 /** Turns ranked documents into hits, with their stored text, highlights, features and explanations. */
+import { parseDocument } from "../_exact_json.ts";
 import type { FieldInfo, QueryLeaf } from "../_field_info.ts";
+import { textsAt } from "../_json.ts";
 import type { MappedField } from "../_mapping.ts";
 import type { TokenSink } from "../analysis/analyzer.ts";
 import type { Explanation, Hit, SearchRequest, StoredDocument } from "../request.ts";
@@ -18,7 +20,8 @@ export function storedDocument<Document>(
   form: DocumentForm,
 ): StoredDocument<Document> {
   if (form === "text") return { id, version, sequence, document: undefined as Document, text };
-  return { id, version, sequence, document: form === "object" ? JSON.parse(text) : undefined };
+  const document = form === "object" ? parseDocument(text) : undefined;
+  return { id, version, sequence, document: document as Document };
 }
 
 export function hitOf<Document>(
@@ -62,20 +65,6 @@ export function explainAll(
   return probe(context, plan, ranked, (scorer) => scorer.explain());
 }
 
-/** The values at a path as text, in the order in which they were indexed. Keys may have dots. */
-function valuesAt(value: unknown, path: string, found: string[] = []): string[] {
-  if (Array.isArray(value)) { for (const item of value) valuesAt(item, path, found); }
-  else if (typeof value !== "object") { if (path === "") found.push(String(value)); }
-  else {
-    for (const [key, inner] of Object.entries(value ?? {})) {
-      if (path === key || path.startsWith(`${key}.`)) {
-        valuesAt(inner, path.slice(key.length + 1), found);
-      }
-    }
-  }
-  return found;
-}
-
 /** Reports the occurrences of the query's terms from the offsets in the postings. */
 function replayOffsets(
   segment: Segment,
@@ -107,7 +96,7 @@ export function textsOf(
   const { segments, mapping } = context.view;
   return (info) => {
     const field = info as MappedField;
-    const values = valuesAt(document, field.sourcePath);
+    const values = textsAt(document, field.sourcePath);
     const own = leaves.filter((leaf) => leaf.field === field.name);
     // Stored offsets count the values that were copied into the field too, and nested objects have their own.
     const hasOffsets = field.detail === 3 && field.nestedPath === "" &&

@@ -4,19 +4,23 @@
  */
 import { BinaryHeap } from "@std/data-structures";
 import { checkOptions, either, oneOf } from "../../../_internal/options.ts";
+import { JsonNumber } from "../_exact_json.ts";
+import { compareLongs, isRounded, type Long, toLong } from "../_longs.ts";
 import type { MappedField } from "../_mapping.ts";
+import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { fromIndexed, isNumeric } from "../_values.ts";
 import type { Sort } from "../request.ts";
 import type { FieldValue } from "../schema.ts";
 import type { Column } from "../storage/column.ts";
 import { compareTerms, type Dictionary } from "../storage/dictionary.ts";
+import { LongColumn } from "../storage/long_column.ts";
 import { type Segment, SEQUENCE } from "../storage/segment.ts";
 import { INVALID_QUERY, invalidQuery } from "./_check.ts";
 import type { QueryContext } from "./context.ts";
-import { numberOf, termOf } from "./value_plans.ts";
+import { exactOf, termOf } from "./value_plans.ts";
 
 /** A value as it is indexed, or null for none. */
-type Indexed = string | number | null;
+type Indexed = string | Long | null;
 
 interface Criterion {
   readonly name: string;
@@ -71,14 +75,15 @@ export function columnOf(segment: Segment, field: MappedField): Column | undefin
 function indexed({ field, name }: Pick<Criterion, "field" | "name">, value: unknown): Indexed {
   if (value === null) return null;
   if (field === undefined) {
-    if (typeof value === "number") return value;
+    if (typeof value === "number" || value instanceof JsonNumber) return Number(value);
     // No document has a field that the index lacks, so any value is on the same side of them.
     if (name !== SCORE && name !== SEQUENCE) return 0;
     throw invalidQuery(`the cursor's value for "${name}" is not a number`);
   }
   if (!isNumeric(field.type)) return termOf(field, value);
   // A cursor's dates are epoch milliseconds in any format, and its averages are not rounded.
-  return typeof value === "number" ? value : numberOf(field, value);
+  const isNumber = typeof value === "number" || value instanceof JsonNumber;
+  return isNumber && field.type !== "long" ? Number(value) : exactOf(field, value);
 }
 
 function criterionOf(context: QueryContext, given: Sort): Criterion {
@@ -122,31 +127,51 @@ function pick(column: Column, count: number, mode: Criterion["mode"]): number {
   return mode === "sum" ? sum : sum / count;
 }
 
+/** As {@linkcode pick}. An average beyond 2^53 loses its fraction. */
+function pickLong(values: readonly Long[], mode: Criterion["mode"]): Long {
+  const { length } = values;
+  if (length === 1 || mode === "min") return values[0]!;
+  if (mode === "max") return values.at(-1)!;
+  const taken = mode === "median" ? values.slice(length - 1 >>> 1, (length >>> 1) + 1) : values;
+  const sum = taken.reduce((sum: bigint, value) => sum + BigInt(value), 0n);
+  const divisor = mode === "sum" ? 1 : taken.length;
+  const quotient = Number(sum) / divisor;
+  return isRounded(quotient) ? toLong(sum / BigInt(divisor)) : quotient;
+}
+
+function signed(sign: 1 | -1, value: Long): Long {
+  return typeof value === "number" ? sign * value + 0 : sign < 0 ? -value : value;
+}
+
 /** A criterion in one segment. */
 class Keys {
   readonly #criterion: Criterion;
   readonly #column: Column | undefined;
   readonly #dictionary: Dictionary | undefined;
-  readonly #missing: number;
+  readonly #longs: LongColumn | undefined;
+  readonly #missing: Long;
 
   constructor(criterion: Criterion, segment: Segment) {
     const { name, field, hasTerms } = this.#criterion = criterion;
     this.#column = field ? columnOf(segment, field) : segment.column(name);
     this.#dictionary = hasTerms ? segment.dictionary(name) : undefined;
+    this.#longs = LongColumn.of(segment, name);
     this.#missing = this.keyOf(criterion.missingValue);
   }
 
-  of(doc: number, score: () => number): number {
+  of(doc: number, score: () => number): Long {
     const { name, sign, mode } = this.#criterion;
     if (name === SCORE) return sign * score();
     const count = this.#column?.seek(doc) ?? 0;
-    return count === 0 ? this.#missing : sign * pick(this.#column!, count, mode);
+    if (count === 0) return this.#missing;
+    if (this.#longs === undefined) return sign * pick(this.#column!, count, mode);
+    return signed(sign, pickLong(this.#longs.valuesOf(doc), mode));
   }
 
   /** A term that the segment lacks falls between two ordinals, on its side of the value for missing ones. */
-  keyOf(value: Indexed): number {
+  keyOf(value: Indexed): Long {
     const { sign, missingKey, missingValue } = this.#criterion;
-    if (typeof value !== "string") return value === null ? missingKey : sign * value;
+    if (typeof value !== "string") return value === null ? missingKey : signed(sign, value);
     const dictionary = this.#dictionary;
     const ordinal = dictionary?.seek(value) ?? 0;
     if (dictionary && ordinal < dictionary.count && dictionary.term(ordinal) === value) {
@@ -156,15 +181,21 @@ class Keys {
     return sign * (ordinal - 0.5 + side / 4);
   }
 
-  valueOf(key: number): Indexed {
+  valueOf(key: Long): Indexed {
     const { sign, hasTerms, missingValue } = this.#criterion;
     if (key === this.#missing) return missingValue;
-    return hasTerms ? this.#dictionary!.term(sign * key + 0) : sign * key + 0;
+    if (!hasTerms) return signed(sign, key);
+    const term = this.#dictionary!.term(signed(sign, key) as number);
+    requireRoom(CHARACTER_BYTES * term.length);
+    return term;
   }
 }
 
-function compareKeys(a: readonly number[], b: readonly number[], count: number): number {
-  for (let i = 0; i < count; i++) if (a[i] !== b[i]) return a[i]! < b[i]! ? -1 : 1;
+function compareKeys(a: readonly Long[], b: readonly Long[], count: number): number {
+  for (let i = 0; i < count; i++) {
+    if (a[i]! < b[i]!) return -1;
+    if (a[i]! > b[i]!) return 1;
+  }
   return 0;
 }
 
@@ -184,11 +215,11 @@ export class TopHits {
   #index = 0;
   #keys: Keys[] = [];
   #sequences: Column | undefined;
-  #afterKeys: number[] | undefined;
+  #afterKeys: Long[] | undefined;
   /** The keys that a document must beat. */
-  #worst: readonly number[] | undefined;
+  #worst: readonly Long[] | undefined;
   /** The keys, the document and the score of this segment's best; the worst is on top. */
-  readonly #heap: BinaryHeap<number[]>;
+  readonly #heap: BinaryHeap<Long[]>;
 
   constructor(
     context: QueryContext,
@@ -220,7 +251,7 @@ export class TopHits {
 
   /** With `isByScore`: the score that a document must beat, or -1. */
   get floor(): number {
-    return this.#worst === undefined ? -1 : -this.#worst[0]!;
+    return this.#worst === undefined ? -1 : -(this.#worst[0] as number);
   }
 
   /** With `isBySequence`: the sequence from which on documents count. */
@@ -230,7 +261,7 @@ export class TopHits {
 
   enter(segment: Segment, index: number): void {
     const keys = this.#keys = this.#criteria.map((criterion) => new Keys(criterion, segment));
-    const keysOf = (values: Indexed[] | undefined): number[] | undefined =>
+    const keysOf = (values: Indexed[] | undefined): Long[] | undefined =>
       values?.map((value, i) => keys[i]!.keyOf(value));
     this.#index = index;
     this.#afterKeys = keysOf(this.#after);
@@ -266,7 +297,8 @@ export class TopHits {
     this.#heap.clear();
     for (const keys of found) {
       const values = this.#keys.map((own, i) => own.valueOf(keys[i]!));
-      this.best.push({ index: this.#index, doc: keys[length]!, score: keys[length + 1]!, values });
+      const [doc, score] = keys.slice(length) as [number, number];
+      this.best.push({ index: this.#index, doc, score, values });
     }
     // The sort is stable, so ties stay in the order of writing.
     this.best = this.best.sort((a, b) => this.#compare(a.values, b.values)).slice(0, this.#size);
@@ -278,7 +310,8 @@ export class TopHits {
       if (x === y) continue;
       const { sign, missingKey } = this.#criteria[i]!;
       if (x === null || y === null) return Math.sign(missingKey) * (x === null ? 1 : -1);
-      return sign * (typeof x === "string" ? compareTerms(x, y as string) : x - (y as number));
+      return sign *
+        (typeof x === "string" ? compareTerms(x, y as string) : compareLongs(x, y as Long));
     }
     return 0;
   }
@@ -287,7 +320,7 @@ export class TopHits {
   shown({ values }: Ranked): (FieldValue | null)[] {
     return values.map((value, i) => {
       const { field } = this.#criteria[i]!;
-      return value === null || field === undefined ? value : fromIndexed(field, value);
+      return value !== null && field ? fromIndexed(field, value) : value as number | null;
     });
   }
 }

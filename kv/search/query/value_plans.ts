@@ -1,12 +1,14 @@
 /** Plans for exact values, ranges and patterns. All but a single term have a constant score. */
 import { parseIp } from "../../../_internal/net/parse_ip.ts";
-import { describeValue } from "../../../_internal/options.ts";
+import { describeJson } from "../_exact_json.ts";
+import { compareLongs, integersAround, isRounded, type Long, toLong } from "../_longs.ts";
 import type { MappedField } from "../_mapping.ts";
-import { type DateOptions, ipTerm, isNumeric, toNumber, toTerm } from "../_values.ts";
-import type { FieldValue } from "../schema.ts";
+import { type DateOptions, ipTerm, isNumeric, toExact, toNumber, toTerm } from "../_values.ts";
+import type { QueryValue } from "../schema.ts";
 import type { PatternQuery, RangeQuery } from "../query.ts";
-import { makeBits } from "../storage/bits.ts";
+import { END, makeBits } from "../storage/bits.ts";
 import { compareTerms, type Dictionary } from "../storage/dictionary.ts";
+import { LongColumn } from "../storage/long_column.ts";
 import { invalidQuery } from "./_check.ts";
 import { compilePattern } from "./_pattern.ts";
 import type { QueryContext } from "./context.ts";
@@ -18,7 +20,7 @@ import { type Target, termPlan } from "./term_plans.ts";
 export const MISFIT: unique symbol = Symbol("misfit");
 
 function misfit({ name, type }: MappedField, value: unknown): Error {
-  const error = invalidQuery(`${describeValue(value)} does not fit "${name}" of type ${type}`);
+  const error = invalidQuery(`${describeJson(value)} does not fit "${name}" of type ${type}`);
   return Object.assign(error, { [MISFIT]: true });
 }
 
@@ -27,6 +29,19 @@ export function numberOf(field: MappedField, value: unknown, dates?: DateOptions
   const number = toNumber(field, value, dates);
   if (Number.isNaN(number)) throw misfit(field, value);
   return number;
+}
+
+/** Reads a value of a numeric field, with all digits of a `long`. */
+export function exactOf(field: MappedField, value: unknown, dates?: DateOptions): Long {
+  return toExact(field, value, numberOf(field, value, dates));
+}
+
+/** Reads a value as the least and the greatest that it stands for. They cross where no `long` equals it. */
+function boundsOf(field: MappedField, value: unknown, dates?: DateOptions): [Long, Long] {
+  const number = numberOf(field, value, dates);
+  if (field.type !== "long" || !isRounded(number)) return [number, number];
+  const [floor, ceiling] = integersAround(String(value));
+  return [ceiling, floor];
 }
 
 /** Reads a bound or a value of a field with terms. */
@@ -47,15 +62,25 @@ export function requireText({ name, type }: MappedField, purpose: string): void 
 function numbersPlan(
   context: QueryContext,
   { field: { name }, boost }: Target,
-  [min, max]: [number, number],
-  wanted?: ReadonlySet<number>,
+  [min, max]: [Long, Long],
+  wanted?: ReadonlySet<Long>,
 ): Plan {
   context.countClauses(1);
   const description = `${name} from ${min} to ${max}`;
+  const nearest = wanted && new Set(Array.from(wanted, Number));
+  const isWide = [min, max, ...wanted ?? []].some((value) => typeof value === "bigint");
+  const fits = (value: Long): boolean =>
+    value >= min && value <= max && (wanted?.has(value) ?? true);
   return ({ segment }) => {
     const column = segment.column(name);
     if (column === undefined) return undefined;
-    const find = inColumn(column, segment.size, min, max, wanted);
+    const findNear = inColumn(column, segment.size, Number(min), Number(max), nearest);
+    const longs = isWide ? LongColumn.of(segment, name) : undefined;
+    const find = longs === undefined ? findNear : (target: number): number => {
+      let doc = findNear(target);
+      while (doc !== END && !longs.valuesOf(doc).some(fits)) doc = findNear(doc + 1);
+      return doc;
+    };
     return new ConstantScorer(find, segment.size, boost, description);
   };
 }
@@ -102,7 +127,7 @@ function termRangePlan(
 }
 
 /** The first and the last address of a CIDR block, or of a single address. */
-function addressesOf(field: MappedField, value: FieldValue): [string, string] {
+function addressesOf(field: MappedField, value: QueryValue): [string, string] {
   const [, text = "", length] = /^([^/]*)(?:\/(\d+))?$/.exec(String(value)) ?? [];
   const address = parseIp(text);
   const free = length === undefined ? 0 : (text.includes(":") ? 128 : 32) - Number(length);
@@ -111,13 +136,10 @@ function addressesOf(field: MappedField, value: FieldValue): [string, string] {
   return [ipTerm(address & ~mask), ipTerm(address | mask)];
 }
 
-export function valuePlan(context: QueryContext, target: Target, value: FieldValue): Plan {
+export function valuePlan(context: QueryContext, target: Target, value: QueryValue): Plan {
   const { field } = target;
   if (field.type === "date") return rangePlan(context, target, { gte: value, lte: value });
-  if (field.kind === "numbers") {
-    const number = numberOf(field, value);
-    return numbersPlan(context, target, [number, number]);
-  }
+  if (field.kind === "numbers") return numbersPlan(context, target, boundsOf(field, value));
   if (field.type !== "ip") {
     return termPlan(context, target, [context.term(field.name, termOf(field, value))]);
   }
@@ -128,7 +150,7 @@ export function valuePlan(context: QueryContext, target: Target, value: FieldVal
 export function valuesPlan(
   context: QueryContext,
   target: Target,
-  values: readonly FieldValue[],
+  values: readonly QueryValue[],
 ): Plan {
   const { field, boost } = target;
   const { maxTerms } = context.view.limits;
@@ -141,7 +163,9 @@ export function valuesPlan(
     return constant(anyOf(plans), boost, `${field.name}:one of ${values.length} values`);
   }
   if (field.kind === "numbers") {
-    const numbers = Float64Array.from(values, (value) => numberOf(field, value)).sort();
+    const numbers = values.map((value) => boundsOf(field, value))
+      .filter(([least, most]) => least === most).map(([number]) => number).sort(compareLongs);
+    if (numbers.length === 0) return NOTHING;
     return numbersPlan(context, target, [numbers[0]!, numbers.at(-1)!], new Set(numbers));
   }
   const terms = new Set(values.map((value) => termOf(field, value)));
@@ -156,7 +180,8 @@ export function valuesPlan(
 }
 
 /** The closest other number in a direction. */
-function beside(number: number, direction: 1 | -1): number {
+function beside(number: Long, direction: 1 | -1): Long {
+  if (typeof number === "bigint") return toLong(number + BigInt(direction));
   if (number === 0) return direction * Number.MIN_VALUE;
   if (number === direction * Infinity) return number;
   const float = Float64Array.of(number);
@@ -178,14 +203,16 @@ export function rangePlan(
   }
   if (isNumeric(field.type)) {
     const dates = { nowMs: context.nowMs, ...format && { format }, ...timeZone && { timeZone } };
-    const read = (value: FieldValue | undefined, roundUp: boolean, otherwise: number): number =>
-      value === undefined ? otherwise : numberOf(field, value, { ...dates, roundUp });
+    const read = (value: QueryValue | undefined, roundUp: boolean, open: number): [Long, Long] =>
+      value === undefined ? [open, open] : boundsOf(field, value, { ...dates, roundUp });
+    const lower = [read(gte, false, -Infinity)[0], beside(read(gt, true, -Infinity)[1], 1)];
+    const upper = [read(lte, true, Infinity)[1], beside(read(lt, false, Infinity)[0], -1)];
     return numbersPlan(context, target, [
-      Math.max(read(gte, false, -Infinity), beside(read(gt, true, -Infinity), 1)),
-      Math.min(read(lte, true, Infinity), beside(read(lt, false, Infinity), -1)),
+      lower.sort(compareLongs)[1]!,
+      upper.sort(compareLongs)[0]!,
     ]);
   }
-  const bounds = (plain: FieldValue | undefined, behind: FieldValue | undefined): string[] =>
+  const bounds = (plain: QueryValue | undefined, behind: QueryValue | undefined): string[] =>
     [
       ...plain === undefined ? [] : [termOf(field, plain)],
       ...behind === undefined ? [] : [`${termOf(field, behind)}\0`],

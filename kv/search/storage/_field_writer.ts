@@ -3,7 +3,7 @@ import { ColumnWriter } from "./column.ts";
 import { DictionaryWriter } from "./dictionary.ts";
 import type { PagedWriter } from "./paged_file.ts";
 import type { Detail, PostingsWriter } from "./postings.ts";
-import { type FieldFooter, writeNorms } from "./segment.ts";
+import { type ColumnPart, type FieldFooter, writeNorms } from "./segment.ts";
 
 export class FieldWriter {
   readonly #file: PagedWriter;
@@ -43,13 +43,13 @@ export class FieldWriter {
   }
 
   /** Starts a column, which must be finished before the next part starts. */
-  column(part: "values" | "lengths"): { add(doc: number, value: number): void; finish(): void } {
+  column(part: ColumnPart): { add(doc: number, value: number): void; finish(): void } {
     const column = new ColumnWriter(this.#file, this.#size);
     const footer = this.#footer;
     return {
       add(doc: number, value: number): void {
         column.add(doc, value);
-        if (part === "values" || value === 0) return;
+        if (part !== "lengths" || value === 0) return;
         footer.documents++;
         footer.length += value;
       },

@@ -1,5 +1,6 @@
 /**
- * Numbers by document, for sorting, ranges and facets. A document has any number of them, in ascending order.
+ * Numbers by document, for sorting, ranges and facets. A document has any number of them, in ascending order
+ * unless they are remainders.
  *
  *     block  := shape  [packed(number of values of each document)]  values       for 4,096 documents
  *     shape  := bit 0: not exactly one value each; bit 1: values are packed

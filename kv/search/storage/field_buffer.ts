@@ -4,6 +4,7 @@
  */
 import { detach } from "../../../_internal/detach.ts";
 import { collectGarbage, heapGuard, heapUsedBytes } from "../../../_internal/memory.ts";
+import { compareLongs, type Long, remainderOf } from "../_longs.ts";
 import type { Analyzer, TokenSink } from "../analysis/analyzer.ts";
 import { SearchError } from "../errors.ts";
 import { FieldWriter } from "./_field_writer.ts";
@@ -12,7 +13,7 @@ import { sortTerms } from "./dictionary.ts";
 import { encodeNorm } from "./norms.ts";
 import type { PagedWriter } from "./paged_file.ts";
 import type { Detail, PostingsWriter } from "./postings.ts";
-import type { FieldFooter } from "./segment.ts";
+import type { ColumnPart, FieldFooter } from "./segment.ts";
 
 /** Lucene's limit. */
 const MAX_TERM_BYTES = 32_766;
@@ -73,7 +74,7 @@ export class FieldBuffer {
   /** For each document its number, the end of its tokens, and the number of their positions. */
   readonly #documents = new IntList();
   readonly #numberDocs = new IntList();
-  readonly #numbers: number[] = [];
+  readonly #numbers: Long[] = [];
   #lastPosition = -1;
   #positions = 0;
 
@@ -127,13 +128,13 @@ export class FieldBuffer {
   }
 
   /** Adds all of a document's values, and returns the bytes that they take. If it throws, the document must be deleted. */
-  add(doc: number, values: (string | number)[]): number {
+  add(doc: number, values: (string | Long)[]): number {
     const { kind } = this.#layout;
     if (kind === "numbers" || kind === "flags") {
-      if (values.length > 1) (values as number[]).sort((a, b) => a - b);
+      if (values.length > 1) (values as Long[]).sort(compareLongs);
       for (const value of values) {
         this.#numberDocs.push(doc);
-        this.#numbers.push(value as number);
+        this.#numbers.push(value as Long);
       }
       if (kind === "numbers") return 12 * values.length;
     }
@@ -171,12 +172,17 @@ export class FieldBuffer {
       if (kind !== "keys") this.#writeLengths(field);
       if (hasOrdinals) this.#writeOrdinals(field, ordinals);
     }
-    if (this.#numbers.length > 0) {
-      const column = field.column("values");
-      this.#numbers.forEach((value, i) => column.add(this.#numberDocs.values[i]!, value));
-      column.finish();
+    if (this.#numbers.length > 0) this.#writeNumbers(field, "values", Number);
+    if (this.#numbers.some((value) => typeof value === "bigint")) {
+      this.#writeNumbers(field, "remainders", remainderOf);
     }
     return field.finish();
+  }
+
+  #writeNumbers(field: FieldWriter, part: ColumnPart, partOf: (value: Long) => number): void {
+    const column = field.column(part);
+    this.#numbers.forEach((value, i) => column.add(this.#numberDocs.values[i]!, partOf(value)));
+    column.finish();
   }
 
   /** Sorts the tokens by term, by counting. Each gets its document in place of its term. */

@@ -12,10 +12,12 @@ import { decodeBase64, encodeBase64 } from "@std/encoding";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import type { FileSystem, StorageFile, StorageLock } from "../../../_internal/disk/file_system.ts";
 import { snappyBound, snappyCompress, snappyDecompress } from "../../snappy.ts";
+import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
 import type { Bits } from "./bits.ts";
 
-export const FORMAT = 1;
+/** Format 2 adds the remainders of `long` fields, which a merge by an older version would drop. */
+export const FORMAT = 2;
 const MANIFEST = "manifest";
 const OWN_FILE = /^\d{6,}\.(?:seg|log)$/;
 const encoder = new TextEncoder();
@@ -140,17 +142,17 @@ export class Folder {
     if (sum !== checksum(line)) {
       throw new SearchError("corrupt", `Cannot open ${this.path}: its manifest fails its checksum`);
     }
-    const manifest: Manifest = JSON.parse(line);
-    if (manifest.format === FORMAT) return manifest;
+    const manifest = parseExact<Manifest>(line);
+    if (manifest.format >= 1 && manifest.format <= FORMAT) return manifest;
     throw new SearchError(
       "unsupported",
-      `Cannot open ${this.path}: it has format ${manifest.format}, and this version reads ${FORMAT}`,
+      `Cannot open ${this.path}: it has format ${manifest.format}, and this version reads up to ${FORMAT}`,
     );
   }
 
   /** Puts a manifest in force, and removes the files that neither it nor `spared` names. */
   commit(manifest: Manifest, spared: Iterable<string>): void {
-    const line = JSON.stringify(manifest);
+    const line = stringifyExact(manifest);
     this.write(`${MANIFEST}.new`, encoder.encode(`${line}\n${checksum(line)}\n`));
     this.#files.syncDirectory(this.path);
     this.#files.rename(`${this.path}/${MANIFEST}.new`, `${this.path}/${MANIFEST}`);

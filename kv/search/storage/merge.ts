@@ -129,16 +129,18 @@ function* mergeField(
     return { ...input, dictionary, ordinals, ordinal: 0, term };
   });
   if (sources) yield* mergeTerms(sources, field, shape.detail, postings);
-  for (const part of ["lengths", "values"] as const) {
-    if (shape[part] === undefined) continue;
+  for (const part of ["lengths", "values", "remainders"] as const) {
+    if (inputs.every(({ segment }) => segment.fields.get(name)![part] === undefined)) continue;
     const merged = field.column(part);
     for (const [index, { segment, numbers }] of inputs.entries()) {
-      const column = segment.column(name, part)!;
+      const own = segment.column(name, part);
+      // An input without remainders has a zero for each of its values.
+      const column = own ?? segment.column(name)!;
       const ordinals = part === "values" ? sources?.[index]?.ordinals : undefined;
       for (let doc = 0; doc < segment.size; doc++) {
         const count = numbers[doc]! < 0 ? 0 : column.seek(doc);
         for (let i = 0; i < count; i++) {
-          const value = column.values[column.start + i]!;
+          const value = own === undefined ? 0 : own.values[own.start + i]!;
           merged.add(numbers[doc]!, ordinals === undefined ? value : ordinals[value]!);
         }
         if ((doc & COLUMN_MASK) === COLUMN_MASK) yield;

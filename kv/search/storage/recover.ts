@@ -1,5 +1,6 @@
 /** Brings a folder's documents back into a store, and repairs damaged files on request. */
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
+import { parseExact } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
 import { hasBit } from "./bits.ts";
 import { decodeBits, type Folder, type Manifest, type SegmentEntry } from "./folder.ts";
@@ -92,7 +93,7 @@ function replay(store: Store, folder: Folder, name: string, recovery: Recovery):
   try {
     const { isEmpty, lossAt } = replayLog(file, (kind, bytes, start, end) => {
       if (kind === FIELDS) {
-        return recovery.addFields(JSON.parse(decodeUtf8Loosely(bytes, start, end)));
+        return recovery.addFields(parseExact(decodeUtf8Loosely(bytes, start, end)));
       }
       const record = readRecord(bytes, start, end);
       if (kind === PUT) store.put(record, recovery.rowsOf(record.text), true);

@@ -4,7 +4,11 @@
  *
  *     segment := stored documents  field*  footer  size of the footer(fixed32)  "gws" version(1 byte)
  *     field   := [Snappy(a norm for each document)]  [postings and dictionary  column of lengths]  [column of values]
+ *                [column of remainders]
  *     footer  := JSON of {@linkcode Footer}
+ *
+ * A `long` beyond 2^53 has the nearest double as its value, and its distance from that as its remainder.
+ * A field has remainders, one for each value, only in a segment with such a number.
  *
  * The fields `_id`, `_sequence`, `_version` and `_nested` (the path of a nested object) are the engine's own.
  */
@@ -26,6 +30,8 @@ export const SEQUENCE = "_sequence";
 export const VERSION = "_version";
 export const NESTED = "_nested";
 
+export type ColumnPart = "values" | "remainders" | "lengths";
+
 /** The parts of one field in a segment. */
 export interface FieldFooter {
   name: string;
@@ -40,6 +46,7 @@ export interface FieldFooter {
   /** The number of terms of each document that has a value. */
   lengths?: Extent;
   values?: Extent;
+  remainders?: Extent;
   /** Whether the values are ordinals of the dictionary. */
   hasOrdinals: boolean;
 }
@@ -120,7 +127,7 @@ export class Segment {
     return cursor.cost;
   }
 
-  column(field: string, part: "values" | "lengths" = "values"): Column | undefined {
+  column(field: string, part: ColumnPart = "values"): Column | undefined {
     const extent = this.fields.get(field)?.[part];
     return extent && new Column(this.file, extent, this.size);
   }

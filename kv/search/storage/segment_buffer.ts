@@ -1,6 +1,7 @@
 /** The documents that are not yet a segment. */
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { detach } from "../../../_internal/detach.ts";
+import type { Long } from "../_longs.ts";
 import { IntList } from "./_packing.ts";
 import type { Cache } from "./cache.ts";
 import { FieldBuffer, type FieldLayout } from "./field_buffer.ts";
@@ -14,7 +15,7 @@ import { type DocumentRecord, readRecord, StoredWriter, writeRecord } from "./st
 export interface Row {
   /** The nested field, or "" for the document. */
   readonly path: string;
-  readonly values: Map<string, { layout: FieldLayout; values: (string | number)[] }>;
+  readonly values: Map<string, { layout: FieldLayout; values: (string | Long)[] }>;
 }
 
 function ownLayout(name: string, kind: FieldLayout["kind"]): FieldLayout {
@@ -78,7 +79,7 @@ export class SegmentBuffer {
     this.#entries.push(this.records.length);
   }
 
-  #add(layout: FieldLayout, doc: number, values: (string | number)[]): void {
+  #add(layout: FieldLayout, doc: number, values: (string | Long)[]): void {
     let field = this.#fields.get(layout.name);
     if (field === undefined) this.#fields.set(layout.name, field = new FieldBuffer(layout));
     const before = field.terms;

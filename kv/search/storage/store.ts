@@ -1,6 +1,7 @@
 /** The documents of an index: its segments, the buffer in front of them, and their durable copy. */
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
+import { stringifyExact } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
 import type { SearchLimits } from "../options.ts";
 import { Cache } from "./cache.ts";
@@ -95,7 +96,7 @@ export class Store {
   }
 
   logFields(fields: unknown): void {
-    const bytes = new TextEncoder().encode(JSON.stringify(fields));
+    const bytes = new TextEncoder().encode(stringifyExact(fields));
     this.log?.add(FIELDS, bytes, 0, bytes.length);
   }
 

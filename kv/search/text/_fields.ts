@@ -45,13 +45,3 @@ export async function wordsOf(
   );
   return words;
 }
-
-/** Lists the values at a path of a document, whose keys may have dots too. */
-export function valuesAt(value: unknown, path: string): string[] {
-  if (Array.isArray(value)) return value.flatMap((item) => valuesAt(item, path));
-  if (value === null || value === undefined) return [];
-  if (typeof value !== "object") return path === "" ? [String(value)] : [];
-  return Object.entries(value).flatMap(([key, inner]) =>
-    path === key || path.startsWith(`${key}.`) ? valuesAt(inner, path.slice(key.length + 1)) : []
-  );
-}

@@ -1,10 +1,12 @@
 /** Completions of what is being typed. */
 import { checkOptions, integer, type OptionRules } from "../../../_internal/options.ts";
+import { parseExact } from "../_exact_json.ts";
 import type { FieldInfo } from "../_field_info.ts";
+import { textsAt } from "../_json.ts";
 import type { Query } from "../query.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import { requiring } from "./_arguments.ts";
-import { termField, valuesAt, wordsOf } from "./_fields.ts";
+import { termField, wordsOf } from "./_fields.ts";
 
 /** Options of {@linkcode SearchIndex.complete}. */
 export interface CompleteOptions {
@@ -101,9 +103,9 @@ function candidatesOf(
   return candidates;
 }
 
-function termsIn(field: FieldInfo, document: unknown): Map<string, string> {
+function termsIn(field: FieldInfo, json: string): Map<string, string> {
   const spellings = new Map<string, string>();
-  for (const value of valuesAt(document, field.sourcePath)) {
+  for (const value of textsAt(parseExact(json), field.sourcePath)) {
     if (field.type === "keyword") spellings.set(field.analyzer?.normalize(value) ?? value, value);
     else field.analyzer!.analyze(value, (term) => spellings.set(term, term));
   }
@@ -127,10 +129,11 @@ async function heaviest(
       sort,
       limit,
       countUpTo: 0,
+      documents: "text",
     });
     const size = found.size;
-    for (const { document, cursor } of hits) {
-      for (const term of termsIn(field, document).keys()) {
+    for (const { text, cursor } of hits) {
+      for (const term of termsIn(field, text!).keys()) {
         if (accepts(term) && !found.has(term)) {
           found.set(term, { term, edits: 0, score: Number(cursor[0]) });
         }
@@ -204,12 +207,10 @@ export async function complete(
     const sort = [
       weightField === undefined ? { field: "_doc" } : { field: weightField, descending: true },
     ];
-    const [hit] =
-      (await snapshot.search({ query: having(term), sort, limit: 1, countUpTo: 0 })).hits;
+    const request = { query: having(term), sort, limit: 1, countUpTo: 0 };
+    const [hit] = (await snapshot.search({ ...request, documents: "text" })).hits;
     if (hit === undefined) continue;
-    const text = field.type === "text"
-      ? head + term
-      : termsIn(field, hit.document).get(term) ?? term;
+    const text = field.type === "text" ? head + term : termsIn(field, hit.text!).get(term) ?? term;
     completions.push({ text, score, id: hit.id });
   }
   return completions;

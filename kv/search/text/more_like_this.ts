@@ -1,13 +1,15 @@
 /** The query for documents that resemble others. */
 import { checkOptions, either, integer, type OptionRules } from "../../../_internal/options.ts";
+import { parseExact } from "../_exact_json.ts";
 import type { FieldInfo } from "../_field_info.ts";
 import { mappingOf } from "../_internals.ts";
+import { textsAt } from "../_json.ts";
 import { SearchError } from "../errors.ts";
 import type { Query } from "../query.ts";
 import type { SearchDocument } from "../schema.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import { requiring } from "./_arguments.ts";
-import { termField, valuesAt } from "./_fields.ts";
+import { termField } from "./_fields.ts";
 
 /** A text, a document of the index, or any other document. */
 export type Example = string | { id: string } | { document: SearchDocument };
@@ -82,7 +84,8 @@ async function resolve(snapshot: SearchSnapshot<unknown>, examples: Example | Ex
       );
     }
     if (id !== undefined) ids.push(id);
-    sources.push(document ?? (await snapshot.get(id!))?.document);
+    const stored = id === undefined ? undefined : await snapshot.get(id, { documents: "text" });
+    sources.push(stored ? parseExact(stored.text!) : document);
   }
   return { sources, ids };
 }
@@ -92,7 +95,7 @@ function countTerms(field: FieldInfo, sources: readonly unknown[]): Map<string, 
   const add = (term: string) => counts.set(term, (counts.get(term) ?? 0) + 1);
   for (const source of sources) {
     for (
-      const value of typeof source === "string" ? [source] : valuesAt(source, field.sourcePath)
+      const value of typeof source === "string" ? [source] : textsAt(source, field.sourcePath)
     ) {
       if (field.analyzer) field.analyzer.analyze(value, add);
       else add(value);
