@@ -9,6 +9,7 @@ import type { Query } from "../query.ts";
 import type { FieldValue, QueryValue } from "../schema.ts";
 import { Failure, illegal, unsupported } from "./_failure.ts";
 import { type FieldFacts, type ShardContext, type ShardFacts, useColumn } from "./_hits.ts";
+import { INDEX } from "./_index_field.ts";
 import { dictionary, isObject, type Json, own, type Reader } from "./_reader.ts";
 
 export interface FacetContext extends ShardContext {
@@ -156,11 +157,11 @@ export class Source {
 
   facet(context: FacetContext): FieldFacet {
     const { field } = this, missing = this.#missing;
-    if (field === "_index") return { field, missing: context.index };
     const isDate = useColumn(field, context) && context.fields[field]!.type === "date";
     if (this.#format !== undefined && context.fields[field] && !isDate) {
       throw unsupported(`[format] for the field [${field}], which is not a date,`);
     }
+    if (field === INDEX) return { field, missing: context.index };
     if (missing === undefined) return { field };
     return { field, missing: isDate ? this.parseDate(missing, context) : missing };
   }

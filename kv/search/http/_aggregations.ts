@@ -74,8 +74,8 @@ const BUCKET_AGGREGATIONS: Readonly<Record<string, AggregationReader>> = {
   },
   missing(reader, level) {
     const field = reader.string("field") ?? reader.missing("field");
-    const query: Query = { type: "bool", mustNot: [{ type: "exists", field }] };
-    return oneBucket(level, () => ({ type: "filter", query }));
+    const json = { bool: { must_not: { exists: { field } } } };
+    return oneBucket(level, (context) => ({ type: "filter", query: filterOf(json, context) }));
   },
   global(_, level) {
     const scoped = oneBucket(level, ({ scope }) => ({ type: "filter", query: scope }));

@@ -4,10 +4,12 @@ import { dateParser, datePrinter } from "../_dates.ts";
 import { isIntegerText, JsonNumber, stringifyExact } from "../_exact_json.ts";
 import { compareLongs, isRounded, longBounds } from "../_longs.ts";
 import { isInteger } from "../_values.ts";
+import { EMPTY_FIELD } from "../query/context.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { Hit, Sort } from "../request.ts";
 import type { FieldType, FieldValue, QueryValue } from "../schema.ts";
 import { Failure, illegal, unsupported } from "./_failure.ts";
+import { INDEX } from "./_index_field.ts";
 import type { QueryContext } from "./_query_context.ts";
 import { isObject, type Json, plainValue, readAll, Reader } from "./_reader.ts";
 import { filterSource, readSourceFilter, type SourceFilter, withMember } from "./_source.ts";
@@ -92,9 +94,12 @@ export function readHitOptions(reader: Reader): HitOptions {
 
 /** Notes a field that is sorted or aggregated, and tells whether the index has it. */
 export function useColumn(name: string, context: ShardContext): boolean {
+  if (name === "_id" || name === INDEX) {
+    context.fields[name] = { type: "keyword", format: undefined };
+    return true;
+  }
   const field = context.mapping.field(name);
-  if (name === "_id") context.fields[name] = { type: "keyword", format: undefined };
-  if (!field) return name === "_id";
+  if (!field) return false;
   if (field.type === "text" && !field.definition.column) {
     throw illegal(
       `Fielddata is disabled on [${name}] in [${context.index}]. Text fields cannot be sorted or ` +
@@ -122,6 +127,9 @@ export function sortFor(keys: SortKey[], context: ShardContext): Sort[] {
     const { field } = sort;
     if (field === "_score" || field === "_doc") return sort;
     if (useColumn(field, context)) {
+      if (field === INDEX) {
+        return { ...sort, field: EMPTY_FIELD.name, missing: { value: context.index } };
+      }
       if (!sortsMissingAsLong(sort, context)) return sort;
       return { ...sort, missing: { value: missingLong(sort, context) } };
     }

@@ -6,6 +6,7 @@ import type { Json } from "./_reader.ts";
 
 export interface QueryContext {
   readonly index: string;
+  readonly aliases: readonly string[];
   readonly mapping: FieldLookup;
   /** The setting `index.query.default_field`. */
   readonly defaultFields: string[] | undefined;

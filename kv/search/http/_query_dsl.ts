@@ -1,9 +1,9 @@
 /** Translates Elasticsearch's query DSL into the library's queries. */
-import { fitsPattern } from "../_mapping.ts";
 import type { BestQuery, BoolQuery, FuzzyQuery, NestedQuery, Query, RangeQuery } from "../query.ts";
 import { boosted, defined } from "../query_string/_leaves.ts";
 import { Failure, malformed, unsupported } from "./_failure.ts";
 import { readFunctionScore } from "./_function_score.ts";
+import { decideIndex, INDEX, unfitForIndex } from "./_index_field.ts";
 import type { QueryContext } from "./_query_context.ts";
 import { isObject, isValue, own, readAll, Reader } from "./_reader.ts";
 import {
@@ -25,7 +25,7 @@ const PINNED_SCORE = 1e30;
 function withCommon(reader: Reader, context: QueryContext, read: () => Query): Query {
   const boost = reader.number("boost") ?? 1, name = reader.string("_name");
   if (boost < 0) throw reader.error("does not allow a negative [boost]");
-  const query = boosted(read(), boost);
+  const query = boosted(decideIndex(read(), context), boost);
   if (name !== undefined) context.named.set(name, query);
   reader.finish();
   return query;
@@ -52,7 +52,7 @@ function innerList(reader: Reader, name: string, context: QueryContext): Query[]
 }
 
 function pattern(type: "prefix" | "wildcard" | "regexp"): Translator {
-  return onField("value", (field, options, { index }) => {
+  return onField("value", (field, options) => {
     const value = options.string("value") ?? options.string(type) ?? options.missing("value");
     const caseInsensitive = options.boolean("case_insensitive") ?? false;
     options.choice("rewrite", "constant_score", "constant_score_blended", "constant_score_boolean");
@@ -60,8 +60,7 @@ function pattern(type: "prefix" | "wildcard" | "regexp"): Translator {
       options.choice("flags", "all", "");
       options.ignore("max_determinized_states");
     }
-    if (field !== "_index" || type === "regexp") return { type, field, value, caseInsensitive };
-    return fitsPattern(type === "prefix" ? `${value}*` : value, index) ? ALL : NONE;
+    return { type, field, value, caseInsensitive };
   });
 }
 
@@ -127,10 +126,10 @@ function readSpanNear(reader: Reader, context: QueryContext): Query {
   };
 }
 
-const readTerm = onField("value", (field, options, { index }) => {
+const readTerm = onField("value", (field, options) => {
   const value = options.value("value") ?? options.missing("value");
   const caseInsensitive = options.boolean("case_insensitive") ?? false;
-  if (field === "_index") return value === index ? ALL : NONE;
+  if (field === INDEX && options.owner === "span_term") throw unfitForIndex("span queries");
   return { type: "term", field, value, ...caseInsensitive && { caseInsensitive } };
 });
 
@@ -148,13 +147,11 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
   term: readTerm,
   span_term: readTerm,
   span_near: readSpanNear,
-  terms(reader, { index }) {
+  terms(reader) {
     const [field, list] = reader.only("field");
     if (isObject(list)) throw unsupported("a lookup in [terms]");
     if (!Array.isArray(list)) throw reader.error(`requires an array for [${field}]`);
-    const values = reader.values(field)!;
-    if (field === "_index") return values.includes(index) ? ALL : NONE;
-    return { type: "terms", field, values };
+    return { type: "terms", field, values: reader.values(field)! };
   },
   ids: (reader) => ({ type: "terms", field: "_id", values: reader.strings("values") ?? [] }),
   prefix: pattern("prefix"),
@@ -173,7 +170,7 @@ const TRANSLATORS: Readonly<Record<string, Translator>> = {
   range: onField("value", readRange),
   exists(reader) {
     const field = reader.string("field") ?? reader.missing("field");
-    return field === "_id" || field === "_index" ? ALL : { type: "exists", field };
+    return field === "_id" ? ALL : { type: "exists", field };
   },
   bool(reader, context) {
     reader.choice("adjust_pure_negative", "true");
@@ -224,6 +221,6 @@ export function translateQuery(json: unknown, context: QueryContext): Query {
   const reader = new Reader(type, body), names = Object.keys(reader.json);
   // In `{ "term": { "boost": 3 } }`, that is the name of a field.
   const isField = names.length === 1 && /^(?:term|match$|range)/.test(type);
-  if (isField) return translate(reader, context);
+  if (isField) return decideIndex(translate(reader, context), context);
   return withCommon(reader, context, () => translate(reader, context));
 }

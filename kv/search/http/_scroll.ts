@@ -32,8 +32,11 @@ async function release(shards: Shard[], { cluster }: Context): Promise<number> {
 
 /** The ids end in `kind`, by which all scrolls can be cleared at once. */
 async function openViews(targets: Target[], keepAliveMs: number, context: Context, kind: string) {
-  const shards = shardsOf(targets, context)
-    .map((shard) => ({ ...shard, view: `${crypto.randomUUID()}-${kind}` }));
+  const shards = shardsOf(targets, context).map((shard) => ({
+    ...shard,
+    view: `${crypto.randomUUID()}-${kind}`,
+    ...kind !== "pit" && { aliases: Object.keys(context.catalog.info(shard.index).aliases) },
+  }));
   const opened = await Promise.allSettled(
     shards.map(({ node, index, view: id }) =>
       context.cluster.call(node, "keep", { id, index, keepAliveMs })
@@ -160,7 +163,7 @@ export function shardsOfPit(id: string, { cluster }: Context): Shard[] {
     const shards: Shard[] = parseExact(Buffer.from(id, "base64url").toString());
     const isShard = ({ index, node, view }: Shard) =>
       typeof index === "string" && typeof view === "string" && cluster.nodes.includes(node);
-    if (shards.every(isShard)) return shards;
+    if (shards.every(isShard)) return shards.map(({ aliases: _, ...shard }) => shard);
   } catch {
     // The error below says what is wrong.
   }

@@ -21,6 +21,8 @@ export interface Shard extends Target {
   node: number;
   /** The id of a snapshot that its server keeps. */
   view?: string;
+  /** The index's aliases when a scroll or a job began, so that all of its pages match alike. */
+  aliases?: string[];
 }
 
 export interface SearchOptions {
@@ -83,7 +85,14 @@ async function checkQuery(query: unknown): Promise<void> {
   const mapping = { field: () => undefined, matching: () => [], analysis: await loadAnalysis() };
   const found = { named: new Map(), innerHits: [], defer: () => ({ type: "none" } as const) };
   try {
-    translateQuery(query, { index: "", mapping, defaultFields: undefined, nowMs: 0, ...found });
+    translateQuery(query, {
+      index: "",
+      aliases: [],
+      mapping,
+      defaultFields: undefined,
+      nowMs: 0,
+      ...found,
+    });
   } catch (error) {
     // Those are about fields, such as a nested one that is missing.
     if (toFailure(error).error.type !== "query_shard_exception") throw error;
@@ -106,13 +115,13 @@ export async function search(
 ): Promise<Found> {
   const { nowMs, after = plan.after, keepAliveMs, sharesStatistics, signal } = options;
   const isMerged = shards.length > 1, width = Math.max(1, plan.hits.sort.length);
-  const requests = shards.map(({ index, view, filter }, at): ShardRequest => {
+  const requests = shards.map(({ index, view, filter, aliases }, at): ShardRequest => {
     const tiebreak = after?.[width];
     const sequence = tiebreak == null
       ? undefined
       : Math.floor((Number(tiebreak) - at) / shards.length);
     const own = after && { values: after.slice(0, width), sequence };
-    return { index, view, keepAliveMs, filter, plan, nowMs, isMerged, after: own };
+    return { index, view, keepAliveMs, filter, aliases, plan, nowMs, isMerged, after: own };
   });
   const failed = new Map<number, ShardFailure>();
   const askAll = <Result>(ask: (node: number, request: ShardRequest) => Promise<Result>) =>

@@ -6,6 +6,7 @@ import type { Level } from "./_aggregation.ts";
 import { readLevel } from "./_aggregations.ts";
 import { illegal, invalidRequest, malformed } from "./_failure.ts";
 import { type HitOptions, readHitOptions } from "./_hits.ts";
+import { INDEX } from "./_index_field.ts";
 import { dictionary, isObject, isValue, type Json, readAll, Reader } from "./_reader.ts";
 import { readSuggesters, type Suggester } from "./_suggesters.ts";
 
@@ -96,6 +97,8 @@ export class SearchPlan {
   readonly highlight: HighlightOptions | undefined;
   readonly suggesters: Suggester[];
   readonly fields: { pattern: string; format?: string }[];
+  /** Whether `docvalue_fields` asks for `_index`. */
+  readonly showsIndex: boolean;
   readonly rescore: Rescore | undefined;
   readonly collapse: string | undefined;
   readonly pit: { id: string; keepAliveMs: number | undefined } | undefined;
@@ -120,6 +123,9 @@ export class SearchPlan {
     this.highlight = reader.inner("highlight", readHighlight);
     this.fields = ["fields", "docvalue_fields", "stored_fields"]
       .flatMap((name) => readFields(reader, name));
+    this.showsIndex = readFields(reader, "docvalue_fields").some(({ pattern }) =>
+      pattern === INDEX
+    );
     if ("stored_fields" in body && !("_source" in body)) this.hits.source = false;
     const [rescore, second] = reader.list("rescore") ?? [];
     if (second) throw reader.error("supports only one [rescore]");

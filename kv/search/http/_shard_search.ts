@@ -24,6 +24,7 @@ import {
   sortFor,
   useColumn,
 } from "./_hits.ts";
+import { INDEX } from "./_index_field.ts";
 import { translateQuery } from "./_query_dsl.ts";
 import { dictionary, type Json, readAll } from "./_reader.ts";
 import { readHighlight, type SearchPlan } from "./_search_plan.ts";
@@ -37,6 +38,8 @@ export interface ShardRequest {
   keepAliveMs?: number | undefined;
   /** The filter of an alias. */
   filter?: unknown;
+  /** The index's aliases when the request began. Default: those of now. */
+  aliases?: string[] | undefined;
   plan: SearchPlan;
   nowMs: number;
   /** With other shards, it returns the hits before `from` too. */
@@ -79,12 +82,13 @@ export class ShardSearch {
   readonly #deferred: (() => Promise<unknown>)[] = [];
 
   constructor(entry: Entry, snapshot: SearchSnapshot, request: ShardRequest) {
-    const { index, nowMs, isMerged, filter } = request;
+    const { index, aliases = [], nowMs, isMerged, filter } = request;
     this.#entry = entry;
     this.#snapshot = snapshot;
     this.#request = request;
     const context = {
       index,
+      aliases,
       nowMs,
       isMerged,
       mapping: mappingOf(snapshot),
@@ -188,7 +192,7 @@ export class ShardSearch {
 
   /** Pages through the hits until it has the first of enough groups. */
   async #collapse(name: string, request: SearchRequest, first: SearchResult): Promise<ShardHit[]> {
-    if (!useColumn(name, this.#context) || name === "_id") {
+    if (!useColumn(name, this.#context) || name === "_id" || name === INDEX) {
       throw illegal(`no mapping found for \`${name}\` in order to collapse on`);
     }
     const field = this.#context.mapping.field(name)!, groups = new Map<unknown, ShardHit>();
@@ -208,7 +212,7 @@ export class ShardSearch {
   }
 
   #addExtras(hits: ShardHit[]): void {
-    const { named, mapping } = this.#context, wanted = this.#request.plan.fields;
+    const { named, mapping } = this.#context, { fields: wanted, showsIndex } = this.#request.plan;
     if (named.size + wanted.length === 0) return;
     const fields = wanted.flatMap(({ pattern, format }) =>
       mapping.matching(pattern).map((field) => ({ field, format }))
@@ -217,6 +221,7 @@ export class ShardSearch {
       const extra = hit.extra ??= {}, document = fields.length > 0 && parseExact(hit.text!);
       const matched = [...named.keys()].filter((_, at) => hit.features![at] !== null);
       if (matched.length > 0) extra.matched_queries = matched;
+      if (showsIndex) ((extra.fields ??= dictionary()) as Json)[INDEX] = [this.#request.index];
       for (const { field, format } of fields) {
         const values = fieldValues(document, field, format);
         if (values.length > 0) ((extra.fields ??= dictionary()) as Json)[field.name] = values;

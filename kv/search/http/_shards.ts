@@ -173,6 +173,7 @@ export class Shards {
   ): Promise<Result> {
     const { index, view, keepAliveMs, plan } = request, entry = this.#catalog.entry(index);
     if (!(plan instanceof SearchPlan)) request = { ...request, plan: new SearchPlan(plan) };
+    request.aliases ??= Object.keys(this.#catalog.info(index).aliases);
     const kept = view === undefined ? undefined : this.#find(view);
     if (kept && keepAliveMs !== undefined) this.#prolong(view!, kept, keepAliveMs);
     const snapshot = kept?.snapshot ?? entry.index.snapshot();

@@ -8,6 +8,7 @@ import {
   type SimpleOperator,
 } from "../query_string/options.ts";
 import { type Example, moreLikeThis, type MoreLikeThisOptions } from "../text/more_like_this.ts";
+import { decideIndexInParts, INDEX, unfitForIndex, withIndexField } from "./_index_field.ts";
 import type { QueryContext } from "./_query_context.ts";
 import { isValue, readAll, type Reader } from "./_reader.ts";
 
@@ -112,7 +113,9 @@ export function readQueryString(reader: Reader, context: QueryContext, isSimple:
     maxExpansions: reader.integer("fuzzy_max_expansions", 1),
     transpositions: reader.boolean("fuzzy_transpositions"),
   });
-  const parse = () => parseWith(text, context.mapping, options), { analyzer } = options;
+  const { analyzer, fields = ["*"], lenient = fields.includes("*") } = options;
+  const parse = () =>
+    decideIndexInParts(parseWith(text, withIndexField(context.mapping), options), context, lenient);
   if (analyzer === undefined) return parse();
   return context.defer(() => context.mapping.analysis.load([analyzer]).then(parse));
 }
@@ -141,5 +144,6 @@ export function readMoreLikeThis(reader: Reader, context: QueryContext): Query {
     boostTerms: reader.number("boost_terms"),
     include: reader.boolean("include"),
   });
+  if (options.fields?.includes(INDEX)) throw unfitForIndex("[more_like_this]");
   return context.defer((snapshot) => moreLikeThis(snapshot, options));
 }

@@ -47,6 +47,9 @@ export const ID_FIELD: MappedField = {
   dynamic: false,
 };
 
+/** A keyword field that no schema can have. To sort by it is to sort by the value for missing ones. */
+export const EMPTY_FIELD: MappedField = { ...ID_FIELD, name: ".", sourcePath: "." };
+
 const POLLS_PER_LOOK = 256;
 
 export class QueryContext {
@@ -96,6 +99,7 @@ export class QueryContext {
 
   /** A field that has values, or undefined. */
   field(name: string): MappedField | undefined {
+    if (name === EMPTY_FIELD.name) return EMPTY_FIELD;
     const field = name === ID ? ID_FIELD : this.view.mapping.field(name);
     if (field?.definition.enabled === false) {
       throw new SearchError("invalid_query", `Cannot search "${name}": it is not enabled`);
