@@ -77,7 +77,11 @@ function readTarget(
   let cells = table.cells(target);
   if (task === "regression" || (task === undefined && areNumbers(cells))) {
     const targets = table.numbers(target);
-    cells = targets.map((value) => Number.isNaN(value) ? "" : String(value));
+    cells = targets.map((value, row) => {
+      if (Number.isNaN(value)) return "";
+      // Two long codes could be rounded to the same class.
+      return /^-?\d+$/.test(cells[row]!) ? String(BigInt(cells[row]!)) : String(value);
+    });
     if (task === "regression" || countKeys(cells).length > 2) return { targets, classes: [] };
   }
   const keys = countKeys(cells).map(([key]) => key).sort(), own = cells.map(categoryOf);

@@ -76,3 +76,10 @@ Deno.test("`TableModel` predicts numbers from objects", async () => {
   assertEquals(report.rows, { training: 70, validation: 10, test: 20, skipped: 0 });
   assert(report.quality[0].model < 1.5 && report.quality[0].baseline > 15);
 });
+
+Deno.test("classes that are 64-bit codes keep their digits", async () => {
+  const codes = ["1234567890123456788", "1234567890123456789"];
+  const rows = Array.from({ length: 200 }, (_, x) => ({ x, code: codes[Number(x >= 100)] }));
+  const { model } = await TableModel.train(rows, { target: "code" });
+  assertEquals(model.classes, codes);
+});
