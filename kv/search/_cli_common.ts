@@ -1,8 +1,10 @@
 /** The parts that the commands of `cli.ts` share. */
+import { formatTextLog, type Log } from "../../_internal/log.ts";
 import { decodeText } from "../../_internal/text_file.ts";
 import { SearchError } from "./errors.ts";
 import type { SearchIndexOptions } from "./options.ts";
 import { SearchIndex } from "./search_index.ts";
+import { isIndexFolder } from "./storage/folder.ts";
 
 /** The surroundings of a command. */
 export interface CommandContext {
@@ -26,30 +28,28 @@ export function readText(path: string): string {
   return decodeText(Deno.readFileSync(path), path).text;
 }
 
-export async function openIndex(
-  folder: string,
-  options: SearchIndexOptions = {},
-): Promise<SearchIndex> {
-  try {
-    return await SearchIndex.open(folder, options);
-  } catch (error) {
-    if (!(error instanceof SearchError && error.code === "locked")) throw error;
-    throw new Error(`${error.message}; if that is a server, use its HTTP API`);
-  }
+export function errorLog(context: CommandContext): Log {
+  return (entry) => context.error(formatTextLog(entry));
 }
 
-/** Opens an index that must exist already. */
-export function openExisting(
-  folder = DEFAULT_FOLDER,
-  options: SearchIndexOptions = {},
-): Promise<SearchIndex> {
-  if (holdsIndex(folder)) return openIndex(folder, options);
+export function explainLock(error: unknown): never {
+  if (!(error instanceof SearchError && error.code === "locked")) throw error;
+  throw new Error(`${error.message}; if that is a server, use its HTTP API`);
+}
+
+export function openIndex(folder: string, options: SearchIndexOptions): Promise<SearchIndex> {
+  return SearchIndex.open(folder, options).catch(explainLock);
+}
+
+/** Returns the folder of an index that must exist already. */
+export function existing(folder = DEFAULT_FOLDER): string {
+  if (holdsIndex(folder)) return folder;
   throw new Error(`Cannot open ${folder}: it holds no search index; name the folder with --index`);
 }
 
 function holdsIndex(folder: string): boolean {
   try {
-    return [...Deno.readDirSync(folder)].some(({ name }) => name === "manifest");
+    return isIndexFolder([...Deno.readDirSync(folder)].map(({ name }) => name));
   } catch (error) {
     if (/^(?:NotFound|NotADirectory)$/.test((error as Error).name)) return false;
     throw error;

@@ -6,6 +6,7 @@ import {
   type CommandContext,
   counted,
   DEFAULT_FOLDER,
+  errorLog,
   openIndex,
   readText,
 } from "./_cli_common.ts";
@@ -106,6 +107,7 @@ export async function indexFiles(args: readonly string[], context: CommandContex
   await using index = await openIndex(folder, {
     ...readSchema(schema, analyzer),
     refreshIntervalMs: Infinity,
+    log: errorLog(context),
   });
   let written = 0;
   let refused = 0;

@@ -1,10 +1,20 @@
 /** The commands `inspect` and `check`. */
 import { format as formatBytes } from "@std/fmt/bytes";
 import { didYouMean, readArguments, readNumber, UsageError } from "../../_internal/command_line.ts";
-import { formatTextLog, type LogEntry } from "../../_internal/log.ts";
-import { type CommandContext, counted, openExisting } from "./_cli_common.ts";
+import type { Log } from "../../_internal/log.ts";
+import { checkIndex } from "./_check_index.ts";
+import {
+  type CommandContext,
+  counted,
+  errorLog,
+  existing,
+  explainLock,
+  openIndex,
+} from "./_cli_common.ts";
 import { stringifyExact } from "./_exact_json.ts";
 import { mappingOf } from "./_internals.ts";
+import { checkFolder } from "./http/_check_folder.ts";
+import { isDataFolder } from "./http/_data_folder.ts";
 import type { SearchIndex } from "./search_index.ts";
 
 function table(rows: (string | number)[][]): string[] {
@@ -78,7 +88,7 @@ export async function inspect(args: readonly string[], context: CommandContext) 
     throw new UsageError("--prefix and --limit need a field.");
   }
   const limit = readNumber("limit", text.limit, 1) ?? 20;
-  await using index = await openExisting(text.index);
+  await using index = await openIndex(existing(text.index), { log: errorLog(context) });
   const terms = field === undefined
     ? undefined
     : commonestTerms(index, field, text.prefix ?? "", limit);
@@ -93,19 +103,43 @@ export async function inspect(args: readonly string[], context: CommandContext) 
   return 0;
 }
 
+async function checkServer(path: string, repair: boolean, log: Log, context: CommandContext) {
+  if (!isDataFolder(path)) {
+    throw new Error(`Cannot check ${path}: no server has used it; name an index with --index`);
+  }
+  const { problems, indexes, documents } = await checkFolder(path, repair, log);
+  for (const problem of problems) context.error(problem);
+  if (problems.length > 0) {
+    throw new Error("The folder is damaged; check --repair rebuilds what it can");
+  }
+  const count = `${indexes} ${indexes === 1 ? "index" : "indexes"}`;
+  context.print(`No damage in ${counted(documents, "document")} and ${count}`);
+  return 0;
+}
+
 export async function check(args: readonly string[], context: CommandContext) {
-  const read = readArguments(args, { text: ["index"], flags: ["repair"], words: [0, 0] });
+  const read = readArguments(args, { text: ["index", "data"], flags: ["repair"], words: [0, 0] });
   if (typeof read === "string") return read;
-  const log = (entry: LogEntry) => context.error(formatTextLog(entry));
-  await using index = await openExisting(read.text.index, { repair: read.flags.repair, log });
-  const problems = await index.check();
+  const log = errorLog(context);
+  const { index: folder, data } = read.text;
+  if (folder !== undefined && data !== undefined) {
+    throw new UsageError("--index and --data do not go together.");
+  }
+  if (data !== undefined || folder !== undefined && isDataFolder(folder)) {
+    return await checkServer(data ?? folder!, read.flags.repair, log, context);
+  }
+  const { problems, documents, segments } = await checkIndex(
+    existing(folder),
+    read.flags.repair,
+    log,
+  )
+    .catch(explainLock);
   for (const problem of problems) context.error(problem);
   if (problems.length > 0) {
     throw new Error("The index is damaged; check --repair rebuilds what it can");
   }
-  const { documents, segments } = index.stats();
   context.print(
-    `No damage in ${counted(documents, "document")} and ${counted(segments.length, "segment")}`,
+    `No damage in ${counted(documents, "document")} and ${counted(segments, "segment")}`,
   );
   return 0;
 }

@@ -1,6 +1,6 @@
 /** The command `search`. */
 import { readArguments, readNumber, UsageError } from "../../_internal/command_line.ts";
-import { type CommandContext, counted, openExisting } from "./_cli_common.ts";
+import { type CommandContext, counted, errorLog, existing, openIndex } from "./_cli_common.ts";
 import { parseExact, stringifyExact } from "./_exact_json.ts";
 import { mappingOf } from "./_internals.ts";
 import type { FacetResult } from "./facet.ts";
@@ -78,7 +78,7 @@ export async function search(args: readonly string[], context: CommandContext) {
     throw new UsageError('The words to look for are missing; "*" finds everything.');
   }
   const limit = readNumber("limit", text.limit, 0, 10_000) ?? 10;
-  await using index = await openExisting(text.index);
+  await using index = await openIndex(existing(text.index), { log: errorLog(context) });
   const fields = lists.field.length > 0
     ? lists.field.map((name) => fieldFor(index, "field", name))
     : (index.schema().meta as { searchFields?: string[] } | undefined)?.searchFields;

@@ -6,8 +6,7 @@ import {
   readSize,
   UsageError,
 } from "../../_internal/command_line.ts";
-import { formatTextLog } from "../../_internal/log.ts";
-import { type CommandContext, readText } from "./_cli_common.ts";
+import { type CommandContext, errorLog, readText } from "./_cli_common.ts";
 import { DEFAULT_SEARCH_HTTP_LIMITS } from "./http/limits.ts";
 import { SearchServer } from "./http/server.ts";
 
@@ -60,7 +59,7 @@ export async function serve(args: readonly string[], context: CommandContext) {
     nodes: lists.node.length > 0 ? lists.node : undefined,
     node: readNumber("node-number", text["node-number"], 0, lists.node.length - 1),
     limits: limitsOf(text),
-    log: (entry) => context.error(formatTextLog(entry)),
+    log: errorLog(context),
     signal: context.signal,
   });
   context.print(

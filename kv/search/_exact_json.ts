@@ -17,6 +17,10 @@ const SMALL_JSON_LENGTH = 2 ** 16;
 const CONTAINER_BYTES = 80;
 const ITEM_BYTES = 16;
 const EXACT_ITEM_BYTES = 128;
+/** A guess at the length of a number, or of the punctuation around another value. */
+const PART_LENGTH = 8;
+/** Half of V8's longest string, since escapes make a text longer. */
+const MAX_TEXT_LENGTH = 2 ** 28;
 /** Node.js 20 lacks it, and `JSON.stringify()` cannot write a `JsonNumber` as it is there. */
 const HAS_RAW_JSON = "rawJSON" in JSON;
 
@@ -84,7 +88,26 @@ export function parseDocument<Value = unknown>(text: string): Value {
 }
 
 export function stringifyExact(value: unknown, indent = 0): string {
-  return HAS_RAW_JSON ? JSON.stringify(value, null, indent) : stringify(value, { indent });
+  if (!HAS_RAW_JSON) return stringify(value, { indent });
+  return indent === 0 ? JSON.stringify(value) : JSON.stringify(value, null, indent);
+}
+
+/** @throws {SearchError} `full` unless the heap has room for the JSON of a value. */
+export function requireRoomForJson(value: unknown, indent = 0): void {
+  let length = 0;
+  const open: [part: unknown, depth: number][] = [[value, 0]];
+  for (let next = open.pop(); next !== undefined; next = open.pop()) {
+    const [part, depth] = next as [Record<string, unknown>, number];
+    if (!isContainer(part)) continue;
+    for (const key of Array.isArray(part) ? part.keys() : Object.keys(part)) {
+      const inner = part[key];
+      length += indent * depth + (typeof key === "string" ? key.length : 0);
+      length += PART_LENGTH + (typeof inner === "string" ? inner.length : 0);
+      if (isContainer(inner)) open.push([inner, depth + 1]);
+    }
+  }
+  // The text is built in parts, which are then joined.
+  requireRoom(length > MAX_TEXT_LENGTH ? Infinity : 2 * CHARACTER_BYTES * length);
 }
 
 export function copyExact<Value>(value: Value): Value {

@@ -1,7 +1,7 @@
 /** Opens a store with its schema, and changes that schema. */
 import { resolve } from "@std/path";
 import { RealFileSystem } from "../../_internal/disk/file_system.ts";
-import { type LogEntry, logEntry } from "../../_internal/log.ts";
+import { type Log, type LogEntry, logEntry, logTornTail, safeLog } from "../../_internal/log.ts";
 import type { OptionRules } from "../../_internal/options.ts";
 import { copyExact, stringifyExact } from "./_exact_json.ts";
 import { RECORD } from "./_json.ts";
@@ -21,8 +21,8 @@ import { SearchError } from "./errors.ts";
 import type { SearchIndexOptions, SearchLimits } from "./options.ts";
 import type { Schema } from "./schema.ts";
 import { Folder } from "./storage/folder.ts";
-import { recover } from "./storage/recover.ts";
-import { storageError, Store } from "./storage/store.ts";
+import { load, recover, type Recovery } from "./storage/recover.ts";
+import { type Settled, storageError, Store } from "./storage/store.ts";
 
 export const SCHEMA_RULES: OptionRules<Schema> = {
   fields: RECORD,
@@ -78,62 +78,118 @@ async function mappingFor(flat: FlatSchema): Promise<Mapping> {
   return new Mapping(flat, await loadAnalysis(flat.analysis, analyzerNames(flat.entries)));
 }
 
-/** Adds to a writer's schema, and returns whether that changed it. */
+/** Returns a mapping with more in its schema, or the same one. */
+export async function extendMapping(
+  mapping: Mapping,
+  schema: Schema,
+  limits: SearchLimits,
+): Promise<Mapping> {
+  const flat = extendFlat(mapping.flat, schema, limits);
+  return isSame(flat, mapping.flat) ? mapping : await mappingFor(flat);
+}
+
+/**
+ * Adds to a writer's schema, durably or not at all.
+ *
+ * @param storeNow Returns the store, or throws if it has been closed meanwhile.
+ */
 export async function extendSchema(
   writer: Writer,
   schema: Schema,
-  limits: SearchLimits,
-): Promise<boolean> {
+  storeNow: () => Store,
+): Promise<void> {
   for (;;) {
     const before = writer.mapping;
-    const flat = extendFlat(before.flat, schema, limits);
-    if (isSame(flat, before.flat)) return false;
-    const mapping = await mappingFor(flat);
+    const mapping = await extendMapping(before, schema, storeNow().options.limits);
+    if (mapping === before) return;
+    const store = storeNow();
+    store.settle();
     // A write may have added a field while the analyzers were loaded.
     if (writer.mapping !== before) continue;
     writer.mapping = mapping;
-    return true;
+    try {
+      return store.checkpoint();
+    } catch (error) {
+      writer.mapping = before;
+      throw error;
+    }
   }
 }
 
-function openFolder(path: string, { fileSystem }: SearchIndexOptions): Folder {
+function openFolder(
+  path: string,
+  { fileSystem }: SearchIndexOptions,
+  log: Log | undefined,
+): Folder {
   return fileSystem
-    ? new Folder(path, fileSystem)
-    : new Folder(resolve(path), new RealFileSystem());
+    ? new Folder(path, fileSystem, log)
+    : new Folder(resolve(path), new RealFileSystem(), log);
 }
 
+function recoveryOf(writer: Writer): Recovery {
+  return {
+    rowsOf: (text) => new Rows(text, writer.mapping).rows,
+    addFields: (entries) => writer.mapping = writer.mapping.with(entries as FieldEntry[]),
+  };
+}
+
+function reload(store: Store, writer: Writer, { sequence, logBytes }: Settled): void {
+  const folder = store.options.folder!;
+  const manifest = folder.readManifest()!;
+  writer.mapping = new Mapping(manifest.schema as FlatSchema, writer.mapping.analysis);
+  writer.forgetDeletes(sequence);
+  load(store, folder, manifest, recoveryOf(writer), logBytes);
+}
+
+/** @param isForCheck Reads the folder without changing it. The store can then only be released. */
 export async function openStore(
   path: string | undefined,
   options: SearchIndexOptions,
   limits: SearchLimits,
+  isForCheck = false,
 ): Promise<{ store: Store; writer: Writer }> {
-  const { log, clock, dynamicField, repair } = options;
+  const { clock, dynamicField, repair, sync = true } = options;
+  const log = safeLog(options.log);
   const tell = (level: LogEntry["level"], message: string, details: object): void =>
     log?.(logEntry(level, message, details, clock));
+  const repaired = (message: string, details: object): void => tell("warn", message, details);
   let store: Store | undefined;
   try {
-    const folder = path === undefined ? undefined : openFolder(path, options);
+    const folder = path === undefined ? undefined : openFolder(path, options, log);
     store = new Store({
       folder,
       limits,
+      sync,
+      reload: (settled) => reload(store!, writer, settled),
       schema: () => writer.mapping.flat,
       report: (error) => tell("error", "a merge failed", { error: storageError(error) }),
     });
-    const manifest = folder?.readManifest();
+    const manifest = folder?.readManifest(
+      repair ? () => repaired("restored the manifest from its copy", {}) : undefined,
+    );
+    store.inventory = folder?.openInventory(
+      manifest?.log,
+      repair ? ({ name, reason }) => repaired("gave up lost writes", { name, reason }) : undefined,
+    );
     const stored = manifest?.schema as FlatSchema | undefined;
     const mapping = await mappingFor(stored ?? extendFlat({ entries: [] }, options, limits));
     const writer: Writer = new Writer(store, mapping, {
       limits,
       ...dynamicField && { dynamicField },
     });
+    if (isForCheck) {
+      if (folder && manifest) load(store, folder, manifest, recoveryOf(writer));
+      return { store, writer };
+    }
     if (folder && manifest) {
       recover(store, folder, manifest, {
-        rowsOf: (text) => new Rows(text, writer.mapping).rows,
-        addFields: (entries) => writer.mapping = writer.mapping.with(entries as FieldEntry[]),
-        ...repair && { repaired: (message, details) => tell("warn", message, details) },
+        ...recoveryOf(writer),
+        torn: (file, droppedBytes) => logTornTail(log, file, droppedBytes),
+        ...repair && { repaired },
       });
+      await extendSchema(writer, options, () => store!);
     }
-    if (manifest === undefined || await extendSchema(writer, options, limits)) store.checkpoint();
+    if (manifest === undefined) store.checkpoint();
     else if (store.needsCheckpoint) store.checkpointUnlessFull();
     return { store, writer };
   } catch (error) {

@@ -9,8 +9,8 @@ export const CHARACTER_BYTES = 2;
 
 let uncheckedBytes = 0;
 
-/** Tells whether the heap has room for what a read is about to keep. It usually costs an addition. */
-export function hasRoom(sizeBytes: number): boolean {
+/** It usually costs an addition. */
+function hasRoom(sizeBytes: number): boolean {
   uncheckedBytes += sizeBytes;
   if (uncheckedBytes < BYTES_PER_CHECK) return true;
   uncheckedBytes = 0;
@@ -25,11 +25,16 @@ export function hasRoom(sizeBytes: number): boolean {
   return fits() || fits();
 }
 
-/** Throws `full` unless {@linkcode hasRoom}. */
+export class NoRoom extends SearchError {
+  constructor() {
+    super(
+      "full",
+      "Cannot read that much at once: the heap has no room for it. Ask for fewer documents, try again later, or raise --max-old-space-size",
+    );
+  }
+}
+
+/** @throws {NoRoom} Unless the heap has room for what a read is about to keep. */
 export function requireRoom(sizeBytes: number): void {
-  if (hasRoom(sizeBytes)) return;
-  throw new SearchError(
-    "full",
-    "Cannot read that much at once: the heap has no room for it. Ask for fewer documents, try again later, or raise --max-old-space-size",
-  );
+  if (!hasRoom(sizeBytes)) throw new NoRoom();
 }

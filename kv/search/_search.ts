@@ -83,6 +83,17 @@ function checkRequest(given: SearchRequest | string, { limits }: View): SearchRe
   return request;
 }
 
+/** Sees each hit as soon as it is read, and may change it. Returns whether further hits are wanted. */
+type Visitor = (hit: Hit<unknown>) => boolean;
+
+const visitors = new WeakMap<object, Visitor>();
+
+/** Lets the server keep only a part of each document, and end a page by its size. */
+export function withVisitor(request: SearchRequest, visitor: Visitor): SearchRequest {
+  visitors.set(request, visitor);
+  return request;
+}
+
 type Features = Record<string, number | null>;
 
 class Search<Document> {
@@ -118,7 +129,7 @@ class Search<Document> {
     }
   }
 
-  async run(): Promise<void> {
+  async run(visit: Visitor | undefined): Promise<void> {
     const [context, request, result] = [this.#context, this.#request, this.result];
     const { offset = 0, limit = 10, countUpTo = 1_000, documents: form = "object", minScore } =
       request;
@@ -158,7 +169,7 @@ class Search<Document> {
     }
     const page = this.#rerank(top.best, features).slice(offset, offset + limit);
     const explanations = request.explain ? explainAll(context, plan, page) : [];
-    result.hits = page.map((ranked, place): Hit<Document> => {
+    for (const [place, ranked] of page.entries()) {
       const record = segments[ranked.index]!.segment.stored.get(
         ranked.doc,
         form !== "none" || highlight !== undefined,
@@ -176,8 +187,9 @@ class Search<Document> {
           textsOf(context, this.#leaves, ranked, parseExact(record.text)),
         );
       }
-      return hit;
-    });
+      result.hits.push(hit);
+      if (visit?.(hit) === false) return;
+    }
   }
 
   /** Adds the features, and orders the window by the caller's function. */
@@ -224,7 +236,7 @@ export async function search<Document>(
       request.facets,
     ]);
     if (analyzers.length > 0) await view.mapping.analysis.load(analyzers);
-    await running.run();
+    await running.run(typeof given === "object" ? visitors.get(given) : undefined);
   } catch (error) {
     if (!(error instanceof OutOfTime)) throw error;
     running.result.timedOut = true;

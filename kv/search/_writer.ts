@@ -103,7 +103,7 @@ export class Writer {
   mapping: Mapping;
   readonly #store: Store;
   readonly #options: RowOptions;
-  readonly #tombstones = new Map<string, number>();
+  readonly #tombstones = new Map<string, { version: number; sequence: number }>();
   /** Generated ids share a random start, which keeps them unique and their dictionary small. */
   #idPrefix: string | undefined;
 
@@ -135,8 +135,8 @@ export class Writer {
     const sequence = store.nextSequence;
     if (document === null) {
       store.delete({ id, sequence, version, text: "" });
-      if (this.#tombstones.size === MAX_TOMBSTONES) this.#forgetTombstones();
-      this.#tombstones.set(id, version);
+      if (this.#tombstones.size >= MAX_TOMBSTONES) this.#forgetTombstones();
+      this.#tombstones.set(id, { version, sequence });
       return { id, result: current ? "deleted" : "not_found", version, sequence };
     }
     let text = textOf(document, this.#options.limits.maxDocumentBytes);
@@ -146,11 +146,16 @@ export class Writer {
     store.requireMemory();
     if (text.length > LARGE_DOCUMENT_LENGTH) requireHeap(2 * text.length);
     const { rows, added, mapping } = new Rows(text, this.mapping, this.#options);
-    if (added.length > 0) store.logFields(added);
+    store.put({ id, sequence, version, text }, rows, current !== undefined, added);
     this.mapping = mapping;
-    store.put({ id, sequence, version, text }, rows, current !== undefined);
-    this.#tombstones.delete(id);
     return { id, result: current ? "updated" : "created", version, sequence };
+  }
+
+  /** Forgets the deletes from a sequence on, which have been taken back. */
+  forgetDeletes(from: number): void {
+    for (const [id, { sequence }] of this.#tombstones) {
+      if (sequence >= from) this.#tombstones.delete(id);
+    }
   }
 
   #forgetTombstones(): void {
@@ -169,7 +174,7 @@ export class Writer {
     current: DocumentRecord | undefined,
     { ifAbsent, ifSequence, version }: WriteOperation<unknown>,
   ): number {
-    const last = current?.version ?? this.#tombstones.get(id);
+    const last = current?.version ?? this.#tombstones.get(id)?.version;
     const conflict = ifAbsent && current
       ? `it exists, with version ${last}`
       : ifSequence !== undefined && ifSequence !== current?.sequence

@@ -58,7 +58,8 @@ inspect FIELD:
   --limit <number>         The number of terms.                                    [default: 20]
 
 check:
-  --repair                 Rebuild damaged segments from their stored documents.
+  --data <dir>             Check a server's folder with all its indexes, in place of --index.
+  --repair                 Rebuild what can be, give up the rest, and say how much is lost.
 
 serve:
   --port <number>          0 picks a free one.                                   [default: 9200]

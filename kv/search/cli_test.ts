@@ -135,3 +135,14 @@ Deno.test("serve serves the indexes in its folder, behind the password", async (
   stop.abort();
   assertEquals(await finished, 0);
 });
+
+Deno.test("index and search keep the digits of numbers", async () => {
+  await using space = await workspace();
+  const lines = ["1234567890123456789", "1234567890123456788"].map((id) =>
+    `{"id":${id},"price":10.0}`
+  );
+  assertEquals((await space.index(lines.join("\n"))).code, 0);
+  const { out } = await space.run("search", "id:1234567890123456788", "--json");
+  assertEquals(JSON.parse(out).hits.map(({ id }) => id), ["1234567890123456788"]);
+  assertStringIncludes(out, lines[1]);
+});

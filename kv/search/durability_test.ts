@@ -2,6 +2,7 @@
 import { assert, assertEquals, assertRejects, assertStringIncludes } from "@std/assert";
 import { MemoryFileSystem } from "../../_internal/disk/memory_file_system.ts";
 import { exposedPaths, temporaryFolder } from "../../_internal/testing/folders.ts";
+import { until } from "../../_internal/testing/until.ts";
 import { FIELDS, makeDocument, randomFrom } from "./_test_corpus.ts";
 import { SearchError, SearchIndex } from "./mod.ts";
 
@@ -197,4 +198,112 @@ Deno.test("a real folder is private, has one owner, and keeps a snapshot's files
   await using index = await SearchIndex.open(path);
   assertEquals([await index.count("word"), index.stats().cacheBytes > 0], [500, true]);
   assertEquals(await codeOf(SearchIndex.open(folder.path)), "invalid_argument");
+});
+
+/** All that a caller can see of an index. */
+async function stateOf(index) {
+  const { hits } = await index.search({ limit: 10_000, sort: [{ field: "_id" }] });
+  return [hits.map(({ id, version, document }) => [id, version, document]), index.schema()];
+}
+
+Deno.test("on a disk that fills at any call, exactly the writes that are reported take effect", async () => {
+  const operations = (name) =>
+    Array.from(
+      { length: 12 },
+      (_, n) =>
+        n % 4 === 3 ? { type: "delete", id: `${name}-old${n}` } : {
+          type: "put",
+          id: `${name}-${n % 2 ? "old" : "new"}${n}`,
+          document: { [name + n]: "word ".repeat(20) },
+        },
+    );
+  const start = async (path, options) => {
+    const index = await SearchIndex.open(path, options);
+    await index.putAll(
+      [..."ab"].flatMap((name) =>
+        Array.from({ length: 12 }, (_, n) => ({ id: `${name}-old${n}` }))
+      ),
+    );
+    return index;
+  };
+  let mixed = 0;
+  for (let from = 0, wasRefused = true; wasRefused; from += IS_SOAK ? 1 : 3) {
+    const fileSystem = new MemoryFileSystem();
+    await using index = await start("/i", {
+      fileSystem,
+      limits: { bufferBytes: 1_200 },
+      refreshIntervalMs: Infinity,
+    });
+    await using model = await start();
+    const { calls } = fileSystem;
+    fileSystem.fail = ({ index, name }) =>
+      index >= calls + from && /^(append|create|sync)/.test(name)
+        ? (name === "append" ? "short" : "ENOSPC")
+        : undefined;
+    const bulks = [operations("a"), operations("b")];
+    const pending = bulks.map((list) => index.bulk(list).catch((error) => list.map(() => error)));
+    index.refresh();
+    const results = (await Promise.all(pending)).flat();
+    const done = bulks.flat().filter((_, at) => !(results[at] instanceof SearchError));
+    await model.bulk(done);
+    wasRefused = done.length < results.length;
+    if (wasRefused && done.length > 0) mixed++;
+    const expected = await stateOf(model);
+    index.refresh();
+    assertEquals(await stateOf(index), expected, `call ${from}`);
+    for (const choose of [() => 0, () => 1]) {
+      await using crashed = await SearchIndex.open("/i", { fileSystem: fileSystem.crash(choose) });
+      assertEquals(await stateOf(crashed), expected, `a crash after call ${from}`);
+    }
+    fileSystem.fail = undefined;
+    await index.flush();
+    assertEquals(await stateOf(index), expected, `with room after call ${from}`);
+  }
+  assert(mixed > 0);
+});
+
+Deno.test("a refused write leaves nothing in searches, versions or the schema", async () => {
+  const fileSystem = new MemoryFileSystem();
+  await using index = await SearchIndex.open("/i", { fileSystem, refreshIntervalMs: Infinity });
+  await index.put("1", { text: "word" });
+  index.refresh();
+  const before = await stateOf(index);
+  fileSystem.fail = ({ name }) => /^(syncLater|create)/.test(name) ? "ENOSPC" : undefined;
+  const writes = [
+    index.delete("2", { version: 7 }),
+    index.putAll([{ id: "3", added: 1 }, { id: "4" }]),
+  ];
+  index.refresh();
+  const [, error] = await Promise.all(
+    writes.map((write) => assertRejects(() => write, SearchError)),
+  );
+  assertStringIncludes(error.message, "the disk is full (document 1)");
+  assertEquals(await codeOf(index.extend({ fields: { more: "long" } })), "full");
+  assertEquals(await stateOf(index), before);
+  fileSystem.fail = undefined;
+  assertEquals((await index.delete("2", { version: 7 })).version, 7);
+  await index.extend({ fields: { key: "keyword" } });
+  assertEquals(
+    await codeOf(index.put("5", { late: "text", key: "x".repeat(40_000) })),
+    "invalid_document",
+  );
+  await index.put("5", { late: 5 });
+  await index.merge();
+  index.refresh();
+  assertEquals(await index.count({ type: "range", field: "late", gt: 4.5, lt: 10 }), 1);
+});
+
+Deno.test("an index whose log is deleted while it is open loses nothing", async () => {
+  const fileSystem = new MemoryFileSystem();
+  const removeLog = () =>
+    fileSystem.remove(`/i/${fileSystem.list("/i").find((name) => name.endsWith(".log"))}`);
+  await using index = await SearchIndex.open("/i", { fileSystem });
+  await index.put("1", {});
+  removeLog();
+  await until("a new log", async () => {
+    await index.put("2", {});
+    return fileSystem.list("/i").some((name) => name.endsWith(".log"));
+  });
+  await using crashed = await SearchIndex.open("/i", { fileSystem: fileSystem.crash(() => 1) });
+  assertEquals(await crashed.count(), 2);
 });

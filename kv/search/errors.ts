@@ -14,8 +14,10 @@ export type SearchErrorCode =
   | "too_many_buckets"
   /** The condition of a write does not hold. */
   | "conflict"
-  /** The disk, the heap or an index in memory is full. The same write can succeed later. */
+  /** The disk, the heap or an index in memory is full. The same call can succeed later. */
   | "full"
+  /** The folder was deleted while it was in use, or its disk fails. */
+  | "unavailable"
   /** Another process has the folder open. */
   | "locked"
   /** A file is damaged; the message names it and the place. */

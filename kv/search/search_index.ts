@@ -24,7 +24,8 @@ import type { Schema, SearchDocument } from "./schema.ts";
 import { SearchSnapshot } from "./snapshot.ts";
 import type { SearchIndexStats } from "./stats.ts";
 import { findDamage, statsOf } from "./storage/inspect.ts";
-import { storageError, type Store } from "./storage/store.ts";
+import { storageError, type Store, writeError } from "./storage/store.ts";
+import type { WriteRun } from "./storage/write_run.ts";
 import { complete, type CompleteOptions, type Completion } from "./text/complete.ts";
 import { moreLikeThis, type MoreLikeThisOptions } from "./text/more_like_this.ts";
 import {
@@ -90,12 +91,12 @@ export class SearchIndex<Document = SearchDocument> implements AsyncDisposable {
   readonly #store: Store;
   readonly #writer: Writer;
   readonly #clock: Clock;
-  readonly #sync: boolean;
   readonly #snapshots = new Set<Disposable>();
   #refreshIntervalMs: number;
   /** The view that searches use, and the store's count of changes that it reflects. */
   #view: View;
   #shownChanges = -1;
+  #shownUndos = 0;
   /** The time of the oldest write that no search sees yet. */
   #unseenSinceMs: number | undefined;
   #closing: Promise<void> | undefined;
@@ -105,7 +106,6 @@ export class SearchIndex<Document = SearchDocument> implements AsyncDisposable {
     this.#store = store;
     this.#writer = writer;
     this.#clock = options.clock ?? systemClock;
-    this.#sync = options.sync ?? true;
     this.#refreshIntervalMs = options.refreshIntervalMs ?? 0;
     this.#view = {
       segments: [],
@@ -138,6 +138,7 @@ export class SearchIndex<Document = SearchDocument> implements AsyncDisposable {
 
   #open(): Store {
     if (this.#closing) throw new SearchError("closed", "Cannot use the index: it is closed");
+    this.#store.requireWhole();
     return this.#store;
   }
 
@@ -145,7 +146,8 @@ export class SearchIndex<Document = SearchDocument> implements AsyncDisposable {
    * Stores a document, or its JSON text, in place of any with the same id.
    *
    * @throws {SearchError} `invalid_document` or `unknown_field` if it does not fit the schema,
-   * `conflict` if a condition does not hold, `full` if the disk or the memory has no room.
+   * `conflict` if a condition does not hold, `full` if the disk or the memory has no room,
+   * `unavailable` if the folder is gone. A write that throws has no effect.
    */
   async put(
     id: string,
@@ -180,43 +182,51 @@ export class SearchIndex<Document = SearchDocument> implements AsyncDisposable {
       INVALID_ARGUMENT,
     );
     checkValue("putAll()", "documents", documents, ITERABLE_RULE, INVALID_ARGUMENT);
+    const store = this.#open();
+    using run = store.begin();
     let stored = 0;
+    let refusal: SearchError | undefined;
+    /** The sequences of the last documents, which may yet be taken back. */
+    const unsettled: number[] = [];
     try {
       for await (const document of documents) {
-        const result = this.#apply({
-          type: "put",
-          id: idIn(document, idField) as string,
-          document,
-        });
+        const id = idIn(document, idField) as string;
+        const result = this.#apply(run, { type: "put", id, document });
         if (result instanceof SearchError) {
-          throw new SearchError(result.code, `${result.message} (document ${stored + 1})`, {
-            cause: result,
-          });
+          refusal = result;
+          break;
         }
         stored++;
+        if (unsettled.at(-1)! < store.settledSequence) unsettled.length = 0;
+        unsettled.push(result.sequence);
         const pause = this.#pause();
         if (pause) await pause;
       }
     } finally {
       await this.#commit();
     }
-    return stored;
+    const undone = unsettled.filter((sequence) => sequence >= run.undoneFrom).length;
+    const cause = undone > 0 ? run.failure : refusal;
+    if (cause === undefined) return stored;
+    const message = `${cause.message} (document ${stored - undone + 1})`;
+    throw new SearchError(cause.code, message, { cause });
   }
 
   /**
-   * Applies writes in order, with one fsync for all. One that is refused has its error in its place
-   * in the result, and does not stop the others.
+   * Applies writes in order, with one fsync for all. One that is refused has no effect, has its error in
+   * its place in the result, and does not stop the others. Only a failure of the disk stops the rest too.
    *
-   * @throws {SearchError} `full` or `corrupt`. Writes before that may or may not have taken effect.
+   * @throws {SearchError} `full`, `unavailable` or `corrupt`, if the disk has failed and no write took effect.
    */
   async bulk(
     operations: Iterable<WriteOperation<Document>>,
   ): Promise<(WriteResult | SearchError)[]> {
     checkValue("bulk()", "operations", operations, SYNC_ITERABLE_RULE, INVALID_ARGUMENT);
+    using run = this.#open().begin();
     const results: (WriteResult | SearchError)[] = [];
     try {
       for (const operation of operations) {
-        results.push(this.#apply(operation));
+        results.push(this.#apply(run, operation));
         const pause = this.#pause();
         if (pause) await pause;
       }
@@ -224,7 +234,14 @@ export class SearchIndex<Document = SearchDocument> implements AsyncDisposable {
       // Searches see the writes before a `change` that threw, so they must not be lost in a crash.
       await this.#commit();
     }
-    return results;
+    const { failure, undoneFrom } = run;
+    if (failure === undefined) return results;
+    const outcomes = results.map((result) =>
+      result instanceof SearchError || result.sequence < undoneFrom ? result : failure
+    );
+    const areAllRefused = outcomes.every((outcome) => outcome instanceof SearchError);
+    if (areAllRefused && outcomes.includes(failure)) throw failure;
+    return outcomes;
   }
 
   async #writeOne(operation: WriteOperation<Document>): Promise<WriteResult> {
@@ -233,14 +250,20 @@ export class SearchIndex<Document = SearchDocument> implements AsyncDisposable {
     return result!;
   }
 
-  #apply(operation: WriteOperation<Document>): WriteResult | SearchError {
-    this.#open().prepare();
+  #apply(run: WriteRun, operation: WriteOperation<Document>): WriteResult | SearchError {
+    if (run.failure) return run.failure;
+    try {
+      this.#open().prepare();
+    } catch (error) {
+      return run.failure ??= writeError(error);
+    }
     this.#unseenSinceMs ??= this.#clock.monotonic();
     try {
       return this.#writer.apply(operation as WriteOperation<unknown>);
     } catch (error) {
-      if (error instanceof SearchError && error.code !== "corrupt") return error;
-      throw error;
+      if (!(error instanceof SearchError)) throw error;
+      if (error.code === "corrupt") run.failure = error;
+      return error;
     }
   }
 
@@ -249,8 +272,8 @@ export class SearchIndex<Document = SearchDocument> implements AsyncDisposable {
   }
 
   #commit(): Promise<void> {
-    return this.#closing?.then(() => this.#store.requireDurable()) ??
-      this.#store.commit(this.#sync);
+    // Closing settles the writes too, and reports its own failure to its own caller.
+    return this.#closing?.catch(() => {}) ?? this.#store.commit();
   }
 
   /** Returns the document with an id. It sees every write, whatever `refreshIntervalMs` says. */
@@ -337,8 +360,8 @@ export class SearchIndex<Document = SearchDocument> implements AsyncDisposable {
   }
 
   #current(): View {
-    this.#open();
-    const since = this.#unseenSinceMs;
+    // Searches may have seen writes that were taken back since.
+    const since = this.#open().undos === this.#shownUndos ? this.#unseenSinceMs : undefined;
     // Without unseen writes, a refresh only takes up the results of merges.
     if (since === undefined || this.#clock.monotonic() - since >= this.#refreshIntervalMs) {
       this.refresh();
@@ -355,6 +378,7 @@ export class SearchIndex<Document = SearchDocument> implements AsyncDisposable {
     store.seal();
     store.merger.start();
     this.#shownChanges = store.changes;
+    this.#shownUndos = store.undos;
     const previous = this.#view;
     this.#view = retain({ ...previous, segments: [...store.segments] });
     release(previous);
@@ -397,8 +421,7 @@ export class SearchIndex<Document = SearchDocument> implements AsyncDisposable {
    */
   async extend(schema: Schema): Promise<void> {
     const checked = checkOptions("extend()", schema ?? null, SCHEMA_RULES, POLICY);
-    if (!await extendSchema(this.#writer, checked, this.#open().options.limits)) return;
-    this.#open().checkpoint();
+    await extendSchema(this.#writer, checked, () => this.#open());
   }
 
   /** Changes options of the open index. They are not stored. */
@@ -415,8 +438,10 @@ export class SearchIndex<Document = SearchDocument> implements AsyncDisposable {
     return statsOf(this.#open());
   }
 
-  /** Reads all segments, and returns a message for each that is damaged. */
+  /** Reads all segments, and returns a message for each that is damaged, or for a folder that is gone. */
   async check(): Promise<string[]> {
+    const problem = this.#open().options.folder?.problem();
+    if (problem !== undefined) return [problem];
     const view = retain({ ...this.#view, segments: [...this.#open().segments] });
     try {
       return await findDamage(view.segments);

@@ -78,7 +78,8 @@ export class SearchSnapshot<Document = SearchDocument> implements Disposable {
       INVALID_ARGUMENT,
     );
     const found = this.#locate(id);
-    const record = found && this.#open().segments[found.index]!.segment.stored.get(found.doc, true);
+    const record = found &&
+      this.#open().segments[found.index]!.segment.stored.get(found.doc, documents !== "none");
     return record && storedDocument(record, documents);
   }
 

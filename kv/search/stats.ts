@@ -32,4 +32,6 @@ export interface SearchIndexStats {
   merges: number;
   /** The segments, oldest first. */
   segments: SegmentStats[];
+  /** The reason why it takes no more writes, if its folder was deleted or replaced. */
+  problem?: string;
 }

@@ -1,10 +1,22 @@
-/** `_bulk`, which is carried out in batches while its body arrives. */
-import { concat } from "@std/bytes";
-import { stringifyExact } from "../_exact_json.ts";
-import { type Call, type Context, decodeJson, type Endpoint, Reply } from "./_call.ts";
+/**
+ * `_bulk`. Its body is read and checked before anything is written, so a request that is refused has no
+ * effect. It is then carried out in batches, which bound the heap that it takes.
+ */
+import { turnIfDue } from "../../../_internal/event_loop.ts";
+import {
+  type Call,
+  type Context,
+  decodeJson,
+  decodeText,
+  type Endpoint,
+  linesOf,
+  type Reply,
+  SMALL_JSON_BYTES,
+} from "./_call.ts";
 import { sourceParameter } from "./_documents.ts";
-import { Failure, illegal, invalidRequest, toFailure, unsupported } from "./_failure.ts";
+import { Failure, illegal, invalidRequest, overLimit, toFailure, unsupported } from "./_failure.ts";
 import { isObject, parseObject, readAll } from "./_reader.ts";
+import { ResponseBody } from "./_response_body.ts";
 import { readSourceFilter } from "./_source.ts";
 import {
   describe,
@@ -13,15 +25,15 @@ import {
   readConditions,
   readRefresh,
   readUpdate,
+  withSource,
   writeAll,
 } from "./_writing.ts";
 
 type Action = Item & { name: string };
 
-/** A shorter request is checked completely before anything is written, as Elasticsearch does with all. */
 const BATCH_BYTES = 4 * 2 ** 20;
+const BATCH_ACTIONS = 10_000;
 const NAMES = ["create", "delete", "index", "update"];
-const encoder = new TextEncoder();
 
 function readAction(text: string, line: number, call: Call): Action {
   const entries = Object.entries(parseObject(text)), [name = "", metadata] = entries[0] ?? [];
@@ -52,74 +64,116 @@ function readAction(text: string, line: number, call: Call): Action {
   }, "illegal_argument_exception");
 }
 
+/** Reads the line behind an action. A fault of a document, or a lack of room, is that of its item. */
+function readDocument(bytes: Uint8Array, action: Action): void {
+  const isUpdate = action.name === "update";
+  try {
+    if (isUpdate) readUpdate(parseObject(decodeJson(bytes)), action);
+    else action.write.text = decodeJson(bytes).trim();
+  } catch (error) {
+    const failure = toFailure(error);
+    if (isUpdate && failure.status !== 429) throw error;
+    action.outcome = failure.json;
+  }
+}
+
+interface Batch {
+  actions: Action[];
+  sizeBytes: number;
+  isLast: boolean;
+}
+
+/** @param isCheck Passes over the documents whose faults would not fail the whole request. */
+async function* batchesOf(
+  chunks: AsyncIterable<Uint8Array> | Uint8Array[],
+  call: Call,
+  isCheck = false,
+): AsyncGenerator<Batch> {
+  let batch: Batch = { actions: [], sizeBytes: 0, isLast: false };
+  /** The action that waits for its second line. */
+  let open: Action | undefined;
+  let line = 0;
+  for await (const lines of linesOf(chunks)) {
+    for (const bytes of lines) {
+      line++;
+      batch.sizeBytes += bytes.length + 1;
+      if (open === undefined) {
+        const text = bytes.length < SMALL_JSON_BYTES ? decodeText(bytes) : decodeJson(bytes);
+        if (text.trim() === "") continue;
+        open = readAction(text, line, call);
+        batch.actions.push(open);
+        if (open.name !== "delete") continue;
+      } else if (!isCheck || open.name === "update") readDocument(bytes, open);
+      open = undefined;
+      if (batch.sizeBytes < BATCH_BYTES && batch.actions.length < BATCH_ACTIONS) continue;
+      yield batch;
+      batch = { actions: [], sizeBytes: 0, isLast: false };
+    }
+  }
+  if (open) throw illegal(`The action on line [${line}] has no document`);
+  yield { ...batch, isLast: true };
+}
+
 class Bulk {
   readonly #call: Call;
   readonly #context: Context;
   readonly #written = new Set<string>();
-  /** The items of the response, outside the heap. */
-  readonly #parts: Uint8Array[] = [];
-  #actions: Action[] = [];
-  #actionBytes = 0;
-  /** The action that waits for its second line. */
-  #open: Action | undefined;
-  #line = 0;
+  readonly #items: ResponseBody;
   #hasErrors = false;
   done = 0;
 
   constructor(call: Call, context: Context) {
     this.#call = call;
     this.#context = context;
+    this.#items = new ResponseBody(call);
   }
 
-  #add(bytes: Uint8Array): void {
-    const open = this.#open;
-    this.#line++;
-    this.#actionBytes += bytes.length + 1;
-    this.#open = undefined;
-    if (open?.name === "update") return readUpdate(parseObject(decodeJson(bytes)), open);
-    if (open) {
-      try {
-        open.write.text = decodeJson(bytes).trim();
-      } catch (error) {
-        open.outcome = toFailure(error).json;
-      }
-      return;
+  async #carryOut({ actions, sizeBytes }: Batch): Promise<void> {
+    const { counts, limits } = this.#context;
+    this.#call.hasTakenEffect = true;
+    if (counts.pendingBytes - sizeBytes > limits.maxPendingBytes) {
+      const { json } = overLimit("maxPendingBytes");
+      for (const action of actions) action.outcome ??= json;
     }
-    const text = decodeJson(bytes);
-    if (text.trim() === "") return;
-    const action = readAction(text, this.#line, this.#call);
-    this.#actions.push(action);
-    if (action.name !== "delete") this.#open = action;
-  }
-
-  async #flush(): Promise<void> {
-    const actions = this.#actions;
-    if (actions.length === 0) return;
     await writeAll(actions, false, this.#context);
-    const items = actions.map((action) => {
+    for (const action of actions) {
       const item = describe(action);
       if (item.error) this.#hasErrors = true;
       else this.#written.add(action.index);
-      return `{"${action.name}":${stringifyExact(item)}}`;
-    });
-    const part = encoder.encode((this.done > 0 ? "," : "") + items);
-    this.done += actions.length;
-    this.#parts.push(part);
-    this.#call.hold(part.length - this.#actionBytes);
-    this.#actions = [];
-    this.#actionBytes = 0;
+      const comma = this.done++ > 0 ? "," : "";
+      this.#items.add([`${comma}{"${action.name}":${withSource(item, action)}}`]);
+    }
+  }
+
+  /** A body that would take most of `maxPendingBytes` cannot be held, and is carried out while it arrives. */
+  async *#batches(): AsyncGenerator<Batch> {
+    const call = this.#call, source = call.chunks(), chunks: Uint8Array[] = [];
+    let sizeBytes = 0, isWhole = false;
+    while (!isWhole && sizeBytes <= this.#context.limits.maxPendingBytes / 2) {
+      const { value, done = false } = await source.next();
+      isWhole = done;
+      if (!done) chunks.push(value);
+      sizeBytes += value?.length ?? 0;
+    }
+    async function* all(): AsyncGenerator<Uint8Array> {
+      if (isWhole) return yield* chunks;
+      while (chunks.length > 0) yield chunks.shift()!;
+      yield* source;
+    }
+    for await (const batch of batchesOf(all(), call)) {
+      if (isWhole && this.done === 0 && !batch.isLast) {
+        for await (const { actions } of batchesOf(chunks, call, true)) {
+          await turnIfDue(actions.length);
+        }
+      }
+      yield batch;
+      if (!isWhole) call.hold(-batch.sizeBytes);
+    }
   }
 
   async run(): Promise<Reply> {
     const call = this.#call, refresh = readRefresh(call.parameters);
-    for await (const lines of call.lines()) {
-      for (const line of lines) {
-        this.#add(line);
-        if (this.#actionBytes >= BATCH_BYTES && !this.#open) await this.#flush();
-      }
-    }
-    if (this.#open) throw illegal(`The action on line [${this.#line}] has no document`);
-    await this.#flush();
+    for await (const batch of this.#batches()) await this.#carryOut(batch);
     if (this.done === 0) throw invalidRequest("no requests added");
     const indexes = refresh ? [...this.#written] : [];
     await this.#context.cluster.each(
@@ -127,8 +181,8 @@ class Bulk {
       "maintain",
       (index) => ({ index, action: "_refresh" }),
     );
-    const head = encoder.encode(`{"errors":${this.#hasErrors},"took":${call.tookMs},"items":[`);
-    return new Reply(concat([head, ...this.#parts, encoder.encode("]}")]));
+    const head = `{"errors":${this.#hasErrors},"took":${call.tookMs},"items":[`;
+    return this.#items.add(["]}"]).reply(200, head);
   }
 }
 

@@ -1,19 +1,21 @@
 /** `_delete_by_query`, `_update_by_query` and `_reindex`: a write for each hit of a snapshot. */
 import { defined } from "../query_string/_leaves.ts";
 import { type Call, type Context, type Endpoint, Reply } from "./_call.ts";
-import { invalidRequest } from "./_failure.ts";
+import { invalidRequest, toFailure } from "./_failure.ts";
 import type { RankedHit } from "./_hits.ts";
 import { resolve, singleIndex, type Target } from "./_names.ts";
 import { type Json, readAll, type Reader } from "./_reader.ts";
 import { scan } from "./_scroll.ts";
 import { queryOf } from "./_search_endpoints.ts";
-import { filterSource, readSourceFilter } from "./_source.ts";
+import { readSourceFilter, type SourceFilter } from "./_source.ts";
 import { describe, type Item, readRefresh, writeAll } from "./_writing.ts";
 
 interface Job {
   targets: Target[];
   query: unknown;
   pageSize?: number | undefined;
+  /** The part of each document that its item needs. */
+  source: SourceFilter;
   itemOf(hit: RankedHit): Item;
 }
 
@@ -31,10 +33,10 @@ async function run(call: Call, context: Context, readJob: (body: Reader) => Job)
   const counts = { total: 0, created: 0, updated: 0, deleted: 0, batches: 0, version_conflicts: 0 };
   const failures: (Json & { status: number })[] = [];
   const size = job.pageSize ?? parameters.integer("scroll_size", 1) ?? 1000;
-  for await (
-    const { hits } of scan(defined<Json>({ query: job.query, size }), job.targets, context)
-  ) {
+  const body = defined<Json>({ query: job.query, size, _source: job.source });
+  const writePage = async (hits: RankedHit[]) => {
     const items = hits.slice(0, most - counts.total).map(job.itemOf);
+    call.hasTakenEffect = true;
     await writeAll(items, false, context);
     counts.total += items.length;
     counts.batches++;
@@ -47,7 +49,17 @@ async function run(call: Call, context: Context, readJob: (body: Reader) => Job)
         failures.push({ index: item.index, id: item.write.id, cause, status });
       }
     }
-    if (failures.length > 0 || counts.total === most) break;
+  };
+  try {
+    for await (const { hits } of scan(body, job.targets, context)) {
+      await writePage(hits);
+      if (failures.length > 0 || counts.total === most) break;
+    }
+  } catch (error) {
+    if (counts.total === 0) throw error;
+    // The response must still say what has been done.
+    const { status, error: cause } = toFailure(error);
+    failures.push({ cause, status });
   }
   const indexes = refresh ? [...written] : [];
   await context.cluster.each(indexes, "maintain", (index) => ({ index, action: "_refresh" }));
@@ -65,7 +77,7 @@ function inPlace(isDelete: boolean): Endpoint {
         index,
         write: { id, conditions: { ifSequence: sequence }, text: isDelete ? undefined : text },
       });
-      return { targets: call.targets(), query, itemOf };
+      return { targets: call.targets(), query, source: !isDelete, itemOf };
     });
 }
 
@@ -88,10 +100,11 @@ export const reindex: Endpoint = (call, context) =>
       return {
         targets,
         query: source.any("query"),
+        source: filter,
         pageSize: source.integer("size", 1),
         itemOf: ({ hit: { id, text } }) => ({
           index,
-          write: { id, conditions, text: filterSource(text!, filter) },
+          write: { id, conditions, text },
         }),
       };
     }) ?? body.missing("source");

@@ -24,7 +24,7 @@ export interface Context {
 /** A response whose body is written already, or whose status is not 200. */
 export class Reply {
   constructor(
-    readonly body: string | Uint8Array,
+    readonly body: string | Uint8Array[],
     readonly status = 200,
     readonly isJson = true,
   ) {}
@@ -40,7 +40,7 @@ export type Endpoint = (call: Call, context: Context) => object | Promise<object
 /** A shorter body is read at once, which is much cheaper than a stream. */
 const WHOLE_BYTES = 2 ** 20;
 /** Shorter JSON cannot fill the heap, whatever its shape. */
-const SMALL_JSON_BYTES = 2 ** 16;
+export const SMALL_JSON_BYTES = 2 ** 16;
 const decoder = new TextDecoder("utf-8", { fatal: true });
 
 /** Estimates the heap that JSON takes once it is parsed: `{},` becomes twenty times as large. */
@@ -57,6 +57,10 @@ function parsedBytes(bytes: Uint8Array): number {
 /** Decodes JSON that is about to be parsed. */
 export function decodeJson(bytes: Uint8Array): string {
   if (heapGuard.excessBytes(parsedBytes(bytes)) > 0) throw overLimit("of memory");
+  return decodeText(bytes);
+}
+
+export function decodeText(bytes: Uint8Array): string {
   try {
     return decoder.decode(bytes);
   } catch {
@@ -70,6 +74,8 @@ export class Call implements Disposable {
   path: { index?: string; id?: string; name?: string } = {};
   /** The body's limit. */
   maxBytes: number;
+  /** Set once it has changed something. From then on it is not refused for lack of room. */
+  hasTakenEffect = false;
   readonly #context: Context;
   readonly #startMs: number;
   #heldBytes = 0;
@@ -97,7 +103,8 @@ export class Call implements Disposable {
   /** Counts memory against what all requests may hold, until it is given back or the request ends. */
   hold(sizeBytes: number): void {
     const { counts, limits } = this.#context;
-    if (sizeBytes > 0 && counts.pendingBytes + sizeBytes > limits.maxPendingBytes) {
+    const isOver = sizeBytes > 0 && counts.pendingBytes + sizeBytes > limits.maxPendingBytes;
+    if (isOver && !this.hasTakenEffect) {
       throw overLimit("maxPendingBytes");
     }
     counts.pendingBytes += sizeBytes;
@@ -138,7 +145,8 @@ export class Call implements Disposable {
     }
   }
 
-  async *#chunks(): AsyncGenerator<Uint8Array> {
+  /** The body as it arrives. Its bytes are held until the reader gives them back with `hold()`. */
+  async *chunks(): AsyncGenerator<Uint8Array> {
     const { request } = this, encoding = request.headers.get("content-encoding") ?? "identity";
     // The body of a GET has no stream.
     const sent = this.#limited(!this.#isSimple() && request.body || [await this.#whole()]);
@@ -149,7 +157,7 @@ export class Call implements Disposable {
   }
 
   async text(): Promise<string> {
-    if (!this.#isSimple()) return decodeJson(concat(await Array.fromAsync(this.#chunks())));
+    if (!this.#isSimple()) return decodeJson(concat(await Array.fromAsync(this.chunks())));
     const bytes = await this.#whole();
     this.#checkSize(bytes.length);
     return decodeJson(bytes);
@@ -161,27 +169,29 @@ export class Call implements Disposable {
     return text.trim() === "" ? {} : parseObject(text);
   }
 
-  /** The lines of the body as they arrive, some at a time. The reader gives their bytes back with `hold()`. */
-  async *lines(): AsyncGenerator<Uint8Array[]> {
-    let open: Uint8Array[] = [];
-    for await (const chunk of this.#chunks()) {
-      const lines: Uint8Array[] = [];
-      let start = 0;
-      for (let end; (end = chunk.indexOf(10, start)) >= 0; start = end + 1) {
-        const line = chunk.subarray(start, end);
-        lines.push(open.length === 0 ? line : concat([...open, line]));
-        if (open.length > 0) open = [];
-      }
-      if (start < chunk.length) open.push(chunk.subarray(start));
-      yield lines;
-    }
-    if (open.some((part) => part.some((byte) => byte > 32))) {
-      throw illegal("The request must be terminated by a newline [\\n]");
-    }
-  }
-
   [Symbol.dispose](): void {
     this.hold(-this.#heldBytes);
+  }
+}
+
+/** Splits a body into lines, some at a time. */
+export async function* linesOf(
+  chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>,
+): AsyncGenerator<Uint8Array[]> {
+  let open: Uint8Array[] = [];
+  for await (const chunk of chunks) {
+    const lines: Uint8Array[] = [];
+    let start = 0;
+    for (let end; (end = chunk.indexOf(10, start)) >= 0; start = end + 1) {
+      const line = chunk.subarray(start, end);
+      lines.push(open.length === 0 ? line : concat([...open, line]));
+      if (open.length > 0) open = [];
+    }
+    if (start < chunk.length) open.push(chunk.subarray(start));
+    yield lines;
+  }
+  if (open.some((part) => part.some((byte) => byte > 32))) {
+    throw illegal("The request must be terminated by a newline [\\n]");
   }
 }
 

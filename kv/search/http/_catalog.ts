@@ -4,6 +4,8 @@ import { Mutex } from "../../../_internal/sync/mutex.ts";
 import type { Clock } from "../../../_internal/time.ts";
 import { stringifyExact } from "../_exact_json.ts";
 import { mappingOf } from "../_internals.ts";
+import { extendMapping } from "../_open.ts";
+import { SearchError } from "../errors.ts";
 import { DEFAULT_SEARCH_LIMITS, type SearchLimits } from "../options.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { Schema } from "../schema.ts";
@@ -13,6 +15,7 @@ import {
   DataFolder,
   emptyState,
   type IndexInfo,
+  NO_UUID,
   type ServerState,
   type TemplateKind,
 } from "./_data_folder.ts";
@@ -51,7 +54,7 @@ export interface CatalogOptions extends Pick<SearchHandlerOptions, "dataDir" | "
   clock: Clock;
 }
 
-const NO_INFO: IndexInfo = { uuid: "_na_", createdAtMs: 0, settings: {}, root: {}, aliases: {} };
+const NO_INFO: IndexInfo = { uuid: NO_UUID, createdAtMs: 0, settings: {}, root: {}, aliases: {} };
 
 function withEntry<Value>(table: Record<string, Value>, name: string, value: Value | null) {
   const copy = dictionary(Object.entries(table));
@@ -90,14 +93,17 @@ export class Catalog {
 
   async #load(): Promise<void> {
     const { dataDir, indexes = {}, place, log, clock } = this.#options;
-    if (dataDir !== undefined) this.state = (this.#folder = new DataFolder(dataDir)).read(place);
+    this.#folder = dataDir === undefined ? undefined : new DataFolder(dataDir, log);
+    this.state = this.#folder?.read(place) ?? this.state;
+    const losses = this.#folder?.losses(this.state) ?? new Map<string, string>();
     for (const [name, index] of Object.entries(indexes)) {
       checkIndexName(name);
       this.#entries.set(name, { index, ...this.#tune(this.info(name)) });
     }
-    for (const name of this.#folder?.indexNames() ?? []) {
+    for (const name of new Set([...this.#folder?.indexNames() ?? [], ...losses.keys()])) {
       if (this.#entries.has(name)) continue;
       try {
+        if (losses.has(name)) throw new SearchError("corrupt", losses.get(name)!);
         this.#entries.set(name, await this.#open(name, this.info(name), {}));
       } catch (error) {
         log(logEntry("error", "cannot open an index", { index: name, error }, clock));
@@ -164,6 +170,38 @@ export class Catalog {
     return entry;
   }
 
+  /** Returns a sentence if the folder is gone. */
+  problem(): string | undefined {
+    return this.#folder?.problem();
+  }
+
+  /** Throws if a change does not fit its index. It changes nothing. */
+  async check(change: Change): Promise<void> {
+    this.#folder?.requirePresent();
+    if (change.type === "delete") {
+      const given = change.names.find((name) => Object.hasOwn(this.#options.indexes ?? {}, name));
+      if (given) throw illegal(`index [${given}] belongs to the program that serves it`);
+    }
+    if (change.type !== "mappings" && change.type !== "settings") return;
+    const { index, limits } = this.entry(change.name), { info, schema } = this.#changed(change);
+    this.#tune(info);
+    await this.#loadAnalyzers(index, info.root);
+    await extendMapping(mappingOf(index), schema, limits);
+  }
+
+  #changed(
+    change: Change & { type: "mappings" | "settings" },
+  ): { info: IndexInfo; schema: Schema } {
+    const info = this.info(change.name);
+    if (change.type === "mappings") {
+      const { schema, root } = readMappings(change.mappings, info.settings);
+      return { info: { ...info, root: { ...info.root, ...root } }, schema };
+    }
+    const settings = withSettings(info.settings, change.settings);
+    const { analysis } = readSettings(settings);
+    return { info: { ...info, settings }, schema: defined<Schema>({ analysis }) };
+  }
+
   /** Makes changes one after the other. */
   apply(change: Change): Promise<void> {
     return this.#changes.run(() => this.#apply(change));
@@ -177,6 +215,7 @@ export class Catalog {
 
   async #apply(change: Change): Promise<void> {
     if (this.#isClosed) throw new Failure(503, "node_closed_exception", "the server is closing");
+    await this.check(change);
     switch (change.type) {
       case "create":
         return await this.#create(change);
@@ -184,24 +223,10 @@ export class Catalog {
         return void this.#hidden.delete(change.name);
       case "delete":
         return await this.#delete(change.names);
-      case "mappings": {
-        const info = this.info(change.name);
-        const { schema, root } = readMappings(change.mappings, info.settings);
-        return await this.#update(
-          change.name,
-          { ...info, root: { ...info.root, ...root } },
-          schema,
-        );
-      }
+      case "mappings":
       case "settings": {
-        const info = this.info(change.name),
-          settings = withSettings(info.settings, change.settings);
-        const { analysis } = readSettings(settings);
-        return await this.#update(
-          change.name,
-          { ...info, settings },
-          defined<Schema>({ analysis }),
-        );
+        const { info, schema } = this.#changed(change);
+        return await this.#update(change.name, info, schema);
       }
       case "aliases": {
         let { indexes } = this.state;
@@ -257,17 +282,23 @@ export class Catalog {
 
   async #update(name: string, info: IndexInfo, schema: Schema): Promise<void> {
     const entry = this.entry(name), tuned = this.#tune(info), before = this.info(name);
-    await entry.index.extend(schema);
+    // The state comes first, since it can be taken back and the schema cannot.
+    const { indexes } = this.state, isNew = stringifyExact(info) !== stringifyExact(before);
+    if (isNew) this.#save({ indexes: withEntry(indexes, name, info) });
+    try {
+      await entry.index.extend(schema);
+    } catch (error) {
+      this.state = { ...this.state, indexes };
+      if (isNew) this.#folder?.writeUnlessFull(this.state);
+      throw error;
+    }
     await this.#loadAnalyzers(entry.index, info.root);
-    this.#save({ indexes: withEntry(this.state.indexes, name, info) });
     const { tuning: { refreshIntervalMs }, limits } = Object.assign(entry, tuned);
     if (info.settings !== before.settings) entry.index.configure({ refreshIntervalMs, limits });
   }
 
   async #delete(names: string[]): Promise<void> {
-    const { indexes = {}, log, clock } = this.#options;
-    const given = names.find((name) => Object.hasOwn(indexes, name));
-    if (given) throw illegal(`index [${given}] belongs to the program that serves it`);
+    const { log, clock } = this.#options;
     for (const name of names) {
       const entry = this.#entries.get(name);
       if (entry === undefined) continue;
@@ -279,7 +310,7 @@ export class Catalog {
       this.state = { ...this.state, indexes: withEntry(this.state.indexes, name, null) };
       log(logEntry("info", "deleted an index", { index: name }, clock));
     }
-    this.#save({});
+    this.#folder?.writeUnlessFull(this.state);
   }
 
   async close(): Promise<void> {

@@ -3,7 +3,8 @@ import { Buffer } from "node:buffer";
 import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import { type Clock, timeoutSignal } from "../../../_internal/time.ts";
 import { HttpClient } from "../../../web/http_client/mod.ts";
-import { parseExact, stringifyExact } from "../_exact_json.ts";
+import { parseExact, requireRoomForJson, stringifyExact } from "../_exact_json.ts";
+import { CHARACTER_BYTES, NoRoom, requireRoom } from "../_room.ts";
 import { parseHttpUrl } from "./_access.ts";
 import type { Change } from "./_catalog.ts";
 import { Failure, type FailureJson, illegal, messageOf, toFailure } from "./_failure.ts";
@@ -29,7 +30,8 @@ export interface ShardFailure {
   failure: Failure;
 }
 
-const SLOW_METHODS: readonly Method[] = ["write", "change", "maintain"];
+const WRITE_METHODS: readonly Method[] = ["write", "change", "maintain"];
+const CHECKED_CHANGES: readonly Change["type"][] = ["mappings", "settings", "delete"];
 const encoder = new TextEncoder(), decoder = new TextDecoder();
 
 export function shardCounts(total: number, failed: ShardFailure[]): ShardCounts {
@@ -111,7 +113,8 @@ export class Cluster {
     const secret = apiKey === undefined
       ? password && `Basic ${Buffer.from(`node:${password}`).toString("base64")}`
       : `ApiKey ${apiKey}`;
-    const timeoutMs = this.#timeoutMs * (SLOW_METHODS.includes(name) ? 10 : 1);
+    const isWrite = WRITE_METHODS.includes(name);
+    const timeoutMs = this.#timeoutMs * (isWrite ? 10 : 1);
     using timeout = timeoutSignal(timeoutMs, this.#clock);
     let reply: { result: unknown } | FailureJson;
     try {
@@ -122,12 +125,15 @@ export class Cluster {
         body: stringifyExact({ argument }),
         signal: signal ? AbortSignal.any([signal, timeout.signal]) : timeout.signal,
       });
-      const text = decoder.decode(await response.bytes());
+      const bytes = await response.bytes();
+      if (!isWrite) requireRoom(CHARACTER_BYTES * bytes.length);
+      const text = decoder.decode(bytes);
       if (response.status !== 200) {
         throw new Error(`status ${response.status}: ${text.slice(0, 300)}`);
       }
       reply = parseExact(text);
     } catch (error) {
+      if (error instanceof NoRoom && !isWrite) throw error;
       this.failures++;
       const reason = timeout.signal.aborted ? "no response in time" : messageOf(error);
       throw new Failure(503, "node_not_connected_exception", `[${this.urls[node]}] ${reason}`);
@@ -146,7 +152,9 @@ export class Cluster {
       throw illegal(`there is no call [${name}]`);
     }
     try {
-      return { result: await this.call(this.place, name as Method, argument as never, signal) };
+      const result = await this.call(this.place, name as Method, argument as never, signal);
+      if (!WRITE_METHODS.includes(name as Method)) requireRoomForJson(result);
+      return { result };
     } catch (error) {
       return toFailure(error).json;
     }
@@ -173,11 +181,14 @@ export class Cluster {
   }
 
   /**
-   * Makes changes on every server, or on none if one is missing at the start. The first server goes
+   * Makes changes on every server, or on none if one is missing at the start or refuses one. The first server goes
    * first, and so decides between requests that contradict each other.
    */
   async change(...changes: Change[]): Promise<void> {
     await Promise.all(this.nodes.map((node) => this.call(node, "ping", null)));
+    for (const change of changes.filter(({ type }) => CHECKED_CHANGES.includes(type))) {
+      await Promise.all(this.nodes.map((node) => this.call(node, "check", change)));
+    }
     for (const change of changes) {
       for (const node of this.nodes) await this.call(node, "change", change);
     }

@@ -1,22 +1,28 @@
 /**
  * The folder of a server.
  *
- *     NAME/          an index, as `SearchIndex.open()` writes it
- *     _server.json   {@linkcode ServerState}: all that Elasticsearch's API knows and an index does not
+ *     NAME/               an index, as `SearchIndex.open()` writes it
+ *     _server.json        {@linkcode ServerState}: all that Elasticsearch's API knows and an index does not
+ *     _server.copy.json   the same, for a repair; absent if it could not be written, or an older version wrote last
  *     _lock
- *     _deleted-…/    an index that is being removed
+ *     _deleted-HASH/      an index that was deleted, by the SHA-256 of its name, until the state says so too
  *
  * The name of an index never starts with `_`.
  */
+import { createHash } from "node:crypto";
 import * as fs from "node:fs";
 import { join } from "node:path";
+import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
 import { lockFile, type StorageLock } from "../../../_internal/disk/lock_file.ts";
 import { makePrivateFolder } from "../../../_internal/disk/private_files.ts";
 import { replaceContents } from "../../../_internal/disk/replace_contents.ts";
+import { type Log, logEntry } from "../../../_internal/log.ts";
 import { absolutePath, syncFolder } from "../../../_internal/platform.ts";
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
-import type { Json } from "./_reader.ts";
+import { repairCommand } from "../storage/advice.ts";
+import { isIndexFolder } from "../storage/folder.ts";
+import { dictionary, type Json } from "./_reader.ts";
 import type { Settings } from "./_settings.ts";
 
 export interface Alias {
@@ -47,23 +53,60 @@ export interface ServerState {
 
 const FORMAT = 1;
 const STATE = "_server.json";
+const COPY = "_server.copy.json";
+const LOCK = "_lock";
+const DELETED = "_deleted-";
+/** The `uuid` of an index that was not created through the API. */
+export const NO_UUID = "_na_";
+
+/** The place in a state that a repair has made. The next server puts its own there. */
+const UNKNOWN_NODE: ServerState["node"] = [0, 0];
 
 export function emptyState(node: ServerState["node"]): ServerState {
   const templates = { index_template: {}, component_template: {}, template: {} };
   return { format: FORMAT, node, indexes: {}, templates, settings: {} };
 }
 
+/** Tells whether a server has used a folder. */
+export function isDataFolder(path: string): boolean {
+  return [STATE, COPY, LOCK].some((name) => fs.existsSync(join(path, name)));
+}
+
+function markerOf(index: string): string {
+  return DELETED + createHash("sha256").update(index).digest("hex");
+}
+
+function readState(path: string): ServerState | undefined {
+  if (!fs.existsSync(path)) return undefined;
+  try {
+    return parseExact<ServerState>(fs.readFileSync(path, "utf8"));
+  } catch (error) {
+    if (error instanceof SyntaxError) return undefined;
+    throw error;
+  }
+}
+
+function removeContents(folder: string): void {
+  for (const name of fs.readdirSync(folder)) fs.rmSync(join(folder, name), { recursive: true });
+}
+
 export class DataFolder {
   readonly #path: string;
   readonly #lock: StorageLock;
+  readonly #log: Log;
+  /** Whether a server had the folder before, so that its state must be there. */
+  readonly #wasServed: boolean;
+  #hasVanished = false;
 
-  constructor(path: string) {
+  constructor(path: string, log: Log) {
     this.#path = absolutePath(path);
+    this.#log = log;
+    this.#wasServed = isDataFolder(this.#path);
     const has = (...names: string[]) => fs.existsSync(join(this.#path, ...names));
     if (has("manifest") && !has(STATE)) {
       throw this.#error("invalid_argument", "it is an index itself; give the folder above it");
     }
-    const foreign = has() && !has(STATE) && this.#entries()
+    const foreign = has() && !this.#wasServed && this.#entries()
       .find(({ name }) => !has(name, "manifest"));
     if (foreign) {
       throw this.#error(
@@ -72,7 +115,7 @@ export class DataFolder {
       );
     }
     makePrivateFolder(this.#path);
-    const lock = lockFile(join(this.#path, "_lock"));
+    const lock = lockFile(join(this.#path, LOCK));
     if (typeof lock === "number") {
       throw this.#error(
         "locked",
@@ -99,42 +142,138 @@ export class DataFolder {
     return join(this.#path, index);
   }
 
-  /** Reads the state, and finishes removals that a crash has interrupted. */
-  read(node: ServerState["node"]): ServerState {
-    const path = join(this.#path, STATE);
-    if (!fs.existsSync(path)) this.write(emptyState(node));
-    let state: ServerState;
-    try {
-      state = parseExact(fs.readFileSync(path, "utf8"));
-    } catch (error) {
-      throw error instanceof SyntaxError ? this.#error("corrupt", `${STATE} is not JSON`) : error;
+  /** Looks whether the folder is still there, and returns a sentence if it is not. */
+  problem(): string | undefined {
+    if (!this.#hasVanished && this.#lock.isLost?.()) {
+      this.#hasVanished = true;
+      this.#log(logEntry("error", "data was deleted while in use", { path: this.#path }));
     }
+    return this.#hasVanished ? `${this.#path} was deleted or replaced while in use` : undefined;
+  }
+
+  requirePresent(): void {
+    const problem = this.problem();
+    if (problem) throw new SearchError("unavailable", `Cannot change the indexes: ${problem}`);
+  }
+
+  #advice(purpose: string): string {
+    return `Run \`${repairCommand("--data", this.#path)}\` while no server runs, ${purpose}`;
+  }
+
+  #has(name: string): boolean {
+    return fs.existsSync(this.pathOf(name));
+  }
+
+  /** Returns nothing if there is no state yet. */
+  #stored(): ServerState | undefined {
+    const state = readState(this.pathOf(STATE));
+    const isNeeded = this.#has(STATE) || this.#has(COPY) ||
+      this.#wasServed && this.indexNames().length > 0;
+    if (state !== undefined || !isNeeded) return state;
+    const purpose = readState(this.pathOf(COPY)) === undefined
+      ? "to go on without aliases, templates and settings"
+      : "to restore it from its copy";
+    const fault = this.#has(STATE) ? "is not JSON" : "is missing";
+    throw this.#error("corrupt", `${STATE} ${fault}. ${this.#advice(purpose)}`);
+  }
+
+  #isMissing(index: string): boolean {
+    return !this.#has(index) || !isIndexFolder(fs.readdirSync(this.pathOf(index)));
+  }
+
+  /**
+   * Reads the state, and finishes removals that a crash has interrupted.
+   *
+   * @param node The server's place, if the folder is to be served.
+   */
+  read(node?: ServerState["node"]): ServerState {
+    const stored = this.#stored();
+    const state = stored ?? emptyState(node ?? UNKNOWN_NODE);
     if (state.format !== FORMAT) {
       throw this.#error(
         "unsupported",
         `it has format ${state.format}, and this version reads ${FORMAT}`,
       );
     }
-    if (`${state.node}` !== `${node}` && this.indexNames().length > 0) {
+    const isOther = node && ![`${node}`, `${UNKNOWN_NODE}`].includes(`${state.node}`);
+    if (isOther && this.indexNames().length > 0) {
       const [was, now] = [state.node, node].map(([place, count]) => `node ${place} of ${count}`);
       throw this.#error("invalid_argument", `it holds the documents of ${was}, and this is ${now}`);
     }
-    for (const name of fs.readdirSync(this.#path)) {
-      if (name.startsWith("_deleted-")) fs.rmSync(this.pathOf(name), { recursive: true });
+    for (const marker of this.#markers()) removeContents(marker);
+    // An older version left the indexes in the state whose folders had been deleted on purpose.
+    const isOld = !this.#has(COPY);
+    const indexes = Object.entries(state.indexes).filter(([index, { uuid }]) => {
+      if (this.#has(index) || uuid === NO_UUID) return true;
+      if (this.#has(markerOf(index))) return false;
+      if (isOld) this.#log(logEntry("warn", "forgot an index whose folder is gone", { index }));
+      return !isOld;
+    });
+    const current = { ...state, node: node ?? state.node, indexes: dictionary(indexes) };
+    if (stored === undefined) this.write(current);
+    else if (stringifyExact(readState(this.pathOf(COPY)) ?? null) !== stringifyExact(current)) {
+      this.writeUnlessFull(current);
     }
-    return { ...state, node };
+    return current;
+  }
+
+  /** Returns a message for each index of the state whose folder is missing or holds no index. */
+  losses({ indexes }: ServerState): Map<string, string> {
+    const lost = Object.keys(indexes)
+      .filter((name) => indexes[name]!.uuid !== NO_UUID && this.#isMissing(name));
+    const advice = this.#advice("or delete the index, to go on without it");
+    return new Map(lost.map((name) => [
+      name,
+      `The files of the index in ${this.pathOf(name)}, with its manifest, are missing. ${advice}`,
+    ]));
+  }
+
+  /** Restores a missing or damaged state from its copy, or else starts an empty one. */
+  repairState(): void {
+    if (readState(this.pathOf(STATE)) !== undefined) return;
+    const copy = readState(this.pathOf(COPY));
+    this.write(copy ?? emptyState(UNKNOWN_NODE));
+    const done = copy
+      ? "restored the state from its copy"
+      : "gave up aliases, templates and settings";
+    this.#log(logEntry("warn", done, { file: this.pathOf(STATE) }));
+  }
+
+  #markers(): string[] {
+    return fs.readdirSync(this.#path).filter((name) => name.startsWith(DELETED))
+      .map((name) => this.pathOf(name));
   }
 
   write(state: ServerState): void {
-    replaceContents(join(this.#path, STATE), stringifyExact(state));
+    this.requirePresent();
+    const text = stringifyExact(state);
+    replaceContents(this.pathOf(STATE), text);
+    // The change has taken effect, so nothing below may refuse it.
+    try {
+      replaceContents(this.pathOf(COPY), text);
+      for (const marker of this.#markers()) fs.rmSync(marker, { recursive: true });
+    } catch {
+      fs.rmSync(this.pathOf(COPY), { force: true });
+    }
   }
 
+  /** For a state that differs from the stored one only by what the folder itself shows. */
+  writeUnlessFull(state: ServerState): void {
+    try {
+      this.write(state);
+    } catch (error) {
+      if (!isDiskFull(error)) throw error;
+    }
+  }
+
+  /** Deletes an index durably. That needs no room on the disk. */
   remove(index: string): void {
-    if (!fs.existsSync(this.pathOf(index))) return;
-    const doomed = this.pathOf(`_deleted-${crypto.randomUUID()}`);
-    fs.renameSync(this.pathOf(index), doomed);
+    if (this.problem() !== undefined || !this.#has(index)) return;
+    const marker = this.pathOf(markerOf(index));
+    fs.rmSync(marker, { recursive: true, force: true });
+    fs.renameSync(this.pathOf(index), marker);
     syncFolder(this.#path);
-    fs.rmSync(doomed, { recursive: true });
+    removeContents(marker);
   }
 
   close(): void {

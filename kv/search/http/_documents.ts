@@ -1,9 +1,10 @@
 /** The endpoints for single documents, and `_mget`. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { type Call, type Context, type Endpoint, Reply } from "./_call.ts";
+import { type Call, type Context, type Endpoint, type Reply } from "./_call.ts";
 import { type Cause, Failure, invalidRequest, noSuchIndex, toFailure } from "./_failure.ts";
 import { singleIndex } from "./_names.ts";
 import { readAll, type Reader } from "./_reader.ts";
+import { ResponseBody } from "./_response_body.ts";
 import { filterSource, readSourceFilter, type SourceFilter, withMember } from "./_source.ts";
 import {
   describe,
@@ -12,6 +13,7 @@ import {
   readConditions,
   readRefresh,
   readUpdate,
+  withSource,
   writeAll,
 } from "./_writing.ts";
 
@@ -35,9 +37,10 @@ function itemOf({ path, parameters }: Call, ifAbsent: boolean): Item {
 
 async function writeOne(item: Item, call: Call, context: Context): Promise<Reply> {
   await writeAll([item], readRefresh(call.parameters), context);
+  call.hasTakenEffect = true;
   const { status, ...body } = describe(item);
   if (body.error) throw Failure.from({ status, error: body.error as Cause });
-  return Reply.of(body, status);
+  return new ResponseBody(call).add([withSource(body, item)]).reply(status);
 }
 
 export const putDocument: Endpoint = async (call, context) => {
@@ -69,19 +72,21 @@ async function find(name: string, id: string, filter: SourceFilter, context: Con
   return { isFound: stored !== null, source, json: withMember(head, "_source", source) };
 }
 
-export const getDocument: Endpoint = async ({ path, parameters }, context) => {
+export const getDocument: Endpoint = async (call, context) => {
+  const { path, parameters } = call;
   const found = await find(path.index!, path.id!, sourceParameter(parameters) ?? true, context);
-  return new Reply(found.json, found.isFound ? 200 : 404);
+  return new ResponseBody(call).add([found.json]).reply(found.isFound ? 200 : 404);
 };
 
-export const getSource: Endpoint = async ({ path: { index, id }, parameters }, context) => {
+export const getSource: Endpoint = async (call, context) => {
+  const { path: { index, id }, parameters } = call;
   const { source } = await find(index!, id!, sourceParameter(parameters) || true, context);
-  if (source !== undefined) return new Reply(source);
+  if (source !== undefined) return new ResponseBody(call).add([source]).reply();
   throw new Failure(404, "resource_not_found_exception", `Document not found [${index}]/[${id}]`);
 };
 
 export const multiGet: Endpoint = async (call, context) => {
-  const shared = sourceParameter(call.parameters) ?? true, docs: string[] = [];
+  const shared = sourceParameter(call.parameters) ?? true;
   const wanted = readAll("mget", await call.json(), (body) => [
     ...body.array("docs") ?? [],
     ...(body.strings("ids") ?? []).map((_id) => ({ _id })),
@@ -96,12 +101,15 @@ export const multiGet: Endpoint = async (call, context) => {
     })
   );
   if (wanted.length === 0) throw invalidRequest("no documents to get");
+  const body = new ResponseBody(call).add(['{"docs":[']);
   // Some at a time, which bounds both the connections to other servers and the waits for a silent one.
-  for (let start = 0; start < wanted.length; start += 64) {
+  const step = context.cluster.nodes.length > 1 ? 64 : 1;
+  for (let start = 0; start < wanted.length; start += step) {
     const some = await Promise.all(
-      wanted.slice(start, start + 64).map(({ index, id, filter }) =>
+      wanted.slice(start, start + step).map(({ index, id, filter }) =>
         find(index, id, filter, context).then(({ json }) => json, (error) => {
-          const { error: cause } = toFailure(error);
+          const { status, error: cause } = toFailure(error);
+          if (status === 429) throw error;
           return JSON.stringify({
             _index: index,
             _id: id,
@@ -110,8 +118,8 @@ export const multiGet: Endpoint = async (call, context) => {
         })
       ),
     );
-    call.hold(docs[docs.push(some.join()) - 1]!.length);
-    await turnIfDue(64);
+    body.add(some.map((json, at) => start + at > 0 ? `,${json}` : json));
+    await turnIfDue(step);
   }
-  return new Reply(`{"docs":[${docs}]}`);
+  return body.add(["]}"]).reply();
 };

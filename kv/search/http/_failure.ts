@@ -1,5 +1,6 @@
 /** Errors in Elasticsearch's form. */
 import { isDiskFull } from "../../../_internal/disk/disk_full.ts";
+import { NoRoom } from "../_room.ts";
 import { SearchError, type SearchErrorCode } from "../errors.ts";
 
 /** The `error` of a response or of a bulk item. */
@@ -47,6 +48,7 @@ const KINDS: Readonly<Record<SearchErrorCode, [status: number, type: string]>> =
   too_many_buckets: [400, "too_many_buckets_exception"],
   conflict: [409, "version_conflict_engine_exception"],
   full: [429, "cluster_block_exception"],
+  unavailable: [503, "unavailable_shards_exception"],
   locked: [503, "lock_obtain_failed_exception"],
   corrupt: [500, "corrupt_index_exception"],
   unsupported: [400, "illegal_argument_exception"],
@@ -59,6 +61,7 @@ export function messageOf(error: unknown): string {
 
 export function toFailure(error: unknown): Failure {
   if (error instanceof Failure) return error;
+  if (error instanceof NoRoom) return new Failure(429, "circuit_breaking_exception", error.message);
   if (error instanceof SearchError) return new Failure(...KINDS[error.code], error.message);
   if (isDiskFull(error)) return new Failure(...KINDS.full, "the disk is full");
   return new Failure(500, "exception", messageOf(error));

@@ -1,8 +1,9 @@
 /** The order of hits and their JSON. */
 import { parseIp } from "../../../_internal/net/parse_ip.ts";
 import { dateParser, datePrinter } from "../_dates.ts";
-import { isIntegerText, JsonNumber, stringifyExact } from "../_exact_json.ts";
+import { isIntegerText, JsonNumber, requireRoomForJson, stringifyExact } from "../_exact_json.ts";
 import { compareLongs, isRounded, longBounds } from "../_longs.ts";
+import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { isInteger } from "../_values.ts";
 import { EMPTY_FIELD } from "../query/context.ts";
 import { defined } from "../query_string/_leaves.ts";
@@ -33,6 +34,8 @@ export interface ShardContext extends QueryContext, ShardFacts {}
 export interface ShardHit extends Hit<unknown> {
   /** Further members of its JSON. */
   extra?: Json;
+  /** The JSON of the value by which it is collapsed. */
+  group?: string;
 }
 
 export interface SortKey {
@@ -162,10 +165,13 @@ export function cursorValue(
   return typeof value === "string" && /^-?\d+(?:\.\d+)?$/.test(value) ? Number(value) : value;
 }
 
-/** Turns a value of a result into one of a response. A `long` beyond 2^53 travels as its digits. */
+/** Turns a value of a result into one of a response: a `long` with all digits, and a whole `float` as `10.0`. */
 export function jsonValue(value: FieldValue, type: FieldType | undefined): QueryValue {
-  const isLong = type === "long" && typeof value === "string" && isIntegerText(value);
-  return isLong ? new JsonNumber(value) : value;
+  if (type === "long") {
+    return typeof value === "string" && isIntegerText(value) ? new JsonNumber(value) : value;
+  }
+  const isFloat = (type === "float" || type === "double") && typeof value === "number";
+  return isFloat && isIntegerText(`${value}`) ? new JsonNumber(`${value}.0`) : value;
 }
 
 /** Orders values of a field as the index does: strings by code point, and addresses by number. */
@@ -234,8 +240,9 @@ function sortValueJson(value: FieldValue | null, { sort, format }: SortKey, shar
     return `${missingLong(sort, shard)}`;
   }
   if (type === "date" && format) return JSON.stringify(datePrinter(format)(Number(value)));
-  if (type === "float") return `${shortFloat(Number(value))}`;
-  if (shard.fields[sort.field]?.type === "long") return `${value}`;
+  if (type === "float") return `${jsonValue(shortFloat(Number(value)), type)}`;
+  const shown = jsonValue(value, shard.fields[sort.field]?.type);
+  if (shown instanceof JsonNumber) return shown.source;
   return JSON.stringify(typeof value === "boolean" ? Number(value) : value);
 }
 
@@ -247,6 +254,8 @@ export function hitJson(ranked: RankedHit, options: HitOptions, showsTiebreak = 
   head._score = options.tracksScores ? hit.score : null;
   if (hit.highlights && Object.keys(hit.highlights).length > 0) head.highlight = hit.highlights;
   if (hit.explanation) head._explanation = hit.explanation;
+  if (hit.extra ?? hit.highlights ?? hit.explanation) requireRoomForJson([head, hit.extra]);
+  requireRoom(CHARACTER_BYTES * (hit.text?.length ?? 0));
   const source = hit.text && filterSource(hit.text, options.source);
   const json = withMember(stringifyExact(Object.assign(head, hit.extra)), "_source", source);
   if (options.sort.length === 0) return json;

@@ -1,4 +1,5 @@
 /** The aggregations that work on the results of others. */
+import { JsonNumber } from "../_exact_json.ts";
 import { javaDouble, type Level, valueAt } from "./_aggregation.ts";
 import { illegal } from "./_failure.ts";
 import { isObject, type Json, own, readAll, Reader } from "./_reader.ts";
@@ -35,10 +36,10 @@ function sibling(type: string, reduce: (values: number[], keys: string[]) => Jso
       for (const [at, bucket] of Object.entries(buckets as Record<string, Json>)) {
         const value = valueOf(bucket), key = bucket.key_as_string ?? bucket.key ?? at;
         if (value === null) continue;
-        const isDouble = typeof key === "number" &&
+        const isDouble = (typeof key === "number" || key instanceof JsonNumber) &&
           context.types.get(results[outer!] as Json) !== "lterms";
         values.push(value);
-        keys.push(isDouble ? javaDouble(key) : `${key}`);
+        keys.push(isDouble ? javaDouble(Number(key)) : `${key}`);
       }
       context.types.set(results[name] = reduce(values, keys), type);
     });

@@ -9,6 +9,7 @@ import { shardCounts } from "./_cluster.ts";
 import { illegal, invalidRequest } from "./_failure.ts";
 import type { Target } from "./_names.ts";
 import { type Json, readAll, type Reader } from "./_reader.ts";
+import { ResponseBody } from "./_response_body.ts";
 import { type Found, render, search, type SearchOptions, type Shard, shardsOf } from "./_search.ts";
 import { SearchPlan } from "./_search_plan.ts";
 
@@ -21,6 +22,8 @@ interface Cursor {
 
 /** The time for which a long job keeps its snapshots between two pages. */
 const JOB_KEEP_ALIVE_MS = 300_000;
+/** The length of the documents in a page of a job, beyond which it takes no more. */
+const JOB_PAGE_LENGTH = 4 * 2 ** 20;
 
 /** Releases snapshots, and returns how many were still kept. A missing server lets its own expire. */
 async function release(shards: Shard[], { cluster }: Context): Promise<number> {
@@ -55,7 +58,7 @@ function afterOf({ hits }: Found, plan: SearchPlan): SearchOptions["after"] {
   return [...values, last.tiebreak];
 }
 
-/** Pages through all hits of a search. */
+/** Pages through all hits of a search, one shard after the other. */
 export async function* scan(
   body: Json,
   targets: Target[],
@@ -64,13 +67,29 @@ export async function* scan(
   const plan = new SearchPlan({ ...body, sort: "_doc", track_total_hits: false });
   const keepAliveMs = Math.min(JOB_KEEP_ALIVE_MS, context.limits.maxKeepAliveMs);
   const shards = await openViews(targets, keepAliveMs, context, "job");
-  const options: SearchOptions = { nowMs: context.clock.now(), keepAliveMs, allowsPartial: false };
+  const { clock, cluster } = context;
+  const shared = {
+    nowMs: clock.now(),
+    keepAliveMs,
+    allowsPartial: false,
+    maxLength: JOB_PAGE_LENGTH,
+  };
+  let keptAtMs = clock.monotonic();
   try {
-    do {
-      const found = await search(plan, shards, options, context);
-      options.after = afterOf(found, plan);
-      if (options.after) yield found;
-    } while (options.after);
+    for (const [at, shard] of shards.entries()) {
+      const options: SearchOptions = { ...shared };
+      do {
+        if (clock.monotonic() - keptAtMs > keepAliveMs / 4) {
+          keptAtMs = clock.monotonic();
+          for (const { node, index, view } of shards.slice(at + 1)) {
+            await cluster.call(node, "keep", { id: view!, index, keepAliveMs });
+          }
+        }
+        const found = await search(plan, [shard], options, context);
+        options.after = afterOf(found, plan);
+        if (options.after) yield found;
+      } while (options.after);
+    }
   } finally {
     await release(shards, context);
   }
@@ -124,14 +143,21 @@ export const continueScroll: Endpoint = async (call, context) => {
   const options = { ...cursor.options, keepAliveMs, allowsPartial: false };
   const plan = new SearchPlan(cursor.body),
     found = await search(plan, cursor.shards, options, context);
-  options.after = afterOf(found, plan) ?? options.after;
-  await cluster.call(node, "keep", { id, value: { ...cursor, options }, keepAliveMs });
   const head = { _scroll_id: id, took: call.tookMs };
   const totalAsNumber = call.parameters.boolean("rest_total_hits_as_int");
   const counted = new SearchPlan({ ...cursor.body, track_total_hits: true });
-  return new Reply(
-    render(counted, { ...found, total: cursor.total }, { head, totalAsNumber }, context),
+  const pieces = render(
+    counted,
+    { ...found, total: cursor.total },
+    { head, totalAsNumber },
+    context,
   );
+  // The cursor moves only once the page is sure to fit, so that a refused one can be asked for again.
+  const reply = new ResponseBody(call).add(pieces).reply();
+  options.after = afterOf(found, plan) ?? options.after;
+  await cluster.call(node, "keep", { id, value: { ...cursor, options }, keepAliveMs });
+  call.hasTakenEffect = true;
+  return reply;
 };
 
 function freed(count: number, isFound = count > 0): Reply {

@@ -1,5 +1,5 @@
 /** A search of several shards: their statistics are added up, and then their results merged. */
-import { stringifyExact } from "../_exact_json.ts";
+import { requireRoomForJson, stringifyExact } from "../_exact_json.ts";
 import { loadAnalysis } from "../analysis/analyzer.ts";
 import type { ScoringStatistics } from "../request.ts";
 import type { QueryValue } from "../schema.ts";
@@ -14,7 +14,6 @@ import { translateQuery } from "./_query_dsl.ts";
 import { dictionary, type Json } from "./_reader.ts";
 import type { SearchPlan } from "./_search_plan.ts";
 import type { ShardRequest, ShardResult } from "./_shard_search.ts";
-import { withMember } from "./_source.ts";
 import { mergeSuggestions } from "./_suggesters.ts";
 
 export interface Shard extends Target {
@@ -34,6 +33,8 @@ export interface SearchOptions {
   sharesStatistics?: boolean | undefined;
   /** False fails the search if any shard fails. */
   allowsPartial?: boolean | undefined;
+  /** Ends a shard's hits once their documents have this many characters. It is for a single shard. */
+  maxLength?: number | undefined;
   signal?: AbortSignal | undefined;
 }
 
@@ -99,12 +100,9 @@ async function checkQuery(query: unknown): Promise<void> {
   }
 }
 
-function firstOfEachGroup(hits: RankedHit[], field: string): RankedHit[] {
+function firstOfEachGroup(hits: RankedHit[]): RankedHit[] {
   const seen = new Set<unknown>();
-  return hits.filter(({ hit }) => {
-    const value = stringifyExact((hit.extra!.fields as Json)[field]);
-    return !seen.has(value) && seen.add(value);
-  });
+  return hits.filter(({ hit: { group } }) => !seen.has(group) && seen.add(group));
 }
 
 export async function search(
@@ -113,7 +111,7 @@ export async function search(
   options: SearchOptions,
   { cluster, counts }: Context,
 ): Promise<Found> {
-  const { nowMs, after = plan.after, keepAliveMs, sharesStatistics, signal } = options;
+  const { nowMs, after = plan.after, keepAliveMs, sharesStatistics, maxLength, signal } = options;
   const isMerged = shards.length > 1, width = Math.max(1, plan.hits.sort.length);
   const requests = shards.map(({ index, view, filter, aliases }, at): ShardRequest => {
     const tiebreak = after?.[width];
@@ -121,7 +119,18 @@ export async function search(
       ? undefined
       : Math.floor((Number(tiebreak) - at) / shards.length);
     const own = after && { values: after.slice(0, width), sequence };
-    return { index, view, keepAliveMs, filter, aliases, plan, nowMs, isMerged, after: own };
+    return {
+      index,
+      view,
+      keepAliveMs,
+      filter,
+      aliases,
+      plan,
+      nowMs,
+      isMerged,
+      maxLength,
+      after: own,
+    };
   });
   const failed = new Map<number, ShardFailure>();
   const askAll = <Result>(ask: (node: number, request: ShardRequest) => Promise<Result>) =>
@@ -149,6 +158,9 @@ export async function search(
     }
   }
   const each = await askAll((node, request) => cluster.call(node, "search", request, signal));
+  // With room, the same request would have all hits.
+  const crowded = [...failed.values()].find(({ failure }) => failure.status === 429);
+  if (crowded) throw crowded.failure;
   if (failed.size > 0 && (failed.size === shards.length || options.allowsPartial === false)) {
     throw failureOf([...failed.values()], shards.length);
   }
@@ -156,7 +168,7 @@ export async function search(
     shard?.hits.map((hit) => ({ hit, shard, tiebreak: hit.sequence * shards.length + at })) ?? []
   ) as RankedHit[];
   if (isMerged) hits.sort(compareHits(plan.hits.sort));
-  if (plan.collapse !== undefined) hits = firstOfEachGroup(hits, plan.collapse);
+  if (plan.collapse !== undefined) hits = firstOfEachGroup(hits);
   if (isMerged || plan.collapse !== undefined) hits = hits.slice(plan.from, plan.from + plan.size);
   const results = each.filter((result) => result !== undefined);
   const count = results.reduce((count, { total }) => count + total, 0);
@@ -187,8 +199,13 @@ export interface RenderOptions {
   totalAsNumber?: boolean | undefined;
 }
 
-/** Returns the JSON of a response. Documents are spliced in as they were written. */
-export function render(plan: SearchPlan, found: Found, options: RenderOptions, context: Context) {
+/** Returns the JSON of a response, in pieces. Documents are spliced in as they were written. */
+export function render(
+  plan: SearchPlan,
+  found: Found,
+  options: RenderOptions,
+  context: Context,
+): Iterable<string> {
   const { results, total } = found, { typedKeys = false, totalAsNumber } = options;
   const body: Json = {
     ...options.head,
@@ -209,10 +226,17 @@ export function render(plan: SearchPlan, found: Found, options: RenderOptions, c
     total: totalAsNumber ? total.value : plan.countUpTo < 0 ? undefined : total,
     max_score: scores.length > 0 ? Math.max(...scores) : null,
   };
-  const hits = found.hits.map((hit) => hitJson(hit, plan.hits, plan.pit !== undefined));
-  return withMember(
-    stringifyExact(body),
-    "hits",
-    withMember(JSON.stringify(summary), "hits", `[${hits}]`),
-  );
+  if (body.aggregations ?? body.suggest) requireRoomForJson(body);
+  const head = `${stringifyExact(body).slice(0, -1)},"hits":${
+    JSON.stringify(summary).slice(0, -1)
+  }`;
+  // The shards have filtered the documents.
+  const hitOptions = { ...plan.hits, source: true };
+  return (function* () {
+    yield `${head},"hits":[`;
+    for (const [at, hit] of found.hits.entries()) {
+      yield (at > 0 ? "," : "") + hitJson(hit, hitOptions, plan.pit !== undefined);
+    }
+    yield "]}}";
+  })();
 }

@@ -1,11 +1,12 @@
 /** `_search`, `_msearch`, `_count` and `_explain`. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import { defined } from "../query_string/_leaves.ts";
-import { type Call, type Context, decodeJson, type Endpoint, Reply } from "./_call.ts";
+import { type Call, type Context, decodeJson, type Endpoint, linesOf, Reply } from "./_call.ts";
 import { sourceParameter } from "./_documents.ts";
 import { illegal, invalidRequest, noSuchIndex, toFailure } from "./_failure.ts";
 import { resolve, singleIndex } from "./_names.ts";
 import { type Json, parseObject, readAll, Reader } from "./_reader.ts";
+import { ResponseBody } from "./_response_body.ts";
 import { shardsOfPit, startScroll } from "./_scroll.ts";
 import { render, search, shardsOf } from "./_search.ts";
 import { SearchPlan } from "./_search_plan.ts";
@@ -57,7 +58,7 @@ async function respond(
   call: Call,
   request: { index: string | undefined; parameters: Reader; body: Json; head?: Json },
   context: Context,
-): Promise<string> {
+): Promise<Iterable<string>> {
   const { index, parameters, body } = request,
     hasParameters = Object.keys(parameters.json).length > 0;
   const plan = new SearchPlan(hasParameters ? withParameters(body, parameters) : body),
@@ -88,7 +89,8 @@ async function respond(
 
 export const searchEndpoint: Endpoint = async (call, context) => {
   const { path: { index }, parameters } = call;
-  return new Reply(await respond(call, { index, parameters, body: await call.json() }, context));
+  const pieces = await respond(call, { index, parameters, body: await call.json() }, context);
+  return new ResponseBody(call).add(pieces).reply();
 };
 
 function readHeader(json: Json, call: Call) {
@@ -101,8 +103,8 @@ function readHeader(json: Json, call: Call) {
 }
 
 export const multiSearch: Endpoint = async (call, context) => {
-  const lines = (await Array.fromAsync(call.lines())).flat().map(decodeJson);
-  const searches = [], responses: string[] = [];
+  const lines = (await Array.fromAsync(linesOf(call.chunks()))).flat().map(decodeJson);
+  const searches = [], responses = new ResponseBody(call);
   for (let at = 0; at < lines.length; at += 2) {
     const [header, body] = [lines[at]!.trim(), lines[at + 1]?.trim()];
     if (header === "" && !body) continue;
@@ -111,14 +113,13 @@ export const multiSearch: Endpoint = async (call, context) => {
     searches.push({ index, parameters, body: parseObject(body), head: { status: 200 } });
   }
   if (searches.length === 0) throw invalidRequest("no requests added");
-  for (const one of searches) {
-    const response = await respond(call, one, context)
-      .catch((error) => JSON.stringify(toFailure(error)));
-    call.hold(response.length);
-    responses.push(response);
+  for (const [at, one] of searches.entries()) {
+    const pieces = await respond(call, one, context)
+      .catch((error) => [JSON.stringify(toFailure(error))]);
+    responses.add([at > 0 ? "," : ""]).add(pieces);
     await turnIfDue(64);
   }
-  return new Reply(`{"took":${call.tookMs},"responses":[${responses}]}`);
+  return responses.add(["]}"]).reply(200, `{"took":${call.tookMs},"responses":[`);
 };
 
 async function queryPlan(call: Call, rest: Json = {}): Promise<SearchPlan> {

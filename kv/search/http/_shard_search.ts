@@ -3,7 +3,10 @@ import { datePrinter } from "../_dates.ts";
 import { parseExact, stringifyExact } from "../_exact_json.ts";
 import type { FieldInfo } from "../_field_info.ts";
 import { mappingOf } from "../_internals.ts";
+import { CHARACTER_BYTES, NoRoom, requireRoom } from "../_room.ts";
+import { withVisitor } from "../_search.ts";
 import { fromIndexed, toIndexed } from "../_values.ts";
+import { SearchError } from "../errors.ts";
 import type { FacetResult } from "../facet.ts";
 import type { NestedQuery, Query } from "../query.ts";
 import { defined } from "../query_string/_leaves.ts";
@@ -26,7 +29,7 @@ import {
 } from "./_hits.ts";
 import { INDEX } from "./_index_field.ts";
 import { translateQuery } from "./_query_dsl.ts";
-import { dictionary, type Json, readAll } from "./_reader.ts";
+import { dictionary, type Json, plainValue, readAll } from "./_reader.ts";
 import { readHighlight, type SearchPlan } from "./_search_plan.ts";
 import { filterSource, readSourceFilter, valuesAt } from "./_source.ts";
 import type { SuggestEntry } from "./_suggesters.ts";
@@ -47,6 +50,8 @@ export interface ShardRequest {
   /** The sort values after which to go on, and the last sequence number to pass over among ties. */
   after?: { values: (QueryValue | null)[]; sequence: number | undefined } | undefined;
   statistics?: ScoringStatistics | undefined;
+  /** Ends the hits once their documents have this many characters. */
+  maxLength?: number | undefined;
 }
 
 export interface ShardResult extends ShardFacts {
@@ -69,8 +74,11 @@ function fieldValues(document: unknown, field: FieldInfo, format?: string): Quer
     const indexed = toIndexed(field, value);
     if (indexed === undefined) return [];
     if (print) return print(indexed as number);
-    if (field.type === "float") return shortFloat(indexed as number);
-    return jsonValue(fromIndexed(field, indexed), field.type);
+    const isFloat = field.type === "float";
+    return jsonValue(
+      isFloat ? shortFloat(indexed as number) : fromIndexed(field, indexed),
+      field.type,
+    );
   });
 }
 
@@ -167,16 +175,17 @@ export class ShardSearch {
     const snapshot = this.#snapshot, { plan, index } = this.#request;
     const request = this.#libraryRequest(signal), suggestions: SuggestEntry[][] = [];
     for (const work of this.#deferred) await work();
-    const result = await snapshot.search(request), { facets: _, ...plain } = request;
+    const { facets: _, ...plain } = request;
+    const result = await this.#search(request);
     let hits: ShardHit[] = result.hits, best = hits[0];
     if (plan.hits.sort.length === 0 && plan.size > 0 && request.offset! > 0) {
       [best] = (await snapshot.search({ ...plain, offset: 0, limit: 1, countUpTo: 0 })).hits;
     }
-    if (plan.collapse !== undefined) hits = await this.#collapse(plan.collapse, plain, result);
-    this.#addExtras(hits);
+    if (plan.collapse !== undefined) hits = await this.#collapse(plain, result);
     for (const [query, options] of this.#context.innerHits) {
       await this.#addInnerHits(hits, query, options);
     }
+    if (this.#context.innerHits.length > 0) { for (const hit of hits) this.#filter(hit); }
     for (const { run } of plan.suggesters) {
       suggestions.push(await run(snapshot, index, plan.hits.source));
     }
@@ -190,43 +199,80 @@ export class ShardSearch {
     };
   }
 
+  /** Takes from each document what the response needs as soon as it is read, and lets go of the rest. */
+  #search(request: SearchRequest): Promise<SearchResult> {
+    const { plan, maxLength = Infinity } = this.#request, { innerHits } = this.#context;
+    const addExtras = this.#extras();
+    const needsText = plan.hits.source !== false || addExtras !== undefined ||
+      innerHits.length > 0 || request.facets !== undefined;
+    let length = 0;
+    const visit = (hit: ShardHit) => {
+      addExtras?.(hit);
+      if (innerHits.length === 0) this.#filter(hit);
+      length += hit.text?.length ?? 0;
+      return length < maxLength;
+    };
+    return this.#snapshot.search(
+      withVisitor({ ...request, documents: needsText ? "text" : "none" }, visit),
+    );
+  }
+
+  #filter(hit: ShardHit): void {
+    const text = hit.text && filterSource(hit.text, this.#request.plan.hits.source);
+    if (text === undefined) delete hit.text;
+    else hit.text = text;
+  }
+
   /** Pages through the hits until it has the first of enough groups. */
-  async #collapse(name: string, request: SearchRequest, first: SearchResult): Promise<ShardHit[]> {
-    if (!useColumn(name, this.#context) || name === "_id" || name === INDEX) {
-      throw illegal(`no mapping found for \`${name}\` in order to collapse on`);
-    }
-    const field = this.#context.mapping.field(name)!, groups = new Map<unknown, ShardHit>();
+  async #collapse(request: SearchRequest, first: SearchResult): Promise<ShardHit[]> {
+    const groups = new Map<string | undefined, ShardHit>();
     for (let { hits } = first; hits.length > 0;) {
-      for (const hit of hits) {
-        const [value = null] = fieldValues(parseExact(hit.text!), field);
-        if (!groups.has(stringifyExact(value))) {
-          groups.set(stringifyExact(value), { ...hit, extra: { fields: { [name]: [value] } } });
-        }
+      for (const hit of hits as ShardHit[]) {
+        if (!groups.has(hit.group)) groups.set(hit.group, hit);
         if (groups.size === request.limit) return [...groups.values()];
       }
       const limit = Math.min(COLLAPSE_PAGE, this.#entry.limits.maxResultWindow);
       const page = { ...request, limit, countUpTo: 0, after: hits.at(-1)!.cursor };
-      ({ hits } = await this.#snapshot.search(page));
+      ({ hits } = await this.#search(page));
     }
     return [...groups.values()];
   }
 
-  #addExtras(hits: ShardHit[]): void {
-    const { named, mapping } = this.#context, { fields: wanted, showsIndex } = this.#request.plan;
-    if (named.size + wanted.length === 0) return;
+  #collapsedField(name: string): FieldInfo {
+    if (useColumn(name, this.#context) && name !== "_id" && name !== INDEX) {
+      return this.#context.mapping.field(name)!;
+    }
+    throw illegal(`no mapping found for \`${name}\` in order to collapse on`);
+  }
+
+  /** Returns the function that gives a hit its `fields`, its group and its `matched_queries`, if it needs any. */
+  #extras(): ((hit: ShardHit) => void) | undefined {
+    const { named, mapping, index } = this.#context;
+    const { fields: wanted, showsIndex, collapse } = this.#request.plan;
+    if (named.size + wanted.length === 0 && collapse === undefined) return undefined;
+    const collapsed = collapse === undefined ? undefined : this.#collapsedField(collapse);
     const fields = wanted.flatMap(({ pattern, format }) =>
       mapping.matching(pattern).map((field) => ({ field, format }))
     );
-    for (const hit of hits) {
-      const extra = hit.extra ??= {}, document = fields.length > 0 && parseExact(hit.text!);
+    return (hit) => {
+      const document = (fields.length > 0 || collapsed) && parseExact(hit.text!);
       const matched = [...named.keys()].filter((_, at) => hit.features![at] !== null);
-      if (matched.length > 0) extra.matched_queries = matched;
-      if (showsIndex) ((extra.fields ??= dictionary()) as Json)[INDEX] = [this.#request.index];
+      const shown: Json = dictionary();
+      if (collapsed) {
+        const [value = null] = fieldValues(document, collapsed);
+        hit.group = stringifyExact(value === null ? null : plainValue(value));
+        shown[collapsed.name] = [value];
+      }
+      if (showsIndex) shown[INDEX] = [index];
       for (const { field, format } of fields) {
         const values = fieldValues(document, field, format);
-        if (values.length > 0) ((extra.fields ??= dictionary()) as Json)[field.name] = values;
+        if (values.length > 0) shown[field.name] = values;
       }
-    }
+      hit.extra = {
+        ...matched.length > 0 && { matched_queries: matched },
+        ...Object.keys(shown).length > 0 && { fields: shown },
+      };
+    };
   }
 
   /** Searches a scratch index that has each nested object of the hits as a document of its own. */
@@ -242,22 +288,28 @@ export class ShardSearch {
       source: readSourceFilter(reader.any("_source")) ?? true,
       highlight: reader.inner("highlight", readHighlight),
     }));
-    const objects = hits.map((hit) => valuesAt(parseExact(hit.text!), path));
+    const objects = hits.map(({ text }) => {
+      requireRoom(CHARACTER_BYTES * text!.length);
+      return valuesAt(parseExact(text!), path).map((one) => stringifyExact({ [path]: one }));
+    });
     const limit = objects.reduce((sum, { length }) => sum + length, 0);
     const limits = { ...this.#entry.limits, maxResultWindow: limit + 1 };
     await using scratch = await SearchIndex.open(undefined, {
       ...this.#entry.index.schema(),
       limits,
     });
-    await scratch.bulk(
+    const outcomes = await scratch.bulk(
       objects.flatMap((own, at) =>
         own.map((one, offset) => ({
           type: "put",
           id: `${at} ${offset}`,
-          document: stringifyExact({ [path]: one }),
+          document: one,
         }))
       ),
     );
+    if (outcomes.some((one) => one instanceof SearchError && one.code === "full")) {
+      throw new NoRoom();
+    }
     const found = await scratch.search(defined<SearchRequest>({
       query: { ...query, scoreMode: "max", boost: 1 },
       statistics: this.#request.statistics ?? this.#snapshot.statistics(query),
@@ -269,6 +321,7 @@ export class ShardSearch {
     for (const [at, hit] of hits.entries()) {
       const own = groups.get(at) ?? [];
       const shown = own.slice(from, from + size).map(({ id, score, text: whole, highlights }) => {
+        requireRoom(CHARACTER_BYTES * whole!.length);
         const text = filterSource(whole!, source);
         return {
           _index: index,

@@ -2,8 +2,10 @@
  * This server's part of each index. The public methods take and return JSON, so that another server
  * calls them over HTTP as this one does directly.
  */
+import { callSafely } from "../../../_internal/call_safely.ts";
 import type { Clock, Timer } from "../../../_internal/time.ts";
 import { parseExact, stringifyExact } from "../_exact_json.ts";
+import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { SearchError } from "../errors.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { ScoringStatistics, StoredDocument } from "../request.ts";
@@ -15,14 +17,15 @@ import { Failure, type FailureJson, illegal, overLimit, toFailure } from "./_fai
 import { type Json, merged } from "./_reader.ts";
 import { SearchPlan } from "./_search_plan.ts";
 import { type ShardRequest, type ShardResult, ShardSearch } from "./_shard_search.ts";
+import { filterSource, type SourceFilter } from "./_source.ts";
 import type { SearchHttpLimits } from "./limits.ts";
 
 export interface Update {
   doc: Json;
   upsert?: Json | undefined;
   detectsNoop: boolean;
-  /** Whether the outcome has the document's new text. */
-  returnsSource: boolean;
+  /** The part of the new document that the outcome has as its `text`. */
+  source: SourceFilter;
 }
 
 /** With neither `text` nor `update`, it deletes. */
@@ -57,8 +60,11 @@ function operationOf({ id, conditions, text, update }: Write, found: (text: stri
     const current = currentText === undefined ? undefined : parseExact<Json>(currentText);
     const document = current ? merged(current, update.doc) : update.upsert;
     if (document === undefined) return undefined;
+    // The new text, and the old one to compare it with.
+    requireRoom(2 * CHARACTER_BYTES * (currentText?.length ?? 0));
     const next = stringifyExact(document);
-    if (update.returnsSource) found(next);
+    const shown = filterSource(next, update.source);
+    if (shown !== undefined) found(shown);
     return update.detectsNoop && current && next === stringifyExact(current) ? undefined : next;
   };
   return { type: "update", id, change, ...conditions } as const;
@@ -81,6 +87,10 @@ export class Shards {
     return this.#kept.size;
   }
 
+  check(change: Change): Promise<void> {
+    return this.#catalog.check(change);
+  }
+
   change(change: Change): Promise<void> {
     return this.#catalog.apply(change);
   }
@@ -92,10 +102,18 @@ export class Shards {
       throw new Failure(403, "cluster_block_exception", reason);
     }
     const texts: string[] = [];
+    let textsLength = 0;
+    const keep = (at: number, text: string) => {
+      textsLength += text.length;
+      // Once the write is done it is too late to refuse it, so there must be room for the response.
+      requireRoom(CHARACTER_BYTES * textsLength);
+      texts[at] = text;
+    };
     const results = await index.bulk(
-      request.writes.map((write, at) => operationOf(write, (text) => texts[at] = text)),
+      request.writes.map((write, at) => operationOf(write, (text) => keep(at, text))),
     );
-    if (request.refresh) index.refresh();
+    // The writes stand, also if the index has been closed meanwhile.
+    if (request.refresh) callSafely(() => index.refresh());
     return results.map((result, at) => {
       if (result instanceof SearchError) return toFailure(result).json;
       return texts[at] === undefined ? result : { ...result, text: texts[at] };
@@ -111,7 +129,9 @@ export class Shards {
   }
 
   figures({ index }: { index: string }): Figures {
-    const { documents, deleted, sizeBytes, segments } = this.#catalog.entry(index).index.stats();
+    const { documents, deleted, sizeBytes, segments, problem } = this.#catalog.entry(index).index
+      .stats();
+    if (problem !== undefined) throw new SearchError("unavailable", problem);
     return { documents, deleted, sizeBytes, segments: segments.length };
   }
 

@@ -79,9 +79,10 @@ async function healthOf(call: Call, context: Context) {
     Promise.allSettled(cluster.nodes.map((node) => cluster.call(node, "ping", null))),
   ]);
   const present = pings.filter(({ status }) => status === "fulfilled").length;
+  const isWhole = counts.failed === 0 && present === pings.length && !context.catalog.problem();
   return {
     cluster_name: CLUSTER,
-    status: counts.failed > 0 || present < pings.length ? "red" : "green",
+    status: isWhole ? "green" : "red",
     timed_out: false,
     number_of_nodes: present,
     number_of_data_nodes: present,

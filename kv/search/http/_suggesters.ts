@@ -1,5 +1,6 @@
 /** The term, phrase and completion suggesters. */
 import { parseExact } from "../_exact_json.ts";
+import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
 import { complete, type CompleteOptions } from "../text/complete.ts";
@@ -116,6 +117,7 @@ const KINDS: Readonly<Record<string, (reader: Reader, common: Common) => Suggest
     return async (snapshot, index, filter) => {
       const found = (await complete(snapshot, options)).map(async ({ text, score, id }) => {
         const source = filterSource((await snapshot.get(id, { documents: "text" }))!.text!, filter);
+        requireRoom(CHARACTER_BYTES * (source?.length ?? 0));
         return {
           text,
           _index: index,

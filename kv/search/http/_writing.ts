@@ -1,6 +1,5 @@
 /** Takes writes to the servers that own their ids, and describes their outcomes. */
 import { randomBytes } from "node:crypto";
-import { parseExact } from "../_exact_json.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { WriteConditions } from "../write.ts";
 import type { Context } from "./_call.ts";
@@ -9,7 +8,7 @@ import { Failure, invalidRequest, toFailure, unsupported } from "./_failure.ts";
 import { singleIndex } from "./_names.ts";
 import { type Json, readAll, type Reader } from "./_reader.ts";
 import type { Outcome, Write } from "./_shards.ts";
-import { filterSource, readSourceFilter, type SourceFilter } from "./_source.ts";
+import { readSourceFilter, type SourceFilter, withMember } from "./_source.ts";
 
 /** A write on its way. `index` becomes the name of the real index, and `outcome` is filled in. */
 export interface Item {
@@ -65,7 +64,7 @@ export function readUpdate(json: Json, item: Item): void {
       doc,
       upsert: reader.boolean("doc_as_upsert") ? doc : upsert,
       detectsNoop: reader.boolean("detect_noop") ?? true,
-      returnsSource: Boolean(item.source),
+      source: item.source ?? false,
     };
   }, "x_content_parse_exception");
 }
@@ -115,12 +114,12 @@ export async function writeAll(items: Item[], refresh: boolean, context: Context
 }
 
 /** Describes an item that has been carried out, with its `status` and perhaps an `error`. */
-export function describe({ index, write, source, outcome }: Item): Json & { status: number } {
+export function describe({ index, write, outcome }: Item): Json & { status: number } {
   const _index = index, _id = write.id;
   if ("error" in outcome!) {
     return { _index, _id, status: outcome.status, error: { ...outcome.error, index } };
   }
-  const { result, version, sequence, text } = outcome!;
+  const { result, version, sequence } = outcome!;
   if (result === "not_found" && write.update) {
     const error = {
       type: "document_missing_exception",
@@ -129,7 +128,6 @@ export function describe({ index, write, source, outcome }: Item): Json & { stat
     };
     return { _index, _id, status: 404, error };
   }
-  const shown = text && source ? filterSource(text, source) : undefined;
   return {
     _index,
     _id,
@@ -138,7 +136,12 @@ export function describe({ index, write, source, outcome }: Item): Json & { stat
     _shards: ONE_SHARD,
     _seq_no: sequence,
     _primary_term: 1,
-    get: shown && { found: true, _source: parseExact(shown) },
     status: STATUSES[result],
   };
+}
+
+/** Returns the JSON of a description, with the document if its update asked for that. */
+export function withSource(description: Json, { outcome }: Item): string {
+  const text = "text" in outcome! ? outcome.text : undefined;
+  return withMember(JSON.stringify(description), "get", text && `{"found":true,"_source":${text}}`);
 }

@@ -1,16 +1,19 @@
+import { concat } from "@std/bytes";
 import { consoleLog, type Log, logEntry, safeLog } from "../../../_internal/log.ts";
 import { checkLimits, checkOptions, checkValue } from "../../../_internal/options.ts";
 import { systemClock } from "../../../_internal/time.ts";
 import type { ConnectionInfo } from "../../../web/server/mod.ts";
-import { parseExact, stringifyExact } from "../_exact_json.ts";
+import { parseExact, requireRoomForJson, stringifyExact } from "../_exact_json.ts";
+import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { SearchError } from "../errors.ts";
 import type { SearchIndex } from "../search_index.ts";
 import { Access } from "./_access.ts";
-import { Call, type Context, Reply } from "./_call.ts";
+import { Call, type Context, decodeText, Reply, SMALL_JSON_BYTES } from "./_call.ts";
 import { Catalog } from "./_catalog.ts";
 import { Cluster, placeOf } from "./_cluster.ts";
 import { create } from "./_creation.ts";
 import { Failure, toFailure } from "./_failure.ts";
+import { countedStream, ResponseBody } from "./_response_body.ts";
 import { route } from "./_routes.ts";
 import { Shards } from "./_shards.ts";
 import { filterPaths } from "./_source.ts";
@@ -57,13 +60,26 @@ const PREFLIGHT = {
 };
 
 /** Applies `pretty` and `filter_path`, at the price of parsing the response. */
-function reshaped(reply: Reply, { parameters: { json } }: Call): string | Uint8Array {
-  const isPretty = json.pretty !== undefined && json.pretty !== "false", { body } = reply;
-  const filters = reply.status < 400 && `${json.filter_path ?? ""}`.split(",").filter(Boolean);
-  if (!reply.isJson || (!isPretty && !(filters && filters.length > 0))) return body;
-  const value = parseExact(typeof body === "string" ? body : new TextDecoder().decode(body));
-  const shown = filters && filters.length > 0 ? filterPaths(value, filters) : value;
-  return isPretty ? `${stringifyExact(shown, 2)}\n` : stringifyExact(shown);
+function reshaped(reply: Reply, call: Call): Reply["body"] {
+  const { json } = call.parameters, { body } = reply;
+  const isPretty = json.pretty !== undefined && json.pretty !== "false";
+  const filters = reply.status < 400 ? `${json.filter_path ?? ""}`.split(",").filter(Boolean) : [];
+  if (!reply.isJson || (!isPretty && filters.length === 0)) return body;
+  try {
+    const bytes = typeof body === "string" ? undefined : concat(body);
+    if (bytes) requireRoom(CHARACTER_BYTES * bytes.length);
+    const value = parseExact(bytes ? decodeText(bytes) : body as string);
+    const shown = filters.length > 0 ? filterPaths(value, filters) : value;
+    const indent = isPretty ? 2 : 0;
+    if (bytes || body.length >= SMALL_JSON_BYTES) requireRoomForJson(shown, indent);
+    const text = stringifyExact(shown, indent) + (isPretty ? "\n" : "");
+    return bytes ? new ResponseBody(call).add([text]).reply().body : text;
+  } catch (error) {
+    // The client would repeat a request that is refused, so it gets the response as it is.
+    const mustRespond = call.hasTakenEffect || reply.status >= 400;
+    if (mustRespond && toFailure(error).status === 429) return body;
+    throw error;
+  }
 }
 
 /** Without a log of the caller's, failures go to the console. */
@@ -131,7 +147,7 @@ export async function createHandler(options: SearchHandlerOptions = {}): Promise
     if (origin && request.method === "OPTIONS") {
       return new Response(null, { status: 204, headers: { ...headers, ...PREFLIGHT } });
     }
-    let reply: Reply, body: string | Uint8Array;
+    let reply: Reply, body: Reply["body"];
     try {
       access.checkSite(request.headers, call.url, info);
       access.checkSecret(request.headers);
@@ -156,7 +172,12 @@ export async function createHandler(options: SearchHandlerOptions = {}): Promise
       ? COMPATIBLE
       : "application/json";
     const init = { status: reply.status, headers };
-    return new Response(request.method === "HEAD" ? null : body as BodyInit, init);
+    if (request.method === "HEAD") return new Response(null, init);
+    if (typeof body === "string") return new Response(body, init);
+    // A server reads or cancels every stream. A program that calls the handler may do neither.
+    if (info === undefined) return new Response(concat(body), init);
+    headers["content-length"] = `${body.reduce((sum, { length }) => sum + length, 0)}`;
+    return new Response(countedStream(body, context), init);
   };
   const close = () => closed ??= cluster.close().finally(() => catalog.close());
   return Object.assign(handle, {

@@ -21,3 +21,24 @@ Deno.test("with a heap of 128 MB, a long _bulk is streamed and a huge search is 
   );
   assertEquals(JSON.parse(output), [[200, false], 429, 429, BULK_MIB * 1_024]);
 });
+
+Deno.test("with a heap of 128 MB, small documents that a search multiplies get 429", async () => {
+  const output = await runWithHeap(
+    128,
+    `import { open } from "${import.meta.resolve("./_test_client.ts")}";
+    await using api = await open();
+    const properties = { t: { type: "text" }, n: { type: "nested", dynamic: false } };
+    await api.ok("PUT /n", { mappings: { dynamic: false, properties } });
+    await api.load("n", [{ t: "a ".repeat(1e6) }, { t: "b ".repeat(1_000), n: [{ v: "€".repeat(5e5) }] }]);
+    const nested = (name) => ({ nested: { path: "n", query: { match_all: {} }, inner_hits: { name } } });
+    const statuses = [];
+    for (const body of [
+      { query: { match: { t: "a" } }, highlight: { fields: { t: {} } } },
+      { query: { match: { t: "b" } }, highlight: { pre_tags: ["<".repeat(5e5)], fields: { t: { number_of_fragments: 0 } } } },
+      { query: { bool: { should: Array.from({ length: 150 }, (_, name) => nested(\`\${name}\`)) } } },
+      { _source: false },
+    ]) statuses.push((await api.send("POST /n/_search", body)).status);
+    console.log(JSON.stringify(statuses));`,
+  );
+  assertEquals(JSON.parse(output), [429, 429, 429, 200]);
+});

@@ -139,6 +139,9 @@ Deno.test("a new field takes its type from the way in which its number is writte
     }, index);
     assertEquals(await api.text(`GET /${index}/_source/1`), json, index);
   }
+  const search = { fields: ["price"], sort: "price", aggs: { t: { terms: { field: "price" } } } };
+  const text = await api.text("POST /put/_search?filter_path=**.fields,**.sort,**.key", search);
+  assertEquals(text.match(/\d[\d.]*/g), ["10.0", "10.0", "10.0"]);
 });
 
 Deno.test("numbers in inner hits, suggestions, aliases and mappings keep their digits, also after a restart", async () => {

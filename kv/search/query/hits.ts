@@ -3,6 +3,7 @@ import { parseDocument } from "../_exact_json.ts";
 import type { FieldInfo, QueryLeaf } from "../_field_info.ts";
 import { textsAt } from "../_json.ts";
 import type { MappedField } from "../_mapping.ts";
+import { requireRoom } from "../_room.ts";
 import type { TokenSink } from "../analysis/analyzer.ts";
 import type { Explanation, Hit, SearchRequest, StoredDocument } from "../request.ts";
 import { IntList } from "../storage/_packing.ts";
@@ -12,6 +13,10 @@ import type { DocumentRecord } from "../storage/stored.ts";
 import type { QueryContext } from "./context.ts";
 import type { Plan, Scorer } from "./scorer.ts";
 import type { Ranked } from "./top_hits.ts";
+
+/** Guesses at the heap that they take. They only decide how often it is measured. */
+const SCORE_BYTES = 64;
+const EXPLANATION_BYTES = 2 ** 16;
 
 export type DocumentForm = NonNullable<SearchRequest["documents"]>;
 
@@ -42,6 +47,7 @@ export function probe<Answer>(
   plan: Plan,
   ranked: readonly Pick<Ranked, "index" | "doc">[],
   ask: (scorer: Scorer) => Answer,
+  answerBytes: number = SCORE_BYTES,
 ): (Answer | undefined)[] {
   const answers = new Array<Answer | undefined>(ranked.length).fill(undefined);
   const places = ranked.map(({ index, doc }, place) => ({ index, doc, place }));
@@ -50,6 +56,7 @@ export function probe<Answer>(
     if (scorer === undefined) continue;
     for (const { doc, place } of group.sort((a, b) => a.doc - b.doc)) {
       if ((scorer.doc < doc ? scorer.advance(doc) : scorer.doc) === doc) {
+        requireRoom(answerBytes);
         answers[place] = ask(scorer);
       }
     }
@@ -62,7 +69,7 @@ export function explainAll(
   plan: Plan,
   ranked: readonly Pick<Ranked, "index" | "doc">[],
 ): (Explanation | undefined)[] {
-  return probe(context, plan, ranked, (scorer) => scorer.explain());
+  return probe(context, plan, ranked, (scorer) => scorer.explain(), EXPLANATION_BYTES);
 }
 
 /** Reports the occurrences of the query's terms from the offsets in the postings. */

@@ -1,4 +1,5 @@
 /** One budget of bytes for everything that is decoded from segments. Eviction is by second chance. */
+import { heapLimitBytes } from "../../../_internal/memory.ts";
 
 interface Entry<Value> {
   readonly shelf: Map<number, Entry<Value>>;
@@ -11,6 +12,14 @@ interface Entry<Value> {
 /** What an entry and its place in two tables take. */
 const ENTRY_BYTES = 160;
 
+/** The caches of all indexes together stay below this, since a part of what they hold is on the heap. */
+const TOTAL_CAPACITY_BYTES = heapLimitBytes() / 4;
+/** A full cache is cut to this share at once, since finding the first of a set passes over its deleted items. */
+const KEPT_SHARE = 0.9;
+/** The caches that hold something. */
+const caches = new Set<Cache>();
+let totalBytes = 0;
+
 export class Cache {
   capacityBytes: number;
   sizeBytes = 0;
@@ -22,26 +31,34 @@ export class Cache {
 
   admit(entry: Entry<unknown>): void {
     this.sizeBytes += entry.sizeBytes;
-    // Many at once, since finding the first of a set passes over its deleted items.
-    const target = this.sizeBytes > this.capacityBytes ? this.capacityBytes * 0.9 : Infinity;
-    if (target < Infinity) {
-      for (const oldest of this.#queue) {
-        if (this.sizeBytes <= target) break;
-        if (!oldest.wasUsed) this.evict(oldest);
-        else {
-          oldest.wasUsed = false;
-          this.#queue.delete(oldest);
-          this.#queue.add(oldest);
-        }
-      }
+    totalBytes += entry.sizeBytes;
+    caches.add(this);
+    if (this.sizeBytes > this.capacityBytes) this.#shrink(this.capacityBytes * KEPT_SHARE);
+    if (totalBytes > TOTAL_CAPACITY_BYTES) {
+      const share = KEPT_SHARE * TOTAL_CAPACITY_BYTES / totalBytes;
+      for (const cache of caches) cache.#shrink(cache.sizeBytes * share);
     }
     this.#queue.add(entry);
+  }
+
+  #shrink(targetBytes: number): void {
+    for (const oldest of this.#queue) {
+      if (this.sizeBytes <= targetBytes) break;
+      if (!oldest.wasUsed) this.evict(oldest);
+      else {
+        oldest.wasUsed = false;
+        this.#queue.delete(oldest);
+        this.#queue.add(oldest);
+      }
+    }
   }
 
   evict(entry: Entry<unknown>): void {
     this.#queue.delete(entry);
     entry.shelf.delete(entry.key);
     this.sizeBytes -= entry.sizeBytes;
+    totalBytes -= entry.sizeBytes;
+    if (this.#queue.size === 0 && this.sizeBytes === 0) caches.delete(this);
   }
 }
 

@@ -22,7 +22,7 @@ function documentsIn(block: number, documents: number): number {
   return Math.min(BLOCK_DOCUMENTS, documents - block * BLOCK_DOCUMENTS);
 }
 
-function writeFloats({ out }: PagedWriter, values: readonly number[]): void {
+function writeFloats({ out }: PagedWriter, values: readonly number[] | Float64Array): void {
   out.reserve(8 * values.length);
   for (const value of values) out.dataView.setFloat64((out.length += 8) - 8, value, true);
 }
@@ -38,7 +38,9 @@ export class ColumnWriter {
   readonly #documents: number;
   readonly #counts: Int32Array;
   readonly #table: number[] = [];
-  #values: number[] = [];
+  /** Outside the heap, since the documents of a block may have millions of values. */
+  #values = new Float64Array(8);
+  #length = 0;
   #block = 0;
 
   constructor(file: PagedWriter, documents: number) {
@@ -51,7 +53,12 @@ export class ColumnWriter {
   add(doc: number, value: number): void {
     while (doc >>> COLUMN_SHIFT > this.#block) this.#endBlock();
     this.#counts[doc & COLUMN_MASK]!++;
-    this.#values.push(value);
+    if (this.#length === this.#values.length) {
+      const grown = new Float64Array(4 * this.#length);
+      grown.set(this.#values);
+      this.#values = grown;
+    }
+    this.#values[this.#length++] = value;
   }
 
   finish(): Extent {
@@ -62,7 +69,7 @@ export class ColumnWriter {
   }
 
   #endBlock(): void {
-    const values = this.#values;
+    const values = this.#values.subarray(0, this.#length);
     const size = documentsIn(this.#block++, this.#documents);
     const { out, offset } = this.#file;
     let min = Infinity;
@@ -81,7 +88,7 @@ export class ColumnWriter {
       if (isPacked) pack(out, new Int32Array(values.map((value) => value - min)), values.length);
       else writeFloats(this.#file, values);
       this.#counts.fill(0);
-      this.#values = [];
+      this.#length = 0;
     }
     this.#table.push(...this.#file.since(offset), min, max);
   }

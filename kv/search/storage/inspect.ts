@@ -23,6 +23,7 @@ export function statsOf(store: Store): SearchIndexStats {
   const segments = store.segments.map(segmentStats);
   const sum = (part: "documents" | "deleted" | "sizeBytes"): number =>
     segments.reduce((total, segment) => total + segment[part], 0);
+  const problem = store.options.folder?.problem();
   return {
     documents: sum("documents") + store.buffer.documents,
     deleted: sum("deleted"),
@@ -30,6 +31,7 @@ export function statsOf(store: Store): SearchIndexStats {
     cacheBytes: store.cache.sizeBytes,
     merges: store.merger.completed,
     segments,
+    ...problem !== undefined && { problem },
   };
 }
 

@@ -109,7 +109,8 @@ export class Merger {
         if (this.#isStopped) return;
       }
       if (file) await file.syncLater();
-      const merged = new Segment(new PagedReader(name, memory ?? folder!.open(name), cache));
+      const source = memory ?? folder!.open(name);
+      const merged = new Segment(new PagedReader(name, source, cache, folder?.path));
       this.#replace(run, step.value, merged);
       this.outputs.delete(name);
       if (file) this.#host.checkpoint();

@@ -9,6 +9,7 @@ import { crc32c } from "../../../_internal/bytes/crc32c.ts";
 import type { StorageFile } from "../../../_internal/disk/file_system.ts";
 import { readFixed32 } from "../../_bytes.ts";
 import { SearchError } from "../errors.ts";
+import { repairAdvice } from "./advice.ts";
 import { type Cache, Shelf } from "./cache.ts";
 
 const PAGE_BYTES = 4_096;
@@ -94,10 +95,13 @@ export class PagedReader {
   /** The length of the contents. */
   readonly length: number;
   source: Source;
+  /** The folder, once the file is in one. */
+  folder: string | undefined;
   readonly #id = ++readers;
 
-  constructor(name: string, source: Source, cache: Cache) {
+  constructor(name: string, source: Source, cache: Cache, folder?: string) {
     this.name = name;
+    this.folder = folder;
     this.source = source;
     this.cache = cache;
     this.shelf = new Shelf(cache);
@@ -106,10 +110,10 @@ export class PagedReader {
   }
 
   damaged(reason: string): SearchError {
-    return new SearchError(
-      "corrupt",
-      `The segment ${this.name} is damaged: ${reason}. Open the index with "repair" to rebuild it`,
-    );
+    const advice = this.folder === undefined
+      ? ""
+      : `. ${repairAdvice(this.folder, "to rebuild it")}`;
+    return new SearchError("corrupt", `The segment ${this.name} is damaged: ${reason}${advice}`);
   }
 
   /** Returns bytes that are valid until the next call on any file. */

@@ -2,6 +2,7 @@
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
 import { parseExact } from "../_exact_json.ts";
 import { SearchError } from "../errors.ts";
+import { repairAdvice } from "./advice.ts";
 import { hasBit } from "./bits.ts";
 import { decodeBits, type Folder, type Manifest, type SegmentEntry } from "./folder.ts";
 import { LiveSegment } from "./live_segment.ts";
@@ -10,12 +11,14 @@ import { Segment } from "./segment.ts";
 import { type Row, SegmentBuffer } from "./segment_buffer.ts";
 import type { Store } from "./store.ts";
 import { readRecord, StoredReader } from "./stored.ts";
-import { FIELDS, PUT, replayLog, WriteLog } from "./write_log.ts";
+import { FIELDS, PUT, replayLog } from "./write_log.ts";
 
 export interface Recovery {
   /** Returns the rows of a document that was indexed before. */
   rowsOf(text: string): Row[];
   addFields(fields: unknown): void;
+  /** Receives the size of an incomplete end of the log. */
+  torn?(path: string, droppedBytes: number): void;
   /** Present if damage is to be repaired. Receives what was done. */
   repaired?(message: string, details: object): void;
 }
@@ -57,10 +60,11 @@ function openSegment(store: Store, folder: Folder, entry: SegmentEntry, recovery
     if (!folder.has(entry.name)) {
       throw new SearchError(
         "corrupt",
-        `The segment ${entry.name} is missing. Open the index with "repair" to go on without it`,
+        `The segment ${entry.name} is missing. ${repairAdvice(folder.path, "to go on without it")}`,
       );
     }
-    segment = new Segment(file = new PagedReader(entry.name, folder.open(entry.name), store.cache));
+    file = new PagedReader(entry.name, folder.open(entry.name), store.cache, folder.path);
+    segment = new Segment(file);
     if (recovery.repaired) Array.from(file.verify());
     const deleted = entry.deleted === undefined ? undefined : decodeBits(entry.deleted);
     store.segments.push(new LiveSegment(segment, deleted, segment.roots - entry.documents));
@@ -78,32 +82,57 @@ function openSegment(store: Store, folder: Folder, entry: SegmentEntry, recovery
 }
 
 /** Returns whether the log can be continued. */
-function replay(store: Store, folder: Folder, name: string, recovery: Recovery): boolean {
+function replay(
+  store: Store,
+  folder: Folder,
+  name: string,
+  recovery: Recovery,
+  limitBytes?: number,
+): boolean {
   const refuse = (reason: string): void => {
     if (recovery.repaired) {
       return recovery.repaired("dropped a damaged log's end", { name, reason });
     }
+    const advice = repairAdvice(folder.path, "to go on without the writes from there on");
     throw new SearchError(
       "corrupt",
-      `The log ${name} ${reason}. Open the index with "repair" to go on without the writes from there on`,
+      `The log ${name} ${reason}. ${advice}`,
     );
   };
-  if (!folder.has(name)) return refuse("is missing"), false;
+  if (!folder.has(name)) {
+    refuse("is missing");
+    return false;
+  }
   const file = folder.open(name);
   try {
-    const { isEmpty, lossAt } = replayLog(file, (kind, bytes, start, end) => {
+    const { isEmpty, lossAt, droppedBytes } = replayLog(file, (kind, bytes, start, end) => {
       if (kind === FIELDS) {
         return recovery.addFields(parseExact(decodeUtf8Loosely(bytes, start, end)));
       }
       const record = readRecord(bytes, start, end);
       if (kind === PUT) store.put(record, recovery.rowsOf(record.text), true);
       else store.delete(record);
-    });
+    }, limitBytes);
     if (lossAt !== undefined) refuse(`is damaged at byte ${lossAt}`);
+    else if (droppedBytes > 0) recovery.torn?.(`${folder.path}/${name}`, droppedBytes);
     return isEmpty;
   } finally {
     file.close();
   }
+}
+
+/** Fills an empty store, and returns whether its log can be continued. It changes no file. */
+export function load(
+  store: Store,
+  folder: Folder,
+  manifest: Manifest,
+  recovery: Recovery,
+  logBytes?: number,
+): boolean {
+  store.nextFile = manifest.nextFile;
+  store.nextSequence = manifest.nextSequence;
+  for (const entry of manifest.segments) openSegment(store, folder, entry, recovery);
+  return replay(store, folder, manifest.log, recovery, logBytes);
 }
 
 /** Leaves `needsCheckpoint` set unless the folder was closed in order. */
@@ -113,10 +142,8 @@ export function recover(
   manifest: Manifest,
   recovery: Recovery,
 ): void {
-  store.nextFile = manifest.nextFile;
-  store.nextSequence = manifest.nextSequence;
-  for (const entry of manifest.segments) openSegment(store, folder, entry, recovery);
-  if (!replay(store, folder, manifest.log, recovery)) store.needsCheckpoint = true;
+  if (!load(store, folder, manifest, recovery)) store.needsCheckpoint = true;
+  folder.copyManifest();
   folder.sweep(manifest);
-  if (!store.needsCheckpoint) store.log = new WriteLog(folder.openToAppend(manifest.log));
+  if (!store.needsCheckpoint) store.startLog(manifest.log);
 }

@@ -9,7 +9,7 @@ import { LiveSegment } from "./live_segment.ts";
 import { MemoryFile, PagedReader, PagedWriter } from "./paged_file.ts";
 import { PostingsWriter } from "./postings.ts";
 import { ID, NESTED, Segment, SEQUENCE, VERSION, writeFooter } from "./segment.ts";
-import { type DocumentRecord, readRecord, StoredWriter, writeRecord } from "./stored.ts";
+import { type DocumentRecord, readForCaller, StoredWriter, writeRecord } from "./stored.ts";
 
 /** A document or one of its nested objects, as the values of each field. */
 export interface Row {
@@ -64,12 +64,15 @@ export class SegmentBuffer {
     this.#add(IDS, doc, [record.id]);
     this.#add(SEQUENCES, doc, [record.sequence]);
     this.#add(VERSIONS, doc, [record.version]);
+    const fieldCount = this.#fields.size;
     try {
       rows.forEach((row, i) => {
         for (const { layout, values } of row.values.values()) this.#add(layout, first + i, values);
       });
     } catch (error) {
       this.#deleted.push(doc);
+      // The schema does not take the new fields of a refused document, so the next may give them other types.
+      for (const name of [...this.#fields.keys()].slice(fieldCount)) this.#fields.delete(name);
       throw error;
     }
     this.delete(record.id);
@@ -97,7 +100,7 @@ export class SegmentBuffer {
     if (entry === undefined) return undefined;
     const { values } = this.#entries;
     const start = entry === 0 ? 0 : values[entry - 1]!;
-    return readRecord(this.records.bytes, start, values[entry + 1]!, withText);
+    return readForCaller(this.records.bytes, start, values[entry + 1]!, withText);
   }
 
   delete(id: string): void {

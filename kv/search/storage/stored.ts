@@ -11,6 +11,7 @@ import { ByteWriter, writeFixed32 } from "../../../_internal/bytes/byte_writer.t
 import { decodeUtf8Loosely } from "../../../_internal/bytes/utf8.ts";
 import { readFixed32 } from "../../_bytes.ts";
 import { snappyBound, snappyCompress, snappyDecompress } from "../../snappy.ts";
+import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { SearchError } from "../errors.ts";
 import { ByteCursor, IntList, pack, packedEnd, unpack } from "./_packing.ts";
 import type { Extent, PagedReader, PagedWriter } from "./paged_file.ts";
@@ -48,6 +49,17 @@ export function readRecord(
   const idEnd = cursor.varint() + cursor.at;
   const id = decodeUtf8Loosely(bytes, cursor.at, idEnd);
   return { id, sequence, version, text: withText ? decodeUtf8Loosely(bytes, idEnd, end) : "" };
+}
+
+/** As {@linkcode readRecord}, if the heap has room. Every document that a caller gets comes this way. */
+export function readForCaller(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  withText: boolean,
+): DocumentRecord {
+  if (withText) requireRoom(CHARACTER_BYTES * (end - start));
+  return readRecord(bytes, start, end, withText);
 }
 
 export class StoredWriter {
@@ -166,7 +178,7 @@ export class StoredReader {
     for (const cursor = new ByteCursor(block); cursor.at < block.length;) {
       const found = cursor.varint();
       const end = cursor.varint() + cursor.at;
-      if (found === doc) return readRecord(block, cursor.at, end, withText);
+      if (found === doc) return readForCaller(block, cursor.at, end, withText);
       cursor.at = end;
     }
     throw this.#file.damaged(`the document ${doc} is not stored`);

@@ -21,11 +21,14 @@ export interface ReplayEnd {
   readonly isEmpty: boolean;
   /** The offset of damage in front of acknowledged writes. A torn end does not count. */
   readonly lossAt: number | undefined;
+  /** The bytes behind the last whole record, if they are damaged. */
+  readonly droppedBytes: number;
 }
 
-export function replayLog(file: StorageFile, replay: Replay): ReplayEnd {
+/** @param limitBytes Where to stop, if not at the end. */
+export function replayLog(file: StorageFile, replay: Replay, limitBytes?: number): ReplayEnd {
   let last = 0;
-  const { end, damage } = readLog(file, (bytes, start, length) => {
+  const { end, damage, sizeBytes } = readLog(file, (bytes, start, length) => {
     if (isMark(bytes, start, length)) return;
     last = readFixed64(bytes, start);
     for (const cursor = new ByteCursor(bytes, start + BATCH_HEADER); cursor.at < start + length;) {
@@ -33,9 +36,13 @@ export function replayLog(file: StorageFile, replay: Replay): ReplayEnd {
       const size = cursor.varint();
       replay(kind, bytes, cursor.at, cursor.at += size);
     }
-  });
+  }, limitBytes);
   const isLost = damage !== undefined && provesLoss(file, end, true, last);
-  return { isEmpty: last === 0 && damage === undefined, lossAt: isLost ? end : undefined };
+  return {
+    isEmpty: last === 0 && damage === undefined,
+    lossAt: isLost ? end : undefined,
+    droppedBytes: damage === undefined ? 0 : sizeBytes - end,
+  };
 }
 
 export class WriteLog {
@@ -83,6 +90,21 @@ export class WriteLog {
     else this.#batch.clear();
     this.#writer.append(bytes, length);
     this.#writer.drain();
+  }
+
+  /** Returns once what was written is durable. The thread waits meanwhile. */
+  syncNow(): void {
+    if (this.#durable < this.#written) this.#file.sync();
+  }
+
+  /** Removes the records behind a size, as far as the disk allows. The log must then be replaced. */
+  cutBack(sizeBytes: number): void {
+    try {
+      this.#writer.cutBack(sizeBytes);
+      this.#file.sync();
+    } catch {
+      // The next manifest drops the whole file.
+    }
   }
 
   /** Resolves once what was written is durable. Concurrent callers share one fsync. */

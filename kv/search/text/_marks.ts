@@ -1,5 +1,6 @@
 /** Finds the tokens of a text that make a query match. */
 import type { QueryLeaf } from "../_field_info.ts";
+import { requireRoom } from "../_room.ts";
 import type { TokenSink } from "../analysis/analyzer.ts";
 
 /** A stretch of text to mark. */
@@ -10,6 +11,10 @@ export interface Mark {
   term: string;
   weight: number;
 }
+
+/** The heap that a mark takes after it was found, while it is sorted and put into a fragment. */
+const LATER_MARK_BYTES = 200;
+const MARKS_PER_CHECK = 4_096;
 
 type Phrase = Extract<QueryLeaf, { slots: unknown }>;
 
@@ -105,13 +110,18 @@ export function markFinder(
   return (tokens) => {
     const marks: Mark[] = [];
     const found = new Map<Phrase, Occurrence[]>();
+    let count = 0;
+    const markOf = (term: string, start: number, end: number, weight: number): Mark => {
+      if (++count % MARKS_PER_CHECK === 0) requireRoom(count * LATER_MARK_BYTES);
+      return { start, end, term, weight };
+    };
     tokens((term, position, start, end) => {
       if (start >= end) return;
       for (const leaf of patterns) {
-        if (leaf.test(term)) marks.push({ start, end, term, weight: leaf.weight });
+        if (leaf.test(term)) marks.push(markOf(term, start, end, leaf.weight));
       }
       for (const [phrase, slot] of slotsByTerm.get(term) ?? []) {
-        const mark = { start, end, term, weight: phrase.weight };
+        const mark = markOf(term, start, end, phrase.weight);
         const shifted = phrase.near ? position : position - phrase.slots[slot]!.position;
         if (!found.has(phrase)) found.set(phrase, []);
         found.get(phrase)!.push({ mark, slot, position, shifted });

@@ -9,6 +9,7 @@ import {
 } from "../../../_internal/options.ts";
 import type { FieldInfo, QueryLeaf } from "../_field_info.ts";
 import { RECORD } from "../_json.ts";
+import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import type { TokenSink } from "../analysis/analyzer.ts";
 import { requiring } from "./_arguments.ts";
 import { cutFragments, type Fragment, scoreOf, wordEdge } from "./_fragments.ts";
@@ -56,9 +57,14 @@ function withStyle(base: Style, style: HighlightStyle): Style {
   };
 }
 
+const LONGEST_ESCAPE = "&quot;".length;
+
 function format(text: string, { start, end, marks }: Fragment, style: Style): string {
   const plain = (from: number, to: number) =>
     style.escapeHtml ? escape(text.slice(from, to)) : text.slice(from, to);
+  const textLength = (end - start) * (style.escapeHtml ? LONGEST_ESCAPE : 1);
+  const tagsLength = marks.length * (style.preTag.length + style.postTag.length);
+  requireRoom(CHARACTER_BYTES * (textLength + tagsLength));
   let result = "";
   for (const mark of marks) {
     result += plain(start, mark.start) + style.preTag + plain(mark.start, mark.end) + style.postTag;
