@@ -1,6 +1,6 @@
 /** The endpoints for single documents, and `_mget`. */
 import { turnIfDue } from "../../../_internal/event_loop.ts";
-import { type Call, type Context, type Endpoint, type Reply } from "./_call.ts";
+import type { Call, Context, Endpoint, Reply } from "./_call.ts";
 import { type Cause, Failure, invalidRequest, noSuchIndex, toFailure } from "./_failure.ts";
 import { singleIndex } from "./_names.ts";
 import { readAll, type Reader } from "./_reader.ts";

@@ -119,11 +119,19 @@ export class WriteLog {
     const covered = this.#written;
     await this.#file.syncLater();
     this.#durable = covered;
-    if (!this.#isClosed) {
-      this.#writer.mark(covered);
-      this.#writer.drain();
-    }
+    if (!this.#isClosed) this.#mark(covered);
     this.#syncing = undefined;
+  }
+
+  /** The writes are durable by now, so a mark for which there is no room must not get them refused. */
+  #mark(durable: number): void {
+    const { sizeBytes } = this.#writer;
+    try {
+      this.#writer.mark(durable);
+      this.#writer.drain();
+    } catch {
+      this.#writer.cutBack(sizeBytes);
+    }
   }
 
   /** Closes the file. Callers that still wait for an fsync are released, so a manifest must cover their writes. */
