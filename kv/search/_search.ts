@@ -1,4 +1,5 @@
 /** One search, from its request to its result. */
+import { callSafely } from "../../_internal/call_safely.ts";
 import { turnIfDue } from "../../_internal/event_loop.ts";
 import {
   checkOptions,
@@ -8,6 +9,7 @@ import {
   oneOf,
   type OptionRules,
 } from "../../_internal/options.ts";
+import { parseExact } from "./_exact_json.ts";
 import type { QueryLeaf } from "./_field_info.ts";
 import { RECORD } from "./_json.ts";
 import { INVALID_ARGUMENT } from "./_mapping.ts";
@@ -81,6 +83,17 @@ function checkRequest(given: SearchRequest | string, { limits }: View): SearchRe
   return request;
 }
 
+/** Sees each hit as soon as it is read, and may change it. Returns whether further hits are wanted. */
+type Visitor = (hit: Hit<unknown>) => boolean;
+
+const visitors = new WeakMap<object, Visitor>();
+
+/** Lets the server keep only a part of each document, and end a page by its size. */
+export function withVisitor(request: SearchRequest, visitor: Visitor): SearchRequest {
+  visitors.set(request, visitor);
+  return request;
+}
+
 type Features = Record<string, number | null>;
 
 class Search<Document> {
@@ -116,7 +129,7 @@ class Search<Document> {
     }
   }
 
-  async run(): Promise<void> {
+  async run(visit: Visitor | undefined): Promise<void> {
     const [context, request, result] = [this.#context, this.#request, this.result];
     const { offset = 0, limit = 10, countUpTo = 1_000, documents: form = "object", minScore } =
       request;
@@ -156,7 +169,7 @@ class Search<Document> {
     }
     const page = this.#rerank(top.best, features).slice(offset, offset + limit);
     const explanations = request.explain ? explainAll(context, plan, page) : [];
-    result.hits = page.map((ranked, place): Hit<Document> => {
+    for (const [place, ranked] of page.entries()) {
       const record = segments[ranked.index]!.segment.stored.get(
         ranked.doc,
         form !== "none" || highlight !== undefined,
@@ -171,11 +184,12 @@ class Search<Document> {
       if (ranked.features) hit.features = ranked.features;
       if (highlight) {
         hit.highlights = highlight(
-          textsOf(context, this.#leaves, ranked, hit.document ?? JSON.parse(record.text)),
+          textsOf(context, this.#leaves, ranked, parseExact(record.text)),
         );
       }
-      return hit;
-    });
+      result.hits.push(hit);
+      if (visit?.(hit) === false) return;
+    }
   }
 
   /** Adds the features, and orders the window by the caller's function. */
@@ -196,6 +210,8 @@ class Search<Document> {
         ? rerank.score(ranked.score, own)
         : ranked.score;
       if (Number.isFinite(score)) return { ...ranked, score, ...features && { features: own } };
+      // If it is a promise, its rejection must not end the process.
+      callSafely(() => score);
       throw new SearchError(
         "invalid_argument",
         `Cannot search: "rerank" returned ${score}, not a number`,
@@ -220,7 +236,7 @@ export async function search<Document>(
       request.facets,
     ]);
     if (analyzers.length > 0) await view.mapping.analysis.load(analyzers);
-    await running.run();
+    await running.run(typeof given === "object" ? visitors.get(given) : undefined);
   } catch (error) {
     if (!(error instanceof OutOfTime)) throw error;
     running.result.timedOut = true;

@@ -3,11 +3,13 @@
  * that of a scroll names the server that keeps its cursor, so any server can continue either.
  */
 import { Buffer } from "node:buffer";
+import { parseExact, stringifyExact } from "../_exact_json.ts";
 import { type Context, type Endpoint, Reply } from "./_call.ts";
 import { shardCounts } from "./_cluster.ts";
 import { illegal, invalidRequest } from "./_failure.ts";
 import type { Target } from "./_names.ts";
 import { type Json, readAll, type Reader } from "./_reader.ts";
+import { ResponseBody } from "./_response_body.ts";
 import { type Found, render, search, type SearchOptions, type Shard, shardsOf } from "./_search.ts";
 import { SearchPlan } from "./_search_plan.ts";
 
@@ -20,6 +22,8 @@ interface Cursor {
 
 /** The time for which a long job keeps its snapshots between two pages. */
 const JOB_KEEP_ALIVE_MS = 300_000;
+/** The length of the documents in a page of a job, beyond which it takes no more. */
+const JOB_PAGE_LENGTH = 4 * 2 ** 20;
 
 /** Releases snapshots, and returns how many were still kept. A missing server lets its own expire. */
 async function release(shards: Shard[], { cluster }: Context): Promise<number> {
@@ -31,8 +35,11 @@ async function release(shards: Shard[], { cluster }: Context): Promise<number> {
 
 /** The ids end in `kind`, by which all scrolls can be cleared at once. */
 async function openViews(targets: Target[], keepAliveMs: number, context: Context, kind: string) {
-  const shards = shardsOf(targets, context)
-    .map((shard) => ({ ...shard, view: `${crypto.randomUUID()}-${kind}` }));
+  const shards = shardsOf(targets, context).map((shard) => ({
+    ...shard,
+    view: `${crypto.randomUUID()}-${kind}`,
+    ...kind !== "pit" && { aliases: Object.keys(context.catalog.info(shard.index).aliases) },
+  }));
   const opened = await Promise.allSettled(
     shards.map(({ node, index, view: id }) =>
       context.cluster.call(node, "keep", { id, index, keepAliveMs })
@@ -51,7 +58,7 @@ function afterOf({ hits }: Found, plan: SearchPlan): SearchOptions["after"] {
   return [...values, last.tiebreak];
 }
 
-/** Pages through all hits of a search. */
+/** Pages through all hits of a search, one shard after the other. */
 export async function* scan(
   body: Json,
   targets: Target[],
@@ -60,13 +67,29 @@ export async function* scan(
   const plan = new SearchPlan({ ...body, sort: "_doc", track_total_hits: false });
   const keepAliveMs = Math.min(JOB_KEEP_ALIVE_MS, context.limits.maxKeepAliveMs);
   const shards = await openViews(targets, keepAliveMs, context, "job");
-  const options: SearchOptions = { nowMs: context.clock.now(), keepAliveMs, allowsPartial: false };
+  const { clock, cluster } = context;
+  const shared = {
+    nowMs: clock.now(),
+    keepAliveMs,
+    allowsPartial: false,
+    maxLength: JOB_PAGE_LENGTH,
+  };
+  let keptAtMs = clock.monotonic();
   try {
-    do {
-      const found = await search(plan, shards, options, context);
-      options.after = afterOf(found, plan);
-      if (options.after) yield found;
-    } while (options.after);
+    for (const [at, shard] of shards.entries()) {
+      const options: SearchOptions = { ...shared };
+      do {
+        if (clock.monotonic() - keptAtMs > keepAliveMs / 4) {
+          keptAtMs = clock.monotonic();
+          for (const { node, index, view } of shards.slice(at + 1)) {
+            await cluster.call(node, "keep", { id: view!, index, keepAliveMs });
+          }
+        }
+        const found = await search(plan, [shard], options, context);
+        options.after = afterOf(found, plan);
+        if (options.after) yield found;
+      } while (options.after);
+    }
   } finally {
     await release(shards, context);
   }
@@ -120,14 +143,21 @@ export const continueScroll: Endpoint = async (call, context) => {
   const options = { ...cursor.options, keepAliveMs, allowsPartial: false };
   const plan = new SearchPlan(cursor.body),
     found = await search(plan, cursor.shards, options, context);
-  options.after = afterOf(found, plan) ?? options.after;
-  await cluster.call(node, "keep", { id, value: { ...cursor, options }, keepAliveMs });
   const head = { _scroll_id: id, took: call.tookMs };
   const totalAsNumber = call.parameters.boolean("rest_total_hits_as_int");
   const counted = new SearchPlan({ ...cursor.body, track_total_hits: true });
-  return new Reply(
-    render(counted, { ...found, total: cursor.total }, { head, totalAsNumber }, context),
+  const pieces = render(
+    counted,
+    { ...found, total: cursor.total },
+    { head, totalAsNumber },
+    context,
   );
+  // The cursor moves only once the page is sure to fit, so that a refused one can be asked for again.
+  const reply = new ResponseBody(call).add(pieces).reply();
+  options.after = afterOf(found, plan) ?? options.after;
+  await cluster.call(node, "keep", { id, value: { ...cursor, options }, keepAliveMs });
+  call.hasTakenEffect = true;
+  return reply;
 };
 
 function freed(count: number, isFound = count > 0): Reply {
@@ -156,10 +186,10 @@ export const clearScroll: Endpoint = async (call, context) => {
 
 export function shardsOfPit(id: string, { cluster }: Context): Shard[] {
   try {
-    const shards: Shard[] = JSON.parse(Buffer.from(id, "base64url").toString());
+    const shards: Shard[] = parseExact(Buffer.from(id, "base64url").toString());
     const isShard = ({ index, node, view }: Shard) =>
       typeof index === "string" && typeof view === "string" && cluster.nodes.includes(node);
-    if (shards.every(isShard)) return shards;
+    if (shards.every(isShard)) return shards.map(({ aliases: _, ...shard }) => shard);
   } catch {
     // The error below says what is wrong.
   }
@@ -174,7 +204,7 @@ export const openPit: Endpoint = async (call, context) => {
   const keepAliveMs = call.parameters.duration("keep_alive");
   if (keepAliveMs === undefined) throw invalidRequest("[keep_alive] is not specified");
   const shards = await openViews(call.targets(), keepAliveMs, context, "pit");
-  const id = Buffer.from(JSON.stringify(shards)).toString("base64url");
+  const id = Buffer.from(stringifyExact(shards)).toString("base64url");
   const _shards = { ...shardCounts(shards.length, []), skipped: 0 };
   if (!isOpenSearch(call.url)) return { id, _shards };
   return { pit_id: id, _shards, creation_time: context.clock.now() };

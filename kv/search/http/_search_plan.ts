@@ -1,11 +1,12 @@
 /** The body of a search, read as far as that is possible without an index. */
 import { defined } from "../query_string/_leaves.ts";
-import type { FieldValue } from "../schema.ts";
+import type { QueryValue } from "../schema.ts";
 import type { HighlightOptions, HighlightStyle } from "../text/highlight_options.ts";
 import type { Level } from "./_aggregation.ts";
 import { readLevel } from "./_aggregations.ts";
 import { illegal, invalidRequest, malformed } from "./_failure.ts";
 import { type HitOptions, readHitOptions } from "./_hits.ts";
+import { INDEX } from "./_index_field.ts";
 import { dictionary, isObject, isValue, type Json, readAll, Reader } from "./_reader.ts";
 import { readSuggesters, type Suggester } from "./_suggesters.ts";
 
@@ -87,7 +88,7 @@ export class SearchPlan {
   readonly from: number;
   readonly size: number;
   readonly hits: HitOptions;
-  readonly after: (FieldValue | null)[] | undefined;
+  readonly after: (QueryValue | null)[] | undefined;
   readonly countUpTo: number;
   readonly minScore: number | undefined;
   readonly timeoutMs: number | undefined;
@@ -96,6 +97,8 @@ export class SearchPlan {
   readonly highlight: HighlightOptions | undefined;
   readonly suggesters: Suggester[];
   readonly fields: { pattern: string; format?: string }[];
+  /** Whether `docvalue_fields` asks for `_index`. */
+  readonly showsIndex: boolean;
   readonly rescore: Rescore | undefined;
   readonly collapse: string | undefined;
   readonly pit: { id: string; keepAliveMs: number | undefined } | undefined;
@@ -120,6 +123,9 @@ export class SearchPlan {
     this.highlight = reader.inner("highlight", readHighlight);
     this.fields = ["fields", "docvalue_fields", "stored_fields"]
       .flatMap((name) => readFields(reader, name));
+    this.showsIndex = readFields(reader, "docvalue_fields").some(({ pattern }) =>
+      pattern === INDEX
+    );
     if ("stored_fields" in body && !("_source" in body)) this.hits.source = false;
     const [rescore, second] = reader.list("rescore") ?? [];
     if (second) throw reader.error("supports only one [rescore]");

@@ -2,26 +2,30 @@
  * This server's part of each index. The public methods take and return JSON, so that another server
  * calls them over HTTP as this one does directly.
  */
+import { callSafely } from "../../../_internal/call_safely.ts";
 import type { Clock, Timer } from "../../../_internal/time.ts";
+import { parseExact, stringifyExact } from "../_exact_json.ts";
+import { CHARACTER_BYTES, requireRoom } from "../_room.ts";
 import { SearchError } from "../errors.ts";
 import { defined } from "../query_string/_leaves.ts";
 import type { ScoringStatistics, StoredDocument } from "../request.ts";
 import type { Schema } from "../schema.ts";
 import type { SearchSnapshot } from "../snapshot.ts";
-import type { WriteConditions, WriteOperation, WriteResult } from "../write.ts";
+import type { WriteConditions, WriteResult } from "../write.ts";
 import type { Catalog, Change } from "./_catalog.ts";
 import { Failure, type FailureJson, illegal, overLimit, toFailure } from "./_failure.ts";
 import { type Json, merged } from "./_reader.ts";
 import { SearchPlan } from "./_search_plan.ts";
 import { type ShardRequest, type ShardResult, ShardSearch } from "./_shard_search.ts";
+import { filterSource, type SourceFilter } from "./_source.ts";
 import type { SearchHttpLimits } from "./limits.ts";
 
 export interface Update {
   doc: Json;
   upsert?: Json | undefined;
   detectsNoop: boolean;
-  /** Whether the outcome has the document's new text. */
-  returnsSource: boolean;
+  /** The part of the new document that the outcome has as its `text`. */
+  source: SourceFilter;
 }
 
 /** With neither `text` nor `update`, it deletes. */
@@ -52,10 +56,16 @@ interface Kept {
 function operationOf({ id, conditions, text, update }: Write, found: (text: string) => void) {
   if (text !== undefined) return { type: "put", id, document: text, ...conditions } as const;
   if (update === undefined) return { type: "delete", id, ...conditions } as const;
-  const change = (current: Json | undefined) => {
-    const next = JSON.stringify(current ? merged(current, update.doc) : update.upsert);
-    if (update.returnsSource) found(next);
-    return update.detectsNoop && next === JSON.stringify(current) ? undefined : next;
+  const change = (_: unknown, currentText: string | undefined) => {
+    const current = currentText === undefined ? undefined : parseExact<Json>(currentText);
+    const document = current ? merged(current, update.doc) : update.upsert;
+    if (document === undefined) return undefined;
+    // The new text, and the old one to compare it with.
+    requireRoom(2 * CHARACTER_BYTES * (currentText?.length ?? 0));
+    const next = stringifyExact(document);
+    const shown = filterSource(next, update.source);
+    if (shown !== undefined) found(shown);
+    return update.detectsNoop && current && next === stringifyExact(current) ? undefined : next;
   };
   return { type: "update", id, change, ...conditions } as const;
 }
@@ -77,26 +87,33 @@ export class Shards {
     return this.#kept.size;
   }
 
+  check(change: Change): Promise<void> {
+    return this.#catalog.check(change);
+  }
+
   change(change: Change): Promise<void> {
     return this.#catalog.apply(change);
   }
 
   async write(request: { index: string; writes: Write[]; refresh: boolean }): Promise<Outcome[]> {
-    const entry = this.#catalog.entry(request.index), { index, tuning } = entry;
+    const { index, tuning } = this.#catalog.entry(request.index);
     if (tuning.isReadOnly) {
       const reason = `index [${request.index}] blocked by: [FORBIDDEN/8/index write (api)];`;
       throw new Failure(403, "cluster_block_exception", reason);
     }
     const texts: string[] = [];
-    // The index applies each operation as soon as it has taken it.
-    function* operations(): Generator<WriteOperation> {
-      for (const [at, write] of request.writes.entries()) {
-        entry.writing = write.text;
-        yield operationOf(write, (text) => texts[at] = text);
-      }
-    }
-    const results = await index.bulk(operations()).finally(() => entry.writing = undefined);
-    if (request.refresh) index.refresh();
+    let textsLength = 0;
+    const keep = (at: number, text: string) => {
+      textsLength += text.length;
+      // Once the write is done it is too late to refuse it, so there must be room for the response.
+      requireRoom(CHARACTER_BYTES * textsLength);
+      texts[at] = text;
+    };
+    const results = await index.bulk(
+      request.writes.map((write, at) => operationOf(write, (text) => keep(at, text))),
+    );
+    // The writes stand, also if the index has been closed meanwhile.
+    if (request.refresh) callSafely(() => index.refresh());
     return results.map((result, at) => {
       if (result instanceof SearchError) return toFailure(result).json;
       return texts[at] === undefined ? result : { ...result, text: texts[at] };
@@ -112,7 +129,9 @@ export class Shards {
   }
 
   figures({ index }: { index: string }): Figures {
-    const { documents, deleted, sizeBytes, segments } = this.#catalog.entry(index).index.stats();
+    const { documents, deleted, sizeBytes, segments, problem } = this.#catalog.entry(index).index
+      .stats();
+    if (problem !== undefined) throw new SearchError("unavailable", problem);
     return { documents, deleted, sizeBytes, segments: segments.length };
   }
 
@@ -174,6 +193,7 @@ export class Shards {
   ): Promise<Result> {
     const { index, view, keepAliveMs, plan } = request, entry = this.#catalog.entry(index);
     if (!(plan instanceof SearchPlan)) request = { ...request, plan: new SearchPlan(plan) };
+    request.aliases ??= Object.keys(this.#catalog.info(index).aliases);
     const kept = view === undefined ? undefined : this.#find(view);
     if (kept && keepAliveMs !== undefined) this.#prolong(view!, kept, keepAliveMs);
     const snapshot = kept?.snapshot ?? entry.index.snapshot();

@@ -1,6 +1,9 @@
 /** Turns ranked documents into hits, with their stored text, highlights, features and explanations. */
+import { parseDocument } from "../_exact_json.ts";
 import type { FieldInfo, QueryLeaf } from "../_field_info.ts";
+import { textsAt } from "../_json.ts";
 import type { MappedField } from "../_mapping.ts";
+import { requireRoom } from "../_room.ts";
 import type { TokenSink } from "../analysis/analyzer.ts";
 import type { Explanation, Hit, SearchRequest, StoredDocument } from "../request.ts";
 import { IntList } from "../storage/_packing.ts";
@@ -11,6 +14,10 @@ import type { QueryContext } from "./context.ts";
 import type { Plan, Scorer } from "./scorer.ts";
 import type { Ranked } from "./top_hits.ts";
 
+/** Guesses at the heap that they take. They only decide how often it is measured. */
+const SCORE_BYTES = 64;
+const EXPLANATION_BYTES = 2 ** 16;
+
 export type DocumentForm = NonNullable<SearchRequest["documents"]>;
 
 export function storedDocument<Document>(
@@ -18,7 +25,8 @@ export function storedDocument<Document>(
   form: DocumentForm,
 ): StoredDocument<Document> {
   if (form === "text") return { id, version, sequence, document: undefined as Document, text };
-  return { id, version, sequence, document: form === "object" ? JSON.parse(text) : undefined };
+  const document = form === "object" ? parseDocument(text) : undefined;
+  return { id, version, sequence, document: document as Document };
 }
 
 export function hitOf<Document>(
@@ -39,6 +47,7 @@ export function probe<Answer>(
   plan: Plan,
   ranked: readonly Pick<Ranked, "index" | "doc">[],
   ask: (scorer: Scorer) => Answer,
+  answerBytes: number = SCORE_BYTES,
 ): (Answer | undefined)[] {
   const answers = new Array<Answer | undefined>(ranked.length).fill(undefined);
   const places = ranked.map(({ index, doc }, place) => ({ index, doc, place }));
@@ -47,6 +56,7 @@ export function probe<Answer>(
     if (scorer === undefined) continue;
     for (const { doc, place } of group.sort((a, b) => a.doc - b.doc)) {
       if ((scorer.doc < doc ? scorer.advance(doc) : scorer.doc) === doc) {
+        requireRoom(answerBytes);
         answers[place] = ask(scorer);
       }
     }
@@ -59,21 +69,7 @@ export function explainAll(
   plan: Plan,
   ranked: readonly Pick<Ranked, "index" | "doc">[],
 ): (Explanation | undefined)[] {
-  return probe(context, plan, ranked, (scorer) => scorer.explain());
-}
-
-/** The values at a path as text, in the order in which they were indexed. Keys may have dots. */
-function valuesAt(value: unknown, path: string, found: string[] = []): string[] {
-  if (Array.isArray(value)) { for (const item of value) valuesAt(item, path, found); }
-  else if (typeof value !== "object") { if (path === "") found.push(String(value)); }
-  else {
-    for (const [key, inner] of Object.entries(value ?? {})) {
-      if (path === key || path.startsWith(`${key}.`)) {
-        valuesAt(inner, path.slice(key.length + 1), found);
-      }
-    }
-  }
-  return found;
+  return probe(context, plan, ranked, (scorer) => scorer.explain(), EXPLANATION_BYTES);
 }
 
 /** Reports the occurrences of the query's terms from the offsets in the postings. */
@@ -107,7 +103,7 @@ export function textsOf(
   const { segments, mapping } = context.view;
   return (info) => {
     const field = info as MappedField;
-    const values = valuesAt(document, field.sourcePath);
+    const values = textsAt(document, field.sourcePath);
     const own = leaves.filter((leaf) => leaf.field === field.name);
     // Stored offsets count the values that were copied into the field too, and nested objects have their own.
     const hasOffsets = field.detail === 3 && field.nestedPath === "" &&

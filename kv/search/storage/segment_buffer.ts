@@ -1,6 +1,7 @@
 /** The documents that are not yet a segment. */
 import { ByteWriter } from "../../../_internal/bytes/byte_writer.ts";
 import { detach } from "../../../_internal/detach.ts";
+import type { Long } from "../_longs.ts";
 import { IntList } from "./_packing.ts";
 import type { Cache } from "./cache.ts";
 import { FieldBuffer, type FieldLayout } from "./field_buffer.ts";
@@ -8,13 +9,13 @@ import { LiveSegment } from "./live_segment.ts";
 import { MemoryFile, PagedReader, PagedWriter } from "./paged_file.ts";
 import { PostingsWriter } from "./postings.ts";
 import { ID, NESTED, Segment, SEQUENCE, VERSION, writeFooter } from "./segment.ts";
-import { type DocumentRecord, readRecord, StoredWriter, writeRecord } from "./stored.ts";
+import { type DocumentRecord, readForCaller, StoredWriter, writeRecord } from "./stored.ts";
 
 /** A document or one of its nested objects, as the values of each field. */
 export interface Row {
   /** The nested field, or "" for the document. */
   readonly path: string;
-  readonly values: Map<string, { layout: FieldLayout; values: (string | number)[] }>;
+  readonly values: Map<string, { layout: FieldLayout; values: (string | Long)[] }>;
 }
 
 function ownLayout(name: string, kind: FieldLayout["kind"]): FieldLayout {
@@ -63,12 +64,15 @@ export class SegmentBuffer {
     this.#add(IDS, doc, [record.id]);
     this.#add(SEQUENCES, doc, [record.sequence]);
     this.#add(VERSIONS, doc, [record.version]);
+    const fieldCount = this.#fields.size;
     try {
       rows.forEach((row, i) => {
         for (const { layout, values } of row.values.values()) this.#add(layout, first + i, values);
       });
     } catch (error) {
       this.#deleted.push(doc);
+      // The schema does not take the new fields of a refused document, so the next may give them other types.
+      for (const name of [...this.#fields.keys()].slice(fieldCount)) this.#fields.delete(name);
       throw error;
     }
     this.delete(record.id);
@@ -78,7 +82,7 @@ export class SegmentBuffer {
     this.#entries.push(this.records.length);
   }
 
-  #add(layout: FieldLayout, doc: number, values: (string | number)[]): void {
+  #add(layout: FieldLayout, doc: number, values: (string | Long)[]): void {
     let field = this.#fields.get(layout.name);
     if (field === undefined) this.#fields.set(layout.name, field = new FieldBuffer(layout));
     const before = field.terms;
@@ -96,7 +100,7 @@ export class SegmentBuffer {
     if (entry === undefined) return undefined;
     const { values } = this.#entries;
     const start = entry === 0 ? 0 : values[entry - 1]!;
-    return readRecord(this.records.bytes, start, values[entry + 1]!, withText);
+    return readForCaller(this.records.bytes, start, values[entry + 1]!, withText);
   }
 
   delete(id: string): void {
