@@ -141,7 +141,7 @@ function columnReader(c: Compiler, { table }: Scan, column: number, batch: Code,
   const stored = `${values}[${row}]`;
   return {
     take: `({ values: ${values}, nulls: ${nulls}, ${scale ? `scale: ${scale}` : ""} } =
-      ${batch}.column(${column}, ${missing}));`,
+      ${batch}.column(${column}, ${missing}, ${Boolean(scale)}));`,
     value: `${nulls} !== null && ${nulls}[${row}] === 1 ? null
       : ${scale ? c.js`${scale} >= 0 ? new ${Decimal}(${stored}, ${scale}) :` : ""} ${stored}`,
   };

@@ -29,9 +29,9 @@ function interned(values: Value[]): Value[] {
   return values;
 }
 
-function toColumn(values: Value[]): Column {
+function toColumn(values: Value[], isNumeric: boolean): Column {
   const first = values.find((value) => value !== null);
-  const scale = first instanceof Decimal ? first.scale : -1;
+  const scale = isNumeric && first instanceof Decimal ? first.scale : -1;
   const numbers: number[] = [];
   let nulls: Uint8Array | null = null;
   let fitsInt32 = true;
@@ -55,13 +55,17 @@ export class Batch {
 
   constructor(readonly tuples: readonly Tuple[]) {}
 
-  /** `missing` is the value of the rows that end before the column. */
-  column(index: number, missing: Value = null): Column {
+  /**
+   * `missing` is the value of the rows that end before the column. Only a column of the type `numeric` gets
+   * a scale, although `jsonb` has decimals too.
+   */
+  column(index: number, missing: Value, isNumeric: boolean): Column {
     const known = this.#columns[index];
     if (known && Object.is(this.#missing[index], missing)) return known;
     this.#missing[index] = missing;
     return this.#columns[index] = toColumn(
       this.tuples.map(({ values }) => index < values.length ? values[index]! : missing),
+      isNumeric,
     );
   }
 }
