@@ -410,6 +410,7 @@ function engineOptions({ text, lists }: Given): EngineOptions {
   );
   return {
     readableFolders: lists.folder,
+    log: ({ message }) => console.error(printable(`orm: ${message}`)),
     ...text.locale !== undefined && { locale: text.locale },
     ...maxQueryBytes && { maxQueryBytes },
     ...maxDatabaseBytes && { maxDatabaseBytes },

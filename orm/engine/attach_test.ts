@@ -124,7 +124,11 @@ Deno.test("views of attached tables and indexes on functions survive reopening",
       "create view v as table a; create table t as select 1 n; create unique index on t (twice(n))",
     );
   }
-  await assertRejects(() => Engine.open(path), SqlError, "twice");
+  {
+    await using db = await Engine.open(path);
+    assertEquals(await valuesOf(db, "table t"), [1]);
+    await assertRejects(() => db.query("insert into t values (2)"), SqlError, "twice");
+  }
   {
     await using db = await Engine.open(path, { functions });
     await assertFails(db.query("insert into t values (1)"), "23505");

@@ -49,3 +49,24 @@ Deno.test("Engine and its forks follow the clock option", async () => {
   await clock.advance(60_000);
   await late;
 });
+
+Deno.test("a repeated statement reads the clock again for its literals", async () => {
+  const clock = new ManualClock();
+  await using db = await Engine.open(undefined, { clock });
+  for (
+    const literal of [
+      "'now()'::timestamptz",
+      "E'\\x6eow'::timestamptz",
+      "lower('[\"now()\",)'::tstzrange)",
+    ]
+  ) {
+    for (let round = 0; round < 2; round++) {
+      await clock.advance(1000);
+      assertEquals(
+        (await db.query(`select ${literal} = now() as fresh`)).rows,
+        [{ fresh: true }],
+        literal,
+      );
+    }
+  }
+});

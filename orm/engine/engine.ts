@@ -2,6 +2,7 @@ import { existsSync, readdirSync } from "node:fs";
 import { resolve } from "node:path";
 import type { Duplex } from "node:stream";
 import { turn } from "../../_internal/event_loop.ts";
+import { type LogEntry, safeLog } from "../../_internal/log.ts";
 import { heapGuard, heapLimitBytes } from "../../_internal/memory.ts";
 import { checkOptions } from "../../_internal/options.ts";
 import { type Clock, systemClock } from "../../_internal/time.ts";
@@ -41,8 +42,8 @@ export interface EngineOptions {
   /** The folders whose files foreign tables and `COPY … FROM 'file'` may read; none by default. */
   readableFolders?: readonly string[];
   /**
-   * Functions by signature, as for {@linkcode Engine.createFunction}. One that a stored index uses must be
-   * given here, because opening rebuilds the indexes.
+   * Functions by signature, as for {@linkcode Engine.createFunction}. Opening computes the keys of the
+   * indexes that use them anew, so their code may change.
    */
   functions?: Record<string, HostFunction>;
   /**
@@ -50,6 +51,8 @@ export interface EngineOptions {
    * fake timers do not affect.
    */
   clock?: Clock;
+  /** Receives what opening a folder has found, such as an index that could not be built. */
+  log?(entry: LogEntry): void;
 }
 
 const RULES = {
@@ -61,6 +64,7 @@ const RULES = {
   readableFolders: "strings",
   functions: "object",
   clock: "clock",
+  log: "function",
 } as const;
 const SESSION_RULES = { onNotice: "function", onNotification: "function" } as const;
 /** The share of the heap that one statement may use by default. */
@@ -118,6 +122,7 @@ export class Engine implements AsyncDisposable {
       readableFolders = [],
       functions = {},
       clock = systemClock,
+      log,
     } = checkOptions(owner, options, RULES, POLICY);
     if (locale !== undefined && builtinLocale(locale)?.provider !== "libc") {
       const reason = `"${locale}" is not a locale such as "en_US.UTF-8"`;
@@ -133,6 +138,7 @@ export class Engine implements AsyncDisposable {
       clock,
     });
     cluster.functions = new Map(Object.entries(functions));
+    cluster.log = safeLog(log);
     if (path !== undefined) {
       cluster.folder = await Folder.open(path, cluster);
       cluster.databases.forEach((database) => dropTemporary(database));

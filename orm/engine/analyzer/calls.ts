@@ -7,7 +7,13 @@ import {
   type Implementation,
 } from "../functions/mod.ts";
 import { call, type Expr, sameExpr, sameExprs } from "../plan/expr.ts";
-import { type AggregateCall, freeReferences, keyExprs, type SetCall } from "../plan/plan.ts";
+import {
+  type AggregateCall,
+  freeReferences,
+  isVolatile,
+  keyExprs,
+  type SetCall,
+} from "../plan/plan.ts";
 import { SqlError } from "../sql_error.ts";
 import { type Call, nameText } from "../syntax/ast.ts";
 import { quoteIdentifier } from "../syntax/quote.ts";
@@ -187,12 +193,8 @@ function aggregateCall(
     });
   }
   const filter = node.filter && condition(scope.in("FILTER"), node.filter);
-  const { aggregates } = owningScope(
-    scope,
-    [...args, ...keyExprs(order), ...filter ? [filter] : []],
-    node.pos,
-    directArgs,
-  ).level;
+  const inputs = [...args, ...keyExprs(order), ...filter ? [filter] : []];
+  const { level } = owningScope(scope, inputs, node.pos, directArgs);
   const aggregate = {
     name: fn.name,
     slot: { ...scope.newSlot(site.result, fn.name), pos: node.pos },
@@ -204,9 +206,11 @@ function aggregateCall(
     order,
     filter,
   };
-  const known = aggregates.find((other) => sameAggregate(other, aggregate));
-  if (!known) aggregates.push(aggregate);
-  return (known ?? aggregate).slot;
+  const known = level.aggregates.find((other) => sameAggregate(other, aggregate));
+  const varies = [...directArgs, ...inputs].some(isVolatile);
+  if (known && level.shares(aggregate.slot.slot, known.slot.slot, varies)) return known.slot;
+  level.aggregates.push(aggregate);
+  return aggregate.slot;
 }
 
 /** The call of a set-returning function, still without slots. */
@@ -228,8 +232,12 @@ function setCallInTargets(scope: Scope, node: Call, resolved: ResolvedCall): Exp
   const known = scope.level.setCalls.find(({ name, args }) =>
     name === resolved.fn.name && sameExprs(args, resolved.args)
   );
-  if (known) return { ...slot, slot: known.slots[0]! };
-  scope.level.setCalls.push({ ...setCall(node, resolved)!, slots: [slot.slot] });
+  const added = { ...setCall(node, resolved)!, slots: [slot.slot] };
+  const varies = added.volatile || added.args.some(isVolatile);
+  if (known && scope.level.shares(slot.slot, known.slots[0]!, varies)) {
+    return { ...slot, slot: known.slots[0]! };
+  }
+  scope.level.setCalls.push(added);
   return slot;
 }
 

@@ -1,14 +1,14 @@
 // Casts and the choice of a common type (PostgreSQL 15, chapter 10).
-import type { Catalog } from "../catalog/catalog.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import { withDescendants } from "../catalog/inheritance.ts";
-import type { Domain, Enum, Routine, UserCast } from "../catalog/objects.ts";
+import type { Domain, Routine, UserCast } from "../catalog/objects.ts";
 import { builtins, type Cast, type ScalarFunction } from "../functions/mod.ts";
 import { baseType, call, constant, type Expr, unchanged } from "../plan/expr.ts";
 import { SqlError, unsupported } from "../sql_error.ts";
 import type { Expression } from "../syntax/ast.ts";
 import * as t from "../types/mod.ts";
 import type { AnalyzerContext } from "./context.ts";
+import { readLiteral } from "./literals.ts";
 import { rowOf } from "./rows.ts";
 import { located, type Scope } from "./scope.ts";
 
@@ -201,37 +201,8 @@ function castNode(
   };
 }
 
-function checkCommitted(
-  { catalog, database }: AnalyzerContext,
-  { oid, sqlName }: t.Type,
-  label: string,
-): void {
-  const isAdded = (version: Catalog) =>
-    (version.find(oid) as Enum | undefined)?.added?.includes(label);
-  if (!isAdded(catalog) || isAdded(database.committedCatalog())) return;
-  throw new SqlError("55P04", `unsafe use of new value "${label}" of enum type ${sqlName}`, {
-    hint: "New enum values must be committed before they can be used.",
-  });
-}
-
 function typeLiteral(scope: Scope, text: string, type: t.Type, typmod: number): t.Value {
-  const { backend } = scope;
-  const parse = () => constrain(backend, type, type.parse(text, backend, typmod));
-  if ("DE".includes((type.element ?? type).category) && !type.element?.base) {
-    if (type.labels) checkCommitted(backend, type, text);
-    const key = `${type.oid} ${text}`;
-    const value = type.parse(scope.stored?.literals[key] ?? text, backend, typmod);
-    if (scope.recording) {
-      scope.recording.literals[key] = backend.settings.withDefaults(() =>
-        type.format(value, backend)
-      );
-    }
-    return value;
-  }
-  if (type !== t.regclass && type !== t.regconfig && type !== t.regdictionary) return parse();
-  const oid = scope.bind(`${type.name} ${text}`, () => parse() as number);
-  scope.use(backend.catalog.find(oid));
-  return oid;
+  return readLiteral(scope, text, type, typmod, (value) => constrain(scope.backend, type, value));
 }
 
 function typeParameter(scope: Scope, expr: Expr & { index: number }, type: t.Type): Expr {

@@ -1,7 +1,7 @@
 import { FIRST_USER_OID } from "../catalog/objects.ts";
 import type { CatalogObject, StoredSql, Table } from "../catalog/objects.ts";
 import type { Rights } from "../catalog/rights.ts";
-import type { Expr, Slot } from "../plan/expr.ts";
+import { type Expr, rewrite, type Slot } from "../plan/expr.ts";
 import {
   type AggregateCall,
   join,
@@ -56,6 +56,8 @@ export class Analysis<Host extends AnalyzerContext = AnalyzerContext> {
   denial: SqlError | undefined;
   /** Whether the SQL is only checked or printed, so that no policy or rule applies to it. */
   isDefinition = false;
+  /** Whether the value of a literal, such as `'today'`, was read from the clock. */
+  hasClockLiteral = false;
 
   constructor(readonly backend: Host, readonly parameters: Parameters = { types: [] }) {}
 }
@@ -101,9 +103,40 @@ export class QueryLevel {
   readonly namedWindows = new Map<string, Window>();
   /** All FROM items so far, visible or not. */
   readonly entries: RangeEntry[] = [];
+  /** For the slot of a volatile call that repeats an earlier one, the slot of the first. */
+  readonly #repeated = new Map<number, number>();
+  /** Whether the calls are those of a key, which stands for a column that is written alike. */
+  #isInKey = false;
   hasGrouping = false;
   nesting: Trampoline<Expression, Expr> | undefined;
   locking: readonly Locking[] | undefined;
+
+  /** Whether a call can take the result of an earlier one that is written alike. */
+  shares(slot: number, earlier: number, isVolatile: boolean): boolean {
+    if (!isVolatile || this.#isInKey) return true;
+    this.#repeated.set(slot, earlier);
+    return false;
+  }
+
+  /** Analyzes a key of ORDER BY, DISTINCT ON or GROUP BY. */
+  inKey(analyze: () => Expr): Expr {
+    this.#isInKey = true;
+    const expr = analyze();
+    this.#isInKey = false;
+    return expr;
+  }
+
+  /** The expression as it would be in a key. */
+  asKey(expr: Expr): Expr {
+    if (this.#repeated.size === 0) return expr;
+    return rewrite(
+      expr,
+      (part) =>
+        part.kind === "slot"
+          ? { ...part, slot: this.#repeated.get(part.slot) ?? part.slot }
+          : undefined,
+    );
+  }
 
   /** The locking clause that applies to an item of the FROM clause. */
   locks(item: string | undefined): Locking | undefined {

@@ -76,7 +76,8 @@ class TargetList {
   }
 
   add(expr: Expr): number {
-    const index = this.items.findIndex((item) => sameExpr(item.expr, expr));
+    const { level } = this.scope;
+    const index = this.items.findIndex((item) => sameExpr(level.asKey(item.expr), expr));
     return index >= 0
       ? index
       : this.items.push({ name: expr.kind === "slot" ? expr.name : "?column?", expr }) - 1;
@@ -86,7 +87,9 @@ class TargetList {
   key(node: Expression, clause: string): number {
     const found = this.find(node, clause);
     if (found) this.scope.trace?.exprs.set(node, found.expr);
-    const index = found ? this.items.indexOf(found) : this.add(this.scope.analyzeExpr(node));
+    const index = found
+      ? this.items.indexOf(found)
+      : this.add(this.scope.level.inKey(() => this.scope.analyzeExpr(node)));
     this.items[index]!.expr = comparable(this.scope, this.items[index]!.expr, "ordering");
     return index;
   }
@@ -96,7 +99,7 @@ function groupKey(targets: TargetList, node: Expression, hasSets: boolean): Expr
   const scope = targets.scope.in("GROUP BY", "set-returning");
   let target = targets.find(node, "GROUP BY");
   if (!target) {
-    const key = comparable(scope, scope.analyzeExpr(node), "equality");
+    const key = comparable(scope, scope.level.inKey(() => scope.analyzeExpr(node)), "equality");
     if (!hasSets || key.kind !== "const") return key;
     target = targets.items.find((item) => sameExpr(targets.constants.get(item) ?? item.expr, key));
     if (!target) return key;

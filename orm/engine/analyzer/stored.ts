@@ -2,12 +2,14 @@
 import { detach } from "../../../_internal/detach.ts";
 import type { Domain, Index, StoredSql, Table } from "../catalog/objects.ts";
 import { call, type Expr, type Slot } from "../plan/expr.ts";
+import { SqlError } from "../sql_error.ts";
 import type { Query } from "../syntax/ast.ts";
 import { expression } from "../syntax/expressions.ts";
 import { parseWhole } from "../syntax/grammar.ts";
 import type { Parser } from "../syntax/parser.ts";
 import { query } from "../syntax/queries.ts";
 import { type RuleAction, ruleAction } from "../syntax/rules.ts";
+import { raise } from "../types/errors.ts";
 import * as t from "../types/mod.ts";
 import { coerce, coerceToColumn, NULL } from "./coercion.ts";
 import type { AnalyzerContext } from "./context.ts";
@@ -104,17 +106,37 @@ export function rowCondition(
   return coerce(scope, rowExpr(scope, stored, table, slots), t.bool);
 }
 
+/** An index that was left unbuilt must not fail its table or the catalogs, but only who needs its keys. */
+function indexExpr(index: Index, { sql }: StoredSql, type: t.Type, analyze: () => Expr): Expr {
+  try {
+    return analyze();
+  } catch (error) {
+    if (!index.unbuilt || !(error instanceof SqlError)) throw error;
+    const run = () => raise(error);
+    return call(type, [], {
+      id: sql,
+      strict: false,
+      volatility: "volatile",
+      run,
+      print: () => sql,
+    });
+  }
+}
+
 export function indexExprs(
   scope: Scope,
   index: Index,
   table: Table,
   slots: readonly Expr[],
 ): { keys: Expr[]; where: Expr | undefined } {
+  const { keys, where } = index;
   return {
-    keys: index.keys.map(({ source }) =>
-      typeof source === "number" ? slots[source]! : rowExpr(scope, source, table, slots)
+    keys: keys.map(({ source }) =>
+      typeof source === "number"
+        ? slots[source]!
+        : indexExpr(index, source, t.text, () => rowExpr(scope, source, table, slots))
     ),
-    where: index.where && rowCondition(scope, index.where, table, slots),
+    where: where && indexExpr(index, where, t.bool, () => rowCondition(scope, where, table, slots)),
   };
 }
 

@@ -1,6 +1,7 @@
 import { baseType, constant, type Expr, familyOf, sameExpr, sameExprs } from "../plan/expr.ts";
 import {
   freeReferences,
+  isVolatile,
   type SortKey,
   type WindowBound,
   type WindowCall,
@@ -194,6 +195,8 @@ export function windowCall(scope: Scope, node: Call, { fn, args, site }: Resolve
     frame: analyzeFrame(scope, window, order),
   };
   const known = group.calls.find((other) => sameCall(other, added));
-  if (!known) group.calls.push(added);
-  return (known ?? added).slot;
+  const varies = args.concat(added.filter ?? []).some(isVolatile);
+  if (known && scope.level.shares(added.slot.slot, known.slot.slot, varies)) return known.slot;
+  group.calls.push(added);
+  return added.slot;
 }

@@ -32,7 +32,11 @@ export interface Dependency {
 /** All SQL that an object keeps. */
 export function storedSqlOf(object: CatalogObject): StoredSql[] {
   const found = isTable(object)
-    ? [object.query, ...object.columns.map((column) => column.default)]
+    ? [
+      object.query,
+      ...object.partitionKey?.keys ?? [],
+      ...object.columns.map((column) => column.default),
+    ]
     : isRoutine(object)
     ? [object.boundBody, ...object.parameters.map((parameter) => parameter.default)]
     : object.kind === "statistics object"

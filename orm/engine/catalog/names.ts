@@ -46,9 +46,10 @@ export class Names {
     const listed = (searchPath.match(/"(?:[^"]|"")*"|[^\s,]+/g) ?? []).map((name) =>
       name[0] === '"' ? name.slice(1, -1).replaceAll('""', '"') : name.toLowerCase()
     );
-    this.explicitPath = listed.flatMap((name) =>
+    const schemas = listed.flatMap((name) =>
       this.findSchema(name === "$user" ? rights.role.name : name) ?? []
-    ).filter((oid) => this.mayUse(oid));
+    );
+    this.explicitPath = [...new Set(schemas)].filter((oid) => this.mayUse(oid));
     const implicit = [this.findSchema("pg_temp") ?? [], PG_CATALOG].flat();
     this.path = [
       ...implicit.filter((oid) => !this.explicitPath.includes(oid)),

@@ -42,7 +42,7 @@ export interface StoredSql {
   readonly columns: Record<number, string[]>;
   readonly uses: Address[];
 
-  /** Date, time and enum literals by type OID and text, in their current, unambiguous form. */
+  /** The literals that depend on settings or names, by type OID and text, in their neutral text form. */
   readonly literals: Record<string, string>;
   /** For an expression over a row, the name of its table at the time; for a body, that of its routine. */
   readonly table?: string;
@@ -126,6 +126,10 @@ export type Index = Base<"index"> & {
   incomplete?: boolean | undefined;
   /** For an exclusion constraint, the operator of each key. */
   exclusion?: string[] | undefined;
+  /** Whether opening the folder could not compute its keys. It has no entries until REINDEX. */
+  unbuilt?: boolean | undefined;
+  /** The settings under which opening computed keys that the folder lacked, as far as they mattered. */
+  assumed?: Record<string, string> | undefined;
 };
 
 /** Its numbers are decimal strings. `counter` identifies its state, which is not transactional. */
@@ -311,6 +315,16 @@ export function isSearchObject(object: CatalogObject | undefined): object is Sea
 
 export function isTemporarySchema(object: CatalogObject | undefined): boolean {
   return object?.kind === "schema" && object.name.startsWith("pg_temp_");
+}
+
+/** Whether a lookup in an index finds the rows that a session with these settings means. */
+export function isUsable(
+  { unbuilt, assumed }: Index,
+  session: Pick<t.CallContext, "setting">,
+): boolean {
+  if (!assumed) return !unbuilt;
+  return !unbuilt &&
+    Object.entries(assumed).every(([name, value]) => session.setting(name) === value);
 }
 
 export function typeOidOf(object: Table | Enum | Domain | RangeType): number {

@@ -266,13 +266,14 @@ function alterObject(backend: CommandContext, object: CatalogObject, change: Alt
         ? duplicateColumn(object, change.to)
         : wrongKind(object, "table");
       if (error) throw error;
+      const before = backend.catalog;
       checkColumns(
         backend,
         changeColumn(backend, object.oid, columnIndex(object as Table, change.name), {
           name: change.to,
         }),
       );
-      return reshapeStored(backend, object as Table);
+      return reshapeStored(backend, before, object.oid);
     }
     default:
       if (object.kind === "domain") return alterDomain(backend, object, change);

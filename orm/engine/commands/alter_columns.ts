@@ -75,8 +75,9 @@ export function addColumn(
   if (error && ifNotExists) return skipping(backend, error.code, error.message);
   if (error) throw error;
   if (column.default || column.generated || column.identity) refuseIfStored(backend, old);
+  const before = backend.catalog;
   appendColumns(backend, old, [column]);
-  reshapeStored(backend, old);
+  reshapeStored(backend, before, old.oid);
   const [table, scope] = [backend.catalog.get(old.oid), rootScope(backend)];
   const initial = columnDefault(scope, table, old.columns.length);
   if (!recordMissing(backend, table, initial)) {

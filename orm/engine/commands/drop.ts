@@ -126,9 +126,8 @@ export function dropObjects(
       });
     } else {
       removeObject(backend, object);
-      if (["table", "materialized view", "index"].includes(object.kind)) {
-        transaction.writes.clear(oid);
-      }
+      if (object.kind === "index") transaction.writes.clearIndex(oid);
+      if (["table", "materialized view"].includes(object.kind)) transaction.writes.clear(oid);
     }
   }
   const columns = doomed.map(({ part }) => part).filter(([, column, isDefault]) =>
@@ -141,7 +140,7 @@ export function dropObjects(
       (values) => parts.reduce((row, [, column]) => row.with(column!, null), values),
     );
   }
-  for (const oid of new Set(columns.map(([oid]) => oid))) reshapeStored(backend, catalog.get(oid));
+  for (const oid of new Set(columns.map(([oid]) => oid))) reshapeStored(backend, catalog, oid);
 }
 
 function checkDroppable(
@@ -199,9 +198,8 @@ export function drop(
 }
 
 function empty({ catalog, transaction }: CommandContext, table: Table): void {
-  for (const { oid } of [table, ...catalog.children(table.oid, "index")]) {
-    transaction.writes.clear(oid);
-  }
+  transaction.writes.clear(table.oid);
+  for (const { oid } of catalog.children(table.oid, "index")) transaction.writes.clearIndex(oid);
 }
 
 /** Carries out the ON COMMIT clauses of the session's temporary tables. */

@@ -18,6 +18,7 @@ import type { Expr } from "../plan/expr.ts";
 import { freeReferences } from "../plan/plan.ts";
 import { printExpr } from "../plan/print.ts";
 import { SqlError } from "../sql_error.ts";
+import { neutralContext } from "../state/neutral_context.ts";
 import type { Expression } from "../syntax/ast.ts";
 import type { Lineage } from "../syntax/partitions.ts";
 import { rowsOf } from "./catalog_changes.ts";
@@ -72,9 +73,7 @@ function boundValue(backend: CommandContext, key: Expr, node: Expression): strin
     typmod: key.typmod ?? -1,
   });
   const [value = null] = rowFunction(scope, [], [expr])([]);
-  return value === null
-    ? null
-    : backend.settings.withDefaults(() => key.type.format(value, backend));
+  return value === null ? null : key.type.format(value, neutralContext(backend));
 }
 
 function rangeEnd(

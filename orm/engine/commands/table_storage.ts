@@ -117,6 +117,7 @@ export function* reindex(
     if (concurrently) awaitUsers(backend, catalog.get(index.parent), "writers");
     claimTable(backend, catalog.get(index.parent), "REINDEX", "share");
     if (!concurrently) lockIndex(backend, index);
-    yield* fillIndex(backend, saveIndex(backend, index), false);
+    const repaired = saveIndex(backend, { ...index, unbuilt: undefined, assumed: undefined });
+    yield* fillIndex(backend, repaired, false);
   }
 }

@@ -6,9 +6,11 @@ import { requireImmutable } from "../analyzer/immutability.ts";
 import { isPolymorphic } from "../analyzer/overloads.ts";
 import { definitionScope, recordingScope, rootScope, storedExpr } from "../analyzer/stored.ts";
 import { aclClassOf } from "../catalog/acl.ts";
+import type { Catalog } from "../catalog/catalog.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import {
   type Column,
+  type Index,
   liveColumns,
   type Sequence,
   type StoredSql,
@@ -21,6 +23,7 @@ import { quoteLiteral } from "../functions/mod.ts";
 import { freeReferences } from "../plan/plan.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
+import { find } from "../storage/btree.ts";
 import { heapOf } from "../storage/versions.ts";
 import type { Expression, Of, Sourced } from "../syntax/ast.ts";
 import { parseWhole } from "../syntax/grammar.ts";
@@ -29,8 +32,9 @@ import { sourcedExpression } from "../syntax/table_elements.ts";
 import { builtinType } from "../syntax/type_names.ts";
 import * as t from "../types/mod.ts";
 import { generateName, newPlace, placeRelation, rowsOf, saveObject } from "./catalog_changes.ts";
-import { addConstraints, rowScope } from "./constraints.ts";
+import { addConstraints, rowScope, saveIndex } from "./constraints.ts";
 import type { CommandContext } from "./context.ts";
+import { rewriteLiterals } from "./held_literals.ts";
 import { changeParts, holdsType, tablesHolding } from "./held_types.ts";
 import { applyLineage, handDown, mergeColumns } from "./inheritance.ts";
 import { copyIndexes, expandLike } from "./like.ts";
@@ -73,17 +77,44 @@ export function storeRows(backend: CommandContext, oid: number, rows: readonly R
   }
 }
 
-/** Changes every value of a type that a column holds. */
-export function rewriteValues(
+/** An expression can give an index keys of a type that its table does not hold. */
+function rewriteKeys(
   backend: CommandContext,
+  index: Index,
   type: number,
   change: (value: t.Value) => t.Value,
 ): void {
-  for (const table of tablesHolding(backend, type)) {
+  const usesMore = ({ uses }: StoredSql) => uses.some(([oid]) => oid !== index.parent);
+  if (!index.keys.some(({ source }) => typeof source !== "number" && usesMore(source))) return;
+  const { keys, keptKeys } = indexAccess(backend, index);
+  if (!keys.some((key) => holdsType(key.type, type))) return;
+  saveIndex(backend, index);
+  const kept = backend.transaction.latest(keptKeys!);
+  indexAccess(backend, index).build({
+    knownKey: (tuple) =>
+      find(kept, ({ position }) => position - tuple.position)?.values
+        .map((value, i) => changeParts(value, keys[i]!.type, type, change)),
+  });
+}
+
+/** Changes every value of a type in columns, definitions and indexes. They were written under `before`. */
+export function rewriteValues(
+  backend: CommandContext,
+  before: Catalog,
+  type: number,
+  change: (value: t.Value) => t.Value,
+): void {
+  const holders = tablesHolding(backend, type);
+  rewriteLiterals(backend, before, type, change);
+  for (const { oid } of holders) {
+    const table = backend.catalog.get(oid);
     const types = table.columns.map((column) => backend.catalog.type(column.type));
     const convert = (row: Row) =>
       row.map((value, i) => changeParts(value, types[i]!, type, change));
     replaceRows(backend, table.oid, rowsOf(backend, table.oid).map(convert));
+  }
+  for (const index of backend.catalog.ofKind("index")) {
+    if (!holders.some(({ oid }) => oid === index.parent)) rewriteKeys(backend, index, type, change);
   }
 }
 
@@ -317,8 +348,8 @@ export function createTable(backend: CommandContext, node: Of<Definition, "creat
 }
 
 /** Gives the stored values of a row type the fields that it has now. */
-export function reshapeStored(backend: CommandContext, old: Table): void {
-  const table = backend.catalog.get(old.oid);
+export function reshapeStored(backend: CommandContext, earlier: Catalog, tableOid: number): void {
+  const [old, table] = [earlier.get(tableOid), backend.catalog.get(tableOid)];
   const [before, after, { oid, fields }] = [
     liveColumns(old),
     liveColumns(table),
@@ -326,6 +357,7 @@ export function reshapeStored(backend: CommandContext, old: Table): void {
   ];
   rewriteValues(
     backend,
+    earlier,
     oid,
     (row) =>
       new t.SqlRow(fields!, after.map((i) => (row as t.SqlRow).values[before.indexOf(i)] ?? null)),

@@ -1,9 +1,5 @@
 // Enums.
-import { storedSqlOf } from "../catalog/dependencies.ts";
-import type { BoundValue } from "../catalog/inheritance.ts";
 import type { Enum } from "../catalog/objects.ts";
-import { partitionMap } from "../executor/partitions.ts";
-import { baseType } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import { truncateName } from "../syntax/lexer.ts";
@@ -12,7 +8,6 @@ import type { Value } from "../types/mod.ts";
 import { noteAddedLabel } from "../types/text.ts";
 import { saveObject, skipping } from "./catalog_changes.ts";
 import type { CommandContext } from "./context.ts";
-import { changeParts, holdsType } from "./held_types.ts";
 import { rewriteValues } from "./tables.ts";
 
 export function saveEnum(backend: CommandContext, object: Enum): void {
@@ -52,30 +47,6 @@ export function addLabel(
   noteAddedLabel(object.labels, labels);
 }
 
-/** Changes the labels in the bounds of partitions, which are kept as text. */
-function changeBounds(backend: CommandContext, oid: number, change: (label: Value) => Value): void {
-  for (const parent of backend.catalog.ofKind("table").filter(({ partitionKey }) => partitionKey)) {
-    const { keys, partitions } = partitionMap(backend, parent);
-    if (!keys.some(({ type }) => baseType(type).oid === oid)) continue;
-    const convert = <T extends BoundValue>(values: T[]) =>
-      values.map((value, i) =>
-        typeof value === "string" && baseType((keys[i] ?? keys[0]!).type).oid === oid
-          ? change(value) as T
-          : value
-      );
-    for (const { table, table: { bound } } of partitions) {
-      if (bound?.kind === "list") {
-        saveObject(backend, { ...table, bound: { ...bound, values: convert(bound.values) } });
-      }
-      if (bound?.kind !== "range") continue;
-      saveObject(backend, {
-        ...table,
-        bound: { ...bound, from: convert(bound.from), to: convert(bound.to) },
-      });
-    }
-  }
-}
-
 /** PostgreSQL would leave the rows that have the label unreadable, so here nothing may use it. */
 export function removeLabel(backend: CommandContext, object: Enum, label: string): void {
   const refuse = (value: Value) => {
@@ -85,44 +56,14 @@ export function removeLabel(backend: CommandContext, object: Enum, label: string
       `cannot remove label "${label}" of type ${object.name} because it is in use`,
     );
   };
-  const { catalog } = backend;
-  for (const { literals } of catalog.objects.flatMap(storedSqlOf)) {
-    for (const [key, text] of Object.entries(literals)) {
-      const type = catalog.findType(parseInt(key));
-      if (type && holdsType(type, object.oid)) {
-        changeParts(type.parse(text, backend), type, object.oid, refuse);
-      }
-    }
-  }
-  changeBounds(backend, object.oid, refuse);
-  rewriteValues(backend, object.oid, refuse);
+  rewriteValues(backend, backend.catalog, object.oid, refuse);
   saveEnum(backend, { ...object, labels: object.labels.filter((one) => one !== label) });
 }
 
 export function renameLabel(backend: CommandContext, object: Enum, from: string, to: string): void {
   const labels = object.labels.with(labelIndex(object, from), to);
   const rename = (label: Value) => label === from ? to : label;
-  const { catalog } = backend;
-  for (const user of catalog.objects.map((one) => structuredClone(one))) {
-    for (const { literals } of storedSqlOf(user)) {
-      for (const [key, text] of Object.entries(literals)) {
-        const type = catalog.findType(parseInt(key));
-        if (type && holdsType(type, object.oid)) {
-          literals[key] = type.format(
-            changeParts(
-              type.parse(text, backend),
-              type,
-              object.oid,
-              rename,
-            ),
-            backend,
-          );
-        }
-      }
-    }
-    if (JSON.stringify(user) !== JSON.stringify(catalog.find(user.oid))) saveObject(backend, user);
-  }
-  changeBounds(backend, object.oid, rename);
+  const before = backend.catalog;
   saveEnum(backend, { ...object, labels });
-  rewriteValues(backend, object.oid, rename);
+  rewriteValues(backend, before, object.oid, rename);
 }

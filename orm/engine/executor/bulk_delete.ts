@@ -31,6 +31,7 @@ export function deleteInBulk(backend: ExecutorContext, table: Table): number | u
   ) return undefined;
   transaction.lockTable(table, "exclusive");
   transaction.footprint?.read(heap);
-  for (const { oid } of [table, ...indexes]) transaction.writes.clear(oid);
+  transaction.writes.clear(table.oid);
+  for (const { oid } of indexes) transaction.writes.clearIndex(oid);
   return rows.size;
 }

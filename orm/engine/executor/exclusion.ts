@@ -4,7 +4,7 @@ import { applyOperator } from "../analyzer/operators.ts";
 import { rootScope } from "../analyzer/stored.ts";
 import type { Table } from "../catalog/objects.ts";
 import type { Row } from "../plan/rows.ts";
-import type { SqlError } from "../sql_error.ts";
+import { SqlError } from "../sql_error.ts";
 import type { DatabaseState } from "../state/database_state.ts";
 import type { Transaction } from "../state/transaction.ts";
 import type { Task } from "../state/wait.ts";
@@ -52,7 +52,16 @@ export class ExclusionGuard {
 
   /** An entry that conflicts with a key, once no open transaction can change the answer. */
   *findRival(key: Row, own?: Tuple): Task<IndexEntry | undefined> {
-    const { transaction } = this.backend;
+    const { transaction, names } = this.backend, { index } = this.access;
+    if (index.unbuilt) {
+      throw new SqlError(
+        "55000",
+        `the index of exclusion constraint "${index.name}" is not built`,
+        {
+          hint: `Run REINDEX INDEX ${names.print(index, true)}.`,
+        },
+      );
+    }
     for (let other; (other = this.#openWriters().find((one) => this.#affects(one, key)));) {
       const { lockCount } = transaction;
       yield* transaction.acquire(resourceOf(other), TABLE_LOCKS.share);

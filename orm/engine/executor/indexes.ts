@@ -1,17 +1,30 @@
 import { tableEntry } from "../analyzer/columns.ts";
 import { indexExprs, rootScope } from "../analyzer/stored.ts";
 import type { CatalogContext } from "../catalog/context.ts";
-import { type Constraint, type Index, ownsIndex, type Table } from "../catalog/objects.ts";
-import { type Expr, isNativelyOrdered } from "../plan/expr.ts";
+import { storedSqlOf } from "../catalog/dependencies.ts";
+import {
+  type Constraint,
+  type Index,
+  isUsable,
+  ownsIndex,
+  type Table,
+} from "../catalog/objects.ts";
+import { baseType, contains, type Expr, isNativelyOrdered } from "../plan/expr.ts";
 import { printExpr } from "../plan/print.ts";
 import { ascendingOrder, type Row, rowHasher } from "../plan/rows.ts";
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
 import { completeTuple } from "../state/missing_values.ts";
 import type { Task } from "../state/wait.ts";
-import { collect, Cursor, difference, type Probe, type Tree } from "../storage/btree.ts";
+import { collect, Cursor, difference, find, type Probe, type Tree } from "../storage/btree.ts";
 import { type Terms, termsOf } from "../storage/index_terms.ts";
 import { ROW_LOCKS } from "../storage/locks.ts";
-import { heapOf, type IndexEntry, type TreeHandle, type Tuple } from "../storage/versions.ts";
+import {
+  heapOf,
+  type IndexEntry,
+  keptKeysOf,
+  type TreeHandle,
+  type Tuple,
+} from "../storage/versions.ts";
 import type { Type } from "../types/mod.ts";
 import { rowFunction } from "./compiler.ts";
 import type { ExecutorContext } from "./context.ts";
@@ -21,9 +34,14 @@ const ENTRY_BYTES = 128;
 /** The memory that sorting, logging and committing an entry take beside the entry itself. */
 const LOGGED_ENTRY_BYTES = 80;
 const MAX_RANK = 2 ** 30 - 1;
+const LEFT_OUT: Row = [];
 
 const byTerm = (a: IndexEntry, b: IndexEntry) =>
   a.rank - b.rank || a.tuple.position - b.tuple.position;
+
+function keptKey(key: Row | undefined, { position, rowId, xmin }: Tuple): Tuple {
+  return { position, rowId, xmin, values: key ?? LEFT_OUT };
+}
 
 /** Larger values and NULL share the outermost ranks. */
 function isExactRank(rank: number): boolean {
@@ -57,6 +75,26 @@ export function violation(
   });
 }
 
+interface FillOptions {
+  /** Loading a folder may use more of the heap. */
+  isLoading?: boolean;
+  /** The key that a row already has, if any, as `keptKeys` would hold it. */
+  knownKey?: (tuple: Tuple) => Row | undefined;
+}
+
+/** Whether no setting and no definition affects what built-in functions make of a type's values. */
+function isPlain({ type }: Expr): boolean {
+  const { category, name } = baseType(type);
+  return "BDES".includes(category) || /^(?:int[248]|numeric|uuid|jsonb?)$/.test(name);
+}
+
+/** Whether computing the key of a row again might give another result, or fail. */
+function mayVary(index: Index, exprs: Expr[]): boolean {
+  const uses = storedSqlOf(index).flatMap(({ uses }) => uses);
+  return uses.some(([oid]) => oid !== index.parent) ||
+    exprs.some((expr) => expr.kind !== "slot" && contains(expr, (part) => !isPlain(part)));
+}
+
 /** An index with its expressions compiled. Entries ascend by key, NULL last, and then by position. */
 export class IndexAccess implements TreeHandle<IndexEntry> {
   readonly id: number;
@@ -69,6 +107,11 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
   readonly keyOf: (values: Row) => Row | undefined;
   /** If present, a row has an entry for each term of its key, with the term as its rank. */
   readonly terms: Terms | undefined;
+  /**
+   * If the keys may vary, the tree that keeps them, also on disk. An entry is then found without computing
+   * anything. A row that a partial index leaves out has an empty key there.
+   */
+  readonly keptKeys: TreeHandle<Tuple> | undefined;
   readonly #table: Table;
   /** How many of the first two keys are integers in JavaScript. */
   readonly #ranked: number;
@@ -87,6 +130,8 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
       this.where && rowFunction(scope, slots, [this.where]),
     ];
     this.keyOf = test ? (values) => test(values)[0] ? read(values) : undefined : read;
+    const varies = mayVary(index, this.keys.concat(this.where ?? []));
+    this.keptKeys = varies ? keptKeysOf(index.oid) : undefined;
     // Keys without an order, which GiST can have, count as equal.
     const keys = this.keys.map((key) =>
       key.type.compare ? key : { ...key, type: { ...key.type, compare: () => 0 } }
@@ -115,14 +160,30 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     return completeTuple(this.backend, this.#table, tuple);
   }
 
-  add(key: Row, tuple: Tuple): void {
+  /** The key under which a stored row was added. */
+  storedKeyOf(tuple: Tuple): Row | undefined {
+    if (!this.keptKeys) return this.index.unbuilt ? undefined : this.keyOf(tuple.values);
+    const tree = this.backend.transaction.latest(this.keptKeys);
+    const key = find(tree, ({ position }) => position - tuple.position)?.values;
+    return key?.length ? key : undefined;
+  }
+
+  /** `key` is absent for a row that a partial index leaves out. */
+  add(key: Row | undefined, tuple: Tuple): void {
+    if (this.index.unbuilt) return;
     const { writes } = this.backend.transaction;
+    if (this.keptKeys) writes.put(this.keptKeys, keptKey(key, tuple));
+    if (!key) return;
     if (!this.terms) return writes.put(this, this.#entry(key, tuple));
     for (const entry of this.#entries(key, tuple)) writes.put(this, entry);
   }
 
-  remove(key: Row, tuple: Tuple): void {
+  /** `key` is the result of `storedKeyOf()`. */
+  remove(key: Row | undefined, tuple: Tuple): void {
+    if (this.index.unbuilt) return;
     const { writes } = this.backend.transaction;
+    if (this.keptKeys) writes.remove(this.keptKeys, keptKey(key, tuple));
+    if (!key) return;
     if (!this.terms) return writes.remove(this, this.#entry(key, tuple));
     for (const entry of this.#entries(key, tuple)) writes.remove(this, entry);
   }
@@ -153,9 +214,17 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
 
   /** The rows with a key, as of the latest commit and this transaction's changes. */
   lookUp(key: Row): Tuple[] {
-    return collect(this.backend.transaction.latest(this), this.probe(key)).map(({ tuple }) =>
-      this.complete(tuple)
-    );
+    const { backend, backend: { transaction } } = this;
+    if (isUsable(this.index, backend)) {
+      return collect(transaction.latest(this), this.probe(key)).map(({ tuple }) =>
+        this.complete(tuple)
+      );
+    }
+    const tuples = collect(transaction.latest(heapOf(this.index.parent)));
+    return tuples.map((tuple) => this.complete(tuple)).filter(({ values }) => {
+      backend.tick();
+      return this.sameKey(this.keyOf(values), key);
+    });
   }
 
   *checkUnique(key: Row): Task {
@@ -177,33 +246,39 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
   }
 
   /** Like `fill()`, for callers that cannot be suspended. */
-  build(isLoading = false): void {
-    this.backend.complete(this.fill(isLoading));
+  build(options?: FillOptions): void {
+    this.backend.complete(this.fill(options));
   }
 
-  /**
-   * Fills the index from its table, and returns the version of the table that it has read. Loading a
-   * folder may use more of the heap for it.
-   */
-  *fill(isLoading = false): Task<Tree<Tuple>> {
+  /** Fills the index from its table, and returns the version of the table that it has read. */
+  *fill({ isLoading = false, knownKey }: FillOptions = {}): Task<Tree<Tuple>> {
     const { transaction, memory, scheduler } = this.backend;
     this.checkKeyTypes();
-    transaction.writes.clear(this.id);
+    transaction.writes.clearIndex(this.id);
     const check = (bytes: number) =>
       isLoading ? memory.checkLoading(bytes) : memory.checkHeadroom(bytes);
     const heap = transaction.latest(heapOf(this.index.parent));
+    if (this.index.unbuilt) return heap;
     const found: IndexEntry[] = [];
+    let mayRepeat = !isLoading;
     for (let cursor = new Cursor(heap), tuple; (tuple = cursor.next());) {
-      const key = this.keyOf(this.complete(tuple).values);
-      if (key) { for (const entry of this.#entries(key, tuple)) found.push(entry); }
+      const known = knownKey?.(tuple);
+      const key = known ?? this.keyOf(this.complete(tuple).values) ?? LEFT_OUT;
+      if (this.keptKeys) transaction.writes.put(this.keptKeys, keptKey(key, tuple));
+      if (this.keptKeys && !known) mayRepeat = true;
+      if (key.length > 0) { for (const entry of this.#entries(key, tuple)) found.push(entry); }
       check(0);
-      if (--scheduler.fuel < 0) yield* scheduler.pause();
+      if (--scheduler.fuel >= 0) continue;
+      if (this.keptKeys) transaction.latest(this.keptKeys);
+      yield* scheduler.pause();
     }
     check(found.length * LOGGED_ENTRY_BYTES);
     const entries = yield* sortWithPauses(scheduler, found, this.compare);
     for (let i = 0; i < entries.length; i++) {
       const { key } = entries[i]!;
-      if (this.mustBeUnique(key) && this.sameKey(key, entries[i + 1]?.key)) throw this.#twin(key);
+      if (mayRepeat && this.mustBeUnique(key) && this.sameKey(key, entries[i + 1]?.key)) {
+        throw this.#twin(key);
+      }
       transaction.writes.put(this, entries[i]!);
       if (--scheduler.fuel >= 0) continue;
       // Otherwise the commit would build the whole tree, without a pause.
@@ -219,11 +294,11 @@ export class IndexAccess implements TreeHandle<IndexEntry> {
     const handle = heapOf(this.index.parent), heap = transaction.latest(handle);
     for (const [tree, other] of [[since, heap], [heap, since]]) {
       for (const tuple of difference(tree, other, handle.compare)) {
-        const key = this.keyOf(this.complete(tuple).values);
-        if (key && tree === since) this.remove(key, tuple);
-        else if (key) {
+        if (tree === since) this.remove(this.storedKeyOf(this.complete(tuple)), tuple);
+        else {
+          const key = this.keyOf(this.complete(tuple).values);
           this.add(key, tuple);
-          if (this.mustBeUnique(key) && this.lookUp(key).length > 1) throw this.#twin(key);
+          if (key && this.mustBeUnique(key) && this.lookUp(key).length > 1) throw this.#twin(key);
         }
         memory.checkHeadroom(0);
         if (--scheduler.fuel < 0) yield* scheduler.pause();

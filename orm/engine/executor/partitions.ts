@@ -1,5 +1,6 @@
 // Finding the partition that a row belongs to.
 import { tableEntry } from "../analyzer/columns.ts";
+import type { Scope } from "../analyzer/scope.ts";
 import { rootScope, rowExpr } from "../analyzer/stored.ts";
 import type { CatalogContext } from "../catalog/context.ts";
 import {
@@ -10,13 +11,13 @@ import {
   type PartitionBound,
 } from "../catalog/inheritance.ts";
 import type { Table } from "../catalog/objects.ts";
-import type { Expr } from "../plan/expr.ts";
+import type { Expr, Slot } from "../plan/expr.ts";
 import { printExpr } from "../plan/print.ts";
 import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
 import type { Of } from "../syntax/ast.ts";
 import { compareMembers } from "../types/array.ts";
-import type { Value } from "../types/mod.ts";
+import type { Type, Value } from "../types/mod.ts";
 import { rowFunction } from "./compiler.ts";
 import type { ExecutorContext } from "./context.ts";
 import { partitionHash } from "./partition_hash.ts";
@@ -42,6 +43,22 @@ function hashesOverlap(a: Of<PartitionBound, "hash">, b: Of<PartitionBound, "has
   );
 }
 
+/** The keys of a partitioned table as expressions over the `slots` of its columns. */
+export function partitionKeys(
+  backend: ExecutorContext,
+  table: Table,
+): { scope: Scope<ExecutorContext>; slots: Slot[]; keys: Expr[] } {
+  const scope = rootScope(backend);
+  const { slots } = tableEntry(scope, table);
+  const keys = table.partitionKey!.keys.map((key) => rowExpr(scope, key, table, slots));
+  return { scope, slots, keys };
+}
+
+/** The value of a bound. Older folders have the names of objects in it, and not their OIDs. */
+export function readBound(backend: ExecutorContext, type: Type, text: string): Value {
+  return backend.settings.withDefaults(() => type.parse(text, backend));
+}
+
 /** The partitions of one table, in the order of their bounds. */
 export class PartitionMap {
   readonly keys: Expr[];
@@ -49,9 +66,8 @@ export class PartitionMap {
   readonly #keyOf: (row: Row) => Row;
 
   constructor(readonly backend: ExecutorContext, readonly table: Table) {
-    const scope = rootScope(backend);
-    const { slots } = tableEntry(scope, table);
-    this.keys = table.partitionKey!.keys.map((key) => rowExpr(scope, key, table, slots));
+    const { scope, slots, keys } = partitionKeys(backend, table);
+    this.keys = keys;
     this.#keyOf = rowFunction(scope, slots, this.keys);
     this.partitions = childrenOf(backend.catalog, table).map((child) => ({
       table: child,
@@ -111,12 +127,7 @@ export class PartitionMap {
     const point = (values: BoundValue[]) =>
       values.map((value, i) =>
         typeof value === "string"
-          ? {
-            side: 0,
-            value: this.backend.settings.withDefaults(() =>
-              this.keys[i]!.type.parse(value, this.backend)
-            ),
-          }
+          ? { side: 0, value: readBound(this.backend, this.keys[i]!.type, value) }
           : { side: value ?? 0, value: null }
       );
     // Hash bounds are ordered by modulus and remainder.

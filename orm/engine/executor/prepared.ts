@@ -54,6 +54,16 @@ export class Prepared {
     return this.#compiled?.isCurrent ?? false;
   }
 
+  /** Whether its plan has a literal such as `'now'`, which was read from the clock. */
+  get hasClockLiteral(): boolean {
+    return this.#compiled?.compiler.scope.analysis.hasClockLiteral ?? false;
+  }
+
+  /** Makes the next run read the clock again for literals such as `'now'`. */
+  forgetClock(): void {
+    if (this.hasClockLiteral) this.#compiled = undefined;
+  }
+
   /** The plan of a query, once it has been described. */
   get plan(): Plan | undefined {
     return this.#compiled?.plan;

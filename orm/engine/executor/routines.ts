@@ -79,7 +79,12 @@ function compileSql(
     for (const one of statements) if (one.statement?.kind === "plannable") one.describe();
   }
   if (result !== t.voidType) checkResult(backend, statements.at(-1)?.describe(), result);
+  let plannedMicros = backend.transactionMicros;
   return function* (args) {
+    if (plannedMicros !== backend.transactionMicros) {
+      plannedMicros = backend.transactionMicros;
+      for (const statement of statements) statement.forgetClock();
+    }
     let last!: Result;
     for (const statement of statements) last = yield* statement.runNested(args);
     if (result === t.voidType) return routine.returnsSet ? [] : [""];

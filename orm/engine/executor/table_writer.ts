@@ -75,7 +75,9 @@ export class TableWriter {
     );
     this.#heap = heapOf(table.oid);
     this.triggers = new TableTriggers(backend, table);
-    this.indexes = catalog.children(table.oid, "index").map((index) => indexAccess(backend, index));
+    this.indexes = catalog.children(table.oid, "index")
+      .filter(({ unbuilt, unique, exclusion }) => !unbuilt || unique || exclusion)
+      .map((index) => indexAccess(backend, index));
     this.#outgoing = constraints.filter((one) => one.type === "foreign").map((key) =>
       new ForeignKeyGuard(backend, key, tableWriter)
     );
@@ -271,7 +273,7 @@ export class TableWriter {
     old: Tuple | undefined,
     tuple: Tuple | undefined,
   ): Task {
-    const oldKey = old && index.keyOf(old.values);
+    const oldKey = old && index.storedKeyOf(old);
     const key = tuple && index.keyOf(tuple.values);
     const guard = exclusionGuard(index);
     guard?.announce();
@@ -280,8 +282,8 @@ export class TableWriter {
         effects.after(() => guard.check(key, tuple), index.constraint);
       } else yield* guard.check(key, tuple);
     }
-    if (oldKey) index.remove(oldKey, old);
-    if (key) index.add(key, tuple);
+    if (old) index.remove(oldKey, old);
+    if (tuple) index.add(key, tuple);
     if (!index.index.unique || index.sameKey(oldKey, key)) return;
     if (oldKey && index.mustBeUnique(oldKey)) yield* index.lockKey(oldKey);
     if (!key || !index.mustBeUnique(key)) return;

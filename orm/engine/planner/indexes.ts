@@ -1,6 +1,6 @@
 // The choice of an index. A range may be wider than the conditions, which are checked again.
 import { indexExprs, rootScope } from "../analyzer/stored.ts";
-import type { Index } from "../catalog/objects.ts";
+import { type Index, isUsable } from "../catalog/objects.ts";
 import { termsOf } from "../storage/index_terms.ts";
 import type { Of } from "../syntax/ast.ts";
 import { baseType, conjuncts, type Expr, sameExpr, withoutRelabeling } from "../plan/expr.ts";
@@ -33,7 +33,7 @@ const analyzed = new WeakMap<number[], ReturnType<typeof indexesOf>>();
 
 function indexesOf(planner: Optimizer, { table, slots }: Scan) {
   const { backend, backend: { catalog } } = planner;
-  const indexes = catalog.children(table.oid, "index");
+  const indexes = catalog.children(table.oid, "index").filter((index) => isUsable(index, backend));
   const columns = indexes.length === 0 ? [] : table.columns.map((column, i): Expr => (
     { kind: "slot", slot: slots[i]!, args: [], ...catalog.field(column) }
   ));

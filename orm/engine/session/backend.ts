@@ -119,6 +119,8 @@ export class Backend implements SystemContext {
   droppedParts: DroppedPart[] | undefined;
   /** The innermost routine that is running. */
   routine: Routine | undefined;
+  /** If present, it collects the names of the settings that types and functions read. */
+  settingsRead: Set<string> | undefined;
   #transaction: Transaction | undefined;
   #resolved:
     | { names: Names; version: number; change: unknown; settings: SettingsState }
@@ -180,7 +182,7 @@ export class Backend implements SystemContext {
       this.#namesByKey.clear();
     }
     const { currentRole } = this.settings;
-    const key = [currentRole, ...PLAN_SETTINGS.map((name) => this.setting(name))].join("\0");
+    const key = [currentRole, ...PLAN_SETTINGS.map((name) => this.settings.get(name))].join("\0");
     const names = this.#namesByKey.get(key) ??
       new Names(
         catalog,
@@ -219,6 +221,7 @@ export class Backend implements SystemContext {
   }
 
   setting(name: string): string {
+    this.settingsRead?.add(name);
     return this.settings.get(name);
   }
 

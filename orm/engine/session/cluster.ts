@@ -1,3 +1,4 @@
+import type { Log } from "../../../_internal/log.ts";
 import { FIRST_USER_OID } from "../catalog/objects.ts";
 import type { OpenObjects } from "../external/objects.ts";
 import { SqlError } from "../sql_error.ts";
@@ -25,6 +26,7 @@ export class Cluster {
   sources = new Map<string, OpenObjects>();
   functions = new Map<string, HostFunction>();
   folder: Folder | undefined;
+  log: Log | undefined;
 
   constructor(readonly config: DatabaseConfig) {
     this.first = this.create(config.database);

@@ -5,20 +5,26 @@
 //   2, counter, 0        [last value as a string, whether it was used]
 //   3, table, position   a row: the text form of each value, or null. It ends before any columns that
 //                        were added later, if the table has `missing`.
+//   3, index + 1, position  the key that an index has given that row, in the same form, if computing it
+//                        again might give another. It is empty if the index leaves the row out. Older
+//                        folders lack these, and those of rows that are gone are deleted on opening.
 import { Buffer } from "node:buffer";
 import { turnIfDue } from "../../../_internal/event_loop.ts";
 import type { Operation } from "../../../kv/mod.ts";
 import { BY_OID, CATALOG_TREES } from "../catalog/catalog.ts";
-import { type CatalogObject, isTable, type Table } from "../catalog/objects.ts";
+import { type CatalogObject, type Index, isTable, type Table } from "../catalog/objects.ts";
 import { indexAccess } from "../executor/indexes.ts";
+import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
 import type { StateContext } from "../state/context.ts";
 import { neutralContext } from "../state/neutral_context.ts";
-import { collect, itemAt } from "../storage/btree.ts";
+import { collect, find, itemAt } from "../storage/btree.ts";
 import {
   type Change,
   changesOf,
   heapOf,
+  keptKeysOf,
+  type TreeLog,
   treeOf,
   type Tuple,
   type WriteSet,
@@ -27,9 +33,12 @@ import type { Type, Value } from "../types/mod.ts";
 import { Backend } from "./backend.ts";
 import type { Database } from "./database.ts";
 import type { Folder } from "./folder.ts";
+import { loadIndexes } from "./index_loader.ts";
 import { rowReader } from "./row_reader.ts";
 
 const OBJECT = 1, COUNTER = 2, ROW = 3;
+/** The format from which a folder may have each feature; see folder.ts. */
+export const FORMATS = { first: 1, garbage: 2, shortRows: 3, keptKeys: 4, latest: 4 } as const;
 const decoder = new TextDecoder();
 
 export function keyOf(tag: number, first = 0, second = 0): Uint8Array {
@@ -61,6 +70,16 @@ function columnTypes({ catalog }: StateContext, table: Table): Type[] {
   return table.columns.map(({ type }) => catalog.type(type));
 }
 
+/** The types of the values in a tree, if it is stored. */
+function storedTypes(backend: Backend, id: number): Type[] | undefined {
+  const { catalog } = backend, owner = catalog.find(id) ?? catalog.find(id - 1);
+  if (!owner || catalog.isTemporary(owner)) return undefined;
+  if (owner.oid === id) return isTable(owner) ? columnTypes(backend, owner) : undefined;
+  return owner.kind === "index"
+    ? indexAccess(backend, owner).keys.map(({ type }) => type)
+    : undefined;
+}
+
 export class Disk {
   readonly changedCounters = new Set<number>();
 
@@ -72,9 +91,9 @@ export class Disk {
   }
 
   /** Queues a commit that is about to become visible. */
-  write(backend: StateContext, writes: WriteSet): void {
+  write(backend: Backend, writes: WriteSet): void {
     const operations = [...writes].flatMap(([id, log]) => [
-      ...log.cleared ? this.#deletions(id) : [],
+      ...log.cleared ? this.#deletions(id, log) : [],
       ...this.#operations(backend, id, () => changesOf(log)),
     ]);
     if (operations.length + this.changedCounters.size > 0) {
@@ -139,61 +158,77 @@ export class Disk {
     return this.prefix.length === 0 ? key : Buffer.concat([this.prefix, key]);
   }
 
-  #deletions(id: number): Operation[] {
+  #deletions(id: number, log: TreeLog): Operation[] {
     const heap = treeOf(this.database.forest, heapOf(id));
     // The entries of an index have no position, and are not on disk.
     if (!heap?.size || itemAt(heap, 0).position === undefined) return [];
-    // Later rows get greater positions.
     const end = itemAt(heap, heap.size - 1).position + 1;
+    // Later rows get greater positions, but REINDEX stores keys under the old ones, and so overwrites them.
+    if (changesOf(log).some(({ item }) => (item as Tuple).position < end)) return [];
     return [{ type: "deleteRange", from: this.#key(ROW, id), to: this.#key(ROW, id, end) }];
   }
 
   /** The changes to one tree, if it is stored. */
   #operations(
-    backend: StateContext,
+    backend: Backend,
     id: number,
     changes: () => Omit<Change, "previous">[],
   ): Operation[] {
     if (id === BY_OID.id) {
       return changes().map(({ item, removed }) => {
         const object = item as CatalogObject;
-        if (isTable(object) && object.missing) this.folder.hasShortRows = true;
+        if (isTable(object) && object.missing) this.folder.require(FORMATS.shortRows);
         return operation(this.#key(OBJECT, object.oid), removed ? undefined : object);
       });
     }
-    const table = backend.catalog.find(id);
-    if (!table || !isTable(table) || backend.catalog.isTemporary(table)) return [];
-    const [types, context] = [columnTypes(backend, table), neutralContext(backend)];
+    const all = storedTypes(backend, id) ? changes() : [];
+    if (all.length === 0) return [];
+    if (!backend.catalog.find(id)) this.folder.require(FORMATS.keptKeys);
+    const [types, context] = [storedTypes(backend, id)!, neutralContext(backend)];
     const format = (value: Value, i: number) =>
       value === null ? null : types[i]!.format(value, context);
-    return changes().map(({ item, removed }) => {
+    return all.map(({ item, removed }) => {
       backend.memory.checkHeadroom(0);
       const { position, values } = item as Tuple;
       return operation(this.#key(ROW, id, position), removed ? undefined : values.map(format));
     });
   }
 
-  async #loadRows(backend: Backend): Promise<void> {
-    const { writes, id: xmin } = backend.transaction, context = neutralContext(backend);
-    const range = { gte: this.#key(ROW), lt: this.#key(ROW + 1) };
-    let heap = heapOf(0), read = rowReader([], context);
+  /** The positions and the stored forms of the items of a tree. */
+  *#items(backend: Backend, id: number): Generator<[number, Uint8Array]> {
+    const range = { gte: this.#key(ROW, id), lt: this.#key(ROW, id + 1) };
     for (const [key, json] of this.folder.store.iterator(range)) {
       backend.memory.checkLoading(json.length);
-      const id = numberAt(key, this.prefix.length + 1),
-        position = numberAt(key, this.prefix.length + 7);
-      if (id !== heap.id) {
-        heap = heapOf(id);
-        read = rowReader(columnTypes(backend, backend.catalog.get(id)), context);
-      }
+      yield [numberAt(key, this.prefix.length + 7), json];
+    }
+  }
+
+  async #loadRows(backend: Backend, table: Table): Promise<void> {
+    const { writes, id: xmin } = backend.transaction, heap = heapOf(table.oid);
+    const read = rowReader(columnTypes(backend, table), neutralContext(backend));
+    for (const [position, json] of this.#items(backend, table.oid)) {
       writes.put(heap, { position, rowId: position, xmin, values: read(decoder.decode(json)) });
       const pause = turnIfDue();
       if (pause) await pause;
     }
   }
 
+  /** Adds the deletions of the keys whose rows are gone to `unused`. */
+  #readKeys(backend: Backend, index: Index, types: Type[], unused: Operation[]): Map<number, Row> {
+    const { id } = keptKeysOf(index.oid), heap = backend.transaction.latest(heapOf(index.parent));
+    const read = rowReader(types, neutralContext(backend));
+    const keys = new Map<number, Row>();
+    for (const [position, json] of this.#items(backend, id)) {
+      const hasRow = find(heap, (tuple) => tuple.position - position) !== undefined;
+      if (hasRow) keys.set(position, read(decoder.decode(json)));
+      else unused.push(operation(this.#key(ROW, id, position)));
+    }
+    return keys;
+  }
+
   async #load(backend: Backend): Promise<void> {
     const { writes } = backend.transaction;
-    const { store } = this.folder, unused = [];
+    const { store } = this.folder, unused: Operation[] = [];
     for (const { id } of CATALOG_TREES) writes.clear(id);
     for await (
       const [key, json] of store.iterator({ gte: this.#key(OBJECT), lt: this.#key(ROW) })
@@ -205,8 +240,10 @@ export class Disk {
         this.database.counters.set(id, { last: BigInt(value[0]), called: value[1] });
       } else unused.push(operation(this.#key(COUNTER, id)));
     }
-    await this.#loadRows(backend);
-    for (const index of backend.catalog.ofKind("index")) indexAccess(backend, index).build(true);
+    for (const table of backend.catalog.objects.filter(isTable)) {
+      await this.#loadRows(backend, table);
+    }
+    loadIndexes(backend, (index, types) => this.#readKeys(backend, index, types, unused));
     backend.commit();
     this.folder.enqueue(unused);
   }

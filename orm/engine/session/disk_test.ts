@@ -189,3 +189,19 @@ folderTest(
     ]);
   },
 );
+
+folderTest("values that no input could give are there after reopening", async (path) => {
+  const query = "select md5(t::text) from t";
+  const before = await reopened(
+    path,
+    `create type short as (s varchar(5));
+    create table t as select row('abcde')::short a, circle(point(0, 0), -1) b,
+      timetz '12:00' at time zone interval '20 hours' c, array_to_tsvector(array[repeat('x', 3000)]) d,
+      '1'::json e;
+    update pg_attribute set atttypmod = 6 where attrelid = 'short'::regclass;
+    do $$ declare j json := '1'; begin
+      for i in 1..2000 loop j := json_build_array(j); end loop; update t set e = j; end $$;
+    ${query}`,
+  );
+  assertEquals(await reopened(path, query), before);
+});

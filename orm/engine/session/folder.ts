@@ -13,15 +13,16 @@
 //
 // Format 3, with or without `garbage`, may have rows that lack the last columns of their table. A folder
 // gets it when ADD COLUMN first leaves such rows.
+//
+// Format 4 may also have the keys of indexes. A folder gets it when it first stores one.
 import { Buffer } from "node:buffer";
 import { Database as Store, type Operation } from "../../../kv/mod.ts";
 import type { Cluster } from "./cluster.ts";
 import type { Database } from "./database.ts";
 import { SqlError } from "../sql_error.ts";
-import { Disk, keyOf, operation, parseJson } from "./disk.ts";
+import { Disk, FORMATS, keyOf, operation, parseJson } from "./disk.ts";
 import type { Forest } from "../storage/versions.ts";
 
-const FORMAT = 1, FORMAT_WITH_GARBAGE = 2, FORMAT_WITH_SHORT_ROWS = 3;
 const SWEPT_KEYS = 2_000;
 const HEADER = 0, CLUSTER = 4, FURTHER_DATABASE = 5;
 
@@ -36,8 +37,8 @@ export class Folder {
   flushed: Promise<void> = Promise.resolve();
   /** The error of a failed write. From then on the databases are as on disk, and can only be read. */
   failure: SqlError | undefined;
-  /** Whether any row may lack the last columns of its table. */
-  hasShortRows = false;
+  /** The format that the folder has while it has no garbage. */
+  #format: number = FORMATS.first;
   /** The state of each database before the commits that are queued. */
   #beforeQueued = new Map<Database, Forest>();
   /** The commits that wait for the write in progress, to be written together. */
@@ -71,6 +72,11 @@ export class Folder {
     disk.save();
     database.disk = disk;
     this.saveCluster();
+  }
+
+  /** Raises the format with the next write. */
+  require(format: number): void {
+    this.#format = Math.max(this.#format, format);
   }
 
   /** Stores the settings and the names of the databases. */
@@ -148,11 +154,7 @@ export class Folder {
   #headerOperation(): Operation {
     const { oid, position, transaction } = this.cluster.next;
     const garbage = this.#garbage.length > 0 ? this.#garbage : undefined;
-    const format = this.hasShortRows
-      ? FORMAT_WITH_SHORT_ROWS
-      : garbage
-      ? FORMAT_WITH_GARBAGE
-      : FORMAT;
+    const format = Math.max(this.#format, garbage ? FORMATS.garbage : FORMATS.first);
     return operation(keyOf(HEADER), { format, oid, position, transaction, garbage });
   }
 
@@ -172,10 +174,10 @@ export class Folder {
     if (!entry) return false;
     const isHeader = Buffer.compare(entry[0], keyOf(HEADER)) === 0;
     const { format, garbage, ...next } = parseJson(isHeader ? entry[1] : Buffer.from("{}"));
-    this.hasShortRows = format === FORMAT_WITH_SHORT_ROWS;
-    if (!this.hasShortRows && format !== (garbage ? FORMAT_WITH_GARBAGE : FORMAT)) {
+    if (format >= FORMATS.shortRows && format <= FORMATS.latest) this.require(format);
+    else if (format !== (garbage ? FORMATS.garbage : FORMATS.first)) {
       const reason = format
-        ? `it has format ${format}, and this version reads formats up to ${FORMAT_WITH_SHORT_ROWS}`
+        ? `it has format ${format}, and this version reads formats up to ${FORMATS.latest}`
         : "it is not a SQL database";
       throw new SqlError("55000", `cannot open "${path}": ${reason}`);
     }

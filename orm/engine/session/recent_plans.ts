@@ -2,8 +2,6 @@ import type { Prepared } from "../executor/prepared.ts";
 
 const MAX_PLANS = 200;
 const MAX_LENGTH = 10_000;
-/** Literals that are read from the clock when a statement is analyzed. */
-const CLOCK_LITERAL = /\b(?:now|today|tomorrow|yesterday)\b(?!\()/i;
 
 /** The plans of a session's latest statements that have no name, by their text. */
 export class RecentPlans {
@@ -16,7 +14,7 @@ export class RecentPlans {
   }
 
   keep(text: string, prepared: Prepared): void {
-    if (text.length > MAX_LENGTH || CLOCK_LITERAL.test(text)) return;
+    if (text.length > MAX_LENGTH || prepared.hasClockLiteral) return;
     if (this.#plans.size >= MAX_PLANS) this.#plans.delete(this.#plans.keys().next().value!);
     this.#plans.set(text, prepared);
   }

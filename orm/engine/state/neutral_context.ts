@@ -1,15 +1,14 @@
 import type { CallContext } from "../types/mod.ts";
-import type { StateContext } from "./context.ts";
-import { Settings } from "./settings.ts";
+import { initialSetting } from "./settings.ts";
 
 /** A context in which text forms depend neither on settings nor on the names of objects. */
-export function neutralContext(backend: StateContext): CallContext {
-  const settings = new Settings([], backend);
+export function neutralContext(backend: CallContext): CallContext {
   return {
-    setting: (name) => settings.get(name),
+    setting: initialSetting,
     clock: backend.clock,
     transactionMicros: 0,
     statementMicros: 0,
+    readsStored: true,
     notice() {},
     checkInterrupt() {},
     typeByOid: (oid) => backend.typeByOid(oid),

@@ -233,6 +233,11 @@ function definitionOf(name: string): [string, Normalize?] | undefined {
   return [setting.initial, setting.vartype === "bool" ? flag : normalize];
 }
 
+/** The built-in value of a setting. */
+export function initialSetting(name: string): string {
+  return definitionOf(name)![0];
+}
+
 export function settingNames(): string[] {
   return [...DEFINITIONS.keys(), ...serverSettings().keys()].sort();
 }

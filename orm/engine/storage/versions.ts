@@ -52,6 +52,11 @@ export function heapOf(oid: number): TreeHandle<Tuple> {
   return { id: oid, compare: byPosition, sizeOf: tupleBytes };
 }
 
+/** The keys that an index has given the rows of its table, each under the position of its row. */
+export function keptKeysOf(indexOid: number): TreeHandle<Tuple> {
+  return heapOf(indexOid + 1);
+}
+
 export type Forest = Tree<
   { readonly id: number; readonly tree: Tree<unknown>; readonly bytes: number }
 >;
@@ -184,6 +189,12 @@ export class Writes {
 
   clear(id: number): void {
     this.#start(heapOf(id), true);
+  }
+
+  /** Removes the entries of an index, and the keys that it keeps. */
+  clearIndex(oid: number): void {
+    this.clear(oid);
+    this.clear(keptKeysOf(oid).id);
   }
 
   #start(handle: TreeHandle<unknown>, cleared: boolean, from?: TreeLog): TreeLog {

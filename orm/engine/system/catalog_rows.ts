@@ -391,7 +391,7 @@ export function indexRow(backend: SystemContext, index: Index): SystemRow {
     nullsnotdistinct: index.nullsNotDistinct,
     isprimary: constraint?.type === "primary",
     immediate: !constraint?.deferrable,
-    isvalid: !index.incomplete,
+    isvalid: !index.incomplete && !index.unbuilt,
     isclustered: backend.catalog.get(index.parent).clusteredOn === index.oid,
     isreplident: backend.catalog.get(index.parent).replicaIdentity === index.oid,
     isready: true,

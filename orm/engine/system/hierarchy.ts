@@ -2,7 +2,7 @@
 import type { CatalogContext } from "../catalog/context.ts";
 import { type BoundValue, childrenOf, parentsOf, withDescendants } from "../catalog/inheritance.ts";
 import type { CatalogObject, Relation, Table } from "../catalog/objects.ts";
-import { partitionMap } from "../executor/partitions.ts";
+import { partitionMap, readBound } from "../executor/partitions.ts";
 import { printExpr } from "../plan/print.ts";
 import type * as t from "../types/mod.ts";
 import { bool, int4, numeric } from "../types/mod.ts";
@@ -33,7 +33,7 @@ function boundDefinition(backend: SystemContext, table: Table): string | undefin
       if (type === bool) return String(value === "t");
       return (type === int4 && value[0] !== "-") || (type === numeric && /^\d+\./.test(value))
         ? value
-        : `'${value.replaceAll("'", "''")}'`;
+        : `'${type.format(readBound(backend, type, value), backend).replaceAll("'", "''")}'`;
     }).join(", ");
   return bound.kind === "list"
     ? `FOR VALUES IN (${list(bound.values)})`

@@ -182,7 +182,7 @@ export class DateTimeParser extends Scanner {
     const [all, hours = 0, minutes = 0, seconds = 0] = /^(\d+)(?::(\d*)(?::(\d*))?)?/.exec(
       delimited,
     )!;
-    if (+hours > 15 || +minutes > 59 || +seconds > 59) {
+    if ((+hours > 15 && !this.context.readsStored) || +minutes > 59 || +seconds > 59) {
       throw new SqlError("22009", `time zone displacement out of range: "${this.input}"`);
     }
     if (all !== delimited) this.#fail();

@@ -111,9 +111,9 @@ const TRIPLE_FORM = binaryForm<Triple>(
 
 export const circle: Type<Triple> = {
   ...identity("circle", [718, 719], "G", 24),
-  parse(input) {
+  parse(input, context) {
     const value = parseNumbers(input, "circle", /^(?:@,#|<@,#>|\(@,#\))$/) as Triple;
-    if (value[2] < 0) throw invalidSyntax("circle", input);
+    if (value[2] < 0 && !context.readsStored) throw invalidSyntax("circle", input);
     return value;
   },
   format: ([x, y, radius], context) =>

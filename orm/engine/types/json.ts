@@ -98,10 +98,15 @@ const VALIDATION: JsonBuilder<void> = {
   object: ignore,
 };
 
-export const json: Type<string> = stringType(identity("json", [114, 199], "U", -1), (input) => {
+const checkedJson = stringType(identity("json", [114, 199], "U", -1), (input) => {
   new JsonParser(input, VALIDATION).parse();
   return input;
 });
+
+export const json: Type<string> = {
+  ...checkedJson,
+  parse: (input, context) => context.readsStored ? input : checkedJson.parse(input, context),
+};
 
 export const jsonb: Type<Jsonb> = {
   ...identity("jsonb", [3802, 3807], "U", -1),

@@ -15,7 +15,8 @@ function applyModifier({ type, typmod }: Field, value: Value): Value {
 
 /** Reads the text form of a value for a field, and applies the field's modifier. */
 export function parseField(field: Field, text: string, context: CallContext): Value {
-  return applyModifier(field, field.type.parse(text, context, field.typmod));
+  const value = field.type.parse(text, context, field.typmod);
+  return context.readsStored ? value : applyModifier(field, value);
 }
 
 function malformed({ text }: Scanner, detail: string): SqlError {

@@ -153,7 +153,7 @@ function hashKey(query: TsQuery): string {
 export const tsquery: Type<TsQuery> = {
   ...identity("tsquery", [3615, 3645], "U", -1),
   parse(text, context) {
-    const scanner = new LexemeScanner(text, "tsquery");
+    const scanner = new LexemeScanner(text, "tsquery", context.readsStored);
     if (scanner.skipSpace().done) return emptyQuery(text, context);
     const root = readExpression(scanner, 0, 0);
     if (!scanner.done) throw scanner.error();

@@ -55,7 +55,7 @@ export function quoteLexeme(lexeme: string): string {
 
 /** Reads what the text forms of `tsvector` and `tsquery` have in common. */
 export class LexemeScanner extends Scanner {
-  constructor(text: string, readonly type: "tsvector" | "tsquery") {
+  constructor(text: string, readonly type: "tsvector" | "tsquery", readonly isStored = false) {
     super(text);
   }
 
@@ -80,7 +80,7 @@ export class LexemeScanner extends Scanner {
     }
     if (lexeme === "") throw this.error();
     const size = Buffer.byteLength(lexeme);
-    if (size <= MAX_LEXEME_BYTES) return lexeme;
+    if (size <= MAX_LEXEME_BYTES || this.isStored) return lexeme;
     throw new SqlError("54000", `word is too long (${size} bytes, max ${MAX_LEXEME_BYTES} bytes)`);
   }
 }
@@ -118,8 +118,8 @@ function compare(a: TsVector, b: TsVector): number {
 
 export const tsvector: Type<TsVector> = {
   ...identity("tsvector", [3614, 3643], "U", -1),
-  parse(text) {
-    const scanner = new LexemeScanner(text, "tsvector");
+  parse(text, context) {
+    const scanner = new LexemeScanner(text, "tsvector", context.readsStored);
     const entries: [string, Position[]][] = [];
     while (!scanner.skipSpace().done) {
       entries.push([scanner.lexeme(/[\s:]/), scanner.accept(":") ? readPositions(scanner) : []]);

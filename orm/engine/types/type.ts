@@ -52,6 +52,11 @@ export interface CallContext {
   readonly transactionMicros: number;
   /** The start of the statement in microseconds since 1970. */
   readonly statementMicros: number;
+  /**
+   * Whether the text to parse is the stored form of a value. Functions can make values that no input could
+   * give, such as a circle with a negative radius, and those must be read back too.
+   */
+  readonly readsStored?: boolean;
   /** Sends a notice to the client. */
   notice(severity: "NOTICE" | "WARNING", code: string, message: string): void;
   /** Throws if the statement has timed out. Long loops call it now and then. */

@@ -1,0 +1,105 @@
+// The values of quoted literals. Stored SQL is analyzed again each time it is used, so it keeps the value
+// of every literal that other settings, other names or another time would read differently.
+import type { Catalog } from "../catalog/catalog.ts";
+import type { Enum, StoredSql } from "../catalog/objects.ts";
+import { SqlError } from "../sql_error.ts";
+import { neutralContext } from "../state/neutral_context.ts";
+import * as t from "../types/mod.ts";
+import type { AnalyzerContext } from "./context.ts";
+import type { Scope } from "./scope.ts";
+
+const FIELD_OVERFLOW = "22008";
+
+/** Whether it is `regclass` or another type whose text names an object. */
+function isAlias({ name, category, base }: t.Type): boolean {
+  return !base && category === "N" && name.startsWith("reg");
+}
+
+/** Whether the same text may have another value later, or in another session. */
+function isContextual(type: t.Type): boolean {
+  // A domain may get further constraints.
+  if (type.base) return true;
+  const part = type.element ?? type.subtype;
+  return part ? isContextual(part) : "CDET".includes(type.category) || isAlias(type);
+}
+
+/** The session as the input function of a type sees it, with some of its members replaced. */
+function inputContext({ analysis, backend }: Scope, dateStyle?: string): t.CallContext {
+  return {
+    ...neutralContext(backend),
+    readsStored: false,
+    setting: (name) => name === "datestyle" && dateStyle || backend.setting(name),
+    ...backend.objectNames && { objectNames: backend.objectNames },
+    get transactionMicros() {
+      analysis.hasClockLiteral = true;
+      return backend.transactionMicros;
+    },
+  };
+}
+
+function checkCommitted(
+  { catalog, database }: AnalyzerContext,
+  { oid, sqlName }: t.Type,
+  label: string,
+): void {
+  const isAdded = (version: Catalog) =>
+    (version.find(oid) as Enum | undefined)?.added?.includes(label);
+  if (!isAdded(catalog) || isAdded(database.committedCatalog())) return;
+  throw new SqlError("55P04", `unsafe use of new value "${label}" of enum type ${sqlName}`, {
+    hint: "New enum values must be committed before they can be used.",
+  });
+}
+
+/** The value that a text was given as another type, before its column changed its type. */
+function formerText({ literals }: StoredSql, text: string): string {
+  const key = Object.keys(literals).find((one) => one.slice(one.indexOf(" ") + 1) === text);
+  return key === undefined ? text : literals[key]!;
+}
+
+/**
+ * Reads a literal whose value stored SQL lacks, as in older folders. It was valid when it was written, so
+ * a date that is impossible now was written in another order.
+ */
+function readUnrecorded(scope: Scope, text: string, type: t.Type, typmod: number): t.Value {
+  for (const dateStyle of [undefined, "ISO, DMY", "ISO, MDY"]) {
+    try {
+      return type.parse(text, inputContext(scope, dateStyle), typmod);
+    } catch (error) {
+      if (!(error instanceof SqlError) || error.code !== FIELD_OVERFLOW) throw error;
+    }
+  }
+  return type.parse(text, inputContext(scope, "ISO, YMD"), typmod);
+}
+
+function readAlias(scope: Scope, text: string, type: t.Type): number {
+  const { backend, backend: { catalog } } = scope;
+  const oid = scope.bind(`${type.name} ${text}`, () => type.parse(text, backend) as number);
+  if (type === t.regtype) scope.use(catalog.typeOwner(oid));
+  else if (type !== t.regrole) scope.use(catalog.find(oid));
+  return oid;
+}
+
+/** `check` applies the constraints of domains, which a value that was stored has passed before. */
+export function readLiteral(
+  scope: Scope,
+  text: string,
+  type: t.Type,
+  typmod: number,
+  check: (value: t.Value) => t.Value,
+): t.Value {
+  const { backend, stored, recording } = scope;
+  if (!isContextual(type)) return check(type.parse(text, backend, typmod));
+  if (isAlias(type)) return readAlias(scope, text, type);
+  if (type.labels) checkCommitted(backend, type, text);
+  // The fields of an interval, as in `interval '1' day`, decide what its numbers mean.
+  const fields = (type.element ?? type).category === "T" && typmod >= 0 ? `(${typmod})` : "";
+  const key = `${type.oid}${fields} ${text}`;
+  const kept = stored?.literals[key];
+  const value = kept !== undefined ? type.parse(kept, neutralContext(backend)) : check(
+    stored
+      ? readUnrecorded(scope, type.category === "D" ? formerText(stored, text) : text, type, typmod)
+      : type.parse(text, inputContext(scope), typmod),
+  );
+  if (recording) recording.literals[key] = type.format(value, neutralContext(backend));
+  return value;
+}
