@@ -3,7 +3,7 @@ import { authorityOf } from "../_internal/net/address.ts";
 import { checkOptions, numeric } from "../_internal/options.ts";
 import type { Span } from "../_internal/trace/span.ts";
 import { Tracer } from "../_internal/trace/tracer.ts";
-import { Engine, EngineServer } from "../orm/engine/mod.ts";
+import { Engine, type EngineOptions, EngineServer } from "../orm/engine/mod.ts";
 import { reachableAddress } from "./_reachable_address.ts";
 import { POSTGRES } from "./_catalog.ts";
 import { ManagedService } from "./_managed_service.ts";
@@ -94,8 +94,14 @@ class SqlService extends ManagedService {
       fill: (staging, scripts) => fillEngine(staging, databases, scripts),
       log,
     });
+    // With its name given, the engine makes no database for a name that the console mistypes.
+    const settings: EngineOptions = {
+      ...limits,
+      database: FIRST_DATABASE,
+      log: (entry) => context.record?.({ ...entry, service: this.name }),
+    };
     await using resources = new AsyncDisposableStack();
-    const engine = resources.use(await Engine.open(folder, limits));
+    const engine = resources.use(await Engine.open(folder, settings));
     await createDatabases(engine, databases);
     const tracer = new StatementCounter();
     resources.use(reportCommands(context.metrics, this.name, () => tracer.count));

@@ -10,6 +10,8 @@ export interface Backend<Data> {
   /** Replaces the data, and keeps connections open where it can. */
   restore(data: Data): Promise<void>;
   setReadOnly(isReadOnly: boolean): Promise<void>;
+  /** Is told that a function has run the migrations. */
+  afterMigrations?(): void;
   /** Forgets what a restart loses apart from connections. */
   afterRestart?(): Promise<void>;
   /** Waits for the work that a jump of the clock has started. */

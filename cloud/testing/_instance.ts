@@ -34,6 +34,7 @@ export class Instance<Data> {
   }
 
   async keepAsBaseline(): Promise<void> {
+    this.#backend.afterMigrations?.();
     this.#baseline = { data: await this.#backend.capture(), aheadMs: this.#clock.aheadMs };
   }
 

@@ -5,10 +5,15 @@ import { workerData } from "node:worker_threads";
 import { type Clock, systemClock } from "../../_internal/time.ts";
 import { Engine } from "../../orm/engine/mod.ts";
 import type { Backend } from "./_backend.ts";
-import { HOSTNAME } from "./_control.ts";
+import { HOSTNAME, type PostgresSetup } from "./_control.ts";
 import { migrate } from "./_migrations.ts";
 import { PostgresSession, type SessionHost } from "./_postgres_session.ts";
 import { runThread } from "./_thread.ts";
+
+const DEFAULT_NAME = "postgres";
+const setup: PostgresSetup = workerData;
+const { user = DEFAULT_NAME, database = user } = setup;
+const isNamed = (setup.user ?? setup.database) !== undefined;
 
 /** An engine's forks share its clock, so that clock asks which server the running session belongs to. */
 const activeClock = new AsyncLocalStorage<Clock>();
@@ -43,6 +48,10 @@ class PostgresBackend implements Backend<Engine>, SessionHost {
     return Promise.resolve(new PostgresSession(this));
   }
 
+  afterMigrations(): void {
+    this.#engine.separateDatabases();
+  }
+
   capture(): Promise<Engine> {
     return Promise.resolve(this.#engine.fork());
   }
@@ -68,14 +77,19 @@ class PostgresBackend implements Backend<Engine>, SessionHost {
 
 await runThread<Engine>({
   async initialData() {
-    const engine = await Engine.open(undefined, { clock: SHARED_CLOCK });
-    if (workerData.migrationsFolder) await migrate(engine, workerData.migrationsFolder);
+    const names = isNamed ? { user, database } : {};
+    const engine = await Engine.open(undefined, { ...names, clock: SHARED_CLOCK });
+    // Tools connect to it to create and drop other databases.
+    if (database !== DEFAULT_NAME) await engine.query(`CREATE DATABASE ${DEFAULT_NAME}`);
+    if (setup.migrationsFolder) await migrate(engine, setup.migrationsFolder);
+    if (isNamed || !setup.awaitsMigrations) engine.separateDatabases();
     return engine;
   },
   start: (template, clock) => Promise.resolve(new PostgresBackend(template, clock)),
   describe(port) {
-    const url = `postgres://postgres:postgres@${HOSTNAME}:${port}/postgres`;
-    const login = { PGUSER: "postgres", PGPASSWORD: "postgres", PGDATABASE: "postgres" };
+    const [role, path] = [user, database].map(encodeURIComponent);
+    const url = `postgres://${role}:postgres@${HOSTNAME}:${port}/${path}`;
+    const login = { PGUSER: user, PGPASSWORD: "postgres", PGDATABASE: database };
     const address = { PGHOST: HOSTNAME, PGPORT: String(port), PGSSLMODE: "disable" };
     return { url, env: { DATABASE_URL: url, ...address, ...login } };
   },

@@ -3,9 +3,10 @@ import { readArguments, runCommand, UsageError, VERSION } from "../../_internal/
 import { commandName } from "../../_internal/command_name.ts";
 import { didYouMean } from "../../_internal/did_you_mean.ts";
 import { startShared } from "./_shared.ts";
-import { SERVICE_NAMES } from "./start.ts";
+import { type PostgresOptions, SERVICE_NAMES } from "./start.ts";
 import type { ServiceName } from "./test_service.ts";
 
+const POSTGRES_FLAGS = ["migrations", "database", "user"] as const;
 const IS_WINDOWS = Deno.build.os === "windows";
 const SIGNALS: readonly Deno.Signal[] = IS_WINDOWS
   ? ["SIGINT"]
@@ -28,6 +29,8 @@ Services, and the environment variables that the command gets:
 
 Options:
   --migrations FOLDER  Run the numbered SQL files of this folder first
+  --database NAME      Name PostgreSQL's database, and refuse unknown names
+  --user NAME          Name PostgreSQL's superuser, and refuse unknown names
 
 Signals are passed on to the command. The exit code is the command's; 128 plus the number of a
 signal that ended it; 127 if it is not found; 126 if it cannot be run. Needs all permissions (-A).`;
@@ -74,21 +77,24 @@ function passOn(signal: Deno.Signal, child: Deno.ChildProcess | undefined): void
 
 async function main(args: readonly string[]): Promise<number> {
   const end = args.includes("--") ? args.indexOf("--") : args.length;
-  const read = readArguments(args.slice(0, end), { lists: ["migrations"] });
+  const read = readArguments(args.slice(0, end), { lists: POSTGRES_FLAGS });
   if (typeof read === "string") {
     console.log(read === "help" ? usage() : VERSION);
     return 0;
   }
   const names = [...new Set(read.words.map(readService))];
   const command = args.slice(end + 1);
-  const [migrations, another] = read.lists.migrations;
   if (names.length === 0) throw new UsageError("A service is missing.");
   if (!command[0]) throw new UsageError('A command is missing after "--".');
-  if (another !== undefined) throw new UsageError("--migrations can be given only once.");
-  if (migrations !== undefined && !names.includes("postgres")) {
-    throw new UsageError("--migrations needs the service postgres.");
+  const options: PostgresOptions = {};
+  for (const flag of POSTGRES_FLAGS) {
+    const [value, another] = read.lists[flag];
+    if (value === undefined) continue;
+    if (another !== undefined) throw new UsageError(`--${flag} can be given only once.`);
+    if (!names.includes("postgres")) throw new UsageError(`--${flag} needs the service postgres.`);
+    options[flag] = value;
   }
-  const services = await startShared(names, migrations === undefined ? {} : { migrations });
+  const services = await startShared(names, options);
   try {
     return await runChild(command, services.env);
   } finally {

@@ -2,7 +2,7 @@ import { resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
 import { checkOptions, type CustomRule } from "../../_internal/options.ts";
-import { type Response, send, unwrap } from "./_control.ts";
+import { type PostgresSetup, type Response, send, unwrap } from "./_control.ts";
 import { Handle, refuseArguments } from "./_handle.ts";
 import type { ServiceName, TestService } from "./test_service.ts";
 import { TestServiceError } from "./test_service_error.ts";
@@ -14,7 +14,22 @@ export interface PostgresOptions {
    * given. `reset()` returns to the state after it. By default the database is empty.
    */
   migrations?: string | URL | ((url: string) => unknown);
+  /**
+   * The name of the database, like `POSTGRES_DB`; by default that of the user. With this or `user`, unknown
+   * names are refused. Otherwise an unknown database is created as the first one was after the migrations.
+   */
+  database?: string;
+  /** The name of the superuser, like `POSTGRES_USER`; `postgres` by default. */
+  user?: string;
 }
+
+const MAX_NAME_BYTES = 63;
+const NAME: CustomRule = {
+  expected: `a name of 1 to ${MAX_NAME_BYTES} bytes`,
+  test: (value) =>
+    typeof value === "string" && value !== "" &&
+    new TextEncoder().encode(value).length <= MAX_NAME_BYTES,
+};
 
 const MIGRATIONS: CustomRule = {
   expected: "the path or file URL of a folder, or a function",
@@ -37,9 +52,9 @@ const THREADS: Readonly<Record<ServiceName, () => URL>> = {
 
 export const SERVICE_NAMES = Object.keys(THREADS) as readonly ServiceName[];
 
-async function startThread(name: ServiceName, migrationsFolder?: string): Promise<Handle> {
+async function startThread(name: ServiceName, setup: PostgresSetup = {}): Promise<Handle> {
   // The runner's flags would load its transpiler and its mocks into the thread.
-  const worker = new Worker(THREADS[name](), { workerData: { migrationsFolder }, execArgv: [] });
+  const worker = new Worker(THREADS[name](), { workerData: setup, execArgv: [] });
   let hasStarted = false;
   try {
     const response = await new Promise<Response>((resolve, reject) => {
@@ -68,12 +83,13 @@ async function startThread(name: ServiceName, migrationsFolder?: string): Promis
 /** Starts a service by its name. Only PostgreSQL reads the options. */
 export async function startService(name: ServiceName, options: PostgresOptions): Promise<Handle> {
   if (name !== "postgres") return await startThread(name);
-  const { migrations } = checkOptions("startPostgres()", options, { migrations: MIGRATIONS });
+  const rules = { migrations: MIGRATIONS, database: NAME, user: NAME };
+  const { migrations, ...names } = checkOptions("startPostgres()", options, rules);
   if (typeof migrations !== "function") {
     const path = typeof migrations === "object" ? fileURLToPath(migrations.href) : migrations;
-    return await startThread(name, path && resolve(path));
+    return await startThread(name, { ...names, migrationsFolder: path && resolve(path) });
   }
-  const service = await startThread(name);
+  const service = await startThread(name, { ...names, awaitsMigrations: true });
   try {
     await migrations(service.url);
     await send(Handle.descriptorOf(service), { name: "keepAsBaseline" });

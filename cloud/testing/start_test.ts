@@ -30,6 +30,47 @@ async function valueOf(client: PostgresConnection, sql: string, ...params: unkno
   return Object.values((await client.query(sql, params)).rows[0]!)[0];
 }
 
+/** Runs a statement under the given names. Returns its first value, or the SQLSTATE of its error. */
+async function runAs(url: string, user: string, database: string, sql: string): Promise<unknown> {
+  const named = Object.assign(new URL(url), { username: user, pathname: database }).href;
+  try {
+    await using client = await PostgresConnection.connect(named);
+    return await valueOf(client, sql);
+  } catch (error) {
+    return (error as { sqlState: string }).sqlState;
+  }
+}
+
+Deno.test("startPostgres() gives each unknown name the migrated database", async () => {
+  const create = "CREATE TABLE t AS SELECT 1 AS n";
+  await using db = await startPostgres({ migrations: (url) => runAs(url, "app", "main", create) });
+  const add = (database: string, { url } = db) =>
+    runAs(url, "app", database, "UPDATE t SET n = n + 1 RETURNING n");
+  const addToEach = async () => [await add("postgres"), await add("main"), await add("app")];
+  assertEquals(await addToEach(), [2, 2, 2]);
+  await runAs(db.url, "app", "main", "CREATE DATABASE other");
+  assertEquals(await addToEach(), [3, 3, 3]);
+  await using fork = await db.fork();
+  assertEquals([await add("main", fork), await add("new", fork)], [4, 2]);
+  await using client = await PostgresConnection.connect(db.url.replace(/postgres$/, "main"));
+  await db.reset();
+  assertEquals(await valueOf(client, "SELECT current_database() || n FROM t"), "main1");
+  assertEquals(await addToEach(), [2, 2, 2]);
+  await client.query("CREATE ROLE readers");
+  assertEquals(await add("main"), "28000");
+});
+
+Deno.test("startPostgres() refuses unknown names once it was given its own", async () => {
+  await using db = await startPostgres({ user: "app", database: "shop" });
+  assertEquals([db.env.PGUSER, new URL(db.url).pathname], ["app", "/shop"]);
+  const outcomes = [];
+  for (const login of ["app shop", "app postgres", "app app", "ap shop"]) {
+    const [user, database] = login.split(" ");
+    outcomes.push(await runAs(db.url, user!, database!, "SELECT current_user"));
+  }
+  assertEquals(outcomes, ["app", "app", "3D000", "28000"]);
+});
+
 Deno.test("startPostgres()", async (t) => {
   using folder = folderWith(USERS);
   await using db = await startPostgres({ migrations: folder.path });

@@ -138,6 +138,7 @@ export class Engine implements AsyncDisposable {
       clock,
     });
     cluster.functions = new Map(Object.entries(functions));
+    cluster.unknownNames.isConfigured = (options.database ?? options.user) !== undefined;
     cluster.log = safeLog(log);
     if (path !== undefined) {
       cluster.folder = await Folder.open(path, cluster);
@@ -225,6 +226,15 @@ export class Engine implements AsyncDisposable {
     const socket = new LocalSocket();
     outsideTrace(() => serveClient(socket.peer, this.#cluster));
     return socket;
+  }
+
+  /**
+   * From now on, and in forks too, a database that a `socket()` names and that does not exist never stands
+   * for the first one. It is created as a copy of what the first one has now, so call this after the
+   * migrations. If the engine was opened with `database` or `user`, unknown databases and roles are refused.
+   */
+  separateDatabases(): void {
+    this.#cluster.unknownNames.separate();
   }
 
   /**

@@ -173,7 +173,7 @@ Deno.test("Engine.query() writes a bigint in JSON as a number, and refuses a cyc
   await assertFails(db.query("select $1::jsonb", [cycle]), "22023");
 });
 
-Deno.test("Engine.socket() refuses an unknown user once other roles can log in", async () => {
+Deno.test("Engine.socket() refuses an unknown user once a role has been created", async () => {
   await using db = await Engine.open();
   const answer = async (user: string) => {
     const socket = db.socket();
@@ -186,6 +186,8 @@ Deno.test("Engine.socket() refuses an unknown user once other roles can log in",
     return /\0C(\w{5})\0/.exec(text)?.[1];
   };
   assertEquals(await answer("ap"), "ready");
+  await db.query("create role readers");
+  assertEquals(await answer("ap"), "28000");
   await db.query("create role app login");
   assertEquals([await answer("ap"), await answer("app")], ["28000", "ready"]);
 });

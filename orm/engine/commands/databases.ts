@@ -131,9 +131,9 @@ export function createDatabase(
       Object.entries(others),
     ),
   );
-  backend.commit();
+  // The copy comes first, since it may be refused. The commit gives it the roles and the databases.
   cluster.create(name, cluster.databases.get(template));
-  cluster.shareObjects(database);
+  backend.commit();
 }
 
 export function alterDatabase(

@@ -5,9 +5,10 @@ import { SqlError } from "../sql_error.ts";
 import type { DatabaseConfig } from "../state/database_state.ts";
 import type { HostFunction } from "../table_source.ts";
 import { type Backend, dropTemporary } from "./backend.ts";
-import { Database } from "./database.ts";
+import { Database, type DatabaseImage } from "./database.ts";
 import type { Folder } from "./folder.ts";
 import { shareObjects } from "./sharing.ts";
+import { UnknownNames } from "./unknown_names.ts";
 
 /** The databases of one engine, and what they share. */
 export class Cluster {
@@ -25,6 +26,7 @@ export class Cluster {
   /** The caller's data and functions, by the names that the catalog has for them. */
   sources = new Map<string, OpenObjects>();
   functions = new Map<string, HostFunction>();
+  readonly unknownNames: UnknownNames = new UnknownNames(this);
   folder: Folder | undefined;
   log: Log | undefined;
 
@@ -54,7 +56,7 @@ export class Cluster {
   }
 
   /** Adds a database that is empty, or starts with the committed state of `template`. */
-  create(name: string, template?: Database): Database {
+  create(name: string, template?: DatabaseImage): Database {
     const database = new Database(this, { ...this.config, database: name });
     if (template) copyState(template, database);
     this.folder?.add(database);
@@ -67,6 +69,7 @@ export class Cluster {
     database.isClosed = true;
     for (const backend of database.backends.values()) backend.close();
     this.databases.delete(name);
+    this.unknownNames.noteRemoved(name);
     database.disk?.erase();
     this.folder?.saveCluster();
   }
@@ -75,6 +78,7 @@ export class Cluster {
     const database = this.databases.get(from)!;
     database.config = { ...database.config, database: to };
     this.databases.delete(from);
+    this.unknownNames.noteRemoved(from);
     this.databases.set(to, database);
     this.folder?.saveCluster();
   }
@@ -87,6 +91,7 @@ export class Cluster {
     copy.sources = new Map(this.sources);
     copy.functions = new Map(this.functions);
     copy.settings = this.settings;
+    copy.unknownNames.inherit(this.unknownNames);
     for (const [name, database] of this.databases) {
       copyState(database, database === this.first ? copy.first : copy.create(name));
     }
@@ -94,7 +99,7 @@ export class Cluster {
   }
 }
 
-function copyState(source: Database, target: Database): void {
+function copyState(source: DatabaseImage, target: Database): void {
   target.startFrom(source);
   dropTemporary(target);
 }

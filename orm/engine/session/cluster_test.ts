@@ -74,7 +74,7 @@ Deno.test("a changed row does not get an earlier xmin back after reopening", asy
 Deno.test("a repeated unnamed statement follows definitions, roles and failures", async () => {
   await using engine = await Engine.open();
   await engine.query("create table t as select 1 as a; create role app");
-  const client = new pg.Client({ stream: () => engine.socket() });
+  const client = new pg.Client({ stream: () => engine.socket(), user: "postgres" });
   await client.connect();
   const read = async () => (await client.query("select * from t where a = $1", [1])).rows;
   assertEquals([await read(), await read()], [[{ a: 1 }], [{ a: 1 }]]);
@@ -84,4 +84,37 @@ Deno.test("a repeated unnamed statement follows definitions, roles and failures"
   await assertRejects(read, Error, "permission denied");
   await assertRejects(read, Error, "transaction is aborted");
   await client.end();
+});
+
+Deno.test("unknown names of databases keep their own data, also in forks and after reopening", async () => {
+  const folder = await Deno.makeTempDir();
+  const check = async (engine: Engine) => {
+    assertEquals(await run(engine, "cache_test", "table t"), [0, 2]);
+    assertEquals(await run(engine, "main_test", "table t"), [0, 1]);
+    // The first name stands for the first database.
+    assertEquals((await engine.query("table t")).rows, [{ n: 0 }, { n: 1 }]);
+    await assertRejects(() => run(engine, "dropped"), Error, "does not exist");
+  };
+  {
+    await using engine = await Engine.open(folder);
+    await engine.query("create table t as select 0 n");
+    await run(engine, "main_test", "insert into t values (1)");
+    await run(engine, "cache_test", "insert into t values (2)");
+    await run(engine, "dropped");
+    await run(engine, "postgres", "create database other", "drop database dropped");
+    await check(engine);
+    await using fork = engine.fork();
+    await check(fork);
+  }
+  {
+    await using engine = await Engine.open(folder);
+    await check(engine);
+  }
+  await Deno.remove(folder, { recursive: true });
+});
+
+Deno.test("an engine that was given a name refuses unknown databases", async () => {
+  await using engine = await Engine.open(undefined, { database: "shop" });
+  assertEquals(await run(engine, "shop", "select current_database()"), ["shop"]);
+  await assertRejects(() => run(engine, "shpo"), Error, 'database "shpo" does not exist');
 });

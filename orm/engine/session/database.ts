@@ -33,6 +33,9 @@ const initialForest = lazy((): Forest => {
   return new Snapshot(undefined, writes.current).merged();
 });
 
+/** The committed state of a database at one moment. */
+export type DatabaseImage = Pick<DatabaseState, "forest" | "counters">;
+
 /** Everything that the sessions of one database share. */
 export class Database implements DatabaseState {
   #forest = initialForest();
@@ -87,8 +90,12 @@ export class Database implements DatabaseState {
     this.disk?.changedCounters.add(id);
   }
 
+  image(): DatabaseImage {
+    return { forest: this.forest, counters: new Map(this.counters) };
+  }
+
   /** Takes over the committed state of another database. No row is copied. */
-  startFrom(template: Database): void {
+  startFrom(template: DatabaseImage): void {
     this.forest = template.forest;
     this.counters = new Map(template.counters);
   }

@@ -203,6 +203,18 @@ export class Disk {
     }
   }
 
+  /** The tables that have rows, among which are system tables such as that of large objects. */
+  *#storedTables({ catalog }: Backend): Generator<Table> {
+    for (let id = 0;; id++) {
+      const range = { gte: this.#key(ROW, id), lt: this.#key(ROW + 1), limit: 1 };
+      const [key] = this.folder.store.keys(range);
+      if (!key) return;
+      id = numberAt(key, this.prefix.length + 1);
+      const object = catalog.find(id);
+      if (object && isTable(object)) yield object;
+    }
+  }
+
   async #loadRows(backend: Backend, table: Table): Promise<void> {
     const { writes, id: xmin } = backend.transaction, heap = heapOf(table.oid);
     const read = rowReader(columnTypes(backend, table), neutralContext(backend));
@@ -240,7 +252,7 @@ export class Disk {
         this.database.counters.set(id, { last: BigInt(value[0]), called: value[1] });
       } else unused.push(operation(this.#key(COUNTER, id)));
     }
-    for (const table of backend.catalog.objects.filter(isTable)) {
+    for (const table of this.#storedTables(backend)) {
       await this.#loadRows(backend, table);
     }
     loadIndexes(backend, (index, types) => this.#readKeys(backend, index, types, unused));

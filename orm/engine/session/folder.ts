@@ -4,7 +4,7 @@
 //
 //   0, 0, 0              { format, oid, position, transaction? }: the version and the next unused numbers
 //   1 to 3               the first database, see disk.ts
-//   4, 0, 0              { identifier, settings, databases: [name, id][] }; may be absent
+//   4, 0, 0              { identifier, settings, databases: [name, id][], names? }; may be absent
 //   5, id, 0             the prefix of the keys 1 to 3 of a further database
 //
 // A range of keys, such as the rows of a dropped table, is too large to delete in its commit's batch. The
@@ -159,12 +159,13 @@ export class Folder {
   }
 
   #clusterOperation(): Operation {
-    const { identifier, storedSettings, databases, first } = this.cluster;
+    const { identifier, storedSettings, databases, first, unknownNames } = this.cluster;
     const further = [...databases].filter(([, database]) => database !== first);
     return operation(keyOf(CLUSTER), {
       identifier,
       settings: [...storedSettings],
       databases: further.map(([name, database]) => [name, this.#ids.get(database)]),
+      names: unknownNames.stored,
     });
   }
 
@@ -191,10 +192,11 @@ export class Folder {
     if (this.#garbage.length > 0) await this.#sweep();
     const disks = [this.#diskOf(cluster.first, undefined)];
     const bytes = this.store.getSync(keyOf(CLUSTER));
-    const { identifier = cluster.identifier, settings, databases = [] } = bytes
+    const { identifier = cluster.identifier, settings, databases = [], names = {} } = bytes
       ? parseJson(bytes)
       : {};
     cluster.identifier = identifier;
+    cluster.unknownNames.stored = names;
     cluster.storedSettings = new Map(settings);
     for (const [name, id] of databases) {
       if (cluster.databases.has(name)) {

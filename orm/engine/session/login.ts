@@ -1,5 +1,4 @@
 // The start of a session as a role.
-import { BOOTSTRAP_ROLE } from "../catalog/acl.ts";
 import type { DatabaseEntry, Role } from "../catalog/objects.ts";
 import { insufficientPrivilege } from "../catalog/rights.ts";
 import { SharedObjects } from "../catalog/shared_objects.ts";
@@ -9,13 +8,6 @@ import type { Database } from "./database.ts";
 
 export function findRole(database: Database, name: string): Role | undefined {
   return new SharedObjects(database.committedCatalog(), database).findRole(name);
-}
-
-/** Whether any role but the first can log in. */
-export function hasOtherLoginRoles(database: Database): boolean {
-  return database.committedCatalog().objects.some((object) =>
-    object.kind === "role" && object.login && object.oid !== BOOTSTRAP_ROLE
-  );
 }
 
 function checkLimit({ kind, name, connectionLimit }: Role | DatabaseEntry, sessions: number): void {

@@ -6,8 +6,7 @@ import type { TLSSocket } from "node:tls";
 import { DEFAULT_ENGINE_SERVER_LIMITS } from "../server_limits.ts";
 import { type Backend, toSqlError } from "../session/backend.ts";
 import type { Cluster } from "../session/cluster.ts";
-import type { Database } from "../session/database.ts";
-import { findRole, hasOtherLoginRoles, logIn } from "../session/login.ts";
+import { logIn } from "../session/login.ts";
 import { type SqlError, unsupported } from "../sql_error.ts";
 import { authenticate, type LoginPolicy } from "./authentication.ts";
 import { Channel, type Message, protocolViolation } from "./channel.ts";
@@ -73,21 +72,6 @@ function settingsOf(parameters: Map<string, string>): [string, string][] {
   ];
 }
 
-/**
- * Drivers that are given no names send that of the system's user for both, so within the process a
- * missing role or database stands for the first one. Once there are other login roles, a missing role is an
- * error, since it may be a misspelling. Where there are several databases, only the user's name stands in.
- */
-function localTarget(cluster: Cluster, user: string, name: string): [string, Database] {
-  const names = new Set(cluster.databases.keys()).add("template1");
-  const isDefault = !names.has(name) && (name === user || names.size <= 2);
-  const standsIn = !findRole(cluster.first, user) && !hasOtherLoginRoles(cluster.first);
-  return [
-    standsIn ? cluster.config.user : user,
-    isDefault ? cluster.first : cluster.database(name),
-  ];
-}
-
 class Startup {
   channel: Channel;
   backend: Backend | undefined;
@@ -111,7 +95,7 @@ class Startup {
     sendAuthentication(channel, 0);
     const [role, database] = admission
       ? [user, cluster.database(name)]
-      : localTarget(cluster, user, name);
+      : [cluster.unknownNames.role(user), cluster.unknownNames.database(name, user)];
     const connection = new Connection(
       channel,
       database,
