@@ -98,7 +98,14 @@ class SqlService extends ManagedService {
     const settings: EngineOptions = {
       ...limits,
       database: FIRST_DATABASE,
-      log: (entry) => context.record?.({ ...entry, service: this.name }),
+      log: ({ time, level, message, ...details }) =>
+        context.record?.({
+          ...details,
+          time,
+          level: level === "error" ? level : "warn",
+          service: this.name,
+          message,
+        }),
     };
     await using resources = new AsyncDisposableStack();
     const engine = resources.use(await Engine.open(folder, settings));

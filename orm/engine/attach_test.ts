@@ -138,3 +138,18 @@ Deno.test("views of attached tables and indexes on functions survive reopening",
   }
   await Deno.remove(path, { recursive: true });
 });
+
+Deno.test("integers in JSON keep their digits in results and through functions", async () => {
+  await using db = await Engine.open();
+  await db.createFunction("same(jsonb) RETURNS jsonb", (value) => value);
+  const text = '[1234567890123456789, -9007199254740993, 1000000000000000000, 1.5, {"a": null}]';
+  const value = [1234567890123456789n, -9007199254740993n, 1e18, 1.5, { a: null }];
+  assertEquals(
+    await valuesOf(
+      db,
+      "select $1::text::json a, $1::text::jsonb b, same($1::text::jsonb)::text c",
+      text,
+    ),
+    [value, value, text],
+  );
+});

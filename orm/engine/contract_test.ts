@@ -1,5 +1,7 @@
+import { assertRejects } from "@std/assert";
 import { serverContract } from "../../_internal/testing/server_contract.ts";
 import { PostgresConnection } from "../postgres/connection.ts";
+import { PostgresError } from "../postgres/errors.ts";
 import { parseConnectionUrl } from "../postgres/options.ts";
 import { Engine, EngineServer, type EngineServerOptions } from "./mod.ts";
 
@@ -65,6 +67,37 @@ serverContract<EngineServer>({
     connection.script("SELECT repeat('x', 10000) || g FROM generate_series(1, 60000) g")
       .catch(() => {});
     return { [Symbol.asyncDispose]: () => Promise.resolve(connection.destroy()) };
+  },
+  async echoJson(server, json) {
+    await using connection = await connect(server.url);
+    await connection.script("CREATE TABLE documents (a json, b jsonb)");
+    await connection.query("INSERT INTO documents VALUES ($1::text::json, $1::text::jsonb)", [
+      json,
+    ]);
+    await connection.script(`UPDATE documents SET b = b || '{"more": 1}'`);
+    const text = "SELECT a::text, b::text, jsonb_path_query(b, '$')::text c FROM documents";
+    return Object.values((await connection.query<Record<string, string>>(text)).rows[0]!);
+  },
+  async withFailingCallbacks(fail) {
+    await using engine = await Engine.open(undefined, { log: fail });
+    await engine.createFunction("one() RETURNS int", fail);
+    await engine.createFunction("many() RETURNS SETOF int", () => ({
+      [Symbol.asyncIterator]: () => ({ next: fail, return: fail }),
+    }));
+    await engine.attach("source", fail, { columns: { n: "int" } });
+    await using listener = engine.session({ onNotice: fail, onNotification: fail });
+    await listener.query("LISTEN news; DROP TABLE IF EXISTS absent");
+    await using server = await EngineServer.start({ engine, log: fail });
+    await using connection = await connect(server.url);
+    await connection.script("NOTIFY news");
+    const caught =
+      "DO $$ BEGIN PERFORM one(); EXCEPTION WHEN OTHERS THEN RAISE '%', SQLERRM; END $$";
+    const told = [];
+    for (const text of ["SELECT one()", "SELECT many()", "TABLE source", caught]) {
+      const error = await assertRejects(() => connection.script(text), PostgresError);
+      told.push(error.message + JSON.stringify(error.fields));
+    }
+    return told;
   },
   notApplicable: {
     "stale socket": "the socket's name follows from the port; see engine_server_test.ts",

@@ -51,7 +51,7 @@ export interface EngineOptions {
    * fake timers do not affect.
    */
   clock?: Clock;
-  /** Receives what opening a folder has found, such as an index that could not be built. */
+  /** Receives what is amiss in the folder, such as an unbuilt index, and the errors of sessions' callbacks. */
   log?(entry: LogEntry): void;
 }
 
@@ -283,7 +283,7 @@ export class Engine implements AsyncDisposable {
       throw new SqlError("58P02", `cannot back up to "${path}": the folder is not empty`);
     }
     const { folder } = this.#cluster;
-    if (!folder) return await (await Folder.open(path, this.#cluster.fork())).close();
+    if (!folder) return await Folder.copy(path, this.#cluster.fork());
     await folder.flushed;
     await folder.store.checkpoint(path);
   }

@@ -1,7 +1,7 @@
 import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import { resolve } from "node:path";
-import { type LogEntry, logEntry } from "../../_internal/log.ts";
+import { type LogEntry, logEntry, safeLog } from "../../_internal/log.ts";
 import { authorityOf } from "../../_internal/net/address.ts";
 import { type Listener, type ListenOptions, listenSockets } from "../../_internal/net/listen.ts";
 import { ListenError } from "../../_internal/net/listen_error.ts";
@@ -63,7 +63,7 @@ export interface EngineServerOptions {
   loginTimeoutMs?: number;
   /** Closes the server when it aborts. */
   signal?: AbortSignal;
-  /** Receives logins that failed or timed out, and violations of the protocol. */
+  /** Receives failed logins, violations of the protocol, and the errors of functions in TypeScript. */
   log?(entry: EngineServerLogEntry): void;
   /** The time of the login timeout and of log entries; by default the engine's clock. */
   clock?: Clock;
@@ -90,6 +90,7 @@ const RULES: OptionRules<EngineServerOptions> = {
 };
 /** How long a client has to read the last message. */
 const LINGER_MS = 1000;
+const HOST_FAILURE = "a function or a table source in TypeScript has failed";
 
 function limitsOf(options: EngineServerOptions): EngineServerLimits {
   const defaults = { ...DEFAULT_ENGINE_SERVER_LIMITS };
@@ -110,10 +111,22 @@ function withDefaults(given: EngineServerOptions) {
     password = randomBytes(16).toString("hex"),
     hba = `local all all scram-sha-256\n${tls ? "hostssl" : "host"} all all all scram-sha-256`,
     clock = cluster.config.clock,
+    log,
   } = options;
   if (!password || !hostname) throw new TypeError("The password and the hostname cannot be empty");
   const limits = limitsOf(options);
-  return { ...options, cluster, port, hostname, password, hba, tls, limits, clock };
+  return {
+    ...options,
+    cluster,
+    port,
+    hostname,
+    password,
+    hba,
+    tls,
+    limits,
+    clock,
+    log: safeLog(log),
+  };
 }
 
 /** Gives a failure to listen the system's code and fields, such as `EADDRINUSE`, which callers test. */
@@ -250,6 +263,10 @@ export class EngineServer implements AsyncDisposable {
           throw new SqlError("53300", "sorry, too many clients already");
         }
         backend.client.maxConnections = limits.maxConnections;
+        backend.client.conceal = (error) => {
+          log?.(logEntry("error", HOST_FAILURE, { code: "38000", address, error }, clock));
+          return `${HOST_FAILURE}; see the server's log`;
+        };
         loginTimer.cancel();
         this.#pending.delete(socket);
         this.#sessions.set(socket, backend);

@@ -1,4 +1,6 @@
+import { callSafely } from "../../_internal/call_safely.ts";
 import { turn, turnIfDue } from "../../_internal/event_loop.ts";
+import { logEntry } from "../../_internal/log.ts";
 import { checkOptions, either, truthy } from "../../_internal/options.ts";
 import { microtask } from "../../_internal/time.ts";
 import type { EngineSession, QueryOptions, QueryResult, SessionOptions } from "./engine_session.ts";
@@ -51,10 +53,14 @@ export class LocalSession implements EngineSession {
   #isStreaming = false;
 
   constructor(database: Database, { onNotice, onNotification }: SessionOptions = {}) {
-    // The callbacks run outside the engine, where they may query it or throw.
+    const { cluster: { log }, config: { clock } } = database;
+    const report = (error: unknown) =>
+      log?.(logEntry("error", "a callback of a session has failed", { error }, clock));
+    // The callbacks run outside the engine, where they may query it.
+    const later = (callback: () => unknown) => microtask(() => callSafely(callback, report));
     this.backend = new Backend(database, {
-      notice: (notice) => microtask(() => onNotice?.(notice)),
-      notification: (_, channel, payload) => microtask(() => onNotification?.(channel, payload)),
+      notice: (notice) => later(() => onNotice?.(notice)),
+      notification: (_, channel, payload) => later(() => onNotification?.(channel, payload)),
     });
   }
 

@@ -18,6 +18,6 @@ export function alterSystem(backend: CommandContext, clause: SettingClause): voi
   const changed = name === "ssl"
     ? { ...old, ssl: isOn(value, name) ? "on" : "off" }
     : backend.settings.amend(old, clause, true);
-  cluster.storedSettings = new Map(Object.entries(changed));
   cluster.folder?.saveCluster();
+  cluster.storedSettings = new Map(Object.entries(changed));
 }

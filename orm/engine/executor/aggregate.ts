@@ -48,9 +48,30 @@ function buffered({ create, args, order, distinct }: AggregateCall): Create {
   };
 }
 
+function hasLargeState({ slot: { type } }: AggregateCall): boolean {
+  return type.length < 0 && type.category !== "N";
+}
+
+/** Counts the largest input, which `max` may keep. A user's aggregate may keep more, so the heap is watched. */
+function measured({ create }: AggregateCall): Create {
+  return (workspace) => {
+    const state = create();
+    let largest = 0;
+    return {
+      add(...row) {
+        const bytes = rowBytes(row);
+        workspace.grow(Math.max(0, bytes - largest));
+        largest = Math.max(largest, bytes);
+        state.add(...row);
+      },
+      result: (...direct) => state.result(...direct),
+    };
+  };
+}
+
 function creator(call: AggregateCall): Create {
   if (call.distinct || call.order.length > 0) return buffered(call);
-  if (!call.name.endsWith("_agg")) return call.create;
+  if (!call.name.endsWith("agg")) return hasLargeState(call) ? measured(call) : call.create;
   // These keep all their input.
   return (workspace) => {
     const state = call.create();

@@ -23,6 +23,7 @@ export interface ExecutorContext extends StateContext, PlannerContext, ExternalC
     & PlannerContext["database"]
     & ExternalContext["database"]
     & { readonly cluster: { readonly functions: ReadonlyMap<string, HostFunction> } };
+  readonly client: StateContext["client"];
   readonly settings: Settings;
   readonly transaction: Transaction;
   /** Whether a transaction block is open, and whether it has failed. */

@@ -1,4 +1,5 @@
 // Calls of functions that are written in TypeScript.
+import { callSafely } from "../../../_internal/call_safely.ts";
 import type { Routine } from "../catalog/objects.ts";
 import { toJs } from "../external/js_values.ts";
 import { fromHost, hostError } from "../external/objects.ts";
@@ -34,7 +35,7 @@ function* collect(
     }
     return values;
   } catch (error) {
-    Promise.allSettled([iterator.return?.()]);
+    callSafely(() => iterator.return?.());
     throw error;
   }
 }
@@ -62,7 +63,7 @@ export function compileHostFunction(
       );
       return routine.returnsSet ? yield* collect(backend, result, convert) : [convert(result)];
     } catch (error) {
-      throw error instanceof Wait ? error : hostError(error);
+      throw error instanceof Wait ? error : hostError(backend, error);
     }
   };
 }

@@ -8,8 +8,8 @@ import { Execution } from "./execution.ts";
 
 /** How many rows a reader that streams fetches at a time. */
 export const BATCH_ROWS = 1000;
-/** A limited fetch also stops at this size. */
-const MAX_FETCH_BYTES = 1024 * 1024;
+/** A limited fetch also stops at this size, which a session may use even when the heap is full. */
+const MAX_FETCH_BYTES = 128 * 1024;
 
 /** A query that has its locks and its snapshot, and computes its rows as they are fetched. */
 export class QueryRun {

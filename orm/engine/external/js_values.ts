@@ -3,6 +3,8 @@ import { parseValue } from "../analyzer/coercion.ts";
 import type { AnalyzerContext } from "../analyzer/context.ts";
 import { baseType } from "../plan/expr.ts";
 import { SqlError } from "../sql_error.ts";
+import { Decimal } from "../types/decimal.ts";
+import { type JsonBuilder, JsonParser } from "../types/json_parser.ts";
 import * as t from "../types/mod.ts";
 
 const PRIMITIVES = new Set<t.Type>([
@@ -16,6 +18,9 @@ const PRIMITIVES = new Set<t.Type>([
   t.text,
   t.varchar,
 ]);
+
+/** A double holds any 15 digits. */
+const LONG_INTEGER = /(?<![.\d])\d{16}/;
 
 function isJson(type: t.Type): boolean {
   return type === t.json || type === t.jsonb;
@@ -72,6 +77,28 @@ export function fromJs(backend: AnalyzerContext, type: t.Type, value: unknown): 
   return parseValue(backend, type, value === null ? null : textOf(value, type));
 }
 
+/** An integer that a `number` would print with other digits is a `bigint`. */
+function numberOf(source: string): number | bigint {
+  const number = Number(source);
+  if (Number.isSafeInteger(number) || !/^-?\d+$/.test(source)) return number;
+  const printed = Decimal.parse(String(number));
+  return Number.isFinite(number) && printed!.compare(Decimal.parse(source)!) === 0
+    ? number
+    : BigInt(source);
+}
+
+const EXACT_JSON: JsonBuilder<unknown> = {
+  lenient: true,
+  string: (value) => value,
+  literal: (source) => /^[-\d]/.test(source) ? numberOf(source) : JSON.parse(source),
+  array: (items) => items,
+  object: Object.fromEntries,
+};
+
+function parseJson(text: string): unknown {
+  return LONG_INTEGER.test(text) ? new JsonParser(text, EXACT_JSON).parse() : JSON.parse(text);
+}
+
 function nest(values: unknown[], [length, ...inner]: readonly number[]): unknown[] {
   if (!length || inner.length === 0) return values;
   const size = values.length / length;
@@ -86,7 +113,7 @@ export function toJs(backend: AnalyzerContext, type: t.Type, value: t.Value): un
     return nest(value.values.map((one) => toJs(backend, type.element!, one)), value.lengths);
   }
   if (type !== t.timestamptz) {
-    return isJson(type) ? JSON.parse(type.format(value, backend)) : type.format(value, backend);
+    return isJson(type) ? parseJson(type.format(value, backend)) : type.format(value, backend);
   }
   const text = backend.settings.withDefaults(() => type.format(value, backend));
   return /^\d{4}-.*\+00$/.test(text) ? new Date(`${text.replace(" ", "T")}:00`) : text;

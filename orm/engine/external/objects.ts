@@ -21,9 +21,10 @@ const TYPES: Record<string, string> = {
 };
 
 /** Gives an error of the caller's code a SQLSTATE. */
-export function hostError(error: unknown): SqlError {
+export function hostError({ client }: ExternalContext, error: unknown): SqlError {
   if (error instanceof SqlError) return error;
-  const message = error instanceof Error ? error.message : String(error);
+  const message = client.conceal?.(error) ??
+    (error instanceof Error ? error.message : String(error));
   return Object.assign(new SqlError("38000", message), { cause: error });
 }
 

@@ -118,7 +118,9 @@ class ForeignScan {
   }
 
   #failure(caught: unknown, ...places: (string | undefined)[]): unknown {
-    const error = this.table.foreign!.server === "host" ? hostError(caught) : caught;
+    const error = this.table.foreign!.server === "host"
+      ? hostError(this.#request.backend, caught)
+      : caught;
     if (error instanceof SqlError) {
       error.fields.where ??= [`foreign table ${this.table.name}`, ...places].filter(Boolean).join(
         ", ",

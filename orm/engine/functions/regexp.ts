@@ -1,5 +1,6 @@
 /** The operator `~` and the `regexp_` functions (PostgreSQL 15, section 9.7.3). */
 import { checkLength, invalidParameter } from "../types/errors.ts";
+import { checkParts } from "../types/room.ts";
 import { characterCount, sliceCharacters } from "../types/text.ts";
 import { type CallContext, SqlArray } from "../types/type.ts";
 import type { Library } from "./library.ts";
@@ -88,10 +89,11 @@ export function splitAtMatches(regex: Regex, text: string, context: CallContext)
   for (const [span] of regex.matches(text, context)) {
     const [start, end] = span!;
     if (start === text.length || end === copied) continue;
-    parts.push(text.slice(copied, start));
+    checkParts(parts.push(text.slice(copied, start)));
     copied = end;
   }
-  return [...parts, text.slice(copied)];
+  parts.push(text.slice(copied));
+  return parts;
 }
 
 function locate(

@@ -5,6 +5,7 @@ import { quoteIdentifier, withQuoting } from "../syntax/quote.ts";
 import { shaped } from "../types/array_literal.ts";
 import { checkLength, invalidParameter, outOfRange, raise } from "../types/errors.ts";
 import * as t from "../types/mod.ts";
+import { charactersOf, checkRoom, PART_BYTES } from "../types/room.ts";
 import { Scanner } from "../types/scanner.ts";
 import {
   byteOfChar,
@@ -21,6 +22,9 @@ import { type Library, NULLABLE, STABLE, STABLE_NULLABLE } from "./library.ts";
 import { formatTemplate, quoteLiteral } from "./quote.ts";
 import type { CallSite } from "./registry.ts";
 import { CHARACTERS, defineSequence, joinText, trimmedRange, TRIMS } from "./sequence.ts";
+
+/** The parts of a shorter text always have room. */
+const LONG_TEXT = 65_536;
 
 function concat(a: string, b: string): string {
   checkLength(a.length + b.length);
@@ -42,8 +46,16 @@ function padded(text: string, length: number, fill = " "): [string, string] {
   ];
 }
 
+function occurrences(text: string, part: string): number {
+  let count = 0;
+  for (let at = text.indexOf(part); at >= 0; at = text.indexOf(part, at + part.length)) count++;
+  return count;
+}
+
 function split(text: string, delimiter: string): string[] {
-  return delimiter === "" ? [text] : text.split(delimiter);
+  if (delimiter === "") return [text];
+  if (text.length > LONG_TEXT) checkRoom(occurrences(text, delimiter) * PART_BYTES);
+  return text.split(delimiter);
 }
 
 function partAt(parts: string[], position: number): string {
@@ -57,7 +69,7 @@ function splitFields(
   nullText?: string | null,
 ): (string | null)[] {
   if (!text) return [];
-  return (delimiter === null ? [...text] : split(text, delimiter)).map((part) =>
+  return (delimiter === null ? charactersOf(text) : split(text, delimiter)).map((part) =>
     part === nullText ? null : part
   );
 }
@@ -67,7 +79,7 @@ export function translate(text: string, from: string, to: string): string {
   const map = new Map(
     [...from].map((character, at) => [character, targets[at] ?? ""] as const).reverse(),
   );
-  return Array.from(text, (character) => map.get(character) ?? character).join("");
+  return charactersOf(text).map((character) => map.get(character) ?? character).join("");
 }
 
 function chr(code: number): string {
@@ -224,7 +236,7 @@ export function defineTextFunctions(library: Library): void {
     library.scalar(
       `${name}(text [, text]) -> text`,
       (text: string, unwanted = " ") =>
-        sliceCharacters(text, ...trimmedRange([...text], unwanted, leading, trailing)),
+        sliceCharacters(text, ...trimmedRange(charactersOf(text), unwanted, leading, trailing)),
     );
   }
   library.scalar(
@@ -250,7 +262,7 @@ export function defineTextFunctions(library: Library): void {
     "replace(text, text, text) -> text",
     (text, from, to) => joinText(split(text, from), to),
   );
-  library.scalar("reverse(text) -> text", (text) => [...text].reverse().join(""));
+  library.scalar("reverse(text) -> text", (text) => charactersOf(text).reverse().join(""));
   library.scalar("translate(text, text, text) -> text", translate);
   library.scalar(
     "split_part(text, text, int4) -> text",

@@ -83,6 +83,22 @@ export class Cluster {
     this.folder?.saveCluster();
   }
 
+  /** Returns a function that brings back the present databases, their names and the stored settings. */
+  mark(): () => void {
+    const { storedSettings, unknownNames: { stored } } = this;
+    const databases = new Map(this.databases);
+    return () => {
+      this.storedSettings = storedSettings;
+      this.unknownNames.stored = stored;
+      this.databases.clear();
+      for (const [name, database] of databases) {
+        database.config = { ...database.config, database: name };
+        database.isClosed = this.first.isClosed;
+        this.databases.set(name, database);
+      }
+    };
+  }
+
   /** A cluster in memory that starts with this one's committed state. */
   fork(): Cluster {
     const copy = new Cluster(this.config);
@@ -91,6 +107,7 @@ export class Cluster {
     copy.sources = new Map(this.sources);
     copy.functions = new Map(this.functions);
     copy.settings = this.settings;
+    copy.log = this.log;
     copy.unknownNames.inherit(this.unknownNames);
     for (const [name, database] of this.databases) {
       copyState(database, database === this.first ? copy.first : copy.create(name));

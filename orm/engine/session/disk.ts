@@ -18,7 +18,7 @@ import type { Row } from "../plan/rows.ts";
 import { SqlError } from "../sql_error.ts";
 import type { StateContext } from "../state/context.ts";
 import { neutralContext } from "../state/neutral_context.ts";
-import { collect, find, itemAt } from "../storage/btree.ts";
+import { collect, Cursor, find, itemAt, type Tree } from "../storage/btree.ts";
 import {
   type Change,
   changesOf,
@@ -39,6 +39,7 @@ import { rowReader } from "./row_reader.ts";
 const OBJECT = 1, COUNTER = 2, ROW = 3;
 /** The format from which a folder may have each feature; see folder.ts. */
 export const FORMATS = { first: 1, garbage: 2, shortRows: 3, keptKeys: 4, latest: 4 } as const;
+const PART_BYTES = 256 * 1024;
 const decoder = new TextDecoder();
 
 export function keyOf(tag: number, first = 0, second = 0): Uint8Array {
@@ -80,6 +81,18 @@ function storedTypes(backend: Backend, id: number): Type[] | undefined {
     : undefined;
 }
 
+function* partsOf<T>(tree: Tree<unknown>, sizeOf: (item: T) => number): Generator<T[]> {
+  let part: T[] = [], bytes = 0;
+  for (let cursor = new Cursor(tree as Tree<T>), item; (item = cursor.next());) {
+    part.push(item);
+    bytes += sizeOf(item);
+    if (bytes < PART_BYTES) continue;
+    yield part;
+    [part, bytes] = [[], 0];
+  }
+  yield part;
+}
+
 export class Disk {
   readonly changedCounters = new Set<number>();
 
@@ -101,20 +114,24 @@ export class Disk {
     }
   }
 
-  /** Queues the whole committed state. */
-  save(): void {
+  /** Runs `action` once all commits so far are durable, and never if one of them is refused. */
+  whenDurable(action: () => void): void {
+    if (this.folder.failure) action();
+    else this.flushed.then(action, () => {});
+  }
+
+  /** The writes that store the committed state, in parts of a bounded size. Its counters go with the next flush. */
+  *contents(): Generator<Operation[]> {
     const { forest, counters } = this.database;
     const backend = new Backend(this.database);
     try {
-      this.folder.enqueue(
-        collect(forest).flatMap(({ id, tree }) =>
-          this.#operations(
-            backend,
-            id,
-            () => collect(tree).map((item) => ({ item, removed: false })),
-          )
-        ),
-      );
+      for (const { id, tree } of collect(forest)) {
+        const isCatalog = id === BY_OID.id;
+        if (!isCatalog && !storedTypes(backend, id)) continue;
+        for (const part of partsOf(tree, isCatalog ? () => 0 : heapOf(id).sizeOf!)) {
+          yield this.#operations(backend, id, () => part.map((item) => ({ item, removed: false })));
+        }
+      }
       for (const id of counters.keys()) this.changedCounters.add(id);
     } finally {
       backend.close();

@@ -205,3 +205,31 @@ folderTest("values that no input could give are there after reopening", async (p
   );
   assertEquals(await reopened(path, query), before);
 });
+
+folderTest("a statement whose write is refused has no effect", async (path) => {
+  await reopened(path, "create table t (n int)");
+  await reopened(path, "create database old");
+  const refused = [
+    "insert into t values (1); notify news",
+    "create database new",
+    "drop database old",
+    "alter database old rename to new",
+    "alter system set lock_timeout = '7s'",
+  ];
+  for (const sql of refused) {
+    const db = await Engine.open(path), heard: string[] = [];
+    await db.session({ onNotification: (channel) => heard.push(channel) }).query("listen news");
+    const cluster = clusters.get(db)!;
+    cluster.folder!.store.write = () => Promise.reject(new Error("no space"));
+    await assertFails(db.query(sql), "58030");
+    await assertFails(db.query(sql), "58030");
+    await db.query("select pg_reload_conf()");
+    const state = "select count(*), current_setting('lock_timeout') from t";
+    assertEquals(
+      [await valuesOf(db.session(), state), [...cluster.databases.keys()], heard],
+      [[0, "0"], ["postgres", "old"], []],
+      sql,
+    );
+    await db.close().catch(() => {});
+  }
+});

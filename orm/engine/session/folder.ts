@@ -45,6 +45,8 @@ export class Folder {
   readonly #queued: Operation[][] = [];
   readonly #ids = new WeakMap<Database, number>();
   #isClusterSaved = false;
+  /** Returns to the set of databases and the settings that are durable. */
+  #restoreCluster: (() => void) | undefined;
   #garbage: [from: string, to: string][] = [];
 
   private constructor(readonly store: Store, readonly cluster: Cluster) {}
@@ -63,13 +65,25 @@ export class Folder {
     }
   }
 
+  /** Writes a cluster that nobody changes to a new folder. Its header comes last, so that no part of it opens. */
+  static async copy(path: string | URL, cluster: Cluster): Promise<void> {
+    const folder = new Folder(await Store.open(path), cluster);
+    try {
+      for (const database of cluster.databases.values()) {
+        database.disk = folder.#newDisk(database);
+        for (const part of database.disk.contents()) await folder.store.write(part);
+      }
+      folder.saveCluster();
+      await folder.flushed;
+    } finally {
+      await folder.store.close();
+    }
+  }
+
   /** Stores all of a new database, and from then on its commits. */
   add(database: Database): void {
-    const disk = this.#diskOf(
-      database,
-      database === this.cluster.first ? undefined : database.newOid(),
-    );
-    disk.save();
+    const disk = this.#newDisk(database);
+    this.enqueue([...disk.contents()].flat());
     database.disk = disk;
     this.saveCluster();
   }
@@ -79,7 +93,7 @@ export class Folder {
     this.#format = Math.max(this.#format, format);
   }
 
-  /** Stores the settings and the names of the databases. */
+  /** Stores the settings and the names of the databases, as they are once the caller has returned. */
   saveCluster(): void {
     this.#isClusterSaved = false;
     this.enqueue([]);
@@ -100,6 +114,10 @@ export class Folder {
   async close(): Promise<void> {
     if (!this.failure) this.enqueue([]);
     await this.flushed.finally(() => this.store.close());
+  }
+
+  #newDisk(database: Database): Disk {
+    return this.#diskOf(database, database === this.cluster.first ? undefined : database.newOid());
   }
 
   #diskOf(database: Database, id: number | undefined): Disk {
@@ -123,6 +141,7 @@ export class Folder {
     });
     operations.push(this.#headerOperation());
     if (!this.#isClusterSaved) operations.push(this.#clusterOperation());
+    const restoreCluster = this.#isClusterSaved ? this.#restoreCluster : this.cluster.mark();
     this.#isClusterSaved = true;
     const before = this.#beforeQueued;
     this.#beforeQueued = new Map();
@@ -131,8 +150,10 @@ export class Folder {
     } catch (error) {
       for (const [database, forest] of [...this.#beforeQueued, ...before]) database.forest = forest;
       this.failure = writeFailure(error);
+      this.#restoreCluster?.();
       throw this.failure;
     }
+    this.#restoreCluster = restoreCluster;
     // The commits are durable. If this fails, the header still lists the ranges for the next attempt.
     if (this.#garbage.length > 0) await this.#sweep().catch(() => {});
   }

@@ -14,6 +14,8 @@ export interface Client {
   maxConnections?: number | undefined;
   /** Whether it has yet to read what was sent. */
   isBehind?(): boolean;
+  /** Takes an error of the host program's code, which may hold secrets, and returns what to say instead. */
+  conceal?(error: unknown): string;
   notice?(notice: Notice): void;
   notification?(pid: number, channel: string, payload: string): void;
   /** A statement starts to wait, so earlier responses should go out. */

@@ -15,7 +15,10 @@ export interface StateContext extends CatalogContext {
   readonly pid: number;
   readonly database: DatabaseState & {
     readonly backends: ReadonlyMap<number, StateContext>;
-    readonly disk: { write(backend: StateContext, writes: WriteSet): void } | undefined;
+    readonly disk: {
+      write(backend: StateContext, writes: WriteSet): void;
+      whenDurable(action: () => void): void;
+    } | undefined;
   };
   readonly client: Client;
   readonly settings: Settings;

@@ -6,6 +6,7 @@ import {
 } from "../../../_internal/memory.ts";
 import { SqlError } from "../sql_error.ts";
 import { bytesOfForest } from "../storage/versions.ts";
+import { heapIsFull } from "../types/room.ts";
 import type { StateContext } from "./context.ts";
 
 /** A session may always use this much, so that a full database can still be read and emptied. */
@@ -20,14 +21,6 @@ const MIN_ROW_BYTES = 256;
 function outOfMemory(subject: string, option: string, limit: number): SqlError {
   return new SqlError("53200", "out of memory", {
     detail: `The ${subject} needs more than ${option} (${limit}).`,
-  });
-}
-
-function heapIsFull(): SqlError {
-  return new SqlError("53200", "out of memory", {
-    detail:
-      `Live data would fill more of the JavaScript heap than is safe (${heapGuard.limitBytes}).`,
-    hint: "Delete rows, or give the process a larger heap with V8's --max-old-space-size.",
   });
 }
 

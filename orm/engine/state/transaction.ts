@@ -360,17 +360,24 @@ export class Transaction {
     database.disk?.write(backend, writes);
     if (writes.size > 0) database.forest = new Snapshot(database.forest, writes).merged();
     backend.channels = this.channels;
-    if (this.notifications.length === 0) return;
-    for (
-      const [channel, payload] of new Map(this.notifications.map((one) => [one.join("\0"), one]))
-        .values()
-    ) {
-      for (const listener of database.backends.values()) {
-        if (listener.channels.has(channel)) {
-          listener.client.notification?.(backend.pid, channel, payload);
+    if (this.notifications.length > 0) this.#notify();
+  }
+
+  #notify(): void {
+    const { pid, database } = this.backend;
+    const distinct = new Map(this.notifications.map((one) => [one.join("\0"), one])).values();
+    const listeners = Array.from(database.backends.values(), (one) => [one, one.channels] as const);
+    const deliver = () => {
+      for (const [channel, payload] of distinct) {
+        for (const [{ client, scheduler }, channels] of listeners) {
+          if (channels.has(channel) && !scheduler.ended) {
+            client.notification?.(pid, channel, payload);
+          }
         }
       }
-    }
+    };
+    if (database.disk) database.disk.whenDurable(deliver);
+    else deliver();
   }
 
   end(): void {

@@ -1,5 +1,6 @@
 /** The shape and the text form of arrays (PostgreSQL 15, section 8.15.6). */
 import { SqlError } from "../sql_error.ts";
+import { checkParts, checkRoom } from "./room.ts";
 import { Scanner } from "./scanner.ts";
 import { SqlArray, type Value } from "./type.ts";
 
@@ -26,6 +27,7 @@ export function checkShape(
   if (count > MAX_ELEMENTS || lengths.some((length) => length < 0)) {
     throw new SqlError("54000", `array size exceeds the maximum allowed (${MAX_ELEMENTS})`);
   }
+  checkRoom(count * Float64Array.BYTES_PER_ELEMENT);
   const large = lowerBounds.find((lower, at) =>
     lower + lengths[at]! > 0x7fffffff || lower < -0x80000000
   );
@@ -138,7 +140,7 @@ export class ArrayLiteralParser extends Scanner {
     let count = 0;
     if (depth > 0 || this.peek() !== "}") {
       do {
-        if (!nested) this.#values.push(this.skipSpace().#element());
+        if (!nested) checkParts(this.#values.push(this.skipSpace().#element()));
         else if (this.skipSpace().accept("{")) this.#level(depth + 1);
         else this.#unexpected();
         count++;

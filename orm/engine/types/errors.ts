@@ -1,5 +1,6 @@
 /** Errors and limits that several types share. */
 import { SqlError, type SqlErrorFields } from "../sql_error.ts";
+import { checkTextRoom } from "./room.ts";
 
 /** The most characters or bytes in one computed value. */
 const MAX_VALUE_LENGTH = 64 * 1024 * 1024;
@@ -27,6 +28,7 @@ export function tooDeep(): SqlError {
 /** Refuses to build a string or a `bytea` of an excessive length. */
 export function checkLength(length: number): void {
   if (length > MAX_VALUE_LENGTH) throw new SqlError("54000", "requested length too large");
+  checkTextRoom(length);
 }
 
 /** Throws from within an expression. */

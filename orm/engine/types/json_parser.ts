@@ -1,6 +1,7 @@
 /** A JSON parser with PostgreSQL's diagnostics, which leaves the representation to a builder. */
 import { SqlError } from "../sql_error.ts";
 import { tooDeep } from "./errors.ts";
+import { checkParts } from "./room.ts";
 import { Scanner } from "./scanner.ts";
 
 /** The deepest nesting of arrays and objects. */
@@ -26,6 +27,7 @@ export class JsonParser<T> extends Scanner {
   /** The source of the current token; empty at the end. */
   #token = "";
   #previousEnd = 0;
+  #valueCount = 0;
 
   constructor(text: string, readonly builder: JsonBuilder<T>) {
     super(text);
@@ -39,6 +41,7 @@ export class JsonParser<T> extends Scanner {
 
   #value(depth: number): T {
     if (depth > MAX_JSON_DEPTH) throw tooDeep();
+    checkParts(++this.#valueCount);
     const token = this.#token;
     const start = this.at - token.length;
     if ("]},:".includes(token)) this.#expected("JSON value");

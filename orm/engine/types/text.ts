@@ -4,6 +4,7 @@ import { SqlError } from "../sql_error.ts";
 import { binaryForm, decodeUtf8, encodeUtf8 } from "./binary.ts";
 import { invalidParameter } from "./errors.ts";
 import { type Identity, identity, type TypeNames } from "./identity.ts";
+import { charactersOf } from "./room.ts";
 import type { Modifier, Type } from "./type.ts";
 
 const SURROGATE = /[\ud800-\udfff]/;
@@ -45,7 +46,7 @@ export function pieceOf(text: string, piece: string): string {
 /** Like `slice`, in code points. */
 export function sliceCharacters(text: string, start: number, end?: number): string {
   return SURROGATE.test(text)
-    ? [...text].slice(start, end).join("")
+    ? charactersOf(text).slice(start, end).join("")
     : pieceOf(text, text.slice(start, end));
 }
 
