@@ -52,7 +52,7 @@ function hasLargeState({ slot: { type } }: AggregateCall): boolean {
   return type.length < 0 && type.category !== "N";
 }
 
-/** Counts the largest input, which `max` may keep. A user's aggregate may keep more, so the heap is watched. */
+/** Counts the largest input of a group, since an aggregate such as `max` may keep it. */
 function measured({ create }: AggregateCall): Create {
   return (workspace) => {
     const state = create();
@@ -69,9 +69,11 @@ function measured({ create }: AggregateCall): Create {
   };
 }
 
-function creator(call: AggregateCall): Create {
+function creator(call: AggregateCall, hasGroups: boolean): Create {
   if (call.distinct || call.order.length > 0) return buffered(call);
-  if (!call.name.endsWith("agg")) return hasLargeState(call) ? measured(call) : call.create;
+  if (!call.name.endsWith("agg")) {
+return hasGroups && hasLargeState(call) ? measured(call) : call.create;
+}
   // These keep all their input.
   return (workspace) => {
     const state = call.create();
@@ -111,7 +113,7 @@ function accumulation({ keys, calls }: Aggregate, values: Code[]): Code {
 function compileReducer(c: Compiler, plan: Aggregate, inputs: Expr[]): Code {
   const { keys, calls } = plan;
   const values = inputs.map((_, i) => `row[${i}]`);
-  const states = calls.map((call) => c.js`${creator(call)}(workspace)`);
+  const states = calls.map((call) => c.js`${creator(call, true)}(workspace)`);
   return c.js`{
     keys: ${groupingKeys(plan)}, groupBytes: ${ACCUMULATOR_BYTES * calls.length},
     start: (row, workspace) => [${[...values.slice(0, keys.length), ...states, 0].join()}],
@@ -179,7 +181,7 @@ function totalStream(c: Compiler, plan: Aggregate, inputs: Expr[]): Code {
   return c.call(c.subroutine(() => {
     const values = inputs.map(() => c.local());
     const each = inputs.map((input, i) => `${values[i]} = ${c.expr(input)};`).join("");
-    const states = plan.calls.map((call) => c.js`${creator(call)}(workspace)`);
+    const states = plan.calls.map((call) => c.js`${creator(call, false)}(workspace)`);
     return `const workspace = ${c.workspace(plan)}, group = [${[...states, 0]}];
       ${c.forEach(plan.inputs[0]!, each + accumulation(plan, values))} yield group;`;
   }));
